@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build dist release installed arm run stop cluster cluster-stop test lint unit pure timed incidents versions upgrade backup containers clients states e2e fuzz sim chaos bench race clean prepare library
+.PHONY: help build dist release installed arm run stop cluster cluster-stop test lint unit pure brief timed incidents versions upgrade backup containers clients states e2e fuzz sim chaos bench race clean prepare library
 
 GO      ?= go
 SEEDS   ?= 2000
@@ -41,6 +41,7 @@ test: ## everything that proves it, official clients and a browser included (abo
 	@$(MAKE) -j2 prepare library
 	@$(MAKE) clients
 	@deploy/beside.sh "$(MAKE) lint pure" "$(MAKE) timed"
+	@$(MAKE) brief
 	@PATIENCE=60000 $(MAKE) states
 	@$(MAKE) e2e
 	@$(MAKE) incidents
@@ -55,11 +56,13 @@ lint: $(UI)/dist/index.html ## go vet, staticcheck, gofmt, imports and style, ts
 	$(GO) test .
 	cd $(UI) && npm run --silent typecheck && npm run --silent lint
 
-unit: pure timed ## Go and TypeScript tests; each fuzz target on its corpus and for two seconds more
+unit: pure brief timed ## Go and TypeScript tests; each fuzz target on its corpus and for two seconds more
 
-pure: $(UI)/node_modules/.package-lock.json # what depends on no clock
+pure: # what depends on no clock
+	$(GO) test -timeout 60m ./broker/prove/sim
+
+brief: $(UI)/node_modules/.package-lock.json # their runners give a case a few seconds, so they cannot wait for idle processors
 	cd $(UI) && npm run --silent test
-	$(GO) test -timeout 40m ./broker/prove/sim
 	@deploy/fuzz.sh 2s
 
 clients: # the official clients' programs that timed needs soon

@@ -5,7 +5,10 @@ set -uo pipefail
 said=$(mktemp)
 idle=""
 chrt -i 0 true 2>/dev/null && idle="chrt -i 0"
-setsid $idle bash -c "$1" > "$said" 2>&1 & quiet=$!
+# A process group, and not setsid: Linux shares processors equally between its autogroups, whatever the priorities in them.
+set -m
+$idle bash -c "$1" < /dev/null > "$said" 2>&1 & quiet=$!
+set +m
 trap 'kill -- -$quiet 2>/dev/null; rm -f "$said"' EXIT # with all that it started
 bash -c "$2"
 loud=$?

@@ -284,6 +284,7 @@ public final class GrpcSuite {
         Map<String, MessageExt> remoting = new ConcurrentHashMap<>();
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "j-remoting");
         c.setNamesrvAddr(nameServer);
+        c.setMqClientApiTimeout(30_000);
         c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         c.subscribe(topic, "j-cross");
         c.registerMessageListener((MessageListenerConcurrently) (msgs, ctx) -> {
@@ -292,6 +293,8 @@ public final class GrpcSuite {
         });
         DefaultMQProducer q = new DefaultMQProducer(prefix + "j-remoting-p");
         q.setNamesrvAddr(nameServer);
+        q.setMqClientApiTimeout(30_000);
+        q.setSendMsgTimeout(30_000);
         try (Producer p = producer(topic); SimpleConsumer s = simple("j-cross", topic, new FilterExpression("j-cross"))) {
             c.start();
             q.start();

@@ -34,7 +34,8 @@ final class Starts {
         DefaultMQProducer p = new DefaultMQProducer(prefix + "p-starts");
         p.setNamesrvAddr(address);
         p.setInstanceName("producer");
-        p.setSendMsgTimeout(10_000);
+        p.setMqClientApiTimeout(30_000);
+        p.setSendMsgTimeout(30_000);
         p.start();
         for (int n = 0; asked.isAlive(); n++) {
             p.send(new Message(prefix + "starts", String.valueOf(n).getBytes()));
