@@ -1,8 +1,9 @@
 package message
 
 import (
-	"bytes"
+	"encoding/binary"
 	"iter"
+	"math/bits"
 	"slices"
 )
 
@@ -64,28 +65,29 @@ const MaxProperties = 32767
 // end. A piece without a name's end is no property and is passed over, as Java does: it must not hide the name behind
 // it.
 func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
-	from, i := 0, 0
-	for ; i < len(run); i++ { // names and most values are short: a call that looks for a byte costs more
-		if run[i] == NameEnd {
-			break
+	from, named := 0, -1
+	for i := 0; i < len(run); i++ {
+		// Eight bytes at a time, up to the first one below 3. Names and values are too short for bytes.IndexByte.
+		for ; i+8 < len(run); i += 8 {
+			word := binary.LittleEndian.Uint64(run[i : i+8])
+			if low := (word - 0x0303030303030303) &^ word & 0x8080808080808080; low != 0 {
+				i += bits.TrailingZeros64(low) >> 3
+				break
+			}
 		}
-		if run[i] == ValueEnd {
+		switch c := run[i]; {
+		case c == NameEnd && named < 0:
+			named = i
+		case c == ValueEnd && named < 0:
 			from = i + 1
+		case c == ValueEnd:
+			return run[from:named], run[named+1 : i], run[i+1:], true
 		}
 	}
-	if i == len(run) {
+	if named < 0 {
 		return nil, nil, nil, false
 	}
-	name, rest = run[from:i], run[i+1:]
-	for j := range rest[:min(len(rest), 40)] {
-		if rest[j] == ValueEnd {
-			return name, rest[:j], rest[j+1:], true
-		}
-	}
-	if j := bytes.IndexByte(rest, ValueEnd); j >= 0 {
-		return name, rest[:j], rest[j+1:], true
-	}
-	return name, rest, nil, true
+	return run[from:named], run[named+1:], nil, true
 }
 
 // Property finds one property in an encoded run; nil if it is absent. The last of equal names wins, as in Java's map.
