@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/md5"
 	"encoding/binary"
-	"hash/crc32"
 	"net/netip"
 	"strconv"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/contrailmq/contrail/broker/base/checksum"
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/priority"
@@ -288,7 +288,7 @@ func (e *encoder) digest(body []byte, crc bool) {
 	kind, text := pb.DigestType_MD5, e.part[:0]
 	if crc {
 		var sum [4]byte
-		binary.BigEndian.PutUint32(sum[:], crc32.ChecksumIEEE(body))
+		binary.BigEndian.PutUint32(sum[:], checksum.IEEE(body))
 		kind, text = pb.DigestType_CRC32, appendHex(text, sum[:])
 		for len(text) > 1 && text[0] == '0' {
 			text = text[1:]

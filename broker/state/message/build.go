@@ -4,9 +4,10 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"hash/crc32"
 	"net/netip"
 	"strings"
+
+	"github.com/contrailmq/contrail/broker/base/checksum"
 )
 
 // Draft is a message before the log gave it its place. Slices are read, not kept.
@@ -63,7 +64,7 @@ func Append(buf []byte, d *Draft) []byte {
 	be := binary.BigEndian
 	be.PutUint32(b, uint32(size))
 	be.PutUint32(b[offMagic:], magic)
-	be.PutUint32(b[offBodyCRC:], crc32.ChecksumIEEE(d.Body)&0x7fffffff)
+	be.PutUint32(b[offBodyCRC:], checksum.IEEE(d.Body)&0x7fffffff)
 	be.PutUint32(b[offQueueID:], uint32(d.QueueID))
 	be.PutUint32(b[offFlag:], uint32(d.Flag))
 	be.PutUint64(b[offQueueOffset:], 0)

@@ -4,8 +4,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"net/netip"
+
+	"github.com/contrailmq/contrail/broker/base/checksum"
 )
 
 // Magic numbers of the stored form.
@@ -43,8 +44,6 @@ const (
 	offBornHost    = 48
 	minSize        = 48 + 8 + 8 + 8 + 4 + 8 + 4 + 1 + 2
 )
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // ErrTruncated is returned for bytes that end inside a message.
 var ErrTruncated = errors.New("message: bytes end inside the message")
@@ -121,11 +120,11 @@ func (v View) BodyCRC() uint32 { return binary.BigEndian.Uint32(v[offBodyCRC:]) 
 // EnvelopeSum is CRC-32C of all but the body: with BodyCRC it covers the message.
 func (v View) EnvelopeSum() uint32 {
 	body := v.bodyAt() + 4
-	return crc32.Update(crc32.Checksum(v[:body], castagnoli), castagnoli, v[body+v.BodySize():])
+	return checksum.Castagnoli(checksum.Castagnoli(0, v[:body]), v[body+v.BodySize():])
 }
 
 // Whole says that the body is the one that was stored.
-func (v View) Whole() bool { return crc32.ChecksumIEEE(v.Body())&0x7fffffff == v.BodyCRC() }
+func (v View) Whole() bool { return checksum.IEEE(v.Body())&0x7fffffff == v.BodyCRC() }
 
 // QueueID is the queue within the topic.
 func (v View) QueueID() int32 { return int32(binary.BigEndian.Uint32(v[offQueueID:])) }

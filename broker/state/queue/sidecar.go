@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/contrailmq/contrail/broker/base/checksum"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -80,7 +81,7 @@ func encodeSidecar(seg *segmentIndex) (data []byte, places []int64) {
 			b = le.AppendUint32(b, uint32(row.TagHash))
 			b = le.AppendUint64(b, uint64(row.Millis))
 			b = le.AppendUint32(b, row.Sum)
-			b = le.AppendUint32(b, crc32.Checksum(b[len(b)-rowBytes+4:], castagnoli))
+			b = le.AppendUint32(b, checksum.Castagnoli(0, b[len(b)-rowBytes+4:]))
 		}
 		dir = le.AppendUint16(dir, uint16(len(o.q.Topic)))
 		dir = append(dir, o.q.Topic...)
@@ -239,7 +240,7 @@ func (s *sidecar) rows(dst []Row, at, from, to int64) ([]Row, error) {
 		from += int64(n / rowBytes)
 		b := fixed[:n]
 		for ; len(b) > 0; b = b[rowBytes:] {
-			if crc32.Checksum(b[:rowBytes-4], castagnoli) != le.Uint32(b[rowBytes-4:]) {
+			if checksum.Castagnoli(0, b[:rowBytes-4]) != le.Uint32(b[rowBytes-4:]) {
 				s.forget()
 				return dst, s.damaged()
 			}
