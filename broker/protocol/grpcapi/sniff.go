@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
 // sniffer accepts connections with and without TLS on one port, as RocketMQ's proxy does: SDKs of some languages begin
@@ -72,7 +73,7 @@ func (s *sniffer) accept() {
 			_ = c.Close()
 			continue
 		}
-		go s.sniff(&counted{Conn: c, of: &s.conns})
+		go s.sniff(&counted{Conn: socket.Wrap(c), of: &s.conns})
 	}
 }
 

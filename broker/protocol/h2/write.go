@@ -2,10 +2,11 @@ package h2
 
 import (
 	"fmt"
-	"syscall"
 	"time"
 
 	"google.golang.org/grpc/codes"
+
+	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
 // Reply has f answer direct calls with Answer, and sends what it did together. It never blocks.
@@ -250,14 +251,11 @@ func (c *Conn) sendLocked() {
 
 // writeNow writes without blocking; false: something is left.
 func (c *Conn) writeNow() bool {
-	n, err := 0, error(nil)
-	e := c.raw.Write(func(fd uintptr) bool {
-		n, err = syscall.Write(int(fd), c.out)
+	n := 0
+	_ = c.raw.Write(func(fd uintptr) bool { // writeRest meets the error, or waits for room
+		n = socket.TryWrite(fd, c.out)
 		return true
 	})
-	if e != nil || err != nil || n < 0 {
-		n = 0 // the goroutine meets the error, or waits for room
-	}
 	c.out = c.out[:copy(c.out, c.out[n:])]
 	if len(c.out) > 0 {
 		return false

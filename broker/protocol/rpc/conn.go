@@ -11,8 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
@@ -132,7 +131,7 @@ func (c *Conn) writeNow(body []byte) {
 	d := &c.direct
 	d.body, d.n = body, 0
 	_ = c.raw.Write(d.write) // the writer meets the error, or waits for room
-	n := max(0, d.n)
+	n := d.n
 	d.body = nil
 	c.s.stats.Writes.Add(1)
 	c.s.stats.BytesOut.Add(int64(n))
@@ -150,11 +149,7 @@ func (c *Conn) writeNow(body []byte) {
 
 // writeDirect is direct.write.
 func (c *Conn) writeDirect(fd uintptr) bool {
-	if len(c.direct.body) == 0 {
-		c.direct.n, _ = unix.Write(int(fd), c.out)
-	} else {
-		c.direct.n, _ = unix.Writev(int(fd), [][]byte{c.out, c.direct.body})
-	}
+	c.direct.n = socket.TryWrite(fd, c.out, c.direct.body)
 	return true
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
@@ -221,6 +222,7 @@ func (s *Server) start(nc net.Conn) {
 		return
 	}
 	addr, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
+	nc = socket.Wrap(nc)
 	c := &Conn{s: s, conn: nc, stream: nc, Addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())}
 	c.cond.L = &c.mu
 	c.direct.write = c.writeDirect

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
 func (t *Transport) accept() {
@@ -37,6 +39,7 @@ func (t *Transport) admit(conn net.Conn) {
 		return
 	}
 	addr := conn.RemoteAddr().String()
+	conn = socket.Wrap(conn)
 	if t.tls != nil {
 		conn = tls.Server(conn, t.tls)
 	}

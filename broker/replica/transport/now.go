@@ -5,7 +5,7 @@ import (
 	"sync"
 	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
 // nowMax is the longest frame that its sender writes itself. For a longer one it is worth to wake the writer: the
@@ -79,9 +79,7 @@ func (w *writer) share() {
 	}
 	w.pen.raw = raw
 	w.pen.try = func(fd uintptr) bool {
-		if n, err := unix.Writev(int(fd), w.out); err == nil {
-			w.pen.took = n
-		}
+		w.pen.took = socket.TryWrite(fd, w.out...)
 		return true
 	}
 	w.p.mu.Lock()

@@ -1,0 +1,33 @@
+//go:build (amd64 || arm64) && !race
+
+package socket
+
+import (
+	"syscall"
+	"unsafe"
+)
+
+// The calls for sockets skip the checks that read and writev make of files.
+
+func read(fd uintptr, b []byte) (int, error) {
+	n, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)),
+		syscall.MSG_DONTWAIT, 0, 0)
+	if errno != 0 {
+		return 0, errno
+	}
+	return int(n), nil
+}
+
+func write(fd uintptr, pieces [][]byte) (int, error) {
+	var vector [piecesMax]syscall.Iovec
+	for i, p := range pieces {
+		vector[i] = syscall.Iovec{Base: unsafe.SliceData(p), Len: uint64(len(p))}
+	}
+	m := syscall.Msghdr{Iov: &vector[0], Iovlen: uint64(len(pieces))}
+	n, _, errno := syscall.RawSyscall(syscall.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&m)),
+		syscall.MSG_DONTWAIT|syscall.MSG_NOSIGNAL)
+	if errno != 0 {
+		return 0, errno
+	}
+	return int(n), nil
+}
