@@ -51,7 +51,7 @@ func (s *Admin) DeleteGroup(ctx context.Context, name string) *core.Error {
 	if err := s.store.Refuse(s.store.Shard.Do(ctx, entry.KindGroupDelete, []byte(name))); err != nil {
 		return err
 	}
-	s.forgetPulls(func(k offset.Key) bool { return k.Group == name })
+	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Group == name })
 	s.store.Event("group", "", name, "group deleted")
 	return nil
 }

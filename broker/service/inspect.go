@@ -360,8 +360,7 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 		if c, ok := s.store.Offsets.Get(k); ok {
 			row.Committed, row.LastCommit, row.Client = c.Offset, c.AtMicros/1000, c.Client
 		}
-		if v, ok := s.store.LastPulls.Load(k); ok {
-			p := v.(core.LastPull)
+		if p, ok := s.store.LastPulls.Get(k); ok {
 			row.Client, row.LastPull, row.LastPullOff = p.Client, p.Millis, p.Offset
 		}
 		if q := queues.Find(id); q != nil {

@@ -209,7 +209,7 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 		return err
 	}
 	s.readers.remember(name, readers)
-	s.forgetPulls(func(k offset.Key) bool { return k.Topic == name })
+	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Topic == name })
 	s.changedTopics = append(s.changedTopics, name)
 	s.store.Event(journal.AboutTopic, name, "", journal.TopicDeleted)
 	return nil
@@ -285,16 +285,6 @@ func (s *Admin) wantedTopics() []catalog.Topic {
 		want = append(want, topic(core.TraceTopic, 1, 6))
 	}
 	return want
-}
-
-// forgetPulls drops who asked last of what is gone.
-func (s *Admin) forgetPulls(gone func(offset.Key) bool) {
-	s.store.LastPulls.Range(func(k, _ any) bool {
-		if gone(k.(offset.Key)) {
-			s.store.LastPulls.Delete(k)
-		}
-		return true
-	})
 }
 
 // CheckQueues refuses what would leave messages unread: fewer read queues than write queues, or the end of queues that

@@ -45,7 +45,7 @@ type Store struct {
 	Missed     atomic.Int64 // looks that found no message
 
 	LongestRead atomic.Int64 // ns, of one pull
-	LastPulls   sync.Map     // offset.Key → LastPull
+	LastPulls   LastPulls
 
 	Stop    chan struct{}  // closed when the service ends
 	Workers sync.WaitGroup // goroutines that end then
@@ -87,13 +87,6 @@ func (s *Store) ReadTook(d time.Duration) {
 			return
 		}
 	}
-}
-
-// LastPull is who asked last for a queue of a group, for the console.
-type LastPull struct {
-	Client string
-	Offset int64
-	Millis int64
 }
 
 // always gives every stored message a property.

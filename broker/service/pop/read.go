@@ -129,24 +129,12 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 	return true
 }
 
-// askedEvery is how often it is written down that a client looked at a queue again where nothing has changed, ms: a pop
-// looks at all queues of its topic.
-const askedEvery = 1000
-
 // asked keeps who asked last, as pulls do.
 func (p *popping) asked(t *take, k offset.Key) {
 	if message.IsLite(k.QueueID) { // there may be millions
 		return
 	}
-	asked := core.LastPull{Client: p.identity.ClientID, Offset: p.beginOf(t), Millis: p.millis}
-	if v, ok := p.s.store.LastPulls.Load(k); ok {
-		last := v.(core.LastPull)
-		if since := asked.Millis - last.Millis; last.Client == asked.Client && last.Offset == asked.Offset &&
-			0 <= since && since < askedEvery {
-			return
-		}
-	}
-	p.s.store.LastPulls.Store(k, asked)
+	p.s.store.LastPulls.Set(k, core.LastPull{Client: p.identity.ClientID, Offset: p.beginOf(t), Millis: p.millis})
 }
 
 func (p *popping) planNormal(t *take) error {
