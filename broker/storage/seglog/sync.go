@@ -1,12 +1,21 @@
 package seglog
 
-import "time"
+import (
+	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
 
 // Dirty says whether something was written or staged since the last sync that ended.
 func (l *Log) Dirty() bool { return len(l.stage) > 0 || l.synced != l.stageAt }
 
+// Unsynced is how many bytes were written and are not known to be durable.
+func (l *Log) Unsynced() int64 { return int64(l.stageAt - l.synced) }
+
 // Syncing is one fdatasync on its way.
 type Syncing struct {
+	Yield bool // Run waits with vfs.SyncYielding
+
 	log         *Log
 	seg         *segment
 	upto        uint32
@@ -30,7 +39,11 @@ func (l *Log) BeginSync() (*Syncing, error) {
 // Run makes durable what was written before BeginSync. It may run on any goroutine.
 func (s *Syncing) Run() {
 	began := time.Now()
-	s.err = s.seg.file().Sync()
+	if s.Yield {
+		s.err = vfs.SyncYielding(s.seg.file())
+	} else {
+		s.err = s.seg.file().Sync()
+	}
 	s.took = time.Since(began)
 }
 

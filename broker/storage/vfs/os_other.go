@@ -21,3 +21,6 @@ func (f osFile) writeSome(pieces [][]byte, off int64, flags int) (int, error) {
 	}
 	return f.WriteAt(pieces[0], off)
 }
+
+// SyncYielding differs from f.Sync only on Linux.
+func SyncYielding(f File) error { return f.Sync() }

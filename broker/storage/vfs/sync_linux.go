@@ -1,0 +1,44 @@
+package vfs
+
+import (
+	"syscall"
+	_ "unsafe" // for go:linkname
+)
+
+// SyncYielding is f.Sync that gives its processor back to the Go scheduler before it waits. An ordinary system call
+// keeps the processor, and the runtime's monitor thread polls it every 20 µs meanwhile. Yielding costs a wake-up
+// instead (docs/adr/0016-small-costs-of-each-message.md).
+func SyncYielding(f File) error {
+	o, ok := f.(osFile)
+	if !ok {
+		return f.Sync()
+	}
+	for {
+		errno := fdatasync(o.Fd())
+		if errno == 0 {
+			return nil
+		}
+		if errno != syscall.EINTR {
+			return errno
+		}
+	}
+}
+
+// fdatasync must not grow its stack between the two calls of the runtime.
+//
+//go:nosplit
+//go:norace
+func fdatasync(fd uintptr) syscall.Errno {
+	entersyscallblock()
+	_, _, errno := syscall.RawSyscall6(syscall.SYS_FDATASYNC, fd, 0, 0, 0, 0, 0)
+	exitsyscall()
+	return errno
+}
+
+// The runtime keeps both functions and their signatures for other modules: see their comments in runtime/proc.go.
+
+//go:linkname entersyscallblock runtime.entersyscallblock
+func entersyscallblock()
+
+//go:linkname exitsyscall runtime.exitsyscall
+func exitsyscall()
