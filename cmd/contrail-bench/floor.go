@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"sync"
 
+	"github.com/contrailmq/contrail/broker/base/checksum"
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
@@ -69,7 +71,7 @@ func acceptFloor(listen string, serve func(net.Conn)) error {
 		if err != nil {
 			return err
 		}
-		go serve(c)
+		go serve(socket.Wrap(c))
 	}
 }
 
@@ -115,7 +117,7 @@ func (s *floor) take(c *floorConn, f *wire.Frame) {
 		s.whole.take(s, c, f)
 		return
 	}
-	sum := crc32.ChecksumIEEE(f.Body)
+	sum := checksum.IEEE(f.Body)
 	s.pending = append(append(s.pending, byte(sum), byte(sum>>8), byte(sum>>16), byte(sum>>24)), f.Body...)
 	w := wire.Response(c.answers, f.Type, f.Opaque, 0, "")
 	w.String("msgId", "7F00000100002A9F0000000000000000")

@@ -26,7 +26,6 @@ import (
 type grpcRun struct {
 	settings
 	peerBroker string // where the peer's topic is made
-	before     string // another version of contrail
 }
 
 const (

@@ -68,6 +68,7 @@ func listCommand() *cobra.Command {
 // settings of a run.
 type settings struct {
 	contrail, peer, peerMode, out string
+	before                        string // another version of contrail
 	peerPID, pairs                int
 	peerOthers                    []int
 	warm, window                  time.Duration
@@ -83,6 +84,7 @@ func runCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args) },
 	}
 	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure; empty: none")
+	c.Flags().StringVar(&s.before, "before", "", "another version of it to compare with")
 	c.Flags().StringVar(&s.peer, "peer", "", "address of another broker, Apache RocketMQ say, that is running already")
 	c.Flags().IntVar(&s.peerPID, "peer-pid", 0, "its process")
 	c.Flags().IntSliceVar(&s.peerOthers, "peer-others", nil,
@@ -159,15 +161,13 @@ func (s *settings) scenario(sc *scenario) (*row, error) {
 }
 
 func (s *settings) targets(sc *scenario, dir string) (out []*target, err error) {
-	var t *target
-	if s.contrail != "" {
-		if sc.members {
-			t, err = clusterTarget(s.contrail, dir, sc.mode, "off")
-		} else {
-			t, err = startContrail(s.contrail, dir, "contrail", sc.mode, "off")
+	for _, version := range []struct{ name, binary string }{{"contrail", s.contrail}, {"before", s.before}} {
+		if version.binary == "" {
+			continue
 		}
+		t, err := sc.startBroker(version.binary, dir, version.name)
 		if err != nil {
-			return nil, err
+			return out, err
 		}
 		out = append(out, t)
 	}

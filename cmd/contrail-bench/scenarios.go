@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -154,6 +155,23 @@ func newWindow(name string, r *result, before, after usage) window {
 		P999: ms(r.latencies.quantile(0.999)), Max: ms(r.latencies.max), MemoryBytes: after.rss, Refused: r.refused,
 		Refusal: r.refusal,
 	}
+}
+
+// startBroker starts as many nodes of a program as the scenario has.
+func (s *scenario) startBroker(binary, dir, name string) (*target, error) {
+	if !s.members {
+		return startContrail(binary, dir, name, s.mode, "off")
+	}
+	dir = filepath.Join(dir, name)
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return nil, err
+	}
+	t, err := clusterTarget(binary, dir, s.mode, "off")
+	if err != nil {
+		return nil, err
+	}
+	t.name = name
+	return t, nil
 }
 
 // startFloors starts what a scenario is compared with. Latency at a fixed rate is compared with a floor of as many
