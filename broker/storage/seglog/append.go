@@ -226,6 +226,9 @@ func (l *Log) Sync() error {
 	if err := l.Flush(); err != nil {
 		return err
 	}
+	if err := l.joinSync(); err != nil {
+		return err
+	}
 	if l.synced == l.stageAt {
 		return nil
 	}

@@ -86,8 +86,9 @@ type Log struct {
 	lentBytes   int
 	unread      bool // nobody is going to read what is appended
 	past        vfs.Unread
-	truncations int    // how often entries were removed from the end
-	seen        sample // what decides whether the next segment is filled
+	syncing     *Syncing // begun, and its result is not taken yet
+	truncations int      // how often entries were removed from the end
+	seen        sample   // what decides whether the next segment is filled
 	hard        HardState
 	failed      atomic.Pointer[error]
 
