@@ -18,7 +18,7 @@ func read(fd uintptr, b []byte) (int, error) {
 	return int(n), nil
 }
 
-func write(fd uintptr, pieces [][]byte) (int, error) {
+func write(fd uintptr, pieces [][]byte) int {
 	var vector [piecesMax]syscall.Iovec
 	for i, p := range pieces {
 		vector[i] = syscall.Iovec{Base: unsafe.SliceData(p), Len: uint64(len(p))}
@@ -27,7 +27,7 @@ func write(fd uintptr, pieces [][]byte) (int, error) {
 	n, _, errno := syscall.RawSyscall(syscall.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&m)),
 		syscall.MSG_DONTWAIT|syscall.MSG_NOSIGNAL)
 	if errno != 0 {
-		return 0, errno
+		return 0
 	}
-	return int(n), nil
+	return int(n)
 }

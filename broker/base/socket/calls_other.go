@@ -2,18 +2,22 @@
 
 package socket
 
-import (
-	"slices"
-	"syscall"
-)
+import "syscall"
 
 // The race detector sees buffers, and the order of a write and its read, only through these two calls.
 
 func read(fd uintptr, b []byte) (int, error) { return syscall.Read(int(fd), b) }
 
-func write(fd uintptr, pieces [][]byte) (int, error) {
-	if len(pieces) == 1 {
-		return syscall.Write(int(fd), pieces[0])
+func write(fd uintptr, pieces [][]byte) (written int) {
+	for _, p := range pieces {
+		if len(p) == 0 {
+			continue
+		}
+		n, _ := syscall.Write(int(fd), p)
+		written += max(n, 0)
+		if n < len(p) {
+			break
+		}
 	}
-	return syscall.Write(int(fd), slices.Concat(pieces...))
+	return written
 }

@@ -79,9 +79,5 @@ const piecesMax = 16
 // TryWrite writes the start of pieces to a socket, and gives the bytes written. Call it within syscall.RawConn.Write.
 // It never waits and reports no error: the ordinary write of the rest does both.
 func TryWrite(fd uintptr, pieces ...[]byte) int {
-	n, err := write(fd, pieces[:min(len(pieces), piecesMax)])
-	if err != nil {
-		return 0
-	}
-	return n
+	return write(fd, pieces[:min(len(pieces), piecesMax)])
 }
