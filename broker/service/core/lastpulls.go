@@ -1,6 +1,7 @@
 package core
 
 import (
+	"hash/maphash"
 	"maps"
 	"sync"
 
@@ -15,32 +16,46 @@ type LastPull struct {
 }
 
 // LastPulls has one for each queue and consumer group. The zero value is ready, and safe for concurrent use.
-type LastPulls struct {
+type LastPulls [64]pullStripe
+
+// pullStripe has a lock of its own, because every pull and pop takes one.
+type pullStripe struct {
 	mu  sync.Mutex
 	all map[offset.Key]LastPull
 }
 
+var stripeSeed = maphash.MakeSeed()
+
+func (l *LastPulls) stripe(k offset.Key) *pullStripe {
+	return &l[(maphash.String(stripeSeed, k.Group)+uint64(k.QueueID))%uint64(len(l))]
+}
+
 // Get is false for a queue that the consumer group has not asked for.
 func (l *LastPulls) Get(k offset.Key) (LastPull, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	p, ok := l.all[k]
+	s := l.stripe(k)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p, ok := s.all[k]
 	return p, ok
 }
 
 // Set allocates nothing for a key that is known.
 func (l *LastPulls) Set(k offset.Key, p LastPull) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.all == nil {
-		l.all = map[offset.Key]LastPull{}
+	s := l.stripe(k)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all == nil {
+		s.all = map[offset.Key]LastPull{}
 	}
-	l.all[k] = p
+	s.all[k] = p
 }
 
 // Forget drops the requests of deleted topics or consumer groups. Pulls wait meanwhile, so gone must be quick.
 func (l *LastPulls) Forget(gone func(offset.Key) bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	maps.DeleteFunc(l.all, func(k offset.Key, _ LastPull) bool { return gone(k) })
+	for i := range l {
+		s := &l[i]
+		s.mu.Lock()
+		maps.DeleteFunc(s.all, func(k offset.Key, _ LastPull) bool { return gone(k) })
+		s.mu.Unlock()
+	}
 }

@@ -2,7 +2,7 @@ package queue
 
 import "sync"
 
-// Who asks for rows of a sidecar asks for those behind them next. So they are read in blocks, and the last blocks of
+// A reader of rows of a sidecar asks for the following ones next. So they are read in blocks, and the last blocks of
 // all sidecars stay in memory.
 const (
 	blockRows  = 128
@@ -25,7 +25,7 @@ func (s *sidecar) read(b []byte, at int64) (int, error) {
 	number := (at - sidecarHeader) / int64(len(rowBlocks[0].data))
 	begin := sidecarHeader + number*int64(len(rowBlocks[0].data))
 	k := &rowBlocks[(uint64(number)+31*s.seq)%blocksKept]
-	if len(b) < blockMin*rowBytes || !k.mu.TryLock() { // who has the lock may wait for the disk
+	if len(b) < blockMin*rowBytes || !k.mu.TryLock() { // the lock's holder may wait for the disk
 		return s.file.ReadAt(b, at)
 	}
 	defer k.mu.Unlock()
