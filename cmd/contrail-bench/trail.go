@@ -265,7 +265,8 @@ func completeness(out io.Writer, e *engine) error {
 	for {
 		found, err := e.ask("SELECT count() FROM contrail.messages WHERE topic = '" + topic + "'")
 		if err == nil && found >= stored {
-			delivered, _ := e.ask("SELECT sum(messages) FROM contrail.deliveries WHERE topic = '" + topic + "'")
+			delivered, _ := e.ask(
+				"SELECT sum(messages) FROM contrail.deliveries WHERE piece = 0 AND topic = '" + topic + "'")
 			bytes, _ := e.ask("SELECT sum(bytes_on_disk) FROM system.parts WHERE active AND database = 'contrail'")
 			return json.NewEncoder(out).Encode(map[string]any{
 				"consumedByTheBench": stored, "messagesInTrail": found, "deliveredInTrail": delivered,
