@@ -78,7 +78,8 @@ func appendText(b []byte, s string) []byte {
 // the last one is compared first.
 type words struct {
 	head      [40]byte
-	keys      []byte // 4 bytes a row: the server takes any width
+	keys      []byte // one for each row, as narrow as the dictionary allows
+	width     uint8  // a key has 1 << width bytes
 	dict      []byte
 	at        map[string]word
 	last      string
@@ -92,11 +93,10 @@ type word struct {
 	key  uint32
 }
 
-// Flags of the Native form of LowCardinality: keys are 4 bytes wide, the dictionary follows, and it is this block's
-// own.
+// Flags of the Native form of LowCardinality: the dictionary follows, and it is this block's own. The lowest byte is
+// words.width.
 const (
 	lowCardinalityVersion = 1
-	keysOf4Bytes          = 2
 	hasAdditionalKeys     = 1 << 9
 	needUpdateDictionary  = 1 << 10
 )
@@ -106,6 +106,7 @@ func (c *words) size() int    { return len(c.keys) + len(c.dict) + c.wordBytes }
 
 func (c *words) reset() {
 	clear(c.at)
+	c.width = 0
 	c.keys, c.dict, c.last, c.lastKey, c.wordBytes = c.keys[:0], c.dict[:0], "", 0, 0
 }
 
@@ -113,7 +114,20 @@ func (c *words) put(s string) {
 	if len(c.keys) == 0 || s != c.last {
 		c.find(s)
 	}
-	c.keys = binary.LittleEndian.AppendUint32(c.keys, c.lastKey)
+	end := len(c.keys) + 1<<c.width
+	c.keys = binary.LittleEndian.AppendUint32(c.keys, c.lastKey)[:end]
+}
+
+// widen doubles the width of the keys in place, from the last one to the first.
+func (c *words) widen() {
+	size, n := 1<<c.width, len(c.keys)
+	c.keys = append(c.keys, c.keys...)
+	for at := n - size; at >= 0; at -= size {
+		wide := c.keys[2*at : 2*(at+size)]
+		copy(wide, c.keys[at:at+size])
+		clear(wide[size:])
+	}
+	c.width++
 }
 
 // find makes s the last word.
@@ -130,14 +144,18 @@ func (c *words) find(s string) {
 	c.at[s] = word{s, c.lastKey}
 	c.dict = appendText(c.dict, s)
 	c.wordBytes += len(s) + 64 // about what the map takes
+	// One key stays free: the server adds the empty string to each dictionary.
+	if uint64(len(c.at)) == 1<<(uint(8)<<c.width) {
+		c.widen()
+	}
 }
 
 func (c *words) parts(p net.Buffers) net.Buffers {
 	le := binary.LittleEndian
 	h := le.AppendUint64(c.head[:0], lowCardinalityVersion)
-	h = le.AppendUint64(h, keysOf4Bytes|hasAdditionalKeys|needUpdateDictionary)
+	h = le.AppendUint64(h, uint64(c.width)|hasAdditionalKeys|needUpdateDictionary)
 	h = le.AppendUint64(h, uint64(len(c.at)))
-	rows := le.AppendUint64(h, uint64(len(c.keys)/4))[len(h):]
+	rows := le.AppendUint64(h, uint64(len(c.keys)>>c.width))[len(h):]
 	return append(p, h, c.dict, rows, c.keys)
 }
 

@@ -112,11 +112,13 @@ type house struct {
 // serverConfig holds what no argument can say. Merges are most of what the engine does, and a merge costs a row more
 // than its insert: rows are merged by the dozen, not in twos and threes, and without statistics that no query of the
 // trail needs. The engine counts its own memory: its cgroup's is the broker's, too, and where there is none it would
-// write a stack trace.
+// write a stack trace. Each column of a part is written through buffers of max_compress_block_size: at the default
+// of 1 MiB they are fresh memory for every insert.
 const serverConfig = `<clickhouse><memory_worker_use_cgroup>0</memory_worker_use_cgroup>
 <memory_worker_period_ms>200</memory_worker_period_ms><merge_tree>
 <min_parts_to_merge_at_once>24</min_parts_to_merge_at_once>
 <auto_statistics_types></auto_statistics_types>
+<max_compress_block_size>65536</max_compress_block_size>
 </merge_tree></clickhouse>
 `
 

@@ -313,8 +313,12 @@ func (e *Engine) start() (cmd *exec.Cmd, lifeline io.Closer, ready *os.File, err
 // inherited are the variables that the child gets: not the parent's secrets, which its SQL could read in /proc.
 var inherited = []string{"PATH", "TZ", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "GODEBUG", "GOTRACEBACK", "GOCOVERDIR"}
 
+// allocator lets an insert reuse the pages of the one before. By default the engine's jemalloc keeps freed pages for
+// 5 s, and apart for each processor.
+const allocator = "JE_MALLOC_CONF=percpu_arena:disabled,narenas:1,dirty_decay_ms:30000"
+
 func environment() []string {
-	var env []string
+	env := []string{allocator}
 	for _, name := range inherited {
 		if v, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+v)

@@ -44,7 +44,7 @@ type Options struct {
 	Group string
 	LedBy func(term uint64) string // the node that led in a term; "": not known. nil: this node
 
-	BlockRows  int           // a block is written when it has so many rows; 0: 100 000
+	BlockRows  int           // a block is written when it has so many rows; 0: 200 000
 	BlockBytes int           // or so many bytes; 0: 64 MiB
 	Linger     time.Duration // or when its first row is so old; 0: 700 ms
 	// Hold is how long rows may wait instead, because whoever reads asks for them first (Flush). It may change at any
@@ -61,7 +61,7 @@ type Options struct {
 
 func (o Options) withDefaults() (Options, error) {
 	if o.BlockRows == 0 {
-		o.BlockRows = 100_000
+		o.BlockRows = 200_000
 	}
 	if o.BlockBytes == 0 {
 		o.BlockBytes = 64 << 20
