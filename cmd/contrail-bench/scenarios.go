@@ -68,6 +68,8 @@ var scenarios = []scenario{
 		true, noPop},
 	{"6a", "hot pull, 32 in a request, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false, noPop},
 	{"6b", "hot pull, 512 asked in a request, 1 KB", pageCache, produceLoad(4, 64, 1024), 512, false, false, noPop},
+	{"6c", "hot pull, 32 in a request, of queues that were sent to in turn, 1 KB", pageCache, produceLoad(16, 1, 1024),
+		32, false, false, noPop},
 	{"6d", "pop 32 and an ack for each, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
 		ackEach},
 	{"6e", "pop 32 and one ack for all, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,

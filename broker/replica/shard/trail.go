@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -80,6 +81,25 @@ func (s *Shard) ReadAt(p []byte, pos int64) error {
 		err = s.letters.gone(err, pos, func(f *kept.File) error { return f.ReadAt(p, pos) })
 	}
 	return err
+}
+
+// ReadSpans fills p with the spans, one after the other; damage as ReadAt.
+func (s *Shard) ReadSpans(p []byte, spans []seglog.Span) error {
+	for len(spans) > 0 {
+		n, err := s.log.ReadSpans(p, spans)
+		if errors.Is(err, seglog.ErrCompacted) { // dead letters outlive their segment
+			n, err = 1, s.ReadAt(p[:spans[0].Size], spans[0].Pos)
+		}
+		if err != nil {
+			s.repairs.damaged(err)
+			return err
+		}
+		for _, span := range spans[:n] {
+			p = p[span.Size:]
+		}
+		spans = spans[n:]
+	}
+	return nil
 }
 
 // Contains finds the entry that holds a position as seglog.Log does; damage as ReadAt.

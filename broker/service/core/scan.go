@@ -136,8 +136,7 @@ func (p *Scan) rowsNext(taken int) int {
 	return rowsAtATime
 }
 
-// copyRows appends the matching ones of p.rows to the body; messages that lie side by side in the log are read in one
-// go.
+// copyRows appends the matching ones of p.rows to the body.
 func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 	rows := p.rows
 	for i := 0; i < len(rows); {
@@ -148,9 +147,6 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 		}
 		j, size := i, 0
 		for j < len(rows) && p.Filter.matches(rows[j].TagHash) && r.Messages+j-i < p.MaxMessages {
-			if j > i && rows[j].Pos != rows[j-1].Pos+int64(rows[j-1].Size) {
-				break
-			}
 			if n := len(*body) + size + int(rows[j].Size); n > p.MaxBytes && (len(*body) > 0 || j > i) {
 				full = true
 				break
@@ -238,10 +234,10 @@ func (p *Scan) skip() {
 
 var ErrMoved = errors.New("what lies at the position is not the message")
 
-// ReadRun appends consecutive messages to the body and checks that each is where its row says.
+// ReadRun appends the messages of the rows to the body and checks that each is where its row says.
 func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) error {
 	at := len(*body)
-	if err := s.ReadBytes(rows[0].Pos, size, body); err != nil {
+	if err := s.readRows(rows, size, body); err != nil {
 		return err
 	}
 	b := *body
@@ -254,8 +250,12 @@ func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) error {
 	return nil
 }
 
-// ReadBytes appends size bytes of the log to the body.
-func (s *Store) ReadBytes(pos int64, size int, body *[]byte) error {
+// readRows appends the messages of the rows, size bytes together, to the body. It does not check them.
+func (s *Store) readRows(rows []queue.Row, size int, body *[]byte) error {
+	spans := make([]seglog.Span, 0, rowsAtATime)
+	for _, row := range rows {
+		spans = append(spans, seglog.Span{Pos: row.Pos, Size: int(row.Size)})
+	}
 	b := *body
 	at := len(b)
 	if cap(b)-at < size {
@@ -263,7 +263,7 @@ func (s *Store) ReadBytes(pos int64, size int, body *[]byte) error {
 	}
 	b = b[:at+size]
 	*body = b
-	if err := s.Shard.ReadAt(b[at:], pos); err != nil {
+	if err := s.Shard.ReadSpans(b[at:], spans); err != nil {
 		*body = b[:at]
 		return err
 	}
@@ -305,7 +305,7 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	for rows := p.rows; len(rows) > 0; {
 		n, size := runOf(rows)
 		from := len(*body)
-		if err := s.ReadBytes(rows[0].Pos, size, body); err != nil {
+		if err := s.readRows(rows[:n], size, body); err != nil {
 			return false, err
 		}
 		p.Looked += size
@@ -321,10 +321,10 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	return false, nil
 }
 
-// runOf is how many rows from the first on lie side by side in the log and are read in one go, and their bytes.
+// runOf is how many rows from the first on are read and evaluated together, and their bytes.
 func runOf(rows []queue.Row) (n, size int) {
 	for n < len(rows) {
-		if n > 0 && (rows[n].Pos != rows[n-1].Pos+int64(rows[n-1].Size) || size+int(rows[n].Size) > evaluateRun) {
+		if n > 0 && size+int(rows[n].Size) > evaluateRun {
 			break
 		}
 		size += int(rows[n].Size)

@@ -211,6 +211,7 @@ func (p *popping) append(t *take, r *core.Run) {
 	} else {
 		*p.body = append(*p.body, r.Body...)
 	}
+	t.lease.Offsets = slices.Grow(t.lease.Offsets, r.Messages)
 	for b := (*p.body)[at:]; len(b) > 0; {
 		v, err := message.Parse(b)
 		if err != nil { // it was parsed when it was read

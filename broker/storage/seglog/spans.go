@@ -1,0 +1,91 @@
+package seglog
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"syscall"
+)
+
+// Span is a range of bytes within one entry's data.
+type Span struct {
+	Pos  int64
+	Size int
+}
+
+const (
+	// spansMax is the most spans that one ReadSpans reads.
+	spansMax = 64
+	// gapMax bytes cost less to copy than another system call does (BenchmarkSpans).
+	gapMax      = 8 << 10
+	windowBytes = 128 << 10 // of a read with gaps
+)
+
+var windows = sync.Pool{New: func() any { return new([windowBytes]byte) }}
+
+// ReadSpans reads the first span, and the following ones that lie close behind it, with one read of the file. It puts
+// them side by side into p, which has room for all spans. Without an error n is at least 1. Like ReadAt it checks no
+// checksums.
+func (l *Log) ReadSpans(p []byte, spans []Span) (n int, err error) {
+	s, err := l.byPos(spans[0].Pos)
+	if err != nil {
+		return 0, err
+	}
+	if err := l.load(s); err != nil {
+		return 0, l.gone(s, err)
+	}
+	var offsets [spansMax]int64
+	n, size := s.locate(spans[:min(len(spans), spansMax)], &offsets)
+	if n == 0 {
+		return 0, ErrUnavailable
+	}
+	length := int(offsets[n-1]-offsets[0]) + spans[n-1].Size
+	into := p[:size]
+	if length > size {
+		window := windows.Get().(*[windowBytes]byte)
+		defer windows.Put(window)
+		into = window[:length]
+	}
+	_, err = s.file().ReadAt(into, offsets[0])
+	if length > size && errors.Is(err, syscall.EIO) { // the bad sector may lie in a gap
+		return l.ReadSpans(p, spans[:1])
+	}
+	if err != nil {
+		return 0, fmt.Errorf("read %d bytes at position %d of %s: %w", length, spans[0].Pos, s.name, l.gone(s, err))
+	}
+	if length > size {
+		for i, span := range spans[:n] {
+			copy(p[:span.Size], into[offsets[i]-offsets[0]:])
+			p = p[span.Size:]
+		}
+	}
+	return n, nil
+}
+
+// locate finds the file offsets of the first n spans, which one read covers. size is their bytes without the gaps.
+func (s *segment) locate(spans []Span, offsets *[spansMax]int64) (n, size int) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	var end, endPos int64 // of the span before
+	for i, span := range spans {
+		at := end
+		if i == 0 || span.Pos != endPos { // local records lie between entries: they take bytes, but no positions
+			at = s.offsetOfLocked(span.Pos)
+		}
+		next := at + int64(span.Size)
+		if span.Pos >= s.mu.endPos || next > int64(s.mu.end) {
+			return i, size
+		}
+		if i > 0 {
+			length := next - offsets[0]
+			gapless := length == int64(size+span.Size)
+			if at < end || at-end > gapMax || !gapless && length > windowBytes {
+				return i, size
+			}
+		}
+		offsets[i] = at
+		end, endPos = next, span.Pos+int64(span.Size)
+		size += span.Size
+	}
+	return len(spans), size
+}
