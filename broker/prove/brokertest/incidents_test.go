@@ -140,8 +140,14 @@ func (s *stage) contrail(args ...string) {
 // Offsets go over messages for many reasons; "consumed" is only what a client got that takes it.
 func TestWhyAMessageWasNotConsumed(t *testing.T) {
 	stages(t, Options{}, func(s *stage) {
-		s.done("produce", "topic=orders", "tag=paid", "count=20")
-		s.done("consume", "topic=orders", "group=billing", "count=20", "instance=billing-1")
+		// A client that shuts down from its handler's last call may not commit that message. The reset would skip it, too.
+		first := s.done("produce", "topic=orders", "tag=paid", "count=20")
+		leave := s.begin("consume", "topic=orders", "group=billing", "instance=billing-1")
+		for _, id := range first {
+			s.explained(id, "billing: consumed by")
+		}
+		leave()
+		s.explained("billing", "Nobody of this group is online.")
 		away := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=away")
 		s.explained(away[0], "billing: not delivered: no member of billing is online")
 		s.contrail("group", "reset-offset", "billing", "--topic", "orders", "--to", "latest", "--yes")
