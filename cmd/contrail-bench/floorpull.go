@@ -20,7 +20,9 @@ type floorPull struct {
 	size int64 // of each message
 }
 
-const floorPulled = 250_000 // messages that all queues have in common
+// floorPulled is the number of messages in each queue. Queues share none: a pull must not find its messages in the
+// processor's cache because another queue has just read them.
+const floorPulled = 250_000
 
 func servePullFloor(listen, dir string) error {
 	s, err := newFloorPull(dir)
@@ -48,7 +50,7 @@ func newFloorPull(dir string) (*floorPull, error) {
 		return nil, err
 	}
 	var b []byte
-	for n := 0; err == nil && n < floorPulled; n += 1000 {
+	for n := 0; err == nil && n < queues*floorPulled; n += 1000 {
 		b = b[:0]
 		for range 1000 {
 			b = append(b, one...)
@@ -77,9 +79,11 @@ func (s *floorPull) serve(conn net.Conn) {
 }
 
 func (s *floorPull) answer(out []byte, f *wire.Frame) ([]byte, error) {
-	var from, n int64
+	var queue, from, n int64
 	for i := range f.Fields {
 		switch string(f.Fields[i].Name) {
+		case "queueId":
+			queue = number(f.Fields[i].Value)
 		case "queueOffset":
 			from = number(f.Fields[i].Value)
 		case "maxMsgNums":
@@ -101,7 +105,7 @@ func (s *floorPull) answer(out []byte, f *wire.Frame) ([]byte, error) {
 		out = append(make([]byte, 0, at+int(n*s.size)), out...)
 	}
 	out = out[:at+int(n*s.size)]
-	_, err := s.file.ReadAt(out[at:], from*s.size)
+	_, err := s.file.ReadAt(out[at:], (queue*floorPulled+from)*s.size)
 	if err != nil {
 		return nil, err
 	}
