@@ -48,7 +48,7 @@ func Backlog(in, out Points, last float64) Onset {
 	}
 	o := Onset{AtMicros: in.at(k), WithinMicros: in.StepMicros, After: slope}
 	if most < n-2*levelMin { // it is as large as it was, or less: it does not grow any more
-		o.UntilMicros = in.at(most)
+		o.UntilMicros = in.at(most + 1)
 	}
 	return o
 }
@@ -78,7 +78,7 @@ func waiting(in, out []float64, last float64) []float64 {
 // bend fits a line that is level until k and rises from there on; misfit is the usual distance from it.
 func bend(y []float64) (k int, slope, misfit float64) {
 	misfit = math.Inf(1)
-	for at := range len(y) - 1 {
+	for at := range len(y) {
 		n, sx, sy, sxx, sxy, syy := float64(len(y)), 0.0, 0.0, 0.0, 0.0, 0.0
 		for i, v := range y {
 			x := float64(max(0, i-at+1)) // what grows within a step is there at its end

@@ -136,6 +136,17 @@ func TestABacklogThatGrewOnce(t *testing.T) {
 	}
 }
 
+// A burst within one step is told with that step, not with the one before it, when nothing had been sent.
+func TestABacklogThatCameAtOnce(t *testing.T) {
+	in := Points{StepMicros: 5 * second, Values: make([]float64, 40)}
+	out := Points{StepMicros: 5 * second, Values: make([]float64, 40)}
+	in.Values[20] = 40
+	want := Onset{AtMicros: 100 * second, WithinMicros: 5 * second, UntilMicros: 105 * second, After: 40}
+	if o := Backlog(in, out, Unknown); o != want {
+		t.Errorf("%+v, want %+v", o, want)
+	}
+}
+
 // What is said of a backlog follows from what its chart shows: nothing waited for a group before it began, and a reset
 // takes messages away.
 func TestTheBacklogOfNow(t *testing.T) {
