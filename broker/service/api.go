@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // SendHeader is what a producer says of one message (or of a batch of them). Slices alias the frame and are not kept.
@@ -103,8 +104,9 @@ type PullResult struct {
 	MinOffset     int64
 	MaxOffset     int64
 	SuggestBroker int64
-	WaitedMicros  int64 // how long the request was held by long polling
-	core.Run            // the messages
+	WaitedMicros  int64      // how long the request was held by long polling
+	core.Run                 // the messages
+	Tail          vfs.Extent // the end of Body as it lies in the log; may be empty
 }
 
 // QueueKey names a queue.

@@ -202,6 +202,7 @@ func (s *Service) try(p *pull) *PullResult {
 		}
 		if r.Messages > 0 {
 			r.Code, r.NextBegin = core.CodeSuccess, p.Next
+			r.Tail = s.store.TailOf(&r.Run)
 			s.delivered(p, r)
 			return r
 		}

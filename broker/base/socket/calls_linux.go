@@ -18,14 +18,17 @@ func read(fd uintptr, b []byte) (int, error) {
 	return int(n), nil
 }
 
-func write(fd uintptr, pieces [][]byte) int {
+func write(fd uintptr, pieces [][]byte, more bool) int {
+	flags := uintptr(syscall.MSG_DONTWAIT | syscall.MSG_NOSIGNAL)
+	if more {
+		flags |= syscall.MSG_MORE
+	}
 	var vector [piecesMax]syscall.Iovec
 	for i, p := range pieces {
 		vector[i] = syscall.Iovec{Base: unsafe.SliceData(p), Len: uint64(len(p))}
 	}
 	m := syscall.Msghdr{Iov: &vector[0], Iovlen: uint64(len(pieces))}
-	n, _, errno := syscall.RawSyscall(syscall.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&m)),
-		syscall.MSG_DONTWAIT|syscall.MSG_NOSIGNAL)
+	n, _, errno := syscall.RawSyscall(syscall.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&m)), flags)
 	if errno != 0 {
 		return 0
 	}

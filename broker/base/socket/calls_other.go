@@ -8,7 +8,7 @@ import "syscall"
 
 func read(fd uintptr, b []byte) (int, error) { return syscall.Read(int(fd), b) }
 
-func write(fd uintptr, pieces [][]byte) (written int) {
+func write(fd uintptr, pieces [][]byte, _ bool) (written int) {
 	for _, p := range pieces {
 		if len(p) == 0 {
 			continue

@@ -79,5 +79,10 @@ const piecesMax = 16
 // TryWrite writes the start of pieces to a socket, and gives the bytes written. Call it within syscall.RawConn.Write.
 // It never waits and reports no error: the ordinary write of the rest does both.
 func TryWrite(fd uintptr, pieces ...[]byte) int {
-	return write(fd, pieces[:min(len(pieces), piecesMax)])
+	return write(fd, pieces[:min(len(pieces), piecesMax)], false)
+}
+
+// TryWriteStart is TryWrite for bytes that the caller's next write continues: the kernel may hold them back until then.
+func TryWriteStart(fd uintptr, pieces ...[]byte) int {
+	return write(fd, pieces[:min(len(pieces), piecesMax)], true)
 }

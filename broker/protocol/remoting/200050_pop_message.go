@@ -5,6 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/pop"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // popMessage: POP_MESSAGE (3442 in the binary form). Header (PopMessageRequestHeader): consumerGroup*, topic*, queueId*
@@ -89,7 +90,7 @@ func (l *later) popped(r *pop.Result) {
 	switch {
 	case l.call.Oneway:
 	case r.Messages > 0:
-		l.c.rpc.Delivery(write, r.Body)
+		l.c.rpc.Delivery(write, r.Body, vfs.Extent{})
 	default:
 		l.c.rpc.ReplyWith(write, r.Body)
 	}

@@ -128,7 +128,7 @@ func (c *conn) pulled(req *service.PullRequest, r *service.PullResult, code, opa
 		return w.End(len(r.Body))
 	}
 	if r.Messages > 0 || r.Code == service.CodePullRetryImmediately { // both are noted
-		c.rpc.Delivery(write, r.Body)
+		c.rpc.Delivery(write, r.Body, r.Tail)
 	} else {
 		c.rpc.ReplyWith(write, r.Body)
 	}

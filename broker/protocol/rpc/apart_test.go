@@ -6,14 +6,21 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // lender answers with as many bytes as it is asked for, which lie in memory that it uses again at once.
-type lender struct{ lent []byte }
+type lender struct {
+	lent []byte
+	// tail gives the end of a body as it lies in a file; nil: none does
+	tail func(body []byte) vfs.Extent
+}
 
 func (l lender) Open(*Conn)  {}
 func (l lender) Flush(*Conn) {}
@@ -21,10 +28,15 @@ func (l lender) Close(*Conn) {}
 func (l lender) Frame(c *Conn, f *wire.Frame) {
 	body := l.lent[:binary.BigEndian.Uint32(f.Body)]
 	fill(body, f.Opaque)
-	c.ReplyWith(func(dst []byte) []byte {
+	head := func(dst []byte) []byte {
 		w := wire.Response(dst, f.Type, f.Opaque, 0, "")
 		return w.End(len(body))
-	}, body)
+	}
+	if l.tail == nil {
+		c.ReplyWith(head, body)
+	} else {
+		c.Delivery(head, body, l.tail(body))
+	}
 	fill(body, -1)
 }
 
@@ -36,9 +48,36 @@ func fill(b []byte, number int32) {
 
 // TestBodiesThatAreLent: answers are whole and in their order, whether a body is written from where it lies, is copied,
 // or is taken by the socket in part, and though its memory is used again.
-func TestBodiesThatAreLent(t *testing.T) {
+func TestBodiesThatAreLent(t *testing.T) { askLender(t, nil) }
+
+// TestBodiesThatEndInAFile: likewise, when all or a part of a body lies in a file, which may be closed by then.
+func TestBodiesThatEndInAFile(t *testing.T) {
+	dir, n := t.TempDir(), 0
+	askLender(t, func(body []byte) vfs.Extent {
+		n++
+		tail := bytes.Clone(body[len(body)-len(body)/(1+n%2):])
+		f, err := vfs.OS{}.Create(filepath.Join(dir, strconv.Itoa(n)))
+		if err == nil {
+			t.Cleanup(func() { f.Close() })
+			_, err = f.WriteAt(tail, 100)
+		}
+		if err == nil {
+			_, err = vfs.ReadLikelyCached(f, tail, 100)
+		}
+		if err != nil {
+			t.Error(err)
+			return vfs.Extent{}
+		}
+		if n%5 == 0 {
+			defer f.Close()
+		}
+		return vfs.ExtentOf(f, 100, len(tail))
+	})
+}
+
+func askLender(t *testing.T, tail func([]byte) vfs.Extent) {
 	sizes := []int{0, 1, apartMin - 1, apartMin, 40_000, 40_000, 700_000, 7, directMax, 3 << 20, 40_000, 40_000}
-	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: lender{make([]byte, 3<<20)},
+	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: lender{make([]byte, 3<<20), tail},
 		Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)

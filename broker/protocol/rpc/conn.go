@@ -13,6 +13,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // Conn is one connection.
@@ -40,6 +41,7 @@ type Conn struct {
 	direct struct {
 		write func(fd uintptr) bool
 		body  []byte
+		tail  vfs.Extent
 		n     int
 	}
 
@@ -50,12 +52,13 @@ type Conn struct {
 }
 
 // Delivery is Reply for answers before whose write Options.BeforeWrite must have been called. It is called here, by who
-// has the answer and outside the connection's lock: others, who only reply, never wait for it.
-func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte) bool {
+// has the answer and outside the connection's lock: others, who only reply, never wait for it. tail is empty, or the
+// end of body as it lies in a file: the socket may take it from there.
+func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte, tail vfs.Extent) bool {
 	if c.s.opts.BeforeWrite != nil {
 		c.s.opts.BeforeWrite()
 	}
-	return c.ReplyWith(f, body)
+	return c.reply(f, body, tail)
 }
 
 // Reply appends an answer: f appends whole frames to its argument. It never blocks; false: the connection is gone.
@@ -64,6 +67,10 @@ func (c *Conn) Reply(f func(dst []byte) []byte) bool { return c.ReplyWith(f, nil
 // ReplyWith is Reply with a last frame whose body f leaves out. A large body is written at once from where it lies,
 // also while the reader is at work: copying it costs more than a write of its own. The caller may reuse it afterwards.
 func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
+	return c.reply(f, body, vfs.Extent{})
+}
+
+func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent) bool {
 	c.mu.Lock()
 	if c.ended {
 		c.mu.Unlock()
@@ -73,7 +80,7 @@ func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
 	c.out = f(c.out)
 	c.hold(len(c.out) - before + len(body))
 	if first && !c.writing && (!c.corked || c.raw != nil && len(body) >= apartMin) {
-		c.writeNow(body)
+		c.writeNow(body, tail)
 	} else {
 		c.out = append(c.out, body...)
 	}
@@ -115,24 +122,24 @@ func (c *Conn) uncork() {
 	c.mu.Lock()
 	c.corked = false
 	if len(c.out) > 0 && !c.writing && !c.ended {
-		c.writeNow(nil)
+		c.writeNow(nil, vfs.Extent{})
 	}
 	c.mu.Unlock()
 }
 
 // writeNow writes what waits, and body behind it, without blocking, which saves waking the writer; the writer does what
 // the socket does not take. mu is held, the writer waits.
-func (c *Conn) writeNow(body []byte) {
+func (c *Conn) writeNow(body []byte, tail vfs.Extent) {
 	if c.raw == nil || len(c.out)+len(body) > directMax {
 		c.out = append(c.out, body...)
 		c.cond.Broadcast()
 		return
 	}
 	d := &c.direct
-	d.body, d.n = body, 0
+	d.body, d.tail, d.n = body, tail, 0
 	_ = c.raw.Write(d.write) // the writer meets the error, or waits for room
 	n := d.n
-	d.body = nil
+	d.body, d.tail = nil, vfs.Extent{}
 	c.s.stats.Writes.Add(1)
 	c.s.stats.BytesOut.Add(int64(n))
 	c.hold(-n)
@@ -149,7 +156,16 @@ func (c *Conn) writeNow(body []byte) {
 
 // writeDirect is direct.write.
 func (c *Conn) writeDirect(fd uintptr) bool {
-	c.direct.n = socket.TryWrite(fd, c.out, c.direct.body)
+	d := &c.direct
+	if d.tail.Len() == 0 {
+		d.n = socket.TryWrite(fd, c.out, d.body)
+		return true
+	}
+	before := d.body[:len(d.body)-d.tail.Len()]
+	d.n = socket.TryWriteStart(fd, c.out, before)
+	if d.n == len(c.out)+len(before) {
+		d.n += d.tail.SendTo(fd)
+	}
 	return true
 }
 

@@ -140,7 +140,7 @@ func (s *stage) contrail(args ...string) {
 // Offsets go over messages for many reasons; "consumed" is only what a client got that takes it.
 func TestWhyAMessageWasNotConsumed(t *testing.T) {
 	stages(t, Options{}, func(s *stage) {
-		// A client that shuts down from its handler's last call may not commit that message. The reset would skip it, too.
+		// A client that shuts down at its last message may not commit it. The reset would skip that one, too.
 		first := s.done("produce", "topic=orders", "tag=paid", "count=20")
 		leave := s.begin("consume", "topic=orders", "group=billing", "instance=billing-1")
 		for _, id := range first {

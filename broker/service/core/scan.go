@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // Limits of one scan.
@@ -46,6 +47,28 @@ type Run struct {
 	Messages int
 	Body     []byte
 	buffer   *[]byte
+	tail     seglog.Span // the end of Body that lies in the log in one piece, as Scan left it
+}
+
+// tailMin bytes cost less to copy into a socket than another system call does.
+const tailMin = 16 << 10
+
+// TailOf is the end of a run that Scan has just made, as it lies in the log; empty when that is not worth knowing.
+func (s *Store) TailOf(r *Run) vfs.Extent {
+	if r.tail.Size < tailMin {
+		return vfs.Extent{}
+	}
+	return s.Shard.Log().Extent(r.tail)
+}
+
+// tailOf is the last rows that lie side by side in the log.
+func tailOf(rows []queue.Row) seglog.Span {
+	last := len(rows) - 1
+	tail := seglog.Span{Pos: rows[last].Pos, Size: int(rows[last].Size)}
+	for i := last - 1; i >= 0 && rows[i].Pos+int64(rows[i].Size) == tail.Pos; i-- {
+		tail = seglog.Span{Pos: rows[i].Pos, Size: tail.Size + int(rows[i].Size)}
+	}
+	return tail
 }
 
 // Release gives the body's memory back, which must not be used after it.
@@ -162,6 +185,10 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 			return false, err
 		}
 		p.take(r, body, from, j-i)
+		r.tail = seglog.Span{}
+		if r.Messages-some == j-i { // else take has moved messages
+			r.tail = tailOf(rows[i:j])
+		}
 		full = full && r.Messages-some == j-i // else there is room again
 		i = j
 		if full || r.Messages >= p.MaxMessages {

@@ -1,6 +1,10 @@
 package queue
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
 
 // A reader of rows of a sidecar asks for the following ones next. So they are read in blocks, and the last blocks of
 // all sidecars stay in memory.
@@ -26,13 +30,13 @@ func (s *sidecar) read(b []byte, at int64) (int, error) {
 	begin := sidecarHeader + number*int64(len(rowBlocks[0].data))
 	k := &rowBlocks[(uint64(number)+31*s.seq)%blocksKept]
 	if len(b) < blockMin*rowBytes || !k.mu.TryLock() { // the lock's holder may wait for the disk
-		return s.file.ReadAt(b, at)
+		return vfs.ReadLikelyCached(s.file, b, at)
 	}
 	defer k.mu.Unlock()
 	rows := k.data[:min(int64(len(k.data)), s.rowsEnd-begin)]
 	if k.of != s || k.at != begin {
 		k.of = nil
-		_, err := s.file.ReadAt(rows, begin)
+		_, err := vfs.ReadLikelyCached(s.file, rows, begin)
 		if err != nil {
 			return 0, err
 		}

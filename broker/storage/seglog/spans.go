@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"syscall"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // Span is a range of bytes within one entry's data.
@@ -46,7 +48,7 @@ func (l *Log) ReadSpans(p []byte, spans []Span) (n int, err error) {
 		defer windows.Put(window)
 		into = window[:length]
 	}
-	_, err = s.file().ReadAt(into, offsets[0])
+	_, err = vfs.ReadLikelyCached(s.file(), into, offsets[0])
 	if length > size && errors.Is(err, syscall.EIO) { // the bad sector may lie in a gap
 		return l.ReadSpans(p, spans[:1])
 	}
@@ -88,4 +90,18 @@ func (s *segment) locate(spans []Span, offsets *[spansMax]int64) (n, size int) {
 		size += span.Size
 	}
 	return len(spans), size
+}
+
+// Extent names a span of a committed entry that was just read, for a socket. It is empty when the span is not on this
+// disk.
+func (l *Log) Extent(span Span) vfs.Extent {
+	s, err := l.byPos(span.Pos)
+	if err != nil || l.load(s) != nil {
+		return vfs.Extent{}
+	}
+	var offsets [spansMax]int64
+	if n, _ := s.locate([]Span{span}, &offsets); n == 0 {
+		return vfs.Extent{}
+	}
+	return vfs.ExtentOf(s.file(), offsets[0], span.Size)
 }

@@ -51,7 +51,10 @@ func (OS) Open(name string) (File, error) { return openOS(name, os.O_RDWR) }
 func (OS) OpenRead(name string) (File, error) { return openOS(name, os.O_RDONLY) }
 
 func openOS(name string, flag int) (File, error) {
-	f, err := os.OpenFile(name, flag, 0o640)
+	f, err := os.OpenFile(name, flag|noAccessTime, 0o640)
+	if noAccessTime != 0 && errors.Is(err, unix.EPERM) { // only a file's owner may ask for it
+		f, err = os.OpenFile(name, flag, 0o640)
+	}
 	if err != nil {
 		return nil, err
 	}

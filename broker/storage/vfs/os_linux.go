@@ -7,6 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// noAccessTime keeps a read from writing the inode, which may wait for the file system's journal.
+const noAccessTime = unix.O_NOATIME
+
 func (f osFile) Sync() error {
 	for {
 		if err := unix.Fdatasync(int(f.Fd())); !errors.Is(err, unix.EINTR) {

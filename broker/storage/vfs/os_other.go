@@ -6,6 +6,8 @@ import "golang.org/x/sys/unix"
 
 // Other systems than Linux are for development: what they have in common is enough there.
 
+const noAccessTime = 0
+
 // Sync is F_FULLFSYNC on macOS: its fsync leaves the data in the disk's cache.
 func (f osFile) Sync() error { return f.File.Sync() }
 
