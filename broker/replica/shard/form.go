@@ -26,7 +26,8 @@ type inflightEntry struct {
 	payload  []byte
 	batches  []*Batch
 	commands []command
-	formed   int64 // µs
+	later    []func() // see Batch.Later
+	formed   int64    // µs
 	keys     []uint64
 	alone    bool  // nothing is proposed behind it before it was applied
 	ticks    int   // since this member stepped down
@@ -381,8 +382,14 @@ func (s *former) finish(p *inflightEntry, err error) {
 	p.keys = p.keys[:0]
 	s.lites.done(p.batches)
 	for _, b := range p.batches {
+		b.later = &p.later
 		s.answer(b, err)
 	}
+	for _, f := range p.later {
+		f()
+	}
+	clear(p.later)
+	p.later = p.later[:0]
 	for _, c := range p.commands {
 		s.guarded.answerCommand(c, err)
 	}

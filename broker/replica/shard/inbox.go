@@ -52,6 +52,16 @@ type Batch struct {
 	Proposal *Proposal // what it rests on; nil: nothing
 	Err      error     // why nothing was stored
 	Done     func(*Batch)
+	later    *[]func() // of its entry, while Done runs; nil: it is answered alone
+}
+
+// Later calls f when the other batches of the same entry are done, too. Only Done may call it.
+func (b *Batch) Later(f func()) {
+	if b.later == nil {
+		f()
+		return
+	}
+	*b.later = append(*b.later, f)
 }
 
 // Item is one message of a batch.
@@ -110,6 +120,7 @@ type inbox struct {
 
 // Submit hands b over; b.Done is called exactly once, perhaps at once.
 func (s *Shard) Submit(b *Batch) {
+	b.later = nil
 	in := &s.inbox
 	in.mu.Lock()
 	switch {

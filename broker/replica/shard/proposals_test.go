@@ -188,3 +188,25 @@ func TestNothingIsDecidedWithoutItsMessage(t *testing.T) {
 		t.Errorf("in the topic that was made again: %v, %d messages", ends, stored)
 	}
 }
+
+// What Done leaves for later runs when all of its entry are done; for a refused proposal, at once.
+func TestLaterFollowsAllOfAnEntry(t *testing.T) {
+	n := newTrio(t, 1, 2, 3)
+	m := n.members[n.led()]
+	c := &counting{n: n}
+	var order []string
+	submit := func(name string, key uint64, limit int64) {
+		c.add(m, name, key, limit).Done = func(b *Batch) {
+			order = append(order, name)
+			b.Later(func() { order = append(order, name+" later") })
+		}
+	}
+	submit("a", 1, 1)
+	submit("b", 2, 1)
+	n.run(10)
+	submit("refused", 3, 0)
+	n.run(10)
+	if got := fmt.Sprint(order); got != "[a b a later b later refused refused later]" {
+		t.Error(got)
+	}
+}

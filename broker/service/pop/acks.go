@@ -399,9 +399,10 @@ func (s *Service) lowOf(k delivery.Key) int64 {
 // settle has recorded what a client says of messages of one queue. What was done before is answered at once; a refusal
 // comes when it is certain that this member leads.
 func (s *Service) settle(k delivery.Key, all []settle) {
-	asked, waiting := make([]*delivery.Settle, len(all)), make([]*settle, 0, len(all))
+	asked := make([]*delivery.Settle, 0, messagesMax)
+	waiting := make([]*settle, 0, messagesMax)
 	for i := range all {
-		asked[i] = &all[i].Settle
+		asked = append(asked, &all[i].Settle)
 	}
 	s.store.Deliveries.Again(k, s.lowOf(k), asked)
 	var again []*settle
@@ -414,7 +415,7 @@ func (s *Service) settle(k delivery.Key, all []settle) {
 	}
 	if len(again) > 0 {
 		s.store.Out.Answered(k.Group, time.Now().UnixMilli()) // too late, and yet a sign of life
-		s.answer(again)
+		s.answer(again, atOnce)
 	}
 	if len(waiting) == 0 {
 		return
@@ -426,7 +427,7 @@ func (s *Service) settle(k delivery.Key, all []settle) {
 		for _, e := range waiting {
 			e.Err = errTooMany
 		}
-		s.answer(waiting)
+		s.answer(waiting, atOnce)
 		return
 	}
 	q := g.queues[k]
@@ -447,9 +448,9 @@ func (s *Service) settle(k delivery.Key, all []settle) {
 	}
 }
 
-// answer tells what came of something, and who waits for more than one answer that these are all for now.
-func (s *Service) answer(all []*settle) {
-	var flushes map[*core.Client]func()
+// answer gives each settle its outcome. Then it hands the clients' flushes to run.
+func (s *Service) answer(all []*settle, run func(flush func())) {
+	flushes := make([]func(), 0, 8)
 	var last *core.Client
 	for _, e := range all {
 		from, flush := e.from, e.flush
@@ -459,16 +460,16 @@ func (s *Service) answer(all []*settle) {
 			e.done(e.AtMillis, e.Err)
 		}
 		if flush != nil && from != last {
-			if flushes == nil {
-				flushes = map[*core.Client]func(){}
-			}
-			flushes[from], last = flush, from
+			flushes = append(flushes, flush)
+			last = from
 		}
 	}
-	for _, flush := range flushes { // one write for all that a connection is told
-		flush()
+	for _, flush := range flushes { // a client's first flush writes all its answers; the others find nothing
+		run(flush)
 	}
 }
+
+func atOnce(f func()) { f() }
 
 // proposeSettles makes a proposal of what will wait when it is formed.
 func (s *Service) proposeSettles(k delivery.Key) {
@@ -488,7 +489,7 @@ func (s *Service) proposeSettles(k delivery.Key) {
 		if taken == nil && b.Err != nil { // it was not looked at: what waits is answered as it is
 			taken = s.settling.take(k)
 		}
-		s.settled(k, taken, b.Err)
+		s.settled(k, taken, b)
 	}})
 }
 
@@ -508,7 +509,8 @@ func (g *settling) take(k delivery.Key) []*settle {
 
 // settled answers what a proposal took, and has the next proposal take what came meanwhile. The answers come first: who
 // asks again asks a state that has all of it.
-func (s *Service) settled(k delivery.Key, taken []*settle, err error) {
+func (s *Service) settled(k delivery.Key, taken []*settle, b *shard.Batch) {
+	err := b.Err
 	if len(taken) > 0 && err == nil {
 		s.store.Out.Answered(k.Group, time.Now().UnixMilli())
 	}
@@ -533,7 +535,7 @@ func (s *Service) settled(k delivery.Key, taken []*settle, err error) {
 		c.Acks.Add(acks)
 		c.Leases.Add(leases)
 	}
-	s.answer(taken)
+	s.answer(taken, b.Later)
 	g := &s.settling
 	g.mu.Lock()
 	q := g.queues[k]

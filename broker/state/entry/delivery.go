@@ -54,6 +54,7 @@ func (r *PopLease) sparse() bool {
 // AppendPopLease appends r's binary form, a KindPopLease body: bits 1, queue 4, from 8, next 8, pop 8, invisible 8,
 // messages 2, group, topic, client, attempt and, if it is sparse, offset-from 4 of each message.
 func AppendPopLease(dst []byte, r *PopLease) []byte {
+	dst = slices.Grow(dst, popLeaseSize+4*2+len(r.Group)+len(r.Topic)+len(r.Client)+len(r.Attempt))
 	bits := byte(0)
 	if r.Order {
 		bits |= leaseOrder
