@@ -25,6 +25,7 @@ type direct struct {
 	header      service.SendHeader
 	members     []*Member // as of this read; nil: not asked for yet
 	began       time.Time // likewise
+	reads       uint64    // counts them
 	routes      map[string]*topicRoute
 	callers     map[callerKey]*caller
 	last        *caller
@@ -71,6 +72,7 @@ func (s *Server) direct(c *h2.Conn) h2.Direct {
 func (d *direct) Call(r *h2.Request) bool {
 	if d.members == nil {
 		d.members, d.began = d.s.o.Members(), time.Now()
+		d.reads++
 	}
 	switch r.Path {
 	case sendPath:

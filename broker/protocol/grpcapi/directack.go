@@ -290,7 +290,7 @@ func (k *ackCall) append(dst []byte) []byte {
 		n := protowire.SizeTag(ackEntryID) + protowire.SizeBytes(len(e.id)) +
 			protowire.SizeTag(ackEntryReceipt) + protowire.SizeBytes(len(e.receipt)) +
 			protowire.SizeTag(ackedEntryStatus) + protowire.SizeBytes(len(st))
-		dst = protowire.AppendVarint(protowire.AppendTag(dst, ackedEntry, protowire.BytesType), uint64(n))
+		dst = appendSize(dst, ackedEntry, n)
 		dst = appendMessage(dst, ackEntryID, e.id)
 		dst = appendMessage(dst, ackEntryReceipt, e.receipt)
 		dst = appendMessage(dst, ackedEntryStatus, st)

@@ -20,7 +20,7 @@ import (
 )
 
 // receiveCall is a ReceiveMessage on its way. Reading is not the connection's reader's work, which may have to wait for
-// the disk; who has the messages answers.
+// the disk; the goroutine that has the messages answers.
 type receiveCall struct {
 	s       *Server
 	conn    *h2.Conn
@@ -236,7 +236,7 @@ func (l *receiving) remove(k *receiveCall) {
 	delete(l.all, k)
 }
 
-// stop answers all who wait: the node stops.
+// stop answers all waiting calls: the node stops.
 func (l *receiving) stop() {
 	l.mu.Lock()
 	l.over = true

@@ -50,6 +50,7 @@ type encoder struct {
 	sys  []byte // its SystemProperties
 	part []byte // a message within one of these
 	said properties
+	mute []byte // the end of an earlier message's properties, of which clients get nothing
 
 	topicName string
 	topicPart []byte // its Resource
@@ -89,8 +90,7 @@ const (
 func (e *encoder) add(v message.View, d *delivered) {
 	head, body := e.message(v, d)
 	at := len(e.out)
-	b := protowire.AppendTag(h2.BeginMessage(e.out), answeredMessage, protowire.BytesType)
-	b = protowire.AppendVarint(b, uint64(len(head)+len(body)))
+	b := appendSize(h2.BeginMessage(e.out), answeredMessage, len(head)+len(body))
 	e.out = append(append(b, head...), body...)
 	h2.EndMessage(e.out, at)
 }
@@ -141,14 +141,7 @@ type delivered struct {
 func (e *encoder) message(v message.View, d *delivered) (head, body []byte) {
 	e.head, e.sys, e.said = e.head[:0], e.sys[:0], properties{kind: pb.MessageType_NORMAL}
 	e.topic(v.Topic())
-	for run := v.Properties(); ; {
-		name, value, rest, ok := message.NextProperty(run)
-		if !ok {
-			break
-		}
-		run = rest
-		e.property(name, value)
-	}
+	e.properties(v.Properties())
 	if v.SysFlag()&message.FlagTxMask != 0 {
 		e.said.kind = pb.MessageType_TRANSACTION
 	}
@@ -167,10 +160,9 @@ func (e *encoder) message(v message.View, d *delivered) (head, body []byte) {
 		e.shared, e.sharedPart = is, is.append(e.sharedPart[:0])
 	}
 	e.sys = append(e.sys, e.sharedPart...)
-	e.head = protowire.AppendBytes(protowire.AppendTag(e.head, messageSystemProperties, protowire.BytesType), e.sys)
+	e.head = appendMessage(e.head, messageSystemProperties, e.sys)
 	if len(body) > 0 {
-		e.head = protowire.AppendTag(e.head, messageBody, protowire.BytesType)
-		e.head = protowire.AppendVarint(e.head, uint64(len(body)))
+		e.head = appendSize(e.head, messageBody, len(body))
 	}
 	return e.head, body
 }
@@ -187,6 +179,38 @@ func (e *encoder) topic(name []byte) {
 		e.topicPart = appendText(e.topicPart, resourceName, []byte(r.Name))
 	}
 	e.head = appendMessage(e.head, messageTopic, e.topicPart)
+}
+
+// properties takes those of a stored message. The broker ends them all alike, so a known end is not parsed again.
+func (e *encoder) properties(all []byte) {
+	run, known := bytes.CutSuffix(all, e.mute)
+	if !known || len(e.mute) == 0 || len(run) == 0 || run[len(run)-1] != message.ValueEnd {
+		run, known = all, false
+	}
+	mute := run
+	for len(run) > 0 {
+		name, value, rest, ok := message.NextProperty(run)
+		if !ok {
+			break
+		}
+		run = rest
+		if !isMute(name) {
+			e.property(name, value)
+			mute = run
+		}
+	}
+	if !known {
+		e.mute = append(e.mute[:0], mute...)
+	}
+}
+
+// isMute knows the usual properties that clients do not get.
+func isMute(name []byte) bool {
+	switch string(name) {
+	case message.PropCluster, message.PropMsgRegion, message.PropTraceOn, message.PropProducerGroup:
+		return true
+	}
+	return false
 }
 
 // property takes one property of a stored message; the last of equal names wins.
@@ -206,8 +230,6 @@ func (e *encoder) property(name, value []byte) {
 		return
 	case propBornHost:
 		p.bornHost = value
-		return
-	case message.PropCluster, message.PropMsgRegion, message.PropTraceOn: // all messages have them
 		return
 	case message.PropShardingKey:
 		p.group = value
@@ -285,7 +307,8 @@ func (e *encoder) told(v message.View) {
 
 // digest lets the client see that a body came as it was sent.
 func (e *encoder) digest(body []byte, crc bool) {
-	kind, text := pb.DigestType_MD5, e.part[:0]
+	var room [2 * md5.Size]byte
+	kind, text := pb.DigestType_MD5, room[:0]
 	if crc {
 		var sum [4]byte
 		binary.BigEndian.PutUint32(sum[:], checksum.IEEE(body))
@@ -297,11 +320,10 @@ func (e *encoder) digest(body []byte, crc bool) {
 		sum := md5.Sum(body)
 		text = appendHex(text, sum[:])
 	}
-	e.sys = protowire.AppendTag(e.sys, systemBodyDigest, protowire.BytesType)
-	// the type's number is one byte
-	e.sys = protowire.AppendVarint(e.sys,
-		uint64(protowire.SizeTag(digestType)+1+protowire.SizeTag(digestChecksum)+protowire.SizeBytes(len(text))))
-	e.sys = appendText(appendNumber(e.sys, digestType, int64(kind)), digestChecksum, text)
+	e.sys = append(append(e.sys, // each tag, size and number has one byte
+		byte(protowire.EncodeTag(systemBodyDigest, protowire.BytesType)), byte(4+len(text)),
+		byte(protowire.EncodeTag(digestType, protowire.VarintType)), byte(kind),
+		byte(protowire.EncodeTag(digestChecksum, protowire.BytesType)), byte(len(text))), text...)
 }
 
 func (s *shared) append(dst []byte) []byte {
@@ -343,7 +365,7 @@ func appendTime(dst []byte, field protowire.Number, ms int64) []byte {
 	if rest < 0 { // nanos count forward
 		seconds, rest = seconds-1, rest+1000
 	}
-	dst = append(protowire.AppendTag(dst, field, protowire.BytesType), 0) // two numbers: their size is one byte
+	dst = appendSize(dst, field, 0) // two numbers: their size is one byte
 	at := len(dst)
 	if seconds != 0 {
 		dst = appendNumber(dst, timeSeconds, seconds)
@@ -356,21 +378,25 @@ func appendTime(dst []byte, field protowire.Number, ms int64) []byte {
 }
 
 func appendNumber(dst []byte, field protowire.Number, n int64) []byte {
-	return appendVarint(appendVarint(dst, protowire.EncodeTag(field, protowire.VarintType)), uint64(n))
+	return appendVarint(appendVarint(dst, uint64(field)<<3|uint64(protowire.VarintType)), uint64(n))
 }
 
 // appendMessage appends a message, or bytes.
 func appendMessage(dst []byte, field protowire.Number, m []byte) []byte {
-	dst = appendVarint(appendVarint(dst, protowire.EncodeTag(field, protowire.BytesType)), uint64(len(m)))
-	return append(dst, m...)
+	return append(appendSize(dst, field, len(m)), m...)
 }
 
-// appendVarint is small enough to be inlined: most numbers have one byte or two.
+// appendSize begins a field of size bytes.
+func appendSize(dst []byte, field protowire.Number, size int) []byte {
+	return appendVarint(appendVarint(dst, uint64(field)<<3|uint64(protowire.BytesType)), uint64(size))
+}
+
+// appendVarint is protowire.AppendVarint, small enough to be inlined.
 func appendVarint(dst []byte, n uint64) []byte {
-	if n < 1<<7 {
-		return append(dst, byte(n))
+	for ; n >= 0x80; n >>= 7 {
+		dst = append(dst, byte(n)|0x80)
 	}
-	return protowire.AppendVarint(dst, n)
+	return append(dst, byte(n))
 }
 
 // appendText appends a string. Those of protobuf are UTF-8, those of remoting clients may be anything: a client could

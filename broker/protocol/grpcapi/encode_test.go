@@ -221,3 +221,28 @@ func FuzzStoredMessage(f *testing.F) {
 		}
 	})
 }
+
+// FuzzEncoderForgets: a message is encoded alike, whatever was encoded before it.
+func FuzzEncoderForgets(f *testing.F) {
+	const end = "PGROUP\x01g\x02CLUSTER\x01c\x02"
+	for _, next := range []string{"TAGS\x01b\x02" + end, end, "TAGS\x01b" + end, "my" + end, "x\x02" + end,
+		"TAGS\x01b\x02" + end + "mine\x011", end + "TAGS\x01b\x02" + end} {
+		f.Add([]byte("TAGS\x01a\x02"+end), []byte(next))
+		f.Add([]byte(next), []byte("TAGS\x01a\x02"+end))
+	}
+	f.Fuzz(func(t *testing.T, first, next []byte) {
+		if max(len(first), len(next)) >= message.MaxProperties {
+			return
+		}
+		with := func(properties []byte) message.View {
+			return message.Append(nil, &message.Draft{Topic: []byte("orders"), Properties: properties})
+		}
+		var used, fresh encoder
+		used.message(with(first), nil)
+		got, _ := used.message(with(next), nil)
+		want, _ := fresh.message(with(next), nil)
+		if !bytes.Equal(got, want) {
+			t.Fatalf("%q after %q is %q, alone %q", next, first, got, want)
+		}
+	})
+}

@@ -2,6 +2,7 @@ package grpcapi
 
 import (
 	"bytes"
+	"encoding/binary"
 	"unicode/utf8"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -28,6 +29,13 @@ type sendRequest struct {
 // malformed.
 func fields(b []byte, f func(field protowire.Number, text []byte, n uint64) bool) bool {
 	for len(b) > 0 {
+		if field, text := shortField(b); text != nil {
+			if !f(field, text, 0) {
+				return false
+			}
+			b = b[2+len(text):]
+			continue
+		}
 		field, kind, n := protowire.ConsumeTag(b)
 		if n < 0 {
 			return false
@@ -52,6 +60,14 @@ func fields(b []byte, f func(field protowire.Number, text []byte, n uint64) bool
 		b = b[n:]
 	}
 	return true
+}
+
+// shortField is the first field of b if it has bytes, and one byte each for tag and size; else text is nil.
+func shortField(b []byte) (field protowire.Number, text []byte) {
+	if len(b) < 2 || b[0]&0x87 != byte(protowire.BytesType) || b[0] < 8 || b[1] >= 0x80 || int(b[1]) > len(b)-2 {
+		return 0, nil
+	}
+	return protowire.Number(b[0] >> 3), b[2 : 2+int(b[1])]
 }
 
 // once sets a field; false: it was set already. protobuf merges such fields.
@@ -205,6 +221,12 @@ func (p *sendRequest) propertiesFine() bool {
 
 // clean says whether a text is UTF-8 without control characters.
 func clean(b []byte) bool {
+	const each = 0x0101010101010101
+	for ; len(b) >= 8; b = b[8:] { // over ASCII from 0x20 to 0x7E: nothing else leaves all top bits clear
+		if word := binary.LittleEndian.Uint64(b); ((word-' '*each)|(word+each)|word)&(0x80*each) != 0 {
+			break
+		}
+	}
 	for _, c := range b {
 		if c >= utf8.RuneSelf {
 			return utf8.Valid(b) && !hasControl(string(b))

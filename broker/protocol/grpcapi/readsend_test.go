@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/proto"
@@ -132,4 +133,19 @@ func FuzzSendRequest(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte) { sameAsTheLongWay(t, b) })
+}
+
+// TestEachByteOfATextIsLookedAt: wherever it stands in a word of eight.
+func TestEachByteOfATextIsLookedAt(t *testing.T) {
+	for _, around := range []string{"                   ", "~~~~~~~~~~~~~~~~~~~", "order-订单-number-é"} {
+		for at := range len(around) {
+			for c := range 256 {
+				text := []byte(around)
+				text[at] = byte(c)
+				if want := utf8.Valid(text) && !hasControl(string(text)); clean(text) != want {
+					t.Fatalf("%q is clean: %t, expected %t", text, !want, want)
+				}
+			}
+		}
+	}
 }
