@@ -40,9 +40,9 @@ const (
 func grpcCommand() *cobra.Command {
 	var s grpcRun
 	c := &cobra.Command{
-		Use: "grpc", Short: "RocketMQ 5's protocol, page cache, 1 KB: unary sends of 4 connections with 64 in flight beside a bare gRPC server; receive 32 and one ack for all",
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return s.run(cmd.OutOrStdout()) },
+		Use: "grpc [g2 g3 g4 g5]", Short: "RocketMQ 5's protocol, page cache, 1 KB: unary sends of 4 connections with 64 in flight beside a bare gRPC server; receive 32 and one ack for all",
+		Args: cobra.OnlyValidArgs, ValidArgs: []string{"g1", "g2", "g3", "g4", "g5"},
+		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd.OutOrStdout(), args) },
 	}
 	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure")
 	c.Flags().StringVar(&s.before, "before", "", "another version of it to compare with")
@@ -60,7 +60,8 @@ func grpcCommand() *cobra.Command {
 	return c
 }
 
-func (s *grpcRun) run(out io.Writer) error {
+// run measures sends and the named rows; without names, all.
+func (s *grpcRun) run(out io.Writer, names []string) error {
 	if s.peer != "" && (s.peerPID == 0 || s.peerBroker == "") {
 		return errors.New("--peer needs --peer-pid and --peer-broker")
 	}
@@ -78,7 +79,9 @@ func (s *grpcRun) run(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	rows := grpcRows()
+	rows := slices.DeleteFunc(grpcRows(), func(r *grpcRow) bool {
+		return len(names) > 0 && r.Scenario != "g1" && !slices.Contains(names, r.Scenario)
+	})
 	for _, r := range rows {
 		for _, t := range targets {
 			r.order = append(r.order, t.name)
@@ -90,15 +93,21 @@ func (s *grpcRun) run(out io.Writer) error {
 			return err
 		}
 	}
-	send := &rows[0].row
+	named := map[string]*grpcRow{}
 	for _, r := range rows {
 		r.print(out)
+		named[r.Scenario] = r
 	}
-	for _, r := range rows[1:] {
-		for _, name := range send.order {
-			v := ratios(r.Windows[name], send.Windows[name], cpu)
-			fmt.Fprintf(out, "  %s of %s: a received and acknowledged message / a sent one: %.2f [%.2f..%.2f] of the CPU\n",
-				r.Scenario, name, median(v), slices.Min(v), slices.Max(v))
+	fmt.Fprintln(out, "\nCPU of a received and acknowledged message / of a sent one")
+	for _, pair := range [][2]string{{"g4", "g1"}, {"g2", "g5"}, {"g2", "g1"}, {"g3", "g1"}} {
+		received, sent := named[pair[0]], named[pair[1]]
+		if received == nil || sent == nil {
+			continue
+		}
+		for _, name := range sent.order {
+			v := ratios(received.Windows[name], sent.Windows[name], cpu)
+			fmt.Fprintf(out, "  %s / %s of %s: %.2f [%.2f..%.2f]\n", pair[0], pair[1], name, median(v), slices.Min(v),
+				slices.Max(v))
 		}
 	}
 	return nil
@@ -116,13 +125,15 @@ func grpcRows() []*grpcRow {
 		return &grpcRow{row{Scenario: name, Text: text, Windows: map[string][]window{}}, load}
 	}
 	return []*grpcRow{
-		of("g1", "gRPC send, page cache: 4 connections, 64 in flight each, 1 KB", grpcSend),
+		of("g1", "gRPC send, page cache: 4 connections, 64 in flight each, 1 KB",
+			func(l *grpcLoad) { grpcSend(l, grpcInFlight) }),
 		of("g2", "gRPC receive 32 and one ack for all, of what was sent before, 4 calls in flight each",
 			func(l *grpcLoad) { grpcReceive(l, grpcReceivers, ackTogether) }),
 		of("g3", "the same with an ack for each message, as push consumers do",
 			func(l *grpcLoad) { grpcReceive(l, grpcReceivers, ackSingly) }),
 		of("g4", "as g2, with as many calls in flight as sends have",
 			func(l *grpcLoad) { grpcReceive(l, grpcInFlight, ackTogether) }),
+		of("g5", "as g1, with as few calls in flight as g2 has", func(l *grpcLoad) { grpcSend(l, grpcReceivers) }),
 	}
 }
 
@@ -342,13 +353,13 @@ func (l *grpcLoad) count(n int, took time.Duration, err error) bool {
 	return true
 }
 
-func grpcSend(l *grpcLoad) {
+func grpcSend(l *grpcLoad, inFlight int) {
 	body := make([]byte, 1024)
 	for i := range body {
 		body[i] = byte('a' + i%26)
 	}
 	topic := &pb.Resource{Name: grpcTopic}
-	l.each(grpcInFlight, func(ctx context.Context, c pb.MessagingServiceClient) (int, error) {
+	l.each(inFlight, func(ctx context.Context, c pb.MessagingServiceClient) (int, error) {
 		r, err := c.SendMessage(ctx,
 			&pb.SendMessageRequest{Messages: []*pb.Message{{Topic: topic, Body: body,
 				SystemProperties: &pb.SystemProperties{
