@@ -25,7 +25,6 @@ type direct struct {
 	header      service.SendHeader
 	members     []*Member // as of this read; nil: not asked for yet
 	began       time.Time // likewise
-	reads       uint64    // counts them
 	routes      map[string]*topicRoute
 	callers     map[callerKey]*caller
 	last        *caller
@@ -72,7 +71,6 @@ func (s *Server) direct(c *h2.Conn) h2.Direct {
 func (d *direct) Call(r *h2.Request) bool {
 	if d.members == nil {
 		d.members, d.began = d.s.o.Members(), time.Now()
-		d.reads++
 	}
 	switch r.Path {
 	case sendPath:

@@ -253,32 +253,3 @@ func FuzzAckRequest(f *testing.F) {
 		}
 	})
 }
-
-// TestMessagesThatArriveTogetherShareAQueue: up to a receive's worth of them. All queues get about as many.
-func TestMessagesThatArriveTogetherShareAQueue(t *testing.T) {
-	places := []place{{m: &Member{}, queues: 2}, {m: &Member{}, queues: 2}}
-	type target struct {
-		m     *Member
-		queue int32
-	}
-	const runs = 4000
-	for _, together := range []int{1, queueRunMax, runs * queueRunMax} {
-		var run queueRun
-		var last target
-		got, length := map[target]int{}, min(together, queueRunMax)
-		for i := range runs * length {
-			p, queue := run.next(places, uint64(1+i/together))
-			to := target{p.m, queue}
-			if i%length > 0 && to != last {
-				t.Fatalf("%d in a read: message %d goes to another queue than the one before", together, i)
-			}
-			last = to
-			got[to]++
-		}
-		for _, n := range got {
-			if len(got) != 4 || n < runs*length/5 { // seven standard deviations below a quarter
-				t.Fatalf("%d in a read: %v", together, got)
-			}
-		}
-	}
-}

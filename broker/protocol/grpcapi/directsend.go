@@ -22,28 +22,6 @@ type topicRoute struct {
 	catalogs     []uint64 // their versions
 	normal, fifo []place  // nil: the topic does not take the type
 	maxBody      int
-	run          queueRun
-}
-
-// queueRun is the queue for a topic's next messages without a message group. Messages that arrive together go to one
-// queue: they lie side by side in the log, and a consumer's answer takes one read. Each read of the connection draws
-// a new queue, so messages that come one by one go to all queues.
-type queueRun struct {
-	read  uint64 // direct.reads when it was drawn
-	left  int    // messages
-	place place
-	queue int32
-}
-
-const queueRunMax = 32 // messages: one receive
-
-func (r *queueRun) next(places []place, read uint64) (place, int32) {
-	if r.read != read || r.left == 0 {
-		p := places[rand.IntN(len(places))]
-		*r = queueRun{read: read, left: queueRunMax, place: p, queue: rand.Int32N(p.queues)}
-	}
-	r.left--
-	return r.place, r.queue
 }
 
 // sendBatch is the messages of one read for a broker group.
@@ -98,7 +76,8 @@ func (d *direct) send(r *h2.Request) bool {
 	if g := d.sendRequest.group; len(g) > 0 {
 		p, d.header.QueueID = hashed(places, string(g))
 	} else {
-		p, d.header.QueueID = w.run.next(places, d.reads)
+		p = places[rand.IntN(len(places))]
+		d.header.QueueID = rand.Int32N(p.queues)
 	}
 	if !p.m.Service.Leads() {
 		return false
