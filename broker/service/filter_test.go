@@ -93,7 +93,7 @@ func TestWrongExpressions(t *testing.T) {
 func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
 	var noted []core.Delivery
 	s := open(t, vfs.NewMem(),
-		"log", func(o *core.Options) { o.Delivered = func(d *core.Delivery) { noted = append(noted, *d) } })
+		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { noted = append(noted, d) } })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	ok(t, send(t, s, c, numbered("orders", "a", 0), "m0"))

@@ -195,7 +195,7 @@ func TestPopThenAck(t *testing.T) {
 func TestPopWithFilters(t *testing.T) {
 	var noted []core.Delivery
 	s := open(t, vfs.NewMem(),
-		"log", func(o *core.Options) { o.Delivered = func(d *core.Delivery) { noted = append(noted, *d) } })
+		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { noted = append(noted, d) } })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	orders(t, s, c, 6)

@@ -31,7 +31,7 @@ func TestPopsGetOnlyTheirTags(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			noted := make(chan core.Delivery, 100)
 			s := open(t, vfs.NewMem(),
-				"log", func(o *core.Options) { o.Delivered = func(d *core.Delivery) { noted <- *d } })
+				"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { noted <- d } })
 			defer s.Close()
 			c := core.NewClient(addr, "grpc")
 			twins(t, s, c)

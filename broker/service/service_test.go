@@ -420,7 +420,7 @@ func BenchmarkSend(b *testing.B) {
 func TestWhatIsFilteredOutIsNoted(t *testing.T) {
 	var got []core.Delivery
 	s := open(t, vfs.NewMem(),
-		"log", func(o *core.Options) { o.Delivered = func(d *core.Delivery) { got = append(got, *d) } })
+		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { got = append(got, d) } })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	for range 3 {

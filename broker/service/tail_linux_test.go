@@ -35,6 +35,13 @@ func TestAPullsTailIsTheEndOfItsBody(t *testing.T) {
 		p.Submit(func(p *Batch) { p.Release(); close(stored) })
 		<-stored
 	}
+	// A pull reads on after it took messages out, so only the end of a queue leaves that as its last read.
+	p, stored := s.Batch(c), make(chan int64, 1)
+	for i, tag := range []string{"US", "US", "V4", "US"} {
+		p.Add(header("orders", tag, 0), []byte(strings.Repeat(fmt.Sprint(i), 10_000)), Token{})
+	}
+	p.Submit(func(p *Batch) { stored <- p.Results[3].QueueOffset })
+	last := <-stored
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -45,9 +52,11 @@ func TestAPullsTailIsTheEndOfItsBody(t *testing.T) {
 	for _, req := range []PullRequest{{Subscription: "*"}, {Subscription: "US"}, {Subscription: "US", Exact: true}} {
 		req.Client, req.Group, req.Topic = c, "g", "orders"
 		tails := 0
-		for ; req.Offset < 400; req.Offset++ {
+		for ; req.Offset <= last; req.Offset++ {
 			one := req
-			one.MaxMessages = 1 + rng.Int32N(32)
+			if req.Offset < last-32 {
+				one.MaxMessages = 1 + rng.Int32N(32)
+			}
 			r := pullOnce(s, &one)
 			if r.Tail.Len() > 0 {
 				tails++

@@ -8,6 +8,7 @@ import (
 	"net"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -52,27 +53,68 @@ func TestBodiesThatAreLent(t *testing.T) { askLender(t, nil) }
 
 // TestBodiesThatEndInAFile: likewise, when all or a part of a body lies in a file, which may be closed by then.
 func TestBodiesThatEndInAFile(t *testing.T) {
-	dir, n := t.TempDir(), 0
+	var n atomic.Int32
+	extentOf(t, t.TempDir(), []byte{0}).skipIfEmpty(t)
+	dir := t.TempDir()
 	askLender(t, func(body []byte) vfs.Extent {
-		n++
-		tail := bytes.Clone(body[len(body)-len(body)/(1+n%2):])
-		f, err := vfs.OS{}.Create(filepath.Join(dir, strconv.Itoa(n)))
-		if err == nil {
-			t.Cleanup(func() { f.Close() })
-			_, err = f.WriteAt(tail, 100)
+		turn := int(n.Add(1))
+		e := extentOf(t, dir, body[len(body)-len(body)/(1+turn%2):])
+		if turn%5 == 0 {
+			e.file.Close()
 		}
-		if err == nil {
-			_, err = vfs.ReadLikelyCached(f, tail, 100)
-		}
-		if err != nil {
-			t.Error(err)
-			return vfs.Extent{}
-		}
-		if n%5 == 0 {
-			defer f.Close()
-		}
-		return vfs.ExtentOf(f, 100, len(tail))
+		return e.Extent
 	})
+}
+
+// TestATailComesFromItsFile: the file has other bytes than the body here, which shows where they were taken.
+func TestATailComesFromItsFile(t *testing.T) {
+	tail := extentOf(t, t.TempDir(), []byte("from the file"))
+	tail.skipIfEmpty(t)
+	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler),
+		Handler: lender{make([]byte, apartMin), func([]byte) vfs.Extent { return tail.Extent }}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	c, w := dial(t, s), wire.Request(nil, wire.Binary, 1, wire.PullMessage)
+	if _, err := c.Write(binary.BigEndian.AppendUint32(w.End(4), apartMin)); err != nil {
+		t.Fatal(err)
+	}
+	want := make([]byte, apartMin)
+	fill(want, 1)
+	copy(want[apartMin-tail.Len():], "from the file")
+	if f := answer(t, c); !bytes.Equal(f.Body, want) {
+		t.Errorf("a body of %d bytes that ends with %q", len(f.Body), f.Body[max(len(f.Body)-20, 0):])
+	}
+}
+
+type extent struct {
+	vfs.Extent
+	file vfs.File
+}
+
+var extentFiles atomic.Int32
+
+// extentOf puts b into a new file.
+func extentOf(t *testing.T, dir string, b []byte) extent {
+	f, err := vfs.OS{}.Create(filepath.Join(dir, strconv.Itoa(int(extentFiles.Add(1)))))
+	if err == nil {
+		t.Cleanup(func() { f.Close() })
+		_, err = f.WriteAt(b, 100)
+	}
+	if err == nil {
+		_, err = vfs.ReadLikelyCached(f, make([]byte, len(b)), 100)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+	return extent{vfs.ExtentOf(f, 100, len(b)), f}
+}
+
+func (e extent) skipIfEmpty(t *testing.T) {
+	if e.Len() == 0 {
+		t.Skip("sockets take nothing from the page cache here")
+	}
 }
 
 func askLender(t *testing.T, tail func([]byte) vfs.Extent) {

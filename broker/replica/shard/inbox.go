@@ -52,7 +52,7 @@ type Batch struct {
 	Proposal *Proposal // what it rests on; nil: nothing
 	Err      error     // why nothing was stored
 	Done     func(*Batch)
-	later    *[]func() // of its entry, while Done runs; nil: it is answered alone
+	later    *[]func() // set when it is answered with an entry; Submit clears it
 }
 
 // Later calls f when the other batches of the same entry are done, too. Only Done may call it.

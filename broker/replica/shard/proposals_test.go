@@ -204,9 +204,10 @@ func TestLaterFollowsAllOfAnEntry(t *testing.T) {
 	submit("a", 1, 1)
 	submit("b", 2, 1)
 	n.run(10)
-	submit("refused", 3, 0)
+	submit("x", 3, 0)
+	submit("y", 4, 0)
 	n.run(10)
-	if got := fmt.Sprint(order); got != "[a b a later b later refused refused later]" {
+	if got := fmt.Sprint(order); got != "[a b a later b later x x later y y later]" {
 		t.Error(got)
 	}
 }

@@ -58,7 +58,7 @@ type Options struct {
 	Led func(shard.Status)
 
 	// Delivered is told of each answer with messages; it must not block.
-	Delivered func(*Delivery)
+	Delivered func(Delivery)
 	// Times is told when an entry was formed, synced (0: not recorded), committed and answered, µs, and which member
 	// was the slowest (0: there is one).
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)

@@ -50,7 +50,7 @@ type Run struct {
 	tail     seglog.Span // the end of Body that lies in the log in one piece, as Scan left it
 }
 
-// tailMin bytes cost less to copy into a socket than another system call does.
+// Fewer than tailMin bytes cost less to copy into a socket than another system call does.
 const tailMin = 16 << 10
 
 // TailOf is the end of a run that Scan has just made, as it lies in the log; empty when that is not worth knowing.
@@ -330,7 +330,7 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	scratch := scratches.Get().(*sql92.Scratch)
 	defer scratches.Put(scratch)
 	for rows := p.rows; len(rows) > 0; {
-		n, size := runOf(rows)
+		n, size := runOf(rows, p.MaxMessages-r.Messages)
 		from := len(*body)
 		if err := s.readRows(rows[:n], size, body); err != nil {
 			return false, err
@@ -348,10 +348,14 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	return false, nil
 }
 
-// runOf is how many rows from the first on are read and evaluated together, and their bytes.
-func runOf(rows []queue.Row) (n, size int) {
+// runOf is how many rows from the first on are read and evaluated together, and their bytes. Beyond the wanted number
+// it takes only rows that cost no other read.
+func runOf(rows []queue.Row, wanted int) (n, size int) {
 	for n < len(rows) {
 		if n > 0 && size+int(rows[n].Size) > evaluateRun {
+			break
+		}
+		if n > 0 && n >= wanted && rows[n].Pos != rows[n-1].Pos+int64(rows[n-1].Size) {
 			break
 		}
 		size += int(rows[n].Size)

@@ -69,7 +69,7 @@ func (s *Store) Delivered(d *Delivery) {
 		s.Out.add(d.Topic, d.Group, d.Messages, d.Bytes)
 	}
 	if s.Opts.Delivered != nil {
-		s.Opts.Delivered(d)
+		s.Opts.Delivered(*d) // a pointer would move d to the heap
 	}
 }
 

@@ -507,8 +507,8 @@ func (g *settling) take(k delivery.Key) []*settle {
 	return taken
 }
 
-// settled answers what a proposal took, and has the next proposal take what came meanwhile. The answers come first: who
-// asks again asks a state that has all of it.
+// settled answers what a proposal took, and has the next proposal take what came meanwhile. The outcomes are given
+// first, and are written when the whole entry is done.
 func (s *Service) settled(k delivery.Key, taken []*settle, b *shard.Batch) {
 	err := b.Err
 	if len(taken) > 0 && err == nil {

@@ -103,5 +103,7 @@ func (l *Log) Extent(span Span) vfs.Extent {
 	if n, _ := s.locate([]Span{span}, &offsets); n == 0 {
 		return vfs.Extent{}
 	}
-	return vfs.ExtentOf(s.file(), offsets[0], span.Size)
+	e, all := vfs.ExtentOf(s.file(), offsets[0], span.Size), *l.segments.Load()
+	e.Growing = s == all[len(all)-1]
+	return e
 }

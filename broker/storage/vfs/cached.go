@@ -22,16 +22,18 @@ type Extent struct {
 	file osFile
 	off  int64
 	size int
+	// Growing says that the file is still written. On XFS a reader then waits for the writer, so the scheduler is told.
+	Growing bool
 }
 
 // ExtentOf names bytes that ReadLikelyCached has just read, and that never change: the socket refers to their pages
-// until its peer has them. The Extent is empty where sending it could wait for a disk, or is not possible.
+// until its peer has them. The Extent is empty unless the last such read, of any file, was from the page cache.
 func ExtentOf(f File, off int64, size int) Extent {
 	o, ok := f.(osFile)
 	if !ok || !cacheAnswers() {
 		return Extent{}
 	}
-	return Extent{o, off, size}
+	return Extent{file: o, off: off, size: size}
 }
 
 // Len is the number of bytes.
@@ -43,5 +45,5 @@ func (e Extent) SendTo(socket uintptr) int {
 	if e.size == 0 {
 		return 0
 	}
-	return e.file.sendCached(socket, e.off, e.size)
+	return e.send(socket)
 }

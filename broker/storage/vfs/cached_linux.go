@@ -58,17 +58,19 @@ func (f osFile) readCached(p []byte, off int64) (n int) {
 // cacheAnswers says that the last reads were served by the page cache.
 func cacheAnswers() bool { return cacheHit.Load() }
 
-func (f osFile) sendCached(socket uintptr, off int64, size int) (n int) {
-	raw, err := f.SyscallConn()
+func (e Extent) send(socket uintptr) (n int) {
+	raw, err := e.file.SyscallConn()
 	if err != nil {
 		return 0
 	}
 	_ = raw.Control(func(fd uintptr) {
-		sent, _, errno := syscall.RawSyscall6(unix.SYS_SENDFILE, socket, fd, uintptr(unsafe.Pointer(&off)),
-			uintptr(size), 0, 0)
-		if errno == 0 {
-			n = int(sent)
+		if e.Growing {
+			n, _ = unix.Sendfile(int(socket), int(fd), &e.off, e.size)
+			return
 		}
+		sent, _, _ := syscall.RawSyscall6(unix.SYS_SENDFILE, socket, fd, uintptr(unsafe.Pointer(&e.off)),
+			uintptr(e.size), 0, 0)
+		n = int(sent)
 	})
-	return n
+	return max(n, 0) // -1 after an error
 }

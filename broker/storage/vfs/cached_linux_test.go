@@ -73,10 +73,15 @@ func TestExtentsGoToSockets(t *testing.T) {
 	ordinaryReads.Store(0)
 	_, _ = ReadLikelyCached(f, got, 0)
 	e := ExtentOf(f, 5, 10_000)
-	sent := e.SendTo(uintptr(pair[0]))
-	n, err := unix.Read(pair[1], got)
-	if err != nil || sent != 10_000 || !bytes.Equal(got[:n], content[5:10_005]) {
-		t.Errorf("%d bytes sent, %d read, %v, or other bytes", sent, n, err)
+	for _, e.Growing = range []bool{true, false} {
+		sent := e.SendTo(uintptr(pair[0]))
+		n, err := unix.Read(pair[1], got)
+		if err != nil || sent != 10_000 || !bytes.Equal(got[:n], content[5:10_005]) {
+			t.Errorf("growing %t: %d bytes sent, %d read, %v, or other bytes", e.Growing, sent, n, err)
+		}
+		if sent := e.SendTo(^uintptr(0)); sent != 0 {
+			t.Errorf("growing %t: %d bytes were sent to no socket", e.Growing, sent)
+		}
 	}
 
 	_, _ = ReadLikelyCached(f, got, int64(len(content))) // a miss

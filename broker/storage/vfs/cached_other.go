@@ -4,6 +4,6 @@ package vfs
 
 // Here ordinary reads and writes do all. The race detector would not see what a raw call does.
 
-func (osFile) readCached([]byte, int64) int       { return 0 }
-func (osFile) sendCached(uintptr, int64, int) int { return 0 }
-func cacheAnswers() bool                          { return false }
+func (osFile) readCached([]byte, int64) int { return 0 }
+func (Extent) send(uintptr) int             { return 0 }
+func cacheAnswers() bool                    { return false }

@@ -198,7 +198,7 @@ func (n *node) nameServers() (servers []registrar.NameServer) {
 }
 
 // delivered notes what an answer hands out; the front flushes before it writes the answer.
-func (b *broker) delivered(d *service.Delivery) {
+func (b *broker) delivered(d service.Delivery) {
 	n := journal.Delivery{
 		Topic: d.Topic, Group: d.Group, Client: d.Identity.ClientID, Language: d.Identity.Language,
 		Version:      d.Identity.Version,
