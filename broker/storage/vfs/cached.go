@@ -1,7 +1,7 @@
 package vfs
 
 // Bytes in the page cache are read and sent with calls that do not wake the runtime's monitor thread
-// (docs/adr/0016-small-costs-of-each-message.md).
+// (docs/adr/0017-pulls-leave-from-the-page-cache.md).
 
 // ReadLikelyCached is f.ReadAt for bytes that are mostly in the page cache.
 func ReadLikelyCached(f File, p []byte, off int64) (int, error) {
