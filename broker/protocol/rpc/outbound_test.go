@@ -84,6 +84,9 @@ func TestAnswersOfAllConnectionsAreBounded(t *testing.T) {
 		}
 	}
 	most := int64(0)
+	for end := time.Now().Add(time.Minute); most < OutboundAll && time.Now().Before(end); time.Sleep(time.Millisecond) {
+		most = max(most, s.Stats().Outbound.Load())
+	}
 	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		most = max(most, s.Stats().Outbound.Load())
 	}
