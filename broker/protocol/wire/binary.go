@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // decodeBinary reads: code 2 | language 1 | version 2 | opaque 4 | flag 4 | remark length 4, remark | ext length 4,
@@ -32,7 +33,7 @@ func (f *Frame) decodeBinary(b []byte) error {
 
 // readFields appends what a header of the binary form has. Each request brings a dozen of them.
 func (f *Frame) readFields(ext []byte) error {
-	be := binary.BigEndian
+	be, fields := binary.BigEndian, f.Fields
 	for at := 0; at < len(ext); {
 		name := at + 2
 		if name > len(ext) {
@@ -46,12 +47,18 @@ func (f *Frame) readFields(ext []byte) error {
 		if end < value || end > len(ext) {
 			return stringBeyond(end-value, len(ext)-value)
 		}
-		if len(f.Fields) == FieldsMax {
+		n := len(fields)
+		if n == FieldsMax {
 			return fmt.Errorf("%w: more than %d ext fields", ErrFrame, FieldsMax)
 		}
-		f.Fields = append(f.Fields, Field{ext[name : value-4 : value-4], ext[value:end:end]})
+		if n == cap(fields) {
+			fields = slices.Grow(fields, 1)
+		}
+		fields = fields[:n+1] // filled in place: docs/adr/0016-small-costs-of-each-message.md
+		fields[n].Name, fields[n].Value = ext[name:value-4:value-4], ext[value:end:end]
 		at = end
 	}
+	f.Fields = fields
 	return nil
 }
 

@@ -10,6 +10,7 @@
 // until the next Decode. Decoding takes time linear in the input and allocates nothing once its scratch has grown.
 // Encoding appends.
 //
-// Files: frame.go (split, decode), json.go (JSON header), binary.go (binary header), encode.go (answers and requests),
-// version.go (version and language names), codes.go (request codes). No goroutines.
+// Files: frame.go (split, decode), json.go (JSON header), text.go (its strings), binary.go (binary header), encode.go
+// (answers and requests), sent.go (the usual answer to a send), version.go (version and language names), codes.go
+// (request codes). No goroutines.
 package wire

@@ -186,10 +186,17 @@ func (w *Writer) End(bodyLen int) []byte {
 			w.buf = append(w.buf, `,"remark":`...)
 			w.buf = appendString(w.buf, w.remark)
 		}
-		w.buf = append(w.buf, `,"serializeTypeCurrentRPC":"JSON","version":513}`...)
+		w.buf = append(w.buf, jsonEnd...)
 	}
-	n := len(w.buf) - w.start - 8
-	be.PutUint32(w.buf[w.start:], uint32(4+n+bodyLen))
-	be.PutUint32(w.buf[w.start+4:], uint32(w.typ)<<24|uint32(n))
+	setLengths(w.buf[w.start:], w.typ, bodyLen)
 	return w.buf
+}
+
+const jsonEnd = `,"serializeTypeCurrentRPC":"JSON","version":513}`
+
+// setLengths fills in the first eight bytes of a frame that ends with its header.
+func setLengths(frame []byte, typ uint8, bodyLen int) {
+	n := len(frame) - 8
+	binary.BigEndian.PutUint32(frame, uint32(4+n+bodyLen))
+	binary.BigEndian.PutUint32(frame[4:], uint32(typ)<<24|uint32(n))
 }

@@ -142,7 +142,11 @@ func (f *Frame) Decode(b []byte) error {
 	if n > len(b)-4 {
 		return fmt.Errorf("%w: header of %d bytes in a frame of %d", ErrFrame, n, len(b))
 	}
-	*f = Frame{Type: uint8(word >> 24), Fields: f.Fields[:0], scratch: f.scratch[:0], Body: b[4+n:], Raw: b}
+	fields, scratch := f.Fields[:0], f.scratch[:0]
+	*f = Frame{}
+	f.Fields, f.scratch = fields, scratch
+	f.Type = uint8(word >> 24)
+	f.Raw, f.Body = b, b[4+n:]
 	header := b[4 : 4+n]
 	switch f.Type {
 	case JSON:

@@ -3,6 +3,8 @@ package wire
 import (
 	"bytes"
 	"fmt"
+	"math"
+	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -53,11 +55,35 @@ func (p *parser) extFields() error {
 		if len(p.f.Fields) == FieldsMax {
 			return fmt.Errorf("%w: more than %d ext fields", ErrFrame, FieldsMax)
 		}
-		field := Field{Name: name}
-		err := p.scalar(&field.Value)
-		p.f.Fields = append(p.f.Fields, field)
+		n := len(p.f.Fields)
+		p.f.Fields = slices.Grow(p.f.Fields, 1)[:n+1]
+		p.f.Fields[n].Name = name
+		err := p.scalar(&p.f.Fields[n].Value)
+		if err == nil {
+			p.plainFields()
+		}
 		return err
 	})
+}
+
+// plainFields reads the ext fields that follow as long as they are written as clients do: ,"name":"value" without
+// blanks or escapes. It stops behind a value.
+func (p *parser) plainFields() {
+	b, at, fields := p.b, p.at, p.f.Fields
+	for n := len(fields); n < min(cap(fields), FieldsMax) && at+2 <= len(b) && string(b[at:at+2]) == `,"`; n++ {
+		named := plainUntil(b, at+2, '"')
+		if named+3 > len(b) || string(b[named:named+3]) != `":"` {
+			break
+		}
+		end := plainUntil(b, named+3, '"')
+		if end == len(b) || b[end] != '"' {
+			break
+		}
+		fields = fields[:n+1]
+		fields[n].Name, fields[n].Value = b[at+2:named:named], b[named+3:end:end]
+		at = end + 1
+	}
+	p.at, p.f.Fields = at, fields
 }
 
 type parser struct {
@@ -71,6 +97,12 @@ func (p *parser) bad(want string) error {
 }
 
 func (p *parser) space() {
+	if p.at < len(p.b) && (p.b[p.at] <= ' ' || p.b[p.at] == '/') {
+		p.blanks()
+	}
+}
+
+func (p *parser) blanks() {
 	for p.at < len(p.b) {
 		switch p.b[p.at] {
 		case ' ', '\t', '\n', '\r', '\v', '\f':
@@ -170,15 +202,14 @@ func (p *parser) scalar(into *[]byte) error {
 		*into = nil
 		return nil
 	}
-	from := p.at
-	for p.at < len(p.b) && p.b[p.at] != ',' && p.b[p.at] != '}' && p.b[p.at] > ' ' && p.b[p.at] != '{' &&
-		p.b[p.at] != '[' {
-		p.at++
+	b, end := p.b, p.at
+	for end < len(b) && b[end] != ',' && b[end] != '}' && b[end] > ' ' && b[end] != '{' && b[end] != '[' {
+		end++
 	}
-	if from == p.at {
+	if end == p.at {
 		return p.bad("a value")
 	}
-	*into = p.b[from:p.at]
+	*into, p.at = b[p.at:end], end
 	return nil
 }
 
@@ -186,6 +217,10 @@ func (p *parser) number(into *int32) error {
 	var text []byte
 	if err := p.scalar(&text); err != nil {
 		return err
+	}
+	if n, ok := digitsOf(text); ok {
+		*into = n
+		return nil
 	}
 	whole, fraction, _ := bytes.Cut(text, []byte("."))
 	if len(text) == 0 {
@@ -199,25 +234,34 @@ func (p *parser) number(into *int32) error {
 	return nil
 }
 
+// digitsOf reads a 32-bit number that is only digits; false: the text is none.
+func digitsOf(text []byte) (int32, bool) {
+	n := int64(0)
+	for _, c := range text {
+		if c-'0' > 9 {
+			return 0, false
+		}
+		n = n*10 + int64(c-'0')
+	}
+	return int32(n), len(text) <= 10 && n <= math.MaxInt32
+}
+
 // string reads a JSON string; without escapes it aliases the input.
 func (p *parser) string() ([]byte, error) {
 	if p.at >= len(p.b) || p.b[p.at] != '"' && p.b[p.at] != '\'' {
 		return nil, p.bad("a string")
 	}
-	quote := p.b[p.at]
-	p.at++
-	from := p.at
-	for p.at < len(p.b) {
-		switch c := p.b[p.at]; {
-		case c == quote:
-			p.at++
-			return p.b[from : p.at-1 : p.at-1], nil
-		case c == '\\':
-			return p.escaped(from, quote)
-		}
-		p.at++
+	quote, from := p.b[p.at], p.at+1
+	end := plainUntil(p.b, from, quote)
+	p.at = end
+	if end == len(p.b) {
+		return nil, p.bad("the end of a string")
 	}
-	return nil, p.bad("the end of a string")
+	if p.b[end] != quote {
+		return p.escaped(from, quote)
+	}
+	p.at++
+	return p.b[from:end:end], nil
 }
 
 // escaped goes on with a string whose first escape stands at p.at; the result is in the frame's scratch.
@@ -229,7 +273,7 @@ func (p *parser) escaped(from int, quote byte) ([]byte, error) {
 	start := len(p.f.scratch)
 	s := append(p.f.scratch, p.b[from:p.at]...)
 	for p.at < len(p.b) {
-		switch c := p.b[p.at]; c {
+		switch p.b[p.at] {
 		case quote:
 			p.at++
 			p.f.scratch = s
@@ -241,8 +285,8 @@ func (p *parser) escaped(from int, quote byte) ([]byte, error) {
 				return nil, err
 			}
 		default:
-			s = append(s, c)
-			p.at++
+			end := plainUntil(p.b, p.at, quote)
+			s, p.at = append(s, p.b[p.at:end]...), end
 		}
 	}
 	return nil, p.bad("the end of a string")
@@ -254,6 +298,10 @@ var shortEscapes = [256]byte{'"': '"', '\'': '\'', 'v': '\v', '\\': '\\', '/': '
 func (p *parser) escape(s []byte) ([]byte, error) {
 	if p.at+1 >= len(p.b) {
 		return s, p.bad("an escape")
+	}
+	if e := p.b[p.at:]; len(e) >= 6 && string(e[:5]) == `\u000` && e[5]-'0' <= 9 { // the separators of properties
+		p.at += 6
+		return append(s, e[5]-'0'), nil
 	}
 	c := p.b[p.at+1]
 	if e := shortEscapes[c]; e != 0 {
@@ -349,22 +397,4 @@ func (p *parser) skipArray(depth int) error {
 			return p.bad(", or ]")
 		}
 	}
-}
-
-// appendString appends a JSON string.
-func appendString(dst []byte, s string) []byte { return appendBytes(dst, []byte(s)) }
-
-func appendBytes(dst, s []byte) []byte {
-	dst = append(dst, '"')
-	for _, c := range s {
-		switch {
-		case c == '"' || c == '\\':
-			dst = append(dst, '\\', c)
-		case c < 0x20:
-			dst = append(dst, '\\', 'u', '0', '0', "0123456789abcdef"[c>>4], "0123456789abcdef"[c&15])
-		default:
-			dst = append(dst, c)
-		}
-	}
-	return append(dst, '"')
 }

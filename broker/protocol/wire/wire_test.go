@@ -214,7 +214,12 @@ func TestWhatRocketMQReads(t *testing.T) {
 
 // BenchmarkDecode reads the header of a message as clients send it.
 func BenchmarkDecode(b *testing.B) {
-	w := Request(nil, Binary, 1, SendMessageV2)
+	b.Run("json", func(b *testing.B) { benchmarkDecode(b, JSON) })
+	b.Run("binary", func(b *testing.B) { benchmarkDecode(b, Binary) })
+}
+
+func benchmarkDecode(b *testing.B, typ uint8) {
+	w := Request(nil, typ, 1, SendMessageV2)
 	for _, f := range []string{"a:producers", "b:orders", "c:TBW102", "d:4", "e:3", "f:0", "g:1798124444451", "h:0",
 		"i:UNIQ_KEY\x017F0000010A9F18B4AAC20A1B2C3D0001\x02WAIT\x01true\x02TAGS\x01a\x02KEYS\x01order-77\x02", "j:0", "k:false", "l:0",
 		"m:false"} {

@@ -115,17 +115,23 @@ func Place(v View, queueID int32, queueOffset, position, storeMillis int64) {
 
 // AppendOffsetID appends the offset message id: upper-case hex of store host, port and position.
 func AppendOffsetID(dst []byte, store netip.AddrPort, position int64) []byte {
-	var raw [28]byte
-	n := putHost(raw[:], store)
-	binary.BigEndian.PutUint64(raw[n:], uint64(position))
-	var text [2 * len(raw)]byte
-	for i, c := range raw[:n+8] {
-		text[2*i], text[2*i+1] = upperHex[c>>4], upperHex[c&15]
+	var host [20]byte
+	for b := host[:putHost(host[:], store)]; len(b) > 0; b = b[4:] {
+		dst = appendHex(dst, binary.BigEndian.Uint32(b))
 	}
-	return append(dst, text[:2*(n+8)]...)
+	return appendHex(appendHex(dst, uint32(position>>32)), uint32(position))
 }
 
-const upperHex = "0123456789ABCDEF"
+// appendHex appends eight upper-case digits, all made at once.
+func appendHex(dst []byte, n uint32) []byte {
+	const each = 0x0101010101010101
+	x := uint64(n)
+	x = (x | x<<16) & 0x0000ffff0000ffff
+	x = (x | x<<8) & 0x00ff00ff00ff00ff
+	x = (x | x<<4) & (15 * each) // a digit's value in each byte
+	letters := (x + 6*each) >> 4 & each
+	return binary.BigEndian.AppendUint64(dst, x+'0'*each+letters*('A'-'0'-10))
+}
 
 // ParseOffsetID takes an offset message id apart: 32 hex digits (IPv4) or 56 (IPv6).
 func ParseOffsetID(id string) (netip.AddrPort, int64, error) {

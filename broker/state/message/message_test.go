@@ -64,6 +64,12 @@ func TestOffsetIDs(t *testing.T) {
 	if id := string(AppendOffsetID(nil, host4, 1)); id != "0A01020300002A9F0000000000000001" {
 		t.Fatal(id)
 	}
+	for position, want := range map[int64]string{0x0123456789ABCDEF: "0123456789ABCDEF", 1<<63 - 1: "7FFFFFFFFFFFFFFF",
+		0x7EDCBA9876543210: "7EDCBA9876543210"} {
+		if id := string(AppendOffsetID([]byte("id "), host4, position)); id != "id 0A01020300002A9F"+want {
+			t.Errorf("position %s: %s", want, id)
+		}
+	}
 	for _, bad := range []string{"", "xyz", "0A01", strings.Repeat("A", 33), strings.Repeat("G", 32)} {
 		if _, _, err := ParseOffsetID(bad); err == nil {
 			t.Errorf("%q was taken", bad)

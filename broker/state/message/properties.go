@@ -90,6 +90,15 @@ func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
 	return run[from:named], run[named+1:], nil, true
 }
 
+// CutEnd takes the properties of end off a run that has others before them; false: it ends otherwise, and stays whole.
+func CutEnd(run, end []byte) (before []byte, ok bool) {
+	n := len(run) - len(end)
+	if len(end) == 0 || n <= 0 || run[n-1] != ValueEnd || string(run[n:]) != string(end) {
+		return run, false
+	}
+	return run[:n], true
+}
+
 // Property finds one property in an encoded run; nil if it is absent. The last of equal names wins, as in Java's map.
 func Property(run []byte, name string) []byte {
 	var found []byte
