@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -118,7 +119,8 @@ var retryPrefix = []byte(RetryPrefix)
 
 func (p *Batch) add(h *SendHeader, body []byte, token Token, err *core.Error) {
 	at := len(p.Results)
-	p.Results = append(p.Results, Result{Token: token, StoreHost: p.s.store.Opts.StoreHost})
+	p.Results = slices.Grow(p.Results, 1)[:at+1] // Release has cleared it
+	p.Results[at].Token, p.Results[at].StoreHost = token, p.s.store.Opts.StoreHost
 	p.spans = append(p.spans, span{len(p.batch.Items), 0, h.QueueID})
 	var t *target
 	if err == nil {
@@ -135,8 +137,10 @@ func (p *Batch) add(h *SendHeader, body []byte, token Token, err *core.Error) {
 			err = p.put(at, t, h, body, who)
 		}
 	}
-	p.refused(at, err)
-	p.name(at, h, err)
+	if err != nil {
+		p.refused(at, err)
+		p.name(at, h, err)
+	}
 }
 
 // name says which message was refused; only then it costs anything.
@@ -275,7 +279,8 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, who *shard.Pr
 
 func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, who *shard.Producer, received int64,
 	batch bool) *core.Error {
-	ask, err := p.s.Schedule.readProperties(d.Properties, len(d.More))
+	var ask asked
+	err := p.s.Schedule.readProperties(&ask, d.Properties, len(d.More))
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,8 @@ func TestPropertiesCannotBeHidden(t *testing.T) {
 	s := &Schedule{}
 	for _, run := range []string{"x\x02POP_CK\x011\x02", "\x02DELAY\x013\x02",
 		"a\x01b\x02x\x02y\x02TIMER_DEL_UNIQKEY\x01k"} {
-		if a, err := s.readProperties([]byte(run), 0); err != nil || !a.timed() && !a.foreign {
+		var a asked
+		if err := s.readProperties(&a, []byte(run), 0); err != nil || !a.timed() && !a.foreign {
 			t.Errorf("%q: %+v %v", run, a, err)
 		}
 	}

@@ -298,10 +298,10 @@ func digits(run []byte, name string) int32 {
 	return int32(n)
 }
 
-// readProperties finds what a message asks for, in one walk, and refuses what this version does not serve.
-func (s *Schedule) readProperties(run []byte, more int) (a asked, err *core.Error) {
+// readProperties notes in a what a message asks for, in one walk, and refuses what this version does not serve.
+func (s *Schedule) readProperties(a *asked, run []byte, more int) *core.Error {
 	if len(run)+more+1 > message.MaxProperties {
-		return a, core.Refuse(core.CodeMessageIllegal,
+		return core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal, maybe msg body or properties length not matched. msg properties length limit %dB, these have %dB",
 			message.MaxProperties-more-1, len(run))
 	}
@@ -315,5 +315,5 @@ func (s *Schedule) readProperties(run []byte, more int) (a asked, err *core.Erro
 			a.take(s.aliases.names[string(name)], value)
 		}
 	}
-	return a, nil
+	return nil
 }

@@ -164,7 +164,8 @@ func (s *Transactions) decided(b *shard.Batch, h *txn.Half, d entry.TxnDecision,
 
 // delayed has a committed message wait for its time, which counts from now, if it has one.
 func (s *Transactions) delayed(d *message.Draft, it *shard.Item) *core.Error {
-	ask, refused := s.schedule.readProperties(d.Properties, 0)
+	var ask asked
+	refused := s.schedule.readProperties(&ask, d.Properties, 0)
 	if refused != nil || !ask.timed() || ask.cancel != nil {
 		return refused
 	}

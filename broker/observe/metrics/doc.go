@@ -8,7 +8,7 @@
 // A ledger knows from scrape to scrape which topics and consumer groups have series of their own, and sums up all
 // others under _other; tally.go says why no counter goes back when a series changes hands.
 //
-// Invariants: nothing here is on a message's way but RPCLatency.Observe, which neither locks nor allocates. A scrape
+// Invariants: nothing here is on a message's way but RPCLatency, which neither locks nor allocates to count. A scrape
 // has at most SeriesMax series per family; what is left out is counted (contrail_metrics_series_dropped_total). The
 // names are a promise: testdata/metrics.txt holds them all.
 //

@@ -31,14 +31,19 @@ type latency struct {
 
 // Observe counts a request with its answer. It does not allocate, but for the first of a kind.
 func (r *RPCLatency) Observe(code, response int32, micros int64, longPolling bool) {
+	r.ObserveAll(code, response, micros, longPolling, 1)
+}
+
+// ObserveAll is Observe for n requests of one kind that took the same time.
+func (r *RPCLatency) ObserveAll(code, response int32, micros int64, longPolling bool, n int) {
 	l := r.find(code, response, longPolling)
 	micros = max(micros, 0)
 	i := 0
 	for i < len(latencyBounds) && micros > latencyBounds[i] {
 		i++
 	}
-	l.buckets[i].Add(1)
-	l.micros.Add(micros)
+	l.buckets[i].Add(uint64(n))
+	l.micros.Add(micros * int64(n))
 }
 
 // find gives the histogram of a kind, made when it is the first. Slots are only ever filled, so readers need no lock.

@@ -19,3 +19,12 @@ func TestSends(t *testing.T) {
 		t.Errorf("%d sends, %d failed, %d slow; want 5, 2, 2", all, bad, slow)
 	}
 }
+
+func TestRequestsThatAreAlikeCountAsMany(t *testing.T) {
+	var r RPCLatency
+	r.ObserveAll(310, 0, 200_000, false, 7)
+	all, _, slow := r.Sends(func(string) bool { return false })
+	if micros := r.find(310, 0, false).micros.Load(); all != 7 || slow != 7 || micros != 1_400_000 {
+		t.Errorf("%d sends, %d slow, %d µs; want 7, 7, 1400000", all, slow, micros)
+	}
+}

@@ -37,7 +37,7 @@ type Options struct {
 	// Guard decides who may ask what; nil: everybody everything.
 	Guard    *access.Guard
 	Cluster  string // for it
-	Answered func(code, response int32, micros int64, held bool)
+	Answered func(code, response int32, micros int64, held bool, n int)
 }
 
 // Server is a name server on a port.

@@ -65,6 +65,10 @@ func int64Into(into *int64, name string, v []byte, err *error) {
 }
 
 func int32Into(into *int32, name string, v []byte, err *error) {
+	if len(v) == 1 && v[0]-'0' <= 9 { // most are
+		*into = int32(v[0] - '0')
+		return
+	}
 	var n int64
 	int64Into(&n, name, v, err)
 	if n != int64(int32(n)) && *err == nil {

@@ -110,16 +110,23 @@ func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
 		return dst
 	})
 	took := time.Duration(time.Now().UnixMicro()-received) * time.Microsecond
+	first, alike := p.Results[0].Token.Request, 0 // most are stored, and have the first one's code
 	for i := range p.Results {
 		r := &p.Results[i]
-		if goesOn(frames, r) {
+		switch {
+		case goesOn(frames, r):
 			c.again(frames.frame(i))
-			continue
+		case r.Code == service.CodeSuccess && r.Token.Request == first:
+			alike++
+		default:
+			c.rpc.Answered(r.Token.Request, int32(r.Code), took, false)
+			if r.Code != service.CodeSuccess && r.Token.Flags&tokenRelayed == 0 {
+				c.refusedSend(r)
+			}
 		}
-		c.rpc.Answered(r.Token.Request, int32(r.Code), took, false)
-		if r.Code != service.CodeSuccess && r.Token.Flags&tokenRelayed == 0 {
-			c.refusedSend(r)
-		}
+	}
+	if alike > 0 {
+		c.rpc.AnsweredAll(first, service.CodeSuccess, took, alike)
 	}
 	c.rpc.Owe(-1)
 	if frames != nil {
@@ -137,6 +144,14 @@ func goesOn(frames *kept, r *service.Result) bool {
 func appendSent(dst []byte, r *service.Result) []byte {
 	if r.Token.Flags&tokenOneway != 0 {
 		return dst
+	}
+	if usual(r) {
+		var id [64]byte
+		var s wire.Sent
+		s.Type, s.Opaque = uint8(r.Token.Flags&tokenBinary), r.Token.Opaque
+		s.MsgID, s.TransactionID = message.AppendOffsetID(id[:0], r.StoreHost, r.Position), r.TransactionID
+		s.QueueID, s.QueueOffset = r.QueueID, r.QueueOffset
+		return s.Append(dst, &traceable)
 	}
 	w := wire.Response(dst, uint8(r.Token.Flags&tokenBinary), r.Token.Opaque, int32(r.Code), r.Remark)
 	if r.NotLed && r.Token.Flags&tokenRelayed != 0 {
@@ -167,6 +182,12 @@ func appendSent(dst []byte, r *service.Result) []byte {
 	}
 	w.Fixed(&traceable)
 	return w.End(0)
+}
+
+// usual says that wire.Sent has all that an answer says.
+func usual(r *service.Result) bool {
+	return r.Code == service.CodeSuccess && r.Remark == "" && r.Token.Request != wire.SendMessageBack &&
+		r.Positions == nil && len(r.TransactionID) > 0 && r.RecallHandle == ""
 }
 
 var traceable = wire.Fix("MSG_REGION", "DefaultRegion", "TRACE_ON", "true")

@@ -26,7 +26,7 @@ type Options struct {
 	Log *slog.Logger
 	// BeforeWrite is called before an answer with messages goes out: what was delivered must be noted by then.
 	BeforeWrite func()
-	Answered    func(code, response int32, micros int64, held bool)
+	Answered    func(code, response int32, micros int64, held bool, n int)
 	// Happened is told of changes of groups and connections.
 	Happened func(group.Event)
 	// Refused is told of requests that were refused.

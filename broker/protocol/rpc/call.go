@@ -69,7 +69,7 @@ func (c *Call) answer(code int, remark string, body []byte, fields []Field) {
 	if c.Conn == nil {
 		return
 	}
-	c.Conn.s.answered(c.Code, int32(code), time.Since(c.started), false)
+	c.Conn.s.answered(c.Code, int32(code), time.Since(c.started), false, 1)
 	if c.Oneway {
 		return
 	}
@@ -84,11 +84,16 @@ func (c *Call) answer(code int, remark string, body []byte, fields []Field) {
 
 // Answered counts a request that was answered with Reply or Delivery instead of through a Call.
 func (c *Conn) Answered(code, response int32, took time.Duration, held bool) {
-	c.s.answered(code, response, took, held)
+	c.s.answered(code, response, took, held, 1)
 }
 
-func (s *Server) answered(code, response int32, took time.Duration, held bool) {
+// AnsweredAll is Answered for n requests that were not held.
+func (c *Conn) AnsweredAll(code, response int32, took time.Duration, n int) {
+	c.s.answered(code, response, took, false, n)
+}
+
+func (s *Server) answered(code, response int32, took time.Duration, held bool, n int) {
 	if f := s.opts.Answered; f != nil {
-		f(code, response, took.Microseconds(), held)
+		f(code, response, took.Microseconds(), held, n)
 	}
 }

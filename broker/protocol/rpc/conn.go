@@ -307,31 +307,40 @@ func (c *Conn) read() {
 func (c *Conn) frames(f *wire.Frame, b []byte) (rest []byte, need int, err error) {
 	c.cork()
 	defer c.uncork()
-	handled := false
+	handled := int64(0)
 	for {
 		frame, after, need, err := wire.Split(b)
 		if err == nil && frame != nil {
 			err = f.Decode(frame)
 		}
 		if err != nil || frame == nil {
-			if handled {
-				c.s.opts.Handler.Flush(c)
+			if handled > 0 {
+				c.flush(handled)
 			}
 			return after, need, err
 		}
-		c.s.stats.Frames.Add(1)
 		c.s.opts.Handler.Frame(c, f)
-		handled = true
+		handled++
 		b = after
-		if c.full.Load() && !c.drained() {
+		if !c.full.Load() {
+			continue
+		}
+		c.flush(handled)
+		handled = 0
+		if !c.drained() {
 			return nil, 0, nil
 		}
 	}
 }
 
+// flush ends a run of frames.
+func (c *Conn) flush(frames int64) {
+	c.s.stats.Frames.Add(frames)
+	c.s.opts.Handler.Flush(c)
+}
+
 // drained waits amid the frames of one read until there is room for answers again; false: the connection has ended.
 func (c *Conn) drained() bool {
-	c.s.opts.Handler.Flush(c)
 	c.uncork()
 	ok := c.room()
 	c.cork()

@@ -69,9 +69,9 @@ type Options struct {
 	Nodes func(netip.Addr) bool
 	// BeforeWrite is called before each write that carries an answer given with Delivery.
 	BeforeWrite func()
-	// Answered is told of each request: its code, the answer's, how long it took, and whether it was held by long
-	// polling.
-	Answered func(code, response int32, micros int64, held bool)
+	// Answered is told of n requests that are alike: their code, the answers', how long each took, and whether long
+	// polling held them.
+	Answered func(code, response int32, micros int64, held bool, n int)
 	// Ending is called by Shutdown when all that it waits for is answered, nothing more is read, and the connections
 	// are about to end: what is still held must be answered when it returns. nil: nothing is.
 	Ending func()

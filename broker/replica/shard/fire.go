@@ -253,7 +253,8 @@ func (s *scheduler) unpark(b *Batch, v message.View) (Item, bool) {
 	d := message.DraftOf(v)
 	it := Item{Queue: t.Queue(max(int32(id), 0))}
 	d.Topic, d.QueueID = topic, it.Queue.ID
-	return b.append(it, &d), true
+	b.encode(&it, &d)
+	return it, true
 }
 
 // fireHolds is asked by the loop when nothing on its way touches the timers: what was cancelled since is left out. now

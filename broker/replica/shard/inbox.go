@@ -81,17 +81,19 @@ type Item struct {
 }
 
 // Put appends a message. A message that is parked (it.Due) has its due time as its last property.
-func (b *Batch) Put(it Item, d *message.Draft) { b.Items = append(b.Items, b.append(it, d)) }
+func (b *Batch) Put(it Item, d *message.Draft) {
+	b.Items = append(b.Items, it)
+	b.encode(&b.Items[len(b.Items)-1], d)
+}
 
-// append puts a message into Buf and gives its item, which is not in Items.
-func (b *Batch) append(it Item, d *message.Draft) Item {
+// encode puts a message into Buf, and notes in its item where it is.
+func (b *Batch) encode(it *Item, d *message.Draft) {
 	it.From = len(b.Buf)
 	b.Buf = message.Append(b.Buf, d)
 	it.To = len(b.Buf)
 	if it.Due != 0 {
 		it.DueAt = it.To - it.From - timer.DueDigits - 1 // behind the digits stands the property's end
 	}
-	return it
 }
 
 type command struct {

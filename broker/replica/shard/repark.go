@@ -216,7 +216,9 @@ func (s *scheduler) parkAgain(b *Batch, v message.View, due int64) (Item, error)
 	}
 	d := message.DraftOf(v)
 	d.Properties = reparkedProperties(v.Properties(), due)
-	return b.append(Item{Queue: t.Queue(v.QueueID()), Due: due}, &d), nil
+	it := Item{Queue: t.Queue(v.QueueID()), Due: due}
+	b.encode(&it, &d)
+	return it, nil
 }
 
 // reparkedProperties counts a repark and has the due time last, where it can be raised. A message that has no room for

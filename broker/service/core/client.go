@@ -22,6 +22,7 @@ type Client struct {
 	identity  atomic.Pointer[Identity]
 	closed    atomic.Bool
 	producers map[string]*producer // by group; used by the connection's reading goroutine only
+	last      *producer            // of the last message; likewise
 	// Target is what sending keeps of the last message's topic.
 	Target any
 }
@@ -53,6 +54,12 @@ func (c *Client) AddrText() string { return c.addrText }
 // Identity is the latest one told.
 func (c *Client) Identity() Identity { return *c.identity.Load() }
 
+// Introduced says that the client's id and language are known.
+func (c *Client) Introduced() bool {
+	id := c.identity.Load()
+	return id.ClientID != "" && id.Language != ""
+}
+
 // SetIdentity stores what the client said of itself.
 func (c *Client) SetIdentity(id Identity) {
 	if *c.identity.Load() != id {
@@ -71,7 +78,10 @@ func (c *Client) Name() string {
 // Producer finds or makes the trail's name of a producer group of this connection.
 func (s *Store) Producer(c *Client, group []byte) *shard.Producer {
 	id := c.identity.Load()
-	if p := c.producers[string(group)]; p != nil && p.identity == id {
+	if c.last == nil || c.last.Group != string(group) {
+		c.last = c.producers[string(group)]
+	}
+	if p := c.last; p != nil && p.identity == id {
 		return &p.Producer
 	}
 	if len(c.producers) >= producersMax {
@@ -80,6 +90,6 @@ func (s *Store) Producer(c *Client, group []byte) *shard.Producer {
 	p := &producer{identity: id}
 	p.Ref, p.Group, p.ClientID = s.Shard.NewRef(), string(group), id.ClientID
 	p.Addr, p.Language, p.Version, p.Protocol = c.addrText, id.Language, id.Version, c.Protocol
-	c.producers[p.Group] = p
+	c.producers[p.Group], c.last = p, p
 	return &p.Producer
 }

@@ -148,7 +148,7 @@ func (n *node) startFront(b *broker) error {
 	front, err := remoting.Start(b.svc, remoting.Options{
 		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader:      n.leaderOf(b),
-		BeforeWrite: b.notes.Flush, Answered: n.latency.Observe, Happened: b.groupHappened, Refused: refused,
+		BeforeWrite: b.notes.Flush, Answered: n.latency.ObserveAll, Happened: b.groupHappened, Refused: refused,
 		Whole: n, Trail: &n.copies, Alarms: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
 		Users: n.remotingUsers(),
 		TLS:   n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,

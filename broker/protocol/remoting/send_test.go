@@ -1,0 +1,64 @@
+package remoting
+
+import (
+	"maps"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+)
+
+func TestEachSendOfAWriteIsCountedOnceByItsCodes(t *testing.T) {
+	type kind struct{ request, response int32 }
+	var mu sync.Mutex
+	counted := map[kind]int{}
+	b := start(t, func(o *Options) {
+		o.Answered = func(code, response int32, _ int64, _ bool, n int) {
+			mu.Lock()
+			defer mu.Unlock()
+			counted[kind{code, response}] += n
+		}
+	})
+	c := b.client()
+	c.ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
+	var out []byte
+	add := func(code int32, body []byte, change ...string) {
+		w, fields := wire.Request(out, wire.Binary, int32(len(out)), code), sendFields("orders", change...)
+		for i := 0; i < len(fields); i += 2 {
+			w.String(fields[i], fields[i+1])
+		}
+		out = append(w.End(len(body)), body...)
+	}
+	add(wire.SendMessageV2, []byte("to no queue"), "e", "7")
+	for range 3 {
+		add(wire.SendMessageV2, []byte("one"))
+		add(wire.SendBatch, batchBody("a", "b"), "m", "true")
+		add(wire.SendMessageV2, []byte("another"))
+	}
+	conn, err := net.Dial("tcp", b.front.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
+	if _, err := conn.Write(out); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, conn, make([]int32, 10)...)
+	// Sends are counted after their answers are written, and before the next entry is applied.
+	c.ok(wire.UpdateTopic, "", "topic", "others", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
+
+	mu.Lock()
+	defer mu.Unlock()
+	delete(counted, kind{wire.UpdateTopic, service.CodeSuccess})
+	want := map[kind]int{
+		{wire.SendMessageV2, service.CodeSuccess}: 6, {wire.SendBatch, service.CodeSuccess}: 3,
+		{wire.SendMessageV2, service.CodeInvalidParameter}: 1,
+	}
+	if !maps.Equal(counted, want) {
+		t.Errorf("counted %v, want %v", counted, want)
+	}
+}
