@@ -3,7 +3,7 @@ package shard
 // A group of one forms its next entry when its disk is done, and a quick disk makes small entries: at 20 000 messages a
 // second each holds a dozen, and most of what a message costs is its entry's sync and wake-ups. So where messages come
 // that fast the loop sleeps a little after it answered, until as many came as it answered. Nobody wakes it meanwhile,
-// which is half of the gain.
+// which is half of the gain. Entries that wait for no sync are cheaper than that sleep.
 
 // lingering is what the loop knows of that.
 type lingering struct {
@@ -49,7 +49,7 @@ func (l *lingering) left(messages int, now int64) int64 {
 
 // linger waits for more messages, and not while anything else is to be done.
 func (s *Shard) linger() {
-	if s.lingering.until == 0 || len(s.pending) == 0 || s.opts.stepped || !s.alone() {
+	if s.lingering.until == 0 || len(s.pending) == 0 || s.opts.stepped || !s.opts.Durable || !s.alone() {
 		return
 	}
 	for len(s.commands)+len(s.changes)+len(s.readers) == 0 && !s.proposals.look && !s.former.pendingFull() {
