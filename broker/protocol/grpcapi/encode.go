@@ -183,10 +183,7 @@ func (e *encoder) topic(name []byte) {
 
 // properties takes those of a stored message. The broker ends them all alike, so a known end is not parsed again.
 func (e *encoder) properties(all []byte) {
-	run, known := bytes.CutSuffix(all, e.mute)
-	if !known || len(e.mute) == 0 || len(run) == 0 || run[len(run)-1] != message.ValueEnd {
-		run, known = all, false
-	}
+	run, known := message.CutEnd(all, e.mute)
 	mute := run
 	for len(run) > 0 {
 		name, value, rest, ok := message.NextProperty(run)

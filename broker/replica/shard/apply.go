@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"time"
@@ -217,6 +216,7 @@ type applier struct {
 	halves  bool        // the topic is that of half messages
 	rows    []queue.Row // of the queue, or the topic's lite ones; not counted yet, nor in the index
 	first   int64       // offset of the first of them
+	keys    keyReader
 }
 
 func (a *applier) message(at int, v message.View, _ entry.Origin) error {
@@ -228,18 +228,21 @@ func (a *applier) message(at int, v message.View, _ entry.Origin) error {
 	if v.Position() != pos {
 		return fmt.Errorf("message of %s says position %d and stands at %d", v.Topic(), v.Position(), pos)
 	}
-	row := queue.Row{Pos: pos, Size: uint32(len(v)), Millis: v.StoreTime(), Sum: v.EnvelopeSum(),
-		TagHash: keys(&a.s.writer, a.topic, v, pos)}
-	switch n, offset := int64(len(a.rows)), v.QueueOffset(); {
+	n := int64(len(a.rows))
+	a.rows = append(a.rows, queue.Row{})
+	row := &a.rows[n]
+	row.Pos, row.Size, row.Millis = pos, uint32(len(v)), v.StoreTime()
+	row.Sum = v.EnvelopeSum()
+	row.TagHash = a.keys.index(&a.s.writer, a.topic, v, pos)
+	switch offset := v.QueueOffset(); {
 	case a.queue == nil:
-		err = a.s.lites.store(v, row)
+		err = a.s.lites.store(v, *row)
 	case n == 0:
 		a.first = offset
 	case offset != a.first+n:
 		return fmt.Errorf("queue %s/%d: message at position %d has offset %d, the one before %d", a.queue.Topic,
 			a.queue.ID, pos, offset, a.first+n-1)
 	}
-	a.rows = append(a.rows, row)
 	switch {
 	case a.parks:
 		err = a.s.scheduler.park(v, pos)
@@ -294,32 +297,4 @@ func (a *applier) flush() error {
 	}
 	a.rows = a.rows[:0]
 	return nil
-}
-
-// keys indexes UNIQ_KEY and KEYS, and gives the tag hash: one walk over the properties.
-func keys(w *queue.Writer, t *queue.Topic, v message.View, pos int64) (tagHash int32) {
-	w.AddLite(t, v, pos)
-	run := v.Properties()
-	for {
-		name, value, rest, ok := message.NextProperty(run)
-		if !ok {
-			return tagHash
-		}
-		switch run = rest; string(name) {
-		case message.PropTags:
-			tagHash = message.TagHash(value)
-		case message.PropUniqKey:
-			w.AddKey(t, value, pos)
-		case message.PropResentFrom:
-			w.AddResent(t, v, value, pos)
-		case message.PropKeys:
-			for len(value) > 0 {
-				var key []byte
-				key, value, _ = bytes.Cut(value, []byte{' '})
-				if len(key) > 0 {
-					w.AddKey(t, key, pos)
-				}
-			}
-		}
-	}
 }

@@ -23,9 +23,9 @@
 // Batch.Done and the Options' functions are called by the loop, PeerMessage also by the server, and must not block.
 //
 // Files: shard.go (start, loop), inbox.go (what comes in), form.go (entry of what came in), apply.go (entry to state),
-// step_down.go, checkpoint.go, retention.go, unread.go, trail.go (the log as the trail reads it), member.go (messages,
-// status, changes of members), read.go (read barriers), room.go (full disks), bootstrap.go, locks.go, snapshot.go,
-// incoming.go, rebuild.go, repair.go (damaged logs), checkpoint_hash.go and parts.go, park.go, fire.go,
+// keys.go, step_down.go, checkpoint.go, retention.go, unread.go, trail.go (the log as the trail reads it), member.go
+// (messages, status, changes of members), read.go (read barriers), room.go (full disks), bootstrap.go, locks.go,
+// snapshot.go, incoming.go, rebuild.go, repair.go (damaged logs), checkpoint_hash.go and parts.go, park.go, fire.go,
 // repark.go and cancel.go (timers), txn.go, deliveries.go, leases.go, stored.go (messages that are stored again),
 // lite.go (lite topics), keep.go (dead letters that outlive their segment), away.go (old segments in a store),
 // copies.go and restore.go (backups), proposals.go (batches that depend on state), stepper.go and planted.go (the

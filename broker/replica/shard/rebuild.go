@@ -47,7 +47,7 @@ func (r *rebuilder) message(at int, v message.View, _ entry.Origin) error {
 	}
 	t := r.index.Topic(e.Name, e.CreatedPos)
 	if message.IsLite(v.QueueID()) { // the table has it; its keys are all that a sidecar holds
-		keys(&r.writer, t, v, pos)
+		new(keyReader).index(&r.writer, t, v, pos)
 		return nil
 	}
 	q := t.Queue(v.QueueID())
@@ -59,7 +59,7 @@ func (r *rebuilder) message(at int, v message.View, _ entry.Origin) error {
 	}
 	return r.writer.Add(q, v.QueueOffset(),
 		queue.Row{Pos: pos, Size: uint32(len(v)), Millis: v.StoreTime(), Sum: v.EnvelopeSum(),
-			TagHash: keys(&r.writer, t, v, pos)})
+			TagHash: new(keyReader).index(&r.writer, t, v, pos)})
 }
 
 func (r *rebuilder) park(topic string, v message.View, pos int64) error {

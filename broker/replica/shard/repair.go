@@ -417,6 +417,9 @@ func (s *repairer) stillDamaged(err error) bool {
 
 // damaged is told by readers and by the scrubber; the loop repairs.
 func (s *repairer) damaged(err error) {
+	if err == nil { // as in nearly each turn; errors.As would allocate
+		return
+	}
 	var damage *seglog.CorruptError
 	if !errors.As(err, &damage) {
 		return

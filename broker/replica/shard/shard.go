@@ -522,6 +522,12 @@ func (s *Shard) tick(now time.Time) error {
 
 // fail stops all writing for good: a log whose write failed must not be trusted again.
 func (s *Shard) fail(err error) {
+	if err != nil {
+		s.repairOrStop(err)
+	}
+}
+
+func (s *Shard) repairOrStop(err error) {
 	if s.Failed() == nil && s.repairs.repairs(err) {
 		err = s.repairs.repair(err)
 	}
