@@ -427,8 +427,8 @@ func (s *Inspect) waiting(g *inspect.Group, row *inspect.GroupQueue, k offset.Ke
 
 // oldest keeps when a message was stored, if that is before what is known.
 func (s *Inspect) oldest(known *int64, q *queue.Queue, offset int64) {
-	stored, err := s.store.StoreTime(q, offset)
-	if err == nil && stored > 0 && (*known == 0 || stored < *known) {
+	stored, err := q.WaitsSince(offset)
+	if s.store.Unreadable(err) == nil && stored > 0 && (*known == 0 || stored < *known) {
 		*known = stored
 	}
 }
