@@ -3,7 +3,6 @@ package main
 import (
 	"hash/crc32"
 	"net/netip"
-	"strconv"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -30,7 +29,10 @@ type floorKey struct {
 
 const floorRows = 1 << 17 // then they would be written beside the log
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+var (
+	castagnoli  = crc32.MakeTable(crc32.Castagnoli)
+	floorRegion = wire.Fix("MSG_REGION", "DefaultRegion", "TRACE_ON", "true")
+)
 
 func (m *floorMessages) take(s *floor, c *floorConn, f *wire.Frame) {
 	d := message.Draft{Body: f.Body, BornHost: m.host, StoreHost: m.host}
@@ -59,15 +61,12 @@ func (m *floorMessages) take(s *floor, c *floorConn, f *wire.Frame) {
 	stored := message.View(s.pending[from:])
 	message.Place(stored, d.QueueID, s.messages, at, d.BornTime)
 	key := m.index(stored, at)
-	w := wire.Response(c.answers, f.Type, f.Opaque, 0, "")
 	var id [64]byte
-	w.Bytes("msgId", message.AppendOffsetID(id[:0], m.host, at))
-	w.Int("queueId", int64(d.QueueID))
-	w.Int("queueOffset", s.messages)
-	w.Bytes("transactionId", key)
-	w.String("MSG_REGION", "DefaultRegion")
-	w.String("TRACE_ON", "true")
-	c.answers = w.End(0)
+	var sent wire.Sent
+	sent.Type, sent.Opaque = f.Type, f.Opaque
+	sent.MsgID, sent.TransactionID = message.AppendOffsetID(id[:0], m.host, at), key
+	sent.QueueID, sent.QueueOffset = d.QueueID, s.messages
+	c.answers = sent.Append(c.answers, &floorRegion)
 	s.messages++
 }
 
@@ -104,6 +103,6 @@ func hashOf(key []byte) uint64 {
 }
 
 func number(v []byte) int64 {
-	n, _ := strconv.ParseInt(string(v), 10, 64)
+	n, _ := wire.ParseInt("", v)
 	return n
 }

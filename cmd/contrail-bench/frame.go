@@ -77,7 +77,7 @@ func (t *template) append(dst []byte, opaque uint32, key uint64, json bool) []by
 	dst = append(dst, t.bytes...)
 	m := dst[at:]
 	if json {
-		copy(m[t.opaqueAt:t.opaqueAt+10], fmt.Sprintf("%10d", opaque))
+		strconv.AppendUint(m[t.opaqueAt:t.opaqueAt], uint64(opaque), 10) // ten digits, as the mark has
 	} else {
 		binary.BigEndian.PutUint32(m[t.opaqueAt:], opaque)
 	}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // usage is what a process and the machine had used at one moment.
@@ -41,20 +43,18 @@ func read(pid int, others ...int) (usage, error) {
 	return u, nil
 }
 
-// cpuOf reads /proc/PID/stat: fields 14 and 15 are user and system ticks.
+// cpuOf is the user and system time of a process. Its clock counts ns; /proc would give ticks, of which a short window
+// has a few dozen.
 func cpuOf(pid int) (time.Duration, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	var t unix.Timespec
+	err := unix.ClockGettime(int32(^pid<<3|schedulerClock), &t) // clock_getcpuclockid(3)
 	if err != nil {
-		return 0, err
+		return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 	}
-	f := strings.Fields(string(b[strings.LastIndexByte(string(b), ')')+1:]))
-	if len(f) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat has %d fields", pid, len(f))
-	}
-	user, _ := strconv.ParseInt(f[11], 10, 64)
-	system, _ := strconv.ParseInt(f[12], 10, 64)
-	return time.Duration(user+system) * tick, nil
+	return time.Duration(t.Nano()), nil
 }
+
+const schedulerClock = 2 // CPUCLOCK_SCHED of Linux
 
 // childrenCPU is what the processes have used that a process started and that still run.
 func childrenCPU(pid int) (sum time.Duration) {

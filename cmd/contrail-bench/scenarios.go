@@ -29,6 +29,12 @@ func produceLoad(conns, inFlight, size int) load {
 	return load{topic: topic, queues: queues, conns: conns, inFlight: inFlight, size: size}
 }
 
+// inJSON has a load write its headers as the Java and Go clients do by default.
+func inJSON(l load) load {
+	l.json = true
+	return l
+}
+
 func openLoad(rate int) load {
 	return load{topic: topic, queues: queues, conns: 16, rate: rate, size: 1024}
 }
@@ -36,6 +42,8 @@ func openLoad(rate int) load {
 var scenarios = []scenario{
 	{"1a", "pipelined produce, page cache, 4x64, 1 KB", pageCache, produceLoad(4, 64, 1024), 0, false, false, noPop},
 	{"1b", "pipelined produce, page cache, 4x64, 128 B", pageCache, produceLoad(4, 64, 128), 0, false, false, noPop},
+	{"1c", "pipelined produce, page cache, 4x64, 1 KB, JSON headers", pageCache, inJSON(produceLoad(4, 64, 1024)), 0,
+		false, false, noPop},
 	{"2a", "durable produce, fdatasync, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, false, noPop},
 	{"2b", "durable produce, fdatasync, 16x1, 1 KB", synced, produceLoad(16, 1, 1024), 0, false, false, noPop},
 	{"3a", "three members, fdatasync on a majority, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, true,
