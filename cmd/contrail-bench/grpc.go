@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -35,6 +36,7 @@ const (
 
 	grpcReceivers = 4 // calls in flight of each connection
 	grpcTopic     = "bench_grpc"
+	leasesName    = "leases"
 )
 
 func grpcCommand() *cobra.Command {
@@ -105,9 +107,12 @@ func (s *grpcRun) run(out io.Writer, names []string) error {
 			continue
 		}
 		for _, name := range sent.order {
-			v := ratios(received.Windows[name], sent.Windows[name], cpu)
-			fmt.Fprintf(out, "  %s / %s of %s: %.2f [%.2f..%.2f]\n", pair[0], pair[1], name, median(v), slices.Min(v),
-				slices.Max(v))
+			sender, text := name, fmt.Sprintf("%s / %s of %s", pair[0], pair[1], name)
+			if name == leasesName { // it stores no messages
+				sender, text = "contrail", fmt.Sprintf("%s of %s / %s of contrail", pair[0], name, pair[1])
+			}
+			v := ratios(received.Windows[name], sent.Windows[sender], cpu)
+			fmt.Fprintf(out, "  %s: %.2f [%.2f..%.2f]\n", text, median(v), slices.Min(v), slices.Max(v))
 		}
 	}
 	return nil
@@ -173,6 +178,9 @@ func (s *grpcRun) targets(dir string) (all []*target, err error) {
 	if !s.noFloor {
 		start("floor", func(name string) (*target, error) { return startGRPCFloor(dir, name) })
 		start("ready", func(name string) (*target, error) { return startGRPCFloor(dir, name, "--ready") })
+		start(leasesName, func(name string) (*target, error) {
+			return startGRPCFloor(dir, name, "--ready", "--dir", filepath.Join(dir, name))
+		})
 	}
 	if s.peer != "" && err == nil {
 		all = append(all, &target{name: "peer", addr: s.peer, pid: s.peerPID, others: s.peerOthers, stop: func() {}})

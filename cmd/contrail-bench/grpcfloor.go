@@ -14,16 +14,23 @@ import (
 )
 
 func grpcFloorCommand() *cobra.Command {
-	var listen string
+	var listen, dir string
 	var ready bool
 	c := &cobra.Command{Use: "grpc-floor", Short: "Serve as the floor of gRPC", Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(*cobra.Command, []string) (err error) {
+			var leases *leasesFloor
+			if dir != "" {
+				leases, err = newLeasesFloor(dir)
+			}
+			if err != nil {
+				return err
+			}
 			l, err := net.Listen("tcp", listen)
 			if err != nil {
 				return err
 			}
 			if ready {
-				return serveReady(l)
+				return serveReady(l, leases)
 			}
 			s := grpc.NewServer(grpc.MaxRecvMsgSize(16 << 20))
 			pb.RegisterMessagingServiceServer(s, bareServer{})
@@ -31,6 +38,7 @@ func grpcFloorCommand() *cobra.Command {
 		}}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address")
 	c.Flags().BoolVar(&ready, "ready", false, "over Contrail's own transport, with answers that are encoded already")
+	c.Flags().StringVar(&dir, "dir", "", "with --ready: receive from a file in this directory, and log leases and acks")
 	return c
 }
 

@@ -34,7 +34,8 @@ func (m *messages) Send(a *pb.ReceiveMessageResponse) (err error) {
 	return err
 }
 
-func serveReady(l net.Listener) error {
+// serveReady leaves receives and acks to leases, if that is not nil.
+func serveReady(l net.Listener, leases *leasesFloor) error {
 	var all messages
 	err := bareServer{}.ReceiveMessage(&pb.ReceiveMessageRequest{BatchSize: grpcBatch,
 		MessageQueue: &pb.MessageQueue{Topic: &pb.Resource{Name: grpcTopic}}}, &all)
@@ -47,7 +48,11 @@ func serveReady(l net.Listener) error {
 	}
 	s := h2.New(h2.Options{Codec: encoding.GetCodecV2("proto"), Log: slog.Default(),
 		Direct: func(c *h2.Conn) h2.Direct {
-			return &readyServer{conn: c, received: all.out, sent: sent}
+			ready := &readyServer{conn: c, received: all.out, sent: sent}
+			if leases == nil {
+				return ready
+			}
+			return &leasesConn{leasesFloor: leases, readyServer: ready}
 		}})
 	pb.RegisterMessagingServiceServer(s, bareServer{})
 	return s.Serve(l)
