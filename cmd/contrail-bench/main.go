@@ -80,7 +80,7 @@ type settings struct {
 func runCommand() *cobra.Command {
 	var s settings
 	c := &cobra.Command{
-		Use: "run [SCENARIO ...]", Short: "Measure: all scenarios, or the named ones (1 means 1a and 1b)",
+		Use: "run [SCENARIO ...]", Short: "Measure: all scenarios, or the named ones (1 means 1a to 1c)",
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args) },
 	}
 	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure; empty: none")

@@ -57,7 +57,7 @@ func (p *parser) extFields() error {
 		}
 		n := len(p.f.Fields)
 		p.f.Fields = slices.Grow(p.f.Fields, 1)[:n+1]
-		p.f.Fields[n].Name = name
+		p.f.Fields[n].Name, p.f.Fields[n].Value = name, nil
 		err := p.scalar(&p.f.Fields[n].Value)
 		if err == nil {
 			p.plainFields()

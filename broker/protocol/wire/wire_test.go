@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -109,13 +110,25 @@ func FuzzDecode(f *testing.F) {
 	w.Int("a", 5)
 	f.Add(w.End(0)[4:])
 	f.Add(jsonFrame(`{"a":[1,{"b":null},"\ud83d\ude00"],"extFields":null}`)[4:])
+	const header = `{"code":310,"extFields":{"a":"b","name":"a longer value","i":"K\u0001v","n":null,"e":""},"flag":0}`
+	for n := range len(header) + 1 {
+		f.Add(jsonFrame(header[:n])[4:])
+	}
+	full := jsonFrame(`{"remark":"old","extFields":{` + strings.Repeat(`"old":"\u0001",`, FieldsMax) + `}}`)[4:]
 	f.Fuzz(func(t *testing.T, b []byte) {
-		var fr Frame
-		if err := fr.Decode(b); err != nil {
-			if !errors.Is(err, ErrFrame) {
-				t.Fatal(err)
-			}
+		var fr, used Frame // a connection decodes into one frame again and again
+		if err := used.Decode(full); err != nil {
+			t.Fatal(err)
+		}
+		err, again := fr.Decode(b), used.Decode(b)
+		if fmt.Sprint(err) != fmt.Sprint(again) || err != nil && !errors.Is(err, ErrFrame) {
+			t.Fatalf("%v; into a used frame: %v", err, again)
+		}
+		if err != nil {
 			return
+		}
+		if got, want := fmt.Sprint(used.Remark, used.Fields), fmt.Sprint(fr.Remark, fr.Fields); got != want {
+			t.Errorf("a used frame has %s, a new one %s", got, want)
 		}
 		for _, field := range fr.Fields {
 			fr.Get(string(field.Name))

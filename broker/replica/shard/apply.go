@@ -231,7 +231,8 @@ func (a *applier) message(at int, v message.View, _ entry.Origin) error {
 	n := int64(len(a.rows))
 	a.rows = append(a.rows, queue.Row{})
 	row := &a.rows[n]
-	row.Pos, row.Size, row.Millis = pos, uint32(len(v)), v.StoreTime()
+	row.Pos, row.Size = pos, uint32(len(v))
+	row.Millis = v.StoreTime()
 	row.Sum = v.EnvelopeSum()
 	row.TagHash = a.keys.index(&a.s.writer, a.topic, v, pos)
 	switch offset := v.QueueOffset(); {

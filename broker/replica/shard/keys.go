@@ -8,14 +8,14 @@ import (
 // keyReader reads what the indexes need of the properties of one entry's messages. Those end alike, with what the
 // broker adds, so a known end is not parsed again.
 type keyReader struct {
-	idle []byte // the last properties of an earlier message, none of which is indexed
+	unindexed []byte // the last properties of an earlier message, none of which is indexed
 }
 
 // index notes a message's UNIQ_KEY and KEYS, and gives its tag's hash. v must not change while k is used.
 func (k *keyReader) index(w *queue.Writer, t *queue.Topic, v message.View, pos int64) (tagHash int32) {
 	w.AddLite(t, v, pos)
-	run, known := message.CutEnd(v.Properties(), k.idle)
-	idle := run
+	run, known := message.CutEnd(v.Properties(), k.unindexed)
+	unindexed := run
 	for len(run) > 0 {
 		name, value, rest, ok := message.NextProperty(run)
 		if !ok {
@@ -35,10 +35,10 @@ func (k *keyReader) index(w *queue.Writer, t *queue.Topic, v message.View, pos i
 		default:
 			continue
 		}
-		idle = run
+		unindexed = run
 	}
 	if !known {
-		k.idle = idle
+		k.unindexed = unindexed
 	}
 	return tagHash
 }

@@ -3,7 +3,7 @@ package shard
 // A group of one forms its next entry when its disk is done, and a quick disk makes small entries: at 20 000 messages a
 // second each holds a dozen, and most of what a message costs is its entry's sync and wake-ups. So where messages come
 // that fast the loop sleeps a little after it answered, until as many came as it answered. Nobody wakes it meanwhile,
-// which is half of the gain. Entries that wait for no sync are cheaper than that sleep.
+// which is half of the gain. Without syncs, sleeping costs more than it saves.
 
 // lingering is what the loop knows of that.
 type lingering struct {

@@ -1,6 +1,11 @@
 package shard
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+)
 
 // steady sends rate messages in a ms to a group whose entries take sync µs, and says how many an entry held and how
 // long was lingered, at the end.
@@ -58,5 +63,23 @@ func TestAClockThatWasSetBackHoldsNobodyUp(t *testing.T) {
 	l.answered(0, 9_000_500)
 	if left := l.left(1, 5_000_000); left != 0 {
 		t.Errorf("%d µs are waited", left)
+	}
+}
+
+func TestOnlyEntriesThatAreSyncedWaitForMore(t *testing.T) {
+	for durable, want := range map[bool]int64{true: 300, false: 0} {
+		const began = 1_000_000
+		now := int64(began - lingerStep)
+		s := newShard(Options{ID: 1, Durable: durable, Now: func() time.Time {
+			now += lingerStep
+			return time.UnixMicro(now)
+		}})
+		s.conf = &pb.ConfState{Voters: []uint64{1}}
+		s.pending = []*Batch{{Items: make([]Item, 1)}}
+		s.lingering = lingering{want: 16, until: began + 300}
+		s.linger()
+		if waited := max(now-began, 0); waited != want {
+			t.Errorf("durable %t: waited for %d µs, want %d", durable, waited, want)
+		}
 	}
 }

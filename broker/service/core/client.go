@@ -90,6 +90,7 @@ func (s *Store) Producer(c *Client, group []byte) *shard.Producer {
 	p := &producer{identity: id}
 	p.Ref, p.Group, p.ClientID = s.Shard.NewRef(), string(group), id.ClientID
 	p.Addr, p.Language, p.Version, p.Protocol = c.addrText, id.Language, id.Version, c.Protocol
-	c.producers[p.Group], c.last = p, p
+	c.producers[p.Group] = p
+	c.last = p
 	return &p.Producer
 }

@@ -3,7 +3,6 @@ package queue
 import (
 	"errors"
 	"io/fs"
-	"slices"
 	"sort"
 	"sync"
 	"sync/atomic"
@@ -47,12 +46,9 @@ type Queue struct {
 	// Waiters is how many long polls wait for this queue.
 	Waiters atomic.Int32
 
-	apart  Apart                     // of a lite topic's
-	oldest atomic.Pointer[storeTime] // see WaitsSince
+	apart  Apart                  // of a lite topic's
+	waited atomic.Pointer[waited] // see WaitsSince
 }
-
-// storeTime is when the message at an offset was stored, ms.
-type storeTime struct{ offset, millis int64 }
 
 // Bounds gives the queue's first offset, the one behind its last, and the newest store time (ms, 0: never).
 func (q *Queue) Bounds() (minOffset, maxOffset, lastMillis int64) {
@@ -83,8 +79,8 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 		n++
 	}
 	open := q.runs[n-1]
-	if cap(open.rows)-len(open.rows) < len(rows) { // append's quarters would copy a busy queue's rows four times
-		open.rows = slices.Grow(open.rows, max(len(open.rows), len(rows)))
+	if had := len(open.rows); had+len(rows) > cap(open.rows) { // append grows by 25%, and copies each row four times
+		open.rows = append(make([]Row, 0, had+max(had, len(rows))), open.rows...)
 	}
 	open.rows = append(open.rows, rows...)
 	open.count += int64(len(rows))
@@ -119,22 +115,6 @@ func (q *Queue) Rows(dst []Row, offset int64, n int) ([]Row, error) {
 	dst = append(dst, r.rows[from:to]...)
 	q.mu.RUnlock()
 	return dst, nil
-}
-
-// WaitsSince is the store time, ms, of the message at which a consumer group stands; 0: it is gone. Each scrape asks
-// it of each queue with a backlog. A group that has stalled stands in a sealed segment, so the last answer is kept.
-func (q *Queue) WaitsSince(offset int64) (int64, error) {
-	if known := q.oldest.Load(); known != nil && known.offset == offset {
-		if first, _, _ := q.Bounds(); offset >= first {
-			return known.millis, nil
-		}
-	}
-	rows, err := q.Rows(nil, offset, 1)
-	if err != nil || len(rows) == 0 {
-		return 0, err
-	}
-	q.oldest.Store(&storeTime{offset, rows[0].Millis})
-	return rows[0].Millis, nil
 }
 
 // OffsetByTime finds the first offset whose store time is not before millis; with upper the last offset whose store

@@ -29,9 +29,13 @@ func TestAGroupThatStandsStillIsLookedUpOnce(t *testing.T) {
 	}
 	ask(0, 1000, true)
 	ask(0, 1000, false)
+	ask(1, 1001, true)
 	ask(3, 1003, false)
 	ask(4, 0, false)
-	ask(1, 1001, true)
+	for range 2 { // as a consumer group with messages in flight is asked about
+		ask(0, 1000, false)
+		ask(1, 1001, false)
+	}
 	if err := x.DropBefore(2); err != nil {
 		t.Fatal(err)
 	}

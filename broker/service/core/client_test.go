@@ -1,0 +1,24 @@
+package core
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/replica/shard"
+)
+
+func TestAProducerIsOneGroupOfOneIdentity(t *testing.T) {
+	s := &Store{Shard: &shard.Shard{}}
+	c := NewClient(netip.MustParseAddrPort("10.0.0.1:5000"), "remoting")
+	of := func(group string) *shard.Producer { return s.Producer(c, []byte(group)) }
+	a, b := of("a"), of("b")
+	if a.Group != "a" || b.Group != "b" || a.Ref == b.Ref || of("a") != a || of("a") != a || of("b") != b {
+		t.Fatalf("groups in turn have %+v and %+v, then others", a, b)
+	}
+	c.SetIdentity(Identity{ClientID: "web-7"})
+	for _, old := range []*shard.Producer{b, a} {
+		if p := of(old.Group); p.Ref == old.Ref || p.ClientID != "web-7" || p.Group != old.Group || of(p.Group) != p {
+			t.Errorf("after a heartbeat %+v follows %+v", p, old)
+		}
+	}
+}
