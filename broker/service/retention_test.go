@@ -1,13 +1,17 @@
 package service
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -34,11 +38,16 @@ func TestPullDuringRetention(t *testing.T) {
 		}
 	}
 	from, _ := s.Offsets.Min("orders", 0)
-	first := s.store.Shard.Log().FirstPos()
-	taken := func() { // retention looks every 10 s
+	first := filepath.Join(s.store.Opts.Dir, seglog.SegmentFile(s.store.Shard.Log().Segments()[0].Seq))
+	if _, err := os.Stat(first); err != nil {
+		t.Fatal(err)
+	}
+	// Retention looks every 10 s. The log forgets a segment before it closes and removes the file, which until then
+	// can still be read.
+	taken := func() {
 		for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(
 			5 * time.Millisecond) {
-			if s.store.Shard.Log().FirstPos() > first {
+			if _, err := os.Stat(first); errors.Is(err, os.ErrNotExist) {
 				return
 			}
 		}
