@@ -56,9 +56,6 @@ const (
 // introduce takes language and version from the first frame, and the client's id from a request message: a reply must
 // find the client before its first heartbeat, which may come 31 s after its start.
 func (c *conn) introduce(f *wire.Frame) {
-	if c.client.Introduced() {
-		return
-	}
 	id := c.client.Identity()
 	if id.ClientID == "" && c.guests == nil && (f.Code == wire.SendMessage || f.Code == wire.SendMessageV2) {
 		c.callsItself(f)

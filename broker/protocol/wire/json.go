@@ -3,7 +3,6 @@ package wire
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -218,10 +217,6 @@ func (p *parser) number(into *int32) error {
 	if err := p.scalar(&text); err != nil {
 		return err
 	}
-	if n, ok := digitsOf(text); ok {
-		*into = n
-		return nil
-	}
 	whole, fraction, _ := bytes.Cut(text, []byte("."))
 	if len(text) == 0 {
 		whole = []byte("0")
@@ -232,18 +227,6 @@ func (p *parser) number(into *int32) error {
 	}
 	*into = int32(n)
 	return nil
-}
-
-// digitsOf reads a 32-bit number that is only digits; false: the text is none.
-func digitsOf(text []byte) (int32, bool) {
-	n := int64(0)
-	for _, c := range text {
-		if c-'0' > 9 {
-			return 0, false
-		}
-		n = n*10 + int64(c-'0')
-	}
-	return int32(n), len(text) <= 10 && n <= math.MaxInt32
 }
 
 // string reads a JSON string; without escapes it aliases the input.

@@ -54,12 +54,6 @@ func (c *Client) AddrText() string { return c.addrText }
 // Identity is the latest one told.
 func (c *Client) Identity() Identity { return *c.identity.Load() }
 
-// Introduced says that the client's id and language are known.
-func (c *Client) Introduced() bool {
-	id := c.identity.Load()
-	return id.ClientID != "" && id.Language != ""
-}
-
 // SetIdentity stores what the client said of itself.
 func (c *Client) SetIdentity(id Identity) {
 	if *c.identity.Load() != id {
