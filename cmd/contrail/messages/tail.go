@@ -1,8 +1,6 @@
 package messages
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -256,15 +254,12 @@ func wait(ctx context.Context, d time.Duration) bool {
 // oldest is the next message of all queues; nil: all are at their ends.
 func (t *Tail) oldest(ctx context.Context) (*Message, error) {
 	for ctx.Err() == nil {
-		var first *tailed
 		for _, q := range t.queues {
 			if err := t.fill(ctx, q); err != nil {
 				return nil, err
 			}
-			if len(q.views) > 0 && (first == nil || before(q, first)) {
-				first = q
-			}
 		}
+		first := nextOf(t.queues)
 		if first == nil {
 			return nil, nil
 		}
@@ -279,18 +274,6 @@ func (t *Tail) oldest(ctx context.Context) (*Message, error) {
 		}
 	}
 	return nil, nil
-}
-
-// before says whose next message comes first. One batch of the log has its messages by queue and with one store time:
-// there they come as they were sent, which the IDs of one producer tell within a millisecond.
-func before(a, b *tailed) bool {
-	v, w := a.views[0], b.views[0]
-	order := cmp.Or(cmp.Compare(v.StoreTime(), w.StoreTime()), cmp.Compare(v.BornTime(), w.BornTime()))
-	if order != 0 {
-		return order < 0
-	}
-	id := func(v message.View) []byte { return message.Property(v.Properties(), message.PropUniqKey) }
-	return bytes.Compare(id(v), id(w)) < 0
 }
 
 // fill reads more of a queue when all that was read is given.
