@@ -33,6 +33,7 @@ type direct struct {
 	grouped     bool          // another node may have to answer
 	receipts    receipts
 	asked       map[string]*pb.ReceiveMessageRequest // by their bytes without the attempt's id
+	flushAcks   func()                               // answerAcks, bound once
 
 	mu    sync.Mutex
 	acked []*ackCall // recorded, and not answered yet
@@ -61,10 +62,12 @@ const (
 
 func (s *Server) direct(c *h2.Conn) h2.Direct {
 	at, _ := netip.ParseAddrPort(c.RemoteAddr().String())
-	return &direct{s: s, conn: c, addr: at.Addr().Unmap(), routes: map[string]*topicRoute{},
+	d := &direct{s: s, conn: c, addr: at.Addr().Unmap(), routes: map[string]*topicRoute{},
 		callers: map[callerKey]*caller{},
 		pairs:   map[pair]bool{}, grouped: len(s.others()) > 0,
 		asked: map[string]*pb.ReceiveMessageRequest{}}
+	d.flushAcks = d.answerAcks
+	return d
 }
 
 // Call implements h2.Direct.

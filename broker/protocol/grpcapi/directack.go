@@ -13,7 +13,6 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/pop"
-	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
 // ackCall is an AckMessage. Push consumers acknowledge each message with a call of its own.
@@ -24,6 +23,7 @@ type ackCall struct {
 	raw     []byte // the request
 	entries []ackEntry
 	handles []pop.Acked  // of entries
+	runs    []*ackRun    // likewise; those beyond the length are spare
 	left    atomic.Int32 // entries that are not recorded yet
 	notLed  atomic.Bool
 }
@@ -37,8 +37,9 @@ type ackEntry struct {
 
 // ackRun is entries that follow each other, and whose messages stand in the same queue.
 type ackRun struct {
-	m    *Member
-	kind string // of the handles
+	m       *Member
+	kind    string     // of the handles
+	entries []ackEntry // of its messages
 	pop.AckRun
 }
 
@@ -46,16 +47,24 @@ var ackCalls = sync.Pool{New: func() any { return &ackCall{} }}
 
 // free gives the memory of a call to the next one. Nobody has it at hand any more.
 func (k *ackCall) free() {
-	if cap(k.raw) > ackBytesKept {
+	if cap(k.raw) > ackBytesKept || len(k.runs) > ackRunsKept {
 		return
 	}
 	clear(k.entries)
-	k.d, k.stream, k.entries = nil, nil, k.entries[:0]
+	for _, r := range k.runs { // a spare run keeps no connection or member alive
+		r.m, r.Client, r.Flush = nil, nil, nil
+	}
+	k.d, k.stream = nil, nil
+	k.entries, k.runs = k.entries[:0], k.runs[:0]
 	k.notLed.Store(false)
 	ackCalls.Put(k)
 }
 
-const ackBytesKept = 64 << 10
+// Limits of a call whose memory is used again.
+const (
+	ackBytesKept = 64 << 10
+	ackRunsKept  = 8
+)
 
 // Numbers of fields of AckMessageRequest, AckMessageResponse, and their entries.
 const (
@@ -87,19 +96,14 @@ func (d *direct) settle(k *ackCall, r *h2.Request) bool {
 	if c == nil {
 		return false
 	}
-	runs, ok := d.prepare(k, c, p)
-	if !ok {
+	if !d.prepare(k, c, p) {
 		for i := range k.entries {
 			k.entries[i].release(&d.s.renewals, false)
 		}
 		return false
 	}
 	k.left.Store(int32(len(k.entries)))
-	first := 0
-	for _, r := range runs {
-		entries := k.entries[first : first+len(r.Messages)]
-		first += len(entries)
-		r.Done = func(i int, err *service.Error) { k.recorded(&entries[i], err) }
+	for _, r := range k.runs { // k may be another call's after the last one
 		r.m.Service.Pop.AckAll(&r.AckRun)
 	}
 	return true
@@ -171,26 +175,27 @@ func (d *direct) checked(p pair) bool {
 }
 
 // prepare makes the service's requests of a call; false: the regular handler is to look at it.
-func (d *direct) prepare(k *ackCall, c *caller, p pair) (runs []*ackRun, ok bool) {
+func (d *direct) prepare(k *ackCall, c *caller, p pair) bool {
 	k.handles = slices.Grow(k.handles[:0], len(k.entries))[:len(k.entries)]
 	var run *ackRun
 	for i := range k.entries {
 		h, ok := d.handleOf(&k.entries[i], p)
 		if !ok {
-			return nil, false
+			return false
 		}
 		if run == nil || run.m.Name != h.Broker || run.kind != h.Type || run.QueueID != h.QueueID {
-			run = d.newRun(&h, c, p)
-			if run == nil {
-				return nil, false
+			run = k.nextRun()
+			if !d.begin(run, &h, c, p) {
+				return false
 			}
-			run.Messages = k.handles[i:i]
-			runs = append(runs, run)
+			run.entries, run.Messages = k.entries[i:], k.handles[i:i]
 		}
-		run.Messages = append(run.Messages, pop.Acked{Ordered: h.Ordered(),
-			PopAck: entry.PopAck{Start: h.Start, PopMillis: h.PopMillis, Offset: h.Offset}})
+		run.Messages = run.Messages[:len(run.Messages)+1]
+		m := &k.handles[i]
+		m.Start, m.PopMillis, m.Offset = h.Start, h.PopMillis, h.Offset
+		m.Ordered = h.Ordered()
 	}
-	return runs, true
+	return true
 }
 
 // handleOf is the newest handle of an entry's message; false: the regular handler is to look at it.
@@ -206,16 +211,30 @@ func (d *direct) handleOf(e *ackEntry, p pair) (h pop.Handle, ok bool) {
 	return h, ok && !expired(&h, d.began)
 }
 
-// newRun begins a run with h's message; nil: the regular handler is to look at it.
-func (d *direct) newRun(h *pop.Handle, c *caller, p pair) *ackRun {
+// nextRun adds a run to the call: one of an earlier call, if there is any.
+func (k *ackCall) nextRun() *ackRun {
+	n := len(k.runs)
+	k.runs = slices.Grow(k.runs, 1)[:n+1]
+	if k.runs[n] == nil {
+		r := &ackRun{}
+		r.Done = func(i int, err *service.Error) { k.recorded(&r.entries[i], err) }
+		k.runs[n] = r
+	}
+	return k.runs[n]
+}
+
+// begin makes r a run that begins with h's message; false: the regular handler is to look at it.
+func (d *direct) begin(r *ackRun, h *pop.Handle, c *caller, p pair) bool {
 	stands, refused := pop.RealTopic(p.topic, p.group, h.Type)
 	for _, m := range d.members {
 		if m.Name == h.Broker && m.Service.Leads() && refused == nil {
-			return &ackRun{m: m, kind: h.Type, AckRun: pop.AckRun{Client: c.handle(m), Group: p.group, Topic: stands,
-				QueueID: h.QueueID, Flush: d.answerAcks}}
+			r.m, r.kind = m, h.Type
+			r.Client, r.Flush = c.handle(m), d.flushAcks
+			r.Group, r.Topic, r.QueueID = p.group, stands, h.QueueID
+			return true
 		}
 	}
-	return nil
+	return false
 }
 
 func (e *ackEntry) release(l *renewals, done bool) {

@@ -66,7 +66,7 @@ func (d *direct) receive(r *h2.Request) bool {
 	if st != nil || !m.Service.Leads() {
 		return false
 	}
-	w, st := d.s.wish(c.client, asked, attempt, left, false)
+	w, st := d.s.wishOf(p, c.client, asked, attempt, left, false)
 	if st != nil {
 		return false
 	}

@@ -83,6 +83,13 @@ func (s *Server) wish(c *client, r *pb.ReceiveMessageRequest, attempt string, le
 	if st != nil {
 		return nil, st
 	}
+	return s.wishOf(pair{topic, group}, c, r, attempt, left, relayed)
+}
+
+// wishOf is wish for names that were checked.
+func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration,
+	relayed bool) (*wish, *pb.Status) {
+	topic, group := names.topic, names.group
 	w := &wish{renew: r.GetAutoRenew()}
 	invisible := r.GetInvisibleDuration().AsDuration()
 	if w.renew {

@@ -17,10 +17,11 @@ import (
 type Conn struct {
 	s      *Server
 	nc     net.Conn
-	raw    syscall.RawConn // nil: only the writer writes
-	direct Direct          // nil: there is none
-	heard  atomic.Bool     // since the last idle check
-	open   atomic.Int32    // streams
+	raw    syscall.RawConn       // nil: only the writer writes
+	try    func(fd uintptr) bool // tryWrite, bound once so that a write allocates nothing
+	direct Direct                // nil: there is none
+	heard  atomic.Bool           // since the last idle check
+	open   atomic.Int32          // streams
 
 	// the reader's
 	streams   map[uint32]*Stream
@@ -71,6 +72,7 @@ func newConn(s *Server, nc net.Conn) *Conn {
 	c.hpack.SetMaxStringLength(headersMax)
 	if sc, ok := nc.(syscall.Conn); ok {
 		c.raw, _ = sc.SyscallConn()
+		c.try = c.tryWrite
 	}
 	if s.o.Direct != nil {
 		c.direct = s.o.Direct(c)

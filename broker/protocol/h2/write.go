@@ -251,12 +251,7 @@ func (c *Conn) sendLocked() {
 
 // writeNow writes without blocking; false: something is left.
 func (c *Conn) writeNow() bool {
-	n := 0
-	_ = c.raw.Write(func(fd uintptr) bool { // writeRest meets the error, or waits for room
-		n = socket.TryWrite(fd, c.out)
-		return true
-	})
-	c.out = c.out[:copy(c.out, c.out[n:])]
+	_ = c.raw.Write(c.try) // writeRest meets the error, or waits for room
 	if len(c.out) > 0 {
 		return false
 	}
@@ -268,6 +263,13 @@ func (c *Conn) writeNow() bool {
 		c.sendWaiting()
 	}
 	return len(c.out) == 0
+}
+
+// tryWrite is Conn.try.
+func (c *Conn) tryWrite(fd uintptr) bool {
+	n := socket.TryWrite(fd, c.out)
+	c.out = c.out[:copy(c.out, c.out[n:])]
+	return true
 }
 
 // writeRest writes until nothing waits.

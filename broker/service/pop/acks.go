@@ -47,7 +47,8 @@ type AckRequest struct {
 	Flush func()
 }
 
-// AckRun acknowledges popped messages of one queue.
+// AckRun acknowledges popped messages of one queue. It may be used again when Done was called for all of them, which
+// saves most of what an acknowledgement allocates.
 type AckRun struct {
 	Client       *core.Client
 	Group, Topic string // as in AckRequest
@@ -56,6 +57,8 @@ type AckRun struct {
 	// Done is called once for each message, as Ack's done is.
 	Done  func(i int, err *core.Error)
 	Flush func() // as in AckRequest
+
+	settles []settle
 }
 
 // Acked is a message of an AckRun: what its handle says of it.
@@ -96,12 +99,12 @@ type Changed struct {
 // settle is what a client says of one message.
 type settle struct {
 	delivery.Settle
+	ordered bool
+	run     *AckRun // nil: the last three fields stand for it
+	i       int     // of the run
 	from    *core.Client
 	flush   func() // nil: none
-	ordered bool
-	done    func(at int64, err error) // nil: run is told
-	run     *AckRun
-	i       int // of the run
+	done    func(at int64, err error)
 }
 
 // settling is what waits to be recorded. The zero value is ready.
@@ -135,15 +138,17 @@ func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
 	}})
 }
 
-// AckAll acknowledges messages together; r is not changed until all are answered.
+// AckAll acknowledges messages together. r belongs to the service until the last of them is answered.
 func (s *Service) AckAll(r *AckRun) {
 	refused := s.store.LeaderOnly()
 	var may ackOffsets
 	if refused == nil {
 		may, refused = s.ackOffsets(r.Group, r.Topic, r.QueueID)
 	}
-	client, all := clientID(r.Client), make([]settle, 0, len(r.Messages))
-	for i := range r.Messages {
+	r.settles = slices.Grow(r.settles[:0], len(r.Messages))
+	client, all := clientID(r.Client), r.settles
+	asked, flush := len(r.Messages), r.Flush // r may be another call's after its last Done
+	for i := range asked {
 		m, why := &r.Messages[i], refused
 		if why == nil {
 			why = may.check(m.Offset)
@@ -152,11 +157,14 @@ func (s *Service) AckAll(r *AckRun) {
 			r.Done(i, why)
 			continue
 		}
-		all = append(all, settle{Settle: delivery.Settle{Ack: m.PopAck, Client: client}, from: r.Client,
-			flush: r.Flush, ordered: m.Ordered, run: r, i: i})
+		all = all[:len(all)+1]
+		e := &all[len(all)-1] // filled in place: docs/adr/0016-small-costs-of-each-message.md
+		e.Ack, e.Client, e.Err = m.PopAck, client, nil
+		e.ordered = m.Ordered
+		e.run, e.i = r, i
 	}
-	if len(all) < len(r.Messages) && r.Flush != nil {
-		r.Flush()
+	if len(all) < asked && flush != nil {
+		flush()
 	}
 	if len(all) > 0 {
 		s.settle(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, all)
@@ -455,6 +463,7 @@ func (s *Service) answer(all []*settle, run func(flush func())) {
 	for _, e := range all {
 		from, flush := e.from, e.flush
 		if e.run != nil {
+			from, flush = e.run.Client, e.run.Flush
 			e.run.Done(e.i, s.refuseAck(e.Err))
 		} else {
 			e.done(e.AtMillis, e.Err)
@@ -499,10 +508,11 @@ func (g *settling) take(k delivery.Key) []*settle {
 	defer g.mu.Unlock()
 	q := g.queues[k]
 	n := min(len(q.waiting), settlesEntry)
-	taken := slices.Clone(q.waiting[:n])
-	left := copy(q.waiting, q.waiting[n:])
-	clear(q.waiting[left:])
-	q.waiting = q.waiting[:left]
+	taken := q.waiting[:n:n]
+	q.waiting = q.waiting[n:]
+	if len(q.waiting) == 0 { // the array is freed with what was taken
+		q.waiting = nil
+	}
 	g.count -= n
 	return taken
 }

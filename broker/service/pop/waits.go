@@ -18,6 +18,7 @@ const (
 	pollsPerQueue = 1024    // of a topic, group and queue
 	workers       = 2
 	apartMax      = 10_000 // pops that look for messages on a goroutine of their own
+	scopesSpare   = 64     // that are kept for the next pops
 	AnyQueue      = -1
 )
 
@@ -63,6 +64,7 @@ type waits struct {
 
 	mu       sync.Mutex
 	scopes   map[scopeKey]*scope
+	spare    []*scope // without locks or waiters
 	topics   map[string]*watched
 	byClient map[*core.Client]map[*waiter]struct{}
 	heap     core.WaitHeap[*waiter]
@@ -195,12 +197,24 @@ func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, dea
 	defer p.mu.Unlock()
 	w.scope = p.scopes[in]
 	if w.scope == nil {
-		w.scope = &scope{scopeKey: in, locks: map[queueKey]*lockState{}, waiting: map[int32]*list.List{},
-			newsOf: map[int32]uint64{}}
+		w.scope = p.newScopeLocked(in)
 		p.scopes[in] = w.scope
 	}
 	w.scope.refs++
 	p.watchLocked(w.scope)
+}
+
+// newScopeLocked gives an empty scope. Where messages wait, most pops are the only one of theirs.
+func (p *waits) newScopeLocked(k scopeKey) *scope {
+	n := len(p.spare)
+	if n == 0 {
+		return &scope{scopeKey: k, locks: map[queueKey]*lockState{}, waiting: map[int32]*list.List{},
+			newsOf: map[int32]uint64{}}
+	}
+	in := p.spare[n-1]
+	p.spare = p.spare[:n-1]
+	in.scopeKey = k
+	return in
 }
 
 // end takes w out. It may be called again.
@@ -215,9 +229,15 @@ func (w *waiter) end() {
 		return
 	}
 	in.refs--
-	if in.refs == 0 {
-		p.unwatchLocked(in)
-		delete(p.scopes, in.scopeKey)
+	if in.refs > 0 {
+		return
+	}
+	p.unwatchLocked(in)
+	delete(p.scopes, in.scopeKey)
+	if len(p.spare) < scopesSpare {
+		clear(in.locks)
+		clear(in.newsOf)
+		p.spare = append(p.spare, in)
 	}
 }
 
