@@ -38,7 +38,8 @@ func TestTheOrderOfSeveralQueues(t *testing.T) {
 			for i := range all {
 				m := all[(i+turn)%len(all)]
 				v := message.Append(nil, &message.Draft{Topic: []byte("orders"), Body: []byte(m.body), BornTime: m.born,
-					BornHost: host, StoreHost: host, Properties: message.AppendProperty(nil, message.PropUniqKey, m.id)})
+					BornHost: host, StoreHost: host,
+					Properties: message.AppendProperty(nil, message.PropUniqKey, m.id)})
 				message.Place(v, int32(i), 0, m.position, m.stored)
 				queues = append(queues, &tailed{at: places[m.elsewhere], views: []message.View{v}})
 			}
