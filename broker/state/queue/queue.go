@@ -75,6 +75,10 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	n := len(q.runs)
 	if n == 0 || q.runs[n-1].seq != seq {
 		begun = &run{seq: seq, first: q.end}
+		if n > 0 && q.runs[n-1].seq == seq-1 { // most queues get about as many as in the segment before
+			before := q.runs[n-1].count
+			begun.rows = make([]Row, 0, before+before/8)
+		}
 		q.runs = append(q.runs, begun)
 		n++
 	}
