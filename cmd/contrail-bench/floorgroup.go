@@ -110,7 +110,7 @@ func followFloorConn(conn net.Conn, log *floorLog, sync bool) error {
 		}
 		n := int(binary.BigEndian.Uint32(length[:]))
 		if cap(b) < n {
-			b = make([]byte, n, 2*n+diskPage)
+			b = make([]byte, n, 2*n)
 		}
 		b = b[:n]
 		if _, err := io.ReadFull(conn, b); err != nil {

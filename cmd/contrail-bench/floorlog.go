@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -74,17 +75,16 @@ func (l *floorLog) roll() error {
 }
 
 func (l *floorLog) append(b []byte, sync bool) error {
-	if l.at+int64(len(b))+diskPage > floorFile {
+	if l.at+int64(len(b)) > floorFile {
 		if err := l.roll(); err != nil {
 			return err
 		}
 	}
-	n := len(b)
-	b = append(b, make([]byte, -(l.at+int64(n))&(diskPage-1))...)
-	if _, err := l.file.WriteAt(b, l.at); err != nil {
+	end := l.at + int64(len(b))
+	if err := vfs.WriteAll(l.file, [][]byte{b, seglog.Padding(l.at, end, !sync)}, l.at); err != nil {
 		return err
 	}
-	l.at += int64(n)
+	l.at = end
 	if sync {
 		return l.file.Sync()
 	}

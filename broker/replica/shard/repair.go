@@ -85,8 +85,7 @@ func (s *repairer) openLog() error {
 	open := func() (err error) {
 		s.log, err = seglog.Open(o.FS, o.Dir, seglog.Options{
 			SegmentBytes: o.SegmentBytes, Log: o.Log, Now: o.Now, Salt: o.Salt, Foreground: o.stepped,
-			Planted: o.Planted.Log,
-			Full:    s.membership.awaitSpace,
+			RareSyncs: !o.Durable, Planted: o.Planted.Log, Full: s.membership.awaitSpace,
 		})
 		return err
 	}

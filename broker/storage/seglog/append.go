@@ -202,12 +202,7 @@ func (l *Log) write() error {
 	}
 }
 
-const page = 4096
-
-var zeros [page]byte
-
-// pieces are what is staged, in order, with zeros up to the end of its last page: a page that is written as a whole
-// need not be read from the disk first. What lies there is zeros anyway.
+// pieces are what is staged, in order, and its padding.
 func (l *Log) pieces() [][]byte {
 	from := 0
 	l.bufs = append(l.bufs, nil) // vfs.Unread's
@@ -216,8 +211,8 @@ func (l *Log) pieces() [][]byte {
 		from = d.at
 	}
 	end := int64(l.stageAt) + int64(l.staged())
-	pad := min(-end&(page-1), max(l.opts.SegmentBytes-end, 0))
-	l.bufs = append(l.bufs, l.stage[from:], zeros[:pad])
+	pad := Padding(int64(l.stageAt), end, l.opts.RareSyncs && !l.unread)
+	l.bufs = append(l.bufs, l.stage[from:], pad[:min(int64(len(pad)), max(l.opts.SegmentBytes-end, 0))])
 	return l.bufs
 }
 

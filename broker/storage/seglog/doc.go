@@ -18,8 +18,9 @@
 // (off with Options.Foreground). Append, Flush, Sync, SetHardState, TruncateFrom belong to one goroutine; reading is
 // safe for all at any time.
 //
-// Files: format.go (bytes), segment.go (one file), open.go (recovery), append.go (writer), prepare.go (next file),
-// read.go (readers), table.go (entry tables), retain.go, truncate.go (the note of a truncation, which a crash may
-// interrupt), install.go (segments of another member take the place of all), restart.go (a damaged log begins anew).
+// Files: format.go (bytes), segment.go (one file), open.go (recovery), append.go (writer), padding.go, prepare.go
+// (next file), read.go (readers), table.go (entry tables), retain.go, truncate.go (the note of a truncation, which a
+// crash may interrupt), install.go (segments of another member take the place of all), restart.go (a damaged log begins
+// anew).
 // FORMAT: see format.go.
 package seglog

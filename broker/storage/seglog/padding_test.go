@@ -1,0 +1,111 @@
+package seglog
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+func TestPadding(t *testing.T) {
+	for _, c := range []struct {
+		from, end, to int64
+		ahead         bool
+	}{
+		{100, 200, page, false}, {100, page, page, false}, {folio - 1, folio + 1, folio + page, false},
+		{100, 200, page, true}, {100, folio, folio, true}, {folio + 1, folio + 2, folio + page, true},
+		{0, 1, folio, true}, {folio, folio + 1, 2 * folio, true}, {folio - 1, folio + 1, 2 * folio, true},
+		{100, 3*folio + 1, 4 * folio, true},
+	} {
+		if to := c.end + int64(len(Padding(c.from, c.end, c.ahead))); to != c.to {
+			t.Errorf("%+v: padded up to %d", c, to)
+		}
+	}
+}
+
+// written is a file system that notes how far its files were written.
+type written struct {
+	vfs.FS
+	end *int64
+}
+
+type writtenFile struct {
+	vfs.File
+	end *int64
+}
+
+func (x written) Create(name string) (vfs.File, error) {
+	f, err := x.FS.Create(name)
+	return writtenFile{f, x.end}, err
+}
+
+func (f writtenFile) WriteAt(b []byte, off int64) (int, error) {
+	*f.end = max(*f.end, off+int64(len(b)))
+	return f.File.WriteAt(b, off)
+}
+
+// Only a log whose pages stay in the cache, and wait there for more, writes ahead. No log writes beyond its segment.
+func TestWhoWritesAhead(t *testing.T) {
+	for name, c := range map[string]struct {
+		rare, unread bool
+		segment, end int64
+	}{
+		"rare syncs":      {true, false, 4 * folio, 2 * folio},
+		"frequent syncs":  {false, false, 4 * folio, folio + page},
+		"a follower":      {true, true, 4 * folio, folio + page},
+		"a short segment": {true, false, folio + 9*page, folio + 9*page},
+	} {
+		var end int64
+		l, err := Open(written{vfs.NewMem(), &end}, "log",
+			Options{SegmentBytes: c.segment, Foreground: true, RareSyncs: c.rare})
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.Unread(c.unread)
+		entries(t, l, 1, folio-SegmentHeaderSize+100)
+		if end != c.end {
+			t.Errorf("%s: written up to %d, expected %d", name, end, c.end)
+		}
+		l.Close()
+	}
+}
+
+// Zeros that were written ahead take nothing away, whichever of the unsynced writes a crash keeps.
+func TestACrashBehindZerosKeepsWhatWasSynced(t *testing.T) {
+	opts := Options{SegmentBytes: 3*folio + page, Foreground: true, RareSyncs: true}
+	rapid.Check(t, func(t *rapid.T) {
+		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
+		fs := vfs.NewMem()
+		l, err := Open(fs, "log", opts)
+		must(t, err)
+		var all [][]byte
+		synced := 0
+		for range 1 + rng.IntN(30) {
+			all = append(all, data(rng, rng.IntN(folio/3)))
+			_, err = l.Append(Entry{Index: uint64(len(all)), Term: 1, Data: all[len(all)-1]})
+			must(t, err)
+			must(t, l.Flush())
+			if rng.IntN(5) == 0 {
+				must(t, l.Sync())
+				synced = len(all)
+			}
+		}
+		fs = fs.Crash(rng)
+		_ = l.Close()
+		l, err = Open(fs, "log", opts)
+		must(t, err)
+		defer l.Close()
+		if int(l.LastIndex()) < synced {
+			t.Fatalf("the log ends with %d, and %d were synced", l.LastIndex(), synced)
+		}
+		for i := range l.LastIndex() {
+			r, err := l.ReadOne(i + 1)
+			if err != nil || !bytes.Equal(r.Data, all[i]) {
+				t.Fatalf("entry %d is another one, %v", i+1, err)
+			}
+		}
+	})
+}
