@@ -1,11 +1,13 @@
 // Words of users and their rights.
+import { counted } from './counted'
+
 export const access = {
   title: 'Access',
   tabs: { users: 'Users', refused: 'Refused', test: 'Test a right' },
   enforces: 'Clients must be known.',
   observes: 'No request is refused yet: access.mode is observe.',
   fixed: 'This page has no sign-in yet, so it cannot change users: use contrail user, as a super user.',
-  refusedHere: (unknown: string, forbidden: string) => `this node, since its start: ${unknown} requests from unknown users, ${forbidden} without permission`,
+  refusedHere: (unknown: string, forbidden: string) => `this node, since its start: ${counted(unknown, 'request')} from unknown users, ${forbidden} without permission`,
   off: 'Everyone who reaches a port may do everything',
   offText: 'Access control is off. Restart the nodes one after the other with this in their configuration: no request is refused then, and this page shows the clients that would be. The handbook has the rest (operations, “Who may do what”).',
   user: 'User',

@@ -1,4 +1,6 @@
 // Words of the alarms. What a rule means stands in the broker's own table and comes with it.
+import { counted } from './counted'
+
 export const alarms = {
   title: 'Alarms',
   none: 'nothing is wrong',
@@ -26,7 +28,7 @@ export const alarms = {
   lasted: 'Lasted',
   ended: 'Ended',
   emptyNow: 'Nothing is wrong',
-  emptyNowText: (n: string) => `${n} rules are checked every 10 s; none finds a problem.`,
+  emptyNowText: (n: string) => `${counted(n, 'rule is', 'rules are')} checked every 10 s; none finds a problem.`,
   emptyPast: 'No alarm has fired',
   emptyPastText: 'Alarms that are over stay here for 30 days, with the state in which they fired.',
   above: (v: string) => `above ${v}`,
@@ -55,7 +57,7 @@ export const alarms = {
   lastSent: 'Last sent',
   works: 'works',
   notYet: 'nothing to send yet',
-  triedInVain: (n: string, why: string) => `not reached after ${n} tries: ${why}`,
+  triedInVain: (n: string, why: string) => `not reached after ${counted(n, 'try', 'tries')}: ${why}`,
   mutes: 'Muted',
   noMutes: 'Nothing is muted.',
   until: 'Until',
@@ -78,8 +80,8 @@ export const alarms = {
   backlog: 'Messages not acknowledged',
   oldest: 'Oldest of them',
   queues: 'Queues furthest behind',
-  queuesMore: (n: string) => `and ${n} more queues`,
-  addMembers: (members: number, queues: number) => `${members === 1 ? '1 member has' : `${members} members share`} ${queues} queues: add up to ${queues - members} consumers, or make them faster.`,
+  queuesMore: (n: string) => `and ${counted(n, 'more queue')}`,
+  addMembers: (members: number, queues: number) => `${members === 1 ? '1 member has' : `${members} members share`} ${counted(queues, 'queue')}: add up to ${counted(queues - members, 'consumer')}, or make them faster.`,
   addNoMembers: (members: number, queues: number) => `${members === 1 ? '1 member has' : `${members} members share`} ${queues === 1 ? '1 queue' : `${queues} queues`}, so one more would get none: make the consumers faster, or add queues.`,
   examples: 'Messages concerned',
   noExamples: 'No message is kept with it',

@@ -1,9 +1,11 @@
 // What changed when it began.
+import { counted } from './counted'
+
 export const changes = {
   kinds: {
     joined: 'joined', left: 'left', restarts: 'restarts', subscription: 'subscription', topic: 'topic', group: 'group', reset: 'offset reset', deploy: 'deploy', refusal: 'refused', config: 'settings', access: 'access', start: 'start', stop: 'stop',
   } as Record<string, string>,
-  consumers: (n: string, names: string) => (names ? `${n} consumers (${names}${/^[1-3]$/.test(n) ? '' : ' …'})` : `${n} consumers`),
+  consumers: (n: string, names: string) => (names ? `${counted(n, 'consumer')} (${names}${/^[1-3]$/.test(n) ? '' : ' …'})` : counted(n, 'consumer')),
   joined: (who: string, version: string) => `${who} joined${version && ` with ${version}`}`,
   others: (versions: string) => `, the others had ${versions}`,
   left: (who: string) => `${who} left`,
@@ -30,7 +32,7 @@ export const changes = {
   list: (n: string) => (n === '1' ? '1 change in this range' : `${n} changes in this range`),
   none: 'no change recorded in this range',
   unknown: (why: string) => `What changed is not known: ${why}`,
-  older: (n: string) => `${n} older ones are not listed.`,
+  older: (n: string) => `${counted(n, 'older one is', 'older ones are')} not listed.`,
   again: (n: string) => (n === '1' ? '1 message comes again' : `${n} messages come again`),
   skipped: (n: string) => (n === '1' ? '1 message is skipped' : `${n} messages are skipped`),
   both: (again: string, skipped: string) => `${again}, ${skipped}`,

@@ -1,4 +1,6 @@
 // Words that every page uses.
+import { counted } from './counted'
+
 export const common = {
   pages: { overview: 'Overview', messages: 'Messages', analysis: 'Analysis', map: 'Map', scheduled: 'Scheduled', transactions: 'Transactions', dead: 'Dead letters', topics: 'Topics', groups: 'Groups', clients: 'Clients', alarms: 'Alarms', access: 'Access' },
   groupsLong: 'Consumer groups',
@@ -30,8 +32,8 @@ export const common = {
   filterWhat: (what: string) => `Filter ${what}`,
   removeFilter: (what: string) => `Remove filter ${what}`,
   addFilter: 'add filter',
-  rows: (n: string) => `${n} rows`,
-  rowsOf: (n: string, all: string) => `${n} of ${all} rows`,
+  rows: (n: string) => counted(n, 'row'),
+  rowsOf: (n: string, all: string) => `${n} of ${counted(all, 'row')}`,
   ago: (d: string) => `${d} ago`,
   inFuture: (d: string) => `in ${d}`,
   dataAge: (d: string) => `data ${d} old`,
@@ -172,7 +174,7 @@ export const common = {
     stopped: 'the trail is not written',
     complete: 'trail complete',
     behind: (d: string) => `trail ${d} behind`,
-    lost: (n: string) => `${n} trail rows not recorded`,
+    lost: (n: string) => `${counted(n, 'trail row')} not recorded`,
     cut: 'the trail may have a gap',
   },
 }

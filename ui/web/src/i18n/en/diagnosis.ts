@@ -1,3 +1,5 @@
+import { counted } from './counted'
+
 export const work = {
   slow: 'Who is slow?',
   help: 'What would help?',
@@ -11,7 +13,7 @@ export const work = {
   had: (who: string, d: string) => `${who}, ${d}`,
   allQueues: (n: string) => `Show all ${n} queues`,
   fewer: 'Show fewer',
-  omitted: (n: string) => `and ${n} more queues, which changed less`,
+  omitted: (n: string) => `and ${counted(n, 'more queue')}, which changed less`,
   sliced: (part: string, step: string) => `The last ${part} of every ${step} is shown.`,
   backlog: 'Backlog',
   messages: 'messages',
@@ -57,7 +59,7 @@ export const check = {
   problems: 'Problems',
   notAnswered: 'Not answered',
   stack: 'Stack',
-  omitted: (n: string) => `${n} more members, without problems that others have not`,
+  omitted: (n: string) => `${counted(n, 'more member')}, without problems that others have not`,
   earlier: 'Reports',
   changed: (clock: string) => `Changed since ${clock}`,
   same: (clock: string) => `Nothing changed since ${clock}.`,

@@ -1,4 +1,6 @@
 // Words of the pages on scheduled messages and on dead letters.
+import { counted } from './counted'
+
 export const scheduled = {
   title: 'Scheduled',
   tabs: { next: 'Due next', fired: 'Delivered', cancelled: 'Cancelled' },
@@ -160,7 +162,7 @@ export const reset = {
   needsQueue: 'Choose a topic and a queue first.',
   preview: 'Preview',
   nothing: 'Nothing would move: every queue is there already.',
-  wouldMove: (again: string, skipped: string) => `${again} messages would be delivered again, ${skipped} never.`,
+  wouldMove: (again: string, skipped: string) => `${counted(again, 'message')} would be delivered again, ${skipped} never.`,
   online: 'The group is online: it goes on at the new place with its next pull of each queue. Java’s and Go’s clients pause for ten seconds.',
   offline: 'The group is offline: it goes on at the new place when a member comes.',
   queue: 'Queue',
@@ -199,7 +201,7 @@ export const transactions = {
   tabs: { open: 'Open', parked: 'Given up' },
   sentence: (n: string) => (n === '1' ? '1 half message is undecided' : `${n} half messages are undecided`),
   since: 'In total',
-  counts: (committed: string, rolled: string, parked: string, checks: string) => `${committed} committed, ${rolled} rolled back, ${parked} given up, ${checks} checks`,
+  counts: (committed: string, rolled: string, parked: string, checks: string) => `${committed} committed, ${rolled} rolled back, ${parked} given up, ${counted(checks, 'check')}`,
   age: 'Undecided for',
   stored: 'Stored',
   topic: 'For topic',
@@ -285,5 +287,5 @@ export const heads = {
   nobody: 'held by nobody now',
   since: (d: string) => `for ${d}`,
   times: (n: number) => (n === 1 ? 'popped once before' : `popped ${n} times before`),
-  more: (n: string) => `and ${n} more queues`,
+  more: (n: string) => `and ${counted(n, 'more queue')}`,
 }

@@ -1,4 +1,6 @@
 // The map of producers, topics and consumer groups.
+import { counted } from './counted'
+
 export const map = {
   title: 'Map',
   question: 'Where do messages come from, and where do they go?',
@@ -17,7 +19,7 @@ export const map = {
   open: (name: string) => `Open ${name}`,
   gone: (name: string) => `Nothing went through ${name} in this time.`,
   drawn: (n: string, all: string) => `The ${n} busiest of ${all} connections are drawn; the table has all. Choose a name to see only what is around it.`,
-  leftOut: (n: string) => `${n} connections with fewer messages are not listed.`,
+  leftOut: (n: string) => `${counted(n, 'connection with fewer messages is', 'connections with fewer messages are')} not listed.`,
   since: (from: string) => `Counted from ${from} on: before that, there were too many messages.`,
   measured: (n: string, of: string) => `p99 from ${n} of ${of} messages.`,
   from: 'From',
@@ -37,5 +39,5 @@ export const map = {
     host: 'Consumers and senders run on one host. This is a guess.',
   } as Record<string, string>,
   legend: 'Solid: recorded, or proven by traces. Dashed: one process or host consumes and sends.',
-  dead: (n: string) => `${n} dead letters`,
+  dead: (n: string) => counted(n, 'dead letter'),
 }

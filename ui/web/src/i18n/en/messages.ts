@@ -1,4 +1,6 @@
 // Words of message search and of a message's life.
+import { counted } from './counted'
+
 export const messages = {
   title: 'Messages',
   tabs: { topic: 'By topic and time', id: 'By message ID', key: 'By key', trace: 'By trace ID' },
@@ -13,6 +15,8 @@ export const messages = {
   filters: { topic: 'topic', tag: 'tag', key: 'key', trace: 'trace ID', producerGroup: 'producer group', client: 'producer’s client', group: 'delivered to group', state: 'state' },
   states: { scheduled: 'scheduled, waits', fired: 'was scheduled, delivered', cancelled: 'cancelled', retried: 'retry', dead: 'dead letter', half: 'half message' } as Record<string, string>,
   marks: {
+    stored: 'stored',
+    storedHint: 'Open it to see what each consumer group did with it.',
     until: (t: string) => `until ${t}`,
     was: (t: string) => `was due ${t}`,
     half: 'half message',
@@ -38,7 +42,7 @@ export const messages = {
   askingAgain: 'Nothing yet. The trail takes a second or two; asking again.',
   stop: 'Stop',
   found: (n: string) => (n === '1' ? '1 message found' : `${n} messages found`),
-  foundMore: (n: string) => `${n} newest messages shown, there are more`,
+  foundMore: (n: string) => `${counted(n, 'newest message')} shown, there are more`,
   nothing: 'Nothing matched',
   nothingText: 'The whole range was asked and no stored message matches.',
   wholeKey: 'A key is found exactly as the producer set it: order-8841, not 8841.',
@@ -47,7 +51,7 @@ export const messages = {
   notRecorded: 'The trail cannot know',
   notRecordedText: 'Nothing was found, and part of this range is not recorded or has expired: it may have been there.',
   stoppedByYou: 'Stopped by you: not everything was scanned',
-  scanned: (rows: string, size: string, d: string) => `scanned ${rows} rows, ${size}, in ${d}`,
+  scanned: (rows: string, size: string, d: string) => `scanned ${counted(rows, 'row')}, ${size}, in ${d}`,
   took: (d: string) => `answered in ${d}`,
   hidden: (n: string) => `${n} of the system’s own topics not shown`,
   notYet: (d: string) => `The trail is ${d} behind: newer messages are not in it yet.`,
@@ -262,7 +266,7 @@ export const life = {
     began: 'the group began to read behind it',
     waiting: 'still waiting',
     copy: (topic: string) => `stored in ${topic}`,
-    hole: (n: string) => `${n} rows not recorded`,
+    hole: (n: string) => `${counted(n, 'row')} not recorded`,
     notRecorded: 'time not recorded',
     nobody: 'no leader',
     now: 'now',

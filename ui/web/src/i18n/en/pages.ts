@@ -1,4 +1,6 @@
 // Words of overview, topics, groups, clients.
+import { counted } from './counted'
+
 export const overview = {
   keyOf: 'A key of a message that was refused',
   stopped: (why: string) => `the broker refuses writes: ${why}`,
@@ -36,10 +38,10 @@ export const overview = {
   happenedNone: 'Nothing in the last hours.',
   trail: 'The trail',
   trailUp: (d: string) => `Everything up to ${d} ago can be found.`,
-  trailLag: (n: string) => `${n} log entries wait to be shipped`,
+  trailLag: (n: string) => `${counted(n, 'log entry waits', 'log entries wait')} to be shipped`,
   trailNoLag: 'nothing waits to be shipped',
-  trailRows: (n: string) => `${n} rows shipped since the start`,
-  trailLost: (n: string) => `${n} rows not recorded`,
+  trailRows: (n: string) => `${counted(n, 'row')} shipped since the start`,
+  trailLost: (n: string) => `${counted(n, 'row')} not recorded`,
   trailNone: 'no row was lost',
   trailCut: 'The machine stopped: up to 30 s of the trail before that may be missing.',
   trailDown: 'The store does not answer, so searches fail until it is back. Nothing is lost: the broker’s log keeps the entries to be shipped.',
@@ -58,7 +60,7 @@ export const overview = {
   member: (id: number) => `member ${id}`,
   memberStates: { leader: 'leader', replicating: 'follower', probing: 'follower, probed', snapshot: 'follower, receives a snapshot', learner: 'learner', unled: 'no leader', unknown: 'unknown' } as Record<string, string>,
   memberEntry: (n: string) => `at entry ${n}`,
-  memberLag: (n: string) => `${n} entries behind`,
+  memberLag: (n: string) => `${counted(n, 'entry', 'entries')} behind`,
   memberLagUnknown: 'its last entry is not known',
   memberStopped: 'this member has stopped',
   changeKinds: { 'add-group': 'new broker group', drain: 'drain' } as Record<string, string>,

@@ -15,6 +15,8 @@ export const messages: typeof en.messages = {
   filters: { topic: '主题', tag: 'Tag', key: 'Key', trace: 'Trace ID', producerGroup: '生产组', client: '生产者客户端', group: '投递给消费组', state: '状态' },
   states: { scheduled: '定时等待中', fired: '定时已投递', cancelled: '已取消', retried: '重试', dead: '死信', half: '半消息' },
   marks: {
+    stored: '已存储',
+    storedHint: '打开后可查看各消费组的消费情况。',
     until: (t) => `等待至 ${t}`,
     was: (t) => `计划 ${t} 到期`,
     half: '半消息',

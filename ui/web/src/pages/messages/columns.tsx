@@ -21,7 +21,7 @@ export function useMessageColumns(withTopic = true): Column<Message>[] {
       { id: 'tag', label: c.tag, width: 98, grow: 0.6, fixed: true, value: (m) => m.tag, render: (m) => (m.tag ? <span className="tag">{m.tag}</span> : '') },
       { id: 'keys', label: c.keys, width: 130, grow: 1.4, fixed: true, value: (m) => m.keys.join(' '), render: (m) => <span className="mono" title={m.keys.slice(0, 20).join('\n')}>{m.keys.slice(0, 5).join(' ')}{m.keys.length > 5 && ` + ${m.keys.length - 5}`}</span> },
       { id: 'size', label: c.size, width: 74, right: true, fixed: true, value: (m) => m.bodyBytes, render: (m) => <span title={`${count(m.bodyBytes)} B`}>{bytes(m.bodyBytes)}</span> },
-      { id: 'state', label: c.state, width: 150, grow: 0.8, fixed: true, value: (m) => mark(m, t, zone), render: (m) => <span className={`cut ${tone(m)}`} title={mark(m, t, zone)}>{mark(m, t, zone)}</span> },
+      { id: 'state', label: c.state, width: 150, grow: 0.8, fixed: true, value: (m) => mark(m, t, zone) || t.messages.marks.stored, render: (m) => stateOf(m, t, zone) },
       { id: 'type', label: c.type, width: 92, fixed: true, value: (m) => m.type, render: (m) => <span className="dim">{t.messages.types[m.type] ?? m.type}</span> },
       { id: 'queue', label: c.queue, width: 106, right: true, fixed: true, value: (m) => `${m.queueId}:${m.queueOffset}`, render: (m) => (hidden(m) ? <span className="dim">{m.realQueueId}</span> : <>{m.queueId} : {count(m.queueOffset)}</>) },
       { id: 'accepted', label: c.accepted, width: 88, right: true, fixed: true, value: (m) => (m.ackedMicros > 0 && m.receivedMicros > 0 ? m.ackedMicros - m.receivedMicros : ''), render: (m) => (m.ackedMicros > 0 && m.receivedMicros > 0 ? duration(m.ackedMicros - m.receivedMicros) : <span className="none" title={t.life.item.notRecorded}>?</span>) },
@@ -32,6 +32,13 @@ export function useMessageColumns(withTopic = true): Column<Message>[] {
     ]
     return withTopic ? columns : columns.filter((x) => x.id !== 'topic')
   }, [t, zone, withTopic])
+}
+
+/** The list knows only what is stored. An empty cell would look as if the state were not known. */
+function stateOf(m: Folded, t: Dictionary, zone: Zone) {
+  const said = mark(m, t, zone)
+  if (!said) return <span className="dim" title={t.messages.marks.storedHint}>{t.messages.marks.stored}</span>
+  return <span className={`cut ${tone(m)}`} title={said}>{said}</span>
 }
 
 function tone(m: Folded): string {
