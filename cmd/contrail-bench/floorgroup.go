@@ -93,6 +93,7 @@ func followFloor(listen, dir string, sync bool) error {
 	if err != nil {
 		return err
 	}
+	log.ahead = false // as a broker's followers
 	return acceptFloor(listen, func(conn net.Conn) {
 		defer conn.Close()
 		if err := followFloorConn(conn, log, sync); err != io.EOF { //nolint:errorlint // the reader's own

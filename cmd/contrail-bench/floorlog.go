@@ -14,6 +14,7 @@ type floorLog struct {
 	dir      string
 	file     vfs.File
 	at       int64
+	ahead    bool // of seglog.Padding, while nothing is synced
 	prepared chan vfs.File
 	failed   error
 }
@@ -21,7 +22,6 @@ type floorLog struct {
 const (
 	floorFile = 128 << 20
 	floorKeep = 64 // files
-	diskPage  = 4096
 )
 
 func newFloorLog(dir string) (*floorLog, error) {
@@ -29,6 +29,7 @@ func newFloorLog(dir string) (*floorLog, error) {
 	if err := (vfs.OS{}).MkdirAll(dir); err != nil {
 		return nil, err
 	}
+	l.ahead = vfs.LargeFolios(vfs.OS{}, dir)
 	go l.prepare()
 	return l, l.roll()
 }
@@ -81,7 +82,7 @@ func (l *floorLog) append(b []byte, sync bool) error {
 		}
 	}
 	end := l.at + int64(len(b))
-	if err := vfs.WriteAll(l.file, [][]byte{b, seglog.Padding(l.at, end, !sync)}, l.at); err != nil {
+	if err := vfs.WriteAll(l.file, [][]byte{b, seglog.Padding(l.at, end, l.ahead && !sync)}, l.at); err != nil {
 		return err
 	}
 	l.at = end

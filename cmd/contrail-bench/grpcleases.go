@@ -24,6 +24,8 @@ type leasesFloor struct {
 	calls    atomic.Int64
 }
 
+const leasesRecordMax = 4096 // bytes
+
 // leasesConn is one of its connections.
 type leasesConn struct {
 	*leasesFloor
@@ -129,7 +131,7 @@ func (c *leasesConn) ack(request []byte) error {
 
 func (c *leasesConn) write() error {
 	n := int64(len(c.record))
-	_, err := c.log.WriteAt(c.record, (c.end.Add(n)-n)%(floorFile-diskPage))
+	_, err := c.log.WriteAt(c.record, (c.end.Add(n)-n)%(floorFile-leasesRecordMax))
 	return err
 }
 

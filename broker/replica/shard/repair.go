@@ -85,7 +85,8 @@ func (s *repairer) openLog() error {
 	open := func() (err error) {
 		s.log, err = seglog.Open(o.FS, o.Dir, seglog.Options{
 			SegmentBytes: o.SegmentBytes, Log: o.Log, Now: o.Now, Salt: o.Salt, Foreground: o.stepped,
-			RareSyncs: !o.Durable, Planted: o.Planted.Log, Full: s.membership.awaitSpace,
+			PadAhead: !o.Durable && vfs.LargeFolios(o.FS, o.Dir), Planted: o.Planted.Log,
+			Full: s.membership.awaitSpace,
 		})
 		return err
 	}

@@ -75,7 +75,7 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	n := len(q.runs)
 	if n == 0 || q.runs[n-1].seq != seq {
 		begun = &run{seq: seq, first: q.end}
-		if n > 0 && q.runs[n-1].seq == seq-1 { // most queues get about as many as in the segment before
+		if n > 0 && q.runs[n-1].seq == seq-1 { // most queues get about as many rows as in the segment before
 			before := q.runs[n-1].count
 			begun.rows = make([]Row, 0, before+before/8)
 		}

@@ -211,7 +211,7 @@ func (l *Log) pieces() [][]byte {
 		from = d.at
 	}
 	end := int64(l.stageAt) + int64(l.staged())
-	pad := Padding(int64(l.stageAt), end, l.opts.RareSyncs && !l.unread)
+	pad := Padding(int64(l.stageAt), end, l.opts.PadAhead && !l.unread)
 	l.bufs = append(l.bufs, l.stage[from:], pad[:min(int64(len(pad)), max(l.opts.SegmentBytes-end, 0))])
 	return l.bufs
 }

@@ -18,7 +18,7 @@ type Options struct {
 	SegmentBytes int64        // size of a segment file; default 128 MiB. Smaller: faster recovery, more files.
 	Foreground   bool         // no preparer goroutine: the next segment is made when it is needed (tests, tools)
 	ReadOnly     bool         // tools: never writes, never repairs
-	RareSyncs    bool         // no entry waits for a sync: the log writes zeros ahead of its end (Padding)
+	PadAhead     bool         // writes zeros ahead of the log's end; see Padding
 	Log          *slog.Logger // default: discards
 	// Full is told of a write for which there was no space, and says when to try it again; false: the log fails. File
 	// systems that copy on write (btrfs after a snapshot, ZFS) need space also for what was allocated. nil: the log

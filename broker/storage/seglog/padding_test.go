@@ -50,17 +50,17 @@ func (f writtenFile) WriteAt(b []byte, off int64) (int, error) {
 // Only a log whose pages stay in the cache, and wait there for more, writes ahead. No log writes beyond its segment.
 func TestWhoWritesAhead(t *testing.T) {
 	for name, c := range map[string]struct {
-		rare, unread bool
-		segment, end int64
+		ahead, unread bool
+		segment, end  int64
 	}{
-		"rare syncs":      {true, false, 4 * folio, 2 * folio},
-		"frequent syncs":  {false, false, 4 * folio, folio + page},
+		"asked to":        {true, false, 4 * folio, 2 * folio},
+		"not asked to":    {false, false, 4 * folio, folio + page},
 		"a follower":      {true, true, 4 * folio, folio + page},
 		"a short segment": {true, false, folio + 9*page, folio + 9*page},
 	} {
 		var end int64
 		l, err := Open(written{vfs.NewMem(), &end}, "log",
-			Options{SegmentBytes: c.segment, Foreground: true, RareSyncs: c.rare})
+			Options{SegmentBytes: c.segment, Foreground: true, PadAhead: c.ahead})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func TestWhoWritesAhead(t *testing.T) {
 
 // Zeros that were written ahead take nothing away, whichever of the unsynced writes a crash keeps.
 func TestACrashBehindZerosKeepsWhatWasSynced(t *testing.T) {
-	opts := Options{SegmentBytes: 3*folio + page, Foreground: true, RareSyncs: true}
+	opts := Options{SegmentBytes: 3*folio + page, Foreground: true, PadAhead: true}
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		fs := vfs.NewMem()
@@ -90,6 +90,11 @@ func TestACrashBehindZerosKeepsWhatWasSynced(t *testing.T) {
 			must(t, l.Flush())
 			if rng.IntN(5) == 0 {
 				must(t, l.Sync())
+				synced = len(all)
+			}
+			if len(all) > 2 && rng.IntN(8) == 0 {
+				all = all[:1+rng.IntN(len(all)-1)]
+				must(t, l.TruncateFrom(uint64(len(all)+1)))
 				synced = len(all)
 			}
 		}
