@@ -23,7 +23,7 @@ type ackCall struct {
 	raw     []byte // the request
 	entries []ackEntry
 	handles []pop.Acked  // of entries
-	runs    []*ackRun    // likewise; those beyond the length are spare
+	runs    []*ackRun    // entries by queue; runs beyond the length are kept for reuse
 	left    atomic.Int32 // entries that are not recorded yet
 	notLed  atomic.Bool
 }
@@ -39,7 +39,7 @@ type ackEntry struct {
 type ackRun struct {
 	m       *Member
 	kind    string     // of the handles
-	entries []ackEntry // of its messages
+	entries []ackEntry // the call's, from the run's first one on
 	pop.AckRun
 }
 
@@ -47,12 +47,15 @@ var ackCalls = sync.Pool{New: func() any { return &ackCall{} }}
 
 // free gives the memory of a call to the next one. Nobody has it at hand any more.
 func (k *ackCall) free() {
-	if cap(k.raw) > ackBytesKept || len(k.runs) > ackRunsKept {
+	if cap(k.raw) > ackBytesKept {
 		return
 	}
 	clear(k.entries)
 	for _, r := range k.runs { // a spare run keeps no connection or member alive
 		r.m, r.Client, r.Flush = nil, nil, nil
+	}
+	if len(k.runs) > ackRunsKept {
+		k.runs = nil
 	}
 	k.d, k.stream = nil, nil
 	k.entries, k.runs = k.entries[:0], k.runs[:0]
@@ -103,7 +106,7 @@ func (d *direct) settle(k *ackCall, r *h2.Request) bool {
 		return false
 	}
 	k.left.Store(int32(len(k.entries)))
-	for _, r := range k.runs { // k may be another call's after the last one
+	for _, r := range k.runs { // k must not be touched after the last AckAll: it may be freed
 		r.m.Service.Pop.AckAll(&r.AckRun)
 	}
 	return true
@@ -159,6 +162,9 @@ func (e *ackEntry) read(field protowire.Number, text []byte, _ uint64) bool {
 func (d *direct) checked(p pair) bool {
 	if d.pairs[p] {
 		return true
+	}
+	if len(d.members) == 0 { // only a member knows the system topics
+		return false
 	}
 	_, wrong := d.s.checkTopic(&pb.Resource{Name: p.topic})
 	if wrong == nil {
@@ -228,7 +234,8 @@ func (d *direct) begin(r *ackRun, h *pop.Handle, c *caller, p pair) bool {
 	stands, refused := pop.RealTopic(p.topic, p.group, h.Type)
 	for _, m := range d.members {
 		if m.Name == h.Broker && m.Service.Leads() && refused == nil {
-			r.m, r.kind = m, h.Type
+			r.m = m
+			r.kind = h.Type
 			r.Client, r.Flush = c.handle(m), d.flushAcks
 			r.Group, r.Topic, r.QueueID = p.group, stands, h.QueueID
 			return true

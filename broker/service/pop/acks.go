@@ -47,8 +47,8 @@ type AckRequest struct {
 	Flush func()
 }
 
-// AckRun acknowledges popped messages of one queue. It may be used again when Done was called for all of them, which
-// saves most of what an acknowledgement allocates.
+// AckRun acknowledges popped messages of one queue. The caller may reuse an AckRun after Done was called for each
+// message. That saves most of what an acknowledgement allocates.
 type AckRun struct {
 	Client       *core.Client
 	Group, Topic string // as in AckRequest
@@ -100,7 +100,7 @@ type Changed struct {
 type settle struct {
 	delivery.Settle
 	ordered bool
-	run     *AckRun // nil: the last three fields stand for it
+	run     *AckRun // nil: from, flush and done are used
 	i       int     // of the run
 	from    *core.Client
 	flush   func() // nil: none
@@ -138,7 +138,7 @@ func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
 	}})
 }
 
-// AckAll acknowledges messages together. r belongs to the service until the last of them is answered.
+// AckAll acknowledges messages together. r belongs to the service until its last message is answered.
 func (s *Service) AckAll(r *AckRun) {
 	refused := s.store.LeaderOnly()
 	var may ackOffsets
@@ -159,8 +159,9 @@ func (s *Service) AckAll(r *AckRun) {
 		}
 		all = all[:len(all)+1]
 		e := &all[len(all)-1] // filled in place: docs/adr/0016-small-costs-of-each-message.md
-		e.Ack, e.Client, e.Err = m.PopAck, client, nil
-		e.ordered = m.Ordered
+		e.Ack, e.ordered = m.PopAck, m.Ordered
+		e.Client = client
+		e.Err = nil
 		e.run, e.i = r, i
 	}
 	if len(all) < asked && flush != nil {

@@ -204,7 +204,8 @@ func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, dea
 	p.watchLocked(w.scope)
 }
 
-// newScopeLocked gives an empty scope. Where messages wait, most pops are the only one of theirs.
+// newScopeLocked gives a scope without locks or waiters; its counts of news may go on from an earlier use. With a
+// backlog, most scopes live for one pop.
 func (p *waits) newScopeLocked(k scopeKey) *scope {
 	n := len(p.spare)
 	if n == 0 {
