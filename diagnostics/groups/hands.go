@@ -42,12 +42,14 @@ type hands struct {
 	shared bool             // all members pop
 	pops   map[string]bool  // members that do: they acknowledge each message
 	joined map[string]int64 // µs, when members that are online connected
+	stalls []trail.Stall
 }
 
 // handsOf says what members had in hand at the end of the sample, and for how long each message.
 func handsOf(l *Look) map[string]*hand {
 	h := hands{of: map[string]*hand{}, queues: map[trail.QueueRef][]holding{}, pops: map[string]bool{},
-		joined: map[string]int64{}, shared: l.Group.ConsumeType == popping || l.alternate()}
+		joined: map[string]int64{}, shared: l.Group.ConsumeType == popping || l.alternate(),
+		stalls: l.Work.Stalls}
 	for i := range l.Group.Members {
 		m := &l.Group.Members[i]
 		h.joined[m.ClientID] = max(h.joined[m.ClientID], m.ConnectedAt*1000)
@@ -122,6 +124,11 @@ func (h *hands) settled(s *trail.Settlement) {
 	}
 }
 
+// timed says that the time from a delivery to a settlement is the member's.
+func (h *hands) timed(took int64, s *trail.Settlement) bool {
+	return !stalled(h.stalls, took, s.AtMicros)
+}
+
 // committed takes an offset: what lies below is done, the message at it is not. Ranges of a queue that one member owns
 // are in the order of their offsets.
 func (h *hands) committed(q []holding, s *trail.Settlement) []holding {
@@ -134,6 +141,8 @@ func (h *hands) committed(q []holding, s *trail.Settlement) []holding {
 		r := &q[0]
 		if r.client == s.Client {
 			last = r.at
+		}
+		if r.client == s.Client && h.timed(r.at, s) {
 			m.until = append(m.until, weighed{s.AtMicros - r.at, min(r.to, s.To) - r.from, s.AtMicros})
 		}
 		if r.to > s.To {
@@ -143,10 +152,10 @@ func (h *hands) committed(q []holding, s *trail.Settlement) []holding {
 		}
 		q = q[1:]
 	}
-	if tells && last > 0 {
+	if tells && last > 0 && h.timed(last, s) {
 		m.looks = append(m.looks, look{s.AtMicros - last, true})
 	}
-	if tells && len(q) > 0 && q[0].client == s.Client && q[0].from == s.To {
+	if tells && len(q) > 0 && q[0].client == s.Client && q[0].from == s.To && h.timed(q[0].at, s) {
 		m.looks = append(m.looks, look{s.AtMicros - q[0].at, false})
 	}
 	return q
@@ -164,7 +173,9 @@ func (h *hands) single(q []holding, s *trail.Settlement) []holding {
 		m := h.member(r.client)
 		switch s.Outcome {
 		case acknowledged, sentBack:
-			m.exact = append(m.exact, weighed{s.AtMicros - r.at, n, s.AtMicros})
+			if h.timed(r.at, s) {
+				m.exact = append(m.exact, weighed{s.AtMicros - r.at, n, s.AtMicros})
+			}
 			m.since = s.AtMicros
 		case expired:
 			m.expired += n

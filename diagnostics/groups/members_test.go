@@ -199,3 +199,40 @@ func TestWhoWorkedOnABurstIsNotSlow(t *testing.T) {
 		}
 	}
 }
+
+// A member that had most of its messages in hand while the broker stalled is not slow for that. A slow one still is.
+func TestAStallOfTheBrokerIsNoMembersFault(t *testing.T) {
+	stall := trail.Stall{From: start + 20*ms, To: start + 627*ms}
+	for _, c := range []struct {
+		name   string
+		micros int64 // that a needs for a message
+		noted  bool
+		slow   string
+	}{
+		{"without the event", 150 * ms, false, "a"}, {"with it", 150 * ms, true, ""},
+		{"a is slow", 5000 * ms, true, "a"},
+	} {
+		l := run(30, worker{id: "a", micros: c.micros, every: 10 * ms, threads: 600, pops: true},
+			worker{id: "b", queue: 1, micros: 150 * ms, every: 200 * ms, pops: true})
+		const taken = 14 // by a, all before the stall is over
+		l.Work.Deliveries = slices.DeleteFunc(l.Work.Deliveries,
+			func(d trail.Delivery) bool { return d.Client == "a" && d.From >= taken })
+		for i := range l.Work.Settlements {
+			if s := &l.Work.Settlements[i]; s.AtMicros > stall.From {
+				s.AtMicros = max(s.AtMicros, stall.To)
+			}
+		}
+		if c.noted {
+			l.Work.Stalls = []trail.Stall{stall}
+		}
+		got, slow := WhoIsSlow(l), ""
+		for _, m := range got.List {
+			if m.Mark == Slow {
+				slow += m.ClientID
+			}
+		}
+		if slow != c.slow {
+			t.Errorf("%s: %q is slow, expected %q: %s", c.name, slow, c.slow, got.Answer.Text)
+		}
+	}
+}

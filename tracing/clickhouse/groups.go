@@ -18,6 +18,7 @@ const (
 	groupSampleSpan = 15 * time.Minute // of which single deliveries are read
 	groupSampleRows = 20_000           // of deliveries, and of settlements
 	groupChangesMax = 2_000
+	groupStallsMax  = 2_000
 	groupMembersMax = 5_000
 )
 
@@ -54,7 +55,7 @@ func (s *Store) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupW
 	}
 	a.args = append(a.args, arg("step", a.q.StepMicros))
 	err = together(ctx, []func(context.Context) error{a.members, a.sample, a.reported, a.taken, a.settled, a.arrived,
-		a.changes, a.holes})
+		a.changes, a.stalls, a.holes})
 	return a.out, err
 }
 
@@ -198,6 +199,18 @@ func (a *groupAsk) changes(ctx context.Context) error {
 			happeningColumns, a.s.o.Database, spanned("at", "from"), groupChangesMax), a.args...)
 	slices.Reverse(all)
 	a.out.Changes = all
+	return err
+}
+
+func (a *groupAsk) stalls(ctx context.Context) error {
+	all, err := collect(ctx, a.s, scanHappening,
+		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind = '%s' AND %s ORDER BY at DESC LIMIT %d",
+			happeningColumns, a.s.o.Database, trail.KindStall, spanned("at", "sample"), groupStallsMax), a.args...)
+	for i := range slices.Backward(all) {
+		if s, ok := trail.StallOf(&all[i]); ok {
+			a.out.Stalls = append(a.out.Stalls, s)
+		}
+	}
 	return err
 }
 

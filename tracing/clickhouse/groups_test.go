@@ -43,6 +43,9 @@ func groupRows(t *testing.T, s *Store) {
 		p.Name, p.Group, p.Client, p.Addr = trail.StepProcess, "billing", "trace-of-c1", "c1"
 		p.DurationMicros, p.RecordedMicros = 3*second, at+6*second
 		b.Step(&p)
+		for _, end := range []int64{at + 20*second, at + 10*second} {
+			b.Happening(&trail.Happening{AtMicros: end, Kind: trail.KindStall, Text: "the broker stalled for 2s: why"})
+		}
 		b.Happening(&trail.Happening{AtMicros: at + 30*second, Kind: "rebalance", Group: "billing", Client: "c2",
 			Text: "a consumer joined", Count: 1})
 	})
@@ -89,6 +92,9 @@ func TestAGroupsWork(t *testing.T) {
 	if n := len(w.Arrived); n != 6 || w.Arrived[5] != (trail.ArrivedStep{QueueRef: queue, AtMicros: at + 50*second,
 		From: 50, To: 60, LastStore: at + 59*second}) {
 		t.Errorf("%d steps arrived: %+v", n, w.Arrived)
+	}
+	if len(w.Stalls) != 2 || w.Stalls[0] != (trail.Stall{From: at + 8*second, To: at + 10*second}) {
+		t.Errorf("stalls %+v", w.Stalls)
 	}
 	if len(w.Changes) != 1 || w.Changes[0].Client != "c2" || w.SliceMicros != 0 {
 		t.Errorf("changes %+v, slice %d", w.Changes, w.SliceMicros)

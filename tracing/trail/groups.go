@@ -39,6 +39,7 @@ type GroupWork struct {
 	Settled     []SettledStep
 	Arrived     []ArrivedStep
 	Changes     []Happening // members that joined and left, oldest first
+	Stalls      []Stall     // of any node, from SampleMicros on, by their ends
 	Holes       []Shipped   // of which it is known that rows are missing in the span
 }
 

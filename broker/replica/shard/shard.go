@@ -445,6 +445,7 @@ func (s *Shard) heldUp(late time.Duration) {
 	}
 	s.opts.Log.Warn("the broker group's loop was held up: a slow disk, or too little CPU", "dir", s.opts.Dir,
 		"for", late.Round(time.Millisecond))
+	// trail.StallOf reads the duration out of the text
 	s.event("held-up", fmt.Sprintf("the broker stalled for %s: a slow disk, or too little CPU",
 		late.Round(time.Millisecond)))
 }
