@@ -236,3 +236,17 @@ func TestAStallOfTheBrokerIsNoMembersFault(t *testing.T) {
 		}
 	}
 }
+
+// Commits that waited for a stalled broker say nothing of a member's time, either.
+func TestCommitsDuringAStallAreNotTimed(t *testing.T) {
+	l := run(60, worker{id: "a", micros: 3000 * ms, every: 1000 * ms, threads: 8})
+	if h := handsOf(l)["a"]; len(h.until) == 0 || len(h.looks) == 0 {
+		t.Fatalf("without a stall: %+v", h)
+	}
+	for at := start; at < l.ToMicros; at += second {
+		l.Work.Stalls = append(l.Work.Stalls, trail.Stall{From: at, To: at + second})
+	}
+	if h := handsOf(l)["a"]; len(h.until)+len(h.looks) > 0 || h.since == 0 {
+		t.Errorf("with stalls all the time: %+v", h)
+	}
+}

@@ -48,7 +48,7 @@ type AckRequest struct {
 }
 
 // AckRun acknowledges popped messages of one queue. The caller may reuse an AckRun after Done was called for each
-// message. That saves most of what an acknowledgement allocates.
+// message. The run keeps the memory of its records.
 type AckRun struct {
 	Client       *core.Client
 	Group, Topic string // as in AckRequest

@@ -8,36 +8,41 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// tight is a file system whose writes find no space for a while, after half of each was made.
-type tight struct {
+// hooked is a file system whose new files are written by write.
+type hooked struct {
 	vfs.FS
-	full *int // writes that fail yet
+	write func(f vfs.File, b []byte, off int64) (int, error)
 }
 
-type tightFile struct {
+type hookedFile struct {
 	vfs.File
-	full *int
+	fs hooked
 }
 
-func (x tight) Create(name string) (vfs.File, error) {
+func (x hooked) Create(name string) (vfs.File, error) {
 	f, err := x.FS.Create(name)
-	return tightFile{f, x.full}, err
+	return hookedFile{f, x}, err
 }
 
-func (f tightFile) WriteAt(b []byte, off int64) (int, error) {
-	if *f.full == 0 {
-		return f.File.WriteAt(b, off)
-	}
-	*f.full--
-	n, _ := f.File.WriteAt(b[:len(b)/2], off)
-	return n, unix.ENOSPC
+func (f hookedFile) WriteAt(b []byte, off int64) (int, error) { return f.fs.write(f.File, b, off) }
+
+// tight is a file system whose next full writes find no space, after half of each was made.
+func tight(fs vfs.FS, full *int) hooked {
+	return hooked{fs, func(f vfs.File, b []byte, off int64) (int, error) {
+		if *full == 0 {
+			return f.WriteAt(b, off)
+		}
+		*full--
+		n, _ := f.WriteAt(b[:len(b)/2], off)
+		return n, unix.ENOSPC
+	}}
 }
 
 // A file system that copies on write needs space also for what was allocated. The log waits for it, and goes on with
 // every entry.
 func TestAWriteWithoutSpaceIsMadeAgain(t *testing.T) {
 	full, asked := 0, 0
-	disk := tight{vfs.NewMem(), &full}
+	disk := tight(vfs.NewMem(), &full)
 	o := small
 	o.Full = func(err error) bool { asked++; return vfs.NoSpace(err) }
 	l, err := Open(disk, "log", o)

@@ -26,27 +26,6 @@ func TestPadding(t *testing.T) {
 	}
 }
 
-// written is a file system that notes how far its files were written.
-type written struct {
-	vfs.FS
-	end *int64
-}
-
-type writtenFile struct {
-	vfs.File
-	end *int64
-}
-
-func (x written) Create(name string) (vfs.File, error) {
-	f, err := x.FS.Create(name)
-	return writtenFile{f, x.end}, err
-}
-
-func (f writtenFile) WriteAt(b []byte, off int64) (int, error) {
-	*f.end = max(*f.end, off+int64(len(b)))
-	return f.File.WriteAt(b, off)
-}
-
 // Only a log whose pages stay in the cache, and wait there for more, writes ahead. No log writes beyond its segment.
 func TestWhoWritesAhead(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -59,8 +38,11 @@ func TestWhoWritesAhead(t *testing.T) {
 		"a short segment": {true, false, folio + 9*page, folio + 9*page},
 	} {
 		var end int64
-		l, err := Open(written{vfs.NewMem(), &end}, "log",
-			Options{SegmentBytes: c.segment, Foreground: true, PadAhead: c.ahead})
+		fs := hooked{vfs.NewMem(), func(f vfs.File, b []byte, off int64) (int, error) {
+			end = max(end, off+int64(len(b)))
+			return f.WriteAt(b, off)
+		}}
+		l, err := Open(fs, "log", Options{SegmentBytes: c.segment, Foreground: true, PadAhead: c.ahead})
 		if err != nil {
 			t.Fatal(err)
 		}
