@@ -78,7 +78,7 @@ func (s *Service) Held() int {
 func (p *polls) hold(r *pull) {
 	if r.heldSince == 0 {
 		r.heldSince = time.Now().UnixMicro()
-		r.Deadline = r.heldSince/1000 + r.req.SuspendMillis
+		r.Deadline = core.Deadline(r.heldSince/1000, r.req.SuspendMillis)
 	}
 	c := r.req.Client
 	p.mu.Lock()

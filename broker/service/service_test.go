@@ -9,8 +9,10 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/ticker"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -161,16 +163,39 @@ func TestLongPollIsWokenByAMatchingMessage(t *testing.T) {
 	}
 }
 
+// A long poll is never answered before its time is up, and at most one sweep after.
 func TestLongPollEndsInTime(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log")
-	defer s.Close()
-	c := core.NewClient(addr, "remoting")
-	ok(t, send(t, s, c, header("orders", "x", 0), "first"))
-	r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 1, SysFlag: PullSuspend,
-		SuspendMillis: 150})
-	if r.Code != core.CodePullNotFound || r.WaitedMicros < 150_000 {
-		t.Fatalf("%+v", r)
+	const wait = 150 * time.Millisecond
+	polls := map[string]func(*Service, *core.Client) bool{
+		"pull": func(s *Service, c *core.Client) bool {
+			r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 1, SysFlag: PullSuspend,
+				SuspendMillis: wait.Milliseconds()})
+			return r.Code == core.CodePullNotFound && r.WaitedMicros >= wait.Microseconds()
+		},
+		"pop": func(s *Service, c *core.Client) bool {
+			return popOnce(s, popping(c, 1, waiting(wait.Milliseconds()))).Code == core.CodePollingTimeout
+		},
 	}
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, vfs.NewMem(), "log")
+		defer s.Close()
+		c := core.NewClient(addr, "remoting")
+		ok(t, send(t, s, c, header("orders", "x", 0), "first"))
+		if r := popOnce(s, popping(c, 1)); r.Messages != 1 {
+			t.Fatalf("%+v", r)
+		}
+		for name, poll := range polls {
+			// Some of these polls are due less than a millisecond after a sweep.
+			for phase := time.Duration(0); phase < core.SweepEvery; phase += 500 * time.Microsecond {
+				time.Sleep(ticker.Next(core.SweepEvery) + phase)
+				began := time.Now()
+				empty := poll(s, c)
+				if took := time.Since(began); !empty || took < wait || took > wait+core.SweepEvery+time.Millisecond {
+					t.Errorf("a %s at %s after a sweep took %s; answered as expected: %t", name, phase, took, empty)
+				}
+			}
+		}
+	})
 }
 
 func TestRefusals(t *testing.T) {

@@ -15,6 +15,14 @@ type Held struct {
 	At       int
 }
 
+// Deadline is the first ms at which a wait of waitMillis is over that began within the ms fromMillis.
+func Deadline(fromMillis, waitMillis int64) int64 {
+	if waitMillis == 0 {
+		return fromMillis
+	}
+	return fromMillis + waitMillis + 1
+}
+
 func (h *Held) wait() *Held { return h }
 
 // WaitHeap is requests that wait, ordered by deadline, for package heap.

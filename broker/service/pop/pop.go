@@ -197,7 +197,7 @@ func (s *Service) check(req *Request) (*popping, *core.Error) {
 
 // pollUntil is until when a request may be held, ms, that was born then by its client's clock.
 func pollUntil(born, poll int64) int64 {
-	return min(born, time.Now().UnixMilli()) + min(max(poll, 0), pollMax)
+	return core.Deadline(min(born, time.Now().UnixMilli()), min(max(poll, 0), pollMax))
 }
 
 // checkPlace says whether a group may pop from a topic; queue < 0 is any.
