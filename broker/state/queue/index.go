@@ -109,47 +109,6 @@ type openRun struct {
 	r *run
 }
 
-type keyEntry struct {
-	hash uint64
-	pos  int64
-}
-
-// keyList grows in pieces: a slice of a million keys would be copied over and over. Its writer takes the segment's lock
-// only for a new piece; readers, who hold it, see the entries that n counts.
-type keyList struct {
-	chunks []*[keyChunk]keyEntry
-	n      atomic.Int64
-}
-
-const keyChunk = 4096
-
-func (l *keyList) add(k keyEntry, mu *sync.RWMutex) {
-	n := l.n.Load()
-	if n%keyChunk == 0 {
-		mu.Lock()
-		l.chunks = append(l.chunks, new([keyChunk]keyEntry))
-		mu.Unlock()
-	}
-	l.chunks[n/keyChunk][n%keyChunk] = k
-	l.n.Store(n + 1)
-}
-
-// all calls f with the entries, piece by piece.
-func (l *keyList) all(f func([]keyEntry)) {
-	left := l.n.Load()
-	for _, c := range l.chunks {
-		f(c[:min(left, keyChunk)])
-		left -= min(left, keyChunk)
-	}
-}
-
-// list is a copy of all.
-func (l *keyList) list() []keyEntry {
-	out := make([]keyEntry, 0, l.n.Load())
-	l.all(func(keys []keyEntry) { out = append(out, keys...) })
-	return out
-}
-
 // New is an empty index whose sidecars are in dir, next to the segments.
 func New(fs vfs.FS, dir string, log *slog.Logger) *Index {
 	return &Index{fs: fs, dir: dir, ext: ".idx", log: log, damage: make(chan uint64, 1), topics: map[string]*Topic{}}
@@ -376,25 +335,6 @@ func (s *segmentIndex) find(h uint64) ([]int64, error) {
 	return out, nil
 }
 
-// keysOf is FNV-1a over a topic's name and '#', the state from which the hashes of its keys go on.
-func keysOf(topic string) uint64 {
-	h := uint64(14695981039346656037)
-	for i := range len(topic) {
-		h = (h ^ uint64(topic[i])) * 1099511628211
-	}
-	return (h ^ '#') * 1099511628211
-}
-
-// keyHash is FNV-1a over topic, '#', key, finished with a mix: fixed, because it is on disk.
-func keyHash(keys uint64, key []byte) uint64 {
-	h := keys
-	for _, c := range key {
-		h = (h ^ uint64(c)) * 1099511628211
-	}
-	h ^= h >> 32
-	return h * 0x9E3779B97F4A7C15
-}
-
 // Seal writes the sidecar of segment seq, which has no further messages, and gives its memory back. It may run on any
 // goroutine while the writer works on a later segment.
 func (x *Index) Seal(seq uint64) error {
@@ -418,7 +358,9 @@ func (x *Index) segment(seq uint64) *segmentIndex {
 
 func (x *Index) seal(seg *segmentIndex) error {
 	name := x.sidecarName(seg.seq)
-	data, places := encodeSidecar(seg)
+	e := sidecarEncoders.Get().(*sidecarEncoder)
+	defer sidecarEncoders.Put(e)
+	data, places := e.encode(seg)
 	if err := vfs.WriteFileAtomic(x.fs, name, data); err != nil {
 		return fmt.Errorf("sidecar %s: %w", name, err)
 	}
@@ -427,14 +369,11 @@ func (x *Index) seal(seg *segmentIndex) error {
 		return err
 	}
 	for i, o := range seg.runs {
-		o.q.mu.Lock()
-		o.r.at = places[i]
-		o.r.place.Store(side)
-		o.r.rows = nil
-		o.q.mu.Unlock()
+		o.q.sealed(o.r, side, places[i])
 	}
 	seg.mu.Lock()
-	seg.side, seg.keys, seg.runs, seg.timers = side, keyList{}, nil, nil
+	seg.keys.free()
+	seg.side, seg.runs, seg.timers = side, nil, nil
 	seg.mu.Unlock()
 	return nil
 }

@@ -37,6 +37,7 @@ type Queue struct {
 	runs []*run
 	end  int64 // next offset as applied
 	last int64 // store time of the newest row, ms
+	room []Row // memory of a sealed run, for the next one
 
 	// Next is the next offset to give; the shard's goroutine owns it and what follows.
 	Next       int64
@@ -77,8 +78,12 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 		begun = &run{seq: seq, first: q.end}
 		if n > 0 && q.runs[n-1].seq == seq-1 { // most queues get about as many rows as in the segment before
 			before := q.runs[n-1].count
-			begun.rows = make([]Row, 0, before+before/8)
+			begun.rows = q.room
+			if int64(cap(q.room)) < before {
+				begun.rows = make([]Row, 0, before+before/8)
+			}
 		}
+		q.room = nil
 		q.runs = append(q.runs, begun)
 		n++
 	}
@@ -91,6 +96,19 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	q.end += int64(len(rows))
 	q.last = rows[len(rows)-1].Millis
 	return begun
+}
+
+// sealed says that a run's rows are in a sidecar now, from file offset at on. Only a queue that goes on in a later
+// segment keeps their memory, and only until that segment is sealed.
+func (q *Queue) sealed(r *run, side *sidecar, at int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.room = nil
+	if n := len(q.runs); n > 0 && q.runs[n-1].seq > r.seq {
+		q.room = r.rows[:0]
+	}
+	r.at, r.rows = at, nil
+	r.place.Store(side)
 }
 
 // Rows appends to dst up to n rows from offset on; an offset outside the bounds gives none, also when retention takes

@@ -1,12 +1,10 @@
 package queue
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"math/bits"
 	"slices"
 	"sync"
 
@@ -61,15 +59,24 @@ type directory struct {
 	first, count, at, firstPos, lastMillis int64
 }
 
-// encodeSidecar gives the file and, per run, where its rows are.
-func encodeSidecar(seg *segmentIndex) (data []byte, places []int64) {
+// sidecarEncoder keeps its memory for the next segment: fresh pages cost a busy node as much as filling them.
+type sidecarEncoder struct {
+	file []byte
+	keys keySorter
+}
+
+var sidecarEncoders = sync.Pool{New: func() any { return &sidecarEncoder{} }}
+
+// encode gives the file, which is good until the next call, and where the rows of each run are.
+func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64) {
 	le := binary.LittleEndian
 	parked := seg.timers.Sorted()
 	size := sidecarHeader + keyBytes*int(seg.keys.n.Load()) + int(timersSize(int64(len(parked))))
 	for _, o := range seg.runs {
 		size += rowBytes*len(o.r.rows) + len(o.q.Topic) + 64
 	}
-	b := make([]byte, sidecarHeader, size)
+	e.file = resized(e.file, size)
+	b := e.file[:sidecarHeader]
 	var dir []byte
 	for _, o := range seg.runs {
 		r := o.r
@@ -93,7 +100,7 @@ func encodeSidecar(seg *segmentIndex) (data []byte, places []int64) {
 	sum := crc32.Checksum(b[sidecarHeader:], castagnoli)
 	b = appendTimers(b, parked)
 	keys := len(b)
-	for _, k := range sortKeys(seg.keys.list()) { // a copy: readers still look through the original
+	for _, k := range e.keys.sort(&seg.keys) { // a copy: readers still look through the original
 		b = le.AppendUint64(le.AppendUint64(b, k.hash), uint64(k.pos))
 	}
 	sum = crc32.Update(sum, castagnoli, b[keys:])
@@ -107,34 +114,6 @@ func encodeSidecar(seg *segmentIndex) (data []byte, places []int64) {
 	le.PutUint32(b[36:], uint32(len(parked)))
 	le.PutUint32(b[28:], crc32.Update(crc32.Checksum(b[:28], castagnoli), castagnoli, dir))
 	return b, places
-}
-
-// sortKeys sorts by hash, and leaves entries of one hash in the order of the log, which they come in. Hashes are spread
-// evenly: as many buckets by their first bits as there are entries hold one or two each. That takes a fifth of the time
-// of sorting by comparisons.
-func sortKeys(keys []keyEntry) []keyEntry {
-	shift := 64 - bits.Len(uint(len(keys)))
-	ends := make([]int32, 1<<(64-shift)+1)
-	for _, k := range keys {
-		ends[k.hash>>shift+1]++
-	}
-	for i := 1; i < len(ends); i++ {
-		ends[i] += ends[i-1]
-	}
-	sorted := make([]keyEntry, len(keys))
-	for _, k := range keys {
-		at := &ends[k.hash>>shift]
-		sorted[*at] = k
-		*at++
-	}
-	from := int32(0)
-	for _, end := range ends[:len(ends)-1] {
-		if end-from > 1 {
-			slices.SortStableFunc(sorted[from:end], func(a, b keyEntry) int { return cmp.Compare(a.hash, b.hash) })
-		}
-		from = end
-	}
-	return sorted
 }
 
 // openSidecar also gives the sidecar's directories, which nobody needs any more once the queues know their runs.

@@ -191,7 +191,7 @@ func FuzzSidecar(f *testing.F) {
 			w.AddKey(topic, []byte("k"), i)
 		}
 		w.SetTimers(&open)
-		b, _ := encodeSidecar(w.seg)
+		b, _ := new(sidecarEncoder).encode(w.seg)
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -1,0 +1,71 @@
+package queue
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+// One sorter takes lists of any size in any order, with hashes that are spread, crowded into a bucket, or repeated.
+func TestKeysAreSortedByHashAndStayInTheOrderOfTheLog(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var sorter keySorter
+	for range 300 {
+		var list keyList
+		mask := []uint64{1<<64 - 1, 7, 7<<61 | 3, 0}[random.IntN(4)]
+		want := make([]keyEntry, random.IntN(1<<random.IntN(15)))
+		for i := range want {
+			want[i] = keyEntry{random.Uint64() & mask, int64(i)}
+			list.add(want[i], new(sync.RWMutex))
+		}
+		slices.SortStableFunc(want, func(a, b keyEntry) int { return cmp.Compare(a.hash, b.hash) })
+		if !slices.Equal(sorter.sort(&list), want) {
+			t.Fatalf("%d keys with the bits %x are not sorted", len(want), mask)
+		}
+		list.free()
+	}
+}
+
+// Later segments use the memory of sealed ones. Each message keeps its row and its key, in open and in sealed segments.
+func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
+	fs := vfs.NewMem()
+	if err := fs.MkdirAll("log"); err != nil {
+		t.Fatal(err)
+	}
+	x := New(fs, "log", slog.New(slog.DiscardHandler))
+	topic := x.Topic("orders", 0)
+	q, end := topic.Queue(0), int64(0)
+	for i, messages := range []int{keyChunk + 5, 300, 20, 0, 700, 600, 500, 2000} {
+		w := x.Writer(uint64(i + 1))
+		for range messages {
+			if err := w.Add(q, end, Row{Pos: end}); err != nil {
+				t.Fatal(err)
+			}
+			w.AddKey(topic, fmt.Append(nil, "key-", end), end)
+			end++
+		}
+		if err := x.Seal(uint64(i)); err != nil { // the one before
+			t.Fatal(err)
+		}
+		for at := int64(0); at < end; at += 7 {
+			var found []int64
+			err := x.Find("orders", fmt.Sprint("key-", at), 10, func(pos int64) (bool, bool) {
+				found = append(found, pos)
+				return true, true
+			})
+			rows, rowErr := q.Rows(nil, at, 1)
+			if err != nil || rowErr != nil || !slices.Equal(found, []int64{at}) || !slices.Equal(rows, []Row{{Pos: at}}) {
+				t.Fatalf("segment %d, offset %d: key at %v, %v; rows %v, %v", i+1, at, found, err, rows, rowErr)
+			}
+		}
+	}
+	if err := x.Seal(8); err != nil || q.room != nil {
+		t.Errorf("a queue without new messages keeps room for %d rows; %v", cap(q.room), err)
+	}
+}
