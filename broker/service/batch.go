@@ -414,6 +414,15 @@ func (p *Batch) Submit(done func(*Batch)) {
 	p.submit()
 }
 
+// Later calls f when the other batches of the same log entry are done, too. Only Submit's done may call it.
+func (p *Batch) Later(f func()) {
+	if len(p.batch.Items) == 0 { // the shard has not seen it
+		f()
+		return
+	}
+	p.batch.Later(f)
+}
+
 func (p *Batch) submit() {
 	if len(p.batch.Items) == 0 {
 		p.done(p)

@@ -19,6 +19,7 @@ import (
 type conn struct {
 	s        *Server
 	rpc      *rpc.Conn
+	flush    func() // rpc.Flush, bound once
 	client   *service.Client
 	who      *service.Client            // asks what the frame asks: client, or a guest
 	relayed  bool                       // the frame came through another member

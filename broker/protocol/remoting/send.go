@@ -99,9 +99,10 @@ func (c *conn) submit() {
 	}
 }
 
-// sent answers a batch; the shard's goroutine calls it.
+// sent answers a batch; the shard's goroutine calls it. One write answers all the connection's batches of an entry: a
+// client that gets its answers in pieces sends its next requests in pieces, too.
 func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
-	c.rpc.Reply(func(dst []byte) []byte {
+	c.rpc.Queue(func(dst []byte) []byte {
 		for i := range p.Results {
 			if !goesOn(frames, &p.Results[i]) {
 				dst = appendSent(dst, &p.Results[i])
@@ -109,6 +110,7 @@ func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
 		}
 		return dst
 	})
+	p.Later(c.flush)
 	took := time.Duration(time.Now().UnixMicro()-received) * time.Microsecond
 	first, alike := p.Results[0].Token.Request, 0 // most are stored, and have the first one's code
 	for i := range p.Results {

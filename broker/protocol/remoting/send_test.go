@@ -48,7 +48,7 @@ func TestEachSendOfAWriteIsCountedOnceByItsCodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, conn, make([]int32, 10)...)
-	// Sends are counted after their answers are written, and before the next entry is applied.
+	// Sends are counted before the next entry is applied.
 	c.ok(wire.UpdateTopic, "", "topic", "others", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
 
 	mu.Lock()
@@ -60,5 +60,59 @@ func TestEachSendOfAWriteIsCountedOnceByItsCodes(t *testing.T) {
 	}
 	if !maps.Equal(counted, want) {
 		t.Errorf("counted %v, want %v", counted, want)
+	}
+}
+
+// The sends of a connection come in ten reads while the log's goroutine is busy, and so share an entry.
+func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
+	const sends = 10
+	busy, free := make(chan struct{}), make(chan struct{})
+	hold := sync.OnceFunc(func() {
+		close(busy)
+		<-free
+	})
+	b := start(t, func(o *Options) {
+		o.Answered = func(code, _ int32, _ int64, _ bool, _ int) {
+			if code == wire.SendMessageV2 {
+				hold()
+			}
+		}
+	})
+	release := sync.OnceFunc(func() { close(free) })
+	defer release()
+	b.client().ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
+	dial := func() net.Conn {
+		conn, err := net.Dial("tcp", b.front.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+		_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
+		return conn
+	}
+	ask := func(conn net.Conn, code int32, fields ...string) {
+		w := wire.Request(nil, wire.Binary, 1, code)
+		for i := 0; i < len(fields); i += 2 {
+			w.String(fields[i], fields[i+1])
+		}
+		if _, err := conn.Write(w.End(0)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ask(dial(), wire.SendMessageV2, sendFields("orders")...)
+	<-busy
+	conn := dial()
+	for range sends {
+		ask(conn, wire.SendMessageV2, sendFields("orders")...)
+		ask(conn, wire.MaxOffset, "topic", "orders", "queueId", "0") // it is answered when the send waits
+		expect(t, conn, 0)
+	}
+
+	before := b.front.Stats().Writes.Load()
+	release()
+	expect(t, conn, make([]int32, sends)...)
+	// The first sender has a write, too. The last write before the release may be counted late.
+	if writes := b.front.Stats().Writes.Load() - before; writes > 3 {
+		t.Errorf("%d writes for the answers to %d sends", writes, sends)
 	}
 }

@@ -161,8 +161,8 @@ func (s *Server) Relay() *RelayStats {
 
 // Open implements rpc.Handler.
 func (s *Server) Open(c *rpc.Conn) {
-	k := &conn{s: s, rpc: c, client: service.NewClient(c.Addr, "remoting"), names: map[string]string{},
-		lane: int(s.lanes.Add(1) % lanes)}
+	k := &conn{s: s, rpc: c, flush: c.Flush, client: service.NewClient(c.Addr, "remoting"),
+		names: map[string]string{}, lane: int(s.lanes.Add(1) % lanes)}
 	k.who = k.client
 	c.Data = k
 	s.clients.Connected(time.Now().UnixMilli(), k, group.Identity{Addr: c.Addr.String(), Protocol: "remoting"})

@@ -58,7 +58,7 @@ func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte, tail vfs.Extent)
 	if c.s.opts.BeforeWrite != nil {
 		c.s.opts.BeforeWrite()
 	}
-	return c.reply(f, body, tail)
+	return c.reply(f, body, tail, false)
 }
 
 // Reply appends an answer: f appends whole frames to its argument. It never blocks; false: the connection is gone.
@@ -67,10 +67,27 @@ func (c *Conn) Reply(f func(dst []byte) []byte) bool { return c.ReplyWith(f, nil
 // ReplyWith is Reply with a last frame whose body f leaves out. A large body is written at once from where it lies,
 // also while the reader is at work: copying it costs more than a write of its own. The caller may reuse it afterwards.
 func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
-	return c.reply(f, body, vfs.Extent{})
+	return c.reply(f, body, vfs.Extent{}, false)
 }
 
-func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent) bool {
+// Queue is Reply for answers that others may follow at once, so that one write takes them all. The caller must call
+// Flush soon: until then the connection's other answers may wait, too.
+func (c *Conn) Queue(f func(dst []byte) []byte) bool { return c.reply(f, nil, vfs.Extent{}, true) }
+
+// Flush writes the answers that wait. It never blocks.
+func (c *Conn) Flush() {
+	c.mu.Lock()
+	c.flushLocked()
+	c.mu.Unlock()
+}
+
+func (c *Conn) flushLocked() {
+	if len(c.out) > 0 && !c.corked && !c.writing && !c.ended {
+		c.writeNow(nil, vfs.Extent{})
+	}
+}
+
+func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent, queued bool) bool {
 	c.mu.Lock()
 	if c.ended {
 		c.mu.Unlock()
@@ -79,7 +96,7 @@ func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent) bo
 	first, before := len(c.out) == 0, len(c.out)
 	c.out = f(c.out)
 	c.hold(len(c.out) - before + len(body))
-	if first && !c.writing && (!c.corked || c.raw != nil && len(body) >= apartMin) {
+	if first && !queued && !c.writing && (!c.corked || c.raw != nil && len(body) >= apartMin) {
 		c.writeNow(body, tail)
 	} else {
 		c.out = append(c.out, body...)
@@ -121,9 +138,7 @@ func (c *Conn) cork() {
 func (c *Conn) uncork() {
 	c.mu.Lock()
 	c.corked = false
-	if len(c.out) > 0 && !c.writing && !c.ended {
-		c.writeNow(nil, vfs.Extent{})
-	}
+	c.flushLocked()
 	c.mu.Unlock()
 }
 
@@ -315,7 +330,7 @@ func (c *Conn) frames(f *wire.Frame, b []byte) (rest []byte, need int, err error
 		}
 		if err != nil || frame == nil {
 			if handled > 0 {
-				c.flush(handled)
+				c.endRun(handled)
 			}
 			return after, need, err
 		}
@@ -325,7 +340,7 @@ func (c *Conn) frames(f *wire.Frame, b []byte) (rest []byte, need int, err error
 		if !c.full.Load() {
 			continue
 		}
-		c.flush(handled)
+		c.endRun(handled)
 		handled = 0
 		if !c.drained() {
 			return nil, 0, nil
@@ -333,8 +348,8 @@ func (c *Conn) frames(f *wire.Frame, b []byte) (rest []byte, need int, err error
 	}
 }
 
-// flush ends a run of frames.
-func (c *Conn) flush(frames int64) {
+// endRun ends a run of frames.
+func (c *Conn) endRun(frames int64) {
 	c.s.stats.Frames.Add(frames)
 	c.s.opts.Handler.Flush(c)
 }

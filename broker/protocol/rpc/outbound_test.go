@@ -126,3 +126,26 @@ func TestIdleConnectionsAreSmall(t *testing.T) {
 		t.Fatalf("%d bytes for each connection", each)
 	}
 }
+
+// Small answers are written by Flush itself, large ones by the connection's writer. An answer behind them keeps its
+// place.
+func TestQueuedAnswersLeaveWithFlush(t *testing.T) {
+	for _, size := range []int{10, directMax} {
+		h := big{make(chan *Conn, 1)}
+		s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: h, Log: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		peer, c := dial(t, s), <-h.conns
+		for i, reply := range []func(func([]byte) []byte) bool{c.Queue, c.Queue, c.Reply} {
+			reply(func(dst []byte) []byte { return append(dst, frame(bytes.Repeat([]byte{byte(i)}, size))...) })
+		}
+		c.Flush()
+		for i := range 3 {
+			if body := answer(t, peer).Body; !bytes.Equal(body, bytes.Repeat([]byte{byte(i)}, size)) {
+				t.Fatalf("answer %d of %d bytes begins with %v", i, size, body[:1])
+			}
+		}
+	}
+}
