@@ -255,13 +255,13 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, who *shard.Pr
 	if err != nil {
 		return err
 	}
-	d := message.Draft{
-		Topic: h.Topic, Body: body, Properties: h.Properties, More: p.s.store.More, QueueID: q.ID, Flag: h.Flag,
-		BornTime:  h.BornTime,
-		SysFlag:   h.SysFlag &^ (message.FlagTxMask | message.FlagInnerBatch | message.FlagNeedUnwrap),
-		BornHost:  h.born(p.client.Addr),
-		StoreHost: p.s.store.Opts.StoreHost, ReconsumeTimes: h.ReconsumeTimes,
-	}
+	var d message.Draft // filled in place: docs/adr/0016-small-costs-of-each-message.md
+	d.Topic, d.QueueID = h.Topic, q.ID
+	d.Body, d.Properties, d.More = body, h.Properties, p.s.store.More
+	d.Flag, d.SysFlag = h.Flag, h.SysFlag&^(message.FlagTxMask|message.FlagInnerBatch|message.FlagNeedUnwrap)
+	d.BornTime, d.BornHost = h.BornTime, h.born(p.client.Addr)
+	d.StoreHost = p.s.store.Opts.StoreHost
+	d.ReconsumeTimes = h.ReconsumeTimes
 	from, bytes := len(p.batch.Items), len(p.batch.Buf)
 	p.at, p.inner, p.topic, p.queue = at, h.Inner, t, q.ID
 	if h.Batch {
