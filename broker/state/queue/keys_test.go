@@ -60,7 +60,8 @@ func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
 				return true, true
 			})
 			rows, rowErr := q.Rows(nil, at, 1)
-			if err != nil || rowErr != nil || !slices.Equal(found, []int64{at}) || !slices.Equal(rows, []Row{{Pos: at}}) {
+			right := slices.Equal(found, []int64{at}) && slices.Equal(rows, []Row{{Pos: at}})
+			if err != nil || rowErr != nil || !right {
 				t.Fatalf("segment %d, offset %d: key at %v, %v; rows %v, %v", i+1, at, found, err, rows, rowErr)
 			}
 		}
