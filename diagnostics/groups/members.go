@@ -34,6 +34,7 @@ type Member struct {
 	Mark       string `json:"mark"`       // what is odd about it: hung, slow, loaded, failing, idle; "": nothing
 
 	lately Time // Held, of what it took since all members are there
+	once   bool // the slower half of those messages was in hand at one moment
 }
 
 // Marks of a Member.
@@ -150,8 +151,9 @@ func (t *tally) held(now map[string]int64) {
 		m.Expired, m.LastAck = h.expired, h.since
 		if len(h.exact) > 0 {
 			m.Held = timeOf(h.exact)
-			m.lately = timeOf(slices.DeleteFunc(slices.Clone(h.exact),
-				func(w weighed) bool { return w.at-w.micros < since }))
+			lately := slices.DeleteFunc(slices.Clone(h.exact), func(w weighed) bool { return w.at-w.micros < since })
+			m.lately = timeOf(lately)
+			m.once = atOneMoment(lately, m.lately.Median)
 		} else {
 			m.Held = timeOfCommits(h.until, h.looks)
 		}

@@ -202,21 +202,25 @@ func TestWhoWorkedOnABurstIsNotSlow(t *testing.T) {
 
 // A member that had most of its messages in hand while the broker stalled is not slow for that. A slow one still is.
 func TestAStallOfTheBrokerIsNoMembersFault(t *testing.T) {
-	stall := trail.Stall{From: start + 20*ms, To: start + 627*ms}
 	for _, c := range []struct {
 		name   string
 		micros int64 // that a needs for a message
+		taken  int64 // by a; 14 are taken before the stall is over
+		stall  int64 // µs
 		noted  bool
 		slow   string
 	}{
-		{"without the event", 150 * ms, false, "a"}, {"with it", 150 * ms, true, ""},
-		{"a is slow", 5000 * ms, true, "a"},
+		{"a long stall without its event", 150 * ms, 14, 1500 * ms, false, "a"},
+		{"with it", 150 * ms, 14, 1500 * ms, true, ""},
+		{"a stall that is too short for an event", 150 * ms, 14, 590 * ms, false, ""},
+		{"a is slow", 5000 * ms, 14, 1500 * ms, true, "a"},
+		{"a is a little slow, again and again", 550 * ms, 200, 590 * ms, false, "a"},
 	} {
+		stall := trail.Stall{From: start + 20*ms, To: start + 20*ms + c.stall}
 		l := run(30, worker{id: "a", micros: c.micros, every: 10 * ms, threads: 600, pops: true},
 			worker{id: "b", queue: 1, micros: 150 * ms, every: 200 * ms, pops: true})
-		const taken = 14 // by a, all before the stall is over
 		l.Work.Deliveries = slices.DeleteFunc(l.Work.Deliveries,
-			func(d trail.Delivery) bool { return d.Client == "a" && d.From >= taken })
+			func(d trail.Delivery) bool { return d.Client == "a" && d.From >= c.taken })
 		for i := range l.Work.Settlements {
 			if s := &l.Work.Settlements[i]; s.AtMicros > stall.From {
 				s.AtMicros = max(s.AtMicros, stall.To)

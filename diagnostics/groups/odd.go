@@ -133,7 +133,8 @@ func (o *odd) slow() {
 	}
 	quick, late := all[:at], o.loaded(all[:at], all[at:])
 	if how == "holds" {
-		late = slices.DeleteFunc(late, func(m *Member) bool { return !m.staysSlow(of(quick[at-1]).Median) })
+		fast := of(quick[at-1]).Median
+		late = slices.DeleteFunc(late, func(m *Member) bool { return !m.staysSlow(fast) || m.mayHaveStalled(fast) })
 	}
 	late = slices.DeleteFunc(late, func(m *Member) bool { return o.begins(m, of(m).Low-of(quick[at-1]).Median) })
 	if len(late) == 0 {
