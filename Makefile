@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build dist release installed arm run stop cluster cluster-stop test lint unit pure brief timed incidents versions upgrade backup containers clients states e2e fuzz sim chaos bench race clean prepare library
+.PHONY: help build dist release installed arm run cluster cluster-stop test lint unit pure brief timed incidents versions upgrade backup containers clients states e2e fuzz sim chaos bench race clean prepare library
 
 GO      ?= go
 SEEDS   ?= 2000
