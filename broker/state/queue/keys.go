@@ -142,10 +142,10 @@ const idPrefix = 20
 // the next message is mostly of the same client.
 type keyHasher struct {
 	prefix    [idPrefix]byte
-	keys, end uint64 // the states before and behind it; the zero value is right, too
+	keys, end uint64 // the states before and behind it; zeros lead from state 0 to 0, so the zero value is right
 }
 
-// hash is keyHash.
+// hash gives what keyHash gives.
 func (k *keyHasher) hash(keys uint64, key []byte) uint64 {
 	if len(key) < idPrefix {
 		return keyHash(keys, key)

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -81,5 +82,33 @@ func TestAKeysHashDoesNotDependOnTheKeysBeforeIt(t *testing.T) {
 		if got, want := hasher.hash(keys, key), keyHash(keys, key); got != want {
 			t.Fatalf("%x has the hash %x, not %x", key, got, want)
 		}
+	}
+}
+
+// A steady queue uses the memory of its sealed rows again. After a burst it needs as little as before.
+func TestRowsKeepTheMemoryThatTheirQueueNeeds(t *testing.T) {
+	fs := vfs.NewMem()
+	if err := fs.MkdirAll("log"); err != nil {
+		t.Fatal(err)
+	}
+	x := New(fs, "log", slog.New(slog.DiscardHandler))
+	q, seq := x.Topic("orders", 0).Queue(0), uint64(0)
+	segment := func(rows int) *Row {
+		seq++
+		if err := errors.Join(x.Writer(seq).Add(q, q.end, make([]Row, rows)...), x.Seal(seq-1)); err != nil {
+			t.Fatal(err)
+		}
+		return &q.runs[len(q.runs)-1].rows[0]
+	}
+	first := segment(10_000)
+	segment(10_000)
+	if segment(10_000) != first {
+		t.Error("the third segment's rows are not in the memory of the first one's")
+	}
+	for range 3 {
+		segment(1)
+	}
+	if kept := cap(q.room) + cap(q.runs[len(q.runs)-1].rows); kept > 4 {
+		t.Errorf("room for %d rows, three segments after a burst", kept)
 	}
 }

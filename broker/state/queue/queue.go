@@ -79,7 +79,7 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 		if n > 0 && q.runs[n-1].seq == seq-1 { // most queues get about as many rows as in the segment before
 			before := q.runs[n-1].count
 			begun.rows = q.room
-			if int64(cap(q.room)) < before {
+			if room := int64(cap(q.room)); room < before || room > 2*before { // the memory of a burst is not kept
 				begun.rows = make([]Row, 0, before+before/8)
 			}
 		}
@@ -98,8 +98,8 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	return begun
 }
 
-// sealed says that a run's rows are in a sidecar now, from file offset at on. Only a queue that goes on in a later
-// segment keeps their memory, and only until that segment is sealed.
+// sealed says that a run's rows are in a sidecar now, from file offset at on. A queue that goes on in a later segment
+// keeps their memory for its next run.
 func (q *Queue) sealed(r *run, side *sidecar, at int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
