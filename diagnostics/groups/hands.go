@@ -49,7 +49,7 @@ type hands struct {
 func handsOf(l *Look) map[string]*hand {
 	h := hands{of: map[string]*hand{}, queues: map[trail.QueueRef][]holding{}, pops: map[string]bool{},
 		joined: map[string]int64{}, shared: l.Group.ConsumeType == popping || l.alternate(),
-		stalls: l.Work.Stalls}
+		stalls: merged(l.Work.Stalls)}
 	for i := range l.Group.Members {
 		m := &l.Group.Members[i]
 		h.joined[m.ClientID] = max(h.joined[m.ClientID], m.ConnectedAt*1000)

@@ -213,7 +213,7 @@ func TestAStallOfTheBrokerIsNoMembersFault(t *testing.T) {
 		{"a long stall without its event", 150 * ms, 14, 1500 * ms, false, "a"},
 		{"with it", 150 * ms, 14, 1500 * ms, true, ""},
 		{"a stall that is too short for an event", 150 * ms, 14, 590 * ms, false, ""},
-		{"a is slow", 5000 * ms, 14, 1500 * ms, true, "a"},
+		{"a is slow", 5000 * ms, 14, 700 * ms, true, "a"},
 		{"a is a little slow, again and again", 550 * ms, 200, 590 * ms, false, "a"},
 	} {
 		stall := trail.Stall{From: start + 20*ms, To: start + 20*ms + c.stall}
