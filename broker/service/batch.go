@@ -257,8 +257,10 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, who *shard.Pr
 	}
 	var d message.Draft // filled in place: docs/adr/0016-small-costs-of-each-message.md
 	d.Topic, d.QueueID = h.Topic, q.ID
-	d.Body, d.Properties, d.More = body, h.Properties, p.s.store.More
-	d.Flag, d.SysFlag = h.Flag, h.SysFlag&^(message.FlagTxMask|message.FlagInnerBatch|message.FlagNeedUnwrap)
+	d.Body = body
+	d.Properties, d.More = h.Properties, p.s.store.More
+	d.Flag = h.Flag
+	d.SysFlag = h.SysFlag &^ (message.FlagTxMask | message.FlagInnerBatch | message.FlagNeedUnwrap)
 	d.BornTime, d.BornHost = h.BornTime, h.born(p.client.Addr)
 	d.StoreHost = p.s.store.Opts.StoreHost
 	d.ReconsumeTimes = h.ReconsumeTimes
@@ -416,7 +418,7 @@ func (p *Batch) Submit(done func(*Batch)) {
 
 // Later calls f when the other batches of the same log entry are done, too. Only Submit's done may call it.
 func (p *Batch) Later(f func()) {
-	if len(p.batch.Items) == 0 { // the shard has not seen it
+	if len(p.batch.Items) == 0 { // the shard has not seen it, and p.batch still names the entry of its last use
 		f()
 		return
 	}

@@ -99,8 +99,8 @@ func (c *conn) submit() {
 	}
 }
 
-// sent answers a batch; the shard's goroutine calls it. One write answers all the connection's batches of an entry: a
-// client that gets its answers in pieces sends its next requests in pieces, too.
+// sent answers a batch; any goroutine may call it. One write answers all the connection's batches of an entry: a client
+// that gets its answers in pieces sends its next requests in pieces, too.
 func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
 	c.rpc.Queue(func(dst []byte) []byte {
 		for i := range p.Results {

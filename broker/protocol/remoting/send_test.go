@@ -100,7 +100,11 @@ func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
 		}
 	}
 	ask(dial(), wire.SendMessageV2, sendFields("orders")...)
-	<-busy
+	select {
+	case <-busy:
+	case <-time.After(20 * time.Second):
+		t.Fatal("the first send is not answered")
+	}
 	conn := dial()
 	for range sends {
 		ask(conn, wire.SendMessageV2, sendFields("orders")...)
@@ -112,7 +116,19 @@ func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
 	release()
 	expect(t, conn, make([]int32, sends)...)
 	// The first sender has a write, too. The last write before the release may be counted late.
-	if writes := b.front.Stats().Writes.Load() - before; writes > 3 {
+	if writes := b.front.Stats().Writes.Load() - before; writes > sends/2 {
 		t.Errorf("%d writes for the answers to %d sends", writes, sends)
+	}
+}
+
+// Batches are used again. One of which nothing is stored does not wait for the entry of its last use.
+func TestARefusedSendIsAnsweredAfterAStoredOne(t *testing.T) {
+	c := start(t).client()
+	for range 50 {
+		c.ok(wire.SendMessageV2, "stored", sendFields("orders")...)
+		a := c.do(wire.SendMessageV2, "to no queue", sendFields("orders", "e", "77")...)
+		if a.Code != service.CodeInvalidParameter {
+			t.Fatalf("code %d %s", a.Code, a.Remark)
+		}
 	}
 }

@@ -189,7 +189,7 @@ func (c *Conn) writeDirect(fd uintptr) bool {
 func (c *Conn) Owe(n int) { c.owed.Add(int64(n)) }
 
 func (c *Conn) pending() bool {
-	owed := c.owed.Load() > 0 // first: an answer is written before it is no longer owed
+	owed := c.owed.Load() > 0 // first: an answer is written or in out before it is no longer owed
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.ended && (owed || c.corked || len(c.out) > 0 || c.writing)

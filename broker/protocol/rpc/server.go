@@ -34,9 +34,9 @@ const (
 	firstBytes    = 4 << 10 // of a connection's buffer until a read fills it
 	readBytes     = 64 << 10
 	keepOut       = 1 << 20
-	outboundShare = 1 << 20
-	directMax     = 1 << 20 // answers that are tried to be written without the writer
-	apartMin      = 8 << 10 // bodies that are written from where they lie
+	outboundShare = directMax // not less: only the writer wakes a reader that waits for room
+	directMax     = 1 << 20   // answers that are tried to be written without the writer
+	apartMin      = 8 << 10   // bodies that are written from where they lie
 )
 
 // Handler gives frames their meaning. Its methods are called by the connection's reading goroutine.

@@ -15,7 +15,7 @@ type Held struct {
 	At       int
 }
 
-// Deadline is the first ms at which a wait of waitMillis is over that began within the ms fromMillis.
+// Deadline is when a wait ends, ms. fromMillis is rounded down, so 1 ms is added. A wait of 0 ends at once.
 func Deadline(fromMillis, waitMillis int64) int64 {
 	if waitMillis == 0 {
 		return fromMillis
