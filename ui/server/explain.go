@@ -90,8 +90,25 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		}
 	}
 	x.Kind = ofNothing
-	x.Title = "Nothing is called " + clip(x.What) + ": no consumer group, no message, and no key of the last 24 hours."
+	x.Title = x.nothing(kind)
 	x.similar(ctx)
+}
+
+// nothing names only what was looked for.
+func (x *explanation) nothing(kind string) string {
+	what := clip(x.What)
+	switch kind {
+	case ofGroup:
+		return "No consumer group is called " + what + "."
+	case ofMessage:
+		return "No message with the ID " + what + " was found."
+	case ofKey:
+		return "No key of the last 24 hours is called " + what + "."
+	}
+	if _, ok := x.s.o.Broker.InspectTopic(x.What); ok {
+		return what + " is a topic. No consumer group, message or key of the last 24 hours has that name."
+	}
+	return "Nothing is called " + what + ": no consumer group, no message, and no key of the last 24 hours."
 }
 
 // similar tells keys that contain what was asked for.

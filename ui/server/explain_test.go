@@ -43,13 +43,15 @@ func TestExplanations(t *testing.T) {
 		"ID2":     {"message", `tag paid\nbilling: consumed\x1b[2J`, "/messages/ID2"},
 		"k1":      {"key", "1 message sent, 0 refused", "/keys/k1"},
 		"none":    {"nothing", "Nothing is called none", ""},
+		"orders":  {"nothing", "orders is a topic.", ""},
 	} {
 		e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what="+what))
 		if e.Kind != want.kind || !strings.Contains(e.Text, want.text) || !strings.HasSuffix(e.Page, want.page) {
 			t.Errorf("%s: %s, %s:\n%s", what, e.Kind, e.Page, e.Text)
 		}
 	}
-	if e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what=billing&kind=key")); e.Kind != "nothing" {
+	e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what=billing&kind=key"))
+	if e.Kind != "nothing" || e.Title != "No key of the last 24 hours is called billing." {
 		t.Errorf("asked for as a key: %+v", e)
 	}
 	for _, wrong := range []string{"", "?what=x&kind=topic", "?what=" + strings.Repeat("x", keyBytesMax+1)} {
