@@ -37,7 +37,7 @@ func TestWhatWouldHelp(t *testing.T) {
 		text string
 	}{
 		{"nothing", run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...), "help-keeps-up",
-			"It is not too slow: 80 a second come in, 80 are acknowledged."},
+			"It is not too slow: 80 a second come in, 80 are acknowledged. The backlog is only 4 messages."},
 		{"more queues and members", run(300, workers(4, slow)...), "help-all-queues",
 			"It needs 5 more members, but all 4 queues are taken: add queues too, or finish a message every 50 ms at each member instead of every 100 ms."},
 		{"not more members", run(300, workers(4, slow)...).spare(2), "help-no-more",

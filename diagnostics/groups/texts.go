@@ -46,7 +46,7 @@ var texts = map[string]string{
 	"help-disabled":    "Consuming is switched off for this group. Backlog: {lag:message}.",
 	"help-start":       "Start its members: nobody is online. Backlog: {lag:message}.",
 	"help-untold":      "Backlog: {lag:message}. What would help is not known: {reason}.",
-	"help-keeps-up":    "It is not too slow: {in} a second come in, {out} are acknowledged.",
+	"help-keeps-up":    "It is not too slow: {in} a second come in, {out} are acknowledged. The backlog is only {lag:message}.",
 	"help-early":       "Backlog: {lag:message}. What would help is known within a minute: the backlog began, or members changed, just now.",
 	"help-restless":    "Backlog: {lag:message}. Members left {times:time} in {span}: see first why they do.",
 	"help-head":        "One message blocks its queue, where {share} of the backlog waits. More members do not help.",

@@ -41,7 +41,7 @@ export const saidZh: Record<string, string> = {
   'help-disabled': '该消费组的消费已关闭，{lag} 条消息在等待。',
   'help-start': '请启动成员：没有成员在线，{lag} 条消息在等待。',
   'help-untold': '{lag} 条消息在等待。无法判断怎样改善：{reason}。',
-  'help-keeps-up': '消费速度没有问题：每秒流入 {in} 条，确认 {out} 条。',
+  'help-keeps-up': '消费速度没有问题：每秒流入 {in} 条，确认 {out} 条，仅 {lag} 条消息在等待。',
   'help-early': '{lag} 条消息在等待。堆积或成员变化刚刚发生，一分钟内即可判断怎样改善。',
   'help-restless': '{lag} 条消息在等待。成员在 {span} 内离开了 {times} 次，请先查明原因。',
   'help-head': '一条消息阻塞了所在队列，堆积的 {share} 在那里。增加成员没有用。',
