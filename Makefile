@@ -11,7 +11,7 @@ SOURCES := $(shell find $(UI)/src $(UI)/index.html $(UI)/package-lock.json ui/ap
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
 help: ## this list
-	@grep -hE '^[a-z-]+:.*##' Makefile | sed 's/:.*##/\t/' | expand -t 12
+	@grep -hE '^[a-z0-9-]+:.*##' Makefile | sed 's/:.*##/\t/' | expand -t 12
 
 build: bin/contrail bin/contrail-demo bin/contrail-bench ## the programs, with the console in them
 
@@ -111,7 +111,7 @@ sim: ## three members over made-up disks, network and clocks: SEEDS (2000) runs 
 chaos: bin/contrail ## faults against three real nodes, as in docs/faults.md: ROWS=7,9 chooses, SECONDS_PER_ROW=20
 	@deploy/chaos.sh
 
-bench: bin/contrail bin/contrail-bench ## a message's CPU beside the floor; docs/performance.md says how to add Apache RocketMQ
+bench: bin/contrail bin/contrail-bench ## a message's CPU beside the floor; docs/measuring.md says how to add Apache RocketMQ
 	bin/contrail-bench run
 	bin/contrail-bench life
 

@@ -3,6 +3,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p run
+exec 9> run/run.lock # before the log is moved: it may be that of a running broker
+flock -n 9 || { echo "make run is running in this folder already: Ctrl-C ends it there. Its log is run/contrail.log." >&2; exit 1; }
 [ ! -s run/contrail.log ] || mv run/contrail.log run/contrail.log.1 # what the last run said is kept: it may have ended badly
 : > run/contrail.log
 serve() { # who kills the broker to see what happens sees it come back; one that cannot run says so with 1 to 127, at once
@@ -11,7 +13,7 @@ serve() { # who kills the broker to see what happens sees it come back; one that
   trap 'kill $server 2>/dev/null || true; wait; exit 0' TERM
   while true; do
     local started=$SECONDS code=0
-    bin/contrail serve --dir run/data >> run/contrail.log 2>&1 & server=$!
+    bin/contrail serve --dir run/data >> run/contrail.log 2>&1 9>&- & server=$!
     wait $server || code=$?
     [ $code -eq 0 ] || [ $code -gt 128 ] || [ $((SECONDS - started)) -ge 5 ] || exit $code
     sleep 0.5 # Ctrl-C may end the broker before this is told to end
@@ -40,7 +42,7 @@ for t in returns:fifo vouchers:delay gifts:transaction; do # gRPC clients want t
   create topic "${t%%:*}" --type "${t##*:}"
 done
 create group refunds --ordered --max-retries 2 --backoff 2s,5s
-bin/contrail-demo -name-server "$ns" >> run/demo.log 2>&1 & demo=$!
+bin/contrail-demo -name-server "$ns" >> run/demo.log 2>&1 9>&- & demo=$!
 cat <<TXT
 
   Contrail is running.
@@ -57,6 +59,7 @@ cat <<TXT
     Dead letters  invoices that can never be written; open one: its attempts, and how to resend it
     Groups        loyalty comes and goes; its queues and members follow
 
+  Other machines reach the name server and the broker, too, and access control is off (docs/access.md).
   The first start fetches the trail engine's library (167 MB); until it is there the page says so and nothing is lost.
   Ctrl-C ends it.
 
