@@ -114,6 +114,11 @@ func (s *grpcRun) run(out io.Writer, names []string) error {
 			v := ratios(received.Windows[name], sent.Windows[sender], cpu)
 			fmt.Fprintf(out, "  %s: %.2f [%.2f..%.2f]\n", text, median(v), slices.Min(v), slices.Max(v))
 		}
+		// This ratio does not rise when Contrail's sends get cheaper.
+		if v := ratios(received.Windows["contrail"], sent.Windows["floor"], cpu); len(v) > 0 {
+			fmt.Fprintf(out, "  %s of contrail / %s of floor: %.2f [%.2f..%.2f]\n", pair[0], pair[1], median(v),
+				slices.Min(v), slices.Max(v))
+		}
 	}
 	return nil
 }

@@ -120,6 +120,9 @@ func (s *settings) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
+	if s.peer == "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "\nApache RocketMQ was not measured: --peer names one (docs/measuring.md).")
+	}
 	return nil
 }
 
