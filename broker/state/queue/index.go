@@ -101,8 +101,6 @@ type segmentIndex struct {
 	runs []openRun // begun in this segment, to be written at the seal
 	side *sidecar
 
-	hasher keyHasher // the writer's
-
 	timers *timer.Open // from when the segment is whole until it is sealed; nil: nothing is parked in it
 }
 
@@ -283,7 +281,7 @@ func (w Writer) Add(q *Queue, offset int64, rows ...Row) error {
 
 // AddKey notes that the message at pos can be found by key (a UNIQ_KEY or one of its KEYS).
 func (w Writer) AddKey(t *Topic, key []byte, pos int64) {
-	w.seg.keys.add(keyEntry{w.seg.hasher.hash(t.keys, key), pos}, &w.seg.mu)
+	w.seg.keys.add(keyEntry{keyHash(t.keys, key), pos}, &w.seg.mu)
 }
 
 // Find gives candidate positions for a key, newest first, at most limit of those that accept takes.

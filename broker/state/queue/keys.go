@@ -121,37 +121,10 @@ func keysOf(topic string) uint64 {
 
 // keyHash is FNV-1a over topic, '#', key, finished with a mix: fixed, because it is on disk.
 func keyHash(keys uint64, key []byte) uint64 {
-	h := fnv(keys, key)
-	h ^= h >> 32
-	return h * 0x9E3779B97F4A7C15
-}
-
-// fnv goes on from the state h.
-func fnv(h uint64, b []byte) uint64 {
-	for _, c := range b {
+	h := keys
+	for _, c := range key {
 		h = (h ^ uint64(c)) * 1099511628211
 	}
-	return h
-}
-
-// idPrefix is how many bytes begin all UNIQ_KEYs of a client alike: its address, process and class loader in hex
-// (org.apache.rocketmq.common.message.MessageClientIDSetter).
-const idPrefix = 20
-
-// keyHasher remembers the state behind the last long key's prefix. FNV takes one multiplication after the other, and
-// the next message is mostly of the same client.
-type keyHasher struct {
-	prefix    [idPrefix]byte
-	keys, end uint64 // the states before and behind it; zeros lead from state 0 to 0, so the zero value is right
-}
-
-// hash gives what keyHash gives.
-func (k *keyHasher) hash(keys uint64, key []byte) uint64 {
-	if len(key) < idPrefix {
-		return keyHash(keys, key)
-	}
-	if prefix := (*[idPrefix]byte)(key); k.keys != keys || k.prefix != *prefix {
-		k.prefix, k.keys, k.end = *prefix, keys, fnv(keys, prefix[:])
-	}
-	return keyHash(k.end, key[idPrefix:])
+	h ^= h >> 32
+	return h * 0x9E3779B97F4A7C15
 }

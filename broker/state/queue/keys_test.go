@@ -72,19 +72,6 @@ func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
 	}
 }
 
-// Keys of few letters share their prefixes often, also across topics.
-func TestAKeysHashDoesNotDependOnTheKeysBeforeIt(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
-	var hasher keyHasher
-	for range 10_000 {
-		keys, key := []uint64{0, keysOf("a"), keysOf("b")}[random.IntN(3)], make([]byte, idPrefix-2+random.IntN(6))
-		key[random.IntN(len(key))] = byte(random.IntN(2))
-		if got, want := hasher.hash(keys, key), keyHash(keys, key); got != want {
-			t.Fatalf("%x has the hash %x, not %x", key, got, want)
-		}
-	}
-}
-
 // A steady queue uses the memory of its sealed rows again. After a burst it needs as little as before.
 func TestRowsKeepTheMemoryThatTheirQueueNeeds(t *testing.T) {
 	fs := vfs.NewMem()

@@ -59,7 +59,7 @@ type directory struct {
 	first, count, at, firstPos, lastMillis int64
 }
 
-// sidecarEncoder keeps its memory for the next segment: fresh pages cost a busy node as much as filling them.
+// sidecarEncoder keeps its memory for the next segment: each fresh page costs a page fault.
 type sidecarEncoder struct {
 	file []byte
 	keys keySorter
