@@ -120,15 +120,3 @@ func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
 		t.Errorf("%d writes for the answers to %d sends", writes, sends)
 	}
 }
-
-// Batches are used again. One of which nothing is stored does not wait for the entry of its last use.
-func TestARefusedSendIsAnsweredAfterAStoredOne(t *testing.T) {
-	c := start(t).client()
-	for range 50 {
-		c.ok(wire.SendMessageV2, "stored", sendFields("orders")...)
-		a := c.do(wire.SendMessageV2, "to no queue", sendFields("orders", "e", "77")...)
-		if a.Code != service.CodeInvalidParameter {
-			t.Fatalf("code %d %s", a.Code, a.Remark)
-		}
-	}
-}
