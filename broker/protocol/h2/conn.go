@@ -33,7 +33,8 @@ type Conn struct {
 	blockOf   frame  // its first frame; stream 0: there is none
 	consumed  int    // bytes read since the last WINDOW_UPDATE
 	request   Request
-	refuseNew bool // new calls
+	pinged    time.Time // by the peer, last
+	refuseNew bool      // new calls
 
 	mu            sync.Mutex
 	cond          sync.Cond // less waits, a call ended, or the connection did
@@ -42,6 +43,8 @@ type Conn struct {
 	writing       bool // by a goroutine of its own
 	corked        bool // the reader is at work, and will write what was answered
 	ended         bool
+	ackWaits      bool        // out begins with a PING's ack that may wait for an answer
+	listed        bool        // in lateAcks
 	full          atomic.Bool // so much waits that the connection is not read
 	sendWindow    int         // of the connection
 	initialWindow int         // that each stream begins with
@@ -258,27 +261,6 @@ func (c *Conn) take(f *frame) error {
 		return connErrorf(codeProtocol, "a client cannot push")
 	}
 	return nil // GOAWAY: the peer leaves; PRIORITY, and types that later versions have
-}
-
-func (c *Conn) ping(f *frame) error {
-	if f.stream != 0 {
-		return connErrorf(codeProtocol, "a PING on stream %d", f.stream)
-	}
-	if len(f.payload) != 8 {
-		return connErrorf(codeFrameSize, "a PING of %d bytes", len(f.payload))
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !f.has(flagAck) {
-		c.out = append(appendHead(c.out, 8, typePing, flagAck, 0), f.payload...)
-		c.grew()
-		return nil
-	}
-	if c.draining == goAwaySent && string(f.payload) == drainPing {
-		c.draining, c.refuseNew = refusing, true
-		c.out = appendGoAway(c.out, c.last, codeNone, "")
-	}
-	return nil
 }
 
 // settings are the peer's.

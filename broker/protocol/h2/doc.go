@@ -6,7 +6,8 @@
 // grpc-go: a goroutine each, with a context, metadata and the peer's address.
 //
 // Invariants:
-//   - All answers that are ready when a read has been handled are sent with one write.
+//   - All answers that are ready when a read has been handled are sent with one write. Only the ack of a frequent
+//     PING may wait for the next answer, for 10 ms at most.
 //   - No answer waits for another stream's flow-control window.
 //   - An announced length allocates nothing; memory grows only as bytes arrive.
 //   - Unsent answers, unfinished messages, headers and calls have limits. Beyond them the server stops reading the
@@ -18,5 +19,6 @@
 // each call that is not direct, and one that checks idle connections.
 //
 // Files: frame.go (frames as bytes), server.go (services, connections, shutdown), conn.go (reader), header.go (request
-// headers), stream.go (incoming messages), write.go (answers and flow control), call.go (handlers as in grpc-go).
+// headers), stream.go (incoming messages), write.go (answers and flow control), ping.go, call.go (handlers as in
+// grpc-go).
 package h2

@@ -212,6 +212,9 @@ func (e *echo) stream(r *Request) bool {
 // Flush implements Direct.
 func (e *echo) Flush() {
 	calls, bodies := e.calls, e.bodies
+	if len(calls) == 0 {
+		return
+	}
 	e.calls, e.bodies = nil, nil
 	go e.c.Reply(func() {
 		for i, st := range calls {

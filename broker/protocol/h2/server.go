@@ -73,6 +73,7 @@ type Server struct {
 	stop  chan struct{}
 	jobs  chan func()
 	idle  atomic.Int32 // goroutines that wait for a job
+	late  lateAcks
 
 	complaints *limitlog.Log
 }
@@ -89,6 +90,7 @@ type method struct {
 func New(o Options) *Server {
 	return &Server{o: o, methods: map[string]*method{}, info: map[string]grpc.ServiceInfo{},
 		conns: map[*Conn]struct{}{}, stop: make(chan struct{}), jobs: make(chan func()),
+		late:       lateAcks{patience: ackPatience},
 		complaints: limitlog.New(o.Log, "gRPC: ")}
 }
 

@@ -242,6 +242,7 @@ func (c *Conn) sendLocked() {
 	if len(c.out) == 0 || c.corked || c.writing || c.ended {
 		return
 	}
+	c.ackWaits = false
 	if c.raw != nil && c.writeNow() {
 		return
 	}
@@ -329,6 +330,8 @@ func (c *Conn) cork() {
 func (c *Conn) uncork() {
 	c.mu.Lock()
 	c.corked = false
-	c.sendLocked()
+	if !c.holdAck() {
+		c.sendLocked()
+	}
 	c.mu.Unlock()
 }
