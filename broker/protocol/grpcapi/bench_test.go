@@ -20,12 +20,21 @@ func BenchmarkReceived(b *testing.B) {
 	}
 	h := pop.Handle{Start: 123_456, PopMillis: 1_700_000_000_000, InvisibleMillis: 60_000, Revive: 3, Type: "0",
 		Broker: "broker-a", QueueID: 3, Offset: 123_456}
-	d := delivered{invisible: time.Minute, crc32: true}
+	d := delivered{invisible: time.Minute, crc32: true, sumKnown: true}
 	var l receipts
+	var made [32][]byte
+	for i := range made {
+		h.Offset = h.Start + int64(i)
+		made[i] = []byte(s.receiptOf(h))
+	}
+	h.Offset, d.receipt = h.Start, made[0]
 	b.Run("receipt", func(b *testing.B) {
 		for i := 0; b.Loop(); i++ {
-			h.Offset = h.Start + int64(i%32)
-			d.receipt = l.append(d.receipt[:0], s, &h)
+			if i%32 == 0 {
+				l.of(s, &h)
+			} else {
+				l.next(s)
+			}
 		}
 	})
 	b.Run("encode", func(b *testing.B) {
@@ -38,9 +47,9 @@ func BenchmarkReceived(b *testing.B) {
 		}
 	})
 	b.Run("read", func(b *testing.B) {
-		for b.Loop() {
-			if _, st := l.read(s, d.receipt); st != nil {
-				b.Fatal(st)
+		for i := 0; b.Loop(); i++ {
+			if receipt := made[i%32]; !l.readNext(s, receipt) && l.read(s, receipt) != nil {
+				b.Fatalf("%s is refused", receipt)
 			}
 		}
 	})

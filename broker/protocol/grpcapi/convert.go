@@ -72,7 +72,7 @@ func messageOf(b []byte) (*pb.Message, error) {
 		return nil, err
 	}
 	var e encoder
-	head, body := e.message(v, nil)
+	head, body := e.message(nil, v, nil)
 	m := &pb.Message{}
 	return m, proto.Unmarshal(append(head, body...), m)
 }

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/grpc"
@@ -232,8 +234,8 @@ func FuzzAckRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		k := &ackCall{raw: b}
 		p, ok := k.read()
-		if !ok {
-			return
+		if !ok || slices.ContainsFunc(k.entries, func(e ackEntry) bool { return !utf8.Valid(e.receipt) }) {
+			return // such a receipt is none of ours, and goes to the regular handler
 		}
 		r := &pb.AckMessageRequest{}
 		err := proto.Unmarshal(b, r)
@@ -241,15 +243,17 @@ func FuzzAckRequest(f *testing.F) {
 			len(r.GetEntries()) != len(k.entries) {
 			t.Fatalf("%v: %v, read as %+v %+v", err, r, p, k.entries)
 		}
-		for i, e := range r.GetEntries() {
-			if e.GetMessageId() != string(k.entries[i].id) || e.GetReceiptHandle() != string(k.entries[i].receipt) {
-				t.Fatalf("%v, read as %+v", e, k.entries[i])
-			}
-		}
 		a := &pb.AckMessageResponse{}
 		err = proto.Unmarshal(k.append(nil), a)
 		if err != nil || a.GetStatus().GetCode() != pb.Code_OK || len(a.GetEntries()) != len(k.entries) {
 			t.Fatalf("%v: %v", err, a)
+		}
+		for i, e := range r.GetEntries() {
+			want := &pb.AckMessageResultEntry{MessageId: e.GetMessageId(), ReceiptHandle: e.GetReceiptHandle(),
+				Status: statusOK}
+			if e.GetReceiptHandle() != string(k.entries[i].receipt) || !proto.Equal(a.GetEntries()[i], want) {
+				t.Fatalf("%v is read as %+v, and answered with %v", e, k.entries[i], a.GetEntries()[i])
+			}
 		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-	"unicode/utf8"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -22,24 +21,23 @@ type ackCall struct {
 	began   time.Time
 	raw     []byte // the request
 	entries []ackEntry
-	handles []pop.Acked  // of entries
 	runs    []*ackRun    // entries by queue; runs beyond the length are kept for reuse
-	left    atomic.Int32 // entries that are not recorded yet
+	left    atomic.Int32 // runs that are not recorded yet
 	notLed  atomic.Bool
 }
 
 // ackEntry is an entry of it.
 type ackEntry struct {
-	id, receipt []byte   // of the request
-	renewal     *renewal // paused until the ack is recorded; nil: the message is not renewed here
-	err         *service.Error
+	raw, receipt []byte   // of the request
+	renewal      *renewal // paused until the ack is recorded; nil: the message is not renewed here
+	err          *service.Error
 }
 
 // ackRun is entries that follow each other, and whose messages stand in the same queue.
 type ackRun struct {
 	m       *Member
 	kind    string     // of the handles
-	entries []ackEntry // the call's, from the run's first one on
+	entries []ackEntry // of the call
 	pop.AckRun
 }
 
@@ -52,7 +50,8 @@ func (k *ackCall) free() {
 	}
 	clear(k.entries)
 	for _, r := range k.runs { // a spare run keeps no connection or member alive
-		r.m, r.Client, r.Flush = nil, nil, nil
+		r.m, r.entries = nil, nil
+		r.Clear()
 	}
 	if len(k.runs) > ackRunsKept {
 		k.runs = nil
@@ -105,7 +104,7 @@ func (d *direct) settle(k *ackCall, r *h2.Request) bool {
 		}
 		return false
 	}
-	k.left.Store(int32(len(k.entries)))
+	k.left.Store(int32(len(k.runs)))
 	for _, r := range k.runs { // k must not be touched after the last AckAll: it may be freed
 		r.m.Service.Pop.AckAll(&r.AckRun)
 	}
@@ -117,8 +116,6 @@ func (k *ackCall) read() (p pair, ok bool) {
 	if k.entries == nil {
 		k.entries = make([]ackEntry, 0, min(1+len(k.raw)/ackEntryBytes, acksMax))
 	}
-	var e *ackEntry // the last one
-	read := func(field protowire.Number, text []byte, n uint64) bool { return e.read(field, text, n) }
 	ok = fields(k.raw, func(field protowire.Number, text []byte, _ uint64) bool {
 		switch field {
 		case ackGroup:
@@ -127,8 +124,7 @@ func (k *ackCall) read() (p pair, ok bool) {
 			return p.topic == "" && named(text, &p.topic)
 		case ackEntries:
 			k.entries = append(k.entries, ackEntry{})
-			e = &k.entries[len(k.entries)-1]
-			return len(k.entries) <= acksMax && fields(text, read)
+			return len(k.entries) <= acksMax && k.entries[len(k.entries)-1].read(text)
 		}
 		return false
 	})
@@ -146,16 +142,21 @@ func named(b []byte, name *string) bool {
 	})
 }
 
-func (e *ackEntry) read(field protowire.Number, text []byte, _ uint64) bool {
-	switch field {
-	case ackEntryID:
-		e.id = text
-		return text != nil && clean(text)
-	case ackEntryReceipt:
-		e.receipt = text
-		return text != nil && utf8.Valid(text)
+// read takes an entry as all SDKs write it: perhaps the id, then the receipt, and nothing else.
+func (e *ackEntry) read(b []byte) bool {
+	e.raw = b
+	if field, id := shortField(b); field == ackEntryID {
+		if !clean(id) {
+			return false
+		}
+		b = b[2+len(id):]
 	}
-	return false
+	if len(b) == 0 || b[0] != byte(protowire.EncodeTag(ackEntryReceipt, protowire.BytesType)) {
+		return false
+	}
+	var n int
+	e.receipt, n = protowire.ConsumeBytes(b[1:])
+	return n == len(b)-1
 }
 
 // checked says that nothing is wrong with a request's names.
@@ -182,39 +183,42 @@ func (d *direct) checked(p pair) bool {
 
 // prepare makes the service's requests of a call; false: the regular handler is to look at it.
 func (d *direct) prepare(k *ackCall, c *caller, p pair) bool {
-	k.handles = slices.Grow(k.handles[:0], len(k.entries))[:len(k.entries)]
 	var run *ackRun
+	renewed := d.s.renewals.any()
 	for i := range k.entries {
-		h, ok := d.handleOf(&k.entries[i], p)
-		if !ok {
+		e, h := &k.entries[i], &d.receipts.handle
+		follows := i > 0 && d.receipts.readNext(d.s, e.receipt)
+		if !follows && d.receipts.read(d.s, e.receipt) != nil {
 			return false
 		}
-		if run == nil || run.m.Name != h.Broker || run.kind != h.Type || run.QueueID != h.QueueID {
-			run = k.nextRun()
-			if !d.begin(run, &h, c, p) {
+		if renewed {
+			held, newest, free := d.s.renewals.tryHold(e.receipt, p.group, p.topic)
+			if !free {
 				return false
 			}
-			run.entries, run.Messages = k.entries[i:], k.handles[i:i]
+			if held != nil {
+				e.renewal, h = held, &newest
+			}
 		}
-		run.Messages = run.Messages[:len(run.Messages)+1]
-		m := &k.handles[i]
-		m.Start, m.PopMillis, m.Offset = h.Start, h.PopMillis, h.Offset
-		m.Ordered = h.Ordered()
+		if expired(h, d.began) {
+			return false
+		}
+		if run == nil || (renewed || !follows) && !run.takes(h) {
+			run = k.nextRun()
+			if !d.begin(run, h, c, p) {
+				return false
+			}
+			run.entries = k.entries[i:i]
+		}
+		run.entries = run.entries[:len(run.entries)+1]
+		run.Add(h)
 	}
 	return true
 }
 
-// handleOf is the newest handle of an entry's message; false: the regular handler is to look at it.
-func (d *direct) handleOf(e *ackEntry, p pair) (h pop.Handle, ok bool) {
-	h, st := d.receipts.read(d.s, e.receipt)
-	if st != nil {
-		return h, false
-	}
-	held, newest, ok := d.s.renewals.tryHold(e.receipt, p.group, p.topic)
-	if held != nil {
-		e.renewal, h = held, newest
-	}
-	return h, ok && !expired(&h, d.began)
+// takes says that a handle's message stands in the run's queue, and was popped as the others were.
+func (r *ackRun) takes(h *pop.Handle) bool {
+	return r.m.Name == h.Broker && r.kind == h.Type && r.QueueID == h.QueueID && r.Ordered == h.Ordered()
 }
 
 // nextRun adds a run to the call: one of an earlier call, if there is any.
@@ -223,7 +227,7 @@ func (k *ackCall) nextRun() *ackRun {
 	k.runs = slices.Grow(k.runs, 1)[:n+1]
 	if k.runs[n] == nil {
 		r := &ackRun{}
-		r.Done = func(i int, err *service.Error) { k.recorded(&r.entries[i], err) }
+		r.Done = func(outcomes []*service.Error) { k.recorded(r.entries, outcomes) }
 		k.runs[n] = r
 	}
 	return k.runs[n]
@@ -237,7 +241,7 @@ func (d *direct) begin(r *ackRun, h *pop.Handle, c *caller, p pair) bool {
 			r.m = m
 			r.kind = h.Type
 			r.Client, r.Flush = c.handle(m), d.flushAcks
-			r.Group, r.Topic, r.QueueID = p.group, stands, h.QueueID
+			r.Group, r.Topic, r.QueueID, r.Ordered = p.group, stands, h.QueueID, h.Ordered()
 			return true
 		}
 	}
@@ -250,12 +254,16 @@ func (e *ackEntry) release(l *renewals, done bool) {
 	}
 }
 
-// recorded takes the outcome of an entry.
-func (k *ackCall) recorded(e *ackEntry, err *service.Error) {
-	e.err = err
-	e.release(&k.d.s.renewals, err == nil)
-	if err.NotLed() {
-		k.notLed.Store(true)
+// recorded takes the outcomes of a run's entries.
+func (k *ackCall) recorded(entries []ackEntry, outcomes []*service.Error) {
+	for i, err := range outcomes {
+		entries[i].err = err
+		if err.NotLed() {
+			k.notLed.Store(true)
+		}
+	}
+	for i := range entries {
+		entries[i].release(&k.d.s.renewals, entries[i].err == nil)
 	}
 	if k.left.Add(-1) > 0 {
 		return
@@ -309,20 +317,17 @@ func (k *ackCall) append(dst []byte) []byte {
 	}
 	dst = appendMessage(dst, ackedStatus, all)
 	for i := range k.entries {
-		e, st := &k.entries[i], okStatus
+		e, st := &k.entries[i], okEntry
 		if e.err != nil {
-			st = appendStatus(nil, codes[i].Status)
+			st = appendMessage(nil, ackedEntryStatus, appendStatus(nil, codes[i].Status))
 		}
-		n := protowire.SizeTag(ackEntryID) + protowire.SizeBytes(len(e.id)) +
-			protowire.SizeTag(ackEntryReceipt) + protowire.SizeBytes(len(e.receipt)) +
-			protowire.SizeTag(ackedEntryStatus) + protowire.SizeBytes(len(st))
-		dst = appendSize(dst, ackedEntry, n)
-		dst = appendMessage(dst, ackEntryID, e.id)
-		dst = appendMessage(dst, ackEntryReceipt, e.receipt)
-		dst = appendMessage(dst, ackedEntryStatus, st)
+		dst = append(append(appendSize(dst, ackedEntry, len(e.raw)+len(st)), e.raw...), st...)
 	}
 	return dst
 }
+
+// okEntry makes an entry of the request one of the answer: id and receipt have the same numbers in both.
+var okEntry = appendMessage(nil, ackedEntryStatus, okStatus)
 
 // results are the entries' statuses.
 func (k *ackCall) results() []*pb.AckMessageResultEntry {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/contrailmq/contrail/broker/service/pop"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
 // receipts has a consumer group receive n messages of orders.
@@ -106,5 +107,27 @@ func TestASystemTopicStaysClosedToWhoCameEarly(t *testing.T) {
 		mu.Unlock()
 		b.send(normal("orders", "ID", "x"))
 		b.receipts("billing", 1) // the group is there now
+	}
+}
+
+// A call may have more acks of one queue than a proposal usually takes.
+func TestAThousandAcksOfOneQueue(t *testing.T) {
+	b := start(t)
+	if refused := b.svc.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 1)); refused != nil {
+		t.Fatal(refused)
+	}
+	for i := range acksMax / 32 {
+		var batch []*pb.Message
+		for k := range 32 {
+			batch = append(batch, normal("orders", fmt.Sprint("ID", i, "N", k), "x"))
+		}
+		b.send(batch...)
+	}
+	all := b.receipts("billing", acksMax)
+	for range 2 { // the second time they have no effect
+		ackEach(t, b, "billing", all, nil)
+		if n := b.svc.Shard().Deliveries().Counts(); n.Leases != 0 || n.Acked != acksMax {
+			t.Errorf("%+v, expected no lease and %d acks", n, acksMax)
+		}
 	}
 }

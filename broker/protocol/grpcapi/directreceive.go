@@ -55,14 +55,14 @@ func (d *direct) receive(r *h2.Request) bool {
 		return false
 	}
 	p := pair{nameOf(asked.GetMessageQueue().GetTopic()), nameOf(asked.GetGroup())}
-	if !d.checked(p) || !d.s.groupKnown(p.group) {
+	if !d.checked(p) || !d.groupKnown(p.group) {
 		return false
 	}
 	c := d.consumer(r, p)
 	if c == nil {
 		return false
 	}
-	m, st := d.s.readFrom(p.topic, asked.GetMessageQueue().GetBroker().GetName())
+	m, st := readFrom(d.members, p.topic, asked.GetMessageQueue().GetBroker().GetName())
 	if st != nil || !m.Service.Leads() {
 		return false
 	}
@@ -124,8 +124,8 @@ func (d *direct) decoded(b []byte) (r *pb.ReceiveMessageRequest, attempt string)
 }
 
 // groupKnown says that ensureGroup has nothing to do.
-func (s *Server) groupKnown(name string) bool {
-	for _, m := range s.o.Members() {
+func (d *direct) groupKnown(name string) bool {
+	for _, m := range d.members {
 		if !m.Service.Leads() {
 			continue
 		}
@@ -189,11 +189,8 @@ func (k *receiveCall) deliver(r *pop.Result) {
 	e := newEncoder()
 	defer encoders.Put(e)
 	o := k.s.handout(k.c, k.m, k.w, r)
-	err := o.addAll(e)
-	if err != nil { // it was parsed when it was read
-		k.conn.Again(k.stream, k.raw)
-	}
-	if err != nil || !k.conn.AnswerAll(k.stream, e.out) {
+	o.addAll(e)
+	if !k.conn.AnswerAll(k.stream, e.out) {
 		o.back(r.Body)
 		return
 	}

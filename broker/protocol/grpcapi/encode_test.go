@@ -6,6 +6,7 @@ import (
 	"compress/zlib"
 	"encoding/binary"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -169,6 +170,28 @@ func TestReceivedIsWhatTheLibraryWouldSend(t *testing.T) {
 	}
 }
 
+// Sizes take one, two or three bytes. Each field that is sized afterwards crosses both borders here.
+func TestFieldsOfEverySize(t *testing.T) {
+	var e encoder
+	for _, border := range []int{1 << 7, 1 << 14} {
+		for n := max(border-250, 0); n <= border; n++ {
+			text := strings.Repeat("x", n)
+			for _, v := range []message.View{stored("t", text, 0), stored("t", "", 0, "mine", text),
+				stored("t", "", 0, "TAGS", text)} {
+				e.out = e.out[:0]
+				e.add(v, nil)
+				got := &pb.ReceiveMessageResponse{}
+				err := proto.Unmarshal(e.out[5:], got)
+				m := got.GetMessage()
+				all := string(m.GetBody()) + m.GetUserProperties()["mine"] + m.GetSystemProperties().GetTag()
+				if err != nil || all != text || proto.Size(got) != len(e.out)-5 {
+					t.Fatalf("a text of %d bytes comes as %d in %d: %v", n, len(all), len(e.out), err)
+				}
+			}
+		}
+	}
+}
+
 // TestDigestIsWhatTheSDKReads: upper-case digits without leading zeros for Java and the newer Go, MD5 for all others.
 func TestDigestIsWhatTheSDKReads(t *testing.T) {
 	for sdk, want := range map[[2]string]bool{
@@ -181,7 +204,7 @@ func TestDigestIsWhatTheSDKReads(t *testing.T) {
 	}
 	var e encoder
 	for body, want := range map[string]string{"foobar": "9EF61F95", "": "0", "33": "A6216D9"} {
-		head, _ := e.message(stored("orders", body, 0), &delivered{crc32: true})
+		head, _ := e.message(nil, stored("orders", body, 0), &delivered{crc32: true})
 		m := &pb.Message{}
 		if err := (proto.UnmarshalOptions{}).Unmarshal(append(head, body...), m); err != nil {
 			t.Fatal(err)
@@ -224,7 +247,15 @@ func FuzzStoredMessage(f *testing.F) {
 
 // FuzzEncoderForgets: a message is encoded alike, whatever was encoded before it.
 func FuzzEncoderForgets(f *testing.F) {
-	const end = "PGROUP\x01g\x02CLUSTER\x01c\x02"
+	const end, host = "PGROUP\x01g\x02CLUSTER\x01c\x02", "__BORNHOST\x01web-7\x02"
+	hosts := []string{"TAGS\x01a\x02" + host + end, host + "TAGS\x01a\x02" + end, host + end, "TAGS\x01a\x02" + end,
+		"__BORNHOST\x01web-8\x02" + host + end, host + "__BORNHOST\x01\x02" + end, "a\x01b\x02__BORNHOST\x01\x02" + end,
+		host + "a\x01b\x02__BORNHOST\x01\x02" + end, "__SHARDINGKEY\x01k\x02KEYS\x01k\x02" + end}
+	for _, first := range hosts {
+		for _, next := range hosts {
+			f.Add([]byte(first), []byte(next))
+		}
+	}
 	for _, next := range []string{"TAGS\x01b\x02" + end, end, "TAGS\x01b" + end, "my" + end, "x\x02" + end,
 		"TAGS\x01b\x02" + end + "mine\x011", end + "TAGS\x01b\x02" + end} {
 		f.Add([]byte("TAGS\x01a\x02"+end), []byte(next))
@@ -238,9 +269,9 @@ func FuzzEncoderForgets(f *testing.F) {
 			return message.Append(nil, &message.Draft{Topic: []byte("orders"), Properties: properties})
 		}
 		var used, fresh encoder
-		used.message(with(first), nil)
-		got, _ := used.message(with(next), nil)
-		want, _ := fresh.message(with(next), nil)
+		used.message(nil, with(first), nil)
+		got, _ := used.message(nil, with(next), nil)
+		want, _ := fresh.message(nil, with(next), nil)
 		if !bytes.Equal(got, want) {
 			t.Fatalf("%q after %q is %q, alone %q", next, first, got, want)
 		}

@@ -35,7 +35,7 @@ func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 	}
 	until := time.Now().Add(leaderPatience)
 	for {
-		m, st := s.readFrom(w.req.Topic, r.GetMessageQueue().GetBroker().GetName())
+		m, st := readFrom(s.o.Members(), w.req.Topic, r.GetMessageQueue().GetBroker().GetName())
 		if st != nil {
 			return sendStatus(g, st)
 		}
@@ -158,9 +158,9 @@ func timeLeft(ctx context.Context) time.Duration {
 }
 
 // readFrom is the broker group to read from: the named one, or any that has the topic.
-func (s *Server) readFrom(topic, broker string) (*Member, *pb.Status) {
+func readFrom(members []*Member, topic, broker string) (*Member, *pb.Status) {
 	var any *Member
-	for _, m := range s.o.Members() {
+	for _, m := range members {
 		if _, ok := m.Service.Admin.Topic(topic); !ok {
 			continue
 		}
@@ -282,11 +282,8 @@ func (s *Server) giveBack(c *client, m *Member, w *wish, r *pop.Result, rest []b
 		}
 	}
 	for len(rest) > 0 {
-		v, err := message.Parse(rest)
-		if err != nil {
-			break
-		}
-		rest = rest[len(v):]
+		var v message.View
+		v, rest = message.First(rest)
 		handle, ok := r.Handle(v)
 		stands, refused := pop.RealTopic(w.req.Topic, w.req.Group, handle.Type)
 		if !ok || refused != nil {
@@ -342,7 +339,8 @@ type handout struct {
 	w       *wish
 	r       *pop.Result
 	to      delivered
-	made    receipts
+	taken   int      // messages of r
+	chained bool     // the encoder's last receipt is of r
 	renewed []string // receipts
 }
 
@@ -352,31 +350,34 @@ func (s *Server) handout(c *client, m *Member, w *wish, r *pop.Result) *handout 
 }
 
 // add has e encode the first message of b, and gives the others.
-func (o *handout) add(e *encoder, b []byte) (rest []byte, err error) {
-	v, err := message.Parse(b)
-	if err != nil {
-		return nil, err
+func (o *handout) add(e *encoder, b []byte) (rest []byte) {
+	v, rest := message.First(b)
+	o.to.sum, o.to.sumKnown = o.r.Sums.Of(o.taken, v)
+	o.taken++
+	if o.chained && o.r.Follows(v, &e.made.handle) {
+		o.to.receipt = e.made.next(o.s)
+	} else if h, ok := o.r.Handle(v); ok {
+		o.to.receipt, o.chained = e.made.of(o.s, &h), true
+	} else {
+		return rest
 	}
-	if h, ok := o.r.Handle(v); ok {
-		o.to.receipt, o.to.retries = o.made.append(o.to.receipt[:0], o.s, &h), o.r.Retries(v)
-		if o.w.renew {
-			receipt := string(o.to.receipt)
-			o.s.renewals.add(o.c, o.m, o.w.req.Group, o.w.req.Topic, receipt, h)
-			o.renewed = append(o.renewed, receipt)
-		}
-		e.add(v, &o.to)
+	o.to.retries = o.r.Retries(v)
+	if o.w.renew {
+		receipt := string(o.to.receipt)
+		o.s.renewals.add(o.c, o.m, o.w.req.Group, o.w.req.Topic, receipt, e.made.handle)
+		o.renewed = append(o.renewed, receipt)
 	}
-	return b[len(v):], nil
+	e.add(v, &o.to)
+	return rest
 }
 
 // addAll has e encode the whole answer.
-func (o *handout) addAll(e *encoder) (err error) {
+func (o *handout) addAll(e *encoder) {
 	e.addRaw(okAnswer)
-	for b := o.r.Body; len(b) > 0 && err == nil; {
-		b, err = o.add(e, b)
+	for b := o.r.Body; len(b) > 0; {
+		b = o.add(e, b)
 	}
-	e.addRaw(appendTime(nil, answeredTime, time.Now().UnixMilli()))
-	return err
+	e.addTime(time.Now())
 }
 
 // stream gives what it could not send.
@@ -384,10 +385,7 @@ func (o *handout) stream(to h2.Writer, e *encoder) (rest []byte, err error) {
 	e.addRaw(okAnswer)
 	rest = o.r.Body
 	for b := rest; len(b) > 0; {
-		b, err = o.add(e, b)
-		if err != nil {
-			return rest, err
-		}
+		b = o.add(e, b)
 		if len(e.out) < answersAtOnce {
 			continue
 		}
@@ -397,7 +395,7 @@ func (o *handout) stream(to h2.Writer, e *encoder) (rest []byte, err error) {
 		}
 		rest = b
 	}
-	e.addRaw(appendTime(nil, answeredTime, time.Now().UnixMilli()))
+	e.addTime(time.Now())
 	err = e.send(to)
 	if err != nil {
 		return rest, err

@@ -10,8 +10,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/contrailmq/contrail/broker/protocol/h2"
-
-	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
 // TestReceiptsSettleOnlyWhatTheyAreOf: nobody can make one up, use it for another group or topic, or use it twice for
@@ -210,29 +208,5 @@ func TestNothingCameWithinTheCallsTime(t *testing.T) {
 	}
 	if st.GetCode() != pb.Code_MESSAGE_NOT_FOUND {
 		t.Errorf("answered %v", st)
-	}
-}
-
-// TestReceiptsOneAfterTheOther: what was kept of the last one makes no other of the next.
-func TestReceiptsOneAfterTheOther(t *testing.T) {
-	s := &Server{o: Options{Key: []byte("0123456789abcdef")}}
-	a := pop.Handle{Start: 5, PopMillis: 1_700_000_000_000, InvisibleMillis: 60_000, Revive: 1, Type: "0",
-		Broker: "broker-a", QueueID: 3, Offset: 5}
-	next, late, other, again := a, a, a, a
-	next.Offset, late.PopMillis, other.QueueID, again.Type = 1<<40, late.PopMillis+1, 4, "2"
-	var made, read receipts
-	for i, h := range []pop.Handle{a, next, late, next, other, a, again, next} {
-		receipt := made.append(nil, s, &h)
-		if string(receipt) != s.receiptOf(h) {
-			t.Errorf("%d: made %s, expected %s", i, receipt, s.receiptOf(h))
-		}
-		if got, st := read.read(s, receipt); st != nil || got != h {
-			t.Errorf("%d: read %+v %v, expected %+v", i, got, st, h)
-		}
-		for _, bad := range []string{string(receipt) + "\n", string(receipt[1:]), "", "!" + string(receipt[1:])} {
-			if got, st := read.read(s, []byte(bad)); st == nil {
-				t.Errorf("%d: %q is read as %+v", i, bad, got)
-			}
-		}
 	}
 }

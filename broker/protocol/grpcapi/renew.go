@@ -69,6 +69,13 @@ func dueOf(h *pop.Handle) time.Time {
 	return time.UnixMilli(h.PopMillis + h.InvisibleMillis).Add(-renewAhead)
 }
 
+// any says whether any message is renewed here.
+func (l *renewals) any() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.by) > 0
+}
+
 // tryHold is hold for who must not wait: r is nil when the message is not renewed here. false: a renewal is under way.
 func (l *renewals) tryHold(receipt []byte, group, topic string) (r *renewal, h pop.Handle, ok bool) {
 	l.mu.Lock()

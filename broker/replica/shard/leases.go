@@ -74,27 +74,57 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 // the proposal is formed. Each one's Err says whether it has an effect. The proposal is refused with ErrNoEffect when
 // nothing has.
 func (s *Shard) SettleProposal(k delivery.Key, take func() []*delivery.Settle) *Proposal {
-	d := &Proposal{Keys: []uint64{KeyOf(k)}}
-	d.Precondition = func(now int64) error {
-		c, _ := s.offsets.Applied(offset.Key(k))
-		all := take()
-		acks, changes := s.deliveries.Settle(k, now/1000, max(c.Offset, 0), all)
-		if s.opts.Planted.Unasked == entry.KindPopAck {
-			acks = acksUnasked(k, now/1000, all)
-		}
-		d.Commands = d.Commands[:0]
-		for i := range acks {
-			d.Commands = append(d.Commands, Command{entry.KindPopAck, entry.AppendPopAcks(nil, &acks[i])})
-		}
-		for i := range changes {
-			d.Commands = append(d.Commands, Command{entry.KindPopChange, entry.AppendPopChange(nil, &changes[i])})
-		}
-		if len(d.Commands) == 0 {
-			return ErrNoEffect
-		}
-		return nil
-	}
+	return s.NewSettler(take).Proposal(k)
+}
+
+// Settler makes one SettleProposal after the other in the same memory.
+type Settler struct {
+	s        *Shard
+	take     func() []*delivery.Settle
+	queue    delivery.Key
+	proposal Proposal
+	records  delivery.Records
+	bodies   []byte // of the commands
+}
+
+// NewSettler gives one whose proposals call take.
+func (s *Shard) NewSettler(take func() []*delivery.Settle) *Settler {
+	t := &Settler{s: s, take: take}
+	t.proposal.Precondition = t.form
+	return t
+}
+
+// Proposal gives the next one. The one before must be done.
+func (t *Settler) Proposal(k delivery.Key) *Proposal {
+	d := &t.proposal
+	t.queue, d.Keys, d.Commands = k, append(d.Keys[:0], KeyOf(k)), d.Commands[:0]
 	return d
+}
+
+func (t *Settler) form(now int64) error {
+	c, _ := t.s.offsets.Applied(offset.Key(t.queue))
+	all, r := t.take(), &t.records
+	t.s.deliveries.Settle(t.queue, now/1000, max(c.Offset, 0), all, r)
+	if t.s.opts.Planted.Unasked == entry.KindPopAck {
+		r.Acks = acksUnasked(t.queue, now/1000, all)
+	}
+	t.proposal.Commands, t.bodies = t.proposal.Commands[:0], t.bodies[:0]
+	for i := range r.Acks {
+		t.add(entry.KindPopAck, entry.AppendPopAcks(t.bodies, &r.Acks[i]))
+	}
+	for i := range r.Changes {
+		t.add(entry.KindPopChange, entry.AppendPopChange(t.bodies, &r.Changes[i]))
+	}
+	if len(t.proposal.Commands) == 0 {
+		return ErrNoEffect
+	}
+	return nil
+}
+
+// add adds the command whose body was appended to t.bodies.
+func (t *Settler) add(kind entry.Kind, bodies []byte) {
+	t.proposal.Commands = append(t.proposal.Commands, Command{kind, bodies[len(t.bodies):]})
+	t.bodies = bodies
 }
 
 // Revival takes messages out of expired leases of one queue, and brings their copies. The Batch is complete, and may be

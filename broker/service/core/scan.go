@@ -46,6 +46,7 @@ type Scan struct {
 type Run struct {
 	Messages int
 	Body     []byte
+	Sums     Sums
 	buffer   *[]byte
 	tail     seglog.Span // the end of Body that lies in the log in one piece, as Scan left it
 }
@@ -181,13 +182,15 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 			return true, nil
 		}
 		from, some := len(*body), r.Messages
-		if err := s.ReadRun(rows[i:j], size, body); err != nil {
+		sums, err := s.ReadRun(rows[i:j], size, body)
+		if err != nil {
 			return false, err
 		}
 		p.take(r, body, from, j-i)
 		r.tail = seglog.Span{}
 		if r.Messages-some == j-i { // else take has moved messages
 			r.tail = tailOf(rows[i:j])
+			r.Sums.Put(some, sums)
 		}
 		full = full && r.Messages-some == j-i // else there is room again
 		i = j
@@ -262,19 +265,25 @@ func (p *Scan) skip() {
 var ErrMoved = errors.New("what lies at the position is not the message")
 
 // ReadRun appends the messages of the rows to the body and checks that each is where its row says.
-func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) error {
+func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) (sums Sums, err error) {
 	at := len(*body)
 	if err := s.readRows(rows, size, body); err != nil {
-		return err
+		return sums, err
 	}
 	b := *body
-	for _, row := range rows {
-		if v := stands(b[at:at+int(row.Size)], row); v == nil || !v.Whole() {
-			return s.damaged(row.Pos)
+	for i, row := range rows {
+		v := stands(b[at:at+int(row.Size)], row)
+		if v == nil {
+			return sums, s.damaged(row.Pos)
 		}
+		sum, whole := v.CheckBody()
+		if !whole {
+			return sums, s.damaged(row.Pos)
+		}
+		sums.note(i, sum)
 		at += int(row.Size)
 	}
-	return nil
+	return sums, nil
 }
 
 // readRows appends the messages of the rows, size bytes together, to the body. It does not check them.

@@ -42,6 +42,9 @@ func GroupOf(g *catalog.Group) Group {
 	_, wildcard := a[Wildcard]
 	l := Group{Parent: a[BindTopic], Exclusive: a[Model] == ModelExclusive, Wildcard: wildcard, Quota: clientQuota,
 		ResetOnExclude: isTrue(a[ResetOnExclude]), ResetOnUnsubscribe: isTrue(a[ResetOnUnsubscribe])}
+	if len(a) == 0 {
+		return l
+	}
 	if n, err := strconv.ParseInt(a[ClientQuota], 10, 32); err == nil {
 		l.Quota = int(n)
 	}

@@ -6,30 +6,17 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"time"
 
-	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
 // Acknowledgements (org.apache.rocketmq.broker.processor.AckMessageProcessor, ChangeInvisibleTimeProcessor).
-//
-// What clients say of messages that a group popped of a queue becomes a record when a proposal is formed that touches
-// the queue: all that came until then goes into it. So a queue has one proposal on its way however many messages are
-// acknowledged one by one, and its records hold up to thousands of acks.
-//
-// Rejected: a proposal for each ack. Proposals of one queue wait for each other, so that each would take an entry of
-// the log.
 
 // Limits of acknowledgements.
 const (
-	settlesMax = 1_000_000 // that wait, of all queues
-	// that one proposal takes, as many as an entry may have commands; the others take the next one
-	settlesEntry = 1000
 	batchAcksMax = 4096 // messages of one batch ack
 	bitsMax      = entry.LeaseSpanMax/8 + 1
 )
@@ -47,24 +34,46 @@ type AckRequest struct {
 	Flush func()
 }
 
-// AckRun acknowledges popped messages of one queue. The caller may reuse an AckRun after Done was called for each
-// message. The run keeps the memory of its records.
+// AckRun acknowledges popped messages of one queue, which are recorded together. It may be used again after Done, and
+// keeps its memory.
 type AckRun struct {
 	Client       *core.Client
 	Group, Topic string // as in AckRequest
 	QueueID      int32
-	Messages     []Acked
-	// Done is called once for each message, as Ack's done is.
-	Done  func(i int, err *core.Error)
+	Ordered      bool // the messages' handles are
+	// Done is called once, as Ack's done is, with an outcome for each message; nil: all are acknowledged.
+	Done  func([]*core.Error)
 	Flush func() // as in AckRequest
 
-	settles []settle
+	s      *Service
+	settle settle
 }
 
-// Acked is a message of an AckRun: what its handle says of it.
-type Acked struct {
-	entry.PopAck
-	Ordered bool
+// Clear leaves nothing of the run but its memory and Done.
+func (r *AckRun) Clear() {
+	*r = AckRun{Done: r.Done, settle: settle{said: r.settle.said[:0], done: r.settle.done}}
+}
+
+// Add adds the message of a handle with an offset.
+func (r *AckRun) Add(h *Handle) {
+	n := len(r.settle.said)
+	r.settle.said = slices.Grow(r.settle.said, 1)[:n+1]
+	a := &r.settle.said[n].Ack // filled in place: docs/adr/0016-small-costs-of-each-message.md
+	a.Start, a.PopMillis, a.Offset = h.Start, h.PopMillis, h.Offset
+}
+
+func (r *AckRun) done(said []delivery.Settle) {
+	var outcomes []*core.Error
+	for i := range said {
+		if said[i].Err == nil {
+			continue
+		}
+		if outcomes == nil {
+			outcomes = make([]*core.Error, len(said))
+		}
+		outcomes[i] = r.s.refuseAck(said[i].Err)
+	}
+	r.Done(outcomes)
 }
 
 // BatchAck acknowledges messages of one lease (code 200151). Topic is the one that was asked for.
@@ -96,31 +105,6 @@ type Changed struct {
 	Revive                     int32
 }
 
-// settle is what a client says of one message.
-type settle struct {
-	delivery.Settle
-	ordered bool
-	run     *AckRun // nil: from, flush and done are used
-	i       int     // of the run
-	from    *core.Client
-	flush   func() // nil: none
-	done    func(at int64, err error)
-}
-
-// settling is what waits to be recorded. The zero value is ready.
-type settling struct {
-	mu     sync.Mutex
-	queues map[delivery.Key]*settleQueue
-	count  int
-}
-
-type settleQueue struct {
-	waiting  []*settle
-	proposed bool // a proposal will take what waits
-}
-
-var errTooMany = errors.New("too many acknowledgements wait")
-
 // Ack acknowledges a message; done is called once, perhaps at once, by any goroutine, and must not block.
 func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
 	k, ack, h, refused := s.checkAck(r)
@@ -131,45 +115,40 @@ func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
 		}
 		return
 	}
-	s.settle(k, []settle{{
-		Settle: delivery.Settle{Ack: ack, Client: clientID(r.Client)}, from: r.Client, flush: r.Flush,
-		ordered: h.Ordered(),
-		done:    func(_ int64, err error) { done(s.refuseAck(err)) },
-	}})
+	e := settleOf(delivery.Settle{Ack: ack, Client: clientID(r.Client)}, h.Ordered(),
+		func(said []delivery.Settle) { done(s.refuseAck(said[0].Err)) })
+	e.from, e.flush = r.Client, r.Flush
+	s.settle(k, e)
 }
 
-// AckAll acknowledges messages together. r belongs to the service until its last message is answered.
+// AckAll acknowledges messages together. r belongs to the service until Done.
 func (s *Service) AckAll(r *AckRun) {
+	e := &r.settle
 	refused := s.store.LeaderOnly()
+	if refused == nil && len(e.said) > entry.AcksMax {
+		refused = core.Refuse(core.CodeInvalidParameter, "%d acks of one queue, the limit is %d", len(e.said),
+			entry.AcksMax)
+	}
 	var may ackOffsets
 	if refused == nil {
 		may, refused = s.ackOffsets(r.Group, r.Topic, r.QueueID)
 	}
-	r.settles = slices.Grow(r.settles[:0], len(r.Messages))
-	client, all := clientID(r.Client), r.settles
-	asked, flush := len(r.Messages), r.Flush // r may be another call's after its last Done
-	for i := range asked {
-		m, why := &r.Messages[i], refused
+	client := clientID(r.Client)
+	for i := range e.said {
+		m, why := &e.said[i], refused
+		m.Client, m.Err = client, nil
 		if why == nil {
-			why = may.check(m.Offset)
+			why = may.check(m.Ack.Offset)
 		}
 		if why != nil {
-			r.Done(i, why)
-			continue
+			m.Err = why
 		}
-		all = all[:len(all)+1]
-		e := &all[len(all)-1] // filled in place: docs/adr/0016-small-costs-of-each-message.md
-		e.Ack, e.ordered = m.PopAck, m.Ordered
-		e.Client = client
-		e.Err = nil
-		e.run, e.i = r, i
 	}
-	if len(all) < asked && flush != nil {
-		flush()
+	if e.done == nil {
+		e.done = r.done
 	}
-	if len(all) > 0 {
-		s.settle(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, all)
-	}
+	r.s, e.ordered, e.from, e.flush = s, r.Ordered, r.Client, r.Flush
+	s.settle(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, e)
 }
 
 func (r *AckRequest) handle() (Handle, *core.Error) {
@@ -271,10 +250,10 @@ func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Erro
 		return
 	}
 	b := &batchDone{left: len(all), done: done}
+	one := func(said []delivery.Settle) { b.one(s.refuseAck(said[0].Err)) }
 	for i := range all {
 		a := &all[i]
-		s.settle(a.key, []settle{{Settle: delivery.Settle{Ack: a.ack, Client: clientID(c)}, ordered: a.ordered,
-			done: func(_ int64, err error) { b.one(s.refuseAck(err)) }}})
+		s.settle(a.key, settleOf(delivery.Settle{Ack: a.ack, Client: clientID(c)}, a.ordered, one))
 	}
 }
 
@@ -354,7 +333,8 @@ func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Err
 	if r.Suspend && message.IsLite(k.QueueID) {
 		e.Client = entry.SuspendedBy(e.Client)
 	}
-	s.settle(k, []settle{{Settle: e, ordered: h.Ordered(), done: func(at int64, err error) {
+	s.settle(k, settleOf(e, h.Ordered(), func(said []delivery.Settle) {
+		at, err := said[0].AtMillis, said[0].Err
 		if err != nil {
 			s.endings.told(k, ack.Offset, r.Ending, 0)
 		}
@@ -372,7 +352,7 @@ func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Err
 			s.endings.told(k, ack.Offset, r.Ending, c.PopMillis)
 		}
 		done(c, s.refuseAck(err))
-	}}})
+	}))
 }
 
 func clientID(c *core.Client) string {
@@ -387,6 +367,9 @@ func (s *Service) refuseAck(err error) *core.Error {
 	if err == nil || errors.Is(err, delivery.ErrSettled) {
 		return nil
 	}
+	if refused, ok := errors.AsType[*core.Error](err); ok {
+		return refused
+	}
 	var r *delivery.Refusal
 	switch {
 	case errors.Is(err, errTooMany):
@@ -397,169 +380,4 @@ func (s *Service) refuseAck(err error) *core.Error {
 		return core.Refuse(r.Code, "%s", r.Text)
 	}
 	return s.store.Refuse(err)
-}
-
-// lowOf is the group's consumer offset as applied.
-func (s *Service) lowOf(k delivery.Key) int64 {
-	c, _ := s.store.Offsets.Applied(offset.Key(k))
-	return max(c.Offset, 0)
-}
-
-// settle has recorded what a client says of messages of one queue. What was done before is answered at once; a refusal
-// comes when it is certain that this member leads.
-func (s *Service) settle(k delivery.Key, all []settle) {
-	asked := make([]*delivery.Settle, 0, messagesMax)
-	waiting := make([]*settle, 0, messagesMax)
-	for i := range all {
-		asked = append(asked, &all[i].Settle)
-	}
-	s.store.Deliveries.Again(k, s.lowOf(k), asked)
-	var again []*settle
-	for i := range all {
-		if all[i].Err == nil {
-			waiting = append(waiting, &all[i])
-		} else {
-			again = append(again, &all[i])
-		}
-	}
-	if len(again) > 0 {
-		s.store.Out.Answered(k.Group, time.Now().UnixMilli()) // too late, and yet a sign of life
-		s.answer(again, atOnce)
-	}
-	if len(waiting) == 0 {
-		return
-	}
-	g := &s.settling
-	g.mu.Lock()
-	if g.count+len(waiting) > settlesMax {
-		g.mu.Unlock()
-		for _, e := range waiting {
-			e.Err = errTooMany
-		}
-		s.answer(waiting, atOnce)
-		return
-	}
-	q := g.queues[k]
-	if q == nil {
-		if g.queues == nil {
-			g.queues = map[delivery.Key]*settleQueue{}
-		}
-		q = &settleQueue{}
-		g.queues[k] = q
-	}
-	g.count += len(waiting)
-	q.waiting = append(q.waiting, waiting...)
-	propose := !q.proposed
-	q.proposed = true
-	g.mu.Unlock()
-	if propose {
-		s.proposeSettles(k)
-	}
-}
-
-// answer gives each settle its outcome. Then it hands the clients' flushes to run.
-func (s *Service) answer(all []*settle, run func(flush func())) {
-	flushes := make([]func(), 0, 8)
-	var last *core.Client
-	for _, e := range all {
-		from, flush := e.from, e.flush
-		if e.run != nil {
-			from, flush = e.run.Client, e.run.Flush
-			e.run.Done(e.i, s.refuseAck(e.Err))
-		} else {
-			e.done(e.AtMillis, e.Err)
-		}
-		if flush != nil && from != last {
-			flushes = append(flushes, flush)
-			last = from
-		}
-	}
-	for _, flush := range flushes { // a client's first flush writes all its answers; the others find nothing
-		run(flush)
-	}
-}
-
-func atOnce(f func()) { f() }
-
-// proposeSettles makes a proposal of what will wait when it is formed.
-func (s *Service) proposeSettles(k delivery.Key) {
-	var taken []*settle
-	d := s.store.Shard.SettleProposal(k, func() []*delivery.Settle {
-		taken = s.settling.take(k)
-		all, reset := make([]*delivery.Settle, len(taken)), s.needs.Resetting(k)
-		for i, e := range taken {
-			all[i] = &e.Settle
-			if reset { // it takes away what is in flight
-				e.Err = delivery.ErrSettled
-			}
-		}
-		return all
-	})
-	s.store.Shard.Submit(&shard.Batch{Proposal: d, Done: func(b *shard.Batch) {
-		if taken == nil && b.Err != nil { // it was not looked at: what waits is answered as it is
-			taken = s.settling.take(k)
-		}
-		s.settled(k, taken, b)
-	}})
-}
-
-// take takes what waits, up to a proposal's limit.
-func (g *settling) take(k delivery.Key) []*settle {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	q := g.queues[k]
-	n := min(len(q.waiting), settlesEntry)
-	taken := q.waiting[:n:n]
-	q.waiting = q.waiting[n:]
-	if len(q.waiting) == 0 { // the array is freed with what was taken
-		q.waiting = nil
-	}
-	g.count -= n
-	return taken
-}
-
-// settled answers what a proposal took, and has the next proposal take what came meanwhile. The outcomes are given
-// first, and are written when the whole entry is done.
-func (s *Service) settled(k delivery.Key, taken []*settle, b *shard.Batch) {
-	err := b.Err
-	if len(taken) > 0 && err == nil {
-		s.store.Out.Answered(k.Group, time.Now().UnixMilli())
-	}
-	free, acks, leases := false, int64(0), int64(0)
-	if errors.Is(err, shard.ErrNoEffect) {
-		err = nil
-	}
-	for _, e := range taken {
-		if err != nil {
-			e.Err = err
-		}
-		free = free || e.ordered && e.Err == nil
-		if !e.ordered && e.Err == nil {
-			acks++
-			if e.VisibleMillis > 0 { // another time is another lease
-				leases++
-			}
-		}
-	}
-	if acks > 0 {
-		c := s.store.Out.Of(k.Topic, k.Group)
-		c.Acks.Add(acks)
-		c.Leases.Add(leases)
-	}
-	s.answer(taken, b.Later)
-	g := &s.settling
-	g.mu.Lock()
-	q := g.queues[k]
-	q.proposed = len(q.waiting) > 0
-	again := q.proposed
-	if !again {
-		delete(g.queues, k)
-	}
-	g.mu.Unlock()
-	if again {
-		s.proposeSettles(k)
-	}
-	if free {
-		s.free(k)
-	}
 }

@@ -61,8 +61,8 @@ func (p *popping) setAside(t *take, again []delivery.Again) bool {
 	}
 	c := core.NewClient(p.req.Client.Addr, p.req.Client.Protocol)
 	c.SetIdentity(p.identity)
+	l := t.key() // t is used again while messages are buried
 	request := func(offset int64) *AckRequest {
-		l := &t.lease
 		h := Handle{
 			Start: last[0].Start, PopMillis: last[0].PopMillis, InvisibleMillis: last[0].InvisibleMillis,
 			Revive: reviveOrdered,

@@ -8,7 +8,8 @@
 //   - waits.go: requests that wait for messages, and who may plan on which queue; notify.go: requests that only ask.
 //   - priority.go: topics whose queues are popped by priority.
 //   - handle.go: what clients hold in their hands.
-//   - acks.go: what clients say of a message; revive.go: leases that ended; retry.go: the topics for what comes again.
+//   - acks.go: what clients say of a message; settling.go: how that is recorded.
+//   - revive.go: leases that ended; retry.go: the topics for what comes again.
 //   - bury.go: what an ordered queue gives up.
 //
 // Needs names what this package takes from the service's other areas; it imports none of them.

@@ -140,6 +140,11 @@ func (r *Result) Handle(v message.View) (Handle, bool) {
 	return Handle{}, false
 }
 
+// Follows says that v has the handle h but for the offset, which is the next one. It may say false all the same.
+func (r *Result) Follows(v message.View, h *Handle) bool {
+	return !r.retried && v.QueueID() == h.QueueID && v.QueueOffset() == h.Offset+1
+}
+
 // infos are the header fields of a pop's answer that say where its messages stand.
 type infos struct{ starts, offsets, counts []byte }
 

@@ -189,6 +189,7 @@ func (s *Service) check(req *Request) (*popping, *core.Error) {
 		return nil, err
 	}
 	p := &popping{s: s, req: req, filter: f, revive: s.waits.revive(req.Order)}
+	p.takes = p.oneTake[:0]
 	if req.Client != nil {
 		p.identity = req.Client.Identity()
 	}
@@ -213,7 +214,7 @@ func (s *Service) checkPlace(group, topic string, queue int32) *core.Error {
 			"queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]", queue, topic,
 			e.ReadQueues, group)
 	}
-	if n := len(RetryTopic(topic, group)); n > topicMax {
+	if n := retryTopicBytes(topic, group); n > topicMax {
 		return core.Refuse(core.CodeInvalidParameter,
 			"the name of the retry topic of group [%s] and topic [%s] has %d bytes, the limit is %d", group, topic, n,
 			topicMax)

@@ -54,8 +54,10 @@ func (w *waiter) claim(q *queue.Queue, next int64) {
 	p := &w.s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := w.scope.locks[queueKey{q.Topic, q.ID}]; l != nil {
+	k := queueKey{q.Topic, q.ID}
+	if l, taken := w.scope.locks[k]; taken {
 		l.next = next
+		w.scope.locks[k] = l
 	}
 }
 
@@ -64,10 +66,7 @@ func (w *waiter) claimed(q *queue.Queue) int64 {
 	p := &w.s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := w.scope.locks[queueKey{q.Topic, q.ID}]; l != nil {
-		return l.next
-	}
-	return 0
+	return w.scope.locks[queueKey{q.Topic, q.ID}].next
 }
 
 // retryQueue is where a message goes that was popped of a queue and not acknowledged. Those of priority topics may keep

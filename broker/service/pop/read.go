@@ -45,6 +45,9 @@ func (p *popping) plan() {
 }
 
 func (p *popping) planRetries() {
+	if p.full() {
+		return
+	}
 	if e, ok := p.s.store.Catalog.Topic(OldRetryTopic(p.req.Topic, p.req.Group)); ok {
 		p.planTopic(&e, AnyQueue, kindRetryOld)
 	}
@@ -90,7 +93,8 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 		return true
 	}
 	p.s.needs.TakeReset(k)
-	t := &take{queue: q, kind: kind, position: p.s.store.Shard.PopPosition(k)}
+	t := p.nextTake()
+	t.queue, t.kind, t.position = q, kind, p.s.store.Shard.PopPosition(k)
 	if !t.position.Known && !p.s.store.Offsets.Room(offset.Key(k)) {
 		p.refused = &delivery.Refusal{Code: core.CodeSystemError,
 			Text: fmt.Sprintf("group [%s] cannot begin to pop of %s queue %d: there are %d offsets, which is the limit",
@@ -113,6 +117,9 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 	}
 	if err != nil {
 		p.refused = err
+		if t.bytes > 0 { // what was read before the error is not leased
+			*p.body = (*p.body)[:p.size()-t.bytes]
+		}
 	}
 	if err != nil || len(t.lease.Offsets) == 0 && t.filtered == 0 {
 		if err == nil && !t.position.Known { // from here on it counts what comes: it is behind by that
@@ -211,14 +218,15 @@ func (p *popping) append(t *take, r *core.Run) {
 	} else {
 		*p.body = append(*p.body, r.Body...)
 	}
+	p.sums.Put(p.messages+len(t.lease.Offsets), r.Sums)
 	t.lease.Offsets = slices.Grow(t.lease.Offsets, r.Messages)
-	for b := (*p.body)[at:]; len(b) > 0; {
-		v, err := message.Parse(b)
-		if err != nil { // it was parsed when it was read
-			return
-		}
-		t.lease.Offsets, t.bytes, b = append(t.lease.Offsets, v.QueueOffset()), t.bytes+len(v), b[len(v):]
+	offsets := t.lease.Offsets
+	for v, b := message.View(nil), (*p.body)[at:]; len(b) > 0; {
+		v, b = message.First(b)
+		offsets = append(offsets, v.QueueOffset())
 	}
+	t.lease.Offsets = offsets
+	t.bytes += p.size() - at
 }
 
 // planOrdered takes what is to be popped again, or else new messages.
@@ -264,11 +272,12 @@ func (p *popping) takeOne(t *take, at int64) (got bool, err error) {
 		return false, err
 	}
 	b := core.Body()
-	if err := p.s.store.ReadRun(rows, int(rows[0].Size), b); err != nil {
+	sums, err := p.s.store.ReadRun(rows, int(rows[0].Size), b)
+	if err != nil {
 		core.PutBody(b)
 		return false, err
 	}
-	r := &core.Run{}
+	r := &core.Run{Sums: sums}
 	r.Own(b)
 	p.append(t, r)
 	r.Release()
@@ -293,11 +302,9 @@ func (p *popping) finishRetries() {
 		}
 		at := len(*p.body)
 		for len(mine) > 0 {
-			v, err := message.Parse(mine)
-			if err != nil { // it was parsed when it was read
-				break
-			}
-			*p.body, mine = p.appendRetried(*p.body, t, v), mine[len(v):]
+			var v message.View
+			v, mine = message.First(mine)
+			*p.body = p.appendRetried(*p.body, t, v)
 		}
 		t.bytes = len(*p.body) - at
 	}

@@ -24,6 +24,7 @@ type popping struct {
 	// of the plan
 	takes    []*take
 	body     *[]byte
+	sums     core.Sums // of body
 	messages int
 	millis   int64 // pop time
 	revive   int32 // number of a revive queue
@@ -32,6 +33,19 @@ type popping struct {
 	ready    []*queue.Queue // lite topics that the plan took
 	ranked   bool           // by priority
 	barred   bool           // another pop has a queue that comes before those that were not looked at
+
+	// Memory of the first queue that a plan takes of: with a backlog it is the only one.
+	first   take
+	oneTake [1]*take
+}
+
+// nextTake gives an empty take, which the plan keeps or not.
+func (p *popping) nextTake() *take {
+	if len(p.takes) > 0 {
+		return &take{}
+	}
+	p.first = take{}
+	return &p.first
 }
 
 // take is what a pop has of one queue, which it has locked.
@@ -106,7 +120,7 @@ func (p *popping) drop() {
 		p.wait.unlock(t.lease.Topic, t.lease.QueueID)
 	}
 	p.backReady()
-	p.takes, p.messages, p.rest = nil, 0, 0
+	p.takes, p.messages, p.rest = p.oneTake[:0], 0, 0
 	if p.body != nil {
 		core.PutBody(p.body)
 		p.body = nil
@@ -159,7 +173,7 @@ func (p *popping) popped(err error) {
 // leased answers with the messages; a pop to which only what does not match was leased goes on waiting.
 func (p *popping) leased() {
 	r := &Result{broker: p.s.store.Opts.Broker, PopMillis: p.millis, InvisibleMillis: p.req.InvisibleMillis,
-		ReviveQueue: p.revive, Run: core.Run{Messages: p.messages}, Rest: p.rest}
+		ReviveQueue: p.revive, Run: core.Run{Messages: p.messages, Sums: p.sums}, Rest: p.rest}
 	if p.wait.since > 0 {
 		r.WaitedMicros = time.Now().UnixMicro() - p.wait.since
 	}

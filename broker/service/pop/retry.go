@@ -18,6 +18,11 @@ func RetryTopic(topic, group string) string {
 	return message.RetryPrefix + group + string(message.PopRetryMark) + topic
 }
 
+// retryTopicBytes is the length of RetryTopic.
+func retryTopicBytes(topic, group string) int {
+	return len(message.RetryPrefix) + len(group) + 1 + len(topic)
+}
+
 // OldRetryTopic is its name in the first form.
 func OldRetryTopic(topic, group string) string { return message.RetryPrefix + group + "_" + topic }
 

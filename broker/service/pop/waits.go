@@ -30,7 +30,7 @@ type scopeKey struct{ group, topic string }
 type scope struct {
 	scopeKey
 	refs    int
-	locks   map[queueKey]*lockState
+	locks   map[queueKey]lockState
 	waiting map[int32]*list.List // of *waiter, by queue
 	watched *watched
 	// What came since: a pop that found nothing and was told of something meanwhile looks again.
@@ -188,7 +188,7 @@ func (s *Service) Held() int {
 	return len(s.waits.heap)
 }
 
-// begin makes w part of its scope.
+// begin makes w part of its scope. It hears of news from its first look on.
 func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, deadline int64) {
 	w.s, w.client, w.queue, w.At = s, c, max(queue, AnyQueue), -1
 	w.Deadline = deadline
@@ -201,7 +201,6 @@ func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, dea
 		p.scopes[in] = w.scope
 	}
 	w.scope.refs++
-	p.watchLocked(w.scope)
 }
 
 // newScopeLocked gives a scope without locks or waiters; its counts of news may go on from an earlier use. With a
@@ -209,7 +208,7 @@ func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, dea
 func (p *waits) newScopeLocked(k scopeKey) *scope {
 	n := len(p.spare)
 	if n == 0 {
-		return &scope{scopeKey: k, locks: map[queueKey]*lockState{}, waiting: map[int32]*list.List{},
+		return &scope{scopeKey: k, locks: map[queueKey]lockState{}, waiting: map[int32]*list.List{},
 			newsOf: map[int32]uint64{}}
 	}
 	in := p.spare[n-1]
@@ -310,12 +309,10 @@ func (w *waiter) lock(topic string, queue int32) bool {
 	p, k := &w.s.waits, queueKey{topic, queue}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := w.scope.locks[k]; l != nil {
-		l.wanted = true
-		return false
-	}
-	w.scope.locks[k] = &lockState{}
-	return true
+	l, taken := w.scope.locks[k]
+	l.wanted = taken
+	w.scope.locks[k] = l
+	return !taken
 }
 
 func (w *waiter) unlock(topic string, queue int32) {
@@ -324,7 +321,7 @@ func (w *waiter) unlock(topic string, queue int32) {
 	defer p.mu.Unlock()
 	l := w.scope.locks[k]
 	delete(w.scope.locks, k)
-	if l != nil && l.wanted {
+	if l.wanted {
 		p.tellLocked(w.scope, AnyQueue)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -123,13 +124,32 @@ func (t *Table) held(q *queue, a entry.PopAck) (at, m int, ok bool) {
 	return at, m, m >= 0 && t.slots[i].acked>>m&1 == 0
 }
 
-// takeOut ends a message's flight, and its lease's when it was the last one.
-func (t *Table) takeOut(q *queue, at, m int) {
+// heldRun finds the first n of acks that name messages in flight of one lease, by ascending offset. Bit m of messages
+// is the lease's message m.
+func (t *Table) heldRun(q *queue, acks []entry.PopAck) (at int, messages uint64, n int) {
+	start, pop := acks[0].Start, acks[0].PopMillis
+	at, ok := t.search(q, start, pop)
+	if !ok {
+		return 0, 0, 0
+	}
+	i := q.leases[at]
+	for acked := t.slots[i].acked; n < len(acks) && acks[n].Start == start && acks[n].PopMillis == pop; n++ {
+		m := t.message(i, acks[n].Offset)
+		if m < 0 || acked>>m&1 == 1 || messages>>m != 0 {
+			break
+		}
+		messages |= 1 << m
+	}
+	return at, messages, n
+}
+
+// takeOut ends the flight of a lease's messages, one for each bit, and the lease's when they were the last ones.
+func (t *Table) takeOut(q *queue, at int, messages uint64) {
 	i := q.leases[at]
 	s := &t.slots[i]
-	s.acked |= 1 << m
-	q.inFlight--
-	t.inFlight--
+	s.acked |= messages
+	q.inFlight -= bits.OnesCount64(messages)
+	t.inFlight -= bits.OnesCount64(messages)
 	if s.acked == math.MaxUint64>>(64-s.count) {
 		q.leases = slices.Delete(q.leases, at, at+1)
 		t.dropSlot(i)
@@ -147,8 +167,8 @@ func (t *Table) Ack(r *entry.PopAcks) (low int64, err error) {
 	if err := t.checkAcks(q, r.Acks); err != nil {
 		return 0, err
 	}
-	for _, a := range r.Acks {
-		t.ack(q, a)
+	for rest := r.Acks; len(rest) > 0; {
+		rest = rest[t.ack(q, rest):]
 	}
 	t.counts.Acked += int64(len(r.Acks))
 	low = t.low(q)
@@ -158,14 +178,21 @@ func (t *Table) Ack(r *entry.PopAcks) (low int64, err error) {
 
 // checkAcks: they ascend by handle and offset, so that none is there twice.
 func (t *Table) checkAcks(q *queue, acks []entry.PopAck) error {
-	for i, a := range acks {
+	for i := 0; i < len(acks); {
+		a, n := acks[i], 1
 		if i > 0 && CompareAcks(acks[i-1], a) >= 0 {
 			return fmt.Errorf("acks of %s: offset %d does not come after %d", q.key, a.Offset, acks[i-1].Offset)
 		}
-		if !t.inFlightBy(q, a) {
+		if q.ordered == nil {
+			_, _, n = t.heldRun(q, acks[i:])
+		} else if !t.inFlightBy(q, a) {
+			n = 0
+		}
+		if n == 0 {
 			return fmt.Errorf("ack of %s: offset %d is not in flight in the lease %d of %d", q.key, a.Offset, a.Start,
 				a.PopMillis)
 		}
+		i += n
 	}
 	return nil
 }
@@ -191,13 +218,15 @@ func (t *Table) inFlightBy(q *queue, a entry.PopAck) (ok bool) {
 	return ok
 }
 
-func (t *Table) ack(q *queue, a entry.PopAck) {
+// ack applies the first n of acks, which were checked.
+func (t *Table) ack(q *queue, acks []entry.PopAck) (n int) {
 	if q.ordered != nil {
-		t.ackOrdered(q, a)
-		return
+		t.ackOrdered(q, acks[0])
+		return 1
 	}
-	at, m, _ := t.held(q, a)
-	t.takeOut(q, at, m)
+	at, messages, n := t.heldRun(q, acks)
+	t.takeOut(q, at, messages)
+	return n
 }
 
 // Change applies another time for one message, and gives the group's consumer offset. An error means that the log
@@ -232,7 +261,7 @@ func (t *Table) change(q *queue, n int32, r *entry.PopChange) bool {
 	if !ok || r.AtMillis <= r.PopMillis {
 		return false
 	}
-	t.takeOut(q, at, m)
+	t.takeOut(q, at, 1<<m)
 	i := t.newSlot(slot{start: r.Offset, pop: r.AtMillis, invisible: r.InvisibleMillis, queue: n,
 		client: t.clients.take(r.Client), count: 1})
 	at, _ = t.search(q, r.Offset, r.AtMillis)
@@ -253,7 +282,7 @@ func (t *Table) Revive(r *entry.PopRevive) (low int64, err error) {
 	}
 	for _, v := range r.Messages {
 		at, m, _ := t.held(q, entry.PopAck{Start: r.Start, PopMillis: r.PopMillis, Offset: v.Offset})
-		t.takeOut(q, at, m)
+		t.takeOut(q, at, 1<<m)
 		switch v.To {
 		case entry.ToRetry:
 			t.counts.Retried++

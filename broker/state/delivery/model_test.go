@@ -510,7 +510,7 @@ func revived(x *Table, r *entry.PopRevive) (int64, error) {
 // more.
 func mayChange(t *Table, now int64, k Key, a entry.PopAck, low int64) (at int64, again bool, err error) {
 	e := &Settle{Ack: a, VisibleMillis: 1}
-	t.Settle(k, now, low, []*Settle{e})
+	t.Settle(k, now, low, []*Settle{e}, &Records{})
 	if errors.Is(e.Err, ErrSettled) {
 		return 0, true, nil
 	}

@@ -118,6 +118,9 @@ func (t *Table) SentBackIn(dst []int64, k Key, from, to int64) []int64 {
 
 // Passed applies that a group committed an offset: what was sent back before it is forgotten.
 func (t *Table) Passed(k Key, offset int64) {
+	if !t.AnySentBack() {
+		return
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	q, n := t.find(k.Group, k.Topic, k.QueueID)

@@ -21,12 +21,33 @@ type Settle struct {
 	Err           error // why it has no effect: ErrSettled or a *Refusal
 }
 
-// Settle makes the records of what clients say of messages of one queue: acks of each client, then changes. now is ms,
-// low the group's consumer offset, 0 if it has none. What has no effect gets its Err, as does what is said twice of one
-// message; what has one is left out. all is sorted.
-func (t *Table) Settle(k Key, now, low int64, all []*Settle) (acks []entry.PopAcks, changes []entry.PopChange) {
+// Records are what Table.Settle makes: acks of each client, then changes. Their memory is used again.
+type Records struct {
+	Acks    []entry.PopAcks
+	Changes []entry.PopChange
+}
+
+// nextAcks adds a record without acks.
+func (r *Records) nextAcks(k Key, client string, now int64) *entry.PopAcks {
+	n := len(r.Acks)
+	r.Acks = slices.Grow(r.Acks, 1)[:n+1]
+	r.Acks[n] = entry.PopAcks{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Client: client, AtMillis: now,
+		Acks: r.Acks[n].Acks[:0]}
+	return &r.Acks[n]
+}
+
+// Settle makes r the records of what clients say of messages of one queue. now is ms, low the group's consumer offset,
+// 0 if it has none. What has no effect gets its Err, as does what is said twice of one message; what has one is left
+// out. all is sorted.
+func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
+	r.Acks, r.Changes = r.Acks[:0], r.Changes[:0]
 	t.mu.RLock()
 	defer t.mu.RUnlock()
+	q, _ := t.find(k.Group, k.Topic, k.QueueID)
+	if t.settleLease(q, now, all, r) {
+		return
+	}
+	var acks *entry.PopAcks // the last record
 	order := func(a, b *Settle) int {
 		if a.Client != b.Client {
 			return strings.Compare(a.Client, b.Client)
@@ -36,18 +57,17 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle) (acks []entry.PopAc
 	if !slices.IsSortedFunc(all, order) {
 		slices.SortStableFunc(all, order)
 	}
-	q, _ := t.find(k.Group, k.Topic, k.QueueID)
 	var seen map[entry.PopAck]bool // nil: all are one client's, so that what is said twice stands side by side
 	if n := len(all); n > 0 && all[0].Client != all[n-1].Client {
 		seen = make(map[entry.PopAck]bool, n)
 	}
 	last := entry.PopAck{Offset: -1}
-	for i, e := range all {
+	for _, e := range all {
 		if e.Err != nil {
 			continue
 		}
 		again, err := t.canAck(q, k, e.Ack, low)
-		if err == nil && (again || e.Ack == last || seen[e.Ack]) {
+		if err == nil && (again || e.Ack == last || seen != nil && seen[e.Ack]) {
 			err = ErrSettled
 		}
 		e.Err = err
@@ -60,32 +80,58 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle) (acks []entry.PopAc
 		}
 		if e.VisibleMillis > 0 {
 			e.AtMillis = max(now, e.Ack.PopMillis+1)
-			changes = append(changes, entry.PopChange{
+			r.Changes = append(r.Changes, entry.PopChange{
 				Group: k.Group, Topic: k.Topic, Client: e.Client, QueueID: k.QueueID, PopAck: e.Ack,
 				AtMillis: e.AtMillis, InvisibleMillis: e.VisibleMillis,
 			})
 			continue
 		}
-		if n := len(acks); n == 0 || acks[n-1].Client != e.Client {
-			acks = append(acks, entry.PopAcks{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Client: e.Client,
-				AtMillis: now, Acks: make([]entry.PopAck, 0, min(len(all)-i, acksAtOnce))})
+		if acks == nil || acks.Client != e.Client {
+			acks = r.nextAcks(k, e.Client, now)
 		}
-		r := &acks[len(acks)-1]
-		r.Acks = append(r.Acks, e.Ack)
+		acks.Acks = append(acks.Acks, e.Ack)
 	}
-	return acks, changes
 }
 
-const acksAtOnce = 32 // of a client, as many as a pop has
+// settleLease is Settle for the usual case: a client acknowledges messages in flight of one lease, in their order.
+// false: it is another, and r is empty.
+func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool {
+	if q == nil || q.ordered != nil || len(all) == 0 || len(all) > entry.LeaseMessagesMax {
+		return false
+	}
+	record := r.nextAcks(q.key, all[0].Client, now)
+	acks := record.Acks
+	for _, e := range all {
+		if e.Err != nil || e.VisibleMillis > 0 || e.Client != record.Client {
+			break
+		}
+		acks = append(acks, e.Ack)
+	}
+	record.Acks = acks
+	if len(acks) == len(all) {
+		if _, _, n := t.heldRun(q, acks); n == len(all) {
+			return true
+		}
+	}
+	r.Acks = r.Acks[:0]
+	return false
+}
 
-// Again gives those an Err that have no effect because of what was said before; CanAck says more.
-func (t *Table) Again(k Key, low int64, all []*Settle) {
+// Again gives ErrSettled to those at the front of all that have no effect because of what was said before. It says
+// whether each of all has an Err now; CanAck says more.
+func (t *Table) Again(k Key, low int64, all []Settle) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	q, _ := t.find(k.Group, k.Topic, k.QueueID)
-	for _, e := range all {
-		if again, err := t.canAck(q, k, e.Ack, low); again && err == nil {
-			e.Err = ErrSettled
+	for i := range all {
+		e := &all[i]
+		if e.Err != nil {
+			continue
 		}
+		if again, err := t.canAck(q, k, e.Ack, low); !again || err != nil {
+			return false
+		}
+		e.Err = ErrSettled
 	}
+	return true
 }

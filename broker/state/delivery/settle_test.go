@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -25,8 +26,11 @@ func TestWhatClientsSayBecomesRecords(t *testing.T) {
 	reset := said("a", 0, 0)
 	reset.Err = ErrSettled
 	again := said("b", 1, 0)
-	acks, changes := table.Settle(k, 200, 0,
-		[]*Settle{later, said("b", 2, 0), never, said("a", 1, 0), said("a", 0, 0), again, reset})
+	var made Records
+	table.Settle(k, 150, 0, []*Settle{said("c", 2, 0), said("c", 3, 9)}, &made) // nothing of these is left
+	table.Settle(k, 200, 0, []*Settle{later, said("b", 2, 0), never, said("a", 1, 0), said("a", 0, 0), again, reset},
+		&made)
+	acks, changes := made.Acks, made.Changes
 	if len(acks) != 2 || acks[0].Client != "a" ||
 		!slices.Equal(acks[0].Acks, []entry.PopAck{{PopMillis: 100}, {PopMillis: 100, Offset: 1}}) ||
 		len(acks[1].Acks) != 1 || acks[1].AtMillis != 200 {
@@ -47,6 +51,62 @@ func TestWhatClientsSayBecomesRecords(t *testing.T) {
 	}
 	if _, err := table.Change(&changes[0]); err != nil {
 		t.Error(err)
+	}
+}
+
+// Acks of one lease are looked at together. What is recorded and applied is what each of them alone would give.
+func TestAcksTogetherAreAcksOneByOne(t *testing.T) {
+	k := Key{"g", "orders", 0}
+	for seed := range uint64(2000) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		together, single := New(0), New(0)
+		var popped []entry.PopAck
+		for from := int64(0); from < 12; from += 4 {
+			lease := entry.PopLease{Group: "g", Topic: "orders", From: from, Next: from + 4, PopMillis: 100 + from/8,
+				InvisibleMillis: 1000}
+			for offset := from; offset < lease.Next; offset++ {
+				if rng.IntN(5) > 0 {
+					lease.Offsets = append(lease.Offsets, offset)
+				}
+				popped = append(popped, entry.PopAck{Start: from, PopMillis: lease.PopMillis, Offset: offset})
+			}
+			for _, table := range []*Table{together, single} {
+				if _, err := table.Lease(&lease); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		for range 6 {
+			var all []*Settle
+			var want []entry.PopAck
+			for at := rng.IntN(len(popped)); at >= 0 && at < len(popped) && rng.IntN(5) > 0; at += rng.IntN(4) - 1 {
+				all = append(all, &Settle{Ack: popped[at]})
+				if again, err := single.CanAck(k, popped[at], 0); err == nil && !again {
+					want = append(want, popped[at])
+					mustAck(t, single, []entry.PopAcks{{Group: "g", Topic: "orders", Acks: popped[at : at+1]}})
+				}
+			}
+			var made Records
+			together.Settle(k, 200, 0, all, &made)
+			slices.SortFunc(want, CompareAcks)
+			if len(want) > 0 && (len(made.Acks) != 1 || !slices.Equal(made.Acks[0].Acks, want)) {
+				t.Fatalf("seed %d: %+v are recorded, expected %+v", seed, made.Acks, want)
+			}
+			mustAck(t, together, made.Acks)
+			got, _ := together.Get(k)
+			if other, _ := single.Get(k); got != other || together.Counts() != single.Counts() {
+				t.Fatalf("seed %d: %+v, one by one %+v", seed, got, other)
+			}
+		}
+	}
+}
+
+func mustAck(t *testing.T, table *Table, records []entry.PopAcks) {
+	t.Helper()
+	for i := range records {
+		if _, err := table.Ack(&records[i]); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -84,6 +84,12 @@ func Parse(b []byte) (View, error) {
 	return v, nil
 }
 
+// First splits the first message off a run whose messages were parsed before.
+func First(run []byte) (v View, rest []byte) {
+	total := binary.BigEndian.Uint32(run)
+	return View(run[:total:total]), run[total:]
+}
+
 func hostSize(v6 bool) int {
 	if v6 {
 		return 20
@@ -124,7 +130,16 @@ func (v View) EnvelopeSum() uint32 {
 }
 
 // Whole says that the body is the one that was stored.
-func (v View) Whole() bool { return checksum.IEEE(v.Body())&0x7fffffff == v.BodyCRC() }
+func (v View) Whole() bool {
+	_, whole := v.CheckBody()
+	return whole
+}
+
+// CheckBody is Whole, and gives all bits of the body's CRC-32.
+func (v View) CheckBody() (sum uint32, whole bool) {
+	sum = checksum.IEEE(v.Body())
+	return sum, sum&0x7fffffff == v.BodyCRC()
+}
 
 // QueueID is the queue within the topic.
 func (v View) QueueID() int32 { return int32(binary.BigEndian.Uint32(v[offQueueID:])) }

@@ -202,18 +202,20 @@ func (t *Table) Apply(o *entry.Offset) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.keepMovedLocked(k, c.Offset)
+	old, known := t.applied[k]
+	if !known {
+		t.indexLocked(k)
+	}
+	t.keepMovedLocked(k, old, known && old.Offset == c.Offset)
 	t.applied[k] = c
-	t.indexLocked(k)
 	if t.noted[k] == c {
 		delete(t.noted, k)
 	}
 }
 
-// keepMovedLocked keeps when a place moved, if a commit is about to hide it.
-func (t *Table) keepMovedLocked(k Key, next int64) {
-	old, ok := t.applied[k]
-	if !ok || old.Offset != next {
+// keepMovedLocked keeps when a place moved, if a commit that stays there is about to hide it.
+func (t *Table) keepMovedLocked(k Key, old Commit, stays bool) {
+	if !stays {
 		delete(t.moved, k)
 	} else if _, known := t.moved[k]; !known {
 		t.moved[k] = old.AtMicros
