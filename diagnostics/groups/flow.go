@@ -19,6 +19,7 @@ type Flow struct {
 	Queues      int            `json:"queues"`      // of the topic with the largest backlog, else with most queues
 	SpanMicros  int64          `json:"spanMicros"`  // that the rates are of; 0: they are not known
 	Busy        bool           `json:"busy"`        // all the time: the rates are what its members can do
+	interrupted bool           // it would be Busy, but for a stall or a gap in the trail
 	messagesIn  int64
 	ofTopic     string
 	lagOfQueue  map[trail.QueueRef]int64
@@ -62,9 +63,14 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	to := l.ToMicros / step * step
 	from := max((l.FromMicros+step-1)/step*step, min(to-flowSpan, to-3*step))
 	from = max(from, min(firstArrival(l.Work.Arrived, from), to-3*step)) // before it nothing was to do
-	settled := (l.changedAt() + step - 1) / step * step                  // others may have done more, or less
-	if behind := max(f.behindSince(b, from, to, step), settled); to-behind >= max(busyMicros, 2*step) {
-		from, f.Busy = behind, true
+	nextStep := func(at int64) int64 { return (at + step - 1) / step * step }
+	behind := max(f.behindSince(b, from, to, step), nextStep(l.changedAt())) // others may have done more, or less
+	whole := max(behind, nextStep(l.interruptedAt(behind, to)))
+	switch enough := max(busyMicros, 2*step); {
+	case to-whole >= enough:
+		from, f.Busy = whole, true
+	case to-behind >= enough:
+		f.interrupted = true
 	}
 	if to <= from {
 		return
@@ -91,12 +97,38 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	f.hottest()
 }
 
-// changedAt is when a member joined or left last, µs; 0: none did.
-func (l *Look) changedAt() int64 {
+// changedAt is when a member joined, left or connected last within the span, µs; 0: none did. Connections tell of a
+// broker's restart before the trail does.
+func (l *Look) changedAt() (at int64) {
 	if n := len(l.Work.Changes); n > 0 {
-		return l.Work.Changes[n-1].AtMicros
+		at = l.Work.Changes[n-1].AtMicros
 	}
-	return 0
+	for i := range l.Group.Members {
+		if connected := l.Group.Members[i].ConnectedAt * 1000; connected <= l.ToMicros || l.live() {
+			at = max(at, connected)
+		}
+	}
+	return at
+}
+
+// interruptedAt is the end of the last gap in the trail between from and to, or of the last stall if stalls were much
+// of that time, µs; 0: there is none. What is counted of such a time is less than the members can do.
+func (l *Look) interruptedAt(from, to int64) (at int64) {
+	for i := range l.Work.Holes {
+		if h := &l.Work.Holes[i]; h.ToMicros > from && h.FromMicros < to {
+			at = max(at, h.ToMicros)
+		}
+	}
+	stalls := merged(l.Work.Stalls)
+	if !stalled(stalls, from, to) {
+		return at
+	}
+	for _, s := range stalls {
+		if s.From < to {
+			at = max(at, s.To)
+		}
+	}
+	return at
 }
 
 // restarts counts how often members left in the newest part of the span. One that leaves does so at each broker.

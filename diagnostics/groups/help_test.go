@@ -2,6 +2,7 @@ package groups
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -28,7 +29,26 @@ func (l *Look) spare(n int) *Look {
 	return l
 }
 
+// silent takes out what came and was acknowledged between two seconds of a run.
+func (l *Look) silent(from, to int64) *Look {
+	within := func(at int64) bool { return at >= start+from*second && at < start+to*second }
+	l.Work.Arrived = slices.DeleteFunc(l.Work.Arrived, func(a trail.ArrivedStep) bool { return within(a.AtMicros) })
+	l.Work.Settled = slices.DeleteFunc(l.Work.Settled, func(s trail.SettledStep) bool { return within(s.AtMicros) })
+	return l
+}
+
+func (l *Look) gap(from, to int64) *Look {
+	l.Work.Holes = append(l.Work.Holes, trail.Shipped{FromMicros: start + from*second, ToMicros: start + to*second})
+	return l
+}
+
+func (l *Look) stall(from, to int64) *Look {
+	l.Work.Stalls = append(l.Work.Stalls, trail.Stall{From: start + from*second, To: start + to*second})
+	return l
+}
+
 func TestWhatWouldHelp(t *testing.T) {
+	const fullPace = "It needs 5 more members, but all 4 queues are taken: add queues too, or finish a message every 50 ms at each member instead of every 100 ms."
 	slow := worker{micros: 100 * ms, threads: 1, every: 50 * ms} // half as fast as messages come
 	for _, c := range []struct {
 		name string
@@ -38,8 +58,7 @@ func TestWhatWouldHelp(t *testing.T) {
 	}{
 		{"nothing", run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...), "help-keeps-up",
 			"It is not too slow: 80 a second come in, 80 are acknowledged. The backlog is only 4 messages."},
-		{"more queues and members", run(300, workers(4, slow)...), "help-all-queues",
-			"It needs 5 more members, but all 4 queues are taken: add queues too, or finish a message every 50 ms at each member instead of every 100 ms."},
+		{"more queues and members", run(300, workers(4, slow)...), "help-all-queues", fullPace},
 		{"not more members", run(300, workers(4, slow)...).spare(2), "help-no-more",
 			"More members do not help: 4 queues, 6 members. Each would have to finish a message every 50 ms instead of every 100 ms, or the topic needs more queues."},
 		{"nobody is there", func() *Look {
@@ -52,6 +71,28 @@ func TestWhatWouldHelp(t *testing.T) {
 			l.Work.Changes = []trail.Happening{{AtMicros: l.ToMicros - 20*second, Client: "m3", Text: "joined"}}
 			return l
 		}(), "help-early", ""},
+		{"members are back after a restart of which the trail knows nothing yet", func() *Look {
+			l := run(300, workers(4, slow)...).silent(240, 300)
+			for i := range l.Group.Members {
+				l.Group.Members[i].ConnectedAt = l.NowMicros/1000 - 3000
+			}
+			return l
+		}(), "help-early", ""},
+		{"a member that connected later says nothing of an earlier span", func() *Look {
+			l := run(300, workers(4, slow)...)
+			l.NowMicros += 3600 * second
+			l.Group.Members[0].ConnectedAt = l.NowMicros / 1000
+			return l
+		}(), "help-all-queues", fullPace},
+		{"the trail lacks the last minute", run(300, workers(4, slow)...).silent(240, 300).gap(240, 300),
+			"help-interrupted", ""},
+		{"the trail lacks an earlier time", run(300, workers(4, slow)...).silent(100, 200).gap(100, 200),
+			"help-all-queues", fullPace},
+		{"the broker stalled until a moment ago", run(300, workers(4, slow)...).silent(190, 290).stall(190, 290),
+			"help-interrupted", ""},
+		{"the broker stalled earlier", run(300, workers(4, slow)...).silent(100, 200).stall(100, 200),
+			"help-all-queues", fullPace},
+		{"the broker stalled for a second", run(300, workers(4, slow)...).stall(295, 296), "help-all-queues", fullPace},
 		{"queues that are consumed in order have stood still for 20 seconds", func() *Look {
 			l := run(300, workers(4, slow)...)
 			for i := range l.Group.Queues {

@@ -43,6 +43,7 @@ export const saidZh: Record<string, string> = {
   'help-untold': '{lag} 条消息在等待。无法判断怎样改善：{reason}。',
   'help-keeps-up': '消费速度没有问题：每秒流入 {in} 条，确认 {out} 条，仅 {lag} 条消息在等待。',
   'help-early': '{lag} 条消息在等待。堆积或成员变化刚刚发生，一分钟内即可判断怎样改善。',
+  'help-interrupted': '{lag} 条消息在等待。Broker 刚刚停顿过，或轨迹有缺口，暂时无法判断怎样改善。',
   'help-restless': '{lag} 条消息在等待。成员在 {span} 内离开了 {times} 次，请先查明原因。',
   'help-head': '一条消息阻塞了所在队列，堆积的 {share} 在那里。增加成员没有用。',
   'help-member-hung': '请查看 {member}：堆积的 {share} 在它的队列里，而它一条都没有确认。增加成员没有用。',
