@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -35,6 +36,29 @@ func TestAnOrderedQueueWaitsForItsFirstMessage(t *testing.T) {
 	}
 	ackAll(t, s, c, got)
 	popExpect(t, s, popping(c, 3, inOrder("d"), waiting(20_000)), "m3", "m4")
+}
+
+// A queue with a damaged message gives nothing: its other messages would come without a lease.
+func TestAnOrderedPopKeepsNothingOfAQueueThatItCannotRead(t *testing.T) {
+	disk := vfs.NewMem()
+	s := open(t, disk, "data")
+	defer s.Close()
+	c := core.NewClient(addr, "remoting")
+	ok(t, send(t, s, c, header("orders", "a", 0), "sound"))
+	ok(t, send(t, s, c, header("orders", "a", 0), "damaged"))
+	var groups []func(*pop.Request) // many, because a pop begins at any queue
+	for i := range 30 {
+		groups = append(groups, func(r *pop.Request) { r.Group, r.QueueID = fmt.Sprint("g", i), pop.AnyQueue })
+		popExpect(t, s, popping(c, 3, inOrder("a"), groups[i]), "sound", "damaged")
+	}
+	flipStored(t, disk, "damaged")
+	ok(t, send(t, s, c, header("orders", "a", 1), "elsewhere"))
+	for _, group := range groups {
+		r := popOnce(s, popping(c, 3, inOrder("a"), group))
+		if v, err := message.Parse(r.Body); err != nil || len(v) != len(r.Body) || string(v.Body()) != "elsewhere" {
+			t.Fatalf("%d messages in %q", r.Messages, r.Body)
+		}
+	}
 }
 
 // An ordered queue goes on when its first message became a dead letter, because its group was given it as often as it
