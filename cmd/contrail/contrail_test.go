@@ -139,6 +139,10 @@ func TestMessageCommands(t *testing.T) {
 	if err != nil || !strings.Contains(out, "4bf9") {
 		t.Fatalf("search by trace: %v\n%s", err, out)
 	}
+	_, err = command("message", "search", "order-1", "--server", s.URL)
+	if err == nil || !strings.Contains(err.Error(), `"order-1" needs a flag that says what it is: --key`) {
+		t.Fatalf("search for a bare word: %v", err)
+	}
 	out, err = command("message", "show", "A1", "--server", s.URL)
 	if err != nil || !strings.Contains(out, "billing") || !strings.Contains(out, "7 ahead") ||
 		!strings.Contains(out, "3 of 4 steps") ||

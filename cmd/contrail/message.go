@@ -151,7 +151,13 @@ func (c *client) searchCommand() *cobra.Command {
 	values := map[string]*string{}
 	var from, to string
 	s := &cobra.Command{
-		Use: "search", Short: "Messages by topic, key, trace, tag, client or group, newest first", Args: asUsed,
+		Use: "search", Short: "Messages by topic, key, trace, tag, client or group, newest first",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return fmt.Errorf("%q needs a flag that says what it is: --key, --id, --topic, --tag or --trace", args[0])
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}
 			for param, v := range values {
