@@ -38,6 +38,27 @@ func TestAnOrderedQueueWaitsForItsFirstMessage(t *testing.T) {
 	popExpect(t, s, popping(c, 3, inOrder("d"), waiting(20_000)), "m3", "m4")
 }
 
+// The memory of a proposal that was refused serves the next one.
+func TestAnAckIsRecordedAfterOneThatWasRefused(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log")
+	defer s.Close()
+	c := core.NewClient(addr, "remoting")
+	orders(t, s, c, 3)
+	for _, got := range popExpect(t, s, popping(c, 3), "m0", "m1", "m2") {
+		forged := got.ack(c)
+		h, _ := pop.ParseHandle(forged.Handle)
+		h.PopMillis++
+		forged.Handle = h.String()
+		if ackOne(s, forged) == nil {
+			t.Errorf("%s is acknowledged by a handle that nobody gave", got.body())
+		}
+		ackAll(t, s, c, []gotten{got})
+	}
+	if n := s.Shard().Deliveries().Counts(); n.Leases != 0 || n.Acked != 3 {
+		t.Errorf("%+v, expected no lease and 3 acks", n)
+	}
+}
+
 // A queue with a damaged message gives nothing: its other messages would come without a lease.
 func TestAnOrderedPopKeepsNothingOfAQueueThatItCannotRead(t *testing.T) {
 	disk := vfs.NewMem()

@@ -11,6 +11,8 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // The top bit of a body's CRC is kept from the check of its read. Each message gets its own: across queues, behind
@@ -54,6 +56,19 @@ func TestEachBodyComesWithItsOwnCRC(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// The sum that was checked is of the packed body, and clients get the plain one.
+func TestAnUnpackedBodyHasItsOwnCRC(t *testing.T) {
+	v := stored("orders", zipped(t, "foobar"), message.FlagCompressed)
+	sum, _ := v.CheckBody()
+	var e encoder
+	head, body := e.message(nil, v, &delivered{crc32: true, sum: sum, sumKnown: true})
+	m := &pb.Message{}
+	err := proto.Unmarshal(append(head, body...), m)
+	if got := m.GetSystemProperties().GetBodyDigest().GetChecksum(); err != nil || got != "9EF61F95" {
+		t.Errorf("%q has the sum %s: %v", m.GetBody(), got, err)
 	}
 }
 

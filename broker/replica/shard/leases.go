@@ -87,17 +87,19 @@ type Settler struct {
 	bodies   []byte // of the commands
 }
 
-// NewSettler gives one whose proposals call take.
+// NewSettler makes a Settler. take is as for SettleProposal.
 func (s *Shard) NewSettler(take func() []*delivery.Settle) *Settler {
 	t := &Settler{s: s, take: take}
 	t.proposal.Precondition = t.form
 	return t
 }
 
-// Proposal gives the next one. The one before must be done.
+// Proposal gives the proposal of a queue. The proposal before it must be answered.
 func (t *Settler) Proposal(k delivery.Key) *Proposal {
 	d := &t.proposal
-	t.queue, d.Keys, d.Commands = k, append(d.Keys[:0], KeyOf(k)), d.Commands[:0]
+	t.queue = k
+	d.Keys = append(d.Keys[:0], KeyOf(k))
+	d.Commands = d.Commands[:0]
 	return d
 }
 

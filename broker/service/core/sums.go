@@ -2,8 +2,8 @@ package core
 
 import "github.com/contrailmq/contrail/broker/state/message"
 
-// Sums keeps the CRC-32 of a run's bodies from when they were checked. A stored message has all its bits but the top
-// one, and gRPC's clients want all. It knows of the first 64 messages at most; the zero value knows of none.
+// Sums keeps the CRC-32 of a run's bodies from when they were checked. A stored CRC lacks its top bit, and
+// gRPC's clients want all 32. Sums knows of the first 64 messages at most; the zero value knows of none.
 type Sums struct{ known, top uint64 } // bit n is of message n
 
 func (s *Sums) note(n int, sum uint32) {

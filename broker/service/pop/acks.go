@@ -40,7 +40,7 @@ type AckRun struct {
 	Client       *core.Client
 	Group, Topic string // as in AckRequest
 	QueueID      int32
-	Ordered      bool // the messages' handles are
+	Ordered      bool // the messages were popped in order
 	// Done is called once, as Ack's done is, with an outcome for each message; nil: all are acknowledged.
 	Done  func([]*core.Error)
 	Flush func() // as in AckRequest
@@ -147,7 +147,9 @@ func (s *Service) AckAll(r *AckRun) {
 	if e.done == nil {
 		e.done = r.done
 	}
-	r.s, e.ordered, e.from, e.flush = s, r.Ordered, r.Client, r.Flush
+	r.s = s
+	e.ordered = r.Ordered
+	e.from, e.flush = r.Client, r.Flush
 	s.settle(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, e)
 }
 

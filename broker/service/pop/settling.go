@@ -47,10 +47,12 @@ func settleOf(said delivery.Settle, ordered bool, done func([]delivery.Settle)) 
 	return &e.settle
 }
 
-// fail gives all messages the same outcome.
+// fail gives all messages the same outcome, but for those that AckAll has refused.
 func (e *settle) fail(err error) {
 	for i := range e.said {
-		e.said[i].Err = err
+		if _, refused := errors.AsType[*core.Error](e.said[i].Err); !refused {
+			e.said[i].Err = err
+		}
 	}
 }
 
@@ -73,6 +75,7 @@ type settleQueue struct {
 	said    []*delivery.Settle // of taken
 	settler *shard.Settler
 	batch   shard.Batch
+	done    func(*shard.Batch) // settled, bound once
 }
 
 var errTooMany = errors.New("too many acknowledgements wait")
@@ -82,7 +85,8 @@ var errTooMany = errors.New("too many acknowledgements wait")
 func (s *Service) settle(k delivery.Key, e *settle) {
 	low, _ := s.store.Offsets.Applied(offset.Key(k))
 	if s.store.Deliveries.Again(k, max(low.Offset, 0), e.said) {
-		if slices.ContainsFunc(e.said, func(m delivery.Settle) bool { return m.Err == delivery.ErrSettled }) {
+		late := func(m delivery.Settle) bool { return errors.Is(m.Err, delivery.ErrSettled) }
+		if slices.ContainsFunc(e.said, late) {
 			s.store.Out.Answered(k.Group, time.Now().UnixMilli()) // too late, and yet a sign of life
 		}
 		answer([]*settle{e}, atOnce)
@@ -115,7 +119,7 @@ func (s *Service) newSettleQueueLocked(k delivery.Key) (q *settleQueue) {
 	} else {
 		q = &settleQueue{s: s}
 		q.settler = s.store.Shard.NewSettler(q.form)
-		q.batch.Done = q.settled
+		q.done = q.settled
 	}
 	if g.queues == nil {
 		g.queues = map[delivery.Key]*settleQueue{}
@@ -144,7 +148,7 @@ func atOnce(f func()) { f() }
 
 // propose makes a proposal of what will wait when it is formed.
 func (q *settleQueue) propose() {
-	q.batch.Proposal, q.batch.Err = q.settler.Proposal(q.key), nil
+	q.batch = shard.Batch{Proposal: q.settler.Proposal(q.key), Done: q.done}
 	q.s.store.Shard.Submit(&q.batch)
 }
 

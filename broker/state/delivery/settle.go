@@ -36,9 +36,9 @@ func (r *Records) nextAcks(k Key, client string, now int64) *entry.PopAcks {
 	return &r.Acks[n]
 }
 
-// Settle makes r the records of what clients say of messages of one queue. now is ms, low the group's consumer offset,
-// 0 if it has none. What has no effect gets its Err, as does what is said twice of one message; what has one is left
-// out. all is sorted.
+// Settle turns what clients say of messages of one queue into records, and puts them in r. now is ms, low the group's
+// consumer offset, 0 if it has none. What has no effect gets an Err, as does what is said twice of one message. Nothing
+// with an Err is recorded. Settle sorts all.
 func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 	r.Acks, r.Changes = r.Acks[:0], r.Changes[:0]
 	t.mu.RLock()
@@ -94,7 +94,7 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 }
 
 // settleLease is Settle for the usual case: a client acknowledges messages in flight of one lease, in their order.
-// false: it is another, and r is empty.
+// In any other case it gives false, and leaves r empty.
 func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool {
 	if q == nil || q.ordered != nil || len(all) == 0 || len(all) > entry.LeaseMessagesMax {
 		return false
