@@ -10,6 +10,6 @@
 // Goroutines: none.
 //
 // Files: look.go (input), hands.go and bounds.go (how long members have messages), members.go and odd.go (who is slow),
-// owners.go and backlog.go (history), flow.go and help.go (what would help), topics.go (from which nothing comes),
-// check*.go (the group check), say.go and texts.go (sentences).
+// owners.go and backlog.go (history), flow.go, interruptions.go and help.go (what would help), topics.go (from which
+// nothing comes), check*.go (the group check), say.go and texts.go (sentences).
 package groups

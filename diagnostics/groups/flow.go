@@ -19,7 +19,7 @@ type Flow struct {
 	Queues      int            `json:"queues"`      // of the topic with the largest backlog, else with most queues
 	SpanMicros  int64          `json:"spanMicros"`  // that the rates are of; 0: they are not known
 	Busy        bool           `json:"busy"`        // all the time: the rates are what its members can do
-	interrupted bool           // it would be Busy, but for a stall or a gap in the trail
+	interrupted string         // it would be Busy but for this: byGap or byStall; "": nothing
 	messagesIn  int64
 	ofTopic     string
 	lagOfQueue  map[trail.QueueRef]int64
@@ -65,12 +65,12 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	from = max(from, min(firstArrival(l.Work.Arrived, from), to-3*step)) // before it nothing was to do
 	nextStep := func(at int64) int64 { return (at + step - 1) / step * step }
 	behind := max(f.behindSince(b, from, to, step), nextStep(l.changedAt())) // others may have done more, or less
-	whole := max(behind, nextStep(l.interruptedAt(behind, to)))
+	whole, cause := l.uninterrupted(behind, to, nextStep)
 	switch enough := max(busyMicros, 2*step); {
 	case to-whole >= enough:
 		from, f.Busy = whole, true
 	case to-behind >= enough:
-		f.interrupted = true
+		f.interrupted = cause
 	}
 	if to <= from {
 		return
@@ -97,8 +97,8 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	f.hottest()
 }
 
-// changedAt is when a member joined, left or connected last within the span, µs; 0: none did. Connections tell of a
-// broker's restart before the trail does.
+// changedAt is when a member joined, left or connected last, up to the span's end, µs; 0: not known. Connections tell
+// of a broker's restart before the trail does.
 func (l *Look) changedAt() (at int64) {
 	if n := len(l.Work.Changes); n > 0 {
 		at = l.Work.Changes[n-1].AtMicros
@@ -106,26 +106,6 @@ func (l *Look) changedAt() (at int64) {
 	for i := range l.Group.Members {
 		if connected := l.Group.Members[i].ConnectedAt * 1000; connected <= l.ToMicros || l.live() {
 			at = max(at, connected)
-		}
-	}
-	return at
-}
-
-// interruptedAt is the end of the last gap in the trail between from and to, or of the last stall if stalls were much
-// of that time, µs; 0: there is none. What is counted of such a time is less than the members can do.
-func (l *Look) interruptedAt(from, to int64) (at int64) {
-	for i := range l.Work.Holes {
-		if h := &l.Work.Holes[i]; h.ToMicros > from && h.FromMicros < to {
-			at = max(at, h.ToMicros)
-		}
-	}
-	stalls := merged(l.Work.Stalls)
-	if !stalled(stalls, from, to) {
-		return at
-	}
-	for _, s := range stalls {
-		if s.From < to {
-			at = max(at, s.To)
 		}
 	}
 	return at

@@ -65,8 +65,8 @@ func (h *Help) decide(l *Look, m *Members) Sentence {
 	if n := l.restarts(flowSpan); !f.Busy && n >= flapping {
 		return say("help-restless", append(pairs, "times", number(int64(n)), "span", verdict.Span(flowSpan))...)
 	}
-	if f.interrupted {
-		return say("help-interrupted", pairs...)
+	if f.interrupted != "" {
+		return say("help-after-"+f.interrupted, pairs...)
 	}
 	if !f.Busy {
 		return say("help-early", pairs...)

@@ -38,7 +38,8 @@ func (l *Look) silent(from, to int64) *Look {
 }
 
 func (l *Look) gap(from, to int64) *Look {
-	l.Work.Holes = append(l.Work.Holes, trail.Shipped{FromMicros: start + from*second, ToMicros: start + to*second})
+	l.Work.Holes = append(l.Work.Holes, trail.Shipped{Source: trail.SourceLog, Broker: l.Group.Queues[0].Broker,
+		FromMicros: start + from*second, ToMicros: start + to*second})
 	return l
 }
 
@@ -85,13 +86,23 @@ func TestWhatWouldHelp(t *testing.T) {
 			return l
 		}(), "help-all-queues", fullPace},
 		{"the trail lacks the last minute", run(300, workers(4, slow)...).silent(240, 300).gap(240, 300),
-			"help-interrupted", ""},
+			"help-after-gap", ""},
 		{"the trail lacks an earlier time", run(300, workers(4, slow)...).silent(100, 200).gap(100, 200),
 			"help-all-queues", fullPace},
 		{"the broker stalled until a moment ago", run(300, workers(4, slow)...).silent(190, 290).stall(190, 290),
-			"help-interrupted", ""},
+			"help-after-stall", ""},
 		{"the broker stalled earlier", run(300, workers(4, slow)...).silent(100, 200).stall(100, 200),
 			"help-all-queues", fullPace},
+		{"a stall fills the time behind a gap",
+			run(300, workers(4, slow)...).silent(250, 290).gap(250, 260).stall(265, 290), "help-after-stall", ""},
+		{"a short stall behind a long one",
+			run(300, workers(4, slow)...).silent(100, 200).stall(100, 200).stall(295, 296),
+			"help-all-queues", fullPace},
+		{"gaps of the journal and of another broker group", func() *Look {
+			l := run(300, workers(4, slow)...).gap(240, 300).gap(240, 300)
+			l.Work.Holes[0].Source, l.Work.Holes[1].Broker = "notes", "another"
+			return l
+		}(), "help-all-queues", fullPace},
 		{"the broker stalled for a second", run(300, workers(4, slow)...).stall(295, 296), "help-all-queues", fullPace},
 		{"queues that are consumed in order have stood still for 20 seconds", func() *Look {
 			l := run(300, workers(4, slow)...)

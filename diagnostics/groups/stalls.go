@@ -29,7 +29,12 @@ func merged(stalls []trail.Stall) (apart []trail.Stall) {
 
 // stalled says that merged stalls were much of the time from..to, µs.
 func stalled(stalls []trail.Stall, from, to int64) bool {
-	var sum int64
+	sum := stalledFor(stalls, from, to)
+	return sum > 0 && stallShare*sum >= to-from
+}
+
+// stalledFor is how much of the time from..to merged stalls cover, µs.
+func stalledFor(stalls []trail.Stall, from, to int64) (sum int64) {
 	first := sort.Search(len(stalls), func(i int) bool { return stalls[i].To > from })
 	for _, s := range stalls[first:] {
 		if s.From >= to {
@@ -37,7 +42,7 @@ func stalled(stalls []trail.Stall, from, to int64) bool {
 		}
 		sum += min(s.To, to) - max(s.From, from)
 	}
-	return sum > 0 && stallShare*sum >= to-from
+	return sum
 }
 
 // stallUnnoted is the longest stall without an event, µs: the broker notes a tick that is 500 ms late, and ticks every

@@ -215,7 +215,7 @@ func (a *groupAsk) stalls(ctx context.Context) error {
 }
 
 func (a *groupAsk) holes(ctx context.Context) (err error) {
-	a.out.Holes, err = a.s.holes(ctx, a.q.FromMicros, a.q.ToMicros, a.q.Topics...)
+	a.out.Holes, err = a.s.lastHoles(ctx, a.q.FromMicros, a.q.ToMicros, a.q.Topics...)
 	return err
 }
 

@@ -3,6 +3,7 @@ package clickhouse
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -208,8 +209,19 @@ func (s *Store) whyNothing(ctx context.Context, from, to int64, topic string) (t
 // shippingSoon is a lag that is normal, µs.
 const shippingSoon = 3_000_000
 
-// holes are what was not recorded in a time span: of one topic and of all.
+// holes are what was not recorded in a time span: of one topic and of all. Of too many it gives the first ones.
 func (s *Store) holes(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
+	return s.holesBy(ctx, "from_time", from, to, topics)
+}
+
+// lastHoles is holes, but of too many it gives the last ones.
+func (s *Store) lastHoles(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
+	all, err := s.holesBy(ctx, "from_time DESC", from, to, topics)
+	slices.Reverse(all)
+	return all, err
+}
+
+func (s *Store) holesBy(ctx context.Context, order string, from, to int64, topics []string) ([]trail.Shipped, error) {
 	f := &filter{}
 	f.add("not_recorded > 0 AND to_time >= "+microsParam("from")+" AND from_time <= "+microsParam("to"),
 		arg("from", from), arg("to", to))
@@ -217,8 +229,8 @@ func (s *Store) holes(ctx context.Context, from, to int64, topics ...string) ([]
 		f.add("(topic = '' OR has({topics:Array(String)}, topic))", arg("topics", topics))
 	}
 	return collect(ctx, s, scanShipped,
-		fmt.Sprintf("SELECT %s FROM %s.ship_log WHERE %s ORDER BY from_time LIMIT %d", shippedColumns, s.o.Database,
-			f.where(), holesMax), f.args...)
+		fmt.Sprintf("SELECT %s FROM %s.ship_log WHERE %s ORDER BY %s LIMIT %d", shippedColumns, s.o.Database,
+			f.where(), order, holesMax), f.args...)
 }
 
 const holesMax = 100

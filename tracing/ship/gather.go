@@ -24,7 +24,7 @@ const (
 
 // Why rows are missing.
 const (
-	sourceLog       = "log"
+	sourceLog       = trail.SourceLog
 	sourceJournal   = "notes"
 	reasonRetention = "retention was faster than the store"
 	reasonJournal   = "notes were lost"

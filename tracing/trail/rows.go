@@ -142,6 +142,9 @@ type Happening struct {
 	Detail map[string]string `json:"detail"`
 }
 
+// SourceLog is the Source of what was shipped of a broker group's log.
+const SourceLog = "log"
+
 // Shipped is one block that the shipper wrote (table ship_log).
 type Shipped struct {
 	AtMicros    int64  `json:"atMicros"`
