@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// The clients of Go and Java estimate their link with a PING for nearly each answer that they get. The ack of such a
-// PING leaves with the next answer, which saves a write and a wake-up on each side. A PING that follows no other
-// closely, like a keep-alive or any over a long distance, is answered at once.
+// A client of grpc-go estimates its link with a PING for nearly each answer that it gets. The ack of such a PING leaves
+// with the next answer, which saves a write. A PING that follows no other closely, like a keep-alive or any over a long
+// distance, is answered at once.
 
 // ackPatience is how closely a PING must follow the one before for its ack to wait, and the longest wait.
 const ackPatience = 10 * time.Millisecond
