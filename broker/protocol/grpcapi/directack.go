@@ -142,7 +142,7 @@ func named(b []byte, name *string) bool {
 	})
 }
 
-// read takes an entry as all SDKs write it: perhaps the id, then the receipt, and nothing else.
+// read takes an entry in its usual form: perhaps the id, then the receipt, and nothing else.
 func (e *ackEntry) read(b []byte) bool {
 	e.raw = b
 	if field, id := shortField(b); field == ackEntryID {
