@@ -15,15 +15,6 @@ type row struct {
 	order    []string
 }
 
-func median(v []float64) float64 {
-	if len(v) == 0 {
-		return 0
-	}
-	s := slices.Clone(v)
-	slices.Sort(s)
-	return s[len(s)/2]
-}
-
 func pick(ws []window, f func(window) float64) (out []float64) {
 	for _, w := range ws {
 		out = append(out, f(w))
@@ -81,9 +72,9 @@ func (r *row) compare(out io.Writer, one, other string) {
 		of   func(window) float64
 	}{{"CPU", cpu}, {"msg/s", speed}, {"p99", p99}, {"p999", p999}} {
 		if v := ratios(r.Windows[one], r.Windows[other], c.of); len(v) > 0 {
-			parts = append(parts,
-				fmt.Sprintf("%s %.2f [%.2f..%.2f]", c.name, median(v), slices.Min(v), slices.Max(v)))
+			parts = append(parts, c.name+" "+spread(v))
 		}
 	}
-	fmt.Fprintf(out, "  %s / %s: %s\n", one, other, strings.Join(parts, "   "))
+	fmt.Fprintf(out, "  %s / %s: %s%s\n", one, other, strings.Join(parts, "   "),
+		certainty(ratios(r.Windows[one], r.Windows[other], cpu)))
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -118,8 +117,7 @@ func (s *trailRun) run(out io.Writer) error {
 	}
 	fmt.Fprintf(out, "\n%10s %28s %28s\n", "messages/s", "engine's CPU a message, us", "p99 with / without a trail")
 	for _, c := range costs {
-		fmt.Fprintf(out, "%10d %28.1f %28s\n", c.rate, c.engine,
-			fmt.Sprintf("%.2f [%.2f..%.2f]", median(c.p99), slices.Min(c.p99), slices.Max(c.p99)))
+		fmt.Fprintf(out, "%10d %28.1f %28s\n", c.rate, c.engine, spread(c.p99))
 	}
 	return nil
 }

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"slices"
+)
+
+// median is the middle value; of two the higher.
+func median(v []float64) float64 {
+	if len(v) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(v))[len(v)/2]
+}
+
+// medianBetween gives the interval that holds the true median with at least 95%, if the values are independent. Each
+// value lies below the median as often as a coin shows heads, whatever their distribution. ok is false for fewer than
+// six values.
+func medianBetween(v []float64) (low, high float64, ok bool) {
+	n, outside := len(v), -1 // values beyond each end
+	for chance := heads(0, n); chance <= 0.025; chance += heads(outside+1, n) {
+		outside++
+	}
+	if outside < 0 {
+		return 0, 0, false
+	}
+	s := slices.Sorted(slices.Values(v))
+	return s[outside], s[n-1-outside], true
+}
+
+// heads is the chance of exactly k heads in n throws.
+func heads(k, n int) float64 {
+	logFactorial := func(n int) float64 {
+		l, _ := math.Lgamma(float64(n + 1))
+		return l
+	}
+	return math.Exp(logFactorial(n) - logFactorial(k) - logFactorial(n-k) - float64(n)*math.Ln2)
+}
+
+// spread writes ratios as median [lowest..highest].
+func spread(v []float64) string {
+	return fmt.Sprintf("%.2f [%.2f..%.2f]", median(v), slices.Min(v), slices.Max(v))
+}
+
+// certainty says how well the median of CPU ratios is known, to stand at the end of their line; "": they are too few.
+func certainty(v []float64) string {
+	low, high, ok := medianBetween(v)
+	if !ok {
+		return ""
+	}
+	return fmt.Sprintf("   (median of CPU, 95%%: %.2f to %.2f)", low, high)
+}
