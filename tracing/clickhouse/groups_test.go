@@ -101,6 +101,29 @@ func TestAGroupsWork(t *testing.T) {
 	}
 }
 
+// The newest gap decides from when a consumer group's rates count.
+func TestOfTooManyGapsAGroupsWorkHasTheNewest(t *testing.T) {
+	s := open(t, testOptions(t))
+	var gaps []trail.Shipped
+	for i := range int64(holesMax + 20) {
+		from := at + i*second
+		gaps = append(gaps, trail.Shipped{AtMicros: from, FromMicros: from, ToMicros: from + 1, NotRecorded: 1})
+	}
+	if err := s.Record(context.Background(), "t", gaps); err != nil {
+		t.Fatal(err)
+	}
+	w, err := s.GroupWork(context.Background(), trail.GroupQuery{Group: "billing", Topics: []string{"orders"},
+		FromMicros: at, ToMicros: at + 200*second, StepMicros: 10 * second})
+	if err != nil || len(w.Holes) != holesMax {
+		t.Fatalf("%d gaps: %v", len(w.Holes), err)
+	}
+	for i, h := range w.Holes {
+		if want := gaps[20+i].FromMicros; h.FromMicros != want {
+			t.Fatalf("gap %d begins at %d, want %d", i, h.FromMicros, want)
+		}
+	}
+}
+
 // Of a long span the last minute of each step is read, and the newest one.
 func TestALongSpanIsReadInSlices(t *testing.T) {
 	s := open(t, testOptions(t))
