@@ -55,7 +55,7 @@ func command(args ...string) (string, error) {
 	c, out := root(), &bytes.Buffer{}
 	c.SetOut(out)
 	c.SetArgs(args)
-	err := c.Execute()
+	err := withNextStep(c.ExecuteC())
 	return out.String(), err
 }
 

@@ -34,7 +34,7 @@ func main() {
 		}
 		exit(err)
 	}
-	exit(root().ExecuteContext(ctx))
+	exit(withNextStep(root().ExecuteContextC(ctx)))
 }
 
 func exit(err error) {

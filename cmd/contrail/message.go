@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -171,8 +172,8 @@ func (c *client) searchCommand() *cobra.Command {
 			var m trail.Matches
 			err := c.call(cmd, "/api/v1/messages", q, &m, func(w io.Writer) { printMatches(w, &m) })
 			if err == nil && c.output == "text" && len(m.Messages) == 0 { // as grep does: nothing found is no success
-				err = fmt.Errorf("from %s to %s: %s", local(q.Get("from")), local(q.Get("to")),
-					noneOf(m.Answer, m.Reason, "no message matches"))
+				err = fmt.Errorf("from %s to %s: %s%s", local(q.Get("from")), local(q.Get("to")),
+					noneOf(m.Answer, m.Reason, "no message matches"), c.unknown(cmd.Context(), q))
 			}
 			return err
 		},
@@ -184,6 +185,18 @@ func (c *client) searchCommand() *cobra.Command {
 		"begin, like 2026-11-24T15:04:05Z; default 15 minutes before the end, a day with --key, --id or --trace")
 	s.Flags().StringVar(&to, "to", "", "end; default now")
 	return s
+}
+
+// unknown names the topic and the consumer group of a search if the node has none such: they may be misspelt.
+func (c *client) unknown(ctx context.Context, q url.Values) (text string) {
+	for _, p := range []struct{ param, path, kind string }{
+		{"topic", "/api/v1/topics/", "topic"}, {"group", "/api/v1/groups/", "consumer group"},
+	} {
+		if name := q.Get(p.param); name != "" && c.Lacks(ctx, p.path+url.PathEscape(name)) {
+			text += fmt.Sprintf("; the node knows no %s %q", p.kind, name)
+		}
+	}
+	return text
 }
 
 func timeRange(q url.Values, from, to string, now time.Time) error {

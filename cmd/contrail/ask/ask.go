@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -26,6 +27,23 @@ const (
 
 // Console is a running node's.
 type Console struct{ Server string }
+
+// refusal is the console's own answer to what it cannot do.
+type refusal struct {
+	problem api.Problem
+	status  int
+}
+
+func (r *refusal) Error() string {
+	return fmt.Sprintf("%s: %s (%s)", r.problem.Title, r.problem.Detail, r.problem.Next)
+}
+
+// Lacks says that the console answers that there is nothing at a path. Other failures prove nothing.
+func (c *Console) Lacks(ctx context.Context, path string) bool {
+	_, err := c.Get(ctx, path, nil)
+	r, refused := errors.AsType[*refusal](err)
+	return refused && r.status == http.StatusNotFound
+}
 
 // Get gives an answer's bytes.
 func (c *Console) Get(ctx context.Context, path string, query url.Values) ([]byte, error) {
@@ -48,6 +66,14 @@ func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	address := strings.TrimSuffix(c.Server, "/") + path
+	as := admin.Asking.Load()
+	signed := as != nil && as.User.AccessKey != ""
+	if !strings.Contains(c.Server, "://") { // written as the addresses of other flags are
+		if signed {
+			return nil, fmt.Errorf("--server %q: begin it with https:// or http://, because a secret is sent", c.Server)
+		}
+		address = "http://" + address
+	}
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, fmt.Errorf("--server %q: %w", c.Server, err)
@@ -55,7 +81,7 @@ func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) 
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	if as := admin.Asking.Load(); as != nil && as.User.AccessKey != "" {
+	if signed {
 		req.SetBasicAuth(as.User.AccessKey, as.User.SecretKey)
 	}
 	a, err := http.DefaultClient.Do(req)
@@ -70,7 +96,7 @@ func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) 
 	if a.StatusCode != http.StatusOK {
 		var p api.Problem
 		if json.Unmarshal(b, &p) == nil && p.Title != "" {
-			return nil, fmt.Errorf("%s: %s (%s)", p.Title, p.Detail, p.Next)
+			return nil, &refusal{p, a.StatusCode}
 		}
 		return nil, fmt.Errorf("%s answered %s", address, a.Status)
 	}
