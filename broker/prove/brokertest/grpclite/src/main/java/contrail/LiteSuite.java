@@ -2,6 +2,7 @@ package contrail;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ public final class LiteSuite {
     private final ClientConfiguration config;
     private final String prefix;
     private final Map<String, List<String>> heard = new ConcurrentHashMap<>();
+    private final Map<String, Instant> lastHeard = new ConcurrentHashMap<>();
     private final AtomicInteger failed = new AtomicInteger();
 
     private LiteSuite(String endpoint, String prefix) {
@@ -87,7 +89,9 @@ public final class LiteSuite {
     private LitePushConsumer consumer(String topic) throws Exception {
         return provider.newLitePushConsumerBuilder().setClientConfiguration(config).setConsumerGroup(prefix + "g-lite").bindTopic(topic).setMessageListener(m -> {
             String body = StandardCharsets.UTF_8.decode(m.getBody()).toString();
-            heard.computeIfAbsent(m.getLiteTopic().orElse("none"), k -> new CopyOnWriteArrayList<>()).add(body);
+            String name = m.getLiteTopic().orElse("none");
+            lastHeard.put(name, Instant.now());
+            heard.computeIfAbsent(name, k -> new CopyOnWriteArrayList<>()).add(body);
             return ConsumeResult.SUCCESS;
         }).build();
     }
@@ -115,13 +119,24 @@ public final class LiteSuite {
         for (int i = 0; i < LITE_TOPICS; i++) {
             String name = "session-" + i;
             int n = sent.get(i).get();
-            await(n + " messages of " + name, () -> firsts(name) == n);
+            try {
+                await(n + " messages of " + name, () -> firsts(name) == n);
+            } catch (IllegalStateException e) {
+                throw new IllegalStateException(e.getMessage() + "; " + progress(), e);
+            }
             total += n;
             again += heard.get(name).size() - n;
         }
         System.out.println(total + " messages in " + LITE_TOPICS + " lite topics, " + again + " came again, " + failed + " sends failed");
         consumer.close();
         producer.close();
+    }
+
+    /** Tells whether one lite topic stands still or all do, and since when. */
+    private String progress() {
+        List<String> all = new ArrayList<>();
+        heard.forEach((name, bodies) -> all.add(name + " had " + bodies.size() + ", the last at " + lastHeard.get(name)));
+        return "at " + Instant.now() + ": " + all;
     }
 
     /** Sends 0, 1, 2 and so on, each until it is acknowledged. */
