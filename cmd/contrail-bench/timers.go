@@ -147,10 +147,8 @@ func (s *timers) accept() error {
 		}
 		total, rss, ratios, costs = total+n, r, append(ratios, b/a), append(costs, b)
 	}
-	slices.Sort(ratios)
-	slices.Sort(costs)
-	fmt.Fprintf(s.out, "accept: %.2f us a scheduled message, %.2f [%.2f..%.2f] times a normal one   must: 1.5; %d wait, %d MiB of memory\n",
-		costs[len(costs)/2], ratios[len(ratios)/2], ratios[0], ratios[len(ratios)-1], total, rss>>20)
+	fmt.Fprintf(s.out, "accept: %.2f us a scheduled message, %s times a normal one   must: 1.5; %d wait, %d MiB of memory\n",
+		median(costs), spread(ratios), total, rss>>20)
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/cmd/contrail/admin"
 )
 
 // addressFlags are the flags that say where a command asks.
@@ -50,7 +51,7 @@ func unreached(err error) bool {
 // names says that an error is of one of a flag's addresses.
 func names(err error, addresses string) bool {
 	u, ofConsole := errors.AsType[*url.Error](err)
-	for addr := range strings.FieldsFuncSeq(addresses, func(r rune) bool { return strings.ContainsRune(";, ", r) }) {
+	for _, addr := range admin.Addresses(addresses) {
 		if ofConsole && strings.Contains(u.URL, addr) || strings.Contains(err.Error(), " to "+addr+": ") {
 			return true
 		}

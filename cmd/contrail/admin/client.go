@@ -34,6 +34,11 @@ func (r *Refusal) Error() string { return r.Text }
 // ResponseCode is RocketMQ's.
 func (r *Refusal) ResponseCode() int { return r.Code }
 
+// Addresses splits a list of addresses as users write it: with semicolons, commas or blanks.
+func Addresses(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(";, ", r) })
+}
+
 func Do(addr string, code int32, body []byte, fields ...rpc.Field) ([]byte, error) {
 	return DoWith(BrokerAt(addr, AdminTimeout), code, body, fields...)
 }

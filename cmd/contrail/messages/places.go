@@ -121,7 +121,7 @@ type route struct {
 // routed asks the first name server that answers.
 func (c Cluster) routed(topic string) ([]*place, error) {
 	err := fmt.Errorf("--name-server %q names no address", c.NameServer)
-	for _, addr := range strings.FieldsFunc(c.NameServer, func(r rune) bool { return strings.ContainsRune(";, ", r) }) {
+	for _, addr := range admin.Addresses(c.NameServer) {
 		var b []byte
 		b, err = admin.DoWith(admin.BrokerAt(addr, patience), wire.RouteInfo, nil,
 			rpc.Field{Name: "topic", Value: topic}, rpc.Field{Name: "acceptStandardJsonOnly", Value: "true"})

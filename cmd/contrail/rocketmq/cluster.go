@@ -162,8 +162,7 @@ func (c *Cluster) Masters() (map[string]string, error) {
 // askAny asks the first name server that answers.
 func (c *Cluster) askAny(code int32) (body []byte, err error) {
 	err = errors.New("it names no server")
-	for _, addr := range strings.FieldsFunc(c.NameServers,
-		func(r rune) bool { return strings.ContainsRune(";, ", r) }) {
+	for _, addr := range admin.Addresses(c.NameServers) {
 		body, err = c.Ask(addr, code)
 		if err == nil {
 			return body, nil
