@@ -33,6 +33,7 @@ type Conn struct {
 	spare   []byte
 	ended   bool
 	writing bool
+	stopped bool        // the reader has seen the shutdown: it holds no request, and takes none
 	corked  bool        // the reader is at work and will write what it answered itself
 	held    int         // bytes of answers that wait or are being written
 	full    atomic.Bool // so much waits that the connection is not read
@@ -188,17 +189,19 @@ func (c *Conn) writeDirect(fd uintptr) bool {
 // them takes them back with -n.
 func (c *Conn) Owe(n int) { c.owed.Add(int64(n)) }
 
+// pending says that ending the connection may lose an answer. A reader that has not stopped may hold a request that
+// nothing counts yet.
 func (c *Conn) pending() bool {
-	owed := c.owed.Load() > 0 // first: an answer is written or in out before it is no longer owed
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.ended && (owed || c.corked || len(c.out) > 0 || c.writing)
+	return !c.ended && (!c.stopped || c.owed.Load() > 0 || len(c.out) > 0 || c.writing)
 }
 
-// settle keeps a connection that is not read any more until Shutdown ends it, or a write fails.
-func (c *Conn) settle() {
+// stopReading keeps a connection that is not read any more until Shutdown ends it, or a write fails.
+func (c *Conn) stopReading() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.stopped = true
 	for !c.ended {
 		c.cond.Wait()
 	}
@@ -266,11 +269,11 @@ func (c *Conn) read() {
 		begun bool
 	)
 	for c.room() {
-		if c.s.draining.Load() {
-			c.settle()
+		if err := c.expect(since); err != nil {
 			return
 		}
-		if err := c.expect(since); err != nil {
+		if c.s.draining.Load() { // after expect, which may undo the deadline that Shutdown sets to wake the reader
+			c.stopReading()
 			return
 		}
 		m, err := c.stream.Read(buf[n:])
@@ -284,7 +287,7 @@ func (c *Conn) read() {
 		n += m
 		c.s.stats.BytesIn.Add(int64(m))
 		if err != nil && c.s.draining.Load() {
-			c.settle()
+			c.stopReading()
 			return
 		}
 		if err != nil {

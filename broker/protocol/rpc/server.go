@@ -161,10 +161,10 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		_ = c.conn.SetReadDeadline(time.Now()) // it fails where there is nothing to wake
 	}
 	s.mu.Unlock()
-	s.settle(ctx, 20*time.Millisecond)
+	s.awaitAnswers(ctx)
 	if s.opts.Ending != nil {
 		s.opts.Ending()
-		s.settle(ctx, time.Millisecond) // who has its answer must not ask again here
+		s.awaitAnswers(ctx)
 	}
 	err := s.Close()
 	if errors.Is(err, net.ErrClosed) {
@@ -173,9 +173,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// settle returns when nothing is owed and all is written, or ctx ends.
-func (s *Server) settle(ctx context.Context, look time.Duration) {
-	tick := time.NewTicker(look)
+// awaitAnswers returns when all readers have stopped, nothing is owed and all is written, or ctx ends.
+func (s *Server) awaitAnswers(ctx context.Context) {
+	tick := time.NewTicker(time.Millisecond) // short: a client that has its answer should not ask again here
 	defer tick.Stop()
 	for !s.quiet() {
 		select {
