@@ -1,6 +1,7 @@
 package grpcapi
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -48,7 +49,7 @@ func (s *Server) syncLite(ctx context.Context, r *pb.SyncLiteSubscriptionRequest
 	sub := &lite.Subscription{Client: c.id, Group: group, Parent: topic, Action: lite.Action(r.GetAction()),
 		Names: r.GetLiteTopicSet()}
 	of := lite.GroupOf(&settings)
-	if st := checkLite(of, sub); st != nil {
+	if st := checkLite(of, sub, s.relayed(ctx)); st != nil {
 		return st
 	}
 	if sub.Action == lite.Add && r.GetOffsetOption() != nil {
@@ -73,15 +74,22 @@ func (s *Server) knownGroup(name string) (catalog.Group, bool) {
 	return catalog.Group{}, false
 }
 
+// checkBound refuses a topic to which a group is not bound.
+func checkBound(of lite.Group, group, topic string) *pb.Status {
+	if of.Parent == topic {
+		return nil
+	}
+	return refuse(pb.Code_ILLEGAL_TOPIC, "lite group %s is expected to bind topic %s, but actual is %s", group,
+		cmp.Or(of.Parent, "null"), topic)
+}
+
 // checkLite refuses what RocketMQ's proxy does (org.apache.rocketmq.proxy.processor.ClientProcessor).
-func checkLite(of lite.Group, sub *lite.Subscription) *pb.Status {
-	if of.Parent != sub.Parent {
-		bound := of.Parent
-		if bound == "" {
-			bound = "null"
-		}
-		return refuse(pb.Code_ILLEGAL_TOPIC, "lite group %s is expected to bind topic %s, but actual is %s", sub.Group,
-			bound, sub.Parent)
+func checkLite(of lite.Group, sub *lite.Subscription, ofNode bool) *pb.Status {
+	if st := checkBound(of, sub.Group, sub.Parent); st != nil {
+		return st
+	}
+	if ofNode && sub.Action == lite.Restore {
+		return nil
 	}
 	if sub.Action < lite.Add || sub.Action > lite.RemoveAll {
 		return refuse(pb.Code_BAD_REQUEST, "action %d: from 0 to 3 are possible", sub.Action)
@@ -232,6 +240,26 @@ func (s *Server) tellLiteOnce(ctx context.Context, c *client, r *pb.SyncLiteSubs
 	return refused
 }
 
+// restoreLite tells another node, which may have restarted, what a client subscribes to. If it fails, the node learns
+// that from the client within 30 s. Older nodes refuse the action.
+func (s *Server) restoreLite(ctx context.Context, to pb.MessagingServiceClient, c *client, settings *pb.Settings) {
+	if !isLiteClient(settings.GetClientType()) {
+		return
+	}
+	group := settings.GetSubscription().GetGroup()
+	g := s.groupSettings(nameOf(group))
+	for _, m := range s.o.Members() {
+		names := m.Service.Lite.Subscribed(nameOf(group), c.id)
+		if len(names) == 0 {
+			continue
+		}
+		_, _ = to.SyncLiteSubscription(s.asClient(ctx, c, anyGroup), &pb.SyncLiteSubscriptionRequest{
+			Action: pb.LiteSubscriptionAction(lite.Restore), Group: group, LiteTopicSet: names,
+			Topic: &pb.Resource{Name: lite.GroupOf(&g).Parent}})
+		return // all members of a node hear the same
+	}
+}
+
 // leaveLite forgets the subscriptions of a client that says that it goes.
 func (s *Server) leaveLite(c *client) {
 	c.mu.Lock()
@@ -267,7 +295,7 @@ func (s *Server) checkMode(told *pb.Settings) *pb.Status {
 	case !isLite && of.Parent != "":
 		return refuse(pb.Code_ILLEGAL_CONSUMER_GROUP, "lite group must use LITE mode: %s", name)
 	case isLite && len(sub.GetSubscriptions()) > 0:
-		return checkLite(of, &lite.Subscription{Group: name, Parent: nameOf(sub.GetSubscriptions()[0].GetTopic())})
+		return checkBound(of, name, nameOf(sub.GetSubscriptions()[0].GetTopic()))
 	}
 	return nil
 }
@@ -280,7 +308,7 @@ func receivesLite(g *catalog.Group, topic string) (lite.Group, *pb.Status) {
 	if of.Parent == "" {
 		return of, nil
 	}
-	return of, checkLite(of, &lite.Subscription{Group: g.Name, Parent: topic})
+	return of, checkBound(of, g.Name, topic)
 }
 
 // quotaCodes are the answers to quotas of lite topics.

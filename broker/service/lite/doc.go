@@ -11,7 +11,8 @@
 // time is over. So nothing is lost when a lite topic is ready too often, and no session has to be asked what it holds.
 //
 // Subscriptions are no state of the log. Clients tell all of theirs every 30 seconds, and nodes tell each other at once
-// what clients tell: every member knows them, and looks through them when it begins to lead.
+// what clients tell: every member knows them, and looks through them when it begins to lead. A node that restarts gets
+// them from the others (restore.go).
 //
 // Goroutines: one takes what the log's goroutine tells, one counts what retention took (unread.go). The rest is safe
 // for concurrent use.

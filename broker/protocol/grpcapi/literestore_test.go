@@ -1,0 +1,86 @@
+package grpcapi
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+
+	"github.com/contrailmq/contrail/broker/service/lite"
+)
+
+// A node that was away when a client subscribed serves it without waiting for the client's next sync.
+func TestARestartedNodeLearnsLiteSubscriptionsFromAnother(t *testing.T) {
+	restarted := start(t)
+	var back atomic.Bool
+	stayed := start(t, func(o *Options) {
+		o.Others = func() []string {
+			if !back.Load() {
+				return nil
+			}
+			return []string{restarted.server.Addr().String()}
+		}
+	})
+	restarted.chats()
+	stayed.chats()
+	stayed.subscribes("c1", "agents", "anna")
+	restarted.say("anna", "1")
+	restarted.say("ben", "2")
+	back.Store(true)
+	answered(t, stayed.liteClient("c1", "agents"))
+	if got := restarted.hear("c1", "agents"); !slices.Equal(got, []string{"anna:1"}) {
+		t.Errorf("c1 hears %v", got)
+	}
+}
+
+// What another node knows may be older than what clients told this one.
+func TestRestoredLiteSubscriptionsYieldToClients(t *testing.T) {
+	const (
+		add    = pb.LiteSubscriptionAction_PARTIAL_ADD
+		remove = pb.LiteSubscriptionAction_PARTIAL_REMOVE
+		setAll = pb.LiteSubscriptionAction_COMPLETE_ADD
+	)
+	for name, x := range map[string]struct {
+		model, client string
+		action        pb.LiteSubscriptionAction
+		name          string
+		want          []string
+	}{
+		"it added one":               {"Shared", "c1", add, "carl", []string{"anna", "ben", "carl"}},
+		"it left one":                {"Shared", "c1", remove, "anna", []string{"ben"}},
+		"it told all":                {"Shared", "c1", setAll, "carl", []string{"carl"}},
+		"another client shares one":  {"Shared", "c2", add, "anna", []string{"anna", "ben"}},
+		"another client took it off": {"Exclusive", "c2", add, "anna", []string{"ben"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := start(t)
+			b.chats("lite.sub.model=" + x.model)
+			if st := b.sync(x.client, "agents", x.action, x.name); st.GetCode() != pb.Code_OK {
+				t.Fatal(st)
+			}
+			c, _ := b.server.caller(incoming("c1"))
+			a, err := b.SyncLiteSubscription(b.server.asClient(context.Background(), c, anyGroup),
+				&pb.SyncLiteSubscriptionRequest{Action: pb.LiteSubscriptionAction(lite.Restore),
+					Topic: resource("chats"), Group: resource("agents"), LiteTopicSet: []string{"anna", "ben"}})
+			if err != nil || a.GetStatus().GetCode() != pb.Code_OK {
+				t.Fatal(a, err)
+			}
+			got := b.svc.Lite.Subscribed("agents", "c1")
+			slices.Sort(got)
+			if !slices.Equal(got, x.want) {
+				t.Errorf("c1 subscribes to %v", got)
+			}
+		})
+	}
+}
+
+func TestClientsCannotRestoreLiteSubscriptions(t *testing.T) {
+	b := start(t)
+	b.chats()
+	st := b.sync("c1", "agents", pb.LiteSubscriptionAction(lite.Restore), "anna")
+	if st.GetCode() != pb.Code_BAD_REQUEST {
+		t.Error(st)
+	}
+}
