@@ -44,6 +44,8 @@ type client struct {
 	gone      atomic.Bool  // it left: whoever has it at hand does not bring it back
 	beating   atomic.Bool  // its heartbeat is on the way to the other nodes
 
+	broke [paths]atomic.Int64 // µs, when a telemetry stream on each path ended last
+
 	mu       sync.Mutex
 	language string
 	version  string

@@ -69,6 +69,7 @@ func sendStatus(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], st *pb.
 type wish struct {
 	req   pop.Request
 	renew bool
+	path  path
 	lite  lite.Group // Parent is "" when it is of queues
 }
 
@@ -90,7 +91,7 @@ func (s *Server) wish(c *client, r *pb.ReceiveMessageRequest, attempt string, le
 func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration,
 	relayed bool) (*wish, *pb.Status) {
 	topic, group := names.topic, names.group
-	w := &wish{renew: r.GetAutoRenew()}
+	w := &wish{renew: r.GetAutoRenew(), path: pathOf(relayed)}
 	invisible := r.GetInvisibleDuration().AsDuration()
 	if w.renew {
 		invisible = renewFor
@@ -364,7 +365,8 @@ func (o *handout) add(e *encoder, b []byte) (rest []byte) {
 	o.to.retries = o.r.Retries(v)
 	if o.w.renew {
 		receipt := string(o.to.receipt)
-		o.s.renewals.add(o.c, o.m, o.w.req.Group, o.w.req.Topic, receipt, e.made.handle)
+		from := origin{o.w.path, o.w.req.ReceivedMicros}
+		o.s.renewals.add(o.c, o.m, from, o.w.req.Group, o.w.req.Topic, receipt, e.made.handle)
 		o.renewed = append(o.renewed, receipt)
 	}
 	e.add(v, &o.to)
@@ -407,6 +409,11 @@ func (o *handout) stream(to h2.Writer, e *encoder) (rest []byte, err error) {
 // again after their invisible time.
 func (s *Server) handOn(ctx context.Context, g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client,
 	m *Member, at string, r *pb.ReceiveMessageRequest) (bool, error) {
+	select {
+	case <-s.stop: // the leader would renew what this node may not pass on any more
+		return true, sendStatus(g, nodeStops)
+	default:
+	}
 	p, err := s.peers.to(at, 0)
 	if err != nil {
 		return false, nil

@@ -15,6 +15,10 @@ import (
 // ten seconds before its end, for three hours at most, as long as the client's telemetry stream is there. The client
 // keeps the first receipt; what it settles is settled by the newest handle. When the stream ends, or the node that
 // leads changes, the lease runs out and the message comes again.
+//
+// In a cluster a client has several streams, and one that ends is enough: its connection, or the node that relayed
+// it, may have lost the answer to a receive. Nobody would acknowledge those messages, and they would block an ordered
+// queue for the three hours.
 const (
 	renewFor    = time.Minute
 	renewAhead  = 10 * time.Second
@@ -23,10 +27,33 @@ const (
 	renewalsMax = 1_000_000
 )
 
+// path is how a client's calls reach this node.
+type path uint8
+
+const (
+	ownConnection path = iota
+	otherNode
+	paths
+)
+
+func pathOf(relayed bool) path {
+	if relayed {
+		return otherNode
+	}
+	return ownConnection
+}
+
+// origin is the receive that got a message.
+type origin struct {
+	path   path
+	micros int64 // when it came
+}
+
 // renewal is one message that is renewed.
 type renewal struct {
 	c       *client
 	m       *Member
+	origin  origin
 	receipt string
 	group   string
 	topic   string
@@ -49,14 +76,14 @@ type renewals struct {
 
 func (l *renewals) init() { l.by, l.of = map[string]*renewal{}, map[*client]map[*renewal]bool{} }
 
-func (l *renewals) add(c *client, m *Member, group, topic, receipt string, h pop.Handle) {
+func (l *renewals) add(c *client, m *Member, o origin, group, topic, receipt string, h pop.Handle) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.by) >= renewalsMax || c.gone.Load() {
 		return // it has its minute
 	}
-	r := &renewal{c: c, m: m, receipt: receipt, group: group, topic: topic, handle: h, until: time.Now().Add(renewMost),
-		next: dueOf(&h)}
+	r := &renewal{c: c, m: m, origin: o, receipt: receipt, group: group, topic: topic, handle: h,
+		until: time.Now().Add(renewMost), next: dueOf(&h)}
 	l.by[receipt] = r
 	if l.of[c] == nil {
 		l.of[c] = map[*renewal]bool{}
@@ -68,6 +95,9 @@ func (l *renewals) add(c *client, m *Member, group, topic, receipt string, h pop
 func dueOf(h *pop.Handle) time.Time {
 	return time.UnixMilli(h.PopMillis + h.InvisibleMillis).Add(-renewAhead)
 }
+
+// mayBeLost says that a stream on the message's path ended after its receive began.
+func (r *renewal) mayBeLost() bool { return r.c.broke[r.origin.path].Load() >= r.origin.micros }
 
 // any says whether any message is renewed here.
 func (l *renewals) any() bool {
@@ -180,7 +210,7 @@ func (l *renewals) due(now time.Time) (list []*renewal) {
 	defer l.mu.Unlock()
 	for len(l.order) > 0 && !l.order[0].next.After(now) {
 		r := heap.Pop(&l.order).(*renewal)
-		if now.After(r.until) || !r.m.Service.Leads() {
+		if now.After(r.until) || !r.m.Service.Leads() || r.mayBeLost() {
 			l.removeLocked(r)
 			continue
 		}

@@ -158,14 +158,24 @@ func (b *broker) send(m ...*pb.Message) *pb.SendMessageResponse {
 // consumer tells its settings, and gives its telemetry stream.
 func (b *broker) consumer(id, group string) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
+	return b.consumerOn(as(id), group)
+}
+
+func (b *broker) consumerOn(ctx context.Context, group string) pb.MessagingService_TelemetryClient {
+	b.t.Helper()
 	kind := pb.ClientType_SIMPLE_CONSUMER
-	return b.tell(id, &pb.Settings{ClientType: &kind, RequestTimeout: durationpb.New(time.Second),
+	return b.tellOn(ctx, &pb.Settings{ClientType: &kind, RequestTimeout: durationpb.New(time.Second),
 		PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource(group)}}})
 }
 
 func (b *broker) tell(id string, settings *pb.Settings) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
-	stream, err := b.Telemetry(as(id))
+	return b.tellOn(as(id), settings)
+}
+
+func (b *broker) tellOn(ctx context.Context, settings *pb.Settings) pb.MessagingService_TelemetryClient {
+	b.t.Helper()
+	stream, err := b.Telemetry(ctx)
 	if err == nil {
 		err = stream.Send(&pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: settings}})
 	}
@@ -190,6 +200,12 @@ func answered(t *testing.T, stream pb.MessagingService_TelemetryClient) *pb.Sett
 func (b *broker) receive(id, group, topic string, change func(*pb.ReceiveMessageRequest)) (messages []*pb.Message,
 	st *pb.Status) {
 	b.t.Helper()
+	return b.receiveOn(as(id), group, topic, change)
+}
+
+func (b *broker) receiveOn(ctx context.Context, group, topic string,
+	change func(*pb.ReceiveMessageRequest)) (messages []*pb.Message, st *pb.Status) {
+	b.t.Helper()
 	r := &pb.ReceiveMessageRequest{
 		Group:        resource(group),
 		MessageQueue: &pb.MessageQueue{Topic: resource(topic), Broker: &pb.Broker{Name: "broker-a"}}, BatchSize: 32,
@@ -199,7 +215,7 @@ func (b *broker) receive(id, group, topic string, change func(*pb.ReceiveMessage
 	if change != nil {
 		change(r)
 	}
-	ctx, cancel := context.WithTimeout(as(id), 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	stream, err := b.ReceiveMessage(ctx, r)
 	if err != nil {

@@ -194,6 +194,7 @@ func (t *stream) put(m *pb.TelemetryCommand) bool {
 // end is the end of the stream: nobody who waits for an answer waits longer.
 func (t *stream) end() {
 	t.once.Do(func() { close(t.done) })
+	t.c.broke[pathOf(!t.direct)].Store(time.Now().UnixMicro())
 	t.c.mu.Lock()
 	i := slices.Index(t.c.streams, t)
 	last := i >= 0 && len(t.c.streams) == 1
