@@ -81,18 +81,13 @@ func (t *stream) mirrorOnce(ctx context.Context, at string, out chan *pb.Telemet
 	}
 	go func() {
 		defer cancel()
-		restored := false
 		for {
 			m, err := up.Recv()
 			if err != nil {
 				return
 			}
-			switch {
-			case m.GetSettings() == nil:
+			if m.GetSettings() == nil {
 				t.put(m)
-			case !restored: // the node has answered, so it knows the consumer group
-				restored = true
-				t.c.s.restoreLite(ctx, p, t.c, m.GetSettings())
 			}
 		}
 	}()

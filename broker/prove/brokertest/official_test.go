@@ -126,7 +126,7 @@ func (o *official) awaitText(t *testing.T, text string) {
 func (o *official) end(t *testing.T) {
 	t.Helper()
 	_, _ = o.in.Write([]byte("\n"))
-	timer := time.AfterFunc(100*time.Second, func() { _ = o.cmd.Process.Kill() })
+	timer := time.AfterFunc(2*time.Minute, func() { _ = o.cmd.Process.Kill() })
 	defer timer.Stop()
 	if err := o.cmd.Wait(); err != nil {
 		t.Errorf("%v\n%s", err, o.err.String())

@@ -20,9 +20,6 @@ const (
 	Remove                  // not these any more
 	SetAll                  // these and no others
 	RemoveAll               // none any more: the client goes
-
-	// Restore is not RocketMQ's. Another node tells what it knows of the client (restore.go).
-	Restore Action = 100
 )
 
 // Begin says where a group is to begin with a lite topic; the zero value: where it was.
@@ -77,7 +74,7 @@ func (s *Service) Subscribe(g Group, sub *Subscription) (out []Excluded, err *co
 			s.Free(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID})
 		}
 	}
-	if sub.Action == Add || sub.Action == SetAll || sub.Action == Restore {
+	if sub.Action == Add || sub.Action == SetAll {
 		client := sub.Client
 		if g.Wildcard {
 			client = shared
@@ -129,7 +126,6 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 		for _, n := range sub.Names {
 			_, had := c.topics[n]
 			s.removeLocked(c, n)
-			c.noteLeft(g, n)
 			if had && g.ResetOnUnsubscribe {
 				resets = s.reset(resets, sub, n, Begin{Kind: BeginFirst})
 			}
@@ -138,8 +134,6 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 		return nil, nil, s.setAllLocked(c, g, sub)
 	case Add:
 		return s.addAllLocked(c, g, sub)
-	case Restore:
-		return nil, nil, s.restoreLocked(c, g, sub)
 	}
 	return nil, resets, nil
 }
@@ -152,7 +146,6 @@ func (s *Service) setAllLocked(c *session, g Group, sub *Subscription) *core.Err
 	if more := len(wanted) - len(c.topics); more > 0 && s.count+more > SubscriptionsMax {
 		return tooMany()
 	}
-	c.whole, c.left = true, nil
 	for n := range c.topics {
 		if _, ok := wanted[n]; !ok {
 			s.removeLocked(c, n)

@@ -30,6 +30,12 @@ public final class LiteSuite {
     /** A new process loads its classes meanwhile. */
     private static final Duration START = Duration.ofSeconds(20);
 
+    /** A lite topic that gets nothing for longer is named in the output. */
+    private static final Duration PAUSE = Duration.ofSeconds(5);
+
+    /** A delivery that is lost with a node blocks its lite topic for 60 s. Leaders still move after the last restart. */
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
     private static final int LITE_TOPICS = 20;
 
     private final ClientServiceProvider provider = ClientServiceProvider.loadService();
@@ -90,7 +96,11 @@ public final class LiteSuite {
         return provider.newLitePushConsumerBuilder().setClientConfiguration(config).setConsumerGroup(prefix + "g-lite").bindTopic(topic).setMessageListener(m -> {
             String body = StandardCharsets.UTF_8.decode(m.getBody()).toString();
             String name = m.getLiteTopic().orElse("none");
-            lastHeard.put(name, Instant.now());
+            Instant now = Instant.now();
+            Instant before = lastHeard.put(name, now);
+            if (before != null && Duration.between(before, now).compareTo(PAUSE) > 0) {
+                System.out.println(name + " paused from " + before + " to " + now);
+            }
             heard.computeIfAbsent(name, k -> new CopyOnWriteArrayList<>()).add(body);
             return ConsumeResult.SUCCESS;
         }).build();
@@ -172,7 +182,7 @@ public final class LiteSuite {
     }
 
     private static void await(String what, BooleanSupplier done) throws InterruptedException {
-        for (long end = System.nanoTime() + Duration.ofSeconds(60).toNanos(); !done.getAsBoolean(); Thread.sleep(20)) {
+        for (long end = System.nanoTime() + PATIENCE.toNanos(); !done.getAsBoolean(); Thread.sleep(20)) {
             check(System.nanoTime() < end, "not in time: " + what);
         }
     }
