@@ -43,6 +43,7 @@ type client struct {
 	telemetry atomic.Int32 // streams
 	gone      atomic.Bool  // it left: whoever has it at hand does not bring it back
 	beating   atomic.Bool  // its heartbeat is on the way to the other nodes
+	liteAsked atomic.Bool  // the other nodes were asked for its lite topics
 
 	broke [paths]atomic.Int64 // µs, when a telemetry stream on each path ended last
 

@@ -42,6 +42,9 @@ func (s *Server) syncLite(ctx context.Context, r *pb.SyncLiteSubscriptionRequest
 	if st != nil {
 		return st
 	}
+	if r.GetAction() == listLite && s.relayed(ctx) {
+		return s.listedLite(c, group)
+	}
 	settings, known := s.knownGroup(group)
 	if !known {
 		return refuse(pb.Code_ILLEGAL_CONSUMER_GROUP, "group not found: %s", group)
@@ -49,7 +52,7 @@ func (s *Server) syncLite(ctx context.Context, r *pb.SyncLiteSubscriptionRequest
 	sub := &lite.Subscription{Client: c.id, Group: group, Parent: topic, Action: lite.Action(r.GetAction()),
 		Names: r.GetLiteTopicSet()}
 	of := lite.GroupOf(&settings)
-	if st := checkLite(of, sub, s.relayed(ctx)); st != nil {
+	if st := checkLite(of, sub); st != nil {
 		return st
 	}
 	if sub.Action == lite.Add && r.GetOffsetOption() != nil {
@@ -84,12 +87,9 @@ func checkBound(of lite.Group, group, topic string) *pb.Status {
 }
 
 // checkLite refuses what RocketMQ's proxy does (org.apache.rocketmq.proxy.processor.ClientProcessor).
-func checkLite(of lite.Group, sub *lite.Subscription, ofNode bool) *pb.Status {
+func checkLite(of lite.Group, sub *lite.Subscription) *pb.Status {
 	if st := checkBound(of, sub.Group, sub.Parent); st != nil {
 		return st
-	}
-	if ofNode && sub.Action == lite.Restore {
-		return nil
 	}
 	if sub.Action < lite.Add || sub.Action > lite.RemoveAll {
 		return refuse(pb.Code_BAD_REQUEST, "action %d: from 0 to 3 are possible", sub.Action)
@@ -238,26 +238,6 @@ func (s *Server) tellLiteOnce(ctx context.Context, c *client, r *pb.SyncLiteSubs
 	}
 	asked.Wait()
 	return refused
-}
-
-// restoreLite tells another node, which may have restarted, what a client subscribes to. If it fails, the node learns
-// that from the client within 30 s. Older nodes refuse the action.
-func (s *Server) restoreLite(ctx context.Context, to pb.MessagingServiceClient, c *client, settings *pb.Settings) {
-	if !isLiteClient(settings.GetClientType()) {
-		return
-	}
-	group := settings.GetSubscription().GetGroup()
-	g := s.groupSettings(nameOf(group))
-	for _, m := range s.o.Members() {
-		names := m.Service.Lite.Subscribed(nameOf(group), c.id)
-		if len(names) == 0 {
-			continue
-		}
-		_, _ = to.SyncLiteSubscription(s.asClient(ctx, c, anyGroup), &pb.SyncLiteSubscriptionRequest{
-			Action: pb.LiteSubscriptionAction(lite.Restore), Group: group, LiteTopicSet: names,
-			Topic: &pb.Resource{Name: lite.GroupOf(&g).Parent}})
-		return // all members of a node hear the same
-	}
 }
 
 // leaveLite forgets the subscriptions of a client that says that it goes.

@@ -1,9 +1,7 @@
 package grpcapi
 
 import (
-	"context"
 	"slices"
-	"sync/atomic"
 	"testing"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -13,23 +11,16 @@ import (
 
 // A node that was away when a client subscribed serves it without waiting for the client's next sync.
 func TestARestartedNodeLearnsLiteSubscriptionsFromAnother(t *testing.T) {
-	restarted := start(t)
-	var back atomic.Bool
-	stayed := start(t, func(o *Options) {
-		o.Others = func() []string {
-			if !back.Load() {
-				return nil
-			}
-			return []string{restarted.server.Addr().String()}
-		}
+	stayed := start(t)
+	stayed.chats()
+	stayed.subscribes("c1", "agents", "anna", "carl")
+	stayed.subscribes("c2", "agents", "ben")
+	restarted := start(t, func(o *Options) {
+		o.Others = func() []string { return []string{stayed.server.Addr().String()} }
 	})
 	restarted.chats()
-	stayed.chats()
-	stayed.subscribes("c1", "agents", "anna")
 	restarted.say("anna", "1")
 	restarted.say("ben", "2")
-	back.Store(true)
-	answered(t, stayed.liteClient("c1", "agents"))
 	if got := restarted.hear("c1", "agents"); !slices.Equal(got, []string{"anna:1"}) {
 		t.Errorf("c1 hears %v", got)
 	}
@@ -60,13 +51,8 @@ func TestRestoredLiteSubscriptionsYieldToClients(t *testing.T) {
 			if st := b.sync(x.client, "agents", x.action, x.name); st.GetCode() != pb.Code_OK {
 				t.Fatal(st)
 			}
-			c, _ := b.server.caller(incoming("c1"))
-			a, err := b.SyncLiteSubscription(b.server.asClient(context.Background(), c, anyGroup),
-				&pb.SyncLiteSubscriptionRequest{Action: pb.LiteSubscriptionAction(lite.Restore),
-					Topic: resource("chats"), Group: resource("agents"), LiteTopicSet: []string{"anna", "ben"}})
-			if err != nil || a.GetStatus().GetCode() != pb.Code_OK {
-				t.Fatal(a, err)
-			}
+			g := b.server.groupSettings("agents")
+			b.svc.Lite.Restore(lite.GroupOf(&g), "agents", "c1", []string{"anna", "ben"})
 			got := b.svc.Lite.Subscribed("agents", "c1")
 			slices.Sort(got)
 			if !slices.Equal(got, x.want) {
@@ -76,10 +62,10 @@ func TestRestoredLiteSubscriptionsYieldToClients(t *testing.T) {
 	}
 }
 
-func TestClientsCannotRestoreLiteSubscriptions(t *testing.T) {
+func TestClientsCannotListLiteSubscriptions(t *testing.T) {
 	b := start(t)
 	b.chats()
-	st := b.sync("c1", "agents", pb.LiteSubscriptionAction(lite.Restore), "anna")
+	st := b.sync("c1", "agents", listLite)
 	if st.GetCode() != pb.Code_BAD_REQUEST {
 		t.Error(st)
 	}

@@ -114,6 +114,9 @@ func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, atte
 	if st != nil {
 		return nil, st
 	}
+	if w.lite.Parent != "" {
+		s.restoreLite(c, w.lite, group)
+	}
 	now := time.Now()
 	w.req = pop.Request{
 		Group: group, Topic: topic, QueueID: -1, MaxMessages: min(max(r.GetBatchSize(), 1), s.o.Consuming.ReceiveMax),

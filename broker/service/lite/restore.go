@@ -3,13 +3,8 @@ package lite
 import (
 	"maps"
 	"slices"
-
-	"github.com/contrailmq/contrail/broker/service/core"
+	"time"
 )
-
-// A node that restarts leads again within seconds, long before clients repeat their subscriptions. So other nodes tell
-// it what they know. Their knowledge may be partial, and older than what the client tells this node meanwhile. A
-// restore therefore only adds, moves no offset, and yields to all that came from clients.
 
 // Subscribed gives the lite topics to which a client subscribes by name.
 func (s *Service) Subscribed(group, client string) []string {
@@ -35,21 +30,30 @@ func (c *session) noteLeft(g Group, liteTopic string) {
 	}
 }
 
-func (s *Service) restoreLocked(c *session, g Group, sub *Subscription) *core.Error {
-	if c.whole {
-		return nil
+// Restore takes what another node knows of a client's subscriptions. That may be partial, and older than what clients
+// told this node. So it only adds, moves no offset, and yields to all that came from clients.
+func (s *Service) Restore(g Group, group, client string, names []string) {
+	if len(names) == 0 {
+		return
 	}
-	ofGroup := func(o *session) bool { return o.key.group == sub.Group }
-	for _, n := range sub.Names {
+	s.mu.Lock()
+	if c := s.sessionLocked(g, group, client); c != nil && !c.whole {
+		c.seen = time.Now().UnixMilli()
+		c.restoreLocked(g, names)
+	}
+	s.mu.Unlock()
+	s.needs.Tell(group, g.Parent, client)
+}
+
+func (c *session) restoreLocked(g Group, names []string) {
+	s := c.s
+	ofGroup := func(o *session) bool { return o.key.group == c.key.group }
+	for _, n := range names {
 		_, left := c.left[n]
-		if left || g.Exclusive && slices.ContainsFunc(s.topics[sub.Parent][n], ofGroup) {
-			continue
+		taken := g.Exclusive && slices.ContainsFunc(s.topics[c.parent][n], ofGroup)
+		if !left && !taken && s.count < SubscriptionsMax {
+			s.addLocked(c, n)
+			c.readyIfBehind(n)
 		}
-		if s.count >= SubscriptionsMax {
-			return tooMany()
-		}
-		s.addLocked(c, n)
-		c.readyIfBehind(n)
 	}
-	return nil
 }

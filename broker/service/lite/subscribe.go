@@ -126,6 +126,7 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 		for _, n := range sub.Names {
 			_, had := c.topics[n]
 			s.removeLocked(c, n)
+			c.noteLeft(g, n)
 			if had && g.ResetOnUnsubscribe {
 				resets = s.reset(resets, sub, n, Begin{Kind: BeginFirst})
 			}
@@ -146,6 +147,7 @@ func (s *Service) setAllLocked(c *session, g Group, sub *Subscription) *core.Err
 	if more := len(wanted) - len(c.topics); more > 0 && s.count+more > SubscriptionsMax {
 		return tooMany()
 	}
+	c.whole, c.left = true, nil
 	for n := range c.topics {
 		if _, ok := wanted[n]; !ok {
 			s.removeLocked(c, n)
