@@ -112,12 +112,12 @@ func (s *grpcRun) run(out io.Writer, names []string) error {
 				sender, text = "contrail", fmt.Sprintf("%s of %s / %s of contrail", pair[0], name, pair[1])
 			}
 			v := ratios(received.Windows[name], sent.Windows[sender], cpu)
-			fmt.Fprintf(out, "  %s: %s%s\n", text, spread(v), certainty(v))
+			fmt.Fprintf(out, "  %s: %s%s\n", text, spread(v), certainty("CPU", v))
 		}
 		// This ratio does not rise when Contrail's sends get cheaper.
 		if v := ratios(received.Windows["contrail"], sent.Windows["floor"], cpu); len(v) > 0 {
 			fmt.Fprintf(out, "  %s of contrail / %s of floor: %s%s\n", pair[0], pair[1], spread(v),
-				certainty(v))
+				certainty("CPU", v))
 		}
 	}
 	return nil

@@ -43,11 +43,11 @@ func spread(v []float64) string {
 	return fmt.Sprintf("%.2f [%.2f..%.2f]", median(v), slices.Min(v), slices.Max(v))
 }
 
-// certainty says how well the median of CPU ratios is known, to stand at the end of their line; "": they are too few.
-func certainty(v []float64) string {
+// certainty says how well the median of some ratios is known, to stand at the end of their line; "": they are too few.
+func certainty(of string, v []float64) string {
 	low, high, ok := medianBetween(v)
 	if !ok {
 		return ""
 	}
-	return fmt.Sprintf("   (median of CPU, 95%%: %.2f to %.2f)", low, high)
+	return fmt.Sprintf("   (median of %s, 95%%: %.2f to %.2f)", of, low, high)
 }

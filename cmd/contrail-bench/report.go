@@ -76,5 +76,5 @@ func (r *row) compare(out io.Writer, one, other string) {
 		}
 	}
 	fmt.Fprintf(out, "  %s / %s: %s%s\n", one, other, strings.Join(parts, "   "),
-		certainty(ratios(r.Windows[one], r.Windows[other], cpu)))
+		certainty("CPU", ratios(r.Windows[one], r.Windows[other], cpu)))
 }

@@ -39,6 +39,7 @@ func trailCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return s.run(cmd.OutOrStdout()) },
 	}
 	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure")
+	c.Flags().StringVar(&s.before, "before", "", "another version of it to compare with, with a trail")
 	c.Flags().IntVar(&s.pairs, "pairs", 5, "windows without and with the trail, in turn")
 	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "unmeasured stretch before each window")
 	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "measured stretch")
@@ -66,6 +67,10 @@ func (s *trailRun) run(out io.Writer) error {
 	r := &row{Scenario: "10", Text: fmt.Sprintf("%d members, produced and consumed once, fdatasync, 1 KB", s.members)}
 	engines := map[string]string{withTrail: "embedded", "without": "off"}
 	r.order = []string{withTrail, "without"}
+	if s.before != "" {
+		r.Text += "; before: another version, with a trail"
+		engines["before"], r.order = "embedded", append(r.order, "before")
+	}
 	if s.busy > 0 {
 		r.Text += fmt.Sprintf("; busy: without, beside a process that takes %g of a core", s.busy)
 		engines["busy"], r.order = "off", append(r.order, "busy")
@@ -82,7 +87,11 @@ func (s *trailRun) run(out io.Writer) error {
 	var targets []*target
 	var e *engine
 	for _, name := range r.order {
-		t, err := s.target(filepath.Join(dir, strings.ReplaceAll(name, " ", "-")), engines[name])
+		program := s.contrail
+		if name == "before" {
+			program = s.before
+		}
+		t, err := s.target(program, filepath.Join(dir, strings.ReplaceAll(name, " ", "-")), engines[name])
 		if err != nil {
 			return err
 		}
@@ -117,7 +126,7 @@ func (s *trailRun) run(out io.Writer) error {
 	}
 	fmt.Fprintf(out, "\n%10s %28s %28s\n", "messages/s", "engine's CPU a message, us", "p99 with / without a trail")
 	for _, c := range costs {
-		fmt.Fprintf(out, "%10d %28.1f %28s\n", c.rate, c.engine, spread(c.p99))
+		fmt.Fprintf(out, "%10d %28.1f %28s%s\n", c.rate, c.engine, spread(c.p99), certainty("p99", c.p99))
 	}
 	return nil
 }
@@ -139,8 +148,9 @@ func (s *trailRun) at(out io.Writer, rate int, targets []*target, r *row, e *eng
 		return trailCost{}, err
 	}
 	one.print(out)
-	fmt.Fprintf(out, "  p99 of each window, ms: with a trail %.1f, without %.1f\n", pick(one.Windows[withTrail], p99),
-		pick(one.Windows["without"], p99))
+	for _, name := range r.order {
+		fmt.Fprintf(out, "  p99 of each window, ms, %s: %.1f\n", name, pick(one.Windows[name], p99))
+	}
 	for _, name := range r.order[2:] {
 		beside := one
 		beside.Text, beside.order = "the same windows: "+name+" / without", []string{name, "without"}
@@ -202,14 +212,14 @@ func (s *trailRun) measure(rate int, targets []*target, r *row) error {
 }
 
 // target is a broker group with dir to itself; its first node, or the only one, has the data folder node1.
-func (s *trailRun) target(dir, trail string) (*target, error) {
+func (s *trailRun) target(program, dir, trail string) (*target, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
 	}
 	if s.members == 1 {
-		return startContrail(s.contrail, dir, "node1", synced, trail)
+		return startContrail(program, dir, "node1", synced, trail)
 	}
-	return clusterTarget(s.contrail, dir, synced, trail)
+	return clusterTarget(program, dir, synced, trail)
 }
 
 // engine answers queries for one number.
