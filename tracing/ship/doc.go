@@ -30,6 +30,6 @@
 // any. Await's callers wait on a channel.
 //
 // Files: shipper.go (Run, Status), gather.go (reading), times.go (entry times), write.go (writing, back-off),
-// flush.go (readers),
-// checkpoint.go (both files), leadership.go (shipping the log of a group of several members). DESIGN.md says why.
+// flush.go (readers), yield.go (room for sends), checkpoint.go (both files), leadership.go (shipping the log of a group
+// of several members). DESIGN.md says why.
 package ship

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -328,6 +327,7 @@ func (s *Shipper) gather(now time.Time) (drained, more bool, err error) {
 	if s.o.Journal != nil {
 		s.o.Journal.Flush()
 	}
+	s.beginStint()
 	for !s.full() {
 		notesDrained, err := s.readJournal()
 		if err != nil {
@@ -342,6 +342,7 @@ func (s *Shipper) gather(now time.Time) (drained, more bool, err error) {
 		if notesDrained && (logDrained || waits) {
 			return logDrained, false, nil
 		}
+		s.yield()
 	}
 	return false, true, nil
 }
@@ -457,7 +458,7 @@ func (s *Shipper) readLog(now time.Time) (waits bool, err error) {
 		case s.repeating != nil && r.Index >= s.repeating.LogNext:
 			return errEnd
 		}
-		runtime.Gosched() // what a client waits for comes first
+		s.yield()
 		return s.record(&r, now)
 	})
 	s.started()

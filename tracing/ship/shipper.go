@@ -99,6 +99,7 @@ type Shipper struct {
 	tries      int              // writes of it
 	took       [2]time.Duration // the last writes that succeeded
 	wrote      time.Time        // when the last one ended
+	stint      stint
 	holes      []trail.Shipped
 	reader     *journal.Reader
 	times      timesQueue
