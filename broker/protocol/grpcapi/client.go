@@ -45,7 +45,7 @@ type client struct {
 	beating   atomic.Bool  // its heartbeat is on the way to the other nodes
 	liteAsked atomic.Bool  // the other nodes were asked for its lite topics
 
-	broke [paths]atomic.Int64 // µs, when a telemetry stream on each path ended last
+	mirrorEnded atomic.Int64 // µs, when another node's mirror of its stream ended last
 
 	mu       sync.Mutex
 	language string

@@ -70,6 +70,9 @@ func (d *direct) receive(r *h2.Request) bool {
 	if st != nil {
 		return false
 	}
+	if w.renew {
+		w.from = c.originOf(d.conn, false)
+	}
 	k := &receiveCall{s: d.s, conn: d.conn, stream: r.Stream, began: d.began, raw: bytes.Clone(r.Message), c: c.client,
 		m: m, w: w, h: c.take(m)}
 	if !d.s.receiving.add(k) {

@@ -19,6 +19,6 @@
 // Files: server.go (listening, both TLS and plaintext on one port: sniff.go), client.go, settings.go, status.go
 // (codes), check.go (limits), convert.go (what is sent), encode.go (what is received), direct.go, directsend.go,
 // directack.go and readsend.go (calls without a goroutine), ask.go (what operators ask of clients), shown.go (settings
-// for the console), authorization.go, receipt.go, renew.go, forward.go, peers.go, mirror.go, metrics.go, priority.go
-// (messages with a priority), and one file for each call.
+// for the console), authorization.go, receipt.go, renew.go, origin.go, forward.go, peers.go, mirror.go, metrics.go,
+// priority.go (messages with a priority), literestore.go, and one file for each call.
 package grpcapi

@@ -33,6 +33,9 @@ func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 		s.refused(c, nil, asked("ReceiveMessage", nameOf(r.GetMessageQueue().GetTopic()), nameOf(r.GetGroup())), st)
 		return sendStatus(g, st)
 	}
+	if w.renew {
+		w.from = c.originOf(h2.ConnOf(ctx), s.relayed(ctx))
+	}
 	until := time.Now().Add(leaderPatience)
 	for {
 		m, st := readFrom(s.o.Members(), w.req.Topic, r.GetMessageQueue().GetBroker().GetName())
@@ -69,7 +72,7 @@ func sendStatus(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], st *pb.
 type wish struct {
 	req   pop.Request
 	renew bool
-	path  path
+	from  origin     // with renew
 	lite  lite.Group // Parent is "" when it is of queues
 }
 
@@ -91,7 +94,7 @@ func (s *Server) wish(c *client, r *pb.ReceiveMessageRequest, attempt string, le
 func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration,
 	relayed bool) (*wish, *pb.Status) {
 	topic, group := names.topic, names.group
-	w := &wish{renew: r.GetAutoRenew(), path: pathOf(relayed)}
+	w := &wish{renew: r.GetAutoRenew()}
 	invisible := r.GetInvisibleDuration().AsDuration()
 	if w.renew {
 		invisible = renewFor
@@ -368,8 +371,7 @@ func (o *handout) add(e *encoder, b []byte) (rest []byte) {
 	o.to.retries = o.r.Retries(v)
 	if o.w.renew {
 		receipt := string(o.to.receipt)
-		from := origin{o.w.path, o.w.req.ReceivedMicros}
-		o.s.renewals.add(o.c, o.m, from, o.w.req.Group, o.w.req.Topic, receipt, e.made.handle)
+		o.s.renewals.add(o.c, o.m, o.w.from, o.w.req.Group, o.w.req.Topic, receipt, e.made.handle)
 		o.renewed = append(o.renewed, receipt)
 	}
 	e.add(v, &o.to)
@@ -412,11 +414,6 @@ func (o *handout) stream(to h2.Writer, e *encoder) (rest []byte, err error) {
 // again after their invisible time.
 func (s *Server) handOn(ctx context.Context, g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client,
 	m *Member, at string, r *pb.ReceiveMessageRequest) (bool, error) {
-	select {
-	case <-s.stop: // the leader would renew what this node may not pass on any more
-		return true, sendStatus(g, nodeStops)
-	default:
-	}
 	p, err := s.peers.to(at, 0)
 	if err != nil {
 		return false, nil

@@ -12,13 +12,9 @@ import (
 )
 
 // Push consumers have their messages' time renewed while they work on them (auto_renew): a lease of a minute is renewed
-// ten seconds before its end, for three hours at most, as long as the client's telemetry stream is there. The client
-// keeps the first receipt; what it settles is settled by the newest handle. When the stream ends, or the node that
-// leads changes, the lease runs out and the message comes again.
-//
-// In a cluster a client has several streams, and one that ends is enough: its connection, or the node that relayed
-// it, may have lost the answer to a receive. Nobody would acknowledge those messages, and they would block an ordered
-// queue for the three hours.
+// ten seconds before its end, for three hours at most. The client keeps the first receipt; what it settles is settled
+// by the newest handle. The lease runs out, and the message comes again, when the client's last telemetry stream ends,
+// the leader changes, or the answer may be lost (origin.go).
 const (
 	renewFor    = time.Minute
 	renewAhead  = 10 * time.Second
@@ -26,28 +22,6 @@ const (
 	renewEvery  = time.Second
 	renewalsMax = 1_000_000
 )
-
-// path is how a client's calls reach this node.
-type path uint8
-
-const (
-	ownConnection path = iota
-	otherNode
-	paths
-)
-
-func pathOf(relayed bool) path {
-	if relayed {
-		return otherNode
-	}
-	return ownConnection
-}
-
-// origin is the receive that got a message.
-type origin struct {
-	path   path
-	micros int64 // when it came
-}
 
 // renewal is one message that is renewed.
 type renewal struct {
@@ -95,9 +69,6 @@ func (l *renewals) add(c *client, m *Member, o origin, group, topic, receipt str
 func dueOf(h *pop.Handle) time.Time {
 	return time.UnixMilli(h.PopMillis + h.InvisibleMillis).Add(-renewAhead)
 }
-
-// mayBeLost says that a stream on the message's path ended after its receive began.
-func (r *renewal) mayBeLost() bool { return r.c.broke[r.origin.path].Load() >= r.origin.micros }
 
 // any says whether any message is renewed here.
 func (l *renewals) any() bool {
@@ -210,7 +181,7 @@ func (l *renewals) due(now time.Time) (list []*renewal) {
 	defer l.mu.Unlock()
 	for len(l.order) > 0 && !l.order[0].next.After(now) {
 		r := heap.Pop(&l.order).(*renewal)
-		if now.After(r.until) || !r.m.Service.Leads() || r.mayBeLost() {
+		if now.After(r.until) || !r.m.Service.Leads() || r.origin.mayBeLost(r.c) {
 			l.removeLocked(r)
 			continue
 		}

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
-
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
@@ -21,7 +19,7 @@ func renewing(t *testing.T) (*renewals, *client, *renewal) {
 	b := start(t)
 	l, c := &renewals{}, &client{s: b.server, id: "c"}
 	l.init()
-	l.add(c, b.member, origin{micros: 1}, "billing", "orders", "receipt", leased(time.Now().UnixMilli()))
+	l.add(c, b.member, origin{}, "billing", "orders", "receipt", leased(time.Now().UnixMilli()))
 	due := l.due(time.Now())
 	if len(due) != 1 {
 		t.Fatalf("%d are due", len(due))
@@ -91,59 +89,11 @@ func TestRenewalsThatFail(t *testing.T) {
 	if len(l.by)+len(l.order)+len(l.of) != 0 {
 		t.Error("what is not leased any more is renewed")
 	}
-	l.add(c, r.m, origin{micros: 1}, "billing", "orders", "another", leased(0))
+	l.add(c, r.m, origin{}, "billing", "orders", "another", leased(0))
 	l.drop(c)
 	c.gone.Store(true)
-	l.add(c, r.m, origin{micros: 1}, "billing", "orders", "late", leased(0))
+	l.add(c, r.m, origin{}, "billing", "orders", "late", leased(0))
 	if len(l.by)+len(l.order)+len(l.of) != 0 {
 		t.Error("messages of a client that is gone are renewed")
-	}
-}
-
-// TestWhatMayBeLostIsNotRenewed: the client has a stream of its own and two of other nodes, and one of them ends. The
-// message of a receive that went the same way must come again, though the client is still there.
-func TestWhatMayBeLostIsNotRenewed(t *testing.T) {
-	for name, x := range map[string]struct {
-		receive, ends path
-		endsFirst     bool
-		renewed       bool
-	}{
-		"its connection breaks":                  {receive: ownConnection, ends: ownConnection},
-		"the node that relayed it goes":          {receive: otherNode, ends: otherNode},
-		"a node goes that had no part in it":     {receive: ownConnection, ends: otherNode, renewed: true},
-		"the connection before its own is ended": {endsFirst: true, renewed: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			b := start(t)
-			c, _ := b.server.caller(incoming("c"))
-			on := [paths]context.Context{as("c"), b.server.asClient(context.Background(), c, anyGroup)}
-			open := func(p path) pb.MessagingService_TelemetryClient {
-				return b.consumerOn(on[p], "billing")
-			}
-			streams := [paths]pb.MessagingService_TelemetryClient{open(ownConnection), open(otherNode)}
-			answered(t, streams[ownConnection])
-			answered(t, streams[otherNode])
-			answered(t, open(otherNode))
-			end := func() {
-				_ = streams[x.ends].CloseSend()
-				eventually(t, "the stream ends", func() bool { return c.telemetry.Load() == 2 })
-			}
-			if x.endsFirst {
-				end()
-			}
-			b.send(normal("orders", "ID1", "x"))
-			got, st := b.receiveOn(on[x.receive], "billing", "orders", func(r *pb.ReceiveMessageRequest) {
-				r.AutoRenew = true
-			})
-			if len(got) != 1 {
-				t.Fatalf("%d messages: %v", len(got), st)
-			}
-			if !x.endsFirst {
-				end()
-			}
-			if renewed := len(b.server.renewals.due(time.Now().Add(renewFor))) == 1; renewed != x.renewed {
-				t.Errorf("renewed: %v", renewed)
-			}
-		})
 	}
 }

@@ -17,12 +17,14 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/contrailmq/contrail/broker/protocol/h2"
 	"github.com/contrailmq/contrail/broker/service"
 )
 
 // stream is a client's telemetry stream: how it tells its settings, and how it is asked.
 type stream struct {
 	c      *client
+	conn   *h2.Conn
 	direct bool // the client's own; else another node's mirror of one
 	send   chan *pb.TelemetryCommand
 	done   chan struct{}
@@ -61,8 +63,9 @@ func (s *Server) Telemetry(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.Te
 			streamsOf)
 	}
 	defer c.telemetry.Add(-1)
-	t := &stream{c: c, direct: !s.relayed(g.Context()), send: make(chan *pb.TelemetryCommand, streamQueue),
-		done: make(chan struct{}), asks: map[string]func(*pb.TelemetryCommand){}}
+	t := &stream{c: c, conn: h2.ConnOf(g.Context()), direct: !s.relayed(g.Context()),
+		send: make(chan *pb.TelemetryCommand, streamQueue), done: make(chan struct{}),
+		asks: map[string]func(*pb.TelemetryCommand){}}
 	defer t.end()
 	received := make(chan error, 1)
 	go func() { received <- t.receive(g) }()
@@ -194,7 +197,9 @@ func (t *stream) put(m *pb.TelemetryCommand) bool {
 // end is the end of the stream: nobody who waits for an answer waits longer.
 func (t *stream) end() {
 	t.once.Do(func() { close(t.done) })
-	t.c.broke[pathOf(!t.direct)].Store(time.Now().UnixMicro())
+	if !t.direct {
+		t.c.mirrorEnded.Store(time.Now().UnixMicro())
+	}
 	t.c.mu.Lock()
 	i := slices.Index(t.c.streams, t)
 	last := i >= 0 && len(t.c.streams) == 1

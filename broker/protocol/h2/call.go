@@ -30,7 +30,7 @@ func (c *Conn) context(st *Stream) (context.Context, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx := metadata.NewIncomingContext(peer.NewContext(context.Background(),
+	ctx := metadata.NewIncomingContext(peer.NewContext(context.WithValue(context.Background(), connKey{}, c),
 		&peer.Peer{Addr: c.RemoteAddr(), LocalAddr: c.localAddr()}), md)
 	d := Forever
 	if st.header.timeout != "" {
@@ -52,6 +52,14 @@ func (c *Conn) context(st *Stream) (context.Context, error) {
 		cancel()
 	}
 	return ctx, nil
+}
+
+type connKey struct{}
+
+// ConnOf is the connection of a handler's call; nil: ctx is not of one.
+func ConnOf(ctx context.Context) *Conn {
+	c, _ := ctx.Value(connKey{}).(*Conn)
+	return c
 }
 
 // Forever is the time of a call that has no deadline.

@@ -161,6 +161,13 @@ func (c *Conn) finish() {
 	}
 }
 
+// Ended says that the connection is closed.
+func (c *Conn) Ended() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.ended
+}
+
 // end closes the connection.
 func (c *Conn) end() {
 	c.mu.Lock()
