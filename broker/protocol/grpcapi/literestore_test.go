@@ -70,3 +70,14 @@ func TestClientsCannotListLiteSubscriptions(t *testing.T) {
 		t.Error(st)
 	}
 }
+
+// A client's whole list is not checked name by name. Another node must not read one name as several.
+func TestImpossibleNamesAreNotPassedOn(t *testing.T) {
+	b := start(t)
+	b.chats()
+	b.sync("c1", "agents", pb.LiteSubscriptionAction_COMPLETE_ADD, "anna", "ben carl")
+	c, _ := b.server.caller(incoming("c1"))
+	if got := b.server.listedLite(c, "agents").GetMessage(); got != "anna" {
+		t.Errorf("%q is listed", got)
+	}
+}

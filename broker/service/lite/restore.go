@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Subscribed gives the lite topics to which a client subscribes by name.
+// Subscribed gives the lite topics to which a client subscribes by name, without names that no lite topic can have.
 func (s *Service) Subscribed(group, client string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -14,13 +14,13 @@ func (s *Service) Subscribed(group, client string) []string {
 	if c == nil {
 		return nil
 	}
-	return slices.Collect(maps.Keys(c.topics))
+	return slices.DeleteFunc(slices.Collect(maps.Keys(c.topics)), func(n string) bool { return CheckName(n) != "" })
 }
 
 // noteLeft keeps a restore from bringing back a lite topic. A client that leaves more than its quota is not restored.
 func (c *session) noteLeft(g Group, liteTopic string) {
 	switch {
-	case c.whole:
+	case c.whole || CheckName(liteTopic) != "":
 	case len(c.left) >= g.Quota:
 		c.whole, c.left = true, nil
 	case c.left == nil:
@@ -51,7 +51,7 @@ func (c *session) restoreLocked(g Group, names []string) {
 	for _, n := range names {
 		_, left := c.left[n]
 		taken := g.Exclusive && slices.ContainsFunc(s.topics[c.parent][n], ofGroup)
-		if !left && !taken && s.count < SubscriptionsMax {
+		if !left && !taken && len(c.topics) < g.Quota+quotaSlack && s.count < SubscriptionsMax {
 			s.addLocked(c, n)
 			c.readyIfBehind(n)
 		}

@@ -71,7 +71,7 @@ type session struct {
 	topics map[string]struct{}
 	seen   int64 // ms
 
-	whole bool                // the client told all of its subscriptions to this member: nothing is restored
+	whole bool                // nothing is restored: the client told all of its subscriptions, or left too many
 	left  map[string]struct{} // until then: the lite topics that it left
 
 	ready []string // from first on; in the order in which they became ready
