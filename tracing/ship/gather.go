@@ -304,6 +304,7 @@ func (s *Shipper) repeat(ctx context.Context) error {
 func (s *Shipper) repeatReading(to boundary) error {
 	s.repeating = &to
 	defer func() { s.repeating = nil }()
+	s.beginStint()
 	for s.at.JournalNext < to.JournalNext || s.at.LogNext < to.LogNext {
 		before, notesBefore := s.at, s.journalAt
 		if _, err := s.readJournal(); err != nil {

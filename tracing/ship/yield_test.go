@@ -2,6 +2,7 @@ package ship
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -46,4 +47,23 @@ func TestSleepsDoNotProlongALongCatchUp(t *testing.T) {
 	if took, _, _ := catchUp(time.Hour, 40*time.Microsecond); took > 151*time.Second {
 		t.Errorf("it took %v", took)
 	}
+}
+
+func TestAReaderThatWaitsIsNotKeptWaitingBySleeps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slept := func(readerWaits bool) time.Duration {
+			s := &Shipper{part: partAll}
+			now := time.Now()
+			s.stint = stint{now.Add(-stintMin), now.Add(-100 * time.Millisecond).UnixMicro()}
+			s.at.LogMicros = now.Add(-50 * time.Millisecond).UnixMicro()
+			if readerWaits {
+				s.want(now.UnixMicro())
+			}
+			s.yield()
+			return time.Since(now)
+		}
+		if alone, beside := slept(false), slept(true); alone != yieldFor || beside != 0 {
+			t.Errorf("it slept %v, and %v while a reader waited", alone, beside)
+		}
+	})
 }

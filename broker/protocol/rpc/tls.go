@@ -45,6 +45,9 @@ func (c *Conn) secure(first []byte) error {
 	if err := c.conn.SetDeadline(time.Now().Add(handshakeTime)); err != nil {
 		return err
 	}
+	if c.s.draining.Load() { // the deadline above may have undone that of Shutdown
+		return net.ErrClosed
+	}
 	t := tls.Server(&begun{c.conn, first}, c.s.opts.TLS)
 	if err := t.Handshake(); err != nil {
 		return err
