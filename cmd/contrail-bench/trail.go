@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -124,18 +125,29 @@ func (s *trailRun) run(out io.Writer) error {
 	if s.elsewhere {
 		fmt.Fprintf(out, "%d MB of rows went elsewhere\n", dropped.Load()/1e6)
 	}
-	fmt.Fprintf(out, "\n%10s %28s %28s\n", "messages/s", "engine's CPU a message, us", "p99 with / without a trail")
-	for _, c := range costs {
-		fmt.Fprintf(out, "%10d %28.1f %28s%s\n", c.rate, c.engine, spread(c.p99), certainty("p99", c.p99))
-	}
+	printCosts(out, costs)
 	return nil
 }
 
 // trailCost is what the embedded engine costs at one rate.
 type trailCost struct {
 	rate   int
-	engine float64   // CPU for each message, µs, merges included; 0: the kernel does not tell
+	engine float64   // CPU for each message, µs; 0: the kernel does not tell
+	merged int64     // messages merged at this rate, also earlier ones, in percent of those consumed
 	p99    []float64 // with a trail / without, by pair
+}
+
+func printCosts(out io.Writer, costs []trailCost) {
+	fmt.Fprintf(out, "\n%10s %28s %8s %28s\n", "messages/s", "engine's CPU a message, us", "merged",
+		"p99 with / without a trail")
+	for _, c := range costs {
+		fmt.Fprintf(out, "%10d %28.1f %7d%% %28s%s\n", c.rate, c.engine, c.merged, spread(c.p99),
+			certainty("p99", c.p99))
+	}
+	if slices.ContainsFunc(costs, func(c trailCost) bool { return c.merged < 50 }) {
+		fmt.Fprintln(out, "The engine merges 24 blocks at a time. Where few messages were merged, its CPU is too low:",
+			"give more --pairs.")
+	}
 }
 
 // at measures at one rate.
@@ -143,7 +155,11 @@ func (s *trailRun) at(out io.Writer, rate int, targets []*target, r *row, e *eng
 	one := *r
 	one.Text, one.Windows = fmt.Sprintf("%s, %d/s: with trail / without", r.Text, rate), map[string][]window{}
 	before, messages := childrenCPU(targets[0].pid), followed.Load()
-	err := s.measure(rate, targets, &one)
+	mergedBefore, err := e.merged()
+	if err != nil {
+		return trailCost{}, err
+	}
+	err = s.measure(rate, targets, &one)
 	if err != nil {
 		return trailCost{}, err
 	}
@@ -162,10 +178,13 @@ func (s *trailRun) at(out io.Writer, rate int, targets []*target, r *row, e *eng
 	}
 	settled(targets[0].pid)
 	c := trailCost{rate: rate, p99: ratios(one.Windows[withTrail], one.Windows["without"], p99)}
+	consumed := int64(max(followed.Load()-messages, 1))
 	if took := childrenCPU(targets[0].pid) - before; before > 0 && took > 0 { // else it was started anew
-		c.engine = float64(took.Microseconds()) / float64(max(followed.Load()-messages, 1))
+		c.engine = float64(took.Microseconds()) / float64(consumed)
 	}
-	return c, nil
+	merged, err := e.merged()
+	c.merged = (merged - mergedBefore) * 100 / consumed
+	return c, err
 }
 
 // Times of settled.
@@ -248,6 +267,12 @@ func (e *engine) awaitTables() error {
 			return err
 		}
 	}
+}
+
+// merged counts the messages that were merged at least once.
+func (e *engine) merged() (int64, error) {
+	return e.ask("SELECT sum(rows) FROM system.parts WHERE active AND level > 0 AND database = 'contrail' AND " +
+		"table = 'messages'")
 }
 
 func (e *engine) ask(query string) (int64, error) {
