@@ -16,6 +16,7 @@ import (
 
 const (
 	changePatience = 10 * time.Second // of one change of members, until a majority has it
+	movePatience   = time.Second
 	learnEvery     = 500 * time.Millisecond
 	learnSay       = 10 * time.Second // how often a learner's progress is told
 	learnMax       = 24 * time.Hour   // until a member that does not catch up is given up
@@ -27,20 +28,26 @@ type Members struct {
 	changing atomic.Bool
 }
 
-// MoveLeader hands this leader's office to another member.
+// MoveLeader hands the leadership to another member. It waits up to movePatience for that member to have caught up.
 func (s *Members) MoveLeader(to uint64) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err
 	}
-	st := s.store.Shard.Status()
-	p, ok := st.Peer(to)
+	st := s.awaitCaughtUp(to)
+	p, _ := st.Peer(to)
 	switch {
-	case to == st.ID:
-		return nil
-	case !ok || p.Learner:
+	case !slices.Contains(st.Members.Voters, to):
 		return core.Refuse(core.CodeInvalidParameter, "member %d cannot lead broker group %s; possible are %v", to,
 			s.store.Opts.Broker,
 			st.Members.Voters)
+	case st.Lead == to:
+		return nil
+	case !st.Leads:
+		return core.Refuse(core.CodeSystemBusy, "the leader of broker group %s changed meanwhile; try again",
+			s.store.Opts.Broker)
+	case !p.Active || p.Match == 0:
+		return core.Refuse(core.CodeInvalidParameter,
+			"member %d does not answer its leader: it must run, and have caught up, before it can lead", to)
 	case !p.CaughtUp(st.Commit):
 		return core.Refuse(core.CodeInvalidParameter,
 			"member %d has entry %d of %d: it must have caught up before it can lead",
@@ -50,6 +57,19 @@ func (s *Members) MoveLeader(to uint64) *core.Error {
 		"", fmt.Sprintf("%s: member %d shall lead in place of %d", s.store.Opts.Broker, to, st.ID))
 	s.store.Shard.Transfer(to)
 	return nil
+}
+
+// awaitCaughtUp gives the status when a member leads, or can, or is no voter, or movePatience is over. The status tells
+// of the members only with each tick: in a new leader's first one it knows nothing of them.
+func (s *Members) awaitCaughtUp(id uint64) shard.Status {
+	for end := time.Now().Add(movePatience); ; time.Sleep(shard.TickEvery / 5) {
+		st := s.store.Shard.Status()
+		p, _ := st.Peer(id)
+		if st.Lead == id || st.Leads && p.CaughtUp(st.Commit) || !slices.Contains(st.Members.Voters, id) ||
+			time.Now().After(end) {
+			return st
+		}
+	}
 }
 
 // Change begins to add a member, remove one, or let one take the other's place. It goes on by itself; its

@@ -7,7 +7,7 @@ import (
 
 // brokerGroupTransfer: Contrail's own. Header: member* (id of the member that shall lead). The leader hands its office
 // over once the member has everything, without refusing a request. Answers 0 when that has begun; 29 when the member is
-// none, or lags too far.
+// none, or still lags too far after a second; 2 when the leader changed in that second.
 func brokerGroupTransfer(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	member := a.int("member", 0)

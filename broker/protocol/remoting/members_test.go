@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -33,9 +34,7 @@ func TestAnyMemberIsAskedToMoveTheLeader(t *testing.T) {
 	g := startTrio(t)
 	l, to := g.follow(), g.followers()[0]
 	id := strconv.FormatUint(to.id, 10)
-	g.await("the leader to know that the member follows", func() bool {
-		return g.followers()[1].client().do(wire.BrokerGroupTransfer, "", "member", id).Code == 0
-	})
+	g.followers()[1].client().ok(wire.BrokerGroupTransfer, "", "member", id)
 	g.await("the member to lead", func() bool { return g.leader() == to })
 	if got := to.info(t); !got.Leads || got.Leader != to.id {
 		t.Fatalf("%+v", got)
@@ -69,4 +68,32 @@ func TestMemberIsRemovedUnderLoad(t *testing.T) {
 	})
 	gone.end()
 	c.ok(wire.SendMessageV2, "after", sendFields("orders")...)
+}
+
+// TestANewLeaderCanBeMovedAtOnce: it has not looked at its members yet, which is no reason to say that they lag.
+func TestANewLeaderCanBeMovedAtOnce(t *testing.T) {
+	g := startTrio(t)
+	from := g.leader()
+	for range 6 {
+		to := g.members[from.id%3+1]
+		if err := from.svc.Members.MoveLeader(to.id); err != nil {
+			t.Fatalf("from %d to %d: %v", from.id, to.id, err)
+		}
+		g.await("the new leader", to.svc.Leads)
+		from = to
+	}
+}
+
+func TestTheLeaderDoesNotMoveToAMemberThatIsDown(t *testing.T) {
+	g := startTrio(t)
+	l, gone := g.leader(), g.followers()[0]
+	gone.end()
+	g.await("the leader to miss it", func() bool {
+		st := l.svc.Shard().Status()
+		p, ok := st.Peer(gone.id)
+		return ok && !p.Active
+	})
+	if err := l.svc.Members.MoveLeader(gone.id); err == nil || !strings.Contains(err.Text, "does not answer") {
+		t.Errorf("%v", err)
+	}
 }
