@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Deriving rows takes a core from sends. At 20,000 messages a second a turn takes 2 ms, and what came during an insert
-// takes 30 ms. runtime.Gosched alone does not help: the scheduler resumes the shipper before it polls the network. So
-// the shipper sleeps between short stints, as long as it can afford to.
+// Deriving rows takes a core from sends, longest for what came during an insert. runtime.Gosched alone does not help:
+// the scheduler resumes the shipper before it polls the network. So the shipper sleeps between short stints, as long as
+// it can afford to (ADR 14).
 const (
 	stintMin = 250 * time.Microsecond
 	yieldFor = time.Millisecond
