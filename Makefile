@@ -23,10 +23,10 @@ release: $(UI)/node_modules/.package-lock.json ## tags VERSION=v1.2.3 with the c
 	@deploy/release.sh $(VERSION)
 
 installed: bin/contrail ## go install of a release, and the package, each in an empty folder: they serve, and the page has data
-	@deploy/installed.sh
+	@test/scripts/installed.sh
 
 arm: ## the program for linux/arm64 under emulation: send, consume, a message's life (as root on Debian)
-	@deploy/arm.sh
+	@test/scripts/arm.sh
 
 run: build ## everything on this machine: broker, console, trail, demo traffic; the page's address is printed
 	@deploy/run.sh
@@ -40,7 +40,7 @@ cluster-stop: ## stops them; data stays under run/cluster
 test: ## everything that proves it, official clients and a browser included (about 40 minutes on 2 cores)
 	@$(MAKE) -j2 prepare library
 	@$(MAKE) clients
-	@deploy/beside.sh "$(MAKE) lint pure" "$(MAKE) timed"
+	@test/scripts/beside.sh "$(MAKE) lint pure" "$(MAKE) timed"
 	@$(MAKE) brief
 	@PATIENCE=60000 $(MAKE) states
 	@$(MAKE) e2e
@@ -59,33 +59,33 @@ lint: $(UI)/dist/index.html ## go vet, staticcheck, gofmt, imports and style, ts
 unit: pure brief timed ## Go and TypeScript tests; each fuzz target on its corpus and for two seconds more
 
 pure: # what depends on no clock
-	$(GO) test -timeout 60m ./broker/prove/sim
+	$(GO) test -timeout 60m ./broker/simulation
 
 brief: $(UI)/node_modules/.package-lock.json # their runners give a case a few seconds, so they cannot wait for idle processors
 	cd $(UI) && npm run --silent test
-	@deploy/fuzz.sh 2s
+	@test/scripts/fuzz.sh 2s
 
 clients: # the official clients' programs that timed needs soon
-	$(GO) test -timeout 40m ./broker/prove/brokertest -count 1 -run TestClientsBuild
+	$(GO) test -timeout 40m ./test/integration -count 1 -run TestClientsBuild
 
 timed: library # the rest: nodes and clients have the machine to themselves, or healthy systems look broken
-	$(GO) test -timeout 40m ./broker/prove/brokertest -skip $(INCIDENTS)
-	$(GO) test -p 2 -timeout 40m $$($(GO) list ./... | grep -vE '/broker/prove/(sim|brokertest)$$')
+	$(GO) test -timeout 40m ./test/integration -skip $(INCIDENTS)
+	$(GO) test -p 2 -timeout 40m $$($(GO) list ./... | grep -vE '/(broker/simulation|test/integration)$$')
 	@$(MAKE) versions
 
 INCIDENTS := 'WasNotConsumed|WhatRetentionTook|CauseIsNamed|WhatChangedWhenItBegan|ABlockedQueueOf'
 
 incidents: library ## incidents staged with official clients, one after the other: what is said of them
-	$(GO) test -timeout 40m -parallel 1 ./broker/prove/brokertest -run $(INCIDENTS)
+	$(GO) test -timeout 40m -parallel 1 ./test/integration -run $(INCIDENTS)
 
 containers: bin/contrail ## the Helm chart and the Compose files, against their schemas (needs helm and docker-compose)
-	@deploy/containers.sh
+	@test/scripts/containers.sh
 
 upgrade: bin/contrail ## three nodes of the first release are replaced one by one under load, back, and forth again; nodes get other addresses
-	@deploy/upgrade.sh
+	@test/scripts/upgrade.sh
 
 backup: bin/contrail ## three nodes are backed up under load and restored, from a folder and, where weed (seaweedfs) is there, from a store with the S3 API
-	@deploy/backup.sh
+	@test/scripts/backup.sh
 
 versions: ## the trail on other versions of ClickHouse than the embedded one: OF="24.8 25.8" or OF=all
 	@tracing/clickhouse/versions/test.sh $(OF)
@@ -97,19 +97,19 @@ race: ## Go tests of the broker under the race detector
 	$(GO) test -race -short -p 1 ./broker/... ./diagnostics/... ./ui/...
 
 states: $(UI)/dist/index.html ## what a healthy node does not show, in a real browser: empty and failing pages, 10 000 rows
-	cd $(UI) && ../../deploy/ownnet.sh npm run --silent e2e:states
+	cd $(UI) && ../../test/scripts/ownnet.sh npm run --silent e2e:states
 
 e2e: build ## the console in a real browser against a running node with demo traffic
-	@deploy/e2e.sh
+	@test/scripts/e2e.sh
 
 fuzz: ## each fuzz target for FUZZ (60s)
-	@deploy/fuzz.sh $(FUZZ)
+	@test/scripts/fuzz.sh $(FUZZ)
 
 sim: ## three members over made-up disks, network and clocks: SEEDS (2000) runs from seed FROM (1); SUMMARY=file keeps the totals
-	$(GO) test ./broker/prove/sim -count=1 -timeout 0 -run TestSeeds -v -seeds $(SEEDS) -from $(FROM) $(if $(SUMMARY),-summary $(abspath $(SUMMARY)))
+	$(GO) test ./broker/simulation -count=1 -timeout 0 -run TestSeeds -v -seeds $(SEEDS) -from $(FROM) $(if $(SUMMARY),-summary $(abspath $(SUMMARY)))
 
 chaos: bin/contrail ## faults against three real nodes, as in docs/faults.md: ROWS=7,9 chooses, SECONDS_PER_ROW=20
-	@deploy/chaos.sh
+	@test/scripts/chaos.sh
 
 bench: bin/contrail bin/contrail-bench ## a message's CPU beside the floor; docs/measuring.md says how to add Apache RocketMQ
 	bin/contrail-bench run
@@ -119,7 +119,7 @@ clean: ## what was built here; data under run/ stays
 	rm -rf bin $(UI)/dist/* $(UI)/node_modules
 
 prepare: ## what the tests need on a fresh machine (Debian): a browser, Prometheus
-	@deploy/prepare.sh
+	@test/scripts/prepare.sh
 
 $(UI)/node_modules/.package-lock.json: $(UI)/package-lock.json
 	cd $(UI) && npm ci --no-audit --no-fund --silent && touch node_modules/.package-lock.json

@@ -16,7 +16,7 @@ const module = "github.com/contrailmq/contrail/"
 
 // rooms are the folders below broker/, from the ground up. A package imports its own room and those below it; Go itself
 // keeps the packages of a room from importing each other in circles.
-var rooms = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "prove"}
+var rooms = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "simulation"}
 
 // allowed says which of our packages each part may import besides its own; nothing imports cmd.
 var allowed = map[string][]string{
@@ -27,7 +27,8 @@ var allowed = map[string][]string{
 	"dashboards":  {"dashboards/", "alerts/"},
 	"ui": {"ui/", "alerts/", "diagnostics/", "tracing/trail", "broker/observe/inspect",
 		"broker/state/message"},
-	"cmd": {"broker/", "tracing/", "diagnostics/", "alerts/", "ui/", "cmd/contrail/"},
+	"cmd":  {"broker/", "tracing/", "diagnostics/", "alerts/", "ui/", "cmd/contrail/"},
+	"test": {"test/", "broker/"},
 }
 
 // TestImportsGoDown reads every import of the repository.

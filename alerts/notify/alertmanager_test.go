@@ -19,7 +19,7 @@ func startAlertmanager(t *testing.T) string {
 	t.Helper()
 	program, err := exec.LookPath("prometheus-alertmanager")
 	if err != nil {
-		t.Fatal("prometheus-alertmanager is missing: deploy/prepare.sh installs it (Debian's package of that name)")
+		t.Fatal("prometheus-alertmanager is missing: test/scripts/prepare.sh installs it (Debian's package of that name)")
 	}
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config.yml")

@@ -16,7 +16,7 @@ import (
 func tool(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
-		t.Fatalf("%s is missing: deploy/prepare.sh installs it (Debian's packages prometheus and prometheus-alertmanager)", name)
+		t.Fatalf("%s is missing: test/scripts/prepare.sh installs it (Debian's packages prometheus and prometheus-alertmanager)", name)
 	}
 	out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 	if err != nil {

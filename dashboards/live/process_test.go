@@ -39,7 +39,7 @@ func tool(t *testing.T, name, pack string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
-		t.Fatalf("%s is missing: deploy/prepare.sh installs it (Debian's package %s)", name, pack)
+		t.Fatalf("%s is missing: test/scripts/prepare.sh installs it (Debian's package %s)", name, pack)
 	}
 	return path
 }

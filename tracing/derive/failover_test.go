@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/contrailmq/contrail/broker/prove/sim"
+	"github.com/contrailmq/contrail/broker/simulation"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/tracing/derive"
@@ -72,13 +72,13 @@ func TestTheTrailTellsExactlyWhatHappened(t *testing.T) {
 	for seed := range seeds {
 		all := &trails{t: t, members: map[int]*derive.Deriver{}, last: map[int]uint64{},
 			rows: map[int64]trail.StoredMessage{}}
-		r := sim.Run(sim.Config{Seed: seed + 1, Entries: all.entry})
+		r := simulation.Run(simulation.Config{Seed: seed + 1, Entries: all.entry})
 		if r.Violation != "" {
 			t.Fatalf("seed %d: %s", seed+1, r.Violation)
 		}
 		all.compare(seed+1, r.Truth)
 		messages, repeated, holes, terms = messages+len(all.rows), repeated+all.repeated, holes+all.holes,
-			terms+r.Coverage[sim.Terms]
+			terms+r.Coverage[simulation.Terms]
 	}
 	t.Logf("%d messages, %d derived again, %d holes, %d leaders", messages, repeated, holes, terms)
 	if messages < 10_000 || repeated < messages || terms < 80 {
@@ -86,7 +86,7 @@ func TestTheTrailTellsExactlyWhatHappened(t *testing.T) {
 	}
 }
 
-func (all *trails) compare(seed uint64, truth sim.Truth) {
+func (all *trails) compare(seed uint64, truth simulation.Truth) {
 	positions := make([]int64, 0, len(all.rows))
 	for p := range all.rows {
 		positions = append(positions, p)
@@ -98,7 +98,7 @@ func (all *trails) compare(seed uint64, truth sim.Truth) {
 	for i, p := range positions {
 		m, want := all.rows[p], truth.Messages[i]
 		who, _, _ := strings.Cut(want.ID, "-")
-		got := sim.Stored{ID: m.ID, Queue: m.QueueID, Offset: m.QueueOffset, Position: m.Position}
+		got := simulation.Stored{ID: m.ID, Queue: m.QueueID, Offset: m.QueueOffset, Position: m.Position}
 		if got != want || m.Topic != truth.Topic || m.ProducerGroup != who {
 			all.t.Fatalf("seed %d: the trail says %+v of %s by %q, the log %+v of %s by %q", seed, got, m.Topic,
 				m.ProducerGroup, want, truth.Topic, who)

@@ -1,0 +1,67 @@
+package integration
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+)
+
+// Consumers say who they are every 30 s only. A broker that had forgotten them refused their pulls until then (code
+// 24), and said that their group had no consumers, upon which Go's client gave all its queues up.
+func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
+	p := Start(t, Options{})
+	ask := func(code int32, body string, fields ...rpc.Field) *wire.Frame {
+		t.Helper()
+		k := rpc.Client{Addr: p.Broker, Timeout: 5 * time.Second}
+		t.Cleanup(func() { k.Close() }) // a heartbeat's connection stays
+		f, err := k.Do(code, fields, []byte(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return f
+	}
+	ask(wire.UpdateTopic, "", rpc.Field{Name: "topic", Value: "orders"},
+		rpc.Field{Name: "defaultTopic", Value: "TBW102"}, rpc.Field{Name: "readQueueNums", Value: "1"},
+		rpc.Field{Name: "writeQueueNums", Value: "1"}, rpc.Field{Name: "perm", Value: "6"},
+		rpc.Field{Name: "topicFilterType", Value: "SINGLE_TAG"}, rpc.Field{Name: "order", Value: "false"})
+	ask(wire.Heartbeat,
+		`{"clientID":"one@1","consumerDataSet":[{"groupName":"billing","consumeType":"CONSUME_PASSIVELY","messageModel":"CLUSTERING",
+		"subscriptionDataSet":[{"topic":"orders","subString":"paid","subVersion":7,"expressionType":"TAG"}]}]}`)
+
+	for name, end := range map[string]func(){"stopped": p.Stop,
+		"killed": func() { p.awaitWritten("one@1"); p.Kill() }} {
+		end()
+		p.Run()
+		if f := ask(wire.ConsumerList, "", rpc.Field{Name: "consumerGroup", Value: "billing"}); f.Code != 0 ||
+			!bytes.Contains(f.Body, []byte(`"one@1"`)) {
+			t.Errorf("%s: the consumer list is code %d %s %s", name, f.Code, f.Remark, f.Body)
+		}
+		pull := ask(wire.PullMessage, "", rpc.Field{Name: "consumerGroup", Value: "billing"},
+			rpc.Field{Name: "topic", Value: "orders"}, rpc.Field{Name: "queueId", Value: "0"},
+			rpc.Field{Name: "queueOffset", Value: "0"}, rpc.Field{Name: "maxMsgNums", Value: "32"},
+			rpc.Field{Name: "sysFlag", Value: "0"}, rpc.Field{Name: "commitOffset", Value: "0"},
+			rpc.Field{Name: "suspendTimeoutMillis", Value: "0"}, rpc.Field{Name: "subVersion", Value: "7"})
+		if pull.Code != 19 { // nothing new
+			t.Errorf("%s: the pull is answered with code %d %s", name, pull.Code, pull.Remark)
+		}
+	}
+}
+
+// awaitWritten waits until the broker has written down that a client is connected.
+func (p *Process) awaitWritten(clientID string) {
+	p.t.Helper()
+	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		names, _ := filepath.Glob(filepath.Join(p.Dir, "data", "*", "clients.json"))
+		for _, name := range names {
+			if b, err := os.ReadFile(name); err == nil && bytes.Contains(b, []byte(clientID)) {
+				return
+			}
+		}
+	}
+	p.t.Fatalf("nothing is written down of %s", clientID)
+}

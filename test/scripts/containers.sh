@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# `make containers`: renders the Helm chart in the ways that people use it, compares all objects with Kubernetes' schemas, reads the Compose
+# files, and lets the program check the nodes' configuration. It needs helm, docker-compose (HELM and COMPOSE name them) and Python; the
+# schemas come from the package kubernetes-validate.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+helm=${HELM:-helm} compose=${COMPOSE:-docker-compose}
+export COMPOSE=$compose
+for tool in "$helm" "$compose"; do
+  command -v "$tool" > /dev/null || { echo "make containers: there is no $tool: install it, or name it with HELM= or COMPOSE=" >&2; exit 1; }
+done
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+python3 -m venv "$work/python" && "$work/python/bin/pip" install -q kubernetes-validate==1.37.0
+"$helm" lint --strict deploy/helm/contrail > "$work/lint" || { cat "$work/lint"; exit 1; }
+n=0
+while read -r set; do
+  n=$((n + 1))
+  # shellcheck disable=SC2086
+  "$helm" template mq deploy/helm/contrail --namespace shop $set > "$work/$n.yaml"
+  "$work/python/bin/python" - "$work/$n.yaml" "$work/node.yaml" <<'PY'
+import sys, yaml, kubernetes_validate
+kinds = []
+for o in yaml.safe_load_all(open(sys.argv[1])):
+    if not o:
+        continue
+    kinds.append(o["kind"])
+    if o["apiVersion"] != "monitoring.coreos.com/v1": # the operator's own
+        kubernetes_validate.validate(o, "1.32", strict=True)
+    if "node.yaml" in o.get("stringData", {}):
+        open(sys.argv[2], "w").write(o["stringData"]["node.yaml"])
+assert "StatefulSet" in kinds and kinds.count("Service") == 2, kinds
+print(" ".join(kinds))
+PY
+  sed -i "s|/etc/contrail|$work|; s|/var/lib/contrail|$work/data|" "$work/node.yaml"
+  mkdir -p "$work/keys" "$work/tls" && head -c 32 /dev/urandom | base64 > "$work/keys/cluster.key" && cp "$work/keys/cluster.key" "$work/keys/admin.secret"
+  [ -s "$work/tls/tls.crt" ] || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mq -keyout "$work/tls/tls.key" -out "$work/tls/tls.crt" 2> /dev/null
+  bin/contrail config check "$work/node.yaml" > "$work/said" || { cat "$work/said"; exit 1; }
+done <<'SETS'
+
+--set nodes=1 --set spread=preferred
+--set nodes=5 --set tlsSecret=t --set existingSecret=s --set serviceMonitor.enabled=true --set access.mode=enforce --set config.log.keepFor=7d --set storage.className=fast
+SETS
+if "$helm" template mq deploy/helm/contrail --set nodes=2 > /dev/null 2>&1; then
+  echo "a chart with two nodes is rendered: they survive less than one" >&2
+  exit 1
+fi
+export CONTRAIL_KEY=only-for-this-check-0123456789abcdef
+for file in deploy/compose/*.yaml; do
+  "$compose" -f "$file" config > "$work/compose.yaml"
+  "$work/python/bin/python" -c 'import sys, yaml; print(yaml.safe_load(open(sys.argv[1]))["configs"]["node"]["content"])' "$work/compose.yaml" > "$work/node.yaml"
+  sed -i "s|/var/lib/contrail|$work/data|" "$work/node.yaml"
+  bin/contrail config check "$work/node.yaml" > "$work/said" || { cat "$work/said"; exit 1; }
+done
+if [ "$(id -u)" = 0 ]; then
+  test/scripts/composed.sh
+else
+  echo "the Compose file's nodes were not started: that needs root"
+fi
+echo "chart and Compose files are good"
