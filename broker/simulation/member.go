@@ -96,7 +96,7 @@ func (m *member) options() shard.Options {
 
 		LiteStays: func(*catalog.Topic) int64 { return liteStays },
 		Salt:      m.w.rng.Uint32,
-		Planted:   m.w.conf.Planted,
+		Bug:       m.w.conf.Bug,
 		Event:     m.happened,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"hash/maphash"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/offset"
@@ -68,7 +69,7 @@ func (w *world) observe(m *member) {
 	w.checkWorks(m)
 	m.disks.watched = true
 	defer func() { m.disks.watched = false }()
-	for m.read < m.shard.Committed() || w.conf.Planted.ReadPastCommit {
+	for m.read < m.shard.Committed() || w.conf.Bug.Is(inject.ReadPastCommit) {
 		next, err := m.entries(m.read+1, func(r entry.Record) error { return w.compare(m, r) })
 		if errors.Is(err, seglog.ErrCompacted) {
 			m.read = m.shard.First() - 1

@@ -9,16 +9,16 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
 // Config of a run. The zero value of a field takes the default.
 type Config struct {
-	Seed    uint64
-	Faults  time.Duration // how long faults go on, of the world's time; default: 5 to 15 s by the seed
-	Focus   Focus         // one kind of trouble, for mistakes that need much of it
-	Planted shard.Planted
+	Seed   uint64
+	Faults time.Duration // how long faults go on, of the world's time; default: 5 to 15 s by the seed
+	Focus  Focus         // one kind of trouble, for mistakes that need much of it
+	Bug    inject.Switch
 	// Mistakes that lie outside of a shard: syncs of files whose names contain ForgetSync are forgotten, or those of
 	// folders; clients read without a barrier; members that lost their disk are let in; a queue that is being popped is
 	// passed over.

@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -31,17 +32,8 @@ type Options struct {
 	Snapshot func() (*pb.Snapshot, error)
 	// Install replaces log and state by what a snapshot says; Applied passes to its index.
 	Install func(*pb.Snapshot) error
-	// Planted makes the member wrong on purpose; only the simulator's own tests set it.
-	Planted Planted
-}
-
-// Planted are mistakes that the simulator must find.
-type Planted struct {
-	AckBeforeSync  bool // responses are told before what they answer for is synced
-	VoteBeforeSync bool // a vote is told before its hard state is synced
-	ForgetVote     bool // the hard state is not written at all
-	ApplyTwice     bool // an entry is applied again now and then
-	ForgetMembers  bool // that a change of members was committed is not written down
+	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
+	Bug inject.Switch
 }
 
 // Limits.
@@ -314,8 +306,8 @@ func (n *Node) setHardState(m *pb.Message) (changed bool, err error) {
 	}
 	h, old := seglog.HardState{Term: m.GetTerm(), Vote: m.GetVote(), Commit: m.GetCommit()}, n.opts.Log.HardState()
 	changed = h.Term != old.Term || h.Vote != old.Vote
-	if changed && !n.opts.Planted.ForgetVote || n.members.passed(old.Commit, h.Commit) &&
-		!n.opts.Planted.ForgetMembers {
+	if changed && !n.opts.Bug.Is(inject.ForgetVote) || n.members.passed(old.Commit, h.Commit) &&
+		!n.opts.Bug.Is(inject.ForgetMembers) {
 		err = n.opts.Log.SetHardState(h)
 		n.members.forget(h.Commit)
 	}
@@ -325,7 +317,7 @@ func (n *Node) setHardState(m *pb.Message) (changed bool, err error) {
 // mayTell says whether responses may be told before a sync: only when nothing before them waits for one. A vote is
 // synced whatever the mode, because a forgotten one may elect two leaders.
 func (n *Node) mayTell(entries, changed bool) bool {
-	if n.opts.Planted.AckBeforeSync || n.opts.Planted.VoteBeforeSync && !entries {
+	if n.opts.Bug.Is(inject.AckBeforeSync) || n.opts.Bug.Is(inject.VoteBeforeSync) && !entries {
 		return true
 	}
 	if len(n.waiting) > 0 || changed {
@@ -410,7 +402,7 @@ func (n *Node) apply(m *pb.Message, apply func(Committed) error) error {
 		if err := apply(Committed{e.GetIndex(), e.GetTerm(), e.GetType(), pos, e.Data}); err != nil {
 			return fmt.Errorf("apply entry %d: %w", e.GetIndex(), err)
 		}
-		if n.opts.Planted.ApplyTwice && e.GetIndex()%50 == 0 {
+		if n.opts.Bug.Is(inject.ApplyTwice) && e.GetIndex()%50 == 0 {
 			if err := apply(Committed{e.GetIndex(), e.GetTerm(), e.GetType(), pos, e.Data}); err != nil {
 				return err
 			}

@@ -12,6 +12,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -61,7 +62,7 @@ func (s *bootstrapper) openBootstrap() error {
 		return fmt.Errorf("%s: %w", s.bootstrapFile(), err)
 	}
 	f.heard = map[uint64]bootstrapState{}
-	if f.Bootstrapped || s.opts.Planted.BootstrapUnasked || s.opts.PeerMessage == nil ||
+	if f.Bootstrapped || s.opts.Bug.Is(inject.BootstrapUnasked) || s.opts.PeerMessage == nil ||
 		f.Restored == "" && s.belongs() {
 		f.Bootstrapped = true
 		return nil

@@ -255,7 +255,7 @@ func (s *checkpoints) startFrom(c *checkpoint) error {
 	s.node, err = consensus.New(consensus.Options{
 		ID: s.opts.ID, ConfState: s.conf, Applied: c.Applied, Log: s.log, Logger: s.opts.Log, Durable: s.opts.Durable,
 		Send: s.opts.Send, Snapshot: s.snapshots.snapshot, Install: s.snapshots.install,
-		Planted: s.opts.Planted.Planted,
+		Bug: s.opts.Bug,
 	})
 	return err
 }
@@ -305,7 +305,7 @@ func (s *checkpoints) restore(c *checkpoint) error {
 	err := errors.Join(s.timers.Restore(c.Timers), s.txn.Restore(c.Txn), s.deliveries.Restore(c.Deliveries),
 		s.lites.table.Restore(c.Lite))
 	c.Lite = nil // it may be large
-	s.forget(s.opts.Planted.Forget)
+	s.injectForget()
 	return err
 }
 

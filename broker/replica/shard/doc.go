@@ -28,6 +28,6 @@
 // snapshot.go, incoming.go, rebuild.go, repair.go (damaged logs), checkpoint_hash.go and parts.go, park.go, fire.go,
 // repark.go and cancel.go (timers), txn.go, deliveries.go, leases.go, stored.go (messages that are stored again),
 // lite.go (lite topics), keep.go (dead letters that outlive their segment), away.go (old segments in a store),
-// copies.go and restore.go (backups), proposals.go (batches that depend on state), stepper.go and planted.go (the
+// copies.go and restore.go (backups), proposals.go (batches that depend on state), stepper.go and injected.go (the
 // simulator's).
 package shard

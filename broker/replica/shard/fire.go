@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
@@ -61,7 +62,7 @@ func (s *scheduler) fire() error {
 		return nil
 	}
 	now := s.opts.Now().UnixMilli()
-	if s.opts.Planted.FireEarly {
+	if s.opts.Bug.Is(inject.FireEarly) {
 		now = max(now, s.lastMicros/1000)
 	}
 	jobs, err := s.due(now)
@@ -264,7 +265,7 @@ func (s *scheduler) fireHolds(b *Batch, job *fireJob, places []timer.Cursor, now
 	// one looked for.
 	cursor := s.timers.Cursor()
 	over := cursor != job.from || s.timers.Reparked() != job.reparked || s.leaderTerm != job.term
-	if over && !s.opts.Planted.FireAgain {
+	if over && !s.opts.Bug.Is(inject.FireAgain) {
 		return errFireOver
 	}
 	if now < job.to.Due { // the clock was set back since
@@ -285,7 +286,7 @@ func (s *scheduler) fireHolds(b *Batch, job *fireJob, places []timer.Cursor, now
 		}
 		b.Items = kept
 	}
-	from, to := s.opts.Planted.span(job, cursor)
+	from, to := s.fireSpan(job, cursor)
 	b.Proposal.Commands = []Command{{entry.KindTimerFire, entry.AppendTimerFire(nil, from, to, pending)}}
 	return nil
 }

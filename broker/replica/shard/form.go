@@ -3,6 +3,7 @@ package shard
 import (
 	"fmt"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
@@ -63,7 +64,7 @@ func (s *former) mayPropose() bool {
 // topic that is made later under the same name, or name what is gone.
 func (s *former) deletes(c *command) bool {
 	return c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
-		!s.opts.Planted.ResetBeside
+		!s.opts.Bug.Is(inject.ResetBeside)
 }
 
 func (s *former) deleting() bool {
@@ -154,7 +155,7 @@ func (s *former) send(p *inflightEntry) error {
 		s.batching.forms(sentBy(p.batches), p.formed)
 		s.lingering.forms(sentBy(p.batches), p.formed)
 	}
-	s.opts.Planted.answerFormed(p.batches)
+	s.injectEarlyAnswer(p.batches)
 	return nil
 }
 

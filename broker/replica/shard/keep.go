@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -54,7 +55,7 @@ func (s *keeper) release(seg seglog.SegmentInfo, ended int64, now time.Time) boo
 	for len(s.ended) > 0 {
 		s.take(<-s.ended)
 	}
-	if s.opts.KeepLetters <= s.opts.RetentionAge || s.opts.Planted.DropLetters || seg.Seq <= s.copied ||
+	if s.opts.KeepLetters <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropLetters) || seg.Seq <= s.copied ||
 		now.UnixMilli()-ended > s.opts.KeepLetters.Milliseconds() || !s.index.Any(message.DeadPrefix) {
 		return true
 	}

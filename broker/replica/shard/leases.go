@@ -3,6 +3,7 @@ package shard
 import (
 	"errors"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -67,7 +68,7 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 		return false
 	}
 	st, _ := s.deliveries.Get(k)
-	return s.opts.Planted.PlanByPlace || st.InFlight > 0 || !p.Position.Known || p.Lease.From >= p.Position.Offset
+	return s.opts.Bug.Is(inject.PlanByPlace) || st.InFlight > 0 || !p.Position.Known || p.Lease.From >= p.Position.Offset
 }
 
 // SettleProposal records what clients say of messages that a group popped of a queue: take gives all that came until
@@ -107,7 +108,7 @@ func (t *Settler) form(now int64) error {
 	c, _ := t.s.offsets.Applied(offset.Key(t.queue))
 	all, r := t.take(), &t.records
 	t.s.deliveries.Settle(t.queue, now/1000, max(c.Offset, 0), all, r)
-	if t.s.opts.Planted.Unasked == entry.KindPopAck {
+	if t.s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopAck)) {
 		r.Acks = acksUnasked(t.queue, now/1000, all)
 	}
 	t.proposal.Commands, t.bodies = t.proposal.Commands[:0], t.bodies[:0]
@@ -182,7 +183,7 @@ func (s *guardedProposals) stillOver(r *Revival, now int64) error {
 	for i := range r.records {
 		p := &r.records[i]
 		p.AtMillis = now
-		if s.opts.Planted.Unasked != entry.KindPopRevive && !s.deliveries.StillOver(p) {
+		if !s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopRevive)) && !s.deliveries.StillOver(p) {
 			continue
 		}
 		for _, v := range p.Messages {

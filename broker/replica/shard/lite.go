@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 	"github.com/contrailmq/contrail/broker/state/lite"
@@ -81,7 +82,7 @@ func (s *Shard) Lite() *lite.Table { return s.lites.table }
 
 // begin is called when this member begins to lead: what was on its way in earlier terms is applied or lost.
 func (s *liteTopics) begin() {
-	if s.opts.Planted.KeepForming {
+	if s.opts.Bug.Is(inject.KeepForming) {
 		return
 	}
 	clear(s.forming)
@@ -162,7 +163,7 @@ func (s *liteTopics) expire(before, now int64) {
 	if before/second == now/second {
 		return
 	}
-	if s.opts.Planted.ExpireByClock {
+	if s.opts.Bug.Is(inject.ExpireByClock) {
 		now = s.opts.Now().UnixMicro()
 	}
 	for _, g := range s.table.Expire(func(parent string) int64 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/locks"
 )
@@ -73,7 +74,7 @@ func (s *guardedProposals) passLockTime() {
 
 // beginLockTime goes on with the newest record's time.
 func (s *guardedProposals) beginLockTime() {
-	if s.opts.Planted.ForgetLocks {
+	if s.opts.Bug.Is(inject.ForgetLocks) {
 		s.locks.Reset()
 	}
 	s.lockNow.Store(s.locks.Clock())

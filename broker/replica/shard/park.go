@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
@@ -99,7 +100,7 @@ func (r *parkedReader) message(entries []timer.Entry) (message.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	if crc32.Checksum(raw, castagnoli) == e.Sum || s.opts.Planted.TrustParked {
+	if crc32.Checksum(raw, castagnoli) == e.Sum || s.opts.Bug.Is(inject.TrustParked) {
 		v, err := message.Parse(raw)
 		if err != nil {
 			return nil, fmt.Errorf("parked message at position %d: %w", e.Pos, err)
@@ -129,7 +130,7 @@ func (s *scheduler) mayFire(now int64) (upTo int64) {
 	s.lookedFor = max(s.lookedFor, now)
 	upTo = now
 	for _, p := range s.inflight {
-		if p.due != 0 && !s.opts.Planted.FireFormed {
+		if p.due != 0 && !s.opts.Bug.Is(inject.FireFormed) {
 			upTo = min(upTo, p.due-1)
 		}
 	}
@@ -148,7 +149,7 @@ func (s *scheduler) noteFire(k entry.Kind, body []byte) {
 
 // raiseDue gives a parked message that comes into an entry a due time behind all that was looked for.
 func (s *scheduler) raiseDue(p *inflightEntry, it *Item, stored []byte) {
-	if it.Due <= s.lookedFor && !s.opts.Planted.KeepDue {
+	if it.Due <= s.lookedFor && !s.opts.Bug.Is(inject.KeepDue) {
 		it.Due = s.lookedFor + 1
 		timer.PutDue(stored[it.DueAt:], it.Due)
 	}

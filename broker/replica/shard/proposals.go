@@ -6,6 +6,7 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
@@ -118,7 +119,7 @@ func (d *Proposal) bytes() (n int64) {
 // refuse answers a proposal that does not hold, when it is certain that this member leads: one that was cut off does
 // not know what was decided meanwhile, and must not say that something is not there.
 func (s *guardedProposals) refuse(b *Batch, why error) {
-	if s.opts.Planted.RefuseStale {
+	if s.opts.Bug.Is(inject.RefuseStale) {
 		s.answer(b, why)
 		return
 	}
@@ -132,10 +133,10 @@ func (s *guardedProposals) refuse(b *Batch, why error) {
 
 // holds says whether a proposal may come into the entry at hand.
 func (s *guardedProposals) holds(b *Batch, now int64) error {
-	if err := b.Proposal.Precondition(now); err != nil && !b.Proposal.begins(s.opts.Planted.Unasked) {
+	if err := b.Proposal.Precondition(now); err != nil && !s.injected(inject.Unasked, b.Proposal) {
 		return err
 	}
-	if !b.Proposal.Partly && !s.opts.Planted.DropGone &&
+	if !b.Proposal.Partly && !s.opts.Bug.Is(inject.DropGone) &&
 		slices.ContainsFunc(b.Items, func(it Item) bool { return it.Queue.Dead }) {
 		return ErrGone
 	}
@@ -160,7 +161,7 @@ func (s *guardedProposals) takeProposals(p *inflightEntry) (bytes int) {
 			s.refuse(b, err)
 			continue
 		}
-		s.opts.Planted.strip(b)
+		s.injectStrip(b)
 		s.proposals.claim(b.Proposal.Keys)
 		p.batches, p.keys = append(p.batches, b), append(p.keys, b.Proposal.Keys...)
 		n, bytes = n+len(b.Proposal.Commands), bytes+len(b.Buf)

@@ -14,6 +14,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -85,7 +86,7 @@ func (s *repairer) openLog() error {
 	open := func() (err error) {
 		s.log, err = seglog.Open(o.FS, o.Dir, seglog.Options{
 			SegmentBytes: o.SegmentBytes, Log: o.Log, Now: o.Now, Salt: o.Salt, Foreground: o.stepped,
-			PadAhead: !o.Durable && vfs.LargeFolios(o.FS, o.Dir), Planted: o.Planted.Log,
+			PadAhead: !o.Durable && vfs.LargeFolios(o.FS, o.Dir), Bug: o.Bug,
 			Full: s.membership.awaitSpace,
 		})
 		return err
@@ -288,7 +289,7 @@ func (s *repairer) awaitsCatchUp(m *pb.Message) (drop bool) {
 	}
 	switch m.GetType() {
 	case pb.MsgVote, pb.MsgPreVote, pb.MsgTimeoutNow:
-		return !s.opts.Planted.VoteUnrepaired
+		return !s.opts.Bug.Is(inject.VoteUnrepaired)
 	// refusing it would only make the leader say it again at once: it believes that the entry before is here
 	case pb.MsgApp:
 		return m.GetIndex() > 0 && s.log.LastIndex() == 0

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
@@ -269,7 +270,7 @@ func (s *scheduler) reparkHolds(b *Batch, job *reparkJob, list []reparked) error
 		}
 	}
 	b.Items = kept
-	if s.opts.Planted.DropReparked && len(kept) > 0 {
+	if s.opts.Bug.Is(inject.DropReparked) && len(kept) > 0 {
 		b.Items = kept[1:]
 	}
 	r := entry.TimerRepark{From: job.from, To: list[len(list)-1].Pos + 1, Count: pending}

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -19,7 +20,7 @@ func (s *Shard) retain(now time.Time) error {
 	each := bytes / int64(len(segs))
 	bytes += s.letters.bytes()
 	n, held := 0, false
-	for n < len(segs)-1 && (segs[n].Seq < s.sealedSeq.Load() || s.opts.Planted.DropUnsaved) {
+	for n < len(segs)-1 && (segs[n].Seq < s.sealedSeq.Load() || s.opts.Bug.Is(inject.DropUnsaved)) {
 		old := segs[n+1].CreatedMillis < limit
 		large := s.opts.Away == nil && s.opts.RetentionBytes > 0 && bytes > s.opts.RetentionBytes
 		if !old && !large {

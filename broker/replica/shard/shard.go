@@ -12,6 +12,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/base/stats"
 	"github.com/contrailmq/contrail/broker/base/ticker"
 	"github.com/contrailmq/contrail/broker/replica/consensus"
@@ -53,8 +54,8 @@ type Options struct {
 	// Now and Salt are for simulators, which must repeat a run exactly. Defaults: the clock, and chance.
 	Now  func() time.Time
 	Salt func() uint32
-	// Planted makes the member wrong on purpose; only the simulator's own tests set it.
-	Planted Planted
+	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
+	Bug     inject.Switch
 	stepped bool // no goroutines: see Stepper
 	// Stored is called when a queue got new messages.
 	Stored func(*queue.Queue)
@@ -289,7 +290,7 @@ func openState(o Options, ahead bool) (*Shard, error) {
 	if err := s.repairs.openLog(); err != nil {
 		return nil, err
 	}
-	if last := s.log.LastIndex(); o.Planted.DropTail && last > 1 {
+	if last := s.log.LastIndex(); o.Bug.Is(inject.DropTail) && last > 1 {
 		if err := s.log.TruncateFrom(last); err != nil {
 			return nil, errors.Join(err, s.log.Close())
 		}
@@ -491,7 +492,7 @@ func (s *Shard) tick(now time.Time) error {
 	s.firing.rings = 0 // a clock that was set is noticed
 	s.bootstrap.tick()
 	// else it must not ask for votes
-	if s.bootstrap.bootstrapped() && s.catchUp == nil || s.opts.Planted.VoteUnrepaired {
+	if s.bootstrap.bootstrapped() && s.catchUp == nil || s.opts.Bug.Is(inject.VoteUnrepaired) {
 		if err := s.node.Tick(); err != nil {
 			return err
 		}
@@ -577,21 +578,21 @@ func (s *Shard) pump() error {
 func (s *Shard) lead() {
 	leads, term := s.node.Leader()
 	s.term.Store(term)
-	if s.opts.Planted.LeadWithoutNoOp && leads && s.leaderTerm != term {
+	if s.opts.Bug.Is(inject.LeadWithoutNoOp) && leads && s.leaderTerm != term {
 		s.startLeading(term)
 	}
 	if s.leaderTerm != 0 && (!leads || s.leaderTerm != term) {
-		if s.opts.Planted.ServeAfterDefeat {
+		if s.opts.Bug.Is(inject.ServeAfterDefeat) {
 			return
 		}
 		s.leaderTerm = 0
 		s.txn.Forget()
 		s.deliveries.Forget()
-		if !s.opts.Planted.KeepNoted {
+		if !s.opts.Bug.Is(inject.KeepNoted) {
 			s.offsets.Forget()
 		}
 		s.membership.stepDown()
-		if s.opts.Planted.AnswerUncertain {
+		if s.opts.Bug.Is(inject.AnswerUncertain) {
 			s.membership.answerOrphans(func(*inflightEntry) (bool, error) { return true, nil })
 		}
 		s.refuseAll(ErrNotLeader)
@@ -607,7 +608,7 @@ func (s *Shard) startLeading(term uint64) {
 	s.lookedFor = max(s.lookedFor, s.timers.Cursor().Due)
 	s.membership.stepDown() // of an earlier term, when that ended within one step
 	s.membership.supplant()
-	if !s.opts.Planted.KeepNoted {
+	if !s.opts.Bug.Is(inject.KeepNoted) {
 		s.offsets.Forget() // what was noted as leadership went, in an earlier term
 	}
 	if s.born.Load() == 0 && s.newest.Load() != nil { // it was restored from a backup, and is born with its next entry
@@ -616,7 +617,7 @@ func (s *Shard) startLeading(term uint64) {
 	s.nextPos = s.log.EndPos()
 	for _, t := range s.index.Topics() {
 		for _, q := range t.Queues() {
-			if _, end, _ := q.Bounds(); !s.opts.Planted.KeepNextOffsets || q.Next < end {
+			if _, end, _ := q.Bounds(); !s.opts.Bug.Is(inject.KeepNextOffsets) || q.Next < end {
 				q.Next = end
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -26,7 +27,7 @@ type StoredReader struct {
 func (s *Shard) HalfMessage(h *txn.Half) (message.View, error) {
 	if h.Sum != 0 {
 		raw, err := s.Message(nil, h.Position, int(h.Size))
-		if err == nil && (crc32.Checksum(raw, castagnoli) == h.Sum || s.opts.Planted.TrustStored) {
+		if err == nil && (crc32.Checksum(raw, castagnoli) == h.Sum || s.opts.Bug.Is(inject.TrustStored)) {
 			return placed(raw, h.Position)
 		}
 	}
@@ -65,7 +66,7 @@ func (r *StoredReader) load(pos int64) error {
 	if err != nil {
 		return err
 	}
-	if r.s.opts.Planted.TrustStored {
+	if r.s.opts.Bug.Is(inject.TrustStored) {
 		return r.loadUnchecked(pos)
 	}
 	_, err = r.s.Read(index, 1, func(e entry.Record) error {

@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/storage/kept"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
@@ -22,7 +23,7 @@ func (s *Shard) Committed() uint64 { return s.applied.Load() }
 // that hold no payload (raft's own) are given with empty data. An entry that retention took gives seglog.ErrCompacted.
 func (s *Shard) Read(from uint64, maxBytes int, f func(entry.Record) error) (next uint64, err error) {
 	committed := s.applied.Load()
-	if s.opts.Planted.ReadPastCommit {
+	if s.opts.Bug.Is(inject.ReadPastCommit) {
 		committed = s.log.LastIndex()
 	}
 	if from > committed {

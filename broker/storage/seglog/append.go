@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -319,7 +320,7 @@ func (l *Log) TruncateFrom(index uint64) error {
 		return damageAt(s, int64(at), err)
 	}
 	l.chain = h.chain
-	if !l.opts.Planted.ForgetTruncation {
+	if !l.opts.Bug.Is(inject.ForgetTruncation) {
 		if err := l.beginTruncation(s, at); err != nil {
 			return l.fail("note the truncation of "+s.name, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -170,7 +171,7 @@ func (l *Log) Install(in *Incoming, others []string) error {
 }
 
 func (l *Log) writeMarker(m *installMarker) error {
-	if l.opts.Planted.ForgetMarker {
+	if l.opts.Bug.Is(inject.ForgetMarker) {
 		return l.takeIn(m)
 	}
 	b, err := json.Marshal(m)
@@ -233,7 +234,7 @@ func (l *Log) checkIncoming(first, last uint64, c Check) (segmentHeader, error) 
 			s.prevChain != next.prevChain || s.prevEnd != next.prevEnd) {
 			return next, &CorruptError{s.name, 0, fmt.Sprintf("does not follow segment %d", seq-1)}
 		}
-		next, err = scanIncoming(s, l.opts.Planted.TrustIncoming, c.Entry)
+		next, err = scanIncoming(s, l.opts.Bug.Is(inject.TrustIncoming), c.Entry)
 		if err != nil {
 			return next, err
 		}

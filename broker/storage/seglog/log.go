@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -29,8 +30,8 @@ type Options struct {
 	// Now and Salt are for simulators, which must repeat a run exactly. Defaults: the clock, and chance.
 	Now  func() time.Time
 	Salt func() uint32
-	// Planted makes the log wrong on purpose; only the simulator's own tests set it.
-	Planted Planted
+	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
+	Bug inject.Switch
 }
 
 // Begin is the place of a log's first entry.
@@ -39,14 +40,6 @@ type Begin struct {
 	Index      uint64
 	Pos        int64
 	TermBefore uint64 // of the entry before
-}
-
-// Planted are mistakes that the simulator must find.
-type Planted struct {
-	TrustDamage      bool // damage is served, or truncated like a torn tail
-	TrustIncoming    bool // what came from another member is installed unchecked
-	ForgetMarker     bool // an install is not noted before its files are moved
-	ForgetTruncation bool // a truncation is not noted before the file changes
 }
 
 // Limits.

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -217,7 +218,7 @@ func (l *Log) scanLast(s *segment) error {
 	}
 	err := sc.run()
 	var torn *tornError
-	if damage := new(CorruptError); l.opts.Planted.TrustDamage && errors.As(err, &damage) {
+	if damage := new(CorruptError); l.opts.Bug.Is(inject.TrustDamage) && errors.As(err, &damage) {
 		err = &tornError{sc.at, damage.Reason}
 	}
 	if err != nil && !errors.As(err, &torn) {
@@ -253,7 +254,7 @@ type scanner struct {
 	hard  HardState
 	table table
 	buf   []byte
-	trust bool // a planted mistake: data is not checked
+	trust bool // set by an injected bug: data is not checked
 	entry func(Record) error
 }
 

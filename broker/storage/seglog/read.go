@@ -7,6 +7,8 @@ import (
 	"io"
 	"math"
 	"sort"
+
+	"github.com/contrailmq/contrail/broker/base/inject"
 )
 
 // Term is the term of an entry; the entry before the first one kept has a term, too.
@@ -103,7 +105,7 @@ func (l *Log) readEntry(s *segment, at int64, index uint64, buf []byte) (recordH
 	if unread(err) {
 		return h, data, err
 	}
-	if err == nil && crc32.Checksum(data, castagnoli) != h.dataCRC && !l.opts.Planted.TrustDamage {
+	if err == nil && crc32.Checksum(data, castagnoli) != h.dataCRC && !l.opts.Bug.Is(inject.TrustDamage) {
 		err = errors.New("data checksum differs")
 	}
 	if err == nil && h.index != index {

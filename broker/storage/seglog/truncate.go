@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -41,7 +42,7 @@ func (l *Log) endTruncation() error {
 	if err := l.Sync(); err != nil {
 		return err
 	}
-	if l.opts.Planted.ForgetTruncation {
+	if l.opts.Bug.Is(inject.ForgetTruncation) {
 		return nil
 	}
 	if err := errors.Join(l.fs.Remove(l.truncationFile()), l.fs.SyncDir(l.dir)); err != nil {

@@ -1,0 +1,26 @@
+//go:build !injectbugs
+
+package shard
+
+import (
+	"github.com/contrailmq/contrail/broker/base/inject"
+	"github.com/contrailmq/contrail/broker/state/delivery"
+	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/timer"
+)
+
+// This file replaces injected.go in ordinary builds, which contain no injected bugs.
+
+func (*Shard) injected(inject.Bug, *Proposal) bool { return false }
+
+func (*Shard) injectEarlyAnswer([]*Batch) {}
+
+func (*Shard) injectStrip(*Batch) {}
+
+func (*Shard) injectForget() {}
+
+func (*Shard) fireSpan(job *fireJob, _ timer.Cursor) (from, to timer.Cursor) { return job.from, job.to }
+
+func acksUnasked(delivery.Key, int64, []*delivery.Settle) []entry.PopAcks { panic("unreachable") }
+
+func (*StoredReader) loadUnchecked(int64) error { panic("unreachable") }
