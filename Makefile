@@ -1,5 +1,10 @@
 .DEFAULT_GOAL := help
-.PHONY: help build dist release installed arm run cluster cluster-stop test lint unit pure brief timed incidents versions upgrade backup containers clients states e2e fuzz sim chaos bench race clean prepare library
+.PHONY: help build dist release run cluster cluster-stop bench clean
+.PHONY: test test-integration test-all test-deps prepare library
+.PHONY: lint lint-go lint-web unit unit-go unit-web smoke
+.PHONY: tools lint-extra race integration incidents states e2e
+.PHONY: tools-all lint-darwin exhaustive versions simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
+MAKEFLAGS += --no-print-directory
 
 GO      ?= go
 SEEDS   ?= 2000
@@ -7,26 +12,26 @@ FROM    ?= 1
 FUZZ    ?= 60s
 OF      ?= 24.8
 UI      := ui/web
+NPM     := $(UI)/node_modules/.package-lock.json
 SOURCES := $(shell find $(UI)/src $(UI)/index.html $(UI)/package-lock.json ui/api/openapi.json -type f 2>/dev/null)
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
+# The packages in test/ run real programs and have stages of their own. `make lint` has already run go vet.
+PACKAGES    = $$($(GO) list ./... | grep -v /contrail/test/) ./test/chaos
+GOTEST      = $(GO) test -vet=off -timeout 30m
+STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.7.0
+
 help: ## this list
-	@grep -hE '^[a-z0-9-]+:.*##' Makefile | sed 's/:.*##/\t/' | expand -t 12
+	@grep -hE '^[a-z0-9-]+:.*##' Makefile | sed 's/:.*##/\t/' | expand -t 18
 
 build: bin/contrail bin/contrail-demo bin/contrail-bench ## the programs, with the console in them
 
 dist: $(UI)/dist/index.html ## packages for servers, as in docs/installing.md, for amd64 and arm64: ARCH=arm64 makes one
 	@deploy/dist.sh $(VERSION) $(ARCH)
 
-release: $(UI)/node_modules/.package-lock.json ## tags VERSION=v1.2.3 with the console's pages in it, for go install
+release: $(NPM) ## tags VERSION=v1.2.3 with the console's pages in it, for go install
 	cd $(UI) && npm run --silent build
 	@deploy/release.sh $(VERSION)
-
-installed: bin/contrail ## go install of a release, and the package, each in an empty folder: they serve, and the page has data
-	@test/scripts/installed.sh
-
-arm: ## the program for linux/arm64 under emulation: send, consume, a message's life (as root on Debian)
-	@test/scripts/arm.sh
 
 run: build ## everything on this machine: broker, console, trail, demo traffic; the page's address is printed
 	@deploy/run.sh
@@ -37,80 +42,6 @@ cluster: build ## three nodes on this machine: replicated broker groups; the pag
 cluster-stop: ## stops them; data stays under run/cluster
 	@deploy/cluster.sh stop
 
-test: ## everything that proves it, official clients and a browser included (about 40 minutes on 2 cores)
-	@$(MAKE) -j2 prepare library
-	@$(MAKE) clients
-	@test/scripts/beside.sh "$(MAKE) lint pure" "$(MAKE) timed"
-	@$(MAKE) brief
-	@PATIENCE=60000 $(MAKE) states
-	@$(MAKE) e2e
-	@$(MAKE) incidents
-	@echo "all tests passed"
-
-lint: $(UI)/dist/index.html ## go vet, staticcheck, gofmt, imports and style, tsc, eslint
-	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "not formatted"; exit 1; }
-	$(GO) vet ./...
-	GOOS=darwin GOARCH=arm64 $(GO) build ./...
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
-	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.7.0 ./...
-	$(GO) test -timeout 60m .
-	cd $(UI) && npm run --silent typecheck && npm run --silent lint
-
-unit: pure brief timed ## Go and TypeScript tests; each fuzz target on its corpus and for two seconds more
-
-pure: # what depends on no clock
-	$(GO) test -timeout 60m ./broker/simulation
-
-brief: $(UI)/node_modules/.package-lock.json # their runners give a case a few seconds, so they cannot wait for idle processors
-	cd $(UI) && npm run --silent test
-	@test/scripts/fuzz.sh 2s
-
-clients: # the official clients' programs that timed needs soon
-	$(GO) test -timeout 40m ./test/integration -count 1 -run TestClientsBuild
-
-timed: library # the rest: nodes and clients have the machine to themselves, or healthy systems look broken
-	$(GO) test -timeout 40m ./test/integration -skip $(INCIDENTS)
-	$(GO) test -p 2 -timeout 40m $$($(GO) list ./... | grep -vE '/(broker/simulation|test/integration)$$')
-	@$(MAKE) versions
-
-INCIDENTS := 'WasNotConsumed|WhatRetentionTook|CauseIsNamed|WhatChangedWhenItBegan|ABlockedQueueOf'
-
-incidents: library ## incidents staged with official clients, one after the other: what is said of them
-	$(GO) test -timeout 40m -parallel 1 ./test/integration -run $(INCIDENTS)
-
-containers: bin/contrail ## the Helm chart and the Compose files, against their schemas (needs helm and docker-compose)
-	@test/scripts/containers.sh
-
-upgrade: bin/contrail ## three nodes of the first release are replaced one by one under load, back, and forth again; nodes get other addresses
-	@test/scripts/upgrade.sh
-
-backup: bin/contrail ## three nodes are backed up under load and restored, from a folder and, where weed (seaweedfs) is there, from a store with the S3 API
-	@test/scripts/backup.sh
-
-versions: ## the trail on other versions of ClickHouse than the embedded one: OF="24.8 25.8" or OF=all
-	@tracing/clickhouse/versions/test.sh $(OF)
-
-library: bin/contrail # a test that kills a node again and again would end each fetch of it
-	bin/contrail engine fetch
-
-race: ## Go tests of the broker under the race detector
-	$(GO) test -race -short -p 1 ./broker/... ./diagnostics/... ./ui/...
-
-states: $(UI)/dist/index.html ## what a healthy node does not show, in a real browser: empty and failing pages, 10 000 rows
-	cd $(UI) && ../../test/scripts/ownnet.sh npm run --silent e2e:states
-
-e2e: build ## the console in a real browser against a running node with demo traffic
-	@test/scripts/e2e.sh
-
-fuzz: ## each fuzz target for FUZZ (60s)
-	@test/scripts/fuzz.sh $(FUZZ)
-
-sim: ## three members over made-up disks, network and clocks: SEEDS (2000) runs from seed FROM (1); SUMMARY=file keeps the totals
-	$(GO) test ./broker/simulation -count=1 -timeout 0 -run TestSeeds -v -seeds $(SEEDS) -from $(FROM) $(if $(SUMMARY),-summary $(abspath $(SUMMARY)))
-
-chaos: bin/contrail ## faults against three real nodes, as in docs/faults.md: ROWS=7,9 chooses, SECONDS_PER_ROW=20
-	@test/scripts/chaos.sh
-
 bench: bin/contrail bin/contrail-bench ## a message's CPU beside the floor; docs/measuring.md says how to add Apache RocketMQ
 	bin/contrail-bench run
 	bin/contrail-bench life
@@ -118,13 +49,134 @@ bench: bin/contrail bin/contrail-bench ## a message's CPU beside the floor; docs
 clean: ## what was built here; data under run/ stays
 	rm -rf bin $(UI)/dist/* $(UI)/node_modules
 
-prepare: ## what the tests need on a fresh machine (Debian): a browser, Prometheus
-	@test/scripts/prepare.sh
+# The three test tiers. CONTRIBUTING.md describes them.
 
-$(UI)/node_modules/.package-lock.json: $(UI)/package-lock.json
+TEST        := lint unit smoke
+INTEGRATION := lint-extra race integration incidents states e2e
+ALL         := lint-darwin exhaustive 'versions OF=all' 'simulation -j2' chaos-quick 'fuzz FUZZ=2s' upgrade backup containers installed arm
+
+test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
+	@test/scripts/stages.sh $(TEST)
+
+test-integration: tools ## race detector, official clients, failover, incidents, browser
+	@test/scripts/stages.sh $(INTEGRATION)
+
+test-all: tools-all ## both of the above and every slow test; needs root
+	@test/scripts/stages.sh --keep-going $(TEST) $(INTEGRATION) $(ALL)
+
+test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
+	@test/scripts/deps.sh install $(or $(TIER),integration)
+
+prepare: test-deps
+
+# Stages of `make test`.
+
+lint: ## gofmt, go vet, staticcheck, import and style rules, tsc, eslint
+	@test/scripts/deps.sh check test
+	@$(MAKE) -j2 lint-web lint-go
+
+lint-go: $(UI)/dist/index.html
+	@files=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l) && test -z "$$files" || { echo "run gofmt -w $$files"; exit 1; }
+	$(GO) vet -tags integration,exhaustive ./...
+	$(GO) vet -tags injectbugs ./broker/simulation ./broker/replica/shard ./broker/base/inject
+	$(STATICCHECK) -tags integration,exhaustive ./...
+	$(GO) -C test/clients vet ./...
+	$(GO) -C cmd/contrail-demo vet ./...
+	$(GOTEST) .
+
+lint-web: $(UI)/dist/index.html
+	cd $(UI) && npm run --silent typecheck && npm run --silent lint
+
+unit: unit-go unit-web ## unit and property tests, fuzz corpora and a short simulator run
+
+unit-go: library
+	$(GOTEST) -p 4 $(PACKAGES)
+
+unit-web: $(UI)/dist/index.html
+	cd $(UI) && npm run --silent test
+
+smoke: library ## the official Go clients on both protocols, through to the trail and the API
+	$(GOTEST) -count=1 ./test/e2e
+
+library: bin/contrail # fetches the embedded engine once, so that tests do not race to do it
+	@bin/contrail engine fetch
+
+# Stages of `make test-integration`.
+
+tools:
+	@test/scripts/deps.sh check integration
+
+lint-extra: # the shell scripts and the Go modules beside the main one
+	git ls-files '*.sh' .ci/run | xargs shellcheck --severity=warning
+	cd test/clients && $(STATICCHECK) ./...
+	cd cmd/contrail-demo && $(STATICCHECK) ./...
+
+race: library ## every Go package under the race detector
+	$(GOTEST) -race -short -count=1 -tags integration -p 3 $(PACKAGES)
+
+integration: library ## official clients, failover, crashes, race-built nodes, data of the releases
+	$(GOTEST) -count=1 -tags integration ./test/integration
+
+incidents: library ## incidents staged with official clients, and their diagnosis
+	$(GOTEST) -count=1 -tags integration ./test/incidents
+
+states: $(UI)/dist/index.html ## the console in a browser against a mock: empty and failing pages, 10,000 rows
+	cd $(UI) && ../../test/scripts/ownnet.sh npm run --silent e2e:states
+
+e2e: library bin/contrail-demo ## the console in a browser against a node with demo traffic; SHOTS=DIR keeps screenshots
+	@test/scripts/ownnet.sh test/scripts/e2e.sh
+
+# Stages of `make test-all`.
+
+tools-all:
+	@test/scripts/deps.sh check all
+
+lint-darwin: $(UI)/dist/index.html
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
+
+exhaustive: library ## Go tests at full size, tests that need root, and the other client versions
+	$(GOTEST) -count=1 -tags integration,exhaustive -p 3 $$($(GO) list ./... | grep -v /contrail/test/)
+	$(GOTEST) -count=1 -tags exhaustive ./test/integration
+
+versions: ## the trail on other ClickHouse versions: OF="24.8 25.8" or OF=all
+	@tracing/clickhouse/versions/test.sh $(OF)
+
+simulation: sim injected # each uses one core
+
+sim: ## the simulator: SEEDS (2000) runs from seed FROM (1); SUMMARY=FILE keeps the totals
+	$(GO) test ./broker/simulation -count=1 -timeout 0 -v -seeds $(SEEDS) -from $(FROM) $(if $(SUMMARY),-summary $(abspath $(SUMMARY)))
+
+injected: ## check that the simulator finds each injected bug
+	$(GOTEST) -count=1 -tags injectbugs ./broker/simulation
+
+chaos: bin/contrail ## the fault matrix on three nodes, written to docs/faults.md: ROWS=7,9 selects, SECONDS_PER_ROW=20; needs root
+	@test/scripts/chaos.sh
+
+chaos-quick: # every row for a few seconds, two at a time, without the table
+	$(GO) test -timeout 90m -count=1 -tags exhaustive -parallel 2 ./test/chaos
+
+fuzz: ## each fuzz target for FUZZ (60s)
+	@test/scripts/fuzz.sh $(FUZZ)
+
+upgrade: bin/contrail ## rolling upgrade from the first release and back under load, and address changes; needs root
+	@test/scripts/upgrade.sh
+
+backup: library ## backup and restore of three nodes under load, to a directory and to an S3 store
+	@test/scripts/backup.sh
+
+containers: bin/contrail ## the Helm chart and the Compose files; needs helm, docker-compose and root
+	@test/scripts/containers.sh
+
+installed: bin/contrail ## go install of a release and the server package, each in an empty directory
+	@test/scripts/installed.sh
+
+arm: ## the linux/arm64 build under emulation; needs root
+	@test/scripts/arm.sh
+
+$(NPM): $(UI)/package-lock.json
 	cd $(UI) && npm ci --no-audit --no-fund --silent && touch node_modules/.package-lock.json
 
-$(UI)/dist/index.html: $(UI)/node_modules/.package-lock.json $(SOURCES)
+$(UI)/dist/index.html: $(NPM) $(SOURCES)
 	cd $(UI) && npm run --silent build
 
 bin/contrail: $(UI)/dist/index.html FORCE

@@ -5,7 +5,7 @@ import "testing"
 // TestTheSameSeedIsTheSameRun: a finding is worth nothing when it cannot be seen again. Each operation on each disk is
 // compared.
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(min(1+seedCount()/50, 20)) {
 		c := Config{Seed: seed + 1, History: true, Disk: true}
 		a, b := Run(c), Run(c)
 		if len(a.History) < 100 {

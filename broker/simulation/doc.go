@@ -1,5 +1,5 @@
-// Package simulation runs three members of a broker group, with the real log, raft and shard code, over a disk, a network and
-// clocks that it makes up, in one goroutine and from one seed: the same seed gives the same run, byte for byte.
+// Package simulation runs the three replicas of a broker group, with the real log, raft and shard code, on simulated
+// disks, networks and clocks. A run uses one goroutine and one seed, and the same seed repeats it byte for byte.
 //
 // Words: the world is everything in a run. An event is something that happens at a moment of the world's time: a tick,
 // a message's arrival, the end of a sync, a client's try, a fault. A violation is what a checker found; it ends the

@@ -120,10 +120,7 @@ var injections = []injection{
 // without the bug, and must then pass.
 func TestInjectedBugsAreFound(t *testing.T) {
 	for _, in := range injections {
-		t.Run(in.name, func(t *testing.T) {
-			t.Parallel()
-			in.find(t)
-		})
+		t.Run(in.name, in.find)
 	}
 }
 

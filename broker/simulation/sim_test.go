@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	seeds   = flag.Int("seeds", 0, "how many seeds to run; 0: 2000, with -short 200")
+	seeds   = flag.Int("seeds", 0, "how many seeds to run; 0 means 100, or 5 with -short")
 	from    = flag.Uint64("from", 1, "the first seed")
 	focus   = flag.Int("focus", 0, "a Focus, by number; 0: everything")
 	disk    = flag.Bool("disk", false, "tell each operation on a disk in a failing seed's history")
@@ -19,8 +19,7 @@ var (
 )
 
 const (
-	usualSeeds = 2000
-	shortSeeds = 200
+	usualSeeds = 2000 // the size of `make sim`, from which on coverage is checked
 	tellEvery  = 1000 // seeds
 )
 
@@ -65,15 +64,20 @@ func (y *tally) tell(t *testing.T, text string) {
 	}
 }
 
+// seedCount returns how many seeds to run.
+func seedCount() int {
+	switch {
+	case *seeds > 0:
+		return *seeds
+	case testing.Short():
+		return 5
+	}
+	return 100
+}
+
 // TestSeeds runs seeds one after the other. A failing one is run again with its history.
 func TestSeeds(t *testing.T) {
-	n := *seeds
-	if n == 0 {
-		n = usualSeeds
-		if testing.Short() {
-			n = shortSeeds
-		}
-	}
+	n := seedCount()
 	y := &tally{began: time.Now()}
 	for seed := *from; seed < *from+uint64(n); seed++ {
 		c := Config{Seed: seed, Focus: Focus(*focus)}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package integration
 
 import (
@@ -7,6 +9,8 @@ import (
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"github.com/contrailmq/contrail/test/harness"
 )
 
 // alarmHook is a webhook that counts what it is told, by state, rule and node.
@@ -38,21 +42,15 @@ func (h alarmHook) await(t *testing.T, counts map[string]int, want string) {
 	}
 }
 
-// copied says whether a node's page has the alarm as one that the webhook was told of.
-func (n *Node) copied(t *testing.T, instance string) bool {
-	t.Helper()
-	answer, err := http.Get("http://" + n.Console + "/api/v1/alarms")
-	if err != nil {
-		return false
-	}
-	defer answer.Body.Close()
+// knowsNotified reports whether a node lists the alert about instance as sent to the webhook.
+func knowsNotified(n *harness.Node, instance string) bool {
 	var a struct {
 		Firing []struct {
 			Alarm struct{ Labels, Told map[string]string }
 		}
 	}
-	if err := json.NewDecoder(answer.Body).Decode(&a); err != nil {
-		t.Fatal(err)
+	if harness.API(n.Console, "/alarms", &a) != nil {
+		return false
 	}
 	for _, l := range a.Firing {
 		if l.Alarm.Labels["instance"] == instance && l.Alarm.Told["hook"] == "firing" {
@@ -62,23 +60,22 @@ func (n *Node) copied(t *testing.T, instance string) bool {
 	return false
 }
 
-// Every node looks as if it told alarms, one does: when it is killed, the next one tells that, and nothing that was
-// told before.
-func TestAClusterTellsEachAlarmOnce(t *testing.T) {
+// TestClusterNotifiesOnce checks that only the alert coordinator sends notifications. When it is killed, its successor
+// reports that, and does not repeat earlier alerts.
+func TestClusterNotifiesOnce(t *testing.T) {
+	t.Parallel()
 	hook := alarmHook{make(chan string, 1000)}
 	s := httptest.NewServer(hook)
 	defer s.Close()
 	extra := fmt.Sprintf("alerts: {receivers: [{name: hook, type: webhook, url: %q}], rules: {node-down: {hold: 0s}}}\n", s.URL)
-	c, counts := StartCluster(t, ClusterOptions{Spare: 1, Extra: extra}), map[string]int{} // node 4 does not run
+	c, counts := harness.StartCluster(t, harness.ClusterOptions{Spare: 1, Extra: extra}), map[string]int{} // node 4 does not run
 	hook.await(t, counts, "firing node-down node-4")
 	for _, n := range c.Nodes[:3] {
-		for end := time.Now().Add(time.Minute); !n.copied(t, "node-4"); time.Sleep(100 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("node %d does not know of it", n.ID)
-			}
-		}
+		harness.Await(t, "each node to know of the notification", func() error {
+			return harness.Unless(knowsNotified(n, "node-4"), "node %d does not", n.ID)
+		})
 	}
-	speaker := c.Leader(Groups[0])
+	speaker := c.Leader(harness.Groups[0])
 	speaker.Kill()
 	hook.await(t, counts, fmt.Sprint("firing node-down node-", speaker.ID))
 	if n := counts["firing node-down node-4"]; n != 1 {

@@ -1,66 +1,74 @@
+//go:build integration
+
 package integration
 
 import (
 	"os/exec"
-	"path/filepath"
+	"strings"
 	"testing"
-	"time"
+
+	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestOfficialClients runs the unmodified clients: all scenarios, then a restart of the broker between two halves,
-// orderly for one client and kill -9 for the others; and what operators do with the Java tools.
-func TestOfficialClients(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Maven and several minutes")
-	}
+// Tests build their clients before they call t.Parallel, so that no compiler competes with a running scenario.
+
+func TestJavaClient(t *testing.T) {
+	runRemotingSuite(t, javaRemoting(t, "5.5.0"), (*harness.Process).Stop, "pop")
+}
+
+func TestJavaAdminTools(t *testing.T) { runAdminSuite(t, javaRemoting(t, "5.5.0")) }
+
+func TestGoClient(t *testing.T) {
+	program := harness.GoClient(t, "goclient")
+	runRemotingSuite(t, func(_ *testing.T, nameServer, scenario, prefix string) []string {
+		return []string{program, nameServer, scenario, prefix}
+	}, (*harness.Process).Kill)
+}
+
+// TestSlowlyStartingConsumers checks that the broker tells a new Java consumer to rebalance. On a slow machine the client
+// skips its first rebalance, because one of its heartbeats is still in progress, and here its periodic rebalance is ten
+// minutes away. The test covers a lone consumer, one that joins it, and a broadcasting one.
+func TestSlowlyStartingConsumers(t *testing.T) {
+	java := harness.Java(t, "java", "5.5.0")
 	t.Parallel()
-	java := map[string]string{"5.5.0": buildJava(t, "5.5.0"), "4.9.8": buildJava(t, "4.9.8")}
-	t.Run("java-5.5.0", func(t *testing.T) { javaClient(t, java["5.5.0"], (*Process).Stop) })
-	t.Run("java-4.9.8", func(t *testing.T) { javaClient(t, java["4.9.8"], (*Process).Kill) })
-	t.Run("java-tools-5.5.0", func(t *testing.T) { javaTools(t, java["5.5.0"]) })
-	t.Run("java-tools-4.9.8", func(t *testing.T) { javaTools(t, java["4.9.8"]) })
-	t.Run("go-2.1.2", func(t *testing.T) {
-		program := filepath.Join(t.TempDir(), "goclient")
-		cmd := exec.Command("go", "build", "-o", program, ".")
-		cmd.Dir = "goclient"
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("go build: %v\n%s", err, out)
+	p := harness.Start(t, harness.Options{})
+	p.Contrail(t, "topic", "create", "t-starts", "--queues", "4")
+	var all []*harness.Client
+	for _, scenario := range []string{"starts", "starts", "starts-broadcasting"} {
+		c := harness.StartClient(t, java.Command(t, "-Xint", "-Drocketmq.client.rebalance.waitInterval=600000",
+			"contrail.Suite", p.NameServer, scenario, "t-")...)
+		c.AwaitEvents("a consumed message", 1, func(harness.Event) bool { return true })
+		all = append(all, c)
+	}
+	for _, c := range all {
+		c.Stop()
+	}
+}
+
+// TestCLIAndGoClient checks that the Go client receives what `contrail produce` sent, and that `contrail consume`
+// decompresses what the client sent.
+func TestCLIAndGoClient(t *testing.T) {
+	program := harness.GoClient(t, "goclient")
+	t.Parallel()
+	p := harness.Start(t, harness.Options{})
+	run := func(input string, args ...string) string {
+		t.Helper()
+		cmd := exec.Command(harness.Binary(t), args...)
+		cmd.Stdin = strings.NewReader(input)
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%v: %v %s", args, err, out)
 		}
-		halves(t, (*Process).Kill,
-			func(address, scenario string) { Client(t, 3*time.Minute, program, address, scenario, "t-") })
-	})
-}
-
-func javaClient(t *testing.T, classpath string, end func(*Process)) {
-	halves(t, end, func(address, scenario string) { suite(t, classpath, address, scenario) }, "pop")
-}
-
-// javaTools is what operators do: the admin client and mqadmin beside running consumers.
-func javaTools(t *testing.T, classpath string) {
-	t.Parallel()
-	suite(t, classpath, Start(t, Options{}).NameServer, "admin")
-}
-
-// suite runs a scenario of the Java program.
-func suite(t *testing.T, classpath, address, scenario string) {
-	t.Helper()
-	Client(t, 5*time.Minute, "java", "-Xmx256m", "-Duser.home="+t.TempDir(), "-cp", classpath, "contrail.Suite",
-		address, scenario, "t-")
-}
-
-// halves runs all scenarios, and more that only some clients have.
-func halves(t *testing.T, end func(*Process), run func(address, scenario string), more ...string) {
-	t.Parallel() // they mostly wait for what is due
-	p := Start(t, Options{Extra: "transactions: {timeout: 2s, checkInterval: 2s}\n"})
-	run(p.NameServer, "all")
-	run(p.NameServer, "consumers")
-	run(p.NameServer, "delays")
-	run(p.NameServer, "transactions")
-	for _, scenario := range more {
-		run(p.NameServer, scenario)
+		return string(out)
 	}
-	run(p.NameServer, "first-half")
-	end(p)
-	p.Run()
-	run(p.NameServer, "second-half")
+	run("", "topic", "create", "shipments", "--queues", "4", "--broker", p.Broker)
+	run("", "produce", "shipments", "three boxes", "--key", "s-1 s-2", "--tag", "fragile", "--property", "to=Zürich",
+		"--name-server", p.NameServer)
+	run("", "produce", "shipments", "later", "--tag", "fragile", "--delay", "1s", "--name-server", p.NameServer)
+	run("1\n2\n3\n", "produce", "shipments", "--tag", "ordered", "--ordered-by", "s-1", "--broker", p.Broker)
+	harness.RunClient(t, program, p.NameServer, "shell", "")
+	want := strings.Repeat("a long letter ", 1000) + "\n"
+	if got := run("", "consume", "shipments", "--tag", "long", "--name-server", p.NameServer); got != want {
+		t.Errorf("%d bytes: %.100q", len(got), got)
+	}
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package integration
 
 import (
@@ -20,12 +22,13 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/test/harness"
 )
 
 const loadTopic = "load"
 
-// trail is a connection to the process's embedded engine, only to read.
-func (p *Process) trail(t *testing.T) driver.Conn {
+// trailOf returns a read-only connection to the embedded engine of p.
+func trailOf(t *testing.T, p *harness.Process) driver.Conn {
 	t.Helper()
 	socket := filepath.Join(p.Dir, "data", "trail", "run", "engine-ro.sock")
 	conn, err := clickhouse.Open(&clickhouse.Options{
@@ -52,9 +55,9 @@ func count(conn driver.Conn, query string, args ...any) (uint64, bool) {
 }
 
 // shipped waits until the trail holds want messages of the load's topic, and no message twice.
-func shipped(t *testing.T, p *Process, want int64) {
+func shipped(t *testing.T, p *harness.Process, want int64) {
 	t.Helper()
-	conn := p.trail(t)
+	conn := trailOf(t, p)
 	var n uint64
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		if got, ok := count(conn, "SELECT count() FROM messages WHERE topic = ?", loadTopic); ok {
@@ -75,14 +78,14 @@ func shipped(t *testing.T, p *Process, want int64) {
 }
 
 // check reads all queues: every acknowledged message is where its answer said, nothing was invented.
-func check(t *testing.T, p *Process, l *Load, acked []Acked) (total int64) {
+func check(t *testing.T, p *harness.Process, l *harness.Load, acked []harness.Acked) (total int64) {
 	t.Helper()
 	where := map[[2]int64]string{}
 	for _, a := range acked {
 		where[[2]int64{a.Queue, a.Offset}] = a.ID
 	}
-	for queue := range int64(Queues) {
-		n, err := Drain(p.Broker, l.Topic, queue, func(v message.View) error {
+	for queue := range int64(harness.Queues) {
+		n, err := harness.Drain(p.Broker, l.Topic, queue, func(v message.View) error {
 			id, k := string(message.Property(v.Properties(), message.PropUniqKey)), [2]int64{queue, v.QueueOffset()}
 			if !strings.HasPrefix(id, "7F00000100002A9F") {
 				return fmt.Errorf("message %q was never sent", id)
@@ -107,12 +110,9 @@ func check(t *testing.T, p *Process, l *Load, acked []Acked) (total int64) {
 // TestKillNineUnderLoad kills the broker twenty times under load: no acknowledged message is lost, offsets are dense,
 // and the trail is complete after the last recovery.
 func TestKillNineUnderLoad(t *testing.T) {
-	rounds := 20
-	if testing.Short() {
-		rounds = 3
-	}
-	p := Start(t, Options{Trail: "embedded"})
-	l := &Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
+	const rounds = 20
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
+	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
 	rng := rand.New(rand.NewPCG(uint64(os.Getpid()), 1))
 	for round := range rounds {
 		stop, done := make(chan struct{}), make(chan struct{})
@@ -133,9 +133,10 @@ func TestKillNineUnderLoad(t *testing.T) {
 
 // TestADamagedCheckpointIsTold: what ends the shipping is on the overview, and the broker goes on.
 func TestADamagedCheckpointIsTold(t *testing.T) {
-	p := Start(t, Options{Trail: "embedded"})
+	t.Parallel()
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	checkpoint := filepath.Join(p.Dir, "data", "trail", "ship", "ship.checkpoint")
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(harness.Timeout); ; time.Sleep(50 * time.Millisecond) {
 		if _, err := os.Stat(checkpoint); err == nil {
 			break
 		}
@@ -153,7 +154,7 @@ func TestADamagedCheckpointIsTold(t *testing.T) {
 	}
 	p.Run()
 	var s struct{ Stopped string } // of trail.Status
-	for end := time.Now().Add(20 * time.Second); s.Stopped == ""; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(harness.Timeout); s.Stopped == ""; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("the trail is said to be well: %+v", s)
 		}
@@ -170,8 +171,8 @@ func TestADamagedCheckpointIsTold(t *testing.T) {
 // TestEngineKilledUnderLoad kills the trail's engine again and again: the broker goes on, and the trail is complete
 // afterwards.
 func TestEngineKilledUnderLoad(t *testing.T) {
-	p := Start(t, Options{Trail: "embedded"})
-	l := &Load{Addr: p.Broker, Topic: loadTopic, Conns: 8}
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
+	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 8}
 	stop, done := make(chan struct{}), make(chan struct{})
 	go func() { l.Run(stop); close(done) }()
 	for range 4 {
@@ -194,7 +195,8 @@ func TestEngineKilledUnderLoad(t *testing.T) {
 // engineOf finds the child that is the engine.
 func engineOf(t *testing.T, parent int) int {
 	t.Helper()
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	harness.Need(t, "pgrep", "procps")
+	for end := time.Now().Add(harness.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		out, err := exec.Command("pgrep", "-P", strconv.Itoa(parent)).Output()
 		if err != nil {
 			continue
@@ -209,11 +211,11 @@ func engineOf(t *testing.T, parent int) int {
 
 // TestOrderlyStopAnswersWhatWasAsked: with SIGTERM under load nothing is stored whose sender was not told.
 func TestOrderlyStopAnswersWhatWasAsked(t *testing.T) {
-	p := Start(t, Options{})
-	l := &Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
+	p := harness.Start(t, harness.Options{})
+	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
 	stop, done := make(chan struct{}), make(chan struct{})
 	go func() { l.Run(stop); close(done) }()
-	for end := time.Now().Add(20 * time.Second); len(l.Acked()) < 2000; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(harness.Timeout); len(l.Acked()) < 2000; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("no load")
 		}

@@ -1,15 +1,15 @@
+//go:build integration
+
 package integration
 
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/json"
 	"flag"
 	"fmt"
-	"io"
-	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,72 +19,89 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/test/harness"
 )
 
-// testdata/released is what the first release, 6546c8c, wrote and said: a data folder after a minute of demo traffic,
-// ended by kill -9, and what its API and its broker said of that folder. To write the second again:
+// Each directory in testdata/released holds what one release stored after a minute of demo traffic, and a description
+// (said.txt, backup.txt) of what that release's API and broker returned for it. To write a description again:
 //
-//	CONTRAIL_BINARY=…/contrail-of-6546c8c go test ./test/integration -run TestWhatTheReleaseStored -say
-var say = flag.Bool("say", false, "write down what the program says of the released data")
+//	CONTRAIL_BINARY=/path/to/release go test -tags integration ./test/integration -run Released/COMMIT -say
+var say = flag.Bool("say", false, "write the description of the released data instead of only checking it")
+
+// TestReleasedData checks that this version opens what each release stored, and returns all that the release returned.
+func TestReleasedData(t *testing.T) {
+	t.Parallel()
+	// The times are those of the last write, in ms. Later messages are retries and timers that fire after the start.
+	for commit, end := range map[string]int64{"6546c8c": 1798089532537, "ffa14c17": endOfSecondRelease} {
+		t.Run(commit, func(t *testing.T) {
+			dir := filepath.Join("testdata", "released", commit)
+			p := harness.Start(t, harness.Options{Trail: "embedded", Data: filepath.Join(dir, "data.tar.gz"), Extra: observe})
+			checkReleased(t, p, end, filepath.Join(dir, "said.txt"), filepath.Join(dir, "metrics.txt"))
+		})
+	}
+}
+
+// TestReleasedBackup does the same for a backup that a release wrote.
+func TestReleasedBackup(t *testing.T) {
+	t.Parallel()
+	t.Run("ffa14c17", func(t *testing.T) {
+		dir, work := filepath.Join("testdata", "released", "ffa14c17"), t.TempDir()
+		harness.Run(t, "tar", "xzf", filepath.Join(dir, "backup.tar.gz"), "-C", work)
+		o := harness.Options{Trail: "embedded", KeepAll: true, Extra: observe}
+		o.Before = func(conf string) {
+			// A backup does not contain the key that seals the users' secrets.
+			harness.Run(t, "tar", "xzf", filepath.Join(dir, "data.tar.gz"), "-C", filepath.Dir(conf), "data/receipts.key")
+			harness.Contrail(t, "restore", filepath.Join(work, "backup"), "--config", conf)
+		}
+		p := harness.Start(t, o)
+		checkReleased(t, p, endOfSecondRelease, filepath.Join(dir, "backup.txt"))
+	})
+}
 
 const (
-	releasedData = "testdata/released/data.tar.gz"
-	releasedSaid = "testdata/released/said.txt"
-	// releasedMetrics are names and types of the metrics that the release has without clients.
-	releasedMetrics = "testdata/released/metrics.txt"
-	// releasedEnd is when the folder was written last, ms. What is stored later follows from it: retries, messages that
-	// have become due.
-	releasedEnd = 1798089532537
+	observe            = "access: {mode: observe}\n"
+	endOfSecondRelease = 1798310916000
 )
 
-// TestWhatTheReleaseStoredIsThere: today's program opens it, and says all that the release said.
-func TestWhatTheReleaseStoredIsThere(t *testing.T) {
-	p := Start(t, Options{Trail: "embedded", Data: releasedData, Extra: "access: {mode: observe}\n"})
+// checkReleased waits until the node returns every line of the files. With -say it writes the first file beforehand.
+func checkReleased(t *testing.T, p *harness.Process, end int64, files ...string) {
 	if *say {
-		time.Sleep(30 * time.Second) // what is due comes, the trail follows
-		err := os.WriteFile(releasedSaid, []byte(strings.Join(released(t, p), "\n")+"\n"), 0o644)
-		if err != nil {
+		time.Sleep(30 * time.Second) // there is no description to wait for yet; timers fire and the trail catches up
+		if err := os.WriteFile(files[0], []byte(strings.Join(released(t, p, end), "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	b, err := os.ReadFile(releasedSaid)
-	if err != nil {
-		t.Fatal(err)
-	}
-	metrics, err := os.ReadFile(releasedMetrics)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := strings.Split(strings.TrimSpace(string(b)+string(metrics)), "\n")
-	if len(want) < 1000 {
-		t.Fatalf("%d lines in %s and %s", len(want), releasedSaid, releasedMetrics)
-	}
-	var missing []string
-	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
-		missing = want
-		got := released(t, p)
-		missing = slices.DeleteFunc(slices.Clone(want), func(l string) bool {
-			_, found := slices.BinarySearch(got, l)
-			return found
-		})
-		if len(missing) == 0 {
-			return
+	var want []string
+	for _, name := range files {
+		b, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
 		}
+		want = append(want, strings.Split(strings.TrimSpace(string(b)), "\n")...)
 	}
-	t.Errorf("%d of %d lines are missing: %q", len(missing), len(want), missing[:min(len(missing), 20)])
+	if len(want) < 500 {
+		t.Fatalf("only %d lines in %v", len(want), files)
+	}
+	harness.Await(t, "all released data", func() error {
+		got := released(t, p, end)
+		missing := slices.DeleteFunc(slices.Clone(want), func(l string) bool {
+			_, found := slices.BinarySearch(got, l)
+			var due int64
+			_, err := fmt.Sscanf(l, "scheduled %d", &due)
+			delivered := err == nil && due <= time.Now().UnixMilli()
+			return found || delivered || *say
+		})
+		return harness.Unless(len(missing) == 0, "%d of %d lines are missing: %q", len(missing), len(want),
+			missing[:min(len(missing), 20)])
+	})
 }
 
-// released are lines about what is there, sorted.
-func released(t *testing.T, p *Process) (lines []string) {
+// released returns sorted lines that describe what the node had stored by the time releasedEnd.
+func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []string) {
 	tell := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	type object = map[string]any
 	get := func(path string) (o object) {
-		a, err := http.Get("http://" + p.Console + "/api/v1/" + path)
-		if err != nil {
-			return nil // it begins to listen in a moment
-		}
-		defer a.Body.Close()
-		_ = json.NewDecoder(a.Body).Decode(&o)
+		_ = harness.API(p.Console, "/"+path, &o) // after an error the caller finds lines missing and tries again
 		return o
 	}
 	each := func(o object, name string, do func(object)) {
@@ -108,7 +125,7 @@ func released(t *testing.T, p *Process) (lines []string) {
 		tell("topic %s perm %v queues %v %v", name, topic["perm"], topic["readQueues"], topic["writeQueues"])
 		each(get("topics/"+url.PathEscape(name)), "queues", func(q object) {
 			id := int32(q["id"].(float64))
-			tell("queue %s/%d: %s", name, id, stored(t, p.Broker, name, id))
+			tell("queue %s/%d: %s", name, id, stored(t, p.Broker, name, id, releasedEnd))
 		})
 		each(get(fmt.Sprintf("messages?limit=500&from=%d&to=%d&topic=%s", int64(releasedEnd-10*60_000)*1000,
 			int64(releasedEnd)*1000, url.QueryEscape(name))), "messages", func(m object) {
@@ -134,8 +151,14 @@ func released(t *testing.T, p *Process) (lines []string) {
 	each(get("transactions"), "halves", func(h object) {
 		tell("open transaction %v of %v to %v", h["keys"], h["producerGroup"], h["topic"])
 	})
+	each(get("scheduled/next"), "messages", func(m object) {
+		if due := int64(m["dueAt"].(float64)); due > releasedEnd+24*time.Hour.Milliseconds() {
+			tell("scheduled %d %v to %v", due, m["uniqKey"], m["topic"])
+		}
+	})
 	if !*say {
-		for l := range strings.Lines(metricsOf(p)) {
+		metrics, _ := harness.Get(p.Console, "/metrics")
+		for l := range strings.Lines(string(metrics)) {
 			if rest, ok := strings.CutPrefix(l, "# TYPE "); ok {
 				tell("metric %s", strings.TrimSpace(rest))
 			}
@@ -145,18 +168,8 @@ func released(t *testing.T, p *Process) (lines []string) {
 	return slices.Compact(lines)
 }
 
-func metricsOf(p *Process) string {
-	a, err := http.Get("http://" + p.Console + "/metrics")
-	if err != nil {
-		return ""
-	}
-	defer a.Body.Close()
-	b, _ := io.ReadAll(a.Body)
-	return string(b)
-}
-
 // stored is the first offset of a queue, and how many messages it had then with a hash of all of them.
-func stored(t *testing.T, broker, topic string, queue int32) string {
+func stored(t *testing.T, broker, topic string, queue int32, releasedEnd int64) string {
 	c := rpc.Client{Addr: broker, Timeout: 10 * time.Second}
 	defer c.Close()
 	n, all, first := 0, sha256.New(), int64(-1)

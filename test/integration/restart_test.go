@@ -1,20 +1,25 @@
+//go:build integration
+
 package integration
 
 import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/test/harness"
 )
 
 // Consumers say who they are every 30 s only. A broker that had forgotten them refused their pulls until then (code
 // 24), and said that their group had no consumers, upon which Go's client gave all its queues up.
 func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
-	p := Start(t, Options{})
+	t.Parallel()
+	p := harness.Start(t, harness.Options{})
 	ask := func(code int32, body string, fields ...rpc.Field) *wire.Frame {
 		t.Helper()
 		k := rpc.Client{Addr: p.Broker, Timeout: 5 * time.Second}
@@ -34,7 +39,7 @@ func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 		"subscriptionDataSet":[{"topic":"orders","subString":"paid","subVersion":7,"expressionType":"TAG"}]}]}`)
 
 	for name, end := range map[string]func(){"stopped": p.Stop,
-		"killed": func() { p.awaitWritten("one@1"); p.Kill() }} {
+		"killed": func() { awaitPersisted(t, p, "one@1"); p.Kill() }} {
 		end()
 		p.Run()
 		if f := ask(wire.ConsumerList, "", rpc.Field{Name: "consumerGroup", Value: "billing"}); f.Code != 0 ||
@@ -52,16 +57,14 @@ func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 	}
 }
 
-// awaitWritten waits until the broker has written down that a client is connected.
-func (p *Process) awaitWritten(clientID string) {
-	p.t.Helper()
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+// awaitPersisted waits until the broker has recorded on disk that a client is connected.
+func awaitPersisted(t *testing.T, p *harness.Process, clientID string) {
+	t.Helper()
+	harness.Await(t, "the client list to be written", func() error {
 		names, _ := filepath.Glob(filepath.Join(p.Dir, "data", "*", "clients.json"))
-		for _, name := range names {
-			if b, err := os.ReadFile(name); err == nil && bytes.Contains(b, []byte(clientID)) {
-				return
-			}
-		}
-	}
-	p.t.Fatalf("nothing is written down of %s", clientID)
+		return harness.Unless(slices.ContainsFunc(names, func(name string) bool {
+			b, _ := os.ReadFile(name)
+			return bytes.Contains(b, []byte(clientID))
+		}), "%s is not in %v", clientID, names)
+	})
 }

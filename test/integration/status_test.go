@@ -1,56 +1,41 @@
+//go:build integration
+
 package integration
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/contrailmq/contrail/test/harness"
 )
 
 // TestClusterStatusWithoutALeader: with one node of three left, `cluster status` says that nothing can be sent.
 func TestClusterStatusWithoutALeader(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a cluster")
-	}
 	t.Parallel()
-	c := StartCluster(t, ClusterOptions{Spare: 1}) // node 4 does not run
-	status := func() string {
-		t.Helper()
-		out, err := exec.Command(Binary(t), "cluster", "status", "--broker",
-			c.Nodes[0].Brokers[Groups[0]]).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-		return string(out)
-	}
-	c.allServe(status)
+	c := harness.StartCluster(t, harness.ClusterOptions{Spare: 1}) // node 4 does not run
+	status := func() string { return c.Nodes[0].Contrail("cluster", "status") }
+	awaitServing(t, status)
 	c.Nodes[1].Kill()
 	c.Nodes[2].Kill()
 	var got string
-	for end := time.Now().Add(time.Minute); strings.Count(got, "\nNO LEADER since ") < len(Groups); got = status() {
-		if time.Now().After(end) {
-			t.Fatalf("one node of three runs:\n%s", got)
-		}
-		time.Sleep(time.Second) // each look is a process
-	}
+	harness.Await(t, "all broker groups to have no leader", func() error {
+		got = status()
+		return harness.Unless(strings.Count(got, "\nNO LEADER since ") == len(harness.Groups), "%s", got)
+	})
 	for _, line := range strings.Split(got, "\n") {
 		f := strings.Fields(line)
-		if len(f) > 3 && f[1] == "node-1" && !strings.Contains(line, "no leader in "+strings.Join(Groups, ", ")) ||
+		if len(f) > 3 && f[1] == "node-1" && !strings.Contains(line, "no leader in "+strings.Join(harness.Groups, ", ")) ||
 			len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[1] != "node-1" && !strings.Contains(line, "no answer") {
 			t.Errorf("%s", line)
 		}
 	}
 }
 
-// allServe waits until three nodes serve, and told what they run, which is what this program says of itself.
-func (c *Cluster) allServe(status func() string) {
-	c.t.Helper()
-	out, err := exec.Command(Binary(c.t), "--version").Output()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	_, version, _ := strings.Cut(strings.TrimSpace(string(out)), "version ")
-	for end := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
+// awaitServing waits until three nodes serve and report the version of this program.
+func awaitServing(t *testing.T, status func() string) {
+	t.Helper()
+	_, version, _ := strings.Cut(strings.TrimSpace(harness.Contrail(t, "--version")), "version ")
+	harness.Await(t, "three nodes with version "+version, func() error {
 		got, told := status(), 0
 		for _, line := range strings.Split(got, "\n") {
 			if f := strings.Fields(line); len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[2] == "serves" &&
@@ -58,11 +43,7 @@ func (c *Cluster) allServe(status func() string) {
 				told++
 			}
 		}
-		if told == 3 && !strings.Contains(got, "different versions") && !strings.Contains(got, "NO LEADER") {
-			return
-		}
-		if time.Now().After(end) {
-			c.t.Fatalf("three nodes run version %q:\n%s", version, got)
-		}
-	}
+		return harness.Unless(
+			told == 3 && !strings.Contains(got, "different versions") && !strings.Contains(got, "NO LEADER"), "%s", got)
+	})
 }

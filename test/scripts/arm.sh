@@ -4,14 +4,9 @@
 # can load (arm/libchdb.c says how), because registries that have only Python's packages shall do for the test. It needs root on Debian.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-[ "$(id -u)" = 0 ] || { echo "make arm: only root may install the emulator and make a root folder" >&2; exit 1; }
-if ! command -v qemu-aarch64-static aarch64-linux-gnu-gcc > /dev/null; then
-  export DEBIAN_FRONTEND=noninteractive
-  apt-get update -qq && apt-get install -y -qq --no-install-recommends qemu-user-static gcc-aarch64-linux-gnu libc6-dev-arm64-cross > /dev/null
-fi
+test/scripts/deps.sh need root qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc ip
 formats=/proc/sys/fs/binfmt_misc
-[ -e $formats/register ] || mount -t binfmt_misc none $formats
-[ -e $formats/qemu-aarch64 ] || cat /usr/lib/binfmt.d/qemu-aarch64.conf > $formats/register # what systemd does at a start
+[ -e $formats/qemu-aarch64 ] || { echo "make arm: the kernel does not run arm64 programs yet: run make test-deps TIER=all" >&2; exit 1; }
 
 cache=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/arm64-chdb-3.7.2
 if [ ! -e "$cache/complete" ]; then

@@ -1,20 +1,17 @@
 #!/usr/bin/env bash
-# `make backup`: three nodes are backed up while an official client sends, and restored: from a folder, and from a store with the
-# S3 API if seaweedfs is there (WEED names the program; `micromamba create -y -p DIR -c conda-forge seaweedfs` brings it).
+# Backs up three nodes under load and restores them, first with a directory and then with an S3 store (SeaweedFS).
+# WEED names the SeaweedFS program.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-weed=${WEED:-$(command -v weed || true)}
+weed=${WEED:-weed}
+test/scripts/deps.sh need weed curl
 work=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
 restore() {
-  CONTRAIL_BINARY=$PWD/bin/contrail CONTRAIL_BACKUP=$1 ${GO:-go} test -count 1 -timeout 20m -run TestABackupUnderLoad -v ./test/integration
+  CONTRAIL_BINARY=$PWD/bin/contrail CONTRAIL_BACKUP=$1 ${GO:-go} test -count 1 -timeout 20m -tags exhaustive ./test/backup
 }
 restore "$work/backups"
-if [ -z "$weed" ]; then
-  echo "no weed: stores with the S3 API are not tried"
-  exit
-fi
 port=$((20000 + RANDOM % 10000))
 export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=not-a-secret AWS_REGION=us-east-1 AWS_ENDPOINT_URL_S3=http://127.0.0.1:$port
 echo '{"identities":[{"name":"test","credentials":[{"accessKey":"test","secretKey":"not-a-secret"}],"actions":["Admin","Read","Write","List"]}]}' > "$work/s3.json"
@@ -27,5 +24,5 @@ for _ in $(seq 60); do
   if make_bucket; then break; fi
   sleep 1
 done
-OBJECTS_S3=s3://backups/objects ${GO:-go} test -count 1 -run 'AStoreKeeps|AsAWhole' ./broker/storage/objects
+OBJECTS_S3=s3://backups/objects ${GO:-go} test -count 1 ./broker/storage/objects
 restore s3://backups/cluster

@@ -6,9 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 helm=${HELM:-helm} compose=${COMPOSE:-docker-compose}
 export COMPOSE=$compose
-for tool in "$helm" "$compose"; do
-  command -v "$tool" > /dev/null || { echo "make containers: there is no $tool: install it, or name it with HELM= or COMPOSE=" >&2; exit 1; }
-done
+test/scripts/deps.sh need root helm docker-compose python3-venv openssl ip
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 python3 -m venv "$work/python" && "$work/python/bin/pip" install -q kubernetes-validate==1.37.0
@@ -52,9 +50,5 @@ for file in deploy/compose/*.yaml; do
   sed -i "s|/var/lib/contrail|$work/data|" "$work/node.yaml"
   bin/contrail config check "$work/node.yaml" > "$work/said" || { cat "$work/said"; exit 1; }
 done
-if [ "$(id -u)" = 0 ]; then
-  test/scripts/composed.sh
-else
-  echo "the Compose file's nodes were not started: that needs root"
-fi
+test/scripts/composed.sh
 echo "chart and Compose files are good"

@@ -9,4 +9,4 @@ trap 'rm -rf "$old"' EXIT
 git archive "$from" | tar x -C "$old"
 mkdir -p "$old/ui/web/dist" && cp -r ui/web/dist/. "$old/ui/web/dist/" # a program has a console in it; any will do here
 (cd "$old" && ${GO:-go} build -o contrail ./cmd/contrail)
-CONTRAIL_BINARY=$PWD/bin/contrail CONTRAIL_OLD=$old/contrail ${GO:-go} test -count 1 -timeout 40m -run 'TestRollingUpgrade$|TestANodeComesBackWithAnotherAddress$' -v ./test/integration
+CONTRAIL_BINARY=$PWD/bin/contrail CONTRAIL_OLD=$old/contrail ${GO:-go} test -count 1 -timeout 40m -tags exhaustive ./test/upgrade

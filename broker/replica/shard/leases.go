@@ -68,7 +68,8 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 		return false
 	}
 	st, _ := s.deliveries.Get(k)
-	return s.opts.Bug.Is(inject.PlanByPlace) || st.InFlight > 0 || !p.Position.Known || p.Lease.From >= p.Position.Offset
+	return s.opts.Bug.Is(inject.PlanByPlace) || st.InFlight > 0 || !p.Position.Known ||
+		p.Lease.From >= p.Position.Offset
 }
 
 // SettleProposal records what clients say of messages that a group popped of a queue: take gives all that came until

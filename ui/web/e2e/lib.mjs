@@ -1,17 +1,26 @@
 // What the tests share: a browser, a page that remembers its errors and requests, screenshots, axe.
-import { readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import { createRequire } from 'node:module'
-import { mkdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { chromium } from 'playwright-core'
 
 export const base = (process.env.BASE_URL ?? 'http://127.0.0.1:8080').replace(/\/$/, '')
 const shots = process.env.SHOTS
-const patience = Number(process.env.PATIENCE ?? 20_000) // ms; a browser that gets only what others leave of the processor needs more
+const patience = Number(process.env.PATIENCE ?? 60_000) // ms for each wait; generous, because the machine may be busy
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
-export const launch = () => chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'], timeout: Math.max(patience, 30_000) })
+export function launch() {
+  const executablePath = process.env.CHROMIUM ?? process.env.PATH.split(delimiter).map((dir) => join(dir, 'chromium')).find((path) => existsSync(path))
+  if (!executablePath) throw new Error('chromium is missing: install the Debian package chromium, run `make test-deps` as root, or set CHROMIUM')
+  return chromium.launch({ executablePath, timeout: patience })
+}
+
+/** Waits until the page has no request in progress and no finite animation is running. */
+export async function settled(page) {
+  await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
+  await page.waitForFunction(() => !document.querySelector('main [aria-busy=true]') && document.getAnimations().every((a) => a.playState !== 'running' || a.effect.getTiming().iterations === Infinity))
+}
 
 export const api = async (path) => {
   const r = await fetch(base + '/api/v1' + path)

@@ -1,0 +1,73 @@
+package harness
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Main runs a package's tests, up to parallel of them at a time unless -parallel is given. These tests mostly wait
+// for timers, so the default, the number of cores, would be too low.
+func Main(m *testing.M, parallel int) {
+	if err := flag.Set("test.parallel", strconv.Itoa(parallel)); err != nil {
+		panic(err)
+	}
+	flag.Parse()
+	os.Exit(m.Run())
+}
+
+// Need fails the test if tool is not installed. pkg is the Debian package that provides it.
+func Need(t testing.TB, tool, pkg string) {
+	t.Helper()
+	if _, err := exec.LookPath(tool); err != nil {
+		t.Fatalf("%s is missing: install the Debian package %s, or run `make test-deps` as root", tool, pkg)
+	}
+}
+
+// Run runs a command that must succeed, and returns its combined output.
+func Run(t testing.TB, name string, args ...string) string {
+	t.Helper()
+	out, err := exec.Command(name, args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
+	}
+	return string(out)
+}
+
+// Contrail runs a contrail command that must succeed, and returns its combined output.
+func Contrail(t testing.TB, args ...string) string {
+	t.Helper()
+	return Run(t, Binary(t), args...)
+}
+
+// Get returns the body of a page of the console at address. Any status but 200 is an error.
+func Get(address, path string) ([]byte, error) {
+	client := http.Client{Timeout: time.Minute}
+	r, err := client.Get("http://" + address + path)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Body.Close()
+	body, err := io.ReadAll(r.Body)
+	if err == nil && r.StatusCode != http.StatusOK {
+		err = fmt.Errorf("GET %s: %s: %s", path, r.Status, body)
+	}
+	return body, err
+}
+
+// API decodes the response to a GET request for /api/v1 + path into v.
+func API(address, path string, v any) error {
+	body, err := Get(address, "/api/v1"+path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, v)
+}

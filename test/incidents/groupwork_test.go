@@ -1,0 +1,242 @@
+//go:build integration
+
+package incidents
+
+import (
+	"fmt"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+// groupWork is what these tests read of a group's page, and groupReport of its check.
+type groupWork struct {
+	Members struct {
+		answers
+		Notes []sentence
+		List  []struct {
+			ClientID, Mark string
+			Online         bool
+			Queues         int
+		}
+	}
+	Owners, Help answers
+}
+
+type answers struct{ Answer sentence }
+
+type sentence struct{ Code, Text string }
+
+type groupReport struct {
+	Items []struct {
+		Code, Verdict, Page string
+		Found               sentence
+	}
+}
+
+// problems are what a check finds wrong.
+func (r *groupReport) problems() (all []string) {
+	for i := range r.Items {
+		if r.Items[i].Verdict == "problem" {
+			all = append(all, r.Items[i].Code+": "+r.Items[i].Found.Text)
+		}
+	}
+	return all
+}
+
+// fault is a consumer group in which something is wrong, or nothing, and what is to be said of it.
+type fault struct {
+	group  string
+	queues int
+	parts  []string // members, who are called GROUP-0 and so on, and who sends to them
+	says   string   // of an answer: a regular expression
+	mark   string   // of the last member
+	item   string   // of the check that is a problem; "": none is
+	tab    string   // of the group's page, where its evidence is
+}
+
+// faults are staged at the same time, each with a topic and a group of its own.
+func faults(client string) []fault {
+	slow := `@slow-go-2 needs [12](\.\d)? s from taking a message to acknowledging it, the others ≤ \d+(\.\d)? ms\.$`
+	if client == "java" { // its clients say how long consuming takes
+		slow = `@slow-java-2 takes [12](\.\d)? s a message, the others ≤ \d+(\.\d)? ms\.$`
+	}
+	return []fault{
+		{"well-" + client, 4, []string{"takes=20", "takes=20", "every=50"}, "^The members are alike: ", "", "", ""},
+		{"slow-" + client, 4, []string{"takes=20", "takes=20", "takes=1500", "every=50"}, slow, "slow", "slow-members",
+			"members"},
+		{"hung-" + client, 4, []string{"takes=20", "takes=3600000", "every=100"},
+			`@hung-\w+-1 has had messages for \d+ min( \d+ s)? and acknowledges none\.$`, "hung", "slow-members",
+			"members"},
+		{"fails-" + client, 4, []string{"takes=20", "takes=20 fail=key", "every=50"},
+			`@fails-\w+-1 fails to consume \d+ % of its messages, the others 0 %\.$`, "failing", "slow-members",
+			"members"},
+		{"idle-" + client, 1, []string{"takes=20", "takes=20", "every=100"},
+			`^Members without a queue: 1 of 2\. The topic has 1 queue\.$`, "idle", "idle-members", "members"},
+		{"few-" + client, 4, []string{"takes=400 threads=1", "every=180"},
+			`^2 more members would keep up, or a message every \d+ ms at each member instead of every \d+ ms: `, "",
+			"backlog", "queues"},
+		{"hot-" + client, 4, []string{"takes=100 threads=1", "takes=100 threads=1", "every=50 hot=8 key=customer"},
+			`^Queue \d of hot-\w+ gets 8\d % of all messages, 9\d % of them with the key customer\.`, "", "hot-queue",
+			"queues"},
+		{"restless-" + client, 4, []string{"takes=20", "every=50"},
+			`changed the owner again and again: \S+@restless-\w+-1 keeps joining and leaving\.$`, "", "owners",
+			"queues"},
+	}
+}
+
+// cast are the parts of the stager that play it.
+func (f *fault) cast() (parts []string) {
+	for i, part := range f.parts {
+		role := fmt.Sprintf("consume group=%s instance=%s-%d", f.group, f.group, i)
+		if strings.HasPrefix(part, "every") {
+			role = fmt.Sprintf("produce count=0 group=p-%s instance=p-%s", f.group, f.group)
+		}
+		parts = append(parts, fmt.Sprintf("%s topic=%s %s", role, f.group, part))
+	}
+	return parts
+}
+
+// grpcWorkers builds the client of gRPC, and gives what starts members: so many ms for a message of each.
+func grpcWorkers(t *testing.T, p *harness.Process) func(prefix, millis, sends string) *harness.Client {
+	program := harness.GoClient(t, "grpcclient")
+	return func(prefix, millis, sends string) *harness.Client {
+		return harness.StartClient(t, "env", "MILLIS="+millis, "SENDS="+sends, program, p.GRPC, "workers", prefix)
+	}
+}
+
+// TestACauseIsNamedOnAGroupsPage stages what makes groups slow with official clients, and reads the sentence that names
+// it, the member that is marked, and what the check finds.
+func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
+	all, by := []fault{}, map[string]*stage{}
+	for name, player := range players {
+		client, _, _ := strings.Cut(name, "-")
+		s, parts := &stage{p, t, player(t)}, []string{}
+		by[client] = s
+		for _, f := range faults(client) {
+			s.contrail("topic", "create", f.group, "--queues", fmt.Sprint(f.queues))
+			parts, all = append(parts, f.cast()...), append(all, f)
+		}
+		s.cast(parts...)
+	}
+	workers := grpcWorkers(t, p)
+	for _, f := range []fault{
+		{"slow-grpc-invoicing", 4, []string{"20,20,1500"},
+			`@2@\w+ needs [12](\.\d)? s from taking a message to acknowledging it, the others ≤ \d+(\.\d)? ms\.$`,
+			"slow",
+			"slow-members", "members"},
+		{"hung-grpc-invoicing", 4, []string{"20,3600000"},
+			`@1@\w+ has had messages for \d+ min( \d+ s)? and acknowledges none\.$`, "hung", "slow-members",
+			"members"},
+	} {
+		prefix := strings.TrimSuffix(f.group, "invoicing")
+		by["go"].contrail("topic", "create", prefix+"invoices", "--queues", "4")
+		workers(prefix, f.parts[0], "")
+		by["go"].begin("produce", "count=0", "every=50", "topic="+prefix+"invoices", "instance=p-"+prefix)
+		all = append(all, f)
+	}
+	for range 4 { // a member joins, has its queues, and is gone
+		kill := map[string]func(){}
+		for client, s := range by {
+			name := "restless-" + client
+			kill[client] = s.begin("consume", "takes=20", "topic="+name, "group="+name, "instance="+name+"-1")
+		}
+		for client := range by {
+			awaitOwned(t, p, "restless-"+client, 2)
+		}
+		time.Sleep(2 * time.Second) // it works; this is the fault, not a wait for something
+		for client := range by {
+			kill[client]()
+			awaitOwned(t, p, "restless-"+client, 4)
+		}
+		time.Sleep(2 * time.Second)
+	}
+	for _, f := range all {
+		t.Run(f.group, func(t *testing.T) { f.await(t, p) })
+	}
+	out, err := exec.Command(harness.Binary(t), "group", "check", "slow-go", "--server", "http://"+p.Console).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "problem  slow-members") {
+		t.Errorf("the command says %v: %s", err, out)
+	}
+	says, link := regexp.MustCompile(`(?m)@slow-go-2 needs .* s from taking`), "http://"+p.Console+"/groups/slow-go"
+	if text := p.Explain("slow-go"); !says.MatchString(text) || !strings.Contains(text, link) {
+		t.Errorf("the explanation: %s", text)
+	}
+}
+
+// awaitOwned waits until each member of a group that is online has so many queues.
+func awaitOwned(t *testing.T, p *harness.Process, group string, queues int) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		var w groupWork
+		err := harness.API(p.Console, "/groups/"+group+"/work", &w)
+		online, right := 0, 0
+		for _, m := range w.Members.List {
+			if m.Online {
+				online++
+			}
+			if m.Online && m.Queues == queues {
+				right++
+			}
+		}
+		if online > 0 && right == online {
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatalf("the members of %s have not %d queues each: %v %+v", group, queues, err, w.Members)
+		}
+	}
+}
+
+// await reads the group's page until it says what is wrong, marks the member, and the check finds it, too.
+func (f *fault) await(t *testing.T, p *harness.Process) {
+	says := regexp.MustCompile(f.says)
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(time.Second) {
+		var w groupWork
+		var r groupReport
+		err := harness.API(p.Console, "/groups/"+f.group+"/work", &w) // a problem, while nobody has joined yet
+		if err == nil {
+			err = harness.API(p.Console, "/groups/"+f.group+"/check", &r)
+		}
+		all := append([]sentence{w.Members.Answer, w.Owners.Answer, w.Help.Answer}, w.Members.Notes...)
+		i := slices.IndexFunc(all, func(s sentence) bool { return says.MatchString(s.Text) })
+		if i >= 0 && f.marks(&w) && f.checked(&r) {
+			t.Log(all[i].Text)
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatalf("not said: %q, marked %s, problem %s: %v\n%+v\n%+v", f.says, f.mark, f.item, err, w, r)
+		}
+	}
+}
+
+// marks says whether the right member is marked, and no other one.
+func (f *fault) marks(w *groupWork) bool {
+	marked := 0
+	for _, m := range w.Members.List {
+		if m.Mark == f.mark && m.Mark != "" {
+			marked++
+		} else if m.Mark != "" && m.Mark != "loaded" {
+			return false
+		}
+	}
+	return marked == min(len(f.mark), 1)
+}
+
+func (f *fault) checked(r *groupReport) bool {
+	if f.item == "" {
+		return len(r.Items) > 0 && len(r.problems()) == 0
+	}
+	for i := range r.Items {
+		if it := &r.Items[i]; it.Code == f.item {
+			return it.Verdict == "problem" && it.Page == "/groups/"+f.group+"?tab="+f.tab
+		}
+	}
+	return false
+}

@@ -1,0 +1,178 @@
+//go:build integration
+
+package incidents
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+// alarmed is what these tests read of the alarms' page.
+type alarmed struct {
+	Firing, Pending []struct{ Text string }
+}
+
+// TestNoCauseIsNamedOfHealthyGroups: a burst and a rolling restart raise no alarm, and no member, queue or group is
+// called bad. Meanwhile the map shows what consumers send on.
+func TestNoCauseIsNamedOfHealthyGroups(t *testing.T) {
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
+	h := &healthy{p: p, t: t, by: map[string]*stage{}, members: map[string][]func(){}}
+	for name, player := range players {
+		client, _, _ := strings.Cut(name, "-")
+		h.by[client] = &stage{p, t, player(t)}
+	}
+	workers := grpcWorkers(t, p)
+	for _, topic := range []string{"calm-java", "calm-go", "calm-grpc-invoices", "orders", "calm-grpc-paid",
+		"java-paid",
+		"go-paid"} {
+		h.by["go"].contrail("topic", "create", topic, "--queues", "8")
+	}
+	h.starts = map[string]func(i int) func(){
+		"java": func(int) func() { return h.by["java"].begin("consume", h.member("java")...) },
+		"go":   func(int) func() { return h.by["go"].begin("consume", h.member("go")...) },
+		"grpc": func(int) func() {
+			o := workers("calm-grpc-", "5", "calm-grpc-paid")
+			return o.Stop
+		},
+	}
+	for client, n := range map[string]int{"java": 2, "go": 4, "grpc": 3} {
+		for i := range n {
+			h.members[client] = append(h.members[client], h.starts[client](i))
+		}
+	}
+	for _, client := range []string{"java", "go"} { // one process consumes and sends on
+		h.by[client].begin("consume", "topic=orders", "group=billing-"+client, "to="+client+"-paid", "instance=DEFAULT")
+	}
+	h.by["go"].cast("produce count=0 every=20 topic=calm-java instance=a",
+		"produce count=0 every=20 topic=calm-go instance=b",
+		"produce count=0 every=20 topic=calm-grpc-invoices instance=c",
+		"produce count=0 every=50 topic=orders instance=d")
+	for _, group := range h.groups() {
+		for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+			var w groupWork
+			err := harness.API(p.Console, "/groups/"+group+"/work", &w)
+			if err == nil && strings.HasPrefix(w.Members.Answer.Text, "The members are alike: ") {
+				break
+			}
+			if time.Now().After(end) {
+				t.Fatalf("%s: %v %+v", group, err, w)
+			}
+		}
+	}
+	h.look("at rest")
+	for _, topic := range []string{"calm-java", "calm-go", "calm-grpc-invoices"} {
+		h.burst(topic)
+		h.look("after a burst")
+	}
+	for i := range 4 {
+		for client, all := range h.members {
+			if i < len(all) {
+				all[i]()
+				all[i] = h.starts[client](i)
+			}
+		}
+		for end := time.Now().Add(time.Minute); !h.complete(); {
+			h.look(fmt.Sprint("restart ", i+1))
+			if time.Now().After(end) {
+				t.Fatal("new members are not there within a minute")
+			}
+		}
+	}
+	h.look("at the end")
+	h.sendsOn()
+}
+
+// complete says that all members are there, and work: a rolling restart goes on then.
+func (h *healthy) complete() bool {
+	time.Sleep(time.Second)
+	for client, group := range map[string]string{"java": "calm-java", "go": "calm-go", "grpc": "calm-grpc-invoicing"} {
+		online := 0
+		for _, m := range ask[groupWork](h.t, h.p, "/groups/"+group+"/work").Members.List {
+			if m.Online && m.Queues != 0 {
+				online++
+			}
+		}
+		if online < len(h.members[client]) {
+			return false
+		}
+	}
+	return true
+}
+
+// burst sends 3,000 messages as fast as 30 producers can.
+func (h *healthy) burst(topic string) {
+	var parts []string
+	for i := range 30 {
+		parts = append(parts, fmt.Sprintf("produce count=100 topic=%s instance=burst%d", topic, i))
+	}
+	all := h.by["go"].together(parts)
+	h.by["go"].done(all[0], all[1:]...)
+}
+
+// healthy are groups in which nothing is wrong.
+type healthy struct {
+	p       *harness.Process
+	t       *testing.T
+	by      map[string]*stage
+	starts  map[string]func(i int) func() // a member, by client
+	members map[string][]func()           // end them
+	started int
+}
+
+func (h *healthy) groups() []string { return []string{"calm-java", "calm-go", "calm-grpc-invoicing"} }
+
+// member has a client ID that no other one had.
+func (h *healthy) member(client string) []string {
+	h.started++
+	return []string{"takes=5", "topic=calm-" + client, "group=calm-" + client, fmt.Sprint("instance=m", h.started)}
+}
+
+// look reads all that could call something bad.
+func (h *healthy) look(when string) {
+	h.t.Helper()
+	a := ask[alarmed](h.t, h.p, "/alarms")
+	if len(a.Firing)+len(a.Pending) > 0 {
+		h.t.Errorf("%s: alarms %+v", when, a)
+	}
+	for _, group := range h.groups() {
+		w, r := ask[groupWork](h.t, h.p, "/groups/"+group+"/work"), ask[groupReport](h.t, h.p,
+			"/groups/"+group+"/check")
+		for _, m := range w.Members.List {
+			if m.Mark != "" {
+				h.t.Errorf("%s: %s is called %s in %s: %s", when, m.ClientID, m.Mark, group, w.Members.Answer.Text)
+			}
+		}
+		bad := r.problems()
+		if len(bad) > 0 {
+			h.t.Errorf("%s: problems of %s: %q", when, group, bad)
+		}
+	}
+}
+
+// sendsOn waits until the map has the lines from groups to what their processes send.
+func (h *healthy) sendsOn() {
+	type line struct{ FromKind, From, ToKind, To, Proof string }
+	want := []line{{"group", "billing-java", "topic", "java-paid", "process"},
+		{"group", "billing-go", "topic", "go-paid", "process"},
+		{"group", "calm-grpc-invoicing", "topic", "calm-grpc-paid", "process"},
+		{"topic", "orders", "group", "billing-go", "recorded"}}
+	for end := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
+		got := ask[struct{ Map struct{ Lines []line } }](h.t, h.p, "/map").Map
+		missing := slices.DeleteFunc(slices.Clone(want), func(l line) bool { return slices.Contains(got.Lines, l) })
+		if len(missing) == 0 {
+			break
+		}
+		if time.Now().After(end) {
+			h.t.Fatalf("not on the map: %+v\n%+v", missing, got.Lines)
+		}
+	}
+	got := ask[struct{ Map struct{ Lines []line } }](h.t, h.p, "/map").Map
+	if slices.ContainsFunc(got.Lines, func(l line) bool { return l.FromKind == "producer" && l.From == l.To }) {
+		h.t.Errorf("a topic is called a producer: %+v", got.Lines)
+	}
+}

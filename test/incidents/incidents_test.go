@@ -1,0 +1,85 @@
+//go:build integration
+
+package incidents
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+// Offsets go over messages for many reasons; "consumed" is only what a client got that takes it.
+func TestWhyAMessageWasNotConsumed(t *testing.T) {
+	stages(t, harness.Options{}, func(s *stage) {
+		// A client that shuts down at its last message may not commit it. The reset would skip that one, too.
+		first := s.done("produce", "topic=orders", "tag=paid", "count=20")
+		leave := s.begin("consume", "topic=orders", "group=billing", "instance=billing-1")
+		for _, id := range first {
+			s.explained(id, "billing: consumed by")
+		}
+		leave()
+		s.explained("billing", "Nobody of this group is online.")
+		away := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=away")
+		s.explained(away[0], "billing: not delivered: no member of billing is online")
+		s.contrail("group", "reset-offset", "billing", "--topic", "orders", "--to", "latest", "--yes")
+		s.explained(away[0], "billing: skipped by an offset reset at")
+		s.explained("billing", "offsets reset: forward: 20 messages are skipped (")
+
+		s.begin("consume", "topic=orders", "group=split", "tags=paid", "instance=split-1")
+		s.begin("consume", "topic=orders", "group=split", "tags=shipped", "instance=split-2")
+		s.explained("split", "2 members")
+		sent := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=split")
+		lost := 0
+		for _, id := range sent {
+			said := s.explained(id, "split: consumed by", "split: lost to split: its members subscribe differently")
+			if strings.Contains(said, "lost to split") {
+				lost++
+			}
+		}
+		if lost == 0 {
+			s.t.Error("no message is said to be lost because members subscribe differently")
+		}
+	})
+}
+
+// What retention took unread, and what was there before a group began, was consumed by nobody.
+func TestWhatRetentionTook(t *testing.T) {
+	stages(t, harness.Options{Keep: 64 << 20}, func(s *stage) {
+		s.done("produce", "topic=orders", "count=4")
+		s.done("consume", "topic=orders", "group=billing", "count=4", "instance=billing-1")
+		unread := s.done("produce", "topic=orders", "count=4", "key=unread")
+		large := s.done("produce", "topic=orders", "count=140", "bytes=1000000", "key=large")
+		s.explained(unread[0], "billing: deleted unread at")
+		s.begin("consume", "topic=orders", "group=late", "from=last", "instance=late-1")
+		s.explained(large[len(large)-1], "late: stored before late began to read the queue")
+		s.done("consume", "topic=orders", "group=billing", "count=1", "instance=billing-2")
+		s.explained(unread[0], "billing: deleted unread at")
+	})
+}
+
+// From its delivery to its retry a message that nobody acknowledged is never called consumed, though the group's offset
+// has passed it.
+func TestALapsedMessageWasNotConsumed(t *testing.T) {
+	program := harness.GoClient(t, "grpcclient")
+	t.Parallel()
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
+	p.Contrail(t, "topic", "create", "t-normal")
+	p.AwaitExplained(t, "nobody", "Nothing is called nobody") // the trail's engine is up
+	client := harness.StartClient(t, program, p.GRPC, "lapse", "t-")
+	client.AwaitText("\n")
+	id, _, _ := strings.Cut(client.Output(), "\n")
+	delivered := false
+	harness.Await(t, "the second delivery", func() error {
+		said := p.Explain(id)
+		if strings.Contains(said, "t-g-lapse: consumed") {
+			t.Fatalf("an unacknowledged message is reported as consumed:\n%s", said)
+		}
+		delivered = delivered || strings.Contains(said, "t-g-lapse: delivered to")
+		return harness.Unless(client.Exited(), "the client is still waiting")
+	})
+	client.Wait()
+	if !delivered {
+		t.Error("the explanation never mentioned the delivery")
+	}
+}

@@ -1,0 +1,89 @@
+//go:build integration
+
+package incidents
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+func TestMain(m *testing.M) { harness.Main(m, 4) }
+
+// stage is a node on which one official client plays the parts of an incident.
+type stage struct {
+	*harness.Process
+	t      *testing.T
+	stager []string // the command line of the client's stager program
+}
+
+// players maps each remoting client to a function that builds its stager and returns the command line.
+var players = map[string]func(t *testing.T) []string{
+	"java-5.5.0": func(t *testing.T) []string { return harness.Java(t, "java", "5.5.0").Command(t, "contrail.Stager") },
+	"go-2.1.2":   func(t *testing.T) []string { return []string{harness.GoClient(t, "stager")} },
+}
+
+// stages runs an incident once with each client, in parallel. Each gets a node of its own, because incidents change
+// retention and use fixed names.
+func stages(t *testing.T, o harness.Options, incident func(s *stage)) {
+	o.Trail = "embedded"
+	stagers := map[string][]string{}
+	for name, player := range players {
+		stagers[name] = player(t)
+	}
+	t.Parallel()
+	for name, stager := range stagers {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			incident(&stage{harness.Start(t, o), t, stager})
+		})
+	}
+}
+
+func (s *stage) command(part string, args []string) []string {
+	return slices.Concat(s.stager, []string{part}, args, []string{"ns=" + s.NameServer})
+}
+
+// begin starts a part, which runs until the test ends or the returned function is called.
+func (s *stage) begin(part string, args ...string) (kill func()) {
+	s.t.Helper()
+	return harness.StartClient(s.t, s.command(part, args)...).Kill
+}
+
+// cast starts one program that plays several parts at the same time.
+func (s *stage) cast(parts ...string) (kill func()) {
+	s.t.Helper()
+	all := s.together(parts)
+	return s.begin(all[0], all[1:]...)
+}
+
+func (s *stage) together(parts []string) []string {
+	return strings.Fields(strings.Join(parts, " ns="+s.NameServer+" + "))
+}
+
+// done plays a part to its end and returns the message IDs that it printed.
+func (s *stage) done(part string, args ...string) []string {
+	s.t.Helper()
+	return strings.Fields(harness.RunClient(s.t, s.command(part, args)...))
+}
+
+func (s *stage) explained(what string, wants ...string) string {
+	s.t.Helper()
+	return s.AwaitExplained(s.t, what, wants...)
+}
+
+func (s *stage) contrail(args ...string) {
+	s.t.Helper()
+	s.Contrail(s.t, args...)
+}
+
+// ask returns a response of the console's API.
+func ask[T any](t *testing.T, p *harness.Process, path string) (v T) {
+	t.Helper()
+	if err := harness.API(p.Console, path, &v); err != nil {
+		t.Fatal(err)
+	}
+	return v
+}

@@ -1,9 +1,0 @@
-//go:build !linux
-
-package integration
-
-import "errors"
-
-func limitFiles(int, uint64) (restore func(), err error) {
-	return nil, errors.New("another process's files can be limited on Linux only")
-}

@@ -1,0 +1,129 @@
+#!/usr/bin/env bash
+# Usage: deps.sh check TIER      fails with a list of what the tier (test, integration or all) needs and is missing
+#        deps.sh need TOOL...    does the same for single tools
+#        deps.sh install TIER    installs the missing Debian packages, and then checks the tier
+#
+# This is the only test script that changes the system, and only `install` does.
+set -euo pipefail
+
+test_tools=(go node npm git)
+integration_tools=("${test_tools[@]}" gcc javac mvn python3-venv chromium cjk-fonts prometheus promtool
+  prometheus-alertmanager amtool shellcheck curl pgrep)
+all_tools=("${integration_tools[@]}" root ip nft mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm docker-compose weed
+  qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc)
+
+# package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.
+package() {
+  case $1 in
+    root | go | node | npm | cargo | helm | docker-compose | weed) ;;
+    javac) echo default-jdk-headless ;;
+    mvn) echo maven ;;
+    cjk-fonts) echo fonts-noto-cjk ;;
+    promtool) echo prometheus ;;
+    amtool) echo prometheus-alertmanager ;;
+    pgrep) echo procps ;;
+    ip) echo iproute2 ;;
+    nft) echo nftables ;;
+    mkfs.ext4) echo e2fsprogs ;;
+    mkfs.btrfs) echo btrfs-progs ;;
+    mkfs.xfs) echo xfsprogs ;;
+    qemu-aarch64-static) echo qemu-user-static ;;
+    aarch64-linux-gnu-gcc) echo gcc-aarch64-linux-gnu ;;
+    arm64-libc) echo libc6-dev-arm64-cross ;;
+    *) echo "$1" ;;
+  esac
+}
+
+advice() {
+  case $1 in
+    root) echo "run these tests as root" ;;
+    go) echo "install Go 1.26" ;;
+    node | npm) echo "install Node.js 20.19 or later" ;;
+    cargo) echo "install Rust with rustup" ;;
+    helm) echo "install Helm (conda-forge package kubernetes-helm), or set HELM" ;;
+    docker-compose) echo "install Docker Compose 2 (conda-forge package docker-compose), or set COMPOSE" ;;
+    weed) echo "install SeaweedFS (conda-forge package seaweedfs), or set WEED" ;;
+    *) echo "install the Debian package $(package "$1"), or run \`make test-deps${tier_option:-}\` as root" ;;
+  esac
+}
+
+present() {
+  case $1 in
+    root) [ "$(id -u)" = 0 ] ;;
+    python3-venv) python3 -c 'import venv, ensurepip' ;;
+    cjk-fonts) [ -n "$(fc-list :lang=zh)" ] ;;
+    arm64-libc) [ -e /usr/aarch64-linux-gnu/include/stdio.h ] ;;
+    go) command -v "${GO:-go}" ;;
+    chromium) command -v "${CHROMIUM:-chromium}" ;;
+    helm) command -v "${HELM:-helm}" ;;
+    docker-compose) command -v "${COMPOSE:-docker-compose}" ;;
+    weed) command -v "${WEED:-weed}" ;;
+    *) command -v "$1" ;;
+  esac > /dev/null 2>&1
+}
+
+check() {
+  local tool status=0
+  for tool in "$@"; do
+    present "$tool" && continue
+    echo "missing $tool: $(advice "$tool")" >&2
+    status=1
+  done
+  return $status
+}
+
+# install installs the packages of the missing tools. It leaves installed packages and running services alone.
+install() {
+  local tool name packages=() services=()
+  for tool in "$@"; do
+    name=$(package "$tool")
+    if [ -z "$name" ] || present "$tool"; then continue; fi
+    packages+=("$name")
+  done
+  [ ${#packages[@]} -gt 0 ] || return 0
+  if ! present root || ! present apt-get; then
+    echo "installing ${packages[*]} needs root and apt-get" >&2
+    exit 1
+  fi
+  # Debian starts these two as services. The tests need only the programs, so stop them, but only if they are new:
+  # neither the package nor a service of that name existed before.
+  for name in prometheus prometheus-alertmanager; do
+    if [[ " ${packages[*]} " == *" $name "* ]] && ! dpkg -s $name > /dev/null 2>&1 && ! systemctl cat $name > /dev/null 2>&1; then
+      services+=("$name")
+    fi
+  done
+  echo "installing ${packages[*]}"
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends --no-upgrade "${packages[@]}" > /dev/null
+  if [ ${#services[@]} -gt 0 ] && [ -d /run/systemd/system ]; then
+    systemctl disable --now "${services[@]}"
+  fi
+}
+
+# register_arm64 lets the kernel run arm64 programs with QEMU. With systemd, installing the package has done this.
+register_arm64() {
+  local formats=/proc/sys/fs/binfmt_misc
+  [ -e $formats/register ] || mount -t binfmt_misc none $formats
+  [ -e $formats/qemu-aarch64 ] || cat /usr/lib/binfmt.d/qemu-aarch64.conf > $formats/register
+}
+
+usage() {
+  sed -n '2,4s/^# //p' "$0" >&2
+  exit 2
+}
+
+[ $# -ge 2 ] || usage
+action=$1
+shift
+case $action:$1 in
+  need:*) tools=("$@") tier_option=" TIER=all" ;;
+  check:test | install:test) tools=("${test_tools[@]}") ;;
+  check:integration | install:integration) tools=("${integration_tools[@]}") ;;
+  check:all | install:all) tools=("${all_tools[@]}") tier_option=" TIER=all" ;;
+  *) usage ;;
+esac
+if [ "$action" = install ]; then
+  install "${tools[@]}"
+  if [ "$1" = all ]; then register_arm64; fi
+fi
+check "${tools[@]}"

@@ -1,0 +1,3 @@
+// Package upgrade tests rolling upgrades, downgrades and address changes of a cluster under load. `make upgrade` builds
+// an older release, names it in CONTRAIL_OLD and runs these tests.
+package upgrade
