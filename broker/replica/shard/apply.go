@@ -22,6 +22,7 @@ func (s *Shard) apply(c consensus.Committed) error {
 	if err := s.enter(c.Index); err != nil {
 		return err
 	}
+	s.visible.Store(c.Index)
 	switch c.Type {
 	case pb.EntryNormal:
 		if err := s.applyPayload(c); err != nil {

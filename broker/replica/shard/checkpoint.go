@@ -283,6 +283,7 @@ func (s *checkpoints) restoreAll(c *checkpoint) error {
 		}
 	}
 	s.restoreEnds(c)
+	s.visible.Store(c.Applied)
 	s.applied.Store(c.Applied)
 	s.sealedSeq.Store(c.Sealed)
 	s.appliedTerm = c.Term

@@ -206,6 +206,7 @@ func (s *Shard) again(r seglog.Record) error {
 	if err != nil {
 		return fmt.Errorf("entry %d: %w", r.Index, err)
 	}
+	s.visible.Store(r.Index)
 	s.applied.Store(r.Index)
 	s.appliedTerm = r.Term
 	return nil

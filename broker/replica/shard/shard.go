@@ -181,6 +181,7 @@ type Shard struct {
 	failure atomic.Pointer[error]
 
 	applied   atomic.Uint64
+	visible   atomic.Uint64 // see Visible
 	born      atomic.Int64
 	appliedCh chan struct{} // closed and replaced when applied grows and somebody waits
 	waitMu    sync.Mutex
@@ -699,6 +700,11 @@ func (s *Shard) Counters() *Counters     { return &s.counters }
 
 // Applied is the index of the newest applied entry; every entry up to it is committed.
 func (s *Shard) Applied() uint64 { return s.applied.Load() }
+
+// Visible returns the index of the newest entry whose messages clients may have seen. Every entry up to it is
+// committed. It is one ahead of Applied while an entry is being applied, because each message can be pulled as soon as
+// it is in its queue. Code that looks up a message for a client must compare with Visible, not with Applied.
+func (s *Shard) Visible() uint64 { return s.visible.Load() }
 
 // Born is when the log's first entry was formed, µs, by its leader's clock: the same on every member, and another one
 // for a group that was formed anew under the same name. 0: there is none yet.

@@ -26,10 +26,21 @@ func (s *Shard) Read(from uint64, maxBytes int, f func(entry.Record) error) (nex
 	if s.opts.Bug.Is(inject.ReadPastCommit) {
 		committed = s.log.LastIndex()
 	}
-	if from > committed {
+	return s.readThrough(from, committed, maxBytes, f)
+}
+
+// ReadEntry calls f for the entry at index, or does nothing if index is beyond Visible. Unlike Read, it also reads the
+// entry that is being applied.
+func (s *Shard) ReadEntry(index uint64, f func(entry.Record) error) error {
+	_, err := s.readThrough(index, min(index, s.Visible()), 1, f)
+	return err
+}
+
+func (s *Shard) readThrough(from, last uint64, maxBytes int, f func(entry.Record) error) (next uint64, err error) {
+	if from > last {
 		return from, nil
 	}
-	next, err = s.log.ReadThrough(from, committed, maxBytes, func(r seglog.Record) error {
+	next, err = s.log.ReadThrough(from, last, maxBytes, func(r seglog.Record) error {
 		rec := entry.Record{Index: r.Index, Term: r.Term, Pos: r.Pos, DataPos: r.Pos + seglog.RecordHeaderSize}
 		if pb.EntryType(r.Type) == pb.EntryNormal {
 			rec.Data = r.Data

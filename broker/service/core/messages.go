@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// MessageAt reads the stored message at a position, or says that there is none.
+// MessageAt returns the committed message at a log position, or an error if there is none. It finds a message as soon
+// as the message can be pulled, and never waits for the shard's goroutine.
 func (s *Store) MessageAt(position int64) (message.View, error) {
 	index, _, err := s.Shard.Contains(position)
 	if errors.Is(err, seglog.ErrCompacted) {
@@ -19,7 +20,7 @@ func (s *Store) MessageAt(position int64) (message.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	if index > s.Shard.Applied() {
+	if index > s.Shard.Visible() {
 		return nil, seglog.ErrUnavailable
 	}
 	var head [4]byte
@@ -44,7 +45,7 @@ func (s *Store) MessageAt(position int64) (message.View, error) {
 // really checks that a message begins at position: bytes inside a body may look like one.
 func (s *Store) really(index uint64, position int64) error {
 	found := errors.New("found")
-	_, err := s.Shard.Read(index, 1, func(r entry.Record) error {
+	err := s.Shard.ReadEntry(index, func(r entry.Record) error {
 		b, err := entry.Decode(r.Data)
 		if err != nil {
 			return err

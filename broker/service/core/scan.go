@@ -325,7 +325,7 @@ func (s *Store) damaged(pos int64) error {
 func (s *Store) suspect(pos int64) {
 	index, _, err := s.Shard.Contains(pos)
 	if err == nil {
-		_, err = s.Shard.Read(index, 1, func(entry.Record) error { return nil })
+		err = s.Shard.ReadEntry(index, func(entry.Record) error { return nil })
 	}
 	s.Opts.Log.Error("a message cannot be read", "position", pos, "entry", index, "err", err)
 }
