@@ -1,6 +1,10 @@
 package remoting
 
 import (
+	"strconv"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -10,7 +14,8 @@ import (
 // sendMessageBack: CONSUMER_SEND_MSG_BACK. Header (ConsumerSendMsgBackRequestHeader): offset* physical offset of the
 // message, group*, delayLevel* 0 lets the broker choose, below 0 is to the dead letters, originMsgId, originTopic,
 // unitMode, maxReconsumeTimes. Answers 0 when the copy is stored, also when it was before or the group keeps no
-// retries; 1 when there is no message at the offset; 26 when there is no such group.
+// retries; 1 when there is no message at the offset; 26 when there is no such group. The Go client gets no error
+// responses: see newCall.
 func sendMessageBack(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	b := service.Back{
@@ -24,4 +29,39 @@ func sendMessageBack(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	l := c.later(call, f, "", b.Group)
 	c.s.svc.SendBack(l.who, &b, l.done)
+}
+
+const (
+	// goClientVersion is the protocol version that rocketmq-client-go v2 reports. Contrail's own tools also report the
+	// language GO, but with wire.OwnVersion.
+	goClientVersion = 317
+
+	sendBackWarnInterval = 10 * time.Second // per response code
+)
+
+// newCall returns the Call for responding to f. Every path that can reject a send-back must use it. It may be called
+// from any goroutine.
+//
+// The Go client takes any response to a send-back for success and commits past the message
+// (pushConsumer.sendMessageBack in rocketmq-client-go 2.1.2), so an error response would lose the retry. If it gets no
+// response within 3 s, it keeps the message, does not commit past it, and consumes it again 5 s later. Errors are
+// therefore withheld from that client. This includes permanent errors, such as a message that retention has deleted:
+// the client then holds the only copy.
+//
+// A relayed request always gets a response. The member that the client is connected to withholds it.
+func (c *conn) newCall(f *wire.Frame) rpc.Call {
+	call := c.rpc.Call(f)
+	if f.Code != wire.SendMessageBack || f.Version != goClientVersion || f.LanguageName() != "GO" ||
+		f.Get(relayedField) != nil {
+		return call
+	}
+	group := inspect.Cut(f.String("group"), service.GroupMax)
+	position, _ := f.Int("offset", -1) // only logged
+	call.Withhold = func(code int, remark string) {
+		c.s.warnings.Warn("send-back "+strconv.Itoa(code), sendBackWarnInterval,
+			"send-back failed; withholding the response so that the Go client keeps the message",
+			"broker", c.s.opts.Broker, "group", group, "position", position, "client", c.client.AddrText(),
+			"code", code, "err", remark)
+	}
+	return call
 }

@@ -26,7 +26,7 @@ func (c *conn) admitted(f *wire.Frame) bool {
 	}
 	refuses, text := g.Enforces() || refusedAlways(f.Code), refusal.Text
 	if refuses {
-		call := c.rpc.Call(f)
+		call := c.newCall(f)
 		call.Fail(service.CodeNoPermission, "%s", text)
 	} else {
 		text = access.Observed + text

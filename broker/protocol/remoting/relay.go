@@ -151,7 +151,7 @@ func (c *conn) again(raw []byte) {
 
 // relay sends f to the leader.
 func (c *conn) relay(f *wire.Frame) {
-	e := &errand{conn: c, lane: c.lane, call: c.rpc.Call(f), until: time.Now().Add(leaderPatience)}
+	e := &errand{conn: c, lane: c.lane, call: c.newCall(f), until: time.Now().Add(leaderPatience)}
 	if requests[f.Code].slow {
 		e.lane = toolLane
 	}
@@ -219,7 +219,11 @@ func (e *errand) patience() time.Duration {
 // answered brings the leader's answer to the client.
 func (e *errand) answered(f *wire.Frame) {
 	c := e.conn
-	if !e.call.Oneway {
+	switch {
+	case e.call.Oneway:
+	case f.Code != service.CodeSuccess && e.call.Withhold != nil:
+		e.call.Withhold(int(f.Code), string(f.Remark))
+	default:
 		c.rpc.Reply(func(dst []byte) []byte {
 			w := wire.Response(dst, e.call.Type, e.call.Opaque, f.Code, string(f.Remark))
 			for _, field := range f.Fields {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -76,6 +77,8 @@ type Server struct {
 	lanes   atomic.Uint32
 	changes chan struct{} // a token for each change of the cluster that is being made
 	routes  chan struct{} // a token for each question to a name server
+
+	warnings *limitlog.Log
 }
 
 // Limits.
@@ -89,7 +92,7 @@ const (
 // Start opens the port.
 func Start(svc *service.Service, o Options) (*Server, error) {
 	s := &Server{opts: o, svc: svc, clients: group.New(), began: time.Now(), changes: make(chan struct{}, changesMax),
-		routes: make(chan struct{}, routesMax)}
+		routes: make(chan struct{}, routesMax), warnings: limitlog.New(o.Log, "")}
 	s.clients.Happened = o.Happened
 	if o.Recall != nil {
 		s.clients.Recall(s.began.UnixMilli(), o.Recall)
@@ -198,7 +201,7 @@ func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
 
 // call does a request that is not about sending or pulling messages; nil: there is none with its code.
 func (c *conn) call(r *request, f *wire.Frame) {
-	call := c.rpc.Call(f)
+	call := c.newCall(f)
 	if r == nil {
 		c.unserved(&call)
 		return

@@ -16,6 +16,10 @@ type Call struct {
 	Type    uint8
 	Oneway  bool
 	started time.Time
+
+	// Withhold, if set, is called in place of sending an error response, so that the client sees a timeout. The error
+	// is still counted. Withhold may be called from any goroutine and must not block.
+	Withhold func(code int, remark string)
 }
 
 // Field is one ext field of an answer.
@@ -71,6 +75,10 @@ func (c *Call) answer(code int, remark string, body []byte, fields []Field) {
 	}
 	c.Conn.s.answered(c.Code, int32(code), time.Since(c.started), false, 1)
 	if c.Oneway {
+		return
+	}
+	if code != 0 && c.Withhold != nil {
+		c.Withhold(code, remark)
 		return
 	}
 	c.Conn.Reply(func(dst []byte) []byte {
