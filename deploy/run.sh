@@ -34,7 +34,7 @@ page=$(grep -o 'page=http://[^ ]*' run/contrail.log | tail -1 | cut -d= -f2)
 ns=$(curl -fsS --retry 20 --retry-delay 1 --retry-connrefused "${page}api/v1/node" | grep -o '"nameServer":"[^"]*"' | cut -d'"' -f4)
 addr=$(grep -o 'clientsDial=[^ ]*:10911' run/contrail.log | tail -1 | cut -d= -f2)
 create() { # again while the broker is started again
-  for i in $(seq 20); do bin/contrail "$1" create --broker "$addr" "${@:2}" >> run/demo.log 2>&1 && return; sleep 0.5; done
+  for _ in $(seq 20); do bin/contrail "$1" create --broker "$addr" "${@:2}" >> run/demo.log 2>&1 && return; sleep 0.5; done
   tail -1 run/demo.log >&2
   return 1
 }

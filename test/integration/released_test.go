@@ -36,7 +36,7 @@ func TestReleasedData(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			dir := filepath.Join("testdata", "released", commit)
 			p := harness.Start(t, harness.Options{Trail: "embedded", Data: filepath.Join(dir, "data.tar.gz"), Extra: observe})
-			checkReleased(t, p, end, filepath.Join(dir, "said.txt"), filepath.Join(dir, "metrics.txt"))
+			checkReleased(t, p, end, filepath.Join(dir, "said.txt"))
 		})
 	}
 }
@@ -63,24 +63,21 @@ const (
 	endOfSecondRelease = 1798310916000
 )
 
-// checkReleased waits until the node returns every line of the files. With -say it writes the first file beforehand.
-func checkReleased(t *testing.T, p *harness.Process, end int64, files ...string) {
+// checkReleased waits until the node returns every line of the description file. With -say it writes the file first.
+func checkReleased(t *testing.T, p *harness.Process, end int64, description string) {
 	if *say {
 		time.Sleep(30 * time.Second) // there is no description to wait for yet; timers fire and the trail catches up
-		if err := os.WriteFile(files[0], []byte(strings.Join(released(t, p, end), "\n")+"\n"), 0o644); err != nil {
+		if err := os.WriteFile(description, []byte(strings.Join(released(t, p, end), "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	var want []string
-	for _, name := range files {
-		b, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want = append(want, strings.Split(strings.TrimSpace(string(b)), "\n")...)
+	b, err := os.ReadFile(description)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if len(want) < 500 {
-		t.Fatalf("only %d lines in %v", len(want), files)
+	want := strings.Split(strings.TrimSpace(string(b)), "\n")
+	if len(want) < 1000 {
+		t.Fatalf("only %d lines in %s", len(want), description)
 	}
 	harness.Await(t, "all released data", func() error {
 		got := released(t, p, end)
@@ -89,7 +86,7 @@ func checkReleased(t *testing.T, p *harness.Process, end int64, files ...string)
 			var due int64
 			_, err := fmt.Sscanf(l, "scheduled %d", &due)
 			delivered := err == nil && due <= time.Now().UnixMilli()
-			return found || delivered || *say
+			return found || delivered
 		})
 		return harness.Unless(len(missing) == 0, "%d of %d lines are missing: %q", len(missing), len(want),
 			missing[:min(len(missing), 20)])
@@ -156,12 +153,10 @@ func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []stri
 			tell("scheduled %d %v to %v", due, m["uniqKey"], m["topic"])
 		}
 	})
-	if !*say {
-		metrics, _ := harness.Get(p.Console, "/metrics")
-		for l := range strings.Lines(string(metrics)) {
-			if rest, ok := strings.CutPrefix(l, "# TYPE "); ok {
-				tell("metric %s", strings.TrimSpace(rest))
-			}
+	metrics, _ := harness.Get(p.Console, "/metrics")
+	for l := range strings.Lines(string(metrics)) {
+		if rest, ok := strings.CutPrefix(l, "# TYPE "); ok {
+			tell("metric %s", strings.TrimSpace(rest))
 		}
 	}
 	slices.Sort(lines)

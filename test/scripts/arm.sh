@@ -37,7 +37,7 @@ GOARCH=arm64 CGO_ENABLED=0 ${GO:-go} build -o "$root/usr/bin/contrail" ./cmd/con
 # What the module wants of Python, and what it does with Python at each statement: nothing happens there.
 for file in "$root"/cache/*.so; do nm -D --undefined-only "$file"; done | grep -oE '\b_?Py[A-Za-z_0-9]+' | sort -u | while read -r name; do
   case $name in
-    *_Type | PyExc_* | *Struct) echo "char $name[1024];" ;;
+    *_Type | PyExc_* | *Struct) echo "char ${name}[1024];" ;;
     *) echo "long $name(void) { return 0; }" ;;
   esac
 done > "$work/python.c"

@@ -2,7 +2,7 @@
 // just sent; without them one is taken from the API.
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { api, base, findings, grpcConsumer, launch, open, shot } from './lib.mjs'
+import { api, base, findings, grpcConsumer, launch, open, settled, shot } from './lib.mjs'
 
 const hostile = ['<script>', 'javascript:']
 let browser
@@ -368,7 +368,7 @@ describe('console', () => {
       page.on('request', (r) => asked.push(r.url()))
       await page.waitForLoadState('networkidle') // what it still waited for may ask for more
       asked = []
-      await page.waitForTimeout(6000)
+      await page.waitForTimeout(6000) // longer than the refresh interval, because the test is that nothing happens
       assert.deepEqual(asked, [])
     }))
 })
@@ -383,8 +383,7 @@ describe('axe finds nothing serious', () => {
       (options ? (act) => withPage({ axe: true, ...options }, act) : (act) => on(shared, act))(async (page) => {
         await page.goto(base + (typeof url === 'function' ? await url() : url))
         await page.locator('main > *').first().waitFor()
-        await page.waitForTimeout(700)
-        await page.waitForFunction(() => !document.querySelector('main [aria-busy=true]')) // what is still asked for is dimmed
+        await settled(page)
         await shot(page, 'axe-' + name)
         assert.deepEqual(await findings(page), [])
       }),
@@ -403,7 +402,7 @@ describe('axe finds nothing serious', () => {
         await page.goto(base + url)
         await page.locator(`[data-test=${button}]`).click()
         await page.locator(`[data-test=${sees}]`).waitFor()
-        await page.waitForTimeout(500)
+        await settled(page)
         await shot(page, 'axe-dialog-' + name)
         assert.deepEqual(await findings(page), [])
       }),

@@ -16,10 +16,20 @@ export function launch() {
   return chromium.launch({ executablePath, timeout: patience })
 }
 
-/** Waits until the page has no request in progress and no finite animation is running. */
+const pendingRequests = new WeakMap() // by page; event streams are not counted
+
+/** Waits until the page has rendered all responses to its requests and its transitions have ended. */
 export async function settled(page) {
-  await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
-  await page.waitForFunction(() => !document.querySelector('main [aria-busy=true]') && document.getAnimations().every((a) => a.playState !== 'running' || a.effect.getTiming().iterations === Infinity))
+  for (const end = Date.now() + patience; ; ) {
+    const idle = pendingRequests.get(page).size === 0
+    const still = await page.evaluate(async () => {
+      for (let i = 0; i < 4; i++) await new Promise(requestAnimationFrame)
+      const moving = document.getAnimations().some((a) => a.playState === 'running' && a.effect.getTiming().iterations !== Infinity)
+      return !moving && !document.querySelector('main [aria-busy=true]')
+    })
+    if (idle && still && pendingRequests.get(page).size === 0) return
+    if (Date.now() > end) throw new Error(`the page did not settle; pending: ${[...pendingRequests.get(page)].map((r) => r.url())}`)
+  }
 }
 
 export const api = async (path) => {
@@ -58,6 +68,15 @@ export async function open(browser, options = {}) {
   page.on('pageerror', (e) => errors.push(String(e)))
   page.on('dialog', (d) => (errors.push(`dialog: ${d.message()}`), d.dismiss()))
   page.on('request', (r) => !r.url().startsWith(base + '/') && !/^(data|blob):/.test(r.url()) && elsewhere.push(r.url()))
+  const pending = new Set()
+  pendingRequests.set(page, pending)
+  page.on('request', (r) => {
+    if (r.isNavigationRequest()) pending.clear()
+    pending.add(r)
+  })
+  page.on('response', (r) => r.headers()['content-type']?.startsWith('text/event-stream') && pending.delete(r.request()))
+  page.on('requestfinished', (r) => pending.delete(r))
+  page.on('requestfailed', (r) => pending.delete(r))
   return { context, page, errors, elsewhere, close: () => context.close() }
 }
 

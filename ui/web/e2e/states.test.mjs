@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 const port = 18090
 process.env.BASE_URL = `http://127.0.0.1:${port}`
-const { base, findings, launch, open, shot } = await import('./lib.mjs')
+const { base, findings, launch, open, settled, shot } = await import('./lib.mjs')
 let browser
 let mock
 
@@ -391,7 +391,7 @@ describe('states', () => {
       await page.locator('[data-test=settings]', { hasText: '10 s · 30 s · 1 min' }).waitFor()
       await shot(page, 'client-settings')
       await page.setViewportSize({ width: 390, height: 844 })
-      await page.waitForTimeout(300)
+      await settled(page)
       const beyond = await page.locator('aside.panel').evaluate((p) => [...p.querySelectorAll('.in dd, .in td, .in h2')].filter((e) => e.getBoundingClientRect().right > innerWidth || e.getBoundingClientRect().left < 0 || e.scrollWidth > e.clientWidth + 1).length)
       assert.equal(beyond, 0, 'nothing is cut')
       await shot(page, 'client-settings-narrow')
