@@ -116,7 +116,7 @@ func permitted(part, to string, test bool) bool {
 
 // TestEveryPackageIsIntroduced: a doc.go says what it is.
 func TestEveryPackageIsIntroduced(t *testing.T) {
-	for _, top := range []string{"broker", "tracing", "diagnostics", "alerts", "dashboards", "cmd"} {
+	for _, top := range []string{"broker", "tracing", "diagnostics", "alerts", "dashboards", "cmd", "test"} {
 		_ = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || !d.IsDir() {
 				return err

@@ -18,15 +18,16 @@ var (
 	notInSlugs = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
-// elsewhere are folders that are not in the repository: a node's data folder, that of RocketMQ, and a backup's.
-var elsewhere = []string{"DIR", "conf", "PLACE"}
+// elsewhere are folders that are not in the repository: the data of a node, of RocketMQ and of a backup, the
+// home directory, and a Go package.
+var elsewhere = []string{"DIR", "conf", "PLACE", "~", "testing"}
 
 // pages are the texts for users, by path.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	paths, _ := filepath.Glob("docs/*.md")
 	all := map[string]string{}
-	for _, path := range append(paths, "README.md") {
+	for _, path := range append(paths, "README.md", "CONTRIBUTING.md") {
 		all[path] = read(t, path)
 	}
 	if len(all) < 10 {
