@@ -1,0 +1,5 @@
+//go:build exhaustive
+
+package testenv
+
+const exhaustive = true

@@ -1,0 +1,34 @@
+// Package testenv adapts the broker's tests to the tier they run in. Only tests import it.
+package testenv
+
+import (
+	"flag"
+	"runtime"
+	"strconv"
+	"testing"
+)
+
+// minParallel is the lowest default for -test.parallel in packages that use [Main].
+const minParallel = 8
+
+// Main runs the tests of a package whose parallel tests mostly wait for timers, such as raft elections and long polls.
+// It raises the default of -test.parallel, which is the number of CPUs and would leave a small machine idle. A value on
+// the command line still takes precedence. CPU-bound tests in such a package should not call t.Parallel.
+func Main(m *testing.M) {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(minParallel, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
+// Size returns an iteration count or data size for the current tier: short with -short, full with the exhaustive build
+// tag, and normal otherwise.
+func Size(short, normal, full int) int {
+	switch {
+	case testing.Short():
+		return short
+	case exhaustive:
+		return full
+	}
+	return normal
+}
