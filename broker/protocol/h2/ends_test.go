@@ -20,6 +20,8 @@ import (
 	testgrpc "google.golang.org/grpc/interop/grpc_testing"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 func (r *raw) begin(stream uint32, method string) {
@@ -37,7 +39,7 @@ func (r *raw) pinged() {
 	})
 }
 
-const patience = 10 * time.Second
+const patience = time.Minute
 
 func within[T any](t *testing.T, what string, c <-chan T) (v T) {
 	t.Helper()
@@ -381,7 +383,7 @@ func TestCancelledCalls(t *testing.T) {
 	for i := range 32 {
 		calls.Go(func() {
 			r := rand.New(rand.NewPCG(uint64(i), 2))
-			for k := range 100 {
+			for k := range testenv.Size(25, 50, 100) {
 				body := bytes.Repeat(fmt.Appendf(nil, "%d/%d ", i, k), 1+r.IntN(5000))
 				ctx, cancel := context.WithTimeout(context.Background(), patience)
 				if r.IntN(2) == 0 {

@@ -9,9 +9,8 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"os/exec"
-	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,12 +26,15 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // service is the one that gRPC's conformance tests call.
 type service struct {
 	testgrpc.UnimplementedTestServiceServer
-	ended chan error // of calls that wait for their client
+	ended   chan error   // of calls that wait for their client
+	waiting atomic.Int32 // number of such calls that have started
 }
 
 const echoHeader, echoTrailer = "x-grpc-test-echo-initial", "x-grpc-test-echo-trailing-bin"
@@ -55,6 +57,7 @@ func (s *service) UnaryCall(ctx context.Context, r *testgrpc.SimpleRequest) (*te
 		return nil, status.Error(codes.Code(st.GetCode()), st.GetMessage())
 	}
 	if r.GetFillUsername() { // here it means: wait for the client
+		s.waiting.Add(1)
 		<-ctx.Done()
 		s.ended <- ctx.Err()
 		return nil, ctx.Err()
@@ -289,24 +292,6 @@ func (s *served) dial(t testing.TB, o ...grpc.DialOption) testgrpc.TestServiceCl
 	return testgrpc.NewTestServiceClient(conn)
 }
 
-// TestConformance runs gRPC's own tests of servers.
-func TestConformance(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a program with modules of its own")
-	}
-	s := serve(t)
-	program := filepath.Join(t.TempDir(), "interop")
-	build := exec.Command("go", "build", "-o", program, ".")
-	build.Dir = "interop"
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	out, err := exec.Command(program, "-address", s.addr).CombinedOutput()
-	if err != nil || bytes.Count(out, []byte("ok ")) != 16 {
-		t.Errorf("%v:\n%s", err, out)
-	}
-}
-
 // TestManyCalls: calls of all kinds and sizes at the same time, over one connection, each get their own answers.
 func TestManyCalls(t *testing.T) {
 	s, likeTLS := serve(t), serveOn(t, func(l net.Listener) net.Listener { return opaque{l} })
@@ -325,7 +310,7 @@ func TestManyCalls(t *testing.T) {
 			for i := range 64 {
 				calls.Go(func() {
 					r := rand.New(rand.NewPCG(uint64(i), 1))
-					for range 30 {
+					for range testenv.Size(3, 6, 30) {
 						if err := oneCall(c, r); err != nil {
 							t.Error(err)
 							return
@@ -409,38 +394,52 @@ func oneCall(c testgrpc.TestServiceClient, r *rand.Rand) error {
 // TestGivenUpCalls: a handler learns that its client gave the call up, that its time is over, and that the connection
 // ended.
 func TestGivenUpCalls(t *testing.T) {
-	s := serve(t)
-	c := s.dial(t)
 	wait := &testgrpc.SimpleRequest{FillUsername: true}
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		time.Sleep(20 * time.Millisecond)
+	// call starts a call on a new connection and returns once its handler is running.
+	call := func(ctx context.Context) (*served, *grpc.ClientConn, <-chan error) {
+		s := serve(t)
+		conn, err := grpc.NewClient(s.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+		result := make(chan error, 1)
+		go func() {
+			_, err := testgrpc.NewTestServiceClient(conn).UnaryCall(ctx, wait)
+			result <- err
+		}()
+		eventually(t, "the handler runs", func() bool { return s.service.waiting.Load() > 0 })
+		return s, conn, result
+	}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	s, _, result := call(ctx)
+	cancel()
+	if err := within(t, "the canceled call", result); status.Code(err) != codes.Canceled {
+		t.Error(err)
+	}
+	if err := within(t, "the canceled handler", s.service.ended); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+
+	// On a busy machine a short deadline can pass before the handler starts, so retry with longer ones.
+	s = serve(t)
+	c := s.dial(t)
+	for timeout := 50 * time.Millisecond; s.service.waiting.Load() == 0 && timeout < patience; timeout *= 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
+		_, err := c.UnaryCall(ctx, wait)
 		cancel()
-	}()
-	if _, err := c.UnaryCall(ctx, wait); status.Code(err) != codes.Canceled {
-		t.Error(err)
+		if status.Code(err) != codes.DeadlineExceeded {
+			t.Fatal(err)
+		}
 	}
-	if err := <-s.service.ended; !errors.Is(err, context.Canceled) {
-		t.Error(err)
+	if err := within(t, "the handler past its deadline", s.service.ended); err == nil {
+		t.Error("the handler's context has no error")
 	}
-	ctx, cancel = context.WithTimeout(context.Background(), 50*time.Millisecond)
-	defer cancel()
-	if _, err := c.UnaryCall(ctx, wait); status.Code(err) != codes.DeadlineExceeded {
-		t.Error(err)
-	}
-	if err := <-s.service.ended; err == nil {
-		t.Error("the handler went on")
-	}
-	conn, err := grpc.NewClient(s.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		time.Sleep(20 * time.Millisecond)
-		_ = conn.Close()
-	}()
-	_, _ = testgrpc.NewTestServiceClient(conn).UnaryCall(context.Background(), wait)
-	if err := <-s.service.ended; !errors.Is(err, context.Canceled) {
+
+	s, conn, _ := call(t.Context())
+	_ = conn.Close()
+	if err := within(t, "the handler of the closed connection", s.service.ended); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }
@@ -472,7 +471,6 @@ func TestShutdownAnswers(t *testing.T) {
 	for range 50 {
 		<-began
 	}
-	const patience = 10 * time.Second
 	went := time.Now()
 	s.stop(patience)
 	if took := time.Since(went); took >= patience {

@@ -16,6 +16,10 @@ func patient(t *testing.T, patience time.Duration) (*served, *raw) {
 	s.mu.Unlock()
 	r := s.raw(t)
 	r.pinged() // the first one is answered at once
+	c := s.conn()
+	c.mu.Lock()
+	c.pinged = time.Now().Add(time.Hour) // the next one counts as frequent, however slow the machine is
+	c.mu.Unlock()
 	return s, r
 }
 
