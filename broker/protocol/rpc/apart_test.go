@@ -53,6 +53,7 @@ func TestBodiesThatAreLent(t *testing.T) { askLender(t, nil) }
 
 // TestBodiesThatEndInAFile: likewise, when all or a part of a body lies in a file, which may be closed by then.
 func TestBodiesThatEndInAFile(t *testing.T) {
+	t.Parallel()
 	var n atomic.Int32
 	extentOf(t, t.TempDir(), []byte{0}).skipIfEmpty(t)
 	dir := t.TempDir()

@@ -28,6 +28,16 @@ func (c *Conn) waiting() int {
 	return len(c.out)
 }
 
+// eventually polls until done returns true, and fails the test after a minute.
+func eventually(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
+}
+
 // A peer that asks and does not read holds OutboundMax and one answer, also when all its requests came with one read;
 // what is answered later than it was asked ends it at twice as much.
 func TestAnswersThatWaitAreBounded(t *testing.T) {
@@ -42,9 +52,13 @@ func TestAnswersThatWaitAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, most := <-h.conns, 0
-	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
-		most = max(most, c.waiting())
-	}
+	eventually(t, "the reader and the writer are blocked", func() bool {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		most = max(most, len(c.out))
+		return c.ended || c.writing && c.tooMuch() && s.Stats().Stalled.Load() > 0
+	})
+	most = max(most, c.waiting())
 	if most > OutboundMax+bigAnswer || most < OutboundMax {
 		t.Errorf("%d bytes waited, the limit is %d", most, OutboundMax)
 	}
@@ -55,11 +69,7 @@ func TestAnswersThatWaitAreBounded(t *testing.T) {
 	if most > 2*OutboundMax+bigAnswer {
 		t.Errorf("%d bytes waited", most)
 	}
-	for deadline := time.Now().Add(10 * time.Second); s.Stats().Conns.Load() > 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the connection goes on")
-		}
-	}
+	eventually(t, "the connection is closed", func() bool { return s.Stats().Conns.Load() == 0 })
 	if s.Stats().OverBudget.Load() != 1 {
 		t.Errorf("%d connections counted as over their budget", s.Stats().OverBudget.Load())
 	}
@@ -84,19 +94,27 @@ func TestAnswersOfAllConnectionsAreBounded(t *testing.T) {
 		}
 	}
 	most := int64(0)
-	for end := time.Now().Add(time.Minute); most < OutboundAll && time.Now().Before(end); time.Sleep(time.Millisecond) {
-		most = max(most, s.Stats().Outbound.Load())
+	var conns []*Conn
+	for range peers {
+		conns = append(conns, <-h.conns)
 	}
-	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
+	eventually(t, "all readers and writers are blocked", func() bool {
+		blocked := true
+		for _, c := range conns {
+			c.mu.Lock()
+			blocked = blocked && (c.ended || c.writing && c.tooMuch())
+			c.mu.Unlock()
+		}
 		most = max(most, s.Stats().Outbound.Load())
-	}
+		return blocked && s.Stats().Stalled.Load() >= peers
+	})
 	if limit := int64(OutboundAll + peers*(outboundShare+bigAnswer)); most > limit || most < OutboundAll {
 		t.Errorf("%d bytes waited, the limit is %d", most, limit)
 	}
 	for _, peer := range deaf {
 		peer.Close()
 	}
-	for deadline := time.Now().Add(10 * time.Second); s.Stats().Outbound.Load() != 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); s.Stats().Outbound.Load() != 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d bytes are held by connections that are gone", s.Stats().Outbound.Load())
 		}

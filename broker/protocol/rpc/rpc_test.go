@@ -136,6 +136,7 @@ func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 // TestSlowFramesAndSilenceEnd: a frame that trickles in, half a header, and a silent connection are closed at their
 // deadlines; what they hold until then is small.
 func TestSlowFramesAndSilenceEnd(t *testing.T) {
+	t.Parallel()
 	e := echo{make(chan struct{}, 100), make(chan struct{}, 100)}
 	s, err := Listen(Options{
 		Name: "test", Listen: "127.0.0.1:0", Handler: e, Log: slog.New(slog.DiscardHandler),

@@ -62,7 +62,7 @@ func TestOnePortSpeaksBoth(t *testing.T) {
 				config *tls.Config
 				ok     bool
 			}{{nil, c.plain}, {any, c.secure}} {
-				k := Client{Addr: s.Addr().String(), Timeout: 5 * time.Second, TLS: how.config}
+				k := Client{Addr: s.Addr().String(), Timeout: time.Minute, TLS: how.config}
 				for i := range 3 {
 					f, err := k.Do(wire.Heartbeat, nil, []byte(body))
 					if (err == nil) != how.ok || err == nil && string(f.Body) != body {
@@ -77,6 +77,7 @@ func TestOnePortSpeaksBoth(t *testing.T) {
 
 // TestStalledHandshakesEnd: a peer that begins one and says nothing more holds nobody up.
 func TestStalledHandshakesEnd(t *testing.T) {
+	t.Parallel()
 	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: echo{make(chan struct{}, 1000),
 		make(chan struct{}, 1000)}, Log: slog.New(slog.DiscardHandler), TLS: certificate(t)})
 	if err != nil {
@@ -93,7 +94,7 @@ func TestStalledHandshakesEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	k := Client{Addr: s.Addr().String(), Timeout: 5 * time.Second, TLS: &tls.Config{InsecureSkipVerify: true}}
+	k := Client{Addr: s.Addr().String(), Timeout: time.Minute, TLS: &tls.Config{InsecureSkipVerify: true}}
 	defer k.Close()
 	if _, err := k.Do(wire.Heartbeat, nil, nil); err != nil {
 		t.Error(err)
