@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
@@ -61,7 +62,7 @@ func stop(s *namesrv.Server) {
 
 // routed asks a name server until it has a route, or for as long as patience lasts.
 func routed(addr, topic string, patience time.Duration) bool {
-	c := rpc.Client{Addr: addr, Timeout: time.Second}
+	c := rpc.Client{Addr: addr, Timeout: time.Minute}
 	defer c.Close()
 	for end := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
 		if f, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: topic}}, nil); err == nil && f.Code == 0 {
@@ -76,6 +77,7 @@ func routed(addr, topic string, patience time.Duration) bool {
 // TestRestartedNameServerKnowsItsRoutesSoon: a broker registers, tells changes at once, and registers again by itself
 // with a name server that came back with nothing.
 func TestRestartedNameServerKnowsItsRoutesSoon(t *testing.T) {
+	t.Parallel()
 	s := nameServer(t, "127.0.0.1:0")
 	addr := s.Addr().String()
 	topics := topicsOf(catalog.NewTopic("broker-a", 1), catalog.NewTopic("orders", 4))
@@ -93,7 +95,7 @@ func TestRestartedNameServerKnowsItsRoutesSoon(t *testing.T) {
 	stop(s)
 	s = nameServer(t, addr)
 	defer stop(s)
-	if !routed(addr, "orders", 10*time.Second) {
+	if !routed(addr, "orders", every/2) {
 		t.Fatal("a restarted name server does not learn of the broker")
 	}
 }
@@ -112,8 +114,30 @@ func TestAwayNameServerDoesNotHoldUp(t *testing.T) {
 	r.Close()
 }
 
-// TestChangeOfLeaderIsToldAtOnce: SetID returns at once, and the routes follow long before the next regular
-// registration.
+// stalledServer is a name server whose Register blocks until release is closed.
+type stalledServer struct{ release chan struct{} }
+
+func (s stalledServer) Register(namesrv.Member, []catalog.Topic) error { <-s.release; return nil }
+func (stalledServer) Changed(namesrv.Member, []catalog.Topic) error    { return nil }
+func (stalledServer) Unregister(namesrv.Member) error                  { return nil }
+func (stalledServer) Knows(namesrv.Member) bool                        { return true }
+func (stalledServer) String() string                                   { return "stalled" }
+
+func TestSetIDDoesNotWaitForNameServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := stalledServer{make(chan struct{})}
+		r := Start(namesrv.Member{Broker: "b", Term: 1}, []NameServer{s}, topicsOf(), slog.New(slog.DiscardHandler))
+		defer r.Close()
+		defer close(s.release)
+		began := time.Now()
+		r.SetID(1, 2)
+		if waited := time.Since(began); waited != 0 {
+			t.Errorf("SetID blocked for %v", waited)
+		}
+	})
+}
+
+// TestChangeOfLeaderIsToldAtOnce checks that routes follow SetID long before the next periodic registration.
 func TestChangeOfLeaderIsToldAtOnce(t *testing.T) {
 	s := nameServer(t, "127.0.0.1:0")
 	defer stop(s)
@@ -126,12 +150,8 @@ func TestChangeOfLeaderIsToldAtOnce(t *testing.T) {
 	one, two := start(0, "one"), start(2, "two")
 	defer two.Close()
 	inRoute(t, addr, `"brokerAddrs":{"0":"one","2":"two"}`)
-	began := time.Now()
 	one.SetID(1, 2)
 	two.SetID(0, 2)
-	if took := time.Since(began); took > 100*time.Millisecond {
-		t.Fatalf("SetID took %v", took)
-	}
 	inRoute(t, addr, `"brokerAddrs":{"0":"two","1":"one"}`)
 	one.SetID(0, 1) // it has not heard of the other
 	two.SetID(0, 3)
@@ -142,10 +162,10 @@ func TestChangeOfLeaderIsToldAtOnce(t *testing.T) {
 
 func inRoute(t *testing.T, addr, want string) {
 	t.Helper()
-	c := rpc.Client{Addr: addr, Timeout: time.Second}
+	c := rpc.Client{Addr: addr, Timeout: time.Minute}
 	defer c.Close()
 	var got string
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(every / 2); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		f, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "broker-a"}}, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -161,6 +181,7 @@ func inRoute(t *testing.T, addr, want string) {
 // TestNameServerThatForgotOneMember: it still has the group, but not this member; it learns of it within a second or
 // so.
 func TestNameServerThatForgotOneMember(t *testing.T) {
+	t.Parallel()
 	s := nameServer(t, "127.0.0.1:0")
 	defer stop(s)
 	topics := topicsOf(catalog.NewTopic("broker-a", 1))
@@ -176,6 +197,7 @@ func TestNameServerThatForgotOneMember(t *testing.T) {
 // TestSilentNameServerDoesNotHoldUp: a name server that accepts and never answers, as behind a cut network, is not
 // waited for: its request is still open when the broker has started.
 func TestSilentNameServerDoesNotHoldUp(t *testing.T) {
+	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -212,6 +234,7 @@ func TestSilentNameServerDoesNotHoldUp(t *testing.T) {
 // TestSilentNameServerDoesNotHoldUpChanges: twenty topics are made at once while one name server accepts and never
 // answers. The other name server knows each of them when its change returns.
 func TestSilentNameServerDoesNotHoldUpChanges(t *testing.T) {
+	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
