@@ -472,6 +472,7 @@ func TestBroadcastThatIsNotAllowed(t *testing.T) {
 
 // Whichever member is asked, a client is reached at whichever member it is connected to.
 func TestClientsOfOtherMembersAreReached(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	followers := g.followers()
 	l := g.leader()
@@ -515,6 +516,7 @@ func TestClientsOfOtherMembersAreReached(t *testing.T) {
 
 // A reset is promised to the group, not to the leader: another leader keeps it, and tells it once.
 func TestResetOutlivesTheLeader(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l := g.leader()
 	c := l.client()

@@ -31,6 +31,7 @@ func voters(g inspect.BrokerGroup) (ids []uint64) {
 
 // TestAnyMemberIsAskedToMoveTheLeader: the request goes to the leader, wherever it is sent.
 func TestAnyMemberIsAskedToMoveTheLeader(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l, to := g.follow(), g.followers()[0]
 	id := strconv.FormatUint(to.id, 10)
@@ -47,6 +48,7 @@ func TestAnyMemberIsAskedToMoveTheLeader(t *testing.T) {
 
 // TestMemberIsRemovedUnderLoad: messages are stored all the while, and the rest of the group goes on without it.
 func TestMemberIsRemovedUnderLoad(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l, gone := g.follow(), g.followers()[0]
 	c := l.client()
@@ -72,6 +74,7 @@ func TestMemberIsRemovedUnderLoad(t *testing.T) {
 
 // TestANewLeaderCanBeMovedAtOnce: it has not looked at its members yet, which is no reason to say that they lag.
 func TestANewLeaderCanBeMovedAtOnce(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	from := g.leader()
 	for range 6 {
@@ -85,6 +88,7 @@ func TestANewLeaderCanBeMovedAtOnce(t *testing.T) {
 }
 
 func TestTheLeaderDoesNotMoveToAMemberThatIsDown(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l, gone := g.leader(), g.followers()[0]
 	gone.end()

@@ -195,6 +195,7 @@ func TestRequestModesAndAssignments(t *testing.T) {
 // In a group of three a follower hands everything to the leader, and a change of leader keeps what is in flight and
 // what is done.
 func TestPopThroughFollowersAndFailover(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].client()
 	for i := range 4 {
@@ -245,6 +246,7 @@ func TestPopThroughFollowersAndFailover(t *testing.T) {
 
 // A message sent back through a follower twice has one copy.
 func TestSentBackThroughAFollower(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].client()
 	c.ok(wire.SendMessageV2, "m0", sendFields("orders")...)

@@ -23,6 +23,7 @@ import (
 
 // Whatever member is asked, and in whichever form, the leader stores the message and the client is answered as ever.
 func TestFollowerHandsSendsToTheLeader(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
 	c := f.raw()
@@ -51,6 +52,7 @@ func TestFollowerHandsSendsToTheLeader(t *testing.T) {
 
 // A one-way request is answered by nobody; what follows it on the same connection comes behind it.
 func TestOrderOfAConnectionIsKept(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].raw()
 	g.leader().client().ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm",
@@ -74,6 +76,7 @@ func TestOrderOfAConnectionIsKept(t *testing.T) {
 }
 
 func TestOffsetsPullsAndLocksThroughAFollower(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	f, l := g.followers()[0], g.leader()
 	c, atLeader := f.client(), l.client()
@@ -113,6 +116,7 @@ func TestOffsetsPullsAndLocksThroughAFollower(t *testing.T) {
 
 // A pull is held by the leader for a follower's client, too.
 func TestFollowersClientIsToldOfNewMessages(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].raw()
 	g.leader().client().ok(wire.SendMessageV2, "first", sendFields("orders")...)
@@ -129,6 +133,7 @@ func TestFollowersClientIsToldOfNewMessages(t *testing.T) {
 // A leader that went on holding the pull handed the next messages to nobody, and the trail said that the client had
 // them; a follower that went on waiting for the answer did so itself when the time was up.
 func TestTheLeaderHoldsNothingForAFollowersClientThatIsGone(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	c, other := g.followers()[0].raw(), g.followers()[0].raw()
 	g.leader().client().ok(wire.SendMessageV2, "first", sendFields("orders")...)
@@ -156,6 +161,7 @@ func TestTheLeaderHoldsNothingForAFollowersClientThatIsGone(t *testing.T) {
 
 // Only the leader is asked for messages: who asked a follower for a group was told of an old time, or of none.
 func TestAFollowerTellsWhoAskedTheLeader(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	g.leader().client().ok(wire.SendMessageV2, "x", sendFields("orders")...)
 	g.leader().client().ok(wire.PullMessage, "", pullFields("g", "orders", 0)...)
@@ -176,6 +182,7 @@ func TestAFollowerTellsWhoAskedTheLeader(t *testing.T) {
 // Consumers send heartbeats to all members: each knows the group, tells its members, and leaves making it to the
 // leader.
 func TestHeartbeatsOnFollowersKeepGroupsWarm(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
 	c := f.client()
@@ -204,6 +211,7 @@ func TestHeartbeatsOnFollowersKeepGroupsWarm(t *testing.T) {
 
 // What was acknowledged is there after the leader is gone, and the routes name the new one.
 func TestLeaderGoesAndAnotherLeads(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	old := g.follow()
 	f := g.followers()[0]
@@ -258,6 +266,7 @@ func TestLeaderGoesAndAnotherLeads(t *testing.T) {
 // In an orderly change of leader what the old leader could not do any more it hands on. It may say that it is busy:
 // raft drops what is proposed while an office is handed over.
 func TestOrderlyChangeOfLeader(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l, to := g.follow(), g.followers()[0]
 	c, acked := l.client(), 0
@@ -281,6 +290,7 @@ func TestOrderlyChangeOfLeader(t *testing.T) {
 
 // A member that was voted out amid what it was asked hands that on: its clients see nothing of it.
 func TestVotedOutMemberHandsOnWhatItCouldNotDo(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
 	f.front.relay.leads = func() bool { return true } // as it was a moment ago
@@ -319,6 +329,7 @@ func TestVotedOutMemberHandsOnWhatItCouldNotDo(t *testing.T) {
 
 // Two of three are gone: consumers go on reading what is committed, producers are sent elsewhere.
 func TestFollowerServesPullsWhileNobodyLeads(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l := g.follow()
 	fs := g.followers()
@@ -356,6 +367,7 @@ func TestFollowerServesPullsWhileNobodyLeads(t *testing.T) {
 
 // A pull that a follower holds for want of a leader is answered when there is one, so that its client asks the leader.
 func TestHeldPullEndsWhenThereIsALeader(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	l := g.follow()
 	f := g.followers()[0]
@@ -378,6 +390,7 @@ func TestHeldPullEndsWhenThereIsALeader(t *testing.T) {
 // A follower that is mistaken for the leader refuses: no request is relayed twice, whatever members believe of each
 // other.
 func TestNoRequestIsRelayedTwice(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	fs := g.followers()
 	a, b := fs[0].addr(), fs[1].addr()
@@ -428,6 +441,7 @@ func startWithStranger(t *testing.T) (*oneOfThree, net.Listener) {
 // The connection to the leader breaks while a request is under way: what was asked to be stored may be stored, and the
 // producer is told so; a pull is answered by the follower.
 func TestConnectionToTheLeaderBreaks(t *testing.T) {
+	t.Parallel()
 	f, l := startWithStranger(t)
 	marks := make(chan string, 10)
 	go func() { // takes one request of each connection, and breaks it
@@ -473,6 +487,7 @@ func TestConnectionToTheLeaderBreaks(t *testing.T) {
 // A request that fits into a frame, but not with what relaying adds, is refused before it breaks the connection that
 // others use.
 func TestWhatIsTooLargeToRelayIsRefused(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].client()
 	long := strings.Repeat("x", wire.HeaderMax-400)
@@ -505,6 +520,7 @@ func hung(t *testing.T) string {
 // A leader that hangs: what it was asked is answered in time, no more than the limit waits for it, and pulls go to
 // whoever leads next.
 func TestLeaderThatHangs(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
 	f.client().ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -540,6 +556,7 @@ func TestLeaderThatHangs(t *testing.T) {
 // What was given up is taken back from the network as far as that is possible: a request that is cut off for minutes
 // must not reach the leader after newer ones, like an offset that a consumer has long passed.
 func TestWhatIsGivenUpIsNotSentLater(t *testing.T) {
+	t.Parallel()
 	f, l := startWithStranger(t)
 	ended := make(chan error, 1)
 	go func() {

@@ -469,7 +469,7 @@ func TestVIPChannel(t *testing.T) {
 	for _, on := range []bool{true, false} {
 		t.Run(fmt.Sprint("switched on: ", on), func(t *testing.T) {
 			start(t, func(o *Options) { o.Listen, o.VIP = at.String(), on })
-			c := rpc.Client{Addr: fmt.Sprintf("127.0.0.1:%d", at.Port-2), Timeout: 5 * time.Second}
+			c := rpc.Client{Addr: fmt.Sprintf("127.0.0.1:%d", at.Port-2), Timeout: time.Minute}
 			defer c.Close()
 			if f, err := c.Do(wire.BrokerRuntimeInfo, nil, nil); on != (err == nil) {
 				t.Errorf("the port two below answers %v, %v", f, err)

@@ -70,6 +70,7 @@ func (d *dialled) read() *wire.Frame {
 // Go's client waits for 33 s for pulls that a crash left without an answer. It begins new ones at once when it is told
 // that its group has no members, and then that it has: it gives its queues up and takes them again.
 func TestGoClientsPullAgainAfterACrash(t *testing.T) {
+	t.Parallel()
 	list := func(language byte) []byte { return framed(language, wire.ConsumerList, "", "consumerGroup", "g") }
 	commit := func(language byte) []byte {
 		return framed(language, wire.UpdateConsumerOffset, "", "consumerGroup", "g", "topic", "orders", "queueId", "0",

@@ -41,12 +41,16 @@ func TestShutdownAnswersWhatWasAsked(t *testing.T) {
 	if _, err := c.Write(append(w.End(1), 'x')); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(100 * time.Millisecond)
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	for end := time.Now().Add(time.Minute); front.rpc.Stats().Frames.Load() == 0; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the request was not read")
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	ch := make(chan error, 1)
 	go func() { ch <- front.Shutdown(ctx) }()
-	_ = c.SetReadDeadline(time.Now().Add(4 * time.Second))
+	_ = c.SetReadDeadline(time.Now().Add(time.Minute))
 	if n, err := c.Read(make([]byte, 1000)); n == 0 {
 		t.Errorf("not answered: %v", err)
 	}

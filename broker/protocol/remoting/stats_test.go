@@ -92,6 +92,7 @@ func TestToolsGetWhatWasCounted(t *testing.T) {
 
 // TestRuntimeRatesAreCounted: the dashboard's cluster page shows no zero where something happens.
 func TestRuntimeRatesAreCounted(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	c := b.client()
 	c.ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")

@@ -13,6 +13,7 @@ import (
 // A producer that has not found the new leader yet is asked through the member to which it is connected; when it is
 // gone others are.
 func TestTheSenderIsAskedThroughItsMember(t *testing.T) {
+	t.Parallel()
 	g := startTrio(t)
 	follower, l := g.followers()[0], g.leader()
 	sender := startProgram(t, follower.addr(), says(nil))

@@ -205,7 +205,7 @@ func (g *trio) close() {
 
 func (g *trio) await(what string, ok func() bool) {
 	g.t.Helper()
-	for end := time.Now().Add(30 * time.Second); !ok(); time.Sleep(2 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
 			g.t.Fatalf("no %s", what)
 		}
