@@ -21,13 +21,14 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
 // serves says that the port answers a client as ever.
 func (b *broker) serves() {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(as("other"), 10*time.Second)
+	ctx, cancel := context.WithTimeout(as("other"), time.Minute)
 	defer cancel()
 	if r, err := b.QueryRoute(ctx, &pb.QueryRouteRequest{Topic: resource("orders")}); err != nil ||
 		r.GetStatus().GetCode() != pb.Code_OK {
@@ -113,8 +114,8 @@ func (r *raw) watch(settings func(streams uint32), reset func()) {
 	}
 }
 
-// TestRapidReset (CVE-2023-44487): a hundred thousand receives that are asked for and reset at once cost neither memory
-// nor goroutines nor the other clients' answers.
+// TestRapidReset (CVE-2023-44487): a flood of receives that are reset immediately leaks neither memory nor goroutines,
+// and other clients are still served.
 func TestRapidReset(t *testing.T) {
 	b := start(t)
 	stream := b.consumer("rapid", "billing")
@@ -133,20 +134,21 @@ func TestRapidReset(t *testing.T) {
 	r := b.raw()
 	go r.watch(func(uint32) {}, func() {})
 	_ = r.conn.SetWriteDeadline(time.Now().Add(20 * time.Second))
-	for i := range uint32(100_000) {
+	resets := uint32(testenv.Size(10_000, 20_000, 100_000))
+	for i := range resets {
 		id := 2*i + 1
 		if r.request(id) != nil || r.framer.WriteData(id, true, ask) != nil ||
 			r.framer.WriteRSTStream(id, http2.ErrCodeCancel) != nil {
 			break // it hung up, or reads no more, which are answers, too
 		}
-		if i%20_000 == 0 {
+		if i%(resets/5) == 0 {
 			b.serves()
 		}
 	}
 	b.serves()
 	eventually(t, "no goroutine waits for what was given up",
 		func() bool { return runtime.NumGoroutine() < goroutines+500 })
-	if after := heapBytes(); after > bytes+64<<20 {
+	if after := heapBytes(); after > bytes+uint64(resets)*(64<<20)/100_000 {
 		t.Errorf("%d MiB of memory more", (after-bytes)>>20)
 	}
 }

@@ -74,7 +74,8 @@ func TestResentLettersComeAgain(t *testing.T) {
 
 // TestBacklogOfAGroupThatFoundNothing: it asked once, and is behind by what came after that.
 func TestBacklogOfAGroupThatFoundNothing(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := start(t, shortPolls)
 	answered(t, b.consumer("c", "billing"))
 	soon := func(r *pb.ReceiveMessageRequest) { r.LongPollingTimeout = durationpb.New(100 * time.Millisecond) }
 	if got, _ := b.receive("c", "billing", "orders", soon); len(got) != 0 {

@@ -67,7 +67,8 @@ func encoded(t *testing.T, a *pb.ReceiveMessageResponse) string {
 
 // TestDirectReceivesAreAnsweredLikeOthers: small messages and large ones, with and without something new.
 func TestDirectReceivesAreAnsweredLikeOthers(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := start(t, shortPolls)
 	answered(t, b.consumer("c", "one"))
 	answered(t, b.consumer("d", "two"))
 	ok, delivered := encoded(t,
@@ -146,6 +147,7 @@ func TestDirectReceivesThatAreGivenUp(t *testing.T) {
 // TestDirectReceivesThatAreGivenUpLate: messages whose client went while they were on their way come again within
 // seconds, and not when their half a day is over.
 func TestDirectReceivesThatAreGivenUpLate(t *testing.T) {
+	t.Parallel()
 	for _, messages := range []int{1, 12} { // the second answer does not fit into one write
 		b := start(t)
 		answered(t, b.consumer("c", "billing"))

@@ -53,6 +53,7 @@ func incoming(id string) context.Context {
 // TestWhatReachedNobodyComesAgain within seconds, and not when its half a day is over: what a broken stream could not
 // send, and all of a call that was given up.
 func TestWhatReachedNobodyComesAgain(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	answered(t, b.consumer("c", "billing"))
 	for i := range 16 {

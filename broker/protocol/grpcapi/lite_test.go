@@ -11,6 +11,7 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
@@ -146,6 +147,7 @@ func TestLiteTopics(t *testing.T) {
 
 // While a message of a lite topic is with a client nobody gets the next one; it comes again when its time is over.
 func TestLiteTopicsAreReadInOrder(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.chats()
 	answered(t, b.liteClient("c1", "agents"))
@@ -208,15 +210,15 @@ func TestBadLiteTopicsAreRefused(t *testing.T) {
 	if st := b.send(other).GetStatus(); st.GetCode() != pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE {
 		t.Errorf("a lite topic of another topic: %v", st)
 	}
-	many := make([]string, 1_000_000)
+	many := make([]string, testenv.Size(50_000, 100_000, 1_000_000))
 	for i := range many {
 		many[i] = fmt.Sprint("s", i)
 	}
 	for _, action := range []pb.LiteSubscriptionAction{pb.LiteSubscriptionAction_PARTIAL_ADD,
 		pb.LiteSubscriptionAction_COMPLETE_ADD} {
 		if st := b.sync("c", "agents", action, many...); st.GetCode() != pb.Code_LITE_SUBSCRIPTION_QUOTA_EXCEEDED ||
-			!strings.Contains(st.GetMessage(), "10,") || !strings.Contains(st.GetMessage(), "1000000") {
-			t.Errorf("%s of a million: %.300v", action, st)
+			!strings.Contains(st.GetMessage(), "10,") || !strings.Contains(st.GetMessage(), fmt.Sprint(len(many))) {
+			t.Errorf("%s of %d names: %.300v", action, len(many), st)
 		}
 	}
 	if st := b.sync("c", "nobody", pb.LiteSubscriptionAction_PARTIAL_ADD, "anna"); st.GetCode() !=
@@ -243,7 +245,8 @@ func TestBadLiteTopicsAreRefused(t *testing.T) {
 
 // In an exclusive group a lite topic has the client that subscribed last; the other one is told.
 func TestExclusiveLiteSubscriptions(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := start(t, shortPolls)
 	b.chats("lite.sub.model=Exclusive", "lite.sub.reset.offset.exclusive=true")
 	first := b.liteClient("c1", "agents")
 	answered(t, first)
@@ -269,7 +272,8 @@ func TestExclusiveLiteSubscriptions(t *testing.T) {
 
 // Who subscribes says where the group goes on.
 func TestWhereALiteSubscriptionBegins(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := start(t, shortPolls)
 	b.chats()
 	answered(t, b.liteClient("c", "agents"))
 	b.say("anna", "0", "1", "2", "3")
@@ -322,6 +326,7 @@ func TestWildcardGroups(t *testing.T) {
 // A consumer may put a message off as often as it likes: that is no failure, and the message never becomes a dead
 // letter by it.
 func TestSuspendedMessagesComeAgain(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.chats()
 	g, _ := b.svc.Admin.Group("agents")
@@ -428,6 +433,7 @@ func TestResentLettersOfLiteTopics(t *testing.T) {
 
 // A message of a lite topic that was delivered as often as its group allows is a dead letter, and the next one comes.
 func TestLiteTopicsGoOnBehindADeadLetter(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.chats()
 	g, _ := b.svc.Admin.Group("agents")

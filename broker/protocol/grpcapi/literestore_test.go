@@ -28,6 +28,7 @@ func TestARestartedNodeLearnsLiteSubscriptionsFromAnother(t *testing.T) {
 
 // What another node knows may be older than what clients told this one.
 func TestRestoredLiteSubscriptionsYieldToClients(t *testing.T) {
+	t.Parallel()
 	const (
 		add    = pb.LiteSubscriptionAction_PARTIAL_ADD
 		remove = pb.LiteSubscriptionAction_PARTIAL_REMOVE

@@ -43,6 +43,7 @@ func (b *broker) way(c *client, relayed, stream bool) *way {
 // TestWhatMayBeLostIsNotRenewed: a connection of a push consumer ends after a receive, and another of its streams
 // stays. The message must come again if its answer may have gone with that connection, and only then.
 func TestWhatMayBeLostIsNotRenewed(t *testing.T) {
+	t.Parallel()
 	type kind struct{ relayed, stream bool }
 	own, proxys, relays, mirrors := kind{false, true}, kind{false, false}, kind{true, false}, kind{true, true}
 	for name, x := range map[string]struct {

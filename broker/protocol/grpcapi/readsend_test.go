@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service"
 )
 
@@ -102,7 +103,7 @@ func anyMessage(r *rand.Rand) *pb.Message {
 func TestReadInPlace(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	read := 0
-	const requests = 20_000
+	requests := testenv.Size(4000, 20_000, 20_000)
 	for range requests {
 		b, err := proto.Marshal(&pb.SendMessageRequest{Messages: []*pb.Message{anyMessage(r)}})
 		if err == nil && sameAsTheLongWay(t, b) {

@@ -186,6 +186,7 @@ func TestHowLongAReceiveIsHeld(t *testing.T) {
 
 // Who gives a call as long as it asks the receive to be held is told that nothing came: its time is not over before.
 func TestNothingCameWithinTheCallsTime(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	answered(t, b.consumer("c", "billing"))
 	const d = 5100 * time.Millisecond

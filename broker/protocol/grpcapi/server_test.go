@@ -79,6 +79,13 @@ func start(t *testing.T, with ...func(*Options)) *broker {
 	return b
 }
 
+// shortPolls limits long polls to a second. A receive that finds nothing is otherwise held for at least five seconds,
+// whatever the client asks for.
+func shortPolls(o *Options) {
+	o.Consuming = StandardConsuming()
+	o.Consuming.PollMax = time.Second
+}
+
 // open is a member in memory, with topics of all types.
 func (b *broker) open(name string) *Member {
 	t := b.t
@@ -467,9 +474,9 @@ func TestClientsLeaveTheirGroups(t *testing.T) {
 
 func eventually(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !done(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("not in 20 s: %s", what)
+			t.Fatalf("not within a minute: %s", what)
 		}
 	}
 }

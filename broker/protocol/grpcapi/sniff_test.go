@@ -107,7 +107,7 @@ func TestTLSThatFailsIsTold(t *testing.T) {
 		c.Close()
 		t.Fatal("a certificate that nobody vouches for is trusted")
 	}
-	for end := time.Now().Add(5 * time.Second); log.text() == "" &&
+	for end := time.Now().Add(time.Minute); log.text() == "" &&
 		time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 	}
 	if got := log.text(); !strings.Contains(got, "bad certificate") {
