@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -40,6 +41,10 @@ func popOf(topic, group string) *pop.Request {
 // TestOldMessagesComeFromTheStore: whoever asks for messages that left the disk gets them, and nobody else waits for
 // the store meanwhile, not even on the same connection.
 func TestOldMessagesComeFromTheStore(t *testing.T) {
+	synctest.Test(t, testOldMessagesComeFromTheStore)
+}
+
+func testOldMessagesComeFromTheStore(t *testing.T) {
 	dir, store := t.TempDir(), &slowStore{Store: objects.NewFolder(vfs.OS{}, t.TempDir())}
 	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Into: "c/a/1"})
 	t.Cleanup(func() { _ = fs.Close() })

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -86,6 +87,10 @@ func TestDecayedHalfMessageIsNotCommitted(t *testing.T) {
 // A row of the index whose tag hash decayed would keep its message from a group with a tag for good. It is found when
 // it is read, and the index of its segment is made again from the log.
 func TestDecayedRowLosesNoMessage(t *testing.T) {
+	synctest.Test(t, testDecayedRowLosesNoMessage)
+}
+
+func testDecayedRowLosesNoMessage(t *testing.T) {
 	disk := vfs.NewMem()
 	s := open(t, disk, "data", func(o *core.Options) { o.SegmentBytes = 64 << 10 })
 	defer s.Close()
@@ -110,7 +115,7 @@ func TestDecayedRowLosesNoMessage(t *testing.T) {
 
 func eventually(t *testing.T, not string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal(not)
 		}

@@ -1,3 +1,5 @@
+//go:build exhaustive
+
 package service
 
 import (
@@ -18,7 +20,7 @@ import (
 // also where the log had allocated it.
 func TestFullDisks(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may mount file systems")
+		t.Fatal("this test mounts file systems and must run as root")
 	}
 	for _, c := range []struct {
 		name, mkfs string
@@ -58,17 +60,27 @@ func TestFullDisks(t *testing.T) {
 	}
 }
 
+// debianPackages maps each required tool to the package that provides it.
+var debianPackages = map[string]string{
+	"mkfs.ext4": "e2fsprogs", "mkfs.xfs": "xfsprogs", "mkfs.btrfs": "btrfs-progs", "mount": "mount", "umount": "mount",
+}
+
 // mounted is a new file system of its own, or an overlay over one.
 func mounted(t *testing.T, mkfs []string, overlay bool) string {
 	t.Helper()
-	if _, err := exec.LookPath(mkfs[0]); err != nil {
-		t.Skipf("%s is not installed", mkfs[0])
+	for _, tool := range []string{mkfs[0], "mount", "umount"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Fatalf("%s is missing: install the Debian package %s, or run make test-deps", tool, debianPackages[tool])
+		}
 	}
 	image, dir := filepath.Join(t.TempDir(), "image"), t.TempDir()
 	run := func(args ...string) {
 		t.Helper()
 		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			t.Skipf("%v: %v %s", args, err, out)
+			if bytes.Contains(out, []byte("unknown filesystem type")) {
+				t.Skipf("the kernel does not support this file system: %s", out)
+			}
+			t.Fatalf("%v: %v %s", args, err, out)
 		}
 	}
 	run("truncate", "-s", "400M", image)

@@ -72,6 +72,10 @@ func TestSpansAreCounted(t *testing.T) {
 
 // What pops lease, what is acknowledged, and what comes to the retry topic is counted; what nobody revived yet is told.
 func TestRevivalsAreCounted(t *testing.T) {
+	synctest.Test(t, testRevivalsAreCounted)
+}
+
+func testRevivalsAreCounted(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

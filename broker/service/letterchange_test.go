@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -15,6 +16,10 @@ import (
 
 // A resent copy has another body, tag, keys and properties; its letter stays, and nobody resends it again unasked.
 func TestALetterIsResentChanged(t *testing.T) {
+	synctest.Test(t, testALetterIsResentChanged)
+}
+
+func testALetterIsResentChanged(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

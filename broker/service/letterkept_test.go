@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -14,7 +15,10 @@ import (
 
 // Letters whose segment is gone are listed, say whether they were resent, are not resent twice, and can be resent.
 func TestLettersAreKeptLonger(t *testing.T) {
-	t.Parallel()
+	synctest.Test(t, testLettersAreKeptLonger)
+}
+
+func testLettersAreKeptLonger(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick, func(o *core.Options) {
 		o.SegmentBytes, o.RetentionBytes, o.KeepLetters = 64<<10, 1<<20, 30*24*time.Hour
 	})

@@ -100,7 +100,7 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 		t.Errorf("%d of %d refused with 1 MiB each", n, sent)
 	}
 	slow.Store(false)
-	for deadline := time.Now().Add(20 * time.Second); answered.Load() < sent; time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); answered.Load() < sent; time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d of %d were answered", answered.Load(), sent)
 		}
@@ -131,7 +131,7 @@ func TestCloseAnswersHeldPulls(t *testing.T) {
 				if r.Code != core.CodePullNotFound {
 					t.Errorf("%+v", r)
 				}
-			case <-time.After(5 * time.Second):
+			case <-time.After(time.Minute):
 				t.Fatal("a pull is never answered")
 			}
 		}

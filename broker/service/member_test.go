@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -70,6 +71,10 @@ func TestLaggingMemberDoesNotMoveClients(t *testing.T) {
 }
 
 func TestMemberWithoutAMajorityStopsSoon(t *testing.T) {
+	synctest.Test(t, testMemberWithoutAMajorityStopsSoon)
+}
+
+func testMemberWithoutAMajorityStopsSoon(t *testing.T) {
 	s := lone(t)
 	began := time.Now()
 	if err := s.Close(); err != nil {

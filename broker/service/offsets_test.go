@@ -3,6 +3,7 @@ package service
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -27,6 +28,10 @@ func TestPullsCommitBeyondTheEndIsNotStored(t *testing.T) {
 
 // The later of two commits is the one that is kept, whichever of them is answered.
 func TestLaterCommitWins(t *testing.T) {
+	synctest.Test(t, testLaterCommitWins)
+}
+
+func testLaterCommitWins(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -234,6 +235,10 @@ func TestPopWithFilters(t *testing.T) {
 // What is not acknowledged in time comes back from the retry topic with a handle of its own, and at last is a dead
 // letter.
 func TestWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
+	synctest.Test(t, testWhatIsNotAcknowledgedIsRetriedAndDies)
+}
+
+func testWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
@@ -280,6 +285,10 @@ func TestWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
 
 // A retried message is acknowledged by its own handle.
 func TestRetriedMessagesAreAcknowledged(t *testing.T) {
+	synctest.Test(t, testRetriedMessagesAreAcknowledged)
+}
+
+func testRetriedMessagesAreAcknowledged(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -394,6 +403,10 @@ func TestInventedHandles(t *testing.T) {
 // An ordered batch blocks its queue until all of it is acknowledged or its time is over; then it comes again with its
 // counts.
 func TestOrderedPop(t *testing.T) {
+	synctest.Test(t, testOrderedPop)
+}
+
+func testOrderedPop(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -434,6 +447,10 @@ func TestOrderedPop(t *testing.T) {
 
 // Who waits is woken by a message, and not by one that does not match.
 func TestHeldPops(t *testing.T) {
+	synctest.Test(t, testHeldPops)
+}
+
+func testHeldPops(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -451,6 +468,7 @@ func TestHeldPops(t *testing.T) {
 	if n, err := s.Pop.Polling("g", "orders", -1); s.Pop.Held() != 1 || n != 1 || err != nil {
 		t.Fatalf("%d held, %d of the group: %v", s.Pop.Held(), n, err)
 	}
+	time.Sleep(time.Millisecond) // so that the pop has a wait to report
 	ok(t, send(t, s, c, asking("orders", "t0"), "other"))
 	ok(t, send(t, s, c, asking("orders", "t1"), "wanted"))
 	r := <-ch
@@ -558,6 +576,10 @@ func TestConcurrentPops(t *testing.T) {
 
 // Leases outlive the process: a handle is as good after a restart, and what is not acknowledged comes back.
 func TestLeasesOutliveARestart(t *testing.T) {
+	synctest.Test(t, testLeasesOutliveARestart)
+}
+
+func testLeasesOutliveARestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log")
 	c := core.NewClient(addr, "remoting")
@@ -679,6 +701,10 @@ func TestResetOfAPoppingGroup(t *testing.T) {
 
 // A notification says that there is something, and takes nothing.
 func TestNotify(t *testing.T) {
+	synctest.Test(t, testNotify)
+}
+
+func testNotify(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

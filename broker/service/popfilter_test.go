@@ -3,6 +3,7 @@ package service
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/pop"
@@ -47,6 +48,10 @@ func TestPopsGetOnlyTheirTags(t *testing.T) {
 
 // What a group has in flight and does not subscribe to any more is done.
 func TestAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
+	synctest.Test(t, testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore)
+}
+
+func testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/pop"
@@ -25,6 +26,10 @@ func popExpect(t testing.TB, s *Service, r *pop.Request, bodies ...string) []got
 
 // An ordered queue stands still at a message that is not acknowledged, whatever was acknowledged behind it.
 func TestAnOrderedQueueWaitsForItsFirstMessage(t *testing.T) {
+	synctest.Test(t, testAnOrderedQueueWaitsForItsFirstMessage)
+}
+
+func testAnOrderedQueueWaitsForItsFirstMessage(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -85,6 +90,10 @@ func TestAnOrderedPopKeepsNothingOfAQueueThatItCannotRead(t *testing.T) {
 // An ordered queue goes on when its first message became a dead letter, because its group was given it as often as it
 // allows.
 func TestAnOrderedMessageThatNeverSucceedsIsGivenUp(t *testing.T) {
+	synctest.Test(t, testAnOrderedMessageThatNeverSucceedsIsGivenUp)
+}
+
+func testAnOrderedMessageThatNeverSucceedsIsGivenUp(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/pop"
@@ -17,6 +18,10 @@ func by(group, topic string) func(*pop.Request) {
 
 // Names with underscores: what one group did not acknowledge comes again to that group alone.
 func TestRetriesAreTheirGroups(t *testing.T) {
+	synctest.Test(t, testRetriesAreTheirGroups)
+}
+
+func testRetriesAreTheirGroups(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -62,6 +67,10 @@ func storeOld(t *testing.T, s *Service, c *core.Client, topic string, copies ...
 // Retries that are stored under the first form of their topic's name come to the group whose they are, and are
 // acknowledged there. What it does not acknowledge comes again from the new one.
 func TestRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
+	synctest.Test(t, testRetriesOfTheFirstReleaseAreDelivered)
+}
+
+func testRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -93,6 +102,10 @@ func TestRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
 // A handle that was given before an upgrade is good after it; so is one that a client gives back with the topic that
 // it asked for.
 func TestOldHandlesOfRetriesAreGood(t *testing.T) {
+	synctest.Test(t, testOldHandlesOfRetriesAreGood)
+}
+
+func testOldHandlesOfRetriesAreGood(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -117,6 +130,10 @@ func TestOldHandlesOfRetriesAreGood(t *testing.T) {
 
 // A group or topic that is made again does not get the retries of the one before it.
 func TestRetriesGoWithTheirGroupAndTopic(t *testing.T) {
+	synctest.Test(t, testRetriesGoWithTheirGroupAndTopic)
+}
+
+func testRetriesGoWithTheirGroupAndTopic(t *testing.T) {
 	ctx := context.Background()
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -12,6 +13,10 @@ import (
 
 // A message that is sent back twice has one copy, and does not come again from its own queue.
 func TestSentBackOnce(t *testing.T) {
+	synctest.Test(t, testSentBackOnce)
+}
+
+func testSentBackOnce(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

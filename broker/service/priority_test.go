@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -239,6 +240,10 @@ func TestRetriesOfPriorities(t *testing.T) {
 
 // The retries' topic grows with the topic, and does not shrink with it.
 func TestQueuesOfRetriesGrow(t *testing.T) {
+	synctest.Test(t, testQueuesOfRetriesGrow)
+}
+
+func testQueuesOfRetriesGrow(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.Priorities.SeparateRetries = true })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -261,6 +266,10 @@ func TestQueuesOfRetriesGrow(t *testing.T) {
 
 // A pop that waits is woken by whichever priority comes.
 func TestPopsWaitForAnyPriority(t *testing.T) {
+	synctest.Test(t, testPopsWaitForAnyPriority)
+}
+
+func testPopsWaitForAnyPriority(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
@@ -67,6 +68,10 @@ func TestQueuesThatAreNotReadStay(t *testing.T) {
 
 // A topic is made smaller while messages for its last queues wait: they come in a queue that is read.
 func TestWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
+	synctest.Test(t, testWhatWaitedComesInAQueueThatIsRead)
+}
+
+func testWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick, patient)
 	defer s.Close()
 	put := func(queues int32) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -17,6 +18,10 @@ import (
 
 // A pull whose messages retention takes while it reads them is told where to go on, as one that came later is.
 func TestPullDuringRetention(t *testing.T) {
+	synctest.Test(t, testPullDuringRetention)
+}
+
+func testPullDuringRetention(t *testing.T) {
 	var during atomic.Pointer[func()]
 	fs := &vfs.Fault{FS: vfs.OS{}, Hook: func(op vfs.Op, name string) error {
 		if op == vfs.OpRead && strings.HasSuffix(name, ".prepared") { // the name under which the segment was made

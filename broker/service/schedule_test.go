@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -49,6 +50,10 @@ func prop(v message.View, name string) string {
 
 // What is asked for in each way comes when it is due, never before, and is otherwise the message that was sent.
 func TestDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
+	synctest.Test(t, testDelayedMessagesComeWhenTheyAreDue)
+}
+
+func testDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -80,6 +85,10 @@ func TestDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
 
 // They are not forgotten with the process.
 func TestDelayedMessagesOutliveARestart(t *testing.T) {
+	synctest.Test(t, testDelayedMessagesOutliveARestart)
+}
+
+func testDelayedMessagesOutliveARestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log", quick)
 	c := core.NewClient(addr, "remoting")
@@ -96,6 +105,10 @@ func TestDelayedMessagesOutliveARestart(t *testing.T) {
 
 // A cancelled message never comes; each outcome is told.
 func TestScheduledMessagesAreCancelled(t *testing.T) {
+	synctest.Test(t, testScheduledMessagesAreCancelled)
+}
+
+func testScheduledMessagesAreCancelled(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
@@ -181,6 +194,10 @@ func back(t testing.TB, s *Service, c *core.Client, b Back) Result {
 // A message that is sent back each time comes back as often as its group may retry, each time later, and then is a dead
 // letter.
 func TestWhatIsSentBackIsRetriedAndDies(t *testing.T) {
+	synctest.Test(t, testWhatIsSentBackIsRetriedAndDies)
+}
+
+func testWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
@@ -227,6 +244,10 @@ func TestWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 
 // A consumer that cannot send back sends to its retry topic itself; the broker's rule for dead letters is the same.
 func TestSendsToARetryTopic(t *testing.T) {
+	synctest.Test(t, testSendsToARetryTopic)
+}
+
+func testSendsToARetryTopic(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -255,6 +276,10 @@ func TestSendsToARetryTopic(t *testing.T) {
 // What was delayed once is not delayed again by what said so then: neither its dead letter, nor a copy that a client
 // sends again.
 func TestADelayIsOnlyForTheFirstTime(t *testing.T) {
+	synctest.Test(t, testADelayIsOnlyForTheFirstTime)
+}
+
+func testADelayIsOnlyForTheFirstTime(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -278,6 +303,10 @@ func TestADelayIsOnlyForTheFirstTime(t *testing.T) {
 // Vendors' names of the properties schedule and cancel alike; a level in a client's own properties counts attempts
 // where the header does not.
 func TestOtherNamesOfProperties(t *testing.T) {
+	synctest.Test(t, testOtherNamesOfProperties)
+}
+
+func testOtherNamesOfProperties(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

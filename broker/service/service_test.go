@@ -199,6 +199,10 @@ func TestLongPollEndsInTime(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
+	synctest.Test(t, testRefusals)
+}
+
+func testRefusals(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.MaxMessage = 1000 })
 	defer s.Close()
 	if err := s.Admin.PutTopic(context.Background(),

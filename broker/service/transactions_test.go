@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -32,6 +33,10 @@ func half(t testing.TB, s *Service, c *core.Client, id string, props ...string) 
 
 // A half message is not seen; committed it is the message that was sent, rolled back it never comes.
 func TestTransactionsAreCommittedOrRolledBack(t *testing.T) {
+	synctest.Test(t, testTransactionsAreCommittedOrRolledBack)
+}
+
+func testTransactionsAreCommittedOrRolledBack(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", patient, quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

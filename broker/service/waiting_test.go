@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -13,6 +14,10 @@ import (
 
 // What waits is listed by when it is due or how long it waits, and can be cancelled by what the list tells.
 func TestWhatWaitsIsListed(t *testing.T) {
+	synctest.Test(t, testWhatWaitsIsListed)
+}
+
+func testWhatWaitsIsListed(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", patient)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -59,6 +64,10 @@ func TestWhatWaitsIsListed(t *testing.T) {
 
 // A dead letter is resent to its group alone, once, however often and by how many it is asked.
 func TestDeadLettersAreResentOnce(t *testing.T) {
+	synctest.Test(t, testDeadLettersAreResentOnce)
+}
+
+func testDeadLettersAreResentOnce(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
