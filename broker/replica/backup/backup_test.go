@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -248,6 +249,10 @@ func TestClocksOfLeadersDiffer(t *testing.T) {
 
 // TestRetentionWhileABackupRuns: what it takes is named, and the rest is in the backup.
 func TestRetentionWhileABackupRuns(t *testing.T) {
+	synctest.Test(t, testRetentionWhileABackupRuns)
+}
+
+func testRetentionWhileABackupRuns(t *testing.T) {
 	o := options(vfs.NewMem())
 	o.RetentionBytes = 4 * seglog.SegmentBytesMin
 	c, s := newClusterAs(t, o), store()
@@ -421,6 +426,10 @@ func TestAFullStore(t *testing.T) {
 
 // TestTheRateIsKept: no more is taken from the cluster in a second.
 func TestTheRateIsKept(t *testing.T) {
+	synctest.Test(t, testTheRateIsKept)
+}
+
+func testTheRateIsKept(t *testing.T) {
 	c := newCluster(t)
 	c.send(150)
 	o, began := c.options(store()), time.Now()

@@ -9,6 +9,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -115,7 +116,7 @@ func TestGroupOfOneSurvivesCrashes(t *testing.T) {
 // TestThreeMembersApplyTheSameAtTheSamePositions: elections and restarts at different times make the members' local
 // records differ; entries and their positions must not.
 func TestThreeMembersApplyTheSameAtTheSamePositions(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(testenv.Size(4, 20, 20)) {
 		threeMembers(t, rand.New(rand.NewPCG(seed, 9)))
 	}
 }

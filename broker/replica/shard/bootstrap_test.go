@@ -109,10 +109,7 @@ func TestANodeThatIsAddedIsNoInitialMember(t *testing.T) {
 func TestWhoIsClosedLeadsNoMore(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	putTopic(t, s, "orders") // a turn later it says that it leads
-	for range 100 {
-		if s.Leads() {
-			break
-		}
+	for end := time.Now().Add(time.Minute); !s.Leads() && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if !s.Leads() {

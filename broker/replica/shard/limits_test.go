@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/catalog"
@@ -18,6 +19,10 @@ import (
 
 // On a full disk commits that wait must not keep the loop from everything else: it answers, and it can be stopped.
 func TestFullDiskWithOffsetsWaiting(t *testing.T) {
+	synctest.Test(t, testFullDiskWithOffsetsWaiting)
+}
+
+func testFullDiskWithOffsetsWaiting(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs)
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(4, 4))
@@ -140,6 +145,10 @@ func TestProducerIsDefinedOnceInAnEntry(t *testing.T) {
 // While no sidecar can be written, sends are refused before the loop would wait for the sealer, and work again
 // afterwards.
 func TestSealsThatFailRefuseSends(t *testing.T) {
+	synctest.Test(t, testSealsThatFailRefuseSends)
+}
+
+func testSealsThatFailRefuseSends(t *testing.T) {
 	var fail atomic.Bool
 	s := open(t, &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
 		if fail.Load() && op == vfs.OpCreate && strings.Contains(name, ".idx") {

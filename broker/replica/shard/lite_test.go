@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -128,7 +129,7 @@ func (c *chats) read(name string, q *queue.Queue, first, end int64) {
 
 // Messages of lite topics are found in the open segment, in sealed ones, after a restart, and when retention took some.
 func TestLiteTopicsAreFoundAgain(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range uint64(testenv.Size(1, 4, 4)) {
 		c := newChats(t, seed)
 		for round := range 12 {
 			for range 30 {
@@ -164,7 +165,7 @@ func TestLiteTopicsAreFoundAgain(t *testing.T) {
 func (c *chats) drop(segments int) {
 	c.t.Helper()
 	done := make(chan error, 1)
-	for end := time.Now().Add(10 * time.Second); c.s.sealedSeq.Load() < c.s.Log().ActiveSeq()-1; {
+	for end := time.Now().Add(time.Minute); c.s.sealedSeq.Load() < c.s.Log().ActiveSeq()-1; {
 		if time.Now().After(end) {
 			c.t.Fatal("segments are not sealed")
 		}

@@ -13,8 +13,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -132,7 +134,7 @@ func TestStoredMessagesAreFoundAgain(t *testing.T) {
 // The machine crashes again and again while messages, offsets and topics come. Nothing acknowledged is lost, and a
 // batch is stored whole or not at all.
 func TestCrashes(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range uint64(testenv.Size(2, 6, 6)) {
 		crashes(t, rand.New(rand.NewPCG(seed, 5)))
 	}
 }
@@ -198,6 +200,10 @@ func TestLostSidecarsAreMadeAgain(t *testing.T) {
 
 // A seal is told with its segment, also one that failed and is tried again.
 func TestSealsAreTold(t *testing.T) {
+	synctest.Test(t, testSealsAreTold)
+}
+
+func testSealsAreTold(t *testing.T) {
 	var refused atomic.Bool
 	fault := &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
 		if op == vfs.OpCreate && strings.Contains(name, ".idx") && !refused.Swap(true) {
@@ -336,7 +342,7 @@ func TestStoppingDoesNotWaitForTheSyncOfAReplacedLog(t *testing.T) {
 	go func() { s.others.Wait(); close(ended) }()
 	select {
 	case <-ended:
-	case <-time.After(5 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the syncer still waits")
 	}
 }

@@ -143,14 +143,15 @@ func TestStreamsThatCannotBe(t *testing.T) {
 }
 
 func TestAnIdleStreamEnds(t *testing.T) {
+	t.Parallel()
 	l := quick()
-	l.idle = 200 * time.Millisecond
+	l.idle = time.Second
 	from, to := pair(t, l, nil)
 	c, err := from.Dial(stopwatch(t), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 10 { // bytes keep it
+	for range 40 { // traffic keeps it open for twice the idle timeout
 		time.Sleep(50 * time.Millisecond)
 		if _, err := c.Write([]byte("x")); err != nil {
 			t.Fatal(err)

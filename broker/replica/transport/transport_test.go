@@ -333,7 +333,7 @@ func TestPeerIsFoundAtItsNewAddressAtOnce(t *testing.T) {
 	l := quick()
 	l.backoffMin, l.backoffMax = time.Hour, time.Hour
 	a, b := boot(t, options(1), l), boot(t, options(2), l)
-	a.SetPeers(map[uint64]string{2: "127.0.0.1:1"})
+	a.SetPeers(map[uint64]string{2: refusingAddr(t)})
 	until(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	a.SetPeers(map[uint64]string{2: b.Addr()})
 	until(t, "connected", func() bool { return a.status(t, 2).Connected })
@@ -383,7 +383,7 @@ func TestQueueEndsWithItsConnection(t *testing.T) {
 	l := quick()
 	l.backoffMin, l.backoffMax = 300*time.Millisecond, 300*time.Millisecond
 	a := boot(t, options(1), l)
-	a.SetPeers(map[uint64]string{2: "127.0.0.1:1"})
+	a.SetPeers(map[uint64]string{2: refusingAddr(t)})
 	until(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	if !a.PeerMessage("other", 2, 1, nil) {
@@ -412,7 +412,7 @@ func TestKeyIsNeededBeyondLoopback(t *testing.T) {
 	_ = n.Close()
 	_ = n.Close()
 	n.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
-	n.SetPeers(map[uint64]string{2: "127.0.0.1:1"})
+	n.SetPeers(map[uint64]string{2: refusingAddr(t)})
 	if _, err := Start(Options{}); err == nil || strings.Count(err.Error(), "\n") != 3 {
 		t.Errorf("options with four mistakes: %v", err)
 	}
@@ -542,4 +542,21 @@ func TestAcceptingGoesOnAfterAnError(t *testing.T) {
 	if !b.logged("accept failed err=test") {
 		t.Error("the error was not logged")
 	}
+}
+
+// refusingAddr returns a loopback address that refuses connections until the test ends. It is the local end of an open
+// connection, so no other test can start listening on it.
+func refusingAddr(t testing.TB) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	c, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c.LocalAddr().String()
 }

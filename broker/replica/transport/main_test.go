@@ -1,0 +1,9 @@
+package transport
+
+import (
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
+)
+
+func TestMain(m *testing.M) { testenv.Main(m) }
