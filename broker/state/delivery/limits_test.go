@@ -106,9 +106,6 @@ func TestApplyAllocatesNothing(t *testing.T) {
 
 // TestBytesOfALease: a million leases cost less than 128 bytes each, with what a leader keeps of them.
 func TestBytesOfALease(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a million leases")
-	}
 	if n := bytesPerLease(LeasesMax / 4); n > 128 {
 		t.Errorf("%.0f bytes", n)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/state/queue"
@@ -52,7 +53,7 @@ func (n *naive) count(parent string) (count int) {
 
 // Whatever happens, the table says what the naive one says, and so does the one that is restored from what it saved.
 func TestTableIsWhatTheLogSays(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range uint64(testenv.Size(4, 20, 40)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { runTable(t, rand.New(rand.NewPCG(seed, 1))) })
 	}
 }
@@ -321,9 +322,6 @@ func TestWhatIsNoSavedStateIsRefused(t *testing.T) {
 // each.
 func TestMemory(t *testing.T) {
 	const n = 200_000
-	if testing.Short() {
-		t.Skip("it fills memory")
-	}
 	before := heap()
 	table := New()
 	table.Segment(1)

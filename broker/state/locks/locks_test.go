@@ -2,8 +2,10 @@ package locks
 
 import (
 	"encoding/json"
-	"reflect"
+	"maps"
 	"testing"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 func apply(t *testing.T, l *Table, now, millis int64, client string, queues []Queue) []Queue {
@@ -67,14 +69,19 @@ func TestLocksAreBounded(t *testing.T) {
 	for i := range int32(Max + 10) {
 		queues = append(queues, Queue{"t", "broker-a", i})
 	}
+	// Encoding every queue as JSON is slow, so only the last ones go through Apply, except in the exhaustive tier.
+	filled := len(queues) - testenv.Size(100, 100, len(queues))
+	for _, q := range queues[:filled] {
+		l.putLocked(lockKey{"g", q}, lockHeld{"a", 1000 + ForMillis})
+	}
 	for range 2 {
-		if n := len(apply(t, l, 1000, ForMillis, "a", queues)); n != Max {
+		if n := filled + len(apply(t, l, 1000, ForMillis, "a", queues[filled:])); n != Max || len(l.held) != Max {
 			t.Errorf("%d queues locked", n)
 		}
 	}
 	again := New()
 	again.Restore(l.Save())
-	if !reflect.DeepEqual(again.held, l.held) || again.Clock() != l.Clock() {
+	if !maps.Equal(again.held, l.held) || again.Clock() != l.Clock() {
 		t.Error("a copy differs")
 	}
 	apply(t, l, 1000+ForMillis+lockPurgeMillis, ForMillis, "b", queues[:1])

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // sealedRun is a run as a sidecar gives it.
@@ -210,8 +212,9 @@ func TestReadErrorsAreTold(t *testing.T) {
 // There is a limit of cancelled entries, and passing them makes room.
 func TestCancelledAreBounded(t *testing.T) {
 	tab := New()
+	stride := int64(testenv.Size(1, 1, 7919)) // inserting in scattered order is much slower
 	for i := range int64(CancelledMax) {
-		if err := tab.Cancel(Cursor{i*7919%CancelledMax + 10, i}); err != nil {
+		if err := tab.Cancel(Cursor{i*stride%CancelledMax + 10, i}); err != nil {
 			t.Fatal(err)
 		}
 	}
