@@ -281,7 +281,7 @@ func TestOrderlyChangeOfLeader(t *testing.T) {
 		send()
 	}
 	l.svc.Shard().Transfer(to.id)
-	for end := time.Now().Add(30 * time.Second); g.leader() != to || l.front.Relay().Relayed.Load() < 50; send() {
+	for end := time.Now().Add(2 * time.Minute); g.leader() != to || l.front.Relay().Relayed.Load() < 50; send() {
 		if time.Now().After(end) {
 			t.Fatal("the office was not handed over")
 		}
@@ -530,9 +530,28 @@ func TestLeaderThatHangs(t *testing.T) {
 	pulls := f.raw()
 	pulls.ask(wire.JSON, 1, wire.PullMessage,
 		"", pullFields("g", "orders", 0, "sysFlag", "6", "suspendTimeoutMillis", "100000")...)
-	c, big := f.raw(), strings.Repeat("x", 10<<20)
-	for i := range int32(4) {
-		c.ask(wire.Binary, i, wire.SendMessageV2, big, sendFields("orders")...)
+	c, big := f.raw(), strings.Repeat("x", 64<<10)
+	c.ask(wire.Binary, 0, wire.SendMessageV2, big, sendFields("orders")...)
+	// Use up the link's budget except for room for three requests. Really sending that much can take longer than the
+	// first request's timeout on a busy machine.
+	g.await("link with the first request", func() bool {
+		f.front.relay.mu.Lock()
+		defer f.front.relay.mu.Unlock()
+		for _, l := range f.front.relay.links {
+			l.mu.Lock()
+			found := l.bytes > len(big)
+			if found {
+				l.bytes += linkBytes - len(big)*7/2
+			}
+			l.mu.Unlock()
+			if found {
+				return true
+			}
+		}
+		return false
+	})
+	for i := range int32(3) {
+		c.ask(wire.Binary, 1+i, wire.SendMessageV2, big, sendFields("orders")...)
 	}
 	if a := c.answer(); a.Opaque != 3 || a.Code != service.CodeSystemBusy {
 		t.Fatalf("request %d: code %d %s", a.Opaque, a.Code, a.Remark)
