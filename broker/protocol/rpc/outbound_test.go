@@ -12,6 +12,16 @@ import (
 
 const bigAnswer = 8 << 20
 
+// zeros backs all big responses. It is never written.
+var zeros [OutboundEnd + 2*bigAnswer]byte
+
+// appendBig appends bigAnswer zero bytes to dst, which holds only zeros. It avoids copying: under the race detector,
+// growing buffers of this size can take longer than the server's write timeout.
+func appendBig(dst []byte) []byte {
+	n := len(dst) + bigAnswer
+	return zeros[:n:n]
+}
+
 // big answers each frame with much, and keeps the connection so that a test may answer, too.
 type big struct{ conns chan *Conn }
 
@@ -19,7 +29,7 @@ func (b big) Open(c *Conn) { b.conns <- c }
 func (b big) Flush(*Conn)  {}
 func (b big) Close(*Conn)  {}
 func (b big) Frame(c *Conn, f *wire.Frame) {
-	c.Reply(func(dst []byte) []byte { return append(dst, make([]byte, bigAnswer)...) })
+	c.Reply(appendBig)
 }
 
 func (c *Conn) waiting() int {
@@ -63,7 +73,7 @@ func TestAnswersThatWaitAreBounded(t *testing.T) {
 		t.Errorf("%d bytes waited, the limit is %d", most, OutboundMax)
 	}
 	for range 40 { // long polls that end all at once
-		c.Reply(func(dst []byte) []byte { return append(dst, make([]byte, bigAnswer)...) })
+		c.Reply(appendBig)
 		most = max(most, c.waiting())
 	}
 	if most > 2*OutboundMax+bigAnswer {
