@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// TestScrapeOfManyTopics: with 12,500 busy topics a scrape has one histogram of sizes for each message type, with all
-// messages in it, and those of each topic only for who asks.
+// TestScrapeOfManyTopics checks that with many busy topics a scrape has one size histogram per message type, covering
+// all messages. Per-topic histograms are included only on request.
 func TestScrapeOfManyTopics(t *testing.T) {
-	const topics = 12_500
+	topics := testenv.Size(sizedTopicsMax+500, 12_500, 12_500)
 	o := example()
 	source := o.Source.(*fakeSource)
 	source.topics, source.sizes = nil, map[string]sizes{}
@@ -39,7 +40,7 @@ func TestScrapeOfManyTopics(t *testing.T) {
 	if n := strings.Count(all, "rocketmq_message_size_count{"); n != topics {
 		t.Errorf("asked for each topic's sizes: %d histograms", n)
 	}
-	if len(text) > 6<<20 || len(all) < 2*len(text) {
+	if len(text) > topics*(6<<20/12_500) || len(all) < 2*len(text) {
 		t.Errorf("a scrape of %d topics has %d bytes, with each topic's sizes %d", topics, len(text), len(all))
 	}
 }
