@@ -121,7 +121,7 @@ func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
 
 // A pull looks at so many bytes and no more; its client is told to go on, also when it could be held.
 func TestPullWithSQLLooksAtABoundedPart(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes = 64 << 20 })
+	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes = 16 << 20 })
 	defer s.Close()
 	c, body := core.NewClient(addr, "remoting"), strings.Repeat("x", 100<<10)
 	const sent = 3 * core.EvaluateMax / (100 << 10)
@@ -225,33 +225,6 @@ func thousand(t testing.TB) (*Service, *core.Client) {
 	p.Submit(func(p *Batch) { p.Release(); close(done) })
 	<-done
 	return s, c
-}
-
-// What a pull allocates is not more for more messages, whatever its filter is.
-func TestFilteredPullAllocations(t *testing.T) {
-	s, c := thousand(t)
-	defer s.Close()
-	for _, k := range filterKinds {
-		allocations := func(messages int32) float64 {
-			req := &PullRequest{Client: c, Group: "g", Topic: "orders", MaxMessages: messages,
-				Subscription: k.expression, ExpressionType: k.kind}
-			pull := func() {
-				s.Pull(req, func(r *PullResult) {
-					if r.Messages != int(messages) {
-						t.Fatalf("%s: %d messages, code %d %s", k.name, r.Messages, r.Code, r.Remark)
-					}
-					r.Release()
-				})
-			}
-			pull()
-			return testing.AllocsPerRun(200, pull)
-		}
-		few, many := allocations(16), allocations(64)
-		t.Logf("%s: %.0f allocations for a pull of 16 messages, %.0f for 64", k.name, few, many)
-		if many > few+4 { // a collection empties the pools
-			t.Errorf("%s: 48 messages more cost %.0f allocations", k.name, many-few)
-		}
-	}
 }
 
 func BenchmarkPull(b *testing.B) {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -117,14 +118,25 @@ func TestEachRetryTakesItsTimeUntilTheDeadLetter(t *testing.T) {
 
 func retries(t *testing.T, restarts bool) {
 	fs, c := vfs.NewMem(), core.NewClient(addr, "remoting")
-	s := open(t, fs, "log")
+	// Even fake hours cost CPU, one tick at a time, so only the exhaustive tier uses the real delays.
+	speedup := time.Duration(testenv.Size(100, 10, 1))
+	levels := durations(t, rocketLevels)
+	for i := range levels {
+		levels[i] /= speedup
+	}
+	scaled := func(o *core.Options) {
+		if speedup > 1 {
+			o.DelayLevels = levels
+		}
+	}
+	s := open(t, fs, "log", scaled)
 	defer func() { s.Close() }()
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
 	}
 	ok(t, send(t, s, c, header("orders", "a", 0), "poison"))
 	v := lies(t, s, "orders", 0)
-	for attempt, wait := range durations(t, rocketLevels)[2:] {
+	for attempt, wait := range levels[2:] {
 		ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		due := time.Now().Add(wait).UnixMilli()
 		ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1})) // again: nothing more
@@ -133,7 +145,7 @@ func retries(t *testing.T, restarts bool) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			s = open(t, fs, "log")
+			s = open(t, fs, "log", scaled)
 		}
 		v = comesAt(t, s, "%RETRY%g", int64(attempt), due)
 		if v.ReconsumeTimes() != int32(attempt+1) || prop(v, "DELAY") != strconv.Itoa(attempt+3) ||
@@ -152,7 +164,7 @@ func retries(t *testing.T, restarts bool) {
 	if dead == nil || dead.ReconsumeTimes() != 17 || dead.StoreTime() != now || prop(dead, "UNIQ_KEY") != "IDa" {
 		t.Fatalf("the dead letter is %q", dead)
 	}
-	time.Sleep(3 * time.Hour)
+	time.Sleep(3 * time.Hour / speedup)
 	if lies(t, s, "%RETRY%g", 16) != nil || lies(t, s, "%DLQ%g", 1) != nil {
 		t.Fatal("it came once more")
 	}

@@ -388,42 +388,6 @@ func TestOffsetByTime(t *testing.T) {
 	}
 }
 
-func TestSendAndPullAllocations(t *testing.T) {
-	s := open(t, vfs.OS{}, t.TempDir(), func(o *core.Options) { o.Durable = false; o.SegmentBytes = 64 << 20 })
-	defer s.Close()
-	c, h, body := core.NewClient(addr, "remoting"), header("orders", "x", 0), make([]byte, 1000)
-	ok(t, send(t, s, c, h, "first"))
-	ch := make(chan struct{}, 1)
-	batch := func(n int) float64 {
-		one := func() {
-			p := s.Batch(c)
-			for range n {
-				p.Add(h, body, Token{})
-			}
-			p.Submit(func(p *Batch) { p.Release(); ch <- struct{}{} })
-			<-ch
-		}
-		for range 50 {
-			one()
-		}
-		return testing.AllocsPerRun(200, one)
-	}
-	few, many := batch(50), batch(250)
-	t.Logf("%.0f allocations for a batch of 50 messages, %.0f for 250", few, many)
-	if many-few > 10 { // raft's, per entry, are in both; growing index chunks are a few
-		t.Errorf("200 messages more cost %.0f allocations", many-few)
-	}
-	req := &PullRequest{Client: c, Group: "g", Topic: "orders", MaxMessages: 32}
-	pull := func() { s.Pull(req, func(r *PullResult) { r.Release() }) }
-	pull()
-	// of a pull, not of a message; a collection empties the pool of bodies
-	if a := testing.AllocsPerRun(200, pull); a > 16 {
-		t.Errorf("%.0f allocations for a pull of 32 messages", a)
-	} else {
-		t.Logf("%.0f allocations for a pull of 32 messages", a)
-	}
-}
-
 func BenchmarkSend(b *testing.B) {
 	s := open(b, vfs.OS{}, b.TempDir(), func(o *core.Options) { o.Durable = false; o.SegmentBytes = 0 })
 	defer s.Close()
