@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
@@ -97,7 +98,7 @@ func (n *trio) busy(rng *rand.Rand, steps int) {
 // TestARestoredGroupHasTheState that the old one had: whichever member was copied, and wherever its last checkpoint
 // was. Its members elect a leader, agree at the next segment's end, and go on.
 func TestARestoredGroupHasTheState(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range uint64(testenv.Size(1, 4, 4)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		old := newTrio(t, 1, 2, 3)
 		old.busy(rng, 10+rng.IntN(60))
