@@ -3,6 +3,7 @@ package objects
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -40,11 +41,11 @@ func open(t *testing.T, place string) Store {
 }
 
 func content(n int) []byte {
-	rng, b := rand.New(rand.NewPCG(uint64(n), 1)), make([]byte, n)
-	for i := range b {
-		b[i] = byte(rng.Uint32())
+	rng, b := rand.NewPCG(uint64(n), 1), make([]byte, n+7)
+	for i := 0; i < n; i += 8 {
+		binary.LittleEndian.PutUint64(b[i:], rng.Uint64())
 	}
-	return b
+	return b[:n]
 }
 
 func TestAStoreKeepsObjects(t *testing.T) {
