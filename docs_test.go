@@ -19,8 +19,8 @@ var (
 )
 
 // elsewhere are folders that are not in the repository: the data of a node, of RocketMQ and of a backup, the
-// home directory, and a Go package.
-var elsewhere = []string{"DIR", "conf", "PLACE", "~", "testing"}
+// home directory, a Go package, and the build output.
+var elsewhere = []string{"DIR", "conf", "PLACE", "~", "testing", "bin"}
 
 // pages are the texts for users, by path.
 func pages(t *testing.T) map[string]string {

@@ -93,7 +93,7 @@ func (b *backedUp) makeState(secret string) {
 	b.c.Nodes[0].Contrail("topic", "create", "reminders")
 	b.c.Nodes[0].Contrail("topic", "create", backupTopic, "--queues", strconv.Itoa(harness.Queues))
 	b.c.Nodes[0].Contrail("produce", "reminders", "pay now", "--delay", "60s")
-	k := rpc.Client{Addr: b.c.Nodes[0].Brokers[harness.Groups[0]], Timeout: 5 * time.Second}
+	k := rpc.Client{Addr: b.c.Nodes[0].Broker(), Timeout: 5 * time.Second}
 	defer k.Close()
 	f, err := k.Do(wire.SendMessageV2, []rpc.Field{
 		{Name: "a", Value: "shop"}, {Name: "b", Value: "reminders"}, {Name: "c", Value: "TBW102"},
@@ -108,7 +108,7 @@ func (b *backedUp) makeState(secret string) {
 
 // ask gives what a command says.
 func (b *backedUp) ask(c *harness.Cluster, args ...string) (string, error) {
-	out, err := exec.Command(harness.Binary(b.t), append(args, "--broker", c.Nodes[0].Brokers[harness.Groups[0]])...).Output()
+	out, err := exec.Command(harness.Binary(b.t), append(args, "--broker", c.Nodes[0].Broker())...).Output()
 	return string(out), err
 }
 

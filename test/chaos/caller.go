@@ -227,7 +227,8 @@ func keptBy(n *harness.Node, group, topic string, queues int64) (map[Place]Kept,
 			if string(body) != string(bodyOf(id, len(body))) {
 				return fmt.Errorf("queue %d offset %d: message %s has another one's bytes", q, v.QueueOffset(), id)
 			}
-			out[Place{Group: group, Queue: q, Offset: v.QueueOffset()}] = Kept{id, v.StoreTime(), v.ReconsumeTimes(), len(body)}
+			at := Place{Group: group, Queue: q, Offset: v.QueueOffset()}
+			out[at] = Kept{id, v.StoreTime(), v.ReconsumeTimes(), len(body)}
 			return nil
 		})
 		if err != nil && !strings.Contains(err.Error(), "code 17") {

@@ -134,7 +134,8 @@ func Same(a, b Found) error {
 	for _, pair := range [][2]Found{{a, b}, {b, a}} {
 		first := firsts(pair[1])
 		for place, id := range pair[0] {
-			if other := pair[1][place]; other != id && place.Offset >= first[Place{Group: place.Group, Queue: place.Queue, Offset: 0}] {
+			queue := Place{Group: place.Group, Queue: place.Queue}
+			if other := pair[1][place]; other != id && place.Offset >= first[queue] {
 				return fmt.Errorf("%v: one member has %q, another %q", place, id, other)
 			}
 		}

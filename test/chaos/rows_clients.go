@@ -202,7 +202,8 @@ func askWithoutReading(c net.Conn, topic string) {
 	for opaque := int32(1); ; opaque++ {
 		w := wire.Request(nil, wire.JSON, opaque, wire.PullMessage)
 		for k, v := range map[string]string{"consumerGroup": "deaf", "topic": topic,
-			"queueId": strconv.Itoa(int(opaque) % harness.Queues), "queueOffset": "0", "maxMsgNums": "160", "sysFlag": "4",
+			"queueId": strconv.Itoa(int(opaque) % harness.Queues), "queueOffset": "0", "maxMsgNums": "160",
+			"sysFlag":      "4",
 			"commitOffset": "0", "suspendTimeoutMillis": "0", "subscription": "*", "subVersion": "0"} {
 			w.String(k, v)
 		}

@@ -17,7 +17,8 @@ func processRows() []*Row {
 		{Number: 3, Fault: "kill -9 of all three at once", Workload: "W1 W2 W7", Run: killAll},
 		{Number: 7, Fault: "SIGSTOP of a leader for 10 s", Workload: "W1 W2 W7", Run: pauseLeader},
 		{Number: 8, Fault: "each node stopped for 3 s in turn", Workload: "W1 W2 W7", Run: pauseInTurn},
-		{Number: 34, Fault: "orderly end of each node in turn: its groups are handed over", Workload: "W1 W2 W7", Run: restartInTurn},
+		{Number: 34, Fault: "orderly end of each node in turn: its groups are handed over", Workload: "W1 W2 W7",
+			Run: restartInTurn},
 	}
 }
 

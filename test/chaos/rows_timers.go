@@ -207,7 +207,8 @@ func timerStorm(r *Round) {
 	}
 	t.drained(90 * time.Second)
 	r.Note("drained %.1f s after it was due", time.Since(time.UnixMilli(due)).Seconds())
-	r.Note("%s acked %d of W1 meanwhile, its longest gap %v", harness.Groups[0], r.P.AckedSince(harness.Groups[0], time.UnixMilli(due)),
+	r.Note("%s acked %d of W1 meanwhile, its longest gap %v", harness.Groups[0],
+		r.P.AckedSince(harness.Groups[0], time.UnixMilli(due)),
 		ms(r.P.Gap(harness.Groups[0], time.UnixMilli(due), time.Now())))
 	r.data["finish"] = t.judge
 }

@@ -31,7 +31,8 @@ func txnRows() []*Row {
 			Number:   41,
 			Fault:    "ends of transactions come twice, in another order, of another group, while a leader is killed",
 			Workload: w, Pause: 10 * time.Millisecond,
-			Options: harness.ClusterOptions{Extra: "transactions: {timeout: 10m, checkInterval: 10m}\n"}, Run: contradicted,
+			Options: harness.ClusterOptions{Extra: "transactions: {timeout: 10m, checkInterval: 10m}\n"},
+			Run:     contradicted,
 		},
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestMessageLifecycle sends and consumes messages with the official Go client of each protocol. It then checks that the
-// trail has them, and that the API and the CLI report them as consumed.
+// TestMessageLifecycle sends and consumes messages with the official Go client of each protocol. It then checks that
+// the trail has them, and that the API and the CLI report them as consumed.
 func TestMessageLifecycle(t *testing.T) {
 	remoting, grpc := harness.GoClient(t, "stager"), harness.GoClient(t, "grpcclient")
 	p := harness.Start(t, harness.Options{Trail: "embedded"})

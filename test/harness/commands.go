@@ -2,27 +2,14 @@ package harness
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 )
-
-// Main runs a package's tests, up to parallel of them at a time unless -parallel is given. These tests mostly wait
-// for timers, so the default, the number of cores, would be too low.
-func Main(m *testing.M, parallel int) {
-	if err := flag.Set("test.parallel", strconv.Itoa(parallel)); err != nil {
-		panic(err)
-	}
-	flag.Parse()
-	os.Exit(m.Run())
-}
 
 // Need fails the test if tool is not installed. pkg is the Debian package that provides it.
 func Need(t testing.TB, tool, pkg string) {

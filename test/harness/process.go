@@ -100,6 +100,7 @@ func (p *Process) end() {
 // Run starts the process and waits until it serves.
 func (p *Process) Run() {
 	p.t.Helper()
+	before := p.starts()
 	p.cmd = exec.Command(p.program, "serve", "--config", p.conf)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	p.cmd.SysProcAttr = child.Bound()
@@ -107,15 +108,12 @@ func (p *Process) Run() {
 		p.t.Fatal(err)
 	}
 	Await(p.t, "the node to start", func() error {
-		c, err := net.Dial("tcp", p.Broker)
-		if err != nil {
-			return err
-		}
-		c.Close()
-		_, err = Get(p.Console, "/readyz") // the HTTP listener starts last
-		return err
+		return Unless(p.starts() > before, "it has not logged that it is ready")
 	})
 }
+
+// starts counts how often the node has logged that it is ready.
+func (p *Process) starts() int { return strings.Count(readFile(p.log.Name()), `msg="ready`) }
 
 // Contrail runs a contrail command against the node. The command must succeed.
 func (p *Process) Contrail(t testing.TB, args ...string) string {

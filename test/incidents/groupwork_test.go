@@ -160,7 +160,8 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 	for _, f := range all {
 		t.Run(f.group, func(t *testing.T) { f.await(t, p) })
 	}
-	out, err := exec.Command(harness.Binary(t), "group", "check", "slow-go", "--server", "http://"+p.Console).CombinedOutput()
+	out, err := exec.Command(harness.Binary(t), "group", "check", "slow-go",
+		"--server", "http://"+p.Console).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "problem  slow-members") {
 		t.Errorf("the command says %v: %s", err, out)
 	}

@@ -7,10 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m, 4) }
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // stage is a node on which one official client plays the parts of an incident.
 type stage struct {

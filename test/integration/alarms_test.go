@@ -68,7 +68,8 @@ func TestClusterNotifiesOnce(t *testing.T) {
 	s := httptest.NewServer(hook)
 	defer s.Close()
 	extra := fmt.Sprintf("alerts: {receivers: [{name: hook, type: webhook, url: %q}], rules: {node-down: {hold: 0s}}}\n", s.URL)
-	c, counts := harness.StartCluster(t, harness.ClusterOptions{Spare: 1, Extra: extra}), map[string]int{} // node 4 does not run
+	c := harness.StartCluster(t, harness.ClusterOptions{Spare: 1, Extra: extra}) // node 4 does not run
+	counts := map[string]int{}
 	hook.await(t, counts, "firing node-down node-4")
 	for _, n := range c.Nodes[:3] {
 		harness.Await(t, "each node to know of the notification", func() error {

@@ -25,9 +25,9 @@ func TestGoClient(t *testing.T) {
 	}, (*harness.Process).Kill)
 }
 
-// TestSlowlyStartingConsumers checks that the broker tells a new Java consumer to rebalance. On a slow machine the client
-// skips its first rebalance, because one of its heartbeats is still in progress, and here its periodic rebalance is ten
-// minutes away. The test covers a lone consumer, one that joins it, and a broadcasting one.
+// TestSlowlyStartingConsumers checks that the broker tells a new Java consumer to rebalance. On a slow machine the
+// client skips its first rebalance, because one of its heartbeats is still in progress, and here its periodic rebalance
+// is ten minutes away. The test covers a lone consumer, one that joins it, and a broadcasting one.
 func TestSlowlyStartingConsumers(t *testing.T) {
 	java := harness.Java(t, "java", "5.5.0")
 	t.Parallel()

@@ -14,8 +14,8 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestExpandUnderLoad changes a running cluster in every supported way, with commands and with the API, while an official
-// producer and an orderly consumer keep running. No send may fail, and the clients must use the added queues.
+// TestExpandUnderLoad changes a running cluster in every supported way, with commands and with the API, while an
+// official producer and an orderly consumer keep running. No send may fail, and the clients must use the added queues.
 func TestExpandUnderLoad(t *testing.T) {
 	harness.Java(t, "java", "5.5.0")
 	c := harness.StartCluster(t, harness.ClusterOptions{Namespaces: true})
@@ -58,18 +58,23 @@ func expand(t *testing.T, c *harness.Cluster) {
 		func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-e", 3) })
 	post(t, c, "/topics/t-chaos/queues", `{"readQueues":4,"writeQueues":4,"brokerGroups":["broker-e"]}`)
 	post(t, c, "/cluster/groups/broker-e/leader", `{"member":3}`)
-	c.Nodes[0].AwaitStatus("broker-e to be led by node 3", func(s *inspect.Cluster) bool { return leads(s, 3, "broker-e") })
+	c.Nodes[0].AwaitStatus("broker-e to be led by node 3",
+		func(s *inspect.Cluster) bool { return leads(s, 3, "broker-e") })
 	twice("cluster", "move-leader", "2", "--group", "broker-d")
-	c.Nodes[0].AwaitStatus("broker-d to be led by node 2", func(s *inspect.Cluster) bool { return leads(s, 2, "broker-d") })
+	c.Nodes[0].AwaitStatus("broker-d to be led by node 2",
+		func(s *inspect.Cluster) bool { return leads(s, 2, "broker-d") })
 	twice("cluster", "drain", "3")
 	c.Nodes[0].AwaitStatus("node 3 to lead nothing",
 		func(s *inspect.Cluster) bool { return len(s.Nodes[2].Leads) == 0 && s.Nodes[2].Drained })
 	c.Nodes[0].Contrail("cluster", "remove-member", "3", "--group", "broker-b")
-	c.Nodes[0].AwaitStatus("broker-b to have two members", func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-b", 2) })
+	c.Nodes[0].AwaitStatus("broker-b to have two members",
+		func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-b", 2) })
 	c.Nodes[0].Contrail("cluster", "add-member", "3", "--group", "broker-b")
-	c.Nodes[0].AwaitStatus("broker-b to have three members", func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-b", 3) })
+	c.Nodes[0].AwaitStatus("broker-b to have three members",
+		func(s *inspect.Cluster) bool { return harness.Settled(s, "broker-b", 3) })
 	post(t, c, "/cluster/nodes/3/undrain", `{}`)
-	c.Nodes[0].AwaitStatus("node 3 to lead again", func(s *inspect.Cluster) bool { return len(s.Nodes[2].Leads) > 0 })
+	c.Nodes[0].AwaitStatus("node 3 to lead again",
+		func(s *inspect.Cluster) bool { return len(s.Nodes[2].Leads) > 0 })
 }
 
 func leads(s *inspect.Cluster, node uint64, group string) bool {

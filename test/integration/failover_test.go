@@ -11,9 +11,9 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestFailover runs several official clients on one cluster while one leader is killed and restarted, and another one is
-// stopped and restarted. Every client must continue by itself after each step. In the end each must have consumed all
-// acknowledged messages, in order where order is promised.
+// TestFailover runs several official clients on one cluster while one leader is killed and restarted, and another one
+// is stopped and restarted. Every client must continue by itself after each step. In the end each must have consumed
+// all acknowledged messages, in order where order is promised.
 //
 // It does not run in parallel, because its clients keep two cores busy.
 func TestFailover(t *testing.T) {
@@ -95,7 +95,8 @@ func awaitProgress(when string, clients []*harness.Client) {
 	}
 }
 
-// TestPrioritiesWithAKilledLeader checks that clients consume from high to low priority when the leader is killed halfway.
+// TestPrioritiesWithAKilledLeader checks that clients consume from high to low priority when the leader is killed
+// halfway.
 func TestPrioritiesWithAKilledLeader(t *testing.T) {
 	golang, java := harness.GoClient(t, "grpcclient"), harness.Java(t, "grpcjava", "5.2.0")
 	t.Parallel()

@@ -5,7 +5,7 @@ package integration
 import (
 	"testing"
 
-	"github.com/contrailmq/contrail/test/harness"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-func TestMain(m *testing.M) { harness.Main(m, 8) }
+func TestMain(m *testing.M) { testenv.Main(m) }

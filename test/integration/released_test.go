@@ -35,7 +35,8 @@ func TestReleasedData(t *testing.T) {
 	for commit, end := range map[string]int64{"6546c8c": 1798089532537, "ffa14c17": endOfSecondRelease} {
 		t.Run(commit, func(t *testing.T) {
 			dir := filepath.Join("testdata", "released", commit)
-			p := harness.Start(t, harness.Options{Trail: "embedded", Data: filepath.Join(dir, "data.tar.gz"), Extra: observe})
+			data := filepath.Join(dir, "data.tar.gz")
+			p := harness.Start(t, harness.Options{Trail: "embedded", Data: data, Extra: observe})
 			checkReleased(t, p, end, filepath.Join(dir, "said.txt"))
 		})
 	}
@@ -50,7 +51,8 @@ func TestReleasedBackup(t *testing.T) {
 		o := harness.Options{Trail: "embedded", KeepAll: true, Extra: observe}
 		o.Before = func(conf string) {
 			// A backup does not contain the key that seals the users' secrets.
-			harness.Run(t, "tar", "xzf", filepath.Join(dir, "data.tar.gz"), "-C", filepath.Dir(conf), "data/receipts.key")
+			harness.Run(t, "tar", "xzf", filepath.Join(dir, "data.tar.gz"), "-C", filepath.Dir(conf),
+				"data/receipts.key")
 			harness.Contrail(t, "restore", filepath.Join(work, "backup"), "--config", conf)
 		}
 		p := harness.Start(t, o)

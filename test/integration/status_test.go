@@ -24,7 +24,8 @@ func TestClusterStatusWithoutALeader(t *testing.T) {
 	})
 	for _, line := range strings.Split(got, "\n") {
 		f := strings.Fields(line)
-		if len(f) > 3 && f[1] == "node-1" && !strings.Contains(line, "no leader in "+strings.Join(harness.Groups, ", ")) ||
+		if len(f) > 3 && f[1] == "node-1" &&
+			!strings.Contains(line, "no leader in "+strings.Join(harness.Groups, ", ")) ||
 			len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[1] != "node-1" && !strings.Contains(line, "no answer") {
 			t.Errorf("%s", line)
 		}

@@ -50,5 +50,6 @@ func runAdminSuite(t *testing.T, client remotingClient) {
 // runJavaGRPCSuite runs the suite of the Java gRPC client against p, with topics and groups named by prefix.
 func runJavaGRPCSuite(t *testing.T, java harness.JavaProject, p *harness.Process, prefix string, tls bool) {
 	harness.CreateGRPCResources(t, p.Broker, prefix)
-	harness.RunClient(t, java.Command(t, "contrail.GrpcSuite", p.GRPC, p.NameServer, prefix, strconv.FormatBool(tls))...)
+	harness.RunClient(t,
+		java.Command(t, "contrail.GrpcSuite", p.GRPC, p.NameServer, prefix, strconv.FormatBool(tls))...)
 }

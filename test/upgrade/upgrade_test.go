@@ -13,8 +13,8 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestRollingUpgrade upgrades three nodes one by one as docs/operations.md describes, downgrades them, and upgrades them
-// again, while an official producer and an orderly consumer run. No send may fail, no message may be lost, and the
+// TestRollingUpgrade upgrades three nodes one by one as docs/operations.md describes, downgrades them, and upgrades
+// them again, while an official producer and an orderly consumer run. No send may fail, no message may be lost, and the
 // consoles of both versions must respond.
 func TestRollingUpgrade(t *testing.T) {
 	old := os.Getenv("CONTRAIL_OLD")

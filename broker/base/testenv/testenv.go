@@ -1,4 +1,4 @@
-// Package testenv adapts the broker's tests to the tier they run in. Only tests import it.
+// Package testenv adapts tests to the tier they run in. Only tests import it.
 package testenv
 
 import (
