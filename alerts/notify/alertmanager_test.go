@@ -1,3 +1,5 @@
+//go:build integration
+
 package notify
 
 import (
@@ -14,12 +16,12 @@ import (
 	"github.com/contrailmq/contrail/alerts/engine"
 )
 
-// startAlertmanager runs Debian's; it is no reason to pass that it is missing.
+// startAlertmanager starts an Alertmanager for the test and returns its URL.
 func startAlertmanager(t *testing.T) string {
 	t.Helper()
 	program, err := exec.LookPath("prometheus-alertmanager")
 	if err != nil {
-		t.Fatal("prometheus-alertmanager is missing: test/scripts/prepare.sh installs it (Debian's package of that name)")
+		t.Fatal("prometheus-alertmanager not found: install the Debian package prometheus-alertmanager, or run make test-deps")
 	}
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config.yml")

@@ -2,6 +2,6 @@
 // it with the configuration and the rules that are shipped, Alertmanager behind it, and a webhook that gets what
 // somebody at 3 a.m. would get.
 //
-// It holds tests only. Debian's packages prometheus and prometheus-alertmanager must be there: test/scripts/prepare.sh
-// installs them.
+// The package contains only tests, which need the integration build tag and the Debian packages prometheus and
+// prometheus-alertmanager (make test-deps).
 package live

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build integration && linux
 
 package live
 
@@ -39,7 +39,7 @@ func tool(t *testing.T, name, pack string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
-		t.Fatalf("%s is missing: test/scripts/prepare.sh installs it (Debian's package %s)", name, pack)
+		t.Fatalf("%s not found: install the Debian package %s, or run make test-deps", name, pack)
 	}
 	return path
 }
