@@ -208,9 +208,6 @@ func TestFetchOfAPackageWithoutSizes(t *testing.T) {
 
 // The published library is one that Add would take.
 func TestThePublishedLibraryIsUsable(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it may have to be fetched")
-	}
 	library, err := Fetch(t.Context(), "", nil)
 	if err != nil {
 		t.Fatal(err)

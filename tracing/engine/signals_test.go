@@ -18,9 +18,6 @@ const probeEnv = "ENGINE_TEST_PROBE"
 // A nil dereference in a process that has the engine is what it is in any Go process: a panic that can be recovered,
 // and an end with a stack if it is not. With the engine's own handlers the process would hang.
 func TestNilDereferenceBesideTheEngine(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	lib, err := enginetest.Library()
 	if err != nil {
 		t.Fatal(err)

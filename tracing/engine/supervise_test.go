@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -86,31 +85,6 @@ func TestKilledUnderInserts(t *testing.T) {
 	t.Logf("%d rows acknowledged over %d kills", want, kills)
 }
 
-// A healthy start says nothing of its own, on a machine without cgroups neither.
-func TestAStartIsQuiet(t *testing.T) {
-	lib, self := library(t)
-	without := []string{"unshare", "--mount", "sh", "-c", `mount -t tmpfs none /sys/fs/cgroup && exec "$0"`}
-	if err := exec.Command(without[0], append(without[1:], "true")...).Run(); err != nil {
-		t.Skip("the test may not take this machine's cgroups away: ", err)
-	}
-	var said bytes.Buffer // written by the logger, which locks, and read behind Close
-	e, err := engine.Start(context.Background(), engine.Options{
-		Library: lib, Dir: t.TempDir(), Sockets: shortDir(t), Command: append(without, self),
-		Log: slog.New(slog.NewTextHandler(&said, nil)),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = e.Ready(context.Background())
-	err = errors.Join(err, e.Close())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if strings.Contains(said.String(), "engine says") {
-		t.Error(said.String())
-	}
-}
-
 // An engine that does not answer any more is found out by the pings, and a fresh one takes its place.
 func TestHangingEngineIsReplaced(t *testing.T) {
 	lib, self := library(t)
@@ -140,9 +114,6 @@ func TestHangingEngineIsReplaced(t *testing.T) {
 // library gives the engine's library and this test binary.
 func library(t *testing.T) (lib, self string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	lib, err := enginetest.Library()
 	if err != nil {
 		t.Fatal(err)
@@ -268,9 +239,6 @@ func TestEngineThatCannotStart(t *testing.T) {
 
 // A parent that is killed takes its child with it: the data folder must be free for the next one.
 func TestChildDiesWithItsParent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

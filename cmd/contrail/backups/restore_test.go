@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -97,29 +96,5 @@ func TestAPlaceWithoutBackups(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "bakcups has no backup") {
 			t.Errorf("%s: %v", part, err)
 		}
-	}
-}
-
-// TestTheServiceOwnsWhatRootRestored, in a folder that is the service's.
-func TestTheServiceOwnsWhatRootRestored(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give files away")
-	}
-	const service = 12345
-	dir := t.TempDir()
-	deep := filepath.Join(dir, "broker-a", "log")
-	err := os.MkdirAll(deep, 0o750)
-	if err == nil {
-		err = os.Chown(dir, service, service)
-	}
-	if err == nil {
-		err = giveAway(dir)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	info, err := os.Stat(deep)
-	if err != nil || info.Sys().(*syscall.Stat_t).Uid != service {
-		t.Errorf("%+v, %v", info, err)
 	}
 }

@@ -261,9 +261,6 @@ func TestSpansOfMessagesAndOfTheProcessArrive(t *testing.T) {
 
 // With the embedded engine: its start is told when it is up, and each block that it took.
 func TestEngineAndBlocksAreTold(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	process := &otlpServer{token: map[string]bool{}}
 	p := httptest.NewServer(process)
 	defer p.Close()

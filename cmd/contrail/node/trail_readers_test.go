@@ -12,9 +12,6 @@ import (
 
 // Rows wait for a reader, and the first one sees all of them: by the console's API, and when the node was stopped.
 func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	embedded := func(c *config.Config) { c.Trail.Engine = config.TrailEmbedded }
 	n, stop := started(t, embedded)
 	n.linger = 0

@@ -5,8 +5,8 @@
 //	func TestX(t *testing.T) {
 //		conn, err := clickhouse.Open(enginetest.Options(t))
 //
-// One engine serves all tests of a process; each call of Options gives a database of its own. With -short, tests that
-// need the engine are skipped; without, a library that cannot be had fails them.
+// One engine serves all tests of a process; each call to Options creates a separate database. A test fails if the
+// engine's library is not cached and cannot be downloaded.
 package enginetest
 
 import (
@@ -77,9 +77,6 @@ var databases atomic.Int64
 // Start gives the engine of this test process, started at the first call.
 func Start(t testing.TB) *engine.Engine {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	shared.once.Do(func() {
 		shared.dir, shared.err = os.MkdirTemp("", "engine")
 		if shared.err == nil {
@@ -95,9 +92,6 @@ func Start(t testing.TB) *engine.Engine {
 // New starts an engine for one test alone, which may kill it. It ends with the test.
 func New(t testing.TB, dir string) *engine.Engine {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs the ClickHouse engine")
-	}
 	e, err := launch(dir)
 	if err != nil {
 		t.Fatal(err)
