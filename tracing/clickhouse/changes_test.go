@@ -24,7 +24,7 @@ func noted(kind, topic, group, client, text string, seconds int64, detail ...str
 // One member that starts again and again must leave room for the others, and each event is there once, however many
 // ports and nodes tell it.
 func TestChangesAreReadOnce(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const restarts = 1000
 	write(t, s, "t", func(b trail.Sink) {
 		add := func(h trail.Happening) { b.Happening(&h) }
@@ -78,7 +78,7 @@ func TestChangesAreReadOnce(t *testing.T) {
 
 // The console moves a group queue by queue: two queues with equal numbers are two resets.
 func TestResetsOfQueuesAreReadEach(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range int32(3) {
 			r := trail.Reset{By: "ann", Again: 40}
@@ -95,7 +95,7 @@ func TestResetsOfQueuesAreReadEach(t *testing.T) {
 }
 
 func TestTheFlowOfMessages(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 120 {
 			m := testMessage(i)

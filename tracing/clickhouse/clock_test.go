@@ -9,7 +9,7 @@ import (
 
 // A sender whose clock is behind is known by its other messages; another one's do not count, nor what waited.
 func TestTheClockOfASender(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const second = int64(1_000_000)
 	sent := func(i int, client string, age int64) *trail.StoredMessage {
 		m := testMessage(i)
@@ -36,7 +36,7 @@ func TestTheClockOfASender(t *testing.T) {
 
 // A message that was refused was never stored; its key finds why.
 func TestRefusedMessagesAreFoundByTheirKey(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i, keys := range []string{"order-1 order-2", "order-22", ""} {
 			b.Happening(&trail.Happening{AtMicros: at + int64(i), Kind: trail.KindRefusal, Topic: "orders", Text: keys,

@@ -162,7 +162,7 @@ func TestAStoreWithoutTablesIsNotUp(t *testing.T) {
 
 // Of several servers one that answers is asked, also when that changes.
 func TestADeadReplicaIsLeftAlone(t *testing.T) {
-	o := testOptions(t)
+	o := pooledOptions(t)
 	a, ofA := newReplica(t, o)
 	b, ofB := newReplica(t, o)
 	both := ofA

@@ -8,7 +8,7 @@ import (
 
 // Keys of a dictionary widen at 256 and 65,536 words. One block serves all cases, as it does in the shipper.
 func TestEachRowKeepsItsWordWhateverTheDictionarysSize(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	b := s.NewBlock()
 	for _, words := range []int{1, 255, 256, 257, 65_535, 65_536, 65_537, 2} {
 		topic, rows := fmt.Sprint("words-", words), words+300

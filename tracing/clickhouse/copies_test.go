@@ -12,7 +12,7 @@ import (
 // TestATrailIsTakenBack: what one database gave is in another one, up to an entry of each broker group and a time of
 // all else, once however often it is taken. The rollups have counted that and no more.
 func TestATrailIsTakenBack(t *testing.T) {
-	from, to := open(t, testOptions(t)), open(t, testOptions(t))
+	from, to := openPooled(t), openPooled(t)
 	const all, kept = 3000, 1700
 	first, later := someDelivery, someDelivery
 	first.RequestedMicros, first.SentMicros = at+5e7, at+5e7+900

@@ -22,7 +22,7 @@ func testCut(seq uint64, node string) trail.Cut {
 
 // Of all that offer a cut at the same time one gets its own back, and everybody gets the same.
 func TestACutIsDecidedOnce(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	ctx := context.Background()
 	if c, err := s.LastCut(ctx, "broker-a", "g1"); err != nil || c.Seq != 0 {
 		t.Fatalf("%+v %v", c, err)
@@ -67,8 +67,9 @@ func TestACutIsDecidedOnce(t *testing.T) {
 // A merge leaves the newest row, and the tokens of those that went are remembered: who comes late learns that it is
 // late.
 func TestAnOldCutHasNoEffect(t *testing.T) {
-	o := testOptions(t)
+	o := pooledOptions(t)
 	s := open(t, o)
+	ready(t, s)
 	ctx := context.Background()
 	for seq := uint64(1); seq <= 5; seq++ {
 		if c, err := s.Decide(ctx, testCut(seq, "node-1")); err != nil || c != testCut(seq, "node-1") {
@@ -111,6 +112,7 @@ func TestAnOlderStoreIsMigrated(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := open(t, o)
+	ready(t, s)
 	if err := s.Record(ctx,
 		"t", []trail.Shipped{{Node: "node-1", Broker: "broker-a", Source: "log", FromMicros: at, ToMicros: at,
 			AtMicros: at, NotRecorded: 1}}); err != nil {
@@ -155,7 +157,7 @@ func BenchmarkLastCut(b *testing.B) {
 
 // Whether a block is complete is asked at each takeover: it must not read all of a table that keeps months.
 func TestABlockIsFoundByItsToken(t *testing.T) {
-	o := testOptions(t)
+	o := pooledOptions(t)
 	s := open(t, o)
 	ctx := context.Background()
 	if err := s.Ready(ctx); err != nil {

@@ -11,7 +11,7 @@ import (
 
 // People remember the number of an order, not its key.
 func TestPartsOfKeysAndTags(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		add := func(i int, topic, origin, tag string, keys ...string) {
 			m := testMessage(i)

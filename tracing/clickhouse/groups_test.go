@@ -52,7 +52,7 @@ func groupRows(t *testing.T, s *Store) {
 }
 
 func TestAGroupsWork(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	groupRows(t, s)
 	var groups trail.Groups = s
 	w, err := groups.GroupWork(context.Background(), trail.GroupQuery{Group: "billing",
@@ -103,7 +103,7 @@ func TestAGroupsWork(t *testing.T) {
 
 // The newest gap decides from when a consumer group's rates count.
 func TestOfTooManyGapsAGroupsWorkHasTheNewest(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	var gaps []trail.Shipped
 	for i := range int64(holesMax + 20) {
 		from := at + i*second
@@ -126,7 +126,7 @@ func TestOfTooManyGapsAGroupsWorkHasTheNewest(t *testing.T) {
 
 // Of a long span the last minute of each step is read, and the newest one.
 func TestALongSpanIsReadInSlices(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	groupRows(t, s) // within the fourth minute of a step of ten
 	for _, c := range []struct {
 		name string
@@ -161,7 +161,7 @@ func TestStepsAreLongerWhereThereIsMuch(t *testing.T) {
 }
 
 func TestAGroupThatReadsNothingDidNothing(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	w, err := s.GroupWork(context.Background(), trail.GroupQuery{Group: "billing", FromMicros: at, ToMicros: at + 1})
 	if err != nil || len(w.Members)+len(w.Taken) != 0 {
 		t.Errorf("%+v %v", w, err)
@@ -169,7 +169,7 @@ func TestAGroupThatReadsNothingDidNothing(t *testing.T) {
 }
 
 func TestTheHottestKeyOfAQueue(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "keys", func(b trail.Sink) {
 		for i := range 100 {
 			m := testMessage(i*4 + 1)

@@ -10,7 +10,7 @@ import (
 
 // A failover as its rows tell it: who led, the gap in which nobody did, and the message that lived through it.
 func TestAFailoverIsOneStory(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const second = int64(1_000_000)
 	m := testMessage(1)
 	m.Term, m.AppendedMicros, m.AckedMicros = 4, at+10*second, at+10*second+300

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ClickHouse/clickhouse-go/v2"
+
 	"github.com/contrailmq/contrail/tracing/derive/derivetest"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -18,10 +20,20 @@ func TestMain(m *testing.M) { enginetest.Main(m) }
 // testKeepFor is long: rows of tests have round times.
 const testKeepFor = 20_000 * 24 * time.Hour
 
-// testOptions are those of a store in a database of its own.
+// testOptions returns the options of a store in a new database, for tests of migrations and other schema changes.
 func testOptions(t testing.TB) Options {
 	t.Helper()
-	c := enginetest.Options(t)
+	return storeOptions(enginetest.Options(t))
+}
+
+// pooledOptions returns the options of a store that has no rows but may already be migrated. Migrating takes far more
+// CPU time than most tests do.
+func pooledOptions(t testing.TB) Options {
+	t.Helper()
+	return storeOptions(enginetest.Pooled(t, migratedBy))
+}
+
+func storeOptions(c *clickhouse.Options) Options {
 	o := Options{Addr: c.Addr[0], Database: c.Auth.Database, User: c.Auth.Username, Password: c.Auth.Password,
 		KeepFor: testKeepFor,
 		Log:     slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))}
@@ -38,6 +50,15 @@ func open(t testing.TB, o Options) *Store {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
+	return s
+}
+
+// openPooled returns an empty, migrated store. It migrates up front, because on a busy machine a migration can outlast
+// the timeout of the query that would otherwise trigger it.
+func openPooled(t testing.TB) *Store {
+	t.Helper()
+	s := open(t, pooledOptions(t))
+	ready(t, s)
 	return s
 }
 

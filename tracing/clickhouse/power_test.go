@@ -1,3 +1,5 @@
+//go:build integration
+
 package clickhouse
 
 import (
@@ -23,6 +25,9 @@ func engineOptions(e *engine.Engine) Options {
 // TestLostPowerTakesOnlyTheNewest: files that the engine made in the last half minute are there after lost power, and
 // empty. The engine starts all the same, has what was stored before, and takes rows again.
 func TestLostPowerTakesOnlyTheNewest(t *testing.T) {
+	if os.Getenv(enginetest.AddressEnv) != "" {
+		t.Skip("tests the embedded engine's files, not an external server")
+	}
 	before, after := t.TempDir(), t.TempDir()
 	const early, late = 40, 40
 	s := open(t, engineOptions(enginetest.New(t, before)))

@@ -9,7 +9,7 @@ import (
 )
 
 func TestWhatAGroupTookMeanwhile(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for _, c := range []struct {
 			queue    int32

@@ -34,7 +34,7 @@ func searchIDs(t *testing.T, s *Store, q trail.Query) []string {
 }
 
 func TestEachFilterOfASearch(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 4 {
 			m := testMessage(i)
@@ -93,7 +93,7 @@ func TestEachFilterOfASearch(t *testing.T) {
 
 // Pages meet: every message is on exactly one, even when many share a µs.
 func TestPagesOfASearchMeet(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const n = 2_500
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range n {
@@ -132,7 +132,7 @@ func TestPagesOfASearchMeet(t *testing.T) {
 }
 
 func TestTheHistogramCountsAllMatches(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const n = 3000
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range n {
@@ -176,6 +176,7 @@ func TestNothingIsToldFromNotRecorded(t *testing.T) {
 	o := testOptions(t)
 	o.KeepFor = 48 * time.Hour
 	s := open(t, o)
+	ready(t, s)
 	now := time.Now().UnixMicro()
 	hour := time.Hour.Microseconds()
 	if err := s.Record(context.Background(), "t", []trail.Shipped{
@@ -216,7 +217,7 @@ func TestNothingIsToldFromNotRecorded(t *testing.T) {
 }
 
 func TestAWrongQuestionIsAnError(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	for _, q := range []trail.Query{{FromMicros: 5, ToMicros: 5}, {FromMicros: 1, ToMicros: 2, Before: "x"},
 		{FromMicros: 1, ToMicros: 2, Before: "1-x-b"}} {
 		if _, err := s.Search(context.Background(), q); err == nil {
@@ -226,7 +227,7 @@ func TestAWrongQuestionIsAnError(t *testing.T) {
 }
 
 func TestALifeHoldsWhatTouchesTheMessage(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	story(t, s)
 	write(t, s, "more", func(b trail.Sink) {
 		wide := someSettlement // one commit over millions
@@ -311,7 +312,7 @@ func sameElements(a, b []string) bool {
 
 // What happened in a message's place after its topic was deleted was about another message.
 func TestALifeEndsWithItsTopic(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	story(t, s)
 	write(t, s, "more", func(b trail.Sink) {
 		h := someHappening
@@ -335,7 +336,7 @@ func TestALifeEndsWithItsTopic(t *testing.T) {
 }
 
 func TestALifeIsFoundByTheOffsetIDOfAnyCopy(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	story(t, s)
 	for _, id := range []string{"7F00000100002A9F0000000000000000", fmt.Sprintf("7F00000100002A9F%016X", 90_000)} {
 		l, err := s.Life(context.Background(), id)
@@ -346,7 +347,7 @@ func TestALifeIsFoundByTheOffsetIDOfAnyCopy(t *testing.T) {
 }
 
 func TestAnEndedProcessingIsToldOnce(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		p := someStep
 		b.Step(&p)
@@ -390,7 +391,7 @@ func TestClientIDsSayWhenTheyWereMade(t *testing.T) {
 }
 
 func TestAnIDWhoseClockIsWrongIsFoundAllTheSame(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	id := fmt.Sprintf("7F0000012A9F4B1C0A1B%08X0001", time.Hour.Milliseconds()) // says: this month
 	write(t, s, "t", func(b trail.Sink) {
 		m := testMessage(0)
@@ -406,7 +407,7 @@ func TestAnIDWhoseClockIsWrongIsFoundAllTheSame(t *testing.T) {
 
 // TestALifeHasWhatItsOwnBrokerGroupDid: each broker group has a queue 1 of the topic, with a message at its offset 1.
 func TestALifeHasWhatItsOwnBrokerGroupDid(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	brokers := []string{"broker-a", "broker-b", "broker-c"}
 	write(t, s, "t", func(b trail.Sink) {
 		for i, broker := range brokers {
@@ -447,7 +448,7 @@ func TestALifeHasWhatItsOwnBrokerGroupDid(t *testing.T) {
 }
 
 func TestRatesSumMinutes(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	minute := time.Minute.Microseconds()
 	begin := at / minute * minute
 	write(t, s, "t", func(b trail.Sink) {
@@ -508,7 +509,7 @@ func TestRatesSumMinutes(t *testing.T) {
 }
 
 func TestHappeningsNewestFirst(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 5 {
 			h := someHappening
@@ -528,7 +529,7 @@ func TestHappeningsNewestFirst(t *testing.T) {
 }
 
 func TestEqualRefusalsAreOne(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	refusal := func(b trail.Sink, after int64, topic, client, text string) {
 		b.Happening(&trail.Happening{AtMicros: at + after, Kind: trail.KindRefusal, Topic: topic, Client: client,
 			Addr: "a", Node: "n", Text: text, Count: 2, Detail: map[string]string{"requestCode": "310"}})

@@ -49,7 +49,7 @@ func fate(b trail.Sink, i int) {
 }
 
 func TestASampleHasWhatBecameOfItsMessages(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 400 {
 			fate(b, i)
@@ -74,7 +74,7 @@ func TestASampleHasWhatBecameOfItsMessages(t *testing.T) {
 
 // A letter leads to its first copy: who was handed that, and from where it came.
 func TestDeadLettersLeadToTheirFirstCopies(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 400 {
 			fate(b, i)
@@ -100,7 +100,7 @@ func TestDeadLettersLeadToTheirFirstCopies(t *testing.T) {
 }
 
 func TestNothingToCompareSaysWhy(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	got, err := s.Sample(context.Background(), trail.SampleQuery{Topic: "orders", FromMicros: at,
 		ToMicros: at + 1})
 	if err != nil || got.Answer != trail.Nothing {

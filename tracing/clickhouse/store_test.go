@@ -20,7 +20,7 @@ import (
 const at = int64(1_790_000_000_000_000) // µs; 2026-09-21
 
 func TestIDsAreTheSameInGoAndInTheViews(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	text := rapid.StringOfN(rapid.Rune(), 0, 60, -1)
 	var ids, groups, steps []string
 	var attempts []uint16
@@ -105,7 +105,7 @@ var (
 )
 
 func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	empty := trail.StoredMessage{Message: trail.Message{ID: "EMPTY", Topic: "other", AppendedMicros: at,
 		Keys: []string{}, QueueOffset: -1}}
 	empty.OffsetID = fmt.Sprintf("%016X", 0)
@@ -144,7 +144,7 @@ func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
 }
 
 func TestRandomRowsComeBack(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	text := rapid.StringOfN(rapid.Rune(), 0, 30, -1)
 	row := rapid.Custom(func(t *rapid.T) trail.StoredMessage {
 		m := trail.StoredMessage{StoreKey: "7F00000100002A9F", Message: trail.Message{
@@ -176,7 +176,7 @@ func TestRandomRowsComeBack(t *testing.T) {
 }
 
 func TestABlockIsWrittenOnceHoweverOftenItIsSent(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	add := func(b trail.Sink) {
 		for i := range 50 {
 			m := testMessage(i)
@@ -221,7 +221,7 @@ func TestABlockIsWrittenOnceHoweverOftenItIsSent(t *testing.T) {
 // Tables have a part for each day or month. What a block spans is not the writer's to choose: a quiet node may ship
 // years at once.
 func TestABlockOfManyMonthsIsWritten(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const months = 150
 	rows := make([]trail.Shipped, months)
 	write(t, s, "years", func(b trail.Sink) {
@@ -387,7 +387,7 @@ func TestAnAbsentStoreIsFailedNotNothing(t *testing.T) {
 }
 
 func TestStatusNamesTheServerAndTheShipper(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	s.Follow(func() trail.Status { return trail.Status{RowsShipped: 7} })
 	if st := s.Status(); !st.StoreUp || !strings.HasPrefix(st.StoreText, "ClickHouse 2") || st.RowsShipped != 7 {
 		t.Errorf("status %+v", st)

@@ -90,7 +90,7 @@ func timed(t testing.TB, s *Store) {
 }
 
 func TestSearchFindsWhatWaitsAndWhatDied(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	timed(t, s)
 	for _, c := range []struct {
 		name string
@@ -140,7 +140,7 @@ func TestSearchFindsWhatWaitsAndWhatDied(t *testing.T) {
 }
 
 func TestTheNextDueComesFirst(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	timed(t, s)
 	write(t, s, "more", func(b trail.Sink) {
 		for i := range 5 { // stored in one order, due in the other
@@ -180,7 +180,7 @@ func TestTheNextDueComesFirst(t *testing.T) {
 }
 
 func TestALifeHasAllCopiesAndTheCancel(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	timed(t, s)
 	l, err := s.Life(context.Background(), "ID000000")
 	if err != nil || len(l.Messages) != 5 || len(l.Deliveries) != 2 || len(l.Steps) != 0 {
@@ -208,7 +208,7 @@ func TestALifeHasAllCopiesAndTheCancel(t *testing.T) {
 }
 
 func TestATimedLifeIsATree(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	timed(t, s)
 	for id, want := range map[string][]string{
 		"ID000000": {"store orders", "schedule orders", "fire orders", "deliver orders", "retry orders",
@@ -285,7 +285,7 @@ func checkTimes(t *testing.T, spans []spanRow) {
 
 // Hundreds that wait are asked about in parts.
 func TestEachCancelOfManyIsTold(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	const n = 2*cancelsAtATime + 7
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range n {

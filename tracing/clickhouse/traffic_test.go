@@ -9,7 +9,7 @@ import (
 )
 
 func TestWhatFlowsBetweenClientsAndTopics(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	write(t, s, "flows", func(b trail.Sink) {
 		for i := range 3 {
 			m := testMessage(i)

@@ -53,7 +53,7 @@ func transacted(t testing.TB, s *Store) {
 }
 
 func TestALifeHasBothCopiesOfATransaction(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	transacted(t, s)
 	for id, want := range map[string]struct {
 		topics []string
@@ -84,7 +84,7 @@ func TestALifeHasBothCopiesOfATransaction(t *testing.T) {
 
 // A half message is not told among a topic's messages: there it is what was committed. It has a state of its own.
 func TestHalfMessagesAreFoundByTheirState(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	transacted(t, s)
 	ids := func(q trail.Query) (ids []string) {
 		q.FromMicros, q.ToMicros = at-1, at+100_000_000
@@ -117,7 +117,7 @@ func TestHalfMessagesAreFoundByTheirState(t *testing.T) {
 }
 
 func TestATransactionIsATree(t *testing.T) {
-	s := open(t, testOptions(t))
+	s := openPooled(t)
 	transacted(t, s)
 	for id, want := range map[string][]string{
 		"ID000000": {"check orders < half orders", "check orders < half orders", "commit orders < half orders",

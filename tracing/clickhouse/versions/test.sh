@@ -23,7 +23,8 @@ for version in "${versions[@]}"; do
     exit 1
   fi
   echo "ClickHouse $version"
-  CONTRAIL_TEST_CLICKHOUSE=$address go test -short -count 1 -timeout 10m ..
+  # The server runs one statement at a time. Tests that only apply to the embedded engine skip themselves.
+  CONTRAIL_TEST_CLICKHOUSE=$address go test -short -tags integration -parallel 1 -count 1 -timeout 10m ..
   exec {server[1]}>&- # its standard input: it ends with it
   wait "$server_PID" || true
 done

@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -37,10 +38,15 @@ const memoryBytes = 768 << 20
 // fetchTimeout bounds the first test run of a machine, which downloads the library.
 const fetchTimeout = 9 * time.Minute
 
+// Timeout bounds waits that only expire when a test fails. It is long because the engine runs at a low priority and
+// gets little CPU time on a busy machine.
+const Timeout = 3 * time.Minute
+
 // Main runs the tests. In the child process it runs the engine instead.
 func Main(m *testing.M) {
 	Child()
 	code := m.Run()
+	dropPool()
 	if shared.engine != nil {
 		_ = shared.engine.Close()
 		_ = os.RemoveAll(shared.dir)
@@ -100,6 +106,30 @@ func New(t testing.TB, dir string) *engine.Engine {
 	return e
 }
 
+// Kill waits until the engine is up, kills its process, and returns once the supervisor has noticed. The supervisor
+// then starts a new process.
+func Kill(t testing.TB, e *engine.Engine) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
+	defer cancel()
+	if err := e.Ready(ctx); err != nil {
+		t.Fatal(err)
+	}
+	pid := e.Pid()
+	if pid == 0 { // kill(0) would signal the test's whole process group
+		t.Fatal("the engine exited before it could be killed")
+	}
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	for e.Pid() == pid {
+		if ctx.Err() != nil {
+			t.Fatal("the supervisor did not notice that the engine was killed")
+		}
+		time.Sleep(time.Millisecond)
+	}
+}
+
 // Library gives the engine's library.
 func Library() (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
@@ -128,7 +158,7 @@ func launch(dir string) (*engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := e.Ready(ctx); err != nil {
 		return nil, errors.Join(err, e.Close())
@@ -139,10 +169,13 @@ func launch(dir string) (*engine.Engine, error) {
 // Options gives a client's options for a new, empty database, which is dropped when the test ends.
 func Options(t testing.TB) *clickhouse.Options {
 	t.Helper()
-	if address := os.Getenv(AddressEnv); address != "" {
-		return database(t, &clickhouse.Options{Protocol: clickhouse.HTTP, Addr: []string{address}})
-	}
-	return database(t, Client(Start(t)))
+	o := createDatabase(t)
+	t.Cleanup(func() {
+		if err := dropDatabase(o); err != nil {
+			t.Error(err)
+		}
+	})
+	return new(*o) // the caller may modify it
 }
 
 // Client gives a client's options for an engine.
@@ -163,31 +196,38 @@ func notEmpty(err error) bool {
 	return errors.As(err, &e) && e.Code == databaseNotEmpty
 }
 
-func database(t testing.TB, o *clickhouse.Options) *clickhouse.Options {
+// createDatabase creates a database on the server under test and returns client options that select it.
+func createDatabase(t testing.TB) *clickhouse.Options {
 	t.Helper()
-	name := fmt.Sprintf("test_%d_%d", os.Getpid(), databases.Add(1))
-	exec := func(sql string) error {
-		conn, err := clickhouse.Open(o)
-		if err != nil {
-			return err
-		}
-		defer conn.Close()
-		return conn.Exec(context.Background(), sql)
+	var o *clickhouse.Options
+	if address := os.Getenv(AddressEnv); address != "" {
+		o = &clickhouse.Options{Protocol: clickhouse.HTTP, Addr: []string{address}}
+	} else {
+		o = Client(Start(t))
 	}
-	if err := exec("CREATE DATABASE " + name); err != nil {
+	o.Auth.Database = fmt.Sprintf("test_%d_%d", os.Getpid(), databases.Add(1))
+	if err := exec(o, "CREATE DATABASE "+o.Auth.Database); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		err := exec("DROP DATABASE " + name)
-		for try := 0; notEmpty(err) && try < dropTries; try++ {
-			time.Sleep(100 * time.Millisecond)
-			err = exec("DROP DATABASE " + name)
-		}
-		if err != nil {
-			t.Error(err)
-		}
-	})
-	with := *o
-	with.Auth.Database = name
-	return &with
+	return o
+}
+
+func dropDatabase(o *clickhouse.Options) error {
+	drop := "DROP DATABASE " + o.Auth.Database
+	err := exec(o, drop)
+	for try := 0; notEmpty(err) && try < dropTries; try++ {
+		time.Sleep(100 * time.Millisecond)
+		err = exec(o, drop)
+	}
+	return err
+}
+
+// exec runs a statement in the default database of o's server.
+func exec(o *clickhouse.Options, sql string) error {
+	conn, err := clickhouse.Open(&clickhouse.Options{Protocol: o.Protocol, Addr: o.Addr, DialContext: o.DialContext})
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return conn.Exec(context.Background(), sql)
 }
