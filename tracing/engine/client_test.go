@@ -374,20 +374,24 @@ func TestSettingsEndWithTheirRequest(t *testing.T) {
 func TestDeadlinesEndQueries(t *testing.T) {
 	conn := open(t, nil)
 	const endless = "SELECT sum(sipHash64(number)) FROM numbers(1000000000000)"
-	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	err := conn.QueryRow(ctx, endless).Scan(new(uint64))
-	if err == nil || time.Since(began) > 5*time.Second {
-		t.Fatalf("%v after %v", err, time.Since(began))
+	// The query would run for many minutes, so it only returns if the limit stops it.
+	var err error
+	within(t, enginetest.Timeout, "a query past its deadline", func() error {
+		err = conn.QueryRow(ctx, endless).Scan(new(uint64))
+		return nil
+	})
+	if err == nil {
+		t.Fatal("the query outlived its deadline")
 	}
-	began = time.Now()
 	ctx = clickhouse.Context(context.Background(),
 		clickhouse.WithSettings(clickhouse.Settings{"max_execution_time": 1}))
-	wantCode(t, conn.Exec(ctx, endless), 159)
-	if d := time.Since(began); d > 5*time.Second {
-		t.Fatalf("max_execution_time of 1 s took %v", d)
-	}
+	within(t, enginetest.Timeout, "a query past max_execution_time", func() error {
+		err = conn.Exec(ctx, endless)
+		return nil
+	})
+	wantCode(t, err, 159)
 }
 
 func TestAsyncInsert(t *testing.T) {

@@ -47,7 +47,7 @@ func TestDropSyncDoesNotHang(t *testing.T) {
 	ctx := context.Background()
 	for _, drop := range []string{"DROP TABLE t SYNC", "drop table t sync;", "DROP TABLE IF EXISTS t NO DELAY -- now",
 		"DETACH TABLE t SYNC"} {
-		within(t, 20*time.Second, drop, func() error {
+		within(t, enginetest.Timeout, drop, func() error {
 			if err := conn.Exec(ctx, "CREATE OR REPLACE TABLE t (x UInt8) ENGINE = MergeTree ORDER BY x"); err != nil {
 				return err
 			}
@@ -61,7 +61,7 @@ func TestDropSyncDoesNotHang(t *testing.T) {
 		}
 		wantCode(t, conn.Exec(ctx, "SELECT * FROM t"), 60)
 	}
-	within(t, 20*time.Second, "the setting of the same", func() error {
+	within(t, enginetest.Timeout, "the setting of the same", func() error {
 		return conn.Exec(clickhouse.Context(ctx,
 			clickhouse.WithSettings(clickhouse.Settings{"database_atomic_wait_for_drop_and_detach_synchronously": 1})),
 			"DROP TABLE IF EXISTS t2")
@@ -183,7 +183,7 @@ func TestRefusedInsertOfALargeBody(t *testing.T) {
 // idle waits until no statement but the asking one runs.
 func idle(t *testing.T, conn driver.Conn) {
 	t.Helper()
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(enginetest.Timeout)
 	for {
 		var left []string
 		if err := conn.Select(context.Background(), &[]struct{}{}, "SELECT 1 WHERE 0"); err != nil {
@@ -240,7 +240,7 @@ func TestAbandonedStatementsEnd(t *testing.T) {
 // running waits until a statement that begins so runs.
 func running(t *testing.T, conn driver.Conn, prefix string) {
 	t.Helper()
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(enginetest.Timeout)
 	for one[uint64](t, conn, "SELECT count() FROM system.processes WHERE startsWith(query, ?)", prefix) == 0 {
 		if time.Now().After(deadline) {
 			t.Fatalf("%s… does not run", prefix)
@@ -388,7 +388,7 @@ func TestChildIsConfined(t *testing.T) {
 			"2', 'CSV') SELECT 1",
 		"SELECT * FROM file('/proc/" + strconv.Itoa(os.Getpid()) + "/environ', 'RawBLOB', 'x String')",
 	} {
-		within(t, 20*time.Second, sql, func() error {
+		within(t, enginetest.Timeout, sql, func() error {
 			if err := conn.Exec(ctx, sql); err == nil {
 				return errors.New("allowed")
 			}

@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
@@ -18,6 +17,7 @@ const probeEnv = "ENGINE_TEST_PROBE"
 // A nil dereference in a process that has the engine is what it is in any Go process: a panic that can be recovered,
 // and an end with a stack if it is not. With the engine's own handlers the process would hang.
 func TestNilDereferenceBesideTheEngine(t *testing.T) {
+	t.Parallel()
 	lib, err := enginetest.Library()
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestNilDereferenceBesideTheEngine(t *testing.T) {
 		"fatal":     "goroutine ",
 	} {
 		t.Run(mode, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(context.Background(), enginetest.Timeout)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, self)
 			cmd.Env = append(os.Environ(), probeEnv+"="+mode, "ENGINE_TEST_LIBRARY="+lib,

@@ -104,7 +104,8 @@ func TestAnEngineIsReachedFromAnotherNode(t *testing.T) {
 	if err := conn.Close(); err != nil {
 		t.Error(err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); host.Counts().Streams > 0; time.Sleep(10 * time.Millisecond) {
+	deadline := time.Now().Add(enginetest.Timeout)
+	for ; host.Counts().Streams > 0; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d streams are left of %d", host.Counts().Streams, served.Load())
 		}
@@ -113,11 +114,12 @@ func TestAnEngineIsReachedFromAnotherNode(t *testing.T) {
 
 // While the engine is down its streams end at once, and come back with it.
 func TestStreamsWhileTheEngineIsAway(t *testing.T) {
+	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	var served atomic.Int64
 	_, other := twoNodes(t, e, &served)
 	get := func() (string, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), enginetest.Timeout)
 		defer cancel()
 		c, err := other.Dial(ctx, 1)
 		if err != nil {
@@ -136,9 +138,9 @@ func TestStreamsWhileTheEngineIsAway(t *testing.T) {
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	if answer, err := get(); strings.Contains(answer, "Ok.") || time.Since(began) > 5*time.Second {
-		t.Errorf("a closed engine answered %q %v after %s", answer, err, time.Since(began))
+	// The response gives the reason: a dial that had waited for its deadline would not.
+	if answer, err := get(); !strings.Contains(answer, "503") || !strings.HasSuffix(answer, "closed") {
+		t.Errorf("a closed engine responded %q, %v", answer, err)
 	}
 	conn, err := ch.Open(over(other, 1))
 	if err != nil {

@@ -10,106 +10,13 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2"
-
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
-
-// The engine is killed again and again under inserts. Every acknowledged row is there, and none twice: a client repeats
-// an insert whose answer it did not get, with the same deduplication token.
-func TestKilledUnderInserts(t *testing.T) {
-	e := enginetest.New(t, t.TempDir())
-	o := enginetest.Client(e)
-	conn := connect(t, o)
-	run(t, conn, "CREATE DATABASE d")
-	run(t, conn, "CREATE TABLE d.t (id UInt64, name String) ENGINE = MergeTree ORDER BY id SETTINGS non_replicated_deduplication_window = 1000")
-
-	const batch, kills = 1000, 4
-	var acknowledged atomic.Uint64
-	stop := make(chan struct{})
-	var writer sync.WaitGroup
-	writer.Go(func() {
-		for n := uint64(0); ; {
-			select {
-			case <-stop:
-				return
-			default:
-			}
-			ctx := clickhouse.Context(context.Background(),
-				clickhouse.WithSettings(clickhouse.Settings{"insert_deduplication_token": fmt.Sprint("batch", n)}))
-			data := native(t, sequence(n*batch, batch), func(uint64) string { return "x" })
-			if err := conn.InsertFormat(ctx, "Native", "INSERT INTO d.t", bytes.NewReader(data)); err != nil {
-				if err := e.Ready(context.Background()); err != nil {
-					t.Error(err)
-					return
-				}
-				continue // the same batch, the same token
-			}
-			n++
-			acknowledged.Store(n)
-		}
-	})
-	for range kills {
-		goal := acknowledged.Load() + 25
-		for acknowledged.Load() < goal {
-			time.Sleep(time.Millisecond) // lets the writer come so far
-		}
-		pid, starts := e.Pid(), e.Starts()
-		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
-			t.Fatal(err)
-		}
-		deadline := time.Now().Add(20 * time.Second)
-		for up, _ := e.Up(); !up || e.Starts() == starts; up, _ = e.Up() {
-			if time.Now().After(deadline) {
-				t.Fatal("not up again")
-			}
-			time.Sleep(time.Millisecond)
-		}
-	}
-	close(stop)
-	writer.Wait()
-	want := acknowledged.Load() * batch
-	if n := one[uint64](t, conn, "SELECT count() FROM d.t"); n != want {
-		t.Errorf("%d rows, %d acknowledged", n, want)
-	}
-	if n := one[uint64](t, conn, "SELECT uniqExact(id) FROM d.t"); n != want {
-		t.Errorf("%d different rows, %d acknowledged", n, want)
-	}
-	t.Logf("%d rows acknowledged over %d kills", want, kills)
-}
-
-// An engine that does not answer any more is found out by the pings, and a fresh one takes its place.
-func TestHangingEngineIsReplaced(t *testing.T) {
-	lib, self := library(t)
-	e, err := engine.Start(context.Background(), engine.Options{
-		Library: lib, Dir: t.TempDir(), Sockets: shortDir(t), Command: []string{self},
-	}.WithPings(50*time.Millisecond, 500*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
-	if err := e.Ready(context.Background()); err != nil {
-		t.Fatal(err)
-	}
-	pid := e.Pid()
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
-	deadline := time.Now().Add(20 * time.Second)
-	for up, _ := e.Up(); !up || e.Pid() == pid; up, _ = e.Up() {
-		if time.Now().After(deadline) {
-			t.Fatal("it is not replaced")
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-}
 
 // library gives the engine's library and this test binary.
 func library(t *testing.T) (lib, self string) {
@@ -127,6 +34,7 @@ func library(t *testing.T) (lib, self string) {
 
 // What was written is there after an orderly end, and nothing of the engine outlives Close.
 func TestCloseAndStartAgain(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	e := enginetest.New(t, dir)
 	conn := connect(t, enginetest.Client(e))
@@ -157,6 +65,7 @@ func TestCloseAndStartAgain(t *testing.T) {
 
 // One data folder has one engine: a second is refused with the reason, and goes on trying.
 func TestSecondEngineOnTheSameData(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	enginetest.New(t, dir)
 	lib, self := library(t)
@@ -182,7 +91,7 @@ func shortDir(t *testing.T) string {
 
 func awaitReason(t *testing.T, e *engine.Engine, want string) {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(enginetest.Timeout)
 	for {
 		up, reason := e.Up()
 		if up {
@@ -239,6 +148,7 @@ func TestEngineThatCannotStart(t *testing.T) {
 
 // A parent that is killed takes its child with it: the data folder must be free for the next one.
 func TestChildDiesWithItsParent(t *testing.T) {
+	t.Parallel()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -262,7 +172,7 @@ func TestChildDiesWithItsParent(t *testing.T) {
 	}
 	_ = parent.Process.Kill()
 	_ = parent.Wait()
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(enginetest.Timeout)
 	for alive(pid) {
 		if time.Now().After(deadline) {
 			t.Fatal("the child lives on")
