@@ -65,11 +65,8 @@ func same(a, b *trail.StoredMessage) bool {
 // TestTheTrailTellsExactlyWhatHappened: across failovers, power losses, replaced members and deleted topics every
 // message that the log holds is in the trail once, at its place and with its producer, and nothing else is.
 func TestTheTrailTellsExactlyWhatHappened(t *testing.T) {
-	messages, repeated, holes, terms, seeds := 0, 0, 0, 0, uint64(40)
-	if testing.Short() {
-		seeds = 25
-	}
-	for seed := range seeds {
+	messages, repeated, holes, terms := 0, 0, 0, 0
+	for seed := range uint64(failoverSeeds) {
 		all := &trails{t: t, members: map[int]*derive.Deriver{}, last: map[int]uint64{},
 			rows: map[int64]trail.StoredMessage{}}
 		r := simulation.Run(simulation.Config{Seed: seed + 1, Entries: all.entry})
@@ -81,7 +78,7 @@ func TestTheTrailTellsExactlyWhatHappened(t *testing.T) {
 			terms+r.Coverage[simulation.Terms]
 	}
 	t.Logf("%d messages, %d derived again, %d holes, %d leaders", messages, repeated, holes, terms)
-	if messages < 10_000 || repeated < messages || terms < 80 {
+	if messages < 250*failoverSeeds || repeated < messages || terms < 2*failoverSeeds {
 		t.Error("the runs show too little")
 	}
 }

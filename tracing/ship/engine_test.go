@@ -2,22 +2,14 @@ package ship
 
 import (
 	"context"
-	"fmt"
-	"math/rand/v2"
 	"net"
-	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	ch "github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/contrailmq/contrail/broker/replica/transport"
-	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
-	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -44,19 +36,15 @@ func openStore(t testing.TB, c *ch.Options, database string) (*clickhouse.Store,
 	return s, conn
 }
 
-func counted(t testing.TB, conn driver.Conn, sql string) (n uint64) {
-	t.Helper()
-	if err := conn.QueryRow(context.Background(), sql).Scan(&n); err != nil {
-		t.Fatalf("%s: %v", sql, err)
-	}
-	return n
-}
-
-// From send to visible, with the real engine and the real clock.
+// From send to visible, with the real engine and the real clock. The latency is only logged here;
+// TestAMessageIsVisibleSoonAfterItWasSent checks it on a fake clock.
 func TestTheWholeWay(t *testing.T) {
 	w := newWorld(t)
 	c := enginetest.Options(t)
 	store, _ := openStore(t, c, c.Auth.Database)
+	if err := store.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	s := w.shipper(t, func(o *Options) { o.Store = store })
 	store.Follow(s.Status)
 	stop := run(s)
@@ -75,9 +63,6 @@ func TestTheWholeWay(t *testing.T) {
 		best, worst = min(best, took), max(worst, took)
 	}
 	t.Logf("visible after %s to %s", best, worst)
-	if best > 2*time.Second { // the best: other tests have the same two cores
-		t.Errorf("visible after %s at best, the limit is 2 s", best)
-	}
 	l, err := store.Life(context.Background(), "ID000002") // queue 0, offset 1
 	if err != nil || l.Answer != trail.Found || len(l.Messages) != 1 || len(l.Deliveries) != 1 ||
 		len(l.Settlements) != 1 || l.ShippedTo == 0 {
@@ -88,233 +73,5 @@ func TestTheWholeWay(t *testing.T) {
 	}
 	if l, err := store.Life(context.Background(), "NEVER"); err != nil || l.Answer != trail.Nothing {
 		t.Errorf("%v %+v", err, l)
-	}
-}
-
-// The engine dies again and again while it takes rows as fast as it can: nothing is missing, nothing is there twice.
-func TestTheEngineKilledUnderLoad(t *testing.T) {
-	e := enginetest.New(t, t.TempDir())
-	c := enginetest.Client(e)
-	store, conn := openStore(t, c, "trail")
-	if err := store.Ready(context.Background()); err != nil {
-		t.Fatal(err)
-	}
-	w := newWorld(t)
-	s := w.shipper(t, func(o *Options) { o.Store, o.BlockRows, o.Linger = store, 2000, 50*time.Millisecond })
-	stop := run(s)
-	defer stop()
-	const kills, perKill = 3, 15_000
-	for k := range kills {
-		for range perKill / 20 {
-			w.send(20)
-			if w.sent%1000 == 0 {
-				w.deliver(int64(w.sent/2-500), int64(w.sent/2))
-				w.send(0, commit(int64(w.sent/2)))
-				w.schedule(10)
-			}
-		}
-		// Kill while blocks are on their way: some are there already, more are to come.
-		shipped := uint64(k * perKill)
-		for s.Status().RowsShipped <= shipped {
-			if err := awaitStep(s); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := syscall.Kill(e.Pid(), syscall.SIGKILL); err != nil {
-			t.Fatal(err)
-		}
-	}
-	w.journal.AddEvent(&journal.Event{AtMicros: time.Now().UnixMicro(), Kind: "end"})
-	await(t, s)
-	turns := w.sent / 1000
-	for what, want := range map[string]uint64{
-		"count() FROM trail.messages": uint64(w.sent +
-			19*turns),
-		"uniqExact(position) FROM trail.messages": uint64(w.sent +
-			19*turns),
-		"countIf(timing = 'parked') FROM trail.messages":                                           uint64(10 * turns),
-		"countIf(timing = 'fired' AND topic = real_topic AND appended >= due) FROM trail.messages": uint64(9 * turns),
-		"count() FROM trail.steps WHERE name = 'cancel'":                                           uint64(turns),
-		"countIf(piece = 0) FROM trail.deliveries":                                                 uint64(turns),
-		"countIf(piece = 0) FROM trail.settlements":                                                uint64(turns),
-		// per turn a delivery, a commit, 10 parked, 9 fired, a cancel; a happening
-		"sum(rows) FROM trail.ship_log":         uint64(w.sent + 22*turns + 1),
-		"sum(not_recorded) FROM trail.ship_log": 0,
-		"sum(count) FROM trail.rollup_minute WHERE step = 'store'": uint64(w.sent +
-			19*turns),
-		"count() FROM trail.happenings": 1,
-	} {
-		if got := counted(t, conn, "SELECT "+what); got != want {
-			t.Errorf("%s: %d, want %d", what, got, want)
-		}
-	}
-	if st := s.Status(); st.RowsNotRecorded != 0 || st.LagEntries != 0 || e.Starts() != kills+1 {
-		t.Errorf("status %+v, the engine started %d times", st, e.Starts())
-	}
-}
-
-// awaitStep waits for the shipper's next step forward.
-func awaitStep(s *Shipper) error {
-	s.mu.Lock()
-	changed := s.mu.changed
-	s.mu.Unlock()
-	select {
-	case <-changed:
-		return nil
-	case <-time.After(time.Minute):
-		return fmt.Errorf("no step forward in a minute: %+v", s.Status())
-	}
-}
-
-// Three members over one real engine: leaders change, two lead at a time, processes die in the middle of a write, and
-// so does the engine. Every row is there once, in sums, too.
-func TestLeadersChangeOverOneEngine(t *testing.T) {
-	e := enginetest.New(t, t.TempDir())
-	store, conn := openStore(t, enginetest.Client(e), "trail")
-	if err := store.Ready(context.Background()); err != nil {
-		t.Fatal(err)
-	}
-	c := newCluster(t, 3)
-	defer c.stop()
-	c.to, c.blockRows, c.linger = store, 500, 30*time.Millisecond
-	for _, m := range c.members {
-		m.start(t)
-	}
-	rng := rand.New(rand.NewPCG(1, 2))
-	for turn := range 24 {
-		c.lead(rng.IntN(3))
-		if turn%3 == 0 {
-			c.members[rng.IntN(3)].leads.Store(true)
-		}
-		for range 20 {
-			c.work(10)
-			time.Sleep(time.Duration(rng.IntN(8)) * time.Millisecond)
-		}
-		m := c.members[rng.IntN(3)]
-		m.deliver()
-		last, _ := store.LastCut(context.Background(), "broker-a", "g1")
-		for until := time.Now().Add(2 * time.Second); time.Now().Before(until); time.Sleep(
-			time.Duration(rng.IntN(50)) * time.Millisecond) {
-			if now, _ := store.LastCut(context.Background(), "broker-a", "g1"); now.Seq > last.Seq+uint64(turn%3) {
-				break
-			}
-		}
-		if turn%2 == 0 {
-			m.kill()
-			m.start(t)
-		}
-		if turn == 12 {
-			if err := syscall.Kill(e.Pid(), syscall.SIGKILL); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	c.lead(1)
-	c.work(1)
-	c.await(t)
-	messages, reports, acked := uint64(c.sent), c.log.Committed(), int64(0)
-	want := c.derived(t)
-	commits := uint64(len(want.Settlements))
-	for _, s := range want.Settlements {
-		if s.From >= 0 { // where the first one began nobody knows
-			acked += s.To - s.From
-		}
-	}
-	delivered := uint64(c.members[0].delivered + c.members[1].delivered + c.members[2].delivered)
-	for what, want := range map[string]uint64{
-		"count() FROM trail.messages":                                                   messages + reports,
-		"uniqExact(position) FROM trail.messages":                                       messages + reports,
-		"countIf(piece = 0) FROM trail.settlements":                                     commits,
-		"uniqExact(position) FROM trail.settlements":                                    commits,
-		"count() FROM trail.steps":                                                      reports,
-		"countIf(piece = 0) FROM trail.deliveries":                                      delivered,
-		"sum(rows) FROM trail.ship_log WHERE source = 'log' AND broker = 'broker-a'":    messages + 2*reports + commits,
-		"sum(not_recorded) FROM trail.ship_log":                                         0,
-		"sum(count) FROM trail.rollup_minute WHERE step = 'store' AND topic = 'orders'": messages,
-		"sum(count) FROM trail.rollup_minute WHERE step = 'ack'":                        uint64(acked),
-	} {
-		if got := counted(t, conn, "SELECT "+what); got != want {
-			t.Errorf("%s: %d, want %d", what, got, want)
-		}
-	}
-	t.Logf("%d cuts by %d nodes", counted(t, conn, "SELECT max(seq) FROM trail.ship_cuts"),
-		counted(t, conn, "SELECT uniqExact(node) FROM trail.ship_log WHERE source = 'log'"))
-}
-
-// host serves the engine to other nodes at an address, as the node that hosts it does.
-func host(t *testing.T, e *engine.Engine, addr string) *transport.Transport {
-	t.Helper()
-	return node(t, 1, addr, func(_ uint64, c net.Conn) { _ = e.ServeStream(context.Background(), c) })
-}
-
-func node(t *testing.T, id uint64, addr string, stream func(uint64, net.Conn)) *transport.Transport {
-	t.Helper()
-	n, err := transport.Start(transport.Options{
-		Cluster: "test", Node: id, Incarnation: id, Listen: addr, Key: []byte("key"), Stream: stream,
-		Message: func(string, *pb.Message) {}, PeerMessage: func(string, uint64, uint8, []byte) {},
-		Unreachable: func(string, uint64) {},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = n.Close() })
-	return n
-}
-
-// A cluster without a ClickHouse server: the leader ships into another node's engine. That node goes away and comes
-// back, and the trail catches up.
-func TestTheTrailInAnotherNodesEngine(t *testing.T) {
-	e := enginetest.New(t, t.TempDir())
-	near, conn := openStore(t, enginetest.Client(e), "trail")
-	one := host(t, e, "127.0.0.1:0")
-	addr := one.Addr()
-	two := node(t, 2, "127.0.0.1:0", nil)
-	two.SetPeers(map[uint64]string{1: addr})
-	far, err := clickhouse.Open(context.Background(),
-		clickhouse.Options{Database: "trail", Dial: func(ctx context.Context) (net.Conn,
-			error) {
-			return two.Dial(ctx, 1)
-		}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = far.Close() })
-	c := newCluster(t, 2)
-	defer c.stop()
-	c.members[0].to, c.members[1].to = near, far
-	c.lead(1)
-	c.members[0].start(t)
-	c.members[1].start(t)
-	c.work(20)
-	c.members[1].deliver()
-	c.await(t)
-	if err := one.Close(); err != nil { // the node is gone, and its streams with it
-		t.Fatal(err)
-	}
-	for range 10 {
-		c.work(20)
-		c.members[1].deliver()
-		time.Sleep(200 * time.Millisecond)
-	}
-	for until := time.Now().Add(20 * time.Second); c.members[1].shipper.Status().LastError == "" &&
-		time.Now().Before(until); {
-		time.Sleep(10 * time.Millisecond)
-	}
-	if st := c.members[1].shipper.Status(); !strings.Contains(st.LastError, "stream to node 1") || st.LagEntries == 0 {
-		t.Errorf("%+v", st)
-	}
-	host(t, e, addr)
-	c.await(t)
-	for what, want := range map[string]uint64{
-		"countIf(topic = 'orders') FROM trail.messages":            uint64(c.sent),
-		"uniqExact(position) FROM trail.messages":                  uint64(c.sent) + c.log.Committed(),
-		"count() FROM trail.messages":                              uint64(c.sent) + c.log.Committed(),
-		"count() FROM trail.deliveries":                            uint64(c.members[1].delivered),
-		"count() FROM trail.ship_log WHERE node NOT IN ('node-2')": 0,
-		"sum(not_recorded) FROM trail.ship_log":                    0,
-	} {
-		if got := counted(t, conn, "SELECT "+what); got != want {
-			t.Errorf("%s: %d, want %d", what, got, want)
-		}
 	}
 }

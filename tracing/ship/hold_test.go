@@ -3,6 +3,7 @@ package ship
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -115,8 +116,10 @@ func TestReadersDoNotOverloadASlowStore(t *testing.T) {
 // When readers can no longer ask, what is held is written as ever.
 func TestAnEndedHoldWritesAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, hold := newWorld(t), testHold
-		s := w.shipper(t, func(o *Options) { o.Hold = func() time.Duration { return hold } })
+		w := newWorld(t)
+		var hold atomic.Int64
+		hold.Store(int64(testHold))
+		s := w.shipper(t, func(o *Options) { o.Hold = func() time.Duration { return time.Duration(hold.Load()) } })
 		stop := run(s)
 		defer stop()
 		w.send(3)
@@ -124,7 +127,7 @@ func TestAnEndedHoldWritesAtOnce(t *testing.T) {
 		if rows, _, _ := w.store.copy(); len(rows.Messages) != 0 {
 			t.Fatal("it is not held")
 		}
-		hold = 0
+		hold.Store(0)
 		time.Sleep(200 * time.Millisecond)
 		if rows, _, _ := w.store.copy(); len(rows.Messages) != 3 {
 			t.Errorf("%d rows", len(rows.Messages))

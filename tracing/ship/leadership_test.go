@@ -396,7 +396,7 @@ func TestALeaderThatSleptWritesNothingTwice(t *testing.T) {
 
 // Leaders come and go at random, die, sleep, and lead two at a time.
 func TestLeadersComeAndGo(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range uint64(leadershipSeeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { comeAndGo(t, rand.New(rand.NewPCG(seed, 5))) })
 		})

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
-	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/tracing/derive"
 	"github.com/contrailmq/contrail/tracing/derive/derivetest"
+	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
 // world is a broker's log and journal, and a store.
@@ -68,7 +68,11 @@ func run(s *Shipper) (stop func() error) {
 // await waits until all that was recorded is in the store.
 func await(t testing.TB, s *Shipper) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	timeout := time.Minute
+	if _, inMemory := s.o.Store.(*store); !inMemory {
+		timeout = enginetest.Timeout
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := s.Await(ctx, time.Now().UnixMicro()); err != nil {
 		t.Fatalf("%v; status %+v", err, s.Status())
@@ -104,32 +108,6 @@ func (w *world) load(ctx context.Context) {
 		}
 		time.Sleep(time.Millisecond)
 	}
-}
-
-// schedule parks n messages, cancels the first and fires the others.
-func (w *world) schedule(n int) {
-	now := time.Now().UnixMicro()
-	due := now/1000 + 1
-	message := func(topic string, i int) derivetest.Message {
-		return derivetest.Message{Topic: topic, ID: fmt.Sprintf("S%06d", w.scheduled+i),
-			Properties: []string{"REAL_TOPIC", "later", "REAL_QID", "0", "TIMER_OUT_MS", fmt.Sprint(due)}}
-	}
-	var parked, fired []derivetest.Message
-	for i := range n {
-		parked = append(parked, message(timer.WheelTopic, i))
-		if i > 0 {
-			fired = append(fired, message("later", i))
-		}
-	}
-	r := w.log.Append(now, nil, parked...)
-	first := timer.Cursor{Due: due, Pos: r.DataPos}
-	w.log.Append(now, []derivetest.Command{{Kind: entry.KindTimerCancel,
-		Body: entry.AppendTimerCancel(nil, first, "shop-7")}})
-	w.log.Append(now+2000,
-		[]derivetest.Command{{Kind: entry.KindTimerFire,
-			Body: entry.AppendTimerFire(nil, timer.Cursor{}, timer.Cursor{Due: due, Pos: r.DataPos + 1<<20},
-				int64(len(fired)))}}, fired...)
-	w.scheduled += n
 }
 
 func (w *world) deliver(from, to int64) {

@@ -1,0 +1,6 @@
+//go:build exhaustive
+
+package derive_test
+
+// failoverSeeds is the number of seeds that TestTheTrailTellsExactlyWhatHappened runs.
+const failoverSeeds = 40

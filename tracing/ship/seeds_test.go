@@ -1,0 +1,7 @@
+//go:build !exhaustive
+
+package ship
+
+// leadershipSeeds is the number of seeds that TestLeadersComeAndGo runs.
+// The exhaustive build tag raises it.
+const leadershipSeeds = 10
