@@ -256,8 +256,9 @@ func TestProduceLater(t *testing.T) {
 	if got := s.ok("", strings.Fields(command[1])...); got != "cancelled\n" {
 		t.Error(got)
 	}
-	s.ok("", "produce", "shipments", "soon", "--at", time.Now().Add(time.Second).Format(time.RFC3339Nano))
-	if got := s.ok("", "consume", "shipments"); got != "" {
+	due := time.Now().Add(time.Second).Truncate(time.Millisecond)
+	s.ok("", "produce", "shipments", "soon", "--at", due.Format(time.RFC3339Nano))
+	if got := s.ok("", "consume", "shipments"); got != "" && time.Now().Before(due) {
 		t.Errorf("at once: %q", got)
 	}
 	if got := s.ok("", "consume", "shipments", "--follow", "--count", "1"); got != "soon\n" {

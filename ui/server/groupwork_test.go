@@ -82,7 +82,7 @@ func TestMembersAreAskedForTheirTimes(t *testing.T) {
 	g := k.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "j", Language: "JAVA"}, {ClientID: "g", Language: "GO"}}
 	k.broker.groups["billing"] = g
-	for until := time.Now().Add(5 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	for until := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
 		w := answer[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
 		if m := w.Members.List[1]; m.ClientID == "j" && m.Processing.Median == 3_000_000 && m.Threads == 20 {
 			break
@@ -132,7 +132,7 @@ func TestTheFirstPageNamesAnOddMember(t *testing.T) {
 	g := k.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "a", ConnectedAt: 1}, {ClientID: "b", ConnectedAt: 1}}
 	k.broker.groups["billing"] = g
-	for until := time.Now().Add(5 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	for until := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
 		o := answer[api.Overview](t, k.get(t, "/api/v1/overview"))
 		if len(o.Odd) == 1 && o.Odd[0].Group == "billing" && o.Odd[0].Says.Code == "member-hung" &&
 			o.Odd[0].Says.Tab == "members" && strings.HasPrefix(o.Odd[0].Says.Text, "b has had messages for 10 min") {

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -84,7 +85,7 @@ func (o *otlpServer) find(name string) *v1.Span {
 // await waits for a span.
 func (o *otlpServer) await(t *testing.T, name string) *v1.Span {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(enginetest.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if s := o.find(name); s != nil {
 			return s
 		}
@@ -126,7 +127,10 @@ func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	n = &node{conf: c, log: slog.New(slog.DiscardHandler), linger: 3 * time.Second}
+	n = &node{conf: c, log: slog.New(slog.DiscardHandler)}
+	if c.Trail.Engine != config.TrailEmbedded {
+		n.linger = 3 * time.Second // keeps everything a test sends in the first block
+	}
 	err := n.start(ctx)
 	var once sync.Once
 	stop = func() {
@@ -229,7 +233,7 @@ func TestSpansOfMessagesAndOfTheProcessArrive(t *testing.T) {
 	}
 	families := scrape(t, n)
 	// they are counted when their server has answered
-	for end := time.Now().Add(20 * time.Second); exported(families) < 2 &&
+	for end := time.Now().Add(enginetest.Timeout); exported(families) < 2 &&
 		time.Now().Before(end); families = scrape(t, n) {
 		time.Sleep(20 * time.Millisecond)
 	}
@@ -242,7 +246,7 @@ func TestSpansOfMessagesAndOfTheProcessArrive(t *testing.T) {
 			t.Errorf("%v spans of %s dropped", got, sink)
 		}
 	}
-	for end := time.Now().Add(20 * time.Second); n.trail.store.Status().LastError == "" && time.Now().Before(end); {
+	for end := time.Now().Add(enginetest.Timeout); n.trail.store.Status().LastError == "" && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
 	stop() // the block that waits for its store is given up
@@ -306,14 +310,27 @@ func counted(families map[string]*dto.MetricFamily, name string, labels ...strin
 // Receivers that take a connection and never answer: messages go on, and the stop is in time and good.
 func TestAReceiverThatHangsHoldsUpNothing(t *testing.T) {
 	release := make(chan struct{})
-	hanging := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
-	defer hanging.Close()
+	var requests [2]atomic.Int64
+	hang := func(count *atomic.Int64) string {
+		s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			count.Add(1)
+			<-release
+		}))
+		t.Cleanup(s.Close)
+		return s.URL
+	}
 	defer close(release)
 	n, stop := started(t, func(c *config.Config) {
-		c.Trail.OTLP.Endpoint, c.Trail.OTLP.Sample, c.Telemetry.Endpoint = hanging.URL, 1, hanging.URL
+		c.Trail.OTLP.Endpoint, c.Trail.OTLP.Sample, c.Telemetry.Endpoint = hang(&requests[0]), 1, hang(&requests[1])
 	})
 	exchange(t, n, "ID-1", "")
-	time.Sleep(1500 * time.Millisecond) // until both have a batch on its way
+	deadline := time.Now().Add(time.Minute)
+	for requests[0].Load() == 0 || requests[1].Load() == 0 {
+		if time.Now().After(deadline) {
+			t.Fatalf("receivers got %d and %d requests, want at least 1 each", requests[0].Load(), requests[1].Load())
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 	exchange(t, n, "ID-2", "")
 	began := time.Now()
 	stop() // fails the test on an error

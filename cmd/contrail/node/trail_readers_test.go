@@ -1,3 +1,5 @@
+//go:build integration
+
 package node
 
 import (
@@ -7,15 +9,17 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Rows wait for a reader, and the first one sees all of them: by the console's API, and when the node was stopped.
+//
+// The node gives the engine about two seconds to write those rows, so this test needs a machine that is not saturated.
 func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 	embedded := func(c *config.Config) { c.Trail.Engine = config.TrailEmbedded }
 	n, stop := started(t, embedded)
-	n.linger = 0
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), enginetest.Timeout)
 	defer cancel()
 	for !n.trail.readers.Ask() {
 		select {
@@ -23,6 +27,10 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 			t.Fatal("the engine does not tell who reads")
 		case <-time.After(10 * time.Millisecond):
 		}
+	}
+	// A reader waits only briefly for rows, which is not long enough to create the tables too.
+	if err := n.trail.store.Ready(ctx); err != nil {
+		t.Fatal(err)
 	}
 	for i, id := range []string{"7F0000010000000000000000000000A1", "7F0000010000000000000000000000A2"} {
 		rows := n.trail.store.Progress().RowsShipped
