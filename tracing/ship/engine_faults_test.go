@@ -263,12 +263,13 @@ func TestTheTrailInAnotherNodesEngine(t *testing.T) {
 	}
 }
 
-// schedule parks n messages, cancels the first and fires the others.
+// schedule parks n messages, cancels the first and fires the others. Their IDs are unique if at least n messages
+// are sent between calls.
 func (w *world) schedule(n int) {
 	now := time.Now().UnixMicro()
 	due := now/1000 + 1
 	message := func(topic string, i int) derivetest.Message {
-		return derivetest.Message{Topic: topic, ID: fmt.Sprintf("S%06d", w.scheduled+i),
+		return derivetest.Message{Topic: topic, ID: fmt.Sprintf("S%06d", w.sent+i),
 			Properties: []string{"REAL_TOPIC", "later", "REAL_QID", "0", "TIMER_OUT_MS", fmt.Sprint(due)}}
 	}
 	var parked, fired []derivetest.Message
@@ -286,5 +287,4 @@ func (w *world) schedule(n int) {
 		[]derivetest.Command{{Kind: entry.KindTimerFire,
 			Body: entry.AppendTimerFire(nil, timer.Cursor{}, timer.Cursor{Due: due, Pos: r.DataPos + 1<<20},
 				int64(len(fired)))}}, fired...)
-	w.scheduled += n
 }

@@ -27,8 +27,6 @@ type world struct {
 	disk    *vfs.Mem
 	fault   *vfs.Fault
 	sent    int
-
-	scheduled int
 }
 
 func newWorld(t testing.TB) *world {
