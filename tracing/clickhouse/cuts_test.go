@@ -27,11 +27,7 @@ func TestACutIsDecidedOnce(t *testing.T) {
 	if c, err := s.LastCut(ctx, "broker-a", "g1"); err != nil || c.Seq != 0 {
 		t.Fatalf("%+v %v", c, err)
 	}
-	rounds := uint64(20)
-	if testing.Short() {
-		rounds = 5
-	}
-	for seq := uint64(1); seq <= rounds; seq++ {
+	for seq := uint64(1); seq <= cutRounds; seq++ {
 		var got [8]trail.Cut
 		var all sync.WaitGroup
 		for i := range got {

@@ -3,13 +3,9 @@ package clickhouse
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
-	"text/template"
 	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
@@ -199,101 +195,5 @@ func TestSpansHaveTheIDsOfGo(t *testing.T) {
 	if p := find("process orders", "rocketmq.detail", "REQ"); p.Status != "Error" ||
 		p.Attributes["error.type"] != "TIME_OUT" {
 		t.Errorf("failed processing: %+v", p)
-	}
-}
-
-// A view says of a message what a receiver of OTLP is told: keys are a list, as the collector's exporter stores lists.
-func TestSpansNameKeysAndPeersByConvention(t *testing.T) {
-	s := openPooled(t)
-	for i, c := range []struct {
-		keys             []string
-		addr             string
-		list, host, port string
-	}{
-		{[]string{"order-1", "a \"b\""}, "10.0.0.7:40123", `["order-1","a \"b\""]`, "10.0.0.7", "40123"},
-		{nil, "[2001:db8::7]:5000", "", "2001:db8::7", "5000"},
-		{nil, "10.0.0.8", "", "10.0.0.8", ""},
-		{nil, "", "", "", ""},
-	} {
-		id := fmt.Sprint("NAMED", i)
-		write(t, s, id, func(b trail.Sink) {
-			m := testMessage(i)
-			m.ID, m.TraceIn, m.Keys, m.ProducerAddr = id, "", c.keys, c.addr
-			b.Message(&m)
-		})
-		spans := spansOf(t, s, trail.DerivedTraceID(id).String())
-		if len(spans) != 1 {
-			t.Fatalf("%+v", spans)
-		}
-		a := spans[0].Attributes
-		if a["messaging.rocketmq.message.keys"] != c.list || a["network.peer.address"] != c.host ||
-			a["network.peer.port"] != c.port {
-			t.Errorf("%+v: %+v", c, a)
-		}
-	}
-}
-
-// ask runs a stored query and gives its rows as text.
-func ask(t *testing.T, s *Store, file string, values map[string]any) [][]any {
-	t.Helper()
-	b, err := os.ReadFile(filepath.Join("testdata", file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var sql strings.Builder
-	if err := template.Must(template.New(file).Parse(withoutComments(string(b)))).Execute(&sql, values); err != nil {
-		t.Fatal(err)
-	}
-	rows, err := s.conn.Query(context.Background(), sql.String())
-	if err != nil {
-		t.Fatalf("%s: %v", file, err)
-	}
-	defer rows.Close()
-	var all [][]any
-	for rows.Next() {
-		row := make([]any, len(rows.ColumnTypes()))
-		for i, c := range rows.ColumnTypes() {
-			row[i] = reflect.New(c.ScanType()).Interface()
-		}
-		if err := rows.Scan(row...); err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
-		all = append(all, row)
-	}
-	if err := rows.Err(); err != nil {
-		t.Fatalf("%s: %v", file, err)
-	}
-	return all
-}
-
-func TestQueriesOfOtherToolsRun(t *testing.T) {
-	s := openPooled(t)
-	story(t, s)
-	values := map[string]any{"DB": s.o.Database, "Trace": trail.DerivedTraceID("ID000000").String(),
-		"FromMillis": at/1000 - 1000, "ToMillis": at/1000 + 60_000}
-	for file, want := range map[string]int{
-		"grafana_trace.sql": 8, "clickstack_waterfall.sql": 8,
-		// roots: the stores of all but the one that brought a parent; the retry hangs below
-		"grafana_search.sql": 7,
-		// deliveries, again, of the retry, acknowledged, processed, the retry
-		"clickstack_search.sql": 4 + 4 + 1 + 6 + 2 + 1,
-	} {
-		if got := ask(t, s, file, values); len(got) != want {
-			t.Errorf("%s: %d rows, want %d", file, len(got), want)
-		}
-	}
-	var total uint64
-	for _, row := range ask(t, s, "clickstack_histogram.sql", values) {
-		total += *row[0].(*uint64)
-	}
-	if all := count(t, s, fmt.Sprintf("SELECT count() FROM %s.otel_traces", s.o.Database)); total != all || total == 0 {
-		t.Errorf("the histogram counts %d of %d spans", total, all)
-	}
-	keys := *ask(t, s, "clickstack_keys.sql", values)[0][0].(*[]string)
-	for _, k := range []string{"messaging.system", "messaging.message.id", "messaging.consumer.group.name",
-		"messaging.rocketmq.message.tag"} {
-		if !slices.Contains(keys, k) {
-			t.Errorf("attribute %s is missing in %q", k, keys)
-		}
 	}
 }

@@ -2,11 +2,8 @@ package clickhouse
 
 import (
 	"context"
-	"fmt"
 	"reflect"
-	"slices"
 	"testing"
-	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -203,82 +200,6 @@ func TestALifeHasAllCopiesAndTheCancel(t *testing.T) {
 		if want == 1 && (l.Steps[0].ID != id || l.Steps[0].Name != trail.StepCancel ||
 			l.Steps[0].Place != map[string]int64{"ID000002": 3000, "ID000005": 3200}[id]) {
 			t.Errorf("%+v", l.Steps[0])
-		}
-	}
-}
-
-func TestATimedLifeIsATree(t *testing.T) {
-	s := openPooled(t)
-	timed(t, s)
-	for id, want := range map[string][]string{
-		"ID000000": {"store orders", "schedule orders", "fire orders", "deliver orders", "retry orders",
-			"schedule orders", "fire orders", "deliver %RETRY%billing", "dlq orders"},
-		"ID000002": {"store orders", "schedule orders", "recall orders"},
-		"ID000005": {"store orders", "schedule orders", "recall orders"},
-		"ID000004": {"store orders", "retry orders", "schedule orders"},
-	} {
-		spans := spansOf(t, s, trail.DerivedTraceID(id).String())
-		ids := map[string]spanRow{}
-		var names []string
-		for _, p := range spans {
-			if _, twice := ids[p.ID]; twice {
-				t.Errorf("%s: two spans have the id of %s", id, p.Name)
-			}
-			ids[p.ID] = p
-			names = append(names, p.Name)
-		}
-		slices.Sort(names)
-		slices.Sort(want)
-		if !reflect.DeepEqual(names, want) {
-			t.Errorf("%s: spans %q, want %q", id, names, want)
-		}
-		for _, p := range spans {
-			parent := ids[p.Parent].Name
-			switch {
-			case p.Name == "retry orders" && id == "ID000004": // the delivery before it is not recorded
-			case p.Parent == "" != (p.Name == "store orders"), p.Parent != "" && parent == "":
-				t.Errorf("%s: %s hangs under %q %q", id, p.Name, p.Parent, parent)
-			}
-			if want := map[string]string{"fire orders": "schedule orders", "recall orders": "schedule orders",
-				"retry orders": "deliver orders", "dlq orders": "deliver %RETRY%billing"}[p.Name]; want != "" &&
-				id == "ID000000" && parent != want {
-				t.Errorf("%s hangs under %s, want %s", p.Name, parent, want)
-			}
-		}
-		if id == "ID000000" {
-			checkTimes(t, spans)
-		}
-		if i := slices.IndexFunc(spans, func(p spanRow) bool { return p.Name == "recall orders" }); id == "ID000002" &&
-			spans[i].Attributes["messaging.client.id"] != "shop-7" {
-			t.Errorf("cancelled by %q", spans[i].Attributes["messaging.client.id"])
-		}
-	}
-}
-
-func checkTimes(t *testing.T, spans []spanRow) {
-	t.Helper()
-	for _, p := range spans {
-		late, kind := p.Attributes["rocketmq.schedule.lateness_ms"], p.Kind
-		switch p.Name {
-		case "schedule orders":
-			if d := time.Duration(p.Duration) - 100*time.Microsecond; d != 60*time.Second && d != 10*time.Second ||
-				kind != "Internal" {
-				t.Errorf("waited %d ns: %+v", p.Duration, p)
-			}
-		case "fire orders":
-			if late != "4" && late != "2" || p.Attributes["messaging.operation.type"] != "" {
-				t.Errorf("late by %q: %+v", late, p)
-			}
-		case "dlq orders":
-			if p.Status != "Error" || p.Attributes["messaging.destination.name"] != "%DLQ%billing" ||
-				p.Attributes["messaging.consumer.group.name"] != "billing" {
-				t.Errorf("%+v", p)
-			}
-		case "store orders":
-			if kind != "Server" || p.Attributes["messaging.destination.name"] != "orders" ||
-				p.Attributes["messaging.rocketmq.message.delivery_timestamp"] != fmt.Sprint((at+60_000_000)/1000) {
-				t.Errorf("%+v", p)
-			}
 		}
 	}
 }

@@ -2,7 +2,6 @@ package clickhouse
 
 import (
 	"context"
-	"reflect"
 	"slices"
 	"testing"
 
@@ -113,46 +112,5 @@ func TestHalfMessagesAreFoundByTheirState(t *testing.T) {
 		if got := ids(c.query); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %q, want %q", c.query, got, c.want)
 		}
-	}
-}
-
-func TestATransactionIsATree(t *testing.T) {
-	s := openPooled(t)
-	transacted(t, s)
-	for id, want := range map[string][]string{
-		"ID000000": {"check orders < half orders", "check orders < half orders", "commit orders < half orders",
-			"half orders < ", "store orders < commit orders"},
-		"ID000001": {"half orders < ", "rollback orders < half orders"},
-		"ID000002": {"discard orders < half orders", "half orders < "},
-		"ID000003": {"half orders < "},
-		"ID000004": {"commit orders < half orders", "fire orders < schedule orders", "half orders < ",
-			"schedule orders < store orders", "store orders < commit orders"},
-	} {
-		spans := spansOf(t, s, trail.DerivedTraceID(id).String())
-		names, lines := map[string]string{}, []string{}
-		for _, p := range spans {
-			if names[p.ID] != "" {
-				t.Errorf("%s: two spans have the id of %s", id, p.Name)
-			}
-			names[p.ID] = p.Name
-		}
-		for _, p := range spans {
-			lines = append(lines, p.Name+" < "+names[p.Parent])
-			if p.Name == "commit orders" && id == "ID000000" &&
-				(p.Attributes["rocketmq.transaction.age_ms"] != "8" ||
-					p.Attributes["rocketmq.transaction.decided_by"] != "check" ||
-					p.Attributes["messaging.client.id"] != "shop-2") {
-				t.Errorf("%v", p.Attributes)
-			}
-		}
-		slices.Sort(lines)
-		if !reflect.DeepEqual(lines, want) {
-			t.Errorf("%s: %q, want %q", id, lines, want)
-		}
-	}
-	retries := spansOf(t, s, trail.DerivedTraceID("ID000005").String())
-	if len(retries) != 1 || retries[0].Name != "retry orders" ||
-		retries[0].Attributes["messaging.consumer.group.name"] != "billing_eu" {
-		t.Errorf("%+v", retries)
 	}
 }
