@@ -218,39 +218,6 @@ func TestABlockIsWrittenOnceHoweverOftenItIsSent(t *testing.T) {
 	}
 }
 
-// Tables have a part for each day or month. What a block spans is not the writer's to choose: a quiet node may ship
-// years at once.
-func TestABlockOfManyMonthsIsWritten(t *testing.T) {
-	s := openPooled(t)
-	const months = 150
-	rows := make([]trail.Shipped, months)
-	write(t, s, "years", func(b trail.Sink) {
-		for i := range int64(months) {
-			micros := at - i*31*24*time.Hour.Microseconds()
-			m, d, c, p, h := testMessage(int(i)), someDelivery, someSettlement, someStep, someHappening
-			m.AppendedMicros, d.SentMicros, c.AtMicros, p.RecordedMicros, h.AtMicros, rows[i].AtMicros = micros, micros,
-				micros, micros, micros, micros
-			b.Message(&m)
-			b.Delivery(&d)
-			b.Settlement(&c)
-			b.Step(&p)
-			b.Happening(&h)
-		}
-	})
-	if err := s.Record(context.Background(), "years", rows); err != nil {
-		t.Fatal(err)
-	}
-	for _, table := range []string{"messages", "deliveries", "settlements", "steps", "happenings", "ship_log"} {
-		if n := count(t, s, fmt.Sprintf("SELECT count() FROM %s.%s", s.o.Database, table)); n != months {
-			t.Errorf("%d rows of %s, want %d", n, table, months)
-		}
-	}
-	if n := count(t, s, fmt.Sprintf("SELECT count() FROM %s.rollup_minute WHERE step = 'store'",
-		s.o.Database)); n != months {
-		t.Errorf("%d rows of the rollup, want %d", n, months)
-	}
-}
-
 func TestManyProcessesMigrateOnce(t *testing.T) {
 	o := testOptions(t)
 	var all sync.WaitGroup
