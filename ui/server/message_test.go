@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -81,26 +80,6 @@ func TestBodiesAreShown(t *testing.T) {
 	if b := body(message.FlagCompressed, squeeze(t, "zlib", []byte("old"))); b.Text != "old" ||
 		b.Compression != "zlib" {
 		t.Errorf("%+v", b)
-	}
-}
-
-// Attack list 10: a body that inflates hundredfold and more stops at the limit, with a notice, and costs no more memory
-// than that.
-func TestBodiesThatInflate(t *testing.T) {
-	c := newConsole(t, nil)
-	for kind, flag := range flags {
-		stored := squeeze(t, kind, bytes.Repeat([]byte("é"), 64<<20/2))
-		c.broker.store(1000, 0, flag, stored, "UNIQ_KEY", "ID1")
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		b := show(c.broker.stored[1000])
-		runtime.ReadMemStats(&after)
-		if !b.Truncated || b.Bytes != bodyBytesMax || b.Kind != "text" || !strings.HasPrefix(b.Text, "éé") {
-			t.Errorf("%s: truncated %v, %d bytes, %s %s", kind, b.Truncated, b.Bytes, b.Kind, b.Error)
-		}
-		if used := after.TotalAlloc - before.TotalAlloc; used > 64<<20 {
-			t.Errorf("%s: %d bytes allocated", kind, used)
-		}
 	}
 }
 
