@@ -129,7 +129,7 @@ func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	n = &node{conf: c, log: slog.New(slog.DiscardHandler)}
 	if c.Trail.Engine != config.TrailEmbedded {
-		n.linger = 3 * time.Second // keeps everything a test sends in the first block
+		n.linger = 10 * time.Second // keeps everything a test sends in the first block, even on a busy machine
 	}
 	err := n.start(ctx)
 	var once sync.Once

@@ -32,6 +32,13 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 	if err := n.trail.store.Ready(ctx); err != nil {
 		t.Fatal(err)
 	}
+	// The block with the node's start event may still be in flight, and must not be counted below.
+	for err := n.trail.flush(ctx); err != nil; err = n.trail.flush(ctx) {
+		if ctx.Err() != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 	for i, id := range []string{"7F0000010000000000000000000000A1", "7F0000010000000000000000000000A2"} {
 		rows := n.trail.store.Progress().RowsShipped
 		exchange(t, n, id, "")
