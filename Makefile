@@ -91,6 +91,7 @@ unit: unit-go unit-web ## unit and property tests, fuzz corpora and a short simu
 
 unit-go: library
 	$(GOTEST) -p 4 $(PACKAGES)
+	cd cmd/contrail-demo && $(GOTEST) ./...
 
 unit-web: $(UI)/dist/index.html
 	cd $(UI) && npm run --silent test

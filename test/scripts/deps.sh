@@ -9,7 +9,7 @@ set -euo pipefail
 test_tools=(go node npm git)
 integration_tools=("${test_tools[@]}" gcc javac mvn python3-venv chromium cjk-fonts prometheus promtool
   prometheus-alertmanager amtool shellcheck curl pgrep)
-all_tools=("${integration_tools[@]}" root ip nft mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm docker-compose weed
+all_tools=("${integration_tools[@]}" root ip nft mount mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm docker-compose weed
   qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc)
 
 # package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.

@@ -25,6 +25,7 @@ for version in "${versions[@]}"; do
   echo "ClickHouse $version"
   # The server runs one statement at a time. Tests that only apply to the embedded engine skip themselves.
   CONTRAIL_TEST_CLICKHOUSE=$address go test -short -tags integration -parallel 1 -count 1 -timeout 10m ..
-  exec {server[1]}>&- # its standard input: it ends with it
-  wait "$server_PID" || true
+  input=${server[1]}
+  exec {input}>&- # the server exits when its standard input is closed
+  wait
 done
