@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web unit unit-go unit-web smoke
 .PHONY: tools lint-extra race integration incidents states e2e
-.PHONY: tools-all lint-darwin exhaustive versions simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
+.PHONY: tools-all lint-darwin exhaustive more-clients versions simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -13,7 +13,7 @@ FUZZ    ?= 60s
 OF      ?= 24.8
 UI      := ui/web
 NPM     := $(UI)/node_modules/.package-lock.json
-SOURCES := $(shell find $(UI)/src $(UI)/index.html $(UI)/package-lock.json ui/api/openapi.json -type f 2>/dev/null)
+SOURCES := $(shell find $(UI)/src $(UI)/index.html $(UI)/package-lock.json ui/api/openapi.json -type f ! -name schema.ts 2>/dev/null)
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
 # The packages in test/ run real programs and have stages of their own. `make lint` has already run go vet.
@@ -53,7 +53,7 @@ clean: ## what was built here; data under run/ stays
 
 TEST        := lint unit smoke
 INTEGRATION := lint-extra race integration incidents states e2e
-ALL         := lint-darwin exhaustive 'versions OF=all' 'simulation -j2' chaos-quick 'fuzz FUZZ=2s' upgrade backup containers installed arm
+ALL         := lint-darwin exhaustive more-clients 'versions OF=all' 'simulation -j2' chaos-quick 'fuzz FUZZ=2s' upgrade backup containers installed arm
 
 test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/stages.sh $(TEST)
@@ -107,12 +107,12 @@ library: bin/contrail # fetches the embedded engine once, so that tests do not r
 tools:
 	@test/scripts/deps.sh check integration
 
-lint-extra: # the shell scripts and the Go modules beside the main one
+lint-extra: ## lint the shell scripts and the Go modules beside the main one
 	git ls-files '*.sh' .ci/run | xargs shellcheck --severity=warning
 	cd test/clients && $(STATICCHECK) ./...
 	cd cmd/contrail-demo && $(STATICCHECK) ./...
 
-race: library ## every Go package under the race detector
+race: library ## every package of the main module under the race detector
 	$(GOTEST) -race -short -count=1 -tags integration -p 3 $(PACKAGES)
 
 integration: library ## official clients, failover, crashes, race-built nodes, data of the releases
@@ -132,17 +132,19 @@ e2e: library bin/contrail-demo ## the console in a browser against a node with d
 tools-all:
 	@test/scripts/deps.sh check all
 
-lint-darwin: $(UI)/dist/index.html
+lint-darwin: $(UI)/dist/index.html ## go vet for macOS
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
-exhaustive: library ## Go tests at full size, tests that need root, and the other client versions
+exhaustive: library ## Go tests at full size, and those that need root
 	$(GOTEST) -count=1 -tags integration,exhaustive -p 3 $$($(GO) list ./... | grep -v /contrail/test/)
+
+more-clients: library ## the other client versions, Rust, and cluster changes under load; needs root
 	$(GOTEST) -count=1 -tags exhaustive ./test/integration
 
 versions: ## the trail on other ClickHouse versions: OF="24.8 25.8" or OF=all
 	@tracing/clickhouse/versions/test.sh $(OF)
 
-simulation: sim injected # each uses one core
+simulation: sim injected ## sim and injected; each uses one core
 
 sim: ## the simulator: SEEDS (2000) runs from seed FROM (1); SUMMARY=FILE keeps the totals
 	$(GO) test ./broker/simulation -count=1 -timeout 0 -v -seeds $(SEEDS) -from $(FROM) $(if $(SUMMARY),-summary $(abspath $(SUMMARY)))
@@ -153,7 +155,7 @@ injected: ## check that the simulator finds each injected bug
 chaos: bin/contrail ## the fault matrix on three nodes, written to docs/faults.md: ROWS=7,9 selects, SECONDS_PER_ROW=20; needs root
 	@test/scripts/chaos.sh
 
-chaos-quick: # every row for a few seconds, two at a time, without the table
+chaos-quick: ## every row for a few seconds, two at a time, without the table
 	$(GO) test -timeout 90m -count=1 -tags exhaustive -parallel 2 ./test/chaos
 
 fuzz: ## each fuzz target for FUZZ (60s)

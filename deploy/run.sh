@@ -25,7 +25,7 @@ demo=
 stop() { trap - EXIT INT TERM; [ -z "$demo" ] || kill "$demo" 2>/dev/null || true; kill "$broker" 2>/dev/null || true; wait; echo "stopped; data is kept in run/data, the log is run/contrail.log"; exit "${1:-0}"; }
 trap 'stop $?' EXIT
 trap stop INT TERM
-for i in $(seq 300); do
+for _ in $(seq 300); do
   grep -q 'msg="console listens"' run/contrail.log && break
   kill -0 $broker 2>/dev/null || { trap - EXIT; cat run/contrail.log >&2; exit 1; }
   sleep 0.1

@@ -35,20 +35,21 @@ func diskRows() []*Row {
 
 // cgroup puts a node's process into a group of a controller with settings, until the test ends.
 func (r *Round) cgroup(n *harness.Node, controller string, settings map[string]string) bool {
-	dir := filepath.Join("/sys/fs/cgroup", controller, fmt.Sprintf("chaos-%d-%d", os.Getpid(), n.ID))
+	name := fmt.Sprintf("chaos-%d-%d-%d", os.Getpid(), r.Row.Number, n.ID)
+	dir := filepath.Join("/sys/fs/cgroup", controller, name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		r.Note("no cgroup: %v", err)
+		r.Fail("this row needs the cgroup v1 controller %s: %v", controller, err)
 		return false
 	}
 	r.T.Cleanup(func() { _ = os.Remove(dir) })
 	for name, value := range settings {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(value), 0o644); err != nil {
-			r.Note("cgroup %s: %v", name, err)
+			r.Fail("this row needs the cgroup v1 setting %s: %v", name, err)
 			return false
 		}
 	}
 	if err := os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte(fmt.Sprint(n.Pid())), 0o644); err != nil {
-		r.Note("cgroup: %v", err)
+		r.Fail("cannot move node %d into its cgroup: %v", n.ID, err)
 		return false
 	}
 	return true

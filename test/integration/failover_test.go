@@ -28,7 +28,7 @@ func TestFailover(t *testing.T) {
 
 	// Each leader must reach this producer for its transaction checks, whichever node the producer's stream goes to.
 	transactions := harness.StartClient(t, golang, c.Endpoints(), "transactions", "go-")
-	ordered := harness.StartOrderedLoad(t, c.NameServers(), 500)
+	ordered := harness.StartOrderedLoad(t, c.NameServers(), 500, harness.FastRebalance...)
 	transactions.Wait()
 	clients := []*harness.Client{
 		harness.StartClient(t, golang, c.Endpoints(), "failover", "go-"),
@@ -36,32 +36,37 @@ func TestFailover(t *testing.T) {
 		harness.StartClient(t, javaLite.Command(t, "contrail.LiteSuite", c.Endpoints(), "java-", "failover")...),
 	}
 	began := time.Now()
-	step := func(name string) {
+	// The remoting clients must make progress in the given broker group, which is the one that changed its leader.
+	step := func(name, group string) {
 		t.Helper()
+		if !c.AwaitLeaders(harness.Timeout) {
+			t.Fatalf("a broker group has no leader %s", name)
+		}
 		now := time.Now().UnixMilli()
 		awaitProgress(name, clients)
 		for _, client := range []*harness.Client{ordered.Producer, ordered.Consumer} {
 			client.AwaitEvents("progress "+name, 200, func(e harness.Event) bool {
-				return e.Kind != "F" && e.Millis > now
+				return e.Kind != "F" && e.Millis > now && e.At.Group == group
 			})
 		}
 		t.Logf("%v: all clients made progress %s", time.Since(began).Round(time.Millisecond), name)
 	}
-	step("at the start")
-	killed := c.Leader(harness.Groups[0])
+	step("at the start", harness.Groups[0])
+	c.AwaitBalanced()
+	killed := c.Nodes[0]
 	killed.Kill()
-	step("after the kill")
+	step("after the kill", harness.Groups[0])
 	killed.Start()
 	c.AwaitBalanced()
-	step("after the killed node returned")
+	step("after the killed node returned", harness.Groups[0])
 	stopped := c.Nodes[1]
 	if code := stopped.Stop(); code != 0 {
 		t.Errorf("node %d exited with status %d", stopped.ID, code)
 	}
-	step("after the stop")
+	step("after the stop", harness.Groups[1])
 	stopped.Start()
 	c.AwaitBalanced()
-	step("after the stopped node returned")
+	step("after the stopped node returned", harness.Groups[1])
 
 	for _, client := range clients {
 		client.Signal()

@@ -4,9 +4,7 @@
 # can load (arm/libchdb.c says how), because registries that have only Python's packages shall do for the test. It needs root on Debian.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-test/scripts/deps.sh need root qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc ip
-formats=/proc/sys/fs/binfmt_misc
-[ -e $formats/qemu-aarch64 ] || { echo "make arm: the kernel does not run arm64 programs yet: run make test-deps TIER=all" >&2; exit 1; }
+test/scripts/deps.sh need root qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt ip
 
 cache=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}/arm64-chdb-3.7.2
 if [ ! -e "$cache/complete" ]; then

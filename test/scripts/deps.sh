@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
 # Usage: deps.sh check TIER      fails with a list of what the tier (test, integration or all) needs and is missing
 #        deps.sh need TOOL...    does the same for single tools
-#        deps.sh install TIER    installs the missing Debian packages, and then checks the tier
+#        deps.sh install TIER    installs the Debian packages that the tier is missing
 #
 # This is the only test script that changes the system, and only `install` does.
 set -euo pipefail
 
 test_tools=(go node npm git)
-integration_tools=("${test_tools[@]}" gcc javac mvn python3-venv chromium cjk-fonts prometheus promtool
+integration_tools=("${test_tools[@]}" gcc libc6-dev javac mvn python3-venv chromium cjk-fonts prometheus promtool
   prometheus-alertmanager amtool shellcheck curl pgrep)
 all_tools=("${integration_tools[@]}" root ip nft mount mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm docker-compose weed
-  qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc)
+  qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt)
 
 # package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.
 package() {
   case $1 in
-    root | go | node | npm | cargo | helm | docker-compose | weed) ;;
+    root | go | node | npm | cargo | helm | docker-compose | weed | arm64-binfmt) ;;
     javac) echo default-jdk-headless ;;
     mvn) echo maven ;;
     cjk-fonts) echo fonts-noto-cjk ;;
@@ -39,6 +39,7 @@ advice() {
     root) echo "run these tests as root" ;;
     go) echo "install Go 1.26" ;;
     node | npm) echo "install Node.js 20.19 or later" ;;
+    arm64-binfmt) echo "run \`make test-deps TIER=all\` as root to register QEMU for arm64 programs" ;;
     cargo) echo "install Rust with rustup" ;;
     helm) echo "install Helm (conda-forge package kubernetes-helm), or set HELM" ;;
     docker-compose) echo "install Docker Compose 2 (conda-forge package docker-compose), or set COMPOSE" ;;
@@ -52,6 +53,8 @@ present() {
     root) [ "$(id -u)" = 0 ] ;;
     python3-venv) python3 -c 'import venv, ensurepip' ;;
     cjk-fonts) [ -n "$(fc-list :lang=zh)" ] ;;
+    libc6-dev) [ -e /usr/include/stdlib.h ] ;;
+    arm64-binfmt) [ -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ] ;;
     arm64-libc) [ -e /usr/aarch64-linux-gnu/include/stdio.h ] ;;
     go) command -v "${GO:-go}" ;;
     chromium) command -v "${CHROMIUM:-chromium}" ;;
@@ -125,5 +128,6 @@ esac
 if [ "$action" = install ]; then
   install "${tools[@]}"
   if [ "$1" = all ]; then register_arm64; fi
+else
+  check "${tools[@]}"
 fi
-check "${tools[@]}"
