@@ -16,10 +16,20 @@ NPM     := $(UI)/node_modules/.package-lock.json
 SOURCES := $(shell find $(UI)/src $(UI)/index.html $(UI)/package-lock.json ui/api/openapi.json -type f ! -name schema.ts 2>/dev/null)
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
-# The packages in test/ run real programs and have stages of their own. `make lint` has already run go vet.
-PACKAGES    = $$($(GO) list ./... | grep -v /contrail/test/) ./test/chaos
+# The packages in test/ run real programs and have stages of their own. The embedded engine lowers its own priority
+# to nice 10, so compilers and other tests would starve it: the packages that start one run after the others.
+PACKAGES    = $$($(GO) list ./... | grep -vE '/contrail/(test/|tracing/|cmd/contrail/node$$)')
+# `make lint` has already run go vet.
 GOTEST      = $(GO) test -vet=off -timeout 30m
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.7.0
+
+# tagged runs the Go tests with the flags $(1), adding the packages $(2). The tests of tracing run at the engine's
+# priority. Those of the node run alone, because a node gives its engine only two seconds to write rows for a reader.
+define tagged
+$(GOTEST) -count=1 $(1) -p 3 $(PACKAGES) $(2)
+nice -n 10 $(GOTEST) -count=1 $(1) -p 3 ./tracing/...
+$(GOTEST) -count=1 $(1) ./cmd/contrail/node
+endef
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*##' Makefile | sed 's/:.*##/\t/' | expand -t 18
@@ -90,7 +100,8 @@ lint-web: $(UI)/dist/index.html
 unit: unit-go unit-web ## unit and property tests, fuzz corpora and a short simulator run
 
 unit-go: library
-	$(GOTEST) -p 4 $(PACKAGES)
+	$(GOTEST) -p 4 $(PACKAGES) ./test/chaos
+	$(GOTEST) -p 2 ./tracing/... ./cmd/contrail/node
 	cd cmd/contrail-demo && $(GOTEST) ./...
 
 unit-web: $(UI)/dist/index.html
@@ -113,7 +124,7 @@ lint-extra: ## lint the shell scripts and the Go modules beside the main one
 	cd cmd/contrail-demo && $(STATICCHECK) ./...
 
 race: library ## every package of the main module under the race detector
-	$(GOTEST) -race -short -count=1 -tags integration -p 3 $(PACKAGES)
+	$(call tagged,-race -short -tags integration,./test/chaos)
 
 integration: library ## official clients, failover, crashes, race-built nodes, data of the releases
 	$(GOTEST) -count=1 -tags integration ./test/integration
@@ -136,7 +147,7 @@ lint-darwin: $(UI)/dist/index.html ## go vet for macOS
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
 exhaustive: library ## Go tests at full size, and those that need root
-	$(GOTEST) -count=1 -tags integration,exhaustive -p 3 $$($(GO) list ./... | grep -v /contrail/test/)
+	$(call tagged,-tags "integration exhaustive")
 
 more-clients: library ## the other client versions, Rust, and cluster changes under load; needs root
 	$(GOTEST) -count=1 -tags exhaustive ./test/integration
