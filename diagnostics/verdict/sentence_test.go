@@ -31,3 +31,11 @@ func TestTimesOfOtherDaysHaveTheirDate(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestSentenceOfAnOfflineGroup(t *testing.T) {
+	teller := Teller{Zone: time.UTC}
+	const want = "not delivered: no member of billing is online"
+	if got := teller.Sentence(&Verdict{State: Offline, Group: "billing"}); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
