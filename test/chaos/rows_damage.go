@@ -89,9 +89,10 @@ func flip(name string, at int64) error {
 	return err
 }
 
-// awaitSealed waits until a member has some full segments.
+// awaitSealed waits until a replica has count sealed segments. The load sends synchronously, so filling them takes
+// longer than a minute on a busy machine.
 func (r *Round) awaitSealed(n *harness.Node, group string, count int) bool {
-	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
+	for end := time.Now().Add(4 * time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
 		if last, _ := lastWritten(n, group); last != "" && slices.Index(segmentsOf(n, group), last) >= count {
 			return true
 		}
