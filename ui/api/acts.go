@@ -278,3 +278,9 @@ const TruncatedTrailer = "Contrail-Truncated"
 // OmittedHeader is the response header that lists the broker groups of which the node holds no replica. Their topics,
 // backlog and dead letters are missing from its responses.
 const OmittedHeader = "Contrail-Omitted-Broker-Groups"
+
+// These request headers select the locale of the text in a response.
+const (
+	LanguageHeader = "Contrail-Language"  // en (the default) or zh
+	ZoneHeader     = "Contrail-Time-Zone" // an offset such as +08:00; the default is UTC
+)

@@ -8,15 +8,29 @@ import (
 	"strings"
 
 	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // gzipFrom is the size from which an answer is worth compressing.
 const gzipFrom = 4 << 10
 
 // json writes v as the response. Nil slices become empty lists, as the OpenAPI document requires. Keys and tags that
-// the user may not read are removed.
+// the user may not read are removed, and text is rendered in the requested locale.
 func (s *Server) json(c echo.Context, v any) error {
-	body, err := json.Marshal(filled(reflect.ValueOf(v), redactor(c.Request().Context())).Interface())
+	locale, err := localeOf(c)
+	if err != nil {
+		return err
+	}
+	redact := redactor(c.Request().Context())
+	body, err := json.Marshal(filled(reflect.ValueOf(v), func(part any) {
+		if redact != nil {
+			redact(part)
+		}
+		if l, ok := part.(catalog.Localizer); ok && locale != (catalog.Locale{}) {
+			l.Localize(locale)
+		}
+	}).Interface())
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import { createRoot } from 'react-dom/client'
 import { ApiError } from './api/client'
 import './app/main.css'
 import { resume } from './app/live'
+import { prefs } from './app/prefs'
 import { router } from './app/router'
 import { look } from './app/session'
 import { Gate } from './app/sign-in'
@@ -16,6 +17,14 @@ const lasting = (e: unknown) => e instanceof ApiError && e.problem.status >= 400
 
 const client = new QueryClient({
   defaultOptions: { queries: { staleTime: 2000, refetchOnWindowFocus: false, retry: (n, e) => n < 1 && !lasting(e), retryDelay: 500 } },
+})
+
+// The server renders sentences, so cached responses are outdated when the language or the time zone changes.
+let shown = prefs.get()
+prefs.subscribe(() => {
+  const now = prefs.get()
+  if (now.language !== shown.language || now.zone !== shown.zone) void client.invalidateQueries()
+  shown = now
 })
 
 void look()

@@ -1,4 +1,5 @@
 // The only place that asks the server. Every failure becomes an ApiError that a page can tell in words.
+import { prefs } from '../app/prefs'
 import type { Problem } from './types'
 
 export const base = '/api/v1'
@@ -25,10 +26,18 @@ const unreachable = (detail: string): Problem => ({ type: 'unreachable', title: 
 /** Is told when an answer says that nobody is signed in any more. */
 export const unsigned = { told: () => {} }
 
+/** Returns the headers with which the server renders text in the reader's language and time zone. */
+function locale(): Record<string, string> {
+  const { language, zone } = prefs.get()
+  const east = zone === 'utc' ? 0 : -new Date().getTimezoneOffset()
+  const clock = new Date(Math.abs(east) * 60_000).toISOString().slice(11, 16)
+  return { 'Contrail-Language': language, 'Contrail-Time-Zone': (east < 0 ? '-' : '+') + clock }
+}
+
 async function ask(url: string, signal?: AbortSignal, sent?: RequestInit): Promise<Response> {
   let response: Response
   try {
-    response = await fetch(url, { ...sent, signal })
+    response = await fetch(url, { ...sent, headers: { ...locale(), ...sent?.headers }, signal })
   } catch (e) {
     if (signal?.aborted) throw e
     throw new ApiError(unreachable(e instanceof Error ? e.message : String(e)), url)

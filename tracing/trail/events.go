@@ -1,0 +1,30 @@
+package trail
+
+import "strings"
+
+// DetailCode is the detail of an event that identifies what happened. Its other details are the fields of that code.
+const DetailCode = "code"
+
+// KindRebalance is the kind of events about the membership of a consumer group.
+const KindRebalance = "rebalance"
+
+// Codes of events.
+const (
+	ConsumerJoined = "consumer-joined"
+	ConsumerLeft   = "consumer-left"
+)
+
+// Code returns the event's code, or "" if it has none. Earlier versions stored only English text, and this is the one
+// place that interprets it.
+func (h *Happening) Code() string {
+	if code := h.Detail[DetailCode]; code != "" {
+		return code
+	}
+	switch {
+	case h.Kind == KindRebalance && strings.HasPrefix(h.Text, "a consumer joined"):
+		return ConsumerJoined
+	case h.Kind == KindRebalance && strings.HasPrefix(h.Text, "a consumer left"):
+		return ConsumerLeft
+	}
+	return ""
+}
