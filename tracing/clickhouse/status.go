@@ -40,6 +40,8 @@ const (
 	pingEvery   = time.Second
 	wellEvery   = 10 * time.Second
 	pingTimeout = 2 * time.Second
+	// firstPingWait keeps the overview, which calls Status, within 2 s.
+	firstPingWait = 900 * time.Millisecond
 )
 
 // health is what the last ping said.
@@ -70,11 +72,18 @@ func (s *Store) Status() trail.Status {
 		s.mu.asking = true
 	}
 	s.mu.Unlock()
-	switch {
-	case h.at.IsZero() && !asking:
-		h = s.ping()
-	case stale && !asking:
-		go s.ping()
+	if stale && !asking {
+		pinged := make(chan health, 1)
+		go func() { pinged <- s.ping() }()
+		if h.at.IsZero() {
+			select {
+			case h = <-pinged:
+			case <-time.After(firstPingWait):
+			}
+		}
+	}
+	if h.at.IsZero() {
+		h.text = "the store has not responded yet"
 	}
 	if h.up && unmade != "" { // a server without the trail's tables is no store
 		h.up, h.text = false, fmt.Sprintf("%s has no tables of the trail: %s", h.text, unmade)

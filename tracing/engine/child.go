@@ -102,7 +102,7 @@ func RunChild(ctx context.Context, o ChildOptions) error {
 		_ = ready.Close()
 	}
 	if !o.NormalPriority {
-		go idleMerges(ctx)
+		go lowerMerges(ctx)
 	}
 	<-ctx.Done()
 	return house.close()

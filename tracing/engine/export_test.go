@@ -34,6 +34,12 @@ func ProbeSignals(library, data string, recovering bool) (string, error) {
 
 // WithPings makes a supervisor find out sooner that its engine hangs.
 func (o Options) WithPings(every, timeout time.Duration) Options {
-	o.pings = pings{every: every, timeout: timeout, missed: 2}
+	o.pings = pings{every: every, timeout: timeout, missed: 2, cpuWaits: cpuWaits}
+	return o
+}
+
+// WithCPUWaits replaces the kernel's statistics of how long the child's threads waited for a CPU.
+func (o Options) WithCPUWaits(f func(pid int) map[string]time.Duration) Options {
+	o.pings.cpuWaits = f
 	return o
 }

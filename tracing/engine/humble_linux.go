@@ -12,16 +12,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Values of a process that must not be felt by its parent: behind it for the processor and the disk, and before it when
-// memory runs out.
+// The engine yields to the broker for the disk, and is killed first when memory runs out. Only its merges also get a
+// smaller share of the CPU (ADR 5).
 const (
-	niceness       = 10
+	mergeNiceness  = 10
 	ioprioLowest   = 2<<13 | 7 // best effort, level 7
 	ioprioWho      = 1         // a thread
 	oomScoreAdjust = "500"
 )
 
-// humble lowers this process's claims. Priorities belong to threads, so each one is set; later ones inherit.
+// humble lowers this process's priorities. They belong to threads, so each thread is set; later ones inherit.
+//
+// A SCHED_BATCH thread does not preempt the broker when it wakes up, but keeps a full share of a saturated CPU.
 func humble() error {
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
@@ -32,8 +34,9 @@ func humble() error {
 		if err != nil {
 			continue
 		}
-		if err := unix.Setpriority(unix.PRIO_PROCESS, id, niceness); err != nil && err != unix.ESRCH {
-			return fmt.Errorf("lower the priority: %w", err)
+		if attr, err := unix.SchedGetAttr(id, 0); err == nil && attr.Policy == unix.SCHED_NORMAL {
+			batch := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_BATCH, Nice: attr.Nice}
+			_ = unix.SchedSetAttr(id, &batch, 0) // a sandbox may forbid it
 		}
 		_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, ioprioWho, uintptr(id), ioprioLowest) // not all schedulers know it
 	}
@@ -48,10 +51,9 @@ const (
 	mergersEvery = 5 * time.Second
 )
 
-// idleMerges gives threads that merge only the processor's time that nobody else wants, until ctx ends. A merge takes a
-// core for half a second or more, and any other thread would wait for the end of its time slice; inserts and queries
-// keep their priority.
-func idleMerges(ctx context.Context) {
+// lowerMerges lowers the CPU priority of merge threads, until ctx ends. They must not use SCHED_IDLE: on a saturated
+// machine such a thread waits for minutes, while it holds locks that queries need or keeps the process from exiting.
+func lowerMerges(ctx context.Context) {
 	known := map[string]bool{}
 	for {
 		threads, _ := os.ReadDir("/proc/self/task")
@@ -62,8 +64,10 @@ func idleMerges(ctx context.Context) {
 			name, err := os.ReadFile("/proc/self/task/" + t.Name() + "/comm")
 			if id, _ := strconv.Atoi(t.Name()); err == nil && id > 0 &&
 				strings.TrimSpace(string(name)) == mergeThreads {
-				known[t.Name()] = unix.SchedSetAttr(id,
-					&unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE}, 0) == nil
+				known[t.Name()] = true
+				if attr, err := unix.SchedGetAttr(id, 0); err == nil && attr.Nice < mergeNiceness {
+					_ = unix.Setpriority(unix.PRIO_PROCESS, id, mergeNiceness) // the thread may have exited
+				}
 			}
 		}
 		select {
@@ -72,6 +76,22 @@ func idleMerges(ctx context.Context) {
 		case <-time.After(mergersEvery):
 		}
 	}
+}
+
+// cpuWaits returns, by thread ID, how long each thread of a process has waited for a CPU while it was runnable. The
+// result is empty if the kernel does not keep these statistics.
+func cpuWaits(pid int) map[string]time.Duration {
+	dir := "/proc/" + strconv.Itoa(pid) + "/task/"
+	threads, _ := os.ReadDir(dir)
+	waits := map[string]time.Duration{}
+	for _, t := range threads {
+		var ran, waited time.Duration
+		stat, _ := os.ReadFile(dir + t.Name() + "/schedstat")
+		if _, err := fmt.Sscan(string(stat), &ran, &waited); err == nil {
+			waits[t.Name()] = waited
+		}
+	}
+	return waits
 }
 
 // grow makes the pipe larger than its 64 KiB, where the system allows.

@@ -6,11 +6,14 @@ import (
 	"context"
 	"os"
 	"syscall"
+	"time"
 )
 
-func humble() error              { return nil }
-func confine(ChildOptions) error { return ErrPlatform }
-func grow(*os.File)              {}
-func idleMerges(context.Context) {}
+func humble() error               { return nil }
+func confine(ChildOptions) error  { return ErrPlatform }
+func grow(*os.File)               {}
+func lowerMerges(context.Context) {}
+
+func cpuWaits(int) map[string]time.Duration { return nil }
 
 func childAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -108,3 +108,39 @@ func TestHangingEngineIsReplaced(t *testing.T) {
 		time.Sleep(5 * time.Millisecond)
 	}
 }
+
+// An engine that misses pings while it waits for a CPU gets ten times as many before it is replaced.
+func TestStarvedEngineGetsMoreTime(t *testing.T) {
+	t.Parallel()
+	lib, self := library(t)
+	began := time.Now()
+	var samples atomic.Int64 // two for each missed ping
+	e, err := engine.Start(context.Background(), engine.Options{
+		Library: lib, Dir: t.TempDir(), Sockets: shortDir(t), Command: []string{self},
+	}.WithPings(50*time.Millisecond, 200*time.Millisecond).WithCPUWaits(func(int) map[string]time.Duration {
+		samples.Add(1)
+		return map[string]time.Duration{"1": time.Since(began)}
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	if err := e.Ready(context.Background()); err != nil {
+		t.Fatal(err)
+	}
+	pid := e.Pid()
+	if pid == 0 {
+		t.Fatal("the engine exited before it could be stopped")
+	}
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	for deadline := time.Now().Add(enginetest.Timeout); e.Pid() == pid; time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("it is never replaced")
+		}
+	}
+	if n := samples.Load(); n < 2*20 {
+		t.Errorf("replaced after about %d missed pings, want 20", n/2)
+	}
+}

@@ -41,6 +41,7 @@ type Options struct {
 type pings struct {
 	every, timeout time.Duration
 	missed         int
+	cpuWaits       func(pid int) map[string]time.Duration
 }
 
 // withDefaults fills what was left out.
@@ -63,7 +64,7 @@ func (o Options) withDefaults() Options {
 	def((*int64)(&o.ReadOnly.ExecutionMax), int64(30*time.Second))
 	def(&o.ReadOnly.ResultRows, 1_000_000)
 	if o.pings.every == 0 {
-		o.pings = pings{every: 20 * time.Second, timeout: 20 * time.Second, missed: 3}
+		o.pings = pings{every: 20 * time.Second, timeout: 20 * time.Second, missed: 3, cpuWaits: cpuWaits}
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -260,7 +261,7 @@ func (e *Engine) child(ctx context.Context) error {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	defer context.AfterFunc(ctx, func() { _ = lifeline.Close() })()
-	if err := e.awaitReady(ctx, ready); err != nil {
+	if err := e.awaitReady(ctx, cmd.Process.Pid, ready); err != nil {
 		return e.end(cmd, lifeline, ended, err)
 	}
 	e.set(true, "", cmd.Process.Pid)
@@ -268,7 +269,7 @@ func (e *Engine) child(ctx context.Context) error {
 	deaf := make(chan error, 1)
 	pings, stop := context.WithCancel(ctx)
 	defer stop()
-	go func() { deaf <- e.listenFor(pings) }()
+	go func() { deaf <- e.listenFor(pings, cmd.Process.Pid) }()
 	select {
 	case err := <-ended:
 		return exitReason(err)
@@ -329,13 +330,37 @@ func environment() []string {
 	return env
 }
 
+// starvedFactor is how many times longer the supervisor waits for a child that is starved of CPU. Restarting it would
+// only add the work of a start. The wait is bounded because a starved child may also hang.
+const starvedFactor = 10
+
+// watchCPU returns a function that reports whether a thread of the child has since spent at least a quarter of the time
+// waiting for a CPU. The threads of a child that is deadlocked or stopped sleep instead.
+func (e *Engine) watchCPU(pid int) (starved func() bool) {
+	began, before := time.Now(), e.opts.pings.cpuWaits(pid)
+	return func() bool {
+		for thread, waited := range e.opts.pings.cpuWaits(pid) {
+			if waited-before[thread] >= time.Since(began)/4 {
+				return true
+			}
+		}
+		return false
+	}
+}
+
 // awaitReady reads the child's one line: that it serves, or why it cannot.
-func (e *Engine) awaitReady(ctx context.Context, ready *os.File) error {
+func (e *Engine) awaitReady(ctx context.Context, pid int, ready *os.File) (err error) {
 	defer ready.Close()
-	_ = ready.SetReadDeadline(time.Now().Add(startTimeout))
-	stop := context.AfterFunc(ctx, func() { _ = ready.SetReadDeadline(time.Now()) })
-	defer stop()
-	line, err := bufio.NewReader(ready).ReadString('\n')
+	defer context.AfterFunc(ctx, func() { _ = ready.Close() })()
+	var line string
+	for range starvedFactor {
+		starved := e.watchCPU(pid)
+		_ = ready.SetReadDeadline(time.Now().Add(startTimeout))
+		line, err = bufio.NewReader(ready).ReadString('\n')
+		if line != "" || !errors.Is(err, os.ErrDeadlineExceeded) || !starved() {
+			break
+		}
+	}
 	switch {
 	case line == readyLine:
 		return nil
@@ -370,27 +395,33 @@ func exitReason(err error) error {
 }
 
 // listenFor pings the engine until it does not answer any more, or ctx ends.
-func (e *Engine) listenFor(ctx context.Context) error {
+func (e *Engine) listenFor(ctx context.Context, pid int) error {
 	client := &http.Client{Timeout: e.opts.pings.timeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return e.Dial(ctx) },
 	}}
 	tick := time.NewTicker(e.opts.pings.every)
 	defer tick.Stop()
-	missed := 0
+	missed, hung := 0, 0 // pings in a row without a response, and those that starvation does not explain
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-tick.C:
 		}
+		starved := e.watchCPU(pid)
 		err := ping(client)
 		if err == nil {
-			missed = 0
+			missed, hung = 0, 0
 			continue
 		}
 		missed++
-		if missed == e.opts.pings.missed {
+		if os.IsTimeout(err) && starved() {
+			e.opts.Log.Warn("the embedded engine is short of CPU and missed a ping", "missed", missed)
+		} else {
+			hung++
+		}
+		if hung == e.opts.pings.missed || missed == starvedFactor*e.opts.pings.missed {
 			return fmt.Errorf("the engine did not answer %d pings: %w", missed, err)
 		}
 	}

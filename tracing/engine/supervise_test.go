@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -219,26 +220,33 @@ func beParent(dir string) {
 	select {}
 }
 
-// The engine has a lower CPU priority than the broker, and is killed first when memory runs out.
+// Only merges get a smaller share of the CPU than the broker. The engine is killed first when memory runs out.
 func TestChildLowersItsPriority(t *testing.T) {
 	e := enginetest.New(t, t.TempDir(), enginetest.LowPriority)
-	pid := strconv.Itoa(e.Pid())
-	threads, err := os.ReadDir("/proc/" + pid + "/task")
+	conn := connect(t, enginetest.Client(e))
+	run(t, conn, "CREATE DATABASE d")
+	run(t, conn, "CREATE TABLE d.t (id UInt64) ENGINE = MergeTree ORDER BY id")
+	run(t, conn, "INSERT INTO d.t VALUES (1)")
+	own, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0) // 20 minus the niceness
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, thread := range threads {
-		id, _ := strconv.Atoi(thread.Name())
-		prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, id)
-		if err != nil {
-			continue // ended meanwhile
-		}
-		comm, _ := os.ReadFile("/proc/" + pid + "/task/" + thread.Name() + "/comm")
-		if string(comm) == "MemoryWorker\n" {
-			continue // ClickHouse raises it as far as it is let: it watches the memory limit, and does nothing else
-		}
-		if nice := 20 - prio; nice < 10 {
-			t.Errorf("thread %d of %d has niceness %d", id, len(threads), nice)
+	if prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, e.Pid()); err != nil || prio != own {
+		t.Errorf("the engine has niceness %d, its parent %d: %v", 20-prio, 20-own, err)
+	}
+	pid := strconv.Itoa(e.Pid())
+	mergesAreNice := func() bool {
+		names, _ := filepath.Glob("/proc/" + pid + "/task/*/comm")
+		return slices.ContainsFunc(names, func(name string) bool {
+			comm, _ := os.ReadFile(name)
+			id, _ := strconv.Atoi(filepath.Base(filepath.Dir(name)))
+			prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, id)
+			return string(comm) == "MergeMutate\n" && err == nil && 20-prio >= 10
+		})
+	}
+	for deadline := time.Now().Add(enginetest.Timeout); !mergesAreNice(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("no merge thread has niceness 10")
 		}
 	}
 	if score, err := os.ReadFile("/proc/" + pid + "/oom_score_adj"); err != nil ||

@@ -3,10 +3,12 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"math"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/changes"
@@ -22,26 +24,67 @@ const (
 // than everything else.
 var apart = []string{"connect", "disconnect", trail.KindRefusal}
 
-// happenedFor is how long an answer is good for every open page: to fold a day's events costs the trail more than to
-// list a few.
-const happenedFor = 4 * time.Second
+const (
+	happenedFor   = 4 * time.Second  // how long one result serves every open page; folding a day's events is costly
+	happenedWait  = time.Second      // how long the overview waits for a query, counted from the query's start
+	happenedStale = 30 * time.Second // the age up to which a result stands in for a slow query
+)
 
-// lately is what the first page was told last.
+var errHappenedSlow = errors.New("recent events are not known yet: the trail is slow to respond")
+
+// lately caches the overview's events. At most one query runs at a time, and it outlives the request that started it.
 type lately struct {
-	at  time.Time
-	all []trail.Happening
+	mu      sync.Mutex
+	all     []trail.Happening
+	err     error
+	at      time.Time     // when all and err were set
+	running chan struct{} // closed when the query ends; nil if there is none
+	began   time.Time     // of the running query
 }
 
-// happenedLately gives the last answer while it is fresh. Nobody waits for another one's question.
+// happenedLately returns the overview's events within happenedWait. If the trail takes longer it returns the previous
+// result, with errHappenedSlow if that is too old to rely on.
 func (s *Server) happenedLately(ctx context.Context, now time.Time) ([]trail.Happening, error) {
-	if l := s.lately.Load(); l != nil && now.Sub(l.at) < happenedFor {
-		return l.all, nil
+	l := &s.lately
+	l.mu.Lock()
+	if l.running == nil && (l.err != nil || now.Sub(l.at) >= happenedFor) {
+		s.refreshHappened(now)
 	}
-	all, err := s.happened(ctx, now)
-	if err == nil {
-		s.lately.Store(&lately{now, all})
+	running, deadline := l.running, l.began.Add(happenedWait)
+	l.mu.Unlock()
+	if running != nil {
+		select {
+		case <-running:
+		case <-time.After(time.Until(deadline)):
+		case <-ctx.Done():
+		}
 	}
-	return all, err
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.at) > happenedStale {
+		return append([]trail.Happening{}, l.all...), errHappenedSlow
+	}
+	return l.all, l.err
+}
+
+// refreshHappened starts the query. The caller holds s.lately.mu.
+func (s *Server) refreshHappened(now time.Time) {
+	s.members.mu.Lock()
+	defer s.members.mu.Unlock()
+	if s.ended.Err() != nil { // Close waits only for goroutines that have started
+		return
+	}
+	l := &s.lately
+	l.running, l.began = make(chan struct{}), now
+	s.wait.Go(func() {
+		ctx, cancel := context.WithTimeout(s.ended, requestTimeout)
+		defer cancel()
+		all, err := s.happened(ctx, now)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		close(l.running)
+		l.all, l.err, l.at, l.running = all, err, time.Now(), nil
+	})
 }
 
 // happened is what the first page tells. Refusals have places of their own, so that they push out nothing.

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -88,7 +87,7 @@ type Server struct {
 	sessions  sessions
 	posts     []string // paths of what can be changed, as templates
 	live      *live
-	lately    atomic.Pointer[lately]
+	lately    lately
 	members   memberAnswers
 	odd       oddMembers
 	asking    chan struct{} // requests to the trail under way

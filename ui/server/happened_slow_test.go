@@ -1,0 +1,58 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// slowEvents is a trail that takes five seconds to list its one event.
+type slowEvents struct {
+	trail.Reader
+	queries atomic.Int64
+}
+
+func (s *slowEvents) Happenings(context.Context, int64, int64, int, ...string) ([]trail.Happening, error) {
+	s.queries.Add(1)
+	time.Sleep(5 * time.Second)
+	return []trail.Happening{{AtMicros: time.Now().UnixMicro(), Kind: "reset", Topic: "orders", Count: 1}}, nil
+}
+
+func (*slowEvents) Refusals(context.Context, int64, int64, int, string, string) ([]trail.Happening, error) {
+	return nil, nil
+}
+
+func TestOverviewDoesNotWaitForASlowTrail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := &slowEvents{}
+		s := &Server{o: Options{Trail: slow}, ended: t.Context()}
+		defer s.wait.Wait()
+		for _, step := range []struct {
+			name        string
+			after, took time.Duration
+			events      int
+			err         error
+			queries     int64
+		}{
+			{"no result yet", 0, happenedWait, 0, errHappenedSlow, 1},
+			{"the query is still running", time.Second, 0, 0, errHappenedSlow, 1},
+			{"it finished in the background", 4 * time.Second, 0, 1, nil, 1},
+			{"a recent result stands in", happenedFor, happenedWait, 1, nil, 2},
+			{"an old result is marked", time.Minute, happenedWait, 1, errHappenedSlow, 3},
+		} {
+			time.Sleep(step.after)
+			began := time.Now()
+			all, err := s.happenedLately(t.Context(), began)
+			if len(all) != step.events || !errors.Is(err, step.err) || time.Since(began) != step.took ||
+				slow.queries.Load() != step.queries {
+				t.Errorf("%s: %d events and error %v after %v and %d queries", step.name, len(all), err,
+					time.Since(began), slow.queries.Load())
+			}
+		}
+	})
+}
