@@ -99,9 +99,10 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 	}
 	queues, priorities := s.store.TopicQueues(e), s.hasPriorities(&e.Topic, g.Name)
 	unsubscribed, stranded := !consumes(g, topic), s.strandedRetries(g, topic)
+	follower, first := !s.store.Leads(), len(g.Queues)
 	add := func(id int32, q *queue.Queue) {
 		row := inspect.GroupQueue{Broker: s.store.Opts.Broker, Topic: topic, QueueID: id, Committed: -1,
-			Unsubscribed: unsubscribed, Stranded: stranded}
+			Unsubscribed: unsubscribed, Stranded: stranded, FromFollower: follower}
 		k := offset.Key{Group: g.Name, Topic: topic, QueueID: id}
 		if c, ok := s.store.Offsets.Get(k); ok {
 			row.Committed, row.LastCommit, row.Client = c.Offset, c.AtMicros/1000, c.Client
@@ -110,6 +111,7 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 		}
 		if p, ok := s.store.LastPulls.Get(k); ok {
 			row.Client, row.LastPull, row.LastPullOff = p.Client, p.Millis, p.Offset
+			row.Next, row.Blocked = max(p.Next, p.Offset), p.Blocked
 		}
 		if q != nil {
 			row.Min, row.Max, _ = q.Bounds()
@@ -134,6 +136,7 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 	for _, q := range queues.From(e.ReadQueues) {
 		add(q.ID, q)
 	}
+	s.markBlocked(g, &e, g.Queues[first:])
 }
 
 // consumes reports whether a group still wants the messages of a topic in which it has an offset. That is assumed
@@ -190,7 +193,7 @@ func (s *Inspect) waiting(g *inspect.Group, row *inspect.GroupQueue, k offset.Ke
 	// what is behind the first of them may be acknowledged
 	ready := max(at, row.LastPullOff)
 	if popped, ok := s.store.Deliveries.Get(delivery.Key(k)); ok && popped.InFlight > 0 {
-		row.InFlight, ready = int64(popped.InFlight), max(popped.Next, row.Min)
+		row.InFlight, row.Next, ready = int64(popped.InFlight), popped.Next, max(popped.Next, row.Min)
 		row.Lag = max(0, row.Max-max(popped.Next, row.Min)) + row.InFlight
 	} else {
 		row.Lag = max(0, row.Max-at)

@@ -193,6 +193,9 @@ func (s *Service) try(p *pull) *PullResult {
 			s.store.Opts.Log.Error("pull failed", "topic", p.req.Topic, "queue", p.req.QueueID, "offset", p.Next,
 				"err", err)
 			r.Release()
+			if !p.req.Peek {
+				s.store.LastPulls.Finish(p.key(), 0, inspect.ReadFailed)
+			}
 			remark := "the broker could not read the messages, see its log"
 			if s.distant(p) {
 				remark = "the messages are in the broker's store for old ones (log.store), which does not give them; see the broker's log"
@@ -245,6 +248,7 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 		s.store.Peeked(r.Messages, len(r.Body))
 		return
 	}
+	s.store.LastPulls.Finish(p.key(), p.Next, "")
 	subscription := inspect.Chosen(p.req.Subscription, p.req.Own)
 	if p.req.ByClient {
 		subscription = inspect.ByClient + subscription

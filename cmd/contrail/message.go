@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/cmd/contrail/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/ask"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -127,26 +128,47 @@ func printLife(w io.Writer, l *api.MessageLife) {
 	for _, e := range verdict.Story(copies, &l.Life) {
 		line(w, append([]string{clock(e.AtMicros)}, e.Cells...)...)
 	}
-	teller := verdict.Teller{NowMillis: l.Now, Zone: time.Local}
-	for i := range l.Verdicts {
-		v := &l.Verdicts[i]
-		ahead := ""
-		if v.State == verdict.Waiting {
-			ahead = fmt.Sprintf("%d ahead", v.Ahead)
-		}
-		line(w, "now", string(v.State), v.Group, ahead, teller.Sentence(v))
-		if v.State == verdict.NotSubscribed {
-			continue
-		}
-		for _, e := range v.Evidence {
-			at := ""
-			if e.AtMicros > 0 {
-				at = clock(e.AtMicros)
-			}
-			line(w, "why", at, v.Group, e.Text)
+	local := catalog.Locale{Zone: time.Local}
+	if len(l.Sends) > 1 {
+		for _, s := range l.Sends {
+			s.Localize(local)
+			line(w, "send", s.OffsetID, s.Text)
 		}
 	}
+	for i := range l.Verdicts {
+		printVerdict(w, &l.Verdicts[i], len(l.Sends) > 1, local)
+	}
 	line(w, "recorded", fmt.Sprintf("%d of %d steps", l.Recorded, l.Expected))
+}
+
+func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.Locale) {
+	v.Localize(l)
+	ahead, text := "", v.Text
+	if v.State == verdict.Waiting {
+		ahead = fmt.Sprintf("%d ahead", v.Ahead)
+	}
+	if severalSends {
+		text += fmt.Sprintf(" (send %d)", v.Send)
+	}
+	line(w, "now", string(v.State), v.Group, ahead, text)
+	if v.State == verdict.NotSubscribed {
+		return
+	}
+	for _, e := range v.Evidence {
+		e.Localize(l)
+		at := ""
+		if e.AtMicros > 0 {
+			at = clock(e.AtMicros)
+		}
+		line(w, "why", at, v.Group, e.Text)
+	}
+	for _, r := range v.Repeats {
+		r.Localize(l)
+		line(w, "again", clock(r.AtMicros), v.Group, r.Text)
+	}
+	if v.Next != "" {
+		line(w, "next", "", v.Group, v.Next)
+	}
 }
 
 // searchFlags are the API's parameters under the names of the command line.

@@ -1,9 +1,7 @@
-// Package journey follows a business key over all topics: what was sent with it, what was refused, and what became of
-// each message, as one line of events with its gaps.
+// Package journey follows a business key across all topics: the messages that were sent with it, those that were
+// rejected, and the fate of each.
 //
-// Words: a Stop is one message or one refusal. A Note is what stands out between stops: a message that was sent twice,
-// a topic that nobody reads though another one is called almost the same.
-//
-// Invariants: pure; the caller gives the time. No evidence, no note.
-// Goroutines: none.
+// A [Stop] is one send or one rejection. A [Note] points out something about several stops, such as a duplicate or a
+// message that was overtaken. Every note rests on records that are present, except the count of messages, which needs
+// a proof that none is missing. The package is pure.
 package journey

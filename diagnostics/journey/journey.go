@@ -2,9 +2,11 @@ package journey
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -15,59 +17,120 @@ const (
 	Refused = "refused"
 )
 
-// Stop is a message that was sent with the key, or was refused.
+// A Stop is one send of a message with the key, or one rejected send.
 type Stop struct {
 	Kind      string `json:"kind"`
 	AtMicros  int64  `json:"atMicros"`
-	GapMicros int64  `json:"gapMicros"` // since the stop before; 0: the first
-	ID        string `json:"id"`        // of the message; "" of a refusal
+	GapMicros int64  `json:"gapMicros"` // since the previous stop; 0 for the first
+	ID        string `json:"id"`        // empty for a rejection; several stops can have the same
+	Broker    string `json:"broker"`
 	Topic     string `json:"topic"`
+	QueueID   int32  `json:"queueId"`
 	Tag       string `json:"tag"`
-	Producer  string `json:"producer"` // client
-	Copies    int    `json:"copies"`   // stored ones: retries and dead letters are further ones of the same message
-	Text      string `json:"text"`     // of a refusal: why
-	// what became of it, by group; nil: it was not asked for
+	Producer  string `json:"producer"` // client ID
+	Copies    int    `json:"copies"`   // stored copies, including retries and dead letters
+	Text      string `json:"text"`     // the reason for a rejection
+	// Judged reports whether Verdicts is complete. It is false for older stops, whose fate is not looked up.
+	Judged   bool              `json:"judged"`
 	Verdicts []verdict.Verdict `json:"verdicts"`
 
 	first trail.Message
 }
 
-// Journey is a key's way.
+// Judge takes the stop's verdicts from those of all sends of its message ID.
+func (s *Stop) Judge(sends []verdict.Send, verdicts []verdict.Verdict, c *trail.Coverage) {
+	for i := range sends {
+		if !slices.ContainsFunc(sends[i].Copies(), func(m trail.Message) bool {
+			return m.Broker == s.first.Broker && m.Position == s.first.Position
+		}) {
+			continue
+		}
+		s.Judged = c.CurrentState(s.Broker).Holds()
+		for _, v := range verdicts {
+			if v.Send == sends[i].Number {
+				s.Verdicts = append(s.Verdicts, v)
+			}
+		}
+	}
+}
+
+func (s *Stop) verdictOf(group string) *verdict.Verdict {
+	if i := slices.IndexFunc(s.Verdicts, func(v verdict.Verdict) bool { return v.Group == group }); i >= 0 {
+		return &s.Verdicts[i]
+	}
+	return nil
+}
+
+// A Journey is the history of a key.
 type Journey struct {
 	Stops []Stop `json:"stops"`
 	Notes []Note `json:"notes"`
 }
 
-// Of makes a journey of the stored copies that have the key, and of refusals that name it.
-func Of(found []trail.Message, refused []trail.Happening) Journey {
+// Of builds a journey from the stored copies that have the key and from the rejections that name it.
+func Of(found []trail.Message, rejected []trail.Happening) Journey {
 	j := Journey{Stops: []Stop{}, Notes: []Note{}}
-	at := map[string]int{}
 	oldest := slices.Clone(found)
 	slices.SortStableFunc(oldest, func(a, b trail.Message) int {
 		return cmp.Or(cmp.Compare(a.AppendedMicros, b.AppendedMicros), cmp.Compare(a.Position, b.Position))
 	})
+	byID := map[string][]trail.Message{}
 	for _, m := range oldest {
-		if i, known := at[m.ID]; known {
-			j.Stops[i].Copies++
-			continue
-		}
-		at[m.ID] = len(j.Stops)
-		j.Stops = append(j.Stops, Stop{Kind: Sent, AtMicros: m.AppendedMicros, ID: m.ID, Topic: m.UserTopic(),
-			Tag: m.Tag, Producer: m.ProducerClient, Copies: 1, first: m})
+		byID[m.ID] = append(byID[m.ID], m)
 	}
-	for _, h := range refused {
+	for _, copies := range byID {
+		for _, s := range verdict.Sends(&trail.Life{Messages: copies}) {
+			m := s.Copies()[0]
+			stop := Stop{Kind: Sent, AtMicros: m.AppendedMicros, ID: m.ID, Broker: m.Broker, Topic: m.UserTopic(),
+				QueueID: m.QueueID, Tag: m.Tag, Producer: m.ProducerClient, Copies: len(s.Copies()), first: m}
+			if m.Hidden() {
+				stop.QueueID = m.RealQueueID
+			}
+			j.Stops = append(j.Stops, stop)
+		}
+	}
+	for _, h := range rejected {
 		j.Stops = append(j.Stops, Stop{Kind: Refused, AtMicros: h.AtMicros, Topic: h.Topic, Producer: h.Client,
 			Text: h.Text})
 	}
-	slices.SortStableFunc(j.Stops, func(a, b Stop) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
+	slices.SortStableFunc(j.Stops, func(a, b Stop) int {
+		return cmp.Or(cmp.Compare(a.AtMicros, b.AtMicros), cmp.Compare(a.Broker, b.Broker),
+			cmp.Compare(a.first.Position, b.first.Position))
+	})
 	for i := 1; i < len(j.Stops); i++ {
 		j.Stops[i].GapMicros = j.Stops[i].AtMicros - j.Stops[i-1].AtMicros
 	}
 	return j
 }
 
-// Look finds what stands out. Topics are all that there are.
-func (j *Journey) Look(topics []inspect.Topic) {
-	j.sentTwice()
-	j.notRead(topics)
+// Annotate adds the notes, after the stops have been judged. topics are all topics that this node knows.
+func (j *Journey) Annotate(topics []inspect.Topic, c *trail.Coverage, nowMicros int64) {
+	j.findDuplicates()
+	j.findOvertaking(nowMicros)
+	if c.CurrentState("").Holds() {
+		j.notRead(topics)
+	}
+}
+
+// Summary counts the stops. Without a proof that the search was complete, the count is only a lower bound.
+func (j *Journey) Summary(complete trail.Proof) Note {
+	sent := 0
+	for i := range j.Stops {
+		if j.Stops[i].Kind == Sent {
+			sent++
+		}
+	}
+	n := Note{Code: "counted", IDs: []string{}, Values: catalog.Values("sent", sent, "rejected", len(j.Stops)-sent)}
+	if len(j.Stops) > sent {
+		n.Values["rejections"] = "phrase.rejected"
+	}
+	if !complete.Holds() {
+		n.Code = "at-least"
+		if sent == 0 {
+			n.Code = "uncounted"
+		}
+		maps.Copy(n.Values, verdict.GapValues(complete.Gap()))
+	}
+	n.Localize(catalog.Locale{})
+	return n
 }

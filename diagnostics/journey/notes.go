@@ -6,63 +6,27 @@ import (
 	"unicode"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 )
 
-// Note is a sentence about stops. Values are its parts, for other languages.
+// A Note is a sentence about stops. Text is rendered from Code and Values.
 type Note struct {
-	Code   string            `json:"code"` // sent-twice, sent-twice-late, not-read, nearly-named
+	// sent-twice, sent-twice-late, bodies-unknown, overtaken, not-read or nearly-named; of a summary: counted, at-least
+	// or uncounted
+	Code   string            `json:"code"`
 	Text   string            `json:"text"`
 	Values map[string]string `json:"values"`
 	IDs    []string          `json:"ids"` // of the messages that it is about
 }
 
-func (j *Journey) note(code, text string, ids []string, pairs ...string) {
-	n := Note{Code: code, Text: text, Values: map[string]string{}, IDs: ids}
-	for i := 0; i+1 < len(pairs); i += 2 {
-		n.Values[pairs[i]] = pairs[i+1]
-		n.Text = strings.ReplaceAll(n.Text, "{"+pairs[i]+"}", pairs[i+1])
-	}
+// Localize implements catalog.Localizer.
+func (n *Note) Localize(l catalog.Locale) { n.Text = verdict.Section.Text(l, "note."+n.Code, n.Values) }
+
+func (j *Journey) note(code string, ids []string, pairs ...any) {
+	n := Note{Code: code, Values: catalog.Values(pairs...), IDs: ids}
+	n.Localize(catalog.Locale{})
 	j.Notes = append(j.Notes, n)
-}
-
-// Two messages are one order that was sent twice when their senders did so within this time, µs.
-const twiceWithin = 120_000_000
-
-// answerSlow is how long, µs, an answer takes at least before its sender may have given up waiting: the official
-// clients' shortest usual time-out is 3 s.
-const answerSlow = 2_900_000
-
-// sentTwice finds messages that differ in nothing but their ID: a sender that got no answer sends again.
-func (j *Journey) sentTwice() {
-	for i := range j.Stops {
-		a := &j.Stops[i]
-		for k := i + 1; k < len(j.Stops) && a.Kind == Sent; k++ {
-			b := &j.Stops[k]
-			if b.AtMicros-a.AtMicros > twiceWithin {
-				break
-			}
-			if b.Kind != Sent || !same(a, b) {
-				continue
-			}
-			code, text := "sent-twice", "sent twice to {topic}, {apart} apart: both are stored, and are consumed on their own"
-			if took := a.first.AckedMicros - a.first.ReceivedMicros; a.first.AckedMicros > 0 && took > answerSlow {
-				code = "sent-twice-late"
-				text += "; the first was answered after {took}, so its sender may have given up waiting"
-				j.note(code, text, []string{a.ID, b.ID}, "topic", a.Topic, "apart", verdict.Span(b.AtMicros-a.AtMicros),
-					"took", verdict.Span(took))
-			} else {
-				j.note(code, text, []string{a.ID, b.ID}, "topic", a.Topic, "apart", verdict.Span(b.AtMicros-a.AtMicros))
-			}
-			break
-		}
-	}
-}
-
-func same(a, b *Stop) bool {
-	x, y := &a.first, &b.first
-	return a.Topic == b.Topic && x.Tag == y.Tag && x.BodyBytes == y.BodyBytes && x.ProducerGroup == y.ProducerGroup &&
-		x.Owner() == "" && y.Owner() == ""
 }
 
 // notRead finds topics that no group reads, and those that are called almost the same.
@@ -82,25 +46,29 @@ func (j *Journey) notRead(topics []inspect.Topic) {
 		if s.ID != "" {
 			ids = append(ids, s.ID)
 		}
+		notes := len(j.Notes)
 		for k := range topics {
 			if t := &topics[k]; !t.System && len(t.Groups) > 0 && Nearly(s.Topic, t.Name) {
-				j.note("nearly-named", "no group reads {topic}; {other} is called almost the same, and is read by {groups}",
-					ids, "topic", s.Topic, "other", t.Name, "groups", firstOf(t.Groups))
+				j.note("nearly-named", ids, append(readers(t.Groups), "topic", s.Topic, "other", t.Name)...)
 			}
 		}
-		if len(j.Notes) == 0 || j.Notes[len(j.Notes)-1].Values["topic"] != s.Topic {
-			j.note("not-read", "no group reads {topic}", ids, "topic", s.Topic)
+		if len(j.Notes) == notes {
+			j.note("not-read", ids, "topic", s.Topic)
 		}
 	}
 }
 
 const groupsNamed = 3
 
-func firstOf(groups []string) string {
+// readers returns the values that list a topic's groups.
+func readers(groups []string) []any {
 	if len(groups) <= groupsNamed {
-		return strings.Join(groups, ", ")
+		named := strings.Join(groups, ", ")
+		return []any{"groups", named, "named", named, "readers", "phrase.named"}
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(groups[:groupsNamed], ", "), len(groups)-groupsNamed)
+	named, more := strings.Join(groups[:groupsNamed], ", "), len(groups)-groupsNamed
+	return []any{"groups", fmt.Sprintf("%s and %d more", named, more), "named", named, "more", more,
+		"readers", "phrase.named-and-more"}
 }
 
 // Nearly says that two names differ only in letter case, separators, or one letter.

@@ -1,161 +1,130 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// copies are those of one message that matter to one group: where it was sent, and the group's own retries and dead
-// letter.
+// copies are the copies of one send that concern one group: the one in the topic, and the group's retries and dead
+// letters.
 type copies struct {
-	base  *trail.Message // the copy in the topic, or the one that waits for it
-	retry *trail.Message // the newest retry; nil: none
-	dead  *trail.Message // nil: none, or it was given to the group again
-	again *trail.Message // the newest one that was given again; nil: none
-	all   []*trail.Message
+	base   *trail.Message // the copy in the topic, or the scheduled or half copy that precedes it
+	retry  *trail.Message // the newest retry, or nil
+	dead   *trail.Message // nil if there is no dead letter, or if it was resent
+	resent *trail.Message // the newest resent copy, or nil
+	all    []*trail.Message
 }
 
-func copiesFor(m *trail.Message, life *trail.Life, group string) copies {
-	var c copies
+func copiesFor(life *trail.Life, group string) copies {
+	c := copies{base: &life.Messages[0]}
 	for i := range life.Messages {
 		k := &life.Messages[i]
 		switch owner := k.Owner(); {
 		case owner == "":
-			c.takeBase(k)
+			c.base = k
 		case owner != group:
 			continue
 		case k.Dead():
 			c.dead = k
 		case k.ResentFrom != "":
-			c.again, c.retry, c.dead = k, k, nil
+			c.resent, c.retry, c.dead = k, k, nil
 		case c.retry == nil || k.ReconsumeTimes >= c.retry.ReconsumeTimes:
-			c.retry = k // what is fired comes behind what waited for it
+			c.retry = k // a fired copy follows its scheduled copy
 		}
 		c.all = append(c.all, k)
 	}
-	if c.base == nil {
-		c.base = m
-	}
 	if len(c.all) == 0 {
-		c.all = append(c.all, m)
+		c.all = append(c.all, c.base)
 	}
 	return c
 }
 
-// takeBase keeps the first copy that was sent or, when it waited or was a half message, what came of it.
-func (c *copies) takeBase(k *trail.Message) {
-	if c.base == nil || c.base.Hidden() && sameWait(c.base, k) {
-		c.base = k
+// in returns the copy in a range of a queue, or nil.
+func (c *copies) in(broker, topic string, queue int32, from, to int64) *trail.Message {
+	for _, k := range slices.Backward(c.all) {
+		if k.In(broker, topic, queue, from, to) {
+			return k
+		}
 	}
+	return nil
 }
 
-// hold says whether any of the copies is in a settlement's range.
-func (c *copies) hold(s *trail.Settlement) bool {
-	return slices.ContainsFunc(c.all,
-		func(k *trail.Message) bool { return holds(k, s.Broker, s.Topic, s.QueueID, s.From, s.To) })
-}
-
-// current is the copy that decides, in the form in which it is where it is going to.
+// current returns the deciding copy. A scheduled or half copy has its destination as its topic and queue.
 func (c *copies) current() trail.Message {
-	k := c.base
-	if c.retry != nil {
-		k = c.retry
-	}
-	if c.dead != nil {
-		k = c.dead
-	}
-	m := *k
+	m := *cmp.Or(c.dead, c.retry, c.base)
 	if m.Hidden() {
 		m.Topic, m.QueueID, m.QueueOffset = m.RealTopic, m.RealQueueID, -1
 	}
 	return m
 }
 
-// waits decides what waits until it is due; false: it does not, or nobody of the group will get it.
-func (f *facts) waits(v *Verdict) bool {
+// scheduled applies to a copy that is waiting for its delivery time.
+func (f *facts) scheduled() (claim, bool) {
 	m := &f.m
 	if !m.Parked() || f.foreign() {
-		return false
+		return claim{}, false
 	}
-	v.DueMicros, v.SinceMicros = m.DueMicros, m.AppendedMicros
-	v.add(fact("parked", m.DueMicros, "scheduled for then, in topic {topic}, queue {queue}", "topic", m.RealTopic,
-		"queue", itoa(int64(m.RealQueueID))))
+	f.verdict.DueMicros = m.DueMicros
+	f.add(fact("parked", m.DueMicros, "topic", m.RealTopic, "queue", m.RealQueueID))
 	if s := cancelOf(f.life, m); s != nil {
-		v.State, v.SinceMicros = Cancelled, s.AtMicros
-		tellCancel(v, s)
-		return true
+		c := claim{state: Cancelled, since: s.AtMicros, client: s.Client, because: fact("cancelled", s.AtMicros),
+			proof: f.covered(trail.SourceLog, s.AtMicros, trail.AnyLag)}
+		if s.Client != "" {
+			c.because = fact("cancelled-by", s.AtMicros, "client", s.Client)
+		}
+		return c, true
+	}
+	c := claim{state: Scheduled, since: m.AppendedMicros, proof: f.allSettlements()}
+	if f.copies.retry != nil {
+		c.state = Retrying
 	}
 	if m.DueMicros <= f.now*1000 {
-		v.add(fact("overdue", 0, "due; its delivery to the topic is not in the trail yet"))
+		c.code, c.because = "overdue", fact("overdue", 0)
 	}
-	v.State = Scheduled
-	if f.copies.retry != nil {
-		v.State = Retrying
-	}
-	return true
+	return c, true
 }
 
-func tellCancel(v *Verdict, s *trail.Step) {
-	v.Client = s.Client
-	if v.Client != "" {
-		v.add(fact("cancelled-by", s.AtMicros, "{client} cancelled it", "client", v.Client))
-		return
-	}
-	v.add(fact("cancelled", s.AtMicros, "cancelled; the client is not recorded"))
-}
-
-// foreign says that a group has nothing to do with where the message was sent.
+// foreign reports whether the group has no connection with the message's topic.
 func (f *facts) foreign() bool {
 	return f.sub == nil && f.queue == nil && f.copies.retry == nil && f.copies.dead == nil && len(f.deliveries) == 0
 }
 
-// tellCopies tells how the message came to where it is.
-func (f *facts) tellCopies(v *Verdict) {
-	f.tellCommit(v)
-	if a := f.copies.again; a != nil {
-		by := a.ResentBy
-		if by == "" {
-			by = "somebody"
-		}
-		v.add(fact("resent", a.AppendedMicros, "{by} resent the dead letter to {group}", "by", by,
-			"group", f.g.Name))
+// describeCopies adds the evidence of how the deciding copy was created.
+func (f *facts) describeCopies() {
+	if end := endOf(f.life); end != nil && !f.m.Hidden() {
+		f.add(endEvidence(end))
+	}
+	if a := f.copies.resent; a != nil {
+		by, user := cmp.Or(a.ResentBy, "somebody"), choose(a.ResentBy != "", "by", "some-user")
+		f.add(fact("resent", a.AppendedMicros, "by", by, "user", user, "group", f.g.Name))
 		if a.ResentChange != "" {
-			v.add(fact("resent-changed", a.AppendedMicros, "{by} changed in the resent copy: {what}", "by", by,
-				"what", a.ResentChange))
+			f.add(fact("resent-changed", a.AppendedMicros, "by", by, "user", user, "what", a.ResentChange))
 		}
 	}
-	if r := f.copies.retry; r != nil && r.ReconsumeTimes > 0 {
+	if r, v := f.copies.retry, &f.verdict; r != nil && r.ReconsumeTimes > 0 {
 		v.Retry = int(r.ReconsumeTimes)
-		text := "retry {retry} of {max}, stored in {topic}"
-		v.MaxRetries = int(max(0, f.g.RetryMaxTimes))
-		if f.copies.dead != nil {
-			v.MaxRetries = 0 // who sent it back may have asked for fewer
+		if f.copies.dead == nil { // the consumer may have set a lower limit than the group's
+			v.MaxRetries = int(max(0, f.g.RetryMaxTimes))
 		}
-		if v.MaxRetries == 0 {
-			text = "retry {retry}, stored in {topic}"
-		}
-		v.add(fact("retry", r.AppendedMicros, text, "retry", itoa(int64(r.ReconsumeTimes)),
-			"max", itoa(int64(v.MaxRetries)), "topic", r.Destination()))
+		f.add(fact("retry", r.AppendedMicros, "retry", v.Retry, "max", v.MaxRetries, "topic", r.Destination(),
+			"number", choose(v.MaxRetries > 0, "retry-of", "retry")))
 	}
 	if m := &f.m; m.Timing == trail.TimingFired {
-		v.add(fact("fired", m.AppendedMicros,
-			"stored in {topic}, queue {queue}, offset {offset}, {late} ms after it was due", "topic", m.Topic,
-			"queue", itoa(int64(m.QueueID)), "offset", itoa(m.QueueOffset), "late", itoa(m.LateMicros()/1000)))
+		f.add(fact("fired", m.AppendedMicros, "topic", m.Topic, "queue", m.QueueID, "offset", m.QueueOffset,
+			"late", m.LateMicros()/1000))
 	}
 }
 
-// died decides a dead letter.
-func (f *facts) died(v *Verdict) bool {
+// dead applies to a dead letter. It remains one only as long as it is not resent.
+func (f *facts) dead() (claim, bool) {
 	d := f.copies.dead
 	if d == nil {
-		return false
+		return claim{}, false
 	}
-	v.State, v.SinceMicros = Dead, d.AppendedMicros
-	v.Attempts = max(v.Attempts, int(d.ReconsumeTimes))
-	v.add(fact("dead", d.AppendedMicros,
-		"dead letter of {group} after {attempts} attempts: {topic}, queue {queue}, offset {offset}", "group", f.g.Name,
-		"attempts", itoa(int64(d.ReconsumeTimes)), "topic", d.Topic, "queue", itoa(int64(d.QueueID)),
-		"offset", itoa(d.QueueOffset)))
-	return true
+	f.verdict.Attempts = max(f.verdict.Attempts, int(d.ReconsumeTimes))
+	f.add(fact("dead", d.AppendedMicros, "group", f.g.Name, "attempts", d.ReconsumeTimes, "topic", d.Topic,
+		"queue", d.QueueID, "offset", d.QueueOffset))
+	return claim{state: Dead, since: d.AppendedMicros, proof: f.allSettlements()}, true
 }

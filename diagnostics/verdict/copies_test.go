@@ -113,7 +113,7 @@ func TestVerdictOfEachCopy(t *testing.T) {
 			billing(101, -1), 42_000, Consumed, 0, 1, []string{"acknowledged"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Of(c.life.Messages[0], c.life, []inspect.Group{c.group}, c.now)[0]
+			v := judge(c.life.Messages[0], c.life, []inspect.Group{c.group}, c.now)[0]
 			if v.State != c.state || v.DueMicros != c.due || v.Attempts != c.attempts {
 				t.Errorf("%s, due %d, %d attempts; want %s, %d, %d: %+v", v.State, v.DueMicros, v.Attempts, c.state,
 					c.due, c.attempts, v.Evidence)
@@ -141,7 +141,7 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 	second := letter
 	second.Position, second.AppendedMicros, second.ReconsumeTimes, second.QueueOffset = 80, 60_000_000, 1, 4
 	life := trail.Life{Messages: []trail.Message{arrived, retryWaits, retryFired, dead, again}}
-	v := Of(arrived, life, []inspect.Group{billing(101, 8)}, 51_000)[0]
+	v := judge(arrived, life, []inspect.Group{billing(101, 8)}, 51_000)[0]
 	if v.State != Waiting || v.Retry != 0 || v.Where.Position != 70 || v.Evidence[0].Code != "resent" ||
 		v.Evidence[0].Values["by"] != "li.wei" || v.Evidence[1].Code != "resent-changed" ||
 		v.Evidence[1].Values["what"] != "body, tag" {
@@ -150,16 +150,16 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 	life.Deliveries = []trail.Delivery{handed("%RETRY%billing", 0, 8, 51_000_000)}
 	life.Settlements = []trail.Settlement{{Broker: "b", Topic: "%RETRY%billing", From: 8, To: 9,
 		Group: "billing", Outcome: "acknowledged", AtMicros: 52_000_000}}
-	v = Of(arrived, life, []inspect.Group{billing(101, 9)}, 53_000)[0]
+	v = judge(arrived, life, []inspect.Group{billing(101, 9)}, 53_000)[0]
 	if v.State != Consumed {
 		t.Errorf("%+v", v)
 	}
 	life.Messages = append(life.Messages, second)
-	v = Of(arrived, life, []inspect.Group{billing(101, 9)}, 61_000)[0]
+	v = judge(arrived, life, []inspect.Group{billing(101, 9)}, 61_000)[0]
 	if v.State != Dead || v.Where.Position != 80 {
 		t.Errorf("%+v", v)
 	}
-	all := Lineage(&life, 61_000)
+	all := Lineage(covered(life, 60_000), 61_000)
 	if k := all[4]; k.Role != RoleResent || k.From != 50 || k.By != "li.wei" || all[5].From != 70 {
 		t.Errorf("%+v", all[3:])
 	}
@@ -167,12 +167,12 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 
 func TestWhereTheCopyIs(t *testing.T) {
 	life := trail.Life{Messages: []trail.Message{arrived, retryWaits}}
-	v := Of(arrived, life, []inspect.Group{billing(101, -1)}, 21_000)[0]
+	v := judge(arrived, life, []inspect.Group{billing(101, -1)}, 21_000)[0]
 	if want := (Place{"b", "%RETRY%billing", 0, -1, 30}); v.Where != want || v.Retry != 1 || v.MaxRetries != 2 {
 		t.Errorf("%+v, retry %d of %d, want %+v", v.Where, v.Retry, v.MaxRetries, want)
 	}
 	life.Messages = append(life.Messages, retryFired, letter)
-	v = Of(arrived, life, []inspect.Group{billing(101, -1)}, 41_000)[0]
+	v = judge(arrived, life, []inspect.Group{billing(101, -1)}, 41_000)[0]
 	if v.Where != (Place{"b", "%DLQ%billing", 0, 3, 50}) {
 		t.Errorf("%+v", v.Where)
 	}
@@ -204,7 +204,7 @@ func TestLineageIsOneStory(t *testing.T) {
 		"nothing":    {trail.Life{}, 9000, nil},
 	} {
 		var got []line
-		for _, k := range Lineage(&c.life, c.now) {
+		for _, k := range Lineage(covered(c.life, 60_000), c.now) {
 			got = append(got, line{k.Role, k.State, k.From, k.LateMicros})
 		}
 		if !reflect.DeepEqual(got, c.want) {
@@ -223,12 +223,12 @@ func TestAnyCopiesAreJudged(t *testing.T) {
 				life.Messages = append(life.Messages, m)
 			}
 		}
-		v := Of(paid, life, []inspect.Group{billing(rapid.Int64Range(-1, 200).Draw(t, "committed"),
+		v := judge(paid, life, []inspect.Group{billing(rapid.Int64Range(-1, 200).Draw(t, "committed"),
 			rapid.Int64Range(-1, 9).Draw(t, "retry"))}, rapid.Int64Range(0, 60_000).Draw(t, "now"))
 		if len(v) != 1 || len(v[0].Evidence) == 0 || v[0].State == "" {
 			t.Fatalf("%+v", v)
 		}
-		for i, k := range Lineage(&life, 1) {
+		for i, k := range Lineage(covered(life, 60_000), 1) {
 			if k.From != 0 && (i == 0 || k.From >= k.Position) {
 				t.Fatalf("%+v comes of a later one", k)
 			}

@@ -1,18 +1,13 @@
-// Package verdict answers "where is this message now?" for each consumer group, from what was recorded of the message
-// and what the broker knows of the group at this moment.
+// Package verdict determines where a message is for each consumer group, from the trail and from the group's current
+// state. docs/verdicts.md lists the results.
 //
-// Words: a Verdict is one group's answer; its Evidence are the facts it rests on, each with a code (for translation),
-// its values and an English text. No evidence, no verdict: what cannot be known is Unknown and says why.
+// A message ID can be sent more than once. Each [Send] consists of the copy that a producer stored and the copies that
+// the broker derived from it: the scheduled or committed copy, retries and dead letters. Every send has its own
+// [Verdict] for each group, which the group's newest copy decides.
 //
-// All stored copies of a message are one message: what waits until it is due, what was fired then, a group's retries
-// and its dead letter. The newest copy that is a group's decides for it; Lineage tells them as one story.
+// Missing evidence never changes one verdict into another. Each rule returns a claim together with a [trail.Proof]
+// that the evidence it depends on is complete, and a claim whose proof does not hold becomes [Unknown].
 //
-// A half message is one of them: what its commit stored in the topic decides, and before that nobody gets it. Only
-// settlements that acknowledge or reset settle; those that say that a message was not consumed are evidence.
-//
-// Invariants: pure; the caller gives the time. One verdict per group, groups that need a person first, then by name.
-// Goroutines: none.
-//
-// Files: verdict.go (the decision), copies.go (which copy decides), transactions.go (half messages), lineage.go,
-// evidence.go (facts in words).
+// Verdicts, evidence and repeats carry a code and values, and their text comes from the catalog. The package is pure:
+// the caller supplies the time.
 package verdict

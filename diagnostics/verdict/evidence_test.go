@@ -21,13 +21,13 @@ func TestEvidenceTellsTheReason(t *testing.T) {
 		{"a batch", "delivered", "delivered to c1 (topic orders, queue 2, offsets 96 to 103)", paid, delivery()},
 		{"one message", "delivered", "delivered to c1 (topic orders, queue 2, offset 100)", paid, one},
 		{"another tag", "filtered",
-			"c1 subscribes to paid || refunded, the message has tag shipped: the broker skipped it", shipped, filtered},
+			"c1 subscribed to paid || refunded, and the message has tag shipped: the broker skipped it", shipped, filtered},
 		{"no tag", "filtered",
-			"c1 subscribes to paid || refunded, the message has no tag: the broker skipped it", untagged, filtered},
+			"c1 subscribed to paid || refunded, and the message has no tag: the broker skipped it", untagged, filtered},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			life := trail.Life{Deliveries: []trail.Delivery{c.delivery}}
-			v := Of(c.message, life, []inspect.Group{group(104)}, 2000)[0]
+			v := judge(c.message, life, []inspect.Group{group(104)}, 2000)[0]
 			for _, e := range v.Evidence {
 				if e.Code == c.code && e.Text == c.text {
 					return

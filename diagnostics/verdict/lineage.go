@@ -1,6 +1,9 @@
 package verdict
 
-import "github.com/contrailmq/contrail/tracing/trail"
+import (
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
 
 // Roles of a stored copy.
 const (
@@ -27,6 +30,8 @@ const (
 	CopyFired     = "fired"
 	CopyCancelled = "cancelled"
 	CopyRolled    = "rolled" // it waits in a newer copy
+
+	CopyUnknown = "unknown" // the record of its outcome may be missing
 )
 
 // Copy is one stored copy of a message, and which one it was made of.
@@ -48,11 +53,23 @@ type Copy struct {
 	State       string `json:"state"`
 	By          string `json:"by"`     // who had it resent
 	Change      string `json:"change"` // what it has instead of its dead letter's own; "": nothing
+	Send        int    `json:"send"`   // the number of the send that it belongs to
+	// RoleText and StateText are rendered from Role and State.
+	RoleText  string `json:"roleText"`
+	StateText string `json:"stateText"`
 }
 
-// Lineage tells the copies of a life, oldest first, as one story.
+// Lineage returns the copies of a message ID, ordered by send and then by age.
 func Lineage(life *trail.Life, nowMillis int64) []Copy {
 	copies := []Copy{}
+	for _, s := range Sends(life) {
+		copies = append(copies, s.lineage(nowMillis)...)
+	}
+	return copies
+}
+
+func (s *Send) lineage(nowMillis int64) (copies []Copy) {
+	life := &s.life
 	for i := range life.Messages {
 		m := &life.Messages[i]
 		c := Copy{
@@ -60,7 +77,7 @@ func Lineage(life *trail.Life, nowMillis int64) []Copy {
 				1, Topic: m.Topic, QueueID: m.QueueID,
 			QueueOffset: m.QueueOffset, AtMicros: m.AppendedMicros, DueMicros: m.DueMicros, LateMicros: m.LateMicros(),
 			From: madeOf(life.Messages[:i], m), By: m.ResentBy,
-			Change: m.ResentChange,
+			Change: m.ResentChange, Send: s.Number,
 		}
 		switch {
 		case m.Parked():
@@ -68,6 +85,12 @@ func Lineage(life *trail.Life, nowMillis int64) []Copy {
 		case m.Timing == trail.TimingHalf:
 			c.To, c.State = m.RealTopic, halfState(life)
 		}
+		open := c.State == CopyWaits || c.State == CopyOverdue || c.State == CopyUndecided
+		if open && !life.Coverage.Prove(trail.Need{Broker: m.Broker, Source: trail.SourceLog,
+			FromMicros: m.AppendedMicros, Lag: trail.UsualLag}).Holds() {
+			c.State = CopyUnknown
+		}
+		c.Localize(catalog.Locale{})
 		copies = append(copies, c)
 	}
 	return copies

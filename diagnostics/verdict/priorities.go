@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -28,7 +29,7 @@ func WaitOf(v *Verdict, life *trail.Life, nowMicros int64) (w Wait, ok bool) {
 	w = Wait{Topic: m.UserTopic(), Retry: m.Owner() != "", FromMicros: m.AppendedMicros}
 	for i := range life.Deliveries {
 		d := &life.Deliveries[i]
-		if d.Group == v.Group && holds(m, d.Broker, d.Topic, d.QueueID, d.From, d.To) && !PassesOver(d, m) &&
+		if d.Group == v.Group && m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) && !PassesOver(d, m) &&
 			(!w.Over || d.SentMicros < w.ToMicros) {
 			w.ToMicros, w.Over = d.SentMicros, true
 		}
@@ -60,12 +61,12 @@ func (v *Verdict) Overtaken(w Wait, order string, taken []trail.TakenOfQueue) {
 	if len(others) == 0 {
 		return
 	}
-	e := fact("overtaken", w.ToMicros, "waited {time}: messages of priority {priorities} were delivered first", "time",
-		Span(w.ToMicros-w.FromMicros), "priorities", Priorities(others))
+	waited := w.ToMicros - w.FromMicros
+	e := fact("overtaken", w.ToMicros, "time", Span(waited), "timeMicros", waited, "priorities", Priorities(others))
 	if !w.Over {
 		e.AtMicros = 0
 	}
-	v.add(e)
+	v.Evidence = append(v.Evidence, e)
 	slices.SortStableFunc(v.Evidence, inTime)
 }
 
@@ -82,7 +83,7 @@ func Priorities(queues []int32) string {
 	slices.Sort(queues)
 	var words []string
 	for _, q := range slices.Compact(queues) {
-		words = append(words, itoa(int64(q)))
+		words = append(words, strconv.Itoa(int(q)))
 	}
 	return strings.Join(words, ", ")
 }

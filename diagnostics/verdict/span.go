@@ -2,33 +2,20 @@ package verdict
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// Span words a duration with its two largest units: 340 ms, 1.2 s, 4 min 12 s, 2 h 5 min, 3 d 4 h.
+// Span formats a duration in English with its two largest units: 340 ms, 1.2 s, 4 min 12 s, 2 h 5 min, 3 d 4 h.
 func Span(micros int64) string {
-	d := time.Duration(max(micros, 0)) * time.Microsecond
-	switch {
-	case d < time.Millisecond:
-		return "less than 1 ms"
-	case d < time.Second:
-		return fmt.Sprintf("%d ms", d.Round(time.Millisecond)/time.Millisecond)
-	case d < time.Minute:
-		return strings.TrimSuffix(strconv.FormatFloat(d.Seconds(), 'f', 1, 64), ".0") + " s"
-	case d < time.Hour:
-		return two(d, time.Minute, "min", time.Second, "s")
-	case d < 24*time.Hour:
-		return two(d, time.Hour, "h", time.Minute, "min")
-	}
-	return two(d, 24*time.Hour, "d", time.Hour, "h")
+	return catalog.Locale{}.Duration(time.Duration(micros) * time.Microsecond)
 }
 
-func two(d, large time.Duration, name string, small time.Duration, smallName string) string {
-	text := fmt.Sprintf("%d %s", d/large, name)
-	if rest := d % large / small; rest > 0 {
-		text += fmt.Sprintf(" %d %s", rest, smallName)
+// Times formats a number with a regular English noun.
+func Times(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
 	}
-	return text
+	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -1,79 +1,65 @@
 package verdict
 
 import (
-	"strconv"
+	"cmp"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// undecided decides a half message of which nothing came; false: it is none, or nobody of the group will get it.
-func (f *facts) undecided(v *Verdict) bool {
+// undecided applies to a half message that has no copy in its topic.
+func (f *facts) undecided() (claim, bool) {
 	m := &f.m
 	if m.Timing != trail.TimingHalf && m.Timing != trail.TimingDiscarded || f.foreign() {
-		return false
+		return claim{}, false
 	}
-	v.State, v.SinceMicros = Undecided, m.AppendedMicros
-	v.add(fact("half", m.AppendedMicros,
-		"a half message for {topic}, queue {queue}: no group gets it before its producer commits it",
-		"topic", m.RealTopic, "queue", itoa(int64(m.RealQueueID))))
-	f.tellChecks(v)
+	f.add(fact("half", m.AppendedMicros, "topic", m.RealTopic, "queue", m.RealQueueID))
+	f.describeChecks()
+	c := claim{state: Undecided, since: m.AppendedMicros, proof: f.allSettlements()}
+	if m.Timing == trail.TimingDiscarded {
+		c.state = Discarded
+	}
 	end := endOf(f.life)
-	switch {
-	case end == nil:
-	case end.Name == trail.StepRollback:
-		v.State = RolledBack
-	case end.Name == trail.StepDiscard:
-		v.State = Discarded
-	case end.Name == trail.StepCommit:
-		v.add(fact("commit-not-told", 0, "its copy in the topic is not in the trail yet"))
+	if end == nil {
+		return c, true
 	}
-	if end != nil {
-		v.SinceMicros, v.Client = end.AtMicros, end.Client
-		v.add(endEvidence(end))
+	f.add(endEvidence(end))
+	c.since, c.client = end.AtMicros, end.Client
+	switch end.Name {
+	case trail.StepRollback:
+		c.state, c.proof = RolledBack, f.covered(trail.SourceLog, end.AtMicros, trail.AnyLag)
+	case trail.StepDiscard:
+		c.state = Discarded
+	case trail.StepCommit:
+		c = unknown(fact("commit-not-told", 0), c.proof)
 	}
-	return true
+	return c, true
 }
 
-func (f *facts) tellChecks(v *Verdict) {
+func (f *facts) describeChecks() {
 	h := halfOf(f.life)
-	asked, unheard := 0, 0
+	checks, unanswered := 0, 0
 	var last *trail.Step
 	for i := range f.life.Steps {
 		if s := &f.life.Steps[i]; h != nil && s.Name == trail.StepCheck && isOf(s, h) {
-			asked, last = asked+1, s
+			checks, last = checks+1, s
 			if s.Client == "" {
-				unheard++
+				unanswered++
 			}
 		}
 	}
 	if last != nil {
-		v.add(fact("checked", last.AtMicros,
-			"transaction checks: {count}, of which {nobody} found no producer of the group connected",
-			"count", strconv.Itoa(asked), "nobody", strconv.Itoa(unheard)))
-	}
-}
-
-// tellCommit tells by whom what is in the topic was committed.
-func (f *facts) tellCommit(v *Verdict) {
-	if end := endOf(f.life); end != nil && !f.m.Hidden() {
-		v.add(endEvidence(end))
+		f.add(fact("checked", last.AtMicros, "count", checks, "nobody", unanswered))
 	}
 }
 
 func endEvidence(s *trail.Step) Evidence {
-	text := map[string]string{
-		trail.StepCommit: "committed by {by}", trail.StepRollback: "rolled back by {by}",
-		trail.StepDiscard: "given up after the {by}: it is in " + trail.DiscardTopic,
-	}[s.Name]
 	by := s.Detail
-	switch {
-	case s.Name == trail.StepDiscard:
-	case s.Client != "":
-		by = s.Client
-	case by == "":
-		by = "somebody"
+	if s.Name != trail.StepDiscard {
+		by = cmp.Or(s.Client, s.Detail, "somebody")
 	}
-	return fact("txn-"+s.Name, s.AtMicros, text, "by", by, "how", s.Detail)
+	return fact("txn-"+s.Name, s.AtMicros, "by", by, "how", s.Detail,
+		"user", choose(s.Client != "" || s.Detail != "", "by", "some-client"),
+		"checked", choose(s.Detail == "check", "after-check", "none"))
 }
 
 // halfOf is the half message among the copies; nil: there is none.

@@ -54,7 +54,7 @@ func TestVerdictOfATransaction(t *testing.T) {
 			[]string{"half"}},
 		{"committed, and its copy is on its way to the trail",
 			trail.Life{Messages: []trail.Message{half},
-				Steps: []trail.Step{end(trail.StepCommit, "shop-1", "producer")}}, billing(40, -1), Undecided,
+				Steps: []trail.Step{end(trail.StepCommit, "shop-1", "producer")}}, billing(40, -1), Unknown,
 			[]string{"commit-not-told", "txn-commit"}},
 		{"given up", trail.Life{Messages: []trail.Message{half, discarded},
 			Steps: []trail.Step{end(trail.StepDiscard, "", "last check")}}, billing(40, -1), Discarded,
@@ -71,10 +71,10 @@ func TestVerdictOfATransaction(t *testing.T) {
 			[]string{"delivered", "acknowledged"}},
 		{"what was sent back is not consumed by that",
 			trail.Life{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
-				Settlements: []trail.Settlement{back}}, billing(40, -1), Delivered, []string{"delivered", "sent-back"}},
+				Settlements: []trail.Settlement{back}}, billing(40, -1), Unknown, []string{"sent-back", "returned"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Of(c.life.Messages[0], c.life, []inspect.Group{c.group}, 8_000)[0]
+			v := judge(c.life.Messages[0], c.life, []inspect.Group{c.group}, 8_000)[0]
 			codes := map[string]bool{}
 			for _, e := range v.Evidence {
 				codes[e.Code] = true
@@ -116,7 +116,7 @@ func TestLineageOfATransaction(t *testing.T) {
 			[]line{{RoleHalf, CopyDiscarded, "orders", 0}, {RoleDiscarded, "", "", 10}}},
 	} {
 		var got []line
-		for _, k := range Lineage(&c.life, 8_000) {
+		for _, k := range Lineage(covered(c.life, 60_000), 8_000) {
 			got = append(got, line{k.Role, k.State, k.To, k.From})
 		}
 		if !reflect.DeepEqual(got, c.want) {

@@ -26,13 +26,27 @@ func delivery() trail.Delivery {
 		Group: "billing", Client: "c1", SentMicros: 1_200_000, Messages: 8, Subscription: "paid || refunded"}
 }
 
+// covered returns life with a coverage that ends at now and has only the gaps that it already lists.
+func covered(life trail.Life, nowMillis int64) *trail.Life {
+	life.Coverage.ToMicros = nowMillis*1000 + 1
+	return &life
+}
+
+func judge(m trail.Message, life trail.Life, groups []inspect.Group, nowMillis int64) []Verdict {
+	return Of(m, *covered(life, nowMillis), groups, nowMillis)
+}
+
+func gap(code, source string, from int64) trail.Coverage {
+	return trail.Coverage{Gaps: []trail.Gap{{Code: code, Source: source, FromMicros: from}}}
+}
+
 func TestVerdictOfEachState(t *testing.T) {
 	settled := trail.Settlement{Topic: "orders", QueueID: 2, From: 96, To: 104,
 		Group: "billing", Outcome: "acknowledged", Client: "c1", AtMicros: 1_900_000}
 	reset := settled
 	reset.Outcome = "reset"
 	skipping := delivery()
-	skipping.Filtered, skipping.Skipped = 1, []int64{100}
+	skipping.Filtered, skipping.Skipped, skipping.Subscription = 1, []int64{100}, "shipped"
 	choosing, leaving := delivery(), delivery()
 	choosing.Subscription, leaving.Subscription = inspect.ByClient+"paid", inspect.ByClient+"shipped"
 	offline := group(40)
@@ -77,8 +91,9 @@ func TestVerdictOfEachState(t *testing.T) {
 		{"taken by a client that chooses",
 			trail.Life{Deliveries: []trail.Delivery{choosing}, Settlements: []trail.Settlement{settled}}, group(104),
 			Consumed, 0, "acknowledged"},
-		{"acknowledged past what the tag does not match", trail.Life{Settlements: []trail.Settlement{settled}},
-			expressionAt104, FilteredOut, 0, "expression"},
+		{"the current subscription does not explain an earlier commit",
+			trail.Life{Settlements: []trail.Settlement{settled}},
+			expressionAt104, Skipped, 0, "expression"},
 		{"nobody online", trail.Life{}, offline, Offline, 60, "last-seen"},
 		{"no subscription and no offset", trail.Life{}, stranger, NotSubscribed, 0, "no-subscription"},
 		{"reset over it is not consumed", trail.Life{Settlements: []trail.Settlement{reset}}, group(104), Skipped, 0,
@@ -94,15 +109,15 @@ func TestVerdictOfEachState(t *testing.T) {
 				Topic: "orders", Text: trail.TopicDeleted}}}, group(40), Waiting, 60, "committed"},
 		{"passed without a delivery is not called consumed", trail.Life{}, group(150), Unknown, 0,
 			"passed-undelivered"},
-		{"passed while the trail does not answer", trail.Life{Answer: trail.Failed}, group(150), Unknown, 0,
+		{"passed while the trail does not answer", trail.FailedLife("timeout"), group(150), Unknown, 0,
 			"trail-silent"},
-		{"passed and the expression excludes it", trail.Life{}, expression, FilteredOut, 0, "expression"},
+		{"passed and the expression excludes it", trail.Life{}, expression, Unknown, 0, "expression"},
 		{"passed, delivered, settlement lost in a hole",
-			trail.Life{Deliveries: []trail.Delivery{delivery()}, NotRecorded: []trail.Shipped{{NotRecorded: 3}}},
-			group(150), Consumed, 0, "committed"},
+			trail.Life{Deliveries: []trail.Delivery{delivery()}, Coverage: gap(trail.GapLost, "", 0)},
+			group(150), Unknown, 0, "hole"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Of(paid, c.life, []inspect.Group{c.group}, 20_000)[0]
+			v := judge(paid, c.life, []inspect.Group{c.group}, 20_000)[0]
 			if v.State != c.state || v.Ahead != c.ahead {
 				t.Errorf("got %s, %d ahead; want %s, %d", v.State, v.Ahead, c.state, c.ahead)
 			}
@@ -119,7 +134,7 @@ func TestVerdictOfEachState(t *testing.T) {
 func TestOtherQueuesSayNothingAboutThisOne(t *testing.T) {
 	d := delivery()
 	d.QueueID = 3
-	if v := Of(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)},
+	if v := judge(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)},
 		2000)[0]; v.State != Waiting {
 		t.Errorf("a delivery of queue 3 made a message of queue 2 %s", v.State)
 	}
@@ -144,7 +159,7 @@ func TestEveryVerdictHasEvidence(t *testing.T) {
 			d.Filtered = rapid.Uint32Range(0, 3).Draw(t, "filtered")
 			life.Deliveries = append(life.Deliveries, d)
 		}
-		all := Of(paid, life, []inspect.Group{g, {Name: "TOOLS_CONSUMER", System: true}}, 2000)
+		all := judge(paid, life, []inspect.Group{g, {Name: "TOOLS_CONSUMER", System: true}}, 2000)
 		if len(all) != 1 {
 			t.Fatalf("%d verdicts for one group", len(all))
 		}

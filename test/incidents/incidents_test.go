@@ -21,7 +21,7 @@ func TestWhyAMessageWasNotConsumed(t *testing.T) {
 		leave()
 		s.explained("billing", "Nobody of this group is online.")
 		away := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=away")
-		s.explained(away[0], "billing: not delivered: no member of billing is online")
+		s.explained(away[0], "billing: not delivered: no consumer of billing is online")
 		s.contrail("group", "reset-offset", "billing", "--topic", "orders", "--to", "latest", "--yes")
 		s.explained(away[0], "billing: skipped by an offset reset at")
 		s.explained("billing", "offsets reset: forward: 20 messages are skipped (")
@@ -32,8 +32,8 @@ func TestWhyAMessageWasNotConsumed(t *testing.T) {
 		sent := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=split")
 		lost := 0
 		for _, id := range sent {
-			said := s.explained(id, "split: consumed by", "split: lost to split: its members subscribe differently")
-			if strings.Contains(said, "lost to split") {
+			said := s.explained(id, "split: consumed by", "split: lost because the group's subscriptions differ")
+			if strings.Contains(said, "split: lost because") {
 				lost++
 			}
 		}
@@ -53,7 +53,7 @@ func TestWhatRetentionTook(t *testing.T) {
 		large := s.done("produce", "topic=orders", "count=140", "bytes=1000000", "key=large")
 		s.explained(unread[0], "billing: deleted unread at")
 		s.begin("consume", "topic=orders", "group=late", "from=last", "instance=late-1")
-		s.explained(large[len(large)-1], "late: stored before late began to read the queue")
+		s.explained(large[len(large)-1], "late: stored before late started to read the queue")
 		s.done("consume", "topic=orders", "group=billing", "count=1", "instance=billing-2")
 		s.explained(unread[0], "billing: deleted unread at")
 	})

@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/hex"
@@ -32,14 +33,15 @@ func (s *Store) Life(ctx context.Context, id string) (trail.Life, error) {
 	err := s.life(ctx, id, &l)
 	switch {
 	case err != nil:
-		l.Answer, l.Reason = trail.Failed, reason(err)
+		l.Answer, l.Reason, l.Coverage = trail.Failed, reason(err), trail.Uncovered(trail.GapFailed, reason(err))
 	case len(l.Messages) == 0 && len(l.Steps) == 0:
 		now := time.Now()
 		from := now.Add(-s.o.KeepFor)
 		if born, ok := bornAt(id, now); ok {
 			from = born
 		}
-		l.Answer, l.Reason = s.whyNothing(ctx, from.UnixMicro(), now.UnixMicro(), "")
+		l.Coverage = s.searchCoverage(ctx, from.UnixMicro(), now.UnixMicro(), "")
+		l.Answer, l.Reason = l.Coverage.Complete().Absence()
 	default:
 		l.Answer = trail.Found
 	}
@@ -65,7 +67,7 @@ func (s *Store) life(ctx context.Context, id string, l *trail.Life) error {
 		ask = append(ask,
 			func(c context.Context) (err error) { l.Deliveries, err = s.deliveriesOf(c, l.Messages); return err },
 			func(c context.Context) (err error) { l.Settlements, err = s.settlementsOf(c, l.Messages); return err },
-			func(c context.Context) (err error) { l.NotRecorded, err = s.holesOf(c, l.Messages); return err },
+			func(c context.Context) error { return s.coverLife(c, l) },
 			func(c context.Context) (err error) {
 				l.SenderClock, err = s.senderClock(c, &l.Messages[0])
 				return err
@@ -74,7 +76,12 @@ func (s *Store) life(ctx context.Context, id string, l *trail.Life) error {
 	if err := together(ctx, ask); err != nil {
 		return err
 	}
-	l.Happenings, err = s.happeningsOf(ctx, l)
+	err = together(ctx, []func(context.Context) error{
+		func(c context.Context) (err error) { l.Happenings, err = s.happeningsOf(c, l); return err },
+		func(c context.Context) (err error) { l.Rewinds, err = s.rewindsOf(c, l); return err },
+	})
+	l.Coverage.Add(truncations(l)...)
+	l.Steps = withoutStarts(l.Steps)
 	l.Deliveries = slices.DeleteFunc(l.Deliveries,
 		func(d trail.Delivery) bool {
 			return ofAnother(l, d.Topic, d.SentMicros) || l.NotFor(d.Group, d.Broker, d.Topic, d.QueueID, d.From, d.To)
@@ -118,14 +125,6 @@ func together(ctx context.Context, all []func(context.Context) error) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func (s *Store) holesOf(ctx context.Context, messages []trail.Message) ([]trail.Shipped, error) {
-	var topics []string
-	for i := range messages {
-		topics = append(topics, messages[i].Topic)
-	}
-	return s.holes(ctx, messages[0].AppendedMicros, time.Now().UnixMicro(), topics...)
 }
 
 // copies are the rows of one identity, oldest first. The time in a client's id bounds the search where it can be read;
@@ -209,8 +208,44 @@ func (s *Store) settlementsOf(ctx context.Context, messages []trail.Message) ([]
 			f.where(), rangesMax), f.args...)
 }
 
-// steps are one identity's, and those of the places where its copies wait. A processing that has ended is told once:
-// its begin is left out.
+// rewindsOf returns the offset changes that can explain why a copy was delivered to a group again. It queries only if
+// that happened. Unlike other settlements, these do not contain the copy's offset.
+func (s *Store) rewindsOf(ctx context.Context, l *trail.Life) ([]trail.Settlement, error) {
+	f := &filter{}
+	var repeated []string
+	for i := range l.Messages {
+		m := &l.Messages[i]
+		first := map[string]int64{}
+		var from, to int64
+		for _, d := range l.Deliveries {
+			if !m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) {
+				continue
+			}
+			if at, again := first[d.Group]; !again {
+				first[d.Group] = d.SentMicros
+			} else {
+				from, to = min(cmp.Or(from, at), at), d.SentMicros
+			}
+		}
+		if to == 0 {
+			continue
+		}
+		n := fmt.Sprint(i)
+		repeated = append(repeated, fmt.Sprintf("(broker IN ({broker%[1]s:String}, '') AND topic = {topic%[1]s:String}"+
+			" AND queue_id = {queue%[1]s:Int32} AND to_offset <= {offset%[1]s:Int64} AND at >= %s AND at <= %s)",
+			n, microsParam("from"+n), microsParam("to"+n)))
+		f.args = append(f.args, arg("broker"+n, m.Broker), arg("topic"+n, m.Topic), arg("queue"+n, m.QueueID),
+			arg("offset"+n, m.QueueOffset), arg("from"+n, from), arg("to"+n, to))
+	}
+	if len(repeated) == 0 {
+		return nil, nil
+	}
+	return collect(ctx, s, scanSettlement,
+		fmt.Sprintf("SELECT DISTINCT %s FROM %s.settlements WHERE outcome IN ('rewound', 'reset') AND (%s) ORDER BY %s LIMIT %d",
+			settlementColumns, s.o.Database, strings.Join(repeated, " OR "), micros("at"), rangesMax), f.args...)
+}
+
+// steps returns the steps of a message ID and of its scheduled and half copies.
 func (s *Store) steps(ctx context.Context, id string, copies []trail.Message) ([]trail.Step, error) {
 	names, args := []string{"{id:String}"}, []any{arg("id", id)}
 	for i := range copies {
@@ -228,6 +263,11 @@ func (s *Store) steps(ctx context.Context, id string, copies []trail.Message) ([
 	for i := range all {
 		all[i].ID = id
 	}
+	return all, nil
+}
+
+// withoutStarts removes the start of each processing whose end is recorded.
+func withoutStarts(all []trail.Step) []trail.Step {
 	ended := map[string]bool{}
 	for i := range all {
 		if st := &all[i]; st.Name == trail.StepProcess && st.DurationMicros >= 0 {
@@ -236,7 +276,7 @@ func (s *Store) steps(ctx context.Context, id string, copies []trail.Message) ([
 	}
 	return slices.DeleteFunc(all, func(st trail.Step) bool {
 		return st.Name == trail.StepProcess && st.DurationMicros < 0 && ended[st.Detail]
-	}), nil
+	})
 }
 
 // happenedAround is how long before and after a life its groups' happenings may explain it.
@@ -268,10 +308,10 @@ func (s *Store) happeningsOf(ctx context.Context, l *trail.Life) ([]trail.Happen
 	slices.Sort(topics)
 	groups, topics = slices.Compact(groups), slices.Compact(topics)
 	return collect(ctx, s, scanHappening,
-		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR text = '%s' AND group_name = '' OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR detail['%s'] IN ('', {broker:String})) ORDER BY at LIMIT %d",
+		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR text = '%s' AND group_name = '' OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR has({brokers:Array(String)}, detail['%s'])) ORDER BY at LIMIT %d",
 			happeningColumns, s.o.Database, microsParam("from"), microsParam("to"), trail.TopicDeleted,
 			trail.DeletedUnread, trail.KindLeaderChange, trail.DetailBroker, happeningsMax),
-		arg("broker", l.Messages[0].Broker),
+		arg("brokers", append([]string{""}, l.Coverage.Brokers...)),
 		arg("from", from-happenedAround.Microseconds()), arg("to", to+happenedAround.Microseconds()),
 		arg("groups", groups), arg("topics", topics))
 }

@@ -216,6 +216,23 @@ func TestNothingIsToldFromNotRecorded(t *testing.T) {
 	}
 }
 
+func TestALifeHasTheRewindBetweenTwoDeliveries(t *testing.T) {
+	s := openPooled(t)
+	m, again, rewind := testMessage(1), someDelivery, someSettlement
+	again.SentMicros += 9000
+	rewind.Outcome, rewind.From, rewind.To = "rewound", 0, 0
+	write(t, s, "t", func(b trail.Sink) {
+		b.Message(&m)
+		b.Delivery(&someDelivery)
+		b.Settlement(&rewind)
+		b.Delivery(&again)
+	})
+	l, err := s.Life(context.Background(), m.ID)
+	if err != nil || len(l.Rewinds) != 1 || l.Rewinds[0] != rewind.Settlement {
+		t.Errorf("%v, %s: %+v", err, l.Reason, l.Rewinds)
+	}
+}
+
 func TestAWrongQuestionIsAnError(t *testing.T) {
 	s := openPooled(t)
 	for _, q := range []trail.Query{{FromMicros: 5, ToMicros: 5}, {FromMicros: 1, ToMicros: 2, Before: "x"},

@@ -21,7 +21,7 @@ var messageColumns = strings.Join([]string{
 	micros("born"), micros("received"), micros("appended"), micros("synced"), micros("acked"), "origin_id",
 	"toString(trace_in)", "toString(parent_in)", "trace_flags", micros("committed"), "slowest",
 	"timing", "real_topic", "real_queue", micros("due"), "origin_topic", "resent_from", "resent_by", "pop_group",
-	"resent_change",
+	"resent_change", "body_sum",
 }, ", ")
 
 func scanMessage(rows driver.Rows) (m trail.Message, err error) {
@@ -33,7 +33,8 @@ func scanMessage(rows driver.Rows) (m trail.Message, err error) {
 		&m.Version, &m.Protocol, &m.Broker, &m.Node, &m.BornMicros, &m.ReceivedMicros, &m.AppendedMicros,
 		&m.SyncedMicros, &m.AckedMicros,
 		&m.OriginID, &trace, &parent, &m.TraceFlags, &m.CommittedMicros, &m.Slowest, &m.Timing, &m.RealTopic,
-		&m.RealQueueID, &m.DueMicros, &m.OriginTopic, &m.ResentFrom, &m.ResentBy, &m.PopGroup, &m.ResentChange)
+		&m.RealQueueID, &m.DueMicros, &m.OriginTopic, &m.ResentFrom, &m.ResentBy, &m.PopGroup, &m.ResentChange,
+		&m.BodySum)
 	m.TraceIn, m.ParentIn = hexUnlessZero(trace), hexUnlessZero(parent)
 	return m, err
 }

@@ -165,49 +165,22 @@ func (s *Store) addCounts(ctx context.Context, buckets []trail.Bucket, sql strin
 	}, sql, args...)
 }
 
-// judge says how the answer is to be read.
+// judge sets the answer and the coverage of a search.
 func (s *Store) judge(ctx context.Context, q *trail.Query, m *trail.Matches, err error) {
-	switch {
-	case err != nil:
-		*m = trail.Matches{Answer: trail.Failed, Reason: reason(err), Messages: []trail.Message{},
-			Histogram: []trail.Bucket{}}
-	case len(m.Messages) > 0:
-		m.Answer = trail.Found
-	default:
-		m.Answer, m.Reason = s.whyNothing(ctx, q.FromMicros, q.ToMicros, q.Topic)
-	}
-}
-
-// whyNothing tells "there is none" from "it cannot be known" for a time span.
-func (s *Store) whyNothing(ctx context.Context, from, to int64, topic string) (trail.Answer, string) {
-	holes, err := s.holes(ctx, from, to, topic)
 	if err != nil {
-		return trail.Failed, reason(err)
+		*m = trail.FailedMatches(reason(err))
+		return
 	}
-	if len(holes) > 0 {
-		return trail.NotRecorded, holeText(holes)
+	m.Answer, m.Coverage = trail.Found, s.searchCoverage(ctx, q.FromMicros, q.ToMicros, q.Topic)
+	switch n := len(m.Messages); {
+	case n == 0:
+		m.Answer, m.Reason = m.Coverage.Complete().Absence()
+	case m.Next != "":
+		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated, ToMicros: m.Messages[n-1].AppendedMicros})
+	case n == q.Limit:
+		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated})
 	}
-	now := time.Now()
-	if oldest := now.Add(-s.o.KeepFor - time.Minute).UnixMicro(); from < oldest {
-		return trail.NotRecorded, fmt.Sprintf("rows older than %s are no longer kept", s.o.KeepFor)
-	}
-	p := s.Progress()
-	if p.Stopped != "" && p.ShippedToMicros < min(to, now.UnixMicro()) {
-		return trail.NotRecorded, "the trail is not written: " + p.Stopped
-	}
-	if p.ShippedToMicros == 0 && p.LagMicros > shippingSoon {
-		return trail.NotRecorded, "nothing is known to be in the store yet: the shipping has not begun"
-	}
-	if p.ShippedToMicros < min(to, now.UnixMicro()) && p.LagMicros > shippingSoon {
-		return trail.NotRecorded,
-			fmt.Sprintf("the trail is shipped up to %s, the newest part is not in the store yet",
-				time.UnixMicro(p.ShippedToMicros).UTC().Format(time.RFC3339))
-	}
-	return trail.Nothing, ""
 }
-
-// shippingSoon is a lag that is normal, µs.
-const shippingSoon = 3_000_000
 
 // holes are what was not recorded in a time span: of one topic and of all. Of too many it gives the first ones.
 func (s *Store) holes(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
@@ -234,14 +207,3 @@ func (s *Store) holesBy(ctx context.Context, order string, from, to int64, topic
 }
 
 const holesMax = 100
-
-func holeText(holes []trail.Shipped) string {
-	h := holes[0]
-	more := ""
-	if len(holes) > 1 {
-		more = fmt.Sprintf(", and %d more holes", len(holes)-1)
-	}
-	return fmt.Sprintf("%d not recorded on %s between %s and %s: %s%s", h.NotRecorded, h.Node,
-		time.UnixMicro(h.FromMicros).UTC().Format(time.RFC3339),
-		time.UnixMicro(h.ToMicros).UTC().Format(time.RFC3339), h.Reason, more)
-}

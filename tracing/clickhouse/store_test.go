@@ -112,7 +112,7 @@ func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
 	one := testMessage(1)
 	one.Timing, one.RealTopic, one.RealQueueID, one.DueMicros, one.OriginTopic, one.ResentFrom,
 		one.ResentBy = trail.TimingFired, "orders", 7, at-3000, "before", "LETTER", "li.wei"
-	one.ResentChange = "body, tag"
+	one.ResentChange, one.BodySum = "body, tag", trail.BodySumOf(7)
 	write(t, s, "t", func(b trail.Sink) {
 		b.Message(&one)
 		b.Message(&empty)
@@ -130,6 +130,8 @@ func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
 		Deliveries: []trail.Delivery{someDelivery.Delivery}, Settlements: []trail.Settlement{someSettlement.Settlement},
 		Steps: []trail.Step{someStep.Step}, Happenings: []trail.Happening{someHappening},
 		NotRecorded: []trail.Shipped{}, TraceID: one.TraceIn,
+		Coverage: trail.Coverage{FromMicros: one.AppendedMicros, ToMicros: l.Coverage.ToMicros,
+			Brokers: []string{one.Broker}},
 	}
 	if !reflect.DeepEqual(l, want) {
 		t.Errorf("got  %+v\nwant %+v", l, want)

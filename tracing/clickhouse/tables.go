@@ -86,7 +86,7 @@ type messages struct {
 	traceIn, parentIn, flags, committed, slowest                     *numbers
 	timing, realTopic, originTopic, resentBy, popGroup               words
 	resentFrom, resentChange                                         texts
-	realQueue, due                                                   *numbers
+	realQueue, due, bodySum                                          *numbers
 }
 
 func newMessages() *messages {
@@ -98,6 +98,7 @@ func newMessages() *messages {
 		appended: times(), synced: times(), acked: times(), traceIn: ofType("FixedString(16)"),
 		parentIn: ofType("FixedString(8)"), flags: ofType("UInt8"),
 		committed: times(), slowest: ofType("UInt64"), realQueue: ofType("Int32"), due: times(),
+		bodySum: ofType("UInt32"),
 	}
 	m.keys.of = &m.key
 	m.table = newTable("messages", field{"id", &m.id}, field{"topic", &m.topic}, field{"tag", &m.tag},
@@ -120,7 +121,7 @@ func newMessages() *messages {
 		field{"timing", &m.timing}, field{"real_topic", &m.realTopic}, field{"real_queue", m.realQueue},
 		field{"due", m.due}, field{"origin_topic", &m.originTopic},
 		field{"resent_from", &m.resentFrom}, field{"resent_by", &m.resentBy}, field{"pop_group", &m.popGroup},
-		field{"resent_change", &m.resentChange})
+		field{"resent_change", &m.resentChange}, field{"body_sum", m.bodySum})
 	return m
 }
 
@@ -174,6 +175,7 @@ func (t *messages) add(m *trail.StoredMessage) {
 	t.resentBy.put(m.ResentBy)
 	t.popGroup.put(m.PopGroup)
 	t.resentChange.put(m.ResentChange)
+	t.bodySum.put32(m.BodySum)
 }
 
 // A range is stored in pieces, one per bucket of offsets that it touches.

@@ -42,7 +42,7 @@ func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
 	t := d.topic(v.Topic())
 	m := &d.row.Message
 	m.Topic, m.QueueID, m.QueueOffset, m.Position = t.name, v.QueueID(), v.QueueOffset(), v.Position()
-	m.StoredBytes, m.BodyBytes = uint32(len(v)), uint32(v.BodySize())
+	m.StoredBytes, m.BodyBytes, m.BodySum = uint32(len(v)), uint32(v.BodySize()), trail.BodySumOf(v.BodyCRC())
 	m.SysFlag, m.ReconsumeTimes, m.BornMicros = v.SysFlag(), v.ReconsumeTimes(), v.BornTime()*1000
 	m.ReceivedMicros = 0
 	if o.WaitedMicros != math.MaxUint32 { // which says: longer than the field can hold, or not known

@@ -119,6 +119,12 @@ func (m *Message) TransactionTiming() string {
 	return ""
 }
 
+// In reports whether the copy is in the offsets [from, to) of a queue. Rows of earlier versions have no broker group.
+func (m *Message) In(broker, topic string, queue int32, from, to int64) bool {
+	return topic == m.Topic && queue == m.QueueID && from <= m.QueueOffset && m.QueueOffset < to &&
+		(broker == m.Broker || broker == "" || m.Broker == "")
+}
+
 // Dead says that a copy is a dead letter.
 func (m *Message) Dead() bool { return strings.HasPrefix(m.Topic, DeadPrefix) }
 

@@ -55,6 +55,7 @@ type Matches struct {
 	BytesRead     uint64    `json:"bytesRead"`
 	ElapsedMicros int64     `json:"elapsedMicros"`
 	Histogram     []Bucket  `json:"histogram"`
+	Coverage      Coverage  `json:"coverage"`
 }
 
 // Bucket is a count at a time.
@@ -76,6 +77,9 @@ type Life struct {
 	TraceID     string       `json:"traceId"`
 	ShippedTo   int64        `json:"shippedToMicros"` // the trail is complete up to here
 	SenderClock SenderClock  `json:"senderClock"`
+	// Rewinds moved a group's offset back to a copy, or before it, between two deliveries of that copy.
+	Rewinds  []Settlement `json:"rewinds"`
+	Coverage Coverage     `json:"coverage"`
 }
 
 // A happening of this kind with this text says that a topic was deleted.

@@ -15,6 +15,7 @@ type Message struct {
 	Term           uint64   `json:"term"`
 	StoredBytes    uint32   `json:"storedBytes"`
 	BodyBytes      uint32   `json:"bodyBytes"`
+	BodySum        uint32   `json:"bodySum"` // CRC-32 of the stored body with its top bit set; 0 if not recorded
 	SysFlag        int32    `json:"sysFlag"`
 	ReconsumeTimes int32    `json:"reconsumeTimes"`
 	ProducerGroup  string   `json:"producerGroup"`

@@ -15,6 +15,9 @@ type KeyJourney struct {
 	Now        int64        `json:"now"`
 	More       bool         `json:"more"` // there are older messages than those that are told
 
+	Coverage trail.Coverage `json:"coverage"`
+	Summary  journey.Note   `json:"summary"` // the number of messages, as far as it is known
+
 	Stops []journey.Stop `json:"stops"` // oldest first
 	Notes []journey.Note `json:"notes"` // what stands out
 }

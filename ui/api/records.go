@@ -25,7 +25,7 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 		if len(d.Skipped) == 1 && d.To-d.From == 1 {
 			continue
 		}
-		r, retries := ranged(life, last, storeHost, d.Topic, d.QueueID, d.From, d.To)
+		r, retries := ranged(life, last, storeHost, d.Broker, d.Topic, d.QueueID, d.From, d.To)
 		r.Success, r.TraceType, r.Timestamp, r.GroupName, r.ClientHost = true, "SubBefore", d.SentMicros/1000, d.Group,
 			host(d.Addr, d.Client)
 		r.RetryTimes, r.CostTime = max(int(d.Attempt)-1, retries), d.WaitedMicros/1000
@@ -41,7 +41,7 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 		}
 	}
 	for _, s := range life.Settlements {
-		r, retries := ranged(life, last, storeHost, s.Topic, s.QueueID, s.From, s.To)
+		r, retries := ranged(life, last, storeHost, s.Broker, s.Topic, s.QueueID, s.From, s.To)
 		r.Success, r.TraceType, r.Timestamp, r.GroupName, r.ClientHost = s.Outcome == "acknowledged",
 			"Ack", s.AtMicros/1000, s.Group, s.Client
 		r.RetryTimes = retries
@@ -52,11 +52,10 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 
 // ranged is the record of the copy in a range, and how often that had been retried; the newest copy's when none is
 // there.
-func ranged(life *trail.Life, last TraceRecord, storeHost, topic string, queue int32, from, to int64) (TraceRecord,
-	int) {
+func ranged(life *trail.Life, last TraceRecord, storeHost, broker, topic string, queue int32,
+	from, to int64) (TraceRecord, int) {
 	for i := range life.Messages {
-		if m := &life.Messages[i]; m.Topic == topic && m.QueueID == queue && from <= m.QueueOffset &&
-			m.QueueOffset < to {
+		if m := &life.Messages[i]; m.In(broker, topic, queue, from, to) {
 			return record(m, storeHost), int(m.ReconsumeTimes)
 		}
 	}

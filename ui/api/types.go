@@ -60,6 +60,10 @@ type MessageLife struct {
 	Clock    verdict.Clock     `json:"clock"`   // the sender's
 	Lineage  []verdict.Copy    `json:"lineage"` // its stored copies as one story, oldest first
 	Records  []TraceRecord     `json:"records"`
+	// Sends has one entry for each time a producer sent the message ID. Each has its own verdicts.
+	Sends []verdict.Send `json:"sends"`
+	// Gaps describes the parts of Life.Coverage that are incomplete.
+	Gaps []verdict.Evidence `json:"gaps"`
 	// Leaders are who led its broker group within its life, oldest first; empty when it was one member all the time.
 	Leaders       []trail.Leadership `json:"leaders"`
 	LeadersReason string             `json:"leadersReason"` // why that is not known; "" when it is

@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/groups"
-	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -44,13 +44,17 @@ func (s diagnosis) explain(c echo.Context) error {
 	if p.err != nil {
 		return p.err
 	}
+	locale, err := localeOf(c)
+	if err != nil {
+		return err
+	}
 	ctx, done, err := s.ask(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
 	x := explanation{s: s, base: baseOf(c), teller: verdict.Teller{NowMillis: time.Now().UnixMilli(), Zone: time.UTC}}
-	x.What = what
+	x.What, x.locale.Chinese = what, locale.Chinese
 	x.find(ctx, kind)
 	x.write()
 	return s.json(c, x.Explanation)
@@ -65,6 +69,7 @@ type explanation struct {
 	s      diagnosis
 	base   string
 	teller verdict.Teller
+	locale catalog.Locale // always in UTC, because the text is meant for tickets
 }
 
 // find asks for what people mean most surely first: a group's name and a message's ID are exact, any text may be a key.
@@ -75,6 +80,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			return
 		}
 	}
+	var byID *trail.Life
 	if kind == "" || kind == ofMessage {
 		life := x.s.lifeOf(ctx, parse.ID(x.What))
 		if len(life.Life.Messages) > 0 {
@@ -82,9 +88,10 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			return
 		}
 		if life.Life.Reason == messageHidden {
-			x.Kind, x.Title = ofNothing, "Message "+clip(x.What)+" is in a topic that you may not read."
+			x.Kind, x.Title = ofNothing, x.text("hidden", "what", clip(x.What))
 			return
 		}
+		byID = &life.Life
 	}
 	if kind == "" || kind == ofKey {
 		now := time.Now()
@@ -94,45 +101,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			return
 		}
 	}
-	x.Kind = ofNothing
-	x.Title = x.nothing(kind)
-	if kind != ofGroup && !readsAll(ctx) {
-		x.add("Only the topics that you may read were searched.", "")
-	}
-	x.similar(ctx)
-}
-
-// nothing names only what was looked for.
-func (x *explanation) nothing(kind string) string {
-	what := clip(x.What)
-	switch kind {
-	case ofGroup:
-		return "No consumer group is called " + what + "."
-	case ofMessage:
-		return "No message with the ID " + what + " was found."
-	case ofKey:
-		return "No key of the last 24 hours is called " + what + "."
-	}
-	if _, ok := x.s.o.Broker.InspectTopic(x.What); ok {
-		return what + " is a topic. No consumer group, message or key of the last 24 hours has that name."
-	}
-	return "Nothing is called " + what + ": no consumer group, no message, and no key of the last 24 hours."
-}
-
-// similar tells keys that contain what was asked for.
-func (x *explanation) similar(ctx context.Context) {
-	if len(x.What) < findMin || len(x.What) > textBytesMax {
-		return
-	}
-	found := x.s.partsOf(ctx, x.What)
-	for i := range found.Keys {
-		k := &found.Keys[i]
-		text := fmt.Sprintf("Key %s contains it: %s in %s at %s", clip(k.Key), k.How, k.Topic, x.teller.At(k.AtMicros))
-		if k.Text != "" {
-			text += ", " + k.Text
-		}
-		x.add(text, "/keys/"+escape(k.Key))
-	}
+	x.notFound(ctx, kind, byID)
 }
 
 // add adds a sentence; page is a path of the console.
@@ -144,97 +113,6 @@ func (x *explanation) add(text, page string, evidence ...string) {
 		page = x.base + page
 	}
 	x.Parts = append(x.Parts, api.Explanatory{Text: text, Evidence: evidence, Page: page})
-}
-
-func (x *explanation) message(l *api.MessageLife) {
-	m := &l.Life.Messages[0]
-	x.Kind, x.Page = ofMessage, x.base+"/messages/"+escape(m.ID)
-	x.Title = fmt.Sprintf("Message %s in %s%s, stored at %s%s", m.ID, m.UserTopic(), named(m),
-		x.teller.At(m.AppendedMicros), sender(m))
-	if c := l.Clock; c.Sure && c.BehindMicros > 0 {
-		x.add(fmt.Sprintf("The sender's clock is %s behind the broker's.", verdict.Span(c.BehindMicros)), "")
-	}
-	x.verdicts(l.Verdicts, true)
-	if len(l.Verdicts) == 0 {
-		x.add("No consumer group reads "+m.UserTopic()+".", "")
-	}
-}
-
-func named(m *trail.Message) string {
-	text := ""
-	if m.Tag != "" {
-		text += ", tag " + m.Tag
-	}
-	if len(m.Keys) > 0 {
-		text += ", key " + clip(strings.Join(m.Keys, " "))
-	}
-	return text
-}
-
-func sender(m *trail.Message) string {
-	if m.ProducerClient == "" {
-		return ""
-	}
-	return " from " + m.ProducerClient
-}
-
-func (x *explanation) verdicts(all []verdict.Verdict, evidence bool) {
-	for i := range all {
-		v := &all[i]
-		if v.State == verdict.NotSubscribed {
-			continue
-		}
-		var facts []string
-		for _, e := range v.Evidence {
-			if !evidence {
-				break
-			}
-			if e.AtMicros > 0 {
-				facts = append(facts, x.teller.At(e.AtMicros)+" "+e.Text)
-			} else {
-				facts = append(facts, e.Text)
-			}
-		}
-		x.add(v.Group+": "+x.teller.Sentence(v), "/groups/"+escape(v.Group), facts...)
-	}
-}
-
-func (x *explanation) key(j *api.KeyJourney) {
-	x.Kind, x.Page = ofKey, x.base+"/keys/"+escape(j.Key)
-	sent, refused := 0, 0
-	for i := range j.Stops {
-		if j.Stops[i].Kind == journey.Refused {
-			refused++
-		} else {
-			sent++
-		}
-	}
-	x.Title = fmt.Sprintf("Key %s since %s: %s sent, %d refused", clip(j.Key), x.teller.At(j.FromMicros),
-		verdict.Times(sent, "message"), refused)
-	if j.Answer == trail.Failed || j.Answer == trail.NotRecorded {
-		x.add("What the trail knows is not whole: "+j.Reason, "")
-	}
-	for _, n := range j.Notes {
-		x.add(n.Text, "")
-	}
-	for i := range j.Stops {
-		x.stop(&j.Stops[i])
-	}
-}
-
-func (x *explanation) stop(p *journey.Stop) {
-	at := x.teller.At(p.AtMicros)
-	if p.Kind == journey.Refused {
-		x.add(fmt.Sprintf("%s refused in %s: %s", at, p.Topic, p.Text), "")
-		return
-	}
-	var became []string
-	for i := range p.Verdicts {
-		if v := &p.Verdicts[i]; v.State != verdict.NotSubscribed {
-			became = append(became, v.Group+": "+x.teller.Sentence(v))
-		}
-	}
-	x.add(fmt.Sprintf("%s sent to %s, message %s", at, p.Topic, p.ID), "/messages/"+escape(p.ID), became...)
 }
 
 // printable writes control characters out, so that what users named cannot begin a line or move a terminal's cursor.

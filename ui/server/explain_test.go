@@ -41,7 +41,7 @@ func TestExplanations(t *testing.T) {
 		"billing": {"group", "Consumer group billing: ", "/groups/billing"},
 		"ID1":     {"message", "Message ID1 in orders, key k1", "/messages/ID1"},
 		"ID2":     {"message", `tag paid\nbilling: consumed\x1b[2J`, "/messages/ID2"},
-		"k1":      {"key", "1 message sent, 0 refused", "/keys/k1"},
+		"k1":      {"key", ": 1 message sent\n", "/keys/k1"},
 		"none":    {"nothing", "Nothing is called none", ""},
 		"orders":  {"nothing", "orders is a topic.", ""},
 	} {
@@ -126,7 +126,7 @@ func TestPartsOfAKeyAreFound(t *testing.T) {
 	c.trail.search = func(trail.Query) (trail.Matches, error) { return trail.Matches{Answer: trail.Nothing}, nil }
 	x := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what=8841"))
 	if x.Kind != "nothing" || len(x.Parts) != 1 || !strings.HasPrefix(x.Parts[0].Text,
-		"Key order-8841 contains it: refused in orders at ") ||
+		"Key order-8841 contains it: rejected in orders at ") ||
 		!strings.HasSuffix(x.Parts[0].Text, ", too large") {
 		t.Errorf("%+v", x)
 	}

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -33,7 +34,9 @@ type fakeBroker struct {
 	stored map[int64][]byte
 	panics bool
 
-	clients []inspect.ClientDetail
+	clients    []inspect.ClientDetail
+	liteQueues map[string]inspect.GroupQueue // by group
+	storedIn   string                        // the only broker group from which Read returns messages, if set
 }
 
 func newFakeBroker() *fakeBroker {
@@ -73,6 +76,11 @@ func (b *fakeBroker) InspectTopic(name string) (inspect.Topic, bool) {
 
 func (b *fakeBroker) InspectLite(parent, name string) []inspect.Queue {
 	return b.lites[parent+"/"+name]
+}
+
+func (b *fakeBroker) InspectLiteQueue(_, group, _ string, _ int32) (inspect.GroupQueue, bool) {
+	q, ok := b.liteQueues[group]
+	return q, ok
 }
 
 func (b *fakeBroker) InspectGroups() (all []inspect.Group) {
@@ -116,7 +124,10 @@ func (b *fakeBroker) Find(_ context.Context, topic, key string, unique bool) (fo
 }
 
 // Read gives the stored messages of queue 0.
-func (b *fakeBroker) Read(_, topic string, queue int32, from int64, most int) (all []message.View, err error) {
+func (b *fakeBroker) Read(broker, topic string, queue int32, from int64, most int) (all []message.View, err error) {
+	if b.storedIn != "" && broker != b.storedIn {
+		return nil, nil
+	}
 	for _, raw := range b.stored {
 		v, err := message.Parse(raw)
 		if err == nil && string(v.Topic()) == topic && v.QueueID() == queue && v.QueueOffset() >= from {
@@ -184,19 +195,31 @@ func (f *fakeTrail) Search(_ context.Context, q trail.Query) (trail.Matches, err
 	f.queries = append(f.queries, q)
 	f.mu.Unlock()
 	if f.search != nil {
-		return f.search(q)
+		m, err := f.search(q)
+		complete(&m.Coverage, m.Answer, m.Reason)
+		return m, err
 	}
-	return trail.Matches{Answer: trail.Nothing}, f.err
+	return trail.Matches{Answer: trail.Nothing, Coverage: trail.Coverage{ToMicros: q.ToMicros}}, f.err
+}
+
+// complete extends a coverage to the present, with the gap that an answer implies.
+func complete(c *trail.Coverage, a trail.Answer, reason string) {
+	c.ToMicros = time.Now().UnixMicro()
+	if a == trail.Failed {
+		*c = trail.Uncovered(trail.GapFailed, reason)
+	}
 }
 
 func (f *fakeTrail) Life(_ context.Context, id string) (trail.Life, error) {
 	f.mu.Lock()
 	f.ids = append(f.ids, id)
 	f.mu.Unlock()
+	life, err := f.life, f.err
 	if f.lifeOf != nil {
-		return f.lifeOf(id), nil
+		life, err = f.lifeOf(id), nil
 	}
-	return f.life, f.err
+	complete(&life.Coverage, life.Answer, life.Reason)
+	return life, err
 }
 
 func (f *fakeTrail) Happenings(_ context.Context, _, _ int64, limit int, without ...string) ([]trail.Happening, error) {

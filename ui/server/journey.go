@@ -53,31 +53,37 @@ func (s diagnosis) journeyOf(ctx context.Context, key string, from, to int64) ap
 	m, err := visibleTrail{s.o.Trail}.Search(ctx, trail.Query{Key: key, FromMicros: from, ToMicros: to,
 		Limit: journeyCopies})
 	if err != nil {
-		m = trail.Matches{Answer: trail.Failed, Reason: clip(err.Error())}
+		m = trail.FailedMatches(clip(err.Error()))
 	}
 	topics := s.o.Broker.InspectTopics()
 	m.Messages = slices.DeleteFunc(m.Messages, func(c trail.Message) bool { // clients' own traces have the key, too
 		return slices.ContainsFunc(topics, func(t inspect.Topic) bool { return t.System && t.Name == c.UserTopic() })
 	})
 	if m.Answer == trail.Found && len(m.Messages) == 0 {
-		m.Answer = trail.Nothing
+		m.Answer, m.Reason = m.Coverage.Complete().Absence()
 	}
-	out.Answer, out.Reason, out.More = m.Answer, m.Reason, m.Next != ""
-	var refused []trail.Happening
+	out.Answer, out.Reason, out.More, out.Coverage = m.Answer, m.Reason, m.Next != "", m.Coverage
+	s.addOmitted(&out.Coverage)
+	var rejected []trail.Happening
 	if r, ok := s.o.Trail.(trail.RefusedMessages); ok && m.Answer != trail.Failed {
-		refused, err = r.RefusedMessages(ctx, key, from, to, journeyRefusals)
+		rejected, err = r.RefusedMessages(ctx, key, from, to, journeyRefusals)
 		if err != nil {
 			out.Answer, out.Reason = trail.Failed, clip(trail.Why(err))
+			out.Coverage.Add(trail.Gap{Code: trail.GapFailed, Source: trail.SourceJournal, Reason: out.Reason})
+		} else if len(rejected) == journeyRefusals {
+			out.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal,
+				FromMicros: rejected[journeyRefusals-1].AtMicros})
 		}
 	}
-	refused = slices.DeleteFunc(refused, func(h trail.Happening) bool { return !canRead(ctx, h.Topic) })
-	j := journey.Of(m.Messages, refused)
-	if len(refused) > 0 && out.Answer == trail.Nothing {
+	rejected = slices.DeleteFunc(rejected, func(h trail.Happening) bool { return !canRead(ctx, h.Topic) })
+	s.addBodySums(ctx, m.Messages)
+	j := journey.Of(m.Messages, rejected)
+	if len(rejected) > 0 && out.Answer == trail.Nothing {
 		out.Answer = trail.Found
 	}
 	s.fates(ctx, j.Stops)
-	j.Look(topics)
-	out.Stops, out.Notes = j.Stops, j.Notes
+	j.Annotate(topics, &out.Coverage, out.Now*1000)
+	out.Stops, out.Notes, out.Summary = j.Stops, j.Notes, j.Summary(out.Coverage.Complete())
 	return out
 }
 
@@ -94,7 +100,7 @@ func (s diagnosis) fates(ctx context.Context, stops []journey.Stop) {
 		running.Go(func() {
 			defer func() { <-places }()
 			life := s.lifeOf(ctx, stops[i].ID)
-			stops[i].Verdicts = life.Verdicts
+			stops[i].Judge(life.Sends, life.Verdicts, &life.Life.Coverage)
 		})
 	}
 	running.Wait()

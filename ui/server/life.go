@@ -10,6 +10,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -41,6 +42,9 @@ func (s *Server) lifeOf(ctx context.Context, id string) api.MessageLife {
 	out := api.MessageLife{Life: s.recorded(ctx, id), Now: time.Now().UnixMilli()}
 	if v, ok := s.stored(ctx, id, out.Life.Messages); ok {
 		m := fromLog(v, node)
+		if m.Broker == "" {
+			m.Broker = s.brokerOf(v, &node)
+		}
 		if canSee(ctx, &m) {
 			out.Stored = &m
 		}
@@ -51,6 +55,7 @@ func (s *Server) lifeOf(ctx context.Context, id string) api.MessageLife {
 	if hideCopies(ctx, &out.Life) {
 		return api.MessageLife{Life: out.Life, Now: out.Now}
 	}
+	s.addOmitted(&out.Life.Coverage)
 	if len(out.Life.Messages) == 0 {
 		if host, ok := foreign(id, &node); ok && out.Life.Answer != trail.Failed {
 			out.Life.Answer = trail.NotRecorded
@@ -59,14 +64,18 @@ func (s *Server) lifeOf(ctx context.Context, id string) api.MessageLife {
 		}
 		return out
 	}
-	verdict.TellSkipped(&out.Life)
+	s.addBodySums(ctx, out.Life.Messages)
 	out.Verdicts = verdict.Of(out.Life.Messages[0], out.Life, s.groupsOf(&out.Life), out.Now)
+	out.Sends, out.Gaps = verdict.Sends(&out.Life), gapsOf(&out.Life)
+	out.Lineage = verdict.Lineage(&out.Life, out.Now)
+	s.addRejections(ctx, &out)
+	verdict.PlaceSteps(&out.Life, out.Sends)
+	verdict.TellSkipped(&out.Life)
 	slices.Reverse(out.Life.Happenings) // they are told oldest first
 	out.Life.Happenings = worthTelling(out.Life.Happenings, happenedRead)
 	slices.Reverse(out.Life.Happenings)
 	s.tellOvertaken(ctx, &out)
 	out.Clock = verdict.ClockOf(&out.Life)
-	out.Lineage = verdict.Lineage(&out.Life, out.Now)
 	out.Expected, out.Recorded = steps(&out)
 	out.Records = api.Records(&out.Life, node.StoreHost)
 	if out.Life.Messages[0].TraceIn != "" {
@@ -80,7 +89,7 @@ func (s *Server) lifeOf(ctx context.Context, id string) api.MessageLife {
 func (s *Server) recorded(ctx context.Context, id string) trail.Life {
 	life, err := s.o.Trail.Life(ctx, id)
 	if err != nil {
-		return trail.Life{Answer: trail.Failed, Reason: clip(err.Error())}
+		return trail.FailedLife(clip(err.Error()))
 	}
 	return life
 }
@@ -90,6 +99,7 @@ func rebuild(out *api.MessageLife, m trail.Message) {
 	out.Rebuilt = true
 	out.Life.Messages = []trail.Message{m}
 	out.Life.TraceID = trail.TraceIDOf(&m)
+	addUnrecorded(&out.Life, &m)
 	if out.Life.Answer == trail.Nothing || out.Life.Answer == "" {
 		out.Life.Answer, out.Life.Reason = trail.NotRecorded,
 			"the trail has no row of this message; the time when it was stored is from the broker's log"
@@ -122,9 +132,36 @@ func (s *Server) groupsOf(life *trail.Life) []inspect.Group {
 		if !ok {
 			g = inspect.Group{Name: name} // it was deleted, but what it did is recorded
 		}
+		for i := range life.Messages {
+			if m := &life.Messages[i]; message.IsLite(m.QueueID) {
+				if q, ok := s.o.Broker.InspectLiteQueue(m.Broker, name, m.Topic, m.QueueID); ok {
+					g.Queues = append(slices.Clip(g.Queues), q)
+				}
+			}
+		}
 		groups = append(groups, g)
 	}
 	return groups
+}
+
+// rejectionAge is how recent a rejected request must be to explain why a queue is not read. Clients retry every few
+// seconds.
+const rejectionAge = time.Minute
+
+// addRejections adds the rejected requests that explain why a group does not read the message's queue.
+func (s *Server) addRejections(ctx context.Context, out *api.MessageLife) {
+	now := time.UnixMilli(out.Now)
+	for i := range out.Verdicts {
+		v := &out.Verdicts[i]
+		if !v.Unrequested() {
+			continue
+		}
+		found, err := s.o.Trail.Refusals(ctx, now.Add(-rejectionAge).UnixMicro(), now.UnixMicro(), 1, v.Where.Topic,
+			v.Group)
+		if err == nil && len(found) > 0 { // the verdict is true without it
+			v.Rejected(&found[0])
+		}
+	}
 }
 
 // steps counts what should be recorded of a message by now and what is: its storing and its answer to the producer, and
@@ -169,20 +206,23 @@ func implied(s verdict.State) (delivery, settlement bool) {
 // recordedOf says what is recorded of the copy that decides for a group.
 func recordedOf(life *trail.Life, v *verdict.Verdict) (delivered, settled int) {
 	for i := range life.Deliveries {
-		if d := &life.Deliveries[i]; d.Group == v.Group && holds(&v.Where, d.Topic, d.QueueID, d.From, d.To) {
+		if d := &life.Deliveries[i]; d.Group == v.Group &&
+			holds(&v.Where, d.Broker, d.Topic, d.QueueID, d.From, d.To) {
 			delivered = 1
 		}
 	}
 	for i := range life.Settlements {
-		if c := &life.Settlements[i]; c.Group == v.Group && holds(&v.Where, c.Topic, c.QueueID, c.From, c.To) {
+		if c := &life.Settlements[i]; c.Group == v.Group &&
+			holds(&v.Where, c.Broker, c.Topic, c.QueueID, c.From, c.To) {
 			settled = 1
 		}
 	}
 	return delivered, settled
 }
 
-func holds(at *verdict.Place, topic string, queue int32, from, to int64) bool {
-	return topic == at.Topic && queue == at.QueueID && from <= at.QueueOffset && at.QueueOffset < to
+func holds(at *verdict.Place, broker, topic string, queue int32, from, to int64) bool {
+	m := trail.Message{Broker: at.Broker, Topic: at.Topic, QueueID: at.QueueID, QueueOffset: at.QueueOffset}
+	return m.In(broker, topic, queue, from, to)
 }
 
 // gone is the answer when a body is asked of a message that the log does not hold (any more).

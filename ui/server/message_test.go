@@ -102,7 +102,7 @@ func TestLifeOfARecordedMessage(t *testing.T) {
 	c.trail.life.Deliveries = []trail.Delivery{{Topic: "orders", QueueID: 0, From: 0, To: 3,
 		Group: "billing", Client: "c1", Messages: 3}}
 	l = answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
-	if l.Verdicts[0].State != verdict.Consumed || l.Expected != 4 || l.Recorded != 3 {
+	if l.Verdicts[0].State != verdict.Unknown || l.Verdicts[0].Because != "passed-unsettled" {
 		t.Errorf("a delivery, passed by the offset, whose acknowledgement is not recorded: %+v", l)
 	}
 	c.trail.life.Settlements = []trail.Settlement{{Topic: "orders", QueueID: 0, From: 0, To: 1,
@@ -132,7 +132,9 @@ func TestLifeFromTheLogAlone(t *testing.T) {
 				false: trail.Failed}[c.trail.err == nil]; l.Life.Answer != want || l.Life.Reason == "" {
 				t.Errorf("answer %s %q, want %s", l.Life.Answer, l.Life.Reason, want)
 			}
-			if len(l.Verdicts) != 1 || l.Verdicts[0].State != verdict.Waiting || l.Verdicts[0].Ahead != 1 ||
+			if len(l.Verdicts) != 1 || l.Verdicts[0].State != verdict.Unknown || l.Verdicts[0].Ahead != 1 ||
+				!strings.HasPrefix(l.Verdicts[0].Text, "not acknowledged: 1 message ahead; whether") ||
+				len(l.Gaps) == 0 ||
 				l.Recorded >= l.Expected {
 				t.Errorf("%+v", l.Verdicts)
 			}

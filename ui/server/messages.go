@@ -26,11 +26,12 @@ func (s *Server) scheduled(c echo.Context) error {
 	defer done()
 	schedule, ok := s.o.Trail.(trail.Schedule)
 	if !ok {
-		return s.json(c, trail.Matches{Answer: trail.NotRecorded, Reason: noTrailText})
+		return s.json(c, trail.Matches{Answer: trail.NotRecorded, Reason: noTrailText,
+			Coverage: trail.Uncovered(trail.GapOff, noTrailText)})
 	}
 	m, err := schedule.Scheduled(ctx, q)
 	if err != nil {
-		m = trail.Matches{Answer: trail.Failed, Reason: clip(err.Error())}
+		m = trail.FailedMatches(clip(err.Error()))
 	}
 	hideMatches(ctx, &q, &m)
 	return s.json(c, m)
@@ -50,7 +51,7 @@ func (s *Server) messages(c echo.Context) error {
 	defer done()
 	m, err := visibleTrail{s.o.Trail}.Search(ctx, q)
 	if err != nil {
-		m = trail.Matches{Answer: trail.Failed, Reason: clip(err.Error())}
+		m = trail.FailedMatches(clip(err.Error()))
 	}
 	return s.json(c, m)
 }

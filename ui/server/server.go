@@ -30,6 +30,8 @@ type Broker interface {
 	InspectTopic(name string) (inspect.Topic, bool)
 	// InspectLite gives the queues of a lite topic: one of each broker group that has it.
 	InspectLite(parent, name string) []inspect.Queue
+	// InspectLiteQueue returns a consumer group's position in one lite topic, which InspectGroup omits.
+	InspectLiteQueue(broker, group, parent string, queueID int32) (inspect.GroupQueue, bool)
 	InspectGroups() []inspect.Group
 	InspectGroup(name string) (inspect.Group, bool)
 	InspectClients() []inspect.Client
@@ -317,11 +319,13 @@ type noTrail struct{}
 const noTrailText = "no trail is kept (trail.engine: off)"
 
 func (noTrail) Search(context.Context, trail.Query) (trail.Matches, error) {
-	return trail.Matches{Answer: trail.NotRecorded, Reason: noTrailText}, nil
+	return trail.Matches{Answer: trail.NotRecorded, Reason: noTrailText,
+		Coverage: trail.Uncovered(trail.GapOff, noTrailText)}, nil
 }
 
 func (noTrail) Life(context.Context, string) (trail.Life, error) {
-	return trail.Life{Answer: trail.NotRecorded, Reason: noTrailText}, nil
+	return trail.Life{Answer: trail.NotRecorded, Reason: noTrailText,
+		Coverage: trail.Uncovered(trail.GapOff, noTrailText)}, nil
 }
 
 func (noTrail) Happenings(context.Context, int64, int64, int, ...string) ([]trail.Happening, error) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -23,7 +24,7 @@ const (
 // id names, and by its UNIQ_KEY. It connects nowhere: an id that names another broker's address is not found here.
 func (s *Server) stored(ctx context.Context, id string, copies []trail.Message) (message.View, bool) {
 	for i := range copies { // the first is the one that was sent, later ones are retries
-		if v, ok := s.at(ctx, id, copies[i].Position); ok {
+		if v, ok := s.at(ctx, cmp.Or(copies[i].OffsetID, id), copies[i].Position); ok {
 			return v, true
 		}
 	}
@@ -41,19 +42,7 @@ func (s *Server) ownPosition(id string) (int64, bool) {
 }
 
 // own says whether a message that has the address as its store host is in a log that this process has.
-func own(n *inspect.Node, addr string) bool {
-	if addr == n.StoreHost {
-		return true
-	}
-	for _, g := range n.Groups {
-		for _, m := range g.Members {
-			if m.Addr == addr {
-				return true
-			}
-		}
-	}
-	return false
-}
+func own(n *inspect.Node, addr string) bool { return addr == n.StoreHost || brokerAt(n, addr) != "" }
 
 // foreign is the broker that an offset message id names, when it is another one. A client's own id (UNIQ_KEY) has the
 // same form with a process id where the upper half of a port would be, which is 0 in an offset message id.
@@ -130,6 +119,39 @@ func (s *Server) guessTopics(copies []trail.Message) []string {
 	return names
 }
 
+// brokerOf returns the broker group whose log has v. The store host in v does not determine that, because the replica
+// that stored it may have moved or been removed.
+func (s *Server) brokerOf(v message.View, n *inspect.Node) string {
+	for _, g := range n.Groups {
+		found, err := s.o.Broker.Read(g.Name, string(v.Topic()), v.QueueID(), v.QueueOffset(), 1)
+		if err == nil && len(found) == 1 && offsetID(found[0]) == offsetID(v) {
+			return g.Name
+		}
+	}
+	return brokerAt(n, v.StoreHost().String())
+}
+
+// addBodySums reads the checksums that rows of earlier versions lack from the log, if there are bodies to compare.
+func (s *Server) addBodySums(ctx context.Context, copies []trail.Message) {
+	ctx, cancel := context.WithTimeout(ctx, guessTimeout)
+	defer cancel()
+	sizes := map[uint32]int{}
+	for i := range copies {
+		if copies[i].Owner() == "" {
+			sizes[copies[i].BodyBytes]++
+		}
+	}
+	for i := range copies {
+		m := &copies[i]
+		if m.BodySum != 0 || m.Owner() != "" || sizes[m.BodyBytes] < 2 || ctx.Err() != nil {
+			continue
+		}
+		if v, ok := s.at(ctx, m.OffsetID, m.Position); ok {
+			m.BodySum = trail.BodySumOf(v.BodyCRC())
+		}
+	}
+}
+
 // fromLog tells a stored message as a row of the trail, as far as its bytes say: who sent it from which client, and
 // when it was synced and acknowledged, is not in them.
 func fromLog(v message.View, n inspect.Node) trail.Message {
@@ -138,8 +160,11 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 		QueueOffset: v.QueueOffset(),
 		Position:    v.Position(), StoredBytes: uint32(len(v)), BodyBytes: uint32(v.BodySize()), SysFlag: v.SysFlag(),
 		ReconsumeTimes: v.ReconsumeTimes(),
-		ProducerAddr:   v.BornHost().String(), Broker: n.Broker, Node: n.NodeID, BornMicros: v.BornTime() * 1000,
+		ProducerAddr:   v.BornHost().String(), BodySum: trail.BodySumOf(v.BodyCRC()), BornMicros: v.BornTime() * 1000,
 		AppendedMicros: v.StoreTime() * 1000,
+	}
+	if len(n.Groups) <= 1 {
+		m.Broker, m.Node = n.Broker, n.NodeID
 	}
 	if m.SysFlag&message.FlagTxMask != 0 {
 		m.Type = "transaction"

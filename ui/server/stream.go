@@ -80,6 +80,7 @@ type search struct {
 func newSearch(q trail.Query) *search {
 	s := &search{q: q, width: max(1, (q.ToMicros-q.FromMicros+streamBuckets-1)/streamBuckets)}
 	s.done.Answer = trail.Nothing
+	s.done.Coverage.FromMicros = q.ToMicros
 	if q.Before == "" {
 		for at := q.FromMicros; at < q.ToMicros; at += s.width {
 			s.done.Histogram = append(s.done.Histogram, trail.Bucket{AtMicros: at})
@@ -127,9 +128,12 @@ func (s *search) slice(ctx context.Context, reader trail.Reader, from, to int64,
 	q.FromMicros, q.ToMicros, q.Limit = from, to, s.q.Limit-s.found
 	m, err := reader.Search(ctx, q)
 	if err != nil {
-		m = trail.Matches{Answer: trail.Failed, Reason: clip(err.Error())}
+		m = trail.FailedMatches(clip(err.Error()))
 	}
 	s.add(&m)
+	covered := &s.done.Coverage
+	covered.FromMicros, covered.ToMicros = from, max(covered.ToMicros, m.Coverage.ToMicros)
+	covered.Add(m.Coverage.Gaps...)
 	if m.Answer == trail.Failed {
 		s.done.Answer, s.done.Reason = trail.Failed, m.Reason
 		return false, nil

@@ -64,9 +64,10 @@ func hideCopies(ctx context.Context, l *trail.Life) (all bool) {
 func hideMatches(ctx context.Context, q *trail.Query, m *trail.Matches) {
 	m.Messages = visible(ctx, m.Messages)
 	if m.Answer == trail.Found && len(m.Messages) == 0 {
-		m.Answer = trail.Nothing
+		m.Answer, m.Reason = m.Coverage.Complete().Absence()
 	}
 	if q.Topic == "" && !readsAll(ctx) {
+		m.Coverage.Add(trail.Gap{Code: trail.GapRestricted, Reason: partlySearched})
 		m.Histogram = nil
 		if m.Answer == trail.Nothing {
 			m.Reason = partlySearched
@@ -93,6 +94,7 @@ func (t visibleTrail) Search(ctx context.Context, q trail.Query) (trail.Matches,
 			return page, err
 		}
 		all.Messages, all.Next = append(all.Messages, visible(ctx, page.Messages)...), page.Next
+		all.Coverage = page.Coverage // it has the same range, and is truncated only if the last page is
 	}
 	hideMatches(ctx, &q, &all)
 	return all, err

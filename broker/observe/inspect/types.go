@@ -200,7 +200,30 @@ type GroupQueue struct {
 	Stranded string `json:"stranded,omitempty"`
 	// Unsubscribed reports that the group has an offset here but no longer subscribes to the topic. Lag is then 0.
 	Unsubscribed bool `json:"unsubscribed,omitempty"`
+	// Next is the offset after the last message that the latest pull or pop returned, or 0 if that is not known.
+	Next int64 `json:"nextOffset,omitempty"`
+	// Blocked is the reason why pulls or pops of this queue return nothing, or empty if none is known.
+	Blocked string `json:"blocked,omitempty"`
+	// FromFollower reports that a follower produced this row. Only the leader knows about pulls and pops.
+	FromFollower bool `json:"fromFollower,omitempty"`
 }
+
+// Values of GroupQueue.Blocked.
+const (
+	GroupDisabled     = "group-disabled"     // consumeEnable is off
+	TopicUnreadable   = "topic-unreadable"   // the topic has no read permission
+	BroadcastDisabled = "broadcast-disabled" // the group broadcasts, and consumeBroadcastEnable is off
+	InvalidFilter     = "invalid-filter"     // the subscription's expression does not compile
+	LowerPriority     = "lower-priority"     // a queue with a higher priority has undelivered messages
+	InFlightLimit     = "in-flight-limit"    // the queue has the maximum number of popped, unacknowledged messages
+	LeaseLimit        = "lease-limit"        // the broker group has the maximum number of leases
+	OffsetLimit       = "offset-limit"       // the broker group cannot store another consumer offset
+	PopModeConflict   = "pop-mode-conflict"  // ordered and unordered pops compete for the queue
+	OtherTopicsRetry  = "other-topics-retry" // the next retry is for a topic that the receive did not request
+	ReadFailed        = "read-failed"        // the log or tiered storage returned an error
+	LiteUnsubscribed  = "lite-unsubscribed"  // no consumer of the group subscribes to the lite topic
+	LiteExpired       = "lite-expired"       // the lite topic no longer exists
+)
 
 // Values of GroupQueue.Stranded.
 const (

@@ -13,6 +13,10 @@ type LastPull struct {
 	Client string
 	Offset int64
 	Millis int64
+	// Next is the offset after the messages that the request returned, or 0 if it has returned none.
+	Next int64
+	// Blocked is the reason why the request returned nothing: a value of inspect.GroupQueue.Blocked, or empty.
+	Blocked string
 }
 
 // LastPulls has one for each queue and consumer group. The zero value is ready, and safe for concurrent use.
@@ -48,6 +52,17 @@ func (l *LastPulls) Set(k offset.Key, p LastPull) {
 		s.all = map[offset.Key]LastPull{}
 	}
 	s.all[k] = p
+}
+
+// Finish records the outcome of the latest request for a queue, if there is one.
+func (l *LastPulls) Finish(k offset.Key, next int64, blocked string) {
+	s := l.stripe(k)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p, ok := s.all[k]; ok {
+		p.Next, p.Blocked = next, blocked
+		s.all[k] = p
+	}
 }
 
 // Forget drops the requests of deleted topics or consumer groups. Pulls wait meanwhile, so gone must be quick.

@@ -111,7 +111,7 @@ func (s *Service) Lag(group, parent, liteTopic string) (Lag, bool) {
 		return Lag{}, false
 	}
 	c, known := s.store.Offsets.Get(offset.Key{Group: group, Topic: parent, QueueID: l.ID})
-	if !known && !s.wants(group, parent, liteTopic) {
+	if !known && !s.HasSubscriber(group, parent, liteTopic) {
 		return Lag{Name: liteTopic, End: l.End, Consumed: l.End}, true
 	}
 	g := lagOf(l, c.Offset, c.AtMicros)
@@ -158,8 +158,8 @@ func (s *Service) firstOf(parent string, l lite.Topic, consumed int64) int64 {
 	}
 }
 
-// wants says that a client of a group subscribes to a lite topic.
-func (s *Service) wants(group, parent, liteTopic string) bool {
+// HasSubscriber reports whether a consumer of a group subscribes to a lite topic. Only the leader has subscriptions.
+func (s *Service) HasSubscriber(group, parent, liteTopic string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	of := func(c *session) bool { return c.key.group == group }
@@ -171,7 +171,7 @@ func (s *Service) Consumed(group, parent string) iter.Seq[int32] {
 	ofGroup := func(p lite.Consumed) bool { return p.Group == group }
 	return func(yield func(int32) bool) {
 		for l, places := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
-			if (slices.ContainsFunc(places, ofGroup) || s.wants(group, parent, l.Name)) && !yield(l.ID) {
+			if (slices.ContainsFunc(places, ofGroup) || s.HasSubscriber(group, parent, l.Name)) && !yield(l.ID) {
 				return
 			}
 		}
@@ -211,7 +211,7 @@ func (s *Service) Lags(group, parent string, top int) (all Lags) {
 			consumed, micros = places[at].Offset, places[at].AtMicros
 		}
 		g := lagOf(l, consumed, micros)
-		if g.Messages == 0 || l.NewestPos < kept || at < 0 && !s.wants(group, parent, l.Name) {
+		if g.Messages == 0 || l.NewestPos < kept || at < 0 && !s.HasSubscriber(group, parent, l.Name) {
 			continue
 		}
 		if g.Messages > 1 && looked < sinceMax {

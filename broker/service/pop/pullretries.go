@@ -59,6 +59,7 @@ func (p *popping) takePullRetries(t *take, n int) error {
 		}
 		if topic := retriedTopic(v); topic != p.req.Topic {
 			if _, exists := p.s.store.Catalog.Topic(topic); exists {
+				p.blocked(t.key(), inspect.OtherTopicsRetry)
 				return nil
 			}
 			t.lease.Next++ // its topic was deleted

@@ -1,11 +1,13 @@
 package pop
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/delivery"
@@ -96,14 +98,15 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 	p.s.needs.TakeReset(k)
 	t := p.nextTake()
 	t.queue, t.kind, t.position = q, kind, p.s.store.Shard.PopPosition(k)
+	p.asked(t, offset.Key(k))
 	if !t.position.Known && !p.s.store.Offsets.Room(offset.Key(k)) {
+		p.blocked(k, inspect.OffsetLimit)
 		p.refused = &delivery.Refusal{Code: core.CodeSystemError,
 			Text: fmt.Sprintf("group [%s] cannot begin to pop of %s queue %d: there are %d offsets, which is the limit",
 				k.Group, k.Topic, k.QueueID, offset.Max)}
 		p.wait.unlock(k.Topic, k.QueueID)
 		return true
 	}
-	p.asked(t, offset.Key(k))
 	t.lease = entry.PopLease{
 		Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Client: p.identity.ClientID, Order: p.req.Order &&
 			!t.retry(),
@@ -118,6 +121,7 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 	}
 	if err != nil {
 		p.refused = err
+		p.blocked(k, p.obstacle(err))
 		if t.bytes > 0 { // what was read before the error is not leased
 			*p.body = (*p.body)[:p.size()-t.bytes]
 		}
@@ -145,10 +149,31 @@ func (p *popping) asked(t *take, k offset.Key) {
 	p.s.store.LastPulls.Set(k, core.LastPull{Client: p.identity.ClientID, Offset: p.beginOf(t), Millis: p.millis})
 }
 
+// blocked records, for diagnosis, why the pop took nothing from a queue.
+func (p *popping) blocked(k delivery.Key, reason string) {
+	p.s.store.LastPulls.Finish(offset.Key(k), 0, reason)
+}
+
+// obstacle classifies an error from planning a queue.
+func (p *popping) obstacle(err error) string {
+	var r *delivery.Refusal
+	switch {
+	case !errors.As(err, &r):
+		return inspect.ReadFailed
+	case p.s.store.Deliveries.Counts().Leases >= delivery.LeasesMax:
+		return inspect.LeaseLimit
+	}
+	return inspect.PopModeConflict
+}
+
 func (p *popping) planNormal(t *take) error {
 	room, err := p.s.store.Deliveries.CanPop(t.key(), int(p.req.MaxMessages)-p.messages)
-	if err != nil || room.Messages == 0 {
+	if err != nil {
 		return err
+	}
+	if room.Messages == 0 {
+		p.blocked(t.key(), inspect.InFlightLimit)
+		return nil
 	}
 	if t.kind == kindPullRetry {
 		return p.takePullRetries(t, room.Messages)

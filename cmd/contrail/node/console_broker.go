@@ -106,6 +106,16 @@ func (c consoleBroker) InspectLite(parent, name string) (all []inspect.Queue) {
 	return all
 }
 
+// InspectLiteQueue implements server.Broker.
+func (c consoleBroker) InspectLiteQueue(broker, group, parent string, id int32) (inspect.GroupQueue, bool) {
+	for _, b := range c.brokers() {
+		if b.name == broker {
+			return b.svc.Inspect.LiteQueue(group, parent, id)
+		}
+	}
+	return inspect.GroupQueue{}, false
+}
+
 // InspectGroups implements server.Broker.
 func (c consoleBroker) InspectGroups() []inspect.Group {
 	var all []inspect.Group

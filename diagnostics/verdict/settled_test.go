@@ -34,8 +34,6 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 	sameHash.Subscription = "shipped"
 	sql := d
 	sql.Subscription = "price > 3"
-	led := trail.Happening{AtMicros: 3_000_000, Kind: trail.KindLeaderChange,
-		Detail: trail.LeaderChange("b", trail.StateLeads, "n2", 4)}
 	for _, c := range []struct {
 		name          string
 		life          trail.Life
@@ -49,47 +47,56 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 			Consumed, "acknowledged", "consumed by c1"},
 		{"retention took it before the group came back",
 			trail.Life{Settlements: ack, Happenings: unread("orders", "billing", 2, 90, 120)}, 150, Expired,
-			"deleted-unread", "deleted unread at 00:00:04"},
+			"deleted-unread", "deleted unread at 1970-01-01 00:00:04"},
 		{"retention took it while nobody was there",
 			trail.Life{Happenings: unread("orders", "billing", 2, 90, 100)}, 40, Expired,
-			"deleted-unread", "deleted unread at 00:00:04"},
+			"deleted-unread", "deleted unread at 1970-01-01 00:00:04"},
 		{"retention took others",
 			trail.Life{Deliveries: []trail.Delivery{d}, Settlements: ack, Happenings: others}, 150, Consumed,
 			"acknowledged", "consumed"},
+		{"retention took the same offsets in another broker group",
+			trail.Life{Happenings: unread("orders", "billing", 2, 90, 120)}, 40, Waiting, "", "60 messages ahead"},
+		{"the offset moved back after a reset", trail.Life{Settlements: range_(40, 150, reset, "")}, 40, Waiting, "",
+			"60 messages ahead"},
 		{"a tool reset the group", trail.Life{Settlements: range_(40, 150, reset, "reset by li.wei")}, 150, Skipped,
-			"reset", "skipped by an offset reset at 00:00:05 by li.wei"},
+			"reset", "skipped by an offset reset at 1970-01-01 00:00:05 by li.wei"},
 		{"a client moved the offset", trail.Life{Settlements: range_(40, 150, acknowledged, "tool-1")}, 150, Skipped,
-			"moved", "skipped: tool-1 moved the group's offset over it at 00:00:05"},
+			"moved", "skipped: tool-1 moved the group's offset past it at 1970-01-01 00:00:05"},
 		{"the group began at the end", trail.Life{Settlements: range_(-1, 150, began, "c1")}, 150, Skipped,
-			"before-group", "stored before billing began to read the queue"},
+			"before-group", "stored before billing started to read the queue"},
 		{"as an older version recorded it", trail.Life{Settlements: ack}, 150, Skipped, "before-group",
-			"stored before billing began"},
+			"stored before billing started"},
 		{"the member that has the queue takes other tags",
 			trail.Life{Deliveries: []trail.Delivery{dropped}, Settlements: ack}, 150, FilteredOut, "left-out",
 			"dropped by c1, which subscribes to shipped"},
 		{"the broker filters by what another member told",
 			trail.Life{Deliveries: []trail.Delivery{another}, Settlements: ack}, 150, FilteredOut,
-			"filtered-by-another", "skipped by the tag filter of another member"},
+			"filtered-by-another", "skipped by the tag filter of another consumer"},
 		{"the broker compares hashes, the client texts",
 			trail.Life{Deliveries: []trail.Delivery{sameHash}, Settlements: ack}, 150, FilteredOut, "filtered",
 			"skipped by the tag filter"},
 		{"its lease ran out, and its retry is not there yet", trail.Life{Deliveries: []trail.Delivery{popped}}, 150,
 			Delivered, "", "delivered to c1"},
 		{"a gap in the trail", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"),
-			NotRecorded: []trail.Shipped{{NotRecorded: 7}}}, 150, Unknown, "hole", "not known"},
-		{"the trail is behind", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"), ShippedTo: 4_900_000}, 150,
-			Unknown, "not-yet", "not known"},
+			Coverage: gap(trail.GapLost, trail.SourceJournal, 0)}, 150, Unknown, "hole", "unknown: "},
+		{"the trail is behind", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"),
+			Coverage: gap(trail.GapBehind, "", 4_900_000)}, 150,
+			Unknown, "not-yet", "unknown: "},
 		{"another member led when it was handed out", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"),
-			Happenings: []trail.Happening{led}}, 150, Unknown, "led-anew", "not known"},
+			Coverage: gap(trail.GapLeaderChange, trail.SourceJournal, 3_000_000)}, 150, Unknown, "led-anew",
+			"unknown: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g := group(c.committed)
-			v := Of(paid, c.life, []inspect.Group{g}, now)[0]
+			if c.state == Expired {
+				g.Queues[0].Min = 101
+			}
+			v := judge(paid, c.life, []inspect.Group{g}, now)[0]
 			if v.State != c.state || c.because != "" && v.Because != c.because {
 				t.Errorf("%s because of %s, want %s because of %s: %+v", v.State, v.Because, c.state, c.because,
 					v.Evidence)
 			}
-			expectSentence(t, &v, now, c.text)
+			expectSentence(t, &v, c.text)
 		})
 	}
 }
@@ -105,20 +112,20 @@ func TestDeletedMessagesOfLiteTopics(t *testing.T) {
 			Kind: trail.DeletedUnread, Topic: "orders", Group: "billing", Text: "some",
 			Detail: map[string]string{trail.DetailBroker: broker, trail.DetailBefore: begins}}}}
 	}
-	consumed, gap := took("b", "501"), took("b", "501")
+	consumed, lost := took("b", "501"), took("b", "501")
 	consumed.Settlements = []trail.Settlement{{Broker: "b", Topic: "orders", QueueID: m.QueueID, From: 3, To: 4,
 		Group: "billing", Outcome: acknowledged, Client: "c1", AtMicros: 2_000_000}}
 	d := delivery()
 	d.QueueID, d.From, d.To = m.QueueID, 3, 4
 	consumed.Deliveries = []trail.Delivery{d}
-	gap.NotRecorded = []trail.Shipped{{NotRecorded: 7}}
+	lost.NotRecorded, lost.Coverage = []trail.Shipped{{NotRecorded: 7}}, gap(trail.GapLost, "", 0)
 	for name, c := range map[string]struct {
 		life trail.Life
 		want State
 	}{"taken": {took("b", "501"), Expired}, "still there": {took("b", "500"), Waiting},
 		"another broker group": {took("c", "501"), Waiting}, "consumed before": {consumed, Consumed},
-		"perhaps consumed": {gap, Waiting}} {
-		if v := Of(m, c.life, []inspect.Group{group(1)}, 60_000)[0]; v.State != c.want {
+		"perhaps consumed": {lost, Unknown}} {
+		if v := judge(m, c.life, []inspect.Group{group(1)}, 60_000)[0]; v.State != c.want {
 			t.Errorf("%s: %s, expected %s: %+v", name, v.State, c.want, v.Evidence)
 		}
 	}
@@ -134,11 +141,11 @@ func TestMembersThatSubscribeDifferently(t *testing.T) {
 	d.Subscription, d.Filtered, d.Skipped = inspect.Chosen("shipped", "paid"), 1, []int64{100}
 	g := group(150)
 	g.Members = []inspect.Member{member("c1", "paid", 500), member("c2", "shipped", 900)}
-	v := Of(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{g}, 60_000)[0]
+	v := judge(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{g}, 60_000)[0]
 	last := v.Evidence[len(v.Evidence)-1]
 	if v.Because != "members-differ" || last.Values["takes"] != "c1" || last.Values["leaves"] != "c2" ||
 		last.Values["sinceMillis"] != "900" {
 		t.Errorf("%+v", v)
 	}
-	expectSentence(t, &v, 60_000, "lost to billing: its members subscribe differently (since 00:00:00 at the latest)")
+	expectSentence(t, &v, "lost because the group's subscriptions differ: c1 accepts it, but c2 does not")
 }

@@ -1,0 +1,100 @@
+package service
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service/lite"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/offset"
+	"github.com/contrailmq/contrail/broker/state/priority"
+)
+
+// recentPull is how long an accepted pull or pop shows that a queue is being read. Long polls return sooner.
+const recentPull = 30 * time.Second
+
+// markBlocked sets Blocked in a group's rows of one topic. Reasons that follow from the configuration replace the
+// reason that the latest request recorded.
+func (s *Inspect) markBlocked(g *inspect.Group, e *catalog.Entry, rows []inspect.GroupQueue) {
+	forbidden, rejected := s.forbidden(g, e), s.rejected(g, e.Name)
+	for i := range rows {
+		row := &rows[i]
+		if rejected != "" && time.Since(time.UnixMilli(row.LastPull)) > recentPull {
+			row.Blocked = rejected
+		}
+		row.Blocked = cmp.Or(forbidden, row.Blocked)
+	}
+	if !e.ByPriority() || !slices.ContainsFunc(g.Members, func(m inspect.Member) bool { return !m.Pulls() }) {
+		return
+	}
+	if config, _ := s.store.Catalog.Group(g.Name); priority.Factor(config.Attributes) == 0 {
+		return
+	}
+	ready := false
+	for i := range e.ReadQueues {
+		row := &rows[s.store.Opts.Priorities.At(i, e.ReadQueues)] // rows start with the read queues, by ID
+		if ready && row.ReadySince > 0 {
+			row.Blocked = cmp.Or(row.Blocked, inspect.LowerPriority)
+		}
+		ready = ready || row.ReadySince > 0 && row.Blocked == ""
+	}
+}
+
+// forbidden returns the setting that rejects every pull and pop of a topic by a group, or "".
+func (s *Inspect) forbidden(g *inspect.Group, e *catalog.Entry) string {
+	switch {
+	case !g.ConsumeEnable:
+		return inspect.GroupDisabled
+	case e.Perm&catalog.PermRead == 0:
+		return inspect.TopicUnreadable
+	}
+	return ""
+}
+
+// rejected returns the reason why the requests of at least some of a group's consumers are rejected, or "".
+func (s *Inspect) rejected(g *inspect.Group, topic string) string {
+	if g.Model == "BROADCASTING" {
+		if config, known := s.store.Catalog.Group(g.Name); known && !config.ConsumeBroadcastEnable {
+			return inspect.BroadcastDisabled
+		}
+	}
+	for _, sub := range g.Subscriptions {
+		if sub.Topic != topic || sub.Expression == "" {
+			continue
+		}
+		if _, err := s.store.Filters.Of(sub.Type, sub.Expression); err != nil {
+			return inspect.InvalidFilter
+		}
+	}
+	return ""
+}
+
+// LiteQueue returns a group's position in one lite topic, which Group omits because there can be millions. It returns
+// false if the group is not bound to parent, or if this follower does not have the lite topic.
+func (s *Inspect) LiteQueue(group, parent string, id int32) (inspect.GroupQueue, bool) {
+	config, _ := s.store.Catalog.Group(group)
+	e, ok := s.store.Catalog.Topic(parent)
+	if !ok || lite.GroupOf(&config).Parent != parent {
+		return inspect.GroupQueue{}, false
+	}
+	row := inspect.GroupQueue{Broker: s.store.Opts.Broker, Topic: parent, QueueID: id, Committed: -1}
+	l, ok := s.store.Shard.Lite().Queue(parent, id)
+	if !ok {
+		row.Blocked = inspect.LiteExpired
+		return row, s.store.Leads()
+	}
+	g := inspect.Group{Name: group, Online: true, ConsumeEnable: config.ConsumeEnable}
+	k, q := offset.Key{Group: group, Topic: parent, QueueID: id}, s.store.TopicQueues(e).Queue(id)
+	row.Min, row.Max, _ = q.Bounds()
+	if c, ok := s.store.Offsets.Get(k); ok {
+		row.Committed, row.LastCommit, row.Client = c.Offset, c.AtMicros/1000, c.Client
+	}
+	s.waiting(&g, &row, k, q)
+	if s.store.Leads() && !s.lites.HasSubscriber(group, parent, l.Name) {
+		row.Blocked = inspect.LiteUnsubscribed
+	}
+	row.Blocked = cmp.Or(s.forbidden(&g, &e), row.Blocked)
+	return row, true
+}

@@ -1,0 +1,686 @@
+# Text about single messages and keys. The prefix of a key names its use; docs/verdicts.md explains the codes.
+
+# Verdicts, by Verdict.Code. The name of the group precedes them.
+verdict.consumed:
+  en: "consumed by {actor:phrase}: delivered after {had:duration}, acknowledged at {since:time}"
+  zh: "已被 {actor:phrase} 消费：存储 {had:duration}后投递，{since:time} 确认"
+verdict.delivered:
+  en: "delivered to {client} at {since:time}, not acknowledged yet"
+  zh: "已于 {since:time} 投递给 {client}，尚未确认"
+verdict.client-gone:
+  en: "delivered to {client} at {since:time}, which disconnected without acknowledging it; it will be delivered again"
+  zh: "已于 {since:time} 投递给 {client}，该消费者未确认即断开连接，消息将重新投递"
+verdict.delivered-blocked:
+  en: "delivered to {client} at {since:time}, not acknowledged yet: {reason:phrase}"
+  zh: "已于 {since:time} 投递给 {client}，尚未确认：{reason:phrase}"
+verdict.waiting:
+  en: "waiting for {waited:duration}, {ahead:count|message|messages} ahead"
+  zh: "已等待 {waited:duration}，前面还有 {ahead:number} 条消息"
+verdict.no-offset:
+  en: "waiting for {waited:duration}; the group has not started to read its queue"
+  zh: "已等待 {waited:duration}，消费组尚未开始消费该队列"
+verdict.stuck:
+  en: "not delivered for {waited:duration}: {reason:phrase}"
+  zh: "已有 {waited:duration}未投递：{reason:phrase}"
+verdict.offline:
+  en: "not delivered: no consumer of {group} is online"
+  zh: "未投递：{group} 没有在线的消费者"
+verdict.retrying:
+  en: "failed; retry {retry} is due at {due:time}"
+  zh: "消费失败，将于 {due:time} 进行第 {retry} 次重试"
+verdict.scheduled:
+  en: "scheduled for {due:time}"
+  zh: "定时消息，将于 {due:time} 投递"
+verdict.overdue:
+  en: "was due at {due:time}, and has not reached its topic yet"
+  zh: "应于 {due:time} 投递，但尚未写入目标主题"
+verdict.cancelled:
+  en: "canceled by {actor:phrase} at {since:time}"
+  zh: "已于 {since:time} 被 {actor:phrase} 撤回"
+verdict.dead:
+  en: "dead letter since {since:time}, after {attempts:count|attempt|attempts}"
+  zh: "消费 {attempts} 次后，于 {since:time} 进入死信队列"
+verdict.undecided:
+  en: "half message: its transaction has been open for {waited:duration}"
+  zh: "半事务消息：事务已持续 {waited:duration}，尚未提交"
+verdict.rolled-back:
+  en: "rolled back at {since:time}"
+  zh: "事务已于 {since:time} 回滚"
+verdict.discarded:
+  en: "discarded at {since:time}: its transaction was never decided"
+  zh: "事务始终没有结果，已于 {since:time} 丢弃"
+verdict.expired:
+  en: "deleted by retention before {group} consumed it"
+  zh: "在 {group} 消费之前已过期删除"
+verdict.deleted-unread:
+  en: "deleted unread at {since:time}: retention removed it before {group} consumed it"
+  zh: "在 {group} 消费之前，已于 {since:time} 过期删除"
+verdict.deleted:
+  en: "deleted with its topic at {since:time}, before {group} consumed it"
+  zh: "在 {group} 消费之前，已于 {since:time} 随主题一起删除"
+verdict.lite-expired:
+  en: "deleted with its lite topic before {group} consumed it"
+  zh: "在 {group} 消费之前，已随轻量主题一起删除"
+verdict.reset:
+  en: "skipped by an offset reset at {since:time} by {actor:phrase}"
+  zh: "{actor:phrase} 于 {since:time} 重置消费位点，跳过了该消息"
+verdict.moved:
+  en: "skipped: {actor:phrase} moved the group's offset past it at {since:time}"
+  zh: "已跳过：{actor:phrase} 于 {since:time} 将消费位点移到了该消息之后"
+verdict.before-group:
+  en: "stored before {group} started to read the queue at {since:time}"
+  zh: "{group} 于 {since:time} 才开始消费该队列，起始位点在该消息之后"
+verdict.filtered:
+  en: "skipped by the tag filter: the subscription was {expression}, and the message has {tagged:phrase}"
+  zh: "被 Tag 过滤：订阅表达式为 {expression}，而消息{tagged:phrase}"
+verdict.filtered-by-expression:
+  en: "skipped by the filter: the message does not match {expression}"
+  zh: "被过滤：消息不满足表达式 {expression}"
+verdict.filtered-by-another:
+  en: "skipped by the tag filter of another consumer, {broker}; the message has {tagged:phrase}"
+  zh: "被另一个消费者的 Tag 表达式 {broker} 过滤，消息{tagged:phrase}"
+verdict.left-out:
+  en: "dropped by {actor:phrase}, which subscribes to {expression}; the message has {tagged:phrase}"
+  zh: "被 {actor:phrase} 丢弃：它订阅的是 {expression}，而消息{tagged:phrase}"
+verdict.members-differ:
+  en: "lost because the group's subscriptions differ: {takes} accepts it, but {leaves} does not"
+  zh: "订阅关系不一致导致消息丢失：{takes} 订阅了该消息，{leaves} 没有"
+verdict.not-subscribed:
+  en: "not subscribed to this topic"
+  zh: "未订阅该主题"
+verdict.unknown:
+  en: "unknown: {reason:phrase}"
+  zh: "未知：{reason:phrase}"
+verdict.incomplete:
+  en: "unknown: {gap:phrase}"
+  zh: "未知：{gap:phrase}"
+verdict.unacknowledged:
+  en: "not acknowledged: {reason:phrase}; whether it was ever delivered is unknown, because {gap:phrase}"
+  zh: "尚未确认：{reason:phrase}；是否投递过未知，因为{gap:phrase}"
+
+# Next steps, by the code of the deciding evidence or else by state.
+step.dead:
+  en: "Fix the cause of the failure, then resend the dead letter."
+  zh: "排除消费失败的原因后，重新发送该死信消息。"
+step.offline:
+  en: "Start a consumer of {group}."
+  zh: "请启动 {group} 的消费者。"
+step.last-seen:
+  en: "Start a consumer of {group}."
+  zh: "请启动 {group} 的消费者。"
+step.never-seen:
+  en: "Start a consumer of {group}."
+  zh: "请启动 {group} 的消费者。"
+step.expired:
+  en: "Have the producer send it again, and consider raising log.keepFor."
+  zh: "请让生产者重新发送，并考虑调大 log.keepFor。"
+step.deleted:
+  en: "Have the producer send it again."
+  zh: "请让生产者重新发送。"
+step.skipped:
+  en: "To consume it, reset the group's offsets to a time before it was stored."
+  zh: "如需消费该消息，请将消费位点重置到它的存储时间之前。"
+step.undecided:
+  en: "Check that a producer of the group is online and that its transaction checker returns a result."
+  zh: "请确认生产者组有在线的生产者，且事务回查能返回明确结果。"
+step.discarded:
+  en: "Check the local transaction, and send the message again if it was committed."
+  zh: "请核对本地事务；如已提交，请重新发送该消息。"
+step.members-differ:
+  en: "Give all consumers of the group the same subscription, then reset the offsets."
+  zh: "请统一组内所有消费者的订阅关系，然后重置消费位点。"
+step.filtered-by-another:
+  en: "Give all consumers of the group the same subscription, then reset the offsets."
+  zh: "请统一组内所有消费者的订阅关系，然后重置消费位点。"
+step.group-disabled:
+  en: "Set consumeEnable to true for the group."
+  zh: "请将消费组的 consumeEnable 设为 true。"
+step.topic-unreadable:
+  en: "Give the topic read permission (perm 6)."
+  zh: "请为主题开启读权限（perm 设为 6）。"
+step.broadcast-disabled:
+  en: "Set consumeBroadcastEnable to true for the group, or use clustering mode."
+  zh: "请将消费组的 consumeBroadcastEnable 设为 true，或改用集群消费。"
+step.invalid-filter:
+  en: "Correct the consumer's filter expression."
+  zh: "请修正消费者的过滤表达式。"
+step.not-readable:
+  en: "Raise the topic's number of read queues to include queue {queue}."
+  zh: "请调大主题的读队列数，使其包含队列 {queue}。"
+step.pop-retries:
+  en: "Run a gRPC or pop consumer of the group until these retries are consumed."
+  zh: "请为该消费组启动 gRPC 或 Pop 消费者，直到这些重试消息消费完毕。"
+step.other-topics-retry:
+  en: "Have a consumer of the group receive from every topic that the group used to pull."
+  zh: "请让消费者接收该消费组之前拉取过的所有主题。"
+step.unsubscribed:
+  en: "Subscribe to {topic} again if the group still needs it."
+  zh: "如仍需消费，请重新订阅 {topic}。"
+step.lower-priority:
+  en: "Clear the backlog of the higher priorities, or send the message with a higher one."
+  zh: "请先消化高优先级的堆积，或以更高的优先级发送。"
+step.in-flight-limit:
+  en: "Find out why consumers receive messages without acknowledging them."
+  zh: "请排查消费者为何只接收而不确认消息。"
+step.lease-limit:
+  en: "Find the groups with the most unacknowledged messages, and shorten their invisible time."
+  zh: "请找出未确认消息最多的消费组，并缩短其不可见时间。"
+step.offset-limit:
+  en: "Delete consumer groups that are no longer used."
+  zh: "请删除不再使用的消费组。"
+step.pop-mode-conflict:
+  en: "Make all consumers of the group either ordered or unordered."
+  zh: "请让组内消费者统一使用顺序消费或并发消费。"
+step.read-failed:
+  en: "Check the broker's log output, its disk and log.store."
+  zh: "请检查 Broker 的日志、磁盘和 log.store。"
+step.lite-unsubscribed:
+  en: "Have a consumer of the group subscribe to the lite topic before it expires."
+  zh: "请在轻量主题过期之前，让组内的消费者订阅它。"
+step.ordered-head:
+  en: "Find out why message {head} is not completing."
+  zh: "请排查消息 {head} 为何迟迟未消费完成。"
+step.lock-held:
+  en: "Wait for the lock to expire; another consumer then takes over the queue."
+  zh: "请等待队列锁过期，之后其他消费者会接管该队列。"
+step.consumer-full:
+  en: "Take a stack dump of {client}: it is slow or hung."
+  zh: "请查看 {client} 的线程堆栈：它消费缓慢或已卡住。"
+step.not-pulled:
+  en: "Check whether the consumers are paused, hung or busy with other queues."
+  zh: "请检查消费者是否已暂停、卡住或忙于其他队列。"
+step.queue-unowned:
+  en: "Check that all consumers use the same allocation strategy and can reach this broker group."
+  zh: "请确认所有消费者使用相同的队列分配策略，并且能连接到该 Broker 组。"
+step.shared-client-id:
+  en: "Give each process its own client ID (instanceName)."
+  zh: "请为每个进程设置不同的客户端 ID（instanceName）。"
+step.topic-not-shared:
+  en: "Subscribe all consumers of the group to the same topics, or split the group."
+  zh: "请让组内所有消费者订阅相同的主题，或拆分消费组。"
+step.requests-rejected:
+  en: "Correct the consumer's credentials, permissions or request, as the error indicates."
+  zh: "请根据错误信息修正消费者的凭证、权限或请求。"
+step.not-yet:
+  en: "Try again in a few seconds."
+  zh: "请稍后再试。"
+step.trail-silent:
+  en: "Try again when the trail is available."
+  zh: "请在消息轨迹恢复后重试。"
+step.trail-off:
+  en: "Set trail.engine to record deliveries."
+  zh: "请配置 trail.engine 以记录投递情况。"
+step.omitted:
+  en: "Open the console of a node that has a replica of {brokerGroup}."
+  zh: "请打开持有 {brokerGroup} 副本的节点的控制台。"
+step.no-leader:
+  en: "Check the replicas of {brokerGroup}."
+  zh: "请检查 {brokerGroup} 的各个副本。"
+
+# Evidence, by Evidence.Code.
+fact.delivered:
+  en: "delivered to {client} (topic {topic}, queue {queue}, {range:phrase})"
+  zh: "投递给 {client}（主题 {topic}，队列 {queue}，{range:phrase}）"
+fact.more-deliveries:
+  en: "and {count:count|more delivery|more deliveries}"
+  zh: "另有 {count} 次投递"
+fact.client-failed:
+  en: "{client} reported that processing failed {error}"
+  zh: "{client} 上报消费失败 {error}"
+fact.sent-back:
+  en: "{actor:phrase} failed to consume it and sent it back"
+  zh: "{actor:phrase} 消费失败并退回了消息"
+fact.lease-expired:
+  en: "not acknowledged within its invisible time"
+  zh: "未在不可见时间内确认"
+fact.invisible-changed:
+  en: "{actor:phrase} changed its invisible time"
+  zh: "{actor:phrase} 修改了不可见时间"
+fact.more-undone:
+  en: "and {count:count|more failure or extension|more failures or extensions}"
+  zh: "另有 {count} 次失败或延期"
+fact.never-committed:
+  en: "the group has never committed an offset in queue {queue}"
+  zh: "消费组从未在队列 {queue} 提交过位点"
+fact.committed:
+  en: "the committed offset of queue {queue} is {committed}; this message has offset {offset}"
+  zh: "队列 {queue} 的消费位点为 {committed}，该消息的位点为 {offset}"
+fact.acknowledged:
+  en: "{actor:phrase} acknowledged offsets {from} to {to}"
+  zh: "{actor:phrase} 确认了位点 {from} 至 {to}"
+fact.reset:
+  en: "{actor:phrase} reset the group's offset from {from} to {next}"
+  zh: "{actor:phrase} 将消费位点从 {from} 重置为 {next}"
+fact.passed:
+  en: "{actor:phrase} moved the group's offset from {from} to {next}"
+  zh: "{actor:phrase} 将消费位点从 {from} 移到 {next}"
+fact.moved:
+  en: "{actor:phrase} moved the offset past it, and it was never delivered"
+  zh: "{actor:phrase} 将位点移到了该消息之后，消息从未投递"
+fact.before-group:
+  en: "{group} started to read queue {queue} at offset {first}; this message has offset {offset}"
+  zh: "{group} 从位点 {first} 开始消费队列 {queue}，该消息的位点为 {offset}"
+fact.deleted-unread:
+  en: "retention deleted it before {group} consumed it"
+  zh: "在 {group} 消费之前已过期删除"
+fact.expired:
+  en: "the queue starts at offset {min}: retention removed offset {offset}"
+  zh: "队列的最小位点为 {min}，位点 {offset} 已过期删除"
+fact.topic-deleted:
+  en: "topic {topic} was deleted with its messages"
+  zh: "主题 {topic} 及其消息已删除"
+fact.lite-expired:
+  en: "its lite topic has expired or was deleted"
+  zh: "所在的轻量主题已过期或被删除"
+fact.filtered:
+  en: "{actor:phrase} subscribed to {expression}, and the message has {tagged:phrase}: the broker skipped it"
+  zh: "{actor:phrase} 订阅的是 {expression}，而消息{tagged:phrase}，Broker 已将其过滤"
+fact.filtered-by-expression:
+  en: "the broker skipped it for {actor:phrase}, because it does not match {expression}"
+  zh: "消息不满足表达式 {expression}，Broker 未将其投递给 {actor:phrase}"
+fact.left-out:
+  en: "{actor:phrase} subscribed to {expression}, and the message has {tagged:phrase}: the client dropped it"
+  zh: "{actor:phrase} 订阅的是 {expression}，而消息{tagged:phrase}，客户端已将其丢弃"
+fact.filtered-by-another:
+  en: "the broker filtered by {broker}, which another consumer had registered; {actor:phrase} subscribed to {expression}"
+  zh: "Broker 按另一个消费者注册的 {broker} 过滤，而 {actor:phrase} 订阅的是 {expression}"
+fact.members-differ:
+  en: "the consumers of {group} have different subscriptions: {takes} accepts this message, but {leaves} does not"
+  zh: "{group} 的订阅关系不一致：{takes} 订阅了该消息，{leaves} 没有"
+fact.expression:
+  en: "the group now subscribes to {expression}, and the message has {tagged:phrase}"
+  zh: "消费组当前订阅的是 {expression}，而消息{tagged:phrase}"
+fact.passed-over:
+  en: "the broker passed over it although it matches the filter; the group may have sent it back earlier"
+  zh: "消息满足过滤条件，但 Broker 跳过了它；消费组可能此前已将其退回"
+fact.unlisted:
+  en: "a response skipped more messages than the trail lists, and this one may be among them"
+  zh: "一次拉取过滤掉的消息多于轨迹能列出的数量，该消息可能在其中"
+fact.ambiguous-retry:
+  en: "the message ID was sent more than once, and a retry cannot be attributed to one of the sends"
+  zh: "该消息 ID 被发送了多次，无法确定重试消息属于哪一次"
+fact.returned:
+  en: "it was not consumed, and no retry or dead letter is recorded"
+  zh: "消息未被成功消费，但没有重试或死信记录"
+fact.passed-undelivered:
+  en: "the committed offset is past it, but neither a delivery nor the commit is recorded"
+  zh: "消费位点已越过该消息，但没有投递和提交记录"
+fact.passed-unsettled:
+  en: "the committed offset is past it, but the commit is not recorded"
+  zh: "消费位点已越过该消息，但没有提交记录"
+fact.read-past:
+  en: "{actor:phrase} has read past it, but no delivery is recorded yet"
+  zh: "{actor:phrase} 的拉取位点已越过该消息，但还没有投递记录"
+fact.broadcast:
+  en: "it was delivered, but broadcast consumers do not acknowledge messages to the broker"
+  zh: "消息已投递，但广播模式的消费者不会向 Broker 确认"
+fact.client-gone:
+  en: "{client} is disconnected; the next consumer of queue {queue} will receive the message again"
+  zh: "{client} 已断开连接，队列 {queue} 的下一个消费者会再次收到该消息"
+fact.no-subscription:
+  en: "no consumer of {group} subscribes to {topic}, and the group has no offset there"
+  zh: "{group} 没有消费者订阅 {topic}，也没有该主题的消费位点"
+fact.no-offset:
+  en: "{group} has no offset in queue {queue} of {topic} yet"
+  zh: "{group} 在 {topic} 的队列 {queue} 上还没有消费位点"
+fact.last-seen:
+  en: "no consumer of {group} has been online since {lastSeen:time}"
+  zh: "{group} 自 {lastSeen:time} 起没有在线的消费者"
+fact.never-seen:
+  en: "no consumer of {group} has been online since the broker started"
+  zh: "Broker 启动以来，{group} 一直没有在线的消费者"
+fact.last-pull:
+  en: "{client} last pulled from offset {offset}"
+  zh: "{client} 最近一次从位点 {offset} 拉取"
+fact.overtaken:
+  en: "waited {timeMicros:duration}: messages of priority {priorities} were delivered first"
+  zh: "等待了 {timeMicros:duration}：优先级为 {priorities} 的消息先被投递"
+fact.parked:
+  en: "due then in topic {topic}, queue {queue}"
+  zh: "定于此时写入主题 {topic} 的队列 {queue}"
+fact.overdue:
+  en: "it is due, but is not recorded in its topic yet"
+  zh: "已到投递时间，但还没有写入目标主题的记录"
+fact.fired:
+  en: "stored in {topic}, queue {queue}, offset {offset}, {late} ms after it was due"
+  zh: "到期 {late} ms 后写入 {topic}，队列 {queue}，位点 {offset}"
+fact.cancelled:
+  en: "canceled; the client is not recorded"
+  zh: "已撤回，未记录客户端"
+fact.cancelled-by:
+  en: "{client} canceled it"
+  zh: "{client} 撤回了该消息"
+fact.retry:
+  en: "{number:phrase}, stored in {topic}"
+  zh: "{number:phrase}，存储在 {topic}"
+fact.dead:
+  en: "dead letter of {group} after {attempts:count|attempt|attempts}: {topic}, queue {queue}, offset {offset}"
+  zh: "消费 {attempts} 次后成为 {group} 的死信消息：{topic}，队列 {queue}，位点 {offset}"
+fact.resent:
+  en: "{user:phrase} resent the dead letter to {group}"
+  zh: "{user:phrase} 将死信消息重新发送给 {group}"
+fact.resent-changed:
+  en: "{user:phrase} changed the resent copy: {what}"
+  zh: "{user:phrase} 修改了重新发送的消息：{what}"
+fact.half:
+  en: "half message for {topic}, queue {queue}: no group receives it until its producer commits it"
+  zh: "发往 {topic} 队列 {queue} 的半事务消息，生产者提交之前不会投递"
+fact.checked:
+  en: "transaction checks: {count}, of which {nobody} found no producer of the group online"
+  zh: "事务回查 {count} 次，其中 {nobody} 次没有在线的生产者"
+fact.commit-not-told:
+  en: "it was committed, but its copy in the topic is not recorded yet"
+  zh: "事务已提交，但还没有写入目标主题的记录"
+fact.txn-commit:
+  en: "committed by {user:phrase}{checked:phrase}"
+  zh: "由 {user:phrase} 提交{checked:phrase}"
+fact.txn-rollback:
+  en: "rolled back by {user:phrase}{checked:phrase}"
+  zh: "由 {user:phrase} 回滚{checked:phrase}"
+fact.txn-discard:
+  en: "discarded without a decision; it is in TRANS_CHECK_MAX_TIME_TOPIC"
+  zh: "事务没有结果，消息已移入 TRANS_CHECK_MAX_TIME_TOPIC"
+
+# Evidence of why a pull or pop does not reach a message.
+fact.group-disabled:
+  en: "consumption is disabled for {group}"
+  zh: "{group} 已被禁止消费"
+fact.topic-unreadable:
+  en: "{topic} has no read permission"
+  zh: "{topic} 没有读权限"
+fact.broadcast-disabled:
+  en: "{group} consumes in broadcast mode, which its settings do not allow"
+  zh: "{group} 使用广播消费，但其配置不允许广播"
+fact.invalid-filter:
+  en: "the group's filter expression for {topic} is invalid, so its requests are rejected"
+  zh: "消费组对 {topic} 的过滤表达式无效，请求被拒绝"
+fact.not-readable:
+  en: "queue {queue} is not a read queue of {topic}, so no consumer reads it"
+  zh: "队列 {queue} 不是 {topic} 的读队列，没有消费者会读取它"
+fact.pop-retries:
+  en: "only gRPC and pop consumers read {topic}, and all consumers of {group} pull"
+  zh: "只有 gRPC 和 Pop 消费者会读取 {topic}，而 {group} 的消费者都使用 Pull 模式"
+fact.other-topics-retry:
+  en: "the next retry in {topic} belongs to a topic that the latest receive did not request"
+  zh: "{topic} 中的下一条重试消息属于另一个主题，最近一次接收请求没有请求该主题"
+fact.unsubscribed:
+  en: "the consumers of {group} no longer subscribe to {topic}"
+  zh: "{group} 的消费者已不再订阅 {topic}"
+fact.lower-priority:
+  en: "messages with a higher priority are waiting and take precedence"
+  zh: "还有优先级更高的消息在等待投递"
+fact.in-flight-limit:
+  en: "queue {queue} has reached its limit of {inFlight:count|unacknowledged message|unacknowledged messages}"
+  zh: "队列 {queue} 的未确认消息已达到上限 {inFlight:number} 条"
+fact.lease-limit:
+  en: "the broker group has reached its limit of unacknowledged pops"
+  zh: "Broker 组中未确认的 Pop 请求数已达到上限"
+fact.offset-limit:
+  en: "the broker group has reached its limit of consumer offsets"
+  zh: "Broker 组保存的消费位点数已达到上限"
+fact.pop-mode-conflict:
+  en: "ordered and unordered pops cannot use queue {queue} at the same time"
+  zh: "队列 {queue} 不能同时被顺序和非顺序的 Pop 请求消费"
+fact.read-failed:
+  en: "the broker failed to read queue {queue} from its log or from tiered storage"
+  zh: "Broker 无法从日志或分级存储中读取队列 {queue}"
+fact.lite-unsubscribed:
+  en: "no consumer of {group} subscribes to its lite topic"
+  zh: "{group} 没有消费者订阅该轻量主题"
+fact.ordered-head:
+  en: "the queue is consumed in order, and has been waiting for message {head} (offset {headOffset}) since {headSince:time}"
+  zh: "该队列为顺序消费，自 {headSince:time} 起一直在等待消息 {head}（位点 {headOffset}）"
+fact.lock-held:
+  en: "{holder} is disconnected but still holds the lock on queue {queue}"
+  zh: "{holder} 已断开连接，但仍持有队列 {queue} 的锁"
+fact.consumer-full:
+  en: "{client} holds {inFlight:count|unacknowledged message|unacknowledged messages} of queue {queue} and has not pulled for {idle:duration}"
+  zh: "{client} 持有队列 {queue} 的 {inFlight:number} 条未确认消息，已有 {idle:duration}没有拉取"
+fact.not-pulled:
+  en: "consumers are online, but none has read queue {queue} for {idle:duration}"
+  zh: "有消费者在线，但队列 {queue} 已有 {idle:duration}无人读取"
+fact.queue-unowned:
+  en: "no online consumer has taken over queue {queue} for {idle:duration}"
+  zh: "队列 {queue} 已有 {idle:duration}没有在线的消费者接管"
+fact.shared-client-id:
+  en: "queue {queue} has not been read for {idle:duration}; two processes use the client ID {client}, so they read the same queues"
+  zh: "队列 {queue} 已有 {idle:duration}无人读取；两个进程使用同一个客户端 ID {client}，因此分到了相同的队列"
+fact.topic-not-shared:
+  en: "queue {queue} has not been read for {idle:duration}; {client} is assigned queues of {topic} but does not subscribe to it"
+  zh: "队列 {queue} 已有 {idle:duration}无人读取；{client} 参与 {topic} 的队列分配，却没有订阅该主题"
+fact.requests-rejected:
+  en: "the broker rejects requests of {group} for {topic}: {error}"
+  zh: "Broker 拒绝了 {group} 对 {topic} 的请求：{error}"
+
+# Gaps in the evidence, by trail.Gap.Code.
+fact.unchecked:
+  en: "the query did not cover that time or broker group"
+  zh: "查询未覆盖该时间段或 Broker 组"
+fact.trail-silent:
+  en: "the trail is unavailable ({detail})"
+  zh: "消息轨迹不可用（{detail}）"
+fact.trail-off:
+  en: "no trail is kept (trail.engine: off)"
+  zh: "未开启消息轨迹（trail.engine: off）"
+fact.hole:
+  en: "the trail has a gap that ends at {gapTo:time}"
+  zh: "消息轨迹在 {gapTo:time} 之前有一段缺失"
+fact.trail-expired:
+  en: "the trail no longer has records from before {gapTo:time}"
+  zh: "{gapTo:time} 之前的消息轨迹已过期"
+fact.trail-start:
+  en: "the trail has no complete records from before {gapTo:time}"
+  zh: "{gapTo:time} 之前没有完整的消息轨迹"
+fact.trail-stopped:
+  en: "the trail has stopped recording"
+  zh: "消息轨迹已停止写入"
+fact.not-yet:
+  en: "the newest records are not in the trail yet"
+  zh: "最新的记录尚未写入消息轨迹"
+fact.unrecorded:
+  en: "the trail has no record of this message"
+  zh: "消息轨迹中没有该消息的记录"
+fact.led-anew:
+  en: "the leader of {brokerGroup} changed at {gapTo:time}, and the previous leader's last deliveries may be missing"
+  zh: "{brokerGroup} 于 {gapTo:time} 切换了主节点，原主节点最后的投递记录可能缺失"
+fact.truncated:
+  en: "there are more records than one query returns"
+  zh: "记录数超过了单次查询的上限"
+fact.restricted:
+  en: "only the topics that you may read were searched"
+  zh: "只搜索了你有权读取的主题"
+fact.omitted:
+  en: "this node has no replica of {brokerGroup}"
+  zh: "本节点没有 {brokerGroup} 的副本"
+fact.no-leader:
+  en: "{brokerGroup} has no leader that this node can reach"
+  zh: "本节点无法连接到 {brokerGroup} 的主节点"
+
+# Repeated deliveries, by Repeat.Cause.
+repeat.producer-retry:
+  en: "received twice because the producer sent it again (first as {original})"
+  zh: "生产者重复发送导致重复消费（首次发送为 {original}）"
+repeat.consumer-failure:
+  en: "delivered again to {client}: {previous} failed to consume it"
+  zh: "{previous} 消费失败，重新投递给 {client}"
+repeat.invisible-expired:
+  en: "delivered again to {client}: {how:phrase}"
+  zh: "{how:phrase}，重新投递给 {client}"
+repeat.resend:
+  en: "delivered again to {client}: {user:phrase} resent the dead letter"
+  zh: "{user:phrase} 重新发送了死信消息，再次投递给 {client}"
+repeat.reset:
+  en: "delivered again to {client}: {user:phrase} reset the offsets at {at:time}"
+  zh: "{user:phrase} 于 {at:time} 重置了消费位点，重新投递给 {client}"
+repeat.rewind:
+  en: "delivered again to {client}: {user:phrase} committed an earlier offset"
+  zh: "{user:phrase} 提交了更早的位点，重新投递给 {client}"
+repeat.failover:
+  en: "delivered again to {client}: the leader changed before the offset of {previous} was committed"
+  zh: "{previous} 提交位点之前发生了主节点切换，重新投递给 {client}"
+repeat.rebalance:
+  en: "delivered again to {client}: the queue was rebalanced before {previous} committed its offset"
+  zh: "{previous} 提交位点之前发生了重平衡，重新投递给 {client}"
+repeat.unknown:
+  en: "delivered again to {client} for an unknown reason: {gap:phrase}"
+  zh: "重新投递给 {client}，原因未知：{gap:phrase}"
+
+# Sends of one message ID, by Send.Relation.
+send.first:
+  en: "Send {number}: to {topic} at {at:time}"
+  zh: "第 {number} 次发送：{at:time} 发往 {topic}"
+send.duplicate:
+  en: "Send {number}: to {topic} at {at:time}, with the same body as send {original}"
+  zh: "第 {number} 次发送：{at:time} 发往 {topic}，消息体与第 {original} 次相同"
+send.other-body:
+  en: "Send {number}: to {topic} at {at:time}, a different message with the same ID"
+  zh: "第 {number} 次发送：{at:time} 发往 {topic}，消息 ID 相同但内容不同"
+send.other-topic:
+  en: "Send {number}: the same ID was sent to {topic} at {at:time}"
+  zh: "第 {number} 次发送：同一消息 ID 于 {at:time} 发往 {topic}"
+send.uncompared:
+  en: "Send {number}: to {topic} at {at:time}; whether its body is the same is unknown"
+  zh: "第 {number} 次发送：{at:time} 发往 {topic}，消息体是否相同未知"
+
+# Stored copies, by Copy.Role and Copy.State. The name of the group follows a role that has one.
+role.sent: {en: "sent", zh: "发送"}
+role.scheduled: {en: "scheduled", zh: "定时"}
+role.fired: {en: "stored when due", zh: "到期写入"}
+role.half: {en: "half message", zh: "半事务消息"}
+role.committed: {en: "committed", zh: "已提交"}
+role.discarded: {en: "discarded", zh: "已丢弃"}
+role.retry: {en: "retry {retry} of", zh: "第 {retry} 次重试"}
+role.dead: {en: "dead letter of", zh: "死信"}
+role.resent: {en: "resent to", zh: "重新发送给"}
+copy.waits: {en: "waiting", zh: "等待中"}
+copy.overdue: {en: "overdue", zh: "已过投递时间"}
+copy.fired: {en: "delivered", zh: "已投递"}
+copy.cancelled: {en: "canceled", zh: "已撤回"}
+copy.rolled: {en: "replaced by a newer copy", zh: "已由新副本接替"}
+copy.undecided: {en: "undecided", zh: "未决"}
+copy.committed: {en: "committed", zh: "已提交"}
+copy.rolled-back: {en: "rolled back", zh: "已回滚"}
+copy.discarded: {en: "discarded", zh: "已丢弃"}
+copy.unknown: {en: "unknown", zh: "未知"}
+
+# Notes about a key, by journey.Note.Code.
+note.sent-twice:
+  en: "The same body was {times:phrase} to {topic} within {spanMicros:duration}. Each copy is consumed separately."
+  zh: "相同的消息体在 {spanMicros:duration}内向 {topic} {times:phrase}，每一条都会被单独消费。"
+note.sent-twice-late:
+  en: "The same body was {times:phrase} to {topic} within {spanMicros:duration}. The broker took {tookMicros:duration} to respond to the first, so the producer may have timed out. Each copy is consumed separately."
+  zh: "相同的消息体在 {spanMicros:duration}内向 {topic} {times:phrase}。Broker 用了 {tookMicros:duration}才响应第一条，生产者可能已超时重试。每一条都会被单独消费。"
+note.bodies-unknown:
+  en: "Some messages in {topic} have the same size, but their bodies are no longer available. Whether they are duplicates is unknown."
+  zh: "{topic} 中有几条消息大小相同，但消息体已无法读取，是否重复未知。"
+note.overtaken:
+  en: "Out of order for {group}: the key moved from queue {fromQueue} to queue {toQueue} of {topic}, and message {later} was {action:phrase} before the earlier message {earlier}. Order is kept only within one queue."
+  zh: "{group} 出现乱序：该 Key 从 {topic} 的队列 {fromQueue} 换到了队列 {toQueue}，消息 {later} 先于更早的消息 {earlier} 被{action:phrase}。只有同一队列内的消息才保证顺序。"
+note.not-read:
+  en: "No group reads {topic}."
+  zh: "没有消费组订阅 {topic}。"
+note.nearly-named:
+  en: "No group reads {topic}. {other} has almost the same name, and is read by {readers:phrase}."
+  zh: "没有消费组订阅 {topic}。名称相近的 {other} 由 {readers:phrase} 订阅。"
+note.counted:
+  en: "{sent:count|message|messages} sent{rejections:phrase}"
+  zh: "共发送 {sent:number} 条消息{rejections:phrase}"
+note.at-least:
+  en: "at least {sent:count|message|messages} sent{rejections:phrase}; there may be more, because {gap:phrase}"
+  zh: "至少发送了 {sent:number} 条消息{rejections:phrase}；可能还有更多，因为{gap:phrase}"
+note.uncounted:
+  en: "whether any message was stored is unknown, because {gap:phrase}{rejections:phrase}"
+  zh: "是否存储过消息未知，因为{gap:phrase}{rejections:phrase}"
+
+# Explanations of messages and keys.
+explain.message:
+  en: "Message {id} in {topic}{withTag:phrase}{withKeys:phrase}, stored at {at:time}{withSender:phrase}"
+  zh: "消息 {id}，主题 {topic}{withTag:phrase}{withKeys:phrase}，存储于 {at:time}{withSender:phrase}"
+explain.tag: {en: ", tag {tag}", zh: "，Tag {tag}"}
+explain.keys: {en: ", key {keys}", zh: "，Key {keys}"}
+explain.sender: {en: " from {sender}", zh: "，来自 {sender}"}
+explain.clock:
+  en: "The producer's clock is {behind:duration} behind the broker's."
+  zh: "生产者的时钟比 Broker 慢 {behind:duration}。"
+explain.verdict: {en: "{group}: {text}", zh: "{group}：{text}"}
+explain.next: {en: "Next: {text}", zh: "建议：{text}"}
+explain.no-group:
+  en: "No consumer group reads {topic}."
+  zh: "没有消费组订阅 {topic}。"
+explain.groups-unknown:
+  en: "Which groups read {topic} is unknown, because {gap:phrase}."
+  zh: "哪些消费组订阅了 {topic} 未知，因为{gap:phrase}。"
+explain.key:
+  en: "Key {key} since {since:time}: {summary}"
+  zh: "Key {key}，自 {since:time} 起：{summary}"
+explain.sent:
+  en: "{at:time} sent to {topic}, message {id}"
+  zh: "{at:time} 发往 {topic}，消息 {id}"
+explain.rejected:
+  en: "{at:time} rejected by {topic}: {error}"
+  zh: "{at:time} 发往 {topic} 被拒绝：{error}"
+explain.hidden:
+  en: "Message {what} is in a topic that you may not read."
+  zh: "消息 {what} 所在的主题你无权读取。"
+explain.restricted:
+  en: "Only the topics that you may read were searched."
+  zh: "只搜索了你有权读取的主题。"
+explain.no-such-group:
+  en: "No consumer group is called {what}."
+  zh: "没有名为 {what} 的消费组。"
+explain.no-such-message:
+  en: "No message with the ID {what} was found."
+  zh: "没有找到 ID 为 {what} 的消息。"
+explain.no-such-key:
+  en: "No key of the last 24 hours is called {what}."
+  zh: "最近 24 小时内没有 Key 为 {what} 的消息。"
+explain.topic:
+  en: "{what} is a topic. No consumer group, message or key of the last 24 hours has that name."
+  zh: "{what} 是一个主题。没有同名的消费组、消息或最近 24 小时内的 Key。"
+explain.nothing:
+  en: "Nothing is called {what}: no consumer group, no message, and no key of the last 24 hours."
+  zh: "没有找到 {what}：它不是消费组、消息 ID，也不是最近 24 小时内的 Key。"
+explain.message-unknown:
+  en: "Whether a message has the ID {what} is unknown, because {gap:phrase}."
+  zh: "是否存在 ID 为 {what} 的消息未知，因为{gap:phrase}。"
+explain.similar:
+  en: "Key {key} contains it: {how:phrase} in {topic} at {at:time}{withError:phrase}"
+  zh: "Key {key} 包含该文本：{at:time} 在 {topic} {how:phrase}{withError:phrase}"
+explain.error: {en: ", {error}", zh: "，{error}"}
+explain.key-refused: {en: "rejected", zh: "被拒绝"}
+explain.key-dead: {en: "dead-lettered", zh: "进入死信队列"}
+explain.key-retried: {en: "retried", zh: "重试"}
+explain.key-sent: {en: "sent", zh: "发送"}
+
+# Parts of sentences. The key phrase.none has no template, and renders as nothing.
+phrase.client: {en: "{client}", zh: "{client}"}
+phrase.some-client: {en: "a client", zh: "某个客户端"}
+phrase.by: {en: "{by}", zh: "{by}"}
+phrase.some-user: {en: "a user", zh: "某个用户"}
+phrase.tag: {en: "tag {tag}", zh: "的 Tag 是 {tag}"}
+phrase.no-tag: {en: "no tag", zh: "没有 Tag"}
+phrase.offset: {en: "offset {from}", zh: "位点 {from}"}
+phrase.offsets: {en: "offsets {from} to {to}", zh: "位点 {from} 至 {to}"}
+phrase.retry: {en: "retry {retry}", zh: "第 {retry} 次重试"}
+phrase.retry-of: {en: "retry {retry} of {max}", zh: "第 {retry} 次重试（最多 {max} 次）"}
+phrase.after-check: {en: " in response to a check", zh: "（事务回查）"}
+phrase.ahead: {en: "{ahead:count|message|messages} ahead", zh: "前面还有 {ahead:number} 条消息"}
+phrase.expired:
+  en: "{previous} did not acknowledge it within its invisible time"
+  zh: "{previous} 未在不可见时间内确认"
+phrase.changed-expired:
+  en: "{previous} changed its invisible time, as push consumers do after a failure, and that time expired"
+  zh: "{previous} 修改了不可见时间（PushConsumer 消费失败后会这样做），该时间已到期"
+phrase.expired-or-repeated:
+  en: "{previous} did not acknowledge it before its invisible time expired or the receive request was retried"
+  zh: "{previous} 在不可见时间到期或重试接收请求之前未确认"
+phrase.no-cause:
+  en: "no rebalance, reset or leader change explains it"
+  zh: "没有相应的重平衡、位点重置或主节点切换记录"
+phrase.twice: {en: "sent twice", zh: "发送了两次"}
+phrase.times: {en: "sent {count} times", zh: "发送了 {count} 次"}
+phrase.delivered: {en: "delivered", zh: "投递"}
+phrase.acknowledged: {en: "acknowledged", zh: "确认"}
+phrase.named: {en: "{named}", zh: "{named}"}
+phrase.named-and-more: {en: "{named} and {more} more", zh: "{named} 及另外 {more} 个消费组"}
+phrase.rejected: {en: ", {rejected:number} rejected", zh: "，{rejected:number} 条被拒绝"}

@@ -1,0 +1,105 @@
+package verdict
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// A claim is a verdict before its proof has been checked.
+type claim struct {
+	state State
+	// code selects the sentence. It defaults to the state.
+	code string
+	// because is the deciding evidence. It is shown only if the proof holds; plain records go to facts.add.
+	because Evidence
+	since   int64
+	client  string
+	proof   trail.Proof
+	// unacknowledged is set if the current offsets show that, whatever the trail has.
+	unacknowledged bool
+}
+
+// unknown returns the claim that complete evidence does not determine the state.
+func unknown(because Evidence, proof trail.Proof) claim {
+	return claim{state: Unknown, because: because, proof: proof}
+}
+
+// conclude completes the verdict. It is the only function that sets a verdict's state.
+func (f *facts) conclude(c claim) Verdict {
+	v := f.verdict
+	v.Code = cmp.Or(c.code, string(c.state))
+	v.Values = catalog.Values("group", v.Group, "client", c.client, "since", c.since, "due", v.DueMicros,
+		"waited", f.now*1000-c.since, "ahead", v.Ahead, "attempts", v.Attempts, "retry", v.Retry,
+		"had", v.HadMicros, "actor", actor(c.client))
+	maps.Copy(v.Values, c.because.Values)
+	if c.because.Code != "" && (c.proof.Holds() || c.unacknowledged) {
+		v.Evidence = append(v.Evidence, c.because)
+		v.Values["reason"] = factPrefix + c.because.Code
+	}
+	if c.proof.Holds() {
+		v.State, v.Because, v.SinceMicros, v.Client = c.state, c.because.Code, c.since, c.client
+		if v.Because == "" && len(v.Evidence) > 0 {
+			v.Because = v.Evidence[len(v.Evidence)-1].Code
+		}
+	} else {
+		gap := GapEvidence(c.proof.Gap())
+		v.State, v.Because, v.TookMicros, v.HadMicros = Unknown, gap.Code, 0, 0
+		v.Evidence = append(v.Evidence, gap)
+		maps.Copy(v.Values, GapValues(c.proof.Gap()))
+		v.Code = "incomplete"
+		if c.unacknowledged {
+			v.Code = "unacknowledged"
+			v.Values["reason"] = cmp.Or(v.Values["reason"], "phrase.ahead")
+		}
+	}
+	v.Values["step"] = stepPrefix + v.Because
+	if c.unacknowledged && c.because.Code != "" {
+		v.Values["step"] = stepPrefix + c.because.Code
+	}
+	if !Section.Has(v.Values["step"]) {
+		v.Values["step"] = stepPrefix + string(v.State)
+	}
+	slices.SortStableFunc(v.Evidence, inTime)
+	v.Localize(catalog.Locale{})
+	return v
+}
+
+// inTime orders events by time, followed by statements about the present.
+func inTime(a, b Evidence) int {
+	if (a.AtMicros == 0) != (b.AtMicros == 0) {
+		return cmp.Compare(b.AtMicros, a.AtMicros)
+	}
+	return cmp.Compare(a.AtMicros, b.AtMicros)
+}
+
+// covered proves that a source is complete from the time the deciding copy was stored until a time, or until now if
+// that is 0.
+func (f *facts) covered(source string, until int64, lag time.Duration) trail.Proof {
+	return f.life.Coverage.Prove(trail.Need{Broker: f.m.Broker, Source: source, FromMicros: f.m.AppendedMicros,
+		ToMicros: until, Lag: lag})
+}
+
+// allSettlements proves that no later copy, acknowledgment, reset or transaction result is missing.
+func (f *facts) allSettlements() trail.Proof { return f.covered(trail.SourceLog, 0, trail.UsualLag) }
+
+// allDeliveries proves that no delivery or event is missing.
+func (f *facts) allDeliveries() trail.Proof { return f.covered(trail.SourceJournal, 0, trail.UsualLag) }
+
+// currentState proves that the group's offsets and consumers are up to date.
+func (f *facts) currentState() trail.Proof {
+	c := f.life.Coverage
+	if f.queue != nil && f.queue.FromFollower {
+		c.Add(trail.Gap{Code: trail.GapNoLeader, Broker: f.m.Broker, Source: trail.SourceState})
+	}
+	return c.CurrentState(f.m.Broker)
+}
+
+// everything proves that no evidence at all is missing.
+func (f *facts) everything() trail.Proof {
+	return f.currentState().And(f.allSettlements()).And(f.allDeliveries())
+}

@@ -1,0 +1,155 @@
+package verdict
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Causes of repeated deliveries.
+const (
+	ProducerRetry    = "producer-retry"    // the producer sent the same body again
+	ConsumerFailure  = "consumer-failure"  // the consumer returned it for a retry
+	InvisibleExpired = "invisible-expired" // it was popped and not acknowledged in time
+	Resend           = "resend"            // its dead letter was resent
+	OffsetReset      = "reset"             // an offset reset moved the group back
+	Rewind           = "rewind"            // a client committed an earlier offset
+	Failover         = "failover"          // the leader changed before the offset was committed
+	Rebalance        = "rebalance"         // the queue changed owners before the offset was committed
+	CauseUnknown     = "unknown"
+)
+
+// A Repeat is a delivery of a message that the group had already received.
+type Repeat struct {
+	Cause    string            `json:"cause"`
+	AtMicros int64             `json:"atMicros"` // 0 if unknown
+	Client   string            `json:"client"`   // that received it; empty if unknown
+	Values   map[string]string `json:"values"`
+	Text     string            `json:"text"`
+}
+
+func repeat(cause string, at int64, client string, pairs ...any) Repeat {
+	r := Repeat{Cause: cause, AtMicros: at, Client: client, Values: catalog.Values(pairs...)}
+	r.Values["client"] = client
+	r.Localize(catalog.Locale{})
+	return r
+}
+
+// Duplicates records that v is about a second send of the body of original, if the group received both. id identifies
+// the original message.
+func (v *Verdict) Duplicates(original *Verdict, id string) {
+	known := slices.ContainsFunc(v.Repeats, func(r Repeat) bool { return r.Cause == ProducerRetry })
+	if v.Attempts > 0 && original.Attempts > 0 && !known {
+		v.Repeats = slices.Insert(v.Repeats, 0, repeat(ProducerRetry, v.FirstMicros, "", "original", id))
+	}
+}
+
+// reactionTime is how long after a leader change or a change of consumers clients still react to it.
+const reactionTime = int64(time.Minute / time.Microsecond)
+
+// repeats returns each delivery that follows an earlier one, with its cause.
+func (f *facts) repeats() (all []Repeat) {
+	previous := map[string]handoff{}
+	for _, d := range f.handoffs {
+		reader := ""
+		if f.broadcasts() { // every consumer receives the message once
+			reader = d.Client
+		}
+		p, again := previous[reader]
+		// The range of an ordered pop includes messages in flight that it did not return.
+		if again && int64(d.Messages)+int64(d.Filtered) < d.To-d.From && d.copy.QueueOffset != d.From {
+			continue
+		}
+		previous[reader] = d
+		if again {
+			all = append(all, f.explainRepeat(p, d))
+		}
+	}
+	return all
+}
+
+// explainRepeat returns the cause of d, which follows p. A gap between the two could hide another delivery or a
+// likelier cause, so the cause is then unknown. The gap of a leader change is itself the evidence for a failover.
+func (f *facts) explainRepeat(p, d handoff) Repeat {
+	cause, values := f.cause(p, d)
+	gaps := f.life.Coverage.Missing(trail.Need{Broker: d.copy.Broker, FromMicros: p.SentMicros, ToMicros: d.SentMicros})
+	for _, g := range gaps {
+		if cause == Failover && g.Code == trail.GapLeaderChange {
+			continue
+		}
+		r := repeat(CauseUnknown, d.SentMicros, d.Client)
+		maps.Copy(r.Values, GapValues(g))
+		r.Localize(catalog.Locale{})
+		return r
+	}
+	return repeat(cause, d.SentMicros, d.Client, append(values, "previous", p.Client)...)
+}
+
+func (f *facts) cause(p, d handoff) (string, []any) {
+	between := func(at int64) bool { return at >= p.SentMicros-clockSlack && at <= d.SentMicros }
+	returned := func(outcome string) bool {
+		return slices.ContainsFunc(f.returns, func(s *trail.Settlement) bool {
+			return s.Outcome == outcome && settles(s, p.copy) && between(s.AtMicros)
+		})
+	}
+	// A group can also return to an older copy, which is a repeat of that copy and not a retry.
+	if first := !slices.ContainsFunc(f.handoffs, func(h handoff) bool {
+		return h.copy == d.copy && h.SentMicros < d.SentMicros
+	}); first && d.copy.Owner() != "" {
+		switch {
+		case d.copy.ResentFrom != "":
+			return Resend, []any{"by", d.copy.ResentBy, "user", choose(d.copy.ResentBy != "", "by", "some-user")}
+		case returned(leaseExpired) || d.copy.PopGroup != "" && !returned(sentBack):
+			return InvisibleExpired, []any{"how", choose(returned(invisibleChanged), "changed-expired", "expired")}
+		}
+		return ConsumerFailure, nil
+	}
+	var rewind *trail.Settlement
+	for i := range f.life.Rewinds {
+		s := &f.life.Rewinds[i]
+		if s.Group != f.g.Name || s.AtMicros < p.SentMicros || s.AtMicros > d.SentMicros ||
+			!d.copy.In(s.Broker, s.Topic, s.QueueID, s.To, d.copy.QueueOffset+1) {
+			continue
+		}
+		if s.Outcome == reset || strings.HasPrefix(s.Client, resetPrefix) {
+			return OffsetReset, []any{"by", by(s), "user", choose(by(s) != "", "by", "some-user"), "at", s.AtMicros}
+		}
+		rewind = s
+	}
+	if f.popped(d.Delivery) && f.popped(p.Delivery) { // only ordered pops return the same copy again
+		how := choose(p.Client != d.Client, "expired", "expired-or-repeated")
+		if returned(invisibleChanged) {
+			how = "phrase.changed-expired"
+		}
+		return InvisibleExpired, []any{"how", how}
+	}
+	// A new owner can read the old offset just before the previous owner commits.
+	committed := slices.ContainsFunc(f.life.Settlements, func(s trail.Settlement) bool {
+		return s.Group == f.g.Name && s.Outcome == acknowledged && settles(&s, d.copy) && between(s.AtMicros) &&
+			s.AtMicros < d.SentMicros-trail.UsualLag.Microseconds()
+	})
+	failover, rebalanced := false, false
+	for i := range f.life.Happenings {
+		h := &f.life.Happenings[i]
+		if h.AtMicros > d.SentMicros+clockSlack {
+			continue
+		}
+		failover = failover || h.Kind == trail.KindLeaderChange && h.Detail[trail.DetailState] == trail.StateLeads &&
+			h.Detail[trail.DetailBroker] == d.copy.Broker && h.AtMicros > max(p.SentMicros, d.SentMicros-reactionTime)
+		rebalanced = rebalanced || h.Kind == trail.KindRebalance && h.Group == f.g.Name &&
+			h.AtMicros > p.SentMicros-reactionTime
+	}
+	switch {
+	case !committed && failover:
+		return Failover, nil
+	case !committed && rebalanced && (p.Client != d.Client || p.Addr != d.Addr):
+		return Rebalance, nil
+	case rewind != nil:
+		return Rewind, []any{"by", rewind.Client, "user", choose(rewind.Client != "", "by", "some-client")}
+	}
+	return CauseUnknown, []any{"gap", "phrase.no-cause"}
+}

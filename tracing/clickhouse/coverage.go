@@ -1,0 +1,213 @@
+package clickhouse
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// shippingSoon is the shipping lag that a search tolerates, in microseconds.
+const shippingSoon = 3_000_000
+
+// shipping is what ship_log records about a time range.
+type shipping struct {
+	holes   []trail.Shipped
+	extents []extent
+}
+
+// An extent is the time range of one source that one node has shipped. It starts at 0 unless earlier blocks are gone.
+type extent struct {
+	node, broker, source string
+	from, to             int64
+}
+
+func (s *Store) shipping(ctx context.Context, from, to int64, topic string) (sh shipping, err error) {
+	err = together(ctx, []func(context.Context) error{
+		func(c context.Context) (err error) { sh.holes, err = s.holes(c, from, to, topic); return err },
+		func(c context.Context) (err error) {
+			sh.extents, err = collect(c, s, func(rows driver.Rows) (e extent, err error) {
+				err = rows.Scan(&e.node, &e.broker, &e.source, &e.from, &e.to)
+				return e, err
+			}, fmt.Sprintf("SELECT node, broker, source, %s, %s FROM %s.ship_log WHERE not_recorded = 0"+
+				" GROUP BY node, broker, source ORDER BY broker, node",
+				micros("min(from_time)"), micros("max(to_time)"), s.o.Database))
+			return err
+		},
+	})
+	return sh, err
+}
+
+// extent returns the shipped range of a broker group's source. The empty node stands for all nodes.
+func (sh *shipping) extent(node, broker, source string) (from, to int64, ok bool) {
+	for _, e := range sh.extents {
+		if e.source != source || node != "" && e.node != node || e.broker != broker && e.broker != "" {
+			continue
+		}
+		if !ok || e.from < from {
+			from = e.from
+		}
+		to, ok = max(to, e.to), true
+	}
+	return from, to, ok
+}
+
+// coverage returns the coverage of a time range, with the gaps that every kind of query has.
+func (s *Store) coverage(sh *shipping, from, to int64) trail.Coverage {
+	now := time.Now()
+	c := trail.Coverage{FromMicros: from, ToMicros: min(to, now.UnixMicro())}
+	for i := range sh.holes {
+		h := &sh.holes[i]
+		g := trail.Gap{Code: trail.GapLost, Broker: h.Broker, FromMicros: h.FromMicros, ToMicros: h.ToMicros,
+			Reason: holeText(h)}
+		if h.Source == trail.SourceLog || h.Source == trail.SourceJournal {
+			g.Source = h.Source
+		}
+		c.Add(g)
+	}
+	if len(sh.holes) == holesMax {
+		c.Add(trail.Gap{Code: trail.GapTruncated, FromMicros: sh.holes[holesMax-1].FromMicros})
+	}
+	if oldest := now.Add(-s.o.KeepFor - time.Minute).UnixMicro(); from < oldest {
+		c.Add(trail.Gap{Code: trail.GapExpired, ToMicros: oldest,
+			Reason: fmt.Sprintf("rows older than %s are no longer kept", s.o.KeepFor)})
+	}
+	for _, e := range sh.extents {
+		if start, _, _ := sh.extent("", e.broker, trail.SourceLog); start > max(from, 0) {
+			c.Add(startGap(e.broker, trail.SourceLog, start))
+		}
+	}
+	switch p := s.Progress(); {
+	case p.ShippedToMicros >= c.ToMicros:
+	case p.Stopped != "":
+		// ShippedToMicros does not include the broker group whose shipper has stopped.
+		c.Add(trail.Gap{Code: trail.GapStopped, Reason: "the trail is not written: " + p.Stopped})
+	case p.LagMicros <= shippingSoon:
+	case p.ShippedToMicros == 0:
+		c.Add(trail.Gap{Code: trail.GapBehind, Reason: "shipping has not started yet"})
+	default:
+		c.Add(behindGap(p.ShippedToMicros))
+	}
+	return c
+}
+
+func startGap(broker, source string, start int64) trail.Gap {
+	return trail.Gap{Code: trail.GapStart, Broker: broker, Source: source, ToMicros: start,
+		Reason: "the trail starts at " + timestamp(start)}
+}
+
+func behindGap(shippedTo int64) trail.Gap {
+	return trail.Gap{Code: trail.GapBehind, FromMicros: shippedTo,
+		Reason: "the trail is shipped up to " + timestamp(shippedTo) + "; newer records are not stored yet"}
+}
+
+func holeText(h *trail.Shipped) string {
+	return fmt.Sprintf("%d not recorded on %s between %s and %s: %s", h.NotRecorded, h.Node, timestamp(h.FromMicros),
+		timestamp(h.ToMicros), h.Reason)
+}
+
+func timestamp(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339) }
+
+// searchCoverage returns the coverage of a search for messages of a topic, or of all topics.
+func (s *Store) searchCoverage(ctx context.Context, from, to int64, topic string) trail.Coverage {
+	sh, err := s.shipping(ctx, from, to, topic)
+	if err != nil {
+		return trail.Uncovered(trail.GapFailed, reason(err))
+	}
+	return s.coverage(&sh, from, to)
+}
+
+// whyNothing returns the answer of a search that found no rows.
+func (s *Store) whyNothing(ctx context.Context, from, to int64, topic string) (trail.Answer, string) {
+	c := s.searchCoverage(ctx, from, to, topic)
+	return c.Complete().Absence()
+}
+
+// coverLife sets the coverage of a lifecycle that has at least one copy, and its NotRecorded.
+func (s *Store) coverLife(ctx context.Context, l *trail.Life) error {
+	from, now := l.Messages[0].AppendedMicros, time.Now().UnixMicro()
+	// A loss in any topic counts, because it can hide a retry or a dead letter.
+	sh, err := s.shipping(ctx, from, now, "")
+	if err != nil {
+		return err
+	}
+	for _, h := range sh.holes {
+		if h.Topic == "" || slices.ContainsFunc(l.Messages, func(m trail.Message) bool { return m.Topic == h.Topic }) {
+			l.NotRecorded = append(l.NotRecorded, h)
+		}
+	}
+	c := s.coverage(&sh, from, now)
+	if l.ShippedTo > 0 {
+		c.Add(behindGap(l.ShippedTo))
+	}
+	for i := range l.Messages {
+		m := &l.Messages[i]
+		if slices.Contains(c.Brokers, m.Broker) {
+			continue
+		}
+		c.Brokers = append(c.Brokers, m.Broker)
+		leaders, err := s.Leaders(ctx, m.Broker, m.AppendedMicros, now)
+		if err != nil {
+			return err
+		}
+		c.Add(sh.journalGaps(m, leaders)...)
+	}
+	l.Coverage = c
+	return nil
+}
+
+// journalGaps returns the times since m was stored for which the journal of the broker group's leader may be missing.
+// Unlike the log, the journal is not replicated: records that a leader has not shipped when it fails are lost.
+func (sh *shipping) journalGaps(m *trail.Message, leaders []trail.Leadership) (gaps []trail.Gap) {
+	lost := func(from, to int64) {
+		gaps = append(gaps, trail.Gap{Code: trail.GapLeaderChange, Broker: m.Broker, Source: trail.SourceJournal,
+			FromMicros: from, ToMicros: to})
+	}
+	if len(leaders) == 0 {
+		leaders = []trail.Leadership{{Node: m.Node}}
+	} else if first := leaders[0]; first.FromMicros > m.AppendedMicros && first.Term != m.Term {
+		lost(0, first.FromMicros) // not even the previous leader's election is recorded
+	}
+	for i, l := range leaders {
+		start, end, shipped := sh.extent(l.Node, m.Broker, trail.SourceJournal)
+		if shipped && start > max(l.FromMicros, m.AppendedMicros) {
+			gaps = append(gaps, startGap(m.Broker, trail.SourceJournal, min(start, cmp.Or(l.ToMicros, start))))
+		}
+		// The journal is shipped in order, so it is complete for a term whose end it records.
+		if i+1 < len(leaders) && !l.Stopped {
+			lost(max(l.FromMicros, min(end, l.ToMicros-trail.UsualLag.Microseconds())), leaders[i+1].FromMicros)
+		}
+	}
+	return gaps
+}
+
+// truncations returns a gap for each list of a lifecycle that reached its limit. The lists are oldest first.
+func truncations(l *trail.Life) (gaps []trail.Gap) {
+	add := func(source string, from int64) {
+		gaps = append(gaps, trail.Gap{Code: trail.GapTruncated, Source: source, FromMicros: from})
+	}
+	if len(l.Messages) == copiesMax {
+		add(trail.SourceLog, l.Messages[copiesMax-1].AppendedMicros)
+	}
+	if len(l.Settlements) == rangesMax {
+		add(trail.SourceLog, l.Settlements[rangesMax-1].AtMicros)
+	}
+	if len(l.Rewinds) == rangesMax {
+		add(trail.SourceLog, l.Rewinds[rangesMax-1].AtMicros)
+	}
+	if len(l.Steps) == stepsMax {
+		add(trail.SourceLog, l.Steps[stepsMax-1].AtMicros)
+	}
+	if len(l.Deliveries) == rangesMax {
+		add(trail.SourceJournal, l.Deliveries[rangesMax-1].SentMicros)
+	}
+	if len(l.Happenings) == happeningsMax {
+		add(trail.SourceJournal, l.Happenings[happeningsMax-1].AtMicros)
+	}
+	return gaps
+}

@@ -1,0 +1,43 @@
+package clickhouse
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+func TestJournalGaps(t *testing.T) {
+	const s = 1_000_000
+	m := trail.Message{Broker: "b", Node: "n1", Term: 1, AppendedMicros: 100 * s}
+	journal := func(node string, from, to int64) extent {
+		return extent{node, "b", trail.SourceJournal, from * s, to * s}
+	}
+	n1 := trail.Leadership{Node: "n1", Term: 1, FromMicros: 10 * s, ToMicros: 200 * s}
+	n2 := trail.Leadership{Node: "n2", Term: 2, FromMicros: 203 * s}
+	stopped := n1
+	stopped.Stopped = true
+	for name, c := range map[string]struct {
+		extents []extent
+		leaders []trail.Leadership
+		want    [][2]int64
+	}{
+		"one node":               {[]extent{journal("n1", 0, 300)}, nil, nil},
+		"its trail was deleted":  {[]extent{journal("n1", 150, 300)}, nil, [][2]int64{{0, 150}}},
+		"a follower starts late": {[]extent{journal("n1", 0, 300), journal("n3", 250, 300)}, nil, nil},
+		"the leader handed over": {[]extent{journal("n1", 0, 200)}, []trail.Leadership{stopped, n2}, nil},
+		"the leader crashed": {[]extent{journal("n1", 0, 300)}, []trail.Leadership{n1, n2},
+			[][2]int64{{190, 203}}},
+		"it was behind by then": {[]extent{journal("n1", 0, 120)}, []trail.Leadership{n1, n2},
+			[][2]int64{{120, 203}}},
+		"it was lost with a trail": {[]extent{journal("n2", 0, 300)}, []trail.Leadership{n2}, [][2]int64{{0, 203}}},
+	} {
+		var got [][2]int64
+		for _, g := range (&shipping{extents: c.extents}).journalGaps(&m, c.leaders) {
+			got = append(got, [2]int64{g.FromMicros / s, g.ToMicros / s})
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

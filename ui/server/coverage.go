@@ -1,0 +1,61 @@
+package server
+
+import (
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// addOmitted records that this node does not have the current state of the broker groups without a replica here.
+func (s *Server) addOmitted(c *trail.Coverage) {
+	if s.o.Omitted == nil {
+		return
+	}
+	for _, name := range s.o.Omitted() {
+		c.Add(trail.Gap{Code: trail.GapOmitted, Broker: name, Source: trail.SourceState})
+	}
+}
+
+// addUnrecorded records that the trail lacks a message that the log has, and so may lack everything else about it.
+func addUnrecorded(l *trail.Life, m *trail.Message) {
+	gap := trail.Gap{Code: trail.GapUnrecorded, Broker: m.Broker}
+	if time.Since(time.UnixMicro(m.AppendedMicros)) < trail.UsualLag {
+		gap.Code = trail.GapBehind
+	}
+	l.Coverage.FromMicros = min(l.Coverage.FromMicros, m.AppendedMicros)
+	l.Coverage.Add(gap)
+}
+
+// gapsOf describes the gaps that affect a lifecycle, other than the usual lag.
+func gapsOf(l *trail.Life) (all []verdict.Evidence) {
+	seen := map[string]bool{}
+	for _, source := range []string{"", trail.SourceState} {
+		for i := range l.Messages {
+			m := &l.Messages[i]
+			for _, g := range l.Coverage.Missing(trail.Need{Broker: m.Broker, Source: source,
+				FromMicros: m.AppendedMicros, Lag: trail.UsualLag}) {
+				if !seen[g.Code] {
+					seen[g.Code], all = true, append(all, verdict.GapEvidence(g))
+				}
+			}
+		}
+	}
+	return all
+}
+
+// brokerAt returns the name of the broker group that has a replica with the given address, or "".
+func brokerAt(n *inspect.Node, addr string) string {
+	for _, g := range n.Groups {
+		for _, m := range g.Members {
+			if m.Addr == addr {
+				return g.Name
+			}
+		}
+	}
+	if addr == n.StoreHost {
+		return n.Broker
+	}
+	return ""
+}
