@@ -113,6 +113,21 @@ function verdictOf(m, g, i, out, now, state) {
   return consumed(m, g, out, 4000 + (i % 7) * 2000, 9000 + (i % 5) * 7000)
 }
 
+const sentences = {
+  consumed: (v) => `consumed by ${v.client}`,
+  delivered: (v) => `delivered to ${v.client}, not acknowledged yet`,
+  waiting: (v) => `waiting, ${v.ahead.toLocaleString('en')} messages ahead`,
+  offline: (v) => `not delivered: no consumer of ${v.group} is online`,
+  dead: (v) => `dead letter after ${v.attempts} attempts`,
+  filtered: () => 'skipped by the tag filter',
+}
+
+/** Adds the text that the server renders from its catalog. */
+function rendered(v) {
+  const repeats = v.attempts > 1 ? [{ cause: 'consumer-failure', atMicros: v.evidence[1].atMicros, client: v.client, values: {}, text: `delivered again to ${v.client}: ${v.evidence[0].values.client} failed to consume it` }] : []
+  return { ...v, send: 1, repeats, text: sentences[v.state]?.(v) ?? v.state, next: v.state === 'offline' ? `Start a consumer of ${v.group}.` : '' }
+}
+
 const order = ['dead', 'delivered', 'offline', 'waiting', 'retrying', 'expired', 'unknown', 'skipped', 'scheduled', 'cancelled', 'filtered', 'consumed', 'not-subscribed']
 
 export function makeLife(m, i, now, state, happenings) {
@@ -120,7 +135,7 @@ export function makeLife(m, i, now, state, happenings) {
   if (i % 2 === 0) out.steps.push({ ...step(m, '', m.producerClient, m.receivedMicros - 700, 3100, 1, 'Ok'), name: 'send', group: m.producerGroup, addr: m.producerAddr })
   const current = m.type === 'delay' ? scheduled(m, i, now, out) : m
   const none = { dueMicros: 0, retry: 0, maxRetries: 0, where: whereOf(current) }
-  const verdicts = Object.keys(reads).map((g) => ({ ...none, ...verdictOf(current, g, i, out, now, state) }))
+  const verdicts = Object.keys(reads).map((g) => rendered({ ...none, ...verdictOf(current, g, i, out, now, state) }))
   verdicts.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || a.group.localeCompare(b.group))
   const lost = i % 41 === 8
   if (lost) m = out.messages[0] = { ...out.messages[0], syncedMicros: 0 }
@@ -130,7 +145,7 @@ export function makeLife(m, i, now, state, happenings) {
     notRecorded: lost ? [{ atMicros: m.appendedMicros + 30_000, node: 'node-1', source: 'notes', from: 1, to: 2, fromMicros: m.appendedMicros + 20_000, toMicros: m.appendedMicros + 60_000, rows: 0, notRecorded: 14, reason: 'the notes log was removed before it was shipped', topic: m.topic }] : [],
   }
   const recorded = 4 * out.messages.length + out.deliveries.length + out.settlements.length + 1 - (lost ? 2 : 0)
-  return { life, stored: m, stepsExpected: recorded + (lost ? 2 : 0), stepsRecorded: recorded, verdicts, lineage: lineage(life, now), records: records(life), leaders: leaders(life.messages[0], i), leadersReason: '', now, rebuilt: false }
+  return { life, stored: m, stepsExpected: recorded + (lost ? 2 : 0), stepsRecorded: recorded, verdicts, sends: [{ number: 1, relation: 'first', text: '' }], gaps: lost ? [fact('hole', 0, {}, 'the trail has a gap')] : [], lineage: lineage(life, now).map((k) => ({ ...k, send: 1, roleText: k.role, stateText: k.state })), records: records(life), leaders: leaders(life.messages[0], i), leadersReason: '', now, rebuilt: false }
 }
 
 /** Some messages live while the leader changes. */

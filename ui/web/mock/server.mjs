@@ -193,13 +193,13 @@ function find(empty, what, now) {
 function journey(empty, key, now) {
   const refused = find(empty, key, now).keys.filter((k) => k.key === key && k.how === 'refused')
   const stops = refused.map((k) => ({ kind: 'refused', atMicros: k.atMicros, gapMicros: 0, id: '', topic: k.topic, tag: '', producer: '10.0.0.11@4712#18446', copies: 0, text: k.text, verdicts: null }))
-  return { key, answer: stops.length ? 'found' : 'nothing', fromMicros: (now - 24 * 60 * minute) * 1000, toMicros: now * 1000, now, more: false, stops, notes: [] }
+  return { key, answer: stops.length ? 'found' : 'nothing', fromMicros: (now - 24 * 60 * minute) * 1000, toMicros: now * 1000, now, more: false, stops, notes: [], summary: { code: 'counted', text: `0 messages sent, ${stops.length} rejected`, values: {}, ids: [] } }
 }
 
 function message(w, id, part, now) {
   const i = w.byId.get(id)
   if (i === undefined && part) return problem(404, 'No such message', `no message has the ID ${id}`, 'check that the whole ID was copied')
-  if (i === undefined) return { life: { answer: 'nothing', reason: '', messages: [], deliveries: [], settlements: [], steps: [], happenings: [], notRecorded: [], traceId: '', shippedToMicros: (now - 1100) * 1000 }, stored: null, stepsExpected: 0, stepsRecorded: 0, verdicts: [], records: [], now }
+  if (i === undefined) return { life: { answer: 'nothing', reason: '', messages: [], deliveries: [], settlements: [], steps: [], happenings: [], notRecorded: [], traceId: '', shippedToMicros: (now - 1100) * 1000 }, stored: null, stepsExpected: 0, stepsRecorded: 0, verdicts: [], sends: [], gaps: [], records: [], now }
   const m = w.messages[i]
   if (part === 'body') return body(m)
   return makeLife(m, i, now, w, makeHappenings(now))

@@ -191,7 +191,15 @@ const undone: Record<string, What> = { 'sent-back': 'sentBack', 'lease-expired':
 
 const holds = (s: Settlement, group: string, c: Message) => s.group === group && s.topic === c.topic && s.queueId === c.queueId && s.from <= c.queueOffset && c.queueOffset < s.to
 
-function groupLane(v: Verdict, copies: Message[], m: MessageLife, now: number): Lane {
+/** Returns only the copies and steps of one of several sends of a message ID. */
+function ofSend(send: number, copies: Message[], m: MessageLife): [Message[], MessageLife] {
+  const has = (broker: string, position: number) => m.lineage.some((k) => k.send === send && k.broker === broker && k.position === position)
+  return [copies.filter((c) => has(c.broker, c.position)), { ...m, life: { ...m.life, steps: m.life.steps.filter((s) => has(s.broker, s.place)) } }]
+}
+
+function groupLane(v: Verdict, stored: Message[], whole: MessageLife, now: number): Lane {
+  const several = whole.verdicts.some((x) => x.send > 1)
+  const [copies, m] = several ? ofSend(v.send, stored, whole) : [stored, whole]
   const own = copies.filter((c) => !ownerOf(c) || ownerOf(c) === v.group)
   const all = given(v.group, own, m.life.deliveries)
   const handed = all.filter((g) => !g.skipped)
@@ -215,7 +223,8 @@ function groupLane(v: Verdict, copies: Message[], m: MessageLife, now: number): 
   if ((v.state === 'waiting' || v.state === 'offline') && at && !handed.some((g) => g.copy === at)) {
     items.push({ id: `${v.group}/waiting`, lane: v.group, what: 'waiting', shape: 'hatch', tone: v.state === 'offline' ? 'warn' : 'work', from: end(at), to: Math.max(now, end(at) + 1), open: true, row: 0, source: 'broker', where: place(at), raw: v })
   }
-  return { id: v.group, kind: 'group', name: v.group, items, rows: Math.max(1, rows.length), verdict: v }
+  if (several) for (const item of items) item.id += `-${v.send}`
+  return { id: several ? `${v.group} ${v.send}` : v.group, kind: 'group', name: v.group, items, rows: Math.max(1, rows.length), verdict: v }
 }
 
 /** It became a dead letter, or one was given to the group again. */

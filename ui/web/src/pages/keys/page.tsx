@@ -4,7 +4,6 @@ import { useParams } from '@tanstack/react-router'
 import { get } from '../../api/client'
 import type { KeyJourney, Stop, Verdict } from '../../api/types'
 import { useEvery, useNow } from '../../app/live'
-import { useZone } from '../../app/prefs'
 import { useRange } from '../../app/url'
 import { useT } from '../../i18n'
 import { duration, middle } from '../../lib/format'
@@ -13,7 +12,8 @@ import { Answer, Loaded } from '../../parts/answer'
 import { Similar } from '../../parts/similar'
 import { Copy, Go, GroupName, Swatch, Time, TopicName } from '../../parts/small'
 import { ExplainAct } from './explain'
-import { sentence, toneOf } from '../message/words'
+import { Consequences } from '../message/verdicts'
+import { toneOf } from '../message/words'
 
 const day = 86_400_000
 
@@ -34,13 +34,12 @@ export function KeyPage() {
 function Journey({ journey: j }: { journey: KeyJourney }) {
   const t = useT()
   const w = t.journey
-  const sent = j.stops.filter((s) => s.kind === 'sent')
   return (
     <>
       <div className="head">
         <h1 className="cut" title={j.key}>{w.title(j.key)}</h1>
         <Copy text={j.key} what={t.life.key} />
-        {j.stops.length > 0 && <span className="say" data-test="sums">{w.sums(sent.length, j.stops.length - sent.length, new Set(j.stops.map((s) => s.topic)).size)}</span>}
+        {j.stops.length > 0 && <span className="say" data-test="sums">{j.summary.text}</span>}
         <span className="acts"><ExplainAct what={j.key} kind="key" /></span>
       </div>
       {j.answer === 'failed' && <Answer tone="bad" title={t.life.answers.failed}><p>{j.reason}</p></Answer>}
@@ -48,12 +47,12 @@ function Journey({ journey: j }: { journey: KeyJourney }) {
       {j.answer === 'nothing' && <Answer tone="none" title={w.none}><p>{w.noneText(new Date(j.fromMicros / 1000).toLocaleString())}</p><Similar text={j.key} /></Answer>}
       {j.notes.length > 0 && (
         <ul className="list" style={{ padding: '0 var(--gutter)' }} data-test="notes">
-          {j.notes.map((n) => <li key={n.text} className="intext"><span className="warn" aria-hidden="true">!</span> <b>{w.notes[n.code]?.(n.values) ?? n.text}</b></li>)}
+          {j.notes.map((n) => <li key={n.text} className="intext"><span className="warn" aria-hidden="true">!</span> <b>{n.text}</b></li>)}
         </ul>
       )}
       {j.more && <p className="dim pad">{w.more}</p>}
       <ol className="way" data-test="way">
-        {j.stops.map((s, i) => <Line key={s.id || i} stop={s} now={j.now} />)}
+        {j.stops.map((s, i) => <Line key={i} stop={s} />)}
       </ol>
     </>
   )
@@ -61,7 +60,7 @@ function Journey({ journey: j }: { journey: KeyJourney }) {
 
 const worthAGap = 1_000_000 // µs
 
-function Line({ stop: s, now }: { stop: Stop; now: number }) {
+function Line({ stop: s }: { stop: Stop }) {
   const t = useT()
   const w = t.journey
   const shown = (s.verdicts ?? []).filter((v) => v.state !== 'not-subscribed')
@@ -78,9 +77,9 @@ function Line({ stop: s, now }: { stop: Stop; now: number }) {
             <span className="dim mono">{s.producer}</span>
           </div>
           {s.kind === 'refused' && <div className="bad">{s.text}</div>}
-          {s.kind === 'sent' && s.verdicts === null && <div className="dim">{w.notAsked}</div>}
-          {s.kind === 'sent' && s.verdicts !== null && shown.length === 0 && <div className="dim">{w.nobody}</div>}
-          {shown.map((v) => <Fate key={v.group} verdict={v} now={now} />)}
+          {s.kind === 'sent' && !s.judged && shown.length === 0 && <div className="dim">{w.notAsked}</div>}
+          {s.kind === 'sent' && s.judged && shown.length === 0 && <div className="dim">{w.nobody}</div>}
+          {shown.map((v) => <Fate key={v.group} verdict={v} />)}
         </div>
       </li>
     </>
@@ -92,15 +91,16 @@ function MessageLink({ id }: { id: string }) {
   return <span className="nowrap"><Go to="/messages/$id" params={{ id }} title={id} className="mono">{middle(id)}</Go><Copy text={id} what={t.messages.id} /></span>
 }
 
-function Fate({ verdict: v, now }: { verdict: Verdict; now: number }) {
-  const t = useT()
-  const zone = useZone()
+function Fate({ verdict: v }: { verdict: Verdict }) {
   const { tone, sign } = toneOf(v)
   return (
-    <div className="row" style={{ alignItems: 'baseline' }}>
-      <span className={tone} aria-hidden="true" style={{ width: 14 }}>{sign}</span>
-      <GroupName name={v.group} />
-      <span className={tone === 'ok' ? '' : tone}>{sentence(v, t, zone, now)}</span>
-    </div>
+    <>
+      <div className="row" style={{ alignItems: 'baseline' }}>
+        <span className={tone} aria-hidden="true" style={{ width: 14 }}>{sign}</span>
+        <GroupName name={v.group} />
+        <span className={tone === 'ok' ? '' : tone}>{v.text}</span>
+      </div>
+      <Consequences verdict={v} />
+    </>
   )
 }

@@ -62,10 +62,10 @@ export function Keys({ keys, bare = false }: { keys: string[]; bare?: boolean })
 
 function Completeness({ life }: { life: MessageLife }) {
   const t = useT()
-  const whole = life.stepsRecorded >= life.stepsExpected
+  const whole = life.stepsRecorded >= life.stepsExpected && life.gaps.length === 0
   return (
     <span className={whole ? 'tag ok' : 'tag warn'} title={t.life.completeHint} data-test="completeness">
-      {whole ? `✓ ${t.life.complete}` : `? ${t.life.incomplete} · ${t.life.steps(life.stepsRecorded, life.stepsExpected)}`}
+      {whole ? `✓ ${t.life.complete}` : `? ${t.life.incomplete} · ${life.gaps[0]?.text ?? t.life.steps(life.stepsRecorded, life.stepsExpected)}`}
     </span>
   )
 }

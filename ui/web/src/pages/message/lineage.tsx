@@ -35,14 +35,14 @@ export function LineageTab({ life }: { life: MessageLife }) {
             <tr key={`${k.broker} ${k.position}`}>
               <td style={{ paddingLeft: 16 + 18 * depth(k, all) }}>
                 {k.from > 0 && <span className="dim" aria-hidden="true">↳ </span>}
-                {c.roles[k.role]?.(k.attempt) ?? k.role} {k.group && <GroupName name={k.group} />} {k.by && <span className="dim">({k.by})</span>}
+                {life.sends.length > 1 && !k.from && <span className="tag">{t.life.send(k.send)}</span>} {k.roleText} {k.group && <GroupName name={k.group} />} {k.by && <span className="dim">({k.by})</span>}
               </td>
               <td className="nowrap"><Time ms={k.atMicros / 1000} precision="ms" /></td>
               <td className="nowrap">{k.dueMicros > 0 && <Time ms={k.dueMicros / 1000} precision="ms" />}</td>
               <td className="num nowrap">{k.dueMicros > 0 && !k.to && duration(k.lateMicros)}</td>
               <td><TopicName name={k.topic} />{k.to && <> → <TopicName name={k.to} /></>}</td>
               <td className="num nowrap">{k.queueId} : {count(k.queueOffset)}</td>
-              <td className={k.state === 'overdue' ? 'warn' : ''}>{c.states[k.state] ?? k.state}</td>
+              <td className={k.state === 'overdue' ? 'warn' : ''}>{k.stateText}</td>
             </tr>
           ))}
         </tbody>

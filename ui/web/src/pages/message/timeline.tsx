@@ -2,8 +2,6 @@
 import { useCallback } from 'react'
 import type { MessageLife } from '../../api/types'
 import { useKeys } from '../../app/keys'
-import { useNow } from '../../app/live'
-import { usePrefs } from '../../app/prefs'
 import { useUrl } from '../../app/url'
 import { Waterfall } from '../../charts/waterfall'
 import { useT } from '../../i18n'
@@ -12,23 +10,14 @@ import { steps, type Model } from '../../lib/waterfall/model'
 import type { Mode } from '../../lib/waterfall/scale'
 import { Choice } from '../../parts/filters'
 import { HappeningLine, worthTelling } from '../overview/lists'
-import { sentence } from './words'
 
 const modes: Mode[] = ['linear', 'log', 'fold']
 
 export function Timeline({ life, model }: { life: MessageLife; model: Model }) {
   const t = useT()
-  const { zone } = usePrefs()
   const [params, set] = useUrl()
   const mode = modes.find((m) => m === params.scale) ?? 'fold'
-  const now = useNow() // the clock of the verdicts above
-  const note = useCallback(
-    (lane: string) => {
-      const v = model.lanes.find((l) => l.id === lane)?.verdict
-      return v ? sentence(v, t, zone, now) : ''
-    },
-    [model, t, zone, now],
-  )
+  const note = useCallback((lane: string) => model.lanes.find((l) => l.id === lane)?.verdict?.text ?? '', [model])
   const go = (step: number) => {
     const all = steps(model)
     const at = all.findIndex((i) => i.id === params.event)

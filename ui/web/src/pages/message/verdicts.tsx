@@ -1,21 +1,23 @@
 // One sentence per group; its evidence one click away.
-import { useState } from 'react'
+import { Fragment, useState } from 'react'
 import type { MessageLife, Verdict } from '../../api/types'
-import { useNow } from '../../app/live'
-import { useZone } from '../../app/prefs'
 import { useT } from '../../i18n'
 import { GroupName, Time } from '../../parts/small'
-import { fact, sentence, toneOf } from './words'
+import { toneOf } from './words'
 
 export function Verdicts({ life }: { life: MessageLife }) {
   const t = useT()
   const far = life.verdicts.filter((v) => v.state === 'not-subscribed')
   const near = life.verdicts.filter((v) => v.state !== 'not-subscribed')
-  if (life.verdicts.length === 0) return <p className="dim verdicts" data-test="verdicts">{t.life.noVerdicts}</p>
+  const unseen = life.gaps.find((g) => g.code === 'omitted')
+  if (life.verdicts.length === 0) return <p className="dim verdicts" data-test="verdicts">{unseen?.text ?? t.life.noVerdicts}</p>
   return (
     <ul className="list verdicts" data-test="verdicts">
-      {near.map((v) => (
-        <Line key={v.group} verdict={v} />
+      {life.sends.map((s) => (
+        <Fragment key={s.number}>
+          {life.sends.length > 1 && <li className="dim" data-test="send">{s.text}</li>}
+          {near.filter((v) => v.send === s.number).map((v) => <Line key={v.group} verdict={v} />)}
+        </Fragment>
       ))}
       {far.length > 0 && <Far verdicts={far} />}
     </ul>
@@ -24,8 +26,6 @@ export function Verdicts({ life }: { life: MessageLife }) {
 
 function Line({ verdict: v }: { verdict: Verdict }) {
   const t = useT()
-  const zone = useZone()
-  const now = useNow()
   const [open, setOpen] = useState(false)
   const { tone, sign } = toneOf(v)
   return (
@@ -33,12 +33,28 @@ function Line({ verdict: v }: { verdict: Verdict }) {
       <span className="row verdict" style={{ alignItems: 'baseline' }}>
         <span className={tone} aria-hidden="true" style={{ width: 14 }}>{sign}</span>
         <b className="cut" style={{ maxWidth: 200, flex: 'none' }}><GroupName name={v.group} /></b>
-        <span className={tone === 'ok' ? '' : tone} style={{ overflowWrap: 'anywhere' }}>{sentence(v, t, zone, now)}</span>
+        <span className={tone === 'ok' ? '' : tone} style={{ overflowWrap: 'anywhere' }}>{v.text}</span>
         {v.attempts > 1 && <span className="tag warn">↻ {t.life.attemptsAll(v.attempts)}</span>}
         <button type="button" className="act quiet why" aria-expanded={open} onClick={() => setOpen(!open)}>{t.life.why}</button>
       </span>
+      <Consequences verdict={v} />
       {open && <EvidenceList verdict={v} />}
     </li>
+  )
+}
+
+const repeatsShown = 5
+
+/** The newest repeated deliveries with their causes, and the next step. */
+export function Consequences({ verdict: v }: { verdict: Verdict }) {
+  if (v.repeats.length === 0 && !v.next) return null
+  return (
+    <div className="dim" style={{ paddingLeft: 22, overflowWrap: 'anywhere' }}>
+      {v.repeats.slice(-repeatsShown).map((r, i) => (
+        <div key={i} data-test="repeat"><span aria-hidden="true">↻</span> {r.atMicros > 0 && <Time ms={r.atMicros / 1000} precision="ms" />} {r.text}</div>
+      ))}
+      {v.next && <div data-test="next"><span aria-hidden="true">→</span> {v.next}</div>}
+    </div>
   )
 }
 
@@ -49,7 +65,7 @@ export function EvidenceList({ verdict }: { verdict: Verdict }) {
       {verdict.evidence.map((e, i) => (
         <li key={i}>
           <span className="dim mono">{e.atMicros ? <Time ms={e.atMicros / 1000} precision="ms" /> : t.life.noEvidenceTime}</span>
-          <span>{fact(e, t)}</span>
+          <span>{e.text}</span>
         </li>
       ))}
     </ul>
@@ -66,7 +82,7 @@ function Far({ verdicts }: { verdicts: Verdict[] }) {
     <li className="dim intext">
       <span aria-hidden="true" style={{ width: 14 }}>–</span>
       <span>
-        {t.life.state['not-subscribed']}:{' '}
+        {t.life.notSubscribed}:{' '}
         {shown.map((v, i) => (
           <span key={v.group}>
             {i > 0 && ', '}

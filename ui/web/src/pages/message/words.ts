@@ -1,8 +1,7 @@
-// Verdicts and items as sentences.
-import type { Evidence, Leadership, Message, Verdict } from '../../api/types'
+// Tones of verdicts, and labels of timeline items. The server renders the text of verdicts.
+import type { Leadership, Message, Verdict } from '../../api/types'
 import type { Dictionary } from '../../i18n'
-import { age, count, duration } from '../../lib/format'
-import { stamp, type Zone } from '../../lib/time'
+import { duration } from '../../lib/format'
 import type { Item } from '../../lib/waterfall/model'
 
 export type Tone = 'ok' | 'warn' | 'bad' | 'none' | ''
@@ -28,64 +27,6 @@ const tones: Record<string, { tone: Tone; sign: string }> = {
 }
 
 export const toneOf = (v: Verdict) => tones[v.state] ?? { tone: 'none' as Tone, sign: '?' }
-
-/** States that do not say by themselves why it is so. */
-const because = ['skipped', 'filtered', 'expired', 'unknown']
-
-/** Where the message is for one group. Now is the broker's, ms. */
-export function sentence(v: Verdict, t: Dictionary, zone: Zone, now: number): string {
-  const s = t.life.state
-  const at = (micros: number) => stamp(micros / 1000, zone, now, 'ms')
-  const since = (precision: 's' | 'ms') => stamp(v.sinceMicros / 1000, zone, now, precision)
-  const why = t.life.because[v.because]
-  if (why && because.includes(v.state)) return why({ client: v.client, ...v.evidence.find((e) => e.code === v.because)?.values }, v.sinceMicros ? since('s') : '')
-  switch (v.state) {
-    case 'delivered':
-      return v.evidence.some((e) => e.code === 'client-gone') ? s.deliveredGone(v.client, since('ms')) : s.delivered(v.client, since('ms'))
-    case 'waiting': {
-      const waited = age(Math.max(0, now - v.sinceMicros / 1000))
-      return v.ahead ? s.waiting(waited, count(v.ahead)) : s.waitingNext(waited)
-    }
-    case 'offline':
-      return offline(v, t, zone, now)
-    case 'scheduled':
-      return v.dueMicros > now * 1000 ? s.scheduled(duration(v.dueMicros - now * 1000), at(v.dueMicros)) : s.overdue(at(v.dueMicros))
-    case 'cancelled':
-      return v.client ? s.cancelledBy(v.client, since('s')) : s.cancelled(since('s'))
-    case 'undecided':
-      return s.undecided(age(Math.max(0, now - v.sinceMicros / 1000)))
-    case 'rolled-back':
-      return s.rolledBack(v.client, since('s'))
-    case 'discarded':
-      return s.discarded(since('s'))
-    case 'retrying':
-      return s.retrying(v.retry, v.maxRetries, at(v.dueMicros), v.dueMicros > now * 1000 ? duration(v.dueMicros - now * 1000) : '')
-    case 'dead':
-      return s.dead(v.attempts, since('s'))
-    case 'skipped':
-      return s.skipped(since('s'))
-    case 'consumed':
-      return v.tookMicros ? (v.hadMicros ? s.consumedHad(duration(v.hadMicros), duration(v.tookMicros)) : s.consumed(duration(v.tookMicros))) : s.consumedSometime
-    case 'expired':
-    case 'deleted':
-    case 'unknown':
-    case 'filtered':
-    case 'not-subscribed':
-      return s[v.state]
-  }
-  return v.state
-}
-
-function offline(v: Verdict, t: Dictionary, zone: Zone, now: number): string {
-  if (v.evidence.some((e) => e.code === 'never-seen')) return t.life.state.offlineNever
-  const seen = v.evidence.find((e) => e.code === 'last-seen')?.atMicros || v.sinceMicros // the group's, which may be before the message
-  return t.life.state.offline(stamp(seen / 1000, zone, now, 's'))
-}
-
-/** A fact in the person's language; the server's own English where the code is new. */
-export function fact(e: Evidence, t: Dictionary): string {
-  return t.life.codes[e.code]?.(e.values) ?? e.text
-}
 
 export function what(i: Item, t: Dictionary): string {
   if (i.what === 'led') return t.life.led((i.raw as Leadership).node, String((i.raw as Leadership).term))
