@@ -154,3 +154,23 @@ func TestMetricsInTheDocsExist(t *testing.T) {
 		}
 	}
 }
+
+// A new node has no topics, and contrail produce does not create one.
+func TestTheReadmeCreatesATopicBeforeProducingToIt(t *testing.T) {
+	_, lines := codeOf(read(t, "README.md"))
+	created, produced := map[string]bool{}, 0
+	for _, line := range lines {
+		switch words := strings.Fields(line); {
+		case len(words) > 3 && slices.Equal(words[:3], []string{"contrail", "topic", "create"}):
+			created[words[3]] = true
+		case len(words) > 2 && slices.Equal(words[:2], []string{"contrail", "produce"}):
+			produced++
+			if !created[words[2]] {
+				t.Errorf("topic %s is not created before: %s", words[2], line)
+			}
+		}
+	}
+	if produced == 0 {
+		t.Error("the README has no contrail produce")
+	}
+}

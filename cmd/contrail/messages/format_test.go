@@ -1,0 +1,30 @@
+package messages
+
+import (
+	"bytes"
+	"compress/gzip"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/state/message"
+)
+
+func TestConsumePrintsTheBodyThatWasSentOrSaysWhatChanged(t *testing.T) {
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, _ = z.Write([]byte("plain text"))
+	_ = z.Close()
+	for stored, want := range map[string]string{packed.String(): `"body":"plain text"`,
+		"nonsense": "cannot be decompressed"} {
+		v, err := message.Parse(message.Append(nil,
+			&message.Draft{Topic: []byte("orders"), Body: []byte(stored), SysFlag: 1}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out, warnings strings.Builder
+		p := &printer{out: &out, warnings: &warnings}
+		if err := p.print(&Message{View: v}); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, %v; want %s", &out, err, want)
+		}
+	}
+}
