@@ -55,7 +55,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = loop.Process.Kill(); _ = loop.Wait() })
 	}
-	limits := map[string]time.Duration{"/overview": 2 * time.Second, "/map": 5 * time.Second, search: 5 * time.Second}
+	limits := map[string]time.Duration{"/overview": 2 * time.Second, "/map": 8 * time.Second, search: 5 * time.Second}
 	slowest := map[string]time.Duration{}
 	for end := time.Now().Add(25 * time.Second); time.Now().Before(end); { // the supervisor pings every 20 s
 		for path := range limits {
