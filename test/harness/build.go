@@ -142,8 +142,8 @@ func RustClient(t testing.TB) string {
 	return filepath.Join(out, "debug", "grpcrust")
 }
 
-// cached returns a directory in the user's cache that build has filled from test/clients/dir. It calls build again,
-// with an empty directory, only when the sources have changed.
+// cached returns a directory in the user's cache that build has filled from test/clients/dir. Each version of the
+// sources has its own directory, so that another checkout cannot replace a client that a test is running.
 func cached(t testing.TB, dir, version string, build func(source, out string) error) string {
 	t.Helper()
 	name := dir + "-" + version
@@ -152,16 +152,17 @@ func cached(t testing.TB, dir, version string, build func(source, out string) er
 		if err != nil {
 			return "", err
 		}
-		source, out := filepath.Join(root(), "test", "clients", dir), filepath.Join(cache, "contrail", "clients", name)
+		source := filepath.Join(root(), "test", "clients", dir)
+		sum, err := digest(source)
+		if err != nil {
+			return "", err
+		}
+		out := filepath.Join(cache, "contrail", "clients", name+"-"+sum[:12])
 		unlock, err := lock(out + ".lock")
 		if err != nil {
 			return "", err
 		}
 		defer unlock()
-		sum, err := digest(source)
-		if err != nil {
-			return "", err
-		}
 		stamp := filepath.Join(out, "source.sha256")
 		if built, _ := os.ReadFile(stamp); string(built) == sum {
 			return out, nil
