@@ -119,7 +119,8 @@ func bytes(n float64) string {
 	}
 	unit := ""
 	for _, unit = range []string{"KiB", "MiB", "GiB", "TiB"} {
-		if n /= 1024; n < 1024 {
+		n /= 1024
+		if n < 1024 {
 			break
 		}
 	}

@@ -17,6 +17,9 @@ type Options struct {
 	Node   string // of the journal
 	// LedBy is the node that led the broker group in a term, "" when that is not known. nil: it was Node.
 	LedBy func(term uint64) string
+	// Brief omits what live signals do not need: offset message IDs, trace contexts, client reports, losses and the
+	// start of committed ranges. The Deriver then keeps no state for each queue or consumer group.
+	Brief bool
 }
 
 // TraceTopic is where clients report their own view; the cloud style has the region behind TraceTopicCloud.
@@ -236,6 +239,9 @@ func (d *Deriver) forgetProducers() {
 	}
 }
 
+// briefTopics limits the topic names that a Brief Deriver keeps.
+const briefTopics = 4096
+
 // topic finds what is remembered of a topic; its name is the row's, so that rows need no copy.
 func (d *Deriver) topic(name []byte) *topic {
 	if t := d.lastTopic; t != nil && t.name == string(name) {
@@ -243,6 +249,9 @@ func (d *Deriver) topic(name []byte) *topic {
 	}
 	t := d.topics[string(name)]
 	if t == nil {
+		if d.o.Brief && len(d.topics) >= briefTopics {
+			clear(d.topics)
+		}
 		t = d.newTopic(string(name))
 	}
 	d.lastTopic = t
@@ -296,7 +305,7 @@ func (d *Deriver) lost(name string, messages uint64, since int64) {
 
 // place finds a group's place in a queue of a topic.
 func (d *Deriver) place(topicName, group string, id int32) *place {
-	if message.IsLite(id) { // there may be millions: what comes again is not told from what is new
+	if d.o.Brief || message.IsLite(id) { // there may be millions: what comes again is not told from what is new
 		d.lite = place{-1, -1, -1, -1}
 		return &d.lite
 	}

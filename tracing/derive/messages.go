@@ -48,6 +48,13 @@ func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
 	if o.WaitedMicros != math.MaxUint32 { // which says: longer than the field can hold, or not known
 		m.ReceivedMicros = d.batch - int64(o.WaitedMicros)
 	}
+	if d.o.Brief {
+		d.producer(o.ProducerRef, v)
+		d.properties(v)
+		d.timing(o)
+		d.out.Message(&d.row)
+		return nil
+	}
 	d.offsetID = message.AppendOffsetID(d.offsetID[:0], v.StoreHost(), m.Position)
 	m.OffsetID = view(d.offsetID)
 	d.row.StoreKey = m.OffsetID[:len(m.OffsetID)-16]

@@ -12,10 +12,11 @@ const KindRebalance = "rebalance"
 const (
 	ConsumerJoined = "consumer-joined"
 	ConsumerLeft   = "consumer-left"
+	TopicRemoved   = "topic-deleted"
 )
 
-// Code returns the event's code, or "" if it has none. Earlier versions stored only English text, and this is the one
-// place that interprets it.
+// Code returns the event's code, or "" if it has none. Events that were stored without one are recognized by their
+// English text.
 func (h *Happening) Code() string {
 	if code := h.Detail[DetailCode]; code != "" {
 		return code
@@ -25,6 +26,8 @@ func (h *Happening) Code() string {
 		return ConsumerJoined
 	case h.Kind == KindRebalance && strings.HasPrefix(h.Text, "a consumer left"):
 		return ConsumerLeft
+	case h.Kind == AboutTopic && h.Text == TopicDeleted:
+		return TopicRemoved
 	}
 	return ""
 }

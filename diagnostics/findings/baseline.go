@@ -1,0 +1,101 @@
+package findings
+
+import "slices"
+
+// A groupBaseline summarizes the times in which a group had no finding.
+type groupBaseline struct {
+	slots  series[groupSlot]
+	calm   int   // buckets since the last finding or gap
+	unwell int64 // µs, since when there have been findings; 0 if there are none
+}
+
+// A groupSlot summarizes half a minute. Rates are per second, and times in seconds.
+type groupSlot struct {
+	arrivals, online float32
+	busiest          float32 // the completion rate of the busiest consumer
+	atLeast, atMost  float32 // the hold time of the median consumer; -1 if unknown
+	stall            float32 // the longest stall of the median consumer
+	failureShare     float32
+}
+
+// normal describes a group's usual behavior.
+type normal struct {
+	known            bool
+	arrivals, online float64
+	busiest          float64
+	atLeast, atMost  float64
+	stall            float64
+	failureShare     float64
+}
+
+func (b *groupBaseline) normal() normal {
+	s := b.slots
+	if len(s) == 0 {
+		return normal{}
+	}
+	return normal{
+		known:        true,
+		arrivals:     s.median(func(s *groupSlot) float32 { return s.arrivals }),
+		online:       s.median(func(s *groupSlot) float32 { return s.online }),
+		busiest:      s.median(func(s *groupSlot) float32 { return s.busiest }),
+		atLeast:      s.median(func(s *groupSlot) float32 { return s.atLeast }),
+		atMost:       s.median(func(s *groupSlot) float32 { return s.atMost }),
+		stall:        s.quantile(0.75, func(s *groupSlot) float32 { return s.stall }),
+		failureShare: s.median(func(s *groupSlot) float32 { return s.failureShare }),
+	}
+}
+
+// learn adds a slot to the baseline if the group has had no finding for long enough.
+func (g *group) learn(found []*Finding) {
+	b := &g.baseline
+	if slices.ContainsFunc(found, func(f *Finding) bool { return !f.unproven }) {
+		b.calm = 0
+		if b.unwell == 0 {
+			b.unwell = g.now
+		}
+		keepsUp := float64(g.buckets.now().backlog) < 60*g.buckets.last(window).rate(processed)
+		if g.now-b.unwell > relearnAfter.Microseconds() && keepsUp {
+			*b = groupBaseline{}
+			for _, c := range g.consumers {
+				c.slowSince = 0
+			}
+		}
+		return
+	}
+	if b.calm == 0 && b.unwell == 0 {
+		b.calm = len(g.buckets) - 1 // evaluation starts only once there is a window of buckets
+	}
+	b.calm++
+	if b.calm < learnLag+slot || (b.calm-learnLag)%slot != 0 {
+		return
+	}
+	b.unwell = 0
+	if s, ok := g.slot(); ok {
+		b.slots.push(s, maxSlots)
+	}
+}
+
+// slot summarizes the buckets that are due for learning. A slot without completions shows nothing about the consumers.
+func (g *group) slot() (s groupSlot, ok bool) {
+	var lows, highs, stalls []float64
+	var done, failures float64
+	for _, c := range g.consumers {
+		buckets := c.buckets.toLearn()
+		if len(buckets) < slot/2 || buckets.sum(completed) == 0 {
+			continue
+		}
+		done += buckets.sum(completed)
+		failures += buckets.sum(failed)
+		s.busiest = max(s.busiest, float32(buckets.rate(completed)))
+		stalls = append(stalls, buckets.max(stall))
+		if high := buckets.median(atMost); high >= 0 {
+			lows, highs = append(lows, min(buckets.median(atLeast), high)), append(highs, high)
+		}
+	}
+	buckets := g.buckets.toLearn()
+	s.arrivals = float32(buckets.rate(arrived))
+	s.online = float32(buckets.median(func(b *groupBucket) float32 { return b.online }))
+	s.atLeast, s.atMost = float32(quantile(0.5, lows)), float32(quantile(0.5, highs))
+	s.stall, s.failureShare = float32(quantile(0.5, stalls)), float32(ratio(failures, done))
+	return s, len(highs) > 0
+}

@@ -1,0 +1,132 @@
+package findings
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/signals"
+)
+
+// A Report is the result of an analysis up to one bucket.
+type Report struct {
+	Active   []Finding // ranked
+	Ended    []Finding // the newest first
+	Coverage Coverage
+	Groups   map[string]Summary // of the groups that have a full window of signals
+}
+
+// Coverage describes what an analysis has seen. An empty list of findings means "no problem" only if it is complete.
+type Coverage struct {
+	FromMicros int64 `json:"fromMicros"`
+	ToMicros   int64 `json:"toMicros"`
+	Complete   bool  `json:"complete"`
+	// MissingBrokers lists the broker groups without signals.
+	MissingBrokers []string `json:"missingBrokerGroups"`
+	// Code, Values and Text explain why it is incomplete.
+	Code   string            `json:"code"`
+	Values map[string]string `json:"values"`
+	Text   string            `json:"text"`
+}
+
+// Incomplete marks the coverage as incomplete for the reason that code names in the catalog.
+func (c *Coverage) Incomplete(code string, pairs ...any) {
+	c.Complete, c.Code, c.Values = false, code, catalog.Values(pairs...)
+	c.Localize(catalog.Locale{})
+}
+
+// Localize implements catalog.Localizer.
+func (c *Coverage) Localize(l catalog.Locale) { c.Text = texts.Text(l, c.Code, c.Values) }
+
+// A Summary describes the last half minute of a consumer group. Rates are per second.
+type Summary struct {
+	Arrivals    float64 `json:"arrivalsPerSecond"`
+	Completions float64 `json:"completionsPerSecond"` // without retries
+	// UsualArrivals and UsualHoldMicros are 0 until there is a baseline. The latter is an upper bound.
+	UsualArrivals   float64           `json:"usualArrivalsPerSecond"`
+	UsualHoldMicros int64             `json:"usualHoldMicros"`
+	Consumers       []ConsumerSummary `json:"consumers"`
+	// Alike reports that every consumer with messages was timed, and that none is measurably slower than another.
+	Alike bool `json:"alike"`
+}
+
+// A ConsumerSummary describes the last half minute of a consumer.
+type ConsumerSummary struct {
+	ClientID     string  `json:"clientId"`
+	Version      string  `json:"version"`
+	Network      string  `json:"network"`
+	Deliveries   float64 `json:"deliveriesPerSecond"`
+	Completions  float64 `json:"completionsPerSecond"`
+	FailureShare float64 `json:"failureShare"`
+	InFlight     int64   `json:"inFlight"`
+	OldestMicros int64   `json:"oldestMicros"`
+	// The time from delivery to acknowledgement lies between these bounds. Each is -1 if it is unknown.
+	HoldAtLeastMicros int64 `json:"holdAtLeastMicros"`
+	HoldAtMostMicros  int64 `json:"holdAtMostMicros"`
+}
+
+func micros(seconds float64) int64 {
+	if seconds < 0 {
+		return -1
+	}
+	return int64(seconds * 1e6)
+}
+
+func (g *group) summary() Summary {
+	recent, n := g.buckets.last(window), g.baseline.normal()
+	s := Summary{Arrivals: recent.rate(arrived), Completions: recent.rate(processed), UsualArrivals: n.arrivals,
+		UsualHoldMicros: micros(n.atMost)}
+	r, timed := peers(fastest(g.consumers), window)
+	s.Alike = timed
+	for _, c := range g.consumers {
+		b := c.buckets.last(window)
+		s.Consumers = append(s.Consumers, ConsumerSummary{ClientID: c.ID, Version: c.version(), Network: c.network(),
+			Deliveries: b.rate(delivered), Completions: b.rate(completed),
+			FailureShare: ratio(b.sum(failed), b.sum(completed)), InFlight: int64(b.now().inFlight),
+			OldestMicros: micros(float64(b.now().oldest)), HoldAtLeastMicros: micros(b.median(atLeast)),
+			HoldAtMostMicros: micros(b.median(atMost))})
+		busy := b.sum(delivered) > 0 || b.now().inFlight > 0
+		if busy && (b.sum(completed) < 3 || b.last(2).max(atLeast) >= r.threshold()) {
+			s.Alike = false
+		}
+	}
+	return s
+}
+
+// Report returns the current findings and those that have ended.
+func (a *Analyzer) Report() *Report {
+	r := &Report{Active: a.Active(), Ended: slices.Clone(a.ended), Groups: map[string]Summary{}}
+	slices.SortStableFunc(r.Ended, func(x, y Finding) int { return cmp.Compare(y.UntilMicros, x.UntilMicros) })
+	for name, g := range a.groups {
+		if len(g.buckets) >= window {
+			r.Groups[name] = g.summary()
+		}
+	}
+	c := &r.Coverage
+	*c = Coverage{FromMicros: a.began - stepMicros, ToMicros: a.now, Complete: true, MissingBrokers: a.missing}
+	switch {
+	case a.now == 0:
+		c.FromMicros = 0
+		c.Incomplete("coverage-starting")
+	case len(a.missing) > 0:
+		c.Incomplete("coverage-missing", "brokers", list(a.missing))
+	case a.now-a.began < (learnLag+slot)*stepMicros:
+		c.Incomplete("coverage-starting")
+	case a.now-a.interrupted < longWindow*stepMicros:
+		c.Incomplete("coverage-interrupted")
+	case a.now-a.limited < longWindow*stepMicros:
+		c.Incomplete("coverage-limited", "groups", signals.MaxGroups, "consumers", signals.MaxConsumers,
+			"queues", signals.MaxQueues, "topics", signals.MaxTopics)
+	}
+	return r
+}
+
+// Active returns the current findings, ranked and without their texts.
+func (a *Analyzer) Active() []Finding {
+	var all []Finding
+	for _, f := range a.active {
+		all = append(all, f.Finding)
+	}
+	rank(all)
+	return all
+}
