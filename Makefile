@@ -3,13 +3,15 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web unit unit-go unit-web smoke
 .PHONY: tools lint-extra race integration incidents browser states e2e
-.PHONY: tools-all lint-darwin exhaustive more-clients versions simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
+.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents diagnosis versions simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
 SEEDS   ?= 2000
 FROM    ?= 1
 FUZZ    ?= 60s
+INCIDENTS ?= 5000
+HOURS   ?= 1000
 OF      ?= 24.8
 UI      := ui/web
 NPM     := $(UI)/node_modules/.package-lock.json
@@ -61,7 +63,7 @@ clean: ## remove build output; data in run/ stays
 
 TEST        := lint unit smoke
 INTEGRATION := lint-extra race integration incidents 'browser -j2'
-ALL         := lint-darwin exhaustive more-clients 'versions OF=all' 'simulation -j2' chaos-quick 'fuzz FUZZ=2s' upgrade backup containers installed arm
+ALL         := lint-darwin exhaustive more-clients live-incidents 'versions OF=all' 'simulation -j2' chaos-quick 'fuzz FUZZ=2s' upgrade backup containers installed arm
 
 test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/stages.sh $(TEST)
@@ -150,6 +152,12 @@ exhaustive: library ## Go tests at full size, and those that need root
 
 more-clients: library ## the other client versions, Rust, and cluster changes under load; needs root
 	$(GOTEST) -count=1 -tags exhaustive ./test/integration
+
+live-incidents: ## findings for faults that official clients cause after two healthy minutes
+	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run TestLiveIncidents -v
+
+diagnosis: ## print the confusion matrix of INCIDENTS (5000) generated incidents and HOURS (1000) healthy hours
+	$(GO) test ./diagnostics/simulation -count=1 -timeout 0 -v -prefix 1h -incidents $(INCIDENTS) -hours $(HOURS)
 
 versions: ## the trail on other ClickHouse versions: OF="24.8 25.8" or OF=all
 	@tracing/clickhouse/versions/test.sh $(OF)

@@ -24,6 +24,7 @@ func Check(l *Look) Report {
 	c.work()
 	c.clients()
 	c.topics()
+	c.findings()
 	for i := range c.r.Items {
 		switch c.r.Items[i].Verdict {
 		case Problem:

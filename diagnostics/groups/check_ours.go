@@ -142,7 +142,7 @@ func (c *checker) work() {
 	switch answer := c.members.Answer; {
 	case len(slow) > 0:
 		c.add(ItemSlow, Problem, int64(len(slow)), onMembers, answer, say("next-slow"), slow...)
-	case strings.HasPrefix(answer.Code, "members-alike"), strings.HasPrefix(answer.Code, "members-same"),
+	case answer.alike(), answer.Code == "members-recovered",
 		strings.HasPrefix(answer.Code, "member-alone"), strings.HasPrefix(answer.Code, "member-shared"),
 		answer.Code == "member-loaded":
 		c.add(ItemSlow, Fine, 0, onMembers, answer, Sentence{})

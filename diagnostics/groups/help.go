@@ -28,6 +28,7 @@ func WhatHelps(l *Look, f Flow, m *Members) Help {
 		h.DeletesIn = max(1, l.DeletesAt*1000-l.NowMicros)
 	}
 	h.Answer = h.decide(l, m)
+	h.overrule(l.current())
 	h.retention(&f)
 	h.Notes = append(h.Notes, l.silentNotes()...)
 	return h

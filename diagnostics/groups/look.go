@@ -23,6 +23,7 @@ type Look struct {
 	// Priorities are the topics with priorities in which messages wait, with their order.
 	Priorities map[string]string
 	Silent     []Topic // that it subscribes to, and that are empty or missing
+	Live       *Live   // nil if live diagnosis is not available
 
 	known, pops bool // what shared found
 }

@@ -3,7 +3,6 @@ package groups
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
@@ -41,20 +40,9 @@ func WhoIsSlow(l *Look) Members {
 		all = append([]Sentence{o.alike()}, all...)
 	}
 	out.Answer, out.Notes = all[0], all[1:]
+	out.overrule(l.current())
 	sorted(out.List)
 	return out
-}
-
-// Odd is the sentence that names members that hang, are slow or fail; without a code there are none.
-func (m *Members) Odd() Sentence {
-	for _, s := range append([]Sentence{m.Answer}, m.Notes...) {
-		for _, code := range []string{"member-hung", "members-hung", "member-slow", "members-slow", "members-fail"} {
-			if strings.HasPrefix(s.Code, code) {
-				return s
-			}
-		}
-	}
-	return Sentence{Values: map[string]string{}}
 }
 
 // odd looks for what is odd, the worst first.

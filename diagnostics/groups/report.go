@@ -37,6 +37,7 @@ const (
 	ItemVersions      = "versions"
 	ItemClocks        = "clocks"
 	ItemTopics        = "topics"
+	ItemFindings      = "findings"
 )
 
 // Report is the outcome of a check.

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // Sentence is an answer, or a part of one. Values are the parts of Text, written for people.
@@ -14,6 +16,8 @@ type Sentence struct {
 	Values map[string]string `json:"values"`
 	// Tab of the group's page where the evidence is: queues, members, subscriptions, check; "": there is none
 	Tab string `json:"tab,omitempty"`
+
+	finding *findings.Finding // that it quotes, or nil
 }
 
 // tabs by the beginnings of codes. A check asks members what they do.

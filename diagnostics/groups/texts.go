@@ -30,6 +30,13 @@ var texts = map[string]string{
 	"members-broadcast":   "Who is slow is not known: members of a broadcasting group do not acknowledge to the broker.",
 	"members-few":         "Who is slow is not known: too few of {messages:message} were acknowledged to compare members.",
 
+	// corrections by live diagnosis
+	"members-recovered": "No consumer is slow now, although one was earlier in the selected range.",
+	"members-unsure":    "The last 30 s do not show yet whether a consumer is slower than the others.",
+	"help-unsure":       "Backlog: {lag:message}. It is not known yet whether load rose or processing slowed.",
+	"check-no-findings": "Live diagnosis finds no problem.",
+	"check-no-signals":  "Live diagnosis has incomplete signals, so it may miss a problem.",
+
 	// who owned what
 	"owners-untold":  "Who owned which queue is not known: {reason}.",
 	"owners-shared":  "Members take from all queues: none owns one.",

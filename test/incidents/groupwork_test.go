@@ -79,7 +79,7 @@ func faults(client string) []fault {
 		{"idle-" + client, 1, []string{"takes=20", "takes=20", "every=100"},
 			`^Members without a queue: 1 of 2\. The topic has 1 queue\.$`, "idle", "idle-members", "members"},
 		{"few-" + client, 4, []string{"takes=400 threads=1", "every=180"},
-			`^2 more members would keep up, or a message every \d+ ms at each member instead of every \d+ ms: `, "",
+			`Add consumers only if what they depend on has capacity to spare\.$`, "", // it was never healthy
 			"backlog", "queues"},
 		{"hot-" + client, 4, []string{"takes=100 threads=1", "takes=100 threads=1", "every=50 hot=8 key=customer"},
 			`^Queue \d of hot-\w+ gets 8\d % of all messages, 9\d % of them with the key customer\.`, "", "hot-queue",

@@ -109,6 +109,8 @@ var operations = []operation{
 	{"/map", "trafficMap",
 		"Which producers, topics and consumer groups messages go through, with rates, failures and p99",
 		TrafficMap{}, "", timeRange},
+	{"/findings", "findings", "Current problems with their causes, and those that ended between from and to", Findings{},
+		"", append(timeRange, "topic", "group")},
 	{"/live", "live", "Server-sent events, one tick a second", Tick{}, "text/event-stream", nil},
 }
 
@@ -238,6 +240,8 @@ func schemaName(t reflect.Type) string {
 		return "Trail" + t.Name()
 	case strings.HasSuffix(t.PkgPath(), "/diagnostics/groups"):
 		return "Group" + t.Name()
+	case strings.HasSuffix(t.PkgPath(), "/diagnostics/findings"):
+		return "Diagnosis" + t.Name()
 	case strings.HasSuffix(t.PkgPath(), "/diagnostics/traffic"):
 		return "Flow" + t.Name()
 	}

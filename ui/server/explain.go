@@ -163,7 +163,7 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 	l := x.s.lookAt(ctx, g, now.Add(-explainedRange).UnixMicro(), now.UnixMicro())
 	work := x.s.workOf(ctx, l)
 	page := "/groups/" + escape(g.Name)
-	var said []string
+	said := x.findings(l.Live)
 	for _, part := range []struct {
 		answer groups.Sentence
 		notes  []groups.Sentence
@@ -172,13 +172,33 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 		for _, n := range part.notes {
 			notes = append(notes, n.Text)
 		}
+		known := slices.Contains(said, part.answer.Text) && len(notes) == 0
 		said = append(append(said, part.answer.Text), notes...)
-		if part.answer.Text != "" {
+		if part.answer.Text != "" && !known {
 			x.add(part.answer.Text, tabbed(page, part.answer.Tab), notes...)
 		}
 	}
 	x.problems(groups.Check(l), page, said...)
 	x.changes(ctx, g.Name, now)
+}
+
+// findings adds a group's live findings, and returns the sentences that it used.
+func (x *explanation) findings(live *groups.Live) (said []string) {
+	if live == nil {
+		return nil
+	}
+	for _, f := range live.Findings {
+		var lines []string
+		if f.SinceMicros > 0 {
+			lines = append(lines, "Since "+x.teller.At(f.SinceMicros))
+		}
+		for _, e := range f.Evidence {
+			lines = append(lines, e.Text)
+		}
+		x.add(f.Title, f.Next.Page, append(lines, "Next: "+f.Next.Text)...)
+		said = append(said, f.Title, f.Next.Text)
+	}
+	return said
 }
 
 // tabbed is a group's page at the tab where the evidence is.

@@ -100,6 +100,10 @@ func (s diagnosis) lookAt(ctx context.Context, g inspect.Group, from, to int64) 
 	if r, ok := s.o.Broker.(Retention); ok && g.OldestWaiting > 0 {
 		l.DeletesAt = r.DeletesAt(g.OldestWaiting)
 	}
+	if s.o.Findings != nil {
+		found := s.findingsOf([]inspect.Group{g}, g.Name, "", now)
+		l.Live = &groups.Live{Findings: redacted(ctx, found.Active), Summary: found.Group, Coverage: found.Coverage}
+	}
 	l.Priorities = s.priorities(&g)
 	l.Silent = s.silentTopics(ctx, &g, now)
 	reader, ok := s.o.Trail.(trail.Groups)

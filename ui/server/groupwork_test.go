@@ -117,41 +117,6 @@ func TestGoClientsAreNotTimed(t *testing.T) {
 	}
 }
 
-// The first page names a member that hangs, once it was found, and asks the trail no more often when more people look.
-func TestTheFirstPageNamesAnOddMember(t *testing.T) {
-	now := time.Now().UnixMicro()
-	work := &workTrail{fakeTrail: &fakeTrail{}}
-	work.work = trail.GroupWork{WorkMicros: now - 900e6, SampleMicros: now - 900e6}
-	for _, id := range []string{"a", "b"} {
-		work.work.Members = append(work.work.Members, trail.MemberWork{Client: id, Taken: 40, FirstMicros: now - 900e6,
-			LastMicros: now - 600e6, Protocol: "grpc"})
-	}
-	work.work.Deliveries = []trail.Delivery{{Broker: "broker-a", Topic: "orders", From: 1, To: 3, Client: "b",
-		Protocol: "grpc", SentMicros: now - 600e6, Messages: 2}}
-	k := newConsole(t, func(o *Options) { o.Trail = work })
-	g := k.broker.groups["billing"]
-	g.Members = []inspect.Member{{ClientID: "a", ConnectedAt: 1}, {ClientID: "b", ConnectedAt: 1}}
-	k.broker.groups["billing"] = g
-	for until := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
-		o := answer[api.Overview](t, k.get(t, "/api/v1/overview"))
-		if len(o.Odd) == 1 && o.Odd[0].Group == "billing" && o.Odd[0].Says.Code == "member-hung" &&
-			o.Odd[0].Says.Tab == "members" && strings.HasPrefix(o.Odd[0].Says.Text, "b has had messages for 10 min") {
-			break
-		}
-		if time.Now().After(until) {
-			t.Fatalf("%+v", o.Odd)
-		}
-	}
-	for range 20 {
-		k.get(t, "/api/v1/overview")
-	}
-	work.mu.Lock()
-	defer work.mu.Unlock()
-	if len(work.asked) != 1 {
-		t.Errorf("the trail was asked %d times", len(work.asked))
-	}
-}
-
 // topicsTrail knows when a topic was made.
 type topicsTrail struct {
 	*workTrail
@@ -185,29 +150,5 @@ func TestAGroupIsToldOfItsEmptyTopic(t *testing.T) {
 		" stock-levels is called almost the same as stock_levels, and has 7 messages."
 	if got := strings.Join(told, " "); got != want {
 		t.Errorf("%q, want %q", got, want)
-	}
-}
-
-// A round looks at the groups that were looked at longest ago.
-func TestGroupsAreLookedAtInTurn(t *testing.T) {
-	var o oddMembers
-	var worst []inspect.Group
-	for i := range 7 {
-		worst = append(worst, inspect.Group{Name: string(rune('a' + i))})
-	}
-	at := time.UnixMilli(1_790_000_000_000)
-	for _, want := range []string{"abcde", "fgabc", "defga"} {
-		names := o.due(worst, at)
-		if got := strings.Join(names, ""); got != want {
-			t.Errorf("%s, want %s", got, want)
-		}
-		if again := o.due(worst, at.Add(time.Hour)); len(again) > 0 {
-			t.Errorf("%q while others are looked at", again)
-		}
-		for i, name := range names {
-			o.found(&looked{at: at.Add(time.Duration(i)), told: api.OddMember{Group: name}})
-		}
-		o.done()
-		at = at.Add(oddEvery)
 	}
 }

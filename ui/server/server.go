@@ -19,6 +19,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -59,6 +60,8 @@ type Options struct {
 	Access   Access                // nil: access control is off
 	Static   fs.FS                 // the built page; nil: the API alone
 	Metrics  http.Handler          // nil: no /metrics
+	// Findings returns the newest result of live diagnosis, or nil. It may be nil itself.
+	Findings func() *findings.Report
 	// Omitted returns the broker groups of which this node holds no replica. It may be nil.
 	Omitted func() []string
 	// LocalMetrics serves /metrics to this machine without sign-in.
@@ -91,7 +94,6 @@ type Server struct {
 	live      *live
 	lately    lately
 	members   memberAnswers
-	odd       oddMembers
 	asking    chan struct{} // requests to the trail under way
 	serving   chan struct{} // requests under way
 	comparing chan struct{} // comparisons under way

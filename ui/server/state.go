@@ -96,7 +96,7 @@ func (s *Server) overview(c echo.Context) error {
 		}
 	}
 	o.Lag, o.Worst = lagOf(groups), worst(groups)
-	o.Odd = diagnosis{s}.oddOf(o.Worst)
+	o.Odd = s.oddMembers(o.Worst)
 	o.Firing, o.Alarms = s.firing()
 	ctx, done, err := s.ask(c, requestTimeout)
 	if err == nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -141,6 +142,10 @@ func redactor(ctx context.Context) func(any) {
 		case *inspect.GroupQueue:
 			if v.Head != nil {
 				hide(v.Topic, &v.Head.Keys)
+			}
+		case *findings.Finding:
+			if !canRead(ctx, v.Values["topic"]) {
+				v.HideTag()
 			}
 		case *engine.Example:
 			hide(v.Topic, &v.Keys)

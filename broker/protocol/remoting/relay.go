@@ -29,8 +29,8 @@ import (
 // consumers send heartbeats to all members, so that each knows who is there; a member that does not lead makes no group
 // for one), the check of an expression (46), what a consumer is to ask (400), what is asked of a client that is
 // connected to this member (223, 307, 309: it goes to the leader when there is none), and what tools ask about this
-// process (26, 28, 203, 204, 315, 328, 30100, 30103, 30104, 30110, 30113, 30114, 30120). Unknown codes are refused
-// here.
+// process (26, 28, 203, 204, 315, 328, 30100, 30103, 30104, 30110, 30113, 30114, 30120, 30121). Unknown codes are
+// refused here.
 //
 // Order: what one client connection asks goes over one connection to the leader (there are lanes of them) in the order
 // in which it was asked. What is slow may take the leader long; it goes over a connection of its own, so that messages

@@ -146,6 +146,7 @@ func init() {
 		wire.InspectGroup: {do: inspectGroup, by: leader,
 			needs: ofGroup("consumerGroup", access.Get), slow: true},
 		wire.NodeFlow:      {do: nodeFlow, by: anyMember, needs: nodeOnly},
+		wire.NodeSignals:   {do: nodeSignals, by: anyMember, needs: nodeOnly},
 		wire.NodeAlarms:    {do: nodeAlarms, by: anyMember, needs: nodeOnly},
 		wire.Rules:         {do: rules, by: anyMember, needs: nodeOnly, always: true},
 		wire.ChangeRules:   {do: storeRules, by: anyMember, needs: nodeOnly, always: true},

@@ -55,6 +55,8 @@ type Options struct {
 	Users Users
 	// Alarms answers 30114; nil: it is refused.
 	Alarms func(body []byte) ([]byte, *service.Error)
+	// Signals responds to request 30121 of another node. It may be nil.
+	Signals func(body []byte) ([]byte, *service.Error)
 	// Recall is who was connected before the start; nil: not known.
 	Recall *group.Recollection
 }

@@ -133,6 +133,7 @@ const (
 	InspectGroups       = 30118
 	ResendChanged       = 30119
 	Backup              = 30120
+	NodeSignals         = 30121
 )
 
 // wide are the codes that the binary header's two bytes cannot hold, by what is left of them there.

@@ -47,6 +47,9 @@ type broker struct {
 	stops       []func(context.Context) error // of its parts, in the order of their start
 	endShipper  func()                        // nil: nothing of it is shipped
 
+	// The last log entry and the next journal record when the replica was opened.
+	recovered, journaled uint64
+
 	terms   cluster.Terms
 	ledTerm uint64 // in which this member led as far as was noted; the shard's loop owns it
 }
@@ -94,6 +97,7 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 		return err
 	}
 	telemetry.Recovered(began, o.Dir, b.svc.Shard().Applied(), nil)
+	b.recovered, b.journaled = b.svc.Shard().Applied(), b.notes.Flushed()
 	b.onStop(func(context.Context) error { return b.svc.Close() })
 	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(began).Round(time.Millisecond),
 		"entry", b.svc.Shard().Applied())
@@ -153,8 +157,8 @@ func (n *node) startFront(b *broker) error {
 		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
 		BeforeWrite: b.notes.Flush, Answered: n.latency.ObserveAll, Happened: b.groupHappened, Refused: refused,
 		Whole: n, Trail: &n.copies, Alarms: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
-		Users: n.remotingUsers(),
-		TLS:   n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
+		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
+		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.toPeers(),
 	})
 	if err != nil {

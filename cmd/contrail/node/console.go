@@ -51,6 +51,7 @@ func (n *node) startConsole() error {
 		Post:    n.post(), People: n.consolePeople(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.groupsElsewhere,
+		Findings: n.diagnosis.report.Load,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

@@ -31,29 +31,30 @@ const drainFor = 10 * time.Second
 
 // node is what runs in this process; parts are stopped in the opposite order of their start.
 type node struct {
-	conf    config.Config
-	peers   *peers
-	log     *slog.Logger
-	names   *namesrv.Server
-	brokers brokerList
-	members *members // nil: this node is alone
-	latency metrics.RPCLatency
-	trail   *trailStore
-	copies  trailCopies
-	own     *prometheus.Registry // of the telemetry of this process
-	stops   []func(context.Context) error
-	agreed  cluster.Agreement // with the other nodes
-	guard   *access.Guard     // nil: everybody may do everything
-	users   *cluster.Users    // nil without a guard
-	pair    tls.Certificate
-	tls     *tls.Config // of the ports for remoting clients; nil: without
-	flow    flow
-	leaders leaderReports
-	backups backupsKnown
-	alarms  atomic.Pointer[alarms] // nil: nothing is looked for, or not yet
-	linger  time.Duration          // of a block of the trail; 0: as the shipper has it
-	page    string                 // the console's address; "": it does not run here
-	blocks  *far.Cache             // of old segments in log.store; nil: there is none
+	conf      config.Config
+	peers     *peers
+	log       *slog.Logger
+	names     *namesrv.Server
+	brokers   brokerList
+	members   *members // nil: this node is alone
+	latency   metrics.RPCLatency
+	trail     *trailStore
+	copies    trailCopies
+	own       *prometheus.Registry // of the telemetry of this process
+	stops     []func(context.Context) error
+	agreed    cluster.Agreement // with the other nodes
+	guard     *access.Guard     // nil: everybody may do everything
+	users     *cluster.Users    // nil without a guard
+	pair      tls.Certificate
+	tls       *tls.Config // of the ports for remoting clients; nil: without
+	flow      flow
+	diagnosis diagnosis
+	leaders   leaderReports
+	backups   backupsKnown
+	alarms    atomic.Pointer[alarms] // nil: nothing is looked for, or not yet
+	linger    time.Duration          // of a block of the trail; 0: as the shipper has it
+	page      string                 // the console's address; "": it does not run here
+	blocks    *far.Cache             // of old segments in log.store; nil: there is none
 
 	flushTimeout time.Duration // for the last trail rows at shutdown; 0 means flushAtEnd
 }
@@ -144,6 +145,7 @@ func (n *node) start(ctx context.Context) error {
 		n.followPlan(ctx)
 		n.followUsers(ctx)
 		n.askFlows()
+		n.startDiagnosis(ctx)
 		n.followCatalogs()
 		if err := n.startAlarms(); err != nil {
 			return err

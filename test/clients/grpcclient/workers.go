@@ -11,7 +11,8 @@ import (
 )
 
 // workers are members of a group until they are told to end: MILLIS has for each how many it takes for a message. What
-// they consume they send on to the topic SENDS, if there is one.
+// they consume they send on to the topic SENDS, if there is one. A value such as 20>3000 changes at the time in
+// THEN (Unix milliseconds).
 func (s *suite) workers() {
 	send := func(*rmq.MessageView) {}
 	if to := os.Getenv("SENDS"); to != "" {
@@ -23,12 +24,20 @@ func (s *suite) workers() {
 	}
 	var all []rmq.PushConsumer
 	for part := range strings.SplitSeq(os.Getenv("MILLIS"), ",") {
-		millis, err := strconv.Atoi(part)
-		must(err, "MILLIS")
+		first, later, changes := strings.Cut(part, ">")
+		millis := func() int {
+			text := first
+			if then, _ := strconv.ParseInt(os.Getenv("THEN"), 10, 64); changes && time.Now().UnixMilli() >= then {
+				text = later
+			}
+			n, err := strconv.Atoi(text)
+			must(err, "MILLIS")
+			return n
+		}
 		c, err := rmq.NewPushConsumer(s.config(s.prefix+"invoicing"), rmq.WithPushAwaitDuration(5*time.Second),
 			rmq.WithPushSubscriptionExpressions(map[string]*rmq.FilterExpression{s.prefix + "invoices": rmq.SUB_ALL}),
 			rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: func(m *rmq.MessageView) rmq.ConsumerResult {
-				time.Sleep(time.Duration(millis) * time.Millisecond)
+				time.Sleep(time.Duration(millis()) * time.Millisecond)
 				send(m)
 				return rmq.SUCCESS
 			}}), rmq.WithPushConsumptionThreadCount(20))

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	rmq "github.com/apache/rocketmq-client-go/v2"
@@ -21,10 +22,13 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 )
 
-// part is what is said of it; what is not said has a default.
+// part holds a part's settings. From the time in "then" (Unix milliseconds) on, then.NAME replaces NAME.
 type part map[string]string
 
 func (p part) text(name, otherwise string) string {
+	if v, ok := p["then."+name]; ok && time.Now().UnixMilli() >= int64(p.number("then", 0)) {
+		return v
+	}
 	if v, ok := p[name]; ok {
 		return v
 	}
@@ -87,10 +91,10 @@ func (p part) produce() {
 		producer.WithRetry(2), producer.WithQueueSelector(p.selector()))
 	must(err, "producer")
 	must(c.Start(), "start")
-	body := make([]byte, p.number("bytes", 10))
 	noise := rand.NewChaCha8([32]byte{}) // else the client would compress the bodies to nothing
-	began, key := time.Now(), p.text("key", "key")
+	next, key := time.Now(), p.text("key", "key")
 	for i := 0; p.number("count", 1) == 0 || i < p.number("count", 1); i++ {
+		body := make([]byte, p.number("bytes", 10))
 		_, _ = noise.Read(body)
 		m := primitive.NewMessage(p["topic"], body).WithTag(p["tag"])
 		if i%10 < p.number("hot", 0) {
@@ -110,7 +114,8 @@ func (p part) produce() {
 		default: // without end it goes on: a busy machine may refuse one
 			fmt.Fprintln(os.Stderr, err)
 		}
-		time.Sleep(time.Until(began.Add(time.Duration(i+1) * p.millis("every"))))
+		next = next.Add(p.millis("every"))
+		time.Sleep(time.Until(next))
 	}
 	must(c.Shutdown(), "shutdown")
 }
@@ -146,7 +151,7 @@ func (p part) failed() consumer.ConsumeResult {
 }
 
 // consume consumes with so many threads, each message in so many ms, and prints their IDs; it ends after count messages
-// (0: never). Keys that begin with fail are not consumed.
+// (0: never). Keys that begin with fail are not consumed. With blocks, one message never finishes.
 func (p part) consume() {
 	send := p.sender()
 	from := consumer.ConsumeFromFirstOffset
@@ -159,11 +164,15 @@ func (p part) consume() {
 		consumer.WithConsumeGoroutineNums(p.number("threads", 20)))
 	must(err, "consumer")
 	got := make(chan struct{}, 1)
+	var blocked atomic.Bool
 	must(c.Subscribe(p["topic"], consumer.MessageSelector{Type: consumer.TAG, Expression: p.text("tags", "*")},
 		func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			for _, m := range all {
 				time.Sleep(p.millis("takes"))
-				if fail := p["fail"]; fail != "" && strings.HasPrefix(m.GetKeys(), fail) {
+				if p.text("blocks", "") != "" && !blocked.Swap(true) {
+					select {}
+				}
+				if fail := p.text("fail", ""); fail != "" && strings.HasPrefix(m.GetKeys(), fail) {
 					return p.failed(), nil
 				}
 				send(m)

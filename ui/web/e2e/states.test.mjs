@@ -136,6 +136,17 @@ describe('states', () => {
       await row.waitFor()
       await page.waitForFunction(() => document.getElementById('tabs').getBoundingClientRect().top < innerHeight - 200)
     }))
+  it('the overview starts with the problems, each one click from its next step', async () => {
+    await clean('demo', '/', async (page) => {
+      await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).locator('a', { hasText: 'thread stacks' }).click()
+      await page.waitForURL(/\/groups\/shipping\?.*tab=check/)
+      await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).waitFor()
+    })
+    await clean('many', '/', async (page) => {
+      await page.locator('[data-test=findings] button', { hasText: 'Show 95 more' }).click()
+      await page.locator('[data-test=findings]', { hasText: '30 more are shown only' }).waitFor()
+    })
+  })
   it('what the first line counts is a list away', () =>
     clean('demo', '/', async (page) => {
       await page.locator('[data-test=state] a', { hasText: '1 topic nobody reads' }).click()

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { actOnAlarm, alarms, firing, incident } from './alarms.mjs'
 import { causes, compare, heatmap } from './analysis.mjs'
+import { makeFindings } from './findings.mjs'
 import { trafficMap } from './map.mjs'
 import { makeChanges } from './changes.mjs'
 import { hostile, makeClient, makeClients, makeHalves, makeLetters, makeGroups, makeHappenings, makeMessage, makeMessages, makeNode, makePoint, makeRates, makeTopics, makeTrail, minute } from './data.mjs'
@@ -139,12 +140,13 @@ function overview(w, now) {
   }
 }
 
-function answer(url, w, now) {
+function answer(url, w, now, language) {
   const q = url.searchParams
   const [name, arg, part, id] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
   const empty = w.messages.length === 0
   const one = (list, key) => list.find((x) => x[key] === arg)
   if (name === 'overview') return overview(w, now)
+  if (name === 'findings') return makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh')
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'topics' && part === 'tail') return tail(w, arg, q)
@@ -286,5 +288,5 @@ createServer((req, res) => {
   if (url.pathname === '/api/v1/live') return sendLive(req, res, w)
   if (url.pathname === '/api/v1/messages/stream') return sendStream(res, w, url)
   if (url.pathname.endsWith('/raw')) return res.writeHead(200, { 'content-type': 'application/octet-stream', 'content-disposition': 'attachment' }).end(hostile.body)
-  sendJson(res, answer(url, w, Date.now()))
+  sendJson(res, answer(url, w, Date.now(), req.headers['contrail-language']))
 }).listen(Number(args.port), '127.0.0.1', () => console.log(`mock: http://127.0.0.1:${args.port} (${args.mode})`))

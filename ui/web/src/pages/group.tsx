@@ -21,6 +21,7 @@ import { membersOf } from '../lib/members'
 import { resolve, stepFor } from '../lib/range'
 import { Answer, Loaded } from '../parts/answer'
 import { Act } from '../parts/dialog'
+import { Findings } from '../parts/findings'
 import { Tabs, tabsId, useTabsInView } from '../parts/panel'
 import { Freshness, Go, GroupName } from '../parts/small'
 import { Answers, Unanswered } from './group/answers'
@@ -75,6 +76,7 @@ function Known({ group, updatedAt }: { group: Group; updatedAt: number }) {
           <button type="button" className="act quiet" onClick={() => void copy(apiCall(path(`/groups/${encodeURIComponent(group.name)}`), location.origin), t.life.apiNote)}>{t.asApi}</button>
         </span>
       </div>
+      <Findings group={group.name} />
       {work ? <Answers work={work} /> : <Unanswered error={asked.error} />}
       <Heads group={group} />
       {tab !== 'check' && work && <History work={work} />}

@@ -22,6 +22,7 @@ import { Answer, Loaded } from '../parts/answer'
 import { Act } from '../parts/dialog'
 import { Tabs } from '../parts/panel'
 import { Age, Freshness, Go, GroupName, Swatch, TopicName } from '../parts/small'
+import { Findings } from '../parts/findings'
 import { Table } from '../parts/table'
 import { NoRows, Summary } from './messages/answer'
 import { useMessageColumns } from './messages/columns'
@@ -80,6 +81,7 @@ function Known({ topic, updatedAt }: { topic: Topic; updatedAt: number }) {
           <button type="button" className="act quiet" onClick={() => void copy(apiCall(path(`/topics/${encodeURIComponent(topic.name)}`), location.origin), t.life.apiNote)}>{t.asApi}</button>
         </span>
       </div>
+      <Findings topic={topic.name} />
       {topic.groups.length === 0 && !topic.system && <Twin name={topic.name} />}
       <TopicRates topic={topic.name} />
       <Tabs tabs={tabIds.map((id) => ({ id, label: lite && id === 'overview' ? t.topics.lites.title : t.topics.tabs[id], count: counts[id] }))} value={tab} label={t.topics.title} onChange={(id) => set({ tab: id === 'overview' ? undefined : id, sel: undefined, sort: undefined })} />

@@ -49,7 +49,7 @@ export const check = {
   noneText: 'A check looks at what is usually wrong with a group: who is online, subscriptions, client IDs, backlog, threads, queues, clocks. It asks up to 50 members what they do, and changes nothing.',
   result: (problems: number, unknown: number) => (problems === 0 ? 'No problem found' : problems === 1 ? '1 problem found' : `${problems} problems found`) + (unknown ? `, ${unknown} ${unknown === 1 ? 'item is' : 'items are'} not known` : ''),
   verdicts: { fine: 'fine', problem: 'problem', unknown: 'not known' } as Record<string, string>,
-  items: { online: 'Online', consumers: 'Number of consumers', subscriptions: 'Subscriptions alike', 'client-ids': 'Client IDs unique', 'consume-type': 'Consumption type alike', backlog: 'Backlog', threads: 'Threads', owners: 'Owners of queues', head: 'Blocked queues', 'late-acknowledgements': 'Late acknowledgements', 'idle-members': 'Idle members', 'slow-members': 'Slow members', 'hot-queue': 'Hot queue', versions: 'Client versions', clocks: 'Clocks', topics: 'Topics' } as Record<string, string>,
+  items: { findings: 'Live diagnosis', online: 'Online', consumers: 'Number of consumers', subscriptions: 'Subscriptions alike', 'client-ids': 'Client IDs unique', 'consume-type': 'Consumption type alike', backlog: 'Backlog', threads: 'Threads', owners: 'Owners of queues', head: 'Blocked queues', 'late-acknowledgements': 'Late acknowledgements', 'idle-members': 'Idle members', 'slow-members': 'Slow members', 'hot-queue': 'Hot queue', versions: 'Client versions', clocks: 'Clocks', topics: 'Topics' } as Record<string, string>,
   item: 'Looked at',
   verdict: 'Verdict',
   found: 'Found',

@@ -49,7 +49,7 @@ export const check: typeof en.check = {
   noneText: '诊断会检查消费组的常见问题：是否在线、订阅关系、客户端 ID、堆积、线程、队列、时钟。它最多询问 50 个成员，不会改变任何内容。',
   result: (problems, unknown) => (problems === 0 ? '没有发现问题' : `发现 ${problems} 个问题`) + (unknown ? `，${unknown} 项未知` : ''),
   verdicts: { fine: '正常', problem: '异常', unknown: '未知' },
-  items: { online: '是否在线', consumers: '消费者数量', subscriptions: '订阅关系一致性', 'client-ids': '客户端 ID 唯一性', 'consume-type': '消费类型一致性', backlog: '消息堆积', threads: '线程', owners: '队列归属', head: '阻塞的队列', 'late-acknowledgements': '确认超时', 'idle-members': '空闲成员', 'slow-members': '慢成员', 'hot-queue': '热点队列', versions: '客户端版本', clocks: '时钟', topics: '主题' },
+  items: { findings: '实时诊断', online: '是否在线', consumers: '消费者数量', subscriptions: '订阅关系一致性', 'client-ids': '客户端 ID 唯一性', 'consume-type': '消费类型一致性', backlog: '消息堆积', threads: '线程', owners: '队列归属', head: '阻塞的队列', 'late-acknowledgements': '确认超时', 'idle-members': '空闲成员', 'slow-members': '慢成员', 'hot-queue': '热点队列', versions: '客户端版本', clocks: '时钟', topics: '主题' },
   item: '检查项',
   verdict: '结论',
   found: '发现',

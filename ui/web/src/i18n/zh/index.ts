@@ -5,6 +5,7 @@ import { analysis, care, causes, notes } from './analysis'
 import { changes } from './changes'
 import { common } from './common'
 import { check, work } from './diagnosis'
+import { findings } from './findings'
 import { happenings } from './happenings'
 import { acts, clone, dead, heads, reset, running, scheduled, transactions, verify } from './later'
 import { journey } from './journey'
@@ -12,4 +13,4 @@ import { map } from './map'
 import { life, messages } from './messages'
 import { clients, groups, kinds, overview, topics } from './pages'
 
-export const zh: typeof en = { ...common, analysis, access, alarms, changes, overview, kinds, happenings, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }
+export const zh: typeof en = { ...common, analysis, access, alarms, changes, findings, overview, kinds, happenings, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }

@@ -36,6 +36,11 @@ export const saidZh: Record<string, string> = {
   'owners-flap': '{flaps} 个队列反复更换所属成员。',
   'owners-flap-by': '{flaps} 个队列反复更换所属成员：{member} 不断加入又离开。',
 
+  'members-recovered': '目前没有消费者变慢，但所选时段内曾经有过。',
+  'members-unsure': '最近 30 秒的数据还不足以判断是否有消费者比其他的慢。',
+  'help-unsure': '{lag} 条消息在等待。还无法判断是流量上升还是处理变慢。',
+  'check-no-findings': '实时诊断未发现问题。',
+  'check-no-signals': '实时诊断的信号不完整，可能漏掉问题。',
   'help-broadcast': '广播消费的成员自己保存消费进度，Broker 不知道堆积。',
   'help-none-waits': '该消费组没有等待的消息。',
   'help-disabled': '该消费组的消费已关闭，{lag} 条消息在等待。',

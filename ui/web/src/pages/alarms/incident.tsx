@@ -7,6 +7,7 @@ import { useNow } from '../../app/live'
 import { useT, type Dictionary } from '../../i18n'
 import { age, duration } from '../../lib/format'
 import { Answer, Fact, Loaded } from '../../parts/answer'
+import { Findings } from '../../parts/findings'
 import { Age, Go, Time, TimeAge } from '../../parts/small'
 import { Acts } from './acts'
 import { Kept } from './kept'
@@ -31,6 +32,7 @@ function One({ incident: i }: { incident: Incident }) {
         <span className="say intext"><Where labels={a.labels} /> · <State incident={i} /></span>
         <span className="acts"><Acts incident={i} /></span>
       </div>
+      {a.state !== 'resolved' && a.labels.consumer_group && <Findings group={a.labels.consumer_group} />}
       <div className="grid2">
         <About incident={i} />
         <TimeLine incident={i} />

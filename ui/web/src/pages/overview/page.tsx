@@ -1,4 +1,5 @@
 // /: one sentence, what flows, who is behind, what the trail knows, what happened.
+import { useFindings } from '../../api/findings'
 import { useOverview } from '../../api/queries'
 import type { AlarmLine, Overview, Sentence } from '../../api/types'
 import { useLive } from '../../app/live'
@@ -9,6 +10,7 @@ import { behindOf, unreadOf } from '../../lib/behind'
 import { silentOf, unledOf } from '../../lib/cluster'
 import { bytes, count, duration } from '../../lib/format'
 import { Loaded } from '../../parts/answer'
+import { Findings } from '../../parts/findings'
 import { tabsId } from '../../parts/panel'
 import { Age, Freshness, Go } from '../../parts/small'
 import { useRuleWords } from '../alarms/words'
@@ -22,7 +24,7 @@ type Part = { text: string; tone: string; to?: string; id?: string; state?: stri
 const rulesNamed = 2
 
 /** Alarms first, by name. What they tell already is not told again. */
-export function sentence(o: Overview, t: Dictionary, stopped: string, titleOf: (l: AlarmLine) => string, said: (s: Sentence) => string): Part[] {
+export function sentence(o: Overview, t: Dictionary, stopped: string, titleOf: (l: AlarmLine) => string, said: (s: Sentence) => string, troubled: boolean): Part[] {
   const { named, more } = namedOf(o, rulesNamed)
   const say: Part[] = named.map((n) => ({ text: titleOf(n.line) + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alarms/$id' : '/alarms', id: n.id }))
   if (more) say.push({ text: t.overview.moreAlarms(more), tone: 'warn', to: '/alarms' })
@@ -41,7 +43,7 @@ export function sentence(o: Overview, t: Dictionary, stopped: string, titleOf: (
   const offline = untold.filter((g) => !g.online).length
   const mixed = untold.filter((g) => !g.subscriptionsConsistent).length
   if (behind) say.push({ text: behind < behindOf(o).length ? t.overview.moreBehind(behind) : t.overview.behind(behind), tone: 'warn', to: '/groups', state: 'behind' })
-  else if (!unled.length && groups.size === 0) say.push({ text: o.groups ? t.overview.calm : t.overview.noGroups, tone: '' })
+  else if (!unled.length && groups.size === 0 && !troubled) say.push({ text: o.groups ? t.overview.calm : t.overview.noGroups, tone: '' })
   if (offline) say.push({ text: t.overview.offline(offline), tone: 'bad', to: '/groups', state: 'needy' })
   if (mixed) say.push({ text: t.overview.inconsistent(mixed), tone: 'warn', to: '/groups', state: 'differ' })
   const odd = o.oddMembers?.[0]
@@ -78,6 +80,7 @@ export function OverviewPage() {
           <Freshness at={query.dataUpdatedAt} />
         </span>
       </div>
+      {!(query.data && isNew(query.data)) && <Findings always />}
       <Loaded query={query} rows={12}>
         {(o) => (isNew(o) ? <Empty node={o.node} /> : <Body overview={o} />)}
       </Loaded>
@@ -90,11 +93,12 @@ function State({ overview }: { overview: Overview }) {
   const { stopped } = useLive()
   const words = useRuleWords()
   const said = useSaid()
+  const troubled = useFindings({}).data?.active.some((f) => f.groups.length > 0) ?? false
   const titleOf = (l: AlarmLine) => words(l.alarm.rule, { title: l.title, meaning: '', firstStep: '' }).title
   if (isNew(overview)) return null
   return (
     <span className="say intext" data-test="state">
-      {sentence(overview, t, stopped, titleOf, said).map((s, i) => (
+      {sentence(overview, t, stopped, titleOf, said, troubled).map((s, i) => (
         <span key={s.text}>
           {i > 0 && ' · '}
           {s.to ? <Go to={s.to} params={s.id ? { id: s.id } : s.group ? { group: s.group } : undefined} search={{ state: s.state, tab: s.tab }} hash={s.tab && tabsId} className={s.tone}>{s.text}</Go> : <span className={s.tone}>{s.text}</span>}

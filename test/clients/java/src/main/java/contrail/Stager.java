@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
@@ -25,6 +26,7 @@ public final class Stager {
 
     private final Map<String, String> said = new HashMap<>();
     private final Random random = new Random(1);
+    private final AtomicBoolean blocked = new AtomicBoolean();
     private Consumer<MessageExt> sends;
 
     private Stager(List<String> args) {
@@ -64,7 +66,11 @@ public final class Stager {
         }
     }
 
+    /** Returns a setting. From the time in "then" (Unix milliseconds) on, then.NAME replaces NAME. */
     private String text(String name, String otherwise) {
+        if (said.containsKey("then." + name) && System.currentTimeMillis() >= Long.parseLong(said.get("then"))) {
+            return said.get("then." + name);
+        }
         return said.getOrDefault(name, otherwise);
     }
 
@@ -83,7 +89,7 @@ public final class Stager {
         p.setSendMsgTimeout(30_000); // of a machine that other tests use, too
         p.setMqClientApiTimeout(30_000);
         p.start();
-        long began = System.nanoTime();
+        long next = System.nanoTime();
         String key = text("key", "key");
         for (int i = 0; number("count", 1) == 0 || i < number("count", 1); i++) {
             byte[] body = new byte[number("bytes", 10)];
@@ -102,7 +108,8 @@ public final class Stager {
                 }
                 e.printStackTrace(); // without end it goes on: a busy machine may refuse one
             }
-            long wait = began + (i + 1) * 1_000_000L * number("every", 0) - System.nanoTime();
+            next += 1_000_000L * number("every", 0);
+            long wait = next - System.nanoTime();
             Thread.sleep(Math.max(0, wait / 1_000_000));
         }
         p.shutdown();
@@ -157,14 +164,17 @@ public final class Stager {
         c.shutdown();
     }
 
-    /** Keys that begin with fail are not consumed. */
+    /** Keys that begin with fail are not consumed. With blocks, one message never finishes. */
     private boolean take(MessageExt m, BlockingQueue<String> got) {
         try {
             Thread.sleep(number("takes", 0));
+            if (text("blocks", null) != null && !blocked.getAndSet(true)) {
+                Thread.sleep(Long.MAX_VALUE);
+            }
         } catch (InterruptedException e) {
             return false;
         }
-        if (said.containsKey("fail") && m.getKeys().startsWith(said.get("fail"))) {
+        if (text("fail", null) != null && m.getKeys().startsWith(text("fail", null))) {
             return false;
         }
         sends.accept(m);

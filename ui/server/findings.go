@@ -1,0 +1,112 @@
+package server
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/groups"
+	"github.com/contrailmq/contrail/diagnostics/signals"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const (
+	findingsMax = 100
+	// reportStale is the age from which the analyzer's report no longer describes the present.
+	reportStale = 4 * signals.Step
+)
+
+// listFindings serves findings from memory, so it is quick even if the trail is slow or down.
+func (s diagnosis) listFindings(c echo.Context) error {
+	p, now := paramsOf(c), time.Now()
+	from, to := p.span(now)
+	group, topic := p.text("group"), p.text("topic")
+	if p.err != nil {
+		return p.err
+	}
+	if _, ok := s.o.Broker.InspectTopic(topic); topic != "" && !ok {
+		return notFound("this broker has no such topic", topic)
+	}
+	var groups []inspect.Group
+	if group == "" {
+		groups = s.o.Broker.InspectGroups()
+	} else if g, ok := s.o.Broker.InspectGroup(group); ok {
+		groups = append(groups, g)
+	} else {
+		return notFound("this broker has no such consumer group", group)
+	}
+	out := s.findingsOf(groups, group, topic, now)
+	for _, f := range findings.Confirm(s.report().Ended, groups) {
+		if concerns(&f, group, topic) && f.UntilMicros >= from && f.SinceMicros < to && len(out.Ended) < findingsMax {
+			out.Ended = append(out.Ended, f)
+		}
+	}
+	return s.json(c, out)
+}
+
+func (s *Server) report() *findings.Report {
+	if s.o.Findings != nil {
+		if r := s.o.Findings(); r != nil {
+			return r
+		}
+	}
+	return findings.NewAnalyzer().Report()
+}
+
+// findingsOf returns the active findings. An empty group or topic does not filter.
+func (s *Server) findingsOf(groups []inspect.Group, group, topic string, now time.Time) api.Findings {
+	r := s.report()
+	out := api.Findings{Coverage: r.Coverage}
+	out.Active = slices.DeleteFunc(r.Current(groups, now.UnixMicro()),
+		func(f findings.Finding) bool { return !concerns(&f, group, topic) })
+	if n := len(out.Active); n > findingsMax {
+		out.Active, out.Omitted = out.Active[:findingsMax], n-findingsMax
+	}
+	age := now.Sub(time.UnixMicro(r.Coverage.ToMicros))
+	stale := r.Coverage.ToMicros > 0 && age > reportStale
+	if stale {
+		out.Coverage.Incomplete("coverage-stale", "age", age.Round(time.Second))
+	} else if summary, ok := r.Groups[group]; ok {
+		out.Group = &summary
+	}
+	for i := range out.Active {
+		f := &out.Active[i]
+		f.Stale = f.Stale || stale && f.DetectedMicros > 0
+		s.linkMessage(f)
+	}
+	return out
+}
+
+// oddMembers returns the overview's list of consumers that are hung, slow or failing, for the groups with a backlog.
+func (s *Server) oddMembers(worst []inspect.Group) (all []api.OddMember) {
+	r := s.report()
+	for _, f := range findings.Confirm(r.Active, worst) {
+		listed := slices.ContainsFunc(all, func(o api.OddMember) bool { return slices.Contains(f.Groups, o.Group) })
+		if says, ok := groups.Blame(&f); ok && !listed {
+			all = append(all, api.OddMember{Group: f.Groups[0], At: r.Coverage.ToMicros / 1000, Says: says})
+		}
+	}
+	return all
+}
+
+func concerns(f *findings.Finding, group, topic string) bool {
+	return (group == "" || slices.Contains(f.Groups, group)) && (topic == "" || slices.Contains(f.Topics, topic))
+}
+
+// linkMessage points a finding's next step at the message that it is about, if the log still has that message.
+func (s *Server) linkMessage(f *findings.Finding) {
+	if f.Next.Code != findings.OpenMessage {
+		return
+	}
+	queue, _ := strconv.ParseInt(f.Values["queue"], 10, 32)
+	offset, _ := strconv.ParseInt(f.Values["offset"], 10, 64)
+	read, err := s.o.Broker.Read(f.Values["broker"], f.Values["topic"], int32(queue), offset, 1)
+	if err == nil && len(read) == 1 && read[0].QueueOffset() == offset {
+		f.Next.Page = "/messages/" + string(message.AppendOffsetID(nil, read[0].StoreHost(), read[0].Position()))
+	}
+}

@@ -1,0 +1,71 @@
+package server
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// withHungConsumer returns a console whose analyzer last ran at a given time.
+func withHungConsumer(t *testing.T, analyzed time.Time) *console {
+	report := &findings.Report{Coverage: findings.Coverage{ToMicros: analyzed.UnixMicro(), Complete: true},
+		Active: []findings.Finding{{Code: findings.ConsumerHung, Severity: findings.Critical,
+			Groups: []string{"billing"},
+			Topics: []string{"orders"}, Consumers: []string{"b"}, DetectedMicros: 1,
+			Values: catalog.Values("group", "billing", "consumers", "b", "count", 1, "idle", 10*time.Minute),
+			Next:   findings.Statement{Code: "inspect-hung"}}}}
+	return newConsole(t, func(o *Options) { o.Findings = func() *findings.Report { return report } })
+}
+
+func TestEveryPageShowsTheSameFinding(t *testing.T) {
+	const title = "billing: b has completed no message for 10 min."
+	k := withHungConsumer(t, time.Now())
+	for _, path := range []string{"/findings", "/findings?group=billing", "/findings?topic=orders",
+		"/explain?what=billing", "/groups/billing/work", "/groups/billing/check"} {
+		if body := k.get(t, "/api/v1"+path).Body.String(); !strings.Contains(body, title) {
+			t.Errorf("%s lacks the finding: %s", path, body)
+		}
+	}
+	k.broker.topics["other"] = inspect.Topic{Name: "other"}
+	if other := answer[api.Findings](t, k.get(t, "/api/v1/findings?topic=other")); len(other.Active) > 0 {
+		t.Errorf("another topic has findings: %+v", other.Active)
+	}
+	o := answer[api.Overview](t, k.get(t, "/api/v1/overview"))
+	if len(o.Odd) != 1 || o.Odd[0].Group != "billing" || o.Odd[0].Says.Code != "member-hung" ||
+		o.Odd[0].Says.Tab != "members" || !strings.HasPrefix(o.Odd[0].Says.Text, "b has had messages for 10 min") {
+		t.Errorf("oddMembers: %+v", o.Odd)
+	}
+	for _, query := range []string{"group=unknown", "topic=unknown"} {
+		if status := k.get(t, "/api/v1/findings?"+query).Code; status != http.StatusNotFound {
+			t.Errorf("%s: status %d", query, status)
+		}
+	}
+}
+
+func TestFindingsAreRenderedInTheRequestedLanguage(t *testing.T) {
+	k := withHungConsumer(t, time.Now())
+	for language, want := range map[string]string{"zh-CN": "10 分钟没有处理完任何消息", "fr": "en or zh", "": "10 min"} {
+		if body := k.get(t, "/api/v1/findings", api.LanguageHeader, language).Body.String(); !strings.Contains(body,
+			want) {
+			t.Errorf("%q: %s", language, body)
+		}
+	}
+}
+
+func TestOldOrMissingAnalysisIsNotComplete(t *testing.T) {
+	old := answer[api.Findings](t, withHungConsumer(t, time.Now().Add(-time.Minute)).get(t, "/api/v1/findings"))
+	i := slices.IndexFunc(old.Active, func(f findings.Finding) bool { return f.Code == findings.ConsumerHung })
+	if old.Coverage.Complete || old.Coverage.Code != "coverage-stale" || i < 0 || !old.Active[i].Stale {
+		t.Errorf("%+v", old)
+	}
+	if none := answer[api.Findings](t, newConsole(t, nil).get(t, "/api/v1/findings")); none.Coverage.Complete {
+		t.Errorf("%+v", none)
+	}
+}

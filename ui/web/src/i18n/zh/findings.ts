@@ -1,0 +1,14 @@
+import type { findings as english } from '../en/findings'
+
+export const findings: typeof english = {
+  title: '问题',
+  none: '未发现问题。',
+  unavailable: '节点没有响应，当前是否有问题未知。',
+  since: '开始于',
+  next: '下一步：',
+  stale: '信号缺失，这是最后已知的状态',
+  severities: { critical: '严重', major: '重要', warning: '警告' },
+  more: (n) => `再显示 ${n} 条`,
+  omitted: (n) => `另有 ${n} 条，请到对应的消费组或主题页面查看。`,
+  ended: (n) => `最近一小时内已结束（${n}）`,
+}

@@ -1,0 +1,65 @@
+// The ranked list of problems. Each has its cause, its start, its evidence and the next step.
+import { useState, type ReactNode } from 'react'
+import { useFindings, type Finding, type Scope } from '../api/findings'
+import { useT } from '../i18n'
+import { count } from '../lib/format'
+import { tabsId } from './panel'
+import { Go, Time, TimeAge } from './small'
+
+const shownAtFirst = 5
+
+/** With `always`, the list also appears when it is empty, to state that there is no problem or that this is unknown. */
+export function Findings({ group, topic, always = false }: Scope & { always?: boolean }) {
+  const w = useT().findings
+  const query = useFindings({ group, topic })
+  const [all, setAll] = useState(false)
+  if (!query.data) return always && query.error ? <section className="findings dim" data-test="findings">? {w.unavailable}</section> : null
+  const { active, ended, omitted, coverage } = query.data
+  if (!always && active.length + ended.length === 0) return null
+  const hidden = all ? 0 : active.length - shownAtFirst
+  return (
+    <section className="findings" data-test="findings" aria-label={w.title}>
+      {query.error && <p className="warn">? {w.unavailable}</p>}
+      {!coverage.complete && <p className="dim" data-test="coverage">? {coverage.text}</p>}
+      {coverage.complete && active.length === 0 && !query.error && <p className="dim">✓ {w.none}</p>}
+      {active.length > 0 && <ol>{active.slice(0, all ? undefined : shownAtFirst).map((f) => <One key={f.id} finding={f} />)}</ol>}
+      {hidden > 0 && <button type="button" className="act quiet" onClick={() => setAll(true)}>{w.more(count(hidden))}</button>}
+      {all && omitted > 0 && <p className="dim">{w.omitted(count(omitted))}</p>}
+      {ended.length > 0 && (
+        <details>
+          <summary className="dim">{w.ended(count(ended.length))}</summary>
+          <ul>
+            {ended.map((f) => (
+              <li key={f.id + f.untilMicros}><span className="dim mono"><Time ms={f.sinceMicros / 1000} /> – <Time ms={f.untilMicros / 1000} /></span> {f.title}</li>
+            ))}
+          </ul>
+        </details>
+      )}
+    </section>
+  )
+}
+
+function One({ finding: f }: { finding: Finding }) {
+  const w = useT().findings
+  return (
+    <li data-test="finding" data-code={f.code}>
+      <span className={`tag ${f.severity === 'critical' ? 'bad' : f.severity === 'major' ? 'warn' : ''}`}>{w.severities[f.severity] ?? f.severity}</span>
+      <div className="intext">
+        <b>{f.title}</b>{' '}
+        {f.sinceMicros > 0 && <span className="dim nowrap">{w.since} <TimeAge ms={f.sinceMicros / 1000} /></span>}
+        {f.stale && <span className="warn"> · {w.stale}</span>}
+        <div className="dim toned">{f.evidence.map((e) => <span key={e.code}><To page={e.page}>{e.text}</To> </span>)}</div>
+        <div>{w.next} <To page={f.next.page}>{f.next.text}</To></div>
+      </div>
+    </li>
+  )
+}
+
+function To({ page, children }: { page: string; children: ReactNode }) {
+  const url = new URL(page, location.origin)
+  const search = Object.fromEntries(url.searchParams)
+  const [, kind, name] = url.pathname.split('/')
+  const param = { groups: 'group', topics: 'topic', messages: 'id' }[kind]
+  const named = param && name ? { to: `/${kind}/$${param}`, params: { [param]: decodeURIComponent(name) } } : { to: url.pathname }
+  return <Go {...named} search={search} hash={search.tab && tabsId}>{children}</Go>
+}
