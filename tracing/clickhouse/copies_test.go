@@ -72,6 +72,7 @@ func TestATrailIsTakenBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := to.Life(t.Context(), id)
+		got.Coverage.ToMicros = want.Coverage.ToMicros // the time of each query
 		if err != nil || got.Answer != trail.Found || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, %v, expected %+v", id, got, err, want)
 		}
