@@ -44,8 +44,8 @@ func NewAnalyzer() *Analyzer {
 		observed: map[string]bool{}, active: map[string]*tracked{}}
 }
 
-// Step analyzes the bucket that ends at endMicros. brokers lists all broker groups of the cluster, and frames holds
-// what the nodes recorded; it may be incomplete. If the bucket does not follow the previous one, the time between them
+// Step analyzes the bucket that ends at endMicros. brokers lists all broker groups of the cluster, and frames holds one
+// frame per node, some of which may be missing. If the bucket does not follow the previous one, the time between them
 // is a gap.
 func (a *Analyzer) Step(endMicros int64, brokers []string, frames []signals.Frame) {
 	if a.now == 0 {

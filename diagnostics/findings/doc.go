@@ -5,7 +5,7 @@
 // and a baseline of up to half an hour that lags by 45 seconds and stops learning while a group is unwell. Rules
 // compare the last 30 to 45 seconds with the baseline and with the subject's peers.
 //
-// Three principles keep findings true:
+// Three principles reduce false findings:
 //
 //   - A rule uses the lower bound of a present hold time and the upper bound of the one it is compared with.
 //   - A consumer is slow only if its load cannot explain its hold time; see consumer.queueing.

@@ -123,7 +123,7 @@ func (f *Finding) Localize(l catalog.Locale) {
 	f.Next.Text = texts.Text(l, f.Next.Code, f.Values)
 }
 
-// HideTag removes the tag that a finding names, for a user who may not read its topic.
+// HideTag removes the tag from a finding. It is used if the user may not read the topic.
 func (f *Finding) HideTag() {
 	if _, ok := f.Values["tag"]; !ok {
 		return

@@ -48,7 +48,7 @@ type consumer struct {
 	signals.Identity
 	buckets series[consumerBucket]
 	next    signals.Consumer // the bucket that is being assembled
-	joined  int64            // µs; 0 if it was already there when the signals began
+	joined  int64            // µs; 0 if it joined before recording started
 	active  int64            // µs
 
 	// These are kept between buckets, because a rule is harder to enter than to stay in.

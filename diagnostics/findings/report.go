@@ -16,7 +16,7 @@ type Report struct {
 	Groups   map[string]Summary // of the groups that have a full window of signals
 }
 
-// Coverage describes what an analysis has seen. An empty list of findings means "no problem" only if it is complete.
+// Coverage describes the analyzed signals. An empty list of findings means "no problem" only if it is complete.
 type Coverage struct {
 	FromMicros int64 `json:"fromMicros"`
 	ToMicros   int64 `json:"toMicros"`
@@ -60,7 +60,7 @@ type ConsumerSummary struct {
 	FailureShare float64 `json:"failureShare"`
 	InFlight     int64   `json:"inFlight"`
 	OldestMicros int64   `json:"oldestMicros"`
-	// The time from delivery to acknowledgement lies between these bounds. Each is -1 if it is unknown.
+	// The time from delivery to acknowledgement is between these bounds. Each is -1 if it is unknown.
 	HoldAtLeastMicros int64 `json:"holdAtLeastMicros"`
 	HoldAtMostMicros  int64 `json:"holdAtMostMicros"`
 }

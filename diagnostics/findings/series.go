@@ -67,7 +67,7 @@ func (s series[T]) max(field func(*T) float32) (most float64) {
 	return most
 }
 
-// quantile returns a quantile of a field's values, ignoring the negative ones, which stand for "unknown". It returns -1
+// quantile returns a quantile of a field's values, ignoring the negative ones, which mean "unknown". It returns -1
 // if there are none.
 func (s series[T]) quantile(q float64, field func(*T) float32) float64 {
 	var buffer [maxSlots]float64

@@ -22,7 +22,7 @@ const headroom = 1.15
 // connections.
 const warmUp = 3
 
-// A reference is what a consumer is compared with: its group's baseline or, until there is one, its fastest peers.
+// A reference is the speed to compare a consumer with: its group's baseline or, until there is one, its fastest peers.
 type reference struct {
 	atLeast, atMost float64 // the hold time in seconds
 	rate            float64 // messages per second that one consumer is known to handle
@@ -56,7 +56,7 @@ func peers(among []*consumer, n int) (r reference, ok bool) {
 // backlog starts at the real one and never exceeds it, so any backlog from before the history counts as load.
 func (c *consumer) queueing(g *group, r reference) []float64 {
 	capacity := r.capacity()
-	// What it sustained earlier in the history is a lower bound, too.
+	// A rate that the consumer sustained earlier is also a lower bound on its capacity.
 	for end := window; end <= len(c.buckets)-window; end += 3 {
 		capacity = max(capacity, 0.6*c.buckets[end-window:end].median(completed)/stepSeconds)
 	}
@@ -68,7 +68,7 @@ func (c *consumer) queueing(g *group, r reference) []float64 {
 		served := capacity * stepSeconds
 		served += math.Sqrt(served) // allows for random arrivals
 		if backlog > 2*served && capacity == headroom*r.rate {
-			// The headroom is only an assumption, and a real backlog shows what the consumer can do.
+			// The headroom is only an assumption, so during a backlog the measured rate replaces it.
 			served = min(served, max(0.9*r.rate*stepSeconds, float64(b.completed)))
 		}
 		before := backlog

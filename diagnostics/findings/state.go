@@ -41,7 +41,7 @@ func (r *Report) Current(groups []inspect.Group, nowMicros int64) []Finding {
 }
 
 // Confirm returns the findings that the groups' settings do not rule out, with their English texts. Signals alone
-// cannot tell a stalled consumer from one that is not expected to commit.
+// cannot distinguish a stalled consumer from one that is not expected to commit.
 func Confirm(found []Finding, groups []inspect.Group) []Finding {
 	byName := map[string]*inspect.Group{}
 	for i := range found {

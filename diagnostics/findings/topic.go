@@ -23,7 +23,7 @@ type topic struct {
 	parts     map[partKey]*traffic
 	values    map[signals.Dimension]int
 	truncated map[signals.Dimension]int64 // µs, when the dimension last had too many values
-	// The changes that are being reported keep the baseline they were found against, while the topic goes on learning.
+	// The changes that are being reported keep the baseline they were found against, while the topic keeps learning.
 	loss, surge, size *change
 }
 

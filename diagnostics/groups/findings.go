@@ -51,7 +51,7 @@ var marks = map[string]string{
 	findings.RolloutSlow: Slow, findings.NetworkSlow: Slow, findings.ConsumerFailing: Failing,
 }
 
-// aboutSpeed lists the other findings that answer the question which consumer is slow.
+// aboutSpeed lists the findings that replace Members.Answer without marking a consumer.
 var aboutSpeed = []string{findings.GroupSlow, findings.BusiestSlow, findings.ConsumerPausing, findings.QueueStuck,
 	findings.MessageBlocks}
 
@@ -63,12 +63,12 @@ func (l *Look) current() *Live {
 	return l.Live
 }
 
-// alike reports whether a sentence states that no consumer stands out.
+// alike reports whether a sentence states that the consumers are equally fast.
 func (s *Sentence) alike() bool {
 	return strings.HasPrefix(s.Code, "members-alike") || strings.HasPrefix(s.Code, "members-same")
 }
 
-// overrule corrects the marks and the answer by the live findings.
+// overrule corrects Answer and each Mark to match the live findings.
 func (m *Members) overrule(live *Live) {
 	if live == nil {
 		return
@@ -112,7 +112,7 @@ func (m *Members) overrule(live *Live) {
 	}
 }
 
-// agrees lists, by finding, the prefixes of the answers that recommend the same as its next step.
+// agrees maps a finding to the prefixes of the Help.Answer codes whose advice matches its next step.
 var agrees = map[string][]string{
 	findings.ConsumerHung: {"help-member-hung"}, findings.ConsumerSlow: {"help-member-slow"},
 	findings.HotQueue: {"help-hot"}, findings.NoConsumers: {"help-start"}, findings.MessageBlocks: {"help-head"},

@@ -46,7 +46,7 @@ func (r *Recorder) Step(row *trail.StoredStep) {
 			count.NoClient++
 		}
 		if c.checked == nil || len(c.checked) >= maxChecked {
-			c.checked = map[halfKey]producerKey{} // the newest checks are the ones that may still be answered
+			c.checked = map[halfKey]producerKey{} // at the limit, decisions on older checks go uncounted
 		}
 		c.checked[halfKey{count.Broker, s.Place}] = producerKey{count.Broker, count.Producer}
 	case trail.StepCommit, trail.StepRollback, trail.StepDiscard:

@@ -162,7 +162,7 @@ func (r *Recorder) change(g *group, q *queue, s *trail.Settlement) {
 			q.returned[s.From] = s.AtMicros
 			r.spans++
 		} else {
-			sp.left = 0 // its expiry could not be told from that of the span's other messages
+			sp.left = 0 // at the limit, drop the span so that this expiry is not counted twice
 		}
 	}
 }

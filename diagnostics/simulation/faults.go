@@ -23,7 +23,7 @@ type cause struct {
 	fault   string
 	group   *group
 	began   int64
-	at      int64    // as began, but for a ramp when it reached the least severity of a step
+	at      int64    // when the deadline starts; a ramp must first reach the minimum severity
 	names   []string // codes that name it
 	narrows []string // codes that list it as one of two possible causes
 	effects []string // codes of its true consequences

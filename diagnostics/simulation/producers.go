@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A topic is also the source of its own traffic.
+// A topic holds queues and generates their traffic.
 type topic struct {
 	w       *world
 	name    string

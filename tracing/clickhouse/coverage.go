@@ -43,7 +43,7 @@ func (s *Store) shipping(ctx context.Context, from, to int64, topic string) (sh 
 	return sh, err
 }
 
-// extent returns the shipped range of a broker group's source. The empty node stands for all nodes.
+// extent returns the shipped range of a broker group's source. An empty node matches all nodes.
 func (sh *shipping) extent(node, broker, source string) (from, to int64, ok bool) {
 	for _, e := range sh.extents {
 		if e.source != source || node != "" && e.node != node || e.broker != broker && e.broker != "" {

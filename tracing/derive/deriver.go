@@ -305,7 +305,7 @@ func (d *Deriver) lost(name string, messages uint64, since int64) {
 
 // place finds a group's place in a queue of a topic.
 func (d *Deriver) place(topicName, group string, id int32) *place {
-	if d.o.Brief || message.IsLite(id) { // there may be millions: what comes again is not told from what is new
+	if d.o.Brief || message.IsLite(id) { // no per-queue state, so redeliveries are not detected
 		d.lite = place{-1, -1, -1, -1}
 		return &d.lite
 	}

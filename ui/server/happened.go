@@ -27,7 +27,7 @@ var apart = []string{"connect", "disconnect", trail.KindRefusal}
 const (
 	happenedFor   = 4 * time.Second  // how long one result serves every open page; folding a day's events is costly
 	happenedWait  = time.Second      // how long the overview waits for a query, counted from the query's start
-	happenedStale = 30 * time.Second // the age up to which a result stands in for a slow query
+	happenedStale = 30 * time.Second // the age up to which a cached result replaces a slow query
 )
 
 var errHappenedSlow = errors.New("recent events are not known yet: the trail is slow to respond")
