@@ -244,7 +244,7 @@ func (f *fakeTrail) Scheduled(_ context.Context, q trail.Query) (trail.Matches, 
 
 func (f *fakeTrail) Status() trail.Status { return f.status }
 
-// console is a Server with its fakes.
+// console is a Server with its fakes. Its sampler is not running, so tests can change the fakes without locking.
 type console struct {
 	*Server
 	broker *fakeBroker
@@ -265,7 +265,7 @@ func newConsole(t *testing.T, change func(*Options)) *console {
 		change(&o)
 	}
 	var err error
-	c.Server, err = New(o)
+	c.Server, err = newServer(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -108,8 +108,19 @@ const (
 	servingMax = 256
 )
 
-// New makes the console and starts its sampler.
+// New returns the console and starts its sampler.
 func New(o Options) (*Server, error) {
+	s, err := newServer(o)
+	if err != nil {
+		return nil, err
+	}
+	s.startSampler()
+	return s, nil
+}
+
+func (s *Server) startSampler() { s.wait.Go(func() { s.live.run(s.ended) }) }
+
+func newServer(o Options) (*Server, error) {
 	if o.Broker == nil {
 		return nil, errors.New("console: no broker")
 	}
@@ -138,7 +149,6 @@ func New(o Options) (*Server, error) {
 		}
 	}
 	s.handler = s.guard(http.NewCrossOriginProtection().Handler(s.routes()))
-	s.wait.Go(func() { s.live.run(s.ended) })
 	return s, nil
 }
 

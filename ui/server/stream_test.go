@@ -188,6 +188,7 @@ func TestSeries(t *testing.T) {
 func TestLiveTicks(t *testing.T) {
 	c := newConsole(t, nil)
 	c.trail.status = trail.Status{StoreUp: true}
+	c.startSampler()
 	server := httptest.NewUnstartedServer(c)
 	server.Config = HTTPServer(c)
 	server.Start()
