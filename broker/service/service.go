@@ -87,7 +87,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
 		RetentionBytes: o.RetentionBytes, KeepLetters: o.KeepLetters, Away: o.Away, KeepLocal: o.KeepLocal, Log: o.Log,
 		Stored:     s.polls.stored,
-		StoredLite: s.Lite.Stored, Times: o.Times,
+		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: func(kind, text string) { s.store.Event(kind, "", "", text) }, Unread: s.unread,
 		TookLites: s.Lite.Taken, Sealed: o.Sealed, Understood: o.Understood,
 	})

@@ -1,7 +1,7 @@
 // Package signals condenses the trail's rows into five-second buckets of counters, which package findings analyzes.
 //
-// A [Recorder] is a trail.Sink. A node feeds it from the log and the delivery journal of the broker groups that it
-// leads. Closing a bucket returns a [Frame].
+// A [Recorder] is a trail.TallySink. A node feeds it from a digest of the log and from the delivery journal of the
+// broker groups that it leads, and package review feeds it from the trail. Closing a bucket returns a [Frame].
 //
 // The broker cannot see a listener run. It sees how long a consumer holds a message, from delivery to acknowledgement,
 // which includes any wait in the client's prefetch buffer. gRPC consumers acknowledge each message, so their hold time

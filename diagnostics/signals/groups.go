@@ -96,7 +96,7 @@ func (r *Recorder) membership(h *trail.Happening) {
 	}
 }
 
-func (r *Recorder) countFailure(name, topic, tag string) {
+func (r *Recorder) countFailure(name, topic, tag string, n int64) {
 	g := r.groups[name]
 	if g == nil {
 		return
@@ -105,13 +105,13 @@ func (r *Recorder) countFailure(name, topic, tag string) {
 	i := slices.IndexFunc(g.failures, func(f Failure) bool { return f.Topic == topic && f.Tag == tag })
 	switch {
 	case i >= 0:
-		g.failures[i].Messages++
+		g.failures[i].Messages += n
 	case len(g.failures) < maxFailures:
-		g.failures = append(g.failures, Failure{strings.Clone(topic), strings.Clone(tag), 1})
+		g.failures = append(g.failures, Failure{strings.Clone(topic), strings.Clone(tag), n})
 	case len(g.failures) == maxFailures: // the rest is counted without a topic
-		g.failures = append(g.failures, Failure{Messages: 1})
+		g.failures = append(g.failures, Failure{Messages: n})
 	default:
-		g.failures[maxFailures].Messages++
+		g.failures[maxFailures].Messages += n
 	}
 }
 

@@ -22,7 +22,7 @@ type Recorder struct {
 	stalled                         bool // a broker reported a long stall in this bucket
 }
 
-var _ trail.Sink = (*Recorder)(nil)
+var _ trail.TallySink = (*Recorder)(nil)
 
 // NewRecorder returns an empty Recorder.
 func NewRecorder() *Recorder {

@@ -70,8 +70,10 @@ func (r *Recorder) log(broker, name string) *topicLog {
 }
 
 // Message implements trail.Sink.
-func (r *Recorder) Message(row *trail.StoredMessage) {
-	m := &row.Message
+func (r *Recorder) Message(row *trail.StoredMessage) { r.Tally(&row.Message, 1, int64(row.BodyBytes)) }
+
+// Tally implements trail.TallySink.
+func (r *Recorder) Tally(m *trail.Message, messages, bodyBytes int64) {
 	l := r.log(m.Broker, m.Topic)
 	if l == nil || l.internal {
 		return
@@ -79,7 +81,7 @@ func (r *Recorder) Message(row *trail.StoredMessage) {
 	if id := int(m.QueueID); id >= 0 && id < len(l.ends) {
 		l.ends[id] = max(l.ends[id], m.QueueOffset+1)
 	}
-	size := Traffic{1, int64(m.BodyBytes)}
+	size := Traffic{messages, bodyBytes}
 	if owner := m.Owner(); owner != "" {
 		r.groupCopy(m, owner, size)
 		return
@@ -112,7 +114,7 @@ func (r *Recorder) Message(row *trail.StoredMessage) {
 // and once when it is due, and counts as a failure only the first time.
 func (r *Recorder) groupCopy(m *trail.Message, owner string, size Traffic) {
 	if m.ResentFrom == "" && m.Timing != trail.TimingFired && m.Timing != trail.TimingRolled {
-		r.countFailure(owner, m.UserTopic(), m.Tag)
+		r.countFailure(owner, m.UserTopic(), m.Tag, size.Messages)
 	}
 	if m.Hidden() || m.Dead() || m.OriginTopic == "" {
 		return

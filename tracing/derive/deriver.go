@@ -17,8 +17,8 @@ type Options struct {
 	Node   string // of the journal
 	// LedBy is the node that led the broker group in a term, "" when that is not known. nil: it was Node.
 	LedBy func(term uint64) string
-	// Brief omits what live signals do not need: offset message IDs, trace contexts, client reports, losses and the
-	// start of committed ranges. The Deriver then keeps no state for each queue or consumer group.
+	// Brief is for a Deriver that reads only digests. It keeps no state for each queue or consumer group, so it knows
+	// neither where a committed range starts nor whether a delivery is a repetition.
 	Brief bool
 }
 
@@ -137,10 +137,7 @@ func (d *Deriver) Record(r *entry.Record, times journal.EntryTimes, out trail.Si
 		d.counters.BadEntries++
 		return fmt.Errorf("derive entry %d: %w", r.Index, err)
 	}
-	d.record, d.batch, d.out, d.fire = r, b.NowMicros, out, entry.TimerFire{}
-	d.now = max(d.now, b.NowMicros)
-	d.led(r.Term)
-	err = b.Commands(d.command)
+	err = d.commands(r, &b, out)
 	if err == nil {
 		d.beginMessages(times)
 		err = b.Messages(d.message)
@@ -151,6 +148,14 @@ func (d *Deriver) Record(r *entry.Record, times journal.EntryTimes, out trail.Si
 		return fmt.Errorf("derive entry %d: %w", r.Index, err)
 	}
 	return nil
+}
+
+// commands makes r the current record and derives its commands.
+func (d *Deriver) commands(r *entry.Record, b *entry.Batch, out trail.Sink) error {
+	d.record, d.batch, d.out, d.fire = r, b.NowMicros, out, entry.TimerFire{}
+	d.now = max(d.now, b.NowMicros)
+	d.led(r.Term)
+	return b.Commands(d.command)
 }
 
 // led finds who led in a term.

@@ -39,28 +39,11 @@ func (d *Deriver) beginMessages(times journal.EntryTimes) {
 
 // message derives one message row, and the steps that it reports when it belongs to a trace topic.
 func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
-	t := d.topic(v.Topic())
 	m := &d.row.Message
-	m.Topic, m.QueueID, m.QueueOffset, m.Position = t.name, v.QueueID(), v.QueueOffset(), v.Position()
-	m.StoredBytes, m.BodyBytes, m.BodySum = uint32(len(v)), uint32(v.BodySize()), trail.BodySumOf(v.BodyCRC())
-	m.SysFlag, m.ReconsumeTimes, m.BornMicros = v.SysFlag(), v.ReconsumeTimes(), v.BornTime()*1000
-	m.ReceivedMicros = 0
-	if o.WaitedMicros != math.MaxUint32 { // which says: longer than the field can hold, or not known
-		m.ReceivedMicros = d.batch - int64(o.WaitedMicros)
-	}
-	if d.o.Brief {
-		d.producer(o.ProducerRef, v)
-		d.properties(v)
-		d.timing(o)
-		d.out.Message(&d.row)
-		return nil
-	}
-	d.offsetID = message.AppendOffsetID(d.offsetID[:0], v.StoreHost(), m.Position)
+	d.offsetID = message.AppendOffsetID(d.offsetID[:0], v.StoreHost(), v.Position())
 	m.OffsetID = view(d.offsetID)
 	d.row.StoreKey = m.OffsetID[:len(m.OffsetID)-16]
-	d.producer(o.ProducerRef, v)
-	d.properties(v)
-	d.timing(o)
+	t := d.describe(v, o)
 	d.context()
 	d.saw(t, m.QueueID, m.QueueOffset)
 	d.out.Message(&d.row)
@@ -68,6 +51,23 @@ func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
 		d.reports(v)
 	}
 	return nil
+}
+
+// describe fills the row from a message's header, origin and properties, and returns its topic.
+func (d *Deriver) describe(v message.View, o entry.Origin) *topic {
+	t := d.topic(v.Topic())
+	m := &d.row.Message
+	m.Topic, m.QueueID, m.QueueOffset, m.Position = t.name, v.QueueID(), v.QueueOffset(), v.Position()
+	m.StoredBytes, m.BodyBytes, m.BodySum = uint32(len(v)), uint32(v.BodySize()), trail.BodySumOf(v.BodyCRC())
+	m.SysFlag, m.ReconsumeTimes, m.BornMicros = v.SysFlag(), v.ReconsumeTimes(), v.BornTime()*1000
+	m.ReceivedMicros = 0
+	if o.WaitedMicros != math.MaxUint32 { // the maximum means too long for the field, or unknown
+		m.ReceivedMicros = d.batch - int64(o.WaitedMicros)
+	}
+	d.producer(o.ProducerRef, v)
+	d.properties(v)
+	d.timing(o)
+	return t
 }
 
 // producer fills who sent it. Without a definition only the address is known: the message itself holds it.

@@ -37,6 +37,14 @@ type Sink interface {
 	Happening(*Happening)
 }
 
+// A TallySink is a Sink that also accepts messages in bulk.
+type TallySink interface {
+	Sink
+	// Tally counts messages that are in one queue and have the same producer, tag and timing. m describes them, and has
+	// their highest offset.
+	Tally(m *Message, messages, bodyBytes int64)
+}
+
 // Block is a Sink that collects rows for one write.
 type Block interface {
 	Sink

@@ -146,6 +146,12 @@ func (s *Shard) applyPayload(c consensus.Committed) error {
 		return err
 	}
 	a := applier{s: s, dataPos: c.Pos + seglog.RecordHeaderSize, rows: s.rows[:0]}
+	if s.opts.Digest && s.leaderTerm != 0 {
+		s.digester.mu.Lock()
+		defer s.digester.mu.Unlock()
+		a.digest = s.digester.current()
+		a.digest.AddEntry(entry.Record{Index: c.Index, Term: c.Term, Pos: c.Pos, DataPos: a.dataPos}, &b)
+	}
 	err = b.Messages(a.message)
 	if err == nil {
 		err = a.flush()
@@ -220,9 +226,10 @@ type applier struct {
 	rows    []queue.Row // of the queue, or the topic's lite ones; not counted yet, nor in the index
 	first   int64       // offset of the first of them
 	keys    keyReader
+	digest  *entry.Digest // may be nil
 }
 
-func (a *applier) message(at int, v message.View, _ entry.Origin) error {
+func (a *applier) message(at int, v message.View, o entry.Origin) error {
 	ok, err := a.find(v)
 	if !ok {
 		return err // nil: its topic was deleted while it was on its way
@@ -238,6 +245,9 @@ func (a *applier) message(at int, v message.View, _ entry.Origin) error {
 	row.Millis = v.StoreTime()
 	row.Sum = v.EnvelopeSum()
 	row.TagHash = a.keys.index(&a.s.writer, a.topic, v, pos)
+	if a.digest != nil {
+		a.digest.AddMessage(v, o, a.topic.Name, a.keys.tag)
+	}
 	switch offset := v.QueueOffset(); {
 	case a.queue == nil:
 		err = a.s.lites.store(v, *row)

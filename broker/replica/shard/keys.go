@@ -9,11 +9,13 @@ import (
 // broker adds, so a known end is not parsed again.
 type keyReader struct {
 	unindexed []byte // the last properties of an earlier message, none of which is indexed
+	tag       []byte // of the last message
 }
 
 // index notes a message's UNIQ_KEY and KEYS, and gives its tag's hash. v must not change while k is used.
 func (k *keyReader) index(w *queue.Writer, t *queue.Topic, v message.View, pos int64) (tagHash int32) {
 	w.AddLite(t, v, pos)
+	k.tag = nil
 	run, known := message.CutEnd(v.Properties(), k.unindexed)
 	unindexed := run
 	for len(run) > 0 {
@@ -23,7 +25,7 @@ func (k *keyReader) index(w *queue.Writer, t *queue.Topic, v message.View, pos i
 		}
 		switch run = rest; string(name) {
 		case message.PropTags:
-			tagHash = message.TagHash(value)
+			k.tag, tagHash = value, message.TagHash(value)
 		case message.PropUniqKey:
 			w.AddKey(t, value, pos)
 		case message.PropResentFrom:

@@ -60,6 +60,8 @@ type Options struct {
 	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
 	Bug     inject.Switch
 	stepped bool // no goroutines: see Stepper
+	// Digest makes the leader keep a digest of the entries that it applies; see Shard.SwapDigest.
+	Digest bool
 	// Stored is called when a queue got new messages.
 	Stored func(*queue.Queue)
 	// StoredLite is called for each new message of a lite topic; it must not block.
@@ -192,6 +194,7 @@ type Shard struct {
 	sealedSeq atomic.Uint64
 	heldSeq   atomic.Uint64 // segment that retention kept last because of what is parked in it
 	counters  Counters
+	digester  digester
 
 	// Parts of the loop, each with methods and state of its own. They run on the loop's goroutine unless their files
 	// say otherwise.

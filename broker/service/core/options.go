@@ -68,6 +68,8 @@ type Options struct {
 	Happened func(kind, topic, group, text string, detail map[string]string)
 	// Progress is told of a change of members.
 	Progress func(inspect.ChangeProgress)
+	// Digest makes the leader keep a digest of its log; see shard.Shard.SwapDigest.
+	Digest bool
 	// Sealed is told of each try to write a segment's sidecar and the checkpoint.
 	Sealed func(began time.Time, segment uint64, err error)
 }

@@ -218,3 +218,13 @@ func putHost(b []byte, h netip.AddrPort) int {
 	binary.BigEndian.PutUint32(b[16:], uint32(h.Port()))
 	return 20
 }
+
+// AppendWithoutBody appends a copy of v that has an empty body. The copy keeps the checksum of the original body.
+func AppendWithoutBody(dst []byte, v View) []byte {
+	start := len(dst)
+	dst = append(dst, v[:v.bodyAt()]...)
+	dst = append(dst, 0, 0, 0, 0)
+	dst = append(dst, v[v.topicAt():]...)
+	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start))
+	return dst
+}

@@ -47,8 +47,7 @@ type broker struct {
 	stops       []func(context.Context) error // of its parts, in the order of their start
 	endShipper  func()                        // nil: nothing of it is shipped
 
-	// The last log entry and the next journal record when the replica was opened.
-	recovered, journaled uint64
+	journaled uint64 // the next journal record when the replica was opened
 
 	terms   cluster.Terms
 	ledTerm uint64 // in which this member led as far as was noted; the shard's loop owns it
@@ -97,7 +96,7 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 		return err
 	}
 	telemetry.Recovered(began, o.Dir, b.svc.Shard().Applied(), nil)
-	b.recovered, b.journaled = b.svc.Shard().Applied(), b.notes.Flushed()
+	b.journaled = b.notes.Flushed()
 	b.onStop(func(context.Context) error { return b.svc.Close() })
 	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(began).Round(time.Millisecond),
 		"entry", b.svc.Shard().Applied())
@@ -138,7 +137,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		PullMessages:    c.Log.PullMessages,
 		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
 		Delivered: b.delivered, Times: b.times, Happened: b.happenedWith, Progress: b.progress,
-		Sealed: telemetry.Sealed,
+		Sealed: telemetry.Sealed, Digest: true,
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -20,15 +19,15 @@ const (
 	feedChunk = 4 << 20
 )
 
-// A feed passes the new rows of a broker group to the recorder while this node leads it. It reads the log and the
-// journal by itself, so signals depend neither on the trail's store nor on the path of a message.
+// A feed passes the new rows of a broker group to the recorder while this node leads it. It reads a digest of the log
+// and the delivery journal, so signals do not depend on the trail's store.
 type feed struct {
 	b       *broker
 	deriver *derive.Deriver // nil while this node does not lead
-	journal *journal.Reader
-	// The next entry and the next journal record.
-	entry, record uint64
-	whole         bool // no row of the current bucket was missed
+	digest  *entry.Digest   // the last one read, which the shard fills next
+	journal *journal.Reader // nil after a gap
+	record  uint64          // the next journal record
+	whole   bool            // no row of the current bucket was missed
 }
 
 // recordSignals calls closed with the frame of each bucket, until ctx ends. Buckets end at multiples of signals.Step,
@@ -37,21 +36,21 @@ func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 	r, feeds := signals.NewRecorder(), map[*broker]*feed{}
 	defer func() {
 		for _, f := range feeds {
-			f.stop(r)
+			f.skip(r)
 		}
 	}()
 	bucket := time.Now().Truncate(signals.Step)
 	for {
 		for _, b := range n.brokers.all() {
 			if feeds[b] == nil {
-				feeds[b] = &feed{b: b, entry: b.recovered + 1}
+				feeds[b] = &feed{b: b, digest: new(entry.Digest)}
 			}
 		}
 		now := time.Now()
 		for _, f := range feeds {
 			if err := f.advance(r); err != nil {
 				n.log.Warn("diagnostic signals have a gap", "broker", f.b.name, "err", err)
-				f.stop(r)
+				f.skip(r)
 			}
 		}
 		if end := now.Truncate(signals.Step); !end.Equal(bucket) {
@@ -61,7 +60,7 @@ func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 				if f.whole && onTime {
 					complete = append(complete, f.b.name)
 				}
-				f.whole = f.deriver != nil && onTime
+				f.whole = f.journal != nil && onTime
 			}
 			closed(r.Close(end.UnixMicro(), complete))
 			bucket = end
@@ -74,29 +73,41 @@ func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 	}
 }
 
-// stop discards the feed's state, and moves it to the end of the log and the journal.
-func (f *feed) stop(r *signals.Recorder) {
-	if f.deriver != nil {
+// skip forgets the messages in flight and moves the feed to the end of the journal.
+func (f *feed) skip(r *signals.Recorder) {
+	if f.journal != nil {
 		f.journal.Close()
 		r.Forget(f.b.name)
 	}
-	*f = feed{b: f.b, entry: f.b.svc.Shard().Committed() + 1, record: f.b.notes.Flushed()}
+	f.journal, f.record, f.whole = nil, f.b.notes.Flushed(), false
 }
 
-// advance reads everything that has been written since the last call. It fixes the end of the log first and reads the
-// journal first, so that each acknowledgement follows its delivery.
+// advance reads everything that has been written since the last call. It takes the digest first but reads it last, so
+// that each acknowledgement follows its delivery.
 func (f *feed) advance(r *signals.Recorder) error {
 	if !f.b.svc.Leads() {
-		f.stop(r)
+		// The digest stays in the shard, because it may already hold the producers of a term that is just starting.
+		f.skip(r)
+		f.deriver = nil
 		return nil
 	}
+	f.digest = f.b.svc.Shard().SwapDigest(f.digest)
 	if f.deriver == nil {
 		f.deriver = derive.New(derive.Options{Broker: f.b.name, Brief: true})
+	}
+	journalErr := f.readJournal(r)
+	err := f.deriver.Digest(f.digest, r) // even after a gap, because producers are defined only once
+	if f.digest.Overflowed {
+		err = fmt.Errorf("the digest of the log exceeded %d MiB", entry.MaxDigest>>20)
+	}
+	return errors.Join(journalErr, err)
+}
+
+func (f *feed) readJournal(r *signals.Recorder) error {
+	if f.journal == nil {
 		f.record = max(f.record, f.b.journaled)
 		f.journal = f.b.notes.NewReader(f.record)
 	}
-	log := f.b.svc.Shard()
-	last := log.Committed()
 	f.b.notes.Flush()
 	for end := f.b.notes.Flushed(); f.record < end; {
 		next, err := f.journal.Read(feedChunk,
@@ -104,31 +115,10 @@ func (f *feed) advance(r *signals.Recorder) error {
 			func(gap journal.Gap) error {
 				return fmt.Errorf("journal records %d to %d are lost", gap.From, gap.To-1)
 			})
-		if err != nil {
+		if err != nil || next == f.record {
 			return err
-		}
-		if next == f.record {
-			break
 		}
 		f.record = next
 	}
-	for f.entry <= last {
-		// One call reads all entries, because each call allocates a buffer for the largest.
-		next, err := log.Read(f.entry, math.MaxInt, func(record entry.Record) error {
-			if record.Index > last {
-				return errCaughtUp
-			}
-			return f.deriver.Record(&record, journal.EntryTimes{}, r)
-		})
-		if errors.Is(err, errCaughtUp) {
-			next, err = last+1, nil
-		}
-		if err != nil || next == f.entry {
-			return err
-		}
-		f.entry = next
-	}
 	return nil
 }
-
-var errCaughtUp = errors.New("caught up")
