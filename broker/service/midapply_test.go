@@ -59,6 +59,10 @@ func TestDeliveredMessageIsUsableBeforeItsEntryIsFullyApplied(t *testing.T) {
 	if _, _, _, refused := s.Query(context.Background(), QueryRequest{Topic: "orders", Key: "IDb"}); refused != nil {
 		t.Errorf("query by key: %v", refused)
 	}
+	// Receives of retries, dead letters, transaction checks and the console read messages in this way.
+	if _, err := s.store.Stored(v.Position(), len(v)); err != nil {
+		t.Errorf("read for storing again: %v", err)
+	}
 	sentBack := make(chan *core.Error, 1)
 	s.SendBack(core.NewClient(addr, "remoting"), &Back{Group: "g", Position: v.Position(), DelayLevel: -1},
 		func(err *core.Error) { sentBack <- err })

@@ -59,7 +59,7 @@ func (r *StoredReader) Message(pos int64, size int32) (message.View, error) {
 	return placed(r.data[at:at+int64(size)], pos)
 }
 
-// load reads the entry that holds a position.
+// load reads the entry that holds a position. Its messages are in their queues before it is fully applied.
 func (r *StoredReader) load(pos int64) error {
 	r.data, r.dataPos = r.data[:0], 0
 	index, _, err := r.s.Contains(pos)
@@ -69,11 +69,10 @@ func (r *StoredReader) load(pos int64) error {
 	if r.s.opts.Bug.Is(inject.TrustStored) {
 		return r.loadUnchecked(pos)
 	}
-	_, err = r.s.Read(index, 1, func(e entry.Record) error {
+	return r.s.ReadEntry(index, func(e entry.Record) error {
 		r.data, r.dataPos = append(r.data, e.Data...), e.DataPos
 		return nil
 	})
-	return err
 }
 
 // onlyCopy says that no other member has what this one lost.
