@@ -71,9 +71,10 @@ func TestCallsAreCounted(t *testing.T) {
 func TestSendsAreCountedWithTheirAnswer(t *testing.T) {
 	b := start(t)
 	for topic, want := range map[string]pb.Code{"orders": pb.Code_OK, "unknown": pb.Code_TOPIC_NOT_FOUND} {
-		if a := b.send(normal(topic, "ID-"+topic, "body")); a.GetStatus().GetCode() != want ||
-			b.sent.Load() != int32(want) {
-			t.Errorf("%s: answered %v, counted as %d", topic, a.GetStatus(), b.sent.Load())
+		if a := b.send(normal(topic, "ID-"+topic, "body")); a.GetStatus().GetCode() != want {
+			t.Errorf("%s: status %v", topic, a.GetStatus())
 		}
+		// A send is counted after its response is written.
+		eventually(t, "a send counted as "+want.String(), func() bool { return b.sent.Load() == int32(want) })
 	}
 }
