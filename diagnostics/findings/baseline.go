@@ -15,17 +15,18 @@ type groupSlot struct {
 	busiest          float32 // the completion rate of the busiest consumer
 	atLeast, atMost  float32 // the hold time of the median consumer; -1 if unknown
 	stall            float32 // the longest stall of the median consumer
+	worstStall       float32 // the longest stall of any consumer
 	failureShare     float32
 }
 
 // normal describes a group's usual behavior.
 type normal struct {
-	known            bool
-	arrivals, online float64
-	busiest          float64
-	atLeast, atMost  float64
-	stall            float64
-	failureShare     float64
+	known             bool
+	arrivals, online  float64
+	busiest           float64
+	atLeast, atMost   float64
+	stall, worstStall float64
+	failureShare      float64
 }
 
 func (b *groupBaseline) normal() normal {
@@ -41,6 +42,7 @@ func (b *groupBaseline) normal() normal {
 		atLeast:      s.median(func(s *groupSlot) float32 { return s.atLeast }),
 		atMost:       s.median(func(s *groupSlot) float32 { return s.atMost }),
 		stall:        s.quantile(0.75, func(s *groupSlot) float32 { return s.stall }),
+		worstStall:   s.quantile(0.75, func(s *groupSlot) float32 { return s.worstStall }),
 		failureShare: s.median(func(s *groupSlot) float32 { return s.failureShare }),
 	}
 }
@@ -97,5 +99,6 @@ func (g *group) slot() (s groupSlot, ok bool) {
 	s.online = float32(buckets.median(func(b *groupBucket) float32 { return b.online }))
 	s.atLeast, s.atMost = float32(quantile(0.5, lows)), float32(quantile(0.5, highs))
 	s.stall, s.failureShare = float32(quantile(0.5, stalls)), float32(ratio(failures, done))
+	s.worstStall = float32(quantile(1, stalls))
 	return s, len(highs) > 0
 }

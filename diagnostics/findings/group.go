@@ -53,6 +53,7 @@ type consumer struct {
 
 	// These are kept between buckets, because a rule is harder to enter than to stay in.
 	slowSince, hungSince int64
+	pauses               bool   // it was reported as pausing
 	surelyHung           bool   // it was reported as hung, so a single blocking message is ruled out
 	unlike               string // the attribute in which it differed from its peers when it joined
 	judged               bool   // unlike has been decided

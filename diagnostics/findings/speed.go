@@ -95,6 +95,16 @@ func (c *consumer) draining(g *group, r reference) bool {
 	return shrunk > max(0.15*done, 2*math.Sqrt(done)) && recent[1:].rate(completed) >= 0.8*min(r.rate, r.capacity())
 }
 
+// offsetStuck reports whether a consumer that commits offsets has not moved one for most of the window. Its hold time
+// is then only the age of its first message, which says nothing about the others.
+func (c *consumer) offsetStuck() bool {
+	recent := c.buckets.last(window - 2)
+	return !c.exact() && recent.count(func(b *consumerBucket) bool {
+		return b.atMost >= 0 &&
+			b.completed > b.retries
+	}) == 0
+}
+
 // slow reports whether the consumer's hold time has been elevated throughout the window for a reason other than load.
 func (c *consumer) slow(g *group, r reference) bool {
 	threshold := r.threshold()
@@ -105,7 +115,7 @@ func (c *consumer) slow(g *group, r reference) bool {
 	}
 	c.slowSince = 0
 	if len(c.buckets) <= window || c.joined > 0 && g.now-c.joined < (window+warmUp)*stepMicros ||
-		recent.count(elevated) < window/2 || c.draining(g, r) || c.idle() >= window-2 {
+		recent.count(elevated) < window/2 || c.draining(g, r) || c.idle() >= window-2 || c.offsetStuck() {
 		return false
 	}
 	waits := c.queueing(g, r)[len(c.buckets)-window:]
@@ -212,7 +222,9 @@ func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, 
 				elevated++
 			}
 		}
-		if 2*elevated > len(recent) {
+		// Load cannot explain a long hold time together with far fewer completions than usual.
+		crawls := recent.median(atLeast) >= r.threshold() && recent.rate(completed) < 0.3*r.rate
+		if 2*elevated > len(recent) || crawls {
 			slower = append(slower, c)
 		} else {
 			fine = append(fine, c)
@@ -235,7 +247,7 @@ func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, 
 			return p, peersPending
 		case rate < 0.7*max(p.rate, ratio(1, p.atMost)):
 			// It completes fewer messages than its peers can.
-		case piling || full || rate > 1.5*p.rate && !c.exact():
+		case piling || full || rate > 1.25*p.rate && !c.exact():
 			return p, peersUnclear
 		}
 	}

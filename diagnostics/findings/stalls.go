@@ -128,6 +128,8 @@ func (g *group) stuck(n normal, among []*consumer) (blocked []*consumer, found [
 		hold := c.buckets.last(3).median(atMost)
 		if c.hungSince > 0 {
 			code, blocked = QueueStuck, append(blocked, c)
+		} else if returns := c.buckets.last(window - 2).sum(failed); hold < 0 && returns > 0 && !q.Shared {
+			// It has no other queue, but the messages that it returns for a retry show that it is working.
 		} else if hold < 0 || hold > float64(seconds(q.Oldest))/4 || q.Shared && hold > 3*n.atMost+minSlowdown {
 			continue
 		}
@@ -173,10 +175,16 @@ func (g *group) pausing(n normal, among []*consumer) (pausing []*consumer, f *Fi
 	if !n.known {
 		return nil, nil
 	}
-	limit, usual := max(2.5, 2.5*n.stall+2), max(slowFactor*n.atLeast, n.atLeast+minSlowdown)
+	// An application whose processing time has a long tail stalls now and then even when it is healthy.
+	limit := max(2.5*n.stall+2, 2*n.worstStall+1, 2.5)
+	calm := func(b *consumerBucket) bool {
+		return b.atMost >= 0 && float64(b.stall) < limit &&
+			float64(b.atMost) <= max(1.5*n.atMost, 2*n.atLeast)+minSlowdown
+	}
 	since, longest, period := g.now, 0.0, 0.0
 	for _, c := range among {
-		recent := c.buckets.last(24)
+		recent, paused := c.buckets.last(24), c.pauses
+		c.pauses = false
 		stalls := func(b consumerBucket) bool { return float64(b.stall) >= limit }
 		first := slices.IndexFunc(recent, stalls)
 		if first < 0 || c.slowSince > 0 || !slices.ContainsFunc(recent.last(14), stalls) {
@@ -188,13 +196,12 @@ func (g *group) pausing(n normal, among []*consumer) (pausing []*consumer, f *Fi
 		for !stalls(recent[last]) {
 			last--
 		}
-		// Between pauses it completes messages much faster than one per pause, and returns to its usual hold time.
-		calm := recent.count(func(b *consumerBucket) bool { return b.atMost >= 0 && float64(b.atLeast) <= usual })
-		if count < 2 || count == 2 && last > 12 || last < 2 || 5*calm < len(recent) ||
-			recent.sum(completed) < 4*float64(count) {
+		// After each pause it returns to its usual hold time, and completes far more than one message.
+		if count < 2 || count == 2 && last > 12 || last < 2 || 5*recent.count(calm) < len(recent) ||
+			recent.sum(completed) < 4*float64(count) || !paused && recent[last:].count(calm) == 0 {
 			continue
 		}
-		pausing = append(pausing, c)
+		pausing, c.pauses = append(pausing, c), true
 		since = min(since, g.start(len(recent))+stepMicros/2-int64(recent[0].stall*1e6))
 		if pause := recent.max(stall); pause > longest {
 			longest, period = pause, stepSeconds*float64(last)/float64(count-1)

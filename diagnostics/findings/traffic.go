@@ -131,6 +131,11 @@ func (t *topic) findLoss() *change {
 		if !p.stopped() || p.usual() > 0.9*t.total.usual() {
 			continue
 		}
+		// If the rest of the topic has dropped too, a small part may be silent by chance.
+		rest := ratio(t.total.rate(), t.total.usual()-p.usual())
+		if rest < 0.6 && rest*p.low()*window*stepSeconds < minExpected {
+			continue
+		}
 		// Hosts and processes come and go. One is missed only if its traffic did not move to others.
 		if key.dimension != signals.Producer && key.dimension != signals.Tag && key.dimension != signals.Origin &&
 			(lost < 0.7*p.usual() || p.usual() < 0.2*t.total.usual() || t.gained(key.dimension) > 0.3*p.usual()) {
