@@ -153,7 +153,7 @@ exhaustive: library ## Go tests at full size, and those that need root
 more-clients: library ## the other client versions, Rust, and cluster changes under load; needs root
 	$(GOTEST) -count=1 -tags exhaustive ./test/integration
 
-live-incidents: ## findings for faults that official clients cause after two healthy minutes
+live-incidents: $(NPM) library ## findings in a browser for faults that official clients cause after two healthy minutes
 	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run TestLiveIncidents -v
 
 diagnosis: ## print the confusion matrix of INCIDENTS (5000) generated incidents and HOURS (1000) healthy hours

@@ -71,4 +71,7 @@ func printFindings(w io.Writer, found *api.Findings) {
 		f := &found.Ended[i]
 		fmt.Fprintf(w, "  %s to %s  %s\n", at(f.SinceMicros), at(f.UntilMicros), oneLine(f.Title))
 	}
+	if found.EndedOmitted > 0 {
+		fmt.Fprintf(w, "  %d more are not shown; use contrail review.\n", found.EndedOmitted)
+	}
 }

@@ -65,7 +65,7 @@ func root() *cobra.Command {
 		messageCommand(), scheduleCommand(), txnCommand(), dlqCommand(), importCommand(), logCommand(), engineCommand())
 	c.AddCommand(compareCommand(), mapCommand())
 	c.AddCommand(messages.ProduceCommand(), messages.ConsumeCommand())
-	c.AddCommand(findingsCommand(), explainCommand(), alarmsCommand())
+	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alarmsCommand())
 	c.AddCommand(changesCommand())
 	c.AddCommand(backupCommands()...)
 	for _, part := range c.Commands() {

@@ -251,8 +251,8 @@ check-assignment:
   en: "Run the group check. Shared client IDs, different subscriptions and mixed allocation strategies leave queues unassigned."
   zh: "运行消费组诊断。客户端 ID 重复、订阅关系不一致或分配策略不同都会导致队列无人消费。"
 inspect-pauses:
-  en: "Look for garbage collection pauses, CPU throttling or a periodic job on {consumers}."
-  zh: "检查 {consumers} 是否有 GC 停顿、CPU 限流或定时任务。"
+  en: "Look for garbage collection pauses, CPU throttling, a periodic job or occasional very slow messages on {consumers}."
+  zh: "检查 {consumers} 是否有 GC 停顿、CPU 限流、定时任务，或偶尔出现处理极慢的消息。"
 inspect-slow:
   en: "Look at the thread stacks and the host of {consumers}, or stop {count:plural|it|them} so that the others take over."
   zh: "查看 {consumers} 的线程堆栈和所在主机，或将其下线，由其他消费者接管。"
@@ -353,6 +353,9 @@ coverage-interrupted:
 coverage-stale:
   en: "The last analysis is {age:duration} old, so current problems are unknown."
   zh: "最近一次分析在 {age:duration}之前，当前是否有问题未知。"
+coverage-crowded:
+  en: "{topic} has more than {limit:number} tags, producer groups, hosts or clients, so a change in just one of them may not be found."
+  zh: "{topic} 的 Tag、生产者组、主机或客户端超过 {limit:number} 个，其中单独一个发生变化时可能无法发现。"
 coverage-limited:
   en: "Some traffic is not analyzed. The limits are {groups:number} active groups, {consumers:number} consumers, {queues:number} queues and {topics:number} topics."
   zh: "部分流量未被分析。上限为 {groups:number} 个活跃消费组、{consumers:number} 个消费者、{queues:number} 个队列和 {topics:number} 个 Topic。"

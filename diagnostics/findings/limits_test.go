@@ -57,3 +57,19 @@ func fillLimits(t *testing.T, groups int, buckets int64) {
 	}
 	runtime.KeepAlive([]any{r, a, names})
 }
+
+func TestATopicWithTooManyTagsHasIncompleteCoverage(t *testing.T) {
+	r, a, brokers := signals.NewRecorder(), NewAnalyzer(), []string{"a"}
+	for bucket := range int64(20) {
+		for i := range maxValues + 1 {
+			r.Tally(&trail.Message{Broker: "a", Topic: "crowded", Tag: fmt.Sprint(i)}, 1, 1)
+		}
+		r.Tally(&trail.Message{Broker: "a", Topic: "plain"}, 1, 1)
+		now := (1000 + bucket) * stepMicros
+		a.Step(now, brokers, []signals.Frame{r.Close(now, brokers)})
+	}
+	report := a.Report()
+	if c := report.CoverageOf("crowded"); c.Complete || c.Text == "" || !report.CoverageOf("plain").Complete {
+		t.Errorf("coverage %+v and %+v", c, report.CoverageOf("plain"))
+	}
+}

@@ -14,6 +14,8 @@ type Report struct {
 	Ended    []Finding // the newest first
 	Coverage Coverage
 	Groups   map[string]Summary // of the groups that have a full window of signals
+	// Crowded holds the topics that have too many tags, producers or hosts to follow each of them.
+	Crowded map[string]bool
 }
 
 // Coverage describes the analyzed signals. An empty list of findings means "no problem" only if it is complete.
@@ -95,15 +97,44 @@ func (g *group) summary() Summary {
 
 // Report returns the current findings and those that have ended.
 func (a *Analyzer) Report() *Report {
-	r := &Report{Active: a.Active(), Ended: slices.Clone(a.ended), Groups: map[string]Summary{}}
+	r := &Report{Active: a.Active(), Ended: slices.Clone(a.ended), Coverage: a.Coverage(),
+		Groups: map[string]Summary{}, Crowded: map[string]bool{}}
 	slices.SortStableFunc(r.Ended, func(x, y Finding) int { return cmp.Compare(y.UntilMicros, x.UntilMicros) })
 	for name, g := range a.groups {
 		if len(g.buckets) >= window {
 			r.Groups[name] = g.summary()
 		}
 	}
-	c := &r.Coverage
-	*c = Coverage{FromMicros: a.began - stepMicros, ToMicros: a.now, Complete: true, MissingBrokers: a.missing}
+	for name, t := range a.topics {
+		if t.crowded > 0 && a.now-t.crowded <= (learnLag+slot)*stepMicros {
+			r.Crowded[name] = true
+		}
+	}
+	return r
+}
+
+// CoverageOf returns the coverage for the findings of one topic.
+func (r *Report) CoverageOf(topic string) Coverage {
+	c := r.Coverage
+	if c.Complete && r.Crowded[topic] {
+		c.Incomplete("coverage-crowded", "topic", topic, "limit", maxValues)
+	}
+	return c
+}
+
+// EndOf returns the end of the finding with an ID that was detected at a time, if it has ended recently.
+func (a *Analyzer) EndOf(id string, detectedMicros int64) (untilMicros int64, ended bool) {
+	for i := len(a.ended) - 1; i >= 0; i-- {
+		if f := &a.ended[i]; f.ID == id && f.DetectedMicros == detectedMicros {
+			return f.UntilMicros, true
+		}
+	}
+	return 0, false
+}
+
+// Coverage describes the signals up to the newest bucket.
+func (a *Analyzer) Coverage() Coverage {
+	c := Coverage{FromMicros: a.began - stepMicros, ToMicros: a.now, Complete: true, MissingBrokers: a.missing}
 	switch {
 	case a.now == 0:
 		c.FromMicros = 0
@@ -118,7 +149,7 @@ func (a *Analyzer) Report() *Report {
 		c.Incomplete("coverage-limited", "groups", signals.MaxGroups, "consumers", signals.MaxConsumers,
 			"queues", signals.MaxQueues, "topics", signals.MaxTopics)
 	}
-	return r
+	return c
 }
 
 // Active returns the current findings, ranked and without their texts.

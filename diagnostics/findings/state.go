@@ -42,7 +42,14 @@ func (r *Report) Current(groups []inspect.Group, nowMicros int64) []Finding {
 
 // Confirm returns the findings that the groups' settings do not rule out, with their English texts. Signals alone
 // cannot distinguish a stalled consumer from one that is not expected to commit.
-func Confirm(found []Finding, groups []inspect.Group) []Finding {
+func Confirm(found []Finding, groups []inspect.Group) []Finding { return confirm(found, groups, true) }
+
+// ConfirmPast is like Confirm for findings about an earlier time. It ignores the groups' present backlog and consumers.
+func ConfirmPast(found []Finding, groups []inspect.Group) []Finding {
+	return confirm(found, groups, false)
+}
+
+func confirm(found []Finding, groups []inspect.Group, present bool) []Finding {
 	byName := map[string]*inspect.Group{}
 	for i := range found {
 		for _, name := range found[i].Groups {
@@ -56,10 +63,11 @@ func Confirm(found []Finding, groups []inspect.Group) []Finding {
 	}
 	var all []Finding
 	for _, f := range found {
-		if len(f.Groups) == 1 && !confirms(byName[f.Groups[0]], &f) {
+		active := present && f.UntilMicros == 0
+		if len(f.Groups) == 1 && !confirms(byName[f.Groups[0]], &f, active) {
 			continue
 		}
-		if len(f.Groups) == 1 && f.UntilMicros == 0 && f.Values["backlog"] != "" {
+		if len(f.Groups) == 1 && active && f.Values["backlog"] != "" {
 			// Signals know only the queues that were read since the last change of leader.
 			f.Backlog, f.Values = byName[f.Groups[0]].LagMessages, maps.Clone(f.Values)
 			f.set("backlog", f.Backlog)
@@ -70,8 +78,7 @@ func Confirm(found []Finding, groups []inspect.Group) []Finding {
 	return all
 }
 
-func confirms(g *inspect.Group, f *Finding) bool {
-	active := f.UntilMicros == 0
+func confirms(g *inspect.Group, f *Finding, active bool) bool {
 	switch {
 	case g == nil || g.System:
 		return false

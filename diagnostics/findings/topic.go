@@ -22,7 +22,8 @@ type topic struct {
 	total     traffic
 	parts     map[partKey]*traffic
 	values    map[signals.Dimension]int
-	truncated map[signals.Dimension]int64 // µs, when the dimension last had too many values
+	truncated map[signals.Dimension]int64 // µs, when the dimension last had too many values or an unknown one
+	crowded   int64                       // µs, when any dimension last had too many values
 	// The changes that are being reported keep the baseline they were found against, while the topic keeps learning.
 	loss, surge, size *change
 }
@@ -83,7 +84,7 @@ func (a *Analyzer) addTopic(s *signals.Topic, consumes map[string][]string) {
 		t.brokers = addBroker(t.brokers, name)
 	}
 	for _, d := range s.Truncated {
-		t.truncated[d] = a.now
+		t.truncated[d], t.crowded = a.now, a.now
 		if d == signals.Process {
 			t.truncated[forwarder] = a.now
 		}
@@ -106,7 +107,7 @@ func (a *Analyzer) addPart(t *topic, key partKey, more signals.Traffic) {
 	p := t.parts[key]
 	if p == nil {
 		if t.values[key.dimension] >= maxValues || a.parts >= signals.MaxParts {
-			t.truncated[key.dimension] = a.now
+			t.truncated[key.dimension], t.crowded = a.now, a.now
 			return
 		}
 		// The part had no traffic so far.

@@ -16,6 +16,20 @@ func PassesOver(d *trail.Delivery, m *trail.Message) bool {
 	return passed
 }
 
+// Received reports whether a delivery whose range contains a copy handed it to the application, and whether that is
+// known.
+func Received(d *trail.Delivery, m *trail.Message) (received, known bool) {
+	passed, known := passesOver(d, m)
+	return !passed, known
+}
+
+// Accepts reports whether a subscription, as a delivery records it, accepts a tag. known is false for an SQL92
+// expression.
+func Accepts(subscription, tag string) (accepts, known bool) {
+	broker, client := inspect.Choosers(subscription)
+	return Matches(broker, tag) && Matches(client, tag), isTags(broker) && isTags(client)
+}
+
 // passesOver also reports whether the result is known. A delivery lists a limited number of skipped offsets. After the
 // last of them a tag expression still decides, but an SQL92 expression needs properties that the trail does not have.
 func passesOver(d *trail.Delivery, m *trail.Message) (passed, known bool) {

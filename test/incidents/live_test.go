@@ -3,7 +3,10 @@
 package incidents
 
 import (
+	"bufio"
+	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -16,6 +19,13 @@ import (
 type finding struct {
 	Code, Title    string
 	Groups, Topics []string
+}
+
+func (f *finding) subjects() []string {
+	if len(f.Groups) == 0 {
+		return f.Topics
+	}
+	return f.Groups
 }
 
 // A liveIncident has a topic and a group of its own. Its parts are consumers and, if they start with "every",
@@ -41,15 +51,15 @@ var liveIncidents = []liveIncident{
 	{"grows", []string{"takes=5", "every=200 bytes=100 then.bytes=3000"}, []string{"size-changed"}},
 }
 
-// TestLiveIncidentsAreNamed checks the simulation's model against the official clients. Each fault
-// starts after two healthy minutes.
+// TestLiveIncidentsAreNamed checks the simulation's model against the official clients. Each fault starts after two
+// healthy minutes, and must appear in a browser within a minute. A review must then find the same causes in the trail.
 func TestLiveIncidentsAreNamed(t *testing.T) {
 	stagers, grpc := map[string][]string{}, harness.GoClient(t, "grpcclient")
 	for name, player := range players {
 		client, _, _ := strings.Cut(name, "-")
 		stagers[client] = player(t)
 	}
-	p := harness.Start(t, harness.Options{Trail: "off"})
+	p := harness.Start(t, harness.Options{})
 	want, casts := map[string][]string{}, map[string][]string{}
 	for client := range stagers {
 		for _, c := range liveIncidents {
@@ -80,35 +90,119 @@ func TestLiveIncidentsAreNamed(t *testing.T) {
 		harness.StartClient(t, "env", "MILLIS="+c.parts[0], fmt.Sprint("THEN=", at.UnixMilli()), grpc, p.GRPC,
 			"workers", prefix)
 	}
-	seen, named := map[string]bool{}, map[string]bool{}
+	seen, stopBrowser := map[string]bool{}, watchOverview(t, p)
 	for ; time.Since(at) < time.Minute; time.Sleep(time.Second) {
 		for _, f := range ask[struct{ Active []finding }](t, p, "/findings").Active {
-			subjects := f.Groups
-			if len(subjects) == 0 {
-				subjects = f.Topics
-			}
-			for _, name := range subjects {
+			for _, name := range f.subjects() {
 				if seen[f.Code+name] {
 					continue
 				}
 				seen[f.Code+name] = true
-				t.Logf("%3.0f s  %s", time.Since(at).Seconds(), f.Title)
 				if time.Now().Before(at) || !slices.Contains(want[name], f.Code) {
 					t.Errorf("%s: unexpected %s", name, f.Code)
-				} else if f.Code == want[name][0] {
-					named[name] = true
 				}
+			}
+		}
+	}
+	shown := stopBrowser()
+	for name, codes := range want {
+		if len(codes) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(shown,
+			func(s sighting) bool { return s.code == codes[0] && strings.Contains(s.title, name) })
+		if i < 0 || shown[i].at.Sub(at) > time.Minute {
+			t.Errorf("%s: the overview did not show %s within a minute", name, codes[0])
+		} else {
+			t.Logf("%3.0f s  %s", shown[i].at.Sub(at).Seconds(), shown[i].title)
+		}
+	}
+	checkReview(t, p, at, want)
+	out, err := exec.Command(harness.Binary(t), "findings", "--server", "http://"+p.Console).CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil || !strings.Contains(string(out), "hung-go: ") {
+		t.Errorf("contrail findings: %v", err)
+	}
+}
+
+// A sighting is a finding that became visible in the browser.
+type sighting struct {
+	code, title string
+	at          time.Time
+}
+
+// watchOverview opens the overview in a browser. stop closes it and returns the findings that it showed.
+func watchOverview(t *testing.T, p *harness.Process) (stop func() []sighting) {
+	cmd := exec.CommandContext(t.Context(), "node", "../../ui/web/e2e/watch.mjs")
+	cmd.Env, cmd.Stderr = append(os.Environ(), "BASE_URL=http://"+p.Console), os.Stderr
+	in, _ := cmd.StdinPipe()
+	out, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	done := make(chan []sighting, 1)
+	go func() {
+		var all []sighting
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			code, title, _ := strings.Cut(lines.Text(), "\t")
+			all = append(all, sighting{code, title, time.Now()})
+		}
+		done <- all
+	}()
+	return func() []sighting {
+		_ = in.Close()
+		all := <-done
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("browser: %v", err)
+		}
+		return all
+	}
+}
+
+// checkReview checks that a review of the minute after the faults has the wanted findings and no others, and that the
+// hung consumers' messages are late.
+func checkReview(t *testing.T, p *harness.Process, at time.Time, want map[string][]string) {
+	var r struct {
+		Findings     []finding
+		ReadToMicros int64
+		Impact       []struct {
+			Group         string
+			Late, Retried int
+		}
+	}
+	path := fmt.Sprintf("/review?from=%d&to=%d", at.UnixMicro(), at.Add(time.Minute).UnixMicro())
+	time.Sleep(time.Until(at.Add(80 * time.Second))) // a review leaves out the last 15 seconds
+	err := json.Unmarshal(ask[struct{ Review json.RawMessage }](t, p, path).Review, &r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := map[string]bool{}
+	for _, f := range r.Findings {
+		for _, name := range f.subjects() {
+			if !slices.Contains(want[name], f.Code) {
+				t.Errorf("review: unexpected %s: %s", f.Code, f.Title)
+			} else if f.Code == want[name][0] {
+				named[name] = true
 			}
 		}
 	}
 	for name, codes := range want {
 		if len(codes) > 0 && !named[name] {
-			t.Errorf("%s: %s was not found within a minute", name, codes[0])
+			t.Errorf("review: %s lacks %s", name, codes[0])
 		}
 	}
-	out, err := exec.Command(harness.Binary(t), "findings", "--server", "http://"+p.Console).CombinedOutput()
+	late, retried := map[string]int{}, map[string]int{}
+	for _, i := range r.Impact {
+		late[i.Group], retried[i.Group] = i.Late, i.Retried
+	}
+	if late["hung-go"] == 0 || late["hung-grpc-invoicing"] == 0 || retried["storm-java"] == 0 ||
+		late["well-go"]+late["well-java"]+retried["well-go"] != 0 {
+		t.Errorf("review: impact %+v", r.Impact)
+	}
+	out, err := exec.Command(harness.Binary(t), "review", "--from", "2m", "--server",
+		"http://"+p.Console).CombinedOutput()
 	t.Logf("%s", out)
 	if err != nil || !strings.Contains(string(out), "hung-go: ") {
-		t.Errorf("contrail findings: %v", err)
+		t.Errorf("contrail review: %v", err)
 	}
 }

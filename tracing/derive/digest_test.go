@@ -95,7 +95,8 @@ func TestADigestDoesNotGrowWithTheRate(t *testing.T) {
 	l := derivetest.NewLog()
 	records := []entry.Record{l.Append(1, []derivetest.Command{derivetest.Define(shop)})}
 	for range 1000 {
-		records = append(records, l.Append(2, nil, derivetest.Message{Topic: "orders", Producer: 7, Body: []byte("ab")}))
+		records = append(records,
+			l.Append(2, nil, derivetest.Message{Topic: "orders", Producer: 7, Body: []byte("ab")}))
 	}
 	got := digested(t, digestOf(records...))
 	for _, sum := range got.byKind {

@@ -111,6 +111,10 @@ var operations = []operation{
 		TrafficMap{}, "", timeRange},
 	{"/findings", "findings", "Current problems with their causes, and those that ended between from and to", Findings{},
 		"", append(timeRange, "topic", "group")},
+	{"/review", "review", "The problems of a past range and the messages that they affected; late is a duration, " +
+		"30s by default", Review{}, "", append(timeRange, "topic", "group", "late")},
+	{"/review/export", "exportReview", "All affected messages of a past range as a file; format is csv, jsonl or xlsx",
+		"", "application/octet-stream", append(timeRange, "topic", "group", "late", "format")},
 	{"/live", "live", "Server-sent events, one tick a second", Tick{}, "text/event-stream", nil},
 }
 
@@ -242,6 +246,8 @@ func schemaName(t reflect.Type) string {
 		return "Group" + t.Name()
 	case strings.HasSuffix(t.PkgPath(), "/diagnostics/findings"):
 		return "Diagnosis" + t.Name()
+	case strings.HasSuffix(t.PkgPath(), "/diagnostics/review"):
+		return "Past" + t.Name()
 	case strings.HasSuffix(t.PkgPath(), "/diagnostics/traffic"):
 		return "Flow" + t.Name()
 	}

@@ -12,7 +12,7 @@ func (s diagnosis) reads() map[string]echo.HandlerFunc {
 		"/groups/:group/work": s.groupWork, "/groups/:group/check": s.checkNow, "/groups/:group/checks": s.checks,
 		"/groups/:group/checks/:id": s.checkReport, "/groups/:group/checks/:id/export": s.exportReport,
 		"/dead-letters/:group/clusters": s.clusterLetters, "/keys/:key": s.keyJourney, "/explain": s.explain,
-		"/find": s.find, "/findings": s.listFindings,
+		"/find": s.find, "/findings": s.listFindings, "/review": s.review, "/review/export": s.exportReview,
 		"/compare": s.compare, "/heatmap": s.heatMap, "/changes": s.whatChanged, "/map": s.trafficMap,
 	}
 }

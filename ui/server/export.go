@@ -43,13 +43,7 @@ func (s *Server) exportLetters(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	h := c.Response().Header()
-	h.Set("Content-Type", "application/octet-stream")
-	h.Set("Content-Disposition", `attachment; filename="dead-letters.`+format+`"`)
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no")
-	h.Set("Trailer", api.TruncatedTrailer)
-	c.Response().WriteHeader(http.StatusOK)
+	startDownload(c, "dead-letters."+format)
 	e := &export{walk: w, filter: f, out: bufio.NewWriter(c.Response()), max: exportMax, bytesMax: exportBytesMax}
 	if groups := s.omitted(); groups != "" {
 		e.omits = "this node holds no replica of " + groups + "; export from a node that does"
@@ -69,8 +63,19 @@ func (s *Server) exportLetters(c echo.Context) error {
 	ctx, cancel := context.WithTimeout(c.Request().Context(), streamTimeout)
 	defer cancel()
 	err = e.run(ctx)
-	h.Set(api.TruncatedTrailer, url.QueryEscape(e.truncated))
+	c.Response().Header().Set(api.TruncatedTrailer, url.QueryEscape(e.truncated))
 	return err
+}
+
+// startDownload sends the headers of a file that is streamed. The caller sets api.TruncatedTrailer at the end.
+func startDownload(c echo.Context, name string) {
+	h := c.Response().Header()
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	h.Set("Cache-Control", "no-store")
+	h.Set("X-Accel-Buffering", "no")
+	h.Set("Trailer", api.TruncatedTrailer)
+	c.Response().WriteHeader(http.StatusOK)
 }
 
 // letterBody finds a letter's bytes; nil: retention took them.

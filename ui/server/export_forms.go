@@ -182,22 +182,26 @@ func (e *export) columns() []string {
 	return append(head, "reason")
 }
 
-// csv writes rows itself because encoding/csv rewrites the line ends inside cells.
+// csvStart makes Excel read a file as UTF-8 rather than in the system's legacy code page.
+const csvStart = "\ufeff"
+
+// writeCSV writes one row, and changes cells. encoding/csv is not used because it rewrites the line ends inside cells.
+func writeCSV(w io.Writer, cells []string) error {
+	for i, cell := range cells {
+		cells[i] = safeCell(cell)
+		if strings.ContainsAny(cell, "\",\r\n") || strings.HasPrefix(cell, " ") {
+			cells[i] = `"` + strings.ReplaceAll(cells[i], `"`, `""`) + `"`
+		}
+	}
+	_, err := io.WriteString(w, strings.Join(cells, ",")+"\r\n")
+	return err
+}
+
 func (e *export) csv() {
 	w := counted{e.out, &e.written}
-	row := func(cells []string) error {
-		for i, cell := range cells {
-			cells[i] = safeCell(cell)
-			if strings.ContainsAny(cell, "\",\r\n") || strings.HasPrefix(cell, " ") {
-				cells[i] = `"` + strings.ReplaceAll(cells[i], `"`, `""`) + `"`
-			}
-		}
-		_, err := io.WriteString(w, strings.Join(cells, ",")+"\r\n")
-		return err
-	}
+	row := func(cells []string) error { return writeCSV(w, cells) }
 	e.begin = func() error {
-		// Without a byte order mark, Excel reads the file in the system's legacy code page.
-		if _, err := io.WriteString(w, "\ufeff"); err != nil {
+		if _, err := io.WriteString(w, csvStart); err != nil {
 			return err
 		}
 		return row(e.columns())

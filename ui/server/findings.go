@@ -42,9 +42,12 @@ func (s diagnosis) listFindings(c echo.Context) error {
 	}
 	out := s.findingsOf(groups, group, topic, now)
 	for _, f := range findings.Confirm(s.report().Ended, groups) {
-		if concerns(&f, group, topic) && f.UntilMicros >= from && f.SinceMicros < to && len(out.Ended) < findingsMax {
+		if concerns(&f, group, topic) && f.UntilMicros >= from && f.SinceMicros < to {
 			out.Ended = append(out.Ended, f)
 		}
+	}
+	if n := len(out.Ended); n > findingsMax {
+		out.Ended, out.EndedOmitted = out.Ended[:findingsMax], n-findingsMax
 	}
 	return s.json(c, out)
 }
@@ -61,7 +64,7 @@ func (s *Server) report() *findings.Report {
 // findingsOf returns the active findings. An empty group or topic does not filter.
 func (s *Server) findingsOf(groups []inspect.Group, group, topic string, now time.Time) api.Findings {
 	r := s.report()
-	out := api.Findings{Coverage: r.Coverage}
+	out := api.Findings{Coverage: r.CoverageOf(topic)}
 	out.Active = slices.DeleteFunc(r.Current(groups, now.UnixMicro()),
 		func(f findings.Finding) bool { return !concerns(&f, group, topic) })
 	if n := len(out.Active); n > findingsMax {

@@ -104,7 +104,7 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 		halves: []inspect.Transaction{{Topic: "orders"}}, due: []inspect.Scheduled{{Topic: "orders"}}})
 	full := newConsole(t, func(o *Options) {
 		acting(o)
-		o.Reports = reports
+		o.Trail, o.Reports = &pastTrail{fakeTrail: o.Trail.(*fakeTrail)}, reports
 		o.Alarms = &fakeAlarms{view: engine.View{Alarms: []engine.Alarm{anAlarm("ID1", "group-offline", engine.Firing,
 			"billing")}}}
 	})
@@ -117,7 +117,7 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 		Publishing: &inspect.Publishing{}, Subscription: &inspect.Subscribed{}}
 	empty.broker.store(1000, 0, 0, nil, "UNIQ_KEY", "ID1")
 	formats := map[string]string{"/api/v1/explain": "?what=billing", "/api/v1/find": "?what=8841",
-		"/api/v1/compare": "?set=retried",
+		"/api/v1/compare": "?set=retried", "/api/v1/review/export": "?format=csv",
 		"/api/v1/groups/{group}/checks/{id}/export": "?format=json",
 		"/api/v1/dead-letters/{group}/export":       "?format=jsonl"}
 	replace := strings.NewReplacer("{topic}", "orders", "{group}", "billing", "{id}", "ID1",

@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -146,6 +147,10 @@ func redactor(ctx context.Context) func(any) {
 		case *findings.Finding:
 			if !canRead(ctx, v.Values["topic"]) {
 				v.HideTag()
+			}
+		case *review.Message:
+			if !canRead(ctx, v.Topic) {
+				v.Keys, v.Tag = []string{}, ""
 			}
 		case *engine.Example:
 			hide(v.Topic, &v.Keys)

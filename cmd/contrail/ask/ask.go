@@ -5,6 +5,7 @@ package ask
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,8 @@ const (
 // Console is a running node's.
 type Console struct {
 	Server string
+	// Timeout limits Get and Post. The default is 30 seconds.
+	Timeout time.Duration
 	// Omitted lists the broker groups that the last response left out, because the node holds no replica of them.
 	Omitted string
 }
@@ -67,7 +70,7 @@ func (c *Console) Post(ctx context.Context, path string, body any) ([]byte, erro
 }
 
 func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, timeout))
 	defer cancel()
 	a, err := c.open(ctx, method, path, body)
 	if err != nil {

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,8 +15,6 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/cmd/contrail/ask"
-	"github.com/contrailmq/contrail/cmd/contrail/terminal"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // exportFilters are the flags that become API parameters of the same name.
@@ -69,27 +65,7 @@ func (e *export) run(cmd *cobra.Command, group string) error {
 	if err != nil {
 		return err
 	}
-	var truncated string
-	download := func(w io.Writer) error {
-		trailer, err := e.console.Download(cmd.Context(), "/api/v1/dead-letters/"+url.PathEscape(group)+"/export", q, w)
-		truncated, _ = url.QueryUnescape(trailer.Get(api.TruncatedTrailer))
-		return err
-	}
-	switch out := cmd.OutOrStdout(); {
-	case e.file != "" && e.file != "-":
-		err = writeFile(e.file, download)
-		if info, failed := os.Stat(e.file); err == nil && failed == nil && info.Mode().IsRegular() {
-			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, %d bytes\n", e.file, info.Size())
-		}
-	case q.Get("format") == "xlsx" && terminal.Is(out):
-		err = errors.New("xlsx is a binary format: name a file with --file")
-	default:
-		err = download(out)
-	}
-	if err == nil && truncated != "" {
-		err = fmt.Errorf("the export is incomplete: %s", truncated)
-	}
-	return err
+	return e.console.Export(cmd, "/api/v1/dead-letters/"+url.PathEscape(group)+"/export", q, e.file)
 }
 
 // query converts the flags to API parameters.
@@ -129,24 +105,4 @@ func (e *export) query(cmd *cobra.Command) (url.Values, error) {
 		q.Set(name, value)
 	}
 	return q, nil
-}
-
-// writeFile replaces the named file with what write produces. A failed export leaves an existing file as it was.
-func writeFile(name string, write func(io.Writer) error) error {
-	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() { // such as a pipe or /dev/null
-		f, err := os.OpenFile(name, os.O_WRONLY, 0)
-		if err != nil {
-			return err
-		}
-		return errors.Join(write(f), f.Close())
-	}
-	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+"-*")
-	if err != nil {
-		return fmt.Errorf("--file %s: %w", name, err)
-	}
-	defer os.Remove(f.Name())
-	if err := errors.Join(write(f), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), name)
 }

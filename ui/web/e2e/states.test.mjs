@@ -61,7 +61,7 @@ describe('states', () => {
     })
     assert.ok(errors.every((e) => e.includes('401')), errors.join())
   })
-  for (const page of ['/topics', '/groups', '/clients', '/messages', '/scheduled', '/dlq', '/dlq/billing', '/analysis', '/map', '/transactions', '/alarms', '/access']) {
+  for (const page of ['/topics', '/groups', '/clients', '/messages', '/scheduled', '/dlq', '/dlq/billing', '/analysis', '/map', '/review', '/transactions', '/alarms', '/access']) {
     it(`empty ${page} says so`, () =>
       clean('empty', page, async (p) => {
         await p.locator('.answer').waitFor()
@@ -146,6 +146,29 @@ describe('states', () => {
       await page.locator('[data-test=findings] button', { hasText: 'Show 95 more' }).click()
       await page.locator('[data-test=findings]', { hasText: '30 more are shown only' }).waitFor()
     })
+  })
+  it('a review lists problems, counts and keys, and says when it is incomplete', async () => {
+    await clean('demo', '/review', async (page) => {
+      await page.locator('[data-test=answer]', { hasText: '1 problem found. Affected messages: 0 dead-lettered, 12 retried' }).waitFor()
+      await page.locator('[data-test=finding][data-code=consumer-slow]').waitFor()
+      await shot(page, 'review')
+      await page.getByRole('tab', { name: 'Messages' }).click()
+      await page.getByRole('link', { name: 'order-1000' }).waitFor()
+      await page.getByText(/Showing 262 of/).waitFor()
+      await shot(page, 'review-messages')
+      await page.locator('[data-test=export]').click()
+      assert.match(await page.getByRole('menuitem', { name: 'CSV' }).getAttribute('href'), /review\/export\?from=\d+&to=\d+&format=csv$/)
+      await page.keyboard.press('Escape')
+    })
+    await clean('many', '/review', async (page) => {
+      await page.locator('[data-test=answer]', { hasText: 'at least' }).waitFor()
+      await page.locator('[data-test=notes]', { hasText: 'there are too many' }).waitFor()
+      await shot(page, 'review-many')
+    })
+    await clean('demo', '/review', async (page) => {
+      await page.locator('[data-test=answer]', { hasText: '发现 1 个问题' }).waitFor()
+      await shot(page, 'review-zh')
+    }, { locale: 'zh-CN', colorScheme: 'dark' })
   })
   it('what the first line counts is a list away', () =>
     clean('demo', '/', async (page) => {
@@ -446,7 +469,7 @@ describe('alarms and access for everybody', () => {
     }))
   it('axe finds nothing serious, in both themes; Chinese has its own words', async () => {
     for (const colorScheme of ['light', 'dark']) {
-      for (const url of ['/access?sel=billing', '/access?tab=refused', '/alarms', '/alarms?tab=rules&sel=group-late', '/alarms?tab=told', '/alarms/a1']) {
+      for (const url of ['/access?sel=billing', '/access?tab=refused', '/alarms', '/alarms?tab=rules&sel=group-late', '/alarms?tab=told', '/alarms/a1', '/review']) {
         await at('demo', url, async (page) => {
           await page.locator('main table, .vt-body [role=row]').first().waitFor()
           assert.deepEqual(await findings(page), [], url)

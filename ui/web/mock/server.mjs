@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { actOnAlarm, alarms, firing, incident } from './alarms.mjs'
 import { causes, compare, heatmap } from './analysis.mjs'
-import { makeFindings } from './findings.mjs'
+import { makeFindings, makeReview } from './findings.mjs'
 import { trafficMap } from './map.mjs'
 import { makeChanges } from './changes.mjs'
 import { hostile, makeClient, makeClients, makeHalves, makeLetters, makeGroups, makeHappenings, makeMessage, makeMessages, makeNode, makePoint, makeRates, makeTopics, makeTrail, minute } from './data.mjs'
@@ -147,6 +147,7 @@ function answer(url, w, now, language) {
   const one = (list, key) => list.find((x) => x[key] === arg)
   if (name === 'overview') return overview(w, now)
   if (name === 'findings') return makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh')
+  if (name === 'review') return makeReview(empty ? [] : makeGroups(w, now), now, language === 'zh')
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'topics' && part === 'tail') return tail(w, arg, q)

@@ -16,6 +16,7 @@ import { MessagesPage } from '../pages/messages/page'
 import { OverviewPage } from '../pages/overview/page'
 import { DeadGroupPage } from '../pages/dead/group'
 import { DeadPage } from '../pages/dead/page'
+import { ReviewPage } from '../pages/review/page'
 import { ScheduledPage } from '../pages/scheduled/page'
 import { TransactionsPage } from '../pages/transactions'
 import { TopicPage } from '../pages/topic'
@@ -60,6 +61,7 @@ const tree = root.addChildren([
   page('/messages/$id', MessagePage),
   page('/analysis', AnalysisPage),
   page('/map', MapPage),
+  page('/review', ReviewPage),
   page('/keys/$key', KeyPage),
   page('/scheduled', ScheduledPage),
   page('/transactions', TransactionsPage),

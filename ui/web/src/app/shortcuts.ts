@@ -33,6 +33,7 @@ export function useShortcuts() {
     'g m': go('/messages'),
     'g a': go('/analysis'),
     'g f': go('/map'),
+    'g r': go('/review'),
     'g s': go('/scheduled'),
     'g x': go('/transactions'),
     'g d': go('/dlq'),

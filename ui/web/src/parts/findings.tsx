@@ -14,7 +14,7 @@ export function Findings({ group, topic, always = false }: Scope & { always?: bo
   const query = useFindings({ group, topic })
   const [all, setAll] = useState(false)
   if (!query.data) return always && query.error ? <section className="findings dim" data-test="findings">? {w.unavailable}</section> : null
-  const { active, ended, omitted, coverage } = query.data
+  const { active, ended, omitted, endedOmitted, coverage } = query.data
   if (!always && active.length + ended.length === 0) return null
   const hidden = all ? 0 : active.length - shownAtFirst
   return (
@@ -27,29 +27,47 @@ export function Findings({ group, topic, always = false }: Scope & { always?: bo
       {all && omitted > 0 && <p className="dim">{w.omitted(count(omitted))}</p>}
       {ended.length > 0 && (
         <details>
-          <summary className="dim">{w.ended(count(ended.length))}</summary>
+          <summary className="dim">{w.ended(count(ended.length + endedOmitted))}</summary>
           <ul>
             {ended.map((f) => (
               <li key={f.id + f.untilMicros}><span className="dim mono"><Time ms={f.sinceMicros / 1000} /> – <Time ms={f.untilMicros / 1000} /></span> {f.title}</li>
             ))}
           </ul>
+          {endedOmitted > 0 && <span className="dim">{w.endedOmitted(count(endedOmitted))} </span>}
+          <Go to="/review" search={{ last: '1h', from: undefined, to: undefined, group, topic }}>{w.review}</Go>
         </details>
       )}
     </section>
   )
 }
 
-function One({ finding: f }: { finding: Finding }) {
+/** Lists the findings of a review, which has read the trail up to `readTo` (µs). */
+export function PastFindings({ findings, readTo }: { findings: Finding[]; readTo: number }) {
   const w = useT().findings
+  const [all, setAll] = useState(false)
+  const hidden = all ? 0 : findings.length - shownAtFirst
+  if (findings.length === 0) return null
+  return (
+    <section className="findings" data-test="findings" aria-label={w.title}>
+      <ol>{findings.slice(0, all ? undefined : shownAtFirst).map((f) => <One key={f.id + f.detectedMicros} finding={f} readTo={readTo} />)}</ol>
+      {hidden > 0 && <button type="button" className="act quiet" onClick={() => setAll(true)}>{w.more(count(hidden))}</button>}
+    </section>
+  )
+}
+
+function One({ finding: f, readTo }: { finding: Finding; readTo?: number }) {
+  const t = useT()
+  const w = t.findings
   return (
     <li data-test="finding" data-code={f.code}>
       <span className={`tag ${f.severity === 'critical' ? 'bad' : f.severity === 'major' ? 'warn' : ''}`}>{w.severities[f.severity] ?? f.severity}</span>
       <div className="intext">
+        {readTo && <div className="mono"><Time ms={(f.sinceMicros || f.detectedMicros) / 1000} /> – {!f.untilMicros && t.review.ongoing} <Time ms={(f.untilMicros || readTo) / 1000} /></div>}
         <b>{f.title}</b>{' '}
-        {f.sinceMicros > 0 && <span className="dim nowrap">{w.since} <TimeAge ms={f.sinceMicros / 1000} /></span>}
+        {!readTo && f.sinceMicros > 0 && <span className="dim nowrap">{w.since} <TimeAge ms={f.sinceMicros / 1000} /></span>}
         {f.stale && <span className="warn"> · {w.stale}</span>}
         <div className="dim toned">{f.evidence.map((e) => <span key={e.code}><To page={e.page}>{e.text}</To> </span>)}</div>
-        <div>{w.next} <To page={f.next.page}>{f.next.text}</To></div>
+        {!readTo && <div>{w.next} <To page={f.next.page}>{f.next.text}</To></div>}
       </div>
     </li>
   )

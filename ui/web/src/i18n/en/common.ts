@@ -2,7 +2,7 @@
 import { counted } from './counted'
 
 export const common = {
-  pages: { overview: 'Overview', messages: 'Messages', analysis: 'Analysis', map: 'Map', scheduled: 'Scheduled', transactions: 'Transactions', dead: 'Dead letters', topics: 'Topics', groups: 'Groups', clients: 'Clients', alarms: 'Alarms', access: 'Access' },
+  pages: { overview: 'Overview', messages: 'Messages', analysis: 'Analysis', map: 'Map', review: 'Review', scheduled: 'Scheduled', transactions: 'Transactions', dead: 'Dead letters', topics: 'Topics', groups: 'Groups', clients: 'Clients', alarms: 'Alarms', access: 'Access' },
   groupsLong: 'Consumer groups',
   skip: 'Skip to content',
   rail: 'Pages',
@@ -134,6 +134,7 @@ export const common = {
     messages: 'messages',
     analysis: 'analysis',
     map: 'map',
+    review: 'review',
     scheduled: 'scheduled messages',
     transactions: 'transactions',
     dead: 'dead letters',

@@ -2,7 +2,7 @@ import type { common as en } from '../en/common'
 import { cn } from './units'
 
 export const common: typeof en = {
-  pages: { overview: '总览', messages: '消息', analysis: '分析', map: '流向图', scheduled: '定时', transactions: '事务', dead: '死信', topics: '主题', groups: '消费组', clients: '客户端', alarms: '告警', access: '访问' },
+  pages: { overview: '总览', messages: '消息', analysis: '分析', map: '流向图', review: '复盘', scheduled: '定时', transactions: '事务', dead: '死信', topics: '主题', groups: '消费组', clients: '客户端', alarms: '告警', access: '访问' },
   groupsLong: '消费组',
   skip: '跳到正文',
   rail: '页面导航',
@@ -134,6 +134,7 @@ export const common: typeof en = {
     messages: '消息',
     analysis: '分析',
     map: '流向图',
+    review: '复盘',
     scheduled: '定时消息',
     transactions: '事务消息',
     dead: '死信',

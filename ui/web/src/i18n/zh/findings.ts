@@ -10,5 +10,7 @@ export const findings: typeof english = {
   severities: { critical: '严重', major: '重要', warning: '警告' },
   more: (n) => `再显示 ${n} 条`,
   omitted: (n) => `另有 ${n} 条，请到对应的消费组或主题页面查看。`,
+  review: '复盘该时间段，列出受影响的消息',
+  endedOmitted: (n) => `另有 ${n} 条未显示。`,
   ended: (n) => `最近一小时内已结束（${n}）`,
 }

@@ -12,5 +12,6 @@ import { journey } from './journey'
 import { map } from './map'
 import { life, messages } from './messages'
 import { clients, groups, kinds, overview, topics } from './pages'
+import { review } from './review'
 
-export const zh: typeof en = { ...common, analysis, access, alarms, changes, findings, overview, kinds, happenings, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }
+export const zh: typeof en = { ...common, analysis, access, alarms, changes, findings, review, overview, kinds, happenings, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }

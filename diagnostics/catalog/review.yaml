@@ -1,0 +1,55 @@
+# Notes about what a review of a past range could not check.
+gap:
+  en: "Problems and messages may be missing, because {gap}."
+  zh: "可能遗漏了问题和消息，因为{gap}。"
+not-analyzed:
+  en: "Problems between {from:time} and {to:time} may be missing, because {reason:phrase}."
+  zh: "{from:time} 至 {to:time} 之间的问题可能被遗漏，因为{reason:phrase}。"
+phrase.coverage-starting:
+  en: "there was no baseline yet"
+  zh: "当时还没有基线"
+phrase.coverage-missing:
+  en: "a broker group had no leader or no complete trail for part of that time"
+  zh: "其间有 Broker 组没有主节点，或消息轨迹不完整"
+phrase.coverage-interrupted:
+  en: "a broker group had just started, stalled or changed its leader"
+  zh: "有 Broker 组刚刚启动、停顿或切换了主节点"
+phrase.coverage-limited:
+  en: "more groups, consumers, queues or topics were active than can be analyzed"
+  zh: "活跃的消费组、消费者、队列或主题超过了可分析的上限"
+too-many-rows:
+  en: "The trail was read only up to {to:time}, because the range has too many records. Choose a shorter range or one consumer group."
+  zh: "该时间段的记录过多，消息轨迹只读取到 {to:time}。请缩短时间范围，或只选一个消费组。"
+too-many-messages:
+  en: "Not all affected messages were counted, because there are too many. Choose a shorter range, one topic or one consumer group."
+  zh: "受影响的消息过多，未能全部统计。请缩短时间范围，或只选一个主题或消费组。"
+too-many-findings:
+  en: "Only {limit:number} problems are listed. Choose a shorter range, one topic or one consumer group."
+  zh: "只列出了 {limit:number} 个问题。请缩短时间范围，或只选一个主题或消费组。"
+too-many-groups:
+  en: "Only the {limit:number} most affected pairs of a consumer group and a topic are counted."
+  zh: "只统计了受影响最大的 {limit:number} 个消费组与主题的组合。"
+more-notes:
+  en: "Only the first {limit:number} notes are listed."
+  zh: "只列出了前 {limit:number} 条说明。"
+lookup-failed:
+  en: "Not all affected messages were counted, because the trail is unavailable ({error})."
+  zh: "消息轨迹不可用（{error}），未能统计全部受影响的消息。"
+inactive:
+  en: "Whether {topic} was late for {group} is unknown. The group received nothing from it, and may have been offline or created later."
+  zh: "{group} 消费 {topic} 是否延迟未知。该消费组没有收到这个主题的任何消息，可能当时不在线或尚未创建。"
+broadcasting:
+  en: "Late and redelivered messages of {group} are not counted, because broadcasting consumers do not report their progress."
+  zh: "广播模式的消费者不上报消费进度，因此未统计 {group} 的延迟和重复投递。"
+lite-topic:
+  en: "Late and redelivered messages of {topic} are not counted, because it has lite topics."
+  zh: "{topic} 是轻量主题，未统计其延迟和重复投递。"
+filter-unknown:
+  en: "Some messages of {topic} are not counted for {group}, because it is unknown whether its SQL92 filter matched them."
+  zh: "无法确定 {group} 的 SQL92 过滤条件是否匹配 {topic} 的部分消息，这些消息未统计。"
+copies-missing:
+  en: "Some messages of {topic} that {group} received again are no longer in the trail, and are not counted."
+  zh: "{group} 重复收到的部分 {topic} 消息已不在消息轨迹中，未统计。"
+topic-deleted:
+  en: "Late and redelivered messages of {topic} before its deletion at {at:time} are not counted."
+  zh: "{topic} 于 {at:time} 被删除，未统计此前的延迟和重复投递。"

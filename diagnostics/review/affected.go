@@ -1,0 +1,303 @@
+package review
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/diagnostics/signals"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Effects on a message.
+const (
+	DeadLettered = "dead-lettered"
+	Retried      = "retried"
+	// Redelivered means that a group received the same stored copy again, for example after a rebalance or a reset.
+	Redelivered = "redelivered"
+	SentTwice   = "sent-twice" // a producer stored the same ID and body more than once
+	// SameID is SentTwice for rows without a checksum, whose bodies are known only to have the same length.
+	SameID = "same-id"
+	Late   = "late"
+)
+
+const (
+	// maxLookups limits the messages that one review reads by offset.
+	maxLookups   = 2_000_000
+	maxImpact    = 1000
+	queryRanges  = 100       // in one lookup
+	nearby       = 256       // offsets between two ranges that are read as one
+	repeatsPart  = 2_000_000 // messages in one search for repeated IDs
+	failuresPart = trail.HistoryRows / 2
+)
+
+// A Message is one effect on one message.
+type Message struct {
+	Effect string   `json:"effect"`
+	Group  string   `json:"group"` // empty for sent-twice and same-id
+	Topic  string   `json:"topic"`
+	ID     string   `json:"id"`
+	Keys   []string `json:"keys"`
+	Tag    string   `json:"tag"`
+	// AtMicros is the store time of a late message, and otherwise the first time the effect occurred in the range.
+	AtMicros int64 `json:"atMicros"`
+	// Times is how often it occurred in the range. A message that was stored twice was repeated once.
+	Times int64 `json:"times"`
+	// WaitedMicros is how long a late message waited until the group acknowledged or returned it. If Pending is set, it
+	// was still waiting at ReadToMicros.
+	WaitedMicros int64 `json:"waitedMicros"`
+	Pending      bool  `json:"pending"`
+}
+
+// Impact counts the affected messages of one consumer group and topic.
+type Impact struct {
+	Group         string `json:"group"` // empty for the producers' duplicates
+	Topic         string `json:"topic"`
+	DeadLettered  int64  `json:"deadLettered"`
+	Retried       int64  `json:"retried"`
+	Duplicated    int64  `json:"duplicated"`
+	Late          int64  `json:"late"`
+	LongestMicros int64  `json:"longestWaitMicros"`
+}
+
+func (i *Impact) total() int64 { return i.DeadLettered + i.Retried + i.Duplicated + i.Late }
+
+// A lister finds the affected messages of a review.
+type lister struct {
+	*Review
+	ctx     context.Context
+	visit   func(*Message) error
+	failure error // of visit
+	impact  map[reader]*Impact
+	lookups int
+}
+
+var errTooManyLookups = errors.New("too many lookups")
+
+// Affected calls visit for each affected message, late ones last, and fills Impact. It returns only an error of visit.
+// If the trail fails or a limit is reached, it adds a note and stops.
+func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error {
+	l := &lister{Review: r, ctx: ctx, visit: visit, impact: map[reader]*Impact{}}
+	var err error
+	for _, list := range []func() error{l.failures, l.repeats, l.redeliveries, l.late} {
+		if err == nil && r.FromMicros < r.ToMicros {
+			err = list()
+		}
+	}
+	switch {
+	case l.failure != nil:
+		return l.failure
+	case errors.Is(err, errTooManyLookups) || ctx.Err() != nil && err != nil:
+		r.note("too-many-messages")
+	case err != nil:
+		r.note("lookup-failed", "error", err)
+	}
+	for _, i := range l.impact {
+		r.Impact = append(r.Impact, *i)
+	}
+	slices.SortFunc(r.Impact, func(a, b Impact) int {
+		return cmp.Or(cmp.Compare(b.total(), a.total()), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic))
+	})
+	if len(r.Impact) > maxImpact {
+		r.Impact = r.Impact[:maxImpact]
+		r.note("too-many-groups", "limit", maxImpact)
+	}
+	return nil
+}
+
+// add counts an effect on a message and passes it on.
+func (l *lister) add(m *trail.Message, effect Message) error {
+	effect.Topic, effect.ID, effect.Keys, effect.Tag = m.UserTopic(), m.ID, m.Keys, m.Tag
+	if l.skips(effect.Group, effect.Topic) {
+		return nil
+	}
+	key := reader{effect.Group, effect.Topic}
+	i := l.impact[key]
+	if i == nil {
+		i = &Impact{Group: key.group, Topic: key.topic}
+		l.impact[key] = i
+	}
+	switch effect.Effect {
+	case DeadLettered:
+		i.DeadLettered++
+	case Retried:
+		i.Retried++
+	case Late:
+		i.Late++
+		i.LongestMicros = max(i.LongestMicros, effect.WaitedMicros)
+	default:
+		i.Duplicated++
+	}
+	l.failure = l.visit(&effect)
+	return l.failure
+}
+
+// inParts runs a query once for each part of the message IDs.
+func (l *lister) inParts(parts int64, query func(context.Context, trail.HistoryQuery) ([]trail.Copies, error),
+	use func(*trail.Copies) error) error {
+	q := trail.HistoryQuery{FromMicros: l.FromMicros, ToMicros: l.ToMicros, Group: l.query.Group, Parts: int(parts)}
+	for ; q.Part < q.Parts; q.Part++ {
+		all, err := query(l.ctx, q)
+		if err != nil {
+			return err
+		}
+		for i := range all {
+			if err := use(&all[i]); err != nil {
+				return err
+			}
+		}
+		if len(all) == trail.HistoryRows {
+			l.note("too-many-messages")
+		}
+	}
+	return nil
+}
+
+func (l *lister) failures() error {
+	return l.inParts((l.failed+failuresPart-1)/failuresPart, l.history.Failures, func(c *trail.Copies) error {
+		effect := Message{Effect: Retried, Group: c.Owner(), AtMicros: c.AppendedMicros, Times: c.Count}
+		if c.Dead() {
+			effect.Effect = DeadLettered
+		}
+		return l.add(&c.Message, effect)
+	})
+}
+
+func (l *lister) repeats() error {
+	return l.inParts((l.sent+repeatsPart-1)/repeatsPart, l.history.Repeats, func(c *trail.Copies) error {
+		if l.query.Group != "" && l.readers[reader{l.query.Group, c.Topic}] == nil {
+			return nil
+		}
+		effect := Message{Effect: SentTwice, AtMicros: c.AppendedMicros, Times: c.Count - 1}
+		if c.BodySum == 0 {
+			effect.Effect = SameID
+		}
+		return l.add(&c.Message, effect)
+	})
+}
+
+func (l *lister) sortedQueues() []trail.QueueRef {
+	return slices.SortedFunc(maps.Keys(l.queues), signals.CompareQueues)
+}
+
+// lookUp calls use for the messages at the wanted offsets of a queue that were stored from a time on, and returns how
+// many it found.
+func (l *lister) lookUp(ref trail.QueueRef, wanted offsets, since int64, use func(*trail.Message) error) (found int64,
+	err error) {
+	var ranges []trail.Range
+	for _, r := range wanted {
+		if n := len(ranges); n > 0 && r.From-ranges[n-1].To <= nearby {
+			ranges[n-1].To = r.To
+		} else {
+			ranges = append(ranges, r)
+		}
+	}
+	for len(ranges) > 0 {
+		if l.lookups >= maxLookups {
+			return found, errTooManyLookups
+		}
+		// A query asks for no more offsets than it may return, so that the server sorts few rows.
+		var batch []trail.Range
+		for room := int64(trail.HistoryRows); len(ranges) > 0 && len(batch) < queryRanges && room > 0; {
+			r := trail.Range{From: ranges[0].From, To: min(ranges[0].To, ranges[0].From+room)}
+			batch, room, ranges[0].From = append(batch, r), room-(r.To-r.From), r.To
+			if r.To == ranges[0].To {
+				ranges = ranges[1:]
+			}
+		}
+		all, err := l.history.AtOffsets(l.ctx, ref, batch, since, l.ToMicros)
+		if err != nil {
+			return found, err
+		}
+		l.lookups += len(all)
+		for i := range all {
+			if !wanted.has(all[i].QueueOffset) {
+				continue
+			}
+			found++
+			if err := use(&all[i]); err != nil {
+				return found, err
+			}
+		}
+	}
+	return found, nil
+}
+
+// redeliveries lists the messages whose offsets were delivered again. A pop returns the same copy again only to retry
+// an ordered message.
+func (l *lister) redeliveries() error {
+	for _, ref := range l.sortedQueues() {
+		q := l.queues[ref]
+		for _, group := range slices.Sorted(maps.Keys(q.ledgers)) {
+			ledger := q.ledgers[group]
+			retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // they may be of any topic
+			if l.skips(group, l.query.Topic) || !retries && l.skips(group, ref.Topic) {
+				continue
+			}
+			if err := l.confirmBehind(ref, group, ledger); err != nil {
+				return err
+			}
+			if err := l.redeliveriesOf(ref, group, ledger); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// confirmBehind adds to a ledger's repetitions the offsets that the group had received before the replay.
+func (l *lister) confirmBehind(ref trail.QueueRef, group string, ledger *ledger) error {
+	if len(ledger.behind) == 0 {
+		return nil
+	}
+	slices.SortFunc(ledger.behind, byOffset)
+	span := trail.Range{From: ledger.behind[0].From, To: ledger.behind[len(ledger.behind)-1].To}
+	ranges, err := l.history.Delivered(l.ctx, ref, group, span, l.past.Coverage.FromMicros)
+	var earlier offsets
+	for _, r := range ranges {
+		earlier.add(r.From, r.To)
+	}
+	for _, b := range ledger.behind {
+		repeated, _ := earlier.split(b.From, b.To)
+		ledger.again = appendTimed(ledger.again, repeated, b.To, b.at)
+	}
+	return err
+}
+
+func (l *lister) redeliveriesOf(ref trail.QueueRef, group string, ledger *ledger) error {
+	slices.SortFunc(ledger.again, byOffset)
+	var wanted offsets
+	for _, r := range ledger.again {
+		wanted.add(r.From, r.To)
+	}
+	rest, open := ledger.again, []timed(nil) // the ranges that start after, and that include, the current offset
+	found, err := l.lookUp(ref, wanted, 0, func(m *trail.Message) error {
+		for ; len(rest) > 0 && rest[0].From <= m.QueueOffset; rest = rest[1:] {
+			open = append(open, rest[0])
+		}
+		open = slices.DeleteFunc(open, func(r timed) bool { return r.To <= m.QueueOffset })
+		first := slices.MinFunc(open, func(a, b timed) int { return cmp.Compare(a.at, b.at) })
+		effect := Message{Effect: Redelivered, Group: group, AtMicros: first.at, Times: int64(len(open))}
+		if ledger.popped {
+			effect.Effect = Retried
+		}
+		received, known := ledger.wants(m, "")
+		if !known {
+			l.note("filter-unknown", "group", group, "topic", ref.Topic)
+		}
+		if !received || !known {
+			return nil
+		}
+		return l.add(m, effect)
+	})
+	for _, r := range wanted {
+		found -= r.To - r.From
+	}
+	if err == nil && found < 0 && !l.skips(group, ref.Topic) {
+		l.note("copies-missing", "group", group, "topic", ref.Topic)
+	}
+	return err
+}

@@ -1,0 +1,174 @@
+package review
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Outcomes of settlements.
+const (
+	acknowledged = "acknowledged"
+	sentBack     = "sent-back"
+	expired      = "lease-expired"
+	reset        = "reset"
+	began        = "began"
+)
+
+// A queue holds what was stored in one queue, and what each consumer group did with it.
+type queue struct {
+	stored  trail.Range // in the reviewed range
+	marks   []mark      // one for each bucket with messages, oldest first
+	ledgers map[string]*ledger
+}
+
+// A mark is the first offset that was stored in a bucket.
+type mark struct{ bucket, offset int64 }
+
+// storedSince returns an offset from which all messages were stored at or after a time, or end if none is known.
+func (q *queue) storedSince(micros, end int64) int64 {
+	i := sort.Search(len(q.marks), func(i int) bool { return q.marks[i].bucket >= micros })
+	if i == len(q.marks) {
+		return end
+	}
+	return min(q.marks[i].offset, end)
+}
+
+// A ledger records one consumer group's deliveries and completions in one queue.
+type ledger struct {
+	popped    bool // its messages are acknowledged individually
+	delivered offsets
+	// filters holds deliveries in the order of their offsets. Neighbors that filter alike are merged.
+	filters []trail.Delivery
+	settled offsets
+	onTime  offsets // settled in time, or never meant for the group
+	slow    []timed // settled, and possibly late
+	again   []timed // delivered again in the reviewed range
+	// behind holds deliveries in the reviewed range that went back to offsets from before the replay. The group may or
+	// may not have received those before.
+	behind []timed
+}
+
+type timed struct {
+	trail.Range
+	at int64
+}
+
+func byOffset(a, b timed) int { return cmp.Compare(a.From, b.From) }
+
+// deliver records a delivery. inRange reports whether it happened in the reviewed range.
+func (l *ledger) deliver(d *trail.StoredDelivery, inRange bool) {
+	repeated, fresh := l.delivered.split(d.From, d.To)
+	if inRange && d.Messages > 0 {
+		end := d.To
+		if int64(d.Messages)+int64(d.Filtered) < d.To-d.From {
+			end = d.From + 1 // the range of an ordered pop includes messages in flight that it did not return
+		}
+		l.again = appendTimed(l.again, repeated, end, d.SentMicros)
+		l.behind = appendTimed(l.behind, fresh, min(end, d.AgainTo), d.SentMicros)
+	}
+	for _, r := range fresh {
+		l.addFilter(&d.Delivery, r)
+	}
+	l.delivered.add(d.From, d.To)
+}
+
+// appendTimed appends the parts of ranges that are below end.
+func appendTimed(list []timed, ranges []trail.Range, end, at int64) []timed {
+	for _, r := range ranges {
+		if r.From < end {
+			list = append(list, timed{trail.Range{From: r.From, To: min(r.To, end)}, at})
+		}
+	}
+	return list
+}
+
+// first returns the lowest delivered offset, or limit if that is lower.
+func (l *ledger) first(limit int64) int64 {
+	if len(l.delivered) == 0 {
+		return limit
+	}
+	return min(l.delivered[0].From, limit)
+}
+
+func (l *ledger) addFilter(d *trail.Delivery, r trail.Range) {
+	f := trail.Delivery{From: r.From, To: r.To, Subscription: d.Subscription}
+	if _, byTag := verdict.Accepts(d.Subscription, ""); !byTag {
+		f.Filtered, f.Skipped = d.Filtered, d.Skipped
+	}
+	i := l.filterAfter(r.From)
+	if i > 0 && f.Filtered == 0 {
+		if last := &l.filters[i-1]; last.To == r.From && last.Filtered == 0 && last.Subscription == f.Subscription {
+			last.To = r.To
+			return
+		}
+	}
+	l.filters = slices.Insert(l.filters, i, f)
+}
+
+func (l *ledger) filterAfter(offset int64) int {
+	return sort.Search(len(l.filters), func(i int) bool { return l.filters[i].To > offset })
+}
+
+// wants reports whether a message was meant for the group, and whether that is known. subscription applies if no
+// delivery covers the message.
+func (l *ledger) wants(m *trail.Message, subscription string) (wanted, known bool) {
+	i := l.filterAfter(m.QueueOffset)
+	if i == len(l.filters) || l.filters[i].From > m.QueueOffset {
+		return verdict.Accepts(subscription, m.Tag)
+	}
+	f := &l.filters[i]
+	if m.OriginTopic != "" { // a retry topic has no filter
+		return true, true
+	}
+	if wanted, byTag := verdict.Accepts(f.Subscription, m.Tag); byTag {
+		return wanted, true
+	}
+	return verdict.Received(f, m)
+}
+
+// settle records the first completion of each offset. Messages that were stored since promptMicros are on time.
+func (l *ledger) settle(q *queue, s *trail.Settlement, promptMicros int64) {
+	from := max(s.From, 0)
+	switch s.Outcome {
+	case reset, began:
+		_, fresh := l.settled.split(from, s.To)
+		for _, r := range fresh {
+			l.onTime.add(r.From, r.To)
+		}
+	case acknowledged, sentBack, expired:
+		start := from
+		if s.From < 0 { // a first commit also passes the messages from before the group started
+			start = l.first(s.To)
+			l.onTime.add(0, start)
+		}
+		_, fresh := l.settled.split(start, s.To)
+		for _, r := range fresh {
+			prompt := max(q.storedSince(promptMicros, r.To), r.From)
+			l.onTime.add(prompt, r.To)
+			if r.From < prompt && r.From < q.stored.To && prompt > q.stored.From {
+				l.slow = append(l.slow, timed{trail.Range{From: r.From, To: prompt}, s.AtMicros})
+			}
+		}
+	default:
+		return
+	}
+	l.settled.add(from, s.To)
+}
+
+// settledAt returns the time at which an offset that is not on time was settled, or 0. slow must be sorted.
+func (l *ledger) settledAt(offset int64) int64 {
+	i := sort.Search(len(l.slow), func(i int) bool { return l.slow[i].To > offset })
+	if i < len(l.slow) && l.slow[i].From <= offset {
+		return l.slow[i].at
+	}
+	return 0
+}
+
+// passed reports whether the group went past an offset without a delivery that covers it.
+func (l *ledger) passed(offset int64) bool {
+	return !l.delivered.has(offset) && l.delivered.after(offset) < len(l.delivered)
+}

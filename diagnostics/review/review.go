@@ -1,0 +1,178 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/signals"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const texts catalog.Section = "review"
+
+// Limits of a query.
+const (
+	MaxRange    = 24 * time.Hour
+	DefaultLate = 30 * time.Second
+	// MinLate is twice the time for which a remoting consumer may keep a completed offset to itself.
+	MinLate = 2 * signals.CommitInterval
+	MaxLate = time.Hour
+)
+
+const (
+	leadIn = 10 * time.Minute // replayed before the range, for the baseline
+	// leadOut is replayed after the range, so that a problem that starts at its end is detected.
+	leadOut     = time.Minute
+	maxFindings = 500
+	maxNotes    = 100
+)
+
+var step = signals.Step.Microseconds()
+
+// A Query selects what to review.
+type Query struct {
+	FromMicros, ToMicros int64
+	// Group limits the review to one consumer group. Far fewer rows are then read, but causes that span groups are not
+	// found.
+	Group string
+	Topic string
+	Late  time.Duration // the wait from which a message is late
+	Now   time.Time
+	// ReplayFor limits the time that Run spends on reading rows. The review then ends early.
+	ReplayFor time.Duration
+
+	// The current topics and consumer groups show which groups read a topic, and how they consume.
+	Topics []inspect.Topic
+	Groups []inspect.Group
+}
+
+// A Review is the analysis of a past time range.
+type Review struct {
+	// The range is rounded to whole buckets, and ends early if the trail does or a limit was reached.
+	FromMicros int64 `json:"fromMicros"`
+	ToMicros   int64 `json:"toMicros"`
+	// ReadToMicros is the end of the rows that were read. It is later than ToMicros unless that is close to the
+	// present.
+	ReadToMicros int64 `json:"readToMicros"`
+	LateMicros   int64 `json:"lateMicros"`
+	// Findings lists the problems in the order of their start. Each shows its state at its largest backlog, and has an
+	// untilMicros of 0 if it lasted until ReadToMicros.
+	Findings []findings.Finding `json:"findings"`
+	// Impact counts the affected messages, the most affected first. Affected fills it.
+	Impact []Impact `json:"impact"`
+	// Complete reports that there are no notes. Otherwise problems may be missing, and counts are lower bounds.
+	Complete bool   `json:"complete"`
+	Notes    []Note `json:"notes"`
+
+	query   Query
+	history trail.History
+	past    trail.Past
+	groups  map[string]*inspect.Group
+	queues  map[trail.QueueRef]*queue
+	readers map[reader]*reading
+	// sent and failed count the producers' messages, and the retries and dead letters, in the range.
+	sent, failed int64
+}
+
+// A reader is a consumer group that reads a topic.
+type reader struct{ group, topic string }
+
+type reading struct {
+	since        int64 // its first delivery or settlement in the replay
+	delivered    bool
+	subscription string // of its last delivery
+}
+
+// A Note names something that the review could not check.
+type Note struct {
+	Code   string            `json:"code"`
+	Values map[string]string `json:"values"`
+	Text   string            `json:"text"`
+}
+
+// Localize implements catalog.Localizer.
+func (n *Note) Localize(l catalog.Locale) {
+	values := n.Values
+	if n.Code == noteGap {
+		values = catalog.Values("gap", verdict.Section.Text(l, n.Values["gap"], n.Values))
+	}
+	n.Text = texts.Text(l, n.Code, values)
+}
+
+const noteGap = "gap"
+
+func (r *Review) note(code string, pairs ...any) { r.addNote(code, catalog.Values(pairs...)) }
+
+func (r *Review) addNote(code string, values map[string]string) {
+	r.Complete = false
+	if len(r.Notes) >= maxNotes {
+		code, values = "more-notes", catalog.Values("limit", maxNotes)
+	}
+	if !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Code == code && maps.Equal(n.Values, values) }) {
+		n := Note{Code: code, Values: values}
+		n.Localize(catalog.Locale{})
+		r.Notes = append(r.Notes, n)
+	}
+}
+
+// Validate returns an error if the query is outside the limits.
+func (q *Query) Validate() error {
+	switch length := time.Duration(q.ToMicros-q.FromMicros) * time.Microsecond; {
+	case length > MaxRange:
+		return fmt.Errorf("the range of %v exceeds the maximum of %v", length.Round(time.Second), MaxRange)
+	case q.Late < MinLate || q.Late > MaxLate:
+		return fmt.Errorf("invalid late threshold %v: must be between %v and %v", q.Late, MinLate, MaxLate)
+	case q.FromMicros >= q.newest():
+		return fmt.Errorf("the range must start more than %v ago", trail.UsualLag+signals.Step)
+	}
+	return nil
+}
+
+// newest returns the end of the last bucket that a healthy trail has completely.
+func (q *Query) newest() int64 { return floor(q.Now.Add(-trail.UsualLag).UnixMicro()) }
+
+func floor(micros int64) int64 { return micros - micros%step }
+
+// Run finds the problems in a range. The query must be valid.
+func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
+	r := &Review{FromMicros: floor(q.FromMicros), ToMicros: min(floor(q.ToMicros+step-1), q.newest()),
+		LateMicros: q.Late.Microseconds(), Complete: true, query: q, history: history,
+		groups: map[string]*inspect.Group{}, queues: map[trail.QueueRef]*queue{}, readers: map[reader]*reading{}}
+	for i := range q.Groups {
+		r.groups[q.Groups[i].Name] = &q.Groups[i]
+	}
+	start := r.FromMicros - leadIn.Microseconds()
+	end := min(floor(r.ToMicros+max(leadOut, q.Late).Microseconds()+step-1), q.newest())
+	var err error
+	r.past, err = history.Past(ctx, start, end)
+	if err != nil {
+		return nil, err
+	}
+	err = r.replay(ctx, start, end)
+	if err != nil {
+		return nil, err
+	}
+	for _, gap := range r.past.Coverage.Missing(trail.Need{FromMicros: r.FromMicros, ToMicros: r.ReadToMicros}) {
+		r.addNote(noteGap, verdict.GapValues(gap))
+	}
+	return r, nil
+}
+
+// skips reports whether a consumer group or topic is outside the query. group is empty for producers' duplicates.
+func (r *Review) skips(group, topic string) bool {
+	g := r.groups[group]
+	return g != nil && g.System || r.query.Topic != "" && topic != r.query.Topic ||
+		r.query.Group != "" && group != "" && group != r.query.Group
+}
+
+func (r *Review) broadcasts(group string) bool {
+	g := r.groups[group]
+	return g != nil && g.Model == "BROADCASTING"
+}

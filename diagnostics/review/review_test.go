@@ -1,0 +1,280 @@
+package review
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// run returns a review, and its messages by "effect group ID".
+func run(t *testing.T, h *history, q Query) (*Review, map[string]Message) {
+	t.Helper()
+	r, err := Run(t.Context(), h, q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]Message{}
+	err = r.Affected(t.Context(), func(m *Message) error {
+		all[m.Effect+" "+m.Group+" "+m.ID] = *m
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range r.Notes {
+		english := n.Text
+		n.Localize(catalog.Locale{Chinese: true})
+		if english == "" || strings.Contains(english, "because .") || n.Text == english {
+			t.Errorf("note %s reads %q and %q", n.Code, english, n.Text)
+		}
+	}
+	return r, all
+}
+
+func wantMessages(t *testing.T, got map[string]Message, want ...string) {
+	t.Helper()
+	if names := slices.Sorted(maps.Keys(got)); !slices.Equal(names, want) {
+		t.Errorf("affected messages %q, want %q", names, want)
+	}
+}
+
+func wantNotes(t *testing.T, r *Review, want ...string) {
+	t.Helper()
+	var codes []string
+	for _, n := range r.Notes {
+		codes = append(codes, n.Code)
+	}
+	if !slices.Equal(codes, want) || r.Complete != (len(want) == 0) {
+		t.Errorf("notes %+v, complete: %v; want %v", r.Notes, r.Complete, want)
+	}
+}
+
+// steady has two gRPC consumers take turns at a message every interval, around the five minutes.
+func steady(interval int64, hold func(at int64, client string) int64) *history {
+	h := &history{}
+	for at := epoch - 11*minute; at < epoch+7*minute; at += interval {
+		offset := h.store(at, "paid")
+		client := fmt.Sprint("c", offset%2)
+		h.deliver(at+1000, "billing", client, offset, offset+1).Protocol = "grpc"
+		h.settle(at+1000+hold(at, client), "billing", acknowledged, offset, offset+1)
+	}
+	return h
+}
+
+func quick(int64, string) int64 { return 20_000 }
+
+func TestAHealthyRangeIsCompleteAndEmpty(t *testing.T) {
+	r, all := run(t, steady(second/10, quick), fiveMinutes())
+	wantNotes(t, r)
+	wantMessages(t, all)
+	if len(r.Findings) != 0 {
+		t.Errorf("findings: %+v", r.Findings)
+	}
+}
+
+func TestAnIncidentHasItsCauseStartEndAndMessages(t *testing.T) {
+	start, end := epoch+minute, epoch+3*minute
+	h := steady(second/10, func(at int64, client string) int64 {
+		if client == "c1" && at >= start && at < end {
+			return 12 * second
+		}
+		return 20_000
+	})
+	q := fiveMinutes()
+	q.Late = MinLate
+	r, _ := run(t, h, q)
+	i := slices.IndexFunc(r.Findings, func(f findings.Finding) bool { return f.Code == findings.ConsumerSlow })
+	if i < 0 {
+		t.Fatalf("findings: %+v", r.Findings)
+	}
+	f := r.Findings[i]
+	if !slices.Equal(f.Consumers, []string{"c1"}) || f.SinceMicros < start-step || f.SinceMicros > start+20*second ||
+		f.UntilMicros < end || f.UntilMicros > end+minute || !strings.Contains(f.Title, "c1") {
+		t.Errorf("incident from %d to %d: %+v", start, end, f)
+	}
+	if want := (Impact{Group: "billing", Topic: "orders", Late: 600,
+		LongestMicros: 12*second + 1000}); len(r.Impact) != 1 ||
+		r.Impact[0] != want {
+		t.Errorf("impact %+v, want %+v", r.Impact, want)
+	}
+	q.FromMicros = end + 90*second
+	r, all := run(t, h, q)
+	if len(r.Findings)+len(all) != 0 {
+		t.Errorf("after the incident: %+v and %d messages", r.Findings, len(all))
+	}
+}
+
+// Random acknowledgements in any order are compared with the definition. Losing some of them, with a gap that says so,
+// may shorten the list but never add to it.
+func TestLateMessagesMatchTheDefinition(t *testing.T) {
+	for seed := range uint64(20) {
+		random, want := rand.New(rand.NewPCG(seed, 1)), map[string]bool{}
+		h := &history{}
+		for at := epoch - minute; at < epoch+6*minute; at += random.Int64N(2 * second) {
+			offset, wait := h.store(at, ""), 1+random.Int64N(40*second)
+			h.deliver(at, "billing", "c", offset, offset+1).Protocol = "grpc"
+			lost := random.IntN(20) == 0
+			if !lost {
+				h.settle(at+wait, "billing", acknowledged, offset, offset+1)
+			}
+			if at >= epoch && at < epoch+5*minute && (lost || wait > 30*second) {
+				want[fmt.Sprint("late billing ID", offset)] = true
+			}
+		}
+		_, all := run(t, h, fiveMinutes())
+		wantMessages(t, all, slices.Sorted(maps.Keys(want))...)
+
+		from := epoch + random.Int64N(5*minute)
+		h.gaps = []trail.Gap{{Code: trail.GapLost, FromMicros: from, ToMicros: from + 20*second}}
+		h.settlements = slices.DeleteFunc(h.settlements,
+			func(s trail.Settlement) bool { return s.AtMicros >= from && s.AtMicros <= from+20*second })
+		r, all := run(t, h, fiveMinutes())
+		for name := range all {
+			if !want[name] || r.Complete {
+				t.Fatalf("seed %d: %s with a gap; complete: %v", seed, name, r.Complete)
+			}
+		}
+	}
+}
+
+func TestMessagesThatAGroupWasNotMeantToReadAreNotLate(t *testing.T) {
+	h := &history{}
+	for _, tag := range []string{"paid", "void", "paid", "void"} {
+		h.store(epoch+second, tag)
+	}
+	filtered := func(group, subscription string, skipped ...int64) {
+		d := h.deliver(epoch+2*second, group, "c", 0, 4)
+		d.Subscription, d.Messages, d.Filtered, d.Skipped = subscription, 2, 2, skipped
+		h.settle(epoch+minute, group, acknowledged, 0, 4)
+	}
+	filtered("tags", "paid")
+	filtered("sql", "amount > 5", 0, 1)
+	filtered("sql-truncated", "amount > 5", 0)
+	h.deliver(epoch+2*second, "reset", "c", 0, 1)
+	h.settle(epoch+2*minute, "reset", reset, 0, 4)
+	h.deliver(epoch+2*minute, "newcomer", "c", 3, 4)
+	h.settle(epoch+2*minute+second, "newcomer", acknowledged, -1, 4)
+	h.deliver(epoch+2*second, "fanout", "c1", 0, 4)
+	h.deliver(epoch+3*second, "fanout", "c2", 0, 4)
+	q := fiveMinutes()
+	q.Groups = []inspect.Group{{Name: "fanout", Model: "BROADCASTING"}}
+	q.Topics = []inspect.Topic{{Name: "orders", Groups: []string{"offline"}}}
+	r, all := run(t, h, q)
+	wantMessages(t, all, "late newcomer ID3", "late sql ID2", "late sql ID3", "late tags ID0", "late tags ID2")
+	wantNotes(t, r, "broadcasting", "inactive", "filter-unknown")
+}
+
+func TestABacklogThatIsNeverDeliveredIsLate(t *testing.T) {
+	h := &history{}
+	h.deliver(epoch-minute, "billing", "c", h.store(epoch-minute, ""), 1)
+	h.settle(epoch-minute+second, "billing", acknowledged, 0, 1)
+	h.store(epoch+minute, "")
+	r, all := run(t, h, fiveMinutes())
+	wantMessages(t, all, "late billing ID1")
+	if m := all["late billing ID1"]; !m.Pending || m.WaitedMicros != r.ReadToMicros-epoch-minute ||
+		m.Keys[0] != "order-1" {
+		t.Errorf("%+v", m)
+	}
+}
+
+func TestARewindDuplicatesOnlyWhatWasDeliveredBefore(t *testing.T) {
+	h := &history{}
+	for range 6 {
+		h.store(epoch-120*minute, "")
+	}
+	h.deliver(epoch-60*minute, "billing", "c", 3, 6) // the group started at 3
+	h.deliver(epoch+second, "billing", "c", 1, 4).AgainTo = 4
+	h.deliver(epoch+2*second, "billing", "c", 4, 6).AgainTo = 6
+	h.deliver(epoch+3*second, "billing", "other", 5, 6)
+	h.settle(epoch+4*second, "billing", acknowledged, 1, 6)
+	r, all := run(t, h, fiveMinutes())
+	wantMessages(t, all, "redelivered billing ID3", "redelivered billing ID4", "redelivered billing ID5")
+	wantNotes(t, r)
+	if m := all["redelivered billing ID5"]; m.Times != 2 || m.AtMicros != epoch+2*second {
+		t.Errorf("%+v", m)
+	}
+}
+
+func TestRetriesDeadLettersAndProducersDuplicates(t *testing.T) {
+	h := steady(second, quick)
+	retry := trail.Message{ID: "A", Topic: "%RETRY%billing", OriginTopic: "orders", AppendedMicros: epoch + second}
+	dead := retry
+	dead.Topic = "%DLQ%billing"
+	h.messages = append(h.messages, retry)
+	h.failures = []trail.Copies{{Message: retry, Count: 2}, {Message: dead, Count: 1}}
+	h.repeats = []trail.Copies{{Message: trail.Message{ID: "B", Topic: "orders", BodySum: 1}, Count: 2},
+		{Message: trail.Message{ID: "C", Topic: "payments"}, Count: 2}}
+	q := fiveMinutes()
+	_, all := run(t, h, q)
+	wantMessages(t, all, "dead-lettered billing A", "retried billing A", "same-id  C", "sent-twice  B")
+	q.Group = "billing"
+	_, all = run(t, h, q)
+	wantMessages(t, all, "dead-lettered billing A", "retried billing A", "sent-twice  B")
+	q.Group, q.Topic = "", "payments"
+	_, all = run(t, h, q)
+	wantMessages(t, all, "same-id  C")
+}
+
+func TestAStoppedBrokerIsNotBlamedOnItsClients(t *testing.T) {
+	h, from, to := steady(second/10, quick), epoch+minute, epoch+3*minute
+	down := func(at int64) bool { return at >= from && at < to }
+	h.deliveries = slices.DeleteFunc(h.deliveries, func(d trail.StoredDelivery) bool { return down(d.SentMicros) })
+	h.settlements = slices.DeleteFunc(h.settlements, func(s trail.Settlement) bool { return down(s.AtMicros) })
+	h.leaders = []trail.Leadership{{FromMicros: 1, ToMicros: from, Stopped: true}, {FromMicros: to}}
+	r, _ := run(t, h, fiveMinutes())
+	wantNotes(t, r, "not-analyzed")
+	if len(r.Findings) != 0 {
+		t.Errorf("findings: %+v", r.Findings)
+	}
+}
+
+func TestABusyRangeIsReadInSeveralQueries(t *testing.T) {
+	h := steady(second/125, func(at int64, _ string) int64 {
+		if at == epoch+minute {
+			return 31 * second
+		}
+		return 20_000
+	})
+	r, all := run(t, h, fiveMinutes())
+	wantNotes(t, r)
+	if len(all) != 1 || h.periods < 3 {
+		t.Errorf("%d messages from %d queries", len(all), h.periods)
+	}
+}
+
+func TestLimitsAndFailuresAreNoted(t *testing.T) {
+	h, q := steady(second, func(int64, string) int64 { return minute }), fiveMinutes()
+	h.lookupErr = errors.New("connection refused")
+	r, _ := run(t, h, q)
+	wantNotes(t, r, "lookup-failed")
+	q.ReplayFor = 0
+	r, _ = run(t, h, q)
+	wantNotes(t, r, "too-many-rows")
+	if r.ToMicros != r.FromMicros {
+		t.Errorf("the range ends at %d, although only the baseline was read", r.ToMicros)
+	}
+}
+
+func TestInvalidQueries(t *testing.T) {
+	for want, change := range map[string]func(*Query){
+		"25h0m0s exceeds the maximum of 24h": func(q *Query) { q.FromMicros = q.ToMicros - 25*60*minute },
+		"1s: must be between 10s and 1h":     func(q *Query) { q.Late = time.Second },
+		"must start more than 15s ago":       func(q *Query) { q.Now = time.UnixMicro(epoch) },
+	} {
+		q := fiveMinutes()
+		change(&q)
+		if err := q.Validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want %q", err, want)
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package clickhouse
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+func TestHistory(t *testing.T) {
+	s, ctx := openPooled(t), t.Context()
+	start := at - at%(5*second)
+	first := testMessage(0)
+	queue := trail.QueueRef{Broker: first.Broker, Topic: first.Topic, QueueID: first.QueueID}
+	write(t, s, "history", func(b trail.Sink) {
+		store := func(offset int64, id string, change func(*trail.StoredMessage)) {
+			m := first
+			m.ID, m.QueueOffset, m.AppendedMicros, m.BodyBytes, m.BodySum = id, offset, start+offset*second, 10, 7
+			m.Position += offset
+			if change != nil {
+				change(&m)
+			}
+			b.Message(&m)
+		}
+		store(0, "A", nil)
+		store(1, "A", nil)
+		store(2, "B", nil)
+		store(6, "B", func(m *trail.StoredMessage) { m.BodySum = 8 })
+		store(7, "L", func(m *trail.StoredMessage) { m.QueueID = message.LiteQueues + 9 })
+		for offset, timing := range []string{trail.TimingParked, trail.TimingParked, trail.TimingRolled} {
+			store(int64(10+offset), "A", func(m *trail.StoredMessage) {
+				m.Topic, m.Timing, m.RealTopic, m.OriginTopic = trail.ScheduleTopic, timing, "%RETRY%billing", "orders"
+			})
+		}
+		store(13, "A", func(m *trail.StoredMessage) { m.Topic, m.Timing = "%RETRY%billing", trail.TimingFired })
+		store(14, "A", func(m *trail.StoredMessage) { m.Topic, m.OriginTopic = "%DLQ%shipping", "orders" })
+		d, ack := someDelivery, someSettlement
+		d.Broker, d.QueueID, d.From, d.To, d.AgainTo, d.SentMicros = queue.Broker, queue.QueueID, 100, 300, 120, start
+		b.Delivery(&d) // in two pieces
+		ack.AtMicros = start + second
+		b.Settlement(&ack)
+		for _, step := range []trail.Step{{Name: trail.StepCheck, Place: 5}, {Name: trail.StepCommit, Place: 5},
+			{Name: trail.StepCommit, Place: 6}} {
+			step.Source = "broker"
+			b.Step(&trail.StoredStep{Step: step, RecordedMicros: start + second})
+		}
+		b.Happening(&trail.Happening{AtMicros: start, Kind: trail.KindRebalance, Group: "billing"})
+		b.Happening(&trail.Happening{AtMicros: start, Kind: trail.KindRefusal})
+	})
+	q := trail.HistoryQuery{FromMicros: start, ToMicros: start + 10*second}
+	p, err := s.Period(ctx, q, 5*second)
+	if err != nil || len(p.Tallies) != 3 || len(p.Deliveries) != 1 || len(p.Settlements) != 1 || len(p.Steps) != 2 ||
+		len(p.Events) != 1 {
+		t.Fatalf("period %+v: %v", p, err)
+	}
+	if got := p.Tallies[0]; got.Messages != 3 || got.Bytes != 30 || got.FirstOffset != 0 || got.QueueOffset != 2 ||
+		got.AppendedMicros != start || got.ProducerClient != first.ProducerClient ||
+		p.Tallies[2].QueueID != message.LiteQueues || p.Deliveries[0].AgainTo != 120 ||
+		p.Steps[0].AtMicros != start+second {
+		t.Errorf("period %+v", p)
+	}
+	q.Group = "shipping"
+	p, err = s.Period(ctx, q, 5*second)
+	if err != nil || len(p.Deliveries)+len(p.Settlements) != 0 {
+		t.Errorf("another group's period %+v: %v", p, err)
+	}
+
+	found, err := s.AtOffsets(ctx, queue, []trail.Range{{From: 1, To: 2}, {From: 6, To: 9}}, 0, q.ToMicros)
+	if err != nil || len(found) != 2 || found[0].ID != "A" || found[1].QueueOffset != 6 ||
+		!slices.Equal(found[0].Keys, first.Keys) {
+		t.Errorf("messages %+v: %v", found, err)
+	}
+	ranges, err := s.Delivered(ctx, queue, "billing", trail.Range{From: 0, To: 200}, start+1)
+	if err != nil || !slices.Equal(ranges, []trail.Range{{From: 100, To: 300}}) {
+		t.Errorf("delivered %v: %v", ranges, err)
+	}
+
+	q = trail.HistoryQuery{FromMicros: start, ToMicros: start + 20*second, Parts: 3}
+	var failures, repeats []trail.Copies
+	for ; q.Part < q.Parts; q.Part++ {
+		f, err := s.Failures(ctx, q)
+		r, repeatsErr := s.Repeats(ctx, q)
+		if err != nil || repeatsErr != nil {
+			t.Fatal(err, repeatsErr)
+		}
+		failures, repeats = append(failures, f...), append(repeats, r...)
+	}
+	if len(failures) != 2 || failures[0].Owner() != "billing" || failures[0].Count != 2 || !failures[1].Dead() ||
+		failures[1].UserTopic() != "orders" {
+		t.Errorf("failures %+v", failures)
+	}
+	if len(repeats) != 1 || repeats[0].ID != "A" || repeats[0].Count != 2 || repeats[0].LastMicros != start+second {
+		t.Errorf("repeats %+v", repeats)
+	}
+	failures, err = s.Failures(ctx, trail.HistoryQuery{FromMicros: start, ToMicros: q.ToMicros, Group: "shipping"})
+	if err != nil || len(failures) != 1 {
+		t.Errorf("failures of one group %+v: %v", failures, err)
+	}
+}

@@ -1,0 +1,167 @@
+package server
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/diagnostics/review"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/xlsx"
+)
+
+// reviewExportMax is the most messages in one export. It is below the rows of a spreadsheet.
+const reviewExportMax = 1_000_000
+
+var reviewColumns = []string{"effect", "group", "topic", "keys", "tag", "id", "at", "times", "waitedMillis", "pending"}
+
+// A reviewFile writes a review in one format.
+type reviewFile interface {
+	begin(*review.Review) error
+	message(*review.Message) error
+	// end finishes the file. notes lists the reasons why it may be incomplete.
+	end(notes []string) error
+}
+
+var errExportFull = fmt.Errorf("the export reached its limit of %d messages", reviewExportMax)
+
+// exportReview streams every affected message of a past range.
+func (s diagnosis) exportReview(c echo.Context) error {
+	p, out := paramsOf(c), bufio.NewWriter(c.Response())
+	var file reviewFile
+	format := p.text("format")
+	switch format {
+	case "csv":
+		file = reviewCSV{out}
+	case "jsonl":
+		file = reviewLines{json.NewEncoder(out)}
+	case "xlsx":
+		file = reviewSheets{xlsx.New(out)}
+	default:
+		p.fail(badParam("format", format, "csv, jsonl, xlsx"))
+	}
+	return s.withReview(c, p, streamTimeout, func(ctx context.Context, r *review.Review) error {
+		startDownload(c, "review."+format)
+		for i := range r.Findings {
+			r.Findings[i] = redacted(ctx, r.Findings[i])
+		}
+		if err := file.begin(r); err != nil {
+			return err
+		}
+		written := 0
+		err := r.Affected(ctx, func(m *review.Message) error {
+			if written == reviewExportMax {
+				return errExportFull
+			}
+			written++
+			visible := redacted(ctx, *m)
+			return file.message(&visible)
+		})
+		var notes []string
+		for _, n := range r.Notes {
+			notes = append(notes, n.Text)
+		}
+		if errors.Is(err, errExportFull) {
+			notes = append(notes, err.Error())
+		} else if err != nil {
+			return err
+		}
+		if len(notes) > 0 {
+			c.Response().Header().Set(api.TruncatedTrailer, url.QueryEscape(firstOf(notes)))
+		}
+		return errors.Join(file.end(notes), out.Flush())
+	})
+}
+
+// firstOf returns the first note and the number of the others, because a trailer must be short.
+func firstOf(notes []string) string {
+	if len(notes) == 1 {
+		return notes[0]
+	}
+	return fmt.Sprintf("%s The file ends with all %d notes.", notes[0], len(notes))
+}
+
+type reviewCSV struct{ w io.Writer }
+
+func (f reviewCSV) begin(*review.Review) error {
+	_, err := io.WriteString(f.w, csvStart+strings.Join(reviewColumns, ",")+"\r\n")
+	return err
+}
+
+func (f reviewCSV) message(m *review.Message) error {
+	waited, pending := "", ""
+	if m.Effect == review.Late {
+		waited, pending = whole(m.WaitedMicros/1000), fmt.Sprint(m.Pending)
+	}
+	return writeCSV(f.w, []string{m.Effect, m.Group, m.Topic, strings.Join(m.Keys, " "), m.Tag, m.ID,
+		iso(m.AtMicros / 1000), whole(m.Times), waited, pending})
+}
+
+func (f reviewCSV) end(notes []string) error {
+	for _, note := range notes {
+		cells := make([]string, len(reviewColumns))
+		cells[0] = "note: " + note
+		if err := writeCSV(f.w, cells); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type reviewLines struct{ *json.Encoder }
+
+func (f reviewLines) begin(*review.Review) error      { return nil }
+func (f reviewLines) message(m *review.Message) error { return f.Encode(m) }
+
+func (f reviewLines) end(notes []string) error {
+	if len(notes) == 0 {
+		return nil
+	}
+	return f.Encode(map[string][]string{"notes": notes})
+}
+
+type reviewSheets struct{ *xlsx.Writer }
+
+func (f reviewSheets) begin(r *review.Review) error {
+	err := f.Sheet("Problems", "severity", "code", "from", "to", "groups", "topics", "problem", "evidence", "next step")
+	for i := 0; err == nil && i < len(r.Findings); i++ {
+		p := &r.Findings[i]
+		var evidence []string
+		for _, e := range p.Evidence {
+			evidence = append(evidence, e.Text)
+		}
+		err = f.Row(string(p.Severity), p.Code, clockOf(p.SinceMicros/1000), clockOf(p.UntilMicros/1000),
+			strings.Join(p.Groups, " "), strings.Join(p.Topics, " "), p.Title, strings.Join(evidence, " "), p.Next.Text)
+	}
+	if err != nil {
+		return err
+	}
+	return f.Sheet("Messages", reviewColumns...)
+}
+
+func (f reviewSheets) message(m *review.Message) error {
+	cells := []any{m.Effect, m.Group, m.Topic, strings.Join(m.Keys, " "), m.Tag, m.ID, time.UnixMicro(m.AtMicros),
+		m.Times}
+	if m.Effect == review.Late {
+		cells = append(cells, m.WaitedMicros/1000, m.Pending)
+	}
+	return f.Row(cells...)
+}
+
+func (f reviewSheets) end(notes []string) (err error) {
+	if len(notes) > 0 {
+		err = f.Sheet("Notes", "why this review may be incomplete")
+	}
+	for i := 0; err == nil && i < len(notes); i++ {
+		err = f.Row(notes[i])
+	}
+	return errors.Join(err, f.Close())
+}

@@ -1,0 +1,95 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// pastTrail has 300 dead letters of billing, whose keys look like formulas.
+type pastTrail struct {
+	*fakeTrail
+	trail.History
+	gaps []trail.Gap
+	err  error
+}
+
+func (p *pastTrail) Past(_ context.Context, from, to int64) (trail.Past, error) {
+	return trail.Past{Coverage: trail.Coverage{FromMicros: from, ToMicros: to, Gaps: p.gaps}}, p.err
+}
+
+func (p *pastTrail) Period(_ context.Context, q trail.HistoryQuery, _ int64) (trail.Period, error) {
+	m := trail.Message{Topic: "%DLQ%billing", AppendedMicros: q.FromMicros}
+	return trail.Period{Tallies: []trail.Tally{{Message: m, Messages: 1}}}, nil
+}
+
+func (p *pastTrail) Failures(context.Context, trail.HistoryQuery) (all []trail.Copies, err error) {
+	for i := range 300 {
+		all = append(all, trail.Copies{Count: 1, Message: trail.Message{ID: fmt.Sprint("ID", i), Topic: "%DLQ%billing",
+			OriginTopic: "orders", Keys: []string{"=secret()"}, Tag: "secret", AppendedMicros: 1_700_000_000_000_000}})
+	}
+	return all, nil
+}
+
+func reviewConsole(t *testing.T) (*console, *pastTrail) {
+	past := &pastTrail{fakeTrail: &fakeTrail{}}
+	return newConsole(t, func(o *Options) { o.Trail = past }), past
+}
+
+func TestAReviewCountsAllMessagesAndItsExportListsThem(t *testing.T) {
+	c, past := reviewConsole(t)
+	r := answer[api.Review](t, c.get(t, "/api/v1/review"))
+	if len(r.Messages) != api.ReviewMessages || r.Review.Impact[0].DeadLettered != 300 || !r.Review.Complete {
+		t.Errorf("%d messages of %+v", len(r.Messages), r.Review)
+	}
+	w := c.get(t, "/api/v1/review/export?format=csv")
+	lines := strings.Split(strings.TrimSpace(w.Body.String()), "\r\n")
+	if len(lines) != 301 || lines[1] != "dead-lettered,billing,orders,'=secret(),secret,ID0,2023-11-14T22:13:20.000Z,1,," ||
+		w.Result().Trailer.Get(api.TruncatedTrailer) != "" {
+		t.Errorf("%d lines, starting with %q", len(lines), lines[:2])
+	}
+	past.gaps = []trail.Gap{{Code: trail.GapLost, ToMicros: time.Now().UnixMicro()}}
+	for _, format := range []string{"csv", "jsonl", "xlsx"} {
+		w := c.get(t, "/api/v1/review/export?format="+format)
+		if !strings.Contains(w.Result().Trailer.Get(api.TruncatedTrailer), "gap") ||
+			format != "xlsx" && !strings.Contains(w.Body.String(), "the trail has a gap") {
+			t.Errorf("%s does not report the gap", format)
+		}
+	}
+	r = answer[api.Review](t, c.get(t, "/api/v1/review", api.LanguageHeader, "zh"))
+	if r.Review.Complete || !strings.Contains(r.Review.Notes[0].Text, "有一段缺失") {
+		t.Errorf("%+v", r.Review)
+	}
+}
+
+func TestAReviewHidesKeysOfUnreadableTopics(t *testing.T) {
+	c, _ := reviewConsole(t)
+	for _, path := range []string{"/api/v1/review", "/api/v1/review/export?format=jsonl"} {
+		ctx := context.WithValue(t.Context(), readableKey{}, func(topic string) bool { return topic != "orders" })
+		r, w := httptest.NewRequestWithContext(ctx, http.MethodGet, path, nil), httptest.NewRecorder()
+		r.Host = "localhost"
+		c.ServeHTTP(w, r)
+		if body := w.Body.String(); !strings.Contains(body, "ID0") || strings.Contains(body, "secret") {
+			t.Errorf("%s: %.300s", path, body)
+		}
+	}
+}
+
+func TestAReviewThatIsNotPossibleSaysWhy(t *testing.T) {
+	c, past := reviewConsole(t)
+	wantProblem(t, c.get(t, "/api/v1/review?from=2d"), 400, "48h", "24h")
+	wantProblem(t, c.get(t, "/api/v1/review?late=soon"), 400, "soon", "30s")
+	wantProblem(t, c.get(t, "/api/v1/review?group=biling"), 404, "biling")
+	wantProblem(t, c.get(t, "/api/v1/review/export?format=pdf"), 400, "pdf", "xlsx")
+	past.err = errors.New("connection refused")
+	wantProblem(t, c.get(t, "/api/v1/review"), 503, "connection refused")
+	wantProblem(t, newConsole(t, func(o *Options) { o.Trail = nil }).get(t, "/api/v1/review"), 503, "trail.engine")
+}

@@ -1,0 +1,27 @@
+// Keeps the overview open and prints each finding once, when it becomes visible: its code, a tab and its title.
+// TestLiveIncidentsAreNamed runs it with BASE_URL set, and closes its input to stop it.
+import { base, launch, open, shot } from './lib.mjs'
+
+const browser = await launch()
+const { page } = await open(browser)
+await page.goto(base + '/')
+await page.locator('[data-test=findings]').waitFor()
+let stopped = false
+process.stdin.on('end', () => (stopped = true)).resume()
+const printed = new Set()
+while (!stopped) {
+  // The button disappears after the first click, so no finding is more than one click away.
+  const more = page.locator('[data-test=findings] > button')
+  if (await more.isVisible()) await more.click()
+  const lines = await page.locator('[data-test=finding]').evaluateAll((all) => all.map((f) => `${f.dataset.code}\t${f.querySelector('b').innerText}`))
+  for (const line of lines.filter((l) => !printed.has(l))) {
+    printed.add(line)
+    console.log(line)
+  }
+  await page.waitForTimeout(1000)
+}
+await shot(page, 'live-overview')
+await page.goto(base + '/review?last=15m')
+await page.locator('[data-test=answer]').waitFor()
+await shot(page, 'live-review')
+await browser.close()

@@ -1,0 +1,31 @@
+import type { review as english } from '../en/review'
+
+export const review: typeof english = {
+  title: '复盘',
+  about: '所选时间段内发生了什么问题',
+  working: '正在读取消息轨迹。记录较多时最长需要一分钟。',
+  group: '消费组',
+  topic: '主题',
+  lateAfter: '延迟阈值',
+  none: '该时间段内没有出现新问题。',
+  noneAffected: '没有消息延迟、重试、重复或进入死信队列。',
+  unknown: '未发现问题，但复盘结果不完整。',
+  incomplete: (n) => `复盘结果不完整的原因（${n}）`,
+  problems: (n, complete) => (n > 0 ? `发现 ${n} 个问题。` : complete ? '该时间段内没有出现新问题。' : '未发现问题。'),
+  affected: (complete, dead, retried, duplicated, late) =>
+    `受影响的消息${complete ? '' : '至少有'}：死信 ${dead} 条，重试 ${retried} 条，重复 ${duplicated} 条，延迟 ${late} 条。`,
+  ongoing: '持续到至少',
+  impact: '按消费组和主题',
+  messages: '消息',
+  producers: '生产者',
+  counts: { deadLettered: '死信', retried: '重试', duplicated: '重复', late: '延迟' },
+  longest: '最长等待',
+  effect: '影响',
+  effects: { 'dead-lettered': '进入死信队列', retried: '重试', redelivered: '重复投递', 'sent-twice': '重复发送', 'same-id': 'ID 相同', late: '延迟' },
+  at: '时间',
+  times: '次数',
+  waited: '等待时长',
+  partly: (shown, total) => `共 ${total} 条，显示了 ${shown} 条。其余请导出查看。`,
+  exportAll: '导出全部',
+  formats: { xlsx: 'Excel，含问题列表', csv: 'CSV', jsonl: 'JSON Lines' },
+}

@@ -1,0 +1,99 @@
+// /review: what went wrong in a past time range, and which messages it affected.
+import { Menu } from '@mantine/core'
+import { micros } from '../../api/analysis'
+import { path } from '../../api/client'
+import { useReview, type Review, type ReviewScope } from '../../api/review'
+import { copy } from '../../app/say'
+import { useRange, useUrl } from '../../app/url'
+import { useT } from '../../i18n'
+import { cli } from '../../lib/cli'
+import { count, duration } from '../../lib/format'
+import { Answer, Loaded } from '../../parts/answer'
+import { Choice } from '../../parts/filters'
+import { PastFindings } from '../../parts/findings'
+import { Tabs } from '../../parts/panel'
+import { Time } from '../../parts/small'
+import { Value } from '../messages/filters'
+import { AffectedTable, ImpactTable } from './tables'
+
+const thresholds = { '10s': 10e6, '30s': 30e6, '5m': 300e6, '30m': 1800e6 }
+
+export function ReviewPage() {
+  const t = useT()
+  const w = t.review
+  const { range } = useRange()
+  const [params, set] = useUrl()
+  const scope: ReviewScope = { group: params.group, topic: params.topic, late: params.late }
+  const query = useReview(range, scope)
+  const shown = query.data?.review
+  // The export and the command use the range that is on the page, even if it was chosen relative to now.
+  const bounds = () => (shown && shown.toMicros > shown.fromMicros ? { from: shown.fromMicros, to: shown.toMicros } : micros(range))
+  const command = () => cli(['review'], { from: new Date(bounds().from / 1000).toISOString(), to: new Date(bounds().to / 1000).toISOString(), ...scope }, location.origin)
+  const filter = (name: 'group' | 'topic') => (
+    <Value key={name + params[name]} name={name} first={params[name] ?? ''} width={180} autoFocus={false} placeholder={w[name]} done={(v) => v !== (params[name] ?? '') && set({ [name]: v || undefined }, false)} />
+  )
+  return (
+    <>
+      <div className="head">
+        <h1>{w.title}</h1>
+        <span className="say">{shown ? <><Time ms={shown.fromMicros / 1000} /> – <Time ms={shown.toMicros / 1000} /></> : w.about}</span>
+        <span className="acts">
+          <button type="button" className="act quiet" onClick={() => void copy(command(), t.life.cliNote)}>{t.asCli}</button>
+          {shown && (
+            <Menu position="bottom-end" shadow="md">
+              <Menu.Target><button type="button" className="act" data-test="export">{w.exportAll}</button></Menu.Target>
+              <Menu.Dropdown>
+                {Object.entries(w.formats).map(([format, label]) => (
+                  <Menu.Item key={format} component="a" href={path('/review/export', { ...bounds(), ...scope, format })} download={`review.${format}`}>{label}</Menu.Item>
+                ))}
+              </Menu.Dropdown>
+            </Menu>
+          )}
+        </span>
+      </div>
+      <div className="strip">
+        {filter('group')}
+        {filter('topic')}
+        <span className="dim">{w.lateAfter}</span>
+        <Choice name="late" standard="30s" label={w.lateAfter} options={Object.entries(thresholds).map(([id, wait]) => ({ id, label: duration(wait) }))} />
+      </div>
+      {query.isPending && <p className="dim pad">{w.working}</p>}
+      <Loaded query={query} rows={6}>{(r) => <Result {...r} />}</Loaded>
+    </>
+  )
+}
+
+function Result({ review, messages }: Review) {
+  const w = useT().review
+  const [params, set] = useUrl()
+  const sum = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late') => review.impact.reduce((n, i) => n + i[field], 0)
+  const total = sum('deadLettered') + sum('retried') + sum('duplicated') + sum('late')
+  const tab = params.tab === 'messages' ? 'messages' : 'impact'
+  const notes = review.notes.length > 0 && (
+    <details className="findings" data-test="notes" open={review.notes.length <= 3}>
+      <summary className="warn">? {w.incomplete(count(review.notes.length))}</summary>
+      <ul>{review.notes.map((n) => <li key={n.text} className="dim">{n.text}</li>)}</ul>
+    </details>
+  )
+  if (review.findings.length + total === 0) {
+    return <>{review.complete ? <Answer tone="ok" title={w.none}><p>{w.noneAffected}</p></Answer> : <Answer tone="none" title={w.unknown} />}{notes}</>
+  }
+  return (
+    <>
+      <p data-test="answer" role="status" className="sentence">
+        {w.problems(review.findings.length, review.complete)}{' '}
+        {(total > 0 || review.complete) && w.affected(review.complete, count(sum('deadLettered')), count(sum('retried')), count(sum('duplicated')), count(sum('late')))}
+      </p>
+      {notes}
+      <PastFindings findings={review.findings} readTo={review.readToMicros} />
+      {total > 0 && (
+        <>
+          <Tabs tabs={[{ id: 'impact', label: w.impact }, { id: 'messages', label: w.messages }]} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'impact' ? undefined : id, sort: undefined }, false)} />
+          <div className="fill" style={{ minHeight: 260 }}>
+            {tab === 'impact' ? <ImpactTable rows={review.impact} /> : <AffectedTable rows={messages} total={total} />}
+          </div>
+        </>
+      )}
+    </>
+  )
+}
