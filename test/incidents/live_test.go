@@ -59,7 +59,7 @@ func TestLiveIncidentsAreNamed(t *testing.T) {
 		client, _, _ := strings.Cut(name, "-")
 		stagers[client] = player(t)
 	}
-	p := harness.Start(t, harness.Options{})
+	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	want, casts := map[string][]string{}, map[string][]string{}
 	for client := range stagers {
 		for _, c := range liveIncidents {
