@@ -23,7 +23,7 @@ var allowed = map[string][]string{
 	"broker":      {"broker/"},
 	"tracing":     {"tracing/", "broker/base/", "broker/storage/", "broker/state/entry", "broker/state/message"},
 	"diagnostics": {"diagnostics/", "tracing/trail", "broker/observe/inspect", "broker/state/message"},
-	"alerts":      {"alerts/", "tracing/trail", "broker/observe/inspect", "broker/storage/vfs"},
+	"alerts":      {"alerts/", "tracing/trail", "broker/observe/inspect", "broker/storage/vfs", "diagnostics/catalog"},
 	"dashboards":  {"dashboards/", "alerts/"},
 	"ui": {"ui/", "alerts/", "diagnostics/", "tracing/trail", "broker/observe/inspect",
 		"broker/state/message", "broker/base/parse"},

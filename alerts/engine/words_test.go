@@ -3,19 +3,20 @@ package engine
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 func TestSummaries(t *testing.T) {
-	for _, r := range rules.All() {
+	for _, c := range Checks() {
+		r, _ := rules.Find(c.Rule)
 		a := Alarm{Rule: r.ID, Value: 0.25, Labels: map[string]string{}}
 		for _, l := range r.Where {
 			a.Labels[l] = "the-" + l
 		}
-		got := a.Summary()
-		if got == r.Title || strings.ContainsAny(got, "{}") || strings.Contains(got, "no value") {
+		got := a.Summary(catalog.Locale{})
+		if got == r.ID || strings.Contains(got, "  ") {
 			t.Errorf("%s: %q", r.ID, got)
 		}
 		for _, l := range r.Where {
@@ -25,20 +26,16 @@ func TestSummaries(t *testing.T) {
 		}
 	}
 	a := Alarm{Rule: "group-late", Value: 754, Threshold: 600, Labels: map[string]string{"consumer_group": "a/b {{x}}"}}
-	if got := a.Summary(); got != "The oldest message that a/b {{x}} has not acknowledged is 12m 34s old (alarm above 10m)" {
+	if got := a.Summary(catalog.Locale{}); got !=
+		"The oldest message that a/b {{x}} has not acknowledged is 12 min 34 s old (threshold 10 min)" {
+		t.Errorf("%q", got)
+	}
+	small := Alarm{Rule: "sends-fail", Value: 0.0075, Threshold: 0.005}
+	if got := small.Summary(catalog.Locale{}); got != "0.75% of all sends are failing (threshold 0.5%)" {
 		t.Errorf("%q", got)
 	}
 	if got := a.Page(); got != "/groups/a%2Fb%20%7B%7Bx%7D%7D" {
 		t.Errorf("%q", got)
-	}
-}
-
-func TestDuration(t *testing.T) {
-	for d, want := range map[time.Duration]string{0: "0s", 59 * time.Second: "59s", time.Hour: "1h", 49*time.Hour +
-		2*time.Minute: "2d 1h", 3601 * time.Second: "1h"} {
-		if got := Duration(d); got != want {
-			t.Errorf("%v: %q, want %q", d, got, want)
-		}
 	}
 }
 
@@ -48,14 +45,14 @@ func TestWhatHelpsAGroupThatFallsBehind(t *testing.T) {
 		sharing *Sharing
 		want    string
 	}{
-		{nil, "With fewer members than queues, add consumers"},
-		{&Sharing{Members: 3}, "With fewer members than queues, add consumers"},
-		{&Sharing{Members: 3, Queues: 8}, "Add up to 5 consumers"},
-		{&Sharing{Members: 8, Queues: 8}, "One more would get none"},
-		{&Sharing{Members: 12, Queues: 8}, "One more would get none"},
+		{nil, "With fewer consumers than queues, add consumers"},
+		{&Sharing{Members: 3}, "With fewer consumers than queues, add consumers"},
+		{&Sharing{Members: 3, Queues: 8}, "add up to 5 consumers"},
+		{&Sharing{Members: 8, Queues: 8}, "one more would get none"},
+		{&Sharing{Members: 12, Queues: 8}, "one more would get none"},
 	} {
 		a := Alarm{Rule: "group-falls-behind", Frozen: &Frozen{Sharing: x.sharing}}
-		if got := a.FirstStep(); !strings.Contains(got, x.want) {
+		if got := a.FirstStep(catalog.Locale{}); !strings.Contains(got, x.want) {
 			t.Errorf("%+v: %s", x.sharing, got)
 		}
 	}

@@ -60,11 +60,12 @@ func (m *Alertmanager) Send(ctx context.Context, alarms []engine.Alarm) error {
 // both.
 func (m *Alertmanager) postable(a *engine.Alarm) postable {
 	r, _ := rules.Find(a.Rule)
+	l := m.o.Locale
 	p := postable{
 		Labels: map[string]string{"alertname": r.Alert, "severity": string(r.Severity), "alarm": r.ID,
 			"cluster": m.o.Cluster},
 		StartsAt: at(a.Fired), EndsAt: at(a.Resolved), GeneratorURL: m.o.page(a),
-		Annotations: map[string]string{"summary": a.Summary(), "description": r.Meaning + " " + a.FirstStep(),
+		Annotations: map[string]string{"summary": a.Summary(l), "description": r.Meaning(l) + " " + a.FirstStep(l),
 			"runbook_url": prometheus.Runbook + r.ID},
 	}
 	maps.Copy(p.Labels, a.Labels)

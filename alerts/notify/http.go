@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // Options say whom to tell.
@@ -21,6 +23,7 @@ type Options struct {
 	Headers map[string]string // of each request, for tokens
 	Console string            // what the console's addresses begin with; "": there are no links
 	Cluster string
+	Locale  catalog.Locale   // of titles, summaries and other text for people
 	Now     func() time.Time // nil: the real clock
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 const second = int64(1000)
@@ -64,9 +65,10 @@ func TestAWebhookIsToldEverythingThatAPersonNeeds(t *testing.T) {
 		t.Errorf("%+v", n)
 	}
 	for _, part := range []string{
-		"[critical] A consumer group with a backlog has no member", "messages that wait for it: 42", "(alarm above 0)",
-		"Since 2023-11-14T22:13:20Z", "All consumers of the group ended",
-		"First step: Start the consumers", "https://contrail.example/alarms/a1b2", "[over] A consumer group", "12m.",
+		"[critical] A consumer group with a backlog has no consumers", "backlog is 42 messages", "(threshold 0)",
+		"Since 2023-11-14T22:13:20Z", "All consumers of the group have stopped",
+		"First step: Start the consumers", "https://contrail.example/alarms/a1b2", "[resolved] A consumer group",
+		"12 min.",
 	} {
 		if !strings.Contains(got.Text, part) {
 			t.Errorf("the text does not say %q:\n%s", part, got.Text)
@@ -144,5 +146,17 @@ func TestAddresses(t *testing.T) {
 		if _, err := Address(good); err != nil {
 			t.Errorf("%q: %v", good, err)
 		}
+	}
+}
+
+func TestReceiversGetTheirLanguage(t *testing.T) {
+	o, a := Options{Locale: catalog.Locale{Chinese: true}}, offline(engine.Firing)
+	const summary = "billing 没有在线的消费者，堆积 42 条消息（阈值 0）"
+	n, text := (&Webhook{o}).notice(&a)
+	if n.Summary != summary || !strings.HasPrefix(text, "[紧急] "+n.Title+"\n"+summary) || n.Severity != "critical" {
+		t.Errorf("webhook: %+v\n%s", n, text)
+	}
+	if p := (&Alertmanager{o}).postable(&a); p.Annotations["summary"] != summary {
+		t.Errorf("Alertmanager: %+v", p)
 	}
 }

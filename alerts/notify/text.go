@@ -1,12 +1,12 @@
 package notify
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // page is the alarm's own page; "" when nobody said where the console is.
@@ -24,18 +24,18 @@ func at(millis int64) string {
 	return time.UnixMilli(millis).UTC().Format(time.RFC3339)
 }
 
-// text tells an alarm to a person.
+// text renders a notification for people.
 func (o *Options) text(a *engine.Alarm, r *rules.Rule) string {
-	var b strings.Builder
+	code := "firing"
 	if a.State == engine.Resolved {
-		fmt.Fprintf(&b, "[over] %s\nIt was: %s\nFrom %s to %s, %s.", r.Title, a.Summary(), at(a.Since), at(a.Seen),
-			engine.Duration(time.Duration(a.Seen-a.Since)*time.Millisecond))
-	} else {
-		fmt.Fprintf(&b, "[%s] %s\n%s\nSince %s.\n%s\nFirst step: %s", r.Severity, r.Title, a.Summary(), at(a.Since),
-			r.Meaning, a.FirstStep())
+		code = "resolved"
 	}
+	l := o.Locale
+	text := rules.Text.Text(l, code, catalog.Values("severity", r.Severity, "title", r.Title(l),
+		"summary", a.Summary(l), "meaning", r.Meaning(l), "firstStep", a.FirstStep(l), "since", at(a.Since),
+		"until", at(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond))
 	if page := o.page(a); page != "" {
-		b.WriteString("\n" + page)
+		text += "\n" + page
 	}
-	return b.String()
+	return text
 }

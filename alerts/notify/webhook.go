@@ -86,12 +86,13 @@ func (w *Webhook) Send(ctx context.Context, alarms []engine.Alarm) error {
 func (w *Webhook) notice(a *engine.Alarm) (Notice, string) {
 	r, _ := rules.Find(a.Rule)
 	c, _ := engine.CheckOf(a.Rule)
+	l := w.o.Locale
 	n := Notice{
-		ID: a.ID, State: string(a.State), Rule: r.ID, Alert: r.Alert, Severity: string(r.Severity), Title: r.Title,
-		Labels: a.Labels, Summary: a.Summary(),
+		ID: a.ID, State: string(a.State), Rule: r.ID, Alert: r.Alert, Severity: string(r.Severity), Title: r.Title(l),
+		Labels: a.Labels, Summary: a.Summary(l),
 		Value: a.Value, Threshold: a.Threshold, Unit: c.Unit, Since: at(a.Since), FiredAt: at(a.Fired),
 		ResolvedAt: at(a.Resolved),
-		Meaning:    r.Meaning, FirstStep: a.FirstStep(), Page: w.o.page(a), Messages: []string{},
+		Meaning:    r.Meaning(l), FirstStep: a.FirstStep(l), Page: w.o.page(a), Messages: []string{},
 	}
 	if a.Frozen != nil {
 		for _, m := range a.Frozen.Examples {

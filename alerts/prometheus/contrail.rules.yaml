@@ -63,7 +63,7 @@ groups:
           alarm: unread-deleted
           severity: critical
         annotations:
-          description: 'Retention was faster than the group: these messages are lost to it. See on the overview, among what happened, which queues and offsets they were, and let their producer send them again.'
+          description: Retention deleted these messages before the group consumed them. They are lost to the group. Find the queues and offsets in the overview's events, and have the producer send the messages again.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#unread-deleted
           summary: 'Messages that retention deleted before {{ $labels.consumer_group }} acknowledged them: {{ printf "%.0f" $value }} (alarm above 0 in 15m)'
@@ -78,7 +78,7 @@ groups:
           alarm: unread-deleted-soon
           severity: critical
         annotations:
-          description: 'The group is so far behind that retention reaches what it has not read: more than half of the time that its oldest message had is over. Raise log.keepFor (and log.keepBytes) on all nodes if the group cannot catch up in time; then find out why it is behind.'
+          description: The group is so far behind that its oldest unread message has used more than half of its retention time. If the group cannot catch up in time, raise log.keepFor (and log.keepBytes) on all nodes. Then find out why it is behind.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#unread-deleted-soon
           summary: Messages that {{ $labels.consumer_group }} has not acknowledged will be deleted in {{ $value | humanizeDuration }} (alarm below 4h)
@@ -92,7 +92,7 @@ groups:
           alarm: group-offline
           severity: critical
         annotations:
-          description: All consumers of the group ended, or cannot reach the brokers. Start the consumers, or look into their logs why they do not connect.
+          description: All consumers of the group have stopped or cannot reach the brokers. Start the consumers, or check their logs for why they cannot connect.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-offline
           summary: 'No consumer of {{ $labels.consumer_group }} is connected; messages that wait for it: {{ printf "%.0f" $value }} (alarm above 0)'
@@ -108,7 +108,7 @@ groups:
           alarm: group-stalled
           severity: critical
         annotations:
-          description: 'The consumers hang in the messages that they have, never acknowledge them, or need more than ten minutes for one. Ask a client on the console''s clients page what it is doing: its stacks show where it hangs.'
+          description: The consumers are stuck on their current messages, never acknowledge them, or take more than ten minutes per message. Get a consumer's stack traces on the Clients page to see where it is stuck.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-stalled
           summary: 'The consumers of {{ $labels.consumer_group }} are connected and acknowledged no message for 5m; not acknowledged: {{ printf "%.0f" $value }} (alarm above 0)'
@@ -122,7 +122,7 @@ groups:
           alarm: group-late
           severity: major
         annotations:
-          description: The consumers are slower than the producers, or one message holds up a queue. See on the group's page whether one queue is behind or all are.
+          description: The consumers are slower than the producers, or one message is blocking a queue. Check on the group's page whether one queue is behind or all are.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-late
           summary: The oldest message that {{ $labels.consumer_group }} has not acknowledged is {{ $value | humanizeDuration }} old (alarm above 5m)
@@ -136,7 +136,7 @@ groups:
           alarm: group-falls-behind
           severity: warning
         annotations:
-          description: More comes in than the group consumes. Compare members and queues on the group's page. With fewer members than queues, add consumers; else make them faster, or add queues.
+          description: Messages arrive faster than the group consumes them. Compare consumers and queues on the group's page. With fewer consumers than queues, add consumers; otherwise make them faster, or add queues.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-falls-behind
           summary: The backlog of {{ $labels.consumer_group }} grows by {{ $value | humanize }} messages a second (alarm above 1)
@@ -147,7 +147,7 @@ groups:
           alarm: ordered-queue-blocked
           severity: critical
         annotations:
-          description: One message is not consumed, and all behind it in its queue wait. The group's page names the message, the client that has it, and how many wait behind it.
+          description: One message is not being consumed, and all later messages in its queue are waiting. The group's page shows the message, the client that holds it, and how many messages are waiting.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#ordered-queue-blocked
           summary: A queue of {{ $labels.topic }} stands still for {{ $labels.consumer_group }} since {{ $value | humanizeDuration }} (alarm above 1m)
@@ -158,7 +158,7 @@ groups:
           alarm: subscriptions-differ
           severity: major
         annotations:
-          description: RocketMQ gives each queue to one member all the same, so messages are lost for some. Compare the members' subscriptions on the group's page, and bring all of them to the same version.
+          description: RocketMQ still assigns each queue to one consumer, so some messages never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#subscriptions-differ
           summary: Members of {{ $labels.consumer_group }} have not the same subscriptions
@@ -169,7 +169,7 @@ groups:
           alarm: client-id-shared
           severity: major
         annotations:
-          description: 'Queues are assigned by client ID: both processes take the same queues, and each message is consumed twice. The page Clients lists both with their addresses. Give each process an instance name of its own.'
+          description: Queues are assigned by client ID, so both processes take the same queues and each message is consumed twice. The Clients page lists both with their addresses. Give each process its own instance name.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#client-id-shared
           summary: 'Client IDs of {{ $labels.consumer_group }} that two processes use: {{ printf "%.0f" $value }}'
@@ -180,7 +180,7 @@ groups:
           alarm: order-not-kept
           severity: warning
         annotations:
-          description: Messages of one message group may be consumed at the same time, or the later one first. Have the group consume in order (group create --ordered, or an orderly listener), or make the topic NORMAL.
+          description: Messages of one message group may be consumed concurrently or out of order. Make the group ordered (group create --ordered, or an orderly listener), or make the topic NORMAL.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#order-not-kept
           summary: 'FIFO topics that {{ $labels.consumer_group }} does not consume in order: {{ printf "%.0f" $value }}'
@@ -193,7 +193,7 @@ groups:
           alarm: many-retries
           severity: warning
         annotations:
-          description: 'Consumers fail, or take longer than the time that they have for a message. Open one message of the group''s retry topic: its life says how often it failed and at which client.'
+          description: Consumers are failing, or exceed the time that they have for a message. Open a message of the group's retry topic. Its timeline shows how often it failed and at which client.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#many-retries
           summary: '{{ $value | humanizePercentage }} of what {{ $labels.consumer_group }} gets are retries (alarm above 5%)'
@@ -203,7 +203,7 @@ groups:
           alarm: dead-letters
           severity: major
         annotations:
-          description: 'These messages failed as often as the group allows. Nobody gets them again by itself. Open one: its story shows each attempt. When the cause is fixed, resend them.'
+          description: These messages used all of the group's retries and will not be delivered again automatically. Open one to see each attempt. Resend them once the cause is fixed.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#dead-letters
           summary: 'Messages that {{ $labels.consumer_group }} gave up in 15m: {{ printf "%.0f" $value }} (alarm above 0)'
@@ -214,7 +214,7 @@ groups:
           alarm: many-dead-letters
           severity: critical
         annotations:
-          description: 'What the consumers depend on is down, or a version of them cannot read the messages. See what the letters share. If it is all that comes, stop the consumers until the cause is fixed: what is not delivered is not given up.'
+          description: A dependency of the consumers is down, or one of their versions cannot read the messages. Check what the dead letters share. If every message fails, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#many-dead-letters
           summary: '{{ $labels.consumer_group }} gives up {{ $value | humanize }} messages a minute (alarm above 10)'
@@ -224,7 +224,7 @@ groups:
           alarm: dead-letters-expire
           severity: warning
         annotations:
-          description: Nobody resent or exported what the group gave up, and retention is about to take it. Resend what is still wanted, or export it.
+          description: These dead letters were not resent or exported, and retention is about to delete them. Resend or export the ones that you still need.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/dlq/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#dead-letters-expire
           summary: The oldest dead letter of {{ $labels.consumer_group }} will be deleted in {{ $value | humanizeDuration }} (alarm below 24h)
@@ -235,7 +235,7 @@ groups:
           alarm: half-message-old
           severity: major
         annotations:
-          description: Its producers are gone or do not answer the broker's questions. Nobody gets the message, and in the end it is given up. See on the page which producer group it is, and start one of its producers.
+          description: Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded. Find the producer group on the Transactions page, and start one of its producers.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/transactions'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#half-message-old
           summary: The oldest half message waits since {{ $value | humanizeDuration }} for its producer's decision (alarm above 3m)
@@ -247,7 +247,7 @@ groups:
           alarm: transaction-given-up
           severity: major
         annotations:
-          description: Nobody decided these transactions, however often their producers were asked. Nobody will get the messages. Find them on the page under those that were given up, and ask the producers' owner which of them were meant to be sent.
+          description: No producer decided these transactions within the allowed number of checks. The messages will not be delivered. Find them on the Transactions page, and check with the producers' owner which ones should have been sent.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/transactions?tab=parked'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#transaction-given-up
           summary: 'Half messages that were given up in 15m: {{ printf "%.0f" $value }} (alarm above 0)'
@@ -258,7 +258,7 @@ groups:
           alarm: scheduled-late
           severity: major
         annotations:
-          description: More are due at a time than the broker can store, or its disk is slow. Retries are scheduled messages, too. See how many are due, and how long syncs of the log take.
+          description: More messages are due at once than the broker can store, or its disk is slow. Retries are scheduled messages too. Check how many messages are due and how long log syncs take.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/scheduled'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#scheduled-late
           summary: The next scheduled message is {{ $value | humanizeDuration }} overdue (alarm above 5s)
@@ -269,7 +269,7 @@ groups:
           alarm: sends-fail
           severity: critical
         annotations:
-          description: Brokers refuse messages or cannot store them; what their producers did wrong is not counted. See on the overview whether every broker group is led, and whether a disk is full.
+          description: Brokers are rejecting messages or cannot store them. Errors caused by producers are not counted. Check on the overview that every broker group has a leader and no disk is full.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#sends-fail
           summary: '{{ $value | humanizePercentage }} of all sends fail (alarm above 0.5%)'
@@ -280,7 +280,7 @@ groups:
           alarm: sends-slow
           severity: major
         annotations:
-          description: 'Syncs of the log are slow, or a majority of the members answers late. Compare the nodes'' sync times: a slow disk of one in three hurts only where its node leads.'
+          description: Log syncs are slow, or a majority of the replicas respond late. Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#sends-slow
           summary: '{{ $value | humanizePercentage }} of all sends take longer than 100ms (alarm above 5%)'
@@ -293,7 +293,7 @@ groups:
           alarm: send-objective-burns
           severity: critical
         annotations:
-          description: 'Sends fail so often that the objective of 99.9% in 30 days cannot be held if nothing is done. Look for what else fires: a missing leader, a full disk, a node that is down.'
+          description: 'Sends are failing too often to meet the objective of 99.9% over 30 days. Look for other firing alerts: a missing leader, a full disk, or a node that is down.'
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#send-objective-burns
           summary: '{{ $value | humanizePercentage }} of all sends failed: at this pace 30 days'' allowance is gone within 5 days (objective 99.9%)'
@@ -306,7 +306,7 @@ groups:
           alarm: send-objective-leaks
           severity: warning
         annotations:
-          description: A few sends fail all the time, or often for a short while. See on the dashboard with which codes and when sends fail.
+          description: A few sends fail all the time, or many fail for short periods. Check on the dashboard when sends fail and with which codes.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#send-objective-leaks
           summary: '{{ $value | humanizePercentage }} of all sends failed: at this pace 30 days'' allowance does not last 30 days (objective 99.9%)'
@@ -320,7 +320,7 @@ groups:
           alarm: topic-quiet
           severity: major
         annotations:
-          description: Producers are gone or cannot send, or there is less to tell than usual. See on the clients page which producers are connected.
+          description: Producers are gone or cannot send, or there is less traffic than usual. Check on the Clients page which producers are connected.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/topics/{{ $labels.topic | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#topic-quiet
           summary: '{{ $labels.topic }} gets {{ $value | humanizePercentage }} of what it got a week ago at this time (alarm below 30%)'
@@ -331,7 +331,7 @@ groups:
           alarm: cluster-down
           severity: critical
         annotations:
-          description: 'All nodes are down, or Prometheus cannot reach them: then nobody watches. Try to open the console of a node. When it answers, the network between it and Prometheus is cut.'
+          description: All nodes are down, or Prometheus cannot reach them and the cluster is unmonitored. Open a node's console. If it responds, the network between it and Prometheus is down.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#cluster-down
           summary: None of the nodes of {{ $labels.job }} answers Prometheus (alarm below 1 node)
@@ -342,7 +342,7 @@ groups:
           alarm: node-down
           severity: major
         annotations:
-          description: Its process ended, its machine is gone, or the network is cut. With one of three away all goes on; with a second one nothing is stored. Start it again with its data folder.
+          description: Its process exited, its machine is gone, or the network is down. Three nodes tolerate the loss of one; after a second, nothing can be stored. Restart it with its data directory.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#node-down
           summary: '{{ $labels.instance }} does not answer Prometheus, while others do'
@@ -352,7 +352,7 @@ groups:
           alarm: node-restarts
           severity: major
         annotations:
-          description: The process is killed, for its memory say, or ends by itself. Read the end of its log before the last starts, and the kernel's log for an out-of-memory kill.
+          description: The process is being killed, for example for its memory use, or exits by itself. Read its log from before the last starts, and check the kernel log for an out-of-memory kill.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#node-restarts
           summary: '{{ $labels.node_id }} started {{ $value }} times in the last hour (alarm above 2)'
@@ -362,7 +362,7 @@ groups:
           alarm: log-failed
           severity: critical
         annotations:
-          description: A write or fdatasync failed. The process does not try again, because nobody knows what is on the disk. Read the reason on the node's overview, repair the disk, verify the log, start the node again.
+          description: A write or fdatasync failed. The process does not retry, because the state of the disk is unknown. Read the reason on the node's overview, repair the disk, verify the log, and restart the node.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#log-failed
           summary: '{{ $labels.node_id }} refuses writes because its log failed'
@@ -373,7 +373,7 @@ groups:
           alarm: no-leader
           severity: critical
         annotations:
-          description: Fewer than a majority of its members reach each other. Start the nodes that are away.
+          description: Fewer than a majority of its replicas can reach each other. Start the nodes that are down.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#no-leader
           summary: 'Nobody leads {{ $labels.broker_group }}, as far as any node knows: it stores nothing'
@@ -383,7 +383,7 @@ groups:
           alarm: leaders-change
           severity: warning
         annotations:
-          description: The leader is too busy or its disk too slow to be heard in time, or the network loses packets. Each change holds up sends for a moment. Compare the nodes' sync times and processors.
+          description: The leader is too busy or its disk too slow to send heartbeats in time, or the network is losing packets. Each change briefly delays sends. Compare the nodes' sync times and CPU use.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#leaders-change
           summary: Leadership of {{ $labels.broker_group }} was taken or given up {{ $value }} times in 30m (alarm above 6)
@@ -394,7 +394,7 @@ groups:
           alarm: member-out-of-sync
           severity: major
         annotations:
-          description: Its node is down, catches up after a restart, or is too slow. Until it is back the next loss of a member may stop the broker group. See on the overview whether the member comes nearer.
+          description: Its node is down, catching up after a restart, or too slow. Until it is back, losing another replica may stop the broker group. Check on the overview whether the replica is catching up.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#member-out-of-sync
           summary: Member {{ $labels.member }} of {{ $labels.broker_group }} does not have what its leader has
@@ -405,7 +405,7 @@ groups:
           alarm: disk-nearly-full
           severity: critical
         annotations:
-          description: When it is full the node refuses sends; what is stored can still be read. Free space, or lower log.keepFor or log.keepBytes and start the node again.
+          description: When it is full, the node rejects sends. Stored messages can still be read. Free some space, or lower log.keepFor or log.keepBytes and restart the node.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#disk-nearly-full
           summary: The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full (alarm above 85%)
@@ -421,7 +421,7 @@ groups:
           alarm: disk-filling
           severity: major
         annotations:
-          description: More is stored than retention deletes, or something else fills the disk. Compare the size of the log with what is used, then lower log.keepFor or give the node more disk.
+          description: More is being stored than retention deletes, or something else is filling the disk. Compare the size of the log with the used space, then lower log.keepFor or give the node more disk space.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#disk-filling
           summary: The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full, and will be full within 24h at the pace of the last 6h
@@ -453,7 +453,7 @@ groups:
           alarm: limit-near
           severity: major
         annotations:
-          description: What comes beyond a limit is refused. See on the clients page who is connected, and how often.
+          description: Requests beyond a limit are rejected. Check on the Clients page which clients are connected, and how many connections each has.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#limit-near
           summary: '{{ $labels.node_id }} uses {{ $value | humanizePercentage }} of its limit of {{ $labels.limit }} (alarm above 80%)'
@@ -464,7 +464,7 @@ groups:
           alarm: files-near-limit
           severity: major
         annotations:
-          description: Connections count as files. At the limit nobody can connect, and the log cannot open its next segment. Raise the limit of open files (LimitNOFILE, ulimit -n) and start the node again.
+          description: Connections count as files. At the limit, no client can connect and the log cannot open its next segment. Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#files-near-limit
           summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of the files and connections open that the system allows it (alarm above 80%)'
@@ -475,7 +475,7 @@ groups:
           alarm: clients-refused
           severity: warning
         annotations:
-          description: Too many clients connect, or some send more than they read. Look for the clients' addresses in the node's log.
+          description: Too many clients are connecting, or some send more than they read. Look for the clients' addresses in the node's log.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/clients'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#clients-refused
           summary: '{{ $labels.node_id }} closes {{ $value | humanize }} connections a second because a limit is reached or their clients take no answers (alarm above 0)'
@@ -486,7 +486,7 @@ groups:
           alarm: backup-old
           severity: major
         annotations:
-          description: Backups are not made any more, or fail. If all nodes lose their disks, what came since is lost. Make a backup by hand, then see why the job that makes them does not run.
+          description: Backups have stopped or are failing. If all nodes lose their disks, everything since the last backup is lost. Make a backup by hand, then find out why the backup job is not running.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#backup-old
           summary: The newest backup is {{ $value | humanizeDuration }} old (alarm above 26h)
@@ -498,7 +498,7 @@ groups:
           alarm: backup-failed
           severity: warning
         annotations:
-          description: The place for backups is full or does not answer, or the backup was interrupted. Read the reason in the alarm or in what the backup wrote, then make a backup by hand.
+          description: The backup destination is full or unreachable, or the backup was interrupted. Read the reason in the alert or the backup's output, then make a backup by hand.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#backup-failed
           summary: The last backup failed; earlier ones are whole
@@ -511,7 +511,7 @@ groups:
           alarm: trail-down
           severity: warning
         annotations:
-          description: Messages are not touched by it. Pages do not show what happened since, and what waits longer than it is kept will be missing for good. The overview of this node names the reason.
+          description: Messages are not affected. The console does not show what happened since, and records that expire before they are written are lost for good. The node's overview shows the reason.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#trail-down
           summary: The trail of {{ $labels.node_id }} is not written since its store does not answer or the shipping stopped
@@ -522,7 +522,7 @@ groups:
           alarm: trail-behind
           severity: warning
         annotations:
-          description: The store is slow, down, or still catching up. Messages are not touched by it; pages show an older state. See on the dashboard whether the distance grows or shrinks.
+          description: The store is slow, down, or still catching up. Messages are not affected, but the console shows an older state. Check on the dashboard whether the lag is growing or shrinking.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#trail-behind
           summary: What {{ $labels.node_id }} records comes {{ $value | humanizeDuration }} later into the trail's store (alarm above 1m)
@@ -532,7 +532,7 @@ groups:
           alarm: trail-lossy
           severity: warning
         annotations:
-          description: Retention or a failure was faster than the shipping. No message is lost; answers about that time say that they are not complete. See why the trail was behind before.
+          description: Retention or a failure removed records before they were shipped. No message is lost, and results for that time are marked as incomplete. Find out why the trail was behind.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#trail-lossy
           summary: 'Rows of {{ $labels.node_id }} that will never be in the trail: {{ printf "%.0f" $value }} (alarm above 0 in 15m)'
@@ -542,7 +542,7 @@ groups:
           alarm: metrics-cut
           severity: warning
         annotations:
-          description: 'A metric has more than 50 000 series: alarms about those that are left out stay silent. Lower console.metricsTopics and console.metricsGroups, or delete topics and consumer groups that nobody uses.'
+          description: A metric has more than 50,000 series. Alerts on the dropped series cannot fire. Lower console.metricsTopics and console.metricsGroups, or delete unused topics and consumer groups.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/topics'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#metrics-cut
           summary: 'Series that {{ $labels.node_id }} left out in 15m: {{ printf "%.0f" $value }} (alarm above 0)'

@@ -78,7 +78,7 @@ func alarm(r *rules.Rule, haste int) rule {
 	out := rule{
 		Alert: r.Alert, Expr: r.Expr, Labels: map[string]string{"severity": string(r.Severity), "alarm": r.ID},
 		Annotations: map[string]string{
-			"summary": r.Summary, "description": r.Meaning + " " + r.FirstStep, "page": address + page(r.Page),
+			"summary": r.Summary, "description": r.Description(), "page": address + page(r.Page),
 			"runbook_url": Runbook + r.ID,
 		},
 	}

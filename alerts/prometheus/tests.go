@@ -145,7 +145,7 @@ func (s *scenario) alert(r *rules.Rule) alert {
 		path = strings.ReplaceAll(path, "{"+name+"}", url.QueryEscape(value))
 	}
 	a.Annotations = map[string]string{
-		"summary": s.summary, "description": r.Meaning + " " + r.FirstStep, "page": console + path,
+		"summary": s.summary, "description": r.Description(), "page": console + path,
 		"runbook_url": Runbook + r.ID,
 	}
 	return a

@@ -32,7 +32,7 @@ tests:
               severity: major
               topic: orders
             exp_annotations:
-              description: Producers are gone or cannot send, or there is less to tell than usual. See on the clients page which producers are connected.
+              description: Producers are gone or cannot send, or there is less traffic than usual. Check on the Clients page which producers are connected.
               page: http://10.0.0.2:8080/topics/orders
               runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#topic-quiet
               summary: orders gets 10% of what it got a week ago at this time (alarm below 30%)

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // Severity says how much an alarm matters.
@@ -22,7 +24,6 @@ const (
 type Rule struct {
 	ID       string // kebab-case; also the anchor of its section in docs/runbook.md
 	Alert    string // its name in Prometheus
-	Title    string // what is wrong, in a few words
 	Severity Severity
 	Hold     time.Duration // how long the condition must hold
 	// Threshold is what the value is compared with, when it is not 0: seconds, a share, or messages. Expr and Summary
@@ -31,10 +32,24 @@ type Rule struct {
 	Expr      string   // PromQL; gives one series for each place where something is wrong
 	Where     []string // labels of these series that say where
 	Summary   string   // what, where, value against threshold: a template of Prometheus with $labels and $value
-	Meaning   string   // what it usually means
-	// FirstStep is what to do first.
-	FirstStep string
-	Page      string // of the console; {label} stands for a label's value
+	Page      string   // of the console; {label} stands for a label's value
+}
+
+// Text is the catalog section with the text of all rules.
+const Text = catalog.Section("alerts")
+
+// Title says what is wrong, in a few words.
+func (r *Rule) Title(l catalog.Locale) string { return Text.Text(l, r.ID+".title", nil) }
+
+// Meaning says what the alert usually means.
+func (r *Rule) Meaning(l catalog.Locale) string { return Text.Text(l, r.ID+".meaning", nil) }
+
+// FirstStep says what to do first.
+func (r *Rule) FirstStep(l catalog.Locale) string { return Text.Text(l, r.ID+".first-step", nil) }
+
+// Description is the English meaning and first step, for Prometheus's annotation of that name.
+func (r *Rule) Description() string {
+	return r.Meaning(catalog.Locale{}) + " " + r.FirstStep(catalog.Locale{})
 }
 
 const minute = time.Minute

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 var (
@@ -14,6 +16,7 @@ var (
 
 // Names are a promise to links and silences; what an alarm says must be there, and be about its own labels.
 func TestEveryRuleIsWhole(t *testing.T) {
+	var en catalog.Locale
 	ids, alerts := map[string]bool{}, map[string]bool{}
 	for _, r := range All() {
 		if !kebab.MatchString(r.ID) || !camel.MatchString(r.Alert) || ids[r.ID] || alerts[r.Alert] {
@@ -23,13 +26,13 @@ func TestEveryRuleIsWhole(t *testing.T) {
 		if r.Severity != Critical && r.Severity != Major && r.Severity != Warning {
 			t.Errorf("%s: severity %q", r.ID, r.Severity)
 		}
-		for what, text := range map[string]string{"title": r.Title, "expression": r.Expr, "summary": r.Summary,
-			"meaning": r.Meaning, "first step": r.FirstStep, "page": r.Page} {
+		for what, text := range map[string]string{"title": r.Title(en), "expression": r.Expr, "summary": r.Summary,
+			"meaning": r.Meaning(en), "first step": r.FirstStep(en), "page": r.Page} {
 			if text == "" || strings.TrimSpace(text) != text {
 				t.Errorf("%s: %s is %q", r.ID, what, text)
 			}
 		}
-		if !strings.HasSuffix(r.Meaning, ".") || !strings.HasSuffix(r.FirstStep, ".") ||
+		if !strings.HasSuffix(r.Meaning(en), ".") || !strings.HasSuffix(r.FirstStep(en), ".") ||
 			!strings.HasPrefix(r.Page, "/") {
 			t.Errorf("%s: sentences end with a full stop, pages begin with /", r.ID)
 		}

@@ -1,6 +1,10 @@
 package service
 
-import "context"
+import (
+	"context"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
+)
 
 type actorKey struct{}
 
@@ -16,15 +20,9 @@ func actorOf(ctx context.Context) string {
 }
 
 // changed records an event about a topic or a consumer group.
-func (s *Admin) changed(ctx context.Context, kind, topic, group, text string) {
-	var detail map[string]string
-	if by := actorOf(ctx); by != "" {
-		detail = map[string]string{"by": by}
-	}
-	s.store.EventWith(kind, topic, group, text, detail)
+func (s *Admin) changed(ctx context.Context, code, topic, group string, fields ...any) {
+	s.store.Event(journal.NewEvent(code, append(fields, "by", actorOf(ctx))...).About(topic, group))
 }
 
-// Audit records that a user requested an administrative action. what is in the imperative.
-func (s *Service) Audit(user, topic, group, what string) {
-	s.store.Event("admin", topic, group, user+" asked to "+what)
-}
+// Record records an event about a request that the protocol layer handled.
+func (s *Service) Record(e journal.Event) { s.store.Event(e) }

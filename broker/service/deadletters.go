@@ -3,7 +3,6 @@ package service
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -13,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Outcomes of a resend.
@@ -257,21 +257,13 @@ func (s *DeadLetters) resend(group, topic string, w *resending, r inspect.Resent
 		default:
 			r.Outcome, r.At, r.CopyAt, r.Topic = OutcomeResent, time.Now().UnixMilli(), b.Items[0].Position,
 				b.Items[0].Queue.Topic
-			s.store.Event("dead-letter-resent", text(w.letter.Properties(), message.PropRetryTopic), group,
-				w.text(r.Offset))
+			e := journal.NewEvent(journal.DeadLetterResent, "offset", r.Offset, "by", w.by, "changes", w.told)
+			s.store.Event(e.About(text(w.letter.Properties(), message.PropRetryTopic), group))
 			s.pop.Tell(group, topic)
 			done(r, nil)
 		}
 	}
 	s.store.Shard.Submit(b)
-}
-
-func (w *resending) text(offset int64) string {
-	t := "the dead letter at offset " + strconv.FormatInt(offset, 10) + " was resent by " + w.by
-	if w.told != "" {
-		t += "; changed: " + w.told
-	}
-	return t
 }
 
 func (s *DeadLetters) resendBatch(group, topic string, w *resending) (*shard.Batch, *core.Error) {

@@ -65,11 +65,12 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 		var told []string
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 			o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour
-			o.Happened = func(kind, topic, group, text string, detail map[string]string) {
+			o.Happened = func(e journal.Event) {
 				mu.Lock()
 				defer mu.Unlock()
-				if kind == journal.DeletedUnread {
-					told = append(told, fmt.Sprint(topic, " ", group, " ", detail["broker"], " ", text))
+				if d := e.Detail; d["code"] == journal.UnreadLiteDeleted {
+					told = append(told, fmt.Sprintf("%s %s %s %s messages of %s lite topics%s", e.Topic, e.Group,
+						d["broker"], d["messages"], d["liteTopics"], d["atLeast"]))
 				}
 			}
 		})
@@ -121,11 +122,11 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 		}
 		expect(6, 0)
 		time.Sleep(32 * time.Minute)
-		first := "chats agents broker-a 4 messages of 2 lite topics were deleted by retention before the group consumed them"
+		first := "chats agents broker-a 4 messages of 2 lite topics"
 		expect(2, 4, first)
 		time.Sleep(time.Hour)
 		expect(0, 6, first,
-			"chats agents broker-a 2 messages of 1 lite topics were deleted by retention before the group consumed them")
+			"chats agents broker-a 2 messages of 1 lite topics")
 	})
 }
 

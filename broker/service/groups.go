@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // PutGroup creates or changes a consumer group.
@@ -33,9 +34,9 @@ func (s *Admin) PutGroup(ctx context.Context, g catalog.Group) *core.Error {
 		return err
 	}
 	if !ok {
-		s.changed(ctx, "group", "", g.Name, "group created")
+		s.changed(ctx, journal.GroupCreated, "", g.Name)
 	} else if changed := difference(old, g); changed != "" {
-		s.changed(ctx, "group", "", g.Name, "group changed: "+changed)
+		s.changed(ctx, journal.GroupChanged, "", g.Name, "changes", changed)
 	}
 	return nil
 }
@@ -52,7 +53,7 @@ func (s *Admin) DeleteGroup(ctx context.Context, name string) *core.Error {
 		return err
 	}
 	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Group == name })
-	s.changed(ctx, "group", "", name, "group deleted")
+	s.changed(ctx, journal.GroupDeleted, "", name)
 	return nil
 }
 

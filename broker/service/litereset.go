@@ -76,6 +76,6 @@ func (s *Offsets) resetLiteTopics(q ResetRequest) ([]ResetPlace, *core.Error) {
 		return nil, err
 	}
 	event.Again, event.Skipped = total.Again, total.Skipped
-	s.store.EventWith(journal.AboutReset, q.Topic, q.Group, event.Text(), event.Detail())
+	s.store.Event(event.Event(q.Topic, q.Group))
 	return []ResetPlace{total}, nil
 }

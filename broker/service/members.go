@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 const (
@@ -53,8 +54,7 @@ func (s *Members) MoveLeader(to uint64) *core.Error {
 			"member %d has entry %d of %d: it must have caught up before it can lead",
 			to, p.Match, st.Commit)
 	}
-	s.store.Event("leader-move", "",
-		"", fmt.Sprintf("%s: member %d shall lead in place of %d", s.store.Opts.Broker, to, st.ID))
+	s.store.Event(journal.NewEvent(journal.LeaderMoving, "broker", s.store.Opts.Broker, "replica", to, "leader", st.ID))
 	s.store.Shard.Transfer(to)
 	return nil
 }
@@ -85,26 +85,24 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 		return core.Refuse(core.CodeSystemBusy, "the members of broker group %s are being changed already",
 			s.store.Opts.Broker)
 	}
-	s.progress(inspect.Running, 0, fmt.Sprintf("members are being changed (add %d, remove %d)", add, remove))
+	s.progress(inspect.Running, 0, journal.ReplicasChanging, "add", add, "remove", remove)
 	go func() {
 		defer s.changing.Store(false)
 		if err := s.changeMembers(add, remove); err != nil {
 			s.store.Opts.Log.Warn("members not changed", "broker", s.store.Opts.Broker, "add", add, "remove", remove,
 				"err", err)
-			s.progress(inspect.Failed, 0,
-				fmt.Sprintf("members not changed (add %d, remove %d), give the command again: %v", add, remove, err))
+			s.progress(inspect.Failed, 0, journal.ReplicasNotChanged, "add", add, "remove", remove, "error", err)
 			return
 		}
-		s.progress(inspect.Done, 100, fmt.Sprintf("members changed (add %d, remove %d)", add, remove))
+		s.progress(inspect.Done, 100, journal.ReplicasChanged, "add", add, "remove", remove)
 	}()
 	return nil
 }
 
-func (s *Members) progress(state string, percent int, text string) {
-	if s.store.Opts.Progress != nil {
-		s.store.Opts.Progress(inspect.ChangeProgress{Kind: "members", Subject: s.store.Opts.Broker, State: state,
-			Percent: min(percent, 100), Text: s.store.Opts.Broker + ": " + text})
-	}
+func (s *Members) progress(state string, percent int, code string, fields ...any) {
+	broker := s.store.Opts.Broker
+	s.store.Event(journal.NewEvent(code,
+		append(fields, "broker", broker, "subject", broker, "state", state, "percent", min(percent, 100))...))
 }
 
 func (s *Members) checkChange(add, remove uint64) *core.Error {
@@ -184,8 +182,8 @@ func (s *Members) learn(id uint64) error {
 		}
 		if time.Since(said) >= learnSay {
 			said = time.Now()
-			s.progress(inspect.Running, int(100*p.Match/max(1, st.Commit)),
-				fmt.Sprintf("member %d learns: entry %d of %d", id, p.Match, st.Commit))
+			s.progress(inspect.Running, int(100*p.Match/max(1, st.Commit)), journal.ReplicaCatchingUp,
+				"replica", id, "entry", p.Match, "entries", st.Commit)
 		}
 		time.Sleep(learnEvery)
 	}

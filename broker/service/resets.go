@@ -313,7 +313,7 @@ func (s *Offsets) Reset(q ResetRequest) ([]ResetPlace, *core.Error) {
 		told.Moved(s.store.Opts.Broker, p.QueueID, p.Committed, p.To)
 		told.Again, told.Skipped = told.Again+p.Again, told.Skipped+p.Skipped
 	}
-	s.store.EventWith(journal.AboutReset, q.Topic, q.Group, told.Text(), told.Detail())
+	s.store.Event(told.Event(q.Topic, q.Group))
 	return places, nil
 }
 
@@ -453,7 +453,7 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 		return 0, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(told)) {
-		s.store.EventWith(journal.AboutReset, name, to, told[name].Text(), told[name].Detail())
+		s.store.Event(told[name].Event(name, to))
 	}
 	return len(commits), nil
 }

@@ -225,9 +225,11 @@ func TestTimeSpans(t *testing.T) {
 func TestAResetIsToldWithWhatItMeans(t *testing.T) {
 	var told []string
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
-		o.Happened = func(kind, topic, group, text string, detail map[string]string) {
-			if kind == journal.AboutReset {
-				told = append(told, fmt.Sprint(topic, " ", group, " ", text, "; ", detail["offsets"]))
+		o.Happened = func(e journal.Event) {
+			if d := e.Detail; e.Kind == journal.AboutReset {
+				told = append(told, fmt.Sprintf("%s %s %s again=%s skipped=%s queues=%s by=%s from=%s; %s",
+					e.Topic, e.Group, d["effect"], d["messagesAgain"], d["messagesSkipped"], d["queues"], d["by"],
+					d["from"], d["offsets"]))
 			}
 		}
 	})
@@ -245,13 +247,13 @@ func TestAResetIsToldWithWhatItMeans(t *testing.T) {
 		}
 	}
 	want := []string{
-		"orders g back: 6 messages come again (1 queue, by 10.0.0.2:7); broker-a/0 10→4",
-		"orders g forward: 6 messages are skipped (1 queue, by 10.0.0.2:7); broker-a/0 4→10",
-		"orders g no message comes again, none is skipped (1 queue, by 10.0.0.2:7); broker-a/0 10→10",
-		"orders g back: 1 message comes again (1 queue, by 10.0.0.2:7); broker-a/0 10→9",
-		"orders g the group had no offset before (1 queue, by 10.0.0.2:7); broker-a/1 none→0",
-		"orders h the group had no offset before (2 queues, by me, as group g has them); broker-a/0 none→9, broker-a/1 none→0",
-		"orders h no message comes again, none is skipped (2 queues, by me, as group g has them); broker-a/0 9→9, broker-a/1 0→0",
+		"orders g reset-back again=6 skipped=0 queues=1 by=10.0.0.2:7 from=; broker-a/0 10→4",
+		"orders g reset-forward again=0 skipped=6 queues=1 by=10.0.0.2:7 from=; broker-a/0 4→10",
+		"orders g reset-none again=0 skipped=0 queues=1 by=10.0.0.2:7 from=; broker-a/0 10→10",
+		"orders g reset-back again=1 skipped=0 queues=1 by=10.0.0.2:7 from=; broker-a/0 10→9",
+		"orders g reset-first again=0 skipped=0 queues=1 by=10.0.0.2:7 from=; broker-a/1 none→0",
+		"orders h reset-first again=0 skipped=0 queues=2 by=me from=g; broker-a/0 none→9, broker-a/1 none→0",
+		"orders h reset-none again=0 skipped=0 queues=2 by=me from=g; broker-a/0 9→9, broker-a/1 0→0",
 	}
 	for i := range max(len(want), len(told)) {
 		if i >= len(want) || i >= len(told) || want[i] != told[i] {

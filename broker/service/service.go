@@ -3,8 +3,6 @@ package service
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -88,7 +86,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		RetentionBytes: o.RetentionBytes, KeepLetters: o.KeepLetters, Away: o.Away, KeepLocal: o.KeepLocal, Log: o.Log,
 		Stored:     s.polls.stored,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
-		Event: func(kind, text string) { s.store.Event(kind, "", "", text) }, Unread: s.unread,
+		Event: s.store.Event, Unread: s.unread,
 		TookLites: s.Lite.Taken, Sealed: o.Sealed, Understood: o.Understood,
 	})
 	if err != nil {
@@ -165,28 +163,25 @@ func (s *Service) IsSystemTopic(name string) bool { return s.store.IsSystemTopic
 // unread keeps count of what retention took from a group: it is told in the trail, which keeps it, and in scrapes.
 func (s *Service) unread(u shard.Unread) {
 	s.Inspect.deleted.add(u)
-	s.store.Event(journal.DeletedUnread, u.Topic, u.Group,
-		fmt.Sprintf(journal.DeletedUnreadText, u.To-u.From, u.QueueID, u.From, u.To-1))
+	s.store.Event(journal.NewEvent(journal.UnreadDeleted, "messages", u.To-u.From, "queue", u.QueueID,
+		"firstOffset", u.From, "lastOffset", u.To-1).About(u.Topic, u.Group))
 }
 
 // unreadLite does so for lite topics, of which there may be too many to name each.
 func (s *Service) unreadLite(u lite.Unread) {
 	s.Inspect.deleted.add(shard.Unread{Group: u.Group, To: u.Messages})
-	text := fmt.Sprintf(journal.DeletedUnreadLites, u.Messages, u.Topics)
+	e := journal.NewEvent(journal.UnreadLiteDeleted, "messages", u.Messages, "liteTopics", u.Topics,
+		journal.DetailBroker, s.store.Opts.Broker, journal.DetailBefore, u.Before)
 	if u.AtLeast {
-		text = "at least " + text
+		e.Detail["atLeast"] = "true"
 	}
-	s.store.EventWith(journal.DeletedUnread, u.Parent, u.Group, text, map[string]string{
-		journal.DetailBroker: s.store.Opts.Broker, journal.DetailBefore: strconv.FormatInt(u.Before, 10)})
+	s.store.Event(e.About(u.Parent, u.Group))
 }
 
 // NameServers are the addresses that clients are told to use.
 func (s *Service) NameServers() []string {
 	return strings.FieldsFunc(s.store.Opts.NameServer, func(r rune) bool { return r == ';' })
 }
-
-// Verified tells that a message was handed to a client outside its queues (code 309): it may be consumed once more.
-func (s *Service) Verified(topic, group, text string) { s.store.Event("verify", topic, group, text) }
 
 // RetentionAge is how long messages are kept.
 func (s *Service) RetentionAge() time.Duration { return s.store.Opts.RetentionAge }

@@ -159,15 +159,15 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	}
 	s.changedTopics = append(s.changedTopics, t.Name)
 	if !s.store.IsSystemTopic(t.Name) {
-		text := "topic created"
+		code, changes := journal.TopicCreated, ""
 		if ok {
-			text = "topic changed: " + difference(old.Topic, t)
+			code, changes = journal.TopicChanged, difference(old.Topic, t)
 		}
-		for _, note := range t.IgnoredAttributes() {
-			text += "; " + note
+		ignored := t.IgnoredAttributes()
+		for _, note := range ignored {
 			s.store.Opts.Log.Warn("topic attribute ignored", "topic", t.Name, "attribute", note)
 		}
-		s.changed(ctx, journal.AboutTopic, t.Name, "", text)
+		s.changed(ctx, code, t.Name, "", "changes", changes, "ignored", strings.Join(ignored, "; "))
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 	s.readers.remember(name, readers)
 	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Topic == name })
 	s.changedTopics = append(s.changedTopics, name)
-	s.changed(ctx, journal.AboutTopic, name, "", journal.TopicDeleted)
+	s.changed(ctx, journal.TopicDeleted, name, "")
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"strings"
 	"time"
 )
 
@@ -9,13 +8,6 @@ import (
 // of them, but for those that found no room, which it tells, and those that its disk corrupted.
 
 const lettersFor = 365 * 24 * time.Hour
-
-// lettersHappened hears that a member dropped letters before their time.
-func (m *member) lettersHappened(text string) {
-	if strings.Contains(text, "before their time") {
-		m.w.lettersDropped = true // others may have got its files
-	}
-}
 
 // letters checks a member's letters against all that there were.
 func (l *backLog) letters(m *member) {

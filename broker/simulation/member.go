@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -14,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -110,24 +110,24 @@ func (w *world) retention() int64 {
 	return 4 * seglog.SegmentBytesMin
 }
 
-// happened hears what the shard tells the console.
-func (m *member) happened(kind, text string) {
-	m.w.say("member %d: %s: %s", m.id+1, kind, text)
-	switch kind {
-	case "snapshot":
-		if strings.HasPrefix(text, "entries up to") {
-			m.w.covered(Snapshots)
-		} else if strings.HasPrefix(text, "what member") {
-			m.w.covered(SnapshotsRefused)
-		}
-	case "log-damaged":
-		m.lostLog(text)
-	case "log-repaired":
+// happened receives the shard's events.
+func (m *member) happened(e journal.Event) {
+	m.w.say("member %d: %s: %v", m.id+1, e.Kind, e.Detail)
+	switch e.Detail[journal.DetailCode] {
+	case journal.SnapshotInstalled:
+		m.w.covered(Snapshots)
+	case journal.SnapshotDamaged:
+		m.w.covered(SnapshotsRefused)
+	case journal.LogDamaged:
+		m.lostLog(e.Detail["error"])
+	case journal.LogRepaired:
 		m.w.covered(Repaired)
-	case "retention":
+	case journal.SegmentsDeleted:
 		m.w.covered(Retention)
-		m.lettersHappened(text)
-	case "timer-full":
+	case journal.DeadLettersDropped:
+		m.w.covered(Retention)
+		m.w.lettersDropped = true // other replicas may have copied its files
+	case journal.TimersFull:
 		m.w.covered(NotReparked)
 	}
 }

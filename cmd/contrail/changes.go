@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -59,10 +60,10 @@ func (a *changesAsk) list(cmd *cobra.Command) error {
 		q.Set("group", a.group)
 	}
 	var w api.WhatChanged
-	return a.call(cmd, "/api/v1/changes", q, &w, func(out io.Writer) { printChanges(out, &w) })
+	return a.call(cmd, "/api/v1/changes", q, &w, func(out io.Writer) { printChanges(out, a.Locale(), &w) })
 }
 
-func printChanges(out io.Writer, w *api.WhatChanged) {
+func printChanges(out io.Writer, l catalog.Locale, w *api.WhatChanged) {
 	if len(w.Changes) == 0 {
 		line(out, noneOf(w.Answer, w.Reason, "nothing that is recorded changed"))
 	}
@@ -72,14 +73,14 @@ func printChanges(out io.Writer, w *api.WhatChanged) {
 		if c.EveryMicros > 0 {
 			when = "since " + when
 		}
-		line(out, when, c.Kind, c.Words())
+		line(out, when, c.Kind, c.Words(l))
 	}
 	if w.Omitted > 0 {
 		line(out, fmt.Sprintf("%d older ones are not listed (--limit)", w.Omitted))
 	}
 	for i := range w.Series {
 		if s := &w.Series[i]; s.Onset.Why == changes.Clear {
-			line(out, s.Onset.Words(s.Series, s.Beside, seconds))
+			line(out, s.Onset.Words(l, s.Series, s.Beside, seconds))
 		}
 	}
 }
@@ -107,6 +108,6 @@ func (a *changesAsk) add(cmd *cobra.Command, text string) error {
 	if err := json.Unmarshal(answer, &c); err != nil {
 		return fmt.Errorf("the answer: %w", err)
 	}
-	line(cmd.OutOrStdout(), seconds(c.AtMicros)+"  "+c.Words())
+	line(cmd.OutOrStdout(), seconds(c.AtMicros)+"  "+c.Words(a.Locale()))
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/diagnostics/traffic"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -44,7 +45,11 @@ func printMap(w io.Writer, a *api.TrafficMap) {
 		if l.Measured > 0 {
 			p99 = verdict.Span(l.P99Micros)
 		}
-		line(w, l.FromKind, l.From, l.ToKind, l.To, fmt.Sprint(l.PerSecond), fmt.Sprint(l.Failed), p99, l.Words())
+		proof := l.ProofText
+		if l.Proof == traffic.Recorded {
+			proof = ""
+		}
+		line(w, l.FromKind, l.From, l.ToKind, l.To, fmt.Sprint(l.PerSecond), fmt.Sprint(l.Failed), p99, proof)
 	}
 	if a.Map.Hidden > 0 {
 		line(w, fmt.Sprintf("%d lines with fewer messages are left out", a.Map.Hidden))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -31,6 +32,8 @@ type client struct {
 func (c *client) flags(cmd *cobra.Command) {
 	cmd.PersistentFlags().StringVar(&c.Server, "server", "http://127.0.0.1:8080", "a running node's console")
 	cmd.PersistentFlags().StringVar(&c.output, "output", "text", "text or json")
+	cmd.PersistentFlags().StringVar(&c.Language, "lang", os.Getenv("CONTRAIL_LANG"),
+		"language of events and diagnoses: en or zh; defaults to CONTRAIL_LANG, then en")
 }
 
 // call prints an answer as it came, or as text.

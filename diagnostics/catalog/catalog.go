@@ -90,13 +90,20 @@ func (s Section) render(l Locale, code string, values map[string]string, depth i
 	}
 	return placeholder.ReplaceAllStringFunc(text, func(match string) string {
 		name, format, _ := strings.Cut(match[1:len(match)-1], ":")
-		if format != "phrase" {
+		phrase := values[name]
+		if choices, conditional := strings.CutPrefix(format, "if|"); conditional {
+			then, otherwise, _ := strings.Cut(choices, "|")
+			phrase = then
+			if values[name] == "" {
+				phrase = otherwise
+			}
+		} else if format != "phrase" {
 			return l.format(format, values[name])
 		}
 		if depth == maxNesting {
 			return ""
 		}
-		return s.render(l, values[name], values, depth+1)
+		return s.render(l, phrase, values, depth+1)
 	})
 }
 

@@ -9,7 +9,8 @@ import (
 )
 
 func TestBothLanguagesUseTheSameValues(t *testing.T) {
-	formats := []string{"", "number", "count", "plural", "rate", "percent", "bytes", "duration", "time", "phrase"}
+	formats := []string{"", "number", "count", "plural", "rate", "percent", "bytes", "duration", "time", "phrase",
+		"if"}
 	names := func(where, text string) []string {
 		set := map[string]bool{}
 		for _, m := range placeholder.FindAllStringSubmatch(text, -1) {
@@ -29,6 +30,14 @@ func TestBothLanguagesUseTheSameValues(t *testing.T) {
 	for section, templates := range sections() {
 		for code, one := range templates {
 			where := string(section) + "/" + code
+			for _, m := range placeholder.FindAllStringSubmatch(one.English+one.Chinese, -1) {
+				choices, conditional := strings.CutPrefix(m[2], "if|")
+				for phrase := range strings.SplitSeq(choices, "|") {
+					if conditional && !section.Has(phrase) {
+						t.Errorf("%s: there is no template %q", where, phrase)
+					}
+				}
+			}
 			if en, zh := names(where, one.English), names(where, one.Chinese); !slices.Equal(en, zh) {
 				t.Errorf("%s: English uses %v, Chinese %v", where, en, zh)
 			}

@@ -2,7 +2,6 @@ package changes
 
 import (
 	"regexp"
-	"strings"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -38,27 +37,20 @@ type Change struct {
 	Group  string `json:"group"`
 	Client string `json:"client"` // who; "" of several
 	Node   string `json:"node"`
-	Text   string `json:"text"`  // as the event says it, in English
+	Text   string `json:"text"`  // of the event
 	Count  uint64 `json:"count"` // events, or consumers
 	// of what repeats: the usual time between two; 0: it does not
 	EveryMicros int64             `json:"everyMicros"`
 	Detail      map[string]string `json:"detail"`
+	// Summary describes the whole change in one sentence, without its time, topic and group.
+	Summary string `json:"summary"`
 }
 
-// rebalance is the kind of events that tell of members, with these texts.
-const (
-	rebalance  = "rebalance"
-	joinedText = "a consumer joined"
-	leftText   = "a consumer left"
-)
-
 func kindOf(h *trail.Happening) string {
-	switch {
-	case h.Kind != rebalance:
-		return h.Kind
-	case strings.HasPrefix(h.Text, joinedText):
+	switch h.Code() {
+	case trail.ConsumerJoined:
 		return Joined
-	case strings.HasPrefix(h.Text, leftText):
+	case trail.ConsumerLeft:
 		return Left
 	}
 	return h.Kind

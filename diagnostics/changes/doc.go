@@ -11,5 +11,5 @@
 // Pure: events and numbers in, an answer out; no clock, no input or output, no goroutines.
 //
 // Files: change.go (what a change is), fold.go (of events), resets.go, refusals.go, onset.go (levels),
-// backlog.go, beside.go.
+// backlog.go, beside.go, words.go (text from the catalog).
 package changes

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -20,7 +21,9 @@ const (
 	namesMax    = 3                // of several consumers
 )
 
-var digits = regexp.MustCompile(`[0-9]+`)
+// digits matches the numbers in a text. Events are alike if their texts differ only in numbers; the text is compared
+// and never interpreted. The query in tracing/clickhouse/changes.go groups events in the same way.
+var digits = regexp.MustCompile(`[0-9]+(,[0-9]{3})*`)
 
 // key makes events alike.
 type key struct{ kind, topic, group, who, text string }
@@ -56,6 +59,9 @@ func Fold(events []trail.Repeated) []Change {
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	all = gathered(all)
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(b.ToMicros, a.ToMicros) })
+	for i := range all {
+		all[i].Summary = all[i].summary(catalog.Locale{})
+	}
 	return all
 }
 
@@ -92,7 +98,7 @@ func repeats(k key, events []*trail.Repeated) (out []Change) {
 
 func one(kind string, h *trail.Happening) Change {
 	return Change{AtMicros: h.AtMicros, ToMicros: h.AtMicros, Kind: kind, Topic: h.Topic, Group: h.Group,
-		Client: h.Client, Node: h.Node, Text: h.Text, Count: uint64(max(h.Count, 1)), Detail: h.Detail}
+		Client: h.Client, Node: h.Node, Text: h.Text, Count: uint64(max(h.Count, 1)), Detail: h.Fields()}
 }
 
 // also adds an event of the same moment: another consumer of the same machine, or the same one once more.
@@ -184,7 +190,7 @@ func (c *Change) belongs() [2]string {
 			return [2]string{c.Kind, c.Group}
 		}
 	case alarm, alarmOver:
-		return [2]string{c.Kind, c.Text}
+		return [2]string{c.Kind, c.Detail[detailRule]}
 	}
 	return [2]string{}
 }
@@ -195,7 +201,8 @@ const detailClients = "clients"
 func (c *Change) join(other *Change) {
 	c.ToMicros, c.Count = max(c.ToMicros, other.ToMicros), c.Count+other.Count
 	if c.Kind == alarm || c.Kind == alarmOver {
-		c.Group, c.Topic, c.Detail = "", "", map[string]string{detailRule: c.Detail[detailRule]}
+		c.Group, c.Topic = "", ""
+		c.Detail = map[string]string{trail.DetailCode: c.Detail[trail.DetailCode], detailRule: c.Detail[detailRule]}
 		return
 	}
 	names := c.Detail[detailClients]
@@ -205,7 +212,7 @@ func (c *Change) join(other *Change) {
 	if own := Instance(other.Client); strings.Count(names, ", ") < namesMax-1 && !strings.Contains(names, own) {
 		names += ", " + own
 	}
-	detail := map[string]string{detailClients: names}
+	detail := map[string]string{trail.DetailCode: c.Detail[trail.DetailCode], detailClients: names}
 	if v := c.Detail[detailVersion]; v != "" && v == other.Detail[detailVersion] {
 		detail[detailVersion] = v
 	}

@@ -2,6 +2,7 @@ package changes
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -47,8 +48,11 @@ func tell(all []Change) string {
 		if c.EveryMicros > 0 {
 			fmt.Fprintf(&b, " every %ds", c.EveryMicros/second)
 		}
-		if c.Detail != nil {
-			fmt.Fprint(&b, " ", c.Detail)
+		detail := maps.Clone(c.Detail)
+		delete(detail, trail.DetailCode)
+		delete(detail, "reason")
+		if len(detail) > 0 {
+			fmt.Fprint(&b, " ", detail)
 		}
 		b.WriteString("\n")
 	}

@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -10,8 +11,13 @@ func (c *Change) addReset(detail map[string]string) {
 	more, also := trail.ResetOf(&trail.Happening{Kind: c.Kind, Detail: detail})
 	if ok && also {
 		sum.Add(&more)
-		c.Text, c.Detail = sum.Text(), sum.Detail()
+		c.setReset(&sum)
 	}
+}
+
+func (c *Change) setReset(r *trail.Reset) {
+	c.Detail = r.Detail()
+	c.Text = c.eventText(catalog.Locale{})
 }
 
 // atLeast marks resets of which the store gave only the newest.
@@ -29,7 +35,7 @@ func atLeast(events []*trail.Repeated, run []Change) {
 	for i := range run {
 		if r, ok := trail.ResetOf(&trail.Happening{Kind: run[i].Kind, Detail: run[i].Detail}); ok && missing {
 			r.AtLeast = true
-			run[i].Text, run[i].Detail = r.Text(), r.Detail()
+			run[i].setReset(&r)
 		}
 	}
 }

@@ -4,14 +4,16 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 func resetOf(seconds int, by string, queue int32, before, to int64) trail.Repeated {
 	r := trail.Reset{By: by, Again: max(0, before-to), Skipped: max(0, to-before)}
 	r.Moved("broker-a", queue, before, to)
-	e := event(seconds, trail.AboutReset, "billing", "", r.Text())
+	e := event(seconds, trail.AboutReset, "billing", "", "")
 	e.Topic, e.Detail = "orders", r.Detail()
+	e.Text = EventText(catalog.Locale{}, &e.Happening)
 	return e
 }
 
@@ -30,8 +32,8 @@ func TestResetsOfQueuesAreOneReset(t *testing.T) {
 		want   string
 	}{
 		{four,
-			"[90 messages come again, 2 messages are skipped (4 queues, by ann) forward: 40 messages are skipped (1 queue, by bob)]"},
-		{many, "[back: at least 4 messages come again (2 queues, by ann)]"},
+			"[90 messages will be redelivered and 2 skipped (4 queues, by ann) forward: 40 messages are skipped (1 queue, by bob)]"},
+		{many, "[back: at least 4 messages will be redelivered (2 queues, by ann)]"},
 		{[]trail.Repeated{old}, "[4 queues, by ann]"},
 	} {
 		var got []string

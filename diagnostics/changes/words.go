@@ -1,114 +1,140 @@
 package changes
 
 import (
-	"fmt"
+	"cmp"
+	"maps"
+	"strconv"
 	"strings"
 	"time"
 
-	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Words tells a change in one English sentence, without its time.
-func (c *Change) Words() string {
+// Events is the catalog section with the sentence for each event code.
+const Events = catalog.Section("events")
+
+const (
+	sentences = catalog.Section("changes")
+	alerts    = catalog.Section("alerts")
+)
+
+// EventText renders an event. It returns the stored text if the catalog has no sentence for the event: a posted change,
+// the error of a rejected request, or a code that this version does not know.
+func EventText(l catalog.Locale, h *trail.Happening) string {
+	fields := h.Fields()
+	section, code := Events, fields[trail.DetailCode]
+	if code == trail.AlertFired || code == trail.AlertResolved {
+		section, code = alerts, fields[detailRule]+".title"
+	}
+	if !section.Has(code) {
+		return h.Text
+	}
+	return section.Text(l, code, fields)
+}
+
+// Localize implements catalog.Localizer.
+func (c *Change) Localize(l catalog.Locale) {
+	c.Text = c.eventText(l)
+	c.Summary = c.summary(l)
+}
+
+func (c *Change) eventText(l catalog.Locale) string {
+	return EventText(l, &trail.Happening{Kind: c.Kind, Text: c.Text, Detail: c.Detail})
+}
+
+func (c *Change) summary(l catalog.Locale) string {
+	values := catalog.Values("count", c.Count, "every", c.EveryMicros, "client", Instance(c.Client))
 	switch c.Kind {
 	case Joined, Left:
-		return c.members()
-	case Restarts:
-		return fmt.Sprintf("%s of %s restarts every %s, %d times", c.Client, c.Group, verdict.Span(c.EveryMicros),
-			c.Count)
+		maps.Copy(values, c.Detail)
+		if c.Count > 1 {
+			values["client"], values[detailClients] = "", cmp.Or(c.Detail[detailClients], Instance(c.Client))
+		}
+		if c.Count > namesMax {
+			values["more"] = "true"
+		}
 	case Subscription:
-		return fmt.Sprintf("%s of %s subscribes to %s of %s instead of %s", Instance(c.Client), c.Group,
-			expression(c.Detail["to"]), c.Topic, expression(c.Detail["from"]))
+		for _, name := range []string{"from", "to"} {
+			if filter := c.Detail[name]; filter != "*" {
+				values[name] = filter
+			}
+		}
+	case Restarts:
+	default:
+		values["text"] = c.eventText(l)
+		if c.EveryMicros > 0 {
+			return sentences.Text(l, "periodic", values)
+		}
+		if c.Kind == trail.KindRefusal && c.Count > 1 {
+			return sentences.Text(l, "repeated", values)
+		}
+		return values["text"]
 	}
-	text := c.Text
+	return sentences.Text(l, c.Kind, values)
+}
+
+// maxKeys is how many keys of rejected messages a sentence names.
+const maxKeys = 3
+
+// Words returns the summary together with the topic, group and keys, for output that has no links to them.
+func (c *Change) Words(l catalog.Locale) string {
+	text := c.summary(l)
 	for _, name := range []string{c.Topic, c.Group} {
-		if name != "" && !strings.Contains(text, name) {
+		if name != "" {
 			text += " (" + name + ")"
 		}
 	}
-	if c.Kind == trail.KindRefusal {
-		text += c.refused()
-	}
-	if c.EveryMicros > 0 {
-		text += fmt.Sprintf(", every %s, %d times", verdict.Span(c.EveryMicros), c.Count)
+	if keys := strings.Fields(c.Detail[trail.DetailKeys]); len(keys) > 0 {
+		shown := strings.Join(keys[:min(len(keys), maxKeys)], " ")
+		return sentences.Text(l, "with-keys", catalog.Values("text", text, "keys", shown))
 	}
 	return text
 }
 
-func (c *Change) members() string {
-	verb, who := "joined", Instance(c.Client)
-	if c.Kind == Left {
-		verb = "left"
-	}
-	if c.Count > 1 || who == "" {
-		who = fmt.Sprintf("%d consumers", c.Count)
-		if names := c.Detail[detailClients]; names != "" {
-			who += " (" + names + ")"
-		}
-	}
-	text := who + " " + verb + " " + c.Group
-	if v := c.Detail[detailVersion]; v != "" {
-		text += " with " + v
-	}
-	if v := c.Detail[detailOthers]; v != "" {
-		text += ", the others had " + v
-	}
-	return text
-}
-
-func expression(s string) string {
-	if s == "" || s == "*" {
-		return "everything"
-	}
-	return "`" + s + "`"
-}
-
-// seriesNames are what the API calls series.
-var seriesNames = map[string]string{
-	"store": "messages stored", "deliver": "messages delivered", "ack": "messages acknowledged",
-	"backlog": "the backlog", "storeP99": "storing (99 %)", "processP99": "consuming (99 %)",
-}
-
-// Words tells an onset in one English sentence. at writes a time.
-func (o *Onset) Words(series string, beside []Change, at func(micros int64) string) string {
-	name := seriesNames[series]
+// Text describes the onset of a series. beside are the changes near it, and at formats a time.
+func (o *Onset) Text(l catalog.Locale, series string, beside []Change, at func(micros int64) string) string {
 	if o.Why != Clear {
-		return name + ": " + map[string]string{Steady: "as ever", Short: "too little to say since when",
-			Gradual: "changed slowly, at no one moment", Before: "it was so already when the range begins"}[o.Why]
+		return sentences.Text(l, "onset-"+o.Why, nil)
 	}
-	text := fmt.Sprintf("%s: from %s to %s since %s", name, o.amount(series, o.Before), o.amount(series, o.After),
-		at(o.AtMicros))
-	if series == "backlog" {
-		verb := "grows"
-		if o.UntilMicros > 0 {
-			verb = "grew"
+	amount := func(v float64) string {
+		if strings.HasSuffix(series, "P99") {
+			return l.Duration(time.Duration(v) * time.Microsecond)
 		}
-		text = fmt.Sprintf("%s %s by %s since %s", name, verb, o.amount(series, o.After), at(o.AtMicros))
+		return sentences.Text(l, "per-second", catalog.Values("value", v))
 	}
-	if o.UntilMicros > 0 {
-		text = strings.Replace(text, " since ", " from ", 1) + " until " + at(o.UntilMicros)
-	}
+	values := catalog.Values("series", series, "before", amount(o.Before), "after", amount(o.After),
+		"at", at(o.AtMicros))
 	if o.WithinMicros > 0 {
-		text += " (±" + verdict.Span(o.WithinMicros) + ")"
+		values["within"] = strconv.FormatInt(o.WithinMicros, 10)
 	}
+	code := "onset-growing"
+	if o.UntilMicros > 0 {
+		code, values["until"] = "onset-grew", at(o.UntilMicros)
+	}
+	if series != "backlog" {
+		code = "onset-level"
+	}
+	text := sentences.Text(l, code, values)
 	if len(beside) == 0 {
-		return text + "; nothing that is recorded changed next to it"
+		return sentences.Text(l, "nothing-near", catalog.Values("text", text, "span", besideBefore))
 	}
-	return text + "; " + Distance(o, &beside[0]) + " " + beside[0].Words()
+	return text
 }
 
-// Distance tells how far a change is from an onset.
-func Distance(o *Onset, c *Change) string {
-	if apart := o.AtMicros - c.AtMicros; apart >= time.Second.Microseconds() {
-		return verdict.Span(apart) + " before,"
+// Words returns Text followed by the nearest change.
+func (o *Onset) Words(l catalog.Locale, series string, beside []Change, at func(micros int64) string) string {
+	text := o.Text(l, series, beside, at)
+	if len(beside) == 0 {
+		return text
 	}
-	return "at the same time"
+	return text + " " + o.Distance(l, &beside[0]) + " " + beside[0].Words(l)
 }
 
-func (o *Onset) amount(series string, v float64) string {
-	if strings.HasSuffix(series, "P99") {
-		return verdict.Span(int64(v))
+// Distance describes how long before the onset a change happened.
+func (o *Onset) Distance(l catalog.Locale, c *Change) string {
+	if apart := time.Duration(o.AtMicros-c.AtMicros) * time.Microsecond; apart >= time.Second {
+		return sentences.Text(l, "earlier", catalog.Values("apart", apart.Round(time.Second)))
 	}
-	return fmt.Sprintf("%.3g/s", v)
+	return sentences.Text(l, "same-time", nil)
 }

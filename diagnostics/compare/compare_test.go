@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -42,31 +43,31 @@ func TestWhatTheChosenHaveInCommon(t *testing.T) {
 	}{
 		{"a tag that few others have", facts(400, every(1, "tag=refund client=c1", "")),
 			facts(400, every(50, "tag=refund client=c1", "tag=paid client=c1")),
-			"100 % of the dead letters have the tag \"refund\"; 2 % of the others."},
+			"100% of the dead letters have the tag \"refund\"; 2% of the others."},
 		{"a client that most have, among clients that share the work",
 			facts(500, every(50, "client=c2 tag=paid", "client=c7 tag=paid")),
 			facts(500, func(i int) string { return fmt.Sprintf("client=c%d tag=paid", i%10) }),
-			"98 % of the dead letters were delivered to c7; 10 % of the others."},
+			"98% of the dead letters were delivered to c7; 10% of the others."},
 		{"a property that is absent", facts(60, every(1, "property:region=", "")),
 			facts(60, every(1, "property:region=eu", "")),
-			"100 % of the dead letters do not have the property \"region\"; 0 % of the others."},
+			"100% of the dead letters do not have the property \"region\"; 0% of the others."},
 		{"an attribute that is known of few others counts by those",
 			facts(100, every(1, "client=c1", "")), append(facts(100, every(1, "client=c2", "")), facts(9000,
-				every(1, "tag=x", ""))...), "100 % of the dead letters were delivered to c1; 0 % of the others."},
+				every(1, "tag=x", ""))...), "100% of the dead letters were delivered to c1; 0% of the others."},
 		{"both sides are alike", facts(500, every(3, "tag=a", "tag=b")), facts(5000, every(3, "tag=a", "tag=b")),
-			"Nothing is much more frequent among 500 dead letters than among 5000 others."},
+			"Nothing is much more frequent among 500 dead letters than among 5,000 others."},
 		{"too few", facts(10, every(1, "tag=a", "")), facts(10, every(1, "tag=b", "")),
-			"Not known: there are 10 dead letters and 10 others to compare, and 50 are needed. Widen the time."},
-		{"none that are chosen", nil, facts(1000, every(1, "tag=a", "")), "No dead letters are among what was looked at."},
+			"Not known: 10 dead letters and 10 others are too few to compare. At least 50 are needed; choose a longer time range."},
+		{"none that are chosen", nil, facts(1000, every(1, "tag=a", "")), "There are no dead letters in this time range."},
 		{"nothing to compare with", facts(1000, every(1, "tag=a", "")), nil,
-			"Not known: there are 1000 dead letters and 0 others to compare, and 50 are needed. Widen the time."},
+			"Not known: 1,000 dead letters and 0 others are too few to compare. At least 50 are needed; choose a longer time range."},
 		{"that three have what a fifth of the others have can be chance", facts(3, every(1, "tag=a", "")),
 			facts(60, every(5, "tag=a", "tag=b")),
 			"Nothing is much more frequent among 3 dead letters than among 60 others."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a := Rank(c.chosen, c.others)
-			if got := a.Text(SetDead); got != c.want {
+			if got := a.Text(catalog.Locale{}, Scope{Set: SetDead}); got != c.want {
 				t.Errorf("%s\nwant %s\n%+v", got, c.want, a.Findings)
 			}
 		})
@@ -123,14 +124,14 @@ func TestLettersArePartedByTheirCauses(t *testing.T) {
 	}{
 		{"against what was consumed", others, []string{"7920 have the tag \"refund\"",
 			"3960 have \"CHF\" in the property \"currency\"", "120 were delivered to c1"}},
-		{"without a trail, by topic and tag", nil, []string{"12000 are of topic orders"}},
+		{"without a trail, by topic and tag", nil, []string{"12000 are in topic orders"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := []string{}
 			for _, p := range Clusters(letters, c.others, Topic, Tag) {
 				text := fmt.Sprint(len(p.Members), " ")
 				if len(p.Shares) > 0 {
-					text += p.Shares[0].Text()
+					text += p.Shares[0].Text(catalog.Locale{})
 				}
 				got = append(got, text)
 			}

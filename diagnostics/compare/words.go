@@ -1,78 +1,78 @@
 package compare
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
-	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// sets are what the chosen messages are called.
-var sets = map[string]string{
-	SetAll: "messages", SetDead: "dead letters", SetRetried: "retried messages",
-	SetLate: "late messages", SetSlow: "slow messages", SetFiltered: "filtered messages",
-	SetDuplicated: "messages that were delivered several times", SetBox: "chosen messages",
-	SetMatching: "matching messages",
+const sentences = catalog.Section("compare")
+
+// A Scope says what an Answer was computed from.
+type Scope struct {
+	Set     string // the chosen messages
+	Sampled bool   // only some of the messages were read
+	Earlier bool   // the others are the messages of an earlier time
 }
 
-// values say what a message with an attribute's value does.
-var values = map[string]string{
-	Topic: "are of topic %s", Tag: "have the tag %s", Key: "have the key %s", Queue: "are in queue %s",
-	Broker: "are in broker group %s", Group: "are of consumer group %s", Client: "were delivered to %s",
-	ClientVersion: "were delivered to a client with version %s", ClientHost: "were delivered to %s",
-	Producer: "were sent by %s", ProducerGroup: "were sent by producer group %s",
-	ProducerVersion: "were sent by a client with version %s", ProducerHost: "were sent from %s",
-	Type: "are of type %s", Size: "have a body of %s", Attempts: "were delivered %s times",
-}
-
-// Text is the answer in a sentence, for a ticket or a shell.
-func (a *Answer) Text(set string) string {
-	name := sets[set]
+// Text summarizes the answer in a sentence.
+func (a *Answer) Text(l catalog.Locale, s Scope) string {
+	values := catalog.Values("set", "set-"+s.Set, "chosen", a.Chosen, "others", a.Others, "needed", MessagesMin)
+	code := "different"
 	switch {
-	case a.Chosen == 0 && a.Others > 0:
-		return fmt.Sprintf("No %s are among what was looked at.", name)
+	case a.Chosen == 0 && s.Sampled && s.Set != SetDead && s.Set != SetRetried: // these two are never sampled
+		code = "none-sampled"
+	case a.Chosen == 0:
+		code = "none"
 	case a.Outcome == TooFew:
-		return fmt.Sprintf("Not known: there are %d %s and %d others to compare, and %d are needed. Widen the time.",
-			a.Chosen, name, a.Others, MessagesMin)
-	case a.Outcome == Alike:
-		return fmt.Sprintf("Nothing is much more frequent among %d %s than among %d others.", a.Chosen, name, a.Others)
-	}
-	f := &a.Findings[0]
-	return fmt.Sprintf("%s of the %s %s; %s of the others.", percent(f.Chosen, f.ChosenOf), name, f.Text(),
-		percent(f.Others, f.OthersOf))
-}
-
-// Text says what messages with the finding's value do.
-func (f *Finding) Text() string {
-	property, is := strings.CutPrefix(f.Attribute, PropertyPrefix)
-	switch {
-	case is && f.Value == "":
-		return "do not have the property " + strconv.Quote(property)
-	case is:
-		return fmt.Sprintf("have %q in the property %q", f.Value, property)
-	case f.Value == "":
-		return "have no " + f.Attribute
-	case f.Attribute == Time:
-		at, _ := strconv.ParseInt(f.Value, 10, 64)
-		return "were stored from " + time.UnixMicro(at).UTC().Format("2006-01-02 15:04:05 UTC") + " on"
-	case f.Attribute == Tag || f.Attribute == Key:
-		return fmt.Sprintf(values[f.Attribute], strconv.Quote(f.Value))
-	}
-	return fmt.Sprintf(values[f.Attribute], f.Value)
-}
-
-// percent is a share that never claims all or none where that is not so.
-func percent(n, of int) string {
-	switch share := 100 * float64(n) / float64(max(of, 1)); {
-	case n == of:
-		return "100 %"
-	case n == 0:
-		return "0 %"
-	case share > 99:
-		return "over 99 %"
-	case share < 1:
-		return "under 1 %"
+		code = "too-few"
+	case len(a.Findings) == 0:
+		code = "alike"
 	default:
-		return fmt.Sprintf("%.0f %%", share)
+		f := &a.Findings[0]
+		values["finding"] = f.Text(l)
+		values["share"], values["otherShare"] = fraction(f.Chosen, f.ChosenOf), fraction(f.Others, f.OthersOf)
+		if s.Earlier {
+			code = "different-from-earlier"
+		}
 	}
+	return sentences.Text(l, code, values)
+}
+
+// fraction is not rounded, so that only all or none of the messages are shown as 100% or 0%.
+func fraction(n, of int) string {
+	return strconv.FormatFloat(float64(n)/float64(max(of, 1)), 'g', -1, 64)
+}
+
+// Text describes the messages that have the finding's value, as a predicate: "are in queue 3".
+func (f *Finding) Text(l catalog.Locale) string {
+	property, isProperty := strings.CutPrefix(f.Attribute, PropertyPrefix)
+	values := catalog.Values("attribute", f.Attribute, "value", f.Value, "quoted", strconv.Quote(f.Value),
+		"property", strconv.Quote(property))
+	if l.Zone == nil {
+		values["utc"] = "true"
+	}
+	code := "has-" + f.Attribute
+	switch {
+	case isProperty && f.Value == "":
+		code = "lacks-property"
+	case isProperty:
+		code = "has-property"
+	case f.Value == "":
+		code = "lacks"
+	}
+	return sentences.Text(l, code, values)
+}
+
+// ClusterText describes a cluster of dead letters by its first shared value, which may be nil. compared reports whether
+// there were other messages to compare the cluster with.
+func ClusterText(l catalog.Locale, shared *Finding, compared bool) string {
+	switch {
+	case shared != nil:
+		return sentences.Text(l, "cluster", catalog.Values("finding", shared.Text(l)))
+	case compared:
+		return sentences.Text(l, "cluster-plain", nil)
+	}
+	return sentences.Text(l, "cluster-unknown", nil)
 }

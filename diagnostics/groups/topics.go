@@ -66,12 +66,12 @@ func subscribedSince(g *inspect.Group, topic string) (since int64) {
 func Dated(silent []Topic, events []trail.Happening) {
 	for i := range silent {
 		t := &silent[i]
-		text := "topic created"
+		code := trail.TopicCreated
 		if t.Missing {
-			text = trail.TopicDeleted
+			code = trail.TopicDeleted
 		}
 		for k := range events {
-			if h := &events[k]; h.Topic == t.Name && h.Text == text {
+			if h := &events[k]; h.Topic == t.Name && h.Code() == code {
 				t.SinceMicros = h.AtMicros
 				break
 			}

@@ -19,7 +19,10 @@ func TestTopicsFromWhichNothingComes(t *testing.T) {
 		{Name: "sessions", Attributes: map[string]string{"message.type": "LITE"}}}
 	events := []trail.Happening{{Topic: "stock_levels", Text: "topic changed: perm 6", AtMicros: start + 30*second},
 		{Topic: "stock_levels", Text: "topic created", AtMicros: start},
-		{Topic: "gone", Text: trail.TopicDeleted, AtMicros: start + 7140*second}}
+		{Topic: "gone", Text: "topic deleted", AtMicros: start + 7140*second}}
+	for i := range events {
+		events[i].Kind = trail.AboutTopic
+	}
 	for topic, x := range map[string]struct {
 		text  string
 		check string

@@ -37,7 +37,7 @@ func (r *Recorder) Happening(h *trail.Happening) {
 	switch {
 	case h.Kind == trail.KindRebalance:
 		r.membership(h)
-	case h.Code() == trail.TopicRemoved: // if it is created again, its offsets start at 0
+	case h.Code() == trail.TopicDeleted: // if it is created again, its offsets start at 0
 		r.forget(func(key logKey) bool { return key.name == h.Topic })
 	case h.Kind == trail.KindStall:
 		if s, ok := trail.StallOf(h); ok && s.To-s.From >= longStall.Microseconds() {

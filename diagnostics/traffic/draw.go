@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -53,6 +54,8 @@ type Line struct {
 	Measured  int   `json:"messagesMeasured"`
 	Proof     Proof `json:"proof"`
 	Traced    int   `json:"messagesTraced"` // that prove the line
+
+	ProofText string `json:"proofText"` // explains Proof
 }
 
 // Map is all of it. Lines with the most messages come first.
@@ -215,6 +218,7 @@ func (d *drawing) done() Map {
 	known := map[nodeKey]bool{}
 	for i := range out.Lines {
 		l := &out.Lines[i]
+		l.Localize(catalog.Locale{})
 		for _, k := range []nodeKey{{l.FromKind, l.From}, {l.ToKind, l.To}} {
 			if known[k] {
 				continue
@@ -230,15 +234,7 @@ func (d *drawing) done() Map {
 	return out
 }
 
-// Words tells a line's proof in words; "" for what is recorded.
-func (l *Line) Words() string {
-	switch l.Proof {
-	case Traced:
-		return "proven by traces"
-	case Process:
-		return "one process consumes and sends: it may be something else that it sends"
-	case Host:
-		return "consumers and senders share a host: a guess"
-	}
-	return ""
+// Localize implements catalog.Localizer.
+func (l *Line) Localize(locale catalog.Locale) {
+	l.ProofText = catalog.Section("traffic").Text(locale, string(l.Proof), nil)
 }

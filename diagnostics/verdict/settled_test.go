@@ -19,7 +19,8 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 	}
 	unread := func(topic, group string, queue, from, to int) []trail.Happening {
 		return []trail.Happening{{AtMicros: 4_000_000, Kind: trail.DeletedUnread, Topic: topic, Group: group,
-			Text: fmt.Sprintf(trail.DeletedUnreadText, to-from+1, queue, from, to)}}
+			Text: fmt.Sprintf("%d messages of queue %d, offsets %d to %d, were deleted by retention",
+				to-from+1, queue, from, to)}}
 	}
 	others := slices.Concat(unread("orders", "billing", 3, 90, 120), unread("orders", "audit", 2, 90, 120),
 		unread("orders", "billing", 2, 90, 99))

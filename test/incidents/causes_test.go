@@ -36,7 +36,7 @@ func TestACauseIsNamed(t *testing.T) {
 			t.Parallel()
 			harness.RunClient(t, command...)
 			group := name + "-g-causes"
-			const want = `100 % of the retried messages have "CHF" in the property "currency"; 0 % of the others.`
+			const want = `100% of the retried messages have "CHF" in the property "currency"; 0% of the others.`
 			harness.Await(t, "the comparison to name the currency", func() error {
 				var got comparison
 				err := harness.API(p.Console, "/compare?set=retried&group="+group, &got)

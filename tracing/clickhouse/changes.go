@@ -16,7 +16,7 @@ const (
 	sameWithin  = 10      // s: ports and nodes tell one event within this time
 	// instance is a client ID without what is new after each start: 10.0.0.7@4711#88… is 10.0.0.7.
 	instance = `replaceRegexpOne(client, '@[0-9]+([#@].*)?$', '')`
-	digits   = `replaceRegexpAll(text, '[0-9]+', '…')`
+	digits   = `replaceRegexpAll(text, '[0-9]+(,[0-9]{3})*', '…')`
 )
 
 // unchanged are kinds that change nothing, or that one client makes by the thousand.

@@ -83,7 +83,7 @@ func TestResetsOfQueuesAreReadEach(t *testing.T) {
 		for i := range int32(3) {
 			r := trail.Reset{By: "ann", Again: 40}
 			r.Moved("broker-a", i, 50, 10)
-			h := noted(trail.AboutReset, "orders", "billing", "", r.Text(), int64(i))
+			h := noted(trail.AboutReset, "orders", "billing", "", "back: 40 messages will be redelivered", int64(i))
 			h.Detail = r.Detail()
 			b.Happening(&h)
 		}

@@ -307,13 +307,17 @@ func (s *Store) happeningsOf(ctx context.Context, l *trail.Life) ([]trail.Happen
 	slices.Sort(groups)
 	slices.Sort(topics)
 	groups, topics = slices.Compact(groups), slices.Compact(topics)
-	return collect(ctx, s, scanHappening,
-		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR text = '%s' AND group_name = '' OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR has({brokers:Array(String)}, detail['%s'])) ORDER BY at LIMIT %d",
+	from, to = from-happenedAround.Microseconds(), to+happenedAround.Microseconds()
+	all, err := collect(ctx, s, scanHappening,
+		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR kind = 'topic' AND detail['code'] IN ('', '%s') OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR has({brokers:Array(String)}, detail['%s'])) ORDER BY at LIMIT %d",
 			happeningColumns, s.o.Database, microsParam("from"), microsParam("to"), trail.TopicDeleted,
 			trail.DeletedUnread, trail.KindLeaderChange, trail.DetailBroker, happeningsMax),
 		arg("brokers", append([]string{""}, l.Coverage.Brokers...)),
-		arg("from", from-happenedAround.Microseconds()), arg("to", to+happenedAround.Microseconds()),
-		arg("groups", groups), arg("topics", topics))
+		arg("from", from), arg("to", to), arg("groups", groups), arg("topics", topics))
+	// Earlier versions stored no code, so the query returns all of their later topic events. Only deletions matter.
+	return slices.DeleteFunc(all, func(h trail.Happening) bool {
+		return h.AtMicros > to && h.Kind == trail.AboutTopic && h.Code() != trail.TopicDeleted
+	}), err
 }
 
 // Forms of client ids (rocketmq.md 3.1) and the slack for clocks and time zones: a remoting client counts from the

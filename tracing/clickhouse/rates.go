@@ -48,11 +48,11 @@ func (s *Store) Refusals(ctx context.Context, from, to int64, limit int, topic, 
 		trail.DetailKeys, keyBytes, s.o.Database,
 		microsParam("from"), microsParam("to"), trail.KindRefusal, f.where(), refusalsRead)
 	return collect(ctx, s, scanHappening,
-		fmt.Sprintf("SELECT %s, '%s', topic, group_name, %s, %s, %s, %s, toUInt32(least(sum(count), %d)), map('requestCode', code, '%s', argMaxIf(keys, at, keys != ''), '%s', toString(%s))"+
+		fmt.Sprintf("SELECT %s, '%s', topic, group_name, %s, %s, %s, %s, toUInt32(least(sum(count), %d)), map('code', '%s', 'requestCode', code, '%s', argMaxIf(keys, at, keys != ''), '%s', toString(%s))"+
 			" FROM (%s) GROUP BY topic, group_name, code, alike ORDER BY max(at) DESC LIMIT %d",
 			micros("max(at)"), trail.KindRefusal, same("client", "''"), same("addr", "''"), same("node", "''"),
-			same("text", "alike"), math.MaxUint32, trail.DetailKeys, trail.DetailSince, micros("min(at)"), newest,
-			min(limit, happeningsTop)), f.args...)
+			same("text", "alike"), math.MaxUint32, trail.RequestRejected, trail.DetailKeys, trail.DetailSince,
+			micros("min(at)"), newest, min(limit, happeningsTop)), f.args...)
 }
 
 // Rates implements trail.Reader. Without topic and group it sums over all topics and over all groups; with either,

@@ -333,7 +333,7 @@ func TestALifeEndsWithItsTopic(t *testing.T) {
 	story(t, s)
 	write(t, s, "more", func(b trail.Sink) {
 		h := someHappening
-		h.Group, h.Client, h.Topic, h.Kind, h.Text, h.AtMicros = "", "", "orders", trail.AboutTopic, trail.TopicDeleted,
+		h.Group, h.Client, h.Topic, h.Kind, h.Text, h.AtMicros = "", "", "orders", trail.AboutTopic, "topic deleted",
 			at+time.Hour.Microseconds()
 		b.Happening(&h)
 		later := someSettlement

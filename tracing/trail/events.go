@@ -1,33 +1,114 @@
 package trail
 
-import "strings"
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
+)
 
 // DetailCode is the detail of an event that identifies what happened. Its other details are the fields of that code.
-const DetailCode = "code"
+const DetailCode = journal.DetailCode
 
 // KindRebalance is the kind of events about the membership of a consumer group.
 const KindRebalance = "rebalance"
 
-// Codes of events.
+// Codes of the events that diagnosis acts on. Package journal defines all of them.
 const (
-	ConsumerJoined = "consumer-joined"
-	ConsumerLeft   = "consumer-left"
-	TopicRemoved   = "topic-deleted"
+	ConsumerJoined  = journal.ConsumerJoined
+	ConsumerLeft    = journal.ConsumerLeft
+	TopicCreated    = journal.TopicCreated
+	TopicDeleted    = journal.TopicDeleted
+	UnreadDeleted   = journal.UnreadDeleted
+	RequestRejected = journal.RequestRejected
+	ChangePosted    = journal.ChangePosted
+	AlertFired      = journal.AlertFired
+	AlertResolved   = journal.AlertResolved
 )
 
-// Code returns the event's code, or "" if it has none. Events that were stored without one are recognized by their
-// English text.
-func (h *Happening) Code() string {
-	if code := h.Detail[DetailCode]; code != "" {
-		return code
+// Codes lists the codes of each kind of event.
+var Codes = journal.Codes
+
+// Code returns the event's code, or "" if it has none.
+func (h *Happening) Code() string { return h.Fields()[DetailCode] }
+
+// Fields returns the event's details, including its code. The caller must not modify them. For an event stored by an
+// earlier version, the code and its fields are recovered where possible.
+func (h *Happening) Fields() map[string]string {
+	if h.Detail[DetailCode] != "" {
+		return h.Detail
 	}
-	switch {
-	case h.Kind == KindRebalance && strings.HasPrefix(h.Text, "a consumer joined"):
-		return ConsumerJoined
-	case h.Kind == KindRebalance && strings.HasPrefix(h.Text, "a consumer left"):
-		return ConsumerLeft
-	case h.Kind == AboutTopic && h.Text == TopicDeleted:
-		return TopicRemoved
+	code, fields := legacyEvent(h)
+	if code == "" {
+		return h.Detail
 	}
-	return ""
+	detail := journal.NewEvent(code, fields...).Detail
+	maps.Copy(detail, h.Detail)
+	return detail
+}
+
+// legacyCodes and legacyReasons map the fixed sentences of earlier versions to codes.
+var (
+	legacyCodes = map[[2]string]string{
+		{KindRebalance, "a consumer joined"}:                        ConsumerJoined,
+		{KindRebalance, "a consumer left"}:                          ConsumerLeft,
+		{"subscription", "a consumer subscribes to something else"}: journal.SubscriptionChanged,
+		{"disconnect", "its connection closed"}:                     journal.ClientDisconnected,
+		{AboutTopic, "topic created"}:                               TopicCreated,
+		{AboutTopic, "topic changed"}:                               journal.TopicChanged,
+		{AboutTopic, "topic created or changed"}:                    "topic-saved",
+		{AboutTopic, "topic deleted"}:                               TopicDeleted,
+		{"group", "group created"}:                                  journal.GroupCreated,
+		{"group", "group changed"}:                                  journal.GroupChanged,
+		{"group", "group created or changed"}:                       "group-saved",
+		{"group", "group deleted"}:                                  journal.GroupDeleted,
+	}
+	legacyReasons = map[string]string{
+		"its connection closed":  journal.ConnectionClosed,
+		"it unregistered":        journal.Unregistered,
+		"no heartbeat for 120 s": journal.HeartbeatTimeout,
+	}
+)
+
+// legacyEvent recovers the code and fields of an event for which an earlier version stored only English text. It is the
+// only function that interprets an event's text. Events that it does not recognize are displayed as they were stored.
+func legacyEvent(h *Happening) (code string, fields []any) {
+	switch h.Kind {
+	case KindRefusal:
+		return RequestRejected, nil
+	case KindDeploy:
+		return ChangePosted, nil
+	case "alarm":
+		return AlertFired, nil
+	case "alarm-over":
+		return AlertResolved, nil
+	case AboutReset:
+		if r, ok := ResetOf(h); ok {
+			return journal.OffsetsReset, []any{"effect", r.Detail()["effect"]}
+		}
+	case KindStall:
+		for word := range strings.FieldsSeq(h.Text) {
+			if d, err := time.ParseDuration(strings.TrimSuffix(word, ":")); err == nil && d > 0 {
+				return journal.BrokerStalled, []any{"duration", d}
+			}
+		}
+	case DeletedUnread:
+		var n, queue, from, to int64
+		_, err := fmt.Sscanf(h.Text, "%d messages of queue %d, offsets %d to %d", &n, &queue, &from, &to)
+		if err == nil {
+			return UnreadDeleted, []any{"messages", n, "queue", queue, "firstOffset", from, "lastOffset", to}
+		}
+	}
+	sentence, rest, _ := strings.Cut(h.Text, ": ")
+	switch code = legacyCodes[[2]string{h.Kind, sentence}]; code {
+	case ConsumerLeft:
+		fields = []any{"reason", legacyReasons[rest]}
+	case journal.ClientDisconnected:
+		fields = []any{"reason", legacyReasons[sentence]}
+	case journal.TopicChanged, journal.GroupChanged:
+		fields = []any{"changes", rest}
+	}
+	return code, fields
 }

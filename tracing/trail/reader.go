@@ -2,7 +2,6 @@ package trail
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -82,17 +81,13 @@ type Life struct {
 	Coverage Coverage     `json:"coverage"`
 }
 
-// A happening of this kind with this text says that a topic was deleted.
-const (
-	AboutTopic   = journal.AboutTopic
-	TopicDeleted = journal.TopicDeleted
-)
+// AboutTopic is the kind of events about the creation, change or deletion of a topic.
+const AboutTopic = journal.AboutTopic
 
-// A happening of this kind tells that retention deleted what a group had not consumed, with a text of this form.
+// DeletedUnread is the kind of events about messages that retention deleted before a group consumed them.
 const (
-	DeletedUnread     = journal.DeletedUnread
-	DeletedUnreadText = journal.DeletedUnreadText
-	DetailBefore      = journal.DetailBefore // of an event about lite topics
+	DeletedUnread = journal.DeletedUnread
+	DetailBefore  = journal.DetailBefore // of an event about lite topics
 )
 
 // Reset is what a happening of this kind tells of the offsets that were moved; those of older versions tell nothing.
@@ -123,10 +118,11 @@ func (l *Life) UnreadMicros(m *Message, group string) int64 {
 			}
 			continue
 		}
-		var n, from, to int64
-		var queue int32
-		_, err := fmt.Sscanf(h.Text, DeletedUnreadText, &n, &queue, &from, &to)
-		if err == nil && queue == m.QueueID && from <= m.QueueOffset && m.QueueOffset <= to {
+		fields := h.Fields()
+		from, _ := strconv.ParseInt(fields["firstOffset"], 10, 64)
+		to, err := strconv.ParseInt(fields["lastOffset"], 10, 64)
+		if err == nil && fields["queue"] == strconv.Itoa(int(m.QueueID)) &&
+			from <= m.QueueOffset && m.QueueOffset <= to {
 			return h.AtMicros
 		}
 	}
@@ -136,7 +132,7 @@ func (l *Life) UnreadMicros(m *Message, group string) int64 {
 // DeletedMicros is when the topic of a copy was deleted after it was stored, with the copy; 0: it was not.
 func (l *Life) DeletedMicros(m *Message) int64 {
 	for i := range l.Happenings {
-		if h := &l.Happenings[i]; h.Kind == AboutTopic && h.Text == TopicDeleted && h.Topic == m.Topic &&
+		if h := &l.Happenings[i]; h.Kind == AboutTopic && h.Code() == TopicDeleted && h.Topic == m.Topic &&
 			h.AtMicros > m.AppendedMicros {
 			return h.AtMicros
 		}

@@ -1,7 +1,6 @@
 package trail
 
 import (
-	"strings"
 	"time"
 )
 
@@ -11,13 +10,11 @@ const KindStall = "held-up"
 // Stall is a time in which a broker group stored and answered nothing, µs.
 type Stall struct{ From, To int64 }
 
-// StallOf reads an event of KindStall, which is noted when the stall is over. Only its text has the duration.
+// StallOf returns the stall that an event of KindStall describes. The event is recorded when the stall ends.
 func StallOf(h *Happening) (Stall, bool) {
-	for word := range strings.FieldsSeq(h.Text) {
-		d, err := time.ParseDuration(strings.TrimSuffix(word, ":"))
-		if err == nil && d > 0 {
-			return Stall{h.AtMicros - d.Microseconds(), h.AtMicros}, true
-		}
+	d, err := time.ParseDuration(h.Fields()["duration"])
+	if err != nil || d <= 0 {
+		return Stall{}, false
 	}
-	return Stall{}, false
+	return Stall{h.AtMicros - d.Microseconds(), h.AtMicros}, true
 }

@@ -1,6 +1,10 @@
 package api
 
-import "github.com/contrailmq/contrail/alerts/engine"
+import (
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+)
 
 // Alarms is what is wrong, what was, and what is looked for.
 type Alarms struct {
@@ -47,12 +51,30 @@ type AlarmRule struct {
 
 // Incident is one alarm with everything about it.
 type Incident struct {
-	Now     int64        `json:"now"`
-	Alarm   engine.Alarm `json:"alarm"`
-	Text    string       `json:"text"`
-	Page    string       `json:"page"` // of the thing that is in trouble
-	Rule    AlarmRule    `json:"rule"`
-	Related []AlarmLine  `json:"related"` // others about the same thing, newest first, at most 20
+	Now       int64        `json:"now"`
+	Alarm     engine.Alarm `json:"alarm"`
+	Text      string       `json:"text"`
+	FirstStep string       `json:"firstStep"` // the rule's, or more specific advice
+	Page      string       `json:"page"`      // of the thing that is in trouble
+	Rule      AlarmRule    `json:"rule"`
+	Related   []AlarmLine  `json:"related"` // others about the same thing, newest first, at most 20
+}
+
+// Localize implements catalog.Localizer.
+func (a *AlarmLine) Localize(l catalog.Locale) {
+	r, _ := rules.Find(a.Alarm.Rule)
+	a.Title, a.Text = r.Title(l), a.Alarm.Summary(l)
+}
+
+// Localize implements catalog.Localizer.
+func (a *AlarmRule) Localize(l catalog.Locale) {
+	r, _ := rules.Find(a.ID)
+	a.Title, a.Meaning, a.FirstStep = r.Title(l), r.Meaning(l), r.FirstStep(l)
+}
+
+// Localize implements catalog.Localizer.
+func (i *Incident) Localize(l catalog.Locale) {
+	i.Text, i.FirstStep = i.Alarm.Summary(l), i.Alarm.FirstStep(l)
 }
 
 // AcknowledgeAlarm says that somebody looks after an alarm.

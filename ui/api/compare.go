@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -67,4 +68,30 @@ type LetterCluster struct {
 	Examples []inspect.DeadLetter `json:"examples"` // newest first, at most 3
 	// Open are the offsets of those that nobody resent, by broker group, newest first.
 	Open map[string][]int64 `json:"openOffsets"`
+}
+
+// Localize implements catalog.Localizer.
+func (c *Comparison) Localize(l catalog.Locale) {
+	if c.Answer != trail.Found {
+		return
+	}
+	a := compare.Answer{Outcome: c.Outcome, Chosen: c.ChosenCompared, Others: c.OthersCompared}
+	for i := range c.Findings {
+		a.Findings = append(a.Findings, c.Findings[i].Finding)
+	}
+	c.Text = a.Text(l, compare.Scope{Set: c.Set, Sampled: c.Looked.Share < 1, Earlier: c.Earlier != nil})
+}
+
+// Localize implements catalog.Localizer.
+func (f *CompareFound) Localize(l catalog.Locale) { f.Text = f.Finding.Text(l) }
+
+// Localize implements catalog.Localizer.
+func (c *LetterClusters) Localize(l catalog.Locale) {
+	for i := range c.Clusters {
+		var shared *compare.Finding
+		if shares := c.Clusters[i].Shares; len(shares) > 0 {
+			shared = &shares[0].Finding
+		}
+		c.Clusters[i].Text = compare.ClusterText(l, shared, c.Compared > 0)
+	}
 }

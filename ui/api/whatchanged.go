@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	changed "github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -22,6 +23,17 @@ type SeriesOnset struct {
 	Series string           `json:"series"`
 	Onset  changed.Onset    `json:"onset"`
 	Beside []changed.Change `json:"beside"` // at most 3, the nearest first
+
+	Text      string   `json:"text"`      // describes the onset
+	Distances []string `json:"distances"` // for each of Beside, how long before the onset it happened
+}
+
+// Localize implements catalog.Localizer.
+func (s *SeriesOnset) Localize(l catalog.Locale) {
+	s.Text, s.Distances = s.Onset.Text(l, s.Series, s.Beside, l.Time), make([]string, len(s.Beside))
+	for i := range s.Beside {
+		s.Distances[i] = s.Onset.Distance(l, &s.Beside[i])
+	}
 }
 
 // PostChange tells of something that people or their tools did: a deploy, say.

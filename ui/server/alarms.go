@@ -12,6 +12,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -67,7 +68,8 @@ func (s *Server) alarms(c echo.Context) error {
 // alarmLine leaves out what a list does not need.
 func alarmLine(a *engine.Alarm) api.AlarmLine {
 	r, _ := rules.Find(a.Rule)
-	line := api.AlarmLine{Alarm: *a, Title: r.Title, Severity: string(r.Severity), Text: a.Summary()}
+	line := api.AlarmLine{Alarm: *a, Severity: string(r.Severity)}
+	line.Localize(catalog.Locale{})
 	line.Alarm.Frozen, line.Alarm.History = nil, nil
 	return line
 }
@@ -76,11 +78,11 @@ func alarmRule(v *engine.View, s *engine.RuleState) api.AlarmRule {
 	r, _ := rules.Find(s.Rule)
 	check, _ := engine.CheckOf(s.Rule)
 	out := api.AlarmRule{
-		ID: s.Rule, Alert: r.Alert, Title: r.Title, Severity: string(r.Severity), Meaning: r.Meaning,
-		FirstStep: r.FirstStep, Unit: check.Unit, Below: check.Below,
+		ID: s.Rule, Alert: r.Alert, Severity: string(r.Severity), Unit: check.Unit, Below: check.Below,
 		Threshold: s.Threshold, Hold: s.Hold.Milliseconds(), Off: s.Off, Firing: s.Firing, Pending: s.Pending,
 		Omitted: s.Omitted, LastFired: s.LastFired,
 	}
+	out.Localize(catalog.Locale{})
 	for i := range v.Alarms {
 		if v.Alarms[i].Rule == s.Rule && v.Alarms[i].Fired > 0 {
 			out.Fired++
@@ -109,7 +111,8 @@ func (s *Server) incident(c echo.Context, id string) error {
 	if !ok {
 		return notFound("there is no such alarm, or it ended more than 30 days ago", id)
 	}
-	out := api.Incident{Now: time.Now().UnixMilli(), Alarm: a, Text: a.Summary(), Page: a.Page()}
+	out := api.Incident{Now: time.Now().UnixMilli(), Alarm: a, Page: a.Page()}
+	out.Localize(catalog.Locale{})
 	for i := range v.Rules {
 		if v.Rules[i].Rule == a.Rule {
 			out.Rule = alarmRule(v, &v.Rules[i])

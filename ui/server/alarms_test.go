@@ -53,7 +53,7 @@ func TestAlarmsAreListed(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if l := got.Firing[1]; l.Severity != "critical" ||
-		l.Text != "No consumer of billing is connected; messages that wait for it: 7 (alarm above 0)" ||
+		l.Text != "No consumer of billing is connected, and its backlog is 7 messages (threshold 0)" ||
 		l.Alarm.Frozen != nil {
 		t.Errorf("%+v", l)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -245,10 +246,11 @@ func givenBy(q *comparison) (names []string) {
 
 func tell(out *api.Comparison, q *comparison, a compare.Answer) {
 	out.Outcome, out.ChosenCompared, out.OthersCompared = a.Outcome, a.Chosen, a.Others
-	out.Text = a.Text(q.Set)
 	for _, f := range a.Findings {
-		out.Findings = append(out.Findings, api.CompareFound{Finding: f, Text: f.Text(), Search: searchFor(q, &f)})
+		out.Findings = append(out.Findings, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),
+			Search: searchFor(q, &f)})
 	}
+	out.Localize(catalog.Locale{})
 }
 
 // searched are the attributes that a search filters by, with its parameters.

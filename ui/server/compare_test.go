@@ -63,7 +63,7 @@ func TestAComparisonTellsWhatTheChosenShare(t *testing.T) {
 		c.broker.store(5000+i, i, 0, nil, "UNIQ_KEY", fmt.Sprint("ID", 5000+i))
 	}
 	got := answer[api.Comparison](t, c.get(t, "/api/v1/compare?set=dead&group=billing&from=10&to=20"))
-	want := `100 % of the dead letters have "eu" in the property "region"; 0 % of the others.`
+	want := `100% of the dead letters have "eu" in the property "region"; 0% of the others.`
 	if got.Outcome != compare.Different || got.Text != want || got.ChosenCompared != 60 || got.OthersFound != 60 ||
 		got.Properties != (api.CompareReadFrom{Read: 120, Of: 120}) {
 		t.Errorf("%+v", got)
@@ -97,7 +97,7 @@ func TestAComparisonWithAnEarlierTime(t *testing.T) {
 func TestAComparisonWithoutEvidenceSaysSo(t *testing.T) {
 	c, _ := comparing(t, letters(7, 1000, "refund"), drawn(7, 5000, "paid"))
 	got := answer[api.Comparison](t, c.get(t, "/api/v1/compare?set=retried"))
-	if got.Outcome != compare.TooFew || len(got.Findings) != 0 || !strings.Contains(got.Text, "Widen the time") {
+	if got.Outcome != compare.TooFew || len(got.Findings) != 0 || !strings.Contains(got.Text, "longer time range") {
 		t.Errorf("%+v", got)
 	}
 	c, _ = comparing(t, trail.Sample{Answer: trail.NotRecorded, Reason: "rows are gone"}, trail.Sample{})

@@ -240,12 +240,12 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 	var lines []string
 	for i := range w.Series {
 		if s := &w.Series[i]; s.Onset.Why == changes.Clear {
-			lines = append(lines, s.Onset.Words(s.Series, s.Beside, x.teller.At))
+			lines = append(lines, s.Onset.Words(catalog.Locale{}, s.Series, s.Beside, x.teller.At))
 		}
 	}
 	for i := range w.Changes {
 		c := &w.Changes[i]
-		lines = append(lines, x.teller.At(c.AtMicros)+" "+kinds[c.Kind]+c.Words())
+		lines = append(lines, x.teller.At(c.AtMicros)+" "+kinds[c.Kind]+c.Words(catalog.Locale{}))
 	}
 	if len(lines) > 0 {
 		x.add("What changed in the last hour:", "/groups/"+escape(group), lines...)

@@ -125,7 +125,7 @@ type topicsTrail struct {
 
 func (f *topicsTrail) TopicEvents(_ context.Context, topics []string, _ int64) ([]trail.Happening, error) {
 	f.named = append(f.named, topics...)
-	return []trail.Happening{{Topic: "stock_levels", Text: "topic created",
+	return []trail.Happening{{Kind: trail.AboutTopic, Topic: "stock_levels", Text: "topic created",
 		AtMicros: time.Now().Add(-2*time.Hour - 9*time.Second).UnixMicro()}}, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -146,10 +147,7 @@ func happeningOf(c *changes.Change) trail.Happening {
 	h := trail.Happening{AtMicros: c.ToMicros, Kind: c.Kind, Topic: c.Topic, Group: c.Group, Client: c.Client,
 		Node: c.Node, Text: c.Text, Count: uint32(min(c.Count, math.MaxUint32)), Detail: c.Detail}
 	switch c.Kind {
-	case changes.Restarts:
-		h.Text = "a consumer restarts again and again"
-		fallthrough
-	case changes.Joined, changes.Left:
+	case changes.Joined, changes.Left, changes.Restarts:
 		h.Kind = "rebalance"
 	}
 	if c.EveryMicros > 0 {
@@ -159,6 +157,10 @@ func happeningOf(c *changes.Change) trail.Happening {
 		}
 		h.Detail[detailEvery] = strconv.FormatInt(c.EveryMicros, 10)
 		h.Detail[trail.DetailSince] = strconv.FormatInt(c.AtMicros, 10)
+		if c.Kind == changes.Restarts {
+			h.Detail[trail.DetailCode] = "consumer-restarting"
+			h.Text = changes.EventText(catalog.Locale{}, &h)
+		}
 	}
 	return h
 }

@@ -27,7 +27,7 @@ func TestWhatIsWorthTellingOnTheFirstPage(t *testing.T) {
 		got = append(got, fmt.Sprintf("%d %s %s%s %s×%d %s", h.AtMicros/1e6, h.Kind, h.Text, h.Group, h.Client, h.Count,
 			h.Detail[detailEvery]))
 	}
-	want := "5000 topic made ×1 \n4990 rebalance a consumer restarts again and againbilling 10.0.0.7×200 20000000\n" +
+	want := "5000 topic made ×1 \n4990 rebalance a consumer keeps restartingbilling 10.0.0.7×200 20000000\n" +
 		"900 rebalance a consumer joinedaudit ×2 "
 	if strings.Join(got, "\n") != want {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), want)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -152,15 +153,14 @@ func clusterOf(letters []inspect.DeadLetter, part *compare.Cluster, group string
 	out := api.LetterCluster{Letters: len(part.Members), Open: map[string][]int64{}}
 	q := comparison{SampleQuery: trail.SampleQuery{Group: group}, Choice: compare.Choice{Set: compare.SetDead}}
 	for _, f := range part.Shares {
-		out.Shares = append(out.Shares, api.CompareFound{Finding: f, Text: f.Text(), Search: searchFor(&q, &f)})
+		out.Shares = append(out.Shares, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),
+			Search: searchFor(&q, &f)})
 	}
-	out.Text = "Nothing was found that sets them apart."
-	switch {
-	case compared == 0 && len(part.Shares) == 0:
-		out.Text = "What they share is not known: there is too little to compare them with."
-	case len(part.Shares) > 0:
-		out.Text = "They " + part.Shares[0].Text() + "."
+	var shared *compare.Finding
+	if len(part.Shares) > 0 {
+		shared = &part.Shares[0]
 	}
+	out.Text = compare.ClusterText(catalog.Locale{}, shared, compared > 0)
 	for _, i := range part.Members { // newest first
 		d := &letters[i]
 		if out.Last == 0 {

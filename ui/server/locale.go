@@ -5,7 +5,10 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -26,4 +29,18 @@ func localeOf(c echo.Context) (catalog.Locale, error) {
 		l.Zone = time.FixedZone(offset, seconds)
 	}
 	return l, nil
+}
+
+// localize renders the text of one struct of a response. It also covers types that cannot import the catalog.
+func localize(part any, l catalog.Locale) {
+	switch v := part.(type) {
+	case catalog.Localizer:
+		v.Localize(l)
+	case *trail.Happening:
+		v.Text = changes.EventText(l, v)
+	case *inspect.ChangeProgress:
+		if changes.Events.Has(v.Code) {
+			v.Text = changes.Events.Text(l, v.Code, v.Values)
+		}
+	}
 }

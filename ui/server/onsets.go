@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -80,6 +81,7 @@ func (l *onsets) find(ctx context.Context, all []changes.Change) ([]api.SeriesOn
 		if o.Why == changes.Clear {
 			one.Beside = changes.Beside(all, o.AtMicros, o.WithinMicros)
 		}
+		one.Localize(catalog.Locale{})
 		out = append(out, one)
 	}
 	return out, nil

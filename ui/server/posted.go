@@ -32,7 +32,7 @@ func (s diagnosis) postChange(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	h.Detail = map[string]string{"by": by(c)}
+	h.Detail = map[string]string{trail.DetailCode: trail.ChangePosted, "by": by(c)}
 	s.o.Post(h)
 	s.acted(c, "post change", nil, "text", b.Text, "topic", b.Topic, "group", b.Group)
 	return s.json(c, changes.Fold(single([]trail.Happening{h}))[0])

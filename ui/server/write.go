@@ -27,8 +27,8 @@ func (s *Server) json(c echo.Context, v any) error {
 		if redact != nil {
 			redact(part)
 		}
-		if l, ok := part.(catalog.Localizer); ok && locale != (catalog.Locale{}) {
-			l.Localize(locale)
+		if locale != (catalog.Locale{}) {
+			localize(part, locale)
 		}
 	}).Interface())
 	if err != nil {

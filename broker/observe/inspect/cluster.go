@@ -34,6 +34,10 @@ type ChangeProgress struct {
 	Percent int    `json:"percent"`
 	Text    string `json:"text"`
 	Since   int64  `json:"since"` // ms; 0: not known
+
+	// Code is the event code that Text was rendered from, with Values.
+	Code   string            `json:"code,omitempty"`
+	Values map[string]string `json:"values,omitempty"`
 }
 
 // States of a ChangeProgress.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Kinds of a Change.
@@ -89,19 +91,16 @@ func (s *Sealer) same(user string, a, b []byte) bool {
 	return err == nil && subtle.ConstantTimeCompare(x, y) == 1
 }
 
-// Text tells what a change does.
-func (c *Change) Text() string {
-	by := ""
-	if c.By != "" {
-		by = " by " + c.By
-	}
+// Event returns the event that records the change. It contains no secret.
+func (c *Change) Event() journal.Event {
+	code := journal.PoliciesChanged
 	switch c.Kind {
 	case CreateUser:
-		return fmt.Sprintf("user %s created%s", c.User, by)
+		code = journal.UserCreated
 	case DeleteUser:
-		return fmt.Sprintf("user %s deleted%s", c.User, by)
+		code = journal.UserDeleted
 	case UpdateUser:
-		return fmt.Sprintf("user %s changed%s", c.User, by)
+		code = journal.UserChanged
 	}
-	return fmt.Sprintf("what user %s may do changed%s", c.User, by)
+	return journal.NewEvent(code, "user", c.User, "by", c.By)
 }

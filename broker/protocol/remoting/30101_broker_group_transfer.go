@@ -1,10 +1,9 @@
 package remoting
 
 import (
-	"fmt"
-
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // brokerGroupTransfer: Contrail's own. Header: member* (id of the member that shall lead). The leader hands its office
@@ -21,6 +20,6 @@ func brokerGroupTransfer(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.refuse(call, err)
 		return
 	}
-	c.audit(c.userName(f), "", "", fmt.Sprintf("move the leader of %s to member %d", c.s.opts.Broker, member))
+	c.audit(c.userName(f), "", journal.LeaderMoveRequested, "broker", c.s.opts.Broker, "replica", member)
 	call.OK(nil)
 }

@@ -1,10 +1,9 @@
 package remoting
 
 import (
-	"fmt"
-
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // brokerGroupMembers: Contrail's own. Header: add, remove (ids of members; 0 or absent: none). A new member first
@@ -22,7 +21,6 @@ func brokerGroupMembers(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.refuse(call, err)
 		return
 	}
-	c.audit(c.userName(f), "", "", fmt.Sprintf("change the replicas of %s (add %d, remove %d)", c.s.opts.Broker, add,
-		remove))
+	c.audit(c.userName(f), "", journal.ReplicaChangeRequested, "broker", c.s.opts.Broker, "add", add, "remove", remove)
 	call.OK(nil)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // clusterChange: Contrail's own. No header; body inspect.ClusterChange. Answers 0 when a majority has the change: the
@@ -24,7 +25,7 @@ func clusterChange(c *conn, call *rpc.Call, f *wire.Frame) {
 			fail(answer, err)
 			return
 		}
-		c.audit(user, "", "", "change the cluster: "+inspect.Cut(string(owed), auditBodyMax))
+		c.audit(user, "", journal.ClusterChangeRequested, "change", inspect.Cut(string(owed), auditBodyMax))
 		answer.OK(body)
 	})
 }

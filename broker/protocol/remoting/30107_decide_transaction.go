@@ -2,13 +2,13 @@ package remoting
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // decideTransaction: Contrail's own: an operator's word on a half message whose producers are gone. Header:
@@ -35,6 +35,6 @@ func decideTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.refuse(call, err)
 		return
 	}
-	c.audit(c.userName(f), string(topic), "", fmt.Sprintf("%s the transaction at offset %d", decision, offset))
+	c.audit(c.userName(f), string(topic), journal.DecisionRequested, "decision", decision, "offset", offset)
 	call.OK(nil)
 }

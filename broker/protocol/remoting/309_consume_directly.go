@@ -2,13 +2,13 @@ package remoting
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // consumeDirectly: CONSUME_MESSAGE_DIRECTLY. Header: consumerGroup*, clientId*, msgId* (an offset message id; ours: or
@@ -41,8 +41,8 @@ func consumeDirectly(c *conn, call *rpc.Call, f *wire.Frame) {
 	if g, ok := c.s.svc.Admin.Group(name); ok {
 		more = append(more, rpc.Field{Name: "groupSysFlag", Value: strconv.Itoa(int(g.SysFlag))})
 	}
-	c.s.svc.Verified(topic, name,
-		fmt.Sprintf("message %s handed to client %s, by %s", id, f.String("clientId"), c.actor(f)))
+	c.s.svc.Record(journal.NewEvent(journal.MessageVerified, "id", id, "client", f.String("clientId"),
+		"by", c.actor(f)).About(topic, name))
 	c.handTo(to, call, f, body, more...)
 }
 

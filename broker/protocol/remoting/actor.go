@@ -7,6 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // userName returns the name to record for a change, or "" if there is none. It is the authenticated user. The field
@@ -28,8 +29,8 @@ func (c *conn) changeContext(f *wire.Frame) (context.Context, context.CancelFunc
 }
 
 // audit records which user made a change whose own event does not name one.
-func (c *conn) audit(user, topic, group, what string) {
+func (c *conn) audit(user, topic, code string, fields ...any) {
 	if user != "" {
-		c.s.svc.Audit(user, topic, group, what)
+		c.s.svc.Record(journal.NewEvent(code, append(fields, "by", user)...).About(topic, ""))
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Options of the front.
@@ -33,7 +34,7 @@ type Options struct {
 	BeforeWrite func()
 	Answered    func(code, response int32, micros int64, held bool, n int)
 	// Happened is told of changes of groups and connections.
-	Happened func(group.Event)
+	Happened func(journal.Event)
 	// Refused is told of requests that were refused.
 	Refused func(Refusal)
 	// Leader gives the remoting address of the member that leads the broker group; not ok: nobody leads as far as this

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -99,7 +99,7 @@ func (s *mover) work(ctx context.Context, job []seglog.SegmentInfo) {
 			why := err.Error()
 			if s.failure.Swap(&why) == nil {
 				s.opts.Log.Warn("old segments stay on the disk; it is tried again", "segment", seg.Name, "err", err)
-				s.event("store-away", fmt.Sprintf("segment %d and those after it stay on the disk: %v", seg.Seq, err))
+				s.event(journal.OffloadFailed, "segment", seg.Seq, "error", err)
 			}
 			return
 		}

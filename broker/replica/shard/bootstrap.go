@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -117,8 +118,7 @@ func (s *bootstrapper) tick() {
 	if f.ticks == bootstrapWarn || f.ticks%(10*bootstrapWarn) == 0 {
 		s.opts.Log.Warn("the broker group is not founded yet: all founders must be heard at its very first start",
 			"dir", s.opts.Dir, "founders", f.InitialMembers, "not heard", f.missing(s.opts.ID))
-		s.event("founding", fmt.Sprintf("the group is founded when all of members %v were heard; not heard yet: %v",
-			f.InitialMembers, f.missing(s.opts.ID)))
+		s.event(journal.BootstrapWaiting, "replicas", f.InitialMembers, "missing", f.missing(s.opts.ID))
 	}
 }
 
@@ -170,8 +170,7 @@ func (s *bootstrapper) restoredApart(from uint64, other string) {
 	own := s.bootstrapState.Restored
 	s.opts.Log.Error("the broker group does not begin: restore all members from the same backup, to the same time",
 		"dir", s.opts.Dir, "this member", say(own), "member", from, "is", say(other))
-	s.event("founding", fmt.Sprintf("the group does not begin: this member is %s, member %d is %s", say(own), from,
-		say(other)))
+	s.event(journal.BootstrapMismatch, "restored", own, "replica", from, "otherRestored", other)
 }
 
 // agree endorses the numbers when all initial members were heard, and takes part when all endorsed the same. After a
@@ -212,7 +211,7 @@ func (s *bootstrapper) trySaveBootstrap(f bootstrapState) bool {
 func (s *bootstrapper) finishBootstrap(f bootstrapState) {
 	f.Bootstrapped = true
 	if s.trySaveBootstrap(f) {
-		s.event("founding", fmt.Sprintf("the group of members %v is founded", f.InitialMembers))
+		s.event(journal.BootstrapDone, "replicas", f.InitialMembers)
 	}
 }
 
@@ -232,8 +231,7 @@ func (s *bootstrapper) meetGroup(from uint64, h bootstrapState) error {
 		f.heard[from] = h
 		s.opts.Log.Error("the broker group was founded already, and not with this folder: this member takes no part; if its disk was lost, the node joins again under a new id",
 			"dir", s.opts.Dir, "member", from)
-		s.event("founding", fmt.Sprintf("member %d belongs to the group already, which was not founded with this folder: this member takes no part",
-			from))
+		s.event(journal.BootstrapForeign, "replica", from)
 	}
 	return nil
 }
@@ -246,7 +244,7 @@ func (s *bootstrapper) joinLater(initial []uint64) error {
 	if err := s.checkpoints.saveCheckpoint(c); err != nil || !s.trySaveBootstrap(f) {
 		return nil // it is heard again
 	}
-	s.event("founding", fmt.Sprintf("the group was founded by members %v: this one waits to be added", initial))
+	s.event(journal.BootstrapLate, "replicas", initial)
 	return s.checkpoints.startFrom(c)
 }
 

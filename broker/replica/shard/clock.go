@@ -1,13 +1,13 @@
 package shard
 
 import (
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Format is the newest format version that this program understands (docs/formats.md).
@@ -43,12 +43,12 @@ func (s *Shard) watchClock(now time.Time) {
 	}
 	if step := now.Round(0).Sub(c.last.Round(0)) - now.Sub(c.last); !c.last.IsZero() && step.Abs() >= jumpFrom {
 		c.jump, c.jumpedAt = max(c.jump, step.Abs()), now
-		direction := "forward"
+		code := journal.ClockJumpedForward
 		if step < 0 {
-			direction = "back"
+			code = journal.ClockJumpedBack
 		}
 		s.opts.Log.Warn("the system clock jumped", "by", step.Round(time.Second))
-		s.event("clock-jump", fmt.Sprintf("the system clock jumped %s by %v", direction, step.Abs().Round(time.Second)))
+		s.event(code, "duration", step.Abs().Round(time.Second))
 	}
 	c.last = now
 	off := c.jump

@@ -3,7 +3,6 @@ package shard
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // scheduler parks messages that are due later, stores them again when their time has come, and parks anew what outlives
@@ -236,16 +236,13 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 }
 
 func (s *scheduler) tellDamaged(e *timer.Entry) {
-	s.event("timer-lost",
-		fmt.Sprintf("the message that is parked at position %d is damaged, and there is no other copy: it is never delivered",
-			e.Pos))
+	s.event(journal.TimerDamaged, "position", e.Pos)
 }
 
 // tellLost tells how many messages of which topics are due and come nowhere.
 func (s *scheduler) tellLost(topics map[string]int) {
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		s.event("timer-lost", fmt.Sprintf("%d scheduled messages are due, and their topic [%s] was deleted",
-			topics[topic], topic))
+		s.event(journal.TimerTopicDeleted, "messages", topics[topic], "topic", topic)
 	}
 }
 

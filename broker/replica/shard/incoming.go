@@ -11,6 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -114,14 +115,12 @@ func (s *snapshots) endCheck(k *check) error {
 		return s.membership.stepRaft(k.message)
 	case errors.As(k.err, &damage) || errors.Is(k.err, errIncoming):
 		s.opts.Log.Warn("what was fetched is damaged; it is fetched again", "from", k.message.GetFrom(), "err", k.err)
-		s.event("snapshot", fmt.Sprintf("what member %d sent is damaged and fetched again: %v", k.message.GetFrom(),
-			k.err))
+		s.event(journal.SnapshotDamaged, "replica", k.message.GetFrom(), "error", k.err)
 		return s.clearIncoming()
 	}
 	// The disk did not do it, or has no room: what is there stays for the next try.
 	s.opts.Log.Warn("a snapshot cannot be taken now; it is tried again", "from", k.message.GetFrom(), "err", k.err)
-	s.event("snapshot", fmt.Sprintf("the snapshot of member %d cannot be taken now, it is tried again: %v",
-		k.message.GetFrom(), k.err))
+	s.event(journal.SnapshotFailed, "replica", k.message.GetFrom(), "error", k.err)
 	return nil
 }
 

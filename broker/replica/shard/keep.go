@@ -2,7 +2,6 @@ package shard
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"sort"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/kept"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
@@ -260,9 +260,8 @@ func (s *keeper) expire(now time.Time) {
 			break
 		}
 		if !old {
-			s.event("retention", fmt.Sprintf(
-				"%d dead letters of segment %d are dropped before their time: kept letters take %d bytes, half of what the log may have is %d",
-				files[n].Len(), files[n].Segment, bytes, s.opts.RetentionBytes/2))
+			s.event(journal.DeadLettersDropped, "letters", files[n].Len(), "segment", files[n].Segment, "bytes", bytes,
+				"limit", s.opts.RetentionBytes/2)
 		}
 		bytes -= files[n].Bytes
 		n++

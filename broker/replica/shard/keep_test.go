@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -274,7 +275,8 @@ func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 	if n := int64(len(g.letters())); n == 0 || n*60_000 > 2*seglog.SegmentBytesMin {
 		t.Errorf("%d letters", n)
 	}
-	if !slices.ContainsFunc(g.events, func(e string) bool { return strings.Contains(e, "before their time") }) {
+	if !slices.ContainsFunc(g.events,
+		func(e map[string]string) bool { return e["code"] == journal.DeadLettersDropped }) {
 		t.Errorf("%q", g.events)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/replica/consensus"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -325,7 +326,7 @@ func (s *membership) applyMembers(c consensus.Committed) error {
 	if newest := s.newest.Load(); newest == nil || s.snapshots.lacksMember(newest) {
 		s.wantSeal = true
 	}
-	s.event("members", fmt.Sprintf("members are now %v, learners %v", s.conf.GetVoters(), s.conf.GetLearners()))
+	s.event(journal.ReplicasApplied, "voters", s.conf.GetVoters(), "learners", s.conf.GetLearners())
 	return nil
 }
 

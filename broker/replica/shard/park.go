@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -47,9 +48,7 @@ func (s *scheduler) park(v message.View, pos int64) error {
 	if !ok {
 		s.opts.Log.Error("a parked message has no real topic or no due time: it is never delivered",
 			"topic", string(v.Topic()), "position", pos)
-		s.event("timer-lost",
-			fmt.Sprintf("the message at position %d in [%s] has no real topic or no due time: it is never delivered",
-				pos, v.Topic()))
+		s.event(journal.TimerInvalid, "position", pos, "topic", string(v.Topic()))
 		return nil
 	}
 	return s.timers.Park(s.writer.Seq(), e)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -228,7 +229,7 @@ func (s *repairer) putAside(p *catchUp) error {
 func (s *repairer) repair(cause error) error {
 	s.opts.Log.Error("the log is damaged: it is put aside, and fetched anew from the other members", "dir", s.opts.Dir,
 		"err", cause)
-	s.event("log-damaged", cause.Error())
+	s.event(journal.LogDamaged, "error", cause)
 	s.leaderTerm, s.syncing = 0, nil
 	s.membership.abandon(ErrNotLeader)
 	s.membership.tell() // before the state goes: whoever reads it looks afterwards whether this member still leads
@@ -308,7 +309,7 @@ func (s *repairer) checkCatchUp() error {
 		return nil
 	}
 	if !p.Unknown && s.applied.Load() >= p.Index {
-		s.event("log-repaired", fmt.Sprintf("the log holds entry %d again; this member votes again", p.Index))
+		s.event(journal.LogRepaired, "entry", p.Index)
 		s.catchUp = nil
 		if err := s.opts.FS.Remove(s.repairName()); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // When retention wants a segment in which messages are parked, the leader reparks them: it parks them again at the
@@ -165,9 +166,7 @@ func (s *scheduler) reparksInVain(seq uint64, some []timer.Entry) bool {
 		return false
 	}
 	if s.reparking.told.Swap(seq) != seq {
-		s.event("timer-full",
-			fmt.Sprintf("%d messages that are not due yet take about %d bytes, more than half of the %d that the log may have: segment %d and those after it are kept",
-				n, bytes, s.opts.RetentionBytes, seq))
+		s.event(journal.TimersFull, "messages", n, "bytes", bytes, "limit", s.opts.RetentionBytes, "segment", seq)
 	}
 	return true
 }

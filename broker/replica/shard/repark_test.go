@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -25,7 +26,7 @@ type reparkedGroup struct {
 	s      Stepper
 	fs     *vfs.Mem
 	now    time.Time
-	events []string
+	events []map[string]string
 	rng    *rand.Rand
 }
 
@@ -40,7 +41,7 @@ func newReparkedGroup(t *testing.T, messages int) *reparkedGroup {
 func (g *reparkedGroup) opens(s Stepper) {
 	s.opts.RetentionBytes = 4 * seglog.SegmentBytesMin
 	s.opts.Now = func() time.Time { return g.now }
-	s.opts.Event = func(kind, text string) { g.events = append(g.events, kind+": "+text) }
+	s.opts.Event = func(e journal.Event) { g.events = append(g.events, e.Detail) }
 	g.s = s
 }
 
@@ -213,8 +214,8 @@ func TestTooMuchThatIsPendingIsNotReparked(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	g.work(10)
-	said := slices.DeleteFunc(slices.Clone(g.events), func(e string) bool {
-		return !strings.HasPrefix(e, "timer-full: 1000 messages that are not due yet take about ")
+	said := slices.DeleteFunc(slices.Clone(g.events), func(e map[string]string) bool {
+		return e["code"] != journal.TimersFull || e["messages"] != "1000"
 	})
 	if len(said) != 1 {
 		t.Fatalf("%q of %q", said, g.events)

@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/portable"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -176,18 +177,19 @@ func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
 			}
 			n.start(id, disk, 1, 2, 3)
 		}
-		said := ""
-		n.members[1].opts.Event = func(_, text string) { said += text + "\n" }
+		var events []map[string]string
+		n.members[1].opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
 		n.run(100)
 		if l := n.leader(); l != 0 {
 			t.Fatalf("member %d leads", l)
 		}
-		want := fmt.Sprintf("member 3 is restored to entry %d", old.members[1].Applied())
-		if third == nil {
-			want = "member 3 is not restored"
-		}
-		if !strings.Contains(said, want) {
-			t.Errorf("it says %q, expected %q", said, want)
+		want := fmt.Sprintf("entry %d", old.members[1].Applied())
+		if !slices.ContainsFunc(events, func(e map[string]string) bool {
+			other := e["otherRestored"]
+			return e["code"] == journal.BootstrapMismatch && e["replica"] == "3" &&
+				(third == nil && other == "" || third != nil && strings.HasPrefix(other, want))
+		}) {
+			t.Errorf("no event reports how replica 3 was restored: %q", events)
 		}
 	}
 }

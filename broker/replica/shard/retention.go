@@ -2,11 +2,11 @@ package shard
 
 import (
 	"errors"
-	"fmt"
 	"sort"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -64,9 +64,7 @@ func (s *Shard) held(seg seglog.SegmentInfo) bool {
 		n, err := s.timers.Segment(seg.Seq, seg.FirstPos, seg.EndPos)
 		s.opts.Log.Warn("retention keeps a segment in which messages are parked that are not due yet",
 			"segment", seg.Name, "messages", n, "err", err)
-		s.event("retention-held",
-			fmt.Sprintf("segment %d and those after it are kept: %d messages are parked in it that are not due yet",
-				seg.Seq, n))
+		s.event(journal.HeldByTimers, "segment", seg.Seq, "messages", n)
 	}
 	return held
 }
@@ -87,7 +85,7 @@ func (s *Shard) drop(seq, firstIndex uint64, segments int) error {
 	if _, err := s.log.DropBefore(firstIndex); err != nil {
 		return err
 	}
-	s.event("retention", fmt.Sprintf("%d segments dropped; the log begins with entry %d", segments, firstIndex))
+	s.event(journal.SegmentsDeleted, "segments", segments, "entry", firstIndex)
 	return nil
 }
 

@@ -1,8 +1,9 @@
 package shard
 
 import (
-	"fmt"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // A leader whose disk has no room for the next segment hands its leadership to a member that has, so that sends go on.
@@ -89,8 +90,7 @@ func (s *membership) seekRoom() {
 	for _, p := range s.peers {
 		if r.told[p.ID].roomy && st.CanLead(p.ID) {
 			r.tried = 0
-			s.event("leader-move", fmt.Sprintf("no room for the next segment: member %d, which has room, shall lead",
-				p.ID))
+			s.event(journal.LeaderDiskFull, "replica", p.ID)
 			s.node.Transfer(p.ID)
 			return
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -71,8 +72,8 @@ type Options struct {
 	// Times is told when an entry of this leader was formed, synced, committed and answered (µs), and which member had
 	// it last or had it not yet when it was committed; 0: there is one member.
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
-	// Event is told of events, which the console shows.
-	Event func(kind, text string)
+	// Event receives the events that the console shows.
+	Event func(journal.Event)
 	// Unread is told of what retention took before a group consumed it; it must not block.
 	Unread func(Unread)
 	// TookLites is told that retention took the log between two positions, with messages of lite topics perhaps, while
@@ -465,8 +466,7 @@ func (s *Shard) heldUp(late time.Duration) {
 	s.opts.Log.Warn("the broker group's loop was held up: a slow disk, or too little CPU", "dir", s.opts.Dir,
 		"for", late.Round(time.Millisecond))
 	// trail.StallOf reads the duration out of the text
-	s.event("held-up", fmt.Sprintf("the broker stalled for %s: a slow disk, or too little CPU",
-		late.Round(time.Millisecond)))
+	s.event(journal.BrokerStalled, "duration", late.Round(time.Millisecond))
 }
 
 // turn takes what came in and does what can be done.
@@ -556,12 +556,12 @@ func (s *Shard) repairOrStop(err error) {
 		return
 	}
 	s.opts.Log.Error("the broker group stops: its log cannot be written or applied", "dir", s.opts.Dir, "err", err)
-	s.event("log-failed", err.Error())
+	s.event(journal.LogFailed, "error", err)
 }
 
-func (s *Shard) event(kind, text string) {
+func (s *Shard) event(code string, fields ...any) {
 	if s.opts.Event != nil {
-		s.opts.Event(kind, text)
+		s.opts.Event(journal.NewEvent(code, fields...))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -147,8 +148,7 @@ func (s *snapshots) snapshot() (*pb.Snapshot, error) {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	s.offered.Store(o)
-	s.event("snapshot", fmt.Sprintf(
-		"a member lags behind the log's first entry: it is offered all segments up to entry %d", c.Applied))
+	s.event(journal.SnapshotOffered, "entry", c.Applied)
 	return o.message, nil
 }
 
@@ -338,9 +338,7 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 	f.Files = append(f.Files, f.Letters...)
 	s.dropFetch()
 	s.fetch = f
-	s.event("snapshot", fmt.Sprintf(
-		"this member lags behind the leader's first entry: it fetches %d files up to entry %d from member %d",
-		len(f.Files), f.index(), m.GetFrom()))
+	s.event(journal.SnapshotFetching, "files", len(f.Files), "entry", f.index(), "replica", m.GetFrom())
 	s.fetched(s.prepareIncoming(m.GetFrom()))
 	return nil
 }
@@ -536,6 +534,6 @@ func (s *snapshots) install(snap *pb.Snapshot) error {
 			s.opts.Log.Warn("what was fetched and not needed was not removed", "err", err)
 		}
 	}
-	s.event("snapshot", fmt.Sprintf("entries up to %d were taken from another member", c.Applied))
+	s.event(journal.SnapshotInstalled, "entry", c.Applied)
 	return nil
 }

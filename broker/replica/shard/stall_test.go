@@ -4,15 +4,16 @@ import (
 	"log/slog"
 	"testing"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Diagnoses read a stall's duration out of its event: the test of trail.StallOf has this text, too.
-func TestTheEventOfAStallTellsItsDuration(t *testing.T) {
-	said := ""
-	s := &Shard{opts: Options{Log: slog.New(slog.DiscardHandler),
-		Event: func(kind, text string) { said = kind + ": " + text }}}
+// trail.StallOf parses the duration.
+func TestStallEventHasItsDuration(t *testing.T) {
+	var got journal.Event
+	s := &Shard{opts: Options{Log: slog.New(slog.DiscardHandler), Event: func(e journal.Event) { got = e }}}
 	s.heldUp(607 * time.Millisecond)
-	if said != "held-up: the broker stalled for 607ms: a slow disk, or too little CPU" {
-		t.Error(said)
+	if got.Kind != "held-up" || got.Detail["code"] != journal.BrokerStalled || got.Detail["duration"] != "607ms" {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -188,11 +189,11 @@ func TestAParkedMessageOfThePastStopsTheMember(t *testing.T) {
 
 // Retention keeps a segment while something in it is to be fired, and says so once.
 func TestRetentionKeepsWhatIsParked(t *testing.T) {
-	var events []string
+	var events []map[string]string
 	fs := vfs.NewMem()
 	s, _ := parking(t, fs, 1)
 	rng := rand.New(rand.NewPCG(1, 1))
-	s.opts.Event = func(kind, text string) { events = append(events, kind+": "+text) }
+	s.opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
 	s.opts.RetentionBytes = 1
 	for range 20 {
 		s.Submit(batch(s.Index().Lookup("orders"), nil, 30, rng, func(*Batch) {}))
@@ -214,7 +215,7 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 		t.Errorf("segment %d is held back", seq)
 	}
 	if len(events) != 1 ||
-		!strings.Contains(events[0], "retention-held: segment 1 and those after it are kept: 1 messages") {
+		events[0]["code"] != journal.HeldByTimers || events[0]["segment"] != "1" || events[0]["messages"] != "1" {
 		t.Fatalf("%q", events)
 	}
 	proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, pending(t, s.Shard)[0].Place(), "shop-7"))
@@ -524,8 +525,8 @@ func TestNothingComesBeforeItsTimeWhenTheClockIsSetBack(t *testing.T) {
 func TestADamagedMessageIsNotStoredAgain(t *testing.T) {
 	fs := vfs.NewMem()
 	s, topic := parking(t, fs, 1)
-	var said []string
-	s.opts.Event = func(kind, text string) { said = append(said, kind+": "+text) }
+	var said []map[string]string
+	s.opts.Event = func(e journal.Event) { said = append(said, e.Detail) }
 	s.Submit(dated(t, parkedBatch(topic, 3, func(i int) int64 { return time.Now().UnixMilli() - 10 + int64(i) })))
 	quiesce(t, s)
 	e, seg := pending(t, s.Shard)[1], s.Log().Segments()[0]
@@ -541,8 +542,7 @@ func TestADamagedMessageIsNotStoredAgain(t *testing.T) {
 	if c := s.Timers().Counts(); err != nil || len(rows) != 2 || c.Fired != 3 || c.Pending() != 1 {
 		t.Fatalf("%d came, %v, %+v", len(rows), err, c)
 	}
-	if want := fmt.Sprintf("timer-lost: the message that is parked at position %d is damaged", e.Pos); len(said) != 1 ||
-		!strings.HasPrefix(said[0], want) {
+	if len(said) != 1 || said[0]["code"] != journal.TimerDamaged || said[0]["position"] != fmt.Sprint(e.Pos) {
 		t.Errorf("%q", said)
 	}
 }

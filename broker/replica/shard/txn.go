@@ -1,11 +1,10 @@
 package shard
 
 import (
-	"fmt"
-
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -73,9 +72,7 @@ func (s *guardedProposals) undecided(seg seglog.SegmentInfo) bool {
 	}
 	if s.undecidedSeq != seg.Seq {
 		s.undecidedSeq = seg.Seq
-		s.event("retention-held",
-			fmt.Sprintf("segment %d and those after it are kept: half message %d of %s is not decided yet", seg.Seq,
-				h.Offset, h.Group))
+		s.event(journal.HeldByTransaction, "segment", seg.Seq, "offset", h.Offset, "producerGroup", h.Group)
 	}
 	return true
 }

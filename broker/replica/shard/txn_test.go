@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -133,9 +134,9 @@ func TestAVoidEndStopsTheMember(t *testing.T) {
 
 // Retention keeps a segment while a half message in it is not decided.
 func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
-	var events []string
+	var events []map[string]string
 	s, rng := halves(t, vfs.NewMem(), 1), rand.New(rand.NewPCG(1, 1))
-	s.opts.Event = func(kind, text string) { events = append(events, kind+": "+text) }
+	s.opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
 	s.opts.RetentionBytes = 1
 	for range 20 {
 		s.Submit(batch(s.Index().Lookup("orders"), nil, 30, rng, func(*Batch) {}))
@@ -151,7 +152,8 @@ func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
 		}
 	}
 	if n := len(s.Log().Segments()); n != segments || segments < 3 || len(events) != 1 ||
-		!strings.Contains(events[0], "half message 0 of g is not decided yet") {
+		events[0]["code"] != journal.HeldByTransaction || events[0]["offset"] != "0" ||
+		events[0]["producerGroup"] != "g" {
 		t.Fatalf("%d of %d segments are kept: %q", n, segments, events)
 	}
 	h, _ := s.Txn().Find(0)

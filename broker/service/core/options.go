@@ -7,10 +7,10 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/priority"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -64,10 +64,8 @@ type Options struct {
 	// Times is told when an entry was formed, synced (0: not recorded), committed and answered, µs, and which member
 	// was the slowest (0: there is one).
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
-	// Happened is told of what the console shows as events; detail may be nil.
-	Happened func(kind, topic, group, text string, detail map[string]string)
-	// Progress is told of a change of members.
-	Progress func(inspect.ChangeProgress)
+	// Happened receives the events that the console shows.
+	Happened func(journal.Event)
 	// Digest makes the leader keep a digest of its log; see shard.Shard.SwapDigest.
 	Digest bool
 	// Sealed is told of each try to write a segment's sidecar and the checkpoint.

@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Store is the broker group's log and tables, as every area of the service reads and changes them.
@@ -100,13 +101,10 @@ func (s *Store) Opened(from *shard.Shard) {
 	s.Deliveries, s.Timers, s.Txn, s.Locks = from.Deliveries(), from.Timers(), from.Txn(), from.Locks()
 }
 
-// Event tells the console what happened.
-func (s *Store) Event(kind, topic, group, text string) { s.EventWith(kind, topic, group, text, nil) }
-
-// EventWith tells the console what happened, with details.
-func (s *Store) EventWith(kind, topic, group, text string, detail map[string]string) {
+// Event records an event for the console.
+func (s *Store) Event(e journal.Event) {
 	if s.Opts.Happened != nil {
-		s.Opts.Happened(kind, topic, group, text, detail)
+		s.Opts.Happened(e)
 	}
 }
 

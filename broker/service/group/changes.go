@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Details of events.
@@ -19,9 +20,6 @@ const (
 	DetailTo   = "to"
 )
 
-// EventSubscription is the kind of an event that tells of another subscription than the one before.
-const EventSubscription = "subscription"
-
 const (
 	othersMax   = 3   // versions that are named
 	subShownMax = 200 // bytes of an expression
@@ -29,8 +27,8 @@ const (
 
 func versionOf(id *Identity) string { return strings.TrimSpace(id.Language + " " + id.Version) }
 
-// joined tells which version a new member has, and which the others have if theirs is another one.
-func (g *consumers) joined(c Conn, id *Identity) map[string]string {
+// joined returns event fields with a new consumer's version, and with the versions of the others if they differ.
+func (g *consumers) joined(c Conn, id *Identity) []any {
 	own := versionOf(id)
 	if own == "" {
 		return nil
@@ -41,11 +39,11 @@ func (g *consumers) joined(c Conn, id *Identity) map[string]string {
 			others[v] = true
 		}
 	}
-	detail := map[string]string{DetailVersion: own}
+	fields := []any{DetailVersion, own}
 	if len(others) > 0 && !others[own] {
-		detail[DetailOthers] = strings.Join(slices.Sorted(maps.Keys(others)), ", ")
+		fields = append(fields, DetailOthers, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 	}
-	return detail
+	return fields
 }
 
 // subscribes tells of subscriptions that are not what they were: of a member that goes on, its own; of one that has
@@ -69,9 +67,7 @@ func (g *consumers) subscribes(m *member, cl *client, d *ConsumerData, e *effect
 		if !known {
 			continue
 		}
-		e.events = append(e.events, Event{Kind: EventSubscription, Group: d.Group, Topic: s.Topic,
-			ClientID: cl.id.ClientID, Addr: cl.id.Addr, Text: "a consumer subscribes to something else",
-			Detail: map[string]string{DetailFrom: inspect.Cut(before, subShownMax),
-				DetailTo: inspect.Cut(s.Expression, subShownMax)}})
+		e.record(&cl.id, journal.NewEvent(journal.SubscriptionChanged, DetailFrom, inspect.Cut(before, subShownMax),
+			DetailTo, inspect.Cut(s.Expression, subShownMax)).About(s.Topic, d.Group))
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // What changes with a member is told with the event: which version joined among which others, and who subscribes to
@@ -11,9 +13,9 @@ import (
 func TestWhatIsToldOfMembers(t *testing.T) {
 	r := New()
 	var told []string
-	r.Happened = func(h Event) {
+	r.Happened = func(h journal.Event) {
 		if h.Kind != "connect" {
-			told = append(told, fmt.Sprint(h.ClientID, " ", h.Kind, " ", h.Topic, h.Detail))
+			told = append(told, fmt.Sprint(h.Client, " ", h.Kind, " ", h.Topic, h.Detail))
 		}
 	}
 	conns := map[string]*conn{}
@@ -37,13 +39,13 @@ func TestWhatIsToldOfMembers(t *testing.T) {
 		told = nil
 	}
 	beat("a", "5.3.0", "paid")
-	expect("the first member", "a rebalance map[version:JAVA 5.3.0]")
+	expect("the first member", "a rebalance map[code:consumer-joined version:JAVA 5.3.0]")
 	beat("b", "5.3.0", "paid")
-	expect("one like it", "b rebalance map[version:JAVA 5.3.0]")
+	expect("one like it", "b rebalance map[code:consumer-joined version:JAVA 5.3.0]")
 	beat("c", "5.1.4", "paid")
-	expect("an older one", "c rebalance map[others:JAVA 5.3.0 version:JAVA 5.1.4]")
+	expect("an older one", "c rebalance map[code:consumer-joined others:JAVA 5.3.0 version:JAVA 5.1.4]")
 	beat("a", "5.3.0", "paid || sent")
-	expect("another subscription", "a subscription ordersmap[from:paid to:paid || sent]")
+	expect("another subscription", "a subscription ordersmap[code:subscription-changed from:paid to:paid || sent]")
 	for range 3 {
 		beat("a", "5.3.0", "paid || sent")
 		beat("b", "5.3.0", "paid")
@@ -54,6 +56,6 @@ func TestWhatIsToldOfMembers(t *testing.T) {
 	}
 	told = nil
 	beat("d", "5.3.0", "sent")
-	expect("a group that comes back with another one", "d rebalance map[version:JAVA 5.3.0]",
-		"d subscription ordersmap[from:paid || sent to:sent]")
+	expect("a group that comes back with another one", "d rebalance map[code:consumer-joined version:JAVA 5.3.0]",
+		"d subscription ordersmap[code:subscription-changed from:paid || sent to:sent]")
 }

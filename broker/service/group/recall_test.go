@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"testing"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // restarted is a registry that goes by what another one knew at the time, through its written form.
@@ -50,8 +52,8 @@ func TestARestartedBrokerRemembersItsConsumers(t *testing.T) {
 
 func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
 	r, a, c := restarted(t, twoConsumers(), 1000, 5000), &conn{}, &conn{}
-	var happened []Event
-	r.Happened = func(h Event) { happened = append(happened, h) }
+	var happened []journal.Event
+	r.Happened = func(h journal.Event) { happened = append(happened, h) }
 	r.Connected(5001, a, Identity{})
 	r.Connected(5001, c, Identity{})
 	if g, _ := r.Group("g"); g.Awaited != 2 {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
 // Limits and times.
@@ -63,14 +64,6 @@ type Subscription struct {
 	Type        string `json:"expressionType"`
 }
 
-// Event is a change worth a row in the trail.
-type Event struct {
-	Kind, Group, ClientID, Addr, Text string
-
-	Topic  string            // of a subscription
-	Detail map[string]string // see changes.go
-}
-
 type member struct {
 	id                            Identity
 	connected                     int64
@@ -110,7 +103,7 @@ type Registry struct {
 	// changes counts what another recollection follows from.
 	changes atomic.Int64
 	// Happened is told of changes; set before use, may be nil.
-	Happened func(Event)
+	Happened func(journal.Event)
 }
 
 // New is empty.
@@ -122,7 +115,7 @@ func New() *Registry {
 // effects are done after the lock is given back.
 type effects struct {
 	notify map[string][]Conn
-	events []Event
+	events []journal.Event
 }
 
 // changed has all members told, also who joined: a client that starts slowly leaves its own first rebalance out,
@@ -135,6 +128,12 @@ func (e *effects) changed(name string, g *consumers) {
 		conns = append(conns, c)
 	}
 	e.tell(name, conns...)
+}
+
+// record adds an event about a client.
+func (e *effects) record(id *Identity, event journal.Event) {
+	event.Client, event.Addr = id.ClientID, id.Addr
+	e.events = append(e.events, event)
 }
 
 func (e *effects) tell(name string, conns ...Conn) {
@@ -182,8 +181,7 @@ func (r *Registry) Beat(now int64, c Conn, id Identity, hb *Heartbeat) (changed 
 		return false, func() {}
 	}
 	if cl.id.ClientID == "" {
-		e.events = append(e.events,
-			Event{Kind: "connect", ClientID: id.ClientID, Addr: id.Addr, Text: id.Language + " " + id.Version})
+		e.record(&id, journal.NewEvent(journal.ClientConnected, DetailVersion, versionOf(&id)))
 	}
 	cl.id, cl.beat = id, now
 	r.callLocked(c, cl, id.ClientID)
@@ -217,9 +215,7 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		known = r.heardLocked(d.Group, cl.id.ClientID)
 		if !known {
 			r.doubtLocked(d.Group)
-			e.events = append(e.events,
-				Event{Kind: "rebalance", Group: d.Group, ClientID: cl.id.ClientID, Addr: cl.id.Addr,
-					Text: "a consumer joined", Detail: g.joined(c, &cl.id)})
+			e.record(&cl.id, journal.NewEvent(journal.ConsumerJoined, g.joined(c, &cl.id)...).About("", d.Group))
 		}
 	}
 	g.subscribes(m, cl, d, e)
@@ -282,9 +278,7 @@ func (r *Registry) leaveLocked(now int64, c Conn, cl *client, name string, e *ef
 	g.lastSeen = now
 	g.forgetTopics()
 	e.changed(name, g)
-	e.events = append(e.events,
-		Event{Kind: "rebalance", Group: name, ClientID: cl.id.ClientID, Addr: cl.id.Addr,
-			Text: "a consumer left: " + why})
+	e.record(&cl.id, journal.NewEvent(journal.ConsumerLeft, "reason", why).About("", name))
 }
 
 // Unregister removes a client from the named groups (code 35); empty names are ignored.
@@ -296,7 +290,7 @@ func (r *Registry) Unregister(now int64, c Conn, clientID, producer, consumer st
 	}
 	if cl := r.conns[c]; cl != nil {
 		r.producesNoMoreLocked(c, cl, producer)
-		r.leaveLocked(now, c, cl, consumer, &e, "it unregistered")
+		r.leaveLocked(now, c, cl, consumer, &e, journal.Unregistered)
 	}
 	r.mu.Unlock()
 	r.do(&e)
@@ -306,7 +300,7 @@ func (r *Registry) Unregister(now int64, c Conn, clientID, producer, consumer st
 func (r *Registry) Close(now int64, c Conn) {
 	var e effects
 	r.mu.Lock()
-	r.closeLocked(now, c, &e, "its connection closed")
+	r.closeLocked(now, c, &e, journal.ConnectionClosed)
 	r.mu.Unlock()
 	r.do(&e)
 }
@@ -325,8 +319,7 @@ func (r *Registry) closeLocked(now int64, c Conn, e *effects, why string) {
 	delete(r.conns, c)
 	r.uncallLocked(c, cl)
 	if cl.id.ClientID != "" {
-		e.events = append(e.events,
-			Event{Kind: "disconnect", ClientID: cl.id.ClientID, Addr: cl.id.Addr, Text: why})
+		e.record(&cl.id, journal.NewEvent(journal.ClientDisconnected, "reason", why))
 	}
 }
 
@@ -339,7 +332,7 @@ func (r *Registry) Expire(now int64) {
 			continue
 		}
 		for name := range cl.consumers {
-			r.leaveLocked(now, c, cl, name, &e, "no heartbeat for 120 s")
+			r.leaveLocked(now, c, cl, name, &e, journal.HeartbeatTimeout)
 		}
 		for name := range cl.producers {
 			r.producesNoMoreLocked(c, cl, name)

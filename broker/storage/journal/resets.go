@@ -24,6 +24,7 @@ type Reset struct {
 // Details of these events.
 const (
 	resetBy      = "by"
+	resetEffect  = "effect"
 	resetFrom    = "from"
 	resetQueues  = "queues"
 	resetAgain   = "messagesAgain"
@@ -66,7 +67,7 @@ func (r *Reset) list(offsets string) {
 
 // Detail is the reset as an event's details.
 func (r *Reset) Detail() map[string]string {
-	d := map[string]string{resetBy: r.By, resetOffsets: r.Offsets}
+	d := map[string]string{DetailCode: OffsetsReset, resetEffect: r.effect(), resetBy: r.By, resetOffsets: r.Offsets}
 	if r.From != "" {
 		d[resetFrom] = r.From
 	}
@@ -94,40 +95,22 @@ func ResetOf(detail map[string]string) (r Reset, ok bool) {
 	return r, ok
 }
 
-// Text says in which direction the group went, and over how many messages.
-func (r *Reset) Text() string {
-	var b strings.Builder
-	again, skipped := counted(r.Again, "comes again", "come again"), counted(r.Skipped, "is skipped", "are skipped")
-	if r.AtLeast {
-		again, skipped = "at least "+again, "at least "+skipped
-	}
-	switch {
-	case r.Again > 0 && r.Skipped > 0:
-		b.WriteString(again + ", " + skipped)
-	case r.Again > 0:
-		b.WriteString("back: " + again)
-	case r.Skipped > 0:
-		b.WriteString("forward: " + skipped)
-	case r.Fresh > 0 && r.Fresh == r.Queues:
-		b.WriteString("the group had no offset before")
-	default:
-		b.WriteString("no message comes again, none is skipped")
-	}
-	queues := "queues"
-	if r.Queues == 1 {
-		queues = "queue"
-	}
-	fmt.Fprintf(&b, " (%d %s, by %s", r.Queues, queues, r.By)
-	if r.From != "" {
-		b.WriteString(", as group " + r.From + " has them")
-	}
-	b.WriteString(")")
-	return b.String()
+// Event returns the event that records the reset.
+func (r *Reset) Event(topic, group string) Event {
+	return Event{Kind: AboutReset, Topic: topic, Group: group, Count: 1, Detail: r.Detail()}
 }
 
-func counted(n int64, one, several string) string {
-	if n == 1 {
-		return "1 message " + one
+// effect returns the code of the phrase that describes the direction of the reset.
+func (r *Reset) effect() string {
+	switch {
+	case r.Again > 0 && r.Skipped > 0:
+		return "reset-both"
+	case r.Again > 0:
+		return "reset-back"
+	case r.Skipped > 0:
+		return "reset-forward"
+	case r.Fresh > 0 && r.Fresh == r.Queues:
+		return "reset-first"
 	}
-	return fmt.Sprintf("%d messages %s", n, several)
+	return "reset-none"
 }

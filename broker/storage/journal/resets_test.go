@@ -17,9 +17,8 @@ func TestResetsAdd(t *testing.T) {
 		sum.Add(&read)
 	}
 	sum.By = "ann"
-	if got, want := sum.Text(),
-		"2000 messages come again, 500 messages are skipped (1000 queues, by ann)"; got != want {
-		t.Errorf("%q, want %q", got, want)
+	if sum.Again != 2000 || sum.Skipped != 500 || sum.Queues != 1000 || sum.Detail()[resetEffect] != "reset-both" {
+		t.Errorf("got %v", sum.Detail())
 	}
 	if !strings.HasPrefix(sum.Offsets, "broker-a/0 5→3, broker-a/1 5→3") || !strings.HasSuffix(sum.Offsets,
 		" 5→3, …") ||

@@ -11,25 +11,17 @@ const (
 	KindEvent      Kind = 4
 )
 
-// An event of this kind with this text says that a topic was deleted.
+// Kinds of events that other packages query for. Codes has all of them.
 const (
-	AboutTopic   = "topic"
-	TopicDeleted = "topic deleted"
+	AboutTopic    = "topic"
+	DeletedUnread = "deleted-unread" // retention deleted messages that a consumer group had not consumed
 )
 
-// An event of this kind tells that retention deleted what a consumer group had not consumed. Its text is
-// DeletedUnreadText, with the number of messages, their queue, and their first and last offset.
+// UnreadLiteDeleted covers all lite topics of a parent. These details name the broker group and the position at which
+// its log now starts.
 const (
-	DeletedUnread     = "deleted-unread"
-	DeletedUnreadText = "%d messages of queue %d, offsets %d to %d, were deleted by retention before the group consumed them"
-)
-
-// What retention took of lite topics is told of all of a parent together: with how many messages and lite topics. Its
-// details say which broker group's log begins at which position since then.
-const (
-	DeletedUnreadLites = "%d messages of %d lite topics were deleted by retention before the group consumed them"
-	DetailBroker       = "broker"
-	DetailBefore       = "logBeginsAt"
+	DetailBroker = "broker"
+	DetailBefore = "logBeginsAt"
 )
 
 // MaxSkipped is how many filtered-out offsets one Delivery keeps.

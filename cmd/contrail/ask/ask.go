@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -31,8 +32,17 @@ type Console struct {
 	Server string
 	// Timeout limits Get and Post. The default is 30 seconds.
 	Timeout time.Duration
+	// Language is the language of the text in responses: en, zh or a tag such as zh-CN. "" means English.
+	Language string
 	// Omitted lists the broker groups that the last response left out, because the node holds no replica of them.
 	Omitted string
+}
+
+// Locale returns the locale for text that a command renders itself. An invalid language has failed the request before.
+func (c *Console) Locale() catalog.Locale {
+	l, _ := catalog.ParseLanguage(c.Language)
+	l.Zone = time.Local
+	return l
 }
 
 // refusal is the console's own answer to what it cannot do.
@@ -105,6 +115,12 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, fmt.Errorf("--server %q: %w", c.Server, err)
+	}
+	if c.Language != "" {
+		if _, err := catalog.ParseLanguage(c.Language); err != nil {
+			return nil, fmt.Errorf("--lang or CONTRAIL_LANG: %w", err)
+		}
+		req.Header.Set(api.LanguageHeader, c.Language)
 	}
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")

@@ -20,6 +20,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/config"
 	"github.com/contrailmq/contrail/ui/api"
@@ -36,7 +37,7 @@ type Meta struct {
 	Svc        *service.Service
 	Name       string
 	LeaderAddr func() string // of the member that leads it; "": nobody does
-	Happened   func(kind, topic, group, text string)
+	Happened   func(journal.Event)
 }
 
 // Users are the cluster's users and policies. They are kept in the log of the first broker group; each node goes by
@@ -256,8 +257,9 @@ func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error
 		return refused
 	}
 	u.take(stored)
-	home.Happened("access", "", "", c.Text())
-	u.Log.Info("access", "change", c.Text())
+	event := c.Event()
+	home.Happened(event)
+	u.Log.Info("access", "change", event.Detail[journal.DetailCode], "user", c.User, "by", c.By)
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/notify"
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // alertsConfig says what is looked for, and who is told.
@@ -36,6 +37,7 @@ type AlertReceiver struct {
 	Secret     string            `yaml:"secret"`     // signs what a webhook gets
 	SecretFile string            `yaml:"secretFile"` // or a file that holds it
 	Headers    map[string]string `yaml:"headers"`    // of each request; they may be secret, so they are never told
+	Language   string            `yaml:"language"`   // of the text: en (the default) or zh
 }
 
 // AlertRule changes a rule.
@@ -121,6 +123,9 @@ func (r *AlertReceiver) check() error {
 	if _, err := notify.Address(r.URL); err != nil {
 		return fmt.Errorf("url: %w", err)
 	}
+	if _, err := catalog.ParseLanguage(r.Language); err != nil {
+		return fmt.Errorf("language: %w", err)
+	}
 	if r.Type == alertmanager && r.Secret+r.SecretFile != "" {
 		return fmt.Errorf("secret: only what a %s gets is signed; use headers for a token", Webhook)
 	}
@@ -197,6 +202,10 @@ func (c *Alerts) OpenReceivers(cluster string) (all []engine.Receiver, err error
 		r := &c.Receivers[i]
 		o := notify.Options{Name: r.shownName(), URL: r.URL, Secret: []byte(r.Secret), Headers: r.Headers,
 			Console: c.PageURL, Cluster: cluster}
+		o.Locale, err = catalog.ParseLanguage(r.Language)
+		if err != nil {
+			return nil, fmt.Errorf("alerts.receivers[%d].language: %w", i, err)
+		}
 		if r.SecretFile != "" {
 			secret, err := ReadSecret(r.SecretFile)
 			if err != nil {

@@ -28,19 +28,20 @@ const twoNodes = `replication: {id: 1, nodes: [
 
 func TestCheckRejectsWhatANodeCannotStartWith(t *testing.T) {
 	for text, want := range map[string]string{
-		"console.listen: 8080":                                `invalid console.listen "8080"`,
-		"console.listen: http://127.0.0.1:8080":               "invalid console.listen",
-		"console.listen: 127.0.0.1：8080":                      "invalid console.listen",
-		"nameServer.listen: :80800":                           "invalid nameServer.listen",
-		"grpc.listen: 127.0.0.300:8081":                       "invalid grpc.listen",
-		"grpc.listen: :8080":                                  "console.listen (127.0.0.1:8080) and grpc.listen (:8080) use the same port",
-		"debug.listen: :6060":                                 "not loopback",
-		"trail.keepFor: 10m":                                  "keepFor 10m0s: at least 1h",
-		"trail.engine: clickhouse://h:1/a-b":                  `database "a-b"`,
-		"trail.engine: clickhouse://u:a@b/c@h":                "%2F",
-		twoNodes:                                              "no cluster key",
-		"roles: [namesrv]\nconsole.listen: 80":                "", // unused
-		"trail.engine: clickhouse://h:1/db?cluster=eu-west.1": "",
+		"console.listen: 8080":                                               `invalid console.listen "8080"`,
+		"console.listen: http://127.0.0.1:8080":                              "invalid console.listen",
+		"console.listen: 127.0.0.1：8080":                                     "invalid console.listen",
+		"nameServer.listen: :80800":                                          "invalid nameServer.listen",
+		"grpc.listen: 127.0.0.300:8081":                                      "invalid grpc.listen",
+		"grpc.listen: :8080":                                                 "console.listen (127.0.0.1:8080) and grpc.listen (:8080) use the same port",
+		"alerts.receivers: [{type: webhook, url: 'http://h', language: fr}]": `invalid language "fr"`,
+		"debug.listen: :6060":                                                "not loopback",
+		"trail.keepFor: 10m":                                                 "keepFor 10m0s: at least 1h",
+		"trail.engine: clickhouse://h:1/a-b":                                 `database "a-b"`,
+		"trail.engine: clickhouse://u:a@b/c@h":                               "%2F",
+		twoNodes:                                                             "no cluster key",
+		"roles: [namesrv]\nconsole.listen: 80":                               "", // unused
+		"trail.engine: clickhouse://h:1/db?cluster=eu-west.1":                "",
 	} {
 		c := load(t, text)
 		if err := c.Check(); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

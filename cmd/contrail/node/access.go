@@ -96,6 +96,6 @@ func (n *node) followUsers(ctx context.Context) {
 // meta is this node's member of the first broker group.
 func (n *node) meta() cluster.Meta {
 	b := n.home()
-	return cluster.Meta{Svc: b.svc, Name: b.name, Happened: b.happened,
+	return cluster.Meta{Svc: b.svc, Name: b.name, Happened: b.record,
 		LeaderAddr: func() string { return n.memberAddr(b.name, n.leader(b)) }}
 }

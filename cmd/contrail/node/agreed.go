@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/config"
@@ -186,16 +187,18 @@ func startOf(c inspect.ClusterChange) inspect.ChangeProgress {
 	p := inspect.ChangeProgress{Kind: "cluster", Subject: c.Group, State: inspect.Running}
 	switch c.Kind {
 	case inspect.AddGroup:
-		p.Text = fmt.Sprintf("broker group %s is added: nodes %v start their members", c.Group, c.Nodes)
+		describe(&p, journal.BrokerGroupAdded, "nodes", c.Nodes)
 	case inspect.DrainOf:
-		p.Text = fmt.Sprintf("node %d is drained: other nodes take over its broker groups", c.Node)
+		fields := []any{"node", c.Node}
 		if c.By != 0 {
-			p.Text += fmt.Sprintf("; node %d takes its members' places", c.By)
+			fields = append(fields, "replacement", c.By)
 		}
+		describe(&p, journal.DrainStarted, fields...)
 	case inspect.Undrain:
-		p.State, p.Text = inspect.Done, fmt.Sprintf("node %d is undrained: it leads its broker groups again", c.Node)
+		p.State = inspect.Done
+		describe(&p, journal.DrainEnded, "node", c.Node)
 	case inspect.Prefer:
-		p.Text = fmt.Sprintf("%s shall be led by node %d", c.Group, c.Node)
+		describe(&p, journal.LeaderPreferred, "node", c.Node)
 	}
 	return p
 }

@@ -342,18 +342,16 @@ func (a *alarms) tells(one *engine.Node) bool {
 // Happened implements engine.Source: alarms are among what happened.
 func (a *alarms) Happened(x *engine.Alarm) {
 	r, _ := rules.Find(x.Rule)
-	h := journal.Event{
-		AtMicros: time.Now().UnixMicro(), Kind: "alarm", Topic: x.Labels["topic"], Group: x.Labels["consumer_group"],
-		Text: r.Title, Count: 1,
-		Detail: map[string]string{"alarm": x.ID, "rule": x.Rule, "severity": string(r.Severity)},
-	}
+	code := journal.AlertFired
 	if x.State == engine.Resolved {
-		h.Kind = "alarm-over"
+		code = journal.AlertResolved
 	}
+	h := journal.NewEvent(code, "alarm", x.ID, "rule", x.Rule, "severity", r.Severity).
+		About(x.Labels["topic"], x.Labels["consumer_group"])
 	for _, label := range []string{"broker_group", "member", "node_id", "instance", "limit"} {
 		if v := x.Labels[label]; v != "" {
 			h.Detail["where"] = strings.TrimSpace(h.Detail["where"] + " " + v)
 		}
 	}
-	a.n.home().notes.AddEvent(&h)
+	a.n.home().record(h)
 }

@@ -19,14 +19,16 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/backups"
 	"github.com/contrailmq/contrail/cmd/contrail/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/telemetry"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // broker is this node's member of one broker group.
@@ -136,7 +138,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		MaxMessage:      int(c.Log.MaxMessage),
 		PullMessages:    c.Log.PullMessages,
 		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
-		Delivered: b.delivered, Times: b.times, Happened: b.happenedWith, Progress: b.progress,
+		Delivered: b.delivered, Times: b.times, Happened: b.record,
 		Sealed: telemetry.Sealed, Digest: true,
 	}
 }
@@ -154,7 +156,7 @@ func (n *node) startFront(b *broker) error {
 	front, err := remoting.Start(b.svc, remoting.Options{
 		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
-		BeforeWrite: b.notes.Flush, Answered: n.latency.ObserveAll, Happened: b.groupHappened, Refused: refused,
+		BeforeWrite: b.notes.Flush, Answered: n.latency.ObserveAll, Happened: b.record, Refused: refused,
 		Whole: n, Trail: &n.copies, Alarms: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
@@ -180,11 +182,11 @@ func (n *node) startFront(b *broker) error {
 	b.svc.Admin.OnTopicChange(roll.Changed)
 	first := b == n.brokers.first() // a node starts and stops once, however many groups it has a member of
 	if first {
-		b.happened("start", "", "", "node "+n.conf.Node+" started, version "+Version)
+		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version))
 	}
 	b.onStop(func(context.Context) error {
 		if first {
-			b.happened("stop", "", "", "node "+n.conf.Node+" stops")
+			b.record(journal.NewEvent(journal.NodeStopping, "node", n.conf.Node))
 		}
 		roll.Close()
 		return nil
@@ -235,20 +237,11 @@ func (b *broker) times(index uint64, formed, synced, committed, answered int64, 
 	})
 }
 
-func (b *broker) happened(kind, topic, group, text string) {
-	b.happenedWith(kind, topic, group, text, nil)
-}
-
-func (b *broker) happenedWith(kind, topic, group, text string, detail map[string]string) {
-	b.notes.AddEvent(&journal.Event{AtMicros: time.Now().UnixMicro(), Kind: kind, Topic: topic, Group: group,
-		Text: text, Count: 1, Detail: detail})
-}
-
-func (b *broker) groupHappened(h group.Event) {
-	b.notes.AddEvent(&journal.Event{
-		AtMicros: time.Now().UnixMicro(), Kind: h.Kind, Topic: h.Topic, Group: h.Group, Client: h.ClientID,
-		Addr: h.Addr, Text: h.Text, Count: 1, Detail: h.Detail,
-	})
+// record writes an event to the journal, with the current time and its English text.
+func (b *broker) record(e journal.Event) {
+	e.AtMicros = time.Now().UnixMicro()
+	e.Text = changes.EventText(catalog.Locale{}, &trail.Happening{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
+	b.notes.AddEvent(&e)
 }
 
 var errNoBroker = errors.New("this node has no broker")

@@ -3,12 +3,14 @@ package node
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
 )
 
 // brokerList is this node's members of broker groups; it grows while the node runs. The configured ones are first.
@@ -66,9 +68,15 @@ func (n *node) stopBrokers(ctx context.Context) (err error) {
 	return err
 }
 
-// progress notes how far a change is.
+// progress records the progress of a change to the cluster.
 func (b *broker) progress(p inspect.ChangeProgress) {
-	b.notes.AddEvent(&journal.Event{
-		AtMicros: time.Now().UnixMicro(), Kind: p.Kind, Text: p.Text, Count: 1, Detail: progressDetail(b.name, p),
-	})
+	e := journal.NewEvent(p.Code, "broker", b.name, "state", p.State, "percent", p.Percent)
+	maps.Copy(e.Detail, p.Values)
+	b.record(e)
+}
+
+// describe sets the code, the values and the English text of p. fields are as for journal.NewEvent.
+func describe(p *inspect.ChangeProgress, code string, fields ...any) {
+	p.Code, p.Values = code, catalog.Values(append(fields, "subject", p.Subject)...)
+	p.Text = changes.Events.Text(catalog.Locale{}, code, p.Values)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/cluster"
 )
 
@@ -112,11 +113,9 @@ func (f *follower) startAll(ctx context.Context) {
 		n.agreed.Failed.Store(g.Name, err.Error())
 		if !failed || old != err.Error() {
 			n.log.Error("member of an added broker group not started; it is tried again", "broker", g.Name, "err", err)
-			n.home().progress(inspect.ChangeProgress{
-				Kind: "cluster", Subject: g.Name, State: inspect.Failed,
-				Text: fmt.Sprintf("%s: member of broker group %s not started, it is tried again: %v", n.conf.Node,
-					g.Name, err),
-			})
+			failure := inspect.ChangeProgress{Subject: g.Name, State: inspect.Failed}
+			describe(&failure, journal.ReplicaNotStarted, "node", n.conf.Node, "error", err)
+			n.home().progress(failure)
 		}
 	}
 }
@@ -173,8 +172,9 @@ func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
 	if n.trail != nil {
 		n.startShipper(ctx, n.trail, b)
 	}
-	n.home().progress(inspect.ChangeProgress{Kind: "cluster", Subject: g.Name, State: inspect.Running,
-		Text: n.conf.Node + " started its member of broker group " + g.Name})
+	started := inspect.ChangeProgress{Subject: g.Name, State: inspect.Running}
+	describe(&started, journal.ReplicaStarted, "node", n.conf.Node)
+	n.home().progress(started)
 	return nil
 }
 
@@ -230,7 +230,6 @@ func (f *follower) finish(ctx context.Context) {
 		_, err := n.changePlan(ctx, func(p topology.Topology) (topology.Topology, error) { return done(p), nil })
 		cancel()
 		if err == nil {
-			c.Kind = "cluster"
 			n.home().progress(c)
 		}
 		return // the others when this node has seen the plan
@@ -256,7 +255,8 @@ func (n *node) changes() []inspect.ChangeProgress {
 func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
 	c := inspect.ChangeProgress{Kind: inspect.AddGroup, Subject: g.Name, State: inspect.Running, Since: g.AddedAt}
 	if why, failed := n.agreed.Failed.Load(g.Name); failed {
-		c.State, c.Text = inspect.Failed, fmt.Sprintf("%s: %s", n.conf.Node, why)
+		c.State = inspect.Failed
+		describe(&c, journal.ReplicaNotStarted, "node", n.conf.Node, "error", why)
 		return c
 	}
 	there, led := 0, false
@@ -270,7 +270,7 @@ func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
 		}
 	}
 	c.Percent = 100 * there / len(g.InitialMembers)
-	c.Text = fmt.Sprintf("broker group %s: %d of %d members are there", g.Name, there, len(g.InitialMembers))
+	describe(&c, journal.BrokerGroupProgress, "running", there, "replicas", len(g.InitialMembers))
 	if g.Done || led && there == len(g.InitialMembers) {
 		c.State, c.Percent = inspect.Done, 100
 	}
@@ -296,11 +296,12 @@ func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress
 		}
 	}
 	steps, left := len(all), leads+unled
-	c.Text = fmt.Sprintf("node %d is drained: it leads %d of %d broker groups", id, leads, len(all))
+	fields := []any{"node", id, "leads", leads, "brokerGroups", len(all)}
 	if d.By != 0 {
 		steps, left = 2*len(all), left+members
-		c.Text += fmt.Sprintf(" and has %d members, which node %d replaces", members, d.By)
+		fields = append(fields, "replicas", members, "replacement", d.By)
 	}
+	describe(&c, journal.DrainProgress, fields...)
 	c.Percent = 100 * (steps - left) / max(1, steps)
 	if left == 0 {
 		c.State = inspect.Done
@@ -341,9 +342,4 @@ func (n *node) Cluster() inspect.Cluster {
 		c.Nodes = append(c.Nodes, node)
 	}
 	return c
-}
-
-func progressDetail(broker string, p inspect.ChangeProgress) map[string]string {
-	return map[string]string{"broker": broker, "subject": p.Subject, "state": p.State,
-		"percent": strconv.Itoa(p.Percent)}
 }

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -207,30 +207,27 @@ func (n *node) led(b *broker, st shard.Status) {
 
 // leaderChanged notes what this member sees: who leads, or that nobody does. The shard's loop calls it.
 func (b *broker) leaderChanged(r *config.Replication, st shard.Status) {
-	own, term := r.NodeName(st.ID), strconv.FormatUint(st.Term, 10)
+	own := r.NodeName(st.ID)
 	if b.ledTerm != 0 && (!st.Leads || st.Term != b.ledTerm) {
-		b.noteLeader(trail.StateStops, own, own+" stepped down as leader of "+b.name, b.ledTerm)
+		b.noteLeader(journal.LeaderSteppedDown, trail.StateStops, own, own, b.ledTerm)
 	}
 	b.ledTerm = 0
 	switch {
 	case st.Leads:
 		b.ledTerm = st.Term
-		b.noteLeader(trail.StateLeads, own, own+" leads "+b.name+" in term "+term, st.Term)
+		b.noteLeader(journal.LeaderElected, trail.StateLeads, own, own, st.Term)
 	case st.Lead == st.ID: // voted in, and not there yet
 	case st.Lead == 0:
-		b.noteLeader(trail.StateNobody, "", own+" knows no leader of "+b.name, st.Term)
+		b.noteLeader(journal.LeaderUnknown, trail.StateNobody, own, "", st.Term)
 	default:
-		b.noteLeader(trail.StateFollows, r.NodeName(st.Lead), own+" follows "+r.NodeName(st.Lead)+" in "+b.name+
-			", term "+term,
-			st.Term)
+		b.noteLeader(journal.LeaderFollowed, trail.StateFollows, own, r.NodeName(st.Lead), st.Term)
 	}
 }
 
-func (b *broker) noteLeader(state, leader, text string, term uint64) {
-	b.notes.AddEvent(&journal.Event{
-		AtMicros: time.Now().UnixMicro(), Kind: trail.KindLeaderChange, Text: text, Count: 1,
-		Detail: trail.LeaderChange(b.name, state, leader, term),
-	})
+func (b *broker) noteLeader(code, state, node, leader string, term uint64) {
+	e := journal.NewEvent(code, "node", node)
+	maps.Copy(e.Detail, trail.LeaderChange(b.name, state, leader, term))
+	b.record(e)
 }
 
 // serveStream gives another node this node's trail engine.

@@ -83,7 +83,7 @@ func (r *refusals) over(k refusalKey) {
 }
 
 func refusalEvent(x *remoting.Refusal, count uint32, keys string) *journal.Event {
-	detail := map[string]string{"requestCode": strconv.Itoa(x.Request)}
+	detail := map[string]string{journal.DetailCode: journal.RequestRejected, "requestCode": strconv.Itoa(x.Request)}
 	if keys != "" {
 		detail["keys"] = keys
 	}

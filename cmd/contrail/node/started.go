@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/config"
 )
@@ -35,7 +36,7 @@ func (n *node) tellStart() {
 	}
 	before, err := readStarted(name)
 	if changed := now.differsFrom(&before); err == nil && changed != "" {
-		n.home().happened("config", "", "", n.conf.Node+": "+changed)
+		n.home().record(journal.NewEvent(journal.SettingsChanged, "node", n.conf.Node, "changes", changed))
 	}
 	body, err := json.Marshal(now)
 	if err == nil {

@@ -12,8 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/ship"
@@ -315,10 +318,9 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 // trailCut says what nobody could count: rows that were stored and are gone.
 func (n *node) trailCut(t *trailStore) {
 	t.cut.Store(time.Now().UnixMicro())
-	const text = "the machine stopped while the trail was being stored: what the embedded engine took in the last half minute before may be missing in the trail; the messages are not concerned"
-	n.log.Warn(text)
+	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
 	if all := n.brokers.all(); len(all) > 0 { // the trail is one
-		all[0].happened("trail-cut", "", "", text)
+		all[0].record(journal.NewEvent(journal.TrailCut))
 	}
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/cluster"
 )
 
@@ -11,9 +12,9 @@ func (n *node) tellSilent(w *cluster.Watch) {
 	gone, back := w.Look(&st)
 	r := &n.conf.Replication
 	for _, id := range gone {
-		home.happened("node-silent", "", "", r.NodeName(id)+" does not answer: it stopped, hangs, or lost its network")
+		home.record(journal.NewEvent(journal.NodeUnreachable, "node", r.NodeName(id)))
 	}
 	for _, id := range back {
-		home.happened("node-heard", "", "", r.NodeName(id)+" answers again")
+		home.record(journal.NewEvent(journal.NodeReachable, "node", r.NodeName(id)))
 	}
 }

@@ -1,0 +1,552 @@
+# Alert rules, by their ID in alerts/rules. Every rule has a title, a meaning and a first step. A rule that the nodes
+# evaluate themselves also has a summary, whose values are the alert's labels, {value} and {threshold}.
+
+unread-deleted.title:
+  en: "Unread messages were deleted"
+  zh: "未读消息已被删除"
+unread-deleted.summary:
+  en: "Retention deleted {value:count|message|messages} in the last 15 min before {consumer_group} acknowledged them (threshold {threshold:number})"
+  zh: "最近 15 分钟内有 {value:number} 条消息在 {consumer_group} 确认之前已过期删除（阈值 {threshold:number}）"
+unread-deleted.meaning:
+  en: "Retention deleted these messages before the group consumed them. They are lost to the group."
+  zh: "消息在消费组确认之前就到了保留期限，对它来说已经丢失。"
+unread-deleted.first-step:
+  en: "Find the queues and offsets in the overview's events, and have the producer send the messages again."
+  zh: "在总览的事件中查看涉及的队列和位点，并让生产者重新发送。"
+
+unread-deleted-soon.title:
+  en: "Unread messages will be deleted soon"
+  zh: "未读消息即将被删除"
+unread-deleted-soon.summary:
+  en: "Messages that {consumer_group} has not acknowledged will be deleted in {value:duration} (threshold {threshold:duration})"
+  zh: "{consumer_group} 尚未确认的消息距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
+unread-deleted-soon.meaning:
+  en: "The group is so far behind that its oldest unread message has used more than half of its retention time."
+  zh: "消费组落后太多，保留期限即将到达它尚未读取的消息：最早那条消息的保留时间已过去一半以上。"
+unread-deleted-soon.first-step:
+  en: "If the group cannot catch up in time, raise log.keepFor (and log.keepBytes) on all nodes. Then find out why it is behind."
+  zh: "若来不及追上，请在所有节点调大 log.keepFor（以及 log.keepBytes），再查明落后的原因。"
+
+group-offline.title:
+  en: "A consumer group with a backlog has no consumers"
+  zh: "有堆积的消费组没有消费者"
+group-offline.summary:
+  en: "No consumer of {consumer_group} is connected, and its backlog is {value:count|message|messages} (threshold {threshold:number})"
+  zh: "{consumer_group} 没有在线的消费者，堆积 {value:number} 条消息（阈值 {threshold:number}）"
+group-offline.meaning:
+  en: "All consumers of the group have stopped or cannot reach the brokers."
+  zh: "该组的消费者全部退出，或无法连接 Broker。"
+group-offline.first-step:
+  en: "Start the consumers, or check their logs for why they cannot connect."
+  zh: "启动消费者，或从它们的日志中查明为何没有连接。"
+
+group-stalled.title:
+  en: "A consumer group with a backlog acknowledges nothing"
+  zh: "有堆积的消费组不再确认消息"
+group-stalled.summary:
+  en: "The consumers of {consumer_group} are connected but have acknowledged nothing for 5 min; the backlog is {value:count|message|messages} (threshold {threshold:number})"
+  zh: "{consumer_group} 的消费者在线，但 5 分钟内没有确认任何消息，堆积 {value:number} 条（阈值 {threshold:number}）"
+group-stalled.meaning:
+  en: "The consumers are stuck on their current messages, never acknowledge them, or take more than ten minutes per message."
+  zh: "消费者卡在已取得的消息上、从不确认消息，或处理一条消息需要十分钟以上。"
+group-stalled.first-step:
+  en: "Get a consumer's stack traces on the Clients page to see where it is stuck."
+  zh: "在客户端页面获取消费者的线程堆栈，查看卡在哪里。"
+
+group-late.title:
+  en: "A consumer group is late"
+  zh: "消费组延迟过大"
+group-late.summary:
+  en: "The oldest message that {consumer_group} has not acknowledged is {value:duration} old (threshold {threshold:duration})"
+  zh: "{consumer_group} 最早的未确认消息已等待 {value:duration}（阈值 {threshold:duration}）"
+group-late.meaning:
+  en: "The consumers are slower than the producers, or one message is blocking a queue."
+  zh: "消费者比生产者慢，或有一条消息阻塞了队列。"
+group-late.first-step:
+  en: "Check on the group's page whether one queue is behind or all are."
+  zh: "在消费组页面查看是一个队列落后，还是全部落后。"
+
+group-falls-behind.title:
+  en: "A consumer group is falling behind"
+  zh: "消费组的堆积持续增长"
+group-falls-behind.summary:
+  en: "The backlog of {consumer_group} is growing by {value:rate} messages per second (threshold {threshold:rate})"
+  zh: "{consumer_group} 的堆积每秒增长 {value:rate} 条（阈值 {threshold:rate}）"
+group-falls-behind.meaning:
+  en: "Messages arrive faster than the group consumes them."
+  zh: "半小时以来，进入的消息一直多于该组消费的消息。"
+group-falls-behind.first-step:
+  en: "Compare consumers and queues on the group's page. With fewer consumers than queues, add consumers; otherwise make them faster, or add queues."
+  zh: "在消费组页面比较消费者数与队列数：消费者少于队列时增加消费者；否则提高消费速度，或增加队列。"
+
+ordered-queue-blocked.title:
+  en: "An ordered queue is blocked"
+  zh: "顺序队列被阻塞"
+ordered-queue-blocked.summary:
+  en: "A queue of {topic} has been blocked for {consumer_group} for {value:duration} (threshold {threshold:duration})"
+  zh: "{consumer_group} 在 {topic} 的一个队列已阻塞 {value:duration}（阈值 {threshold:duration}）"
+ordered-queue-blocked.meaning:
+  en: "One message is not being consumed, and all later messages in its queue are waiting."
+  zh: "一条消息没有被消费，同一队列中它后面的消息都在等待。"
+ordered-queue-blocked.first-step:
+  en: "The group's page shows the message, the client that holds it, and how many messages are waiting."
+  zh: "消费组页面会指出是哪条消息、由哪个客户端持有、后面有多少条在等待。"
+
+subscriptions-differ.title:
+  en: "Consumers of a group have different subscriptions"
+  zh: "消费组内订阅关系不一致"
+subscriptions-differ.summary:
+  en: "The consumers of {consumer_group} have different subscriptions"
+  zh: "{consumer_group} 的消费者订阅关系不一致"
+subscriptions-differ.meaning:
+  en: "RocketMQ still assigns each queue to one consumer, so some messages never reach a consumer that wants them."
+  zh: "RocketMQ 仍将每个队列只分给一个消费者，因此部分消息会丢失。"
+subscriptions-differ.first-step:
+  en: "Compare the subscriptions on the group's page, and deploy the same version to all consumers."
+  zh: "在消费组页面比较各消费者的订阅，并将它们统一到同一版本。"
+
+client-id-shared.title:
+  en: "Two processes use one client ID"
+  zh: "两个进程使用同一个客户端 ID"
+client-id-shared.summary:
+  en: "In {consumer_group}, {value:count|client ID is|client IDs are} used by two processes"
+  zh: "{consumer_group} 中有 {value:number} 个客户端 ID 被两个进程同时使用"
+client-id-shared.meaning:
+  en: "Queues are assigned by client ID, so both processes take the same queues and each message is consumed twice."
+  zh: "队列按客户端 ID 分配：两个进程会取得相同的队列，每条消息被消费两次。"
+client-id-shared.first-step:
+  en: "The Clients page lists both with their addresses. Give each process its own instance name."
+  zh: "客户端页面列出了两个进程及其地址。为每个进程设置不同的实例名。"
+
+order-not-kept.title:
+  en: "A FIFO topic is not consumed in order"
+  zh: "FIFO 主题没有按顺序消费"
+order-not-kept.summary:
+  en: "{consumer_group} does not consume {value:count|FIFO topic|FIFO topics} in order"
+  zh: "{consumer_group} 没有按顺序消费 {value:number} 个 FIFO 主题"
+order-not-kept.meaning:
+  en: "Messages of one message group may be consumed concurrently or out of order."
+  zh: "同一消息组的消息可能被同时消费，或后发的先被消费。"
+order-not-kept.first-step:
+  en: "Make the group ordered (group create --ordered, or an orderly listener), or make the topic NORMAL."
+  zh: "让消费组按顺序消费（group create --ordered，或使用顺序监听器），或将主题改为 NORMAL。"
+
+many-retries.title:
+  en: "Many deliveries are retries"
+  zh: "重试投递过多"
+many-retries.summary:
+  en: "{value:percent} of the deliveries to {consumer_group} are retries (threshold {threshold:percent})"
+  zh: "投递给 {consumer_group} 的消息中有 {value:percent} 是重试（阈值 {threshold:percent}）"
+many-retries.meaning:
+  en: "Consumers are failing, or exceed the time that they have for a message."
+  zh: "消费者失败，或处理一条消息的时间超过限制。"
+many-retries.first-step:
+  en: "Open a message of the group's retry topic. Its timeline shows how often it failed and at which client."
+  zh: "打开该组重试主题中的一条消息：其轨迹会说明失败了几次、在哪个客户端。"
+
+dead-letters.title:
+  en: "Messages are being dead-lettered"
+  zh: "消费组产生了死信"
+dead-letters.summary:
+  en: "{consumer_group} dead-lettered {value:count|message|messages} in the last 15 min (threshold {threshold:number})"
+  zh: "{consumer_group} 最近 15 分钟内产生了 {value:number} 条死信（阈值 {threshold:number}）"
+dead-letters.meaning:
+  en: "These messages used all of the group's retries and will not be delivered again automatically."
+  zh: "这些消息的失败次数已达该组上限，不会再自动投递。"
+dead-letters.first-step:
+  en: "Open one to see each attempt. Resend them once the cause is fixed."
+  zh: "打开其中一条，查看每次尝试的经过。修复原因后重新发送。"
+
+many-dead-letters.title:
+  en: "Many messages are being dead-lettered"
+  zh: "消费组产生大量死信"
+many-dead-letters.summary:
+  en: "{consumer_group} is dead-lettering {value:rate} messages per minute (threshold {threshold:rate})"
+  zh: "{consumer_group} 每分钟产生 {value:rate} 条死信（阈值 {threshold:rate}）"
+many-dead-letters.meaning:
+  en: "A dependency of the consumers is down, or one of their versions cannot read the messages."
+  zh: "消费者依赖的服务不可用，或其新版本读不懂这些消息。"
+many-dead-letters.first-step:
+  en: "Check what the dead letters share. If every message fails, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered."
+  zh: "先看这些死信有什么共同点。若所有消息都失败，则在修复原因之前停止消费者：不投递就不会变成死信。"
+
+dead-letters-expire.title:
+  en: "Dead letters will be deleted soon"
+  zh: "死信即将被删除"
+dead-letters-expire.summary:
+  en: "The oldest dead letter of {consumer_group} will be deleted in {value:duration} (threshold {threshold:duration})"
+  zh: "{consumer_group} 最早的死信距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
+dead-letters-expire.meaning:
+  en: "These dead letters were not resent or exported, and retention is about to delete them."
+  zh: "没有人重新发送或导出该组放弃的消息，它们即将到达保留期限。"
+dead-letters-expire.first-step:
+  en: "Resend or export the ones that you still need."
+  zh: "重新发送仍然需要的消息，或将其导出。"
+
+half-message-old.title:
+  en: "A transaction has been undecided for a long time"
+  zh: "事务长时间未决"
+half-message-old.summary:
+  en: "The oldest half message has waited {value:duration} for its producer's decision (threshold {threshold:duration})"
+  zh: "最早的半消息等待生产者提交或回滚已有 {value:duration}（阈值 {threshold:duration}）"
+half-message-old.meaning:
+  en: "Its producers are gone or do not respond to transaction checks. The message is not delivered and will eventually be discarded."
+  zh: "生产者已下线，或不响应 Broker 的事务回查。该消息不会被投递，最终会被丢弃。"
+half-message-old.first-step:
+  en: "Find the producer group on the Transactions page, and start one of its producers."
+  zh: "在事务页面查看是哪个生产组，并启动其中一个生产者。"
+
+transaction-given-up.title:
+  en: "A transaction was discarded"
+  zh: "有事务消息被丢弃"
+transaction-given-up.summary:
+  en: "{value:count|half message was|half messages were} discarded in the last 15 min (threshold {threshold:number})"
+  zh: "最近 15 分钟内丢弃了 {value:number} 条半消息（阈值 {threshold:number}）"
+transaction-given-up.meaning:
+  en: "No producer decided these transactions within the allowed number of checks. The messages will not be delivered."
+  zh: "回查次数已用完，生产者仍未提交或回滚，这些消息不会被投递。"
+transaction-given-up.first-step:
+  en: "Find them on the Transactions page, and check with the producers' owner which ones should have been sent."
+  zh: "在事务页面的已放弃列表中找到它们，并向生产者的负责人确认哪些本应发送。"
+
+scheduled-late.title:
+  en: "Scheduled messages are late"
+  zh: "定时消息投递延迟"
+scheduled-late.summary:
+  en: "The next scheduled message is {value:duration} overdue (threshold {threshold:duration})"
+  zh: "下一条定时消息已超过投递时间 {value:duration}（阈值 {threshold:duration}）"
+scheduled-late.meaning:
+  en: "More messages are due at once than the broker can store, or its disk is slow. Retries are scheduled messages too."
+  zh: "同时到期的消息多于 Broker 能写入的数量，或磁盘过慢。重试也是定时消息。"
+scheduled-late.first-step:
+  en: "Check how many messages are due and how long log syncs take."
+  zh: "查看有多少消息到期，以及日志落盘需要多久。"
+
+sends-fail.title:
+  en: "Sends are failing"
+  zh: "发送失败"
+sends-fail.summary:
+  en: "{value:percent} of all sends are failing (threshold {threshold:percent})"
+  zh: "{value:percent} 的发送请求失败（阈值 {threshold:percent}）"
+sends-fail.meaning:
+  en: "Brokers are rejecting messages or cannot store them. Errors caused by producers are not counted."
+  zh: "Broker 拒绝消息或无法存储；生产者自身的错误不计在内。"
+sends-fail.first-step:
+  en: "Check on the overview that every broker group has a leader and no disk is full."
+  zh: "在总览中查看每个 Broker 组是否有主节点、是否有磁盘已满。"
+
+sends-slow.title:
+  en: "Sends are slow"
+  zh: "发送缓慢"
+sends-slow.summary:
+  en: "{value:percent} of all sends take longer than 100 ms (threshold {threshold:percent})"
+  zh: "{value:percent} 的发送请求耗时超过 100 ms（阈值 {threshold:percent}）"
+sends-slow.meaning:
+  en: "Log syncs are slow, or a majority of the replicas respond late."
+  zh: "日志落盘缓慢，或多数副本响应较晚。"
+sends-slow.first-step:
+  en: "Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader."
+  zh: "比较各节点的落盘时间：三个节点中一块慢盘只在它为主时才有影响。"
+
+send-objective-burns.title:
+  en: "The monthly error budget for sends is burning fast"
+  zh: "本月的发送错误预算正在快速消耗"
+send-objective-burns.meaning:
+  en: "Sends are failing too often to meet the objective of 99.9% over 30 days."
+  zh: "发送失败过于频繁，若不处理将无法达到 30 天 99.9% 的目标。"
+send-objective-burns.first-step:
+  en: "Look for other firing alerts: a missing leader, a full disk, or a node that is down."
+  zh: "查看是否有其他告警：没有主节点、磁盘已满或节点宕机。"
+
+send-objective-leaks.title:
+  en: "The monthly error budget for sends is draining"
+  zh: "本月的发送错误预算正在持续消耗"
+send-objective-leaks.meaning:
+  en: "A few sends fail all the time, or many fail for short periods."
+  zh: "一直有少量发送失败，或短时间内出现大量失败。"
+send-objective-leaks.first-step:
+  en: "Check on the dashboard when sends fail and with which codes."
+  zh: "在仪表盘上查看发送失败的时间和响应码。"
+
+topic-quiet.title:
+  en: "A topic receives far fewer messages than a week ago"
+  zh: "主题的消息量远低于一周前"
+topic-quiet.meaning:
+  en: "Producers are gone or cannot send, or there is less traffic than usual."
+  zh: "生产者已下线或无法发送，或业务量低于平时。"
+topic-quiet.first-step:
+  en: "Check on the Clients page which producers are connected."
+  zh: "在客户端页面查看哪些生产者在线。"
+
+cluster-down.title:
+  en: "No node is responding"
+  zh: "所有节点均无响应"
+cluster-down.meaning:
+  en: "All nodes are down, or Prometheus cannot reach them and the cluster is unmonitored."
+  zh: "所有节点都已宕机，或 Prometheus 无法访问它们，集群处于无监控状态。"
+cluster-down.first-step:
+  en: "Open a node's console. If it responds, the network between it and Prometheus is down."
+  zh: "打开任一节点的控制台。若能访问，说明它与 Prometheus 之间的网络中断。"
+
+node-down.title:
+  en: "A node is not responding"
+  zh: "节点没有响应"
+node-down.summary:
+  en: "{instance} is not responding, while other nodes are"
+  zh: "{instance} 无响应，其他节点正常"
+node-down.meaning:
+  en: "Its process exited, its machine is gone, or the network is down. Three nodes tolerate the loss of one; after a second, nothing can be stored."
+  zh: "进程已退出、机器已离线，或网络中断。三个节点缺一个仍能运行，再缺一个则无法写入。"
+node-down.first-step:
+  en: "Restart it with its data directory."
+  zh: "用原来的数据目录重新启动它。"
+
+node-restarts.title:
+  en: "A node keeps restarting"
+  zh: "节点反复重启"
+node-restarts.meaning:
+  en: "The process is being killed, for example for its memory use, or exits by itself."
+  zh: "进程被杀死（例如内存不足），或自行退出。"
+node-restarts.first-step:
+  en: "Read its log from before the last starts, and check the kernel log for an out-of-memory kill."
+  zh: "查看最近几次启动之前的日志，并检查内核日志中是否有 OOM 记录。"
+
+log-failed.title:
+  en: "A node's log failed"
+  zh: "节点的日志写入失败"
+log-failed.summary:
+  en: "{node_id} rejects writes because its log failed"
+  zh: "{node_id} 的日志写入失败，已拒绝写入"
+log-failed.meaning:
+  en: "A write or fdatasync failed. The process does not retry, because the state of the disk is unknown."
+  zh: "写入或 fdatasync 失败。进程不会重试，因为无法确定磁盘上的内容。"
+log-failed.first-step:
+  en: "Read the reason on the node's overview, repair the disk, verify the log, and restart the node."
+  zh: "在该节点的总览中查看原因，修复磁盘，校验日志，然后重新启动节点。"
+
+no-leader.title:
+  en: "A broker group has no leader"
+  zh: "Broker 组没有主节点"
+no-leader.summary:
+  en: "{broker_group} has no leader and cannot store messages"
+  zh: "{broker_group} 没有主节点，无法写入消息"
+no-leader.meaning:
+  en: "Fewer than a majority of its replicas can reach each other."
+  zh: "能够互相连通的副本不足多数。"
+no-leader.first-step:
+  en: "Start the nodes that are down."
+  zh: "启动离线的节点。"
+
+leaders-change.title:
+  en: "A broker group keeps changing its leader"
+  zh: "Broker 组频繁切换主节点"
+leaders-change.meaning:
+  en: "The leader is too busy or its disk too slow to send heartbeats in time, or the network is losing packets. Each change briefly delays sends."
+  zh: "主节点过忙或磁盘过慢，无法及时发送心跳，或网络丢包。每次切换都会使发送短暂停顿。"
+leaders-change.first-step:
+  en: "Compare the nodes' sync times and CPU use."
+  zh: "比较各节点的刷盘耗时和 CPU 使用率。"
+
+member-out-of-sync.title:
+  en: "A replica is unreachable or far behind"
+  zh: "Broker 组有副本离线或远远落后"
+member-out-of-sync.summary:
+  en: "Replica {member} of {broker_group} is out of sync with its leader"
+  zh: "{broker_group} 的副本 {member} 与主节点不同步"
+member-out-of-sync.meaning:
+  en: "Its node is down, catching up after a restart, or too slow. Until it is back, losing another replica may stop the broker group."
+  zh: "其节点已停止、重启后正在追赶，或过慢。在它恢复之前，再失去一个副本就可能使该 Broker 组停止。"
+member-out-of-sync.first-step:
+  en: "Check on the overview whether the replica is catching up."
+  zh: "在总览中查看该副本是否正在追上。"
+
+disk-nearly-full.title:
+  en: "A disk is nearly full"
+  zh: "磁盘接近写满"
+disk-nearly-full.summary:
+  en: "The disk of {node_id} is {value:percent} full (threshold {threshold:percent})"
+  zh: "{node_id} 的磁盘已使用 {value:percent}（阈值 {threshold:percent}）"
+disk-nearly-full.meaning:
+  en: "When it is full, the node rejects sends. Stored messages can still be read."
+  zh: "磁盘写满后节点会拒绝发送；已存储的消息仍可读取。"
+disk-nearly-full.first-step:
+  en: "Free some space, or lower log.keepFor or log.keepBytes and restart the node."
+  zh: "释放空间，或调小 log.keepFor 或 log.keepBytes 并重新启动节点。"
+
+disk-filling.title:
+  en: "A disk will be full within a day"
+  zh: "磁盘将在一天内写满"
+disk-filling.summary:
+  en: "The disk of {node_id} is {value:percent} full, and will be full within 24 h at the rate of the last 6 h"
+  zh: "{node_id} 的磁盘已使用 {value:percent}，按最近 6 小时的速度将在 24 小时内写满"
+disk-filling.meaning:
+  en: "More is being stored than retention deletes, or something else is filling the disk."
+  zh: "写入的数据多于保留策略删除的数据，或有其他程序在占用磁盘。"
+disk-filling.first-step:
+  en: "Compare the size of the log with the used space, then lower log.keepFor or give the node more disk space."
+  zh: "比较日志大小与已用空间，再调小 log.keepFor 或为节点增加磁盘。"
+
+log-store-down.title:
+  en: "Old messages cannot be offloaded"
+  zh: "旧消息无法转存"
+log-store-down.summary:
+  en: "{node_id} cannot write to log.store"
+  zh: "{node_id} 无法写入 log.store"
+log-store-down.meaning:
+  en: "Old segments stay on the disk, which fills up. If the store is unreachable, offloaded messages cannot be read either."
+  zh: "旧的日志段留在磁盘上，磁盘会逐渐写满。如果存储不可达，已转存的消息也无法读取。"
+log-store-down.first-step:
+  en: "Read the reason in the alert or the node's log, then fix the store, its credentials or the mount."
+  zh: "在告警或节点日志中查看原因，再修复存储、凭证或挂载。"
+
+clock-jumped.title:
+  en: "A node's clock jumped"
+  zh: "节点时钟发生跳变"
+clock-jumped.summary:
+  en: "The clock of {node_id} jumped, or is behind its log, by {value:duration}"
+  zh: "{node_id} 的时钟发生跳变或落后于日志，相差 {value:duration}"
+clock-jumped.meaning:
+  en: "A clock that is ahead delivers scheduled messages early. After it is corrected, store times stay ahead until the clock catches up."
+  zh: "时钟超前会使定时消息提前投递。时钟校正后，存储时间会保持超前，直到时钟追上。"
+clock-jumped.first-step:
+  en: "Check the time synchronization of all nodes."
+  zh: "检查所有节点的时间同步。"
+
+limit-near.title:
+  en: "A limit is nearly reached"
+  zh: "接近上限"
+limit-near.summary:
+  en: "{node_id} is at {value:percent} of its limit of {limit} (threshold {threshold:percent})"
+  zh: "{node_id} 的 {limit} 已达上限的 {value:percent}（阈值 {threshold:percent}）"
+limit-near.meaning:
+  en: "Requests beyond a limit are rejected."
+  zh: "超出上限的请求会被拒绝。"
+limit-near.first-step:
+  en: "Check on the Clients page which clients are connected, and how many connections each has."
+  zh: "在客户端页面查看谁在连接、各有多少连接。"
+
+files-near-limit.title:
+  en: "A node is near its open file limit"
+  zh: "节点可打开的文件所剩无几"
+files-near-limit.summary:
+  en: "{instance} uses {value:percent} of its limit of open files and connections (threshold {threshold:percent})"
+  zh: "{instance} 打开的文件和连接数已达系统上限的 {value:percent}（阈值 {threshold:percent}）"
+files-near-limit.meaning:
+  en: "Connections count as files. At the limit, no client can connect and the log cannot open its next segment."
+  zh: "连接也算作文件。到达上限后无人能连接，日志也无法打开下一个段。"
+files-near-limit.first-step:
+  en: "Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node."
+  zh: "调大可打开文件数（LimitNOFILE、ulimit -n）并重新启动节点。"
+
+clients-refused.title:
+  en: "Clients are being rejected"
+  zh: "客户端被拒绝"
+clients-refused.summary:
+  en: "{node_id} is closing {value:rate} connections per second because a limit is reached or clients do not read responses (threshold {threshold:rate})"
+  zh: "{node_id} 因达到上限或客户端不读取响应，每秒关闭 {value:rate} 个连接（阈值 {threshold:rate}）"
+clients-refused.meaning:
+  en: "Too many clients are connecting, or some send more than they read."
+  zh: "连接的客户端过多，或有的客户端只发送而不读取响应。"
+clients-refused.first-step:
+  en: "Look for the clients' addresses in the node's log."
+  zh: "在节点日志中查找这些客户端的地址。"
+
+backup-old.title:
+  en: "The newest backup is old"
+  zh: "最新备份已过旧"
+backup-old.summary:
+  en: "The newest backup is {value:duration} old (threshold {threshold:duration})"
+  zh: "最新备份距今已有 {value:duration}（阈值 {threshold:duration}）"
+backup-old.meaning:
+  en: "Backups have stopped or are failing. If all nodes lose their disks, everything since the last backup is lost."
+  zh: "备份不再执行，或执行失败。若所有节点的磁盘都丢失，此后的数据将无法恢复。"
+backup-old.first-step:
+  en: "Make a backup by hand, then find out why the backup job is not running."
+  zh: "先手动备份一次，再查明备份任务为何没有运行。"
+
+backup-failed.title:
+  en: "The last backup failed"
+  zh: "上次备份失败"
+backup-failed.summary:
+  en: "The last backup failed; earlier ones are intact"
+  zh: "上次备份失败，更早的备份仍然完好"
+backup-failed.meaning:
+  en: "The backup destination is full or unreachable, or the backup was interrupted."
+  zh: "备份位置已满或无响应，或备份被中断。"
+backup-failed.first-step:
+  en: "Read the reason in the alert or the backup's output, then make a backup by hand."
+  zh: "在告警或备份的输出中查看原因，再手动备份一次。"
+
+trail-down.title:
+  en: "The trail is not being written"
+  zh: "轨迹没有写入"
+trail-down.summary:
+  en: "The trail of {node_id} is not being written, because its store is unreachable or shipping stopped"
+  zh: "{node_id} 的消息轨迹没有写入：轨迹存储不可达或写入已停止"
+trail-down.meaning:
+  en: "Messages are not affected. The console does not show what happened since, and records that expire before they are written are lost for good."
+  zh: "消息不受影响。页面看不到此后发生的事情，等待超过保留期限的部分将永久缺失。"
+trail-down.first-step:
+  en: "The node's overview shows the reason."
+  zh: "该节点的总览中写明了原因。"
+
+trail-behind.title:
+  en: "The trail is behind"
+  zh: "轨迹写入滞后"
+trail-behind.summary:
+  en: "Records of {node_id} reach the trail's store {value:duration} late (threshold {threshold:duration})"
+  zh: "{node_id} 的消息轨迹写入滞后 {value:duration}（阈值 {threshold:duration}）"
+trail-behind.meaning:
+  en: "The store is slow, down, or still catching up. Messages are not affected, but the console shows an older state."
+  zh: "轨迹存储过慢、不可用，或仍在追赶。消息不受影响；页面显示的是较早的状态。"
+trail-behind.first-step:
+  en: "Check on the dashboard whether the lag is growing or shrinking."
+  zh: "在仪表盘上查看差距是在扩大还是缩小。"
+
+trail-lossy.title:
+  en: "The trail has a gap"
+  zh: "轨迹有缺口"
+trail-lossy.summary:
+  en: "{value:count|row|rows} of {node_id} from the last 15 min will never reach the trail (threshold {threshold:number})"
+  zh: "最近 15 分钟内 {node_id} 有 {value:number} 行轨迹永久缺失（阈值 {threshold:number}）"
+trail-lossy.meaning:
+  en: "Retention or a failure removed records before they were shipped. No message is lost, and results for that time are marked as incomplete."
+  zh: "消息到保留期限或发生故障时轨迹尚未写入。没有消息丢失；涉及该时段的查询结果会标明不完整。"
+trail-lossy.first-step:
+  en: "Find out why the trail was behind."
+  zh: "查明轨迹此前为何滞后。"
+
+metrics-cut.title:
+  en: "Metrics are being dropped"
+  zh: "部分指标被丢弃"
+metrics-cut.meaning:
+  en: "A metric has more than 50,000 series. Alerts on the dropped series cannot fire."
+  zh: "某个指标的序列超过 50,000 个，被丢弃的序列不会触发告警。"
+metrics-cut.first-step:
+  en: "Lower console.metricsTopics and console.metricsGroups, or delete unused topics and consumer groups."
+  zh: "调小 console.metricsTopics 和 console.metricsGroups，或删除不再使用的主题和消费组。"
+
+# The first step of group-falls-behind when the numbers of consumers and queues are known.
+add-consumers:
+  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}: add up to {free:count|consumer|consumers}, or make them faster."
+  zh: "{consumers} 个消费者分担 {queues} 个队列：最多可再增加 {free} 个消费者，或提高消费速度。"
+add-queues:
+  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}, so one more would get none: make the consumers faster, or add queues."
+  zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列：请提高消费速度，或增加队列。"
+
+# The text of a notification.
+firing:
+  en: "[{severity:phrase}] {title}\n{summary}\nSince {since}.\n{meaning}\nFirst step: {firstStep}"
+  zh: "[{severity:phrase}] {title}\n{summary}\n开始于 {since}。\n{meaning}\n处理建议：{firstStep}"
+resolved:
+  en: "[resolved] {title}\nIt was: {summary}\nFrom {since} to {until}, {lasted:duration}."
+  zh: "[已恢复] {title}\n告警内容：{summary}\n{since} 至 {until}，持续 {lasted:duration}。"
+critical:
+  en: "critical"
+  zh: "紧急"
+major:
+  en: "major"
+  zh: "重要"
+warning:
+  en: "warning"
+  zh: "提示"
