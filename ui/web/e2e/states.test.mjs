@@ -195,7 +195,7 @@ describe('states', () => {
   it('an offset reset says how many messages come again, and from where to where', () =>
     clean('demo', '/topics/orders', async (page) => {
       await page.locator('[data-test=changes] summary').first().click()
-      const line = page.locator('[data-test=changes] li', { hasText: 'back: 1\u202f204 messages come again (8 queues, by ann)' })
+      const line = page.locator('[data-test=changes] li', { hasText: 'back: 1,204 messages will be redelivered (8 queues, by ann)' })
       await line.locator('summary').click()
       await line.getByText('broker-a/0 120\u202f300→120\u202f150').or(line.getByText('broker-a/0 120300→120150')).waitFor()
       await page.locator('[data-test=changes] li', { hasText: 'over max value' }).locator('a', { hasText: 'order-8841' }).waitFor()
@@ -273,7 +273,7 @@ describe('states', () => {
     }))
   it('a comparison says what the chosen share, and a box on the map chooses others', () =>
     clean('demo', '/analysis?set=retried&last=1h', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: '98 % of the messages that were not consumed at first have CHF in the property currency; 2 % of the others.' }).waitFor()
+      await page.locator('[data-test=answer]', { hasText: '98% of the retried messages have "CHF" in the property "currency"; 2% of the others.' }).waitFor()
       assert.equal(await page.locator('[data-test=findings] tbody tr').count(), 6)
       await shot(page, 'analysis')
       const map = await page.locator('[data-test=heatmap] svg').boundingBox()
@@ -320,7 +320,7 @@ describe('states', () => {
     clean('demo', '/dlq/billing', async (page) => {
       await page.locator('[data-test=cause]').nth(2).waitFor()
       await shot(page, 'causes')
-      await page.locator('[data-test=cause]', { hasText: 'have the tag refund' }).locator('[data-test=resend-cause]').click()
+      await page.locator('[data-test=cause]', { hasText: 'have the tag "refund"' }).locator('[data-test=resend-cause]').click()
       await page.locator('[data-test=resend-go]', { hasText: '136' }).waitFor()
       assert.ok(await page.locator('[data-test=first]').isChecked(), 'the first one is a test')
       await shot(page, 'resend-care')
@@ -329,7 +329,7 @@ describe('states', () => {
       await page.locator('[data-test=handled-text]').fill('refund service repaired')
       const told = page.waitForRequest((r) => r.method() === 'POST')
       await page.locator('[data-test=handled-go]').click()
-      assert.match((await told).postData(), /"topic":"%DLQ%billing","group":"billing","text":"170 letters, have the tag refund: refund service repaired"/)
+      assert.match((await told).postData(), /"topic":"%DLQ%billing","group":"billing","text":"170 letters, have the tag "refund": refund service repaired"/)
     }))
   it('a reset is previewed, confirmed by the name, and told queue by queue', () =>
     clean('demo', '/groups/shipping', async (page) => {
@@ -353,7 +353,7 @@ describe('states', () => {
   it('an alarm is told once on the first page, and its own page has what was the matter', () =>
     clean('demo', '/', async (page) => {
       const state = page.locator('[data-test=state]')
-      await state.locator('a', { hasText: 'A consumer group with a backlog has no member (audit)' }).waitFor()
+      await state.locator('a', { hasText: 'A consumer group with a backlog has no consumers (audit)' }).waitFor()
       assert.doesNotMatch(await state.textContent(), /group offline/, 'the alarm says that already')
       await page.locator('nav [aria-label="2 fire"]').waitFor()
       await shot(page, 'alarms-overview')

@@ -2,9 +2,9 @@
 import { hostile, makeGroup, makeHappenings, minute } from './data.mjs'
 
 const rules = [
-  ['group-offline', 'critical', 'A consumer group with a backlog has no member', 'messages', 0, 120_000],
+  ['group-offline', 'critical', 'A consumer group with a backlog has no consumers', 'messages', 0, 120_000],
   ['group-late', 'major', 'A consumer group is late', 'seconds', 300, 180_000],
-  ['dead-letters', 'major', 'A consumer group gives up messages', 'messages', 0, 0],
+  ['dead-letters', 'major', 'Messages are being dead-lettered', 'messages', 0, 0],
   ['many-retries', 'warning', 'Many deliveries are retries', 'share', 0.05, 300_000],
   ['disk-nearly-full', 'critical', 'A disk is nearly full', 'share', 0.85, 180_000],
 ]
@@ -49,7 +49,7 @@ export function alarms(w, now) {
 export function incident(w, now, id) {
   const list = w.messages.length ? all(w, now) : []
   const a = list.find((x) => x.id === id)
-  return a && { now, alarm: a, text: line(a).text, page: '/groups/' + a.labels.consumer_group, rule: ruleOf(list)(rules.find((r) => r[0] === a.rule)), related: list.filter((x) => x !== a && x.labels.consumer_group === a.labels.consumer_group).map(line) }
+  return a && { now, alarm: a, text: line(a).text, firstStep: 'Start the consumers, or find out why they do not connect.', page: '/groups/' + a.labels.consumer_group, rule: ruleOf(list)(rules.find((r) => r[0] === a.rule)), related: list.filter((x) => x !== a && x.labels.consumer_group === a.labels.consumer_group).map(line) }
 }
 
 export function actOnAlarm(w, now, id, act, body) {

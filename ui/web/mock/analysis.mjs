@@ -11,10 +11,10 @@ export function compare(w, q, now) {
   const base = { answer: 'found', reason: '', text: '', set: q.get('set'), outcome: 'different', findings: [], chosenCompared: 412, othersCompared: 5000, chosenFound: 412, othersFound: 41_465, looked: looked(q, now, q.get('set') === 'slow' ? 0.0019 : 1), earlier: q.get('against') === 'earlier' ? looked(q, now) : null, leastMicros: 3_200_000, properties: { messagesRead: 912, messagesCompared: 5412, why: '500 of each side are read at most, and only what this node’s log still has' } }
   if (w.messages.length === 0) return { ...base, answer: 'nothing', outcome: 'too-few', chosenFound: 0 }
   if (q.get('topic') === 'nope') return { ...base, answer: 'not-recorded', reason: 'rows older than 168h0m0s are no longer kept' }
-  if (q.get('set') === 'filtered') return { ...base, outcome: 'alike' }
-  if (q.get('set') === 'duplicated') return { ...base, outcome: 'too-few', chosenCompared: 7, othersCompared: 11, chosenFound: 7, othersFound: 11 }
+  if (q.get('set') === 'filtered') return { ...base, outcome: 'alike', text: 'Nothing is much more frequent among 412 filtered messages than among 5,000 others.' }
+  if (q.get('set') === 'duplicated') return { ...base, outcome: 'too-few', text: 'Not known: 7 messages that were delivered several times and 11 others are too few to compare.', chosenCompared: 7, othersCompared: 11, chosenFound: 7, othersFound: 11 }
   const ids = [w.messages[3].id]
-  return { ...base, findings: [found('property:currency', 'CHF', 404, 110, {}, ids), found('client', '10.0.3.7@12#4711', 396, 1700, {}, ids), found('tag', 'refund', 190, 96, { tag: 'refund', from: '1', to: '2' }, ids), found('key', hostile.key, 60, 0, { key: hostile.key }, ids), found('size', '64 KiB to 256 KiB', 88, 200, {}, ids), found('time', String(Math.floor(now / 60e3) * 60e6), 120, 300, {}, ids)] }
+  return { ...base, text: '98% of the retried messages have "CHF" in the property "currency"; 2% of the others.', findings: [found('property:currency', 'CHF', 404, 110, {}, ids), found('client', '10.0.3.7@12#4711', 396, 1700, {}, ids), found('tag', 'refund', 190, 96, { tag: 'refund', from: '1', to: '2' }, ids), found('key', hostile.key, 60, 0, { key: hostile.key }, ids), found('size', '64 KiB to 256 KiB', 88, 200, {}, ids), found('time', String(Math.floor(now / 60e3) * 60e6), 120, 300, {}, ids)] }
 }
 
 export function heatmap(w, q, now) {
@@ -33,7 +33,7 @@ export function heatmap(w, q, now) {
 
 export function causes(w, group, now) {
   const letters = w.messages.length ? makeLetters(w, now, group) : []
-  const part = (of, shares) => ({ shares, text: '', letters: of.length, resent: of.filter((d) => d.resentAt).length, firstDiedAt: of.at(-1)?.storedAt ?? 0, lastDiedAt: of[0]?.storedAt ?? 0, examples: of.slice(0, 3), openOffsets: { 'broker-a': of.filter((d) => !d.resentAt).map((d) => d.offset) } })
-  const clusters = letters.length ? [part(letters.slice(0, 170), [found('tag', 'refund', 412, 90), found('size', '4 KiB to 16 KiB', 402, 300)]), part(letters.slice(170, 250), [found('property:currency', 'CHF', 412, 70)]), part(letters.slice(250), [])] : []
+  const part = (of, text, shares) => ({ shares, text, letters: of.length, resent: of.filter((d) => d.resentAt).length, firstDiedAt: of.at(-1)?.storedAt ?? 0, lastDiedAt: of[0]?.storedAt ?? 0, examples: of.slice(0, 3), openOffsets: { 'broker-a': of.filter((d) => !d.resentAt).map((d) => d.offset) } })
+  const clusters = letters.length ? [part(letters.slice(0, 170), 'They have the tag "refund".', [found('tag', 'refund', 412, 90), found('size', '4 KiB to 16 KiB', 402, 300)]), part(letters.slice(170, 250), 'They have "CHF" in the property "currency".', [found('property:currency', 'CHF', 412, 70)]), part(letters.slice(250), 'Nothing was found that sets them apart.', [])] : []
   return { total: letters.length, letters: letters.length, scanned: letters.length, clusters, othersCompared: 4811, reason: '' }
 }

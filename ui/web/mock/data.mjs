@@ -186,7 +186,7 @@ export function makeHappenings(now) {
     h(3 * minute, 'flush-stall', 'fdatasync took 412 ms', { detail: { micros: '412000' } }),
     h(9 * minute, 'refusal', 'SYSTEM_BUSY: 64 MiB of requests in memory, limit 64 MiB', { client: '10.0.0.11@4712#18446', addr: '10.0.0.11:51011', count: 37 }),
     h(12 * minute, 'refusal', 'code 13: the message body size over max value, 4 194 304 bytes', { topic: 'orders', client: '10.0.0.11@4712#18446', addr: '10.0.0.11:51011', count: 2, detail: { requestCode: '310', keys: 'order-8841', sinceMicros: String((now - 13 * minute) * 1000) } }),
-    h(14 * minute, 'reset', 'back: 1204 messages come again (8 queues, by ann)', { topic: 'orders', group: 'shipping', detail: { by: 'ann', queues: '8', messagesAgain: '1204', messagesSkipped: '0', queuesWithoutOffset: '0', offsets: Array.from({ length: 8 }, (_, i) => `broker-a/${i} ${120_300 + i * 977}→${120_150 + i * 977}`).join(', ') } }),
+    h(14 * minute, 'reset', 'back: 1,204 messages will be redelivered (8 queues, by ann)', { topic: 'orders', group: 'shipping', detail: { by: 'ann', queues: '8', messagesAgain: '1204', messagesSkipped: '0', queuesWithoutOffset: '0', offsets: Array.from({ length: 8 }, (_, i) => `broker-a/${i} ${120_300 + i * 977}→${120_150 + i * 977}`).join(', ') } }),
     h(31 * minute, 'disconnect', 'the last member of the group left: connection closed', { client: '10.0.1.29@811#audit', addr: '10.0.1.29:41222', group: 'audit' }),
     h(62 * minute, 'topic', `created by first send ${hostile.key}`, { topic: 'audit-log' }),
     h(118 * minute, 'leader-change', 'node-1 leads broker-a in term 3'),

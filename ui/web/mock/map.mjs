@@ -2,7 +2,7 @@
 const line = (from, to, perSecond, more = {}) => {
   const [fromKind, fromName] = from
   const [toKind, toName] = to
-  return { fromKind, from: fromName, toKind, to: toName, messages: Math.round(perSecond * 900), perSecond, failed: 0, p99Micros: 3100, messagesMeasured: 900, proof: 'recorded', messagesTraced: 0, ...more }
+  return { fromKind, from: fromName, toKind, to: toName, messages: Math.round(perSecond * 900), perSecond, failed: 0, p99Micros: 3100, messagesMeasured: 900, proof: 'recorded', proofText: 'The broker received or delivered these messages.', messagesTraced: 0, ...more }
 }
 const producer = (name) => ['producer', name]
 const topic = (name) => ['topic', name]
@@ -12,9 +12,9 @@ const shop = [
   line(producer('checkout'), topic('orders'), 41.2),
   line(topic('orders'), group('billing'), 41.2, { failed: 4450, p99Micros: 812_000 }),
   line(topic('orders'), group('loyalty'), 40.9, { p99Micros: 64_000 }),
-  line(group('billing'), topic('payments'), 36.3, { proof: 'trace', messagesTraced: 800 }),
+  line(group('billing'), topic('payments'), 36.3, { proof: 'trace', proofText: 'Messages carry the trace context of messages that the same process consumed.', messagesTraced: 800 }),
   line(topic('payments'), group('shipping'), 36.3, { p99Micros: 4_100_000 }),
-  line(group('shipping'), topic('shipments'), 36.1, { proof: 'process' }),
+  line(group('shipping'), topic('shipments'), 36.1, { proof: 'process', proofText: 'One process both consumes and sends, but the two may be unrelated.' }),
   line(producer('<b>web</b>-*'), topic('clicks'), 1204.6),
   line(topic('clicks'), group('statistics'), 1204.6, { p99Micros: 9200 }),
   line(producer('legacy-import'), topic('prices'), 0.2, { failed: 3 }),

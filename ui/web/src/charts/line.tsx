@@ -6,7 +6,7 @@ import { useWhatChanged, type Change } from '../api/changes'
 import { useAbout, useFirst } from '../app/marks'
 import { useZone } from '../app/prefs'
 import { useT } from '../i18n'
-import { nearest, onsetFor, wordsOf } from '../lib/changes'
+import { nearest, onsetFor } from '../lib/changes'
 import { clock, date, type Zone } from '../lib/time'
 import { ChangeList, Since } from '../parts/changes'
 import { draw } from './marks'
@@ -34,7 +34,6 @@ const css = (name: string) => getComputedStyle(document.documentElement).getProp
 
 export function LineChart(p: LineChartProps) {
   const zone = useZone()
-  const t = useT()
   const [at, setAt] = useState<number | null>(null)
   const [mark, setMark] = useState<Change | undefined>()
   const i = at ?? p.x.length - 1
@@ -45,7 +44,7 @@ export function LineChart(p: LineChartProps) {
     <section>
       <div className="sect-head chart">
         <h2 title={p.note}>{p.title}</h2>
-        {mark ? <span className="grow cut" style={{ fontSize: 12 }} data-test="mark" title={wordsOf(mark, t)}>◆ {clock(mark.atMicros / 1000, zone, 's')} {wordsOf(mark, t)} {mark.group || mark.topic}</span>
+        {mark ? <span className="grow cut" style={{ fontSize: 12 }} data-test="mark" title={mark.summary}>◆ {clock(mark.atMicros / 1000, zone, 's')} {mark.summary} {mark.group || mark.topic}</span>
           : <span className="dim mono grow" style={{ visibility: at === null ? 'hidden' : undefined }}>{p.x[i] ? clock(p.x[i], zone, 's') : ''}</span>}
         {p.lines.map((l) => (
           <span key={l.id} className="mark">

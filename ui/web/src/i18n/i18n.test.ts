@@ -20,7 +20,7 @@ it('no Chinese text is left in English', () => {
 
 const ones = ['1', 1]
 /** Sentences that are said only of two or more. */
-const ofSeveral = ['changes.restarts', 'changes.repeats', 'overview.times', 'messages.marks.again', 'life.copies', 'life.attemptsAll', 'journey.copies', 'work.allQueues']
+const ofSeveral = ['changes.repeats', 'overview.times', 'messages.marks.again', 'life.copies', 'life.attemptsAll', 'journey.copies', 'work.allQueues']
 
 it('one thing is not counted in the plural', () => {
   const plural = /(?<![\d.,]| of )\b1 (more |stored |dead |trail |log |newest |expected |older )?(entries|tries|copies|deliveries|rows|messages|queues|members|consumers|producers|groups|topics|letters|rules|times|requests|checks|connections|steps|others|ones|moments|holes|changes)\b/

@@ -5,7 +5,7 @@ import { around, failing, fromOf, picture, toOf, unread, worst } from './map'
 const line = (from: string, to: string, more: Partial<MapLine> = {}): MapLine => {
   const [fromKind = '', fromName = ''] = from.split(':')
   const [toKind = '', toName = ''] = to.split(':')
-  return { fromKind, from: fromName, toKind, to: toName, messages: 100, perSecond: 1, failed: 0, p99Micros: 0, messagesMeasured: 0, proof: 'recorded', messagesTraced: 0, ...more }
+  return { fromKind, from: fromName, toKind, to: toName, messages: 100, perSecond: 1, failed: 0, p99Micros: 0, messagesMeasured: 0, proofText: '', proof: 'recorded', messagesTraced: 0, ...more }
 }
 
 const lines = [

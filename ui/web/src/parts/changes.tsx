@@ -1,25 +1,18 @@
 // Below a chart: since when it is as it is, what stands next to that moment, and the changes that the chart marks, as a list.
 import type { Change, SeriesOnset, WhatChanged } from '../api/changes'
-import { now } from '../app/live'
-import { useZone } from '../app/prefs'
 import { useT } from '../i18n'
-import { distance, sentenceOf, wordsOf } from '../lib/changes'
 import { count, shorten } from '../lib/format'
-import { stamp } from '../lib/time'
-import { Title } from '../pages/alarms/words'
 import { Go, GroupName, Time, TopicName } from './small'
 
 export function Since({ onset, error, children }: { onset?: SeriesOnset; error: string; children?: React.ReactNode }) {
   const t = useT()
-  const zone = useZone()
   if (error) return <p className="since dim">? {t.changes.unknown(error)}</p>
   if (!onset) return <div className="since">{children}</div>
   const clear = onset.onset.why === ''
   return (
     <div className="since" data-test="since">
-      <span className={clear ? '' : 'dim'}>{sentenceOf(onset, t, (ms) => stamp(ms, zone, now()))}{clear && t.changes.ends()}</span>
-      {clear && onset.beside.length === 0 && <span className="dim">{t.changes.nothingNear}</span>}
-      {clear && onset.beside.map((c, i) => <span key={i} title={t.changes.noCause}>{(i === 0 || distance(onset.onset, c, t) !== distance(onset.onset, onset.beside[i - 1], t)) && distance(onset.onset, c, t)} <b><Words change={c} /></b>{i < onset.beside.length - 1 ? '; ' : t.changes.ends()}</span>)}
+      <span className={clear ? '' : 'dim'}>{onset.text}{' '}</span>
+      {clear && onset.beside.map((c, i) => <span key={i} title={t.changes.noCause}>{onset.distances[i] !== onset.distances[i - 1] && onset.distances[i]} <b><Words change={c} /></b>{i < onset.beside.length - 1 ? '; ' : t.changes.ends()}</span>)}
       {children}
     </div>
   )
@@ -27,9 +20,7 @@ export function Since({ onset, error, children }: { onset?: SeriesOnset; error: 
 
 /** A change with links to what it is about. */
 export function Words({ change: c }: { change: Change }) {
-  const t = useT()
-  const alarm = c.kind.startsWith('alarm') && <Title rule={c.detail.rule ?? ''} english={c.text} />
-  const text = alarm ? c.detail.alarm ? <Go to="/alarms/$id" params={{ id: c.detail.alarm }}>{alarm}</Go> : alarm : wordsOf(c, t)
+  const text = c.detail.alarm ? <Go to="/alarms/$id" params={{ id: c.detail.alarm }}>{c.summary}</Go> : c.summary
   return <>{text}{c.topic && <> · <TopicName name={c.topic} /></>}{c.group && <> · <GroupName name={c.group} /></>}</>
 }
 

@@ -81,8 +81,6 @@ export const alarms = {
   oldest: 'Oldest of them',
   queues: 'Queues furthest behind',
   queuesMore: (n: string) => `and ${counted(n, 'more queue')}`,
-  addMembers: (members: number, queues: number) => `${members === 1 ? '1 member has' : `${members} members share`} ${counted(queues, 'queue')}: add up to ${counted(queues - members, 'consumer')}, or make them faster.`,
-  addNoMembers: (members: number, queues: number) => `${members === 1 ? '1 member has' : `${members} members share`} ${queues === 1 ? '1 queue' : `${queues} queues`}, so one more would get none: make the consumers faster, or add queues.`,
   examples: 'Messages concerned',
   noExamples: 'No message is kept with it',
   before: 'What happened before',

@@ -1,27 +1,17 @@
 // Comparisons: what messages have in common, and the heat map.
 import { counted } from './counted'
 
-const of = (text: string) => (value: string) => text.replace('%', value)
-
 export const analysis = {
   title: 'Analysis',
   question: 'What do these have in common?',
   whichSet: 'Messages',
   sets: { retried: 'Not consumed at first', dead: 'Dead letters', late: 'Delivered late', slow: 'Slow to consume', filtered: 'Filtered', duplicated: 'Delivered twice', all: 'All, against before', box: 'Box on the map', matching: 'Matching' } as Record<string, string>,
-  // how a sentence calls them
-  names: { retried: 'messages that were not consumed at first', dead: 'dead letters', late: 'messages that were delivered late', slow: 'messages that were slow to consume', filtered: 'filtered messages', duplicated: 'messages that were delivered several times', all: 'messages', box: 'messages in the box', matching: 'matching messages' } as Record<string, string>,
   against: 'Compared with',
   againsts: { rest: 'the others', earlier: 'the same, before' } as Record<string, string>,
   metric: 'Duration',
   metrics: { total: 'Stored until acknowledged', wait: 'Stored until delivered', hold: 'Delivered until acknowledged', store: 'Sent until stored' } as Record<string, string>,
-  sentence: (share: string, set: string, what: string, others: string) => `${share} of the ${set} ${what}; ${others} of the others.`,
-  sentenceEarlier: (share: string, set: string, what: string, others: string) => `${share} of the ${set} ${what}; before, ${others}.`,
-  alike: (set: string, n: string, others: string) => `Nothing is much more frequent among the ${n} ${set} than among ${counted(others, 'other')}.`,
   alikeText: 'They are spread like the others over tags, keys, queues, clients, producers, sizes and properties. The cause may lie outside of them: look at the group and at what happened at that time.',
-  tooFew: (n: string, set: string, others: string) => `Not known: ${n} ${set} and ${counted(others, 'other')} are too few to compare.`,
   tooFewText: (least: number) => `At least 3 messages and ${least} in all are needed. Choose a longer time.`,
-  noneOfSet: (set: string) => `There are no ${set} in this time.`,
-  noneSeen: (set: string) => `No ${set} are among those that were looked at. There may be some all the same: choose a shorter time.`,
   noneOfSetText: (n: string) => `${counted(n, 'other was', 'others were')} looked at.`,
   nothing: 'Nothing was stored in this time',
   notRecorded: 'It cannot be known',
@@ -53,14 +43,6 @@ export const analysis = {
   attributes: { topic: 'Topic', tag: 'Tag', key: 'Key', queue: 'Queue', broker: 'Broker group', group: 'Consumer group', client: 'Consumer', clientVersion: 'Consumer’s version', clientHost: 'Consumer’s address', producer: 'Producer', producerGroup: 'Producer group', producerVersion: 'Producer’s version', producerHost: 'Producer’s address', type: 'Type', size: 'Size', attempts: 'Attempts', time: 'Time' } as Record<string, string>,
   property: (name: string) => `Property ${name}`,
   noValue: 'none',
-  phrases: {
-    topic: of('are of topic %'), tag: of('have the tag %'), key: of('have the key %'), queue: of('are in queue %'), broker: of('are in broker group %'), group: of('are of consumer group %'),
-    client: of('were delivered to %'), clientVersion: of('were delivered to a client with version %'), clientHost: of('were delivered to %'),
-    producer: of('were sent by %'), producerGroup: of('were sent by producer group %'), producerVersion: of('were sent by a client with version %'), producerHost: of('were sent from %'),
-    type: of('are of type %'), size: of('have a body of %'), attempts: (n: string) => `were delivered ${counted(n, 'time')}`, time: of('were stored from % on'),
-  } as Record<string, (value: string) => string>,
-  phraseNone: (attribute: string) => `have no ${attribute.toLowerCase()}`,
-  phraseProperty: (name: string, value: string) => (value ? `have ${value} in the property ${name}` : `do not have the property ${name}`),
 }
 
 // Dead letters by what they share, and a careful resend.
@@ -68,8 +50,6 @@ export const causes = {
   title: 'What they share',
   letters: (n: string) => (n === '1' ? '1 letter' : `${n} letters`),
   share: (share: string, others: string) => `${share} of these, ${others} of the consumed messages`,
-  rest: 'Nothing that sets them apart',
-  notKnown: 'What they share is not known: there is too little to compare them with',
   span: (from: string, to: string) => `${from} to ${to}`,
   resend: (n: string) => `Resend these ${n}`,
   allResent: 'All were resent',

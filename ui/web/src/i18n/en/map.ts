@@ -32,12 +32,6 @@ export const map = {
   p99Text: 'Until it was stored; for a consumer group, from then until it was acknowledged',
   proof: 'Known from',
   proofs: { recorded: 'the broker', trace: 'traces', process: 'same process', host: 'same host' } as Record<string, string>,
-  proofTexts: {
-    recorded: 'The broker was sent these messages, or delivered them.',
-    trace: 'Messages carry the trace context of those that the same process had consumed.',
-    process: 'One process consumes and sends. It may be something else that it sends.',
-    host: 'Consumers and senders run on one host. This is a guess.',
-  } as Record<string, string>,
   legend: 'Solid: recorded, or proven by traces. Dashed: one process or host consumes and sends.',
   dead: (n: string) => counted(n, 'dead letter'),
 }

@@ -81,8 +81,6 @@ export const alarms: typeof en = {
   oldest: '其中最早的',
   queues: '堆积最多的队列',
   queuesMore: (n) => `另有 ${n} 个队列`,
-  addMembers: (members, queues) => `${members} 个成员分担 ${queues} 个队列：最多再增加 ${queues - members} 个消费者，或让它们更快。`,
-  addNoMembers: (members, queues) => `${members} 个成员分担 ${queues} 个队列，再增加的消费者分不到队列：请让消费者更快，或增加队列。`,
   examples: '涉及的消息',
   noExamples: '没有保留消息',
   before: '此前发生了什么',

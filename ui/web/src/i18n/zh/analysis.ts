@@ -1,25 +1,16 @@
 import type { analysis as en, care as enCare, causes as enCauses, notes as enNotes } from '../en/analysis'
 
-const of = (text: string) => (value: string) => text.replace('%', value)
-
 export const analysis: typeof en = {
   title: '分析',
   question: '这些消息有什么共同点？',
   whichSet: '消息',
   sets: { retried: '首次消费失败', dead: '死信', late: '投递迟', slow: '消费慢', filtered: '被过滤', duplicated: '重复投递', all: '全部，与之前比', box: '图中框选', matching: '符合条件' },
-  names: { retried: '首次消费失败的消息', dead: '死信', late: '投递迟的消息', slow: '消费慢的消息', filtered: '被过滤的消息', duplicated: '重复投递的消息', all: '消息', box: '框选的消息', matching: '符合条件的消息' },
   against: '对比',
   againsts: { rest: '其他消息', earlier: '之前同类' },
   metric: '耗时',
   metrics: { total: '存储到确认', wait: '存储到投递', hold: '投递到确认', store: '发送到存储' },
-  sentence: (share, set, what, others) => `${set}中 ${share} ${what}，其他消息中为 ${others}。`,
-  sentenceEarlier: (share, set, what, others) => `${set}中 ${share} ${what}，之前为 ${others}。`,
-  alike: (set, n, others) => `${n} 条${set}与 ${others} 条其他消息相比，没有明显的共同点。`,
   alikeText: '标签、Key、队列、客户端、生产者、大小和属性的分布都与其他消息一致。原因可能不在消息本身：请查看消费组，以及当时发生的事件。',
-  tooFew: (n, set, others) => `无法判断：${n} 条${set}和 ${others} 条其他消息太少，不足以比较。`,
   tooFewText: (least) => `至少需要 3 条，且总数不少于 ${least} 条。请选择更长的时间。`,
-  noneOfSet: (set) => `这段时间内没有${set}。`,
-  noneSeen: (set) => `查看的消息中没有${set}，但仍可能存在：请选择更短的时间。`,
   noneOfSetText: (n) => `已查看 ${n} 条其他消息。`,
   nothing: '这段时间内没有存储消息',
   notRecorded: '无法得知',
@@ -51,22 +42,12 @@ export const analysis: typeof en = {
   attributes: { topic: '主题', tag: '标签', key: 'Key', queue: '队列', broker: 'Broker 组', group: '消费组', client: '消费者', clientVersion: '消费者版本', clientHost: '消费者地址', producer: '生产者', producerGroup: '生产组', producerVersion: '生产者版本', producerHost: '生产者地址', type: '类型', size: '大小', attempts: '投递次数', time: '时间' },
   property: (name) => `属性 ${name}`,
   noValue: '无',
-  phrases: {
-    topic: of('属于主题 %'), tag: of('带有标签 %'), key: of('Key 为 %'), queue: of('在队列 % 中'), broker: of('在 Broker 组 % 中'), group: of('属于消费组 %'),
-    client: of('投递给了 %'), clientVersion: of('投递给了版本为 % 的客户端'), clientHost: of('投递到了 %'),
-    producer: of('由 % 发送'), producerGroup: of('由生产组 % 发送'), producerVersion: of('由版本为 % 的客户端发送'), producerHost: of('发送自 %'),
-    type: of('类型为 %'), size: of('消息体为 %'), attempts: of('投递了 % 次'), time: of('从 % 起存储'),
-  },
-  phraseNone: (attribute) => `没有${attribute}`,
-  phraseProperty: (name, value) => (value ? `属性 ${name} 为 ${value}` : `没有属性 ${name}`),
 }
 
 export const causes: typeof enCauses = {
   title: '共同点',
   letters: (n) => `${n} 条`,
   share: (share, others) => `占这些死信的 ${share}，占已消费消息的 ${others}`,
-  rest: '没有明显特征',
-  notKnown: '无法判断共同点：可比较的消息太少',
   span: (from, to) => `${from} 至 ${to}`,
   resend: (n) => `重发这 ${n} 条`,
   allResent: '均已重发',

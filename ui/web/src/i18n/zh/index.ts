@@ -6,7 +6,6 @@ import { changes } from './changes'
 import { common } from './common'
 import { check, work } from './diagnosis'
 import { findings } from './findings'
-import { happenings } from './happenings'
 import { acts, clone, dead, heads, reset, running, scheduled, transactions, verify } from './later'
 import { journey } from './journey'
 import { map } from './map'
@@ -14,4 +13,4 @@ import { life, messages } from './messages'
 import { clients, groups, kinds, overview, topics } from './pages'
 import { review } from './review'
 
-export const zh: typeof en = { ...common, analysis, access, alarms, changes, findings, review, overview, kinds, happenings, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }
+export const zh: typeof en = { ...common, analysis, access, alarms, changes, findings, review, overview, kinds, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }

@@ -31,12 +31,6 @@ export const map: typeof en = {
   p99Text: '到存储为止的耗时；对消费组，为存储到确认的耗时',
   proof: '依据',
   proofs: { recorded: 'Broker 记录', trace: '链路追踪', process: '同一进程', host: '同一主机' },
-  proofTexts: {
-    recorded: 'Broker 收到或投递过这些消息。',
-    trace: '消息带有同一进程先前消费的消息的追踪上下文。',
-    process: '同一进程既消费又发送，但发送的也可能是其他内容。',
-    host: '消费者与发送者在同一主机上。这只是推测。',
-  },
   legend: '实线：有记录，或由链路追踪证实。虚线：同一进程或主机既消费又发送。',
   dead: (n) => `${n} 条死信`,
 }

@@ -5,7 +5,6 @@ import type { Incident } from '../../api/types'
 import { useT } from '../../i18n'
 import { duration } from '../../lib/format'
 import { Act, AsToo, Dialog, Failed } from '../../parts/dialog'
-import { useRuleWords } from './words'
 
 export function Acts({ incident: i }: { incident: Incident }) {
   const t = useT()
@@ -69,7 +68,7 @@ const times = [30, 120, 8 * 60, 24 * 60, 7 * 24 * 60] // minutes
 function MuteDialog({ incident: i, close }: { incident: Incident; close: () => void }) {
   const t = useT()
   const w = t.alarms.dialog
-  const { title } = useRuleWords()(i.alarm.rule, i.rule)
+  const { title } = i.rule
   const [minutes, setMinutes] = useState(times[1])
   const [reason, setReason] = useState('')
   const [wholeRule, setWhole] = useState(false)

@@ -4,14 +4,14 @@ import { useAlarm } from '../../api/acts'
 import { ApiError } from '../../api/client'
 import type { Incident } from '../../api/types'
 import { useNow } from '../../app/live'
-import { useT, type Dictionary } from '../../i18n'
+import { useT } from '../../i18n'
 import { age, duration } from '../../lib/format'
 import { Answer, Fact, Loaded } from '../../parts/answer'
 import { Findings } from '../../parts/findings'
 import { Age, Go, Time, TimeAge } from '../../parts/small'
 import { Acts } from './acts'
 import { Kept } from './kept'
-import { amount, Care, conditionOf, Severity, Title, useRuleWords, Where } from './words'
+import { amount, Care, conditionOf, Severity, Where } from './words'
 
 export function AlarmPage() {
   const t = useT()
@@ -28,7 +28,7 @@ function One({ incident: i }: { incident: Incident }) {
     <>
       <div className="head">
         <Severity of={i.rule.severity} over={a.state !== 'firing'} />
-        <h1 data-test="alarm-title"><Title rule={a.rule} english={i.rule.title} /></h1>
+        <h1 data-test="alarm-title">{i.rule.title}</h1>
         <span className="say intext"><Where labels={a.labels} /> · <State incident={i} /></span>
         <span className="acts"><Acts incident={i} /></span>
       </div>
@@ -53,15 +53,14 @@ function State({ incident: { alarm: a } }: { incident: Incident }) {
   return <span className="bad" data-test="alarm-state">{w.firesSince(since(a.firedAt))}</span>
 }
 
-function About({ incident: { alarm: a, rule: r } }: { incident: Incident }) {
+function About({ incident: { alarm: a, rule: r, firstStep } }: { incident: Incident }) {
   const t = useT()
   const w = t.alarms
-  const words = useRuleWords()(a.rule, r)
   return (
     <section>
-      <p style={{ margin: '4px 0 12px' }}>{words.meaning}</p>
+      <p style={{ margin: '4px 0 12px' }}>{r.meaning}</p>
       <dl className="facts">
-        <Fact name={w.firstStep} value={<b>{helps(a, t) ?? words.firstStep}</b>} />
+        <Fact name={w.firstStep} value={<b>{firstStep}</b>} />
         {r.unit !== '' && <Fact name={w.value} value={amount(a.value, r.unit, t)} />}
         <Fact name={w.condition} value={conditionOf({ ...r, threshold: a.threshold }, t)} />
         <Fact name={w.since} value={<TimeAge ms={a.sinceAt} />} />
@@ -69,13 +68,6 @@ function About({ incident: { alarm: a, rule: r } }: { incident: Incident }) {
       </dl>
     </section>
   )
-}
-
-/** What helps with these members and queues; nothing when only the rule's own advice is known. */
-function helps({ rule, frozen }: Incident['alarm'], { alarms: w }: Dictionary): string | undefined {
-  const s = frozen?.sharing
-  if (rule !== 'group-falls-behind' || !s?.queues) return undefined
-  return (s.members < s.queues ? w.addMembers : w.addNoMembers)(s.members, s.queues)
 }
 
 function TimeLine({ incident: { alarm: a } }: { incident: Incident }) {
@@ -110,7 +102,7 @@ function Related({ incident: i }: { incident: Incident }) {
         {i.related.map((l) => (
           <li key={l.alarm.id}>
             <Severity of={l.severity} over={l.alarm.state !== 'firing'} />
-            <Go to="/alarms/$id" params={{ id: l.alarm.id }}><Title rule={l.alarm.rule} english={l.title} /></Go>
+            <Go to="/alarms/$id" params={{ id: l.alarm.id }}>{l.title}</Go>
             <span className="dim">{w.states[l.alarm.state]}</span><span className="grow" />
             <span className="dim"><Age ms={l.alarm.firedAt || l.alarm.sinceAt} /></span>
           </li>

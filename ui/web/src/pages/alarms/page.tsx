@@ -15,7 +15,7 @@ import { Age, Go, Time } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
 import { Rules } from './rules'
 import { Told } from './told'
-import { amount, Care, Severity, Title, Where } from './words'
+import { amount, Care, Severity, Where } from './words'
 
 const tabNames = ['now', 'past', 'rules', 'told'] as const
 
@@ -97,7 +97,7 @@ function useColumns(units: Map<string, string>): Record<'severity' | 'what' | 'w
     const w = t.alarms
     return {
       severity: { id: 'severity', label: w.severity, width: 100, value: (l) => rank[l.severity] ?? 3, render: (l) => <Severity of={l.severity} over={l.alarm.state !== 'firing'} /> },
-      what: { id: 'what', label: w.what, width: 240, grow: 2, value: (l) => l.title, render: (l) => <Go to="/alarms/$id" params={{ id: l.alarm.id }} title={l.text}><Title rule={l.alarm.rule} english={l.title} /></Go> },
+      what: { id: 'what', label: w.what, width: 240, grow: 2, value: (l) => l.title, render: (l) => <Go to="/alarms/$id" params={{ id: l.alarm.id }} title={l.text}>{l.title}</Go> },
       where: { id: 'where', label: w.where, width: 170, grow: 1.2, value: (l) => Object.values(l.alarm.labels).join(' '), render: (l) => <Where labels={l.alarm.labels} /> },
       value: { id: 'value', label: w.value, width: 150, right: true, value: (l) => l.alarm.value, render: (l) => amount(l.alarm.value, units.get(l.alarm.rule) ?? '', t) },
       since: { id: 'since', label: w.since, width: 120, right: true, value: (l) => l.alarm.firedAt || l.alarm.sinceAt, render: (l) => <Age ms={l.alarm.firedAt || l.alarm.sinceAt} /> },

@@ -8,7 +8,7 @@ import { Fact } from '../../parts/answer'
 import { Panel } from '../../parts/panel'
 import { Code, TimeAge } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
-import { conditionOf, Severity, Title, useRuleWords } from './words'
+import { conditionOf, Severity } from './words'
 
 export function Rules({ rules, updatedAt }: { rules: AlarmRule[]; updatedAt: number }) {
   const t = useT()
@@ -18,7 +18,7 @@ export function Rules({ rules, updatedAt }: { rules: AlarmRule[]; updatedAt: num
   const columns = useMemo<Column<AlarmRule>[]>(
     () => [
       { id: 'severity', label: w.severity, width: 100, fixed: true, value: (r) => r.severity, render: (r) => <Severity of={r.severity} over={r.firing === 0} /> },
-      { id: 'rule', label: w.rule, width: 260, grow: 2, fixed: true, value: (r) => r.title, render: (r) => <Title rule={r.id} english={r.title} /> },
+      { id: 'rule', label: w.rule, width: 260, grow: 2, fixed: true, value: (r) => r.title, render: (r) => r.title },
       { id: 'condition', label: w.condition, width: 240, grow: 1, fixed: true, value: (r) => conditionOf(r, t), render: (r) => <span className={r.off ? 'dim' : ''}>{r.off ? w.ruleOff : conditionOf(r, t)}</span> },
       { id: 'firing', label: w.state, width: 110, fixed: true, value: (r) => r.firing, render: (r) => (r.firing ? <span className="bad">{t.fires(r.firing)}</span> : r.pending ? w.states.pending : '') },
       { id: 'often', label: w.often, width: 90, right: true, fixed: true, value: (r) => r.fired, render: (r) => (r.fired ? count(r.fired) : '') },
@@ -39,15 +39,14 @@ export function Rules({ rules, updatedAt }: { rules: AlarmRule[]; updatedAt: num
 function One({ rule: r, close }: { rule: AlarmRule; close: () => void }) {
   const t = useT()
   const w = t.alarms
-  const words = useRuleWords()(r.id, r)
   const hold = r.holdMillis ? `${r.holdMillis / 1000}s` : '0s'
   const yaml = `alerts:\n  rules:\n    ${r.id}: {${r.unit ? `threshold: ${r.threshold}, ` : ''}hold: ${hold}}
     # or: {off: true}`
   return (
-    <Panel title={words.title} close={close}>
-      <p style={{ marginTop: 0 }}>{words.meaning}</p>
+    <Panel title={r.title} close={close}>
+      <p style={{ marginTop: 0 }}>{r.meaning}</p>
       <dl className="facts">
-        <Fact name={w.firstStep} value={words.firstStep} />
+        <Fact name={w.firstStep} value={r.firstStep} />
         <Fact name={w.condition} value={r.off ? w.ruleOff : conditionOf(r, t)} />
         <Fact name={w.prometheus} value={r.alert} mono />
         <Fact name={w.state} value={r.omitted > 0 ? <span className="warn">{w.omitted(count(r.omitted))}</span> : undefined} />

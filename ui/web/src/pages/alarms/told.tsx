@@ -3,7 +3,7 @@ import type { Alarms } from '../../api/types'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { Time, TimeAge } from '../../parts/small'
-import { Title, Where } from './words'
+import { Where } from './words'
 
 export function Told({ alarms: a }: { alarms: Alarms }) {
   const t = useT()
@@ -34,7 +34,7 @@ export function Told({ alarms: a }: { alarms: Alarms }) {
           <tbody>
             {a.mutes.map((m) => (
               <tr key={m.rule + JSON.stringify(m.labels)}>
-                <td><Title rule={m.rule} english={a.rules.find((r) => r.id === m.rule)?.title ?? m.rule} /></td>
+                <td>{a.rules.find((r) => r.id === m.rule)?.title ?? m.rule}</td>
                 <td>{Object.keys(m.labels).length ? <Where labels={m.labels} /> : w.wholeRule}</td>
                 <td><Time ms={m.untilAt} /></td><td>{m.reason}</td><td>{m.by}</td>
               </tr>

@@ -1,21 +1,9 @@
-// An alarm in words: what, where, how much. In Chinese the rules' texts are the console's own.
+// An alarm in words: what, where, how much.
 import type { ReactNode } from 'react'
 import type { Alarm, AlarmRule } from '../../api/types'
-import { usePrefs } from '../../app/prefs'
 import { useT, type Dictionary } from '../../i18n'
-import { rules as chinese, type RuleWords } from '../../i18n/zh/rules'
 import { bytes, count, duration, rate } from '../../lib/format'
 import { GroupName, Time, TopicName } from '../../parts/small'
-
-/** What a rule is called and means; what this page does not know yet stands in English. */
-export function useRuleWords(): (id: string, english: RuleWords) => RuleWords {
-  const { language } = usePrefs()
-  return (id, english) => (language === 'zh' && chinese[id]) || english
-}
-
-export function Title({ rule, english }: { rule: string; english: string }) {
-  return <>{useRuleWords()(rule, { title: english, meaning: '', firstStep: '' }).title}</>
-}
 
 /** A value in the unit of its rule. */
 export function amount(value: number, unit: string, t: Dictionary): string {

@@ -13,7 +13,6 @@ import { Choice } from '../../parts/filters'
 import { Value } from '../messages/filters'
 import { Findings, RestsOn } from './findings'
 import { Heat } from './heat'
-import { useSentence } from './words'
 
 const sets = ['retried', 'dead', 'late', 'slow', 'filtered', 'duplicated', 'all']
 const metrics = ['total', 'wait', 'hold', 'store']
@@ -103,11 +102,10 @@ function Copies({ ask }: { ask: Params }) {
 
 function Compared({ comparison: c }: { comparison: Comparison }) {
   const w = useT().analysis
-  const sentence = useSentence()
   if (c.answer !== 'found') return <Unknown answer={c.answer} reason={c.reason} />
   return (
     <>
-      <p data-test="answer" role="status" style={{ margin: '6px var(--gutter) 12px', fontSize: 17, lineHeight: '24px', fontWeight: 600, maxWidth: 900, overflowWrap: 'anywhere' }}>{sentence(c)}</p>
+      <p data-test="answer" role="status" style={{ margin: '6px var(--gutter) 12px', fontSize: 17, lineHeight: '24px', fontWeight: 600, maxWidth: 900, overflowWrap: 'anywhere' }}>{c.text}</p>
       {c.findings.length > 0 ? <Findings comparison={c} /> : <p style={{ margin: '0 var(--gutter) 8px', maxWidth: 900 }}>{c.chosenFound === 0 ? w.noneOfSetText(count(c.othersFound)) : c.outcome === 'too-few' ? w.tooFewText(leastMessages) : w.alikeText}</p>}
       <RestsOn comparison={c} />
     </>

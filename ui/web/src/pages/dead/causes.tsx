@@ -9,7 +9,7 @@ import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { Act } from '../../parts/dialog'
 import { Go, Time } from '../../parts/small'
-import { attributeWords, percent, phrase, valueWords } from '../analysis/words'
+import { attributeWords, percent, valueWords } from '../analysis/words'
 import { NoteAct, Notes } from './notes'
 import type { Letter } from './resend'
 
@@ -33,12 +33,12 @@ export function Causes({ group, filter, resend }: { group: string; filter: Lette
         <span className="dim" style={{ fontSize: 12 }}>{data.othersCompared > 0 ? w.compared(count(data.letters), count(data.total), count(data.othersCompared)) : w.byTag(data.reason)}</span>
       </div>
       <Notes group={group} />
-      <div className="causes">{data.clusters.map((c, i) => <Card key={i} group={group} c={c} compared={data.othersCompared > 0} resend={resend} />)}</div>
+      <div className="causes">{data.clusters.map((c, i) => <Card key={i} group={group} c={c} resend={resend} />)}</div>
     </section>
   )
 }
 
-function Card({ group, c, compared, resend }: { group: string; c: LetterCluster; compared: boolean; resend: (letters: Letter[]) => void }) {
+function Card({ group, c, resend }: { group: string; c: LetterCluster; resend: (letters: Letter[]) => void }) {
   const t = useT()
   const zone = useZone()
   const w = t.dead.causes
@@ -47,19 +47,18 @@ function Card({ group, c, compared, resend }: { group: string; c: LetterCluster;
   const open = openLetters(c)
   const filter = first && (first.attribute === 'tag' || first.attribute === 'topic' || first.attribute === 'key') ? { [first.attribute]: first.value } : undefined
   const example = c.examples[0]
-  const says = first ? phrase(first, t, zone) : compared ? w.rest : w.notKnown
   return (
     <article className="cause" data-test="cause">
       <div className="row between" style={{ alignItems: 'baseline' }}>
         <b className="nowrap" style={{ fontSize: 17, fontWeight: 600 }}>{w.letters(count(c.letters))}</b>
         <span className="dim num" style={{ fontSize: 12 }}><Time ms={c.firstDiedAt} /> – <Time ms={c.lastDiedAt} /></span>
       </div>
-      <p style={{ margin: '2px 0 4px', overflowWrap: 'anywhere' }}>{says}</p>
+      <p style={{ margin: '2px 0 4px', overflowWrap: 'anywhere' }}>{c.text}</p>
       {first && first.othersOf > 0 && <p className="dim" style={{ margin: '0 0 4px', fontSize: 12 }}>{w.share(percent(first.chosen, first.chosenOf), percent(first.others, first.othersOf))}</p>}
       {c.shares.slice(1).map(({ finding: f }) => <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeWords(f, t)} ${f.value}`}>{attributeWords(f, t)}: {valueWords(f, t, zone)}</span>)}
       <div className="row wrap" style={{ marginTop: 8, gap: 6 }}>
         {open.length > 0 ? <Act test="resend-cause" onClick={() => resend(open)}>{w.resend(count(open.length))}</Act> : <span className="ok">✓ {w.allResent}</span>}
-        <NoteAct group={group} about={`${w.letters(count(c.letters))}, ${says}`} />
+        <NoteAct group={group} about={`${w.letters(count(c.letters))}, ${c.text}`} />
         {filter && filter[first.attribute] && <button type="button" className="act quiet" onClick={() => set(filter, false)}>{w.show}</button>}
         {example && <Go to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">{t.analysis.example}</Go>}
         {open.length > 0 && c.resent > 0 && <span className="dim" style={{ fontSize: 12 }}>{w.partly(count(c.resent))}</span>}

@@ -129,7 +129,7 @@ function useColumns(t: Dictionary): Column<MapLine>[] {
       { id: 'messages', label: w.messages, width: 110, right: true, value: (l) => l.messages, render: (l) => count(l.messages) },
       { id: 'failed', label: w.failed, width: 130, right: true, value: (l) => l.failed, render: (l) => <span title={w.failedText} className={l.failed ? 'bad' : 'dim'}>{l.failed ? `${count(l.failed)} (${percent(failing(l) * 1e6, 1e6)})` : '0'}</span> },
       { id: 'p99', label: w.p99, width: 90, right: true, value: (l) => (l.messagesMeasured ? l.p99Micros : -1), render: (l) => (l.messagesMeasured ? <span title={`${w.p99Text} (${count(l.messagesMeasured)})`}>{duration(l.p99Micros)}</span> : <span className="dim">–</span>) },
-      { id: 'proof', label: w.proof, width: 130, value: (l) => l.proof, render: (l) => <span title={w.proofTexts[l.proof]}>{w.proofs[l.proof] ?? l.proof}</span> },
+      { id: 'proof', label: w.proof, width: 130, value: (l) => l.proof, render: (l) => <span title={l.proofText}>{w.proofs[l.proof] ?? l.proof}</span> },
     ],
     [t, w],
   )

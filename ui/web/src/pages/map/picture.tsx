@@ -37,7 +37,7 @@ function Way({ drawn: { line: l, path, x, y }, t }: { drawn: Drawn; t: Dictionar
   const c = tone(l)
   const half = textWidth(label(l)) / 2 + 2
   const guessed = l.proof === 'process' || l.proof === 'host'
-  const facts = [`${l.from} → ${l.to}`, `${count(l.messages)} (${rate(l.perSecond)}/s)`, l.failed > 0 && `${t.map.failedText}: ${count(l.failed)}`, l.messagesMeasured > 0 && `p99 ${duration(l.p99Micros)}`, t.map.proofTexts[l.proof]]
+  const facts = [`${l.from} → ${l.to}`, `${count(l.messages)} (${rate(l.perSecond)}/s)`, l.failed > 0 && `${t.map.failedText}: ${count(l.failed)}`, l.messagesMeasured > 0 && `p99 ${duration(l.p99Micros)}`, l.proofText]
   return (
     <g className="way">
       <title>{facts.filter(Boolean).join('\n')}</title>

@@ -3,11 +3,9 @@ import { useState } from 'react'
 import type { Group, Happening, Overview, Sentence } from '../../api/types'
 import { useT } from '../../i18n'
 import { behindOf, unreadOf } from '../../lib/behind'
-import { eventOf } from '../../lib/changes'
 import { count, duration } from '../../lib/format'
 import { Keys, Offsets } from '../../parts/changes'
 import { Age, Go, GroupName, Swatch, Time, TopicName } from '../../parts/small'
-import { Title } from '../alarms/words'
 import { Linked } from '../group/answers'
 
 export function GroupState({ group }: { group: Group }) {
@@ -81,12 +79,12 @@ const tones: Record<string, string> = { alarm: 'bad', 'alarm-over': 'ok', 'flush
 export const worthTelling = (h: Happening) => !(h.kind === 'leader-change' && (h.detail.state === 'follows' || h.detail.state === 'nobody'))
 
 /** What is wrong with one node, in words that do not name it. */
-const ofNode = (h: Happening) => h.kind in tones && !h.kind.startsWith('node-') && !h.topic && !h.group && !h.client && !h.addr && !h.text.includes(h.node)
+const ofNode = (h: Happening) => h.kind in tones && !h.kind.startsWith('node-') && !h.topic && !h.group && !h.client && !h.addr && h.kind !== 'leader-change'
 
 /** To the alarm, or to all when several are one line. */
 function AlarmLink({ h }: { h: Happening }) {
-  const { alarm, rule = '', where } = h.detail
-  return <Go to={alarm ? '/alarms/$id' : '/alarms'} params={alarm ? { id: alarm } : undefined}><Title rule={rule} english={h.text} />{where && ` (${where})`}</Go>
+  const { alarm, where } = h.detail
+  return <Go to={alarm ? '/alarms/$id' : '/alarms'} params={alarm ? { id: alarm } : undefined}>{h.text}{where && ` (${where})`}</Go>
 }
 
 export function HappeningLine({ h }: { h: Happening }) {
@@ -96,7 +94,7 @@ export function HappeningLine({ h }: { h: Happening }) {
       <span className="dim mono" style={{ minWidth: 60 }}><Time ms={h.atMicros / 1000} /></span>
       <span className={'tag ' + (tones[h.kind] ?? '')}>{t.kinds[h.kind] ?? h.kind}</span>
       <span className="grow intext" style={{ overflowWrap: 'anywhere' }}>
-        {h.kind.startsWith('alarm') ? <AlarmLink h={h} /> : eventOf(h, t)}{h.kind === 'refusal' && <Keys detail={h.detail} />} {h.count > 1 && <b>({h.detail.everyMicros ? t.changes.repeats(duration(Number(h.detail.everyMicros)), count(h.count)) : t.overview.times(count(h.count))})</b>} {h.topic && <TopicName name={h.topic} />} {h.group && <GroupName name={h.group} />}{' '}
+        {h.kind.startsWith('alarm') ? <AlarmLink h={h} /> : h.text}{h.kind === 'refusal' && <Keys detail={h.detail} />} {h.count > 1 && <b>({h.detail.everyMicros ? t.changes.repeats(duration(Number(h.detail.everyMicros)), count(h.count)) : t.overview.times(count(h.count))})</b>} {h.topic && <TopicName name={h.topic} />} {h.group && <GroupName name={h.group} />}{' '}
         {(h.client || h.addr) && <span className="dim mono">{h.client || h.addr}</span>}
         {h.kind === 'reset' && <Offsets detail={h.detail} />}
         {ofNode(h) && <span className="dim mono">{h.node}</span>}

@@ -1,7 +1,7 @@
 // /: one sentence, what flows, who is behind, what the trail knows, what happened.
 import { useFindings } from '../../api/findings'
 import { useOverview } from '../../api/queries'
-import type { AlarmLine, Overview, Sentence } from '../../api/types'
+import type { Overview, Sentence } from '../../api/types'
 import { useLive } from '../../app/live'
 import { useT, type Dictionary } from '../../i18n'
 import { useSaid } from '../../i18n/said'
@@ -13,7 +13,6 @@ import { Loaded } from '../../parts/answer'
 import { Findings } from '../../parts/findings'
 import { tabsId } from '../../parts/panel'
 import { Age, Freshness, Go } from '../../parts/small'
-import { useRuleWords } from '../alarms/words'
 import { BrokerGroups } from './broker-groups'
 import { Charts } from './charts'
 import { Empty } from './empty'
@@ -24,9 +23,9 @@ type Part = { text: string; tone: string; to?: string; id?: string; state?: stri
 const rulesNamed = 2
 
 /** Alarms first, by name. What they tell already is not told again. */
-export function sentence(o: Overview, t: Dictionary, stopped: string, titleOf: (l: AlarmLine) => string, said: (s: Sentence) => string, troubled: boolean): Part[] {
+export function sentence(o: Overview, t: Dictionary, stopped: string, said: (s: Sentence) => string, troubled: boolean): Part[] {
   const { named, more } = namedOf(o, rulesNamed)
-  const say: Part[] = named.map((n) => ({ text: titleOf(n.line) + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alarms/$id' : '/alarms', id: n.id }))
+  const say: Part[] = named.map((n) => ({ text: n.line.title + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alarms/$id' : '/alarms', id: n.id }))
   if (more) say.push({ text: t.overview.moreAlarms(more), tone: 'warn', to: '/alarms' })
   const { rules, groups } = toldOf(o)
   const why = stopped || o.node.stopped
@@ -91,14 +90,12 @@ export function OverviewPage() {
 function State({ overview }: { overview: Overview }) {
   const t = useT()
   const { stopped } = useLive()
-  const words = useRuleWords()
   const said = useSaid()
   const troubled = useFindings({}).data?.active.some((f) => f.groups.length > 0) ?? false
-  const titleOf = (l: AlarmLine) => words(l.alarm.rule, { title: l.title, meaning: '', firstStep: '' }).title
   if (isNew(overview)) return null
   return (
     <span className="say intext" data-test="state">
-      {sentence(overview, t, stopped, titleOf, said, troubled).map((s, i) => (
+      {sentence(overview, t, stopped, said, troubled).map((s, i) => (
         <span key={s.text}>
           {i > 0 && ' · '}
           {s.to ? <Go to={s.to} params={s.id ? { id: s.id } : s.group ? { group: s.group } : undefined} search={{ state: s.state, tab: s.tab }} hash={s.tab && tabsId} className={s.tone}>{s.text}</Go> : <span className={s.tone}>{s.text}</span>}
