@@ -46,7 +46,8 @@ func TestARecreatedTopicStartsAtOffsetZero(t *testing.T) {
 		if bucket != 40 {
 			return end
 		}
-		r.Happening(&trail.Happening{Kind: trail.AboutTopic, Text: trail.TopicDeleted, Topic: "orders"})
+		r.Happening(&trail.Happening{Kind: trail.AboutTopic, Topic: "orders",
+			Detail: map[string]string{trail.DetailCode: trail.TopicDeleted}})
 		return 0
 	})
 	if s := report.Groups["g"]; math.Abs(s.Arrivals-2) > 0.01 {

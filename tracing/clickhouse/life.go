@@ -282,6 +282,10 @@ func withoutStarts(all []trail.Step) []trail.Step {
 // happenedAround is how long before and after a life its groups' happenings may explain it.
 const happenedAround = time.Minute
 
+// topicDeleted is the SQL condition for the deletion of a topic. Earlier versions stored only its text.
+const topicDeleted = "kind = '" + trail.AboutTopic + "' AND (detail['" + trail.DetailCode + "'] = '" +
+	trail.TopicDeleted + "' OR text = '" + trail.LegacyTopicDeleted + "')"
+
 // happeningsOf are those of the groups that the message was handed to, and the broker's own, within its life; of topics
 // only those that it was or is meant to be in: that others are made or changed explains nothing. That the topic was
 // deleted, or by retention what a group had not consumed, comes long after.
@@ -307,17 +311,13 @@ func (s *Store) happeningsOf(ctx context.Context, l *trail.Life) ([]trail.Happen
 	slices.Sort(groups)
 	slices.Sort(topics)
 	groups, topics = slices.Compact(groups), slices.Compact(topics)
-	from, to = from-happenedAround.Microseconds(), to+happenedAround.Microseconds()
-	all, err := collect(ctx, s, scanHappening,
-		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR kind = 'topic' AND detail['code'] IN ('', '%s') OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR has({brokers:Array(String)}, detail['%s'])) ORDER BY at LIMIT %d",
-			happeningColumns, s.o.Database, microsParam("from"), microsParam("to"), trail.TopicDeleted,
+	return collect(ctx, s, scanHappening,
+		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR %s OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR has({brokers:Array(String)}, detail['%s'])) ORDER BY at LIMIT %d",
+			happeningColumns, s.o.Database, microsParam("from"), microsParam("to"), topicDeleted,
 			trail.DeletedUnread, trail.KindLeaderChange, trail.DetailBroker, happeningsMax),
 		arg("brokers", append([]string{""}, l.Coverage.Brokers...)),
-		arg("from", from), arg("to", to), arg("groups", groups), arg("topics", topics))
-	// Earlier versions stored no code, so the query returns all of their later topic events. Only deletions matter.
-	return slices.DeleteFunc(all, func(h trail.Happening) bool {
-		return h.AtMicros > to && h.Kind == trail.AboutTopic && h.Code() != trail.TopicDeleted
-	}), err
+		arg("from", from-happenedAround.Microseconds()), arg("to", to+happenedAround.Microseconds()),
+		arg("groups", groups), arg("topics", topics))
 }
 
 // Forms of client ids (rocketmq.md 3.1) and the slack for clocks and time zones: a remoting client counts from the

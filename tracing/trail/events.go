@@ -49,6 +49,9 @@ func (h *Happening) Fields() map[string]string {
 	return detail
 }
 
+// LegacyTopicDeleted is the text by which queries recognize a TopicDeleted event that was stored without a code.
+const LegacyTopicDeleted = "topic deleted"
+
 // legacyCodes and legacyReasons map the fixed sentences of earlier versions to codes.
 var (
 	legacyCodes = map[[2]string]string{
@@ -59,7 +62,7 @@ var (
 		{AboutTopic, "topic created"}:                               TopicCreated,
 		{AboutTopic, "topic changed"}:                               journal.TopicChanged,
 		{AboutTopic, "topic created or changed"}:                    "topic-saved",
-		{AboutTopic, "topic deleted"}:                               TopicDeleted,
+		{AboutTopic, LegacyTopicDeleted}:                            TopicDeleted,
 		{"group", "group created"}:                                  journal.GroupCreated,
 		{"group", "group changed"}:                                  journal.GroupChanged,
 		{"group", "group created or changed"}:                       "group-saved",
@@ -87,6 +90,10 @@ func legacyEvent(h *Happening) (code string, fields []any) {
 	case AboutReset:
 		if r, ok := ResetOf(h); ok {
 			return journal.OffsetsReset, []any{"effect", r.Detail()["effect"]}
+		}
+	case AboutTopic:
+		if ignored, ok := strings.CutPrefix(h.Text, "topic created; "); ok {
+			return TopicCreated, []any{"ignored", ignored}
 		}
 	case KindStall:
 		for word := range strings.FieldsSeq(h.Text) {

@@ -18,6 +18,7 @@ func TestEventsOfEarlierVersionsGetCodesAndFields(t *testing.T) {
 		{"disconnect", "its connection closed", nil, "code:client-disconnected reason:connection-closed"},
 		{"subscription", "a consumer subscribes to something else", nil, "code:subscription-changed"},
 		{"topic", "topic deleted", nil, "code:topic-deleted"},
+		{"topic", "topic created; a: ignored", nil, "code:topic-created ignored:a: ignored"},
 		{"topic", "topic created or changed", nil, "code:topic-saved"},
 		{"group", "group changed: a: 1 (was 2)", nil, "changes:a: 1 (was 2) code:group-changed"},
 		{"held-up", "the loop was held up for 780ms: a slow disk", nil, "code:broker-stalled duration:780ms"},

@@ -465,7 +465,6 @@ func (s *Shard) heldUp(late time.Duration) {
 	}
 	s.opts.Log.Warn("the broker group's loop was held up: a slow disk, or too little CPU", "dir", s.opts.Dir,
 		"for", late.Round(time.Millisecond))
-	// trail.StallOf reads the duration out of the text
 	s.event(journal.BrokerStalled, "duration", late.Round(time.Millisecond))
 }
 
