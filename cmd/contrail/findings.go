@@ -5,10 +5,11 @@ import (
 	"io"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -28,7 +29,8 @@ func findingsCommand() *cobra.Command {
 				}
 			}
 			var found api.Findings
-			return c.call(cmd, "/api/v1/findings", q, &found, func(w io.Writer) { printFindings(w, &found) })
+			return c.call(cmd, "/api/v1/findings", q, &found,
+				func(w io.Writer) { printFindings(w, c.Locale(), &found) })
 		},
 	}
 	c.flags(x)
@@ -40,36 +42,32 @@ func findingsCommand() *cobra.Command {
 // oneLine keeps names that clients chose from starting a line or a column of their own.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-func printFindings(w io.Writer, found *api.Findings) {
-	at := func(micros int64) string { return time.UnixMicro(micros).Format(time.DateTime) }
+func printFindings(w io.Writer, l catalog.Locale, found *api.Findings) {
+	text := func(code string, pairs ...any) string {
+		return findings.Reports.Text(l, code, catalog.Values(pairs...))
+	}
 	if !found.Coverage.Complete {
 		fmt.Fprintln(w, oneLine(found.Coverage.Text))
 	} else if len(found.Active) == 0 {
-		fmt.Fprintln(w, "No problems found.")
+		fmt.Fprintln(w, text("none"))
 	}
 	for i := range found.Active {
 		f := &found.Active[i]
-		fmt.Fprintf(w, "\n%s: %s\n", f.Severity, oneLine(f.Title))
-		if f.SinceMicros > 0 {
-			fmt.Fprintln(w, "  Since", at(f.SinceMicros))
+		fmt.Fprintf(w, "\n%s\n", text("title", "severity", f.Severity, "title", oneLine(f.Title)))
+		for _, detail := range f.Details(l, l.Time) {
+			fmt.Fprintln(w, " ", oneLine(detail))
 		}
-		if f.Stale {
-			fmt.Fprintln(w, "  This is the last known state; signals are missing.")
-		}
-		for _, e := range f.Evidence {
-			fmt.Fprintln(w, " ", oneLine(e.Text))
-		}
-		fmt.Fprintln(w, "  Next:", oneLine(f.Next.Text))
 	}
 	if found.Omitted > 0 {
-		fmt.Fprintf(w, "\n%d more are not shown; use --group or --topic.\n", found.Omitted)
+		fmt.Fprintf(w, "\n%s\n", text("omitted", "count", found.Omitted))
 	}
 	if len(found.Ended) > 0 {
-		fmt.Fprintln(w, "\nEnded:")
+		fmt.Fprintf(w, "\n%s\n", text("ended"))
 	}
 	for i := range found.Ended {
 		f := &found.Ended[i]
-		fmt.Fprintf(w, "  %s to %s  %s\n", at(f.SinceMicros), at(f.UntilMicros), oneLine(f.Title))
+		ended := text("ended-one", "since", f.SinceMicros, "until", f.UntilMicros, "title", oneLine(f.Title))
+		fmt.Fprintln(w, " ", ended)
 	}
 	if found.EndedOmitted > 0 {
 		fmt.Fprintf(w, "  %d more are not shown; use contrail review.\n", found.EndedOmitted)

@@ -32,3 +32,29 @@ func TestLanguageFlagAndVariable(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// These commands render text themselves, and must use the same language as the server.
+func TestCommandsRenderTheRequestedLanguage(t *testing.T) {
+	console := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body := `{"life":{"answer":"found","messages":[{"id":"7F00","topic":"orders"}]}}`
+		if r.URL.Path == "/api/v1/findings" {
+			body = `{"coverage":{"complete":true},"omitted":2,
+				"active":[{"severity":"major","title":"T","stale":true,"next":{"text":"N"}}]}`
+		}
+		_, _ = io.WriteString(w, body)
+	}))
+	defer console.Close()
+	for args, parts := range map[string][]string{
+		"findings --lang=en":          {"major: T", "signals are missing", "Next: N", "2 more are not shown"},
+		"findings --lang=zh":          {"重要：T", "信号缺失", "建议：N", "另有 2 个问题"},
+		"message show 7F00 --lang=en": {"stored in orders"},
+		"message show 7F00 --lang=zh": {"写入 orders"},
+	} {
+		out, err := command(append(strings.Fields(args), "--server", console.URL)...)
+		for _, part := range parts {
+			if err != nil || !strings.Contains(out, part) {
+				t.Errorf("%s: got %q, %v; want %q", args, out, err, part)
+			}
+		}
+	}
+}

@@ -80,7 +80,7 @@ func (c *client) showCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var l api.MessageLife
 			err := c.call(cmd, "/api/v1/messages/"+url.PathEscape(args[0]), nil, &l,
-				func(w io.Writer) { printLife(w, &l) })
+				func(w io.Writer) { printLife(w, c.Locale(), &l) })
 			if err == nil && c.output == "text" && len(l.Life.Messages) == 0 && l.Stored == nil {
 				err = fmt.Errorf("message %s: %s", args[0],
 					noneOf(l.Life.Answer, l.Life.Reason, "no message has this ID"))
@@ -108,7 +108,7 @@ func clock(micros int64) string {
 // line prints cells of one row.
 func line(w io.Writer, cells ...string) { admin.Line(w, cells...) }
 
-func printLife(w io.Writer, l *api.MessageLife) {
+func printLife(w io.Writer, local catalog.Locale, l *api.MessageLife) {
 	copies := l.Life.Messages
 	if len(copies) == 0 && l.Stored != nil {
 		copies = []trail.Message{*l.Stored}
@@ -128,10 +128,9 @@ func printLife(w io.Writer, l *api.MessageLife) {
 		}
 		line(w, "trace", l.Life.TraceID, origin, l.TraceURL)
 	}
-	for _, e := range verdict.Story(copies, &l.Life) {
+	for _, e := range verdict.Story(local, copies, &l.Life) {
 		line(w, append([]string{clock(e.AtMicros)}, e.Cells...)...)
 	}
-	local := catalog.Locale{Zone: time.Local}
 	if len(l.Sends) > 1 {
 		for _, s := range l.Sends {
 			s.Localize(local)

@@ -593,6 +593,18 @@ note.uncounted:
   zh: "是否存储过消息未知，因为{gap:phrase}{rejections:phrase}"
 
 # Explanations of messages and keys.
+story.born: {en: "born", zh: "生成"}
+story.received: {en: "received", zh: "Broker 收到"}
+story.stored: {en: "stored in {topic}", zh: "写入 {topic}"}
+story.confirmed: {en: "acknowledged to the producer", zh: "已响应生产者"}
+story.delivered: {en: "delivered", zh: "已投递"}
+story.filtered: {en: "filtered", zh: "被过滤"}
+story.acknowledged: {en: "acknowledged", zh: "已确认"}
+story.passed: {en: "passed by the group's offset", zh: "被消费位点越过"}
+story.reset: {en: "reset", zh: "位点重置"}
+story.sent-back: {en: "sent-back", zh: "消费失败，已发回"}
+
+explain.utc: {en: "Times are UTC.", zh: "时间均为 UTC。"}
 explain.message:
   en: "Message {id} in {topic}{withTag:phrase}{withKeys:phrase}, stored at {at:time}{withSender:phrase}"
   zh: "消息 {id}，主题 {topic}{withTag:phrase}{withKeys:phrase}，存储于 {at:time}{withSender:phrase}"

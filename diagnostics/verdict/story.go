@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -13,27 +14,32 @@ type Event struct {
 	Cells    []string
 }
 
-// Story is what happened to the copies of one message, in its order; what has no time comes first.
-func Story(copies []trail.Message, l *trail.Life) (all []Event) {
+// Story returns the events of a message's copies in chronological order. Events without a time come first.
+func Story(locale catalog.Locale, copies []trail.Message, l *trail.Life) (all []Event) {
+	// An outcome without a template is shown by its stored name.
+	text := func(code string, pairs ...any) string {
+		return cmp.Or(Section.Text(locale, "story."+code, catalog.Values(pairs...)), code)
+	}
 	add := func(micros int64, cells ...string) { all = append(all, Event{max(micros, 0), cells}) }
 	for i := range copies {
 		m := &copies[i]
 		if i == 0 {
-			add(m.BornMicros, "born", m.ProducerGroup, m.ProducerClient+" "+m.ProducerAddr+" "+m.Language+" "+m.Version)
+			add(m.BornMicros, text("born"), m.ProducerGroup,
+				m.ProducerClient+" "+m.ProducerAddr+" "+m.Language+" "+m.Version)
 		}
-		add(m.ReceivedMicros, "received", m.Broker, m.Node)
-		add(m.AppendedMicros, "stored in "+m.Topic, m.Broker, m.OffsetID)
-		add(m.AckedMicros, "acknowledged to the producer", m.Broker, "")
+		add(m.ReceivedMicros, text("received"), m.Broker, m.Node)
+		add(m.AppendedMicros, text("stored", "topic", m.Topic), m.Broker, m.OffsetID)
+		add(m.AckedMicros, text("confirmed"), m.Broker, "")
 	}
 	for _, d := range l.Deliveries {
-		add(d.SentMicros, given(&d, copies), d.Group, d.Client+" "+d.Addr)
+		add(d.SentMicros, text(given(&d, copies)), d.Group, d.Client+" "+d.Addr)
 	}
 	for _, s := range l.Steps {
 		add(s.AtMicros, s.Name+" ("+s.Source+")", s.Group, s.Status+" "+s.Error)
 	}
 	for i := range l.Settlements {
 		s := &l.Settlements[i]
-		add(s.AtMicros, saysOf(s, copies, l), s.Group, s.Client)
+		add(s.AtMicros, text(saysOf(s, copies, l)), s.Group, s.Client)
 	}
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	return all
@@ -51,7 +57,8 @@ func given(d *trail.Delivery, copies []trail.Message) string {
 	return "delivered"
 }
 
-// saysOf is what a settlement says: an offset that goes over a message acknowledges nothing that nobody got.
+// saysOf returns the code of a settlement's outcome. An offset that passes an undelivered message does not acknowledge
+// it.
 func saysOf(s *trail.Settlement, copies []trail.Message, l *trail.Life) string {
 	if s.Outcome != "acknowledged" {
 		return s.Outcome
@@ -63,5 +70,5 @@ func saysOf(s *trail.Settlement, copies []trail.Message, l *trail.Life) string {
 			return s.Outcome
 		}
 	}
-	return "passed by the group's offset"
+	return "passed"
 }

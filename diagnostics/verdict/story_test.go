@@ -25,7 +25,7 @@ func TestOffsetsThatPassAFilteredMessage(t *testing.T) {
 	d := trail.Delivery{Broker: "a", Topic: "orders", From: 0, To: 3, Messages: 2, Filtered: 1, Skipped: []int64{1}}
 	s := trail.Settlement{Broker: "a", Topic: "orders", From: 0, To: 3, Outcome: "acknowledged", AtMicros: 5}
 	life := trail.Life{Deliveries: []trail.Delivery{d}}
-	if says := saysOf(&s, copies, &life); says != "passed by the group's offset" {
+	if says := saysOf(&s, copies, &life); says != "passed" {
 		t.Errorf("of a filtered one: %s", says)
 	}
 	life.Deliveries[0].Skipped = []int64{2}

@@ -145,7 +145,7 @@ func (x *explanation) write() {
 		}
 	}
 	if x.Page != "" {
-		b.WriteString("\n" + x.Page + "\nTimes are UTC.\n")
+		b.WriteString("\n" + x.Page + "\n" + x.text("utc") + "\n")
 	}
 	x.Text = b.String()
 }
