@@ -45,9 +45,9 @@ func TestWhatHelpsAGroupThatFallsBehind(t *testing.T) {
 		sharing *Sharing
 		want    string
 	}{
-		{nil, "With fewer consumers than queues, add consumers"},
-		{&Sharing{Members: 3}, "With fewer consumers than queues, add consumers"},
-		{&Sharing{Members: 3, Queues: 8}, "add up to 5 consumers"},
+		{nil, "Add consumers only if arrivals rose"},
+		{&Sharing{Members: 3}, "Add consumers only if arrivals rose"},
+		{&Sharing{Members: 3, Queues: 8}, "If only arrivals rose, add up to 5 consumers"},
 		{&Sharing{Members: 8, Queues: 8}, "one more would get none"},
 		{&Sharing{Members: 12, Queues: 8}, "one more would get none"},
 	} {

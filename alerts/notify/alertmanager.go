@@ -46,8 +46,8 @@ type postable struct {
 // Send implements engine.Receiver.
 func (m *Alertmanager) Send(ctx context.Context, alarms []engine.Alarm) error {
 	all := make([]postable, 0, len(alarms))
-	for i := range alarms {
-		all = append(all, m.postable(&alarms[i]))
+	for i, d := range m.o.diagnose(alarms) {
+		all = append(all, m.postable(&alarms[i], d))
 	}
 	body, err := json.Marshal(all)
 	if err != nil {
@@ -58,7 +58,7 @@ func (m *Alertmanager) Send(ctx context.Context, alarms []engine.Alarm) error {
 
 // postable has the labels that Prometheus gives to the same alarm, so that routes, silences and inhibitions hold for
 // both.
-func (m *Alertmanager) postable(a *engine.Alarm) postable {
+func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
 	r, _ := rules.Find(a.Rule)
 	l := m.o.Locale
 	p := postable{
@@ -67,6 +67,9 @@ func (m *Alertmanager) postable(a *engine.Alarm) postable {
 		StartsAt: at(a.Fired), EndsAt: at(a.Resolved), GeneratorURL: m.o.page(a),
 		Annotations: map[string]string{"summary": a.Summary(l), "description": r.Meaning(l) + " " + a.FirstStep(l),
 			"runbook_url": prometheus.Runbook + r.ID},
+	}
+	if d != nil { // in the description, because existing notification templates show no other long annotation
+		p.Annotations["description"] = d.Text + "\n" + p.Annotations["description"]
 	}
 	maps.Copy(p.Labels, a.Labels)
 	if p.GeneratorURL != "" {

@@ -2,7 +2,8 @@
 //
 // Both are engine.Receivers: one try each time, made by one goroutine of the engine, which tries again and knows what a
 // receiver has. What is sent says what is wrong, where, since when, the value against the threshold, what it usually
-// means, what to do first, and where to look.
+// means, what to do first, and where to look. A firing alert also carries the live findings that concern it; see
+// [Diagnosis].
 //
 // A webhook gets POST with JSON, a Payload, signed when there is a secret:
 //

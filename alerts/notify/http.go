@@ -23,8 +23,10 @@ type Options struct {
 	Headers map[string]string // of each request, for tokens
 	Console string            // what the console's addresses begin with; "": there are no links
 	Cluster string
-	Locale  catalog.Locale   // of titles, summaries and other text for people
-	Now     func() time.Time // nil: the real clock
+	Locale  catalog.Locale // of titles, summaries and other text for people
+	// Diagnose looks up the findings that are sent with an alert. If it is nil, none are.
+	Diagnose Diagnoser
+	Now      func() time.Time // nil: the real clock
 }
 
 // Limits of one try.

@@ -152,11 +152,11 @@ func TestAddresses(t *testing.T) {
 func TestReceiversGetTheirLanguage(t *testing.T) {
 	o, a := Options{Locale: catalog.Locale{Chinese: true}}, offline(engine.Firing)
 	const summary = "billing 没有在线的消费者，堆积 42 条消息（阈值 0）"
-	n, text := (&Webhook{o}).notice(&a)
+	n, text := (&Webhook{o}).notice(&a, nil)
 	if n.Summary != summary || !strings.HasPrefix(text, "[紧急] "+n.Title+"\n"+summary) || n.Severity != "critical" {
 		t.Errorf("webhook: %+v\n%s", n, text)
 	}
-	if p := (&Alertmanager{o}).postable(&a); p.Annotations["summary"] != summary {
+	if p := (&Alertmanager{o}).postable(&a, nil); p.Annotations["summary"] != summary {
 		t.Errorf("Alertmanager: %+v", p)
 	}
 }

@@ -24,16 +24,20 @@ func at(millis int64) string {
 	return time.UnixMilli(millis).UTC().Format(time.RFC3339)
 }
 
-// text renders a notification for people.
-func (o *Options) text(a *engine.Alarm, r *rules.Rule) string {
+// text renders a notification for people. d may be nil.
+func (o *Options) text(a *engine.Alarm, r *rules.Rule, d *Diagnosis) string {
 	code := "firing"
 	if a.State == engine.Resolved {
 		code = "resolved"
 	}
 	l := o.Locale
-	text := rules.Text.Text(l, code, catalog.Values("severity", r.Severity, "title", r.Title(l),
+	values := catalog.Values("severity", r.Severity, "title", r.Title(l),
 		"summary", a.Summary(l), "meaning", r.Meaning(l), "firstStep", a.FirstStep(l), "since", at(a.Since),
-		"until", at(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond))
+		"until", at(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond)
+	if d != nil {
+		values["diagnosis"] = d.Text
+	}
+	text := rules.Text.Text(l, code, values)
 	if page := o.page(a); page != "" {
 		text += "\n" + page
 	}

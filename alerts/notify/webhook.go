@@ -58,15 +58,18 @@ type Notice struct {
 	FirstStep  string            `json:"firstStep"`
 	Page       string            `json:"page"`     // "" without alerts.pageURL
 	Messages   []string          `json:"messages"` // ids of examples
+	// Diagnosis is set for firing alerts about a consumer group, a topic or transactions.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 }
 
 // Send implements engine.Receiver.
 func (w *Webhook) Send(ctx context.Context, alarms []engine.Alarm) error {
+	diagnoses := w.o.diagnose(alarms)
 	now := w.o.now()
 	p := Payload{Version: 1, Cluster: w.o.Cluster, SentAt: at(now.UnixMilli())}
 	var texts []string
 	for i := range alarms {
-		n, text := w.notice(&alarms[i])
+		n, text := w.notice(&alarms[i], diagnoses[i])
 		p.Alarms, texts = append(p.Alarms, n), append(texts, text)
 	}
 	p.Text = strings.Join(texts, "\n\n")
@@ -83,7 +86,7 @@ func (w *Webhook) Send(ctx context.Context, alarms []engine.Alarm) error {
 	return w.o.post(ctx, w.o.URL, body, headers)
 }
 
-func (w *Webhook) notice(a *engine.Alarm) (Notice, string) {
+func (w *Webhook) notice(a *engine.Alarm, d *Diagnosis) (Notice, string) {
 	r, _ := rules.Find(a.Rule)
 	c, _ := engine.CheckOf(a.Rule)
 	l := w.o.Locale
@@ -92,14 +95,14 @@ func (w *Webhook) notice(a *engine.Alarm) (Notice, string) {
 		Labels: a.Labels, Summary: a.Summary(l),
 		Value: a.Value, Threshold: a.Threshold, Unit: c.Unit, Since: at(a.Since), FiredAt: at(a.Fired),
 		ResolvedAt: at(a.Resolved),
-		Meaning:    r.Meaning(l), FirstStep: a.FirstStep(l), Page: w.o.page(a), Messages: []string{},
+		Meaning:    r.Meaning(l), FirstStep: a.FirstStep(l), Page: w.o.page(a), Messages: []string{}, Diagnosis: d,
 	}
 	if a.Frozen != nil {
 		for _, m := range a.Frozen.Examples {
 			n.Messages = append(n.Messages, m.ID)
 		}
 	}
-	return n, w.o.text(a, &r)
+	return n, w.o.text(a, &r, d)
 }
 
 // Signature is what a receiver compares with X-Contrail-Signature. It should refuse timestamps that are minutes old.

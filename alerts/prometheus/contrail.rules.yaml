@@ -136,7 +136,7 @@ groups:
           alarm: group-falls-behind
           severity: warning
         annotations:
-          description: Messages arrive faster than the group consumes them. Compare consumers and queues on the group's page. With fewer consumers than queues, add consumers; otherwise make them faster, or add queues.
+          description: Messages arrive faster than the group consumes them. Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-falls-behind
           summary: The backlog of {{ $labels.consumer_group }} grows by {{ $value | humanize }} messages a second (alarm above 1)

@@ -201,7 +201,7 @@ tests:
               consumer_group: billing
               severity: warning
             exp_annotations:
-              description: Messages arrive faster than the group consumes them. Compare consumers and queues on the group's page. With fewer consumers than queues, add consumers; otherwise make them faster, or add queues.
+              description: Messages arrive faster than the group consumes them. Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-falls-behind
               summary: The backlog of billing grows by 5 messages a second (alarm above 1)

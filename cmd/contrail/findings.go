@@ -70,6 +70,6 @@ func printFindings(w io.Writer, l catalog.Locale, found *api.Findings) {
 		fmt.Fprintln(w, " ", ended)
 	}
 	if found.EndedOmitted > 0 {
-		fmt.Fprintf(w, "  %d more are not shown; use contrail review.\n", found.EndedOmitted)
+		fmt.Fprintln(w, " ", text("ended-omitted", "count", found.EndedOmitted))
 	}
 }

@@ -76,8 +76,8 @@ group-falls-behind.meaning:
   en: "Messages arrive faster than the group consumes them."
   zh: "半小时以来，进入的消息一直多于该组消费的消息。"
 group-falls-behind.first-step:
-  en: "Compare consumers and queues on the group's page. With fewer consumers than queues, add consumers; otherwise make them faster, or add queues."
-  zh: "在消费组页面比较消费者数与队列数：消费者少于队列时增加消费者；否则提高消费速度，或增加队列。"
+  en: "Look up the cause on the group's page. Add consumers only if arrivals rose, processing did not slow down, and there are more queues than consumers."
+  zh: "请在消费组页面查看原因。只有在流量上升、处理没有变慢且队列数多于消费者数时，才应增加消费者。"
 
 ordered-queue-blocked.title:
   en: "An ordered queue is blocked"
@@ -528,16 +528,19 @@ metrics-cut.first-step:
 
 # The first step of group-falls-behind when the numbers of consumers and queues are known.
 add-consumers:
-  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}: add up to {free:count|consumer|consumers}, or make them faster."
-  zh: "{consumers} 个消费者分担 {queues} 个队列：最多可再增加 {free} 个消费者，或提高消费速度。"
+  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}. If processing slowed down, find out why first. If only arrivals rose, add up to {free:count|consumer|consumers}."
+  zh: "{consumers} 个消费者分担 {queues} 个队列。如果处理变慢，请先查明原因；如果只是流量上升，最多可再增加 {free} 个消费者。"
 add-queues:
-  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}, so one more would get none: make the consumers faster, or add queues."
-  zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列：请提高消费速度，或增加队列。"
+  en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}, so one more would get none. If processing slowed down, find out why first. If only arrivals rose, add queues and then consumers."
+  zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列。如果处理变慢，请先查明原因；如果只是流量上升，请先增加队列，再增加消费者。"
 
 # The text of a notification.
 firing:
-  en: "[{severity:phrase}] {title}\n{summary}\nSince {since}.\n{meaning}\nFirst step: {firstStep}"
-  zh: "[{severity:phrase}] {title}\n{summary}\n开始于 {since}。\n{meaning}\n处理建议：{firstStep}"
+  en: "[{severity:phrase}] {title}\n{summary}\nSince {since}.{diagnosis:if|with-diagnosis}\n{meaning}\nFirst step: {firstStep}"
+  zh: "[{severity:phrase}] {title}\n{summary}\n开始于 {since}。{diagnosis:if|with-diagnosis}\n{meaning}\n处理建议：{firstStep}"
+with-diagnosis:
+  en: "\n{diagnosis}"
+  zh: "\n{diagnosis}"
 resolved:
   en: "[resolved] {title}\nIt was: {summary}\nFrom {since} to {until}, {lasted:duration}."
   zh: "[已恢复] {title}\n告警内容：{summary}\n{since} 至 {until}，持续 {lasted:duration}。"

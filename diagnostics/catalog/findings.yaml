@@ -350,6 +350,15 @@ coverage-missing:
 coverage-interrupted:
   en: "Signals were interrupted in the last 45 s, so a new problem may not be visible yet."
   zh: "最近 45 秒内信号曾中断，新出现的问题可能还看不到。"
+coverage-no-replica:
+  en: "This node has no replica of {brokers}, so problems there may be missing."
+  zh: "本节点没有 {brokers} 的副本，可能遗漏那里的问题。"
+coverage-no-group:
+  en: "This node does not know the consumer group."
+  zh: "本节点没有该消费组的信息。"
+coverage-timeout:
+  en: "Looking up findings took more than {timeout:duration}, so this alert was sent without them."
+  zh: "查询诊断结果超过 {timeout:duration}，本条告警未附带诊断结果。"
 coverage-stale:
   en: "The last analysis is {age:duration} old, so current problems are unknown."
   zh: "最近一次分析在 {age:duration}之前，当前是否有问题未知。"

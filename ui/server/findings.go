@@ -11,15 +11,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/groups"
-	"github.com/contrailmq/contrail/diagnostics/signals"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-const (
-	findingsMax = 100
-	// reportStale is the age from which the analyzer's report no longer describes the present.
-	reportStale = 4 * signals.Step
-)
+const findingsMax = 100
 
 // listFindings serves findings from memory, so it is quick even if the trail is slow or down.
 func (s diagnosis) listFindings(c echo.Context) error {
@@ -70,17 +65,12 @@ func (s *Server) findingsOf(groups []inspect.Group, group, topic string, now tim
 	if n := len(out.Active); n > findingsMax {
 		out.Active, out.Omitted = out.Active[:findingsMax], n-findingsMax
 	}
-	age := now.Sub(time.UnixMicro(r.Coverage.ToMicros))
-	stale := r.Coverage.ToMicros > 0 && age > reportStale
-	if stale {
-		out.Coverage.Incomplete("coverage-stale", "age", age.Round(time.Second))
-	} else if summary, ok := r.Groups[group]; ok {
+	outdated := out.Coverage.MarkIfOutdated(out.Active, now)
+	if summary, ok := r.Groups[group]; ok && !outdated {
 		out.Group = &summary
 	}
 	for i := range out.Active {
-		f := &out.Active[i]
-		f.Stale = f.Stale || stale && f.DetectedMicros > 0
-		s.linkMessage(f)
+		s.linkMessage(&out.Active[i])
 	}
 	return out
 }

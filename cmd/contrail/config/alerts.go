@@ -196,12 +196,12 @@ func (c *Alerts) Settings() []engine.Setting {
 	return all
 }
 
-// open opens those that are configured.
-func (c *Alerts) OpenReceivers(cluster string) (all []engine.Receiver, err error) {
+// OpenReceivers returns the configured receivers. diagnose may be nil.
+func (c *Alerts) OpenReceivers(cluster string, diagnose notify.Diagnoser) (all []engine.Receiver, err error) {
 	for i := range c.Receivers {
 		r := &c.Receivers[i]
 		o := notify.Options{Name: r.shownName(), URL: r.URL, Secret: []byte(r.Secret), Headers: r.Headers,
-			Console: c.PageURL, Cluster: cluster}
+			Console: c.PageURL, Cluster: cluster, Diagnose: diagnose}
 		o.Locale, err = catalog.ParseLanguage(r.Language)
 		if err != nil {
 			return nil, fmt.Errorf("alerts.receivers[%d].language: %w", i, err)

@@ -52,7 +52,7 @@ func (n *node) startAlarms() error {
 	if !c.Enabled {
 		return nil
 	}
-	receivers, err := c.OpenReceivers(n.conf.Cluster)
+	receivers, err := c.OpenReceivers(n.conf.Cluster, n.diagnoser())
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/signals"
 )
@@ -78,7 +77,7 @@ func (n *node) analyze(closed <-chan signals.Frame) {
 	}
 	a := findings.NewAnalyzer()
 	for own := range closed {
-		if !n.conf.Is(config.RoleConsole) {
+		if !n.needsFindings() {
 			continue
 		}
 		frames := make([]signals.Frame, len(peers), len(peers)+1)

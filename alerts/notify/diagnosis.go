@@ -1,0 +1,159 @@
+package notify
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// Limits of the diagnosis of one alert.
+const (
+	maxFindings      = 3
+	maxEvidence      = 3 // sentences per finding
+	maxNameBytes     = 200
+	maxSentenceBytes = 600
+)
+
+// diagnoseTimeout is the time after which a request starts no more lookups, so that slow ones cannot block alerts.
+const diagnoseTimeout = 5 * time.Second
+
+// A Diagnoser returns the ranked live findings and their coverage. The findings include at least those about the given
+// consumer group, which may be empty, and those that belong to no group. It may be called concurrently.
+type Diagnoser func(group string) ([]findings.Finding, findings.Coverage)
+
+// Diagnosis holds the live findings that concern an alert at the time it is sent.
+type Diagnosis struct {
+	Text     string    `json:"text"`     // all of the other fields, for people
+	Complete bool      `json:"complete"` // if false, findings may be missing
+	Reason   string    `json:"reason"`   // why it is incomplete
+	Findings []Finding `json:"findings"` // the most severe first
+	Omitted  int       `json:"omitted"`  // findings beyond maxFindings
+}
+
+// Finding is the part of a findings.Finding that a notification carries.
+type Finding struct {
+	ID       string   `json:"id"`
+	Code     string   `json:"code"`
+	Severity string   `json:"severity"`
+	Since    string   `json:"since"` // "" if unknown
+	Stale    bool     `json:"stale"`
+	Title    string   `json:"title"`
+	Evidence []string `json:"evidence"`
+	NextStep string   `json:"nextStep"`
+}
+
+// transactionRules have no labels. The findings about undecided transactions explain them.
+var transactionRules = []string{"half-message-old", "transaction-given-up"}
+
+func concerns(f *findings.Finding, a *engine.Alarm) bool {
+	if f.Code == findings.Undecided {
+		return slices.Contains(transactionRules, a.Rule)
+	}
+	if len(f.Groups) == 0 {
+		return slices.Contains(f.Topics, a.Labels["topic"])
+	}
+	return slices.Contains(f.Groups, a.Labels["consumer_group"])
+}
+
+// diagnose returns the diagnosis of each alert. It is nil for a resolved alert and for one that no finding can concern.
+func (o *Options) diagnose(alarms []engine.Alarm) []*Diagnosis {
+	type lookup struct {
+		active   []findings.Finding
+		coverage findings.Coverage
+	}
+	all, byGroup := make([]*Diagnosis, len(alarms)), map[string]lookup{}
+	deadline := o.now().Add(diagnoseTimeout)
+	for i := range alarms {
+		a := &alarms[i]
+		group := a.Labels["consumer_group"]
+		hasSubject := group != "" || a.Labels["topic"] != "" || slices.Contains(transactionRules, a.Rule)
+		if o.Diagnose == nil || a.State != engine.Firing || !hasSubject {
+			continue
+		}
+		found, ok := byGroup[group]
+		if !ok {
+			if o.now().After(deadline) {
+				found.coverage.Incomplete("coverage-timeout", "timeout", diagnoseTimeout)
+			} else {
+				found.active, found.coverage = o.Diagnose(group)
+			}
+			byGroup[group] = found
+		}
+		all[i] = newDiagnosis(o.Locale, a, found.active, found.coverage)
+	}
+	return all
+}
+
+func newDiagnosis(l catalog.Locale, a *engine.Alarm, active []findings.Finding, c findings.Coverage) *Diagnosis {
+	d := &Diagnosis{Complete: c.Complete, Findings: []Finding{}}
+	var lines []string
+	add := func(code string, pairs ...any) {
+		lines = append(lines, findings.Reports.Text(l, code, catalog.Values(pairs...)))
+	}
+	for _, f := range active {
+		if !concerns(&f, a) {
+			continue
+		}
+		if len(d.Findings) == maxFindings {
+			d.Omitted++
+			continue
+		}
+		d.Findings = append(d.Findings, render(l, &f))
+		add("finding", "title", f.Title)
+		for _, detail := range f.Details(l, func(micros int64) string { return at(micros / 1000) }) {
+			lines = append(lines, "  "+detail)
+		}
+	}
+	if d.Omitted > 0 {
+		add("more", "count", d.Omitted)
+	}
+	if !c.Complete {
+		c.Localize(l)
+		d.Reason = inspect.Cut(c.Text, maxSentenceBytes)
+		add("incomplete", "reason", d.Reason)
+	} else if len(d.Findings) == 0 {
+		add("no-cause")
+	}
+	d.Text = strings.Join(lines, "\n")
+	return d
+}
+
+// render replaces the texts of f with escaped and shortened ones in the given locale, and returns them. It does not
+// modify the maps and slices that f shares with other copies.
+func render(l catalog.Locale, f *findings.Finding) Finding {
+	values := make(map[string]string, len(f.Values))
+	for name, value := range f.Values {
+		values[name] = inspect.Cut(escape(value), maxNameBytes)
+	}
+	f.Values, f.Evidence = values, f.Evidence[:min(len(f.Evidence), maxEvidence)]
+	f.Localize(l)
+	f.Title, f.Next.Text = inspect.Cut(f.Title, maxSentenceBytes), inspect.Cut(f.Next.Text, maxSentenceBytes)
+	out := Finding{ID: f.ID, Code: f.Code, Severity: string(f.Severity), Since: at(f.SinceMicros / 1000),
+		Stale: f.Stale, Title: f.Title, Evidence: []string{}, NextStep: f.Next.Text}
+	for i := range f.Evidence {
+		f.Evidence[i].Text = inspect.Cut(f.Evidence[i].Text, maxSentenceBytes)
+		out.Evidence = append(out.Evidence, f.Evidence[i].Text)
+	}
+	return out
+}
+
+// escape keeps a name that a client chose, such as its ID or a tag, from starting a line or from being read as HTML or
+// as a chat mention in angle brackets.
+func escape(name string) string {
+	var b strings.Builder
+	for _, r := range name {
+		if r == '<' || r == '>' || !unicode.IsGraphic(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
