@@ -25,7 +25,7 @@ var allowed = map[string][]string{
 	"diagnostics": {"diagnostics/", "tracing/trail", "broker/observe/inspect", "broker/state/message"},
 	"alerts": {"alerts/", "tracing/trail", "broker/observe/inspect", "broker/storage/vfs", "diagnostics/catalog",
 		"diagnostics/findings"},
-	"dashboards": {"dashboards/", "alerts/"},
+	"dashboards": {"dashboards/", "alerts/", "diagnostics/catalog"},
 	"ui": {"ui/", "alerts/", "diagnostics/", "tracing/trail", "broker/observe/inspect",
 		"broker/state/message", "broker/base/parse"},
 	"cmd":  {"broker/", "tracing/", "diagnostics/", "alerts/", "ui/", "cmd/contrail/"},

@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/prometheus"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // haste shortens the alarms' holds: two minutes are a second.
@@ -127,7 +128,7 @@ func (w *world) alarm(t *testing.T) {
 		t.Errorf("to %s: %v %q", a.Path, a.Labels, s)
 	}
 	if a.Annotations["runbook_url"] != prometheus.Runbook+r.ID ||
-		!strings.Contains(a.Annotations["description"], r.FirstStep) {
+		!strings.Contains(a.Annotations["description"], r.FirstStep(catalog.Locale{})) {
 		t.Errorf("%v", a.Annotations)
 	}
 	if want := "http://" + w.console + "/groups/archive"; a.Annotations["page"] != want {
