@@ -37,7 +37,10 @@ func TestLanguageFlagAndVariable(t *testing.T) {
 func TestCommandsRenderTheRequestedLanguage(t *testing.T) {
 	console := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body := `{"life":{"answer":"found","messages":[{"id":"7F00","topic":"orders"}]}}`
-		if r.URL.Path == "/api/v1/findings" {
+		switch r.URL.Path {
+		case "/api/v1/review":
+			body = `{"review":{"findings":[{"severity":"major","title":"T"}]}}`
+		case "/api/v1/findings":
 			body = `{"coverage":{"complete":true},"omitted":2,
 				"active":[{"severity":"major","title":"T","stale":true,"next":{"text":"N"}}]}`
 		}
@@ -47,6 +50,8 @@ func TestCommandsRenderTheRequestedLanguage(t *testing.T) {
 	for args, parts := range map[string][]string{
 		"findings --lang=en":          {"major: T", "signals are missing", "Next: N", "2 more are not shown"},
 		"findings --lang=zh":          {"重要：T", "信号缺失", "建议：N", "另有 2 个问题"},
+		"review --lang=en":            {"major: T", "had not ended by"},
+		"review --lang=zh":            {"重要：T", "仍未结束"},
 		"message show 7F00 --lang=en": {"stored in orders"},
 		"message show 7F00 --lang=zh": {"写入 orders"},
 	} {

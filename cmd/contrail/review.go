@@ -14,6 +14,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -61,29 +62,32 @@ func (f *reviewFlags) run(cmd *cobra.Command) error {
 	}
 	if f.file == "" && f.format == "" {
 		var r api.Review
-		return f.call(cmd, "/api/v1/review", q, &r, func(w io.Writer) { printReview(w, &r) })
+		return f.call(cmd, "/api/v1/review", q, &r, func(w io.Writer) { printReview(w, f.Locale(), &r) })
 	}
 	q.Set("format", strings.ToLower(cmp.Or(f.format, strings.TrimPrefix(filepath.Ext(f.file), "."), "csv")))
 	return f.Export(cmd, "/api/v1/review/export", q, f.file)
 }
 
-func printReview(w io.Writer, out *api.Review) {
-	r, local := &out.Review, catalog.Locale{Zone: time.Local}
+func printReview(w io.Writer, local catalog.Locale, out *api.Review) {
+	r := &out.Review
+	text := func(code string, pairs ...any) string {
+		return findings.Reports.Text(local, code, catalog.Values(pairs...))
+	}
 	duration := func(micros int64) string { return local.Duration(time.Duration(micros) * time.Microsecond) }
-	fmt.Fprintf(w, "Review of %s to %s\n", local.Time(r.FromMicros), local.Time(r.ToMicros))
+	fmt.Fprintln(w, text("review", "from", r.FromMicros, "to", r.ToMicros))
 	if len(r.Findings) == 0 && r.Complete {
-		fmt.Fprintln(w, "\nNo problem started in this range.")
+		fmt.Fprintln(w, "\n"+text("review-none"))
 	} else if len(r.Findings) == 0 {
-		fmt.Fprintln(w, "\nNo problem was found, but the review is incomplete; see the notes.")
+		fmt.Fprintln(w, "\n"+text("review-unknown"))
 	}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		end := "and had not ended by " + local.Time(r.ReadToMicros)
+		code, until := "review-ongoing", r.ReadToMicros
 		if f.UntilMicros > 0 {
-			end = "and ended by " + local.Time(f.UntilMicros)
+			code, until = "review-ended", f.UntilMicros
 		}
-		fmt.Fprintf(w, "\n%s: %s\n  Started %s %s\n", f.Severity, oneLine(f.Title),
-			local.Time(cmp.Or(f.SinceMicros, f.DetectedMicros)), end)
+		fmt.Fprintf(w, "\n%s\n  %s\n", text("title", "severity", f.Severity, "title", oneLine(f.Title)),
+			text(code, "since", cmp.Or(f.SinceMicros, f.DetectedMicros), "until", until))
 		for _, e := range f.Evidence {
 			fmt.Fprintln(w, " ", oneLine(e.Text))
 		}
@@ -99,12 +103,12 @@ func printReview(w io.Writer, out *api.Review) {
 			fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", cmp.Or(oneLine(i.Group), "(producers)"), oneLine(i.Topic),
 				i.DeadLettered, i.Retried, i.Duplicated, i.Late, longest)
 		}
-		fmt.Fprintln(w, "\nTo list these messages with their keys, add --file affected.csv.")
+		fmt.Fprintln(w, "\n"+text("review-export"))
 	} else if r.Complete {
-		fmt.Fprintln(w, "No message was late, retried, duplicated or dead-lettered.")
+		fmt.Fprintln(w, text("review-unaffected"))
 	}
 	if len(r.Notes) > 0 {
-		fmt.Fprintln(w, "\nNotes:")
+		fmt.Fprintln(w, "\n"+text("review-notes"))
 	}
 	for i := range r.Notes {
 		fmt.Fprintln(w, " ", oneLine(r.Notes[i].Text))

@@ -29,3 +29,23 @@ no-cause:
 incomplete:
   en: "Live diagnosis is incomplete. {reason}"
   zh: "实时诊断不完整。{reason}"
+
+# contrail review.
+review: {en: "Review of {from:time} to {to:time}", zh: "复盘：{from:time} 至 {to:time}"}
+review-none: {en: "No problem started in this range.", zh: "该时间段内没有出现新问题。"}
+review-unknown:
+  en: "No problem was found, but the review is incomplete; see the notes."
+  zh: "未发现问题，但复盘结果不完整，请查看说明。"
+review-ended:
+  en: "Started {since:time} and ended by {until:time}"
+  zh: "开始于 {since:time}，到 {until:time} 已结束"
+review-ongoing:
+  en: "Started {since:time} and had not ended by {until:time}"
+  zh: "开始于 {since:time}，到 {until:time} 仍未结束"
+review-export:
+  en: "To list these messages with their keys, add --file affected.csv."
+  zh: "如需列出这些消息及其 Key，请加上 --file affected.csv。"
+review-unaffected:
+  en: "No message was late, retried, duplicated or dead-lettered."
+  zh: "没有消息延迟、重试、重复或进入死信队列。"
+review-notes: {en: "Notes:", zh: "说明："}

@@ -151,10 +151,10 @@ func (p *replayer) event(h *trail.Happening) {
 			p.leaderless[h.Detail[trail.DetailBroker]] = state == trail.StateNobody
 		}
 	}
-	if h.Code() == trail.TopicRemoved && h.AtMicros >= p.FromMicros && !p.skips("", h.Topic) {
+	if h.Code() == trail.TopicDeleted && h.AtMicros >= p.FromMicros && !p.skips("", h.Topic) {
 		p.note("topic-deleted", "topic", h.Topic, "at", h.AtMicros)
 	}
-	if h.Code() == trail.TopicRemoved { // if it is created again, its offsets start at 0
+	if h.Code() == trail.TopicDeleted { // if it is created again, its offsets start at 0
 		maps.DeleteFunc(p.queues, func(ref trail.QueueRef, _ *queue) bool { return ref.Topic == h.Topic })
 	}
 	p.recorder.Happening(h)
