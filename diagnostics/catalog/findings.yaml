@@ -127,8 +127,8 @@ more-stuck:
   en: "{stuck:count|more queue is|more queues are} stuck in the same way."
   zh: "另有 {stuck:number} 个队列同样卡住。"
 other-queues-progress:
-  en: "{consumer} is completing newer messages of other queues, so it is not hung."
-  zh: "{consumer} 仍在处理其他队列中更新的消息，因此它没有卡死。"
+  en: "{consumer} is completing newer messages, so it is not hung."
+  zh: "{consumer} 仍在处理更新的消息，因此它没有卡死。"
 only-queue:
   en: "{consumer} has messages of no other queue, and the broker sees only the offset that it commits."
   zh: "{consumer} 没有其他队列的消息，而 Broker 只能看到它提交的位点。"

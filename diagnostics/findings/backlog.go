@@ -60,7 +60,7 @@ func (g *group) behind(n normal) *Finding {
 	case online < n.online && in < 1.6*n.arrivals && g.lastLeft > g.behindSince-history*stepMicros:
 		f.Code = ConsumersMissing
 		f.set("usualOnline", n.online).then("restore-consumers", groupPage(g.name, membersTab))
-	case in >= 1.3*n.arrivals && out >= 0.95*n.arrivals*min(1, online/n.online) && !g.wasSlower:
+	case in >= 1.3*n.arrivals && out >= 0.95*n.arrivals*min(1, online/n.online) && !g.wasSlower && !g.uneven():
 		f.Code = Overloaded
 		f.because("throughput-held", groupPage(g.name, membersTab))
 		g.adviseCapacity(f, in, out)
@@ -68,6 +68,19 @@ func (g *group) behind(n normal) *Finding {
 		f.because("cause-unclear", groupPage(g.name, membersTab)).then("compare-capacity", groupPage(g.name, checkTab))
 	}
 	return f
+}
+
+// uneven reports whether a consumer with plenty of work completes far fewer messages than another. Overloaded consumers
+// of equal speed complete about the same number.
+func (g *group) uneven() bool {
+	rate := func(c *consumer) float64 { return c.buckets.last(longWindow).rate(completed) }
+	best := 0.0
+	for _, c := range g.consumers {
+		best = max(best, rate(c))
+	}
+	return slices.ContainsFunc(g.consumers, func(c *consumer) bool {
+		return len(c.buckets) >= longWindow && rate(c) < 0.4*best && c.buckets.now().oldest > 2*commitInterval
+	})
 }
 
 // slowerBefore reports whether consumers were already slower than usual before the newest n buckets.

@@ -17,6 +17,7 @@ type groupSlot struct {
 	stall            float32 // the longest stall of the median consumer
 	worstStall       float32 // the longest stall of any consumer
 	failureShare     float32
+	ages             ages
 }
 
 // normal describes a group's usual behavior.
@@ -85,6 +86,9 @@ func (g *group) slot() (s groupSlot, ok bool) {
 		buckets := c.buckets.toLearn()
 		if len(buckets) < slot/2 || buckets.sum(completed) == 0 {
 			continue
+		}
+		for i := range buckets {
+			s.ages.add(&buckets[i].ages)
 		}
 		done += buckets.sum(completed)
 		failures += buckets.sum(failed)

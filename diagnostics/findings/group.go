@@ -31,8 +31,9 @@ type group struct {
 	lastLeft int64  // µs
 	baseline groupBaseline
 
-	behindSince int64 // µs; 0 unless the backlog is reported as growing
-	wasSlower   bool  // hold times had risen before then
+	lingersSince int64 // µs; 0 unless a slowdown is reported from lingering messages
+	behindSince  int64 // µs; 0 unless the backlog is reported as growing
+	wasSlower    bool  // hold times had risen before then
 }
 
 // A groupBucket sums the queues that the group is reading.
@@ -65,6 +66,7 @@ type consumerBucket struct {
 	retries, retriesFailed                float32
 	inFlight, oldest, stall               float32
 	atLeast, atMost                       float32 // the bounds of the mean hold time; -1 if unknown
+	ages                                  ages
 }
 
 func delivered(b *consumerBucket) float32 { return b.delivered }
@@ -137,6 +139,7 @@ func (a *Analyzer) addConsumer(g *group, s *signals.Consumer) {
 	n.Hold.Samples += s.Hold.Samples
 	n.Hold.AtLeast += s.Hold.AtLeast
 	n.Hold.AtMost += s.Hold.AtMost
+	n.Ages.Add(&s.Ages)
 	c.active = a.now
 }
 
@@ -190,7 +193,8 @@ func (g *group) closeConsumers() {
 		}
 		b := consumerBucket{delivered: float32(n.Delivered), completed: float32(n.Completed), failed: float32(n.Failed),
 			expired: float32(n.Expired), retries: float32(n.Retries), retriesFailed: float32(n.RetriesFailed),
-			inFlight: float32(n.InFlight), oldest: seconds(n.Oldest), stall: seconds(n.Stall), atLeast: -1, atMost: -1}
+			inFlight: float32(n.InFlight), oldest: seconds(n.Oldest), stall: seconds(n.Stall), atLeast: -1, atMost: -1,
+			ages: agesOf(&n.Ages)}
 		switch h := n.Hold; {
 		case h.Samples > 0:
 			b.atLeast, b.atMost = seconds(h.AtLeast/h.Samples), seconds(h.AtMost/h.Samples)
@@ -315,10 +319,14 @@ func (g *group) evaluate(topics map[string]*topic) (found []*Finding) {
 	blocked, stuck := g.stuck(normal, rest)
 	explained = add(stuck...) || explained
 	rest = without(rest, blocked)
-	pausing, f := g.pausing(normal, rest)
+	lingering, lingers := g.lingering(normal, rest)
+	pausing, f := g.pausing(normal, without(rest, lingering))
 	explained = add(f) || explained
 	rest = without(rest, pausing)
 	slow, f := g.slow(normal, rest)
+	if len(slow) == 0 || f == nil && lingers != nil {
+		slow, f = lingering, lingers
+	}
 	explained = add(f) || explained || len(hung) > 0 || normal.known && len(slow) > 0
 	explained = add(g.failing(normal, topics), g.tooLate(without(g.consumers, hung))) || explained
 	explained = add(g.restarting(), g.offline(), g.unread()) || explained

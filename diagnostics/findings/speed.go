@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"math"
 	"net/netip"
 	"slices"
@@ -209,6 +210,7 @@ const (
 // comparePeers decides whether the other consumers are faster than the slow ones, and returns their reference.
 func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, peerVerdict) {
 	var fine, slower []*consumer
+	y, measurable := g.baseline.yardstick()
 	for _, c := range others {
 		recent := c.buckets.last(window - 2)
 		if recent.sum(delivered)+recent.sum(completed) == 0 && recent.now().inFlight == 0 {
@@ -224,7 +226,8 @@ func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, 
 		}
 		// Load cannot explain a long hold time together with far fewer completions than usual.
 		crawls := recent.median(atLeast) >= r.threshold() && recent.rate(completed) < 0.3*r.rate
-		if 2*elevated > len(recent) || crawls {
+		own, _ := g.recentAges(longWindow, c)
+		if 2*elevated > len(recent) || crawls || measurable && y.suspects(&own) {
 			slower = append(slower, c)
 		} else {
 			fine = append(fine, c)
@@ -291,7 +294,9 @@ func (g *group) nameDifference(f *Finding, slow, others []*consumer) {
 	} else if value, ok := only((*consumer).network); ok {
 		f.Code = NetworkSlow
 		f.set("network", value).then("check-network", members)
-	} else if !slices.ContainsFunc(slow, func(c *consumer) bool { return !c.startedWithin(c.slowSince) }) {
+	} else if !slices.ContainsFunc(slow, func(c *consumer) bool {
+		return !c.startedWithin(cmp.Or(c.slowSince, f.SinceMicros))
+	}) {
 		f.Code = RolloutSlow
 		f.then("check-rollout", members)
 	}

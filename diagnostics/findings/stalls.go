@@ -170,13 +170,16 @@ func (g *group) stuck(n normal, among []*consumer) (blocked []*consumer, found [
 // offset. The caller may replace the step's page with that message's.
 const OpenMessage = "open-message"
 
+// minPause is the shortest stall, in seconds, that counts as a pause.
+const minPause = 2.5
+
 // pausing finds consumers that stall again and again, and work normally in between.
 func (g *group) pausing(n normal, among []*consumer) (pausing []*consumer, f *Finding) {
 	if !n.known {
 		return nil, nil
 	}
 	// An application whose processing time has a long tail stalls now and then even when it is healthy.
-	limit := max(2.5*n.stall+2, 2*n.worstStall+1, 2.5)
+	limit := max(2.5*n.stall+2, 2*n.worstStall+1, minPause)
 	calm := func(b *consumerBucket) bool {
 		return b.atMost >= 0 && float64(b.stall) < limit &&
 			float64(b.atMost) <= max(1.5*n.atMost, 2*n.atLeast)+minSlowdown
@@ -225,7 +228,8 @@ func (g *group) unread() *Finding {
 	busy := g.shared() && slices.ContainsFunc(g.consumers, func(c *consumer) bool {
 		return c.hungSince > 0 ||
 			c.buckets.last(longWindow).max(func(b *consumerBucket) float32 { return b.inFlight }) > 0 ||
-			c.buckets.last(longWindow).sum(delivered) > 0
+			c.buckets.last(longWindow).sum(delivered) > 0 ||
+			c.buckets.sum(expired) > 0 // it may still be working on a batch whose leases ran out
 	})
 	var worst *queue
 	count, waiting := 0, int64(0)

@@ -115,6 +115,28 @@ type Consumer struct {
 	// completed none.
 	Stall int64
 	Hold  Hold
+	Ages  Ages
+}
+
+// AgeEdges are the hold times that Ages counts against.
+var AgeEdges = [...]time.Duration{150 * time.Millisecond, 350 * time.Millisecond, 800 * time.Millisecond,
+	1900 * time.Millisecond}
+
+// Ages counts the deliveries that offset commits completed, and how many of them are known to have taken less or more
+// time than each edge. Longer assumes that the consumer commits with the pull that follows each delivery, as push
+// consumers do: a later delivery that brought no commit shows that the message was not finished.
+type Ages struct {
+	Messages       int32
+	Within, Longer [len(AgeEdges)]int32
+}
+
+// Add adds other to a.
+func (a *Ages) Add(other *Ages) {
+	a.Messages += other.Messages
+	for i := range AgeEdges {
+		a.Within[i] += other.Within[i]
+		a.Longer[i] += other.Longer[i]
+	}
 }
 
 // Hold sums samples of the time from delivery to acknowledgement. An acknowledgement is an exact sample. An offset

@@ -103,6 +103,26 @@ func (q *queue) previousCommit(now int64) int64 {
 	return at
 }
 
+// lastSilentDelivery returns the time of the newest delivery whose pull did not bring the commit at now, or 0.
+func (q *queue) lastSilentDelivery(now int64) int64 {
+	const merged = 300_000 // µs; the log keeps only the newest of commits that are this close
+	if i := sort.Search(len(q.spans), func(i int) bool { return q.spans[i].at > now-merged }); i > 0 {
+		return q.spans[i-1].at
+	}
+	return 0
+}
+
+func (a *Ages) count(atLeast, atMost int64) {
+	a.Messages++
+	for i, edge := range AgeEdges {
+		if atLeast >= edge.Microseconds() {
+			a.Longer[i]++
+		} else if atMost <= edge.Microseconds() {
+			a.Within[i]++
+		}
+	}
+}
+
 func (r *Recorder) acknowledge(g *group, q *queue, s *trail.Settlement) {
 	if _, ok := q.returned[s.From]; ok {
 		g.extends = true
@@ -126,6 +146,10 @@ func (r *Recorder) acknowledge(g *group, q *queue, s *trail.Settlement) {
 		}
 		if sp.from == sp.to {
 			sp.left = 0
+		}
+		if newest == nil && !q.exact && !q.retry && sp.by != nil {
+			// Only the oldest counts, because the others may have been waiting for it.
+			sp.by.Ages.count(q.lastSilentDelivery(s.AtMicros)-sp.at, s.AtMicros-sp.at)
 		}
 		newest = sp
 		if q.exact && sp.by != nil {

@@ -63,3 +63,12 @@ func TestHealthyGroupsHaveNoFindings(t *testing.T) {
 		}
 	}
 }
+
+// These seeds slow down remoting consumers of quiet queues by less than the time between two commits.
+func TestSmallSlowdownsOfQuietGroupsAreNamed(t *testing.T) {
+	for _, seed := range []uint64{5293, 5433, 5647} {
+		if o := Incident(seed, 4*time.Minute, nil); !o.Causes[0].Named || len(o.Wrong) > 0 {
+			t.Errorf("%+v", o)
+		}
+	}
+}

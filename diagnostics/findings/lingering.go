@@ -1,0 +1,153 @@
+package findings
+
+import (
+	"math"
+	"slices"
+
+	"github.com/contrailmq/contrail/diagnostics/signals"
+)
+
+// In a quiet queue a remoting consumer commits seconds after it has finished a message, so the bounds of its hold time
+// are too wide to show a slowdown. Now and then, however, a second message follows closely, and the commit that comes
+// with the next pull shows whether the first was finished. The rule in this file adds up those rare exact observations;
+// see signals.Ages.
+
+// ages holds the counters of signals.Ages for a bucket or a slot.
+type ages struct {
+	messages       float32
+	within, longer [len(signals.AgeEdges)]float32
+}
+
+func (a *ages) add(other *ages) {
+	a.messages += other.messages
+	for i := range a.within {
+		a.within[i] += other.within[i]
+		a.longer[i] += other.longer[i]
+	}
+}
+
+func agesOf(s *signals.Ages) (a ages) {
+	a.messages = float32(s.Messages)
+	for i := range a.within {
+		a.within[i], a.longer[i] = float32(s.Within[i]), float32(s.Longer[i])
+	}
+	return a
+}
+
+// A yardstick describes how long a group's messages usually take.
+type yardstick struct {
+	edge  int     // most messages take less than the edge before this one
+	share float64 // of the messages that are seen to take longer than this edge; an upper estimate
+}
+
+// yardstick returns the lowest edge that is a slowdown for the group. It fails for clients that do not commit with each
+// pull, because all their messages appear to take long.
+func (b *groupBaseline) yardstick() (y yardstick, ok bool) {
+	var usual ages
+	for i := range b.slots {
+		usual.add(&b.slots[i].ages)
+	}
+	for k := range len(signals.AgeEdges) - 1 {
+		if usual.within[k] >= 2*usual.longer[k]+2 {
+			return yardstick{k + 1, float64((usual.longer[k+1] + 0.5) / usual.messages)}, true
+		}
+	}
+	return yardstick{}, false
+}
+
+// expected returns how many of some messages usually linger.
+func (y yardstick) expected(a *ages) float64 { return y.share * float64(a.messages) }
+
+func (y yardstick) hits(a *ages) float64 { return float64(a.longer[y.edge]) }
+
+// suspects reports whether more messages lingered than usual, and few were seen to be quick.
+func (y yardstick) suspects(a *ages) bool {
+	return y.hits(a) >= 2+3*y.expected(a) && 2*a.within[y.edge] <= a.longer[y.edge]
+}
+
+// recentAges sums the newest n buckets of some consumers, without those in which they were warming up.
+func (g *group) recentAges(n int, among ...*consumer) (sum ages, buckets series[ages]) {
+	buckets = make(series[ages], n)
+	for _, c := range among {
+		recent := c.buckets.last(n)
+		for i := range recent {
+			back := len(recent) - i
+			if c.joined == 0 || g.start(back)-c.joined > (warmUp-1)*stepMicros {
+				buckets[n-back].add(&recent[i].ages)
+				sum.add(&recent[i].ages)
+			}
+		}
+	}
+	return sum, buckets
+}
+
+// loaded reports whether a burst or a rebalance in the newest n buckets, or just before, could explain longer waits.
+func (g *group) loaded(n normal, buckets int) bool {
+	usual := n.arrivals * stepSeconds
+	return g.buckets.last(buckets+window).max(arrived) > 1.5*usual+4*math.Sqrt(usual) ||
+		float64(g.buckets.now().online) < n.online
+}
+
+// lingering finds a slowdown of remoting consumers that is too small for their hold times to show.
+func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Finding) {
+	y, ok := g.baseline.yardstick()
+	since, length := g.lingersSince, longWindow+1
+	g.lingersSince = 0
+	if since > 0 {
+		length = max(length, min(int((g.now-since)/stepMicros), history/2))
+	}
+	if !ok || len(g.buckets) < length || g.shared() || since == 0 && g.loaded(n, length) {
+		return nil, nil
+	}
+	slow = slices.DeleteFunc(slices.Clone(among), func(c *consumer) bool {
+		own, _ := g.recentAges(length, c)
+		return !y.suspects(&own)
+	})
+	// If every consumer is slow, each may have too few observations to be suspected.
+	all, buckets := g.recentAges(length, among...)
+	some := all
+	if len(slow) > 0 {
+		some, buckets = g.recentAges(length, slow...)
+	}
+	hit := func(a *ages) bool { return y.hits(a) > 0 }
+	first := slices.IndexFunc(buckets, func(a ages) bool { return hit(&a) })
+	// typical is the highest edge that most lingering messages pass. A consumer that pauses has many quicker ones.
+	typical := y.edge
+	for typical+1 < len(signals.AgeEdges) && some.longer[typical+1] >= 0.6*some.longer[y.edge] {
+		typical++
+	}
+	expected := y.expected(&some)
+	starts := y.hits(&some) >= 5+3*expected+3*math.Sqrt(expected) && buckets.count(hit) >= 4 &&
+		length-first >= window && buckets.last(2).count(hit) > 0 && some.within[typical] <= 0.3*some.longer[typical]
+	stays := since > 0 && y.suspects(&some) && buckets.last(longWindow).count(hit) > 0
+	if !starts && !stays {
+		return nil, nil
+	}
+	if since == 0 {
+		since = g.start(length - first)
+	}
+	g.lingersSince = since
+	members, others := groupPage(g.name, membersTab), without(among, slow)
+	rest, _ := g.recentAges(length, others...)
+	ifSlow := y.hits(&some) / float64(some.messages) * float64(rest.messages) // the others' hits if they were slow too
+	f = g.finding(GroupSlow, Major, since, slow...).
+		set("hold", signals.AgeEdges[typical], "rate", ratio(float64(some.messages), float64(length)*stepSeconds)).
+		because("hold-rose", members, "usual", signals.AgeEdges[y.edge-1])
+	switch {
+	case len(slow) == 0 || rest.messages == 0 || y.hits(&rest) >= max(2, ifSlow/4)+3*y.expected(&rest):
+		f.Consumers, slow = nil, among
+		f.then("check-dependency", groupPage(g.name, checkTab))
+	case y.hits(&rest) <= ifSlow/10+y.expected(&rest) && ifSlow+float64(rest.within[y.edge]) >= 8:
+		f.Code = ConsumerSlow
+		f.because("peers-faster", members, "others", signals.AgeEdges[y.edge]).
+			then("inspect-slow", groupPage(g.name, checkTab))
+		g.nameDifference(f, slow, others)
+	case g.now-since < (longWindow+1)*stepMicros:
+		return slow, nil
+	default:
+		f.Code = BusiestSlow
+		f.because("peers-less-loaded", members).then("compare-consumers", groupPage(g.name, checkTab))
+	}
+	g.describeLoad(f, n, slow)
+	return slow, f
+}
