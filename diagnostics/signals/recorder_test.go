@@ -46,11 +46,11 @@ func TestConsumerSignals(t *testing.T) {
 			s.deliver("a", 1, 2, 1500)
 			s.settle(acknowledged, -1, 1, 1900)
 		}, Consumer{Delivered: 2, Completed: 1, InFlight: 1, Oldest: 3500 * ms, Stall: 500 * ms,
-			Hold: Hold{1, 400 * ms, 900 * ms}}, 1},
+			Hold: Hold{1, 400 * ms, 900 * ms}, Ages: Ages{1, [...]int32{0, 0, 0, 1}, [...]int32{1, 1, 0, 0}}}, 1},
 		{"waiting for the periodic commit is no stall", "remoting", func(s scene) {
 			s.deliver("a", 0, 1, 0)
 			s.settle(acknowledged, -1, 1, 4900)
-		}, Consumer{Delivered: 1, Completed: 1, Hold: Hold{1, 0, 4900 * ms}}, 0},
+		}, Consumer{Delivered: 1, Completed: 1, Hold: Hold{1, 0, 4900 * ms}, Ages: Ages{Messages: 1}}, 0},
 		{"a failure and its expiry count once", "grpc", func(s scene) {
 			s.deliver("a", 0, 1, 1000)
 			s.settle(changed, 0, 1, 1010)
