@@ -37,6 +37,8 @@ type HeatMap struct {
 	Looked      trail.Looked `json:"looked"`
 	// Unknown are messages without this duration: not handed out, or not acknowledged.
 	Unknown uint64 `json:"messagesUnknown"`
+
+	Coverage trail.Coverage `json:"coverage"` // of the requested range
 }
 
 // HeatCell has durations from LeastMicros on, below twice of it. Of a busy column a part is looked at, and counted as

@@ -300,6 +300,8 @@ func (p *replayer) finish() {
 	}
 	p.Findings = findings.ConfirmPast(p.found, groups)
 	slices.SortFunc(p.Findings, func(a, b findings.Finding) int {
-		return cmp.Or(cmp.Compare(a.SinceMicros, b.SinceMicros), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.SinceMicros, b.SinceMicros),
+			slices.Index(findings.Severities, a.Severity)-slices.Index(findings.Severities,
+				b.Severity), cmp.Compare(a.ID, b.ID))
 	})
 }

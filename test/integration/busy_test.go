@@ -47,6 +47,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 		t.Fatalf("the log does not name the engine's process: %v", err)
 	}
 
+	p.Contrail(t, "group", "create", "busy")
 	for range 8 {
 		loop := exec.Command("sh", "-c", "while :; do :; done")
 		loop.SysProcAttr = child.Bound()
@@ -55,12 +56,15 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = loop.Process.Kill(); _ = loop.Wait() })
 	}
-	limits := map[string]time.Duration{"/overview": 2 * time.Second, "/map": 8 * time.Second, search: 5 * time.Second}
+	const groupFindings = "/findings?group=busy"
+	limits := map[string]time.Duration{"/overview": 2 * time.Second, groupFindings: 2 * time.Second,
+		"/map": 8 * time.Second, search: 5 * time.Second}
 	slowest := map[string]time.Duration{}
 	for end := time.Now().Add(25 * time.Second); time.Now().Before(end); { // the supervisor pings every 20 s
 		for path := range limits {
 			began := time.Now()
-			if err := found(path); err != nil && path != "/overview" { // whose events may not be known yet
+			// The overview's events may not be known yet, and findings have no answer field.
+			if err := found(path); err != nil && path != "/overview" && path != groupFindings {
 				t.Error(err)
 			}
 			slowest[path] = max(slowest[path], time.Since(began))
@@ -72,8 +76,10 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 			t.Errorf("%s took %v, want at most %v", path, slowest[path], limit)
 		}
 	}
-	if _, err := harness.Get(p.Console, "/api/v1/overview"); err != nil {
-		t.Error(err)
+	for _, path := range []string{"/overview", groupFindings} {
+		if _, err := harness.Get(p.Console, "/api/v1"+path); err != nil {
+			t.Error(err)
+		}
 	}
 	if strings.Contains(p.Log(), "embedded engine ended") {
 		t.Fatal("the engine was restarted")

@@ -113,6 +113,11 @@ func holeText(h *trail.Shipped) string {
 
 func timestamp(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339) }
 
+// Coverage implements trail.Reader.
+func (s *Store) Coverage(ctx context.Context, from, to int64) trail.Coverage {
+	return s.searchCoverage(ctx, from, to, "")
+}
+
 // searchCoverage returns the coverage of a search for messages of a topic, or of all topics.
 func (s *Store) searchCoverage(ctx context.Context, from, to int64, topic string) trail.Coverage {
 	sh, err := s.shipping(ctx, from, to, topic)

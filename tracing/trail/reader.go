@@ -189,5 +189,7 @@ type Reader interface {
 	// one, with the newest one's time, and DetailSince. Empty names do not filter.
 	Refusals(ctx context.Context, fromMicros, toMicros int64, limit int, topic, group string) ([]Happening, error)
 	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]Rate, error)
+	// Coverage describes the evidence for a time range. A failure is reported as a gap.
+	Coverage(ctx context.Context, fromMicros, toMicros int64) Coverage
 	Status() Status
 }

@@ -28,6 +28,8 @@ type Comparison struct {
 	// LeastMicros is the duration from which on messages are late, slow or in the box.
 	LeastMicros int64           `json:"leastMicros"`
 	Properties  CompareReadFrom `json:"properties"`
+
+	Coverage trail.Coverage `json:"coverage"` // of the requested range
 }
 
 // CompareFound is one value that is more frequent among the chosen messages.

@@ -34,6 +34,8 @@ type Found struct {
 	Keys    []trail.FoundKey `json:"keys"`
 	Tags    []trail.FoundTag `json:"tags"`    // of the last hour
 	Guessed []string         `json:"guessed"` // keys that were looked for because others look like them
+
+	Coverage trail.Coverage `json:"coverage"` // of the requested range
 }
 
 // Explanation says of a message, a key or a consumer group what its page says.

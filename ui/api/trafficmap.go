@@ -16,4 +16,6 @@ type TrafficMap struct {
 	Map         traffic.Map `json:"map"`
 	// Looked says of which messages durations and traces are.
 	Looked trail.Looked `json:"looked"`
+
+	Coverage trail.Coverage `json:"coverage"` // of the requested range
 }

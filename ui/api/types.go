@@ -139,8 +139,10 @@ type (
 	}
 	Happenings struct {
 		Happenings []trail.Happening `json:"happenings"`
+		Coverage   trail.Coverage    `json:"coverage"` // of the requested range
 	}
 	Rates struct {
-		Rates []trail.Rate `json:"rates"`
+		Rates    []trail.Rate   `json:"rates"`
+		Coverage trail.Coverage `json:"coverage"` // of the requested range
 	}
 )

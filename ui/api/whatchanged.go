@@ -14,6 +14,8 @@ type WhatChanged struct {
 	Changes []changed.Change `json:"changes"` // newest first
 	Omitted int              `json:"omitted"` // older ones, beyond the limit
 	Series  []SeriesOnset    `json:"series"`
+
+	Coverage trail.Coverage `json:"coverage"` // of the requested range
 }
 
 // SeriesOnset is since when a series has another level, and what stands next to that moment. What is next to it need

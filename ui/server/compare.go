@@ -111,6 +111,7 @@ func (s diagnosis) compare(c echo.Context) error {
 	}
 	defer free()
 	out := api.Comparison{Set: q.Set, Outcome: compare.TooFew, Answer: trail.NotRecorded, Reason: noTrailText}
+	out.Coverage = s.o.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)
 	reader, ok := s.o.Trail.(trail.Samples)
 	if !ok {
 		return s.json(c, out)
@@ -287,7 +288,8 @@ func (s diagnosis) heatMap(c echo.Context) error {
 		return p.err
 	}
 	q.Parts = compare.HeatMoments
-	h := compare.HeatMap{Answer: trail.NotRecorded, Reason: noTrailText, Metric: q.Metric}
+	h := compare.HeatMap{Answer: trail.NotRecorded, Reason: noTrailText, Metric: q.Metric,
+		Coverage: trail.Uncovered(trail.GapOff, noTrailText)}
 	h.Divide(&trail.Sample{}, q.FromMicros, q.ToMicros)
 	reader, ok := s.o.Trail.(trail.Samples)
 	if !ok {
@@ -303,6 +305,7 @@ func (s diagnosis) heatMap(c echo.Context) error {
 		return err
 	}
 	defer free()
+	h.Coverage = s.o.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)
 	got := wholeSample(ctx, reader, q.SampleQuery)
 	h.Answer, h.Reason, h.Looked = got.Answer, got.Reason, got.Looked
 	all := compare.Join(got.Messages, &got)

@@ -94,3 +94,24 @@ func TestObstaclesThatTheGroupDoesNotShow(t *testing.T) {
 		t.Errorf("lite topic: %+v", v)
 	}
 }
+
+func TestEveryQueryOfARangeStatesItsCoverage(t *testing.T) {
+	type result struct {
+		Answer   trail.Answer
+		Coverage trail.Coverage
+	}
+	c := newConsole(t, nil)
+	if r := answer[result](t, c.get(t, "/api/v1/changes")); r.Answer != trail.Nothing ||
+		!r.Coverage.Complete().Holds() {
+		t.Errorf("without a gap: %+v", r)
+	}
+	c.trail.gaps = []trail.Gap{{Code: trail.GapLost, Reason: "lost"}}
+	for _, path := range []string{"changes", "find?what=abc", "happenings", "rates", "compare", "heatmap", "map"} {
+		if r := answer[result](t, c.get(t, "/api/v1/"+path)); r.Answer == trail.Nothing || len(r.Coverage.Gaps) != 1 {
+			t.Errorf("%s: %+v", path, r)
+		}
+	}
+	if r := answer[result](t, c.get(t, "/api/v1/overview")); r.Answer != trail.NotRecorded {
+		t.Errorf("the overview's events: %q", r.Answer)
+	}
+}

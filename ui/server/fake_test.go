@@ -178,6 +178,7 @@ type fakeTrail struct {
 	life    trail.Life
 	err     error
 	status  trail.Status
+	gaps    []trail.Gap
 
 	happenings, refusals []trail.Happening // newest first; equal refusals are one among refusals
 
@@ -240,6 +241,10 @@ func (f *fakeTrail) Rates(context.Context, int64, int64, int64, string, string) 
 
 func (f *fakeTrail) Scheduled(_ context.Context, q trail.Query) (trail.Matches, error) {
 	return f.Search(context.Background(), q)
+}
+
+func (f *fakeTrail) Coverage(_ context.Context, from, to int64) trail.Coverage {
+	return trail.Coverage{FromMicros: from, ToMicros: to, Gaps: f.gaps}
 }
 
 func (f *fakeTrail) Status() trail.Status { return f.status }

@@ -52,7 +52,8 @@ func (s diagnosis) partsOf(ctx context.Context, text string) api.Found {
 			out.Guessed = found.Guessed
 		}
 	}
-	out.Answer, out.Reason = answerOf(len(out.Keys)+len(out.Tags), err)
+	out.Coverage = s.o.Trail.Coverage(ctx, out.FromMicros, out.ToMicros)
+	out.Answer, out.Reason = answerOf(len(out.Keys)+len(out.Tags), out.Coverage.Complete(), err)
 	if out.Answer == trail.Nothing && !readsAll(ctx) {
 		out.Reason = partlySearched
 	}

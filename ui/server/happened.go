@@ -37,6 +37,7 @@ var errHappenedSlow = errors.New("recent events are not known yet: the trail is 
 type lately struct {
 	mu      sync.Mutex
 	all     []trail.Happening
+	proof   trail.Proof // that the trail is complete for the time of all
 	err     error
 	at      time.Time     // when all and err were set
 	running chan struct{} // closed when the query ends; nil if there is none
@@ -45,7 +46,7 @@ type lately struct {
 
 // happenedLately returns the overview's events within happenedWait. If the trail takes longer it returns the previous
 // result, with errHappenedSlow if that is too old to rely on.
-func (s *Server) happenedLately(ctx context.Context, now time.Time) ([]trail.Happening, error) {
+func (s *Server) happenedLately(ctx context.Context, now time.Time) ([]trail.Happening, trail.Proof, error) {
 	l := &s.lately
 	l.mu.Lock()
 	if l.running == nil && (l.err != nil || now.Sub(l.at) >= happenedFor) {
@@ -63,9 +64,9 @@ func (s *Server) happenedLately(ctx context.Context, now time.Time) ([]trail.Hap
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if time.Since(l.at) > happenedStale {
-		return append([]trail.Happening{}, l.all...), errHappenedSlow
+		return append([]trail.Happening{}, l.all...), trail.Proof{}, errHappenedSlow
 	}
-	return l.all, l.err
+	return l.all, l.proof, l.err
 }
 
 // refreshHappened starts the query. The caller holds s.lately.mu.
@@ -81,10 +82,15 @@ func (s *Server) refreshHappened(now time.Time) {
 		ctx, cancel := context.WithTimeout(s.ended, requestTimeout)
 		defer cancel()
 		all, err := s.happened(ctx, now)
+		var proof trail.Proof
+		if len(all) == 0 && err == nil {
+			c := s.o.Trail.Coverage(ctx, now.Add(-happenedSince).UnixMicro(), now.UnixMicro())
+			proof = c.Complete()
+		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		close(l.running)
-		l.all, l.err, l.at, l.running = all, err, time.Now(), nil
+		l.all, l.proof, l.err, l.at, l.running = all, proof, err, time.Now(), nil
 	})
 }
 

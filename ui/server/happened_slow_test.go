@@ -47,7 +47,7 @@ func TestOverviewDoesNotWaitForASlowTrail(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			began := time.Now()
-			all, err := s.happenedLately(t.Context(), began)
+			all, _, err := s.happenedLately(t.Context(), began)
 			if len(all) != step.events || !errors.Is(err, step.err) || time.Since(began) != step.took ||
 				slow.queries.Load() != step.queries {
 				t.Errorf("%s: %d events and error %v after %v and %d queries", step.name, len(all), err,

@@ -18,8 +18,7 @@ import (
 type pastTrail struct {
 	*fakeTrail
 	trail.History
-	gaps []trail.Gap
-	err  error
+	err error
 }
 
 func (p *pastTrail) Past(_ context.Context, from, to int64) (trail.Past, error) {

@@ -355,3 +355,7 @@ func (noTrail) Rates(context.Context, int64, int64, int64, string, string) ([]tr
 func (noTrail) Status() trail.Status { return trail.Status{StoreText: noTrailText} }
 
 var errNoTrail = errors.New(noTrailText)
+
+func (noTrail) Coverage(context.Context, int64, int64) trail.Coverage {
+	return trail.Uncovered(trail.GapOff, noTrailText)
+}

@@ -99,23 +99,24 @@ func (s *Server) overview(c echo.Context) error {
 	o.Odd = s.oddMembers(o.Worst)
 	o.Firing, o.Alarms = s.firing()
 	ctx, done, err := s.ask(c, requestTimeout)
+	var proof trail.Proof
 	if err == nil {
-		o.Happenings, err = s.happenedLately(ctx, time.Now())
+		o.Happenings, proof, err = s.happenedLately(ctx, time.Now())
 		done()
 	}
-	o.Answer, o.Reason = answerOf(len(o.Happenings), err)
+	o.Answer, o.Reason = answerOf(len(o.Happenings), proof, err)
 	return s.json(c, o)
 }
 
-// answerOf is how a list of the trail is to be read.
-func answerOf(n int, err error) (trail.Answer, string) {
+// answerOf classifies a query that returned n rows. No rows mean "nothing" only if the proof holds.
+func answerOf(n int, proof trail.Proof, err error) (trail.Answer, string) {
 	switch {
 	case errors.Is(err, errNoTrail):
 		return trail.NotRecorded, noTrailText
 	case err != nil:
 		return trail.Failed, clip(trail.Why(err))
 	case n == 0:
-		return trail.Nothing, ""
+		return proof.Absence()
 	}
 	return trail.Found, ""
 }
@@ -182,7 +183,7 @@ func (s *Server) happenings(c echo.Context) error {
 	if err != nil {
 		return trailFailed(err)
 	}
-	return s.json(c, api.Happenings{Happenings: found})
+	return s.json(c, api.Happenings{Happenings: found, Coverage: s.o.Trail.Coverage(ctx, from, to)})
 }
 
 func (s *Server) rates(c echo.Context) error {
@@ -204,7 +205,7 @@ func (s *Server) rates(c echo.Context) error {
 	if err != nil {
 		return trailFailed(err)
 	}
-	return s.json(c, api.Rates{Rates: found})
+	return s.json(c, api.Rates{Rates: found, Coverage: s.o.Trail.Coverage(ctx, from, to)})
 }
 
 // trailFailed is the answer where the API has no place for a four-valued one.

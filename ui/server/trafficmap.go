@@ -21,7 +21,7 @@ func (s diagnosis) trafficMap(c echo.Context) error {
 	}
 	to = min(to, now.UnixMicro())
 	out := api.TrafficMap{Answer: trail.NotRecorded, Reason: noTrailText, AskedMicros: from, FromMicros: from,
-		ToMicros: to}
+		ToMicros: to, Coverage: trail.Uncovered(trail.GapOff, noTrailText)}
 	reader, ok := s.o.Trail.(trail.TrafficReader)
 	samples, also := s.o.Trail.(trail.Samples)
 	if !ok || !also {
@@ -37,6 +37,7 @@ func (s diagnosis) trafficMap(c echo.Context) error {
 		return err
 	}
 	defer free()
+	out.Coverage = s.o.Trail.Coverage(ctx, from, to)
 	l := traffic.Look{ToMicros: to}
 	l.Traffic, err = reader.Traffic(ctx, from, to)
 	if err != nil {

@@ -46,7 +46,8 @@ func (s diagnosis) whatChanged(c echo.Context) error {
 	defer done()
 	out := api.WhatChanged{Now: now.UnixMilli()}
 	err = s.findChanges(ctx, &out, about, from, min(to, now.UnixMicro()), limit)
-	out.Answer, out.Reason = answerOf(len(out.Changes), err)
+	out.Coverage = s.o.Trail.Coverage(ctx, from, to)
+	out.Answer, out.Reason = answerOf(len(out.Changes), out.Coverage.Complete(), err)
 	return s.json(c, out)
 }
 
