@@ -81,11 +81,20 @@ func (g *group) recentAges(n int, among ...*consumer) (sum ages, buckets series[
 	return sum, buckets
 }
 
-// loaded reports whether a burst or a rebalance in the newest n buckets, or just before, could explain longer waits.
+// loaded reports whether a burst, a backlog, a hot queue or a rebalance in the newest buckets, or just before, could
+// explain longer waits.
 func (g *group) loaded(n normal, buckets int) bool {
-	usual := n.arrivals * stepSeconds
-	return g.buckets.last(buckets+window).max(arrived) > 1.5*usual+4*math.Sqrt(usual) ||
-		float64(g.buckets.now().online) < n.online
+	// exceeds reports whether a count is well above a rate, beyond chance.
+	exceeds := func(count, rate float64, buckets int) bool {
+		usual := rate * stepSeconds * float64(buckets)
+		return count > 1.3*usual+4*math.Sqrt(usual)
+	}
+	return exceeds(g.buckets.last(buckets+window).max(arrived), n.arrivals, 1) ||
+		float64(g.buckets.now().online) < n.online ||
+			float64(g.buckets.now().backlog) > 20+2*commitInterval*n.arrivals ||
+		slices.ContainsFunc(g.consumers, func(c *consumer) bool {
+			return exceeds(c.buckets.last(window).sum(delivered), n.busiest, window)
+		})
 }
 
 // lingering finds a slowdown of remoting consumers that is too small for their hold times to show.
@@ -96,7 +105,7 @@ func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Fin
 	if since > 0 {
 		length = max(length, min(int((g.now-since)/stepMicros), history/2))
 	}
-	if !ok || len(g.buckets) < length || g.shared() || since == 0 && g.loaded(n, length) {
+	if !ok || len(g.buckets) < length || g.shared() || g.loaded(n, length) {
 		return nil, nil
 	}
 	slow = slices.DeleteFunc(slices.Clone(among), func(c *consumer) bool {
@@ -137,7 +146,8 @@ func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Fin
 	case len(slow) == 0 || rest.messages == 0 || y.hits(&rest) >= max(2, ifSlow/4)+3*y.expected(&rest):
 		f.Consumers, slow = nil, among
 		f.then("check-dependency", groupPage(g.name, checkTab))
-	case y.hits(&rest) <= ifSlow/10+y.expected(&rest) && ifSlow+float64(rest.within[y.edge]) >= 8:
+	case len(slow) <= len(others) && y.hits(&rest) <= ifSlow/10+y.expected(&rest) &&
+		ifSlow+float64(rest.within[y.edge]) >= 8:
 		f.Code = ConsumerSlow
 		f.because("peers-faster", members, "others", signals.AgeEdges[y.edge]).
 			then("inspect-slow", groupPage(g.name, checkTab))
