@@ -26,8 +26,8 @@ cluster-plain:
   en: "Nothing was found that sets them apart."
   zh: "没有发现明显特征。"
 cluster-unknown:
-  en: "What they share is not known: there is too little to compare them with."
-  zh: "可比较的消息太少，无法判断共同点。"
+  en: "What they share is not known: they could not be fully compared with other messages."
+  zh: "未能与其他消息充分比较，无法判断共同点。"
 
 # Sets of messages.
 set-all:

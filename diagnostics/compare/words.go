@@ -66,7 +66,7 @@ func (f *Finding) Text(l catalog.Locale) string {
 }
 
 // ClusterText describes a cluster of dead letters by its first shared value, which may be nil. compared reports whether
-// there were other messages to compare the cluster with.
+// the cluster was fully compared with other messages.
 func ClusterText(l catalog.Locale, shared *Finding, compared bool) string {
 	switch {
 	case shared != nil:

@@ -94,6 +94,6 @@ func (c *LetterClusters) Localize(l catalog.Locale) {
 		if shares := c.Clusters[i].Shares; len(shares) > 0 {
 			shared = &shares[0].Finding
 		}
-		c.Clusters[i].Text = compare.ClusterText(l, shared, c.Compared > 0)
+		c.Clusters[i].Text = compare.ClusterText(l, shared, c.Compared > 0 && c.Reason == "")
 	}
 }

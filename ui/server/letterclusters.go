@@ -18,7 +18,7 @@ import (
 // Limits of clusters.
 const (
 	clusteredMax     = 20_000          // letters, the newest
-	lettersPatience  = 5 * time.Second // for reading letters and their properties
+	lettersPatience  = 5 * time.Second // for reading the letters, and again for their properties
 	letterExamples   = 3
 	othersProperties = 1000
 	baselineTime     = 24 * time.Hour // of other messages, before the last letter died
@@ -65,7 +65,12 @@ func (s diagnosis) clusterLetters(c echo.Context) error {
 	defer free()
 	known, consumed, reason := s.consumedBy(ctx, group, letters)
 	facts, others := letterFacts(letters, known, consumed)
-	s.propertiesOfLetters(late, letters, facts, others, consumed)
+	reading, stop := context.WithTimeout(c.Request().Context(), lettersPatience)
+	defer stop()
+	s.propertiesOfLetters(reading, letters, facts, others, consumed)
+	if reading.Err() != nil && reason == "" {
+		reason = fmt.Sprintf("not all message properties could be read within %v", lettersPatience)
+	}
 	out.Compared, out.Reason = len(others), reason
 	if len(others) < compare.MessagesMin {
 		if out.Reason == "" {
@@ -74,8 +79,9 @@ func (s diagnosis) clusterLetters(c echo.Context) error {
 		others, out.Compared = nil, 0
 	}
 	for _, part := range compare.Clusters(facts, others, compare.Topic, compare.Tag) {
-		out.Clusters = append(out.Clusters, clusterOf(letters, &part, group, out.Compared))
+		out.Clusters = append(out.Clusters, clusterOf(letters, &part, group))
 	}
+	out.Localize(catalog.Locale{})
 	return s.json(c, out)
 }
 
@@ -148,19 +154,13 @@ func (s diagnosis) propertiesOfLetters(ctx context.Context, letters []inspect.De
 	compare.AddProperties([][]compare.Fact{facts, others}, read)
 }
 
-func clusterOf(letters []inspect.DeadLetter, part *compare.Cluster, group string,
-	compared int) api.LetterCluster {
+func clusterOf(letters []inspect.DeadLetter, part *compare.Cluster, group string) api.LetterCluster {
 	out := api.LetterCluster{Letters: len(part.Members), Open: map[string][]int64{}}
 	q := comparison{SampleQuery: trail.SampleQuery{Group: group}, Choice: compare.Choice{Set: compare.SetDead}}
 	for _, f := range part.Shares {
 		out.Shares = append(out.Shares, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),
 			Search: searchFor(&q, &f)})
 	}
-	var shared *compare.Finding
-	if len(part.Shares) > 0 {
-		shared = &part.Shares[0]
-	}
-	out.Text = compare.ClusterText(catalog.Locale{}, shared, compared > 0)
 	for _, i := range part.Members { // newest first
 		d := &letters[i]
 		if out.Last == 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -71,4 +72,14 @@ func TestLettersWithoutATrailArePartedByTopicAndTag(t *testing.T) {
 func place(c *console, v message.View, offset, position int64) {
 	message.Place(v, 0, offset, position, 1_700_000_000_005)
 	c.broker.stored[position] = v
+}
+
+func TestIncompleteComparisonDoesNotClaimThatLettersShareNothing(t *testing.T) {
+	for reason, want := range map[string]string{"": "Nothing was found", "timeout": "not known"} {
+		got := api.LetterClusters{Compared: 200, Reason: reason, Clusters: make([]api.LetterCluster, 1)}
+		got.Localize(catalog.Locale{})
+		if text := got.Clusters[0].Text; !strings.Contains(text, want) {
+			t.Errorf("reason %q: got %q, want %q", reason, text, want)
+		}
+	}
 }
