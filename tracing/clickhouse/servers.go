@@ -93,10 +93,22 @@ func (t transport) RoundTrip(r *http.Request) (answer *http.Response, err error)
 	} else {
 		answer, err = t.watched(r)
 	}
+	if err != nil || answer.StatusCode != http.StatusOK {
+		// The driver abandons a connection whose first request fails. This also closes it when it becomes idle.
+		t.CloseIdleConnections()
+	}
 	if u, ok := r.Context().Value(usageKey{}).(*usage); ok && err == nil {
 		u.add(answer.Header.Get("X-ClickHouse-Summary"))
 	}
 	return answer, err
+}
+
+// CloseIdleConnections is how the driver closes a connection. Without it the socket stays open, and a node soon uses up
+// the streams that it may open to another node's engine.
+func (t transport) CloseIdleConnections() {
+	if c, ok := t.RoundTripper.(interface{ CloseIdleConnections() }); ok {
+		c.CloseIdleConnections()
+	}
 }
 
 type ownKey struct{}
