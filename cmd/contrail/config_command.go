@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
@@ -139,8 +140,12 @@ func doesBrokers(c *config.Config, say func(string, ...any)) error {
 	case config.TrailOff:
 		say("keeps no trail")
 	case config.TrailEmbedded:
-		if node := c.TrailNode(); node != c.Replication.ID {
-			say("has its trail kept by node %d, for %v", node, c.Trail.KeepFor)
+		if nodes := c.TrailNodes(); !slices.Contains(nodes, c.Replication.ID) {
+			by := fmt.Sprint("node ", nodes[0])
+			if len(nodes) > 1 {
+				by += fmt.Sprint(" and node ", nodes[1])
+			}
+			say("has its trail kept by %s, for %v", by, c.Trail.KeepFor)
 			break
 		}
 		say("keeps the trail for %v in an engine of its own with up to %v of memory", c.Trail.KeepFor,

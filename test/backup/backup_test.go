@@ -67,6 +67,8 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 		t.Errorf("offsets %v, expected %v", at, offsets)
 	}
 	b.hasState(again)
+	again.Nodes[0].Stop() // the standby has restored the trail too
+	b.trails(again, got)
 	for _, n := range again.Nodes {
 		n.Stop()
 	}
@@ -230,7 +232,7 @@ func (b *backedUp) trails(c *harness.Cluster, stored map[harness.Place][]byte) {
 	counted := int64(0)
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
 		var found struct{ Histogram []struct{ Count int64 } }
-		err := harness.API(c.Nodes[0].Console, "/messages?topic="+backupTopic, &found)
+		err := harness.API(c.Nodes[len(c.Nodes)/2].Console, "/messages?topic="+backupTopic, &found)
 		counted = 0
 		for _, b := range found.Histogram {
 			counted += b.Count

@@ -81,6 +81,12 @@ class Chart(unittest.TestCase):
         self.assertNotIn("node", self.deploy("{}")[0]["trail"])
         self.assertEqual(self.deploy("{nodeIds: [4, 2, 3], retiredIds: [1]}")[0]["trail"]["node"], 4)
 
+    def test_the_trail_standby_is_never_a_retired_node(self):
+        self.assertNotIn("standbyNode", self.deploy("{}")[0]["trail"])
+        self.assertEqual(self.deploy("{nodeIds: [1, 4, 3], retiredIds: [2]}")[0]["trail"]["standbyNode"], 4)
+        trail = self.deploy("{nodeIds: [5, 4, 3], retiredIds: [1, 2]}")[0]["trail"]
+        self.assertEqual([trail["node"], trail["standbyNode"]], [5, 4])
+
     def test_harmful_upgrades_fail(self):
         self.deploy("{}")
         self.assertRaisesRegex(RuntimeError, "node 2 would disappear", self.deploy, "nodes: 1")

@@ -114,30 +114,36 @@ func (s *Store) TakeBack(ctx context.Context, of Slice, until *Until, r io.Reade
 	return fmt.Errorf("trail store: there is no table %.100q to take rows back", of.Table)
 }
 
-// takeBack has the rows pass a table of their own, because those that are left out must not be counted by the rollups.
 func (s *Store) takeBack(ctx context.Context, of Slice, where string, r io.Reader) error {
-	db, table := s.o.Database, "taken_back_"+of.Table
+	err := s.insertWhere(ctx, of.Table, fmt.Sprintf("taken back/%s/%d/%d", of.Table, of.Hour, of.Rows), where, r)
+	if err != nil {
+		return fmt.Errorf("trail store: %s of %s: %w", of.Table, time.Unix(of.Hour, 0).UTC().Format(time.RFC3339), err)
+	}
+	return nil
+}
+
+// insertWhere inserts the rows of r that match a condition. They pass through a staging table, so that the rollups do
+// not count the others.
+func (s *Store) insertWhere(ctx context.Context, into, token, where string, r io.Reader) error {
+	db, table := s.o.Database, "taken_back_"+into
 	settings := s.withOptional(optionalForRestore, clickhouse.Settings{
 		"max_execution_time": int(copyTimeout.Seconds()), "max_memory_usage": copyMemory,
 		"max_threads": 1, "max_insert_threads": 1, "max_partitions_per_insert_block": 0,
 		"insert_deduplicate": 1, "deduplicate_blocks_in_dependent_materialized_views": 1,
-		"insert_deduplication_token": fmt.Sprintf("taken back/%s/%d/%d", of.Table, of.Hour, of.Rows)})
+		"insert_deduplication_token": token})
 	err := s.exec(ctx, "DROP TABLE IF EXISTS %s.%s", db, table)
 	if err == nil {
-		err = s.exec(ctx, "CREATE TABLE %s.%s AS %s.%s ENGINE = MergeTree ORDER BY tuple()", db, table, db, of.Table)
+		err = s.exec(ctx, "CREATE TABLE %s.%s AS %s.%s ENGINE = MergeTree ORDER BY tuple()", db, table, db, into)
 	}
 	if err == nil {
 		err = s.conn.(formats).InsertFormat(ctx, "Native", fmt.Sprintf("INSERT INTO %s.%s", db, table), r)
 	}
 	if err == nil {
 		err = s.conn.Exec(clickhouse.Context(ctx, clickhouse.WithSettings(settings)),
-			fmt.Sprintf("INSERT INTO %s.%s SELECT * FROM %s.%s WHERE %s", db, of.Table, db, table, where))
+			fmt.Sprintf("INSERT INTO %s.%s SELECT * FROM %s.%s WHERE %s", db, into, db, table, where))
 	}
 	if err == nil {
 		err = s.exec(ctx, "DROP TABLE %s.%s", db, table)
 	}
-	if err != nil {
-		return fmt.Errorf("trail store: %s of %s: %w", of.Table, time.Unix(of.Hour, 0).UTC().Format(time.RFC3339), err)
-	}
-	return nil
+	return err
 }

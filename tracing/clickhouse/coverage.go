@@ -30,17 +30,18 @@ type extent struct {
 func (s *Store) shipping(ctx context.Context, from, to int64, topic string) (sh shipping, err error) {
 	err = together(ctx, []func(context.Context) error{
 		func(c context.Context) (err error) { sh.holes, err = s.holes(c, from, to, topic); return err },
-		func(c context.Context) (err error) {
-			sh.extents, err = collect(c, s, func(rows driver.Rows) (e extent, err error) {
-				err = rows.Scan(&e.node, &e.broker, &e.source, &e.from, &e.to)
-				return e, err
-			}, fmt.Sprintf("SELECT node, broker, source, %s, %s FROM %s.ship_log WHERE not_recorded = 0"+
-				" GROUP BY node, broker, source ORDER BY broker, node",
-				micros("min(from_time)"), micros("max(to_time)"), s.o.Database))
-			return err
-		},
+		func(c context.Context) (err error) { sh.extents, err = s.extents(c); return err },
 	})
 	return sh, err
+}
+
+func (s *Store) extents(ctx context.Context) ([]extent, error) {
+	return collect(ctx, s, func(rows driver.Rows) (e extent, err error) {
+		err = rows.Scan(&e.node, &e.broker, &e.source, &e.from, &e.to)
+		return e, err
+	}, fmt.Sprintf("SELECT node, broker, source, %s, %s FROM %s.ship_log WHERE not_recorded = 0"+
+		" GROUP BY node, broker, source ORDER BY broker, node",
+		micros("min(from_time)"), micros("max(to_time)"), s.o.Database))
 }
 
 // extent returns the shipped range of a broker group's source. An empty node matches all nodes.
@@ -107,6 +108,10 @@ func behindGap(shippedTo int64) trail.Gap {
 }
 
 func holeText(h *trail.Shipped) string {
+	if h.NotRecorded == 1 && h.To == 0 { // without positions, the 1 only marks the row as a gap
+		return fmt.Sprintf("gap on %s between %s and %s: %s", h.Node, timestamp(h.FromMicros), timestamp(h.ToMicros),
+			h.Reason)
+	}
 	return fmt.Sprintf("%d not recorded on %s between %s and %s: %s", h.NotRecorded, h.Node, timestamp(h.FromMicros),
 		timestamp(h.ToMicros), h.Reason)
 }

@@ -96,9 +96,13 @@ var shippedColumns = strings.Join([]string{
 	"rows", "not_recorded", "reason", "topic",
 }, ", ")
 
+func shippedFields(s *trail.Shipped) []any {
+	return []any{&s.AtMicros, &s.Node, &s.Broker, &s.Source, &s.From, &s.To, &s.FromMicros, &s.ToMicros, &s.Rows,
+		&s.NotRecorded, &s.Reason, &s.Topic}
+}
+
 func scanShipped(rows driver.Rows) (s trail.Shipped, err error) {
-	err = rows.Scan(&s.AtMicros, &s.Node, &s.Broker, &s.Source, &s.From, &s.To, &s.FromMicros, &s.ToMicros, &s.Rows,
-		&s.NotRecorded, &s.Reason, &s.Topic)
+	err = rows.Scan(shippedFields(&s)...)
 	return s, err
 }
 

@@ -54,6 +54,9 @@ func (s *Shipper) start(ctx context.Context) error {
 	}
 	if s.saved.Incarnation == "" {
 		s.saved.Incarnation = newIncarnation()
+		if err := s.skipJournal(ctx); err != nil {
+			return err
+		}
 	}
 	if to := s.saved.Intent; s.part == partJournal && to != nil && to.LogNext > s.saved.Done.LogNext {
 		// The group had one member when this block was begun: it holds entries, too, and ends as it began.

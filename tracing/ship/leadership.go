@@ -228,6 +228,9 @@ func (s *Shipper) lastCut(ctx context.Context) (there bool, err error) {
 	if s.leadership.cut.Seq == 0 {
 		if s.leadership.seed.LogNext == 0 {
 			s.leadership.seed.LogNext = s.o.Log.First()
+			if err := s.skipLog(ctx); err != nil {
+				return false, err
+			}
 		}
 		if err := s.decide(ctx, s.leadership.seed, s.leadership.seed); err != nil {
 			return false, err

@@ -44,6 +44,11 @@ type Options struct {
 	Group string
 	LedBy func(term uint64) string // the node that led in a term; "": not known. nil: this node
 
+	// Peer is the other replica of the trail, which has a shipper of its own on this node; nil if there is none.
+	Peer *Peer
+	// Release reports that journal records before seq are no longer needed here. nil drops them from the journal.
+	Release func(seq uint64)
+
 	BlockRows  int           // a block is written when it has so many rows; 0: 200 000
 	BlockBytes int           // or so many bytes; 0: 64 MiB
 	Linger     time.Duration // or when its first row is so old; 0: 700 ms

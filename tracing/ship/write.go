@@ -79,7 +79,7 @@ func (s *Shipper) save() error {
 		return err
 	}
 	if s.o.Journal != nil {
-		s.o.Journal.DropBefore(min(s.saved.Done.TimesFrom, s.state.journalNext, s.logShipping.keeps()))
+		s.release(min(s.saved.Done.TimesFrom, s.state.journalNext, s.logShipping.keeps()))
 	}
 	s.stateDue, s.state = time.Now().Add(stateEvery), nil
 	return nil

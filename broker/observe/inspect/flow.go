@@ -29,6 +29,31 @@ type NodeFlow struct {
 	Version string     `json:"version"`          // of its program
 	Format  int        `json:"format,omitempty"` // the newest format version that it understands; 0 before version 7
 	Led     []LedGroup `json:"led,omitempty"`
+	// Trail is nil only in reports of versions that have a single trail replica.
+	Trail *TrailReport `json:"trail,omitempty"`
+}
+
+// TrailReport is a node's part in the replicated trail.
+type TrailReport struct {
+	Shipped map[uint64]TrailProgress `json:"shipped"`           // by the node that holds the replica
+	Replica *TrailReplica            `json:"replica,omitempty"` // the one that this node holds
+}
+
+// TrailProgress is how far one node has shipped to one trail replica.
+type TrailProgress struct {
+	ToMicros    int64  `json:"toMicros"`
+	LagMicros   int64  `json:"lagMicros"`
+	NotRecorded uint64 `json:"notRecorded"`
+	// Logs names the broker groups whose logs the node ships, and which ToMicros therefore includes.
+	Logs []string `json:"logs,omitempty"`
+}
+
+// TrailReplica is the state of a trail replica.
+type TrailReplica struct {
+	Up        bool  `json:"up"`
+	Current   bool  `json:"current"`   // no node lags in shipping to it
+	Refilling bool  `json:"refilling"` // it has gaps that the other replica may fill
+	ToMicros  int64 `json:"toMicros"`  // every row up to this time is stored or reported as a gap
 }
 
 // LedGroup is a broker group as its leader sees it.

@@ -107,6 +107,8 @@ func (s *scrape) trail() {
 	}
 	t := s.o.Trail()
 	s.own("trail_store_up", "1 when the trail's store answers.", gauge, truth(t.StoreUp))
+	s.own("trail_replicas_down", "Embedded engines of the cluster that are down or unreachable.", gauge,
+		float64(t.ReplicasDown))
 	s.own("trail_stopped", "1 when nothing is shipped for a reason that the log and the overview name.", gauge,
 		truth(t.Stopped))
 	s.own("trail_shipped_to_timestamp_seconds", "All that was recorded before is in the store.", gauge,

@@ -46,6 +46,7 @@ type Trail struct {
 	ShippedToMicros, LagMicros   int64
 	LagEntries                   uint64
 	RowsShipped, RowsNotRecorded uint64
+	ReplicasDown                 int
 }
 
 // Waiting is what waits in the broker's own topics, and what became of it since the broker group began.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -33,10 +34,10 @@ func (r *restoring) withTrail(without bool) {
 	}
 }
 
-// takeTrail reads the trail's objects, if this node keeps it.
+// takeTrail reads the trail's objects, if this node keeps a replica of it.
 func (r *restoring) takeTrail(ctx context.Context) error {
 	c := &r.conf
-	if !r.trail || c.Replication.On() && c.Trail.Node != c.Replication.ID {
+	if !r.trail || c.Replication.On() && !slices.Contains(c.TrailNodes(), c.Replication.ID) {
 		return nil
 	}
 	dir := filepath.Join(c.TrailDir(), TrailBack)

@@ -30,6 +30,8 @@ func TestConfigurationNamesWhatIsWrong(t *testing.T) {
 		"grpc: {receiveMax: 64}":                     "grpc.receiveMax: 64; from 1 to 32 are possible",
 		"log: {keepBytes: -1}":                       "log.keepBytes: -1; 0 (no limit) or from 268435456 on",
 		"log: {keepBytes: 1000}":                     "log.keepBytes: 1000; 0 (no limit) or from 268435456 on",
+		"trail: {replicas: 3}":                       "invalid trail.replicas 3",
+		"trail: {standbyNode: 2}":                    "invalid trail.standbyNode 2",
 		"trail: {keepFor: -1h}":                      "trail.keepFor: -1h0m0s; from 1m0s on",
 		"broker: a/b":                                `broker: "a/b"`,
 		"trail: {engine: 'mysql://x'}":               "possible are embedded, off, clickhouse://",

@@ -93,6 +93,10 @@ type Config struct {
 		MemoryBytes Size     `yaml:"memoryBytes"` // cap of the embedded engine
 		// of a cluster: whose embedded engine keeps the trail; 0: the first founder's
 		Node uint64 `yaml:"node"`
+		// Replicas is 2 if a second node of a cluster keeps the trail too, and otherwise 1.
+		Replicas int `yaml:"replicas"`
+		// StandbyNode is that second node; 0 selects one (see TrailNodes).
+		StandbyNode uint64 `yaml:"standbyNode"`
 
 		OTLP trailReceiver `yaml:"otlp"` // a second way out for a sample of the messages' spans
 	} `yaml:"trail"`
@@ -134,6 +138,7 @@ func Default() Config {
 	c.Transactions = defaultTransactions()
 	c.Alerts = defaultAlerts()
 	c.Trail.Engine, c.Trail.KeepFor, c.Trail.MemoryBytes = TrailEmbedded, Duration(7*24*time.Hour), 1<<30
+	c.Trail.Replicas = 2
 	c.Trail.OTLP.Protocol, c.Trail.OTLP.Sample, c.Telemetry.Protocol = telemetry.ProtocolHTTP, sampleDefault,
 		telemetry.ProtocolHTTP
 	return c
@@ -203,6 +208,9 @@ func (c *Config) Check() error {
 		c.GRPC.check(),
 		checkTLS("remoting.tls", c.Remoting.TLS), c.checkAccess(), c.Alerts.check(),
 		checkTraceURL(c.Console.TraceURL)); err != nil {
+		return err
+	}
+	if err := c.checkTrailReplicas(); err != nil {
 		return err
 	}
 	if c.Trail.Node != 0 && c.Replication.Node(c.Trail.Node) == nil {

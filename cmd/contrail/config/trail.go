@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -71,3 +73,36 @@ func (c *Config) checkTrail() (err error) {
 
 var errNoClickhouse = errors.New("trail.engine: no address; possible are embedded, off, " +
 	"clickhouse://user:password@host:port/database")
+
+// TrailNodes returns the nodes whose embedded engines keep the trail, trail.node first. A single node is node 0.
+//
+// By default the standby is another founder, or the next node in a cluster that grew from one. The first founder is
+// the last choice among the founders, because trail.node is usually changed after that node was lost.
+func (c *Config) TrailNodes() []uint64 {
+	first := c.TrailNode()
+	if !c.Replication.On() || c.Trail.Replicas < 2 {
+		return []uint64{first}
+	}
+	founders := c.Replication.InitialMembers()
+	for _, id := range slices.Concat([]uint64{c.Trail.StandbyNode}, founders[1:], founders[:1], c.Replication.IDs()) {
+		if id != 0 && id != first {
+			return []uint64{first, id}
+		}
+	}
+	return []uint64{first}
+}
+
+// StandbyShipDir is ShipDir for the trail replica on a node other than the original trail.node.
+func (c *Config) StandbyShipDir(node uint64, broker string) string {
+	return filepath.Join(c.TrailDir(), fmt.Sprint("ship-", node), broker)
+}
+
+func (c *Config) checkTrailReplicas() error {
+	if n := c.Trail.Replicas; n != 1 && n != 2 {
+		return fmt.Errorf("invalid trail.replicas %d: must be 1 or 2", n)
+	}
+	if id := c.Trail.StandbyNode; id != 0 && (c.Replication.Node(id) == nil || id == c.TrailNode()) {
+		return fmt.Errorf("invalid trail.standbyNode %d: must be one of replication.nodes other than trail.node", id)
+	}
+	return nil
+}

@@ -197,7 +197,7 @@ func (a *alarms) facts() engine.Node {
 	f.Groups, f.Limits = reported, append(f.Limits, limit)
 	f.Out = a.retries.Recent(retried(a.broker.InspectOut()), f.At)
 	if n.trail != nil {
-		status := n.trail.store.Status()
+		status := n.trail.health()
 		f.Trail = &status
 	}
 	return f

@@ -82,6 +82,7 @@ func (n *node) startBrokers(ctx context.Context) error {
 // openBroker recovers a group's log.
 func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) error {
 	var err error
+	n.hadLog = n.hadLog || !noLog(o.Dir)
 	b.notes, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.dir, "notes")})
 	if err != nil {
 		return err

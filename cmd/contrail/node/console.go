@@ -132,11 +132,11 @@ func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
 	if n.trail != nil {
 		o.Trail = func() metrics.Trail {
-			s := n.trail.store.Status()
+			s := n.trail.health()
 			return metrics.Trail{
 				StoreUp: s.StoreUp, Stopped: s.Stopped != "", ShippedToMicros: s.ShippedToMicros,
 				LagMicros: s.LagMicros, LagEntries: s.LagEntries,
-				RowsShipped: s.RowsShipped, RowsNotRecorded: s.RowsNotRecorded,
+				RowsShipped: s.RowsShipped, RowsNotRecorded: s.RowsNotRecorded, ReplicasDown: n.trail.replicasDown(),
 			}
 		}
 	}

@@ -46,7 +46,8 @@ type flowAt struct {
 
 // Flow implements remoting.Cluster.
 func (n *node) Flow() inspect.NodeFlow {
-	return inspect.NodeFlow{Flow: n.ownFlow(), Version: program(), Format: shard.Format, Led: n.ledGroups()}
+	return inspect.NodeFlow{Flow: n.ownFlow(), Version: program(), Format: shard.Format, Led: n.ledGroups(),
+		Trail: n.trailReports.own()}
 }
 
 // program is the version as `contrail --version` has it: nodes may run two builds of one version.
@@ -144,6 +145,7 @@ func (n *node) askFlows() {
 			}
 			n.flow.hear(p.ID, told, since, time.Now())
 			n.leaders.add(told.Led, time.Now())
+			n.trailReports.add(p.ID, told.Trail, time.Now())
 			last, at = &told.Flow, now
 		})
 		n.onStop(func(context.Context) error {

@@ -56,6 +56,9 @@ type node struct {
 	page      string                 // the console's address; "": it does not run here
 	blocks    *far.Cache             // of old segments in log.store; nil: there is none
 
+	trailReports trailReports
+	hadLog       bool // a broker group's log existed before this start
+
 	flushTimeout time.Duration // for the last trail rows at shutdown; 0 means flushAtEnd
 }
 

@@ -273,7 +273,7 @@ func TestEngineAndBlocksAreTold(t *testing.T) {
 	})
 	process.await(t, "contrail engine")
 	exchange(t, n, "ID-1", "")
-	n.trail.flushSoon() // else it waits for a reader
+	n.trail.selected().flushSoon() // else it waits for a reader
 	process.await(t, "contrail ship")
 	stop()
 	// ns; no process starts faster

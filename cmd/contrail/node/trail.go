@@ -31,15 +31,27 @@ const (
 
 // trailStore is where the trail goes: an engine of our own or a ClickHouse at an address.
 type trailStore struct {
-	store    *clickhouse.Store
-	tee      trail.Sink      // nil: there is none
-	readers  *engine.Readers // of the embedded engine; nil: who reads another one does not ask here
-	mu       sync.Mutex
-	shippers map[string]*ship.Shipper // of each broker group
-	stopped  map[string]error         // why a broker group's trail is not shipped
+	store    *clickhouse.Store // for queries; with two replicas its connections go to the selected one
+	replicas []*trailReplica   // that of trail.node first
+	selector selector
+	keeper   *trailKeeper // nil if this node runs no engine
+	tee      trail.Sink   // nil: there is none
 	engine   atomic.Pointer[engine.Engine]
 	why      atomic.Pointer[string] // why there is no engine yet
 	cut      atomic.Int64           // trail.Status.CutMicros
+}
+
+// trailReplica is one store as this node writes to it. Each has its own shippers and checkpoints.
+type trailReplica struct {
+	node    uint64 // that runs its engine; 0 outside a cluster and for a ClickHouse server
+	standby bool   // its checkpoints are in Config.StandbyShipDir
+	dial    func(context.Context) (net.Conn, error)
+	store   *clickhouse.Store
+	readers *engine.Readers // nil for a ClickHouse server
+
+	mu       sync.Mutex
+	shippers map[string]*ship.Shipper // of each broker group
+	stopped  map[string]error         // why a broker group's trail is not shipped
 }
 
 func (t *trailStore) say(why string) { t.why.Store(&why) }
@@ -65,33 +77,13 @@ func (n *node) startTrail(ctx context.Context) error {
 		n.copies.of(nil, config.TrailOff)
 		return nil
 	}
-	t := &trailStore{shippers: map[string]*ship.Shipper{}, stopped: map[string]error{}}
+	t := &trailStore{}
 	t.say("the embedded engine is starting")
-	o, err := clickhouse.Options{Dial: t.dial, Alone: n.members == nil}, error(nil)
-	elsewhere := n.conf.Trail.Engine == config.TrailEmbedded && n.members != nil &&
-		n.conf.Trail.Node != n.conf.Replication.ID
-	if elsewhere {
-		o.Dial = func(ctx context.Context) (net.Conn, error) {
-			c, err := n.members.net.Dial(ctx, n.conf.Trail.Node)
-			if err != nil {
-				return nil, fmt.Errorf("node %d, which keeps the trail, cannot be reached: %w", n.conf.Trail.Node, err)
-			}
-			return c, nil
-		}
-	}
-	if n.conf.Trail.Engine != config.TrailEmbedded {
-		o, err = config.ClickHouseAddress(n.conf.Trail.Engine)
-		if err != nil {
-			return err
-		}
-	}
-	o.KeepFor, o.Log, o.OwnHeader = time.Duration(n.conf.Trail.KeepFor), n.log, engine.ReadersHeader
-	t.store, err = clickhouse.Open(ctx, o)
-	if err != nil {
+	if err := n.openReplicas(ctx, t); err != nil {
 		return fmt.Errorf("trail: %w", err)
 	}
-	n.onStop(func(context.Context) error { return t.store.Close() })
-	if n.conf.Trail.Engine == config.TrailEmbedded && !elsewhere {
+	t.selector.current.Store(&selection{replica: t.replicas[0]})
+	if t.keeper != nil {
 		n.startEngine(ctx, t)
 	}
 	n.trail = t
@@ -108,10 +100,16 @@ func (n *node) startTrail(ctx context.Context) error {
 	}
 	t.tee = tee
 	if n.conf.Trail.Engine == config.TrailEmbedded {
-		n.askReaders(ctx, t, o.Dial)
+		for _, r := range t.replicas {
+			n.askReaders(ctx, r)
+		}
 	}
 	n.onStop(func(ctx context.Context) error {
-		t.flushLast(ctx, cmp.Or(n.flushTimeout, flushAtEnd))
+		var flushed sync.WaitGroup
+		for _, r := range t.replicas {
+			flushed.Go(func() { r.flushLast(ctx, cmp.Or(n.flushTimeout, flushAtEnd)) })
+		}
+		flushed.Wait()
 		n.endShippers()
 		return nil
 	})
@@ -119,17 +117,26 @@ func (n *node) startTrail(ctx context.Context) error {
 		n.startShipper(ctx, t, b)
 	}
 	t.store.Follow(t.status)
+	n.watchReplicas(t)
 	return nil
 }
 
 // status is that of all broker groups: as far as the one that is the furthest behind.
-func (t *trailStore) status() trail.Status {
+func (t *trailReplica) status() trail.Status {
+	sum, _ := t.progress()
+	return sum
+}
+
+// progress returns the status, and the broker groups whose logs it includes because this node leads them.
+func (t *trailReplica) progress() (sum trail.Status, logs []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var sum trail.Status
 	first := true
-	for _, s := range t.shippers {
+	for broker, s := range t.shippers {
 		one := s.Status()
+		if one.ShipsLog {
+			logs = append(logs, broker)
+		}
 		if first {
 			sum, first = one, false
 			continue
@@ -145,12 +152,11 @@ func (t *trailStore) status() trail.Status {
 	for broker, err := range t.stopped {
 		sum.Stopped = max(sum.Stopped, fmt.Sprintf("%s: %v", broker, err)) // any, but the same each time
 	}
-	sum.CutMicros = t.cut.Load()
-	return sum
+	return sum, logs
 }
 
 // stops remembers why a broker group's trail is not shipped; nil: it is begun again.
-func (t *trailStore) stops(broker string, err error) {
+func (t *trailReplica) stops(broker string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err == nil {
@@ -166,25 +172,34 @@ const shipAgain = time.Minute
 // may be mended meanwhile.
 func (n *node) startShipper(ctx context.Context, t *trailStore, b *broker) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // it has something to write at the stop
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		for {
-			err := n.ship(ctx, t, b)
-			if err == nil || ctx.Err() != nil {
-				return
-			}
-			t.stops(b.name, err)
-			n.log.Error("the trail is not shipped", "broker", b.name, "again_in", shipAgain, "err", err)
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(shipAgain):
-				t.stops(b.name, nil)
-			}
+	var ended sync.WaitGroup
+	release := shareJournal(b.notes, len(t.replicas))
+	for i, r := range t.replicas {
+		o := ship.Options{Release: release[i]}
+		if i == 0 { // spans are exported once
+			o.Tee, o.Shipped = t.tee, telemetry.Shipped
 		}
-	}()
-	b.endShipper = func() { cancel(); <-ended }
+		if peer := t.peer(r); peer != nil {
+			o.Peer = &ship.Peer{Store: peer.store, Dir: n.shipDir(peer, b)}
+		}
+		ended.Go(func() {
+			for {
+				err := n.ship(ctx, r, b, o)
+				if err == nil || ctx.Err() != nil {
+					return
+				}
+				r.stops(b.name, err)
+				n.log.Error("the trail is not shipped", "broker", b.name, "again_in", shipAgain, "err", err)
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(shipAgain):
+					r.stops(b.name, nil)
+				}
+			}
+		})
+	}
+	b.endShipper = func() { cancel(); ended.Wait() }
 }
 
 func (n *node) endShippers() {
@@ -195,13 +210,11 @@ func (n *node) endShippers() {
 	}
 }
 
-func (n *node) ship(ctx context.Context, t *trailStore, b *broker) error {
-	o := ship.Options{
-		Log: b.svc.Shard(), Journal: b.notes, Store: t.store, FS: vfs.OS{}, Dir: n.conf.ShipDir(b.name),
-		Broker: b.name, Node: n.conf.Node, Logger: n.log, Tee: t.tee, Shipped: telemetry.Shipped, Linger: n.linger,
-		Hold: t.hold(n.members != nil),
-	}
+func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Options) error {
+	o.Log, o.Journal, o.Store, o.FS, o.Dir = b.svc.Shard(), b.notes, t.store, vfs.OS{}, n.shipDir(t, b)
+	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = b.name, n.conf.Node, n.log, n.linger, t.hold(n.members != nil)
 	if n.members != nil {
+		o.Logger = n.log.With("trail_node", t.node)
 		if err := b.born(ctx); err != nil {
 			return err
 		}
@@ -246,8 +259,17 @@ func (n *node) startEngine(ctx context.Context, t *trailStore) {
 		defer wg.Done()
 		for ctx.Err() == nil {
 			err := n.engineUp(ctx, t)
-			if err == nil || ctx.Err() != nil {
+			if err == nil {
+				t.keeper.run(ctx)
+			}
+			if ctx.Err() != nil {
 				return
+			}
+			if err == nil {
+				n.log.Error("the trail engine's directory was deleted; restarting the engine")
+				t.say("the embedded engine is starting")
+				_ = t.engine.Swap(nil).Close() // its data is gone
+				continue
 			}
 			t.say("no embedded engine: " + err.Error())
 			n.log.Error("the broker runs without a trail store; messages wait in the log to be shipped", "err", err)
@@ -271,6 +293,9 @@ func (n *node) startEngine(ctx context.Context, t *trailStore) {
 }
 
 func (n *node) engineUp(ctx context.Context, t *trailStore) error {
+	if err := t.keeper.open(); err != nil {
+		return err
+	}
 	last := int64(-1)
 	library, err := engine.Fetch(ctx, "", func(done, total int64) {
 		if step := done / max(total/10, 16<<20); step != last {
@@ -306,6 +331,9 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 		return err
 	}
 	err = n.takeTrailBack(ctx, t, e)
+	if err == nil {
+		err = t.keeper.recordLoss(ctx, e)
+	}
 	if err != nil {
 		return errors.Join(err, e.Close())
 	}
@@ -318,6 +346,7 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 // trailCut says what nobody could count: rows that were stored and are gone.
 func (n *node) trailCut(t *trailStore) {
 	t.cut.Store(time.Now().UnixMicro())
+	t.keeper.notePowerLoss()
 	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
 	if all := n.brokers.all(); len(all) > 0 { // the trail is one
 		all[0].record(journal.NewEvent(journal.TrailCut))

@@ -75,7 +75,7 @@ func (c *trailCopies) TrailState() backup.TrailState {
 	}
 	s := backup.TrailState{Now: time.Now().UnixMicro()}
 	if t := c.trail.Load(); t != nil {
-		t.flushSoon()
+		t.selected().flushSoon()
 		s.ShippedTo = t.status().ShippedToMicros
 	}
 	return s

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"net"
 	"sync"
 	"time"
 
@@ -19,8 +18,8 @@ const (
 )
 
 // askReaders hears of those who read the embedded engine.
-func (n *node) askReaders(ctx context.Context, t *trailStore, dial func(context.Context) (net.Conn, error)) {
-	t.readers = engine.NewReaders(dial, t.flush)
+func (n *node) askReaders(ctx context.Context, t *trailReplica) {
+	t.readers = engine.NewReaders(t.dial, t.flush)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var ended sync.WaitGroup
 	ended.Go(func() { t.readers.Run(ctx) })
@@ -28,7 +27,7 @@ func (n *node) askReaders(ctx context.Context, t *trailStore, dial func(context.
 }
 
 // hold is ship.Options.Hold.
-func (t *trailStore) hold(inCluster bool) func() time.Duration {
+func (t *trailReplica) hold(inCluster bool) func() time.Duration {
 	if t.readers == nil {
 		return nil
 	}
@@ -44,7 +43,7 @@ func (t *trailStore) hold(inCluster bool) func() time.Duration {
 }
 
 // flush has all broker groups' rows written.
-func (t *trailStore) flush(ctx context.Context) error {
+func (t *trailReplica) flush(ctx context.Context) error {
 	t.mu.Lock()
 	errs := make(chan error, len(t.shippers))
 	for _, s := range t.shippers {
@@ -59,7 +58,7 @@ func (t *trailStore) flush(ctx context.Context) error {
 }
 
 // flushSoon is flush for who looks again.
-func (t *trailStore) flushSoon() {
+func (t *trailReplica) flushSoon() {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), flushAtEnd)
 		defer cancel()
@@ -68,7 +67,7 @@ func (t *trailStore) flushSoon() {
 }
 
 // flushLast writes what waits for a reader, as far as that is quick: others may read while this node is stopped.
-func (t *trailStore) flushLast(ctx context.Context, timeout time.Duration) {
+func (t *trailReplica) flushLast(ctx context.Context, timeout time.Duration) {
 	if t.readers == nil || !t.readers.Ask() {
 		return
 	}

@@ -19,7 +19,7 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 	n, stop := started(t, embedded)
 	ctx, cancel := context.WithTimeout(t.Context(), enginetest.Timeout)
 	defer cancel()
-	for !n.trail.readers.Ask() {
+	for !n.trail.selected().readers.Ask() {
 		select {
 		case <-ctx.Done():
 			t.Fatal("the engine does not tell who reads")
@@ -31,7 +31,7 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The block with the node's start event may still be in flight, and must not be counted below.
-	for err := n.trail.flush(ctx); err != nil; err = n.trail.flush(ctx) {
+	for err := n.trail.selected().flush(ctx); err != nil; err = n.trail.selected().flush(ctx) {
 		if ctx.Err() != nil {
 			t.Fatal(err)
 		}

@@ -92,6 +92,13 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if and $c.replication.founders (not (has (first (sortAlpha $c.replication.founders)) $ids)) -}}
 {{- $_ := set $c.trail "node" (int (first $ids)) -}}
 {{- end -}}
+{{- /* The standby is the second founder. If that one is retired, it is the first pod that holds no other replica. */ -}}
+{{- $founders := sortAlpha ($c.replication.founders | default list) -}}
+{{- if and (gt (len $founders) 1) (not (has (index $founders 1) $ids)) -}}
+{{- with without $ids (toString ($c.trail.node | default (first $founders))) -}}
+{{- $_ := set $c.trail "standbyNode" (int (first .)) -}}
+{{- end -}}
+{{- end -}}
 {{- $c = mergeOverwrite $c (deepCopy .Values.config) -}}
 {{- /* Helm reads an unquoted off as false, in keys too. */ -}}
 {{- range $section, $key := dict "access" "mode" "trail" "engine" -}}

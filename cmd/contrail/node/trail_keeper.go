@@ -1,0 +1,414 @@
+package node
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/backups"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/engine"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	lagCurrent   = 3 * time.Second // the lag up to which a reader's flush makes a replica complete
+	stampEvery   = 10 * time.Second
+	gapsEvery    = time.Minute // how often gaps are listed without a reason to expect new ones
+	refillAgain  = 10 * time.Second
+	stampVersion = 1
+	// syncedAfter is the time within which the kernel writes the engine's rows to disk. The engine does not sync them.
+	syncedAfter = time.Minute
+)
+
+// stamp identifies the contents of the engine's directory. It is saved in that directory and then beside it, so the
+// two copies reveal a directory that was deleted, exchanged or replaced by an older copy.
+type stamp struct {
+	Version int    `json:"version"`
+	ID      string `json:"id"`
+	Serial  uint64 `json:"serial"`
+	// Shipped is, by node, the time up to which its rows are stored or reported as a gap.
+	Shipped map[uint64]int64 `json:"shipped"`
+	// SyncedMicros is the time up to which the replica survives a power loss; 0 if that is unknown.
+	SyncedMicros int64 `json:"syncedMicros"`
+
+	// These are set until their gap is recorded.
+	Lost      bool `json:"lost"`      // any row may be missing
+	PowerLoss bool `json:"powerLoss"` // rows after SyncedMicros may be missing
+}
+
+// trailKeeper records, closes and refills the gaps of the replica on this node (ADR 18). One goroutine calls all its
+// methods except report.
+type trailKeeper struct {
+	n       *node
+	t       *trailStore
+	replica *trailReplica
+	started time.Time
+	state   atomic.Pointer[inspect.TrailReplica]
+
+	stamp       stamp
+	unsynced    []int64 // how far the replica was complete at each save within syncedAfter
+	gaps        []clickhouse.Gap
+	listed      time.Time       // when gaps was read; zero if it must be read again
+	notRecorded uint64          // the sum that the nodes had reported by then
+	unreachable map[uint64]bool // nodes whose gap is recorded
+	upSince     time.Time       // of the engine
+	starts      int
+	complete    bool // as last logged
+}
+
+func (k *trailKeeper) paths() (inside, outside string) {
+	dir := k.n.conf.TrailDir()
+	return filepath.Join(dir, "engine", "contrail.stamp"), filepath.Join(dir, "engine.stamp")
+}
+
+func writeJSON(name string, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return vfs.WriteFileAtomic(vfs.OS{}, name, b)
+}
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+func (k *trailKeeper) save() error {
+	inside, outside := k.paths()
+	k.stamp.Serial++
+	if err := writeJSON(inside, &k.stamp); err != nil {
+		return err
+	}
+	return writeJSON(outside, &k.stamp)
+}
+
+// open finds out whether the engine's directory still holds what was written to it. It runs before the engine starts.
+func (k *trailKeeper) open() error {
+	c := &k.n.conf
+	inside, outside := k.paths()
+	var in, out stamp
+	errIn, errOut := readJSON(inside, &in), readJSON(outside, &out)
+	switch {
+	case errIn == nil && in.Version > stampVersion:
+		return fmt.Errorf("%s has version %d, but this program knows only %d", inside, in.Version, stampVersion)
+	case errIn == nil:
+		in.Lost = in.Lost || errOut == nil && (in.ID != out.ID || in.Serial < out.Serial)
+		in.Serial = max(in.Serial, out.Serial)
+	case exists(outside):
+		in = stamp{Lost: true}
+	case exists(filepath.Join(filepath.Dir(inside), "metadata")): // an earlier version wrote to trail.node only
+		in = stamp{Lost: k.replica.standby}
+	case exists(filepath.Join(c.TrailDir(), backups.TrailBack)):
+		in = stamp{}
+	default:
+		joined := c.Replication.On() && !slices.Contains(c.Replication.InitialMembers(), c.Replication.ID)
+		in = stamp{Lost: k.n.hadLog || joined}
+	}
+	if in.ID == "" {
+		in.Version, in.ID = stampVersion, rand.Text()
+	}
+	if in.Shipped == nil {
+		in.Shipped = map[uint64]int64{}
+	}
+	k.stamp, k.unsynced, k.unreachable, k.listed, k.starts = in, nil, map[uint64]bool{}, time.Time{}, 0
+	// Only here: if save created the directory, it could hide a deletion.
+	err := vfs.OS{}.MkdirAll(filepath.Dir(inside))
+	if err != nil {
+		return err
+	}
+	return k.save()
+}
+
+// notePowerLoss is called before the engine starts if the machine stopped while its directory was open.
+func (k *trailKeeper) notePowerLoss() {
+	k.stamp.PowerLoss = true
+	if err := k.save(); err != nil { // the gap is still recorded, unless the node stops first
+		k.n.log.Warn("cannot save the stamp of the trail replica", "err", err)
+	}
+}
+
+// advanceSynced updates SyncedMicros. It is called every stampEvery with the time up to which the replica is complete.
+func (k *trailKeeper) advanceSynced(complete int64) {
+	if k.stamp.SyncedMicros == 0 {
+		k.stamp.SyncedMicros = max(0, complete-syncedAfter.Microseconds())
+	}
+	k.unsynced = append(k.unsynced, complete)
+	if len(k.unsynced) > int(syncedAfter/stampEvery) {
+		k.stamp.SyncedMicros, k.unsynced = max(k.stamp.SyncedMicros, k.unsynced[0]), k.unsynced[1:]
+	}
+}
+
+// completeTo returns the time up to which every row is stored or reported as a gap.
+func (k *trailKeeper) completeTo() int64 {
+	if k.n.members != nil {
+		return k.report().ToMicros
+	}
+	return k.replica.status().ShippedToMicros
+}
+
+// recordLoss records the gap of a lost directory or a power loss, before the engine serves any query.
+func (k *trailKeeper) recordLoss(ctx context.Context, e *engine.Engine) error {
+	if !k.stamp.Lost && !k.stamp.PowerLoss {
+		return nil
+	}
+	n, now := k.n, time.Now()
+	store, err := clickhouse.Open(ctx, clickhouse.Options{KeepFor: time.Duration(n.conf.Trail.KeepFor), Log: n.log,
+		Alone: true, Dial: func(ctx context.Context) (net.Conn, error) { return e.Dial(ctx) }})
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	if err := e.Ready(ctx); err != nil {
+		return err
+	}
+	gap := trail.Shipped{AtMicros: now.UnixMicro(), Node: n.conf.Node, ToMicros: now.UnixMicro(), NotRecorded: 1,
+		FromMicros: max(0, now.Add(-time.Duration(n.conf.Trail.KeepFor)).UnixMicro())}
+	cause := "the trail engine's directory is new, or was deleted or replaced"
+	if !k.stamp.Lost {
+		cause, gap.FromMicros = "the machine stopped unexpectedly", max(gap.FromMicros, k.stamp.SyncedMicros)
+	}
+	n.log.Warn("the trail has a gap", "cause", cause, "since", time.UnixMicro(gap.FromMicros))
+	log, journal := gap, gap
+	log.Source, log.Reason = trail.SourceLog, cause+", so messages and acknowledgments may be missing"
+	journal.Source, journal.Reason = trail.SourceJournal, cause+", so delivery records may be missing"
+	if err := store.Record(ctx, "lost/"+rand.Text(), []trail.Shipped{log, journal}); err != nil {
+		return err
+	}
+	k.stamp.Lost, k.stamp.PowerLoss = false, false
+	return k.save()
+}
+
+// report returns the replica's state for the other nodes.
+func (k *trailKeeper) report() *inspect.TrailReplica {
+	var s inspect.TrailReplica
+	if last, e := k.state.Load(), k.t.engine.Load(); last != nil && e != nil {
+		s = *last
+		s.Up, _ = e.Up()
+		s.Current = s.Current && s.Up && time.Since(time.UnixMicro(s.ToMicros)) < trailBehind
+	}
+	return &s
+}
+
+// run looks after the replica until ctx ends or the engine's directory is deleted.
+func (k *trailKeeper) run(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	var refills sync.WaitGroup
+	defer func() { cancel(); refills.Wait(); k.state.Store(nil) }()
+	var refilling atomic.Bool
+	inside, _ := k.paths()
+	var warned time.Time
+	for saved := time.Now(); exists(inside); {
+		var err error
+		if stopping := ctx.Err() != nil; stopping || time.Since(saved) >= stampEvery {
+			if !stopping {
+				k.advanceSynced(k.completeTo())
+			}
+			saved, err = time.Now(), k.save()
+			if stopping {
+				return
+			}
+		}
+		if k.n.members != nil {
+			busy := refilling.Load() // read first, so that the gaps below are newer than a refill that has ended
+			err = errors.Join(err, k.survey(ctx, time.Now()))
+			if gaps := k.refillable(); err == nil && !busy && len(gaps) > 0 {
+				refilling.Store(true)
+				refills.Go(func() { defer refilling.Store(false); k.refill(ctx, gaps) })
+			}
+			if refilling.Load() {
+				k.listed = time.Time{}
+			}
+		}
+		if err != nil && ctx.Err() == nil && time.Since(warned) > time.Minute {
+			warned = time.Now()
+			k.n.log.Warn("cannot update the state of the trail replica", "err", err)
+		}
+		select {
+		case <-time.After(flowEvery):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// survey works out from the nodes' reports how complete the replica is. A node that has fallen silent gets a gap,
+// which is closed again if the node returns and ships its journal.
+func (k *trailKeeper) survey(ctx context.Context, now time.Time) (err error) {
+	n, s := k.n, inspect.TrailReplica{Current: true, ToMicros: now.UnixMicro()}
+	last := k.state.Load()
+	if starts := k.t.engine.Load().Starts(); starts != k.starts {
+		k.starts, k.upSince = starts, now
+	}
+	var notRecorded uint64
+	logs := map[string]bool{} // that s.ToMicros includes
+	for _, id := range n.conf.Replication.IDs() {
+		report := n.trailReports.of(id)
+		p, silent, spare := k.progressOf(id, report), now.Sub(report.at) > trailSilence, !n.holdsReplica(id)
+		if spare && k.stamp.Shipped[id] == 0 && (silent || p.ToMicros == 0) {
+			continue // it has no records for this replica
+		}
+		// A silent node that still leads is still delivering, so its gap has no end yet.
+		if silent && len(n.groupsLedBy(id)) == 0 && now.Sub(k.started) > trailSilence {
+			err = errors.Join(err, k.recordSilence(ctx, id, now))
+			if k.unreachable[id] {
+				k.stamp.Shipped[id] = now.UnixMicro()
+				if spare {
+					delete(k.stamp.Shipped, id)
+				}
+				continue
+			}
+		}
+		delete(k.unreachable, id)
+		k.stamp.Shipped[id] = max(k.stamp.Shipped[id], p.ToMicros)
+		current := now.Sub(report.at) < flowGap && p.LagMicros <= lagCurrent.Microseconds()
+		if spare && current { // it can be shut down without leaving a gap
+			delete(k.stamp.Shipped, id)
+		}
+		notRecorded += p.NotRecorded
+		s.ToMicros = min(s.ToMicros, p.ToMicros)
+		s.Current = s.Current && current && p.ToMicros >= k.upSince.UnixMicro()
+		for _, broker := range p.Logs {
+			logs[broker] = true
+		}
+		err = errors.Join(err, k.closeSilence(ctx, id, p.ToMicros))
+	}
+	if slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return !logs[b.name] }) {
+		s.Current, s.ToMicros = false, 0
+	}
+	if k.listed.IsZero() || now.Sub(k.listed) > gapsEvery || notRecorded != k.notRecorded ||
+		s.Current && (last == nil || !last.Current) {
+		gaps, failed := k.replica.store.Gaps(ctx)
+		if failed != nil {
+			k.listed = time.Time{}
+			return failed
+		}
+		k.gaps, k.listed, k.notRecorded = gaps, now, notRecorded
+	}
+	if last != nil {
+		s.ToMicros = max(s.ToMicros, last.ToMicros)
+	}
+	s.Refilling = len(k.pending()) > 0
+	k.state.Store(&s)
+	if complete := s.Current && !s.Refilling; complete != k.complete {
+		k.complete = complete
+		if complete {
+			n.log.Info("the trail replica is up to date")
+		}
+	}
+	return err
+}
+
+// progressOf returns how far a node has shipped to this replica.
+func (k *trailKeeper) progressOf(id uint64, report trailReport) inspect.TrailProgress {
+	switch {
+	case report.TrailReport != nil:
+		return report.Shipped[k.replica.node]
+	case !report.at.IsZero() && k.replica.node == k.n.conf.Trail.Node:
+		// An earlier version ships only here and reports no progress. It is assumed to keep up, as it assumes itself.
+		return inspect.TrailProgress{ToMicros: report.at.UnixMicro(), Logs: k.n.groupsLedBy(id)}
+	}
+	return inspect.TrailProgress{}
+}
+
+// groupsLedBy returns the broker groups that a node leads, as far as this node knows.
+func (n *node) groupsLedBy(id uint64) (names []string) {
+	for _, b := range n.brokers.all() {
+		if n.leader(b) == id {
+			names = append(names, b.name)
+		}
+	}
+	return names
+}
+
+// holdsReplica reports whether a node is a replica of any broker group, as far as this node knows.
+func (n *node) holdsReplica(id uint64) bool {
+	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
+		if g, ok := n.elsewhere(b); ok {
+			return g.HasReplicaOn(id)
+		}
+		return slices.Contains(b.svc.Shard().Status().Members.Voters, id)
+	})
+}
+
+func (k *trailKeeper) silencePrefix() string { return "silent/" + k.stamp.ID + "/" }
+
+func (k *trailKeeper) recordSilence(ctx context.Context, id uint64, now time.Time) error {
+	if k.unreachable[id] {
+		return nil
+	}
+	from := k.stamp.Shipped[id]
+	if from == 0 {
+		from = k.started.UnixMicro()
+	}
+	err := k.replica.store.Record(ctx, fmt.Sprintf("%s%d/%s", k.silencePrefix(), id, rand.Text()), []trail.Shipped{{
+		AtMicros: now.UnixMicro(), Node: k.n.conf.Replication.NodeName(id), Source: trail.SourceJournal,
+		FromMicros: from,
+		ToMicros:   now.UnixMicro(), NotRecorded: 1,
+		Reason: "the node is unreachable, and its last delivery records may be missing"}})
+	k.unreachable[id], k.listed = err == nil, time.Time{}
+	return err
+}
+
+func (k *trailKeeper) closeSilence(ctx context.Context, id uint64, shippedTo int64) error {
+	for _, g := range k.gaps {
+		if strings.HasPrefix(g.Token, fmt.Sprintf("%s%d/", k.silencePrefix(), id)) && g.ToMicros <= shippedTo {
+			k.listed = time.Time{}
+			if err := k.replica.store.CloseGaps(ctx, g.Token); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// pending returns the gaps that the other replica may fill. Those of silent nodes are left to the nodes themselves.
+func (k *trailKeeper) pending() []clickhouse.Gap {
+	return slices.DeleteFunc(slices.Clone(k.gaps), func(g clickhouse.Gap) bool {
+		return len(k.t.replicas) < 2 || g.Final() || strings.HasPrefix(g.Token, k.silencePrefix())
+	})
+}
+
+// refillable returns the pending gaps if both replicas have been shipped beyond all of them.
+func (k *trailKeeper) refillable() []clickhouse.Gap {
+	gaps := k.pending()
+	if len(gaps) == 0 {
+		return nil
+	}
+	ours, theirs := k.report(), k.n.replicaState(k.t.peer(k.replica), time.Now())
+	if !theirs.Up || slices.ContainsFunc(gaps, func(g clickhouse.Gap) bool {
+		return g.ToMicros+clickhouse.RefillSlack > min(ours.ToMicros, theirs.ToMicros)
+	}) {
+		return nil
+	}
+	return gaps
+}
+
+func (k *trailKeeper) refill(ctx context.Context, gaps []clickhouse.Gap) {
+	peer, began := k.t.peer(k.replica), time.Now()
+	err := k.replica.store.Refill(ctx, peer.store, gaps)
+	if err == nil {
+		k.n.log.Info("the trail replica was refilled", "from_node", peer.node, "took", time.Since(began))
+		return
+	}
+	if ctx.Err() == nil {
+		k.n.log.Warn("cannot refill the trail replica", "from_node", peer.node, "again_in", refillAgain, "err", err)
+	}
+	select {
+	case <-time.After(refillAgain):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,92 @@
+package ship
+
+import (
+	"context"
+	"math"
+	"path/filepath"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/tracing/derive"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Peer is the other replica of the trail. A shipper without a position starts at its peer's position and records what
+// it skipped as a hole, which the replica's node then refills from the peer (ADR 18).
+type Peer struct {
+	Store trail.Writer
+	Dir   string // of the checkpoint of the peer's shipper on this node
+}
+
+const (
+	reasonSkipped = "not copied from the other trail replica yet"
+	peerTimeout   = 5 * time.Second
+	// skipMin is the least history that is skipped. Without it, the two replicas of a new cluster could both skip.
+	skipMin = time.Minute
+)
+
+func (s *Shipper) release(seq uint64) {
+	if s.o.Release == nil {
+		s.o.Journal.DropBefore(seq)
+		return
+	}
+	s.o.Release(seq)
+}
+
+// skipJournal starts a new checkpoint at the peer's position in the journal. It holds no journal records while the
+// store is unreachable.
+func (s *Shipper) skipJournal(ctx context.Context) error {
+	if s.o.Peer == nil || s.o.Journal == nil {
+		return nil
+	}
+	return s.persist(ctx, func(ctx context.Context) error {
+		s.release(0)
+		peer, err := loadCheckpoint(s.o.FS, filepath.Join(s.o.Peer.Dir, checkpointName))
+		if err != nil || peer.Rows == 0 && peer.Intent == nil {
+			return err
+		}
+		at := peer.Done
+		if peer.Intent != nil { // the peer has this block, or will write it next
+			at = *peer.Intent
+		}
+		if err := s.recordSkip(ctx, sourceJournal, time.Now().UnixMicro()); err != nil {
+			s.release(math.MaxUint64)
+			return err
+		}
+		s.saved.Done = boundary{JournalNext: at.JournalNext, JournalMicros: at.JournalMicros}
+		s.saved.Logged = s.saved.Done
+		return nil
+	})
+}
+
+// skipLog moves the first cut of a log to the peer's newest one. If the peer is unreachable the whole log is shipped.
+func (s *Shipper) skipLog(ctx context.Context) error {
+	if s.o.Peer == nil {
+		return nil
+	}
+	soon, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	c, err := s.o.Peer.Store.LastCut(soon, s.o.Broker, s.o.Group)
+	if err != nil || c.To <= s.leadership.seed.LogNext {
+		return nil
+	}
+	oldest := c.ToMicros
+	// If the read fails, nothing is skipped.
+	_, _ = s.o.Log.Read(s.leadership.seed.LogNext, logChunk, func(r entry.Record) error {
+		if micros, _, ok := derive.EntryMicros(&r); ok && micros > 0 {
+			oldest = micros
+			return errEnd
+		}
+		return nil
+	})
+	if c.ToMicros-oldest < skipMin.Microseconds() {
+		return nil
+	}
+	_, s.leadership.seed = s.boundaries(&c)
+	return s.persist(ctx, func(ctx context.Context) error { return s.recordSkip(ctx, sourceLog, c.ToMicros) })
+}
+
+func (s *Shipper) recordSkip(ctx context.Context, source string, toMicros int64) error {
+	return s.o.Store.Record(ctx, "skipped/"+newIncarnation(), []trail.Shipped{{AtMicros: time.Now().UnixMicro(),
+		Node: s.o.Node, Broker: s.o.Broker, Source: source, ToMicros: toMicros, NotRecorded: 1, Reason: reasonSkipped}})
+}
