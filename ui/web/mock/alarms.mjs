@@ -46,10 +46,13 @@ export function alarms(w, now) {
   return { lookedAt: now - 3000, now, speaker: 'node-1', failed: '', silent: receivers.length ? '' : 'alerts.receivers is empty', receivers, firing: of('firing'), pending: of('pending'), resolved: of('resolved'), rules: rules.map(ruleOf(list)), mutes: Object.values(acted).flatMap((x) => x.muted ?? []) }
 }
 
-export function incident(w, now, id) {
+// The real server renders titles in the requested language.
+const chineseTitle = { 'group-offline': '有堆积的消费组没有消费者' }
+
+export function incident(w, now, id, chinese) {
   const list = w.messages.length ? all(w, now) : []
   const a = list.find((x) => x.id === id)
-  return a && { now, alarm: a, text: line(a).text, firstStep: 'Start the consumers, or find out why they do not connect.', page: '/groups/' + a.labels.consumer_group, rule: ruleOf(list)(rules.find((r) => r[0] === a.rule)), related: list.filter((x) => x !== a && x.labels.consumer_group === a.labels.consumer_group).map(line) }
+  return a && { now, alarm: a, text: line(a).text, firstStep: 'Start the consumers, or find out why they do not connect.', page: '/groups/' + a.labels.consumer_group, rule: { ...ruleOf(list)(rules.find((r) => r[0] === a.rule)), title: (chinese && chineseTitle[a.rule]) || title[a.rule] }, related: list.filter((x) => x !== a && x.labels.consumer_group === a.labels.consumer_group).map(line) }
 }
 
 export function actOnAlarm(w, now, id, act, body) {

@@ -161,7 +161,7 @@ function answer(url, w, now, language) {
     return client ? makeClient(client, w, now) : problem(404, 'no such client is connected to this node', arg, 'check the name')
   }
   if (name === 'clients') return { clients: empty ? [] : makeClients(w, now) }
-  if (name === 'alarms' && arg) return incident(w, now, arg) || problem(404, 'there is no such alarm', arg, 'check the name')
+  if (name === 'alarms' && arg) return incident(w, now, arg, language === 'zh') || problem(404, 'there is no such alarm', arg, 'check the name')
   if (name === 'alarms') return alarms(w, now)
   if (name === 'changes') return makeChanges(now, empty)
   if (name === 'keys') return journey(empty, arg, now)
