@@ -91,7 +91,7 @@ func (g *group) loaded(n normal, buckets int) bool {
 	}
 	return exceeds(g.buckets.last(buckets+window).max(arrived), n.arrivals, 1) ||
 		float64(g.buckets.now().online) < n.online ||
-			float64(g.buckets.now().backlog) > 20+2*commitInterval*n.arrivals ||
+		float64(g.buckets.now().backlog) > 20+2*commitInterval*n.arrivals ||
 		slices.ContainsFunc(g.consumers, func(c *consumer) bool {
 			return exceeds(c.buckets.last(window).sum(delivered), n.busiest, window)
 		})
