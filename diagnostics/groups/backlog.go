@@ -38,7 +38,7 @@ func BacklogOf(l *Look) (b Backlog) {
 			b.Unknown++
 		}
 	}
-	if n := len(b.At); n > 0 && l.live() {
+	if n := len(b.At); n > 0 && l.Current() {
 		b.Messages[n-1] = l.Group.LagMessages
 	}
 	return b
@@ -50,7 +50,7 @@ func (b *Backlog) add(l *Look, q *inspect.GroupQueue, arrived []trail.ArrivedSte
 	switch {
 	case len(arrived) > 0:
 		end = arrived[0].From
-	case !l.live():
+	case !l.Current():
 		return false
 	}
 	switch {
@@ -58,7 +58,7 @@ func (b *Backlog) add(l *Look, q *inspect.GroupQueue, arrived []trail.ArrivedSte
 		place = settled[0].From
 	case len(settled) > 0:
 		place = min(settled[0].To, end)
-	case !l.live() && q.LastCommit*1000 > l.FromMicros:
+	case !l.Current() && q.LastCommit*1000 > l.FromMicros:
 		return false
 	}
 	for i := range b.At {

@@ -29,8 +29,8 @@ const (
 	p99Of    = 100
 )
 
-// weighed is a time that several messages took, until at.
-type weighed struct{ micros, messages, at int64 }
+// weighed is a time that several messages took.
+type weighed struct{ micros, messages int64 }
 
 func timeOf(all []weighed) (t Time) {
 	for _, w := range all {

@@ -6,16 +6,16 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// Check looks at everything that is usually wrong with a consumer group. Its items have the order of the vendor's
-// diagnosis; ours come after.
+// Check looks for the common problems of a consumer group. The first six items are those of the vendor's diagnosis, in
+// its order. Items about speed, load and rebalancing are a problem only if a finding says so.
 func Check(l *Look) Report {
 	backlog := BacklogOf(l)
-	c := checker{l: l, g: &l.Group, flow: FlowOf(l, &backlog), members: WhoIsSlow(l), owners: OwnersOf(l),
-		part: map[string][]string{}}
-	c.help = WhatHelps(l, c.flow, &c.members)
+	c := checker{l: l, g: &l.Group, flow: FlowOf(l, &backlog), members: MembersOf(l), owners: OwnersOf(l),
+		part: map[string][]string{}, reported: map[*findings.Finding]bool{}}
+	c.help = HelpOf(l, c.flow)
 	c.r = Report{Group: l.Group.Name, At: l.NowMicros / 1000, Online: len(l.online()) > 0,
 		Consistent: l.Group.Consistent, SharedIDs: len(l.Group.SharedIDs) > 0}
 	c.vendors()
@@ -39,14 +39,15 @@ func Check(l *Look) Report {
 }
 
 type checker struct {
-	l       *Look
-	g       *inspect.Group
-	flow    Flow
-	help    Help
-	members Members
-	owners  Owners
-	part    map[string][]string // by client ID: codes of the problems that it has a part in
-	r       Report
+	l        *Look
+	g        *inspect.Group
+	flow     Flow
+	help     Help
+	members  Members
+	owners   Owners
+	part     map[string][]string        // by client ID: codes of the problems that it has a part in
+	reported map[*findings.Finding]bool // findings that an item covers
+	r        Report
 }
 
 const (
@@ -57,9 +58,6 @@ const (
 
 // add notes an item; tab is that of the group's page where the evidence is. Members have a part in a problem.
 func (c *checker) add(code, verdict string, n int64, tab string, found, next Sentence, members ...string) {
-	if next.Values == nil {
-		next = Sentence{Values: map[string]string{}}
-	}
 	c.r.Items = append(c.r.Items, Item{Code: code, Verdict: verdict, Number: n, Found: found, Next: next,
 		Page: "/groups/" + c.g.Name + "?tab=" + tab})
 	if verdict != Problem {
@@ -72,23 +70,50 @@ func (c *checker) add(code, verdict string, n int64, tab string, found, next Sen
 	}
 }
 
-func (c *checker) fine(code string, n int64, tab, says string, pairs ...string) {
+func (c *checker) fine(code string, n int64, tab, says string, pairs ...any) {
 	c.add(code, Fine, n, tab, say(says, pairs...), Sentence{})
 }
 
-func (c *checker) unknown(code, tab, says string, pairs ...string) {
+func (c *checker) unknown(code, tab, says string, pairs ...any) {
 	c.add(code, Unknown, 0, tab, say(says, pairs...), Sentence{})
+}
+
+// covers records that the last item reports the same problem as a finding, which may be nil.
+func (c *checker) covers(f *findings.Finding) {
+	if f != nil {
+		c.reported[f], c.r.Items[len(c.r.Items)-1].Finding = true, f.Code
+	}
+}
+
+// problem adds an item that quotes a finding.
+func (c *checker) problem(code string, n int64, tab string, f *findings.Finding) {
+	title, _ := Blame(f)
+	c.add(code, Problem, n, tab, title, quote(findingNext, f), f.Consumers...)
+	c.covers(f)
+}
+
+// diagnosed adds an item that is a problem only if one of the findings is active. Otherwise it states a measurement,
+// and is fine only if the signals are complete.
+func (c *checker) diagnosed(code string, n int64, tab string, measured Sentence, codes ...string) {
+	switch f := c.l.find(codes...); {
+	case f != nil && f.Severity != findings.Warning:
+		c.problem(code, n, tab, f)
+	case c.l.covered():
+		c.add(code, Fine, n, tab, measured, Sentence{})
+	default:
+		c.add(code, Unknown, n, tab, measured, Sentence{})
+	}
 }
 
 // vendors are the six items of the vendor's diagnosis.
 func (c *checker) vendors() {
 	n := int64(len(c.l.online()))
-	members := number(n)
 	switch {
 	case n == 0 && c.g.Awaited > 0:
-		c.unknown(ItemOnline, onMembers, "members-awaited", "members", number(int64(c.g.Awaited)))
+		c.unknown(ItemOnline, onMembers, "members-awaited", "members", c.g.Awaited)
 	case n == 0:
 		c.add(ItemOnline, Problem, 0, onMembers, c.lastSeen(), say("next-start"))
+		c.covers(c.l.find(findings.NoConsumers))
 	default:
 		c.fine(ItemOnline, n, onMembers, "check-online")
 	}
@@ -100,16 +125,18 @@ func (c *checker) vendors() {
 		c.backlog()
 		return
 	}
-	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", members)
+	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", n)
 	if odd := c.differing(); !c.g.Consistent {
 		c.add(ItemSubscriptions, Problem, int64(len(odd)), onSubscriptions,
 			say("check-subscriptions-differ", "members", names(odd)), say("next-subscriptions"), odd...)
+		c.covers(c.l.find(findings.SubscriptionsVary))
 	} else {
 		c.fine(ItemSubscriptions, 0, onSubscriptions, "check-subscriptions")
 	}
 	if ids := c.g.SharedIDs; len(ids) > 0 {
 		c.add(ItemClientIDs, Problem, int64(len(ids)), onMembers, say("check-ids-shared", "ids", names(ids)),
 			say("next-ids"), ids...)
+		c.covers(c.l.find(findings.SharedClientID))
 	} else {
 		c.fine(ItemClientIDs, 0, onMembers, "check-ids")
 	}
@@ -119,9 +146,9 @@ func (c *checker) vendors() {
 
 func (c *checker) lastSeen() Sentence {
 	if c.g.LastSeen > 0 {
-		return say("check-offline", "time", verdict.Span(c.l.NowMicros-c.g.LastSeen*1000))
+		return say("check-offline", "time", c.l.NowMicros-c.g.LastSeen*1000)
 	}
-	return say("members-none")
+	return say(membersNone)
 }
 
 // differing are the members that subscribe to something else than most.
@@ -178,24 +205,25 @@ func (c *checker) consumeType() {
 }
 
 func (c *checker) backlog() {
-	lag := number(c.flow.Lag)
-	oldest := ""
-	if c.g.OldestWaiting > 0 {
-		oldest = verdict.Span(c.l.NowMicros - c.g.OldestWaiting*1000)
-	}
+	lag := c.flow.Lag
 	_, stuck := stranded(c.g)
-	c.r.Backlog = stuck || c.flow.behind() || c.flow.Lag > 0 && !c.r.Online
+	f := c.l.find(findings.Overloaded, findings.FallingBehind, findings.ConsumersMissing, findings.BacklogOld,
+		findings.ConsumingDisabled)
+	c.r.Backlog = stuck || f != nil && f.Severity != findings.Warning || c.l.behind(&c.flow) || lag > 0 && !c.r.Online
 	switch {
 	case c.g.Model == broadcasting:
 		c.unknown(ItemBacklog, onQueues, "help-broadcast")
-	case c.r.Backlog && oldest != "":
-		c.add(ItemBacklog, Problem, c.flow.Lag, onQueues, say("check-backlog", "lag", lag, "time", oldest),
-			c.help.Answer, c.behindMost()...)
-	case c.r.Backlog:
-		c.add(ItemBacklog, Problem, c.flow.Lag, onQueues, say("check-backlog-untimed", "lag", lag), c.help.Answer,
-			c.behindMost()...)
+	case !c.r.Backlog:
+		c.fine(ItemBacklog, lag, onQueues, "check-no-backlog", "lag", lag)
+	case f != nil && !stuck:
+		c.add(ItemBacklog, Problem, lag, onQueues, quote(findingTitle, f), quote(findingNext, f), c.behindMost()...)
+		c.covers(f)
+	case c.g.OldestWaiting > 0:
+		c.add(ItemBacklog, Problem, lag, onQueues, say("check-backlog", "lag", lag, "time",
+			c.l.NowMicros-c.g.OldestWaiting*1000), c.help.Answer, c.behindMost()...)
 	default:
-		c.fine(ItemBacklog, c.flow.Lag, onQueues, "check-no-backlog", "lag", lag)
+		c.add(ItemBacklog, Problem, lag, onQueues, say("check-backlog-untimed", "lag", lag), c.help.Answer,
+			c.behindMost()...)
 	}
 }
 

@@ -3,16 +3,12 @@ package groups
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // clockOff is from when on a member's clock is off: what it tells of its last pull is as exact as pulls are apart.
 const clockOff = 30 * second
-
-// lateFew messages that come again are no problem, when they are less than 1 % as well.
-const lateFew = 10
 
 // threads looks at what members said of their threads.
 func (c *checker) threads() {
@@ -29,40 +25,28 @@ func (c *checker) threads() {
 	slices.Sort(ids)
 	switch {
 	case len(ids) > 0:
-		c.add(ItemThreads, Problem, threads, onMembers, say("check-blocked", "threads", number(threads), "members",
+		c.add(ItemThreads, Problem, threads, onMembers, say("check-blocked", "threads", threads, "members",
 			names(ids)), say("next-blocked"), ids...)
 	case told == 0 && c.l.NotAsked != "":
 		c.unknown(ItemThreads, onMembers, "check-not-asked", "reason", c.l.NotAsked)
+	case c.l.Asked == nil:
+		c.unknown(ItemThreads, onMembers, "check-not-queried")
 	case told == 0:
 		c.unknown(ItemThreads, onMembers, "check-no-stacks")
 	default:
-		c.fine(ItemThreads, int64(told), onMembers, "check-threads", "members", number(int64(told)))
+		c.fine(ItemThreads, int64(told), onMembers, "check-threads", "members", told)
 	}
 }
 
 func (c *checker) queues() {
-	gaps, flaps, long := int64(0), false, false
+	gaps := int64(0)
 	for i := range c.owners.Queues {
-		q := &c.owners.Queues[i]
-		flaps = flaps || q.flaps
-		if q.gaps() > 0 {
+		if c.owners.Queues[i].gaps() > 0 {
 			gaps++
 		}
-		long = long || slices.ContainsFunc(q.Spans,
-			func(s Span) bool { return s.Client == "" && s.ToMicros-s.FromMicros >= shareMicros })
 	}
-	switch {
-	case c.l.NoTrail != "":
-		c.add(ItemOwners, Unknown, 0, onQueues, c.owners.Answer, Sentence{})
-	case flaps:
-		c.add(ItemOwners, Problem, gaps, onQueues, c.owners.Answer, say("next-flaps"))
-	case long:
-		c.add(ItemOwners, Problem, gaps, onQueues, c.owners.Answer, say("next-gaps"))
-	case gaps > 0: // as after a restart on a busy machine
-		c.add(ItemOwners, Fine, gaps, onQueues, c.owners.Answer, Sentence{})
-	default:
-		c.add(ItemOwners, Fine, 0, onQueues, c.owners.Answer, Sentence{})
-	}
+	c.diagnosed(ItemOwners, gaps, onQueues, c.owners.Answer, findings.ConsumerRestarts, findings.QueueUnread)
+	c.needsTrail()
 	c.head()
 	c.late()
 }
@@ -87,17 +71,19 @@ func (c *checker) head() {
 		c.fine(ItemHead, 0, onQueues, "check-no-head")
 		return
 	}
-	c.add(ItemHead, Problem, n, onQueues, say("check-head", "queues", number(n), "time", verdict.Span(longest),
-		"behind",
-		number(behind), "key", key), say("next-head"), ids...)
+	c.add(ItemHead, Problem, n, onQueues, say("check-head", "queues", n, "time", longest, "behind", behind, "key", key),
+		say("next-head"), ids...)
 }
 
-// late counts messages that came again because they were not acknowledged in time.
-func (c *checker) late() {
-	if c.l.NoTrail != "" {
-		c.unknown(ItemLate, onMembers, "check-untold", "reason", c.l.NoTrail)
-		return
+// needsTrail makes the last item unknown instead of fine if its measurement is missing.
+func (c *checker) needsTrail() {
+	if it := &c.r.Items[len(c.r.Items)-1]; it.Verdict == Fine && c.l.NoTrail != "" {
+		it.Verdict = Unknown
 	}
+}
+
+// late counts the messages whose invisible time ran out.
+func (c *checker) late() {
 	n := int64(0)
 	var ids []string
 	for i := range c.members.List {
@@ -105,64 +91,75 @@ func (c *checker) late() {
 			n, ids = n+m.Expired, append(ids, m.ClientID)
 		}
 	}
-	taken := uint64(0)
-	for i := range c.l.Work.Members {
-		taken += c.l.Work.Members[i].Taken
+	measured := say("check-not-late")
+	if c.l.NoTrail != "" {
+		measured = c.l.noTrail("check")
+	} else if n > 0 {
+		measured = say("check-late", "messages", n, "members", names(ids))
 	}
-	late := say("check-late", "messages", number(n), "members", names(ids))
-	switch {
-	case n == 0:
-		c.fine(ItemLate, 0, onMembers, "check-not-late")
-	case n < lateFew && uint64(n)*100 < taken: // as a restart of a member or a broker makes
-		c.add(ItemLate, Fine, n, onMembers, late, Sentence{})
-	default:
-		c.add(ItemLate, Problem, n, onMembers, late, say("next-late"), ids...)
-	}
+	c.diagnosed(ItemLate, n, onMembers, measured, findings.AcksTooLate)
+	c.needsTrail()
 }
 
-// work looks for members and queues that differ from the others.
+// minArrivals is the number of messages from which their distribution over the queues is stated.
+const minArrivals = 50
+
+// work looks for consumers and queues that differ from the others.
 func (c *checker) work() {
-	var idle, slow []string
+	var idle []string
 	for i := range c.members.List {
-		switch m := &c.members.List[i]; m.Mark {
-		case Idle:
+		if m := &c.members.List[i]; m.Mark == Idle {
 			idle = append(idle, m.ClientID)
-		case "", Loaded:
-		default:
-			slow = append(slow, m.ClientID)
 		}
 	}
-	queues := number(int64(c.l.queuesOfTopic()))
 	if len(idle) > 0 {
-		c.add(ItemIdle, Problem, int64(len(idle)), onMembers, say("members-idle", "idle", number(int64(len(idle))),
-			"members", number(int64(len(c.l.online()))), "queues", queues), say("next-idle"), idle...)
+		c.add(ItemIdle, Problem, int64(len(idle)), onMembers, c.l.idle(len(idle)), say("next-idle"), idle...)
 	} else {
 		c.fine(ItemIdle, 0, onMembers, "check-no-idle")
 	}
-	switch answer := c.members.Answer; {
-	case len(slow) > 0:
-		c.add(ItemSlow, Problem, int64(len(slow)), onMembers, answer, say("next-slow"), slow...)
-	case answer.alike(), answer.Code == "members-recovered",
-		strings.HasPrefix(answer.Code, "member-alone"), strings.HasPrefix(answer.Code, "member-shared"),
-		answer.Code == "member-loaded":
+
+	answer := c.members.Answer
+	if f := c.l.find(aboutConsumers...); f != nil {
+		c.problem(ItemSlow, int64(len(f.Consumers)), onMembers, f)
+	} else if slices.Contains([]string{membersAlike, memberAlone, memberShared}, answer.Code) {
 		c.add(ItemSlow, Fine, 0, onMembers, answer, Sentence{})
-	default:
+	} else {
 		c.add(ItemSlow, Unknown, 0, onMembers, answer, Sentence{})
 	}
+
 	f := &c.flow
-	pairs := []string{"topic", f.Hot.Topic, "queue", number(int64(f.Hot.QueueID)), "share", percent(f.HotShare),
-		"queues", number(int64(f.Queues))}
-	switch {
-	case f.SpanMicros == 0:
-		c.unknown(ItemHotQueue, onQueues, "check-untold", "reason", cmp.Or(c.l.NoTrail, "the span is too short"))
-	case f.HasHotQueue() && !f.behind():
-		c.fine(ItemHotQueue, int64(100*f.HotShare), onQueues, "check-hot-kept", pairs...)
-	case f.HasHotQueue():
-		c.add(ItemHotQueue, Problem, int64(100*f.HotShare), onQueues, say("check-hot", pairs...), say("next-hot"))
-	case f.messagesIn < hotMessages:
-		c.unknown(ItemHotQueue, onQueues, "check-hot-few", "messages", number(f.messagesIn))
+	switch hot := c.l.find(findings.HotQueue); {
+	case hot == nil && c.l.NoTrail != "":
+		c.add(ItemHotQueue, Unknown, 0, onQueues, c.l.noTrail("check"), Sentence{})
+	case hot == nil && f.messagesIn < minArrivals:
+		c.unknown(ItemHotQueue, onQueues, "check-hot-few", "messages", f.messagesIn)
 	default:
-		c.fine(ItemHotQueue, int64(100*f.HotShare), onQueues, "check-not-hot", pairs...)
+		c.diagnosed(ItemHotQueue, int64(100*f.HotShare), onQueues, say("check-spread", "topic", f.Hot.Topic,
+			"queue", f.Hot.QueueID, "share", f.HotShare, "time", f.SpanMicros), findings.HotQueue)
+	}
+}
+
+// findings adds an item for each finding that no other item covers. Warnings are listed, but are not problems.
+func (c *checker) findings() {
+	items := len(c.r.Items)
+	for i := range c.l.Diagnosis.Findings {
+		switch f := &c.l.Diagnosis.Findings[i]; {
+		case f.Stale || c.reported[f]:
+		case f.Severity == findings.Warning:
+			c.add(ItemFindings, Fine, 0, onMembers, quote(findingTitle, f), quote(findingNext, f))
+			c.covers(f)
+		default:
+			c.problem(ItemFindings, 1, onMembers, f)
+		}
+	}
+	switch {
+	case !c.l.covered():
+		c.unknown(ItemFindings, onMembers, "check-no-signals")
+	case len(c.r.Items) > items:
+	case len(c.reported) > 0:
+		c.fine(ItemFindings, 0, onMembers, "check-no-other-findings")
+	default:
+		c.fine(ItemFindings, 0, onMembers, "check-no-findings")
 	}
 }
 
@@ -184,34 +181,10 @@ func (c *checker) clients() {
 	case len(all) == 1:
 		c.fine(ItemVersions, 1, onMembers, "check-version", "versions", all[0])
 	default:
-		c.versions(all)
+		c.diagnosed(ItemVersions, int64(len(all)), onMembers, say("check-versions", "versions", names(all), "count",
+			len(all)), findings.VersionSlow)
 	}
 	c.clocks()
-}
-
-// versions matter when the members that differ are those with one version.
-func (c *checker) versions(all []string) {
-	odd, rest := map[string][]string{}, map[string]bool{}
-	for i := range c.members.List {
-		m := &c.members.List[i]
-		if v := m.Language + " " + m.Version; m.Online {
-			switch m.Mark {
-			case Hung, Slow, Failing:
-				odd[v] = append(odd[v], m.ClientID)
-			default:
-				rest[v] = true
-			}
-		}
-	}
-	for v, ids := range odd {
-		if len(odd) == 1 && !rest[v] {
-			c.add(ItemVersions, Problem, int64(len(all)), onMembers, say("check-version-odd", "version", v, "members",
-				names(ids)), say("next-versions"), ids...)
-			return
-		}
-	}
-	c.fine(ItemVersions, int64(len(all)), onMembers, "check-versions", "versions", names(all), "count",
-		number(int64(len(all))))
 }
 
 // clocks compares when members say that they pulled last to when the broker got it.
@@ -238,10 +211,12 @@ func (c *checker) clocks() {
 	switch {
 	case len(ids) > 0:
 		c.add(ItemClocks, Problem, abs(worst)/second, onMembers, say(code, "members", names(ids), "time",
-			verdict.Span(abs(worst))), say("next-clock"), ids...)
+			abs(worst)), say("next-clock"), ids...)
+	case c.l.Asked == nil:
+		c.unknown(ItemClocks, onMembers, "check-not-queried")
 	case known == 0:
 		c.unknown(ItemClocks, onMembers, "check-no-clock")
 	default:
-		c.fine(ItemClocks, int64(known), onMembers, "check-clocks", "members", number(int64(known)))
+		c.fine(ItemClocks, int64(known), onMembers, "check-clocks", "members", known)
 	}
 }

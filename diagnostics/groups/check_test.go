@@ -2,7 +2,6 @@ package groups
 
 import (
 	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -20,7 +19,6 @@ func found(r *Report, verdict string) (codes []string) {
 }
 
 func TestACheck(t *testing.T) {
-	healthy := func() *Look { return run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...) }
 	told := map[string]Asked{"m0": {Stack: "ConsumeMessageThread_1 WAITING", ClockKnown: true}}
 	for _, c := range []struct {
 		name     string
@@ -32,7 +30,9 @@ func TestACheck(t *testing.T) {
 		{"nobody was asked", func(l *Look) { l.NotAsked = "this console changes nothing" }, nil,
 			[]string{ItemThreads, ItemClocks}},
 		{"no trail", func(l *Look) { l.Asked, l.NoTrail = told, "no trail is kept" }, nil,
-			[]string{ItemOwners, ItemLate, ItemSlow, ItemHotQueue}},
+			[]string{ItemOwners, ItemLate, ItemHotQueue}},
+		{"no signals", func(l *Look) { l.Asked, l.Diagnosis = told, Diagnosis{} }, nil,
+			[]string{ItemOwners, ItemLate, ItemSlow, ItemHotQueue, ItemFindings}},
 		{"nobody is online", func(l *Look) {
 			l.Group.Members, l.Group.Online = nil, false
 			for i := range l.Group.Queues {
@@ -57,7 +57,7 @@ func TestACheck(t *testing.T) {
 		}, []string{ItemHead, ItemIdle}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := healthy()
+			l := healthyLook().diagnosed()
 			c.change(l)
 			r := Check(l)
 			for _, i := range r.Items {
@@ -143,36 +143,10 @@ func TestWhoOwnedWhichQueue(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a member that restarts again and again", func(t *testing.T) {
-		l := run(100, workers(1, worker{every: 1000 * second})...)
-		l.Work.Taken = nil
-		for i := range int64(8) {
-			l.Work.Taken = append(l.Work.Taken, step(i*10, i*10+9, []string{"m0", "pod"}[i%2], i+1))
-			l.Work.Changes = append(l.Work.Changes, left(i*10, "pod"))
-		}
-		if o := OwnersOf(l); o.Answer.Code != "owners-flap-by" {
+	t.Run("a gap in the trail", func(t *testing.T) {
+		l := run(100, workers(1, worker{every: second})...).gap(20, 60)
+		if o := OwnersOf(l); o.Answer.Code != "owners-incomplete" {
 			t.Errorf("%+v", o.Answer)
 		}
-	}) // a rollout replaces each member once: with another client ID, or with the same one again
-	for _, again := range []string{"new-", "old-"} {
-		l := run(100, workers(1, worker{every: 1000 * second})...)
-		l.Work.Taken, l.Group.Members = nil, nil
-		for i := range int64(8) {
-			id := strconv.FormatInt(i/2, 10)
-			l.Work.Taken = append(l.Work.Taken, step(i*10, i*10+9, []string{"old-", again}[i%2]+id, i+1))
-			joined := left(i*10+5, again+id)
-			joined.Text = "a consumer joined"
-			if i%2 == 0 {
-				l.Work.Changes = append(l.Work.Changes, left(i*10+2, "old-"+id), joined)
-				l.Group.Members = append(l.Group.Members, inspect.Member{ClientID: again + id})
-			}
-		}
-		if o := OwnersOf(l); o.Answer.Code != "owners-changed" {
-			t.Errorf("a rollout of %s: %+v", again, o.Answer)
-		}
-		l.Work.Changes = nil // owners change though nobody came or left
-		if o := OwnersOf(l); again == "new-" && o.Answer.Code != "owners-flap" {
-			t.Errorf("%+v", o.Answer)
-		}
-	}
+	})
 }

@@ -1,15 +1,12 @@
-// Package groups answers what is asked of a consumer group that is in trouble: which member is slow, what would help,
-// who owned which queue when, and whether the group is set up as it should be.
+// Package groups measures a consumer group over a time range, and checks how it is set up.
 //
-// Words: a Look is all that is known: the broker's state, the trail, and what members said of themselves. A Sentence is
-// an answer with its code (for translation), its values and an English text. A member has a message in hand from taking
-// to acknowledging it; consumers that pull acknowledge by committing an offset now and then, so that time is known
-// within bounds only.
+// A [Look] holds the input: the brokers' state, the trail, the consumers' own reports and the group's findings. The
+// package derives each consumer's rates and times, the owners of each queue and the backlog over time from it. These
+// are evidence only. A healthy past hides a recent change in any statistic over a range, so causes and advice come from
+// package findings, and a [Sentence] that states one quotes a finding.
 //
-// Invariants: pure; the caller gives the time. No evidence, no verdict: what cannot be known says why.
-// Goroutines: none.
+// The package does report what signals cannot show: unreadable queues, missing topics, starved priorities, idle
+// consumers, blocked ordered queues, blocked threads, wrong clocks and inconsistent settings. [Check] lists all of it.
 //
-// Files: look.go (input), hands.go and bounds.go (how long members have messages), members.go and odd.go (who is slow),
-// owners.go and backlog.go (history), flow.go, interruptions.go and help.go (what would help), topics.go (from which
-// nothing comes), check*.go (the group check), say.go and texts.go (sentences).
+// All functions are pure, and the caller supplies the time. Text is rendered from groups.yaml in package catalog.
 package groups

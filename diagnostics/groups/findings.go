@@ -1,48 +1,45 @@
 package groups
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
-	"strings"
+	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
-	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// The rest of this package computes statistics over the selected range, in which a healthy past can hide a recent
-// change. When the range reaches the present, live findings therefore overrule every conclusion that contradicts them.
-
-// Live holds the results of live diagnosis for a group.
-type Live struct {
+// A Diagnosis holds what package findings knows about a group. The zero value means that nothing is known.
+type Diagnosis struct {
+	// Findings lists the active findings or, if the range is in the past, those that overlap it.
 	Findings []findings.Finding
 	Summary  *findings.Summary // nil if there are no signals for the group
 	Coverage findings.Coverage
 }
 
-// Codes of sentences that quote a finding's title and its next step. The value "finding" holds its code.
-const (
-	findingTitle = "finding"
-	findingNext  = "finding-next"
-)
-
-func quote(code string, f *findings.Finding) Sentence {
-	s := Sentence{Code: code, Values: map[string]string{"finding": f.Code}, Tab: onMembers, finding: f}
-	s.Localize(catalog.Locale{})
-	return s
+// find returns the highest-ranked finding with one of the codes, or nil. It skips stale findings, which may be over.
+func (l *Look) find(codes ...string) *findings.Finding {
+	for i := range l.Diagnosis.Findings {
+		if f := &l.Diagnosis.Findings[i]; !f.Stale && slices.Contains(codes, f.Code) {
+			return f
+		}
+	}
+	return nil
 }
 
-// Localize implements catalog.Localizer for sentences that quote a finding.
-func (s *Sentence) Localize(l catalog.Locale) {
-	if s.finding == nil {
-		return
+// covered reports whether the absence of a finding shows the absence of its problem.
+func (l *Look) covered() bool { return l.Current() && l.Diagnosis.Coverage.Complete }
+
+// HotQueue returns the queue that a hot-queue finding names.
+func (l *Look) HotQueue() (q trail.QueueRef, ok bool) {
+	f := l.find(findings.HotQueue)
+	if f == nil {
+		return q, false
 	}
-	f := *s.finding
-	f.Localize(l)
-	s.Text = f.Title
-	if s.Code == findingNext {
-		s.Text = f.Next.Text
-	}
+	id, _ := strconv.ParseInt(f.Values["queue"], 10, 32)
+	return trail.QueueRef{Broker: f.Values["broker"], Topic: f.Values["topic"], QueueID: int32(id)}, true
 }
 
 // marks maps the findings that blame consumers to their Member.Mark.
@@ -51,140 +48,118 @@ var marks = map[string]string{
 	findings.RolloutSlow: Slow, findings.NetworkSlow: Slow, findings.ConsumerFailing: Failing,
 }
 
-// aboutSpeed lists the findings that replace Members.Answer without marking a consumer.
-var aboutSpeed = []string{findings.GroupSlow, findings.BusiestSlow, findings.ConsumerPausing, findings.QueueStuck,
-	findings.MessageBlocks}
+// aboutConsumers lists the findings that answer which consumer is slow.
+var aboutConsumers = []string{findings.ConsumerHung, findings.GroupHung, findings.ConsumerSlow, findings.VersionSlow,
+	findings.RolloutSlow, findings.NetworkSlow, findings.ConsumerFailing, findings.GroupSlow, findings.BusiestSlow,
+	findings.ConsumerPausing, findings.QueueStuck, findings.MessageBlocks}
 
-// current returns the live results if the look's range reaches the present, and otherwise nil.
-func (l *Look) current() *Live {
-	if !l.live() {
-		return nil
-	}
-	return l.Live
-}
-
-// alike reports whether a sentence states that the consumers are equally fast.
-func (s *Sentence) alike() bool {
-	return strings.HasPrefix(s.Code, "members-alike") || strings.HasPrefix(s.Code, "members-same")
-}
-
-// overrule corrects Answer and each Mark to match the live findings.
-func (m *Members) overrule(live *Live) {
-	if live == nil {
-		return
-	}
-	var first *findings.Finding
-	blamed := map[string]string{}
-	for i := range live.Findings {
-		f := &live.Findings[i]
-		if marks[f.Code] == "" && !slices.Contains(aboutSpeed, f.Code) {
-			continue
-		}
-		if first == nil {
-			first = f
-		}
-		for _, id := range f.Consumers {
-			if blamed[id] == "" {
-				blamed[id] = marks[f.Code]
-			}
-		}
-	}
-	recovered := first == nil && live.Summary != nil && live.Summary.Alike && live.Coverage.Complete
-	changed, agreed := false, false
-	for i := range m.List {
-		one := &m.List[i]
-		old := one.Mark == Hung || one.Mark == Slow
-		agreed = agreed || one.Mark != "" && one.Mark == blamed[one.ClientID]
-		if mark := blamed[one.ClientID]; mark != one.Mark && (mark != "" || old && (first != nil || recovered)) {
-			one.Mark, changed = mark, true
-		}
-	}
-	switch {
-	case first != nil && (changed || !agreed):
-		m.Answer = quote(findingTitle, first)
-	case changed:
-		m.Answer = say("members-recovered")
-	case m.Answer.alike() && live.Summary != nil && !live.Summary.Alike:
-		m.Answer = say("members-unsure")
-	}
-	if changed {
-		m.Notes = slices.DeleteFunc(m.Notes, func(s Sentence) bool { return s.Code != "members-idle" })
-	}
-}
-
-// agrees maps a finding to the prefixes of the Help.Answer codes whose advice matches its next step.
-var agrees = map[string][]string{
-	findings.ConsumerHung: {"help-member-hung"}, findings.ConsumerSlow: {"help-member-slow"},
-	findings.HotQueue: {"help-hot"}, findings.NoConsumers: {"help-start"}, findings.MessageBlocks: {"help-head"},
-	findings.QueueStuck: {"help-head"}, findings.ConsumingDisabled: {"help-disabled"},
-	findings.BacklogOld: {"help-"}, findings.QueueUnread: {"help-stranded"},
-	findings.Overloaded: {"help-more", "help-all-queues", "help-no-more"},
-}
-
-// overrule corrects the advice by the live findings. More consumers are recommended only to an overloaded group.
-func (h *Help) overrule(live *Live) {
-	if live == nil || strings.HasPrefix(h.Answer.Code, "help-stranded") {
-		return
-	}
-	is := func(prefix string) bool { return strings.HasPrefix(h.Answer.Code, prefix) }
-	scales := slices.ContainsFunc(agrees[findings.Overloaded], is)
-	i := slices.IndexFunc(live.Findings, func(f findings.Finding) bool {
-		return f.Severity != findings.Warning && f.Code != findings.NotForwarding
-	})
-	switch {
-	case i < 0 && scales:
-		h.Answer = say("help-unsure", "lag", number(h.Flow.Lag))
-	case i < 0, slices.ContainsFunc(agrees[live.Findings[i].Code], is) &&
-		(!scales || live.Findings[i].Code == findings.Overloaded):
-		return
-	default:
-		h.Answer = quote(findingNext, &live.Findings[i])
-	}
-	h.More, h.Needed, h.CaughtUp = 0, 0, 0
-}
-
-// findings adds the item that reports live diagnosis.
-func (c *checker) findings() {
-	live := c.l.current()
-	if live == nil {
-		return
-	}
-	i := slices.IndexFunc(live.Findings, func(f findings.Finding) bool { return f.Severity != findings.Warning })
-	switch {
-	case i >= 0:
-		f := &live.Findings[i]
-		c.add(ItemFindings, Problem, int64(len(live.Findings)), onMembers, quote(findingTitle, f),
-			quote(findingNext, f),
-			f.Consumers...)
-	case !live.Coverage.Complete:
-		c.unknown(ItemFindings, onMembers, "check-no-signals")
-	default:
-		c.fine(ItemFindings, 0, onMembers, "check-no-findings")
-	}
-}
-
-// Blame returns the sentence with which the overview's oddMembers field reports a finding, if it blames consumers.
-func Blame(f *findings.Finding) (Sentence, bool) {
-	span := func(name string) string {
-		micros, _ := strconv.ParseInt(f.Values[name], 10, 64)
-		return verdict.Span(micros)
-	}
-	share := func(name string) string {
-		value, _ := strconv.ParseFloat(f.Values[name], 64)
-		return percent(value)
-	}
-	code := "member"
+// Blame quotes a finding's title, and reports whether the finding blames consumers. Such a sentence has the code and
+// the values under which the API reported that kind of consumer before there were findings.
+func Blame(f *findings.Finding) (s Sentence, ok bool) {
+	s, code := quote(findingTitle, f), "member"
 	if len(f.Consumers) > 1 {
 		code = "members"
 	}
-	who := []string{"members", names(f.Consumers), "count", f.Values["count"]}
 	switch marks[f.Code] {
 	case Hung:
-		return say(code+"-hung", append(who, "time", span("idle"))...), true
+		s.Code, s.Values["time"] = code+"-hung", s.Values["idle"]
 	case Slow:
-		return say(code+"-slow-holds", append(who, "time", span("hold"), "others", "≤ "+span("others"))...), true
+		others, _ := strconv.ParseInt(f.Values["others"], 10, 64)
+		s.Code, s.Values["time"] = code+"-slow-holds", s.Values["hold"]
+		s.Values["others"] = "≤ " + catalog.Locale{}.Duration(time.Duration(others)*time.Microsecond)
 	case Failing:
-		return say("members-fail", append(who, "share", share("share"), "others", share("othersShare"))...), true
+		s.Code = "members-fail"
+		s.Values["others"] = catalog.Section("findings").Formatted("peers-succeed", f.Values)["othersShare"]
+	default:
+		return s, false
 	}
-	return Sentence{}, false
+	s.Values["members"] = names(f.Consumers)
+	return s, true
+}
+
+// MembersOf measures each consumer over the range, and marks those that a finding blames.
+func MembersOf(l *Look) Members {
+	out := Members{List: measure(l), Since: l.Work.SampleMicros, Answer: l.compareConsumers()}
+	blamed := map[string]string{}
+	for i := range l.Diagnosis.Findings {
+		f := &l.Diagnosis.Findings[i]
+		switch {
+		case f.Stale:
+		case f.Code == findings.HotQueue:
+			blamed[f.Values["consumer"]] = cmp.Or(blamed[f.Values["consumer"]], Loaded)
+		default:
+			for _, id := range f.Consumers {
+				blamed[id] = cmp.Or(blamed[id], marks[f.Code])
+			}
+		}
+	}
+	idle := 0
+	for i := range out.List {
+		m := &out.List[i]
+		m.Mark = blamed[m.ClientID]
+		if m.Mark == "" && m.Online && m.Queues == 0 && l.NowMicros/1000-m.ConnectedAt > joinMillis {
+			m.Mark = Idle
+			idle++
+		}
+	}
+	if idle > 0 {
+		out.Notes = append(out.Notes, l.idle(idle))
+	}
+	sorted(out.List)
+	return out
+}
+
+// joinMillis is how long a new consumer may take to get its queues.
+const joinMillis = 40_000
+
+func (l *Look) idle(n int) Sentence {
+	return say("members-idle", "idle", n, "members", len(l.online()), "queues", l.queuesOfTopic())
+}
+
+// Codes of the answers that rule out a slow consumer.
+const (
+	membersAlike = "members-alike"
+	memberAlone  = "member-alone"
+	memberShared = "member-shared"
+)
+
+// compareConsumers returns Members.Answer.
+func (l *Look) compareConsumers() Sentence {
+	if f := l.find(aboutConsumers...); f != nil {
+		s, _ := Blame(f)
+		return s
+	}
+	online, summary := l.online(), l.Diagnosis.Summary
+	switch {
+	case !l.Current():
+		return say("members-past")
+	case len(online) == 0 && l.Group.Awaited > 0:
+		return say("members-awaited", "members", l.Group.Awaited)
+	case len(online) == 0:
+		return say(membersNone)
+	case l.Group.Model == broadcasting:
+		return say("members-broadcast")
+	case !l.covered():
+		return say("members-no-signals")
+	case summary == nil || !summary.Alike:
+		return say("members-unsure")
+	}
+	var timed []string
+	longest := int64(0)
+	for _, c := range summary.Consumers {
+		if c.Completions > 0 && c.HoldAtMostMicros >= 0 {
+			timed, longest = append(timed, c.ClientID), max(longest, c.HoldAtMostMicros)
+		}
+	}
+	switch {
+	case len(timed) > 1:
+		return say(membersAlike, "members", len(timed), "time", longest)
+	case len(timed) == 0:
+		return say("members-unsure")
+	case len(online) > 1:
+		return say("members-one-timed", "member", timed[0], "time", longest)
+	case slices.Contains(l.Group.SharedIDs, online[0]):
+		return say(memberShared, "member", online[0], "time", longest)
+	}
+	return say(memberAlone, "time", longest)
 }

@@ -1,58 +1,216 @@
 package groups
 
 import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-func TestLiveFindingsOverruleTheRange(t *testing.T) {
-	healthy := func() *Look { return run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...) }
-	behind := func() *Look { return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...) }
-	wasSlow := func() *Look {
-		return run(60, worker{id: "m0", micros: 20 * ms, every: 100 * ms, pops: true},
-			worker{id: "m1", queue: 1, micros: 3 * second, threads: 99, every: 100 * ms, pops: true})
+// diagnosed gives the look complete signals, in which the consumers are alike and keep up, and the given findings.
+func (l *Look) diagnosed(found ...findings.Finding) *Look {
+	s := &findings.Summary{Arrivals: 80, Completions: 80, Alike: true}
+	for _, id := range l.online() {
+		s.Consumers = append(s.Consumers, findings.ConsumerSummary{ClientID: id, Completions: 20,
+			HoldAtMostMicros: 20 * ms})
 	}
+	l.Diagnosis = Diagnosis{Findings: found, Summary: s, Coverage: findings.Coverage{Complete: true}}
+	return l
+}
+
+func finding(code, next string, consumers ...string) findings.Finding {
+	return findings.Finding{Code: code, Severity: findings.Major, Consumers: consumers,
+		Next: findings.Statement{Code: next},
+		Values: catalog.Values("group", "billing", "consumers", strings.Join(consumers, ", "), "count", len(consumers),
+			"hold", 3*second, "others", 20*ms, "in", 80, "out", 40, "more", 5, "consumer", "m2", "topic", "orders",
+			"queue", 2)}
+}
+
+func healthyLook() *Look {
+	return run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...)
+}
+func behindLook() *Look {
+	return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...)
+}
+
+// slowLook has a trail in which m1 took 3 s per message throughout the range.
+func slowLook() *Look {
+	return run(60, worker{id: "m0", micros: 20 * ms, every: 100 * ms, pops: true},
+		worker{id: "m1", queue: 1, micros: 3 * second, threads: 99, every: 100 * ms, pops: true})
+}
+
+func helpOf(l *Look) Help {
+	backlog := BacklogOf(l)
+	return HelpOf(l, FlowOf(l, &backlog))
+}
+
+func TestOnlyFindingsNameCauses(t *testing.T) {
 	for _, c := range []struct {
-		name          string
-		look          *Look
-		finding       string
-		alike         bool
-		members, help string // codes of the answers; "" is not compared
-		marked        []string
+		name     string
+		look     *Look
+		members  string // code of the answer
+		marked   string
+		problems []string
 	}{
-		{"a healthy past hides a slow consumer", healthy(), findings.ConsumerSlow, false, findingTitle, findingNext,
-			[]string{"m1"}},
-		{"it is too early for a finding", healthy(), "", false, "members-unsure", "help-keeps-up", nil},
-		{"retries keep up with arrivals", healthy(), findings.RetryStorm, true, "members-same-holds", findingNext, nil},
-		{"a dependency slowed down", behind(), findings.GroupSlow, true, findingTitle, findingNext, nil},
-		{"arrivals rose", behind(), findings.Overloaded, true, "", "help-all-queues", nil},
-		{"the cause of a backlog is unknown", behind(), "", true, "", "help-unsure", nil},
-		{"both agree", wasSlow(), findings.ConsumerSlow, false, "member-slow-holds", "", []string{"m1"}},
-		{"a slow consumer recovered", wasSlow(), "", true, "members-recovered", "", nil},
+		{"a healthy past hides a slow consumer", healthyLook().diagnosed(finding(findings.ConsumerSlow,
+			"inspect-slow", "m1")),
+			"member-slow-holds", "m1 slow", []string{ItemSlow}},
+		{"a slow consumer recovered", slowLook().diagnosed(), membersAlike, "", nil},
+		{"retries keep up with arrivals", healthyLook().diagnosed(finding(findings.RetryStorm, "compare-failures")),
+			membersAlike, "", []string{ItemFindings}},
+		{"a dependency slowed down", behindLook().diagnosed(finding(findings.GroupSlow, "check-dependency")),
+			findingTitle, "", []string{ItemBacklog, ItemSlow}},
+		{"arrivals rose", behindLook().diagnosed(finding(findings.Overloaded, findings.AddQueues)), membersAlike, "",
+			[]string{ItemBacklog}},
+		{"one queue is hot", healthyLook().diagnosed(finding(findings.HotQueue, "spread-keys")), membersAlike,
+			"m2 loaded",
+			[]string{ItemHotQueue}},
+		{"a consumer restarts", healthyLook().diagnosed(finding(findings.ConsumerRestarts, "inspect-restarts", "m3")),
+			membersAlike, "", []string{ItemOwners}},
+		{"invisible times run out", healthyLook().diagnosed(finding(findings.AcksTooLate,
+			"raise-invisible-time", "m3")),
+			membersAlike, "", []string{ItemLate}},
+		{"a backlog has no known cause", behindLook().diagnosed(), membersAlike, "", []string{ItemBacklog}},
 	} {
-		c.look.Live = &Live{Summary: &findings.Summary{Alike: c.alike}, Coverage: findings.Coverage{Complete: true}}
-		if c.finding != "" {
-			c.look.Live.Findings = []findings.Finding{{Code: c.finding, Severity: findings.Major, Consumers: c.marked}}
+		t.Run(c.name, func(t *testing.T) {
+			m, h, report := MembersOf(c.look), helpOf(c.look), Check(c.look)
+			var marked []string
+			for _, one := range m.List {
+				if one.Mark != "" {
+					marked = append(marked, one.ClientID, one.Mark)
+				}
+			}
+			if m.Answer.Code != c.members || strings.Join(marked, " ") != c.marked {
+				t.Errorf("got %s, marked %v", m.Answer.Code, marked)
+			}
+			if got := found(&report, Problem); !slices.Equal(got, c.problems) {
+				t.Errorf("the check finds %v, want %v", got, c.problems)
+			}
+			var f findings.Finding
+			if all := c.look.Diagnosis.Findings; len(all) > 0 {
+				f = all[0]
+				f.Localize(catalog.Locale{})
+			}
+			if h.Answer.Finding != f.Code || f.Code != "" && (f.Next.Text == "" || h.Answer.Text != f.Next.Text) {
+				t.Errorf("the advice is %+v, want %q", h.Answer, f.Next.Text)
+			}
+			want := [3]int64{}
+			if f.Code == findings.Overloaded {
+				want = [3]int64{5, 100 * ms, 50 * ms}
+			}
+			if got := [3]int64{int64(h.More), h.Pace, h.Needed}; got != want {
+				t.Errorf("more consumers, pace and needed pace are %v, want %v", got, want)
+			}
+		})
+	}
+}
+
+func TestAllClearNeedsCoverageAndSamples(t *testing.T) {
+	stale := finding(findings.ConsumerSlow, "inspect-slow", "m1")
+	stale.Stale = true
+	for name, c := range map[string]struct {
+		change        func(*Look)
+		members, help string
+	}{
+		"complete": {func(*Look) {}, membersAlike, "help-keeping-up"},
+		"no trail": {func(l *Look) { l.NoTrail = "connection refused" }, membersAlike, "help-keeping-up"},
+		"incomplete": {func(l *Look) { l.Diagnosis.Coverage.Complete = false }, "members-no-signals",
+			"help-no-signals"},
+		"no summary":    {func(l *Look) { l.Diagnosis.Summary = nil }, "members-unsure", "help-no-cause"},
+		"not all timed": {func(l *Look) { l.Diagnosis.Summary.Alike = false }, "members-unsure", "help-rates"},
+		"falling back":  {func(l *Look) { l.Diagnosis.Summary.Completions = 50 }, membersAlike, "help-rates"},
+		"one timed": {func(l *Look) { l.Diagnosis.Summary.Consumers = l.Diagnosis.Summary.Consumers[:1] },
+			"members-one-timed", "help-keeping-up"},
+		"stale finding": {func(l *Look) { l.Diagnosis = Diagnosis{Findings: []findings.Finding{stale}} },
+			"members-no-signals", "help-no-signals"},
+		"past range": {func(l *Look) { l.NowMicros += 3600 * second }, "members-past", "help-past"},
+	} {
+		l := healthyLook().diagnosed()
+		c.change(l)
+		if m, h := MembersOf(l).Answer, helpOf(l).Answer; m.Code != c.members || h.Code != c.help {
+			t.Errorf("%s: got %s and %s", name, m.Code, h.Code)
 		}
-		backlog, m := BacklogOf(c.look), WhoIsSlow(c.look)
-		h := WhatHelps(c.look, FlowOf(c.look, &backlog), &m)
-		var marked []string
-		for _, one := range m.List {
-			if one.Mark != "" {
-				marked = append(marked, one.ClientID)
+	}
+}
+
+func TestCatchingUpIsAForecast(t *testing.T) {
+	l := behindLook().diagnosed()
+	l.Diagnosis.Summary.Completions = 180
+	const want = "If the rates of the last 30 s continue, the group will catch up in about 2 min: " +
+		"80/s arrived and 180/s were completed."
+	if h := helpOf(l); h.Answer.Text != want || h.CaughtUp/second != 120 {
+		t.Errorf("%d µs: %s", h.CaughtUp, h.Answer.Text)
+	}
+}
+
+func TestStoredReportsAreTranslated(t *testing.T) {
+	l := healthyLook().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
+	data, err := json.Marshal(Check(l))
+	var r Report
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	chinese := catalog.Locale{Chinese: true}
+	for _, it := range r.Items {
+		for _, s := range []Sentence{it.Found, it.Next} {
+			english := s.Text
+			s.Localize(chinese)
+			if s.Code != "" && (english == "" || s.Text == "" || s.Text == english) {
+				t.Errorf("%s: %q is translated as %q", s.Code, english, s.Text)
 			}
 		}
-		if c.members != "" && m.Answer.Code != c.members || c.help != "" && h.Answer.Code != c.help ||
-			!slices.Equal(marked, c.marked) {
-			t.Errorf("%s: got %s, %s, marked %v", c.name, m.Answer.Code, h.Answer.Code, marked)
+	}
+	// Earlier versions stored only formatted values, and had codes that no longer exist.
+	for stored, want := range map[string]string{
+		`{"code":"check-backlog","text":"x","values":{"lag":"1 204","time":"3 s"}}`: "堆积 1 204 条消息，最早的已等待 3 s。",
+		`{"code":"help-keeps-up","text":"It is not too slow."}`:                     "It is not too slow.",
+	} {
+		var s Sentence
+		if err := json.Unmarshal([]byte(stored), &s); err != nil {
+			t.Fatal(err)
 		}
-		if h.More > 0 && c.finding != findings.Overloaded {
-			t.Errorf("%s: %d more consumers are recommended", c.name, h.More)
+		s.Localize(chinese)
+		if s.Text != want {
+			t.Errorf("got %q, want %q", s.Text, want)
 		}
-		if report := Check(c.look); slices.Contains(found(&report, Problem), ItemFindings) != (c.finding != "") {
-			t.Errorf("%s: the check finds %v", c.name, found(&report, Problem))
+	}
+}
+
+func TestValuesStayFormatted(t *testing.T) {
+	s := say("check-backlog", "lag", 1204, "time", 3*second)
+	if s.Values["lag"] != "1,204" || s.Values["time"] != "3 s" || s.Fields["time"] != "3000000" {
+		t.Errorf("%+v", s)
+	}
+	f := finding(findings.ConsumerSlow, "inspect-slow", "m1")
+	if s, ok := Blame(&f); !ok || s.Values["members"] != "m1" || s.Values["time"] != "3 s" ||
+		s.Values["others"] != "≤ 20 ms" {
+		t.Errorf("%+v", s)
+	}
+}
+
+// A code without a template would be rendered as an empty sentence.
+func TestEveryCodeHasATemplate(t *testing.T) {
+	files, _ := filepath.Glob("*.go")
+	code := regexp.MustCompile(`"((?:members?|owners|help|topic|check|next)-[a-z-]*[a-z])"`)
+	for _, name := range files {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range code.FindAllStringSubmatch(string(source), -1) {
+			other := slices.Contains([]string{"help-hot", "help-stranded", "members-fail"}, m[1]) // prefixes, and Blame
+			if !strings.HasSuffix(name, "_test.go") && !other && !Section.Has(m[1]) {
+				t.Errorf("%s: there is no template %s", name, m[1])
+			}
 		}
 	}
 }

@@ -3,7 +3,6 @@ package groups
 import (
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -19,7 +18,6 @@ type Flow struct {
 	Queues      int            `json:"queues"`      // of the topic with the largest backlog, else with most queues
 	SpanMicros  int64          `json:"spanMicros"`  // that the rates are of; 0: they are not known
 	Busy        bool           `json:"busy"`        // all the time: the rates are what its members can do
-	interrupted string         // it would be Busy but for this: byGap or byStall; "": nothing
 	messagesIn  int64
 	ofTopic     string
 	lagOfQueue  map[trail.QueueRef]int64
@@ -65,12 +63,8 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	from = max(from, min(firstArrival(l.Work.Arrived, from), to-3*step)) // before it nothing was to do
 	nextStep := func(at int64) int64 { return (at + step - 1) / step * step }
 	behind := max(f.behindSince(b, from, to, step), nextStep(l.changedAt())) // others may have done more, or less
-	whole, cause := l.uninterrupted(behind, to, nextStep)
-	switch enough := max(busyMicros, 2*step); {
-	case to-whole >= enough:
+	if whole := l.uninterrupted(behind, to, nextStep); to-whole >= max(busyMicros, 2*step) {
 		from, f.Busy = whole, true
-	case to-behind >= enough:
-		f.interrupted = cause
 	}
 	if to <= from {
 		return
@@ -104,27 +98,11 @@ func (l *Look) changedAt() (at int64) {
 		at = l.Work.Changes[n-1].AtMicros
 	}
 	for i := range l.Group.Members {
-		if connected := l.Group.Members[i].ConnectedAt * 1000; connected <= l.ToMicros || l.live() {
+		if connected := l.Group.Members[i].ConnectedAt * 1000; connected <= l.ToMicros || l.Current() {
 			at = max(at, connected)
 		}
 	}
 	return at
-}
-
-// restarts counts how often members left in the newest part of the span. One that leaves does so at each broker.
-func (l *Look) restarts(span int64) (n int) {
-	last := map[string]int64{}
-	for i := range l.Work.Changes {
-		c := &l.Work.Changes[i]
-		if c.AtMicros < l.ToMicros-span || !strings.Contains(c.Text, "left") {
-			continue
-		}
-		if at, again := last[c.Client]; !again || c.AtMicros-at > 2*second {
-			n++
-		}
-		last[c.Client] = c.AtMicros
-	}
-	return n
 }
 
 func firstArrival(all []trail.ArrivedStep, from int64) int64 {
@@ -177,13 +155,3 @@ func (f *Flow) hottest() {
 		f.HotLag = float64(f.lagOfQueue[f.Hot]) / float64(f.Lag)
 	}
 }
-
-// HasHotQueue says that one queue gets much more than its share, so that its owner has more to do than all others.
-func (f *Flow) HasHotQueue() bool {
-	return f.Queues > 1 && f.messagesIn >= hotMessages && f.HotShare > 0.3 && f.HotShare*float64(f.Queues) >= hotTimes
-}
-
-const (
-	hotMessages = 50 // fewer may lie anywhere
-	hotTimes    = 2  // its fair share
-)

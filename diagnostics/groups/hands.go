@@ -143,7 +143,7 @@ func (h *hands) committed(q []holding, s *trail.Settlement) []holding {
 			last = r.at
 		}
 		if r.client == s.Client && h.timed(r.at, s) {
-			m.until = append(m.until, weighed{s.AtMicros - r.at, min(r.to, s.To) - r.from, s.AtMicros})
+			m.until = append(m.until, weighed{s.AtMicros - r.at, min(r.to, s.To) - r.from})
 		}
 		if r.to > s.To {
 			r.left = max(1, r.left*(r.to-s.To)/(r.to-r.from))
@@ -174,7 +174,7 @@ func (h *hands) single(q []holding, s *trail.Settlement) []holding {
 		switch s.Outcome {
 		case acknowledged, sentBack:
 			if h.timed(r.at, s) {
-				m.exact = append(m.exact, weighed{s.AtMicros - r.at, n, s.AtMicros})
+				m.exact = append(m.exact, weighed{s.AtMicros - r.at, n})
 			}
 			m.since = s.AtMicros
 		case expired:

@@ -1,83 +1,129 @@
 package groups
 
 import (
-	"math"
 	"slices"
+	"strconv"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// Help is what would help a group that is behind, with the numbers that it rests on.
+// Help describes a group's backlog and what to do about it.
 type Help struct {
-	Answer    Sentence   `json:"answer"`
-	Notes     []Sentence `json:"notes"`
-	Flow      Flow       `json:"flow"`
-	Members   int        `json:"members"`
-	More      int        `json:"moreMembers"`     // that would keep up; 0: none, or not known
-	Pace      int64      `json:"paceMicros"`      // between two messages of one member now; 0: not known
-	Needed    int64      `json:"neededMicros"`    // at which these members would keep up
-	CaughtUp  int64      `json:"caughtUpMicros"`  // in how long the backlog is gone; 0: never like this, or not known
-	DeletesIn int64      `json:"deletesInMicros"` // until retention takes unread messages; 0: not known, or none wait
+	// Answer is the next step of the group's most important finding. Without one, it describes the backlog.
+	Answer  Sentence   `json:"answer"`
+	Notes   []Sentence `json:"notes"`
+	Flow    Flow       `json:"flow"`
+	Members int        `json:"members"`
+	// More, Pace and Needed are 0 unless the group is overloaded. More is the number of additional consumers that would
+	// keep up. Pace is the current time between two messages of one consumer, and Needed the time that would keep up.
+	More   int   `json:"moreMembers"`
+	Pace   int64 `json:"paceMicros"`
+	Needed int64 `json:"neededMicros"`
+	// CaughtUp forecasts how long the backlog will last. It is 0 if the backlog is not shrinking, or if that is
+	// unknown.
+	CaughtUp int64 `json:"caughtUpMicros"`
+	// DeletesIn is the time until retention deletes unread messages. It is 0 if there are none, or if it is unknown.
+	DeletesIn int64 `json:"deletesInMicros"`
 }
 
-// WhatHelps says what would help. odd is the answer of WhoIsSlow, which comes first where a single member is the cause.
-func WhatHelps(l *Look, f Flow, m *Members) Help {
+// HelpOf describes the group's backlog.
+func HelpOf(l *Look, f Flow) Help {
 	h := Help{Flow: f, Members: len(l.online())}
 	if l.DeletesAt > 0 && f.Lag > 0 {
 		h.DeletesIn = max(1, l.DeletesAt*1000-l.NowMicros)
 	}
-	h.Answer = h.decide(l, m)
-	h.overrule(l.current())
-	h.retention(&f)
+	behind := l.behind(&f)
+	if s := l.Diagnosis.Summary; s != nil && l.covered() && behind && s.Completions > 1.05*s.Arrivals {
+		h.CaughtUp = int64(float64(f.Lag) / (s.Completions - s.Arrivals) * float64(second))
+	}
+	h.Answer = h.answer(l, behind)
+	if hot, ok := l.HotQueue(); ok && l.HotKey.Share >= 0.5 {
+		h.Notes = append(h.Notes, say("help-hot-key-share", "topic", hot.Topic, "queue", hot.QueueID,
+			"key", l.HotKey.Key, "share", l.HotKey.Share))
+	}
+	if h.DeletesIn > 0 && behind && (h.CaughtUp == 0 || h.CaughtUp >= h.DeletesIn) {
+		h.Notes = append(h.Notes, say("help-deletes", "time", h.DeletesIn))
+	}
 	h.Notes = append(h.Notes, l.silentNotes()...)
+	if s := overtaken(l); s.Code != "" {
+		h.Notes = append(h.Notes, s)
+	}
 	return h
 }
 
-// behindSeconds is how much of its own work a group may have before it: offsets are committed every five seconds.
+// behindSeconds is how much work a group may have pending without being behind. Offsets are committed every 5 s.
 const behindSeconds = 15
 
-// behind says that messages wait for members, not only for the next commit.
-func (f *Flow) behind() bool {
-	return float64(f.Lag) > max(fewMessages, f.Out*behindSeconds)
+// behind reports whether the backlog is larger than the delay of commits explains.
+func (l *Look) behind(f *Flow) bool {
+	rate := f.Out
+	if s := l.Diagnosis.Summary; s != nil {
+		rate = max(rate, s.Completions)
+	}
+	return float64(f.Lag) > max(fewMessages, rate*behindSeconds)
 }
 
-func (h *Help) decide(l *Look, m *Members) Sentence {
-	f := &h.Flow
-	pairs := []string{"in", rate(f.In), "out", rate(f.Out), "lag", number(f.Lag), "members", number(int64(h.Members)),
-		"queues", number(int64(f.Queues))}
+// minRate is the completion rate from which the 30 s of a summary hold enough messages for a statement.
+const minRate = 0.3
+
+// answer returns Help.Answer. Only a stranded backlog is named with its size, which the page shows more recently.
+func (h *Help) answer(l *Look, behind bool) Sentence {
 	if s, ok := stranded(&l.Group); ok {
 		return s
 	}
-	switch {
-	case l.Group.Model == broadcasting:
+	if l.Group.Model == broadcasting {
 		return say("help-broadcast")
-	case f.Lag == 0 && f.SpanMicros == 0:
-		return say("help-none-waits", pairs...)
-	case !l.Group.ConsumeEnable:
-		return say("help-disabled", pairs...)
-	case h.Members == 0 && l.Group.Awaited > 0:
-		return say("members-awaited", "members", number(int64(l.Group.Awaited)))
-	case h.Members == 0 && f.Lag > 0:
-		return say("help-start", pairs...)
-	case f.SpanMicros == 0:
-		return say("help-untold", append(pairs, "reason", l.NoTrail)...)
-	case !f.behind():
-		return say("help-keeps-up", pairs...)
 	}
-	if s, ok := h.single(l, m, pairs); ok {
-		return s
+	if !l.Current() {
+		return say("help-past")
 	}
-	if n := l.restarts(flowSpan); !f.Busy && n >= flapping {
-		return say("help-restless", append(pairs, "times", number(int64(n)), "span", verdict.Span(flowSpan))...)
+	for i := range l.Diagnosis.Findings {
+		f := &l.Diagnosis.Findings[i]
+		if !f.Stale && f.Severity != findings.Warning && f.Code != findings.NotForwarding {
+			h.CaughtUp = 0 // the rates of a group with a problem do not last
+			h.capacity(l, f)
+			return quote(findingNext, f)
+		}
 	}
-	if f.interrupted != "" {
-		return say("help-after-"+f.interrupted, pairs...)
+	s, lag := l.Diagnosis.Summary, h.Flow.Lag
+	if s != nil && l.covered() && h.Members > 0 && s.Arrivals+s.Completions > 0 {
+		pairs := []any{"in", s.Arrivals, "out", s.Completions, "lag", lag}
+		switch {
+		case h.CaughtUp > 0:
+			return say("help-will-catch-up", append(pairs, "time", max(second, h.CaughtUp/second*second))...)
+		case !behind && s.Alike && s.Completions >= max(minRate, 0.9*s.Arrivals):
+			return say("help-keeping-up", pairs...)
+		}
+		return say("help-rates", pairs...)
 	}
-	if !f.Busy {
-		return say("help-early", pairs...)
+	switch {
+	case lag == 0:
+		return say("help-none-waits")
+	case h.Members == 0:
+		return say(helpNoConsumer, "lag", lag)
+	case !l.covered():
+		return say("help-no-signals", "lag", lag)
 	}
-	return h.capacity(l, pairs)
+	return say("help-no-cause", "lag", lag)
+}
+
+// capacity fills in the figures of an overloaded group.
+func (h *Help) capacity(l *Look, f *findings.Finding) {
+	if f.Code != findings.Overloaded {
+		return
+	}
+	h.More, _ = strconv.Atoi(f.Values["more"])
+	in, _ := strconv.ParseFloat(f.Values["in"], 64)
+	out, _ := strconv.ParseFloat(f.Values["out"], 64)
+	working := h.Members
+	if !l.shared() {
+		working = min(working, h.Flow.Queues)
+	}
+	if in > 0 && out > 0 {
+		total := float64(int64(working) * second)
+		h.Pace, h.Needed = int64(total/out), int64(total/in)
+	}
 }
 
 // stranded reports a backlog in queues that no consumer reads. It never clears by itself, however small it is.
@@ -92,90 +138,5 @@ func stranded(g *inspect.Group) (Sentence, bool) {
 			n += q.Lag
 		}
 	}
-	return say("help-stranded-"+first.Stranded, "lag", number(n), "topic", first.Topic), true
-}
-
-// Shares of the backlog from which on one cause is the cause.
-const mostOfLag = 0.6
-
-// single finds a single member, message or queue that holds most of the backlog: more members do not help then.
-func (h *Help) single(l *Look, m *Members, pairs []string) (Sentence, bool) {
-	f := &h.Flow
-	owners := l.owners()
-	held, heads, maybe := map[string]int64{}, int64(0), int64(0)
-	for i := range l.Group.Queues {
-		q := &l.Group.Queues[i]
-		held[owners[refOf(q)]] += q.Lag
-		if blocked(q, l.NowMicros) {
-			heads += q.Lag
-		}
-		if stands(q, l.NowMicros, maybeBlockedMicros) {
-			maybe += q.Lag
-		}
-	}
-	if float64(heads) >= mostOfLag*float64(f.Lag) {
-		return say("help-head", append(pairs, "share", percent(float64(heads)/float64(f.Lag)))...), true
-	}
-	if float64(maybe) >= mostOfLag*float64(f.Lag) {
-		return say("help-early", pairs...), true
-	}
-	for i := range m.List {
-		one := &m.List[i]
-		share := float64(held[one.ClientID]) / float64(f.Lag)
-		if share >= mostOfLag && (one.Mark == Hung || one.Mark == Slow) && len(m.List) > 1 {
-			return say("help-member-"+one.Mark, append(pairs, "member", one.ClientID, "share", percent(share))...), true
-		}
-	}
-	if f.HasHotQueue() && f.HotLag >= mostOfLag && !l.shared() {
-		code := "help-hot-queue"
-		if l.HotKey.Share >= 0.5 {
-			code = "help-hot-key"
-		}
-		return say(code, append(pairs, "topic", f.Hot.Topic, "queue", number(int64(f.Hot.QueueID)), "share",
-			percent(f.HotShare), "key", l.HotKey.Key, "keyShare", percent(l.HotKey.Share))...), true
-	}
-	return Sentence{}, false
-}
-
-// capacity compares what comes in to what the members can do: they are behind, so that what they do is all they can.
-func (h *Help) capacity(l *Look, pairs []string) Sentence {
-	f := &h.Flow
-	working := h.Members
-	if !l.shared() {
-		working = min(working, f.Queues)
-	}
-	if f.Out == 0 || working == 0 {
-		return say("help-nothing", pairs...)
-	}
-	each := f.Out / float64(working)
-	h.Pace = int64(float64(second) / each)
-	if f.Out > 1.02*f.In {
-		h.CaughtUp = int64(float64(f.Lag) / (f.Out - f.In) * float64(second))
-		return say("help-catches-up", append(pairs, "time", verdict.Span(h.CaughtUp))...)
-	}
-	h.More = max(1, int(math.Ceil(f.In*1.05/each))-working)
-	h.Needed = int64(float64(working) / f.In * float64(second))
-	pairs = append(pairs, "more", number(int64(h.More)), "pace", verdict.Span(h.Pace), "needed",
-		verdict.Span(h.Needed), "idle",
-		number(int64(h.Members-working)), "room", number(int64(f.Queues-working)))
-	switch {
-	case l.shared() || working+h.More <= f.Queues && working == h.Members:
-		return say("help-more", pairs...)
-	case working < f.Queues:
-		return say("help-more-queues", pairs...)
-	case h.Members > working:
-		return say("help-no-more", pairs...)
-	}
-	return say("help-all-queues", pairs...)
-}
-
-// retention warns when unread messages go before the group has them.
-func (h *Help) retention(f *Flow) {
-	if h.DeletesIn == 0 || !f.behind() {
-		return
-	}
-	if h.CaughtUp > 0 && h.CaughtUp < h.DeletesIn {
-		return
-	}
-	h.Notes = append(h.Notes, say("help-deletes", "time", verdict.Span(h.DeletesIn)))
+	return say("help-stranded-"+first.Stranded, "lag", n, "topic", first.Topic), true
 }

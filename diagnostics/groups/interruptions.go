@@ -7,21 +7,16 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// What is counted during a gap in the trail or a broker's stall is less than a consumer group's members can do.
-const (
-	byGap   = "gap"
-	byStall = "stall"
+// Rates do not show a group's capacity if stalls cover at least 1/paceStallShare of their time.
+const paceStallShare = 10
 
-	paceStallShare = 10 // rates do not count when stalls cover at least 1/paceStallShare of their time
-)
-
-// uninterrupted is the first step between from and to behind which rates tell what the members can do, µs. cause says
-// why it is later than from.
-func (l *Look) uninterrupted(from, to int64, nextStep func(int64) int64) (since int64, cause string) {
+// uninterrupted returns the first step between from and to, in µs, after which no gap in the trail and no stall of a
+// broker lowers the measured rates.
+func (l *Look) uninterrupted(from, to int64, nextStep func(int64) int64) (since int64) {
 	since = from
 	for i := range l.Work.Holes {
 		if h := &l.Work.Holes[i]; h.ToMicros > since && h.FromMicros < to && l.hidesRates(h) {
-			since, cause = nextStep(h.ToMicros), byGap
+			since = nextStep(h.ToMicros)
 		}
 	}
 	stalls := merged(l.Work.Stalls)
@@ -32,9 +27,9 @@ func (l *Look) uninterrupted(from, to int64, nextStep func(int64) int64) (since 
 		if since >= to || paceStallShare*stalledFor(stalls, since, to) < to-since {
 			break
 		}
-		since, cause = nextStep(s.To), byStall
+		since = nextStep(s.To)
 	}
-	return since, cause
+	return since
 }
 
 // hidesRates says that a gap may lack messages or acknowledgements of the consumer group: both are rows of the log.

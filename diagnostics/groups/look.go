@@ -9,21 +9,22 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Look is what is known of a consumer group.
+// A Look is a snapshot of everything that is known about a consumer group.
 type Look struct {
 	Group                           inspect.Group
 	Work                            trail.GroupWork
-	NoTrail                         string // why Work is not known; "": it is
+	NoTrail                         string // why Work is missing, or empty
+	TrailOff                        bool   // Work is missing because no trail is recorded
 	FromMicros, ToMicros, NowMicros int64
 	StepMicros                      int64
 	Asked                           map[string]Asked // by client ID: what members said of themselves
-	NotAsked                        string           // why members were not asked; "": they were
+	NotAsked                        string           // why the consumers may not be queried, or empty
 	DeletesAt                       int64            // ms: when retention takes the oldest unread message; 0: not known
-	HotKey                          HotKey           // of the queue that gets most
+	HotKey                          HotKey           // of the queue that a hot-queue finding names
 	// Priorities are the topics with priorities in which messages wait, with their order.
 	Priorities map[string]string
 	Silent     []Topic // that it subscribes to, and that are empty or missing
-	Live       *Live   // nil if live diagnosis is not available
+	Diagnosis  Diagnosis
 
 	known, pops bool // what shared found
 }
@@ -53,8 +54,16 @@ const (
 	byGRPC       = "grpc" // protocol of clients that all pop
 )
 
-// live says that the span reaches until now, so that the broker's state belongs to its end.
-func (l *Look) live() bool { return l.NowMicros-l.ToMicros < 60*second }
+// Current reports whether the range reaches the present, so that the brokers' state belongs to its end.
+func (l *Look) Current() bool { return l.NowMicros-l.ToMicros < 60*second }
+
+// noTrail returns the sentence with the given code prefix that explains why Work is missing.
+func (l *Look) noTrail(prefix string) Sentence {
+	if l.TrailOff {
+		return say(prefix + "-trail-off")
+	}
+	return say(prefix+"-untold", "reason", l.NoTrail)
+}
 
 const second = int64(1_000_000)
 
@@ -129,6 +138,24 @@ func (l *Look) owners() map[trail.QueueRef]string {
 		}
 	}
 	return owners
+}
+
+// queuesOfTopic returns the largest number of queues among the group's topics. No more consumers than that have work.
+func (l *Look) queuesOfTopic() int {
+	most, of := 0, map[string]int{}
+	for i := range l.Group.Queues {
+		if q := &l.Group.Queues[i]; !isRetry(q.Topic) && wanted(&l.Group, q.Topic) {
+			of[q.Topic]++
+			most = max(most, of[q.Topic])
+		}
+	}
+	return most
+}
+
+// wanted reports whether the group subscribes to a topic. It may have offsets in topics that it no longer reads.
+func wanted(g *inspect.Group, topic string) bool {
+	return len(g.Subscriptions) == 0 || slices.ContainsFunc(g.Subscriptions,
+		func(s inspect.Subscription) bool { return s.Topic == topic })
 }
 
 func compareRefs(a, b trail.QueueRef) int {

@@ -31,10 +31,7 @@ type Member struct {
 	Retries    int64  `json:"retries"`    // messages that it took again
 	Failed     int64  `json:"failed"`     // messages that it sent back
 	Expired    int64  `json:"expired"`    // messages that it did not acknowledge in time
-	Mark       string `json:"mark"`       // what is odd about it: hung, slow, loaded, failing, idle; "": nothing
-
-	lately Time // Held, of what it took since all members are there
-	once   bool // the slower half of those messages was in hand at one moment
+	Mark       string `json:"mark"`       // hung, slow, loaded or failing according to a finding; idle; or empty
 }
 
 // Marks of a Member.
@@ -48,14 +45,14 @@ const (
 
 // Members are a group's consumers side by side.
 type Members struct {
-	Answer Sentence   `json:"answer"` // names the odd one out, says that they are alike, or why it is not known
-	Notes  []Sentence `json:"notes"`  // what else is to be said of members
+	Answer Sentence   `json:"answer"` // a finding about the consumers, or their speed in the last 30 s
+	Notes  []Sentence `json:"notes"`  // about idle consumers
 	Since  int64      `json:"sinceMicros"`
 	List   []Member   `json:"list"`
 }
 
-// membersOf puts the members side by side, without a word on them.
-func membersOf(l *Look) []Member {
+// measure returns each consumer's figures for the range.
+func measure(l *Look) []Member {
 	t := tally{l: l, at: map[string]int{}, hands: handsOf(l)}
 	for i := range l.Group.Members {
 		t.online(&l.Group.Members[i])
@@ -141,7 +138,6 @@ func (t *tally) worked(w *trail.MemberWork) {
 
 // held adds what members have in hand: of now as the broker says, else as the trail does.
 func (t *tally) held(now map[string]int64) {
-	since := t.together()
 	for id, h := range t.hands {
 		i, ok := t.at[id]
 		if !ok {
@@ -151,9 +147,6 @@ func (t *tally) held(now map[string]int64) {
 		m.Expired, m.LastAck = h.expired, h.since
 		if len(h.exact) > 0 {
 			m.Held = timeOf(h.exact)
-			lately := slices.DeleteFunc(slices.Clone(h.exact), func(w weighed) bool { return w.at-w.micros < since })
-			m.lately = timeOf(lately)
-			m.once = atOneMoment(lately, m.lately.Median)
 		} else {
 			m.Held = timeOfCommits(h.until, h.looks)
 		}
@@ -166,7 +159,7 @@ func (t *tally) held(now map[string]int64) {
 		}
 	}
 	defer t.paced()
-	if !t.l.live() {
+	if !t.l.Current() {
 		return
 	}
 	for i := range t.list {
@@ -179,16 +172,6 @@ func (t *tally) held(now map[string]int64) {
 			m.Oldest = 0
 		}
 	}
-}
-
-// together is since when all members are there, µs.
-func (t *tally) together() (since int64) {
-	for i := range t.list {
-		if t.list[i].Online {
-			since = max(since, t.list[i].ConnectedAt*1000)
-		}
-	}
-	return since
 }
 
 // paced says how fast those are who never wait for a message.
@@ -238,7 +221,7 @@ func hostOf(addr string) string {
 	return host
 }
 
-// sorted has who needs a person first, and who left last.
+// sorted puts unhealthy consumers first and offline ones last.
 func sorted(list []Member) {
 	rank := []string{Hung, Slow, Loaded, Failing, Idle, ""}
 	slices.SortStableFunc(list, func(a, b Member) int {

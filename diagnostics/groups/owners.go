@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -24,8 +23,6 @@ type QueueOwners struct {
 	Lag     int64          `json:"lagMessages"` // now
 	Changes int            `json:"changes"`     // of the owner
 	Spans   []Span         `json:"spans"`
-
-	flaps bool // the owner changed often within a short time, and not because members were replaced
 }
 
 // Span is a time with one owner, or one in which messages waited and nobody took any.
@@ -41,15 +38,13 @@ const (
 	OwnedMax = 64
 	spansMax = 200        // of a queue, the newest
 	gapMin   = 2 * second // as a rebalance takes
-	flapping = 3          // changes of a queue's owner within flapSpan
-	flapSpan = 120 * second
 )
 
 // OwnersOf follows the owners of each queue.
 func OwnersOf(l *Look) Owners {
 	out := Owners{}
 	if l.NoTrail != "" {
-		out.Answer = say("owners-untold", "reason", l.NoTrail)
+		out.Answer = l.noTrail("owners")
 		return out
 	}
 	if l.shared() || l.Group.Model == broadcasting {
@@ -131,7 +126,6 @@ func (h *history) queue(taken []trail.TakenStep) QueueOwners {
 		last.ToMicros, end = max(last.ToMicros, t.LastMicros), max(end, t.To)
 	}
 	out.last(h, last, end)
-	out.flaps = h.flaps(&out)
 	out.Spans = out.Spans[max(0, len(out.Spans)-spansMax):]
 	return out
 }
@@ -152,7 +146,7 @@ func (q *QueueOwners) last(h *history, last Span, end int64) {
 	left := h.leftWithin(last.Client, last.ToMicros, h.l.ToMicros)
 	_, here := slices.BinarySearch(h.online, last.Client)
 	switch {
-	case h.l.live() && h.owners[q.Queue] == last.Client, left == 0 && here && h.owners[q.Queue] == "":
+	case h.l.Current() && h.owners[q.Queue] == last.Client, left == 0 && here && h.owners[q.Queue] == "":
 		last.ToMicros = h.l.ToMicros
 		q.Spans = append(q.Spans, last)
 	case left > 0 || !here:
@@ -171,11 +165,11 @@ func (h *history) untouched(out *Owners, q *inspect.GroupQueue) {
 	}
 	one := QueueOwners{Queue: ref, Lag: q.Lag}
 	owner := h.owners[ref]
-	if owner != "" && h.l.live() {
+	if owner != "" && h.l.Current() {
 		one.Spans = []Span{{Client: owner, FromMicros: max(h.l.FromMicros, h.connected(owner)),
 			ToMicros: h.l.ToMicros}}
 	}
-	if owner == "" && q.Lag > 0 && h.l.live() {
+	if owner == "" && q.Lag > 0 && h.l.Current() {
 		since, _ := h.waiting(ref, q.Max-q.Lag, h.l.ToMicros) // 0: from before the span on
 		since = max(since, h.l.FromMicros)
 		if h.l.ToMicros-since > joinMillis*1000 {
@@ -232,43 +226,19 @@ func (q *QueueOwners) gaps() (micros int64) {
 	return micros
 }
 
-func (h *history) flaps(q *QueueOwners) bool {
-	var owned []Span
-	for _, s := range q.Spans {
-		if s.Client != "" {
-			owned = append(owned, s)
-		}
-	}
-	for i := flapping; i < len(owned); i++ {
-		from, to := owned[i-flapping].ToMicros, owned[i].FromMicros
-		if to-from <= flapSpan && !h.replaced(from, to) {
-			return true
-		}
-	}
-	return false
-}
-
+// answer summarizes the recorded history. It names no cause, and makes no claim if the trail has a gap in the range.
 func (h *history) answer(queues []QueueOwners) Sentence {
-	gaps, flaps, longest, changes := 0, 0, int64(0), 0
+	gaps, longest, changes := 0, int64(0), 0
 	for i := range queues {
-		q := &queues[i]
-		changes += q.Changes
-		if n := q.gaps(); n > 0 {
+		changes += queues[i].Changes
+		if n := queues[i].gaps(); n > 0 {
 			gaps, longest = gaps+1, max(longest, n)
 		}
-		if q.flaps {
-			flaps++
-		}
 	}
-	pairs := []string{"gaps", number(int64(gaps)), "time", verdict.Span(longest), "flaps", number(int64(flaps)),
-		"queues",
-		number(int64(len(queues))), "changes", number(int64(changes))}
+	pairs := []any{"gaps", gaps, "time", longest, "queues", len(queues), "changes", changes}
 	switch {
-	case flaps > 0:
-		if who := h.restless(); who != "" {
-			return say("owners-flap-by", append(pairs, "member", who)...)
-		}
-		return say("owners-flap", pairs...)
+	case len(h.l.Work.Holes) > 0:
+		return say("owners-incomplete")
 	case gaps > 0:
 		return say("owners-gaps", pairs...)
 	case len(queues) == 0:
@@ -277,19 +247,4 @@ func (h *history) answer(queues []QueueOwners) Sentence {
 		return say("owners-changed", pairs...)
 	}
 	return say("owners-steady", pairs...)
-}
-
-// restless is a member that joined and left more often than all others together.
-func (h *history) restless() string {
-	times, all := map[string]int{}, 0
-	for i := range h.l.Work.Changes {
-		times[h.l.Work.Changes[i].Client]++
-		all++
-	}
-	for client, n := range times {
-		if client != "" && n >= flapping && 2*n > all {
-			return client
-		}
-	}
-	return ""
 }

@@ -12,10 +12,10 @@ import (
 // waitLeast is for how long messages must have waited to be worth a word.
 const waitLeast = second
 
-// Overtaken says which priority waits for which others: that one which has waited longest of those for which the trail
-// shows it. No code: none does.
-func Overtaken(l *Look) Sentence {
-	if !l.live() {
+// overtaken names the priority that has waited longest while the trail shows deliveries of higher ones. The sentence is
+// empty if there is none.
+func overtaken(l *Look) Sentence {
+	if !l.Current() {
 		return Sentence{}
 	}
 	var waiting []*inspect.GroupQueue
@@ -59,6 +59,6 @@ func (l *Look) overtaken(q *inspect.GroupQueue) Sentence {
 	if retry {
 		code = "help-priority-retry"
 	}
-	return say(code, "topic", topic, "priority", number(int64(q.QueueID)), "time",
-		verdict.Span(l.NowMicros-q.ReadySince*1000), "others", verdict.Priorities(others))
+	return say(code, "topic", topic, "priority", q.QueueID, "time",
+		l.NowMicros-q.ReadySince*1000, "others", verdict.Priorities(others))
 }

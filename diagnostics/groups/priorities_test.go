@@ -40,7 +40,7 @@ func TestWhichPriorityWaitsForWhich(t *testing.T) {
 	} {
 		l := &Look{Group: inspect.Group{Name: "g", Queues: c.queues}, NowMicros: now, ToMicros: now,
 			Priorities: map[string]string{"alarms": c.order}, Work: trail.GroupWork{Deliveries: all}}
-		if got := Overtaken(l); got.Text != c.want {
+		if got := overtaken(l); got.Text != c.want {
 			t.Errorf("%s: %q", name, got.Text)
 		}
 	}

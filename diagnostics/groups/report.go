@@ -17,6 +17,8 @@ type Item struct {
 	Found   Sentence `json:"found"`   // what was found, or why it is not known
 	Next    Sentence `json:"next"`    // what to do first; no code: nothing
 	Page    string   `json:"page"`    // of the console, where the evidence is
+	// Finding is the code of the finding that reports the same problem, if there is one.
+	Finding string `json:"finding,omitempty"`
 }
 
 // Codes of items: the vendor's six in their order, then ours.
@@ -111,6 +113,7 @@ func Compare(before, after *Report) (all []Change) {
 		if old != nil && (old.Verdict != now.Verdict || old.Number != now.Number) {
 			all = append(all, Change{now.Code, old.Verdict, now.Verdict, old.Number, now.Number})
 		}
+		delete(was, now.Code) // ItemFindings can occur several times
 	}
 	return all
 }

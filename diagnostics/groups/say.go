@@ -1,102 +1,102 @@
 package groups
 
 import (
-	"math"
-	"regexp"
+	"maps"
 	"strconv"
 	"strings"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// Sentence is an answer, or a part of one. Values are the parts of Text, written for people.
+// Section holds the templates of this package's sentences.
+const Section catalog.Section = "groups"
+
+// A Sentence is one statement about a consumer group.
 type Sentence struct {
-	Code   string            `json:"code"` // "": there is nothing to say
-	Text   string            `json:"text"`
+	Code string `json:"code"` // empty if there is nothing to say
+	Text string `json:"text"`
+	// Fields holds the values that Text is rendered from. Durations are in microseconds, rates are per second and
+	// shares are between 0 and 1. It is empty in reports that an earlier version stored.
+	Fields map[string]string `json:"fields"`
+	// Values holds the same values, formatted in English.
 	Values map[string]string `json:"values"`
-	// Tab of the group's page where the evidence is: queues, members, subscriptions, check; "": there is none
+	// Finding is the code of the finding whose title or next step Text is, if any.
+	Finding string `json:"finding,omitempty"`
+	// Tab is the tab of the group's page that has the evidence, if any: queues, members, subscriptions or check.
 	Tab string `json:"tab,omitempty"`
-
-	finding *findings.Finding // that it quotes, or nil
 }
 
-// tabs by the beginnings of codes. A check asks members what they do.
-var tabs = []struct{ code, tab string }{
-	{"help-nothing", "check"}, {"help-restless", onMembers}, {"help-member", onMembers}, {"help-hot", onQueues},
-	{"help-stranded", onQueues},
-	{"help-head", onQueues}, {"member-", onMembers}, {"members-hung", onMembers}, {"members-slow", onMembers},
-	{"members-fail", onMembers}, {"members-idle", onMembers}, {"topic-", onSubscriptions},
-}
+// tabs maps prefixes of codes to Sentence.Tab.
+var tabs = map[string]string{"help-hot": onQueues, "help-stranded": onQueues, "member-": onMembers,
+	"members-idle": onMembers, "members-alike": onMembers, "members-unsure": onMembers, "topic-": onSubscriptions}
 
-var blank = regexp.MustCompile(`\{(\w+)(?::[\w ]+)?\}`)
-
-// say fills the text of a code from name, value pairs. {n:queue} is a number with its noun.
-func say(code string, pairs ...string) Sentence {
-	s := Sentence{Code: code, Values: map[string]string{}}
-	for _, t := range tabs {
-		if s.Tab == "" && strings.HasPrefix(code, t.code) {
-			s.Tab = t.tab
+// say renders a sentence. The pairs are those of catalog.Values.
+func say(code string, pairs ...any) Sentence {
+	s := Sentence{Code: code, Fields: catalog.Values(pairs...)}
+	for prefix, tab := range tabs {
+		if strings.HasPrefix(code, prefix) {
+			s.Tab = tab
 		}
 	}
-	for i := 0; i+1 < len(pairs); i += 2 {
-		s.Values[pairs[i]] = pairs[i+1]
-	}
-	s.Text = blank.ReplaceAllStringFunc(texts[code], func(part string) string {
-		name, noun, counts := strings.Cut(strings.Trim(part, "{}"), ":")
-		value := s.Values[name]
-		switch {
-		case !counts:
-			return value
-		case value == "1":
-			return "1 " + noun
-		}
-		return value + " " + noun + "s"
-	})
+	s.Values = Section.Formatted(code, s.Fields)
+	s.Localize(catalog.Locale{})
 	return s
 }
 
-// thin stands between thousands, as on the page.
-const thin = "\u202f"
+// Codes of sentences that quote a finding's title and its next step.
+const (
+	findingTitle = "finding"
+	findingNext  = "finding-next"
+)
 
-func number(n int64) string {
-	digits := strconv.FormatInt(n, 10)
-	sign := ""
-	if n < 0 {
-		sign, digits = "-", digits[1:]
+// nextField is the field that holds the code of a quoted next step.
+const nextField = "next"
+
+func quote(code string, f *findings.Finding) Sentence {
+	s := Sentence{Code: code, Finding: f.Code, Tab: onMembers, Fields: map[string]string{}}
+	maps.Copy(s.Fields, f.Values)
+	delete(s.Fields, "tag") // only evidence names it, and not every user may see it
+	template := f.Code
+	if code == findingNext {
+		s.Fields[nextField], template = f.Next.Code, f.Next.Code
 	}
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + thin + digits[i:]
-	}
-	return sign + digits
+	s.Values = catalog.Section("findings").Formatted(template, s.Fields)
+	s.Localize(catalog.Locale{})
+	return s
 }
 
-// rate is a number a second: 0, 0.4, 12.5, 1 204.
-func rate(perSecond float64) string {
+// Localize implements catalog.Localizer. A stored sentence whose code no longer exists keeps its English text.
+func (s *Sentence) Localize(l catalog.Locale) {
+	fields := s.Fields
+	if len(fields) == 0 {
+		fields = s.Values // the catalog inserts formatted values unchanged
+	}
 	switch {
-	case perSecond <= 0:
-		return "0"
-	case perSecond < 0.05:
-		return "less than 0.1"
-	case perSecond < 100:
-		return strings.TrimSuffix(strconv.FormatFloat(perSecond, 'f', 1, 64), ".0")
+	case s.Finding != "":
+		f := findings.Finding{Code: s.Finding, Values: fields, Next: findings.Statement{Code: fields[nextField]}}
+		f.Localize(l)
+		s.Text = f.Title
+		if s.Code == findingNext {
+			s.Text = f.Next.Text
+		}
+	case Section.Has(s.Code):
+		s.Text = Section.Text(l, s.Code, fields)
 	}
-	return number(int64(math.Round(perSecond)))
 }
 
-func percent(part float64) string {
-	if part > 0 && part < 0.01 {
-		return "less than 1 %"
-	}
-	if part < 1 {
-		part = min(part, 0.99)
-	}
-	return strconv.Itoa(int(math.Round(100*part))) + " %"
-}
+// RestatesOffline reports whether the sentence adds nothing to the check's item that no consumer is online.
+func (s *Sentence) RestatesOffline() bool { return s.Code == membersNone || s.Code == helpNoConsumer }
+
+const (
+	membersNone    = "members-none"
+	helpNoConsumer = "help-no-consumer"
+)
 
 // namesMax bounds the names in a sentence.
 const namesMax = 3
 
-// names are the first few, and how many more there are.
+// names joins the first few names and counts the rest.
 func names(all []string) string {
 	if len(all) <= namesMax+1 {
 		return strings.Join(all, ", ")

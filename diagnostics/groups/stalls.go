@@ -2,7 +2,6 @@ package groups
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"sort"
 
@@ -43,22 +42,4 @@ func stalledFor(stalls []trail.Stall, from, to int64) (sum int64) {
 		sum += min(s.To, to) - max(s.From, from)
 	}
 	return sum
-}
-
-// stallUnnoted is the longest stall without an event, µs: the broker notes a tick that is 500 ms late, and ticks every
-// 100 ms.
-const stallUnnoted = 600_000
-
-// mayHaveStalled says that one stall without an event would explain why a member is slower than fast, µs.
-func (m *Member) mayHaveStalled(fast int64) bool { return m.once && m.lately.Low-fast <= stallUnnoted }
-
-// atOneMoment says that all messages that took least µs or longer were in hand together.
-func atOneMoment(all []weighed, least int64) bool {
-	lastTaken, firstSettled := int64(math.MinInt64), int64(math.MaxInt64)
-	for _, w := range all {
-		if w.micros >= least {
-			lastTaken, firstSettled = max(lastTaken, w.at-w.micros), min(firstSettled, w.at)
-		}
-	}
-	return lastTaken < firstSettled
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/journey"
-	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -94,9 +93,9 @@ func (t *Topic) says(nowMicros int64) []Sentence {
 	case t.SinceMicros > 0:
 		code, since = "topic-never", t.SinceMicros
 	}
-	all := []Sentence{say(code, "topic", t.Name, "time", verdict.Span(nowMicros-since))}
+	all := []Sentence{say(code, "topic", t.Name, "time", nowMicros-since)}
 	if t.Twin != "" {
-		all = append(all, say("topic-twin", "topic", t.Name, "other", t.Twin, "messages", number(t.TwinsMessages)))
+		all = append(all, say("topic-twin", "topic", t.Name, "other", t.Twin, "messages", t.TwinsMessages))
 	}
 	return all
 }

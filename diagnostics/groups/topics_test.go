@@ -29,11 +29,11 @@ func TestTopicsFromWhichNothingComes(t *testing.T) {
 	}{
 		"orders": {"", Fine},
 		"stock_levels": {"stock_levels is empty. It was created 2 h ago." +
-			" stock-levels is called almost the same as stock_levels, and has 1\u202f204 messages.", Problem},
-		"quiet":           {"quiet is empty: its last message came 1 h ago.", Fine},
+			" stock-levels has almost the same name as stock_levels, and holds 1,204 messages.", Problem},
+		"quiet":           {"quiet is empty: its last message arrived 1 h ago.", Fine},
 		"bare":            {"bare is empty.", Fine},
 		"gone":            {"gone does not exist: it was deleted 1 min ago.", Problem},
-		"never":           {"never does not exist. Members have subscribed to it for 30 min.", Problem},
+		"never":           {"never does not exist. Consumers have subscribed to it for 30 min.", Problem},
 		"sessions":        {"", Fine},
 		"%RETRY%invoices": {"", Fine},
 	} {
@@ -43,7 +43,7 @@ func TestTopicsFromWhichNothingComes(t *testing.T) {
 		l := &Look{Group: g, NowMicros: now, ToMicros: now, FromMicros: start, Silent: SilentTopics(&g, all)}
 		Dated(l.Silent, events)
 		var told []string
-		for _, n := range WhatHelps(l, Flow{}, &Members{}).Notes {
+		for _, n := range HelpOf(l, Flow{}).Notes {
 			told = append(told, n.Text)
 		}
 		if got := strings.Join(told, " "); got != x.text {

@@ -3,6 +3,7 @@
 package incidents
 
 import (
+	"cmp"
 	"fmt"
 	"os/exec"
 	"regexp"
@@ -18,19 +19,22 @@ import (
 type groupWork struct {
 	Members struct {
 		answers
-		Notes []sentence
-		List  []struct {
+		List []struct {
 			ClientID, Mark string
 			Online         bool
 			Queues         int
+			Held           struct{ How string }
 		}
 	}
 	Owners, Help answers
 }
 
-type answers struct{ Answer sentence }
+type answers struct {
+	Answer sentence
+	Notes  []sentence
+}
 
-type sentence struct{ Code, Text string }
+type sentence struct{ Code, Text, Finding string }
 
 type groupReport struct {
 	Items []struct {
@@ -54,7 +58,8 @@ type fault struct {
 	group  string
 	queues int
 	parts  []string // members, who are called GROUP-0 and so on, and who sends to them
-	says   string   // of an answer: a regular expression
+	code   string   // of the finding, or of the sentence if no finding reports the fault
+	says   string   // a regular expression for the text of a sentence with that code
 	mark   string   // of the last member
 	item   string   // of the check that is a problem; "": none is
 	tab    string   // of the group's page, where its evidence is
@@ -62,31 +67,25 @@ type fault struct {
 
 // faults are staged at the same time, each with a topic and a group of its own.
 func faults(client string) []fault {
-	slow := `@slow-go-2 needs [12](\.\d)? s from taking a message to acknowledging it, the others ≤ \d+(\.\d)? ms\.$`
-	if client == "java" { // its clients say how long consuming takes
-		slow = `@slow-java-2 takes [12](\.\d)? s a message, the others ≤ \d+(\.\d)? ms\.$`
-	}
 	return []fault{
-		{"well-" + client, 4, []string{"takes=20", "takes=20", "every=50"}, "^The members are alike: ", "", "", ""},
-		{"slow-" + client, 4, []string{"takes=20", "takes=20", "takes=1500", "every=50"}, slow, "slow", "slow-members",
-			"members"},
-		{"hung-" + client, 4, []string{"takes=20", "takes=3600000", "every=100"},
-			`@hung-\w+-1 has had messages for \d+ min( \d+ s)? and acknowledges none\.$`, "hung", "slow-members",
-			"members"},
-		{"fails-" + client, 4, []string{"takes=20", "takes=20 fail=key", "every=50"},
-			`@fails-\w+-1 fails to consume \d+ % of its messages, the others 0 %\.$`, "failing", "slow-members",
-			"members"},
-		{"idle-" + client, 1, []string{"takes=20", "takes=20", "every=100"},
-			`^Members without a queue: 1 of 2\. The topic has 1 queue\.$`, "idle", "idle-members", "members"},
-		{"few-" + client, 4, []string{"takes=400 threads=1", "every=180"},
-			`Add consumers only if what they depend on has capacity to spare\.$`, "", // it was never healthy
-			"backlog", "queues"},
+		{"restless-" + client, 4, []string{"takes=20", "every=50"}, "consumer-restarting",
+			`keeps restarting, .* \(last as \S+@restless-\w+-1\)\.$`, "", "owners", "queues"},
+		{"well-" + client, 4, []string{"takes=20", "takes=20", "every=50"}, "members-alike",
+			"none of the 2 consumers", "", "", ""},
+		{"slow-" + client, 4, []string{"takes=20", "takes=20", "takes=1500", "every=50"}, "consumer-slow",
+			`@slow-\w+-2 is slow, taking [12](\.\d)? s or more`, "slow", "slow-members", "members"},
+		{"hung-" + client, 4, []string{"takes=20", "takes=3600000", "every=100"}, "consumer-hung",
+			`@hung-\w+-1 has completed no message for `, "hung", "slow-members", "members"},
+		{"fails-" + client, 4, []string{"takes=20", "takes=20 fail=key", "every=50"}, "consumer-failing",
+			`\d+% of the messages fail on \S+@fails-\w+-1\.$`, "failing", "slow-members", "members"},
+		{"idle-" + client, 1, []string{"takes=20", "takes=20", "every=100"}, "members-idle",
+			`^1 of 2 consumers has no queue\. The topic has 1 queue\.$`, "idle", "idle-members", "members"},
+		{"few-" + client, 4, []string{"takes=400 threads=1", "every=180"}, "falling-behind", // it was never healthy
+			`Add consumers only if what they depend on has capacity to spare\.$`, "", "backlog", "queues"},
 		{"hot-" + client, 4, []string{"takes=100 threads=1", "takes=100 threads=1", "every=50 hot=8 key=customer"},
-			`^Queue \d of hot-\w+ gets 8\d % of all messages, 9\d % of them with the key customer\.`, "", "hot-queue",
-			"queues"},
-		{"restless-" + client, 4, []string{"takes=20", "every=50"},
-			`changed the owner again and again: \S+@restless-\w+-1 keeps joining and leaving\.$`, "", "owners",
-			"queues"},
+			"help-hot-key-share",
+			`^9\d% of the recent messages in queue \d of hot-\w+ have the key customer\.$`, "loaded",
+			"hot-queue", "queues"},
 	}
 }
 
@@ -127,13 +126,10 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 	}
 	workers := grpcWorkers(t, p)
 	for _, f := range []fault{
-		{"slow-grpc-invoicing", 4, []string{"20,20,1500"},
-			`@2@\w+ needs [12](\.\d)? s from taking a message to acknowledging it, the others ≤ \d+(\.\d)? ms\.$`,
-			"slow",
-			"slow-members", "members"},
-		{"hung-grpc-invoicing", 4, []string{"20,3600000"},
-			`@1@\w+ has had messages for \d+ min( \d+ s)? and acknowledges none\.$`, "hung", "slow-members",
-			"members"},
+		{"slow-grpc-invoicing", 4, []string{"20,20,1500"}, "consumer-slow",
+			`@2@\w+ is slow, taking [12](\.\d)? s or more`, "slow", "slow-members", "members"},
+		{"hung-grpc-invoicing", 4, []string{"20,3600000"}, "consumer-hung",
+			`@1@\w+ has completed no message for `, "hung", "slow-members", "members"},
 	} {
 		prefix := strings.TrimSuffix(f.group, "invoicing")
 		by["go"].contrail("topic", "create", prefix+"invoices", "--queues", "4")
@@ -157,15 +153,20 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 	}
-	for _, f := range all {
-		t.Run(f.group, func(t *testing.T) { f.await(t, p) })
+	for _, first := range []bool{true, false} { // the finding about restarts ends 30 s after the last one
+		for _, f := range all {
+			if first == (f.code == "consumer-restarting") {
+				t.Run(f.group, func(t *testing.T) { f.await(t, p) })
+			}
+		}
 	}
 	out, err := exec.Command(harness.Binary(t), "group", "check", "slow-go",
 		"--server", "http://"+p.Console).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "problem  slow-members") {
 		t.Errorf("the command says %v: %s", err, out)
 	}
-	says, link := regexp.MustCompile(`(?m)@slow-go-2 needs .* s from taking`), "http://"+p.Console+"/groups/slow-go"
+	says, link := regexp.MustCompile(`(?m)@slow-go-2 is slow, taking .* s or more`),
+		"http://"+p.Console+"/groups/slow-go"
 	if text := p.Explain("slow-go"); !says.MatchString(text) || !strings.Contains(text, link) {
 		t.Errorf("the explanation: %s", text)
 	}
@@ -205,8 +206,15 @@ func (f *fault) await(t *testing.T, p *harness.Process) {
 		if err == nil {
 			err = harness.API(p.Console, "/groups/"+f.group+"/check", &r)
 		}
-		all := append([]sentence{w.Members.Answer, w.Owners.Answer, w.Help.Answer}, w.Members.Notes...)
-		i := slices.IndexFunc(all, func(s sentence) bool { return says.MatchString(s.Text) })
+		all := slices.Concat([]sentence{w.Members.Answer, w.Help.Answer}, w.Members.Notes, w.Help.Notes)
+		for _, it := range r.Items {
+			if it.Code == "owners" {
+				all = append(all, it.Found)
+			}
+		}
+		i := slices.IndexFunc(all, func(s sentence) bool {
+			return cmp.Or(s.Finding, s.Code) == f.code && says.MatchString(s.Text)
+		})
 		if i >= 0 && f.marks(&w) && f.checked(&r) {
 			t.Log(all[i].Text)
 			return
@@ -223,7 +231,7 @@ func (f *fault) marks(w *groupWork) bool {
 	for _, m := range w.Members.List {
 		if m.Mark == f.mark && m.Mark != "" {
 			marked++
-		} else if m.Mark != "" && m.Mark != "loaded" {
+		} else if m.Mark != "" {
 			return false
 		}
 	}

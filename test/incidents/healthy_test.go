@@ -52,18 +52,15 @@ func TestNoCauseIsNamedOfHealthyGroups(t *testing.T) {
 		"produce count=0 every=20 topic=calm-go instance=b",
 		"produce count=0 every=20 topic=calm-grpc-invoices instance=c",
 		"produce count=0 every=50 topic=orders instance=d")
-	for _, group := range h.groups() {
-		for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
-			var w groupWork
-			err := harness.API(p.Console, "/groups/"+group+"/work", &w)
-			if err == nil && strings.HasPrefix(w.Members.Answer.Text, "The members are alike: ") {
-				break
-			}
-			if time.Now().After(end) {
-				t.Fatalf("%s: %v %+v", group, err, w)
+	h.await("every consumer is timed", func(w *groupWork) bool {
+		timed := 0
+		for _, m := range w.Members.List {
+			if m.Held.How != "" {
+				timed++
 			}
 		}
-	}
+		return timed > 1 && timed == len(w.Members.List)
+	})
 	h.look("at rest")
 	for _, topic := range []string{"calm-java", "calm-go", "calm-grpc-invoices"} {
 		h.burst(topic)
@@ -83,8 +80,26 @@ func TestNoCauseIsNamedOfHealthyGroups(t *testing.T) {
 			}
 		}
 	}
+	h.await("the consumers are alike", func(w *groupWork) bool { return w.Members.Answer.Code == "members-alike" })
 	h.look("at the end")
 	h.sendsOn()
+}
+
+// await waits until a condition holds for each group.
+func (h *healthy) await(what string, holds func(*groupWork) bool) {
+	h.t.Helper()
+	for _, group := range h.groups() {
+		for end := time.Now().Add(2 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+			var w groupWork
+			err := harness.API(h.p.Console, "/groups/"+group+"/work", &w)
+			if err == nil && holds(&w) {
+				break
+			}
+			if time.Now().After(end) {
+				h.t.Fatalf("%s: timed out until %s: %v %+v", group, what, err, w)
+			}
+		}
+	}
 }
 
 // complete says that all members are there, and work: a rolling restart goes on then.

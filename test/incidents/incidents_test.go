@@ -19,7 +19,7 @@ func TestWhyAMessageWasNotConsumed(t *testing.T) {
 			s.explained(id, "billing: consumed by")
 		}
 		leave()
-		s.explained("billing", "Nobody of this group is online.")
+		s.explained("billing", "No consumer is online.", "billing: no consumer is online.")
 		away := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=away")
 		s.explained(away[0], "billing: not delivered: no consumer of billing is online")
 		s.contrail("group", "reset-offset", "billing", "--topic", "orders", "--to", "latest", "--yes")
@@ -28,7 +28,7 @@ func TestWhyAMessageWasNotConsumed(t *testing.T) {
 
 		s.begin("consume", "topic=orders", "group=split", "tags=paid", "instance=split-1")
 		s.begin("consume", "topic=orders", "group=split", "tags=shipped", "instance=split-2")
-		s.explained("split", "2 members")
+		s.explained("split", "2 consumers")
 		sent := s.done("produce", "topic=orders", "tag=paid", "count=20", "key=split")
 		lost := 0
 		for _, id := range sent {

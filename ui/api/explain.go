@@ -20,6 +20,8 @@ type KeyJourney struct {
 
 	Stops []journey.Stop `json:"stops"` // oldest first
 	Notes []journey.Note `json:"notes"` // what stands out
+	// Findings lists the problems of the topics of these messages, and of the groups that read them.
+	Findings Findings `json:"findings"`
 }
 
 // Found is what somebody remembers in part. Whole keys only are in an index: parts of keys are looked for among

@@ -5,14 +5,16 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// GroupWork is what a consumer group's members do, who owned which queue, and what would help.
+// GroupWork holds the measurements of a consumer group over a range. Its causes and advice quote findings.
 type GroupWork struct {
 	Group string `json:"group"`
 	// Answer says how far the trail knows: found, nothing (no member took anything), failed, not-recorded.
-	Answer     trail.Answer    `json:"answer"`
-	Reason     string          `json:"reason,omitempty"`
-	FromMicros int64           `json:"fromMicros"`
-	ToMicros   int64           `json:"toMicros"`
+	Answer     trail.Answer `json:"answer"`
+	Reason     string       `json:"reason,omitempty"`
+	FromMicros int64        `json:"fromMicros"`
+	ToMicros   int64        `json:"toMicros"`
+	// Current reports whether the range reaches the present. Otherwise a quoted finding may have ended.
+	Current    bool            `json:"current"`
 	StepMicros int64           `json:"stepMicros"`
 	Slice      int64           `json:"sliceMicros"`   // of each step's end that was read; 0: all was
 	Counted    int64           `json:"countedMicros"` // members' rates are from here on

@@ -41,7 +41,7 @@ var operations = []operation{
 	{"/groups", "groups", "All consumer groups", Groups{}, "", nil},
 	{"/groups/{group}", "group", "One consumer group with its queues and members", inspect.Group{}, "", nil},
 	{"/groups/{group}/work", "groupWork",
-		"Who is slow, who owned which queue, and what would help; from and to are µs", GroupWork{}, "", timeRange},
+		"The consumers, queue assignment and backlog of a group over a range; from and to are µs", GroupWork{}, "", timeRange},
 	{"/groups/{group}/check", "groupCheckNow",
 		"What a check of the group finds, without asking its members; nothing is kept", groups.Report{}, "", nil},
 	{"/groups/{group}/checks", "groupChecks", "Reports of checks that this node keeps, newest first", GroupChecks{}, "",

@@ -41,11 +41,7 @@ func (s diagnosis) checkNow(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	why := "this report was made without asking them"
-	if no := s.noChanges(); no != "" {
-		why = no
-	}
-	r, err := s.check(c, g, nil, why)
+	r, err := s.check(c, g, nil, s.noChanges())
 	if err != nil {
 		return err
 	}

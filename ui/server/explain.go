@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -97,7 +97,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		now := time.Now()
 		j := x.s.journeyOf(ctx, x.What, now.Add(-journeyRange).UnixMicro(), now.UnixMicro())
 		if len(j.Stops) > 0 || j.Answer != trail.Nothing {
-			x.key(&j)
+			x.key(ctx, &j)
 			return
 		}
 	}
@@ -150,79 +150,83 @@ func (x *explanation) write() {
 	x.Text = b.String()
 }
 
-// group tells what is wrong, who is slow, what would help, and what changed.
+// groupText renders a sentence about a group or its findings. The pairs are those of catalog.Values.
+func (x *explanation) groupText(code string, pairs ...any) string {
+	return groups.Section.Text(x.locale, "explain-"+code, catalog.Values(pairs...))
+}
+
+// group lists a group's alerts and findings, the other problems that the check finds, its speed and recent changes.
 func (x *explanation) group(ctx context.Context, g inspect.Group) {
-	x.Kind, x.Page = ofGroup, x.base+"/groups/"+escape(g.Name)
-	x.Title = fmt.Sprintf("Consumer group %s: %s, %s not acknowledged", g.Name,
-		verdict.Times(len(g.ClientIDs()), "member"), verdict.Times(int(g.LagMessages), "message"))
+	now, page := time.Now(), "/groups/"+escape(g.Name)
+	title := "title"
 	if g.OldestWaiting > 0 {
-		x.Title += ", the oldest for " + x.teller.Since(g.OldestWaiting*1000)
+		title = "title-oldest"
 	}
+	x.Kind, x.Page = ofGroup, x.base+page
+	x.Title = x.groupText(title, "group", g.Name, "members", len(g.ClientIDs()), "lag", g.LagMessages,
+		"time", now.Sub(time.UnixMilli(g.OldestWaiting)))
 	x.alarms(g.Name)
-	now := time.Now()
 	l := x.s.lookAt(ctx, g, now.Add(-explainedRange).UnixMicro(), now.UnixMicro())
-	work := x.s.workOf(ctx, l)
-	page := "/groups/" + escape(g.Name)
-	said := x.findings(l.Live)
-	for _, part := range []struct {
-		answer groups.Sentence
-		notes  []groups.Sentence
-	}{{work.Members.Answer, work.Members.Notes}, {work.Help.Answer, work.Help.Notes}} {
-		var notes []string
-		for _, n := range part.notes {
-			notes = append(notes, n.Text)
+	for _, f := range l.Diagnosis.Findings {
+		f.Localize(x.locale)
+		x.finding(f.Title, &f)
+	}
+
+	said := map[string]bool{"": true}
+	// once returns a sentence's text, or "" if it quotes a finding or was already used.
+	once := func(s groups.Sentence) string {
+		s.Localize(x.locale)
+		if s.Finding != "" || said[s.Text] {
+			return ""
 		}
-		known := slices.Contains(said, part.answer.Text) && len(notes) == 0
-		said = append(append(said, part.answer.Text), notes...)
-		if part.answer.Text != "" && !known {
-			x.add(part.answer.Text, tabbed(page, part.answer.Tab), notes...)
+		said[s.Text] = true
+		return s.Text
+	}
+	for _, it := range groups.Check(l).Items {
+		if it.Verdict != groups.Problem || it.Finding != "" || it.Code == groups.ItemBacklog { // the title has its size
+			continue
+		}
+		found := once(it.Found)
+		var lines []string
+		if next := once(it.Next); next != "" {
+			lines = append(lines, x.text("next", "text", next))
+		}
+		x.add(found, it.Page, lines...)
+	}
+	work := x.s.workOf(ctx, l)
+	rest := slices.Concat([]groups.Sentence{work.Members.Answer, work.Help.Answer}, work.Members.Notes, work.Help.Notes)
+	for _, s := range rest {
+		if s.RestatesOffline() {
+			continue
+		}
+		if text := once(s); text != "" {
+			x.add(text, tabbed(page, s.Tab))
 		}
 	}
-	x.problems(groups.Check(l), page, said...)
 	x.changes(ctx, g.Name, now)
 }
 
-// findings adds a group's live findings, and returns the sentences that it used.
-func (x *explanation) findings(live *groups.Live) (said []string) {
-	if live == nil {
-		return nil
+// finding adds a localized finding under a title.
+func (x *explanation) finding(title string, f *findings.Finding) {
+	var lines []string
+	if f.SinceMicros > 0 {
+		lines = append(lines, x.groupText("since", "at", f.SinceMicros))
 	}
-	for _, f := range live.Findings {
-		var lines []string
-		if f.SinceMicros > 0 {
-			lines = append(lines, "Since "+x.teller.At(f.SinceMicros))
-		}
-		for _, e := range f.Evidence {
-			lines = append(lines, e.Text)
-		}
-		x.add(f.Title, f.Next.Page, append(lines, "Next: "+f.Next.Text)...)
-		said = append(said, f.Title, f.Next.Text)
+	if f.Stale {
+		lines = append(lines, x.groupText("stale"))
 	}
-	return said
+	for _, e := range f.Evidence {
+		lines = append(lines, e.Text)
+	}
+	x.add(title, f.Next.Page, append(lines, x.text("next", "text", f.Next.Text))...)
 }
 
-// tabbed is a group's page at the tab where the evidence is.
+// tabbed returns the path of a tab of a group's page.
 func tabbed(page, tab string) string {
 	if tab == "" {
 		return page
 	}
 	return page + "?tab=" + tab
-}
-
-// problems are what a check finds wrong, without what was said already.
-func (x *explanation) problems(r groups.Report, page string, said ...string) {
-	for i := range r.Items {
-		it := &r.Items[i]
-		known := slices.Contains(said, it.Found.Text) || it.Next.Text != "" && slices.Contains(said, it.Next.Text)
-		if it.Verdict != groups.Problem || known {
-			continue
-		}
-		var next []string
-		if it.Next.Text != "" {
-			next = append(next, "Do first: "+it.Next.Text)
-		}
-		x.add(it.Found.Text, page, next...)
-	}
 }
 
 // changes are the newest ones about a group, and since when its messages flow differently.
@@ -234,7 +238,7 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 	var w api.WhatChanged
 	err = x.s.findChanges(ctx, &w, about, now.Add(-changedRange).UnixMicro(), now.UnixMicro(), changesTold)
 	if err != nil {
-		x.add("What changed is not known: "+clip(trail.Why(err)), "")
+		x.add(x.groupText("changes-unknown", "reason", clip(trail.Why(err))), "")
 		return
 	}
 	var lines []string
@@ -248,7 +252,7 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 		lines = append(lines, x.teller.At(c.AtMicros)+" "+kinds[c.Kind]+c.Words(catalog.Locale{}))
 	}
 	if len(lines) > 0 {
-		x.add("What changed in the last hour:", "/groups/"+escape(group), lines...)
+		x.add(x.groupText("changes"), "/groups/"+escape(group), lines...)
 	}
 }
 
@@ -277,6 +281,6 @@ func (x *explanation) alarms(group string) {
 			continue
 		}
 		line := alarmLine(a)
-		x.add("Alarm since "+x.teller.At(a.Since*1000)+": "+line.Title, "/alarms/"+escape(a.ID), line.Text)
+		x.add(x.groupText("alert", "at", a.Since*1000, "title", line.Title), "/alarms/"+escape(a.ID), line.Text)
 	}
 }

@@ -128,13 +128,20 @@ func (x *explanation) timed(micros int64, text string) string {
 	return x.teller.At(micros) + " " + text
 }
 
-func (x *explanation) key(j *api.KeyJourney) {
+func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
 	x.Kind, x.Page = ofKey, x.base+"/keys/"+escape(j.Key)
 	j.Summary.Localize(x.locale)
 	x.Title = x.text("key", "key", clip(j.Key), "since", j.FromMicros, "summary", j.Summary.Text)
 	for _, n := range j.Notes {
 		n.Localize(x.locale)
 		x.add(n.Text, "")
+	}
+	for _, f := range redacted(ctx, j.Findings.Active) {
+		f.Localize(x.locale)
+		x.finding(x.groupText("current", "text", f.Title), &f)
+	}
+	if n := j.Findings.Omitted; n > 0 {
+		x.add(x.groupText("omitted", "count", n), "/")
 	}
 	for i := range j.Stops {
 		x.stop(&j.Stops[i])

@@ -39,7 +39,7 @@ func TestEveryPageShowsTheSameFinding(t *testing.T) {
 	}
 	o := answer[api.Overview](t, k.get(t, "/api/v1/overview"))
 	if len(o.Odd) != 1 || o.Odd[0].Group != "billing" || o.Odd[0].Says.Code != "member-hung" ||
-		o.Odd[0].Says.Tab != "members" || !strings.HasPrefix(o.Odd[0].Says.Text, "b has had messages for 10 min") {
+		o.Odd[0].Says.Tab != "members" || o.Odd[0].Says.Text != title || o.Odd[0].Says.Values["time"] != "10 min" {
 		t.Errorf("oddMembers: %+v", o.Odd)
 	}
 	for _, query := range []string{"group=unknown", "topic=unknown"} {

@@ -10,13 +10,13 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// The history of a group's queues has so many steps, fewer when there are many queues. What would help is known two
-// steps after a backlog began: of the last hour that is half a minute.
+// The history of a group's queues has this many steps, or fewer if there are many queues.
 const (
 	workSteps     = 120
 	workStepsFine = 240
@@ -32,7 +32,7 @@ type Retention interface {
 	DeletesAt(storedMillis int64) int64
 }
 
-// groupWork answers who is slow, who owned what, and what would help.
+// groupWork serves the measurements of a group over a range.
 func (s diagnosis) groupWork(c echo.Context) error {
 	name, err := pathParam(c, "group")
 	if err != nil {
@@ -58,31 +58,25 @@ func (s diagnosis) groupWork(c echo.Context) error {
 	return s.json(c, s.workOf(ctx, l))
 }
 
-// workOf decides what a look at a group says.
+// workOf builds the response from a snapshot of a group.
 func (s diagnosis) workOf(ctx context.Context, l *groups.Look) api.GroupWork {
 	out := api.GroupWork{Group: l.Group.Name, FromMicros: l.FromMicros, ToMicros: l.ToMicros, StepMicros: l.StepMicros,
 		Slice: l.Work.SliceMicros, Counted: l.Work.WorkMicros, Holes: l.Work.Holes, Answer: trail.Found,
-		Reason: l.NoTrail}
+		Reason: l.NoTrail, Current: l.Current()}
 	if len(l.Work.Members) == 0 {
 		out.Answer = trail.Nothing
 	}
 	if l.NoTrail != "" {
 		out.Answer = trail.Failed
-		if l.NoTrail == noTrailText {
+		if l.TrailOff {
 			out.Answer = trail.NotRecorded
 		}
 	}
 	out.Backlog = groups.BacklogOf(l)
-	flow := groups.FlowOf(l, &out.Backlog)
-	if flow.HasHotQueue() {
-		l.HotKey = s.hotKey(ctx, l, flow.Hot)
-	}
-	out.Members = groups.WhoIsSlow(l)
+	l.HotKey = s.hotKey(ctx, l)
+	out.Members = groups.MembersOf(l)
 	out.Owners = groups.OwnersOf(l)
-	out.Help = groups.WhatHelps(l, flow, &out.Members)
-	if said := groups.Overtaken(l); said.Code != "" {
-		out.Help.Notes = append(out.Help.Notes, said)
-	}
+	out.Help = groups.HelpOf(l, groups.FlowOf(l, &out.Backlog))
 	return out
 }
 
@@ -100,15 +94,12 @@ func (s diagnosis) lookAt(ctx context.Context, g inspect.Group, from, to int64) 
 	if r, ok := s.o.Broker.(Retention); ok && g.OldestWaiting > 0 {
 		l.DeletesAt = r.DeletesAt(g.OldestWaiting)
 	}
-	if s.o.Findings != nil {
-		found := s.findingsOf([]inspect.Group{g}, g.Name, "", now)
-		l.Live = &groups.Live{Findings: redacted(ctx, found.Active), Summary: found.Group, Coverage: found.Coverage}
-	}
+	l.Diagnosis = redacted(ctx, s.diagnose(l, now))
 	l.Priorities = s.priorities(&g)
 	l.Silent = s.silentTopics(ctx, &g, now)
 	reader, ok := s.o.Trail.(trail.Groups)
 	if !ok {
-		l.NoTrail = noTrailText
+		l.NoTrail, l.TrailOff = noTrailText, true
 		return l
 	}
 	var err error
@@ -117,11 +108,25 @@ func (s diagnosis) lookAt(ctx context.Context, g inspect.Group, from, to int64) 
 	l.StepMicros = max(l.StepMicros, l.Work.StepMicros)
 	switch {
 	case errors.Is(err, errNoTrail):
-		l.NoTrail = noTrailText
+		l.NoTrail, l.TrailOff = noTrailText, true
 	case err != nil:
 		l.NoTrail = clip(trail.Why(err))
 	}
 	return l
+}
+
+// diagnose returns the group's active findings or, for a range in the past, those that overlap it.
+func (s diagnosis) diagnose(l *groups.Look, now time.Time) groups.Diagnosis {
+	scope := []inspect.Group{l.Group}
+	found := s.findingsOf(scope, l.Group.Name, "", now)
+	if l.Current() {
+		return groups.Diagnosis{Findings: found.Active, Summary: found.Group, Coverage: found.Coverage}
+	}
+	all := append(found.Active, findings.Confirm(s.report().Ended, scope)...)
+	return groups.Diagnosis{Findings: slices.DeleteFunc(all, func(f findings.Finding) bool {
+		return !concerns(&f, l.Group.Name, "") || f.SinceMicros == 0 || f.SinceMicros >= l.ToMicros ||
+			f.UntilMicros != 0 && f.UntilMicros <= l.FromMicros
+	})}
 }
 
 // silentTopics are those that a group subscribes to and that are empty or missing. Most groups have none, and cost no
@@ -164,15 +169,18 @@ func readBy(g *inspect.Group) (topics []string) {
 	return topics
 }
 
-func (s diagnosis) hotKey(ctx context.Context, l *groups.Look, q trail.QueueRef) (k groups.HotKey) {
-	if reader, ok := s.o.Trail.(trail.Groups); ok && canRead(ctx, q.Topic) {
-		from := max(l.FromMicros, l.ToMicros-hotKeySpan.Microseconds())
-		key, share, err := reader.HottestKey(ctx, q, from, l.ToMicros)
-		if err == nil {
-			k.Key, k.Share = clip(key), share
-		}
+// hotKey returns the most frequent key in the queue that a hot-queue finding names.
+func (s diagnosis) hotKey(ctx context.Context, l *groups.Look) groups.HotKey {
+	q, hot := l.HotQueue()
+	reader, ok := s.o.Trail.(trail.Groups)
+	if !hot || !ok || !canRead(ctx, q.Topic) {
+		return groups.HotKey{}
 	}
-	return k
+	key, share, err := reader.HottestKey(ctx, q, max(l.FromMicros, l.ToMicros-hotKeySpan.Microseconds()), l.ToMicros)
+	if err != nil {
+		return groups.HotKey{}
+	}
+	return groups.HotKey{Key: clip(key), Share: share}
 }
 
 // hotKeySpan is how much of the newest messages is searched for the key that most have.

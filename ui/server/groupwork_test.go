@@ -33,7 +33,8 @@ func (w *workTrail) HottestKey(context.Context, trail.QueueRef, int64, int64) (s
 
 func TestAGroupsWorkIsTold(t *testing.T) {
 	now := time.Now().UnixMicro()
-	taken := trail.GroupWork{WorkMicros: now - 60_000_000, Members: []trail.MemberWork{{Client: "c1", Taken: 60}}}
+	taken := trail.GroupWork{WorkMicros: now - 60_000_000,
+		Members: []trail.MemberWork{{Client: "c1", Protocol: "grpc", Taken: 60}}}
 	for i := range int64(10) {
 		at := now - 50_000_000 + i*1_000_000
 		taken.Deliveries = append(taken.Deliveries, trail.Delivery{Topic: "orders", From: i, To: i + 1, Client: "c1",
@@ -46,14 +47,13 @@ func TestAGroupsWorkIsTold(t *testing.T) {
 		work   trail.GroupWork
 		err    error
 		answer trail.Answer
-		code   string
-		says   string
+		median int64
+		owners string
 	}{
-		{"a member that works", taken, nil, trail.Found, "member-alone-holds", "20 ms"},
-		{"no member took anything", trail.GroupWork{}, nil, trail.Nothing, "members-quiet", "not known"},
-		{"the store is down", trail.GroupWork{}, errors.New("connection refused"), trail.Failed, "members-untold",
-			"connection refused"},
-		{"no trail is kept", trail.GroupWork{}, errNoTrail, trail.NotRecorded, "members-untold", noTrailText},
+		{"a member that works", taken, nil, trail.Found, 20_000, "owners-shared"},
+		{"no member took anything", trail.GroupWork{}, nil, trail.Nothing, 0, "owners-steady"},
+		{"the store is down", trail.GroupWork{}, errors.New("connection refused"), trail.Failed, 0, "owners-untold"},
+		{"no trail is kept", trail.GroupWork{}, errNoTrail, trail.NotRecorded, 0, "owners-trail-off"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := newConsole(t, func(o *Options) { o.Trail = &workTrail{&fakeTrail{}, c.work, c.err, nil} })
@@ -61,9 +61,9 @@ func TestAGroupsWorkIsTold(t *testing.T) {
 			g.Members = []inspect.Member{{ClientID: "c1", Language: "JAVA"}}
 			k.broker.groups["billing"] = g
 			w := answer[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
-			if w.Answer != c.answer || w.Members.Answer.Code != c.code ||
-				!strings.Contains(w.Members.Answer.Text, c.says) {
-				t.Errorf("%s %s %+v", w.Answer, w.Reason, w.Members.Answer)
+			if w.Answer != c.answer || w.Members.List[0].Held.Median != c.median || w.Owners.Answer.Code != c.owners ||
+				w.Members.Answer.Code != "members-no-signals" || c.err != nil && w.Reason == "" {
+				t.Errorf("%s %s %+v %+v", w.Answer, w.Reason, w.Members, w.Owners.Answer)
 			}
 		})
 	}
@@ -147,7 +147,7 @@ func TestAGroupIsToldOfItsEmptyTopic(t *testing.T) {
 		told = append(told, n.Text)
 	}
 	want := "stock_levels is empty. It was created 2 h ago." +
-		" stock-levels is called almost the same as stock_levels, and has 7 messages."
+		" stock-levels has almost the same name as stock_levels, and holds 7 messages."
 	if got := strings.Join(told, " "); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -9,7 +9,9 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/journey"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -84,6 +86,47 @@ func (s diagnosis) journeyOf(ctx context.Context, key string, from, to int64) ap
 	s.fates(ctx, j.Stops)
 	j.Annotate(topics, &out.Coverage, out.Now*1000)
 	out.Stops, out.Notes, out.Summary = j.Stops, j.Notes, j.Summary(out.Coverage.Complete())
+	out.Findings = s.findingsOfStops(j.Stops, topics, time.UnixMilli(out.Now))
+	return out
+}
+
+// findingsOfStops returns the findings about the topics of the stops and about the groups that read them. It lists an
+// ended finding if it lasted into the last hour and beyond the first stop.
+func (s diagnosis) findingsOfStops(stops []journey.Stop, all []inspect.Topic, now time.Time) api.Findings {
+	topics, readers := map[string]bool{}, map[string]bool{}
+	for i := range stops {
+		topics[stops[i].Topic] = true
+		for _, v := range stops[i].Verdicts {
+			readers[v.Group] = readers[v.Group] || v.State != verdict.NotSubscribed
+		}
+	}
+	for i := range all {
+		if topics[all[i].Name] {
+			for _, name := range all[i].Groups {
+				readers[name] = true
+			}
+		}
+	}
+	var groups []inspect.Group
+	for name, reads := range readers {
+		if !reads {
+			continue
+		}
+		if g, ok := s.o.Broker.InspectGroup(name); ok {
+			groups = append(groups, g)
+		}
+	}
+	match := func(f *findings.Finding) bool {
+		return slices.ContainsFunc(f.Groups, func(name string) bool { return readers[name] }) ||
+			slices.ContainsFunc(f.Topics, func(name string) bool { return topics[name] })
+	}
+	out := s.findingsWhere(groups, "", match, now)
+	for _, f := range findings.Confirm(s.report().Ended, groups) {
+		if match(&f) && f.UntilMicros >= max(stops[0].AtMicros, now.Add(-time.Hour).UnixMicro()) &&
+			len(out.Ended) < findingsMax {
+			out.Ended = append(out.Ended, f)
+		}
+	}
 	return out
 }
 

@@ -121,15 +121,16 @@ describe('states', () => {
     }))
   it('a group’s page names the slow member, and says what would help', () =>
     clean('demo', '/groups/shipping?tab=members', async (page) => {
-      await page.locator('[data-test=who-is-slow]', { hasText: 'from taking a message to acknowledging it' }).waitFor()
-      await page.locator('[data-test=what-would-help]', { hasText: 'More members do not help' }).waitFor()
+      await page.locator('[data-test=finding][data-code=consumer-slow]', { hasText: 'Look at the thread stacks' }).waitFor()
+      await page.locator('[data-test=measured]', { hasText: 'Rates and retries cover' }).waitFor()
+      assert.equal(await page.getByText('#shipping is slow').filter({ visible: true }).count(), 1)
       await page.locator('[data-test=owners] .nobody').first().waitFor()
       await page.locator('.vt-body [role=row]', { hasText: '! slow' }).waitFor()
       await shot(page, 'group-slow')
     }))
   it('the first page names a slow member, one click from its figures', () =>
     clean('demo', '/', async (page) => {
-      const line = page.locator('[data-test=behind] [data-test=odd] a', { hasText: '#shipping needs 3 s' })
+      const line = page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).locator('a', { hasText: 'other consumers' })
       await line.click()
       await page.waitForURL(/\/groups\/shipping\?.*tab=members/)
       const row = page.locator('[role=row]', { hasText: '10.0.1.21@901#shipping' }).first()
@@ -189,6 +190,7 @@ describe('states', () => {
       await page.keyboard.press('Enter')
       await page.waitForURL(/\/keys\/order-8841/)
       await page.locator('[data-test=way]', { hasText: 'over max value' }).waitFor()
+      await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).waitFor()
       await page.goto(base + '/messages?tab=key&key=8841')
       await page.locator('[data-test=similar] a', { hasText: 'order-8841' }).waitFor()
     }))
@@ -202,13 +204,13 @@ describe('states', () => {
     }))
   it('two processes with one client ID are one member, and both sentences say so', () =>
     clean('demo', '/groups/search-index', async (page) => {
-      await page.locator('[data-test=state]', { hasText: '1 member online · two processes use the client ID' }).waitFor()
+      await page.locator('[data-test=state]', { hasText: '1 consumer online · two processes use the client ID' }).waitFor()
       await page.locator('[data-test=who-is-slow]', { hasText: 'Two processes share the client ID' }).waitFor()
-      await page.locator('[data-test=what-would-help] a', { hasText: 'almost the same as stock_levels' }).waitFor()
+      await page.locator('[data-test=what-would-help] a', { hasText: 'almost the same name as stock_levels' }).waitFor()
     }))
   it('what a trail cannot say of members is not known, with the reason', () =>
-    clean('demo', '/groups/mailer', async (page) => {
-      await page.locator('[data-test=who-is-slow]', { hasText: 'not known: connection refused' }).waitFor()
+    clean('demo', '/groups/mailer?tab=members', async (page) => {
+      await page.locator('[data-test=measured]', { hasText: 'unknown: connection refused' }).waitFor()
     }))
   it('a group is checked with one press, and stacks are text', () =>
     clean('demo', '/groups/shipping', async (page) => {

@@ -13,11 +13,20 @@ function slow(now, zh, group, i) {
   }
 }
 
+function summary(group) {
+  if (!group?.online) return null
+  const consumers = group.members.map((m, i) => {
+    const slow = group.name === 'shipping' && i === group.members.length - 1
+    return { clientId: m.clientId, holdAtLeastMicros: slow ? 3e6 : 0, holdAtMostMicros: slow ? 3.4e6 : 20_000 }
+  })
+  return { arrivalsPerSecond: 24, completionsPerSecond: 24, consumers, alike: group.name !== 'shipping' }
+}
+
 export function makeFindings(groups, now, q, zh) {
   const troubled = groups.length > 1000 ? groups.slice(0, 130) : groups.filter((g) => g.name === 'shipping')
   const all = troubled.map((g, i) => slow(now, zh, g.name, i)).filter((f) => (!q.get('group') || f.groups[0] === q.get('group')) && !q.get('topic'))
   return {
-    active: all.slice(0, 100), omitted: Math.max(0, all.length - 100), endedOmitted: 0, group: null,
+    active: all.slice(0, 100), omitted: Math.max(0, all.length - 100), endedOmitted: 0, group: q.get('group') ? summary(groups.find((g) => g.name === q.get('group'))) : null,
     ended: all.slice(0, 1).map((f) => ({ ...f, sinceMicros: (now - 1_500_000) * 1000, untilMicros: (now - 1_200_000) * 1000 })),
     coverage: { fromMicros: (now - 3_600_000) * 1000, toMicros: now * 1000, complete: true, missingBrokerGroups: [], code: '', values: {}, text: '' },
   }

@@ -135,7 +135,7 @@ function overview(w, now) {
   return {
     node: { ...makeNode(now, started), ...(empty ? { messagesInTotal: 0, messagesOutTotal: 0, startedAt: now - 61_000 } : {}) }, trail: makeTrail(now), changes: [], topics: empty ? 0 : topics.length, groups: empty ? 0 : groups.length, clients: empty ? 0 : makeClients(w, now).length,
     lagMessages: empty ? 0 : groups.reduce((n, g) => n + g.lagMessages, 0), worst: empty ? [] : groups.filter((g) => g.lagMessages > 0).sort((a, b) => b.lagMessages - a.lagMessages).slice(0, 10).map((g) => ({ ...g, queues: undefined })),
-    oddMembers: empty ? [] : groups.filter((g) => g.lagMessages > 0).map((g) => ({ group: g.name, at: now, says: makeWork(w, now, g.name, (now - 15 * minute) * 1000, now * 1000).members.answer })).filter((o) => o.says.tab).slice(0, 5),
+    oddMembers: empty ? [] : groups.filter((g) => g.lagMessages > 0).map((g) => ({ group: g.name, at: now, says: makeWork(w, now, g.name, (now - 15 * minute) * 1000, now * 1000).members.answer })).filter((o) => o.says.finding).slice(0, 5),
     unread: empty ? [] : ['audit-log'], unreadTopics: empty ? 0 : topics.filter((x) => x.messages && !x.groups.length).length, alarmsFiring: empty ? 0 : firing(w, now).length, alarms: empty ? [] : firing(w, now), series: Array.from({ length: 180 }, (_, i) => (empty ? { at: now - (180 - i) * 5000, in: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 } : makePoint(now - (180 - i) * 5000))), happened: empty ? [] : makeHappenings(now), answer: empty ? 'nothing' : 'found', reason: '',
   }
 }
@@ -153,7 +153,7 @@ function answer(url, w, now, language) {
   if (name === 'topics' && part === 'tail') return tail(w, arg, q)
   if (name === 'topics' && arg) return (!empty && one(makeTopics(w, now), 'name')) || problem(404, 'No such topic', `there is no topic ${arg}`, 'look at the list of topics')
   if (name === 'topics') return { topics: empty ? [] : makeTopics(w, now).map((t) => ({ ...t, queues: undefined })) }
-  if (name === 'groups' && part && !empty && one(makeGroups(w, now), 'name')) return ofGroup(w, now, arg, part, id, q)
+  if (name === 'groups' && part && !empty && one(makeGroups(w, now), 'name')) return ofGroup(w, now, arg, part, id, q, language === 'zh')
   if (name === 'groups' && arg) return (!empty && one(makeGroups(w, now), 'name')) || problem(404, 'No such consumer group', `there is no group ${arg}`, 'look at the list of groups')
   if (name === 'groups') return { groups: empty ? [] : makeGroups(w, now).map((g) => ({ ...g, queues: undefined })) }
   if (name === 'clients' && arg) {
@@ -164,7 +164,7 @@ function answer(url, w, now, language) {
   if (name === 'alarms' && arg) return incident(w, now, arg, language === 'zh') || problem(404, 'there is no such alarm', arg, 'check the name')
   if (name === 'alarms') return alarms(w, now)
   if (name === 'changes') return makeChanges(now, empty)
-  if (name === 'keys') return journey(empty, arg, now)
+  if (name === 'keys') return { ...journey(empty, arg, now), findings: makeFindings(empty ? [] : makeGroups(w, now).slice(0, 100), now, new URLSearchParams(), language === 'zh') }
   if (name === 'find') return find(empty, q.get('what'), now)
   if (name === 'happenings') return { happenings: empty ? [] : makeHappenings(now) }
   if (name === 'rates') return { rates: empty ? [] : makeRates(Number(q.get('from')), Math.min(now * 1000, Number(q.get('to'))), Number(q.get('step')) || 60e6, q.get('topic'), q.get('group')) }

@@ -4,7 +4,6 @@ import { Fragment, useMemo, useState } from 'react'
 import type { GroupWork, QueueOwners } from '../api/types'
 import { useZone } from '../app/prefs'
 import { useT } from '../i18n'
-import { useSaid } from '../i18n/said'
 import { count, duration, middle } from '../lib/format'
 import { bars, colours, telling, type Bar } from '../lib/owners'
 import { clock } from '../lib/time'
@@ -15,7 +14,6 @@ const named = 8 // members in the legend
 export function OwnersChart({ work, from, to }: { work: GroupWork; from: number; to: number }) {
   const t = useT()
   const w = t.work
-  const said = useSaid()
   const [all, setAll] = useState(false)
   const { queues, omitted } = work.owners
   const colour = useMemo(() => colours(queues), [queues])
@@ -26,7 +24,7 @@ export function OwnersChart({ work, from, to }: { work: GroupWork; from: number;
     <section data-test="owners">
       <div className="sect-head chart">
         <h2>{w.owners}</h2>
-        <span className="grow dim">{said(work.owners.answer)} {work.sliceMicros > 0 && w.sliced(duration(work.sliceMicros), duration(work.stepMicros))}</span>
+        <span className="grow dim">{work.owners.answer.text} {work.sliceMicros > 0 && w.sliced(duration(work.sliceMicros), duration(work.stepMicros))}</span>
         {[...colour].slice(0, named).map(([client, h]) => <span key={client} className="mark" title={client}><i className="swatch" style={{ background: `var(--h${h})` }} /><span className="dim">{middle(client, 14, 8)}</span></span>)}
         {colour.size > named && <span className="dim">+{colour.size - named}</span>}
       </div>

@@ -1,6 +1,6 @@
 // The ranked list of problems. Each has its cause, its start, its evidence and the next step.
 import { useState, type ReactNode } from 'react'
-import { useFindings, type Finding, type Scope } from '../api/findings'
+import { useFindings, type Finding, type Findings as List, type Scope } from '../api/findings'
 import { useT } from '../i18n'
 import { count } from '../lib/format'
 import { tabsId } from './panel'
@@ -10,8 +10,12 @@ const shownAtFirst = 5
 
 /** With `always`, the list also appears when it is empty, to state that there is no problem or that this is unknown. */
 export function Findings({ group, topic, always = false }: Scope & { always?: boolean }) {
+  return <FindingList query={useFindings({ group, topic })} always={always} />
+}
+
+/** Shows findings that are part of another response. */
+export function FindingList({ query, always = false }: { query: { data?: List; error?: unknown }; always?: boolean }) {
   const w = useT().findings
-  const query = useFindings({ group, topic })
   const [all, setAll] = useState(false)
   if (!query.data) return always && query.error ? <section className="findings dim" data-test="findings">? {w.unavailable}</section> : null
   const { active, ended, omitted, endedOmitted, coverage } = query.data
@@ -19,7 +23,7 @@ export function Findings({ group, topic, always = false }: Scope & { always?: bo
   const hidden = all ? 0 : active.length - shownAtFirst
   return (
     <section className="findings" data-test="findings" aria-label={w.title}>
-      {query.error && <p className="warn">? {w.unavailable}</p>}
+      {!!query.error && <p className="warn">? {w.unavailable}</p>}
       {!coverage.complete && <p className="dim" data-test="coverage">? {coverage.text}</p>}
       {coverage.complete && active.length === 0 && !query.error && <p className="dim">✓ {w.none}</p>}
       {active.length > 0 && <ol>{active.slice(0, all ? undefined : shownAtFirst).map((f) => <One key={f.id} finding={f} />)}</ol>}

@@ -5,6 +5,7 @@ export const journey = {
   none: 'No message has this key',
   noneText: (from: string) => `All topics were asked, from ${from} on. A key is found exactly as the producer set it.`,
   more: 'There are older messages than these 500: choose a shorter time range.',
+  findings: 'Problems of the topics and consumer groups of these messages',
   later: (d: string) => `${d} later`,
   refused: 'refused',
   copies: (n: number) => `stored ${n} times`,

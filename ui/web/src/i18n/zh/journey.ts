@@ -8,6 +8,7 @@ export const journey: typeof en = {
   none: '没有消息带有此 Key',
   noneText: (from) => `已查询 ${from} 以来的全部主题。Key 须与生产者设置的完全一致。`,
   more: '还有比这 500 条更早的消息：请缩短时间范围。',
+  findings: '这些消息所在主题及其消费组的问题',
   later: (d) => `相隔${cn(d)}`,
   refused: '被拒绝',
   copies: (n) => `共存储 ${n} 次`,

@@ -8,7 +8,6 @@ import type { CheckedMember, GroupCheck, Report } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
-import { useSaid } from '../../i18n/said'
 import { count } from '../../lib/format'
 import { stamp } from '../../lib/time'
 import { now } from '../../app/live'
@@ -83,7 +82,6 @@ function Files({ group, report, gone }: { group: string; report: Report; gone: (
 function Told({ check: { report: r, changes, withAt } }: { check: GroupCheck }) {
   const t = useT()
   const w = t.check
-  const said = useSaid()
   const zone = useZone()
   return (
     <>
@@ -93,12 +91,12 @@ function Told({ check: { report: r, changes, withAt } }: { check: GroupCheck }) 
         <table className="plain-table">
           <thead><tr><th scope="col">{w.item}</th><th scope="col">{w.verdict}</th><th scope="col">{w.found}</th><th scope="col">{w.next}</th><th scope="col" /></tr></thead>
           <tbody>
-            {r.items.map((i) => (
-              <tr key={i.code}>
+            {r.items.map((i, n) => (
+              <tr key={n}>
                 <th scope="row">{w.items[i.code] ?? i.code}</th>
                 <td className={`nowrap ${tones[i.verdict]}`}>{signs[i.verdict]} {w.verdicts[i.verdict]}</td>
-                <td>{said(i.found)}</td>
-                <td>{i.next.code && said(i.next)}</td>
+                <td>{i.found.text}</td>
+                <td>{i.next.text}</td>
                 <td><Go to="/groups/$group" params={{ group: r.group }} search={{ tab: new URLSearchParams(i.page.split('?')[1]).get('tab') ?? undefined }}>{w.evidence}</Go></td>
               </tr>
             ))}

@@ -1,4 +1,4 @@
-// Who had which queue, and the backlog below it, on one time axis.
+// The queue assignment and the backlog, on one time axis.
 import { useMemo } from 'react'
 import type { GroupWork } from '../../api/types'
 import { useRange } from '../../app/url'

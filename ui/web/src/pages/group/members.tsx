@@ -1,10 +1,13 @@
 // The members side by side; when nobody is there, when the last one was.
 import { useMemo } from 'react'
+import { useFindings } from '../../api/findings'
 import type { Group, GroupWork, WorkTime, Worker } from '../../api/types'
 import { useNow } from '../../app/live'
+import { useZone } from '../../app/prefs'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { age, count, duration, rate } from '../../lib/format'
+import { stamp } from '../../lib/time'
 import { Answer } from '../../parts/answer'
 import { Age, Go } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
@@ -23,14 +26,18 @@ export function Members({ group, work }: { group: Group; work: GroupWork | undef
   const c = t.groups
   const [params] = useUrl()
   const at = useNow(5000)
+  const zone = useZone()
+  const recent = useFindings({ group: group.name }).data?.group?.consumers
   const rows = useMemo(() => work?.members.list ?? plain(group), [work, group])
   const columns = useMemo<Column<Worker>[]>(() => {
     const w = t.work
     const known = work?.answer === 'found'
     const of = (text: string) => (known ? text : <span className="dim">?</span>)
+    const holds = new Map(recent?.map((x) => [x.clientId, x]))
     return [
       { id: 'client', label: c.client, width: 190, grow: 2, value: (m) => m.clientId, render: (m) => <span className="cut mono" title={m.clientId}><Go to="/clients" search={{ q: m.clientId }}>{m.clientId}</Go></span> },
       { id: 'mark', label: w.state, width: 130, value: (m) => m.mark, render: (m) => (m.mark ? <span className={`tag ${m.mark === 'hung' ? 'bad' : 'warn'}`}>! {w.marks[m.mark]}</span> : !m.online ? <span className="tag">{w.gone}</span> : '') },
+      { id: 'recent', label: w.recent, width: 150, right: true, hidden: work?.current === false, value: (m) => holds.get(m.clientId)?.holdAtLeastMicros ?? -1, render: (m) => <Bounds of={holds.get(m.clientId)} /> },
       { id: 'queues', label: w.queues, width: 66, right: true, value: (m) => m.queues, render: (m) => (m.queues < 0 ? <span className="dim">{m.online && work ? w.shared : ''}</span> : count(m.queues)) },
       { id: 'taken', label: w.taken, width: 100, right: true, value: (m) => m.takenPerSecond, render: (m) => of(rate(m.takenPerSecond)) },
       { id: 'acknowledged', label: w.acknowledged, width: 124, right: true, value: (m) => m.acknowledgedPerSecond, render: (m) => of(rate(m.acknowledgedPerSecond)) },
@@ -45,7 +52,7 @@ export function Members({ group, work }: { group: Group; work: GroupWork | undef
       { id: 'address', label: c.address, width: 140, value: (m) => m.addr, hidden: true },
       { id: 'connected', label: c.connected, width: 120, right: true, value: (m) => m.connectedAt, render: (m) => (m.connectedAt ? <Age ms={m.connectedAt} /> : '') },
     ]
-  }, [t, c, work])
+  }, [t, c, work, recent])
   if (group.members.length === 0 && rows.length === 0) {
     return (
       <Answer tone="bad" title={c.noMembers}>
@@ -53,7 +60,22 @@ export function Members({ group, work }: { group: Group; work: GroupWork | undef
       </Answer>
     )
   }
-  return <Table rows={rows} columns={columns} rowKey={(m) => m.clientId} label={c.tabs.members} name={`members-${group.name}`} filter={params.q} />
+  const when = (micros: number) => stamp(micros / 1000, zone, at)
+  return (
+    <>
+      {work?.answer === 'found' && <p className="dim measured" data-test="measured">{t.work.measured(when(work.countedMicros), when(work.members.sinceMicros), when(work.toMicros))}</p>}
+      {work?.answer === 'failed' && <p className="dim measured" data-test="measured">{t.work.unmeasured(work.reason ?? '')}</p>}
+      <Table rows={rows} columns={columns} rowKey={(m) => m.clientId} label={c.tabs.members} name={`members-${group.name}`} filter={params.q} />
+    </>
+  )
+}
+
+/** The time from delivery to acknowledgement in the last 30 s. A bound is -1 if it is unknown. */
+function Bounds({ of }: { of?: { holdAtLeastMicros: number; holdAtMostMicros: number } }) {
+  const [low, high] = [of?.holdAtLeastMicros ?? -1, of?.holdAtMostMicros ?? -1]
+  if (high < 0) return low > 0 ? <>≥ {duration(low)}</> : <span className="dim">?</span>
+  if (low <= 0) return <>≤ {duration(high)}</>
+  return <>{duration(low) === duration(high) ? duration(high) : `${duration(low)} – ${duration(high)}`}</>
 }
 
 function Took({ time }: { time: WorkTime }) {

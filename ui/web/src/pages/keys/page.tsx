@@ -9,6 +9,7 @@ import { useT } from '../../i18n'
 import { duration, middle } from '../../lib/format'
 import { resolve } from '../../lib/range'
 import { Answer, Loaded } from '../../parts/answer'
+import { FindingList } from '../../parts/findings'
 import { Similar } from '../../parts/similar'
 import { Copy, Go, GroupName, Swatch, Time, TopicName } from '../../parts/small'
 import { ExplainAct } from './explain'
@@ -50,6 +51,8 @@ function Journey({ journey: j }: { journey: KeyJourney }) {
           {j.notes.map((n) => <li key={n.text} className="intext"><span className="warn" aria-hidden="true">!</span> <b>{n.text}</b></li>)}
         </ul>
       )}
+      {j.findings.active.length + j.findings.ended.length > 0 && <h2 className="dim measured">{w.findings}</h2>}
+      <FindingList query={{ data: j.findings }} />
       {j.more && <p className="dim pad">{w.more}</p>}
       <ol className="way" data-test="way">
         {j.stops.map((s, i) => <Line key={i} stop={s} />)}

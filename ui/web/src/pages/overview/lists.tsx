@@ -1,12 +1,11 @@
 // Who is behind, what nobody reads, what happened.
 import { useState } from 'react'
-import type { Group, Happening, Overview, Sentence } from '../../api/types'
+import type { Group, Happening, Overview } from '../../api/types'
 import { useT } from '../../i18n'
 import { behindOf, unreadOf } from '../../lib/behind'
 import { count, duration } from '../../lib/format'
 import { Keys, Offsets } from '../../parts/changes'
 import { Age, Go, GroupName, Swatch, Time, TopicName } from '../../parts/small'
-import { Linked } from '../group/answers'
 
 export function GroupState({ group }: { group: Group }) {
   const t = useT()
@@ -17,8 +16,6 @@ export function GroupState({ group }: { group: Group }) {
 export function Worst({ overview }: { overview: Overview }) {
   const t = useT()
   const behind = behindOf(overview)
-  const odd = new Map((overview.oddMembers ?? []).map((o) => [o.group, o.says]))
-  const others = [...odd.keys()].filter((name) => !behind.some((g) => g.name === name)) // they keep up all the same
   return (
     <section data-test="behind">
       <div className="sect-head">
@@ -35,22 +32,11 @@ export function Worst({ overview }: { overview: Overview }) {
             <span className="grow" />
             <b className="nowrap">{count(g.lagMessages)}</b>
             <span className="dim nowrap num" style={{ minWidth: 96 }}>{g.oldestWaitingAt > 0 && <Age ms={g.oldestWaitingAt} />}</span>
-            {odd.has(g.name) && <OddMember group={g.name} says={odd.get(g.name)!} />}
-          </li>
-        ))}
-        {others.map((name) => (
-          <li key={name}>
-            <GroupName name={name} />
-            <OddMember group={name} says={odd.get(name)!} />
           </li>
         ))}
       </ul>
     </section>
   )
-}
-
-function OddMember({ group, says }: { group: string; says: Sentence }) {
-  return <span className="intext warn toned whole" data-test="odd"><Linked group={group} sentence={says} /></span>
 }
 
 export function Unread({ overview }: { overview: Overview }) {

@@ -1,29 +1,27 @@
 // /: one sentence, what flows, who is behind, what the trail knows, what happened.
 import { useFindings } from '../../api/findings'
 import { useOverview } from '../../api/queries'
-import type { Overview, Sentence } from '../../api/types'
+import type { Overview } from '../../api/types'
 import { useLive } from '../../app/live'
 import { useT, type Dictionary } from '../../i18n'
-import { useSaid } from '../../i18n/said'
 import { downOf, namedOf, toldOf } from '../../lib/alarms'
 import { behindOf, unreadOf } from '../../lib/behind'
 import { silentOf, unledOf } from '../../lib/cluster'
 import { bytes, count, duration } from '../../lib/format'
 import { Loaded } from '../../parts/answer'
 import { Findings } from '../../parts/findings'
-import { tabsId } from '../../parts/panel'
 import { Age, Freshness, Go } from '../../parts/small'
 import { BrokerGroups } from './broker-groups'
 import { Charts } from './charts'
 import { Empty } from './empty'
 import { Happened, Unread, Worst } from './lists'
 
-type Part = { text: string; tone: string; to?: string; id?: string; state?: string; group?: string; tab?: string }
+type Part = { text: string; tone: string; to?: string; id?: string; state?: string }
 
 const rulesNamed = 2
 
 /** Alarms first, by name. What they tell already is not told again. */
-export function sentence(o: Overview, t: Dictionary, stopped: string, said: (s: Sentence) => string, troubled: boolean): Part[] {
+export function sentence(o: Overview, t: Dictionary, stopped: string, healthy: boolean): Part[] {
   const { named, more } = namedOf(o, rulesNamed)
   const say: Part[] = named.map((n) => ({ text: n.line.title + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alarms/$id' : '/alarms', id: n.id }))
   if (more) say.push({ text: t.overview.moreAlarms(more), tone: 'warn', to: '/alarms' })
@@ -42,11 +40,9 @@ export function sentence(o: Overview, t: Dictionary, stopped: string, said: (s: 
   const offline = untold.filter((g) => !g.online).length
   const mixed = untold.filter((g) => !g.subscriptionsConsistent).length
   if (behind) say.push({ text: behind < behindOf(o).length ? t.overview.moreBehind(behind) : t.overview.behind(behind), tone: 'warn', to: '/groups', state: 'behind' })
-  else if (!unled.length && groups.size === 0 && !troubled) say.push({ text: o.groups ? t.overview.calm : t.overview.noGroups, tone: '' })
+  else if (!unled.length && groups.size === 0 && (healthy || !o.groups)) say.push({ text: o.groups ? t.overview.calm : t.overview.noGroups, tone: '' })
   if (offline) say.push({ text: t.overview.offline(offline), tone: 'bad', to: '/groups', state: 'needy' })
   if (mixed) say.push({ text: t.overview.inconsistent(mixed), tone: 'warn', to: '/groups', state: 'differ' })
-  const odd = o.oddMembers?.[0]
-  if (odd) say.push({ text: said(odd.says).replace(/[.。]$/, ''), tone: 'warn', to: '/groups/$group', group: odd.group, tab: odd.says.tab })
   const unread = unreadOf(o)
   if (unread) say.push({ text: t.overview.unread(unread), tone: 'warn', to: '/topics', state: 'unread' })
   if (!rules.has('trail-behind')) say.push(trailSays(o, t))
@@ -90,15 +86,15 @@ export function OverviewPage() {
 function State({ overview }: { overview: Overview }) {
   const t = useT()
   const { stopped } = useLive()
-  const said = useSaid()
-  const troubled = useFindings({}).data?.active.some((f) => f.groups.length > 0) ?? false
+  const found = useFindings({}).data
+  const healthy = !!found?.coverage.complete && !found.active.some((f) => f.groups.length > 0)
   if (isNew(overview)) return null
   return (
     <span className="say intext" data-test="state">
-      {sentence(overview, t, stopped, said, troubled).map((s, i) => (
+      {sentence(overview, t, stopped, healthy).map((s, i) => (
         <span key={s.text}>
           {i > 0 && ' · '}
-          {s.to ? <Go to={s.to} params={s.id ? { id: s.id } : s.group ? { group: s.group } : undefined} search={{ state: s.state, tab: s.tab }} hash={s.tab && tabsId} className={s.tone}>{s.text}</Go> : <span className={s.tone}>{s.text}</span>}
+          {s.to ? <Go to={s.to} params={s.id ? { id: s.id } : undefined} search={{ state: s.state }} className={s.tone}>{s.text}</Go> : <span className={s.tone}>{s.text}</span>}
         </span>
       ))}
     </span>
