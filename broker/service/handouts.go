@@ -30,6 +30,7 @@ func (s *Inspect) Out() []inspect.Out {
 type topicList struct {
 	version uint64
 	all     []listedTopic
+	system  []string // names of the system topics
 }
 
 type listedTopic struct {
@@ -38,25 +39,28 @@ type listedTopic struct {
 	system bool
 }
 
-func (s *Inspect) listed() []listedTopic {
+func (s *Inspect) listed() *topicList {
 	version := s.store.Catalog.Version()
 	if l := s.topics.Load(); l != nil && l.version == version {
-		return l.all
+		return l
 	}
 	entries := s.store.Catalog.All()
-	l := &topicList{version, make([]listedTopic, len(entries))}
+	l := &topicList{version: version, all: make([]listedTopic, len(entries))}
 	for i, e := range entries {
 		l.all[i] = listedTopic{e, s.store.Index.Lookup(e.Name), s.store.IsSystemTopic(e.Name)}
+		if l.all[i].system {
+			l.system = append(l.system, e.Name)
+		}
 	}
 	s.topics.Store(l)
-	return l.all
+	return l
 }
 
 // EachTopic tells what was counted of each topic since the start, in no order. What visit is called with is not to be
 // kept.
 func (s *Inspect) EachTopic(visit func(*inspect.TopicCount)) {
 	var c inspect.TopicCount
-	for _, e := range s.listed() {
+	for _, e := range s.listed().all {
 		c = inspect.TopicCount{Name: e.Name, Type: e.Attributes[catalog.MessageType], System: e.system}
 		t := e.queues
 		if t == nil {

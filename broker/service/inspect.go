@@ -48,7 +48,7 @@ func (s *Inspect) Node() inspect.Node {
 		FsyncP50: log.Syncs().Quantile(0.5),
 		FsyncP99: log.Syncs().Quantile(0.99),
 	}
-	f := s.Flow()
+	f := s.counted()
 	n.MessagesIn, n.MessagesOut, n.BytesIn, n.BytesOut = f.MessagesIn, f.MessagesOut, f.BytesIn, f.BytesOut
 	n.DiskTotal, n.DiskFree, _ = o.FS.Usage(o.Dir)
 	if err := s.store.Shard.Failed(); err != nil {
@@ -62,6 +62,19 @@ func (s *Inspect) Node() inspect.Node {
 
 // Flow is what this member applied, its own and others', and what it handed out.
 func (s *Inspect) Flow() inspect.Flow {
+	system := s.listed().system
+	f := s.counted()
+	for _, name := range system {
+		if t := s.store.Index.Lookup(name); t != nil {
+			f.SystemMessagesIn += t.Messages.Load()
+			f.SystemBytesIn += t.Bytes.Load()
+		}
+	}
+	return f
+}
+
+// counted returns Flow without the share of the system topics.
+func (s *Inspect) counted() inspect.Flow {
 	return inspect.Flow{
 		MessagesIn: s.store.Shard.Counters().Messages.Load(), MessagesOut: s.store.MessageOut.Load(),
 		BytesIn: s.store.Shard.Counters().Bytes.Load(), BytesOut: s.store.BytesOut.Load(),

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/review"
 )
@@ -16,6 +17,16 @@ type Findings struct {
 	Coverage findings.Coverage `json:"coverage"`
 	// Group describes the last half minute of the requested group. It is null if there are no signals for it.
 	Group *findings.Summary `json:"group"`
+	// Snapshot is present if the request has snapshot=1.
+	Snapshot *Snapshot `json:"snapshot,omitempty"`
+}
+
+// A Snapshot is the state from which the findings of the same response take their backlog. A page that shows both uses
+// it, so that it gives one figure for each backlog.
+type Snapshot struct {
+	Lag int64 `json:"lagMessages"` // of the requested group, or of all groups other than system groups
+	// Groups holds the requested group, or otherwise the same groups as Overview.Worst.
+	Groups []inspect.Group `json:"groups"`
 }
 
 // ReviewMessages is the most messages of each effect that a Review lists.

@@ -110,7 +110,7 @@ var operations = []operation{
 		"Which producers, topics and consumer groups messages go through, with rates, failures and p99",
 		TrafficMap{}, "", timeRange},
 	{"/findings", "findings", "Current problems with their causes, and those that ended between from and to", Findings{},
-		"", append(timeRange, "topic", "group")},
+		"", append(timeRange, "topic", "group", "snapshot")},
 	{"/review", "review", "The problems of a past range and the messages that they affected; late is a duration, " +
 		"30s by default", Review{}, "", append(timeRange, "topic", "group", "late")},
 	{"/review/export", "exportReview", "All affected messages of a past range as a file; format is csv, jsonl or xlsx",

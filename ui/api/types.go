@@ -18,10 +18,11 @@ type Problem struct {
 
 // Point is one sample of the broker's counters: rates per second over the sample's length.
 type Point struct {
-	At       int64   `json:"at"` // ms
-	In       float64 `json:"in"`
-	Out      float64 `json:"out"`
-	BytesIn  float64 `json:"bytesIn"`
+	At       int64   `json:"at"`       // ms
+	In       float64 `json:"in"`       // stored in topics other than system topics
+	SystemIn float64 `json:"systemIn"` // stored in system topics
+	Out      float64 `json:"out"`      // delivered, once for each group and attempt
+	BytesIn  float64 `json:"bytesIn"`  // of In
 	BytesOut float64 `json:"bytesOut"`
 	Lag      int64   `json:"lag"` // messages, all groups
 }

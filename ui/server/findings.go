@@ -20,7 +20,7 @@ const findingsMax = 100
 func (s diagnosis) listFindings(c echo.Context) error {
 	p, now := paramsOf(c), time.Now()
 	from, to := p.span(now)
-	group, topic := p.text("group"), p.text("topic")
+	group, topic, snapshot := p.text("group"), p.text("topic"), p.number("snapshot", 0) != 0
 	if p.err != nil {
 		return p.err
 	}
@@ -36,6 +36,9 @@ func (s diagnosis) listFindings(c echo.Context) error {
 		return notFound("this broker has no such consumer group", group)
 	}
 	out := s.findingsOf(groups, group, topic, now)
+	if snapshot {
+		out.Snapshot = snapshotOf(groups, group != "")
+	}
 	for _, f := range findings.Confirm(s.report().Ended, groups) {
 		if concerns(&f, group, topic) && f.UntilMicros >= from && f.SinceMicros < to {
 			out.Ended = append(out.Ended, f)

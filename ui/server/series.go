@@ -61,8 +61,12 @@ func between(a, b counters) api.Point {
 	seconds := float64(b.atMillis-a.atMillis) / 1000
 	rate := func(from, to int64) float64 { return max(0, float64(to-from)/seconds) }
 	return api.Point{
-		At: b.atMillis, In: rate(a.MessagesIn, b.MessagesIn), Out: rate(a.MessagesOut, b.MessagesOut),
-		BytesIn: rate(a.BytesIn, b.BytesIn), BytesOut: rate(a.BytesOut, b.BytesOut), Lag: b.lag,
+		At: b.atMillis, Lag: b.lag,
+		In:       rate(a.MessagesIn-a.SystemMessagesIn, b.MessagesIn-b.SystemMessagesIn),
+		SystemIn: rate(a.SystemMessagesIn, b.SystemMessagesIn),
+		Out:      rate(a.MessagesOut, b.MessagesOut),
+		BytesIn:  rate(a.BytesIn-a.SystemBytesIn, b.BytesIn-b.SystemBytesIn),
+		BytesOut: rate(a.BytesOut, b.BytesOut),
 	}
 }
 

@@ -108,6 +108,14 @@ func (s *Server) overview(c echo.Context) error {
 	return s.json(c, o)
 }
 
+// snapshotOf returns the backlog of a single requested group, or that of all groups as the overview lists it.
+func snapshotOf(groups []inspect.Group, single bool) *api.Snapshot {
+	if single {
+		return &api.Snapshot{Lag: groups[0].LagMessages, Groups: groups}
+	}
+	return &api.Snapshot{Lag: lagOf(groups), Groups: worst(groups)}
+}
+
 // answerOf classifies a query that returned n rows. No rows mean "nothing" only if the proof holds.
 func answerOf(n int, proof trail.Proof, err error) (trail.Answer, string) {
 	switch {

@@ -6,12 +6,16 @@ type Flow struct {
 	MessagesOut int64 `json:"messagesOut"`
 	BytesIn     int64 `json:"bytesIn"`
 	BytesOut    int64 `json:"bytesOut"`
+	// SystemMessagesIn and SystemBytesIn are the part of MessagesIn and BytesIn that was stored in system topics, such
+	// as client traces, waiting scheduled messages and half messages. Earlier versions do not report them.
+	SystemMessagesIn int64 `json:"systemMessagesIn"`
+	SystemBytesIn    int64 `json:"systemBytesIn"`
 }
 
 // Plus adds up.
 func (f Flow) Plus(g Flow) Flow {
 	return Flow{f.MessagesIn + g.MessagesIn, f.MessagesOut + g.MessagesOut, f.BytesIn + g.BytesIn,
-		f.BytesOut + g.BytesOut}
+		f.BytesOut + g.BytesOut, f.SystemMessagesIn + g.SystemMessagesIn, f.SystemBytesIn + g.SystemBytesIn}
 }
 
 // Since is what came after an earlier look. Who counts less than then was started again since.
@@ -19,8 +23,10 @@ func (f Flow) Since(then Flow) Flow {
 	if f.MessagesIn < then.MessagesIn || f.MessagesOut < then.MessagesOut {
 		return f
 	}
+	// The system counters also fall if a system topic is deleted.
 	return Flow{f.MessagesIn - then.MessagesIn, f.MessagesOut - then.MessagesOut, f.BytesIn - then.BytesIn,
-		f.BytesOut - then.BytesOut}
+		f.BytesOut - then.BytesOut, max(0, f.SystemMessagesIn-then.SystemMessagesIn),
+		max(0, f.SystemBytesIn-then.SystemBytesIn)}
 }
 
 // NodeFlow is what a node tells others of itself, again and again.

@@ -3,11 +3,11 @@ package inspect
 import "testing"
 
 func TestFlowSince(t *testing.T) {
-	then, now := Flow{10, 8, 1000, 800}, Flow{15, 9, 1500, 900}
-	if got := now.Since(then); got != (Flow{5, 1, 500, 100}) || then.Plus(got) != now {
+	then, now := Flow{10, 8, 1000, 800, 2, 20}, Flow{15, 9, 1500, 900, 5, 50}
+	if got := now.Since(then); got != (Flow{5, 1, 500, 100, 3, 30}) || then.Plus(got) != now {
 		t.Errorf("%+v", got)
 	}
-	if again := (Flow{3, 2, 300, 200}); again.Since(now) != again {
+	if again := (Flow{3, 2, 300, 200, 1, 10}); again.Since(now) != again {
 		t.Errorf("who was started again has handed out less than nothing: %+v", again.Since(now))
 	}
 }

@@ -106,7 +106,7 @@ func (n *node) ownFlow() inspect.Flow {
 		f.before[b.name] = now
 		more := now.Since(then.Flow)
 		if !now.led || !then.led {
-			more.MessagesIn, more.BytesIn = 0, 0
+			more = inspect.Flow{MessagesOut: more.MessagesOut, BytesOut: more.BytesOut}
 		}
 		f.own = f.own.Plus(more)
 	}

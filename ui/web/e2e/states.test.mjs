@@ -171,6 +171,21 @@ describe('states', () => {
       await shot(page, 'review-zh')
     }, { locale: 'zh-CN', colorScheme: 'dark' })
   })
+  it('a page gives one figure for a backlog', () =>
+    clean('demo', '/topics', async (page) => {
+      await page.route('**/api/v1/findings?*', async (route) => {
+        const found = await (await route.fetch()).json()
+        const shipping = { ...found.snapshot.groups.find((g) => g.name === 'shipping'), lagMessages: 109 }
+        await route.fulfill({ json: { ...found, snapshot: { lagMessages: 109, groups: [shipping] } } })
+      })
+      await page.goto(base + '/groups/shipping')
+      await page.locator('[data-test=state]', { hasText: '109 messages behind' }).waitFor()
+      await page.getByRole('img', { name: 'Backlog: messages 109' }).waitFor()
+      await page.goto(base + '/')
+      await page.locator('[data-test=behind] li', { hasText: 'shipping' }).getByText('109', { exact: true }).waitFor()
+      await page.getByRole('img', { name: 'Backlog of all groups: messages 109' }).waitFor()
+      await page.unrouteAll({ behavior: 'ignoreErrors' })
+    }))
   it('what the first line counts is a list away', () =>
     clean('demo', '/', async (page) => {
       await page.locator('[data-test=state] a', { hasText: '1 topic nobody reads' }).click()

@@ -197,7 +197,7 @@ export function makePoint(at) {
   const w = Math.sin(at / 47_000) + 0.5 * Math.sin(at / 11_000)
   const incoming = 820 + 180 * w + 40 * Math.sin(at / 1700)
   const stall = Math.abs((at % (15 * minute)) - 6 * minute) < 20_000 ? 0.35 : 1
-  return { at, in: Math.round(incoming * stall), out: Math.round(incoming * 2.2 * stall + 60 * Math.sin(at / 900)), bytesIn: Math.round(incoming * stall * 1390), bytesOut: Math.round(incoming * 2.2 * stall * 1390), lag: Math.round(64_000 + 9000 * Math.sin(at / 190_000) + (at % (15 * minute)) / 90) }
+  return { at, systemIn: 27, in: Math.round(incoming * stall), out: Math.round(incoming * 2.2 * stall + 60 * Math.sin(at / 900)), bytesIn: Math.round(incoming * stall * 1390), bytesOut: Math.round(incoming * 2.2 * stall * 1390), lag: Math.round(64_000 + 9000 * Math.sin(at / 190_000) + (at % (15 * minute)) / 90) }
 }
 
 /** As the server does it: one series per step, and one per topic and group only when either is named. */

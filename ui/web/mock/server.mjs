@@ -136,7 +136,7 @@ function overview(w, now) {
     node: { ...makeNode(now, started), ...(empty ? { messagesInTotal: 0, messagesOutTotal: 0, startedAt: now - 61_000 } : {}) }, trail: makeTrail(now), changes: [], topics: empty ? 0 : topics.length, groups: empty ? 0 : groups.length, clients: empty ? 0 : makeClients(w, now).length,
     lagMessages: empty ? 0 : groups.reduce((n, g) => n + g.lagMessages, 0), worst: empty ? [] : groups.filter((g) => g.lagMessages > 0).sort((a, b) => b.lagMessages - a.lagMessages).slice(0, 10).map((g) => ({ ...g, queues: undefined })),
     oddMembers: empty ? [] : groups.filter((g) => g.lagMessages > 0).map((g) => ({ group: g.name, at: now, says: makeWork(w, now, g.name, (now - 15 * minute) * 1000, now * 1000).members.answer })).filter((o) => o.says.finding).slice(0, 5),
-    unread: empty ? [] : ['audit-log'], unreadTopics: empty ? 0 : topics.filter((x) => x.messages && !x.groups.length).length, alarmsFiring: empty ? 0 : firing(w, now).length, alarms: empty ? [] : firing(w, now), series: Array.from({ length: 180 }, (_, i) => (empty ? { at: now - (180 - i) * 5000, in: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 } : makePoint(now - (180 - i) * 5000))), happened: empty ? [] : makeHappenings(now), answer: empty ? 'nothing' : 'found', reason: '',
+    unread: empty ? [] : ['audit-log'], unreadTopics: empty ? 0 : topics.filter((x) => x.messages && !x.groups.length).length, alarmsFiring: empty ? 0 : firing(w, now).length, alarms: empty ? [] : firing(w, now), series: Array.from({ length: 180 }, (_, i) => (empty ? { at: now - (180 - i) * 5000, in: 0, systemIn: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 } : makePoint(now - (180 - i) * 5000))), happened: empty ? [] : makeHappenings(now), answer: empty ? 'nothing' : 'found', reason: '',
   }
 }
 
@@ -146,7 +146,12 @@ function answer(url, w, now, language) {
   const empty = w.messages.length === 0
   const one = (list, key) => list.find((x) => x[key] === arg)
   if (name === 'overview') return overview(w, now)
-  if (name === 'findings') return makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh')
+  if (name === 'findings') {
+    const group = q.get('group') && answer(new URL(`/api/v1/groups/${encodeURIComponent(q.get('group'))}`, url), w, now, language)
+    if (group && !group.name) return group // it does not exist
+    const { lagMessages, worst } = group ? { lagMessages: group.lagMessages, worst: [group] } : overview(w, now)
+    return { ...makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh'), snapshot: { lagMessages, groups: worst } }
+  }
   if (name === 'review') return makeReview(empty ? [] : makeGroups(w, now), now, language === 'zh')
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
@@ -227,7 +232,7 @@ function sendLive(req, res, w) {
   res.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
   const tick = () => {
     const now = Date.now()
-    const point = w.messages.length ? makePoint(now) : { at: now, in: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 }
+    const point = w.messages.length ? makePoint(now) : { at: now, in: 0, systemIn: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 }
     res.write(`data: ${JSON.stringify({ point, trail: makeTrail(now), stopped: '' })}\n\n`)
   }
   tick()

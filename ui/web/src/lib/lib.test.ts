@@ -96,11 +96,16 @@ describe('search box', () => {
 })
 
 describe('series', () => {
-  const p = (at: number): Point => ({ at, in: 1, out: 2, bytesIn: 3, bytesOut: 4, lag: 5 })
+  const p = (at: number): Point => ({ at, in: 1, systemIn: 0, out: 2, bytesIn: 3, bytesOut: 4, lag: 5 })
   it('joins history and ticks once, breaks at a hole', () => {
     const s = fromPoints([p(1000), p(2000)], [p(2000), p(3000), p(60_000)], 0, 99_000)
     expect(s.x).toEqual([1000, 2000, 3000, 3001, 60_000])
     expect(s.lines.in).toEqual([1, 1, 1, null, 1])
+  })
+  it('gives the same rate as the list of topics for traffic in bursts', () => {
+    const ticks = Array.from({ length: 20 }, (_, i) => ({ ...p((i + 1) * 1000), in: i % 5 === 4 ? 65 : 0 }))
+    for (const at of [5000, 10_000, 15_000, 20_000]) note('bursts', at, [['orders', ticks.filter((x) => x.at <= at).reduce((n, x) => n + x.in, 0)]])
+    expect([fromPoints([], ticks, 0, 99_000).lines.in.at(-1), rateOf(samplesOf('bursts', 'orders'))]).toEqual([13, 13])
   })
   const r = (atMicros: number, topic: string, count: number): Rate => ({ atMicros, topic, group: '', step: 'store', count, bytes: 10, p50Micros: 1, p99Micros: count })
   it('sums rates and keeps the worst latency', () => {

@@ -1,24 +1,42 @@
 // Samples to what a chart takes: one array of times (ms) and one of values per line. Pure.
 import type { Point, Rate } from '../api/types'
+import { rateWindow } from './totals'
 
 export type Series = { x: number[]; lines: Record<string, (number | null)[]> }
 
-/** The server's history and the live ticks after it, in the range. A hole longer than gap ms is a break in the line. */
+const rates = ['in', 'systemIn', 'out', 'bytesIn', 'bytesOut'] as const
+
+/**
+ * Joins the server's history and the live ticks after it, within the range. A hole longer than gap ms breaks the line. Each rate is
+ * averaged over the preceding rateWindow, as in the lists of topics and groups, because a single tick shows every burst as the rate.
+ */
 export function fromPoints(history: Point[], ticks: Point[], from: number, to: number, gap = 15_000): Series {
   const last = history.at(-1)?.at ?? 0
-  const points = [...history, ...ticks.filter((p) => p.at > last)].filter((p) => p.at >= from && p.at <= to)
+  const points = [...history, ...ticks.filter((p) => p.at > last)]
   const x: number[] = []
-  const lines: Record<string, (number | null)[]> = { in: [], out: [], bytesIn: [], bytesOut: [], lag: [] }
-  const put = (at: number, p: Point | undefined) => {
-    x.push(at)
-    for (const k of Object.keys(lines)) lines[k].push(p ? p[k as keyof Point] : null)
-  }
+  const lines: Series['lines'] = Object.fromEntries([...rates, 'lag'].map((k) => [k, []]))
+  let first = 0 // the first point after the last hole
   points.forEach((p, i) => {
-    if (i && p.at - points[i - 1].at > gap) put(points[i - 1].at + 1, undefined)
-    put(p.at, p)
+    if (i && p.at - points[i - 1].at > gap) first = i
+    if (p.at < from || p.at > to) return
+    if (first === i && x.length) {
+      x.push(points[i - 1].at + 1)
+      for (const line of Object.values(lines)) line.push(null)
+    }
+    x.push(p.at)
+    lines.lag.push(p.lag)
+    const start = Math.max(p.at - rateWindow, points[first].at)
+    for (const k of rates) {
+      let sum = 0
+      for (let j = i; points[j].at > start; j--) sum += points[j][k] * (points[j].at - Math.max(start, points[j - 1].at))
+      lines[k].push(i === first ? p[k] : sum / (p.at - start))
+    }
   })
   return { x, lines }
 }
+
+/** Replaces the newest value, which a chart's legend shows, with the one that the rest of the page shows. */
+export const endingWith = <T>(values: T[], now: T): T[] => (values.length ? [...values.slice(0, -1), now] : values)
 
 export type RateSeries = Series & { total: Record<string, number> }
 

@@ -2,7 +2,9 @@
 export type Sample = { at: number; total: number }
 
 const kept = 60
-const recent = 12_000 // ms over which the shown rate is taken
+/** The time in ms over which every page averages a current rate. */
+export const rateWindow = 10_000
+const recent = rateWindow + 2000 // allows for late polls
 const memory = new Map<string, Map<string, Sample[]>>()
 
 /** Notes the totals of one poll. A total that fell is a broker that started anew: its history begins again. */

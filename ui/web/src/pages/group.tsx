@@ -3,8 +3,9 @@ import { useParams } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { ApiError, path } from '../api/client'
 import { useAlarms } from '../api/acts'
+import { useFindings } from '../api/findings'
 import { useGroupWork } from '../api/groups'
-import { useGroup, useTopics } from '../api/queries'
+import { useTopics } from '../api/queries'
 import type { Group } from '../api/types'
 import { useNow } from '../app/live'
 import { copy } from '../app/say'
@@ -37,7 +38,7 @@ import { Subscriptions } from './group/subscriptions'
 export function GroupPage() {
   const { group } = useParams({ strict: false }) as { group: string }
   const t = useT()
-  const query = useGroup(group)
+  const query = useFindings({ group })
   const meant = near(group, useNames(query.error !== null).groups)
   if (query.error instanceof ApiError && query.error.problem.status === 404 && !query.data) {
     return (
@@ -47,7 +48,7 @@ export function GroupPage() {
       </Answer>
     )
   }
-  return <Loaded query={query}>{(data) => <Known group={data} updatedAt={query.dataUpdatedAt} />}</Loaded>
+  return <Loaded query={query}>{(data) => <Known group={data.snapshot!.groups[0]} updatedAt={query.dataUpdatedAt} />}</Loaded>
 }
 
 const tabIds = ['queues', 'members', 'subscriptions', 'check'] as const
@@ -79,7 +80,7 @@ function Known({ group, updatedAt }: { group: Group; updatedAt: number }) {
       <Findings group={group.name} />
       {work ? <Answers work={work} /> : <Unanswered error={asked.error} />}
       <Heads group={group} />
-      {tab !== 'check' && work && <History work={work} />}
+      {tab !== 'check' && work && <History work={work} lag={group.lagMessages} />}
       {tab !== 'check' && <GroupRates group={group.name} />}
       <Tabs tabs={tabIds.map((id) => ({ id, label: id === 'check' ? t.check.tab : t.groups.tabs[id], count: counts[id] }))} value={tab} label={group.name} onChange={(id) => set({ tab: id === 'queues' ? undefined : id, sort: undefined })} />
       {tab === 'queues' && <Queues group={group} />}

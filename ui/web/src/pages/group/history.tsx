@@ -6,8 +6,9 @@ import { LineChart } from '../../charts/line'
 import { OwnersChart } from '../../charts/owners'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
+import { endingWith } from '../../lib/series'
 
-export function History({ work }: { work: GroupWork }) {
+export function History({ work, lag }: { work: GroupWork; lag: number }) {
   const t = useT()
   const w = t.work
   const { setRange } = useRange()
@@ -15,11 +16,12 @@ export function History({ work }: { work: GroupWork }) {
   const to = work.toMicros / 1000
   const { atMicros, messages, queuesUnknown } = work.backlog
   const x = useMemo(() => atMicros.map((v) => v / 1000), [atMicros])
+  const values = useMemo(() => ({ backlog: work.current ? endingWith(messages, lag) : messages }), [work.current, messages, lag])
   const lines = useMemo(() => [{ id: 'backlog', label: w.messages, color: '--warn', fill: true }], [w])
   return (
     <div className="grid2 one">
       {work.answer !== 'not-recorded' && <OwnersChart work={work} from={from} to={to} />}
-      <LineChart title={w.backlog} note={queuesUnknown ? w.unknown(count(queuesUnknown)) : undefined} x={x} lines={lines} values={{ backlog: messages }} from={from} to={to} height={90} format={count} onRange={(a, b) => setRange({ from: a, to: b })} missing={x.length === 0 ? (work.reason ?? t.none) : undefined} />
+      <LineChart title={w.backlog} note={queuesUnknown ? w.unknown(count(queuesUnknown)) : undefined} x={x} lines={lines} values={values} from={from} to={to} height={90} format={count} onRange={(a, b) => setRange({ from: a, to: b })} missing={x.length === 0 ? (work.reason ?? t.none) : undefined} />
     </div>
   )
 }

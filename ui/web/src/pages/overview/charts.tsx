@@ -8,7 +8,7 @@ import { LineChart, type Line } from '../../charts/line'
 import { useT } from '../../i18n'
 import { bytes, compact, count, duration, rate } from '../../lib/format'
 import { resolve, stepFor } from '../../lib/range'
-import { fromPoints } from '../../lib/series'
+import { endingWith, fromPoints } from '../../lib/series'
 
 const quarter = 15 * 60e3
 
@@ -23,14 +23,16 @@ export function Charts({ overview }: { overview: Overview }) {
   const { series: trail, query: rates } = useRateSeries({ from, to, step })
   const points = useMemo(() => fromPoints(overview.series, live.points, from, to), [overview.series, live.points, from, to])
 
-  const lines = useMemo(() => linesOf(t), [t])
+  const current = to >= at - 5000
+  const backlog = useMemo(() => ({ lag: current ? endingWith(points.lines.lag, overview.lagMessages) : points.lines.lag }), [current, points, overview.lagMessages])
+  const lines = useMemo(() => linesOf(t, short), [t, short])
   const flow = short ? points : { x: trail.x, lines: { in: trail.lines.store, out: trail.lines.deliver, bytesIn: trail.lines.storeBytes, bytesOut: trail.lines.deliverBytes, lag: [] } }
   const shared = { from, to, onRange: (a: number, b: number) => setRange({ from: a, to: b }) }
   const noLatency = trail.lines.deliverP99.every((v) => v === null) && trail.lines.storeP99.every((v) => v === null)
   return (
     <div className="grid2" data-test="charts">
-      <LineChart {...shared} title={t.overview.rates} x={flow.x} lines={lines.flow} values={flow.lines} format={rateOf} />
-      <LineChart {...shared} title={t.overview.backlog} x={points.x} lines={lines.lag} values={points.lines} format={countOf} missing={short ? undefined : t.overview.backlogShort} />
+      <LineChart {...shared} title={t.overview.rates} note={short ? t.overview.ratesNote : t.overview.ratesNoteLong} x={flow.x} lines={lines.flow} values={flow.lines} format={rateOf} />
+      <LineChart {...shared} title={t.overview.backlog} x={points.x} lines={lines.lag} values={backlog} format={countOf} missing={short ? undefined : t.overview.backlogShort} />
       <LineChart {...shared} title={t.overview.latency} note={t.overview.latencyNote} x={trail.x} lines={lines.latency} values={trail.lines} log format={duration} missing={rates.error ? t.trail.down : noLatency && !rates.isFetching ? t.overview.noLatency : undefined} />
       <LineChart {...shared} title={t.overview.bytes} x={flow.x} lines={lines.bytes} values={flow.lines} format={bytes} />
     </div>
@@ -40,10 +42,12 @@ export function Charts({ overview }: { overview: Overview }) {
 const rateOf = (v: number) => (v >= 100_000 ? compact(v) : rate(v))
 const countOf = (v: number) => (v >= 1_000_000 ? compact(v) : count(v))
 
-function linesOf(t: ReturnType<typeof useT>): Record<'flow' | 'lag' | 'latency' | 'bytes', Line[]> {
+function linesOf(t: ReturnType<typeof useT>, short: boolean): Record<'flow' | 'lag' | 'latency' | 'bytes', Line[]> {
+  const stored = short ? t.overview.in : t.overview.inWithSystem // the trail's totals include system topics
   return {
     flow: [
-      { id: 'in', label: t.overview.in, color: '--send', fill: true },
+      { id: 'in', label: stored, color: '--send', fill: true },
+      ...(short ? [{ id: 'systemIn', label: t.overview.systemIn, color: '--dim', dash: [2, 3] }] : []),
       { id: 'out', label: t.overview.out, color: '--work' },
     ],
     lag: [{ id: 'lag', label: t.overview.backlogUnit, color: '--warn', fill: true }],
@@ -53,7 +57,7 @@ function linesOf(t: ReturnType<typeof useT>): Record<'flow' | 'lag' | 'latency' 
       { id: 'processP99', label: t.overview.processed, color: '--work', dash: [5, 3] },
     ],
     bytes: [
-      { id: 'bytesIn', label: t.overview.in, color: '--send', fill: true },
+      { id: 'bytesIn', label: stored, color: '--send', fill: true },
       { id: 'bytesOut', label: t.overview.out, color: '--work' },
     ],
   }

@@ -66,18 +66,21 @@ const isNew = (o: Overview) => o.node.messagesInTotal === 0 && o.topics === 0 &&
 export function OverviewPage() {
   const t = useT()
   const query = useOverview()
+  const found = useFindings({})
+  const snapshot = found.error ? undefined : found.data?.snapshot
+  const current = (o: Overview) => (snapshot ? { ...o, worst: snapshot.groups, lagMessages: snapshot.lagMessages } : o)
   return (
     <>
       <div className="head">
         <h1>{t.pages.overview}</h1>
-        {query.data && <State overview={query.data} />}
+        {query.data && <State overview={current(query.data)} />}
         <span className="acts">
           <Freshness at={query.dataUpdatedAt} />
         </span>
       </div>
       {!(query.data && isNew(query.data)) && <Findings always />}
       <Loaded query={query} rows={12}>
-        {(o) => (isNew(o) ? <Empty node={o.node} /> : <Body overview={o} />)}
+        {(o) => (isNew(o) ? <Empty node={o.node} /> : <Body overview={current(o)} />)}
       </Loaded>
     </>
   )

@@ -1,0 +1,48 @@
+package server
+
+import (
+	"strconv"
+	"sync/atomic"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// growingBroker has one group, whose backlog is larger each time that it is read.
+type growingBroker struct {
+	Broker
+	lag atomic.Int64
+}
+
+func (b *growingBroker) InspectGroup(string) (inspect.Group, bool) {
+	return inspect.Group{Name: "billing", LagMessages: b.lag.Add(19)}, true // consuming is disabled, which is a finding
+}
+
+func (b *growingBroker) InspectGroups() []inspect.Group {
+	g, _ := b.InspectGroup("")
+	return []inspect.Group{g, {Name: "TOOLS_CONSUMER", System: true, LagMessages: 1000}}
+}
+
+func TestFindingsAndTheirSnapshotHaveOneBacklog(t *testing.T) {
+	k := newConsole(t, func(o *Options) { o.Broker = &growingBroker{Broker: o.Broker} })
+	for _, query := range []string{"snapshot=1", "snapshot=1&group=billing"} {
+		got := answer[api.Findings](t, k.get(t, "/api/v1/findings?"+query))
+		if len(got.Active) != 1 || got.Snapshot == nil || len(got.Snapshot.Groups) != 1 {
+			t.Fatalf("%s: %+v", query, got)
+		}
+		f, lag := got.Active[0], got.Snapshot.Lag
+		if got.Snapshot.Groups[0].LagMessages != lag || f.Backlog != lag ||
+			f.Values["backlog"] != strconv.FormatInt(lag, 10) {
+			t.Errorf("%s: the finding is %+v, and the snapshot %+v", query, f, got.Snapshot)
+		}
+	}
+}
+
+func TestTheIncomingRateExcludesSystemTopics(t *testing.T) {
+	p := between(counters{atMillis: 1000}, counters{atMillis: 2000,
+		Flow: inspect.Flow{MessagesIn: 40, BytesIn: 4000, SystemMessagesIn: 27, SystemBytesIn: 2700}})
+	if p.In != 13 || p.SystemIn != 27 || p.BytesIn != 1300 {
+		t.Errorf("%+v", p)
+	}
+}
