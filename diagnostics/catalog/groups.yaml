@@ -300,3 +300,8 @@ explain-changes:
 explain-changes-unknown:
   en: "Recent changes are unknown: {reason}"
   zh: "无法得知最近的变更：{reason}"
+explain-kind-reset: {en: "offsets reset: {text}", zh: "重置位点：{text}"}
+explain-kind-alarm: {en: "alert: {text}", zh: "告警：{text}"}
+explain-kind-alarm-over: {en: "alert resolved: {text}", zh: "告警恢复：{text}"}
+explain-kind-deploy: {en: "deploy: {text}", zh: "发布：{text}"}
+explain-kind-refusal: {en: "rejected: {text}", zh: "拒绝：{text}"}

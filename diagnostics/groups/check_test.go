@@ -108,7 +108,8 @@ func TestWhoOwnedWhichQueue(t *testing.T) {
 			AtMicros: start + at*second, From: from, To: to, LastStore: start + (at+9)*second}
 	}
 	left := func(at int64, client string) trail.Happening {
-		return trail.Happening{AtMicros: start + at*second, Client: client, Text: "a consumer left: x"}
+		return trail.Happening{AtMicros: start + at*second, Client: client, Kind: trail.KindRebalance,
+			Detail: map[string]string{trail.DetailCode: trail.ConsumerLeft}}
 	}
 	for _, c := range []struct {
 		name    string

@@ -3,7 +3,6 @@ package groups
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -54,7 +53,7 @@ func OwnersOf(l *Look) Owners {
 	h := history{l: l, left: map[string][]int64{}, arrived: map[trail.QueueRef][]trail.ArrivedStep{},
 		owners: l.owners(), online: l.online()}
 	for i := range l.Work.Changes {
-		if c := &l.Work.Changes[i]; strings.Contains(c.Text, "left") {
+		if c := &l.Work.Changes[i]; c.Code() == trail.ConsumerLeft {
 			h.left[c.Client] = append(h.left[c.Client], c.AtMicros)
 		}
 	}

@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
@@ -10,12 +9,4 @@ import (
 // Span formats a duration in English with its two largest units: 340 ms, 1.2 s, 4 min 12 s, 2 h 5 min, 3 d 4 h.
 func Span(micros int64) string {
 	return catalog.Locale{}.Duration(time.Duration(micros) * time.Microsecond)
-}
-
-// Times formats a number with a regular English noun.
-func Times(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -244,21 +245,18 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 	var lines []string
 	for i := range w.Series {
 		if s := &w.Series[i]; s.Onset.Why == changes.Clear {
-			lines = append(lines, s.Onset.Words(catalog.Locale{}, s.Series, s.Beside, x.teller.At))
+			lines = append(lines, s.Onset.Words(x.locale, s.Series, s.Beside, x.teller.At))
 		}
 	}
 	for i := range w.Changes {
 		c := &w.Changes[i]
-		lines = append(lines, x.teller.At(c.AtMicros)+" "+kinds[c.Kind]+c.Words(catalog.Locale{}))
+		text := c.Words(x.locale) // some kinds have a prefix, because their text does not name them
+		lines = append(lines, x.teller.At(c.AtMicros)+" "+cmp.Or(x.groupText("kind-"+c.Kind, "text", text), text))
 	}
 	if len(lines) > 0 {
 		x.add(x.groupText("changes"), "/groups/"+escape(group), lines...)
 	}
 }
-
-// kinds stand before changes whose words do not say what they are.
-var kinds = map[string]string{"reset": "offsets reset: ", "alarm": "alarm: ", "alarm-over": "alarm over: ",
-	trail.KindDeploy: "deploy: ", trail.KindRefusal: "refused: "}
 
 // Changes that an explanation tells.
 const (
@@ -281,6 +279,7 @@ func (x *explanation) alarms(group string) {
 			continue
 		}
 		line := alarmLine(a)
+		line.Localize(x.locale)
 		x.add(x.groupText("alert", "at", a.Since*1000, "title", line.Title), "/alarms/"+escape(a.ID), line.Text)
 	}
 }
