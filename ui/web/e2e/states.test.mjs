@@ -171,6 +171,18 @@ describe('states', () => {
       await shot(page, 'review-zh')
     }, { locale: 'zh-CN', colorScheme: 'dark' })
   })
+  it('a new finding withdraws the statement that a group is keeping up', () =>
+    clean('demo', '/groups/mailer', async (page) => {
+      const allClear = page.locator('[data-test=what-would-help]', { hasText: 'keeping up' })
+      await allClear.waitFor()
+      await page.route('**/api/v1/findings?*', async (route) => {
+        const [own, all] = await Promise.all([route.fetch(), route.fetch({ url: base + '/api/v1/findings' })])
+        await route.fulfill({ json: { ...(await own.json()), active: (await all.json()).active } })
+      })
+      await page.locator('[data-test=finding]').waitFor()
+      assert.equal(await allClear.count(), 0)
+      await page.unrouteAll({ behavior: 'ignoreErrors' })
+    }))
   it('a page gives one figure for a backlog', () =>
     clean('demo', '/topics', async (page) => {
       await page.route('**/api/v1/findings?*', async (route) => {

@@ -1,5 +1,6 @@
 // What the findings above do not say: the consumers' speed, the backlog's trend, and how the group is set up.
 import { ApiError } from '../../api/client'
+import { useFindings } from '../../api/findings'
 import type { GroupWork, Sentence } from '../../api/types'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
@@ -8,12 +9,16 @@ import { Go } from '../../parts/small'
 
 const bad = /^help-(stranded|deletes)/
 const warn = /^(members-idle|topic-(missing|deleted|twin))/
+const allClear = /^(members-alike|help-keeping-up|help-will-catch-up)$/
 const tone = (s: Sentence) => (bad.test(s.code) ? 'bad' : s.finding || warn.test(s.code) ? 'warn' : '')
 
 export function Answers({ work: g }: { work: GroupWork }) {
   const w = useT().work
+  // Findings are polled more often and do not wait for the trail, so a newer problem withdraws an all-clear.
+  const found = useFindings({ group: g.group }).data
+  const doubt = !found?.coverage.complete || found.active.some((f) => f.severity !== 'warning')
   // The list of findings already shows the current ones.
-  const own = (all: Sentence[]) => all.filter((s) => !(s.finding && g.current))
+  const own = (all: Sentence[]) => all.filter((s) => !(s.finding && g.current) && !(doubt && allClear.test(s.code)))
   return (
     <dl className="answers" data-test="answers">
       <Row label={g.current ? w.consumers : w.consumersThen} group={g.group} all={own([g.members.answer, ...g.members.notes])} test="who-is-slow" />

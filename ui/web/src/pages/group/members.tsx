@@ -36,10 +36,10 @@ export function Members({ group, work }: { group: Group; work: GroupWork | undef
     const holds = new Map(recent?.map((x) => [x.clientId, x]))
     return [
       { id: 'client', label: c.client, width: 190, grow: 2, value: (m) => m.clientId, render: (m) => <span className="cut mono" title={m.clientId}><Go to="/clients" search={{ q: m.clientId }}>{m.clientId}</Go></span> },
-      { id: 'mark', label: w.state, width: 130, value: (m) => m.mark, render: (m) => (m.mark ? <span className={`tag ${m.mark === 'hung' ? 'bad' : 'warn'}`}>! {w.marks[m.mark]}</span> : !m.online ? <span className="tag">{w.gone}</span> : '') },
-      { id: 'recent', label: w.recent, width: 150, right: true, hidden: work?.current === false, value: (m) => holds.get(m.clientId)?.holdAtLeastMicros ?? -1, render: (m) => <Bounds of={holds.get(m.clientId)} /> },
+      { id: 'mark', label: w.state, width: 100, value: (m) => m.mark, render: (m) => (m.mark ? <span className={`tag ${m.mark === 'hung' ? 'bad' : 'warn'}`}>! {w.marks[m.mark]}</span> : !m.online ? <span className="tag">{w.gone}</span> : '') },
+      { id: 'recent', label: w.recent, width: 130, right: true, hidden: work?.current === false, value: (m) => holds.get(m.clientId)?.holdAtLeastMicros ?? -1, render: (m) => <Bounds of={holds.get(m.clientId)} /> },
       { id: 'queues', label: w.queues, width: 66, right: true, value: (m) => m.queues, render: (m) => (m.queues < 0 ? <span className="dim">{m.online && work ? w.shared : ''}</span> : count(m.queues)) },
-      { id: 'taken', label: w.taken, width: 100, right: true, value: (m) => m.takenPerSecond, render: (m) => of(rate(m.takenPerSecond)) },
+      { id: 'taken', label: w.taken, width: 100, right: true, hidden: true, value: (m) => m.takenPerSecond, render: (m) => of(rate(m.takenPerSecond)) },
       { id: 'acknowledged', label: w.acknowledged, width: 124, right: true, value: (m) => m.acknowledgedPerSecond, render: (m) => of(rate(m.acknowledgedPerSecond)) },
       { id: 'inHand', label: w.inHand, width: 76, right: true, value: (m) => m.inHand, render: (m) => of(count(m.inHand)) },
       { id: 'oldest', label: w.oldest, width: 110, right: true, value: (m) => m.oldestMicros, render: (m) => (m.oldestMicros ? duration(m.oldestMicros) : <span className="dim">–</span>) },
