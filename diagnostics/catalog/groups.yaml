@@ -22,8 +22,8 @@ members-no-signals:
   en: "Whether a consumer is slow is unknown, because the signals are incomplete."
   zh: "信号不完整，无法判断是否有消费者变慢。"
 members-past:
-  en: "This node has no finding about the consumers in the selected range. That does not rule out a problem."
-  zh: "本节点没有所选时段内关于消费者的诊断结果，但不能据此排除问题。"
+  en: "This node has no finding about the consumers in the selected range. That does not rule out a problem: the Review page analyzes a past range from the trail."
+  zh: "本节点没有所选时段内关于消费者的诊断结果，但不能据此排除问题。可在复盘页面根据轨迹分析过去的时段。"
 members-broadcast:
   en: "The speed of the consumers is unknown, because broadcasting consumers do not acknowledge messages to the broker."
   zh: "广播消费不向 Broker 确认消息，无法得知消费速度。"

@@ -61,12 +61,14 @@ func (s *Server) report() *findings.Report {
 
 // findingsOf returns the active findings. An empty group or topic does not filter.
 func (s *Server) findingsOf(groups []inspect.Group, group, topic string, now time.Time) api.Findings {
-	return s.findingsWhere(groups, group, func(f *findings.Finding) bool { return concerns(f, group, topic) }, now)
+	return s.findingsWhere(groups, group, topic, now,
+		func(f *findings.Finding) bool { return concerns(f, group, topic) })
 }
 
-// findingsWhere returns the active findings that match, with the summary of the named group.
-func (s *Server) findingsWhere(groups []inspect.Group, group string, match func(*findings.Finding) bool,
-	now time.Time) api.Findings {
+// findingsWhere returns the active findings that match, with the summary of the named group and the coverage of the
+// named topic.
+func (s *Server) findingsWhere(groups []inspect.Group, group, topic string, now time.Time,
+	match func(*findings.Finding) bool) api.Findings {
 	r := s.report()
 	out := api.Findings{Coverage: r.CoverageOf(topic)}
 	out.Active = slices.DeleteFunc(r.Current(groups, now.UnixMicro()),

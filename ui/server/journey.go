@@ -120,12 +120,14 @@ func (s diagnosis) findingsOfStops(stops []journey.Stop, all []inspect.Topic, no
 		return slices.ContainsFunc(f.Groups, func(name string) bool { return readers[name] }) ||
 			slices.ContainsFunc(f.Topics, func(name string) bool { return topics[name] })
 	}
-	out := s.findingsWhere(groups, "", match, now)
+	out := s.findingsWhere(groups, "", "", now, match)
 	for _, f := range findings.Confirm(s.report().Ended, groups) {
-		if match(&f) && f.UntilMicros >= max(stops[0].AtMicros, now.Add(-time.Hour).UnixMicro()) &&
-			len(out.Ended) < findingsMax {
+		if match(&f) && f.UntilMicros >= max(stops[0].AtMicros, now.Add(-time.Hour).UnixMicro()) {
 			out.Ended = append(out.Ended, f)
 		}
+	}
+	if n := len(out.Ended); n > findingsMax {
+		out.Ended, out.EndedOmitted = out.Ended[:findingsMax], n-findingsMax
 	}
 	return out
 }

@@ -10,11 +10,11 @@ const shownAtFirst = 5
 
 /** With `always`, the list also appears when it is empty, to state that there is no problem or that this is unknown. */
 export function Findings({ group, topic, always = false }: Scope & { always?: boolean }) {
-  return <FindingList query={useFindings({ group, topic })} always={always} />
+  return <FindingList query={useFindings({ group, topic })} group={group} topic={topic} always={always} />
 }
 
 /** Shows findings that are part of another response. */
-export function FindingList({ query, always = false }: { query: { data?: List; error?: unknown }; always?: boolean }) {
+export function FindingList({ query, group, topic, always = false }: Scope & { query: { data?: List; error?: unknown }; always?: boolean }) {
   const w = useT().findings
   const [all, setAll] = useState(false)
   if (!query.data) return always && query.error ? <section className="findings dim" data-test="findings">? {w.unavailable}</section> : null
