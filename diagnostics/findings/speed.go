@@ -287,6 +287,9 @@ func (g *group) nameDifference(f *Finding, slow, others []*consumer) {
 		return value, value != "" && !slices.ContainsFunc(slow, differs) && len(others) > 0 &&
 			!slices.ContainsFunc(others, func(c *consumer) bool { return !differs(c) })
 	}
+	// If the whole group is new, a recent start does not set the slow consumers apart.
+	established := g.baseline.normal().known ||
+		slices.ContainsFunc(others, func(c *consumer) bool { return !c.startedWithin(f.SinceMicros) })
 	members := groupPage(g.name, membersTab)
 	if value, ok := only((*consumer).version); ok {
 		f.Code = VersionSlow
@@ -294,7 +297,7 @@ func (g *group) nameDifference(f *Finding, slow, others []*consumer) {
 	} else if value, ok := only((*consumer).network); ok {
 		f.Code = NetworkSlow
 		f.set("network", value).then("check-network", members)
-	} else if !slices.ContainsFunc(slow, func(c *consumer) bool {
+	} else if established && !slices.ContainsFunc(slow, func(c *consumer) bool {
 		return !c.startedWithin(cmp.Or(c.slowSince, f.SinceMicros))
 	}) {
 		f.Code = RolloutSlow
