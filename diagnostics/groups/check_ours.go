@@ -139,12 +139,16 @@ func (c *checker) work() {
 	}
 }
 
-// findings adds an item for each finding that no other item covers. Warnings are listed, but are not problems.
+// findings adds an item for each finding that no other item covers. A warning is listed as fine, and a stale finding as
+// unknown.
 func (c *checker) findings() {
 	items := len(c.r.Items)
 	for i := range c.l.Diagnosis.Findings {
 		switch f := &c.l.Diagnosis.Findings[i]; {
-		case f.Stale || c.reported[f]:
+		case c.reported[f]:
+		case f.Stale:
+			c.add(ItemFindings, Unknown, 0, onMembers, quote(findingTitle, f), quote(findingNext, f))
+			c.covers(f)
 		case f.Severity == findings.Warning:
 			c.add(ItemFindings, Fine, 0, onMembers, quote(findingTitle, f), quote(findingNext, f))
 			c.covers(f)

@@ -139,6 +139,16 @@ func TestAllClearNeedsCoverageAndSamples(t *testing.T) {
 	}
 }
 
+func TestTheCheckListsAStaleFindingAsUnknown(t *testing.T) {
+	l := healthyLook().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
+	l.Diagnosis.Findings[0].Stale, l.Diagnosis.Coverage.Complete = true, false
+	r := Check(l)
+	i := slices.IndexFunc(r.Items, func(it Item) bool { return it.Finding == findings.ConsumerSlow })
+	if r.Problems != 0 || i < 0 || r.Items[i].Verdict != Unknown {
+		t.Errorf("%+v", r.Items)
+	}
+}
+
 func TestCatchingUpIsAForecast(t *testing.T) {
 	l := behindLook().diagnosed()
 	l.Diagnosis.Summary.Completions = 180
