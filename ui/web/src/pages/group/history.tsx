@@ -16,7 +16,8 @@ export function History({ work, lag }: { work: GroupWork; lag: number }) {
   const to = work.toMicros / 1000
   const { atMicros, messages, queuesUnknown } = work.backlog
   const x = useMemo(() => atMicros.map((v) => v / 1000), [atMicros])
-  const values = useMemo(() => ({ backlog: work.current ? endingWith(messages, lag) : messages }), [work.current, messages, lag])
+  const current = work.current
+  const values = useMemo(() => ({ backlog: current ? endingWith(messages, lag) : messages }), [current, messages, lag])
   const lines = useMemo(() => [{ id: 'backlog', label: w.messages, color: '--warn', fill: true }], [w])
   return (
     <div className="grid2 one">
