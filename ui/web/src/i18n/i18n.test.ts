@@ -8,7 +8,7 @@ function leaves(tree: Tree, at = ''): [string, unknown][] {
   return Object.entries(tree).flatMap(([k, v]) => (v && typeof v === 'object' ? leaves(v as Tree, `${at}${k}.`) : [[at + k, v] as [string, unknown]]))
 }
 
-const same = ['Java', 'Go', 'UTC', 'p99', 'Key', 'Tag', 'org.apache.rocketmq:rocketmq-client', 'English', '中文']
+const same = ['Java', 'Go', 'UTC', 'p99', 'Key', 'Tag', 'CSV', 'JSON Lines', 'org.apache.rocketmq:rocketmq-client', 'English', '中文']
 const theirs = /^(overview\.empty|palette\.|life\.state\.|problem\.|bar\.utc)/
 
 it('both languages have the same keys', () => expect(leaves(zh).map(([k]) => k).sort()).toEqual(leaves(en).map(([k]) => k).sort()))
