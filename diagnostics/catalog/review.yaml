@@ -53,3 +53,12 @@ copies-missing:
 topic-deleted:
   en: "Late and redelivered messages of {topic} before its deletion at {at:time} are not counted."
   zh: "{topic} 于 {at:time} 被删除，未统计此前的延迟和重复投递。"
+no-acknowledgements:
+  en: "{group} is not reviewed. It acknowledged nothing, so it was either stuck throughout or broadcasting."
+  zh: "未复盘 {group}。该消费组没有任何确认，可能一直卡住，也可能是广播模式。"
+ordered-retries:
+  en: "Of ordered messages of {topic} that {group} received again together, only the first is counted."
+  zh: "{group} 一起重新收到的多条 {topic} 顺序消息，只统计了第一条。"
+crowded:
+  en: "{topic} has so many tags, producer groups, hosts or clients that a change in just one of them may be missing."
+  zh: "{topic} 的 Tag、生产者组、主机或客户端过多，其中单独一个的变化可能被遗漏。"

@@ -105,12 +105,18 @@ func (a *Analyzer) Report() *Report {
 			r.Groups[name] = g.summary()
 		}
 	}
-	for name, t := range a.topics {
-		if t.crowded > 0 && a.now-t.crowded <= (learnLag+slot)*stepMicros {
+	for name := range a.topics {
+		if a.Crowded(name) {
 			r.Crowded[name] = true
 		}
 	}
 	return r
+}
+
+// Crowded reports whether a topic has too many tags, producers or hosts to follow each of them.
+func (a *Analyzer) Crowded(topic string) bool {
+	t := a.topics[topic]
+	return t != nil && t.crowded > 0 && a.now-t.crowded <= (learnLag+slot)*stepMicros
 }
 
 // CoverageOf returns the coverage for the findings of one topic.
@@ -122,14 +128,14 @@ func (r *Report) CoverageOf(topic string) Coverage {
 	return c
 }
 
-// EndOf returns the end of the finding with an ID that was detected at a time, if it has ended recently.
-func (a *Analyzer) EndOf(id string, detectedMicros int64) (untilMicros int64, ended bool) {
+// EndOf returns the end of the finding with an ID that was detected at a time, or 0 unless it has ended recently.
+func (a *Analyzer) EndOf(id string, detectedMicros int64) int64 {
 	for i := len(a.ended) - 1; i >= 0; i-- {
 		if f := &a.ended[i]; f.ID == id && f.DetectedMicros == detectedMicros {
-			return f.UntilMicros, true
+			return f.UntilMicros
 		}
 	}
-	return 0, false
+	return 0
 }
 
 // Coverage describes the signals up to the newest bucket.

@@ -87,6 +87,14 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 			err = list()
 		}
 	}
+	if err == nil {
+		// The rows may have come from another replica of the trail than the coverage that Run read.
+		var past trail.Past
+		past, err = r.history.Past(ctx, r.past.Coverage.FromMicros, r.past.Coverage.ToMicros)
+		if err == nil {
+			r.noteGaps(&past.Coverage)
+		}
+	}
 	switch {
 	case l.failure != nil:
 		return l.failure
@@ -226,8 +234,7 @@ func (l *lister) lookUp(ref trail.QueueRef, wanted offsets, since int64, use fun
 	return found, nil
 }
 
-// redeliveries lists the messages whose offsets were delivered again. A pop returns the same copy again only to retry
-// an ordered message.
+// redeliveries lists the messages whose offsets were delivered again.
 func (l *lister) redeliveries() error {
 	for _, ref := range l.sortedQueues() {
 		q := l.queues[ref]
@@ -236,6 +243,12 @@ func (l *lister) redeliveries() error {
 			retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // they may be of any topic
 			if l.skips(group, l.query.Topic) || !retries && l.skips(group, ref.Topic) {
 				continue
+			}
+			if l.unacknowledged(group) {
+				continue
+			}
+			if ledger.partial {
+				l.note("ordered-retries", "group", group, "topic", ref.Topic)
 			}
 			if err := l.confirmBehind(ref, group, ledger); err != nil {
 				return err
@@ -262,7 +275,7 @@ func (l *lister) confirmBehind(ref trail.QueueRef, group string, ledger *ledger)
 	}
 	for _, b := range ledger.behind {
 		repeated, _ := earlier.split(b.From, b.To)
-		ledger.again = appendTimed(ledger.again, repeated, b.To, b.at)
+		ledger.again = appendTimed(ledger.again, repeated, b.To, b)
 	}
 	return err
 }
@@ -281,7 +294,7 @@ func (l *lister) redeliveriesOf(ref trail.QueueRef, group string, ledger *ledger
 		open = slices.DeleteFunc(open, func(r timed) bool { return r.To <= m.QueueOffset })
 		first := slices.MinFunc(open, func(a, b timed) int { return cmp.Compare(a.at, b.at) })
 		effect := Message{Effect: Redelivered, Group: group, AtMicros: first.at, Times: int64(len(open))}
-		if ledger.popped {
+		if first.retry {
 			effect.Effect = Retried
 		}
 		received, known := ledger.wants(m, "")

@@ -28,6 +28,8 @@ func (l *lister) late() error {
 			case l.skips(group, ref.Topic):
 			case l.broadcasts(group):
 				l.note("broadcasting", "group", group)
+			case reading != nil && reading.delivered && l.unacknowledged(group):
+				l.note("no-acknowledgements", "group", group)
 			case reading == nil || !reading.delivered:
 				l.note("inactive", "group", group, "topic", ref.Topic)
 			case q.ledgers[group] == nil:
@@ -82,6 +84,9 @@ func (l *lister) lateFor(group string, ledger *ledger, m *trail.Message) (Messag
 			return Message{}, false
 		}
 		until, effect.Pending = l.ReadToMicros, true
+		if deleted := l.deleted[group]; deleted > 0 {
+			until, effect.Pending = deleted, false
+		}
 	}
 	effect.WaitedMicros = until - m.AppendedMicros
 	// A gap in the log could hide an earlier acknowledgement. The gap has a note of its own.

@@ -15,6 +15,7 @@ const (
 	sentBack     = "sent-back"
 	expired      = "lease-expired"
 	reset        = "reset"
+	rewound      = "rewound"
 	began        = "began"
 )
 
@@ -39,7 +40,14 @@ func (q *queue) storedSince(micros, end int64) int64 {
 
 // A ledger records one consumer group's deliveries and completions in one queue.
 type ledger struct {
-	popped    bool // its messages are acknowledged individually
+	last       timed // the newest delivery
+	lastClient string
+	// resetBelow is the end of the delivered offsets when the group's position was last moved.
+	resetBelow int64
+	// overlaps reports that offsets below the last commit have been delivered since.
+	overlaps bool
+	// partial reports that an ordered pop returned several messages again, of which only the first is known.
+	partial   bool
 	delivered offsets
 	// filters holds deliveries in the order of their offsets. Neighbors that filter alike are merged.
 	filters []trail.Delivery
@@ -54,21 +62,34 @@ type ledger struct {
 
 type timed struct {
 	trail.Range
-	at int64
+	at    int64
+	retry bool // a repeated delivery was caused by a failure or an expiry
 }
 
 func byOffset(a, b timed) int { return cmp.Compare(a.From, b.From) }
 
+// repeatsRow reports whether a delivery is a second row for the previous one, as the refill of a replica can store.
+func (l *ledger) repeatsRow(d *trail.Delivery) bool {
+	row := timed{Range: trail.Range{From: d.From, To: d.To}, at: d.SentMicros}
+	same := row == l.last && d.Client == l.lastClient
+	l.last, l.lastClient = row, d.Client
+	return same
+}
+
 // deliver records a delivery. inRange reports whether it happened in the reviewed range.
 func (l *ledger) deliver(d *trail.StoredDelivery, inRange bool) {
 	repeated, fresh := l.delivered.split(d.From, d.To)
+	l.overlaps = l.overlaps || d.From < d.AgainTo || l.settled.has(d.From)
 	if inRange && d.Messages > 0 {
 		end := d.To
 		if int64(d.Messages)+int64(d.Filtered) < d.To-d.From {
-			end = d.From + 1 // the range of an ordered pop includes messages in flight that it did not return
+			// The range of an ordered pop includes messages in flight that it did not return.
+			end, l.partial = d.From+1, l.partial || d.Messages > 1 && len(repeated) > 0
 		}
-		l.again = appendTimed(l.again, repeated, end, d.SentMicros)
-		l.behind = appendTimed(l.behind, fresh, min(end, d.AgainTo), d.SentMicros)
+		// Unless the group was reset, a receive returns an unfinished copy again only to retry an ordered message.
+		retry := d.Protocol == "grpc" && !l.settled.has(d.From) && d.From >= l.resetBelow
+		l.again = appendTimed(l.again, repeated, end, timed{at: d.SentMicros, retry: retry})
+		l.behind = appendTimed(l.behind, fresh, min(end, d.AgainTo), timed{at: d.SentMicros})
 	}
 	for _, r := range fresh {
 		l.addFilter(&d.Delivery, r)
@@ -76,11 +97,12 @@ func (l *ledger) deliver(d *trail.StoredDelivery, inRange bool) {
 	l.delivered.add(d.From, d.To)
 }
 
-// appendTimed appends the parts of ranges that are below end.
-func appendTimed(list []timed, ranges []trail.Range, end, at int64) []timed {
+// appendTimed appends a copy of like for each part of ranges that is below end.
+func appendTimed(list []timed, ranges []trail.Range, end int64, like timed) []timed {
 	for _, r := range ranges {
 		if r.From < end {
-			list = append(list, timed{trail.Range{From: r.From, To: min(r.To, end)}, at})
+			like.Range = trail.Range{From: r.From, To: min(r.To, end)}
+			list = append(list, like)
 		}
 	}
 	return list
@@ -133,6 +155,9 @@ func (l *ledger) wants(m *trail.Message, subscription string) (wanted, known boo
 // settle records the first completion of each offset. Messages that were stored since promptMicros are on time.
 func (l *ledger) settle(q *queue, s *trail.Settlement, promptMicros int64) {
 	from := max(s.From, 0)
+	if n := len(l.delivered); n > 0 && (s.Outcome == reset || s.Outcome == rewound) {
+		l.resetBelow = l.delivered[n-1].To
+	}
 	switch s.Outcome {
 	case reset, began:
 		_, fresh := l.settled.split(from, s.To)
@@ -150,7 +175,7 @@ func (l *ledger) settle(q *queue, s *trail.Settlement, promptMicros int64) {
 			prompt := max(q.storedSince(promptMicros, r.To), r.From)
 			l.onTime.add(prompt, r.To)
 			if r.From < prompt && r.From < q.stored.To && prompt > q.stored.From {
-				l.slow = append(l.slow, timed{trail.Range{From: r.From, To: prompt}, s.AtMicros})
+				l.slow = append(l.slow, timed{Range: trail.Range{From: r.From, To: prompt}, at: s.AtMicros})
 			}
 		}
 	default:

@@ -157,6 +157,9 @@ func (p *replayer) event(h *trail.Happening) {
 	if h.Code() == trail.TopicDeleted { // if it is created again, its offsets start at 0
 		maps.DeleteFunc(p.queues, func(ref trail.QueueRef, _ *queue) bool { return ref.Topic == h.Topic })
 	}
+	if h.Code() == trail.GroupDeleted {
+		p.deleted[h.Group] = h.AtMicros
+	}
 	p.recorder.Happening(h)
 }
 
@@ -213,17 +216,17 @@ func (p *replayer) ledger(ref trail.QueueRef, group string, at int64) (*queue, *
 }
 
 func (p *replayer) delivery(d *trail.StoredDelivery) {
-	p.recorder.Delivery(d)
-	delete(p.leaderless, d.Broker)
 	_, l, reading := p.ledger(trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}, d.Group,
 		d.SentMicros)
-	if l == nil {
+	if l == nil || l.repeatsRow(&d.Delivery) {
 		return
 	}
-	g := p.groups[d.Group]
-	l.popped = d.Protocol == "grpc" || g != nil && g.ConsumeType == "CONSUME_POP"
+	p.recorder.Delivery(d)
+	delete(p.leaderless, d.Broker)
+	delete(p.deleted, d.Group)
 	reading.subscription, reading.delivered = d.Subscription, true
 	l.deliver(d, p.inRange(d.SentMicros) && !p.broadcasts(d.Group))
+	l.overlaps = l.overlaps && d.Protocol != "grpc"
 }
 
 func (p *replayer) settlement(s *trail.Settlement) {
@@ -232,9 +235,10 @@ func (p *replayer) settlement(s *trail.Settlement) {
 	if l == nil {
 		return
 	}
+	p.settles[s.Group] = p.settles[s.Group] || s.Outcome != began
 	l.settle(q, s, s.AtMicros-p.LateMicros)
-	if !l.popped && s.Outcome == acknowledged {
-		row.From = -1 // a commit also completes the messages below the previous one that were delivered again
+	if l.overlaps && s.Outcome == acknowledged {
+		row.From, l.overlaps = -1, false // the commit also completes the offsets below the previous one
 	}
 	p.recorder.Settlement(&row)
 }
@@ -246,8 +250,14 @@ func (p *replayer) observe(start int64) {
 	} else if p.blindSince == 0 {
 		p.blindSince, p.blindCode = start, c.Code
 	}
+	if topic := p.query.Topic; p.inRange(start) && p.analyzer.Crowded(topic) {
+		p.note("crowded", "topic", topic)
+	}
 	current := map[string]bool{}
 	for _, f := range p.analyzer.Active() {
+		if p.deletedAt(&f) > 0 {
+			continue
+		}
 		current[f.ID] = true
 		if old := p.active[f.ID]; old == nil || f.Backlog > old.Backlog && !f.Stale {
 			p.active[f.ID] = &f
@@ -257,12 +267,20 @@ func (p *replayer) observe(start int64) {
 		if !current[id] {
 			delete(p.active, id)
 			// A finding that did not end was merged into another one.
-			if until, ended := p.analyzer.EndOf(id, f.DetectedMicros); ended {
-				f.UntilMicros = until
+			f.UntilMicros = cmp.Or(p.deletedAt(f), p.analyzer.EndOf(id, f.DetectedMicros))
+			if f.UntilMicros > 0 {
 				p.keep(f)
 			}
 		}
 	}
+}
+
+// deletedAt returns the time at which a finding's only group was deleted, or 0.
+func (p *replayer) deletedAt(f *findings.Finding) int64 {
+	if len(f.Groups) != 1 {
+		return 0
+	}
+	return p.deleted[f.Groups[0]]
 }
 
 func (p *replayer) endBlindness(at int64) {
@@ -298,10 +316,14 @@ func (p *replayer) finish() {
 			groups = append(groups, inspect.Group{Name: key.group})
 		}
 	}
+	for i := range groups {
+		if p.unacknowledged(groups[i].Name) {
+			groups[i].Model = "BROADCASTING" // so that it is not reported as hung
+		}
+	}
 	p.Findings = findings.ConfirmPast(p.found, groups)
+	rank := func(f *findings.Finding) int { return slices.Index(findings.Severities, f.Severity) }
 	slices.SortFunc(p.Findings, func(a, b findings.Finding) int {
-		return cmp.Or(cmp.Compare(a.SinceMicros, b.SinceMicros),
-			slices.Index(findings.Severities, a.Severity)-slices.Index(findings.Severities,
-				b.Severity), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.SinceMicros, b.SinceMicros), rank(&a)-rank(&b), cmp.Compare(a.ID, b.ID))
 	})
 }

@@ -51,6 +51,8 @@ type Query struct {
 	// The current topics and consumer groups show which groups read a topic, and how they consume.
 	Topics []inspect.Topic
 	Groups []inspect.Group
+	// Omitted lists the broker groups that Topics and Groups do not include.
+	Omitted []string
 }
 
 // A Review is the analysis of a past time range.
@@ -77,6 +79,8 @@ type Review struct {
 	groups  map[string]*inspect.Group
 	queues  map[trail.QueueRef]*queue
 	readers map[reader]*reading
+	settles map[string]bool  // the groups with a settlement in the replay
+	deleted map[string]int64 // when each group was deleted, unless it received messages again
 	// sent and failed count the producers' messages, and the retries and dead letters, in the range.
 	sent, failed int64
 }
@@ -144,7 +148,8 @@ func floor(micros int64) int64 { return micros - micros%step }
 func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 	r := &Review{FromMicros: floor(q.FromMicros), ToMicros: min(floor(q.ToMicros+step-1), q.newest()),
 		LateMicros: q.Late.Microseconds(), Complete: true, query: q, history: history,
-		groups: map[string]*inspect.Group{}, queues: map[trail.QueueRef]*queue{}, readers: map[reader]*reading{}}
+		groups: map[string]*inspect.Group{}, queues: map[trail.QueueRef]*queue{}, readers: map[reader]*reading{},
+		settles: map[string]bool{}, deleted: map[string]int64{}}
 	for i := range q.Groups {
 		r.groups[q.Groups[i].Name] = &q.Groups[i]
 	}
@@ -159,10 +164,17 @@ func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, gap := range r.past.Coverage.Missing(trail.Need{FromMicros: r.FromMicros, ToMicros: r.ReadToMicros}) {
-		r.addNote(noteGap, verdict.GapValues(gap))
+	r.noteGaps(&r.past.Coverage)
+	for _, name := range q.Omitted {
+		r.addNote(noteGap, verdict.GapValues(trail.Gap{Code: trail.GapOmitted, Broker: name}))
 	}
 	return r, nil
+}
+
+func (r *Review) noteGaps(c *trail.Coverage) {
+	for _, gap := range c.Missing(trail.Need{FromMicros: r.FromMicros, ToMicros: r.ReadToMicros}) {
+		r.addNote(noteGap, verdict.GapValues(gap))
+	}
 }
 
 // skips reports whether a consumer group or topic is outside the query. group is empty for producers' duplicates.
@@ -175,4 +187,11 @@ func (r *Review) skips(group, topic string) bool {
 func (r *Review) broadcasts(group string) bool {
 	g := r.groups[group]
 	return g != nil && g.Model == "BROADCASTING"
+}
+
+// unacknowledged reports whether a group never acknowledged anything in the replay and may be broadcasting. The broker
+// knows a group's model only once a consumer has connected since its start.
+func (r *Review) unacknowledged(group string) bool {
+	g := r.groups[group]
+	return !r.settles[group] && (g == nil || g.Model != "CLUSTERING")
 }

@@ -278,3 +278,38 @@ func TestInvalidQueries(t *testing.T) {
 		}
 	}
 }
+
+func TestAResetIsNoRetryAndASecondRowNoRepetition(t *testing.T) {
+	h := &history{}
+	receive := func(at, offset int64) { h.deliver(epoch+at, "billing", "c", offset, offset+1).Protocol = "grpc" }
+	for offset := range int64(3) {
+		h.store(epoch, "")
+		receive(second, offset)
+	}
+	receive(second, 2) // the same row again
+	receive(2*second, 1)
+	h.settle(epoch+3*second, "billing", acknowledged, 0, 3)
+	h.settle(epoch+4*second, "billing", rewound, 0, 0)
+	receive(5*second, 0)
+	_, all := run(t, h, fiveMinutes())
+	wantMessages(t, all, "redelivered billing ID0", "retried billing ID1")
+}
+
+func TestDeletedAndSilentGroupsAreNotBlamed(t *testing.T) {
+	h := &history{}
+	h.deliver(epoch-5*minute, "deleted", "c", h.store(epoch-5*minute, ""), 1)
+	h.settle(epoch-5*minute+second, "deleted", acknowledged, 0, 1)
+	h.events = []trail.Happening{{AtMicros: epoch - minute, Kind: "group", Group: "deleted",
+		Detail: map[string]string{trail.DetailCode: trail.GroupDeleted}}}
+	h.store(epoch+second, "")
+	h.deliver(epoch+2*second, "fanout", "c1", 1, 2)
+	h.deliver(epoch+2*second, "fanout", "c2", 1, 2)
+	q := fiveMinutes()
+	q.Omitted = []string{"broker-d"}
+	r, all := run(t, h, q)
+	wantMessages(t, all)
+	wantNotes(t, r, "gap", "no-acknowledgements")
+	if len(r.Findings) != 0 {
+		t.Errorf("findings: %+v", r.Findings)
+	}
+}

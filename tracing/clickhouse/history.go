@@ -95,7 +95,8 @@ func (s *Store) Period(ctx context.Context, q trail.HistoryQuery, step int64) (p
 			return err
 		},
 		func(ctx context.Context) (err error) {
-			kinds := fmt.Sprintf("kind IN ('%s', '%s', '%s', '%s')", trail.KindRebalance, trail.KindLeaderChange,
+			kinds := fmt.Sprintf("kind IN ('%s', '%s', '%s', '%s', 'group')", trail.KindRebalance,
+				trail.KindLeaderChange,
 				trail.KindStall, trail.AboutTopic)
 			p.Events, err = collect(ctx, s, scanHappening, oldest(happeningColumns, "happenings", "at", kinds), args...)
 			return err
@@ -167,8 +168,8 @@ func partOf(q trail.HistoryQuery) string {
 }
 
 // copiesColumns are the aggregates that scanCopies reads after the ID, the topic, the origin topic, the group of a pop
-// retry and the body's checksum.
-var copiesColumns = fmt.Sprintf("any(keys), any(tag), toInt64(count()), %s AS earliest, %s", micros("min(appended)"),
+// retry and the body's checksum. Copies are counted by their positions, because a refill can store a row twice.
+var copiesColumns = fmt.Sprintf("any(keys), any(tag), toInt64(uniqExact(broker, position)) AS copies, %s AS earliest, %s", micros("min(appended)"),
 	micros("max(appended)"))
 
 func scanCopies(rows driver.Rows) (c trail.Copies, err error) {
@@ -198,6 +199,6 @@ func (s *Store) Repeats(ctx context.Context, q trail.HistoryQuery) ([]trail.Copi
 	sent := fmt.Sprintf("%s.messages WHERE %s AND %s AND pop_group = ''", s.o.Database, ofUsers, partOf(q))
 	return collect(ctx, s, scanCopies, fmt.Sprintf("SELECT id, topic, '', '', body_sum, %[1]s FROM %[2]s AND %[3]s IN"+
 		" (SELECT %[3]s AS h FROM %[2]s GROUP BY h HAVING count() > 1) GROUP BY topic, id, body_sum, body_bytes"+
-		" HAVING count() > 1 ORDER BY earliest LIMIT %[4]d", copiesColumns, sent, hash, trail.HistoryRows),
+		" HAVING copies > 1 ORDER BY earliest LIMIT %[4]d", copiesColumns, sent, hash, trail.HistoryRows),
 		historyArgs(q)...)
 }

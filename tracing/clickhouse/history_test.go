@@ -27,6 +27,7 @@ func TestHistory(t *testing.T) {
 		store(1, "A", nil)
 		store(2, "B", nil)
 		store(6, "B", func(m *trail.StoredMessage) { m.BodySum = 8 })
+		store(6, "B", func(m *trail.StoredMessage) { m.BodySum = 8 }) // the same row again
 		store(7, "L", func(m *trail.StoredMessage) { m.QueueID = message.LiteQueues + 9 })
 		for offset, timing := range []string{trail.TimingParked, trail.TimingParked, trail.TimingRolled} {
 			store(int64(10+offset), "A", func(m *trail.StoredMessage) {

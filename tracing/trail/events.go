@@ -19,6 +19,7 @@ const KindRebalance = "rebalance"
 const (
 	ConsumerJoined  = journal.ConsumerJoined
 	ConsumerLeft    = journal.ConsumerLeft
+	GroupDeleted    = journal.GroupDeleted
 	TopicCreated    = journal.TopicCreated
 	TopicDeleted    = journal.TopicDeleted
 	UnreadDeleted   = journal.UnreadDeleted

@@ -46,7 +46,7 @@ type Period struct {
 	Deliveries  []StoredDelivery
 	Settlements []Settlement
 	Steps       []Step      // only the checks and decisions of transactions, by the time they were recorded
-	Events      []Happening // only those about consumers, leaders, stalls and topics
+	Events      []Happening // only those about consumers, groups, leaders, stalls and topics
 }
 
 // A Tally counts the messages of one bucket that are in one queue and have the same producer, tag and timing. The

@@ -75,6 +75,9 @@ func (s diagnosis) withReview(c echo.Context, p *params, timeout time.Duration,
 func (s diagnosis) reviewQuery(p *params) (review.Query, error) {
 	q := review.Query{Group: p.text("group"), Topic: p.text("topic"), Late: review.DefaultLate, Now: time.Now(),
 		ReplayFor: reviewReplay, Topics: s.o.Broker.InspectTopics(), Groups: s.o.Broker.InspectGroups()}
+	if s.o.Omitted != nil {
+		q.Omitted = s.o.Omitted()
+	}
 	q.FromMicros, q.ToMicros = p.span(q.Now)
 	if late := p.text("late"); late != "" {
 		var err error

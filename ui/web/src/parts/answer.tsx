@@ -19,6 +19,13 @@ export function Answer({ tone, title, children, acts }: { tone?: Tone; title: st
   )
 }
 
+/** Warns that counts from the trail may be too low. The reasons are in the tooltip. */
+export function Incomplete({ coverage }: { coverage?: { gaps: { reason: string }[] } }) {
+  const t = useT()
+  if (!coverage?.gaps.length) return null
+  return <p className="strip warn" data-test="incomplete" title={coverage.gaps.map((g) => g.reason).join('\n')}>? {t.incomplete}</p>
+}
+
 export function Failure({ error, retry }: { error: unknown; retry?: () => void }) {
   const t = useT()
   const p = error instanceof ApiError ? error.problem : undefined

@@ -26,6 +26,7 @@ export const common = {
   no: 'no',
   asApi: 'as API',
   asCli: 'as CLI',
+  incomplete: 'The trail lacks records for part of this range, so counts may be too low.',
   exportAs: 'Export',
   columns: 'Columns',
   filter: 'Filter',

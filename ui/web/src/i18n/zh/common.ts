@@ -26,6 +26,7 @@ export const common: typeof en = {
   no: '否',
   asApi: '复制为 API',
   asCli: '复制为命令',
+  incomplete: '该时间段内的消息轨迹有缺失，统计结果可能偏低。',
   exportAs: '导出',
   columns: '列',
   filter: '筛选',

@@ -8,7 +8,7 @@ import { useT } from '../../i18n'
 import { apiCall, cli } from '../../lib/cli'
 import { count, duration } from '../../lib/format'
 import { boxText, parseBox, type Box } from '../../lib/heat'
-import { Answer, Loaded } from '../../parts/answer'
+import { Answer, Incomplete, Loaded } from '../../parts/answer'
 import { Choice } from '../../parts/filters'
 import { Value } from '../messages/filters'
 import { Findings, RestsOn } from './findings'
@@ -106,6 +106,7 @@ function Compared({ comparison: c }: { comparison: Comparison }) {
   return (
     <>
       <p data-test="answer" role="status" style={{ margin: '6px var(--gutter) 12px', fontSize: 17, lineHeight: '24px', fontWeight: 600, maxWidth: 900, overflowWrap: 'anywhere' }}>{c.text}</p>
+      <Incomplete coverage={c.coverage} />
       {c.findings.length > 0 ? <Findings comparison={c} /> : <p style={{ margin: '0 var(--gutter) 8px', maxWidth: 900 }}>{c.chosenFound === 0 ? w.noneOfSetText(count(c.othersFound)) : c.outcome === 'too-few' ? w.tooFewText(leastMessages) : w.alikeText}</p>}
       <RestsOn comparison={c} />
     </>

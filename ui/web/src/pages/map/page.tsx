@@ -13,7 +13,7 @@ import { apiCall, cli } from '../../lib/cli'
 import { count, duration, rate } from '../../lib/format'
 import { around, failing, fromOf, linesDrawn, toOf, unread, worst } from '../../lib/map'
 import { stamp } from '../../lib/time'
-import { Answer, Loaded } from '../../parts/answer'
+import { Answer, Incomplete, Loaded } from '../../parts/answer'
 import { TextFilter } from '../../parts/filters'
 import { Go, GroupName, TopicName } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
@@ -69,6 +69,7 @@ function Drawn({ map, at }: { map: TrafficMap; at: number }) {
   return (
     <>
       <p data-test="answer" role="status" className="sentence">{sentence(map, t)}</p>
+      <Incomplete coverage={map.coverage} />
       <div className="strip">
         <TextFilter what={w.title} />
         {focus && (
