@@ -358,7 +358,7 @@ describe('states', () => {
       await page.locator('[data-test=handled-text]').fill('refund service repaired')
       const told = page.waitForRequest((r) => r.method() === 'POST')
       await page.locator('[data-test=handled-go]').click()
-      assert.match((await told).postData(), /"topic":"%DLQ%billing","group":"billing","text":"170 letters, have the tag "refund": refund service repaired"/)
+      assert.deepEqual((await told).postDataJSON(), { topic: '%DLQ%billing', group: 'billing', text: '170 letters · They have the tag "refund": refund service repaired' })
     }))
   it('a reset is previewed, confirmed by the name, and told queue by queue', () =>
     clean('demo', '/groups/shipping', async (page) => {

@@ -58,7 +58,7 @@ function Card({ group, c, resend }: { group: string; c: LetterCluster; resend: (
       {c.shares.slice(1).map(({ finding: f }) => <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeWords(f, t)} ${f.value}`}>{attributeWords(f, t)}: {valueWords(f, t, zone)}</span>)}
       <div className="row wrap" style={{ marginTop: 8, gap: 6 }}>
         {open.length > 0 ? <Act test="resend-cause" onClick={() => resend(open)}>{w.resend(count(open.length))}</Act> : <span className="ok">✓ {w.allResent}</span>}
-        <NoteAct group={group} about={`${w.letters(count(c.letters))}, ${c.text}`} />
+        <NoteAct group={group} about={`${w.letters(count(c.letters))} · ${c.text.replace(/[.。]$/, '')}`} />
         {filter && filter[first.attribute] && <button type="button" className="act quiet" onClick={() => set(filter, false)}>{w.show}</button>}
         {example && <Go to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">{t.analysis.example}</Go>}
         {open.length > 0 && c.resent > 0 && <span className="dim" style={{ fontSize: 12 }}>{w.partly(count(c.resent))}</span>}
