@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// Summary says in one sentence what is wrong, where, and by how much.
+// Summary describes the problem, its subject and its size in one sentence.
 func (a *Alarm) Summary(l catalog.Locale) string {
 	if !rules.Text.Has(a.Rule + ".summary") {
 		return a.Rule

@@ -511,7 +511,7 @@ groups:
           alarm: trail-down
           severity: warning
         annotations:
-          description: Messages are not affected. The console does not show what happened since, and records that expire before they are written are lost for good. The node's overview shows the reason.
+          description: Messages are not affected. Unless the cluster's other trail replica is up, the console lacks newer records. Records that expire before they are written are lost for good. The node's overview shows the reason.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#trail-down
           summary: The trail of {{ $labels.node_id }} is not written since its store does not answer or the shipping stopped

@@ -1153,7 +1153,7 @@ tests:
               node_id: n1
               severity: warning
             exp_annotations:
-              description: Messages are not affected. The console does not show what happened since, and records that expire before they are written are lost for good. The node's overview shows the reason.
+              description: Messages are not affected. Unless the cluster's other trail replica is up, the console lacks newer records. Records that expire before they are written are lost for good. The node's overview shows the reason.
               page: http://10.0.0.1:8080/
               runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#trail-down
               summary: The trail of n1 is not written since its store does not answer or the shipping stopped

@@ -38,13 +38,13 @@ type Rule struct {
 // Text is the catalog section with the text of all rules.
 const Text = catalog.Section("alerts")
 
-// Title says what is wrong, in a few words.
+// Title names the problem in a few words.
 func (r *Rule) Title(l catalog.Locale) string { return Text.Text(l, r.ID+".title", nil) }
 
-// Meaning says what the alert usually means.
+// Meaning explains the usual causes and consequences of the alert.
 func (r *Rule) Meaning(l catalog.Locale) string { return Text.Text(l, r.ID+".meaning", nil) }
 
-// FirstStep says what to do first.
+// FirstStep returns the first thing to check.
 func (r *Rule) FirstStep(l catalog.Locale) string { return Text.Text(l, r.ID+".first-step", nil) }
 
 // Description is the English meaning and first step, for Prometheus's annotation of that name.

@@ -484,8 +484,8 @@ trail-down.summary:
   en: "The trail of {node_id} is not being written, because its store is unreachable or shipping stopped"
   zh: "{node_id} 的消息轨迹没有写入：轨迹存储不可达或写入已停止"
 trail-down.meaning:
-  en: "Messages are not affected. The console does not show what happened since, and records that expire before they are written are lost for good."
-  zh: "消息不受影响。页面看不到此后发生的事情，等待超过保留期限的部分将永久缺失。"
+  en: "Messages are not affected. Unless the cluster's other trail replica is up, the console lacks newer records. Records that expire before they are written are lost for good."
+  zh: "消息不受影响。除非集群的另一个轨迹副本正常，页面将看不到此后的记录；等待超过保留期限的部分将永久缺失。"
 trail-down.first-step:
   en: "The node's overview shows the reason."
   zh: "该节点的总览中写明了原因。"

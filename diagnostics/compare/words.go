@@ -9,7 +9,7 @@ import (
 
 const sentences = catalog.Section("compare")
 
-// A Scope says what an Answer was computed from.
+// A Scope describes the data that an Answer was computed from.
 type Scope struct {
 	Set     string // the chosen messages
 	Sampled bool   // only some of the messages were read

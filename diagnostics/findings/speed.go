@@ -97,7 +97,7 @@ func (c *consumer) draining(g *group, r reference) bool {
 }
 
 // offsetStuck reports whether a consumer that commits offsets has not moved one for most of the window. Its hold time
-// is then only the age of its first message, which says nothing about the others.
+// is then only the age of its first message, and shows nothing about the others.
 func (c *consumer) offsetStuck() bool {
 	recent := c.buckets.last(window - 2)
 	return !c.exact() && recent.count(func(b *consumerBucket) bool {

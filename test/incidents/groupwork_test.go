@@ -137,7 +137,10 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 		by["go"].begin("produce", "count=0", "every=50", "topic="+prefix+"invoices", "instance=p-"+prefix)
 		all = append(all, f)
 	}
-	for range 4 { // a member joins, has its queues, and is gone
+	// The finding about restarts ends soon after the last one, so they continue until it has been seen.
+	restarts := func(f fault) bool { return f.code == "consumer-restarting" }
+	restless := slices.DeleteFunc(slices.Clone(all), func(f fault) bool { return !restarts(f) })
+	for end := time.Now().Add(4 * time.Minute); len(restless) > 0; {
 		kill := map[string]func(){}
 		for client, s := range by {
 			name := "restless-" + client
@@ -152,13 +155,16 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 			awaitOwned(t, p, "restless-"+client, 4)
 		}
 		time.Sleep(2 * time.Second)
-	}
-	for _, first := range []bool{true, false} { // the finding about restarts ends 30 s after the last one
-		for _, f := range all {
-			if first == (f.code == "consumer-restarting") {
-				t.Run(f.group, func(t *testing.T) { f.await(t, p) })
+		restless = slices.DeleteFunc(restless, func(f fault) bool {
+			err := f.named(t, p)
+			if err != nil && time.Now().After(end) {
+				t.Fatal(err)
 			}
-		}
+			return err == nil
+		})
+	}
+	for _, f := range slices.DeleteFunc(all, restarts) {
+		t.Run(f.group, func(t *testing.T) { f.await(t, p) })
 	}
 	out, err := exec.Command(harness.Binary(t), "group", "check", "slow-go",
 		"--server", "http://"+p.Console).CombinedOutput()
@@ -196,33 +202,44 @@ func awaitOwned(t *testing.T, p *harness.Process, group string, queues int) {
 	}
 }
 
-// await reads the group's page until it says what is wrong, marks the member, and the check finds it, too.
+// await waits until the fault is named.
 func (f *fault) await(t *testing.T, p *harness.Process) {
-	says := regexp.MustCompile(f.says)
 	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(time.Second) {
-		var w groupWork
-		var r groupReport
-		err := harness.API(p.Console, "/groups/"+f.group+"/work", &w) // a problem, while nobody has joined yet
+		err := f.named(t, p)
 		if err == nil {
-			err = harness.API(p.Console, "/groups/"+f.group+"/check", &r)
-		}
-		all := slices.Concat([]sentence{w.Members.Answer, w.Help.Answer}, w.Members.Notes, w.Help.Notes)
-		for _, it := range r.Items {
-			if it.Code == "owners" {
-				all = append(all, it.Found)
-			}
-		}
-		i := slices.IndexFunc(all, func(s sentence) bool {
-			return cmp.Or(s.Finding, s.Code) == f.code && says.MatchString(s.Text)
-		})
-		if i >= 0 && f.marks(&w) && f.checked(&r) {
-			t.Log(all[i].Text)
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("not said: %q, marked %s, problem %s: %v\n%+v\n%+v", f.says, f.mark, f.item, err, w, r)
+			t.Fatal(err)
 		}
 	}
+}
+
+// named returns nil if the group's page names the fault and marks the consumer, and the group check finds it too.
+func (f *fault) named(t *testing.T, p *harness.Process) error {
+	var w groupWork
+	var r groupReport
+	err := harness.API(p.Console, "/groups/"+f.group+"/work", &w) // fails until a consumer has joined
+	if err == nil {
+		err = harness.API(p.Console, "/groups/"+f.group+"/check", &r)
+	}
+	all := slices.Concat([]sentence{w.Members.Answer, w.Help.Answer}, w.Members.Notes, w.Help.Notes)
+	for _, it := range r.Items {
+		if it.Code == "owners" {
+			all = append(all, it.Found)
+		}
+	}
+	pattern := regexp.MustCompile(f.says)
+	i := slices.IndexFunc(all, func(s sentence) bool {
+		return cmp.Or(s.Finding, s.Code) == f.code && pattern.MatchString(s.Text)
+	})
+	if i < 0 || !f.marks(&w) || !f.checked(&r) {
+		return fmt.Errorf("%s: want %q, mark %q and problem %q; got error %v\n%+v\n%+v", f.group, f.says, f.mark,
+			f.item,
+			err, w, r)
+	}
+	t.Log(all[i].Text)
+	return nil
 }
 
 // marks says whether the right member is marked, and no other one.

@@ -135,8 +135,8 @@ func commonGaps(ours, theirs []Gap) (common []trail.Shipped) {
 	return common
 }
 
-// adoptCuts gives each log without a cut an empty one at the other replica's position. An idle leader does not notice
-// that the store lost its cuts, and its successor would ship the entries again that the refill copies up to end.
+// adoptCuts creates, for each log without a cut, an empty one at the other replica's position. An idle leader does not
+// notice that the store lost its cuts, and its successor would ship the entries again that the refill copies up to end.
 func (s *Store) adoptCuts(ctx context.Context, from *Store, end int64) error {
 	logs, err := collect(ctx, from, func(rows driver.Rows) (c trail.Cut, err error) {
 		err = rows.Scan(&c.Broker, &c.Group)

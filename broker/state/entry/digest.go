@@ -45,7 +45,7 @@ type tallyKey struct {
 	producer       uint32
 }
 
-// A Tally stands for one or more messages.
+// A Tally counts one or more similar messages.
 type Tally struct {
 	First      message.View // without its body
 	Origin     Origin       // of First
