@@ -25,23 +25,54 @@ type shipping struct {
 type extent struct {
 	node, broker, source string
 	from, to             int64
+	rows                 uint64 // of ship_log
 }
 
-func (s *Store) shipping(ctx context.Context, from, to int64, topic string) (sh shipping, err error) {
+func (s *Store) shipping(ctx context.Context, from, to int64, topic string,
+	extents func(context.Context) ([]extent, error)) (sh shipping, err error) {
 	err = together(ctx, []func(context.Context) error{
 		func(c context.Context) (err error) { sh.holes, err = s.holes(c, from, to, topic); return err },
-		func(c context.Context) (err error) { sh.extents, err = s.extents(c); return err },
+		func(c context.Context) (err error) { sh.extents, err = extents(c); return err },
 	})
 	return sh, err
 }
 
 func (s *Store) extents(ctx context.Context) ([]extent, error) {
 	return collect(ctx, s, func(rows driver.Rows) (e extent, err error) {
-		err = rows.Scan(&e.node, &e.broker, &e.source, &e.from, &e.to)
+		err = rows.Scan(&e.node, &e.broker, &e.source, &e.from, &e.to, &e.rows)
 		return e, err
-	}, fmt.Sprintf("SELECT node, broker, source, %s, %s FROM %s.ship_log WHERE not_recorded = 0"+
+	}, fmt.Sprintf("SELECT node, broker, source, %s, %s, count() FROM %s.ship_log WHERE not_recorded = 0"+
 		" GROUP BY node, broker, source ORDER BY broker, node",
 		micros("min(from_time)"), micros("max(to_time)"), s.o.Database))
+}
+
+// Reading the extents scans ship_log, which grows by a few rows a second. From largeShipLog rows on, queries that pages
+// repeat every few seconds share one result for extentsFor.
+const (
+	largeShipLog = 100_000
+	extentsFor   = time.Minute
+)
+
+type cachedExtents struct {
+	all []extent
+	at  time.Time
+}
+
+// recentExtents returns extents whose ends may be out of date. Their starts change only with retention, and when
+// records are lost, which leaves a hole.
+func (s *Store) recentExtents(ctx context.Context) ([]extent, error) {
+	if c := s.cachedExtents.Load(); c != nil && time.Since(c.at) < extentsFor {
+		return c.all, nil
+	}
+	all, err := s.extents(ctx)
+	var rows uint64
+	for _, e := range all {
+		rows += e.rows
+	}
+	if err == nil && rows >= largeShipLog {
+		s.cachedExtents.Store(&cachedExtents{all, time.Now()})
+	}
+	return all, err
 }
 
 // extent returns the shipped range of a broker group's source. An empty node matches all nodes.
@@ -125,7 +156,7 @@ func (s *Store) Coverage(ctx context.Context, from, to int64) trail.Coverage {
 
 // searchCoverage returns the coverage of a search for messages of a topic, or of all topics.
 func (s *Store) searchCoverage(ctx context.Context, from, to int64, topic string) trail.Coverage {
-	sh, err := s.shipping(ctx, from, to, topic)
+	sh, err := s.shipping(ctx, from, to, topic, s.recentExtents)
 	if err != nil {
 		return trail.Uncovered(trail.GapFailed, reason(err))
 	}
@@ -142,7 +173,7 @@ func (s *Store) whyNothing(ctx context.Context, from, to int64, topic string) (t
 func (s *Store) coverLife(ctx context.Context, l *trail.Life) error {
 	from, now := l.Messages[0].AppendedMicros, time.Now().UnixMicro()
 	// A loss in any topic counts, because it can hide a retry or a dead letter.
-	sh, err := s.shipping(ctx, from, now, "")
+	sh, err := s.shipping(ctx, from, now, "", s.extents)
 	if err != nil {
 		return err
 	}

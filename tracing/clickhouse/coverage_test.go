@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -11,7 +12,7 @@ func TestJournalGaps(t *testing.T) {
 	const s = 1_000_000
 	m := trail.Message{Broker: "b", Node: "n1", Term: 1, AppendedMicros: 100 * s}
 	journal := func(node string, from, to int64) extent {
-		return extent{node, "b", trail.SourceJournal, from * s, to * s}
+		return extent{node, "b", trail.SourceJournal, from * s, to * s, 1}
 	}
 	n1 := trail.Leadership{Node: "n1", Term: 1, FromMicros: 10 * s, ToMicros: 200 * s}
 	n2 := trail.Leadership{Node: "n2", Term: 2, FromMicros: 203 * s}
@@ -39,5 +40,26 @@ func TestJournalGaps(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestALargeShipLogIsScannedOnceButItsHolesAreCurrent(t *testing.T) {
+	s, ctx := openPooled(t), t.Context()
+	err := s.conn.Exec(ctx, fmt.Sprintf("INSERT INTO %s.ship_log (at, node, broker, source, from_position)"+
+		" SELECT now64(6), 'n1', 'b', 'log', number FROM numbers(%d)", s.o.Database, largeShipLog))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost := func() bool {
+		return slices.ContainsFunc(s.Coverage(ctx, at, at+second).Gaps,
+			func(g trail.Gap) bool { return g.Code == trail.GapLost })
+	}
+	if lost() || s.cachedExtents.Load() == nil {
+		t.Fatal("the trail has a hole, or its extents were not cached")
+	}
+	err = s.Record(ctx, "hole", []trail.Shipped{{AtMicros: at, Node: "n1", Broker: "b", Source: trail.SourceLog,
+		FromMicros: at, ToMicros: at + second, NotRecorded: 1}})
+	if err != nil || !lost() {
+		t.Errorf("a new hole is not reported: %v", err)
 	}
 }

@@ -20,12 +20,13 @@ import (
 
 // Store is the trail in one ClickHouse database. It implements trail.Reader and trail.Writer.
 type Store struct {
-	o          Options
-	conn       driver.Conn
-	servers    *servers // nil if there is only one
-	migrations []migration
-	views      migration
-	progress   atomic.Pointer[progress]
+	o             Options
+	conn          driver.Conn
+	servers       *servers // nil if there is only one
+	migrations    []migration
+	views         migration
+	progress      atomic.Pointer[progress]
+	cachedExtents atomic.Pointer[cachedExtents]
 
 	lasting context.Context // until Close
 	end     context.CancelFunc

@@ -1,6 +1,6 @@
 // Keeps the overview open and prints each finding once, when it becomes visible: its code, a tab and its title.
 // TestLiveIncidentsAreNamed runs it with BASE_URL set, and closes its input to stop it.
-import { base, launch, open, shot } from './lib.mjs'
+import { base, launch, open, settled, shot } from './lib.mjs'
 
 const browser = await launch()
 const { page } = await open(browser)
@@ -21,6 +21,10 @@ while (!stopped) {
   await page.waitForTimeout(1000)
 }
 await shot(page, 'live-overview')
+await page.goto(base + '/groups/slow-java?last=5m&tab=members')
+await page.locator('[data-test=finding]').first().waitFor()
+await settled(page)
+await shot(page, 'live-group')
 await page.goto(base + '/review?last=15m')
 await page.locator('[data-test=answer]').waitFor()
 await shot(page, 'live-review')
