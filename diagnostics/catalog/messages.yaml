@@ -327,8 +327,8 @@ fact.last-seen:
   en: "no consumer of {group} has been online since {lastSeen:time}"
   zh: "{group} 自 {lastSeen:time} 起没有在线的消费者"
 fact.never-seen:
-  en: "no consumer of {group} has been online since the broker started"
-  zh: "Broker 启动以来，{group} 一直没有在线的消费者"
+  en: "no consumer of {group} has sent a heartbeat since the broker started"
+  zh: "Broker 启动以来，{group} 没有消费者发送过心跳"
 fact.last-pull:
   en: "{client} last pulled from offset {offset}"
   zh: "{client} 最近一次从位点 {offset} 拉取"

@@ -9,8 +9,8 @@ phrase.coverage-starting:
   en: "there was no baseline yet"
   zh: "当时还没有基线"
 phrase.coverage-missing:
-  en: "a broker group had no leader or no complete trail for part of that time"
-  zh: "其间有 Broker 组没有主节点，或消息轨迹不完整"
+  en: "a broker group was not running, had no leader or had no complete trail for part of that time"
+  zh: "其间有 Broker 组未运行、没有主节点，或消息轨迹不完整"
 phrase.coverage-interrupted:
   en: "a broker group had just started, stalled or changed its leader"
   zh: "有 Broker 组刚刚启动、停顿或切换了主节点"
@@ -18,11 +18,11 @@ phrase.coverage-limited:
   en: "more groups, consumers, queues or topics were active than can be analyzed"
   zh: "活跃的消费组、消费者、队列或主题超过了可分析的上限"
 too-many-rows:
-  en: "The trail was read only up to {to:time}, because the range has too many records. Choose a shorter range or one consumer group."
-  zh: "该时间段的记录过多，消息轨迹只读取到 {to:time}。请缩短时间范围，或只选一个消费组。"
+  en: "The trail was read only up to {to:time}, because the review reached its limit of time or records. Choose a shorter range or one consumer group."
+  zh: "复盘达到了耗时或记录数上限，消息轨迹只读取到 {to:time}。请缩短时间范围，或只选一个消费组。"
 too-many-messages:
-  en: "Not all affected messages were counted, because there are too many. Choose a shorter range, one topic or one consumer group."
-  zh: "受影响的消息过多，未能全部统计。请缩短时间范围，或只选一个主题或消费组。"
+  en: "Not all affected messages were counted, because the review reached its limit of time or messages. Choose a shorter range, one topic or one consumer group."
+  zh: "复盘达到了耗时或消息数上限，未能统计全部受影响的消息。请缩短时间范围，或只选一个主题或消费组。"
 too-many-findings:
   en: "Only {limit:number} problems are listed. Choose a shorter range, one topic or one consumer group."
   zh: "只列出了 {limit:number} 个问题。请缩短时间范围，或只选一个主题或消费组。"

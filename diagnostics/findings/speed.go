@@ -154,7 +154,11 @@ func (g *group) slow(n normal, among []*consumer) (slow []*consumer, f *Finding)
 	since, holds, rates := g.now, []float64{}, []float64{}
 	for _, c := range slow {
 		since = min(since, c.slowSince)
-		holds = append(holds, c.buckets.last(3).max(atLeast))
+		hold := c.buckets.last(3).max(atLeast)
+		if hold < r.threshold() { // it is recovering, or has no recent sample
+			hold = c.buckets.last(window).max(atLeast)
+		}
+		holds = append(holds, hold)
 		rates = append(rates, c.buckets.last(window).rate(completed))
 	}
 	hold, rate := quantile(0.5, holds), quantile(0.5, rates)

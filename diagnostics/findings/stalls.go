@@ -221,7 +221,8 @@ func (g *group) pausing(n normal, among []*consumer) (pausing []*consumer, f *Fi
 
 // unread finds queues with a backlog from which no consumer receives.
 func (g *group) unread() *Finding {
-	if len(g.consumers) == 0 || g.now-g.lastLeft < window*stepMicros {
+	// offline reports a group whose consumers were seen to leave. Those that send no heartbeats never are.
+	if len(g.consumers) == 0 && g.lastLeft > 0 || g.now-g.lastLeft < window*stepMicros {
 		return nil
 	}
 	// Consumers that pop take nothing while they are full, and take low priorities last.
@@ -251,7 +252,9 @@ func (g *group) unread() *Finding {
 	f := g.finding(QueueUnread, Critical, worst.unreadSince-stepMicros)
 	f.Topics, f.subject = []string{worst.Topic}, worst.Topic
 	f.set("topic", worst.Topic, "queues", count, "waiting", waiting)
-	f.because("last-reader", groupPage(g.name, queuesTab), "queue", worst.QueueID, "broker", worst.Broker, "consumer",
-		worst.Consumer)
+	if worst.Consumer != "" {
+		f.because("last-reader", groupPage(g.name, queuesTab), "queue", worst.QueueID, "broker", worst.Broker,
+			"consumer", worst.Consumer)
+	}
 	return f.then("check-assignment", groupPage(g.name, checkTab))
 }

@@ -92,6 +92,8 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 		var past trail.Past
 		past, err = r.history.Past(ctx, r.past.Coverage.FromMicros, r.past.Coverage.ToMicros)
 		if err == nil {
+			past.Coverage.Gaps = slices.DeleteFunc(slices.Clone(past.Coverage.Gaps),
+				func(g trail.Gap) bool { return g.Code == trail.GapExpired }) // Run noted it, a moment earlier
 			r.noteGaps(&past.Coverage)
 		}
 	}

@@ -17,8 +17,10 @@ import (
 const (
 	// maxRows limits the rows of one replay, and with them the memory of the ledgers.
 	maxRows = 5_000_000
-	// maxPeriod is the longest time that one query reads. The tables are sorted in blocks of that length.
-	maxPeriod = 10 * time.Minute
+	// The first query reads one of the blocks in which the tables are sorted. Later ones read twice as much as the one
+	// before, up to an hour, as long as that had fewer than quietPeriod messages and no list was truncated.
+	firstPeriod = 10 * time.Minute
+	quietPeriod = 1_000_000
 )
 
 // A replayer passes rows to the recorder, the analyzer and the ledgers.
@@ -39,7 +41,7 @@ func (r *Review) replay(ctx context.Context, start, end int64) error {
 	p := &replayer{Review: r, recorder: signals.NewRecorder(), analyzer: findings.NewAnalyzer(),
 		active: map[string]*findings.Finding{}, leaderless: map[string]bool{}}
 	deadline := time.Now().Add(r.query.ReplayFor)
-	at, length, rows := start, maxPeriod.Microseconds(), 0
+	at, length, rows := start, firstPeriod.Microseconds(), 0
 	for at < end && rows < maxRows && (at == start || time.Now().Before(deadline)) {
 		q := trail.HistoryQuery{FromMicros: at, ToMicros: min(at+length, end), Group: r.query.Group}
 		period, err := r.history.Period(ctx, q, step)
@@ -50,9 +52,15 @@ func (r *Review) replay(ctx context.Context, start, end int64) error {
 		if whole == at {
 			break
 		}
-		length = min(2*length, maxPeriod.Microseconds())
-		if whole < q.ToMicros {
+		var messages int64
+		for i := range period.Tallies {
+			messages += period.Tallies[i].Messages
+		}
+		switch {
+		case whole < q.ToMicros:
 			length = whole - at
+		case messages < quietPeriod:
+			length = min(2*length, time.Hour.Microseconds())
 		}
 		for ; at < whole; at += step {
 			rows += p.bucket(&period, at)
@@ -124,7 +132,7 @@ func (p *replayer) bucket(rows *trail.Period, start int64) (n int) {
 		}
 	}
 	p.analyzer.Step(end, brokers, []signals.Frame{p.recorder.Close(end, complete)})
-	p.observe(start)
+	p.observe(start, len(brokers) > 0 || len(p.past.Leaders) == 0)
 	return n
 }
 
@@ -243,9 +251,14 @@ func (p *replayer) settlement(s *trail.Settlement) {
 	p.recorder.Settlement(&row)
 }
 
-// observe follows the findings and the analyzer's coverage after the bucket that starts at a time.
-func (p *replayer) observe(start int64) {
-	if c := p.analyzer.Coverage(); !p.inRange(start) || c.Complete {
+// observe follows the findings and the analyzer's coverage after the bucket that starts at a time. exists reports
+// whether any broker group had been created by then.
+func (p *replayer) observe(start int64, exists bool) {
+	c := p.analyzer.Coverage()
+	if !exists {
+		c.Complete, c.Code = false, "coverage-missing"
+	}
+	if !p.inRange(start) || c.Complete {
 		p.endBlindness(min(start, p.ToMicros))
 	} else if p.blindSince == 0 {
 		p.blindSince, p.blindCode = start, c.Code
@@ -259,7 +272,8 @@ func (p *replayer) observe(start int64) {
 			continue
 		}
 		current[f.ID] = true
-		if old := p.active[f.ID]; old == nil || f.Backlog > old.Backlog && !f.Stale {
+		if old := p.active[f.ID]; old == nil || !f.Stale &&
+			cmp.Or(rank(old)-rank(&f), cmp.Compare(f.Backlog, old.Backlog)) > 0 {
 			p.active[f.ID] = &f
 		}
 	}
@@ -274,6 +288,9 @@ func (p *replayer) observe(start int64) {
 		}
 	}
 }
+
+// rank returns 0 for the most severe findings.
+func rank(f *findings.Finding) int { return slices.Index(findings.Severities, f.Severity) }
 
 // deletedAt returns the time at which a finding's only group was deleted, or 0.
 func (p *replayer) deletedAt(f *findings.Finding) int64 {
@@ -298,6 +315,10 @@ func (p *replayer) keep(f *findings.Finding) {
 	switch {
 	case cmp.Or(f.SinceMicros, f.DetectedMicros) >= p.ToMicros || f.UntilMicros != 0 && f.UntilMicros < p.FromMicros:
 	case q.Group != "" && !aboutGroup || q.Topic != "" && !slices.Contains(f.Topics, q.Topic):
+	case f.Code == findings.TrafficDropped && slices.ContainsFunc(p.found, func(other findings.Finding) bool {
+		return other.Code == findings.TrafficStopped && other.SinceMicros == f.SinceMicros &&
+			slices.Equal(other.Topics, f.Topics)
+	}): // it is the recovery from that stop
 	case len(p.found) == maxFindings:
 		p.note("too-many-findings", "limit", maxFindings)
 	default:
@@ -322,7 +343,6 @@ func (p *replayer) finish() {
 		}
 	}
 	p.Findings = findings.ConfirmPast(p.found, groups)
-	rank := func(f *findings.Finding) int { return slices.Index(findings.Severities, f.Severity) }
 	slices.SortFunc(p.Findings, func(a, b findings.Finding) int {
 		return cmp.Or(cmp.Compare(a.SinceMicros, b.SinceMicros), rank(&a)-rank(&b), cmp.Compare(a.ID, b.ID))
 	})

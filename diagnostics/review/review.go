@@ -129,7 +129,7 @@ func (r *Review) addNote(code string, values map[string]string) {
 // Validate returns an error if the query is outside the limits.
 func (q *Query) Validate() error {
 	switch length := time.Duration(q.ToMicros-q.FromMicros) * time.Microsecond; {
-	case length > MaxRange:
+	case length > MaxRange+time.Minute: // "24h ago" was a moment earlier than "now"
 		return fmt.Errorf("the range of %v exceeds the maximum of %v", length.Round(time.Second), MaxRange)
 	case q.Late < MinLate || q.Late > MaxLate:
 		return fmt.Errorf("invalid late threshold %v: must be between %v and %v", q.Late, MinLate, MaxLate)

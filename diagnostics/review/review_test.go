@@ -313,3 +313,22 @@ func TestDeletedAndSilentGroupsAreNotBlamed(t *testing.T) {
 		t.Errorf("findings: %+v", r.Findings)
 	}
 }
+
+func TestARangeBeforeTheFirstStartIsNotCalledHealthy(t *testing.T) {
+	r, _ := run(t, &history{leaders: []trail.Leadership{{FromMicros: epoch + 60*minute}}}, fiveMinutes())
+	wantNotes(t, r, "not-analyzed")
+}
+
+func TestAConsumerWithoutAClientIDThatStopsIsFound(t *testing.T) {
+	h := &history{}
+	for at := epoch - 11*minute; at < epoch+7*minute; at += second {
+		if offset := h.store(at, ""); at < epoch+minute {
+			h.deliver(at, "billing", "", offset, offset+1)
+			h.settle(at+1000, "billing", acknowledged, offset, offset+1)
+		}
+	}
+	r, _ := run(t, h, fiveMinutes())
+	if len(r.Findings) != 1 || r.Findings[0].Code != findings.QueueUnread || len(r.Findings[0].Evidence) != 0 {
+		t.Errorf("findings: %+v", r.Findings)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +32,10 @@ func (s *Store) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 			return trail.Past{}, err
 		}
 		past.Leaders[e.broker] = leaders
+		alone := !slices.ContainsFunc(sh.extents, func(other extent) bool { return other.node != e.node })
+		if len(leaders) == 0 && alone {
+			past.Leaders[e.broker], err = s.uptimes(ctx, from)
+		}
 		first := trail.Message{Broker: e.broker, AppendedMicros: from}
 		if len(leaders) > 0 && leaders[0].FromMicros > from {
 			// Either the broker group is younger than the range, or an earlier election is missing from the trail.

@@ -99,3 +99,26 @@ func TestHistory(t *testing.T) {
 		t.Errorf("failures of one group %+v: %v", failures, err)
 	}
 }
+
+func TestUptimesOfASingleNode(t *testing.T) {
+	s := openPooled(t)
+	write(t, s, "uptimes", func(b trail.Sink) {
+		for seconds, kind := range map[int64]string{0: "start", 100: "stop", 101: "stop", 200: "start",
+			400: "start"} {
+			b.Happening(&trail.Happening{AtMicros: at + seconds*second, Kind: kind})
+		}
+		m := testMessage(0)
+		m.AppendedMicros = at + 300*second
+		b.Message(&m)
+	})
+	got, err := s.uptimes(t.Context(), at-second)
+	want := []trail.Leadership{{FromMicros: at, ToMicros: at + 100*second, Stopped: true},
+		{FromMicros: at + 200*second, ToMicros: at + 300*second}, {FromMicros: at + 400*second}}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v: %v", got, want, err)
+	}
+	got, err = s.uptimes(t.Context(), at+500*second)
+	if err != nil || !slices.Equal(got, want[2:]) {
+		t.Errorf("after the last start: %+v: %v", got, err)
+	}
+}

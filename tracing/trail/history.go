@@ -36,7 +36,8 @@ type HistoryQuery struct {
 // Past describes the evidence for a time range.
 type Past struct {
 	Coverage Coverage
-	// Leaders has an entry for every broker group that has shipped rows. Its list is empty if no election is recorded.
+	// Leaders has an entry for every broker group that has shipped rows. For a single node it lists the times
+	// during which the node was running. The list is empty if nothing of the kind is recorded.
 	Leaders map[string][]Leadership
 }
 

@@ -1,0 +1,55 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// uptimes returns the times since from during which a single node was running. Such a node holds no elections, but
+// records its starts and stops.
+func (s *Store) uptimes(ctx context.Context, from int64) (all []trail.Leadership, err error) {
+	events, err := collect(ctx, s, scanHappening, fmt.Sprintf("SELECT %[1]s FROM %[2]s.happenings"+
+		" WHERE kind IN ('start', 'stop') AND at >= (SELECT max(at) FROM %[2]s.happenings WHERE kind = 'start' AND at < %[3]s)"+
+		" ORDER BY at LIMIT %[4]d", happeningColumns, s.o.Database, microsParam("from"), leaderChangesMax),
+		arg("from", from))
+	if err != nil || len(events) == 0 {
+		return nil, err
+	}
+	running := &trail.Leadership{} // its start may be older than the trail
+	for _, e := range events {
+		switch {
+		case e.Kind == "stop" && running != nil:
+			running.ToMicros, running.Stopped = e.AtMicros, true
+			all, running = append(all, *running), nil
+		case e.Kind == "stop":
+		default:
+			if running != nil { // it crashed, or this is its first start
+				running.ToMicros, err = s.lastStored(ctx, max(running.FromMicros, from), e.AtMicros)
+				if err != nil {
+					return nil, err
+				}
+				running.ToMicros = max(running.ToMicros, running.FromMicros)
+				if running.ToMicros > 0 {
+					all = append(all, *running)
+				}
+			}
+			running = &trail.Leadership{Node: e.Node, FromMicros: e.AtMicros}
+		}
+	}
+	if running != nil {
+		all = append(all, *running)
+	}
+	return all, nil
+}
+
+// lastStored returns the store time of the last message in a time range, or 0.
+func (s *Store) lastStored(ctx context.Context, from, to int64) (at int64, err error) {
+	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&at) },
+		fmt.Sprintf("SELECT %s FROM %s.messages WHERE %s", micros("max(appended)"), s.o.Database,
+			spanned("appended", "from")), arg("from", from), arg("to", to))
+	return at, err
+}
