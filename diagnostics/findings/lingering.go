@@ -128,6 +128,10 @@ func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Fin
 	expected := y.expected(&some)
 	starts := y.hits(&some) >= 5+3*expected+3*math.Sqrt(expected) && buckets.count(hit) >= 4 &&
 		length-first >= window && buckets.last(2).count(hit) > 0 && some.within[typical] <= 0.3*some.longer[typical]
+	// If the hold times show the change, consumer.slow has already weighed it against the load.
+	threshold := reference{n.atLeast, n.atMost, n.busiest}.threshold()
+	hidden := func(c *consumer) bool { return c.buckets.last(window).quantile(0.25, atLeast) < threshold }
+	starts = starts && (len(slow) == 0 || slices.ContainsFunc(slow, hidden))
 	stays := since > 0 && y.suspects(&some) && buckets.last(longWindow).count(hit) > 0
 	if !starts && !stays {
 		return nil, nil
