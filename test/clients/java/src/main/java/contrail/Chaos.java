@@ -98,15 +98,7 @@ final class Chaos {
 
     /** An orderly consumer of the same topic. */
     static void consume(String address, String prefix) throws Exception {
-        DefaultMQPushConsumer c = orderly(address, prefix);
-        try {
-            c.start();
-        } catch (IllegalStateException e) { // seen once, on a busy machine: "send request failed". The client closes a connection on which one request timed out.
-            e.printStackTrace();
-            c.shutdown();
-            c = orderly(address, prefix);
-            c.start();
-        }
+        DefaultMQPushConsumer c = startOrderly(address, prefix);
         Thread asked = untilAsked();
         while (asked.isAlive()) {
             Thread.sleep(100);
@@ -114,6 +106,24 @@ final class Chaos {
         }
         c.shutdown();
         OUT.flush();
+    }
+
+    /** On a busy machine a cold JVM can miss the client's 3 s timeout for its first route, which makes start fail. */
+    private static DefaultMQPushConsumer startOrderly(String address, String prefix) throws Exception {
+        for (int attempt = 1; ; attempt++) {
+            DefaultMQPushConsumer c = orderly(address, prefix);
+            try {
+                c.start();
+                return c;
+            } catch (IllegalStateException e) {
+                if (attempt == 5) {
+                    throw e;
+                }
+                e.printStackTrace();
+                c.shutdown();
+                Thread.sleep(1000);
+            }
+        }
     }
 
     private static DefaultMQPushConsumer orderly(String address, String prefix) throws Exception {
