@@ -153,8 +153,8 @@ exhaustive: library ## Go tests at full size, and those that need root
 more-clients: library ## the other client versions, Rust, and cluster changes under load; needs root
 	$(GOTEST) -count=1 -tags exhaustive ./test/integration
 
-live-incidents: $(NPM) library ## findings in a browser for faults that official clients cause after two healthy minutes
-	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run TestLiveIncidents -v
+live-incidents: $(NPM) library ## findings and group pages for faults that official clients cause; each waits minutes for a baseline
+	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run 'TestLiveIncidents|OnAGroupsPage|OfHealthyGroups' -v
 
 diagnosis: ## print the confusion matrix of INCIDENTS (5000) generated incidents and HOURS (1000) healthy hours
 	$(GO) test ./diagnostics/simulation -count=1 -timeout 0 -v -prefix 1h -incidents $(INCIDENTS) -hours $(HOURS)

@@ -292,8 +292,7 @@ func (g *group) nameDifference(f *Finding, slow, others []*consumer) {
 			!slices.ContainsFunc(others, func(c *consumer) bool { return !differs(c) })
 	}
 	// If the whole group is new, a recent start does not set the slow consumers apart.
-	established := g.baseline.normal().known ||
-		slices.ContainsFunc(others, func(c *consumer) bool { return !c.startedWithin(f.SinceMicros) })
+	established := slices.ContainsFunc(others, func(c *consumer) bool { return !c.startedWithin(f.SinceMicros) })
 	members := groupPage(g.name, membersTab)
 	if value, ok := only((*consumer).version); ok {
 		f.Code = VersionSlow

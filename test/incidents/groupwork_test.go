@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && exhaustive
 
 package incidents
 
@@ -99,14 +99,6 @@ func (f *fault) cast() (parts []string) {
 		parts = append(parts, fmt.Sprintf("%s topic=%s %s", role, f.group, part))
 	}
 	return parts
-}
-
-// grpcWorkers builds the client of gRPC, and gives what starts members: so many ms for a message of each.
-func grpcWorkers(t *testing.T, p *harness.Process) func(prefix, millis, sends string) *harness.Client {
-	program := harness.GoClient(t, "grpcclient")
-	return func(prefix, millis, sends string) *harness.Client {
-		return harness.StartClient(t, "env", "MILLIS="+millis, "SENDS="+sends, program, p.GRPC, "workers", prefix)
-	}
 }
 
 // TestACauseIsNamedOnAGroupsPage stages what makes groups slow with official clients, and reads the sentence that names

@@ -88,3 +88,11 @@ func ask[T any](t *testing.T, p *harness.Process, path string) (v T) {
 	}
 	return v
 }
+
+// grpcWorkers builds the client of gRPC, and gives what starts members: so many ms for a message of each.
+func grpcWorkers(t *testing.T, p *harness.Process) func(prefix, millis, sends string) *harness.Client {
+	program := harness.GoClient(t, "grpcclient")
+	return func(prefix, millis, sends string) *harness.Client {
+		return harness.StartClient(t, "env", "MILLIS="+millis, "SENDS="+sends, program, p.GRPC, "workers", prefix)
+	}
+}
