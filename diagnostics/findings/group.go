@@ -51,6 +51,7 @@ type consumer struct {
 	next    signals.Consumer // the bucket that is being assembled
 	joined  int64            // µs; 0 if it joined before recording started
 	active  int64            // µs
+	seen    int64            // µs, its first bucket
 
 	// These are kept between buckets, because a rule is harder to enter than to stay in.
 	slowSince, hungSince int64
@@ -116,7 +117,7 @@ func (a *Analyzer) addConsumer(g *group, s *signals.Consumer) {
 			a.limited = a.now
 			return
 		}
-		c = &consumer{Identity: s.Identity}
+		c = &consumer{Identity: s.Identity, seen: a.now}
 		g.byID[s.ID] = c
 		a.consumers++
 	}

@@ -29,7 +29,7 @@ func (g *group) updateMembership(c *consumer, n *signals.Consumer) (online bool)
 		if !isNew {
 			g.depart(c, n.Left)
 		}
-		*c = consumer{Identity: c.Identity, joined: n.Joined, active: c.active}
+		*c = consumer{Identity: c.Identity, joined: n.Joined, active: c.active, seen: g.now}
 	}
 	if n.Left == 0 || n.Left < n.Joined {
 		// The last commit of a consumer that has left may be recorded after its departure.

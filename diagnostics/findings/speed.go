@@ -292,7 +292,8 @@ func (g *group) nameDifference(f *Finding, slow, others []*consumer) {
 			!slices.ContainsFunc(others, func(c *consumer) bool { return !differs(c) })
 	}
 	// If the whole group is new, a recent start does not set the slow consumers apart.
-	established := slices.ContainsFunc(others, func(c *consumer) bool { return !c.startedWithin(f.SinceMicros) })
+	established := slices.ContainsFunc(others,
+		func(c *consumer) bool { return c.seen <= slow[0].seen-window*stepMicros })
 	members := groupPage(g.name, membersTab)
 	if value, ok := only((*consumer).version); ok {
 		f.Code = VersionSlow
