@@ -67,7 +67,7 @@ func (l *Look) behind(f *Flow) bool {
 // minRate is the completion rate from which the 30 s of a summary hold enough messages for a statement.
 const minRate = 0.3
 
-// answer returns Help.Answer. Only a stranded backlog is named with its size, which the page shows more recently.
+// answer returns Help.Answer. It omits the size of any backlog but a stranded one, because the page has a newer figure.
 func (h *Help) answer(l *Look, behind bool) Sentence {
 	if s, ok := stranded(&l.Group); ok {
 		return s
