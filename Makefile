@@ -20,7 +20,7 @@ VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
 # The packages in test/ run real programs and have stages of their own; test/chaos also has unit tests for its checker.
 # The slowest packages are named first, so that they do not end up running alone. go test ignores duplicates.
-PACKAGES    = ./tracing/... ./cmd/contrail/node ./broker/simulation $$($(GO) list ./... | grep -v /contrail/test/) ./test/chaos
+PACKAGES    = ./tracing/... ./cmd/contrail/internal/node ./broker/simulation $$($(GO) list ./... | grep -v /contrail/test/) ./test/chaos
 # Collecting garbage only near a memory limit saves a quarter of the CPU time of the compiler, the linker and the linters.
 TOOLENV     = env GOGC=off GOMEMLIMIT=1GiB
 # `make lint` has already run go vet.

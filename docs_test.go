@@ -137,7 +137,7 @@ func TestMakeTargetsInTheDocsExist(t *testing.T) {
 	}
 }
 
-// Metrics and the series that the alerting rules record; a test of cmd/contrail/node holds docs/metrics.md itself
+// Metrics and the series that the alerting rules record; a test of cmd/contrail/internal/node holds docs/metrics.md itself
 // against what is served.
 func TestMetricsInTheDocsExist(t *testing.T) {
 	known := map[string]bool{}

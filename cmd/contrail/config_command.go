@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/protocol/access"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 func configCommand() *cobra.Command {

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // written is a log with n messages.

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // messageTypes are those that a topic may take; 5.x clients refuse to send others, and so does the gRPC port.

@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // reset is what `group reset-offset` is to do.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 // A reset is shown before it is done, and done only when it is asked for.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
-	"github.com/contrailmq/contrail/cmd/contrail/rocketmq"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/rocketmq"
 )
 
 // takeover is what `import` is to do.

@@ -16,9 +16,9 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/cmd/contrail/admin/admintest"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
-	"github.com/contrailmq/contrail/cmd/contrail/node"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
 )
 
 var spaces = regexp.MustCompile(` +`)

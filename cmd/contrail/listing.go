@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 func (w *target) listTopicsCommand() *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/cmd/contrail/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 // Topics and consumer groups are told with what an operator looks for first.

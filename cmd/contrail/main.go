@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
-	"github.com/contrailmq/contrail/cmd/contrail/node"
-	"github.com/contrailmq/contrail/cmd/contrail/terminal"
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/ask"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -25,7 +25,7 @@ import (
 
 // client asks a running node's API, as the page does.
 type client struct {
-	ask.Console
+	apiclient.Console
 	output string
 }
 

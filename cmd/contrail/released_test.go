@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // testdata/released lists what the first release, 6546c8c, had: a program, script or dashboard that was written against

@@ -1,8 +1,8 @@
 package main
 
 import (
-	"github.com/contrailmq/contrail/cmd/contrail/config"
-	"github.com/contrailmq/contrail/cmd/contrail/node"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/node"
 
 	"github.com/spf13/cobra"
 )

@@ -19,7 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
 )
 

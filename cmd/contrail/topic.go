@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 
 	"github.com/spf13/cobra"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // closedPort is an address at which nothing listens.

@@ -14,8 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // user is as whom a command asks.

@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/dlq"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 func scheduleCommand() *cobra.Command {

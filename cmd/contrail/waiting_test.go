@@ -11,7 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/cmd/contrail/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 // What waits is listed and cancelled, by the handle that the list tells; mistakes are named.

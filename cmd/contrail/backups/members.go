@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // member asks one member by its port.

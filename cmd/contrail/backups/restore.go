@@ -17,8 +17,8 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/cluster"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/ship"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/far"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // Salvage is `backup salvage`. load returns the configuration of the surviving node.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // Shell is what the command shares with others.

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
-	"github.com/contrailmq/contrail/cmd/contrail/ask"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 )
 
 // exportFilters are the flags that become API parameters of the same name.
@@ -30,7 +30,7 @@ var exportFilters = map[string]string{
 }
 
 type export struct {
-	console      ask.Console
+	console      apiclient.Console
 	file, format string
 	bodies       bool
 }

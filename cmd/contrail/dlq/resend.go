@@ -8,7 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/cmd/contrail/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // resend gives each letter to its group, and tells each outcome.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/contrailmq/contrail/cmd/contrail/terminal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // Consume prints messages of a topic.

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/terminal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // FormatHelp lists what a format may have.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 // half answers the first n requests of a connection, the newest first, and then breaks it.

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/contrailmq/contrail/cmd/contrail/terminal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // producerGroup is as whom the command sends.

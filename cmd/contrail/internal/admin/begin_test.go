@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
+)
+
+// A topic comes to another broker group while a consumer group is away: it begins there with the first message.
+func TestConsumerGroupsBeginInABrokerGroupThatGetsTheirTopic(t *testing.T) {
+	brokers, services := []inspect.BrokerGroup{}, []*service.Service{}
+	for _, name := range []string{"old", "new"} {
+		addr, svc := admintest.StartBroker(t)
+		brokers = append(brokers, inspect.BrokerGroup{Name: name, Members: []inspect.BrokerMember{{Addr: addr}}})
+		services = append(services, svc)
+		if err := svc.Admin.PutTopic(t.Context(), catalog.NewTopic("shipments", 2)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	services[0].Offsets.Commit(entry.Offset{Group: "billing", Topic: "shipments"}, nil)
+	topic := catalog.NewTopic("shipments", 2)
+	if err := BeginIn(brokers, "old", &brokers[1], &topic); err != nil {
+		t.Fatal(err)
+	}
+	places := 0
+	g, _ := services[1].Inspect.Group("billing")
+	for _, q := range g.Queues {
+		if q.Topic == "shipments" && q.Committed == 0 {
+			places++
+		}
+	}
+	if places != 2 {
+		t.Errorf("it has a place in %d of 2 queues: %+v", places, g.Queues)
+	}
+}

@@ -1,0 +1,145 @@
+// Package apiclient asks a running node's console as its page does.
+//
+// Invariants: an answer is bounded in time and size; a refusal becomes an error with its reason and what to do next.
+package apiclient
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// Limits of one call.
+const (
+	timeout   = 30 * time.Second
+	answerMax = 64 << 20
+)
+
+// Console is a running node's.
+type Console struct {
+	Server string
+	// Timeout limits Get and Post. The default is 30 seconds.
+	Timeout time.Duration
+	// Language is the language of the text in responses: en, zh or a tag such as zh-CN. "" means English.
+	Language string
+	// Omitted lists the broker groups that the last response left out, because the node holds no replica of them.
+	Omitted string
+}
+
+// Locale returns the locale for text that a command renders itself. An invalid language has failed the request before.
+func (c *Console) Locale() catalog.Locale {
+	l, _ := catalog.ParseLanguage(c.Language)
+	l.Zone = time.Local
+	return l
+}
+
+// refusal is the console's own answer to what it cannot do.
+type refusal struct {
+	problem api.Problem
+	status  int
+}
+
+func (r *refusal) Error() string {
+	return fmt.Sprintf("%s: %s (%s)", r.problem.Title, r.problem.Detail, r.problem.Next)
+}
+
+// Lacks says that the console answers that there is nothing at a path. Other failures prove nothing.
+func (c *Console) Lacks(ctx context.Context, path string) bool {
+	_, err := c.Get(ctx, path, nil)
+	r, refused := errors.AsType[*refusal](err)
+	return refused && r.status == http.StatusNotFound
+}
+
+// Get gives an answer's bytes.
+func (c *Console) Get(ctx context.Context, path string, query url.Values) ([]byte, error) {
+	if len(query) > 0 {
+		path += "?" + query.Encode()
+	}
+	return c.ask(ctx, http.MethodGet, path, nil)
+}
+
+// Post asks for a change; body becomes JSON.
+func (c *Console) Post(ctx context.Context, path string, body any) ([]byte, error) {
+	b, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	return c.ask(ctx, http.MethodPost, path, bytes.NewReader(b))
+}
+
+func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, timeout))
+	defer cancel()
+	a, err := c.open(ctx, method, path, body)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Body.Close()
+	return io.ReadAll(io.LimitReader(a.Body, answerMax))
+}
+
+// Download copies a response of any size to w and returns its trailer. Only ctx limits how long it takes.
+func (c *Console) Download(ctx context.Context, path string, query url.Values, w io.Writer) (http.Header, error) {
+	a, err := c.open(ctx, http.MethodGet, path+"?"+query.Encode(), nil)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Body.Close()
+	_, err = io.Copy(w, a.Body)
+	return a.Trailer, err
+}
+
+// open sends a request and returns the response if its status is 200.
+func (c *Console) open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	address := strings.TrimSuffix(c.Server, "/") + path
+	as := admin.Asking.Load()
+	signed := as != nil && as.User.AccessKey != ""
+	if !strings.Contains(c.Server, "://") { // written as the addresses of other flags are
+		if signed {
+			return nil, fmt.Errorf("--server %q: begin it with https:// or http://, because a secret is sent", c.Server)
+		}
+		address = "http://" + address
+	}
+	req, err := http.NewRequestWithContext(ctx, method, address, body)
+	if err != nil {
+		return nil, fmt.Errorf("--server %q: %w", c.Server, err)
+	}
+	if c.Language != "" {
+		if _, err := catalog.ParseLanguage(c.Language); err != nil {
+			return nil, fmt.Errorf("--lang or CONTRAIL_LANG: %w", err)
+		}
+		req.Header.Set(api.LanguageHeader, c.Language)
+	}
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	if signed {
+		req.SetBasicAuth(as.User.AccessKey, as.User.SecretKey)
+	}
+	a, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	c.Omitted = a.Header.Get(api.OmittedHeader)
+	if a.StatusCode == http.StatusOK {
+		return a, nil
+	}
+	defer a.Body.Close()
+	var p api.Problem
+	if json.NewDecoder(io.LimitReader(a.Body, answerMax)).Decode(&p) == nil && p.Title != "" {
+		return nil, &refusal{p, a.StatusCode}
+	}
+	return nil, fmt.Errorf("%s answered %s", address, a.Status)
+}

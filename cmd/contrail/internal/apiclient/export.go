@@ -1,0 +1,61 @@
+package apiclient
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// Export downloads an export to a file, or to the command's output if file is empty or "-". If the export is
+// incomplete, it keeps the file and returns an error.
+func (c *Console) Export(cmd *cobra.Command, path string, q url.Values, file string) (err error) {
+	var truncated string
+	download := func(w io.Writer) error {
+		trailer, err := c.Download(cmd.Context(), path, q, w)
+		truncated, _ = url.QueryUnescape(trailer.Get(api.TruncatedTrailer))
+		return err
+	}
+	switch out := cmd.OutOrStdout(); {
+	case file != "" && file != "-":
+		err = writeFile(file, download)
+		if info, failed := os.Stat(file); err == nil && failed == nil && info.Mode().IsRegular() {
+			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, %d bytes\n", file, info.Size())
+		}
+	case q.Get("format") == "xlsx" && terminal.Is(out):
+		err = errors.New("xlsx is a binary format: name a file with --file")
+	default:
+		err = download(out)
+	}
+	if err == nil && truncated != "" {
+		err = fmt.Errorf("the export is incomplete: %s", truncated)
+	}
+	return err
+}
+
+// writeFile replaces the named file with what write produces. A failed export leaves an existing file as it was.
+func writeFile(name string, write func(io.Writer) error) error {
+	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() { // such as a pipe or /dev/null
+		f, err := os.OpenFile(name, os.O_WRONLY, 0)
+		if err != nil {
+			return err
+		}
+		return errors.Join(write(f), f.Close())
+	}
+	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+"-*")
+	if err != nil {
+		return fmt.Errorf("--file %s: %w", name, err)
+	}
+	defer os.Remove(f.Name())
+	if err := errors.Join(write(f), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), name)
+}

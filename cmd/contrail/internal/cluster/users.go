@@ -1,0 +1,388 @@
+package cluster
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server"
+)
+
+const (
+	rulesSetting = "access"       // in the first broker group
+	AdminSecret  = "admin.secret" // in the data folder
+)
+
+// Meta is this node's member of the first broker group, the meta group: its log keeps what the cluster agrees on.
+type Meta struct {
+	Svc        *service.Service
+	Name       string
+	LeaderAddr func() string // of the member that leads it; "": nobody does
+	Happened   func(journal.Event)
+}
+
+// Users are the cluster's users and policies. They are kept in the log of the first broker group; each node goes by
+// what it has applied of it.
+type Users struct {
+	Guard *access.Guard
+	Conf  *config.Config
+	Log   *slog.Logger
+	Home  func() Meta
+
+	Open   atomic.Bool // the log of the first broker group is
+	seeing sync.Mutex
+	seen   []byte // the setting that was taken last
+
+	changing sync.Mutex
+	tried    tried[access.Rules] // held with changing
+}
+
+// SignIn and Person implement server.People: who may see the cluster (Get) may look, who may administer it (Update) may
+// act.
+func (u *Users) SignIn(name, secret string, from netip.Addr) (server.Person, error) {
+	a, refusal := u.Guard.Check(name, secret)
+	if refusal != nil {
+		return server.Person{}, refusal
+	}
+	p, ok := u.person(a, from)
+	if !ok {
+		return p, access.Refuse("User:%s has no permission to access Cluster:%s, which this page needs (Get)", name,
+			u.Conf.Cluster)
+	}
+	return p, nil
+}
+
+func (u *Users) Person(name string, from netip.Addr) (server.Person, bool) {
+	a, ok := u.Guard.Account(name)
+	if !ok {
+		return server.Person{}, false
+	}
+	return u.person(a, from)
+}
+
+// MayRead implements server.People: who may read a topic with a client may read it here.
+func (u *Users) MayRead(name string, topic []byte, from netip.Addr) error {
+	return u.may(name, topic, access.Sub|access.Get, from)
+}
+
+// MaySend implements server.People, likewise.
+func (u *Users) MaySend(name string, topic []byte, from netip.Addr) error {
+	return u.may(name, topic, access.Pub, from)
+}
+
+// MayChangeTopic implements server.People.
+func (u *Users) MayChangeTopic(name, topic string, from netip.Addr) error {
+	return u.notDenied(name, access.OfTopic([]byte(topic), access.Update), from)
+}
+
+// MayChangeGroup implements server.People.
+func (u *Users) MayChangeGroup(name, group string, from netip.Addr) error {
+	return u.notDenied(name, access.OfGroup([]byte(group), access.Update), from)
+}
+
+// MayChangeMessages implements server.People.
+func (u *Users) MayChangeMessages(name, topic string, from netip.Addr) error {
+	return u.notDenied(name, access.OfTopic([]byte(topic), access.Pub|access.Update), from)
+}
+
+func (u *Users) notDenied(name string, need access.Need, from netip.Addr) error {
+	a, ok := u.Guard.Account(name)
+	if !ok {
+		return access.Refuse("User:%s is gone or disabled", name)
+	}
+	if refusal := a.Denies(&need, from); refusal != nil {
+		return refusal
+	}
+	return nil
+}
+
+func (u *Users) may(name string, topic []byte, what access.Action, from netip.Addr) error {
+	a, ok := u.Guard.Account(name)
+	if !ok {
+		return access.Refuse("User:%s is gone or disabled", name)
+	}
+	need := access.OfTopic(topic, what)
+	if refusal := a.May(&need, from); refusal != nil {
+		return refusal
+	}
+	return nil
+}
+
+func (u *Users) person(a *access.Account, from netip.Addr) (p server.Person, ok bool) {
+	may := func(what access.Action) bool {
+		return a.May(&access.Need{Kind: access.Cluster, Name: []byte(u.Conf.Cluster), Actions: what}, from) == nil
+	}
+	return server.Person{Name: a.Name, MayChange: may(access.Update), Super: a.Super, Mark: a.Mark()}, may(access.Get)
+}
+
+// Rules and the like implement remoting.Users.
+func (u *Users) Rules() access.Rules { return u.Guard.Rules() }
+
+func (u *Users) Seal(user, secret string) []byte { return u.Guard.Sealer().Seal(user, secret) }
+
+// Follow goes by what this node has applied of the first broker group.
+func (u *Users) Follow() {
+	if !u.Open.Load() {
+		return
+	}
+	u.seeing.Lock()
+	defer u.seeing.Unlock()
+	stored := u.Home().Svc.Admin.Setting(rulesSetting)
+	if len(stored) == 0 || len(u.seen) > 0 && &stored[0] == &u.seen[0] {
+		return
+	}
+	u.seen = stored
+	u.take(stored)
+}
+
+func (u *Users) take(stored []byte) {
+	r, err := access.Parse(stored)
+	if err != nil {
+		u.Log.Error("users of the cluster not taken", "err", err)
+		return
+	}
+	for _, err := range u.Guard.Take(r) {
+		u.Log.Error("a user cannot connect", "err", err)
+	}
+}
+
+// AskAround takes the rules of another node, for one that is no member of the first broker group.
+func (u *Users) AskAround(addr string) {
+	c := admin.BrokerAt(addr, Patience)
+	defer c.Close()
+	if f, err := c.Do(wire.Rules, nil, nil); err == nil && f.Code == service.CodeSuccess {
+		u.take(slices.Clone(f.Body))
+	}
+}
+
+// ChangeRules makes a change, or hands it to who leads the first broker group.
+func (u *Users) ChangeRules(c *access.Change) *service.Error {
+	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	defer cancel()
+	for {
+		err := u.changeHere(ctx, c)
+		if err == nil || err.Code != service.CodeServiceNotAvailable {
+			return err
+		}
+		select { // a leader that died is followed by another one soon
+		case <-ctx.Done():
+			return err
+		case <-time.After(Again):
+		}
+	}
+}
+
+func (u *Users) changeHere(ctx context.Context, c *access.Change) *service.Error {
+	home := u.Home()
+	if home.Svc.Leads() {
+		return u.MakeChange(ctx, c)
+	}
+	addr := home.LeaderAddr()
+	if addr == "" {
+		return service.Refuse(service.CodeServiceNotAvailable,
+			"broker group %s has no leader, and it keeps the users; try again", home.Name)
+	}
+	body, err := json.Marshal(c)
+	if err != nil {
+		return service.Refuse(service.CodeSystemError, "%v", err)
+	}
+	k := admin.BrokerAt(addr, Patience)
+	defer k.Close()
+	f, err := k.Do(wire.ChangeRules, nil, body)
+	if err != nil {
+		return service.Refuse(service.CodeServiceNotAvailable, "%v", err)
+	}
+	if f.Code != service.CodeSuccess {
+		return service.Refuse(int(f.Code), "%s", f.Remark)
+	}
+	return u.arrived(ctx, f.Body)
+}
+
+// arrived waits until this node goes by rules that another one stored, so that who asked can use them here.
+func (u *Users) arrived(ctx context.Context, version []byte) *service.Error {
+	var v uint64
+	if err := json.Unmarshal(version, &v); err != nil {
+		return nil
+	}
+	for u.Guard.Rules().Version < v {
+		select {
+		case <-ctx.Done():
+			return nil // it is stored; this node is behind
+		case <-time.After(Again / 10):
+		}
+	}
+	return nil
+}
+
+// MakeChange stores other rules, as the leader of the first broker group.
+func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error {
+	u.changing.Lock()
+	defer u.changing.Unlock()
+	home := u.Home()
+	old, err := access.Parse(home.Svc.Admin.Setting(rulesSetting))
+	if err != nil {
+		return service.Refuse(service.CodeSystemError, "%v", err)
+	}
+	term := home.Svc.Term()
+	old, waiting := u.tried.Base(old, old.Version, term)
+	next, err := old.Apply(c, u.Guard.Sealer())
+	if err != nil {
+		return service.Refuse(service.CodeInvalidParameter, "%v", err)
+	}
+	if next.Version == old.Version && !waiting {
+		return nil
+	}
+	stored := next.Encode()
+	if refused := u.tried.Propose(term, next.Version, next,
+		func() *service.Error { return home.Svc.Admin.PutSetting(ctx, rulesSetting, stored) }); refused != nil {
+		return refused
+	}
+	u.take(stored)
+	event := c.Event()
+	home.Happened(event)
+	u.Log.Info("access", "change", event.Detail[journal.DetailCode], "user", c.User, "by", c.By)
+	return nil
+}
+
+// First makes the super user that a cluster begins with. It gives him his secret again when no super user can sign,
+// because the key with which secrets are sealed was lost.
+func (u *Users) First(ctx context.Context) error {
+	if u.Guard.Governed() || !u.Home().Svc.Leads() {
+		return nil
+	}
+	name := u.Conf.Access.Admin
+	secret, made, err := u.firstSecret()
+	if err == nil {
+		err = access.CheckSecret(secret)
+	}
+	if err != nil {
+		return fmt.Errorf("access.secretFile: %w", err)
+	}
+	super, disabled := true, false
+	c := &access.Change{Kind: access.CreateUser, User: name, Super: &super, Disabled: &disabled,
+		Secret: u.Seal(name, secret), By: "the first start"}
+	if _, there := u.Guard.Rules().User(name); there {
+		c.Kind, c.By = access.UpdateUser, "a start at which no super user could sign"
+	}
+	if refused := u.MakeChange(ctx, c); refused != nil {
+		return fmt.Errorf("access.admin: %w", refused)
+	}
+	if made != "" {
+		u.Log.Info("the first user may do everything", "accessKey", name, "secretIsIn", made)
+	}
+	return nil
+}
+
+// firstSecret reads the first user's secret, or makes one. made is the file in which it is then.
+func (u *Users) firstSecret() (secret, made string, err error) {
+	path := u.Conf.Access.SecretFile
+	if path == "" {
+		path = filepath.Join(u.Conf.Dir, AdminSecret)
+	}
+	secret, err = config.ReadSecret(path)
+	if err == nil || !errors.Is(err, fs.ErrNotExist) || u.Conf.Access.SecretFile != "" {
+		return secret, "", err
+	}
+	secret = rand.Text()
+	return secret, path, os.WriteFile(path, []byte(secret+"\n"), 0o600)
+}
+
+// Access and the like implement server.Access.
+func (u *Users) Access() api.Access {
+	a := api.Access{Mode: u.Conf.Access.Mode, Users: []api.AccessUser{}, Unknown: u.Guard.Unknown.Load(),
+		Forbidden: u.Guard.Forbidden.Load(), Refused: []api.RefusedClient{}}
+	for _, k := range u.Guard.Rules().Users {
+		told := api.AccessUser{Name: k.Name, Super: k.Super, Disabled: k.Disabled, Policies: []api.AccessPolicy{}}
+		for i, list := range [][]access.Policy{k.Policies, k.Defaults} {
+			for _, p := range list {
+				told.Policies = append(told.Policies,
+					api.AccessPolicy{Resource: p.Resource, Actions: p.Actions.Names(), From: p.From, Deny: p.Deny,
+						Default: i == 1})
+			}
+		}
+		a.Users = append(a.Users, told)
+	}
+	for _, r := range u.Guard.Recent() {
+		a.Refused = append(a.Refused,
+			api.RefusedClient{At: r.At.UnixMilli(), Addr: r.Addr.String(), Text: r.Text, Count: r.Count})
+	}
+	return a
+}
+
+func (u *Users) May(user, resource, action, from string) (api.AccessRight, error) {
+	need, err := access.ParseNeed(resource, action)
+	if err != nil {
+		return api.AccessRight{}, err
+	}
+	addr := netip.Addr{}
+	if from != "" {
+		addr, err = netip.ParseAddr(from)
+		if err != nil {
+			return api.AccessRight{}, err
+		}
+	}
+	a, ok := u.Guard.Account(user)
+	if !ok {
+		return api.AccessRight{Why: "there is no such user, or it is disabled"}, nil
+	}
+	why, allowed := a.Why(&need, addr)
+	return api.AccessRight{Allowed: allowed, Why: why}, nil
+}
+
+func (u *Users) ChangeAccess(by, user string, c api.AccessChange) (done api.AccessChanged, err error) {
+	change := &access.Change{User: user, By: by}
+	switch c.Act {
+	case api.AccessCreate, api.AccessSecret:
+		change.Kind = access.UpdateUser
+		if c.Act == api.AccessCreate {
+			change.Kind, change.Super = access.CreateUser, &c.Super
+		}
+		done.Secret = rand.Text()
+		change.Secret = u.Seal(user, done.Secret)
+	case api.AccessDelete:
+		change.Kind = access.DeleteUser
+	case api.AccessEnable, api.AccessDisable:
+		disabled := c.Act == api.AccessDisable
+		change.Kind, change.Disabled = access.UpdateUser, &disabled
+	case api.AccessAllow, api.AccessDeny:
+		actions, err := access.ParseActions(c.Actions)
+		if err != nil {
+			return done, &admin.Refusal{Code: service.CodeInvalidParameter, Text: err.Error()}
+		}
+		change.Kind, change.Add, change.Policies = access.PutPolicies, true,
+			[]access.Policy{{Resource: c.Resource, Actions: actions, From: c.From, Deny: c.Act == api.AccessDeny}}
+	case api.AccessRevoke:
+		change.Kind, change.Resource = access.DropPolicies, c.Resource
+	default:
+		return done, &admin.Refusal{Code: service.CodeInvalidParameter, Text: "act " + c.Act + ": " +
+			strings.Join([]string{api.AccessCreate, api.AccessDelete, api.AccessEnable, api.AccessDisable,
+				api.AccessSecret, api.AccessAllow, api.AccessDeny, api.AccessRevoke}, ", ") + " are possible"}
+	}
+	if c.Act == api.AccessRevoke && c.Resource == "" {
+		return done, &admin.Refusal{Code: service.CodeInvalidParameter,
+			Text: "resource: none; name the one whose policy is to go"}
+	}
+	if refusal := u.ChangeRules(change); refusal != nil {
+		return api.AccessChanged{}, &admin.Refusal{Code: refusal.Code, Text: refusal.Text}
+	}
+	return done, nil
+}

@@ -1,0 +1,78 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// dotted is a setting's full name in backticks, with or without a value. transactions.* are all of a group, ID is the
+// name of an alarm.
+var dotted = regexp.MustCompile("`((?:(?:[a-z][A-Za-z]*(?:\\[\\])?|ID)\\.)+(?:[a-z][A-Za-z]*|\\*))(?:`|: )")
+
+// notSettings are other names with a dot: files, and an attribute of topics.
+var notSettings = regexp.MustCompile(`\.(md|json|ya?ml)$|^(message\.type|receipts\.key|admin\.secret|libchdb\.so)$`)
+
+// A page names no setting that there is not, and docs/configuration.md names them all.
+func TestSettingsInTheDocsExist(t *testing.T) {
+	settings := names(reflect.TypeFor[Config]())
+	told := map[string]bool{}
+	pages, _ := filepath.Glob("../../../../docs/*.md")
+	for _, page := range append(pages, "../../../../README.md") {
+		b, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range dotted.FindAllStringSubmatch(string(b), -1) {
+			name := strings.Replace(strings.TrimSuffix(m[1], ".*"), ".ID.", ".*.", 1)
+			if notSettings.MatchString(name) {
+				continue
+			}
+			if !slices.Contains(settings, name) {
+				t.Errorf("%s: there is no setting %s", filepath.Base(page), m[1])
+			}
+			if filepath.Base(page) == "configuration.md" {
+				told[name] = true
+			}
+		}
+	}
+	for _, name := range settings {
+		group := slices.ContainsFunc(settings, func(s string) bool {
+			return strings.HasPrefix(s, name+".") || strings.HasPrefix(s, name+"[]")
+		})
+		if strings.Contains(name, ".") && !group && !told[name] {
+			t.Errorf("configuration.md does not tell %s", name)
+		}
+	}
+}
+
+var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
+
+// Examples can be copied. The one that begins with alerting is Prometheus's.
+func TestExamplesOfSettingsAreGood(t *testing.T) {
+	seen := 0
+	for _, page := range []string{"configuration.md", "monitoring.md"} {
+		b, err := os.ReadFile("../../../../docs/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range yamlBlock.FindAllStringSubmatch(string(b), -1) {
+			if strings.HasPrefix(m[1], "alerting:") {
+				continue
+			}
+			seen++
+			c := Default()
+			err := Read([]byte(m[1]), &c)
+			if err != nil {
+				t.Errorf("%s: %v\n%s", page, err, m[1])
+			}
+		}
+	}
+	if seen < 3 {
+		t.Errorf("only %d examples were found", seen)
+	}
+}

@@ -1,0 +1,101 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/protocol/remoting"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/ui/server"
+)
+
+const usersEvery = 100 * time.Millisecond // in which a change is followed
+
+// startAccess makes the guard that all ports ask; without access control there is none.
+func (n *node) startAccess() error {
+	mode := config.AccessModes[n.conf.Access.Mode]
+	if mode == access.Off {
+		return nil
+	}
+	if err := (vfs.OS{}).MkdirAll(n.conf.Dir); err != nil {
+		return fmt.Errorf("dir: %w", err)
+	}
+	key, err := n.receiptKey()
+	if err != nil {
+		return err
+	}
+	g, err := access.NewGuard(mode, key)
+	if err != nil {
+		return err
+	}
+	n.guard, n.users = g, &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Home: n.meta}
+	g.Fresh = n.users.Follow
+	if g.Enforces() {
+		g.Changed = n.releasePolls
+	}
+	return nil
+}
+
+// releasePolls has clients ask again for what they wait for: who lost the right must not get the next message.
+func (n *node) releasePolls() {
+	for _, b := range n.brokers.all() {
+		b.svc.ReleasePolls()
+	}
+}
+
+// consolePeople are the users that may use the console; nil: everybody may.
+func (n *node) consolePeople() server.People {
+	if !n.guard.Enforces() {
+		return nil
+	}
+	return n.users
+}
+
+// remotingUsers answers what is asked about users; nil: access control is off.
+func (n *node) remotingUsers() remoting.Users {
+	if n.users == nil {
+		return nil
+	}
+	return n.users
+}
+
+// knowUsers takes what is stored before a port opens.
+func (n *node) knowUsers(ctx context.Context) error {
+	if n.users == nil {
+		return nil
+	}
+	n.users.Open.Store(true)
+	n.users.Follow()
+	if n.members != nil { // who leads is not known yet
+		return nil
+	}
+	return n.users.First(ctx)
+}
+
+// followUsers goes by changes, until the stop.
+func (n *node) followUsers(ctx context.Context) {
+	if n.users == nil {
+		return
+	}
+	last := ""
+	stop := rpc.Repeat(usersEvery, func(time.Time) {
+		n.users.Follow()
+		if err := n.users.First(ctx); err != nil && err.Error() != last {
+			last = err.Error()
+			n.log.Error("there is no super user yet; it is tried again", "err", err)
+		}
+	})
+	n.onStop(func(context.Context) error { stop(); return nil })
+}
+
+// meta is this node's member of the first broker group.
+func (n *node) meta() cluster.Meta {
+	b := n.home()
+	return cluster.Meta{Svc: b.svc, Name: b.name, Happened: b.record,
+		LeaderAddr: func() string { return n.memberAddr(b.name, n.leader(b)) }}
+}

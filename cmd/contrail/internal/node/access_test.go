@@ -1,0 +1,93 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+)
+
+// ruled is a node whose users are in the log on fs.
+func ruled(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
+	t.Helper()
+	svc, err := service.Open(context.Background(), service.Options{
+		Cluster: "c", Broker: "b", NodeID: "n", StoreHost: netip.MustParseAddrPort("10.0.0.1:10911"), FS: fs,
+		Dir:          "log",
+		SegmentBytes: 1 << 20, Durable: true, MaxMessage: 8 << 10, Log: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = svc.Close() })
+	l, err := journal.Open(journal.Options{FS: vfs.NewMem(), Dir: "notes"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, err := access.NewGuard(access.Enforce, []byte(key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := &node{log: slog.New(slog.DiscardHandler), guard: g,
+		conf: config.Config{Dir: t.TempDir(), Access: config.Access{Admin: "admin"}}}
+	n.brokers.add(&broker{name: "b", svc: svc, notes: l})
+	n.users = &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Home: n.meta}
+	if err := n.knowUsers(context.Background()); err != nil {
+		t.Fatal(err)
+	}
+	return n.users
+}
+
+// TestWhatWasNotStoredIsNotTold as done when it is asked for again.
+func TestWhatWasNotStoredIsNotTold(t *testing.T) {
+	fs := vfs.NewMem()
+	u := ruled(t, fs, "the key")
+	if refused := u.ChangeRules(&access.Change{Kind: access.CreateUser,
+		User: "mallory", Secret: u.Seal("mallory", "mallory's")}); refused != nil {
+		t.Fatal(refused)
+	}
+	svc := u.Home().Svc
+	fs.Capacity = 1
+	for _, size := range []int{200_000, 1} {
+		for svc.Admin.PutSetting(context.Background(), "x", []byte(strings.Repeat("x", size))) == nil {
+		}
+	}
+	yes := true
+	disable := &access.Change{Kind: access.UpdateUser, User: "mallory", Disabled: &yes}
+	for range 2 {
+		ctx, cancel := context.WithCancel(context.Background())
+		if u.MakeChange(ctx, disable) == nil {
+			t.Error("it is told as done, and nothing was stored")
+		}
+		cancel()
+	}
+	if _, ok := u.Guard.Account("mallory"); !ok {
+		t.Error("it counts, and is not stored")
+	}
+}
+
+// TestALostKeyLocksNobodyOut: secrets that were sealed with it are gone; the first user gets the one in his file.
+func TestALostKeyLocksNobodyOut(t *testing.T) {
+	fs := vfs.NewMem()
+	u := ruled(t, fs, "the key")
+	if err := u.Home().Svc.Close(); err != nil {
+		t.Fatal(err)
+	}
+	u = ruled(t, fs, "another key")
+	secret, err := os.ReadFile(filepath.Join(u.Conf.Dir, cluster.AdminSecret))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, refusal := u.Guard.Check("admin", strings.TrimSpace(string(secret))); refusal != nil {
+		t.Error(refusal)
+	}
+}

@@ -1,0 +1,328 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/hostport"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/replica/topology"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+)
+
+const (
+	portStep      = 10 // between the ports of two broker groups of a node
+	portTries     = 10
+	planTopic     = cluster.PlanTopic
+	planAttribute = "plan"
+)
+
+// plan is the cluster topology as far as this node knows it.
+func (n *node) plan() topology.Topology {
+	if p := n.agreed.Newest.Load(); p != nil {
+		return *p
+	}
+	return topology.Topology{}
+}
+
+// planOf reads the plan from what a member of a group has applied.
+func planOf(b *broker) (topology.Topology, error) {
+	t, ok := b.svc.Admin.Topic(planTopic)
+	if !ok {
+		return topology.Topology{}, nil
+	}
+	return topology.Parse([]byte(t.Attributes[planAttribute]))
+}
+
+func (n *node) home() *broker { return n.brokers.first() }
+
+func (n *node) layout() topology.Cluster {
+	r := &n.conf.Replication
+	return topology.Cluster{Nodes: r.IDs(), Groups: r.Groups()}
+}
+
+// changePlan stores another plan in the home group, which this node must lead.
+func (n *node) changePlan(ctx context.Context,
+	change func(topology.Topology) (topology.Topology, error)) (topology.Topology,
+	*service.Error) {
+	n.agreed.Changing.Lock()
+	defer n.agreed.Changing.Unlock()
+	old, err := planOf(n.home())
+	if err != nil {
+		return old, service.Refuse(service.CodeSystemError, "%v", err)
+	}
+	if known := n.plan(); known.Version > old.Version { // of an older home group
+		old = known
+	}
+	term := n.home().svc.Term()
+	old, waiting := n.agreed.Tried.Base(old, old.Version, term)
+	p, err := change(old)
+	if err != nil {
+		return p, service.Refuse(service.CodeInvalidParameter, "%v", err)
+	}
+	if p.Version == old.Version && !waiting {
+		return p, nil
+	}
+	topic := catalog.NewTopic(planTopic, 1)
+	topic.Perm, topic.Attributes = 0, map[string]string{planAttribute: string(p.Encode())}
+	return p, n.agreed.Tried.Propose(term, p.Version, p,
+		func() *service.Error { return n.home().svc.Admin.PutTopic(ctx, topic) })
+}
+
+// ClusterChange implements remoting.Cluster: it answers when a majority has the change.
+func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
+	var c inspect.ClusterChange
+	if err := json.Unmarshal(body, &c); err != nil {
+		return nil, service.Refuse(service.CodeInvalidParameter, "change of the cluster: %v", err)
+	}
+	if n.members == nil {
+		return nil, service.Refuse(service.CodeInvalidParameter, "this node is alone (replication is not configured)")
+	}
+	if c.Kind == inspect.PlanOf {
+		return n.plan().Encode(), nil
+	}
+	if c.Kind == inspect.Offer {
+		addr, err := n.offer(c.Group, c.Addrs[n.conf.Replication.ID])
+		if err != nil {
+			return nil, service.Refuse(service.CodeInvalidParameter, "%v", err)
+		}
+		return []byte(addr), nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), cluster.Patience)
+	defer cancel()
+	for {
+		err := n.changeHere(ctx, c)
+		if err == nil || err.Code != service.CodeServiceNotAvailable || c.Relayed {
+			return nil, err
+		}
+		select { // repeating a change does no harm, and a leader that died is followed by another one soon
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(cluster.Again):
+		}
+	}
+}
+
+// changeHere makes a change, or hands it to who leads the home group.
+func (n *node) changeHere(ctx context.Context, c inspect.ClusterChange) *service.Error {
+	if n.home().svc.Leads() {
+		return n.change(ctx, c)
+	}
+	return n.relayChange(c)
+}
+
+// relayChange hands a change to the node that leads the home group.
+func (n *node) relayChange(c inspect.ClusterChange) *service.Error {
+	addr := n.memberAddr(n.home().name, n.leader(n.home()))
+	if addr == "" || c.Relayed {
+		return service.Refuse(service.CodeServiceNotAvailable,
+			"broker group %s has no leader, and it keeps the cluster topology; try again", n.home().name)
+	}
+	c.Relayed = true
+	_, err := ask(addr, c)
+	return err
+}
+
+// ask sends a change to another node's port.
+func ask(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
+	b, err := json.Marshal(c)
+	if err != nil {
+		return nil, service.Refuse(service.CodeSystemError, "%v", err)
+	}
+	k := admin.BrokerAt(addr, cluster.Patience)
+	defer k.Close()
+	f, err := k.Do(wire.BrokerClusterChange, nil, b)
+	if err != nil {
+		return nil, service.Refuse(service.CodeServiceNotAvailable, "%v", err)
+	}
+	if f.Code != 0 {
+		return nil, service.Refuse(int(f.Code), "%s", f.Remark)
+	}
+	return slices.Clone(f.Body), nil
+}
+
+// change makes a change as the leader of the home group.
+func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Error {
+	cluster, now := n.layout(), time.Now().UnixMilli()
+	var change func(topology.Topology) (topology.Topology, error)
+	switch c.Kind {
+	case inspect.AddGroup:
+		return n.addGroup(ctx, c)
+	case inspect.DrainOf:
+		change = func(p topology.Topology) (topology.Topology, error) { return p.Drain(cluster, c.Node, c.By, now) }
+	case inspect.Undrain:
+		change = func(p topology.Topology) (topology.Topology, error) { return p.Undrain(cluster, c.Node) }
+	case inspect.Prefer:
+		change = func(p topology.Topology) (topology.Topology, error) { return p.Lead(cluster, c.Group, c.Node) }
+	case inspect.Address:
+		change = func(p topology.Topology) (topology.Topology, error) {
+			return p.SetAddr(cluster, c.Group, c.Node, c.Addrs[c.Node])
+		}
+	default:
+		return service.Refuse(service.CodeInvalidParameter,
+			"change %.100q; add-group, drain, undrain and prefer are possible", c.Kind)
+	}
+	before := n.plan().Version
+	p, err := n.changePlan(ctx, change)
+	if err == nil && p.Version != before && c.Kind != inspect.Address {
+		n.home().progress(startOf(c))
+	}
+	return err
+}
+
+func startOf(c inspect.ClusterChange) inspect.ChangeProgress {
+	p := inspect.ChangeProgress{Kind: "cluster", Subject: c.Group, State: inspect.Running}
+	switch c.Kind {
+	case inspect.AddGroup:
+		describe(&p, journal.BrokerGroupAdded, "nodes", c.Nodes)
+	case inspect.DrainOf:
+		fields := []any{"node", c.Node}
+		if c.By != 0 {
+			fields = append(fields, "replacement", c.By)
+		}
+		describe(&p, journal.DrainStarted, fields...)
+	case inspect.Undrain:
+		p.State = inspect.Done
+		describe(&p, journal.DrainEnded, "node", c.Node)
+	case inspect.Prefer:
+		describe(&p, journal.LeaderPreferred, "node", c.Node)
+	}
+	return p
+}
+
+// addGroup asks all nodes where they can listen, then stores the group. Nothing is changed when a node refuses.
+func (n *node) addGroup(ctx context.Context, c inspect.ClusterChange) *service.Error {
+	cluster := n.layout()
+	if len(c.Nodes) == 0 {
+		c.Nodes = n.conf.Replication.InitialMembers()
+	}
+	slices.Sort(c.Nodes)
+	old, repeated := n.plan().Group(c.Group)
+	if repeated {
+		c.Addrs = old.Addrs
+	} else {
+		err := errors.Join(topology.CheckName(c.Group), topology.CheckInitialMembers(cluster, c.Nodes))
+		if err == nil {
+			c.Addrs, err = n.offers(c)
+		}
+		if err != nil {
+			return service.Refuse(service.CodeInvalidParameter, "%v", err)
+		}
+	}
+	g := topology.Group{Name: c.Group, InitialMembers: c.Nodes, Addrs: c.Addrs, AddedAt: time.Now().UnixMilli()}
+	known := n.plan().Version
+	p, err := n.changePlan(ctx, func(p topology.Topology) (topology.Topology, error) { return p.AddGroup(cluster, g) })
+	if err == nil && p.Version > known {
+		n.home().progress(startOf(c))
+	}
+	return err
+}
+
+// offers gives each node's address for a new group. A group is founded when all its founders agreed, so they must be
+// there; another node that is down has the address that is likely to be free, and may join later.
+func (n *node) offers(c inspect.ClusterChange) (map[uint64]string, error) {
+	r, addrs := &n.conf.Replication, maps.Clone(c.Addrs)
+	if addrs == nil {
+		addrs = map[uint64]string{}
+	}
+	for _, p := range r.Nodes {
+		wish := inspect.ClusterChange{Kind: inspect.Offer, Group: c.Group, Addrs: map[uint64]string{p.ID: addrs[p.ID]}}
+		b, err := ask(p.Brokers[n.home().name], wish)
+		switch {
+		case err == nil:
+			addrs[p.ID] = string(b)
+		case err.Code != service.CodeServiceNotAvailable:
+			return nil, fmt.Errorf("node %d: %s", p.ID, err.Text)
+		case slices.Contains(c.Nodes, p.ID):
+			return nil, fmt.Errorf(
+				"node %d does not answer (%s): bootstrap needs all of %v, the initial members of broker group %s; name nodes that run, and add the others when they are back",
+				p.ID, err.Text, c.Nodes, c.Group)
+		case addrs[p.ID] == "":
+			addrs[p.ID] = n.likely(&p, 1)
+		}
+	}
+	return addrs, nil
+}
+
+// likely is the nth address behind those of a node's groups.
+func (n *node) likely(p *config.ReplicationNode, nth int) string {
+	host, last := "", 0
+	addrs := slices.Collect(maps.Values(p.Brokers))
+	for _, g := range n.plan().Groups {
+		addrs = append(addrs, g.Addrs[p.ID])
+	}
+	for _, a := range addrs {
+		at, text, err := net.SplitHostPort(a)
+		port, bad := strconv.Atoi(text)
+		if err == nil && bad == nil && port >= last {
+			host, last = at, port
+		}
+	}
+	return net.JoinHostPort(host, strconv.Itoa(last+portStep*nth))
+}
+
+// offer finds an address on which this node can listen for a new group.
+func (n *node) offer(group, wish string) (string, error) {
+	if b := n.brokers.find(group); b != nil {
+		return b.listen, nil
+	}
+	if wish != "" {
+		return wish, free(hostport.Listen(wish))
+	}
+	var err error
+	for nth := 1; nth <= portTries; nth++ {
+		addr := n.likely(n.conf.Replication.Node(n.conf.Replication.ID), nth)
+		err = free(hostport.Listen(addr))
+		if err == nil {
+			return addr, nil
+		}
+	}
+	return "", fmt.Errorf("%w; name addresses with --address", err)
+}
+
+func free(addr string) error {
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		return err
+	}
+	return l.Close()
+}
+
+// drained says that this node shall lead nothing.
+func (n *node) drained() bool {
+	_, ok := n.plan().Drained[n.conf.Replication.ID]
+	return ok
+}
+
+// leaderFor is the node that shall lead a group; 0: any.
+func (n *node) leaderFor(group string, voters []uint64) uint64 {
+	p, r := n.plan(), &n.conf.Replication
+	wanted := r.Preferred(group)
+	if id := p.Leaders[group]; id != 0 {
+		wanted = id
+	}
+	return p.Leader(voters, append([]uint64{wanted}, n.heirs(group, wanted, voters)...)...)
+}
+
+// heirs are a group's other voters, each group's in another order: what one node led is spread when it goes.
+func (n *node) heirs(group string, wanted uint64, voters []uint64) []uint64 {
+	others := slices.DeleteFunc(slices.Sorted(slices.Values(voters)), func(id uint64) bool { return id == wanted })
+	if len(others) == 0 {
+		return nil
+	}
+	turn := max(0, slices.IndexFunc(n.brokers.all(), func(b *broker) bool { return b.name == group })) % len(others)
+	return slices.Concat(others[turn:], others[:turn])
+}

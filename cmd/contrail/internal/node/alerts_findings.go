@@ -1,0 +1,47 @@
+package node
+
+import (
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/notify"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// needsFindings reports whether this node shows findings or may send them. Any node can become the alert coordinator,
+// and it must have its baselines by then.
+func (n *node) needsFindings() bool {
+	return n.conf.Is(config.RoleConsole) || n.conf.Alerts.Enabled && len(n.conf.Alerts.Receivers) > 0
+}
+
+// diagnoser returns the source of the findings in notifications. They are the same as on a consumer group's page.
+func (n *node) diagnoser() notify.Diagnoser {
+	broker := &freshBroker{consoleBroker: n.inspected()}
+	return func(group string) ([]findings.Finding, findings.Coverage) {
+		report := n.diagnosis.report.Load()
+		if report == nil {
+			report = findings.NewAnalyzer().Report()
+		}
+		var groups []inspect.Group
+		if group != "" {
+			if g, ok := broker.InspectGroup(group); ok {
+				groups = append(groups, g)
+			}
+		}
+		now := time.Now()
+		active, coverage := report.Current(groups, now.UnixMicro()), report.Coverage
+		coverage.MarkIfOutdated(active, now)
+		if group == "" || !coverage.Complete {
+			return active, coverage
+		}
+		// Findings are confirmed against the group's state, so missing state can hide them.
+		if elsewhere := n.groupsElsewhere(); len(elsewhere) > 0 {
+			coverage.Incomplete("coverage-no-replica", "brokers", strings.Join(elsewhere, ", "))
+		} else if len(groups) == 0 {
+			coverage.Incomplete("coverage-no-group")
+		}
+		return active, coverage
+	}
+}

@@ -1,0 +1,85 @@
+package node
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
+	old := alarmsEvery
+	alarmsEvery = 200 * time.Millisecond
+	t.Cleanup(func() { alarmsEvery = old })
+	url, notices := told(t)
+	n, _ := started(t, func(c *config.Config) {
+		c.Roles = []string{config.RoleBroker}
+		c.Alerts.Receivers = []config.AlertReceiver{{Type: config.Webhook, URL: url, Language: "zh"}}
+		c.Alerts.Rules = map[string]config.AlertRule{"group-offline": {Hold: new(config.Duration)}}
+	})
+	for deadline := time.Now().Add(time.Minute); n.diagnosis.report.Load() == nil; time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the node does not analyze signals")
+		}
+	}
+	svc := n.home().svc
+	admintest.SendWith(t, svc, "orders", "KEYS", "k1")
+	g, err := svc.Admin.EnsureGroup(t.Context(), "billing")
+	if err != nil {
+		t.Fatal(err)
+	}
+	disabled := g
+	disabled.ConsumeEnable = false
+	if err := svc.Admin.PutGroup(t.Context(), disabled); err != nil {
+		t.Fatal(err)
+	}
+	svc.Offsets.Commit(entry.Offset{Group: "billing", Topic: "orders"}, func(*service.Error) {})
+	for timeout := time.After(time.Minute); ; {
+		select {
+		case <-timeout:
+			t.Fatal("the alert was not sent")
+		case got := <-notices:
+			if got.Rule != "group-offline" {
+				continue
+			}
+			d := got.Diagnosis
+			if d == nil || len(d.Findings) != 1 || d.Findings[0].Code != findings.ConsumingDisabled ||
+				!strings.HasPrefix(d.Text, "诊断：billing") {
+				t.Errorf("got %+v", d)
+			}
+			return
+		}
+	}
+}
+
+func TestDiagnoserReportsWhatItCannotKnow(t *testing.T) {
+	// Without a console and receivers nothing is analyzed, so the test can set the report.
+	n, _ := started(t, func(c *config.Config) { c.Roles = []string{config.RoleBroker} })
+	if _, err := n.home().svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
+		t.Fatal(err)
+	}
+	analyzed := func(offset time.Duration) *findings.Report {
+		to := time.Now().Add(offset).UnixMicro()
+		return &findings.Report{Coverage: findings.Coverage{Complete: true, ToMicros: to}}
+	}
+	for _, c := range []struct {
+		report      *findings.Report
+		group, want string
+	}{
+		{nil, "billing", "coverage-starting"},
+		{analyzed(-time.Hour), "billing", "coverage-stale"},
+		{analyzed(-time.Hour), "", "coverage-stale"},
+		{analyzed(time.Hour), "deleted", "coverage-no-group"},
+		{analyzed(time.Hour), "billing", ""},
+	} {
+		n.diagnosis.report.Store(c.report)
+		if _, got := n.diagnoser()(c.group); got.Code != c.want || got.Complete != (c.want == "") {
+			t.Errorf("group %q: got %+v, want code %q", c.group, got, c.want)
+		}
+	}
+}

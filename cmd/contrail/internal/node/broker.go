@@ -1,0 +1,248 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
+	"github.com/contrailmq/contrail/broker/protocol/namesrv"
+	"github.com/contrailmq/contrail/broker/protocol/registrar"
+	"github.com/contrailmq/contrail/broker/protocol/remoting"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/backups"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/tracing/telemetry"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// broker is this node's member of one broker group.
+type broker struct {
+	name   string
+	dir    string
+	listen string
+	svc    *service.Service
+	front  atomic.Pointer[remoting.Server] // nil until its port is open: who asks a node may be faster than its start
+	grpc   atomic.Pointer[grpcapi.Member]  // likewise
+	copied atomic.Pointer[catalogCopy]     // nil while this node holds a replica; see elsewhere.go
+	notes  *journal.Log
+	told   string         // what clients dial
+	store  netip.AddrPort // the same with its ip, which messages' IDs have
+	roll   atomic.Pointer[registrar.Registrar]
+
+	registering sync.Mutex
+	stops       []func(context.Context) error // of its parts, in the order of their start
+	endShipper  func()                        // nil: nothing of it is shipped
+
+	journaled uint64 // the next journal record when the replica was opened
+
+	terms   cluster.Terms
+	ledTerm uint64 // in which this member led as far as was noted; the shard's loop owns it
+}
+
+func (n *node) startBrokers(ctx context.Context) error {
+	if err := n.lockDir(); err != nil {
+		return err
+	}
+	if n.conf.Replication.On() {
+		return n.startMembers(ctx)
+	}
+	told, store, err := n.conf.Advertised()
+	if err != nil {
+		return err
+	}
+	b := &broker{name: n.conf.Broker, dir: filepath.Join(n.conf.Dir, n.conf.Broker), listen: n.conf.Remoting.Listen,
+		told: told, store: store}
+	n.brokers.add(b)
+	n.onStop(n.stopBrokers)
+	if err := n.openBroker(ctx, b, n.serviceOptions(b)); err != nil {
+		return err
+	}
+	if err := n.knowUsers(ctx); err != nil {
+		return err
+	}
+	return n.startFront(b)
+}
+
+// openBroker recovers a group's log.
+func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) error {
+	var err error
+	n.hadLog = n.hadLog || !noLog(o.Dir)
+	b.notes, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.dir, "notes")})
+	if err != nil {
+		return err
+	}
+	b.onStop(func(context.Context) error { return b.notes.Close() })
+	err = n.keepAway(b, &o)
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	b.svc, err = service.Open(ctx, o)
+	if err != nil {
+		telemetry.Recovered(began, o.Dir, 0, err)
+		return err
+	}
+	telemetry.Recovered(began, o.Dir, b.svc.Shard().Applied(), nil)
+	b.journaled = b.notes.Flushed()
+	b.onStop(func(context.Context) error { return b.svc.Close() })
+	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(began).Round(time.Millisecond),
+		"entry", b.svc.Shard().Applied())
+	return nil
+}
+
+// lockDir makes sure that no second process uses the data folder.
+func (n *node) lockDir() error {
+	if err := (vfs.OS{}).MkdirAll(n.conf.Dir); err != nil {
+		return fmt.Errorf("dir: %w", err)
+	}
+	lock, err := vfs.OS{}.Lock(filepath.Join(n.conf.Dir, "LOCK"))
+	if err != nil {
+		return fmt.Errorf("dir: %s: %w", n.conf.Dir, err)
+	}
+	n.onStop(func(context.Context) error { return lock.Close() })
+	unfinished := filepath.Join(n.conf.Dir, backups.Unfinished)
+	_, err = vfs.ReadFile(vfs.OS{}, unfinished, 1<<10)
+	if err == nil {
+		return fmt.Errorf("dir: a restore into %s did not end: empty the folder, and restore it again", n.conf.Dir)
+	}
+	return nil
+}
+
+func (n *node) serviceOptions(b *broker) service.Options {
+	c := &n.conf
+	levels, _ := c.Timers.Delays() // checked
+	return service.Options{
+		DelayLevels: levels, MaxDelay: time.Duration(c.Timers.MaxDelay), Aliases: c.Timers.Aliases,
+		Transactions: c.Transactions.Settings(c.Log.KeepFor), Priorities: c.Priorities.Settings(),
+		Cluster: c.Cluster, Broker: b.name, NodeID: c.Node, Version: Version, Roles: c.Roles,
+		NameServer: c.ToldNameServers(b.store),
+		StoreHost:  b.store, FS: vfs.OS{}, Dir: filepath.Join(b.dir, "log"), SegmentBytes: int64(c.Log.SegmentBytes),
+		Durable:      c.Log.Ack == "fdatasync",
+		RetentionAge: time.Duration(c.Log.KeepFor), RetentionBytes: int64(c.Log.KeepBytes),
+		KeepLetters:     time.Duration(c.Log.KeepLetters),
+		MaxMessage:      int(c.Log.MaxMessage),
+		PullMessages:    c.Log.PullMessages,
+		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
+		Delivered: b.delivered, Times: b.times, Happened: b.record,
+		Sealed: telemetry.Sealed, Digest: true,
+	}
+}
+
+// portStats are the counters of the port, none when it is not open yet.
+func (b *broker) portStats() *rpc.Stats {
+	if front := b.front.Load(); front != nil {
+		return front.Stats()
+	}
+	return new(rpc.Stats)
+}
+
+func (n *node) startFront(b *broker) error {
+	refused := newRefusals(b.notes.AddEvent).refused
+	front, err := remoting.Start(b.svc, remoting.Options{
+		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
+		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
+		BeforeWrite: b.notes.Flush, Answered: n.latency.ObserveAll, Happened: b.record, Refused: refused,
+		Whole: n, Trail: &n.copies, Alarms: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
+		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
+		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
+		Peers: n.toPeers(),
+	})
+	if err != nil {
+		return fmt.Errorf("%w (remoting.listen)", err)
+	}
+	b.front.Store(front)
+	b.grpc.Store(n.grpcMember(b, refused))
+	b.onStop(front.Shutdown)
+	n.remember(b)
+	n.log.Info("broker listens", "broker", b.name, "address", front.Addr(), "clientsDial", b.told,
+		"ack", n.conf.Log.Ack)
+	if !n.guard.Enforces() && !strings.HasPrefix(b.listen, "127.") {
+		n.log.Warn("whoever reaches the broker's port may send and consume (access.mode)", "address", b.listen,
+			"mode", n.conf.Access.Mode)
+	}
+	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.name, Addr: b.told, ID: b.svc.BrokerID(),
+		Term: b.svc.Shard().Term()}
+	roll := registrar.Start(m, n.nameServers(), b.svc.Admin, n.log)
+	b.roll.Store(roll)
+	b.svc.Admin.OnTopicChange(roll.Changed)
+	first := b == n.brokers.first() // a node starts and stops once, however many groups it has a member of
+	if first {
+		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version))
+	}
+	b.onStop(func(context.Context) error {
+		if first {
+			b.record(journal.NewEvent(journal.NodeStopping, "node", n.conf.Node))
+		}
+		roll.Close()
+		return nil
+	})
+	return nil
+}
+
+// reservedAddresses returns the addresses in the configuration and those of broker groups that were added later.
+func (n *node) reservedAddresses() []string {
+	all := n.conf.ReservedAddresses()
+	for _, g := range n.plan().Groups {
+		all = slices.AppendSeq(all, maps.Values(g.Addrs))
+	}
+	return all
+}
+
+// nameServers are those that this node's brokers register with.
+func (n *node) nameServers() (servers []registrar.NameServer) {
+	if n.names != nil {
+		servers = append(servers, registrar.Local{Server: n.names})
+	}
+	for _, a := range n.conf.NameServer.Addresses {
+		servers = append(servers, registrar.NewRemote(admin.BrokerAt(a, 0)))
+	}
+	return servers
+}
+
+// delivered notes what an answer hands out; the front flushes before it writes the answer.
+func (b *broker) delivered(d service.Delivery) {
+	n := journal.Delivery{
+		Topic: d.Topic, Group: d.Group, Client: d.Identity.ClientID, Language: d.Identity.Language,
+		Version:      d.Identity.Version,
+		Subscription: d.Subscription, QueueID: d.QueueID, From: d.From, To: d.To, RequestedMicros: d.RequestedMicros,
+		SentMicros: d.SentMicros, WaitedMicros: d.WaitedMicros, Messages: uint32(d.Messages),
+		Filtered: uint32(d.Filtered),
+		Bytes:    uint64(d.Bytes), Attempt: 1, Skipped: d.Skipped,
+	}
+	if d.Client != nil {
+		n.Addr, n.Protocol = d.Client.AddrText(), d.Client.Protocol
+	}
+	b.notes.AddDelivery(&n)
+}
+
+func (b *broker) times(index uint64, formed, synced, committed, answered int64, slowest uint64) {
+	b.notes.AddEntryTimes(journal.EntryTimes{
+		Index: index, AppendedMicros: formed, SyncedMicros: synced, CommittedMicros: committed, AckedMicros: answered,
+		Slowest: slowest,
+	})
+}
+
+// record writes an event to the journal, with the current time and its English text.
+func (b *broker) record(e journal.Event) {
+	e.AtMicros = time.Now().UnixMicro()
+	e.Text = changes.EventText(catalog.Locale{}, &trail.Happening{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
+	b.notes.AddEvent(&e)
+}
+
+var errNoBroker = errors.New("this node has no broker")

@@ -1,0 +1,189 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"path/filepath"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/observe/metrics"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/tracing/telemetry"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server"
+	"github.com/contrailmq/contrail/ui/web"
+)
+
+func (n *node) startConsole() error {
+	if n.brokers.first() == nil {
+		return errNoBroker
+	}
+	b := n.inspected()
+	page, err := web.FS()
+	if err != nil {
+		return fmt.Errorf("console: %w", err)
+	}
+	var reader trail.Reader
+	if n.trail != nil {
+		reader = n.trail.store
+	}
+	m, err := n.metrics(b)
+	if err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", n.conf.Console.Listen)
+	if err != nil {
+		return fmt.Errorf("console.listen: %w", err)
+	}
+	tools := admin.Client{Addr: n.home().store.String()}
+	console, err := server.New(server.Options{
+		Broker: &freshBroker{consoleBroker: b}, Flow: n.clusterFlow, Cluster: consoleAdmin{n, tools},
+		Operator: consoleOperator{b, tools}, NoChanges: n.noChanges(l.Addr()), Trail: reader, Alarms: n.consoleAlarms(),
+		Reports: &reports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks")},
+		Post:    n.post(), People: n.consolePeople(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
+		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
+		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.groupsElsewhere,
+		Findings: n.diagnosis.report.Load,
+	})
+	if err != nil {
+		return errors.Join(err, l.Close())
+	}
+	if !n.guard.Enforces() && !onLoopback(l.Addr()) {
+		n.log.Warn("whoever reaches the console can read messages (access.mode)", "address", l.Addr(),
+			"mode", n.conf.Access.Mode)
+	}
+	h := server.HTTPServer(console)
+	go func() {
+		if err := h.Serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
+			n.log.Error("the console ended", "err", err)
+		}
+	}()
+	n.onStop(func(ctx context.Context) error { return errors.Join(console.Close(), h.Shutdown(ctx)) })
+	n.page = "http://" + l.Addr().String() + "/"
+	n.log.Info("console listens", "page", n.page)
+	return nil
+}
+
+func (n *node) inspected() consoleBroker {
+	c := consoleBroker{brokers: n.brokers.all, addr: n.memberAddr}
+	if n.members != nil {
+		c.connected, c.elsewhere = n.members.connected, n.elsewhere
+	}
+	return c
+}
+
+func onLoopback(addr net.Addr) bool {
+	a, ok := addr.(*net.TCPAddr)
+	return ok && a.IP.IsLoopback()
+}
+
+// noChanges says why the console changes nothing; "": it does.
+func (n *node) noChanges(addr net.Addr) string {
+	switch allow := n.conf.Console.AllowChanges; {
+	case !n.conf.Console.Actions:
+		return "console.actions is false: it is read-only"
+	case allow != nil && !*allow:
+		return "console.allowChanges is false"
+	case allow == nil && !onLoopback(addr) && !n.guard.Enforces():
+		return fmt.Sprintf("it listens on %s, where anybody may reach it, and access control is off (access.mode); console.allowChanges is not set",
+			addr)
+	}
+	return ""
+}
+
+// consoleAdmin changes the cluster for the console, as the commands do.
+type consoleAdmin struct {
+	n *node
+	admin.Client
+}
+
+// As implements server.Cluster.
+func (c consoleAdmin) As(user string) server.Cluster {
+	c.By = user
+	return c
+}
+
+// Cluster and the like implement server.Cluster.
+func (c consoleAdmin) Cluster() inspect.Cluster                  { return c.n.Cluster() }
+func (c consoleAdmin) Change(change inspect.ClusterChange) error { return c.Client.Change(change) }
+func (c consoleAdmin) MoveLeader(group string, member uint64) error {
+	return c.Client.MoveLeader(group, member)
+}
+func (c consoleAdmin) ChangeMembers(group string, add, remove uint64) error {
+	return c.Client.Members(group, add, remove)
+}
+func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, error) {
+	return c.Client.Topic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups})
+}
+
+// metrics are this process's, in RocketMQ's names and our own.
+func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
+	o := metrics.Options{Source: b, Front: n.frontNumbers, Latency: &n.latency, Waiting: b.waiting, Version: Version,
+		Backups: n.backups.get,
+		Proxy:   n.conf.GRPC.Listen != "", Revision: Revision,
+		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
+	if n.trail != nil {
+		o.Trail = func() metrics.Trail {
+			s := n.trail.health()
+			return metrics.Trail{
+				StoreUp: s.StoreUp, Stopped: s.Stopped != "", ShippedToMicros: s.ShippedToMicros,
+				LagMicros: s.LagMicros, LagEntries: s.LagEntries,
+				RowsShipped: s.RowsShipped, RowsNotRecorded: s.RowsNotRecorded, ReplicasDown: n.trail.replicasDown(),
+			}
+		}
+	}
+	m, err := metrics.New(o)
+	if err != nil {
+		return nil, err
+	}
+	return m, m.Registerer().Register(n.own)
+}
+
+// frontNumbers adds up the ports of all broker groups.
+func (n *node) frontNumbers() (sum metrics.Front) {
+	if n.guard != nil {
+		sum.Unknown, sum.Forbidden = n.guard.Unknown.Load(), n.guard.Forbidden.Load()
+	}
+	for _, b := range n.brokers.all() {
+		s := b.portStats()
+		sum.Connections += s.Conns.Load()
+		sum.ConnectionsMax += rpc.ConnsMax
+		sum.InboundBytes += s.Inbound.Load()
+		sum.InboundBytesMax += rpc.InboundMax
+		sum.HeldPulls += int64(b.svc.Held())
+		sum.HeldPullsMax += service.PollsMax
+		sum.PendingBytes += int64(b.svc.Shard().Pending())
+		sum.PendingBytesMax += shard.PendingBytes
+		sum.Accepted += s.Accepted.Load()
+		sum.Refused += s.Refused.Load()
+		sum.Malformed += s.Malformed.Load()
+		sum.TimedOut += s.TimedOut.Load()
+		sum.OverBudget += s.OverBudget.Load()
+		sum.Stalled += s.Stalled.Load()
+		sum.Frames += s.Frames.Load()
+		sum.BytesIn += s.BytesIn.Load()
+		sum.BytesOut += s.BytesOut.Load()
+		sum.Writes += s.Writes.Load()
+	}
+	return sum
+}
+
+// memberAddr is what clients dial for a member of a broker group.
+func (n *node) memberAddr(group string, member uint64) string {
+	if r := &n.conf.Replication; r.On() {
+		if p := r.Node(member); p != nil && p.Brokers[group] != "" {
+			return p.Brokers[group]
+		}
+		g, _ := n.plan().Group(group)
+		return g.Addrs[member]
+	}
+	return n.brokers.first().store.String()
+}

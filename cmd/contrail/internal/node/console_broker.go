@@ -1,0 +1,344 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/observe/metrics"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+// consoleBroker is what the console and a scrape ask for: this node's members of all broker groups as if they were one
+// broker. Followers have what their leaders have, a moment later, so any node's page tells of all groups.
+type consoleBroker struct {
+	brokers func() []*broker
+	// addr gives the address that clients dial for a member of a group.
+	addr func(group string, member uint64) string
+	// connected says whether this node reaches another one; nil: there is none.
+	connected func(node uint64) bool
+	// elsewhere is node.elsewhere; nil on a single node.
+	elsewhere func(*broker) (inspect.LedGroup, bool)
+}
+
+// InspectNode implements server.Broker: connections are the fronts' to count.
+func (c consoleBroker) InspectNode() inspect.Node {
+	var n inspect.Node
+	for i, b := range c.brokers() {
+		one := b.svc.Inspect.Node()
+		one.Connections = int(b.portStats().Conns.Load())
+		if c.elsewhere != nil {
+			if led, ok := c.elsewhere(b); ok {
+				one.Groups[0] = inspect.BrokerGroup{Name: b.name, Member: one.Groups[0].Member, Term: led.Term,
+					Leader: led.Leader, CommitIndex: led.CommitIndex, Members: slices.Clone(led.Members),
+					Elsewhere: true}
+			}
+		}
+		if i == 0 {
+			n = one
+			continue
+		}
+		addNode(&n, &one)
+	}
+	for i := range n.Groups {
+		g := &n.Groups[i]
+		for j := range g.Members {
+			m := &g.Members[j]
+			m.Addr = c.addr(g.Name, m.ID)
+			if g.Leader == 0 && c.connected != nil { // there is no leader who would tell
+				m.Active, m.State = m.ID == g.Member || c.connected(m.ID), inspect.MemberUnled
+			}
+		}
+	}
+	return n
+}
+
+// addNode adds what another group's member counts.
+func addNode(n, one *inspect.Node) {
+	n.Groups = append(n.Groups, one.Groups...)
+	n.LogBytes += one.LogBytes
+	n.LogSince = admin.Earlier(n.LogSince, one.LogSince)
+	n.MessagesIn += one.MessagesIn
+	n.MessagesOut += one.MessagesOut
+	n.BytesIn += one.BytesIn
+	n.BytesOut += one.BytesOut
+	n.Connections += one.Connections
+	n.FsyncP50, n.FsyncP99 = max(n.FsyncP50, one.FsyncP50), max(n.FsyncP99, one.FsyncP99)
+	n.Stopped, n.StoreFailure = cmp.Or(n.Stopped, one.Stopped), cmp.Or(n.StoreFailure, one.StoreFailure)
+	n.ClockJump = max(n.ClockJump, one.ClockJump)
+}
+
+// InspectTopics implements server.Broker.
+func (c consoleBroker) InspectTopics() []inspect.Topic {
+	var all []inspect.Topic
+	for _, b := range c.brokers() {
+		all = append(all, b.svc.Inspect.Topics()...)
+	}
+	return admin.Merged(all, func(t *inspect.Topic) string { return t.Name }, admin.AddTopic)
+}
+
+// InspectTopic implements server.Broker.
+func (c consoleBroker) InspectTopic(name string) (t inspect.Topic, found bool) {
+	for _, b := range c.brokers() {
+		one, ok := b.svc.Inspect.Topic(name)
+		switch {
+		case ok && found:
+			admin.AddTopic(&t, &one)
+		case ok:
+			t, found = one, true
+		}
+	}
+	return t, found
+}
+
+// InspectLite implements server.Broker.
+func (c consoleBroker) InspectLite(parent, name string) (all []inspect.Queue) {
+	for _, b := range c.brokers() {
+		if q, ok := b.svc.Inspect.Lite(parent, name); ok {
+			all = append(all, q)
+		}
+	}
+	return all
+}
+
+// InspectLiteQueue implements server.Broker.
+func (c consoleBroker) InspectLiteQueue(broker, group, parent string, id int32) (inspect.GroupQueue, bool) {
+	for _, b := range c.brokers() {
+		if b.name == broker {
+			return b.svc.Inspect.LiteQueue(group, parent, id)
+		}
+	}
+	return inspect.GroupQueue{}, false
+}
+
+// InspectGroups implements server.Broker.
+func (c consoleBroker) InspectGroups() []inspect.Group {
+	var all []inspect.Group
+	for _, b := range c.brokers() {
+		all = append(all, b.svc.Inspect.Groups()...)
+	}
+	return admin.Merged(all, func(g *inspect.Group) string { return g.Name }, admin.AddGroup)
+}
+
+// InspectGroup implements server.Broker.
+func (c consoleBroker) InspectGroup(name string) (inspect.Group, bool) {
+	return groupOf(c.brokers(), func(b *broker) (inspect.Group, bool) { return b.svc.Inspect.Group(name) })
+}
+
+func groupOf(brokers []*broker, inspected func(*broker) (inspect.Group, bool)) (g inspect.Group, found bool) {
+	for _, b := range brokers {
+		one, ok := inspected(b)
+		switch {
+		case ok && found:
+			admin.AddGroup(&g, &one)
+		case ok:
+			g, found = one, true
+		}
+	}
+	return g, found
+}
+
+// InspectClients implements server.Broker.
+func (c consoleBroker) InspectClients() []inspect.Client {
+	var all clientList
+	for _, b := range c.brokers() {
+		all.add(b.svc.Inspect.Clients())
+	}
+	return all.clients
+}
+
+// clientList is all connections: one for each broker group's port of this node, but one of a gRPC client, which all
+// registries know.
+type clientList struct {
+	clients []inspect.Client
+	grpc    map[string]int // where a gRPC client is
+}
+
+func (l *clientList) add(clients []inspect.Client) {
+	for _, k := range clients {
+		if k.Protocol != "grpc" {
+			l.clients = append(l.clients, k)
+			continue
+		}
+		if i, known := l.grpc[k.ClientID]; known {
+			addClient(&l.clients[i], &k)
+			continue
+		}
+		if l.grpc == nil {
+			l.grpc = map[string]int{}
+		}
+		l.grpc[k.ClientID] = len(l.clients)
+		l.clients = append(l.clients, k)
+	}
+}
+
+func addClient(to, from *inspect.Client) {
+	to.ConnectedAt, to.LastHeartbeat = min(to.ConnectedAt, from.ConnectedAt), max(to.LastHeartbeat, from.LastHeartbeat)
+	to.ProducerOf, to.ConsumerOf = admin.Union(to.ProducerOf, from.ProducerOf),
+		admin.Union(to.ConsumerOf, from.ConsumerOf)
+}
+
+// InspectClient implements server.Broker: of what the broker groups know of a client, the newest.
+func (c consoleBroker) InspectClient(id, addr string) (d inspect.ClientDetail, found bool) {
+	for _, b := range c.brokers() {
+		one, ok := b.svc.Inspect.Client(id, addr)
+		switch {
+		case ok && found:
+			d = newest(d, one)
+		case ok:
+			d, found = one, true
+		}
+	}
+	return d, found
+}
+
+// newest is the one that was heard last, with the settings that were given last. What a gRPC client consumes and
+// produces is known everywhere.
+func newest(a, b inspect.ClientDetail) inspect.ClientDetail {
+	if b.Client.LastHeartbeat > a.Client.LastHeartbeat {
+		a, b = b, a
+	}
+	if b.Client.Protocol == "grpc" && a.Client.Protocol == "grpc" {
+		addClient(&a.Client, &b.Client)
+	}
+	if a.Settings == nil || b.Settings != nil && b.Settings.GivenAt > a.Settings.GivenAt {
+		a.Settings = b.Settings
+	}
+	return a
+}
+
+// InspectGroupLags implements metrics.Source.
+func (c consoleBroker) InspectGroupLags() []inspect.GroupLag {
+	var all []inspect.GroupLag
+	for _, b := range c.brokers() {
+		all = append(all, b.svc.Inspect.GroupLags()...)
+	}
+	return admin.Merged(all, func(s *inspect.GroupLag) string { return s.Name }, admin.AddGroupLag)
+}
+
+// InspectOut implements metrics.Source.
+func (c consoleBroker) InspectOut() []inspect.Out {
+	var all []inspect.Out
+	for _, b := range c.brokers() {
+		all = append(all, b.svc.Inspect.Out()...)
+	}
+	return admin.Merged(all, func(o *inspect.Out) string { return o.Topic + "\x00" + o.Group },
+		func(to, from *inspect.Out) {
+			to.Messages += from.Messages
+			to.Bytes += from.Bytes
+			to.Leases, to.Acks, to.Revived = to.Leases+from.Leases, to.Acks+from.Acks, to.Revived+from.Revived
+		})
+}
+
+// EachTopic implements metrics.Source.
+func (c consoleBroker) EachTopic(visit func(*inspect.TopicCount)) {
+	for _, b := range c.brokers() {
+		b.svc.Inspect.EachTopic(visit)
+	}
+}
+
+// MessagesAt implements server.Broker.
+func (c consoleBroker) MessagesAt(_ context.Context, position int64) (all [][]byte) {
+	for _, b := range c.brokers() {
+		if raw, err := b.svc.ViewByPosition("", position); err == nil {
+			all = append(all, raw)
+		}
+	}
+	return all
+}
+
+// Find implements server.Broker.
+func (c consoleBroker) Find(ctx context.Context, topic, key string, unique bool) (all [][]byte, err error) {
+	q := service.QueryRequest{Topic: topic, Key: key, Unique: unique, EndMillis: math.MaxInt64}
+	for _, b := range c.brokers() {
+		body, _, _, refused := b.svc.Query(ctx, q)
+		if refused != nil && refused.Code == service.CodeQueryNotFound {
+			continue
+		}
+		if refused != nil {
+			return nil, refused
+		}
+		for len(body) > 0 {
+			v, err := message.Parse(body)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, v)
+			body = body[len(v):]
+		}
+	}
+	return all, nil
+}
+
+// Read implements server.Broker: what this node's member of the broker group has.
+func (c consoleBroker) Read(group, topic string, queue int32, from int64, most int) ([]message.View, error) {
+	for _, b := range c.brokers() {
+		if b.name != group {
+			continue
+		}
+		all, refused := b.svc.Inspect.Read(topic, queue, from, most)
+		if refused != nil {
+			return nil, refused
+		}
+		return all, nil
+	}
+	return nil, nil
+}
+
+// InspectScheduled gives what this node's members of all broker groups know of scheduled messages: those that are due
+// next.
+func (c consoleBroker) InspectScheduled(limit int) (inspect.ScheduledList, error) {
+	all := inspect.ScheduledList{Messages: []inspect.Scheduled{}}
+	for _, b := range c.brokers() {
+		list, err := b.svc.Schedule.List(limit)
+		if err != nil {
+			return all, err
+		}
+		all.Add(list)
+	}
+	slices.SortStableFunc(all.Messages, func(a, b inspect.Scheduled) int { return cmp.Compare(a.Due, b.Due) })
+	all.Messages = all.Messages[:min(limit, len(all.Messages))]
+	return all, nil
+}
+
+// InspectTransactions gives the oldest open transactions, of one producer group or, with "", of all.
+func (c consoleBroker) InspectTransactions(group string, limit int) inspect.TransactionList {
+	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
+	for _, b := range c.brokers() {
+		all.Add(b.svc.Transactions.List(group, limit))
+	}
+	slices.SortStableFunc(all.Halves, func(a, b inspect.Transaction) int { return cmp.Compare(a.Stored, b.Stored) })
+	all.Halves = all.Halves[:min(limit, len(all.Halves))]
+	return all
+}
+
+// waiting adds to the lists what is late: the leaders know it, followers fire and decide nothing.
+func (c consoleBroker) waiting() metrics.Waiting {
+	scheduled, _ := c.InspectScheduled(0) // counts are in memory
+	w := metrics.Waiting{Scheduled: scheduled, Transactions: c.InspectTransactions("", 0)}
+	now := time.Now().UnixMilli()
+	w.Soon = &inspect.Soon{}
+	for _, b := range c.brokers() {
+		w.Histograms.Add(b.svc.Inspect.Histograms())
+		soon, err := b.svc.Inspect.Soon(now)
+		if err != nil { // its log tells
+			w.Soon = nil
+		}
+		for i := 0; i < len(soon) && w.Soon != nil; i++ {
+			w.Soon[i] += soon[i]
+		}
+		if !b.svc.Leads() {
+			continue
+		}
+		due, half := b.svc.Inspect.Oldest()
+		w.NextDue, w.OldestHalf = admin.Earlier(w.NextDue, due), admin.Earlier(w.OldestHalf, half)
+		over := b.svc.Inspect.Over(now)
+		w.Over.Leases, w.Over.Since = w.Over.Leases+over.Leases, admin.Earlier(w.Over.Since, over.Since)
+	}
+	return w
+}

@@ -1,0 +1,52 @@
+package node
+
+import (
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+const (
+	freshPatience = time.Second     // for a leader's answer
+	freshPause    = 5 * time.Second // in which one that did not answer is not asked again: a page asks for many groups
+)
+
+// freshBroker is what the page sees: a consumer group as the leaders of its broker groups see it. They alone are asked
+// for messages, and a follower's page said that a group had asked last when this node led.
+type freshBroker struct {
+	consoleBroker
+	silent sync.Map // address → when it did not answer
+}
+
+// InspectGroup implements server.Broker.
+func (c *freshBroker) InspectGroup(name string) (inspect.Group, bool) {
+	return groupOf(c.brokers(), func(b *broker) (inspect.Group, bool) {
+		own, ok := b.svc.Inspect.Group(name)
+		if !ok || b.svc.Leads() {
+			return own, ok
+		}
+		if g, ok := c.ask(c.addr(b.name, b.svc.Leader()), name); ok {
+			return g, true
+		}
+		return own, ok
+	})
+}
+
+func (c *freshBroker) ask(addr, name string) (g inspect.Group, ok bool) {
+	if at, silent := c.silent.Load(addr); addr == "" || silent && time.Since(at.(time.Time)) < freshPause {
+		return g, false
+	}
+	k := admin.BrokerAt(addr, freshPatience)
+	defer k.Close()
+	f, err := k.Do(wire.InspectGroup, []rpc.Field{{Name: "consumerGroup", Value: name}}, nil)
+	if err != nil {
+		c.silent.Store(addr, time.Now())
+		return g, false
+	}
+	return g, f.Code == 0 && json.Unmarshal(f.Body, &g) == nil
+}

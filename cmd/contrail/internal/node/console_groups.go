@@ -1,0 +1,16 @@
+package node
+
+import (
+	"time"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+// DeletesAt implements server.Retention: the first broker group to delete a message of that time.
+func (c consoleBroker) DeletesAt(storedMillis int64) (at int64) {
+	now := time.Now()
+	for _, b := range c.brokers() {
+		at = admin.Earlier(at, b.svc.Shard().DeletesAt(storedMillis, now))
+	}
+	return at
+}

@@ -1,0 +1,188 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/messages"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server"
+)
+
+// consoleOperator does for the console what the commands do: it asks the members that lead, over the port that clients
+// use. Lists are of this node's members.
+type consoleOperator struct {
+	broker consoleBroker
+	admin.Client
+}
+
+// As implements server.Operator.
+func (c consoleOperator) As(user string) server.Operator {
+	c.By = user
+	return c
+}
+
+// groupNamed finds a broker group.
+func (c consoleOperator) groupNamed(name string) (*inspect.BrokerGroup, error) {
+	g, err := c.Groups([]string{name})
+	if err != nil {
+		return nil, err
+	}
+	return &g[0], nil
+}
+
+// DeadLetters and the like implement server.Operator.
+func (c consoleOperator) DeadLetters(broker, group string, from int64, limit int) (list inspect.DeadLetterList,
+	err error) {
+	for _, b := range c.broker.brokers() {
+		if b.name != broker {
+			continue
+		}
+		list, refusal := b.svc.DeadLetters.List(group, from, limit)
+		if refusal != nil {
+			return list, &admin.Refusal{Code: refusal.Code, Text: refusal.Text}
+		}
+		return list, nil
+	}
+	return list, fmt.Errorf("this node has no member of broker group %q", broker)
+}
+
+func (c consoleOperator) Resend(group string, l api.LetterRef, change *inspect.LetterChange, again bool,
+	by string) (inspect.Resent, error) {
+	g, err := c.groupNamed(l.Broker)
+	if err != nil {
+		return inspect.Resent{}, err
+	}
+	return admin.ResendLetter(g, group, l.Offset, admin.Resend{Again: again, By: by, Change: change})
+}
+
+func (c consoleOperator) PlanReset(group, topic string, queue int32, millis, offset int64) (places []api.ResetPlace,
+	err error) {
+	groups, err := c.Groups(nil)
+	if err != nil {
+		return nil, err
+	}
+	plan, _, err := c.PreviewReset(groups, admin.ResetFields(group, topic, queue, millis, offset))
+	for _, p := range plan {
+		places = append(places, api.ResetPlace{
+			Broker: p.BrokerGroup, Topic: topic, QueueID: p.QueueID, Committed: p.Committed, To: p.To, Min: p.Min,
+			Max: p.Max, Again: p.Again, Skipped: p.Skipped,
+			Oldest: p.Oldest, Newest: p.Newest,
+		})
+	}
+	return places, err
+}
+
+func (c consoleOperator) Reset(group string, to api.ResetTo) error {
+	g, err := c.groupNamed(to.Broker)
+	if err == nil {
+		_, err = admin.AskGroup(g, wire.ResetOffset, nil,
+			append(admin.ResetFields(group, to.Topic, to.QueueID, -1, to.Offset), c.Actor())...)
+	}
+	return err
+}
+
+func (c consoleOperator) CloneOffsets(from, to, topic string) (done []string, err error) {
+	groups, err := c.Groups(nil)
+	if err != nil {
+		return nil, err
+	}
+	for i := range groups {
+		_, err := admin.AskGroup(&groups[i], wire.CloneGroupOffset, nil, rpc.Field{Name: "srcGroup", Value: from},
+			rpc.Field{Name: "destGroup", Value: to}, rpc.Field{Name: "topic", Value: topic}, c.Actor())
+		if err != nil {
+			return done, fmt.Errorf("%s: %w (cloned before: %d of %d broker groups)", groups[i].Name, err, len(done),
+				len(groups))
+		}
+		done = append(done, groups[i].Name)
+	}
+	return done, nil
+}
+
+func (c consoleOperator) Scheduled(limit int) (inspect.ScheduledList, error) {
+	return c.broker.InspectScheduled(limit)
+}
+
+// Cancel tells the outcomes apart that are answers.
+func (c consoleOperator) Cancel(topic, handle string) (api.Cancelled, error) {
+	groups, err := c.Groups(nil)
+	if err == nil {
+		err = admin.CancelScheduled(groups, topic, handle, c.Actor())
+	}
+	var r *admin.Refusal
+	if errors.As(err, &r) && r.Reason != "" {
+		return api.Cancelled{Outcome: r.Reason, Text: r.Text}, nil
+	}
+	var bad *service.Error
+	switch {
+	case errors.As(err, &bad):
+		return api.Cancelled{}, &admin.Refusal{Code: service.CodeInvalidParameter, Text: bad.Text}
+	case err != nil:
+		return api.Cancelled{}, err
+	}
+	return api.Cancelled{Outcome: service.RecallCancelled}, nil
+}
+
+// Send asks the broker groups that have the topic.
+func (c consoleOperator) Send(topic string, m *api.SendMessage) (api.SentMessage, error) {
+	d := messages.Draft{Keys: m.Keys, Tag: m.Tag, OrderedBy: m.MessageGroup, LiteTopic: m.LiteTopic,
+		Priority: m.Priority,
+		Delay:    time.Duration(m.DelayMillis) * time.Millisecond}
+	for name, value := range m.Properties {
+		d.Properties = append(d.Properties, name+"="+value)
+	}
+	s, err := messages.Send(messages.Cluster{Broker: c.Addr}, topic, "contrail-console", d, []byte(m.Body))
+	var refused *admin.Refusal
+	if err != nil && !errors.Is(err, messages.ErrNoAnswer) && !errors.As(err, &refused) { // it was not sent at all
+		err = &admin.Refusal{Code: service.CodeInvalidParameter, Text: err.Error()}
+	}
+	return api.SentMessage{ID: s.ID, Broker: s.BrokerGroup, QueueID: s.Queue, QueueOffset: s.Offset,
+		RecallHandle: s.RecallHandle}, err
+}
+
+func (c consoleOperator) Transactions(group string, limit int) inspect.TransactionList {
+	return c.broker.InspectTransactions(group, limit)
+}
+
+func (c consoleOperator) Decide(d *api.DecideTransaction) error {
+	g, err := c.groupNamed(d.Broker)
+	if err == nil {
+		err = admin.Decide(g, d.Decision, d.Offset, d.Position, c.Actor())
+	}
+	return err
+}
+
+func (c consoleOperator) ConsumeDirectly(id string, v *api.VerifyMessage) ([]byte, error) {
+	g, err := c.groupNamed(v.Broker)
+	if err != nil {
+		return nil, err
+	}
+	return admin.AskGroup(g, wire.ConsumeDirectly, nil, rpc.Field{Name: "consumerGroup", Value: v.Group},
+		rpc.Field{Name: "clientId", Value: v.Client},
+		rpc.Field{Name: "msgId", Value: id}, rpc.Field{Name: "topic", Value: v.Topic},
+		rpc.Field{Name: "brokerName", Value: v.Broker}, c.Actor())
+}
+
+// RunningInfo asks through one broker group after the other: a client need not be connected to all. One where it is not
+// online answers with a system error, as RocketMQ does.
+func (c consoleOperator) RunningInfo(a *api.AskRunning) (answer []byte, err error) {
+	groups, err := c.Groups(nil)
+	for i := range groups {
+		answer, err = admin.AskGroup(&groups[i], wire.ConsumerRunningInfo, nil,
+			rpc.Field{Name: "consumerGroup", Value: a.Group}, rpc.Field{Name: "clientId", Value: a.Client},
+			rpc.Field{Name: "jstackEnable", Value: strconv.FormatBool(a.Stacks)})
+		var r *admin.Refusal
+		if err == nil || !errors.As(err, &r) || r.Code != service.CodeSystemError {
+			break
+		}
+	}
+	return slices.Clone(answer), err
+}

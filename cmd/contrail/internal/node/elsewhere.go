@@ -1,0 +1,157 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+// A cluster may have more nodes than a broker group has replicas, and raft tells a node nothing about a group of which
+// it holds no replica. Such a node learns the leader from the reports that all nodes exchange every second, and copies
+// the group's topic and consumer group settings from it. That is enough to route clients and forward their requests.
+
+const (
+	leaderReportFor = 5 * flowEvery // how long a leader's report is believed
+	catalogTimeout  = 10 * time.Second
+)
+
+// leaderReports holds the newest report about each broker group by its leader on another node.
+type leaderReports struct {
+	mu      sync.RWMutex
+	byGroup map[string]leaderReport
+}
+
+type leaderReport struct {
+	inspect.LedGroup
+	at time.Time
+}
+
+func (r *leaderReports) add(led []inspect.LedGroup, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.byGroup == nil {
+		r.byGroup = map[string]leaderReport{}
+	}
+	for _, g := range led {
+		if old := r.byGroup[g.Name]; g.Term >= old.Term || now.Sub(old.at) > leaderReportFor {
+			r.byGroup[g.Name] = leaderReport{g, now}
+		}
+	}
+}
+
+// ledGroups returns the broker groups that this node leads.
+func (n *node) ledGroups() (led []inspect.LedGroup) {
+	for _, b := range n.brokers.all() {
+		if b.svc.Leads() {
+			led = append(led, inspect.LedGroup{BrokerGroup: b.svc.Inspect.BrokerGroup(), Catalog: b.svc.Catalog()})
+		}
+	}
+	return led
+}
+
+// elsewhere returns the leader's last report about b's group if the report shows that this node holds no replica. The
+// result's Leader is 0 if the report is stale.
+func (n *node) elsewhere(b *broker) (inspect.LedGroup, bool) {
+	n.leaders.mu.RLock()
+	r, ok := n.leaders.byGroup[b.name]
+	n.leaders.mu.RUnlock()
+	// A replica that was removed keeps believing in its last leader, so only a newer term overrules the report.
+	if b.svc.Leads() || b.svc.Leader() != 0 && b.svc.Term() > r.Term {
+		return inspect.LedGroup{}, false
+	}
+	if time.Since(r.at) > leaderReportFor {
+		r.Leader = 0
+	}
+	return r.LedGroup, ok && !r.HasReplicaOn(n.conf.Replication.ID)
+}
+
+// groupsElsewhere returns the broker groups of which this node holds no replica.
+func (n *node) groupsElsewhere() (names []string) {
+	for _, b := range n.brokers.all() {
+		if _, ok := n.elsewhere(b); ok {
+			names = append(names, b.name)
+		}
+	}
+	return names
+}
+
+// leader returns the node that leads b's group, or 0 if none is known.
+func (n *node) leader(b *broker) uint64 {
+	if g, ok := n.elsewhere(b); ok {
+		return g.Leader
+	}
+	return b.svc.Leader()
+}
+
+// catalogCopy is the settings of a broker group as of a leader's report.
+type catalogCopy struct {
+	state         *catalog.State
+	term, version uint64
+}
+
+// copiedCatalog returns the settings of b's group if this node holds no replica of it, and otherwise nil.
+func (b *broker) copiedCatalog() *catalog.State {
+	if c := b.copied.Load(); c != nil {
+		return c.state
+	}
+	return nil
+}
+
+// followCatalogs keeps the copied settings current until the node stops.
+func (n *node) followCatalogs() {
+	if n.members == nil {
+		return
+	}
+	stop := rpc.Repeat(flowEvery, func(time.Time) {
+		for _, b := range n.brokers.all() {
+			g, ok := n.elsewhere(b)
+			switch old := b.copied.Load(); {
+			case !ok:
+				b.copied.Store(nil)
+			case g.Leader != 0 && (old == nil || old.term != g.Term || old.version != g.Catalog):
+				state, err := fetchCatalog(n.memberAddr(b.name, g.Leader))
+				if err != nil {
+					n.log.Warn("cannot copy the settings of a broker group", "broker", b.name, "err", err)
+					continue
+				}
+				b.copied.Store(&catalogCopy{state, g.Term, g.Catalog})
+			}
+		}
+	})
+	n.onStop(func(context.Context) error {
+		go stop() // a shutdown does not wait for a leader that does not respond
+		return nil
+	})
+}
+
+func fetchCatalog(addr string) (*catalog.State, error) {
+	var all struct {
+		Topics map[string]catalog.Topic `json:"topicConfigTable"`
+		Groups map[string]catalog.Group `json:"subscriptionGroupTable"`
+	}
+	var err error
+	for _, code := range []int32{wire.AllTopicConfig, wire.AllGroupConfig} {
+		body, failed := admin.DoWith(admin.BrokerAt(addr, catalogTimeout), code, nil)
+		if failed == nil {
+			failed = json.Unmarshal(body, &all)
+		}
+		err = errors.Join(err, failed)
+	}
+	var topics []catalog.Entry
+	for _, t := range all.Topics {
+		topics = append(topics, catalog.Entry{Topic: t})
+	}
+	state := catalog.NewState()
+	state.Restore(topics, slices.Collect(maps.Values(all.Groups)), nil)
+	return state, err
+}

@@ -1,0 +1,345 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/replica/topology"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
+)
+
+const (
+	followEvery = 500 * time.Millisecond
+	askEvery    = 2 * time.Second
+	replaceWait = 5 * time.Second // between two tries to replace a member of a drained node
+)
+
+// followPlan makes this node what the plan says, until the stop.
+func (n *node) followPlan(ctx context.Context) {
+	if n.members == nil {
+		return
+	}
+	f := &follower{n: n, tried: map[string]time.Time{}}
+	f.startAll(ctx) // before requests come: what was agreed on before this start
+	stop := rpc.Repeat(followEvery, func(now time.Time) { f.look(ctx, now) })
+	n.onStop(func(context.Context) error { stop(); return nil })
+}
+
+// follower is what followPlan's goroutine knows.
+type follower struct {
+	n     *node
+	tried map[string]time.Time // broker group: when a member's replacement was tried last
+	asked time.Time            // when another node was asked for the plan
+}
+
+func (f *follower) look(ctx context.Context, now time.Time) {
+	n := f.n
+	for _, b := range n.brokers.all() {
+		p, err := planOf(b)
+		if err == nil {
+			err = n.agreed.See(p)
+		}
+		if err != nil {
+			n.log.Warn("cluster topology not applied", "broker", b.name, "err", err)
+		}
+	}
+	f.askAround(now)
+	f.startAll(ctx)
+	f.replace(now)
+	if n.home().svc.Leads() {
+		f.finish(ctx)
+	}
+}
+
+// askAround asks another node for the plan when this one is no member of the home group, or was made none, and so is
+// not told.
+func (f *follower) askAround(now time.Time) {
+	n := f.n
+	if n.told() || now.Sub(f.asked) < askEvery {
+		return
+	}
+	f.asked = now
+	for _, p := range n.conf.Replication.Nodes {
+		if p.ID == n.conf.Replication.ID {
+			continue
+		}
+		b, refused := ask(p.Brokers[n.home().name], inspect.ClusterChange{Kind: inspect.PlanOf})
+		if refused != nil {
+			continue
+		}
+		if n.users != nil {
+			n.users.AskAround(p.Brokers[n.home().name])
+		}
+		known, err := topology.Parse(b)
+		if err == nil {
+			err = n.agreed.See(known)
+		}
+		if err != nil {
+			n.log.Warn("cluster topology not applied", "node", p.ID, "err", err)
+		}
+	}
+}
+
+// told says that this node hears what the home group stores.
+func (n *node) told() bool {
+	st := n.home().svc.Shard().Status()
+	return slices.Contains(st.Members.Voters, st.ID) && st.Lead != 0
+}
+
+// startAll starts the members that are missing. One that cannot be started is tried again.
+func (f *follower) startAll(ctx context.Context) {
+	n := f.n
+	for _, g := range n.plan().Groups {
+		if n.brokers.find(g.Name) != nil || ctx.Err() != nil {
+			continue
+		}
+		g, err := n.placed(ctx, g)
+		if err == nil {
+			err = n.grow(ctx, g)
+		}
+		old, failed := n.agreed.Failed.Load(g.Name)
+		if err == nil {
+			n.agreed.Failed.Delete(g.Name)
+			continue
+		}
+		n.agreed.Failed.Store(g.Name, err.Error())
+		if !failed || old != err.Error() {
+			n.log.Error("member of an added broker group not started; it is tried again", "broker", g.Name, "err", err)
+			failure := inspect.ChangeProgress{Subject: g.Name, State: inspect.Failed}
+			describe(&failure, journal.ReplicaNotStarted, "node", n.conf.Node, "error", err)
+			n.home().progress(failure)
+		}
+	}
+}
+
+// placed is the group with an address of this node. One that came into the cluster after the group has none yet: it
+// looks for one, and tells the others.
+func (n *node) placed(ctx context.Context, g topology.Group) (topology.Group, error) {
+	id := n.conf.Replication.ID
+	if g.Addrs[id] != "" {
+		return g, nil
+	}
+	addr, err := n.offer(g.Name, "")
+	if err != nil {
+		return g, err
+	}
+	g.Addrs = maps.Clone(g.Addrs)
+	if g.Addrs == nil {
+		g.Addrs = map[uint64]string{}
+	}
+	g.Addrs[id] = addr
+	ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
+	defer cancel()
+	if refused := n.changeHere(ctx,
+		inspect.ClusterChange{Kind: inspect.Address, Group: g.Name, Node: id,
+			Addrs: map[uint64]string{id: addr}}); refused != nil {
+		return g, fmt.Errorf("this node's address %s was not added to the cluster topology: %w", addr, refused)
+	}
+	return g, nil
+}
+
+// grow starts this node's member of a group that was added.
+func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
+	b, err := n.newMember(g.Name, g.Addrs[n.conf.Replication.ID])
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			n.hear(n.brokers.all())
+			stopping, cancel := context.WithTimeout(context.Background(), drainFor)
+			defer cancel()
+			_ = b.stop(stopping)
+		}
+	}()
+	if err := n.openMember(ctx, b, g.InitialMembers); err != nil {
+		return err
+	}
+	n.hear(append(slices.Clone(n.brokers.all()), b))
+	if err := n.startFront(b); err != nil {
+		return err
+	}
+	b.register()
+	n.brokers.add(b)
+	if n.trail != nil {
+		n.startShipper(ctx, n.trail, b)
+	}
+	started := inspect.ChangeProgress{Subject: g.Name, State: inspect.Running}
+	describe(&started, journal.ReplicaStarted, "node", n.conf.Node)
+	n.home().progress(started)
+	return nil
+}
+
+// replace lets the members of drained nodes be replaced in the groups that this node leads. It is tried until it is so:
+// the change ends when the leader changes meanwhile.
+func (f *follower) replace(now time.Time) {
+	for _, b := range f.n.brokers.all() {
+		st := b.svc.Shard().Status()
+		if !st.Leads || now.Sub(f.tried[b.name]) < replaceWait {
+			continue
+		}
+		for node, d := range f.n.plan().Drained {
+			if d.By == 0 || node == st.ID || !slices.Contains(st.Members.Voters, node) {
+				continue
+			}
+			add := d.By
+			if slices.Contains(st.Members.Voters, add) {
+				add = 0
+			}
+			f.tried[b.name] = now
+			if err := b.svc.Members.Change(add, node); err != nil && err.Code != service.CodeSystemBusy {
+				f.n.log.Warn("member of a drained node not replaced; it is tried again", "broker", b.name, "node", node,
+					"by", d.By, "err", err)
+			}
+			break
+		}
+	}
+}
+
+// finish notes as the leader of the home group what came to its end.
+func (f *follower) finish(ctx context.Context) {
+	n := f.n
+	for _, c := range n.changes() {
+		p := n.plan()
+		if c.State != inspect.Done {
+			continue
+		}
+		var done func(topology.Topology) topology.Topology
+		switch c.Kind {
+		case inspect.AddGroup:
+			if g, _ := p.Group(c.Subject); g.Done {
+				continue
+			}
+			done = func(p topology.Topology) topology.Topology { return p.GroupDone(c.Subject) }
+		case inspect.DrainOf:
+			id, _ := strconv.ParseUint(c.Subject, 10, 64)
+			if p.Drained[id].Done {
+				continue
+			}
+			done = func(p topology.Topology) topology.Topology { return p.DrainDone(id) }
+		}
+		ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
+		_, err := n.changePlan(ctx, func(p topology.Topology) (topology.Topology, error) { return done(p), nil })
+		cancel()
+		if err == nil {
+			n.home().progress(c)
+		}
+		return // the others when this node has seen the plan
+	}
+}
+
+// changes are those that the plan asks for, and how far they are as far as this node sees.
+func (n *node) changes() []inspect.ChangeProgress {
+	p, out := n.plan(), []inspect.ChangeProgress{}
+	for _, g := range p.Groups {
+		if !g.Done {
+			out = append(out, n.groupProgress(g))
+		}
+	}
+	for _, id := range n.layout().Nodes {
+		if d, ok := p.Drained[id]; ok {
+			out = append(out, n.drainProgress(id, d))
+		}
+	}
+	return out
+}
+
+func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
+	c := inspect.ChangeProgress{Kind: inspect.AddGroup, Subject: g.Name, State: inspect.Running, Since: g.AddedAt}
+	if why, failed := n.agreed.Failed.Load(g.Name); failed {
+		c.State = inspect.Failed
+		describe(&c, journal.ReplicaNotStarted, "node", n.conf.Node, "error", why)
+		return c
+	}
+	there, led := 0, false
+	if b := n.brokers.find(g.Name); b != nil {
+		st := b.svc.Shard().Status()
+		led = st.Lead != 0
+		for _, id := range g.InitialMembers {
+			if p, ok := st.Peer(id); ok && p.Active {
+				there++
+			}
+		}
+	}
+	c.Percent = 100 * there / len(g.InitialMembers)
+	describe(&c, journal.BrokerGroupProgress, "running", there, "replicas", len(g.InitialMembers))
+	if g.Done || led && there == len(g.InitialMembers) {
+		c.State, c.Percent = inspect.Done, 100
+	}
+	return c
+}
+
+func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress {
+	c := inspect.ChangeProgress{Kind: inspect.DrainOf, Subject: strconv.FormatUint(id, 10), State: inspect.Running,
+		Since: d.Since}
+	all := n.brokers.all()
+	leads, unled, members := 0, 0, 0
+	for _, b := range all {
+		st := b.svc.Shard().Status()
+		switch st.Lead {
+		case id:
+			leads++
+		case 0: // it may be voted in
+			unled++
+		}
+		if d.By != 0 && slices.Contains(slices.Concat(st.Members.Voters, st.Members.Learners, st.Members.Outgoing),
+			id) {
+			members++
+		}
+	}
+	steps, left := len(all), leads+unled
+	fields := []any{"node", id, "leads", leads, "brokerGroups", len(all)}
+	if d.By != 0 {
+		steps, left = 2*len(all), left+members
+		fields = append(fields, "replicas", members, "replacement", d.By)
+	}
+	describe(&c, journal.DrainProgress, fields...)
+	c.Percent = 100 * (steps - left) / max(1, steps)
+	if left == 0 {
+		c.State = inspect.Done
+	}
+	return c
+}
+
+// Cluster implements remoting.Cluster.
+func (n *node) Cluster() inspect.Cluster {
+	c := inspect.Cluster{Nodes: []inspect.ClusterNode{}, Changes: []inspect.ChangeProgress{}, NodeVersion: program()}
+	c.Groups = n.inspected().InspectNode().Groups
+	if n.members == nil {
+		for i := range c.Groups[0].Members {
+			c.Groups[0].Members[i].Addr = n.home().told
+		}
+		return c
+	}
+	p, r := n.plan(), &n.conf.Replication
+	c.Node, c.Version, c.Changes = r.ID, p.Version, n.changes()
+	for _, id := range r.IDs() {
+		d, drained := p.Drained[id]
+		node := inspect.ClusterNode{ID: id, Name: r.NodeName(id), Drained: drained, ReplacedBy: d.By, Leads: []string{},
+			MemberOf: []string{}}
+		switch {
+		case id == r.ID:
+			node.Version = c.NodeVersion
+		case n.members.connected(id):
+			node.Version = n.flow.versionOf(id, time.Now())
+		}
+		for _, g := range c.Groups {
+			if g.Leader == id {
+				node.Leads = append(node.Leads, g.Name)
+			}
+			if slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool { return m.ID == id }) {
+				node.MemberOf = append(node.MemberOf, g.Name)
+			}
+		}
+		c.Nodes = append(c.Nodes, node)
+	}
+	return c
+}

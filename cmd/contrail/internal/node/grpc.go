@@ -1,0 +1,185 @@
+package node
+
+import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"math/big"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"go.opentelemetry.io/otel"
+
+	"github.com/contrailmq/contrail/broker/observe/metrics"
+	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
+	"github.com/contrailmq/contrail/broker/protocol/remoting"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+)
+
+func (n *node) startGRPC() error {
+	listen, advertise := n.conf.GRPCAt()
+	if listen == "" {
+		return nil
+	}
+	key, err := n.receiptKey()
+	if err != nil {
+		return err
+	}
+	front := ""
+	if n.conf.Replication.On() {
+		front = n.conf.GRPC.Advertise
+	}
+	s, err := grpcapi.Start(grpcapi.Options{
+		Listen: listen, TLS: n.certificate(n.conf.GRPC.TLS, "h2"), Key: key, Members: n.grpcMembers,
+		MaxDelay:   time.Duration(n.conf.Timers.MaxDelay),
+		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,
+		Others: n.grpcOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
+		Dialed: !n.conf.Replication.On() && n.conf.GRPC.Advertise == "",
+		Consuming: grpcapi.Consuming{InvisibleMin: time.Duration(n.conf.GRPC.InvisibleMin),
+			InvisibleMax: time.Duration(n.conf.GRPC.InvisibleMax), PollMax: time.Duration(n.conf.GRPC.PollMax),
+			ReceiveMax: n.conf.GRPC.ReceiveMax},
+		Sent: func(code int32, micros int64) { n.latency.Observe(metrics.GRPCSend, code, micros, false) },
+	})
+	if err != nil {
+		return fmt.Errorf("%w (grpc.listen)", err)
+	}
+	n.onStop(s.Shutdown)
+	n.log.Info("gRPC listens", "address", s.Addr(), "clientsDial", cmp.Or(front, advertise), "tls", n.conf.GRPC.TLS,
+		"certificate", cmp.Or(n.conf.GRPC.Cert, "made at this start"))
+	return nil
+}
+
+// grpcMembers are this node's members of broker groups whose ports are open.
+func (n *node) grpcMembers() []*grpcapi.Member {
+	all := n.brokers.all()
+	members := make([]*grpcapi.Member, 0, len(all))
+	for _, b := range all {
+		if m := b.grpc.Load(); m != nil {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// grpcMember is what the gRPC front needs of a member.
+func (n *node) grpcMember(b *broker, refused func(remoting.Refusal)) *grpcapi.Member {
+	return &grpcapi.Member{
+		Name: b.name, Service: b.svc, Clients: b.front.Load().Clients(), Flush: b.notes.Flush, Leader: n.grpcLeader(b),
+		Copied: b.copiedCatalog,
+		Refused: func(c *service.Client, a grpcapi.Asked, err *service.Error) {
+			refused(remoting.Refusal{Request: err.Code, Client: c.Identity().ClientID, Addr: c.AddrText(),
+				Topic: a.Topic, Group: a.Group, Keys: a.Keys, Text: a.Call + ": " + err.Text})
+		},
+	}
+}
+
+// grpcOthers are the other nodes' addresses.
+func (n *node) grpcOthers() (all []string) {
+	for _, k := range n.conf.Replication.Nodes {
+		if k.ID != n.conf.Replication.ID && k.GRPC != "" {
+			all = append(all, k.GRPC)
+		}
+	}
+	return all
+}
+
+// grpcLeader gives where clients reach the node that leads b's group.
+func (n *node) grpcLeader(b *broker) func() (string, bool) {
+	r := &n.conf.Replication
+	if !r.On() {
+		_, own := n.conf.GRPCAt()
+		return func() (string, bool) { return own, own != "" }
+	}
+	return func() (string, bool) {
+		k := r.Node(n.leader(b))
+		if k == nil {
+			return "", false
+		}
+		return k.GRPC, k.GRPC != ""
+	}
+}
+
+const receiptKeyBytes = 32
+
+// receiptKey signs receipts: it must be the same on all nodes, and after a restart.
+func (n *node) receiptKey() ([]byte, error) {
+	if r := &n.conf.Replication; r.On() {
+		secret, err := r.ClusterKey()
+		if err != nil {
+			return nil, err
+		}
+		h := hmac.New(sha256.New, secret)
+		h.Write([]byte("contrail receipts " + n.conf.Cluster))
+		return h.Sum(nil), nil
+	}
+	path := filepath.Join(n.conf.Dir, "receipts.key")
+	key, err := os.ReadFile(path)
+	if err == nil && len(key) == receiptKeyBytes {
+		return key, nil
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("dir: %w", err)
+	}
+	key = make([]byte, receiptKeyBytes)
+	_, _ = rand.Read(key)
+	return key, vfs.WriteFileAtomic(vfs.OS{}, path, key)
+}
+
+// certificate is for a port whose TLS has a mode; nil: it is disabled.
+func (n *node) certificate(mode string, protocols ...string) *tls.Config {
+	if mode == config.TLSDisabled {
+		return nil
+	}
+	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{n.pair}}
+}
+
+// keyPair is the configured one, or one that is made now: clients of most languages use TLS and do not ask who vouches
+// for it.
+func (n *node) keyPair() (tls.Certificate, error) {
+	if n.conf.GRPC.Cert != "" {
+		pair, err := tls.LoadX509KeyPair(n.conf.GRPC.Cert, n.conf.GRPC.Key)
+		if err != nil {
+			err = fmt.Errorf("grpc.cert, grpc.key: %w", err)
+		}
+		return pair, err
+	}
+	_, advertise := n.conf.GRPCAt()
+	host, _, _ := net.SplitHostPort(advertise)
+	return selfSigned(host)
+}
+
+func selfSigned(host string) (tls.Certificate, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	now := time.Now()
+	t := &x509.Certificate{
+		SerialNumber: big.NewInt(now.UnixNano()),
+		Subject:      pkix.Name{CommonName: "contrail, self-signed " + strconv.FormatInt(now.Unix(), 10)},
+		NotBefore:    now.Add(-24 * time.Hour), NotAfter: now.AddDate(10, 0, 0),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		DNSNames:    []string{"localhost"},
+	}
+	if ip := net.ParseIP(host); ip != nil {
+		t.IPAddresses = []net.IP{ip}
+	} else if host != "" {
+		t.DNSNames = append(t.DNSNames, host)
+	}
+	der, err := x509.CreateCertificate(rand.Reader, t, t, &key.PublicKey, key)
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
+}

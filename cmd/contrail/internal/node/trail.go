@@ -1,0 +1,368 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/engine"
+	"github.com/contrailmq/contrail/tracing/ship"
+	"github.com/contrailmq/contrail/tracing/telemetry"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	fetchAgain = time.Minute
+	engineSoon = 3 * time.Second // a start takes less: who asks meanwhile waits
+)
+
+// trailStore is where the trail goes: an engine of our own or a ClickHouse at an address.
+type trailStore struct {
+	store    *clickhouse.Store // for queries; with two replicas its connections go to the selected one
+	replicas []*trailReplica   // that of trail.node first
+	selector selector
+	keeper   *trailKeeper // nil if this node runs no engine
+	tee      trail.Sink   // nil: there is none
+	engine   atomic.Pointer[engine.Engine]
+	why      atomic.Pointer[string] // why there is no engine yet
+	cut      atomic.Int64           // trail.Status.CutMicros
+}
+
+// trailReplica is one store as this node writes to it. Each has its own shippers and checkpoints.
+type trailReplica struct {
+	node    uint64 // that runs its engine; 0 outside a cluster and for a ClickHouse server
+	standby bool   // its checkpoints are in Config.StandbyShipDir
+	dial    func(context.Context) (net.Conn, error)
+	store   *clickhouse.Store
+	readers *engine.Readers // nil for a ClickHouse server
+
+	mu       sync.Mutex
+	shippers map[string]*ship.Shipper // of each broker group
+	stopped  map[string]error         // why a broker group's trail is not shipped
+}
+
+func (t *trailStore) say(why string) { t.why.Store(&why) }
+
+// dial reaches the embedded engine, or says why it is not there.
+func (t *trailStore) dial(ctx context.Context) (net.Conn, error) {
+	if e := t.engine.Load(); e != nil {
+		soon, cancel := context.WithTimeout(ctx, engineSoon)
+		defer cancel()
+		if err := e.Ready(soon); err != nil && ctx.Err() != nil {
+			return nil, err
+		}
+		return e.Dial(ctx)
+	}
+	return nil, errors.New(*t.why.Load())
+}
+
+// startTrail begins to ship. Nothing here holds up the broker: an engine that must be fetched first is fetched beside
+// it.
+func (n *node) startTrail(ctx context.Context) error {
+	if n.conf.Trail.Engine == config.TrailOff {
+		n.log.Warn("no trail is kept (trail.engine: off)")
+		n.copies.of(nil, config.TrailOff)
+		return nil
+	}
+	t := &trailStore{}
+	t.say("the embedded engine is starting")
+	if err := n.openReplicas(ctx, t); err != nil {
+		return fmt.Errorf("trail: %w", err)
+	}
+	t.selector.current.Store(&selection{replica: t.replicas[0]})
+	if t.keeper != nil {
+		n.startEngine(ctx, t)
+	}
+	n.trail = t
+	n.copies.of(t, n.conf.Trail.Engine)
+	if n.members != nil {
+		n.members.trail.Store(t)
+	}
+	tee, err := n.startTee(ctx)
+	if err != nil {
+		return err
+	}
+	if tee != nil {
+		tee = ship.Shared(tee) // a sink belongs to one goroutine, and each broker group has a shipper
+	}
+	t.tee = tee
+	if n.conf.Trail.Engine == config.TrailEmbedded {
+		for _, r := range t.replicas {
+			n.askReaders(ctx, r)
+		}
+	}
+	n.onStop(func(ctx context.Context) error {
+		var flushed sync.WaitGroup
+		for _, r := range t.replicas {
+			flushed.Go(func() { r.flushLast(ctx, cmp.Or(n.flushTimeout, flushAtEnd)) })
+		}
+		flushed.Wait()
+		n.endShippers()
+		return nil
+	})
+	for _, b := range n.brokers.all() {
+		n.startShipper(ctx, t, b)
+	}
+	t.store.Follow(t.status)
+	n.watchReplicas(t)
+	return nil
+}
+
+// status is that of all broker groups: as far as the one that is the furthest behind.
+func (t *trailReplica) status() trail.Status {
+	sum, _ := t.progress()
+	return sum
+}
+
+// progress returns the status, and the broker groups whose logs it includes because this node leads them.
+func (t *trailReplica) progress() (sum trail.Status, logs []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	first := true
+	for broker, s := range t.shippers {
+		one := s.Status()
+		if one.ShipsLog {
+			logs = append(logs, broker)
+		}
+		if first {
+			sum, first = one, false
+			continue
+		}
+		sum.ShippedToMicros = min(sum.ShippedToMicros, one.ShippedToMicros)
+		sum.LagMicros, sum.LagEntries = max(sum.LagMicros, one.LagMicros), sum.LagEntries+one.LagEntries
+		sum.ShipsLog = sum.ShipsLog || one.ShipsLog
+		sum.RowsShipped, sum.RowsNotRecorded = sum.RowsShipped+one.RowsShipped, sum.RowsNotRecorded+one.RowsNotRecorded
+		if one.LastErrorMicros > sum.LastErrorMicros {
+			sum.LastError, sum.LastErrorMicros = one.LastError, one.LastErrorMicros
+		}
+	}
+	for broker, err := range t.stopped {
+		sum.Stopped = max(sum.Stopped, fmt.Sprintf("%s: %v", broker, err)) // any, but the same each time
+	}
+	return sum, logs
+}
+
+// stops remembers why a broker group's trail is not shipped; nil: it is begun again.
+func (t *trailReplica) stops(broker string, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err == nil {
+		delete(t.stopped, broker)
+		return
+	}
+	t.stopped[broker] = err
+}
+
+const shipAgain = time.Minute
+
+// startShipper ships a broker group's part of the trail, until the stop. What ends it before, a damaged checkpoint say,
+// may be mended meanwhile.
+func (n *node) startShipper(ctx context.Context, t *trailStore, b *broker) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // it has something to write at the stop
+	var ended sync.WaitGroup
+	release := shareJournal(b.notes, len(t.replicas))
+	for i, r := range t.replicas {
+		o := ship.Options{Release: release[i]}
+		if i == 0 { // spans are exported once
+			o.Tee, o.Shipped = t.tee, telemetry.Shipped
+		}
+		if peer := t.peer(r); peer != nil {
+			o.Peer = &ship.Peer{Store: peer.store, Dir: n.shipDir(peer, b)}
+		}
+		ended.Go(func() {
+			for {
+				err := n.ship(ctx, r, b, o)
+				if err == nil || ctx.Err() != nil {
+					return
+				}
+				r.stops(b.name, err)
+				n.log.Error("the trail is not shipped", "broker", b.name, "again_in", shipAgain, "err", err)
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(shipAgain):
+					r.stops(b.name, nil)
+				}
+			}
+		})
+	}
+	b.endShipper = func() { cancel(); ended.Wait() }
+}
+
+func (n *node) endShippers() {
+	for _, b := range n.brokers.all() {
+		if b.endShipper != nil {
+			b.endShipper()
+		}
+	}
+}
+
+func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Options) error {
+	o.Log, o.Journal, o.Store, o.FS, o.Dir = b.svc.Shard(), b.notes, t.store, vfs.OS{}, n.shipDir(t, b)
+	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = b.name, n.conf.Node, n.log, n.linger, t.hold(n.members != nil)
+	if n.members != nil {
+		o.Logger = n.log.With("trail_node", t.node)
+		if err := b.born(ctx); err != nil {
+			return err
+		}
+		o.Leads, o.Group = b.svc.Leads, fmt.Sprintf("%s/%s/%x", n.conf.Cluster, b.name, b.svc.Shard().Born())
+		o.LedBy = func(term uint64) string {
+			if id := b.terms.Of(term); id != 0 {
+				return n.conf.Replication.NodeName(id)
+			}
+			return ""
+		}
+	}
+	shipper, err := ship.New(o)
+	if err != nil {
+		return fmt.Errorf("trail: %w", err)
+	}
+	t.mu.Lock()
+	t.shippers[b.name] = shipper
+	t.mu.Unlock()
+	return shipper.Run(ctx)
+}
+
+const bornEvery = 100 * time.Millisecond
+
+// born waits until the group has its first entry.
+func (b *broker) born(ctx context.Context) error {
+	for b.svc.Shard().Born() == 0 {
+		select {
+		case <-time.After(bornEvery):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// startEngine fetches the library when it must, and supervises the engine.
+func (n *node) startEngine(ctx context.Context, t *trailStore) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Add(1)
+	go func() {
+		defer wg.Done()
+		for ctx.Err() == nil {
+			err := n.engineUp(ctx, t)
+			if err == nil {
+				t.keeper.run(ctx)
+			}
+			if ctx.Err() != nil {
+				return
+			}
+			if err == nil {
+				n.log.Error("the trail engine's directory was deleted; restarting the engine")
+				t.say("the embedded engine is starting")
+				_ = t.engine.Swap(nil).Close() // its data is gone
+				continue
+			}
+			t.say("no embedded engine: " + err.Error())
+			n.log.Error("the broker runs without a trail store; messages wait in the log to be shipped", "err", err)
+			if errors.Is(err, engine.ErrPlatform) {
+				return
+			}
+			select {
+			case <-time.After(fetchAgain):
+			case <-ctx.Done():
+			}
+		}
+	}()
+	n.onStop(func(context.Context) error {
+		cancel()
+		wg.Wait()
+		if e := t.engine.Load(); e != nil {
+			return e.Close()
+		}
+		return nil
+	})
+}
+
+func (n *node) engineUp(ctx context.Context, t *trailStore) error {
+	if err := t.keeper.open(); err != nil {
+		return err
+	}
+	last := int64(-1)
+	library, err := engine.Fetch(ctx, "", func(done, total int64) {
+		if step := done / max(total/10, 16<<20); step != last {
+			last = step
+			why := "the engine's library is being fetched: " + engine.Progress(done, total)
+			if done == 0 {
+				why += "; if this stays so, the npm registry cannot be reached: contrail engine add takes it from a file"
+			}
+			t.say(why)
+			n.log.Info("fetching the trail engine's library", "have", engine.Progress(done, total))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	t.say("the embedded engine is starting")
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	sockets, err := n.socketDir()
+	if err != nil {
+		return err
+	}
+	n.log.Info("trail engine starts", "library", library)
+	began := time.Now()
+	e, err := engine.Start(context.WithoutCancel(ctx), engine.Options{
+		Library: library, Dir: filepath.Join(n.conf.TrailDir(), "engine"), Sockets: sockets, Command: []string{self},
+		MemoryBytes: int64(n.conf.Trail.MemoryBytes), Log: n.log, Cut: func() { n.trailCut(t) },
+	})
+	if err != nil {
+		telemetry.EngineStarted(began, library, err)
+		return err
+	}
+	err = n.takeTrailBack(ctx, t, e)
+	if err == nil {
+		err = t.keeper.recordLoss(ctx, e)
+	}
+	if err != nil {
+		return errors.Join(err, e.Close())
+	}
+	t.engine.Store(e)
+	// started is not up; nobody waits for this goroutine but a stop
+	telemetry.EngineStarted(began, library, e.Ready(ctx))
+	return nil
+}
+
+// trailCut says what nobody could count: rows that were stored and are gone.
+func (n *node) trailCut(t *trailStore) {
+	t.cut.Store(time.Now().UnixMicro())
+	t.keeper.notePowerLoss()
+	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
+	if all := n.brokers.all(); len(all) > 0 { // the trail is one
+		all[0].record(journal.NewEvent(journal.TrailCut))
+	}
+}
+
+// socketDir is trail/run in the data folder, or a temporary folder where that would make a path too long for a socket.
+func (n *node) socketDir() (string, error) {
+	const longest = 80
+	dir, err := filepath.Abs(filepath.Join(n.conf.TrailDir(), "run"))
+	if err != nil || len(dir) <= longest {
+		return dir, err
+	}
+	dir, err = os.MkdirTemp("", "contrail-")
+	if err == nil {
+		n.onStop(func(context.Context) error { return os.RemoveAll(dir) })
+	}
+	return dir, err
+}
