@@ -8,32 +8,32 @@ import (
 )
 
 func backupCommands() []*cobra.Command {
-	shell := &backups.Shell{Args: asUsed, Version: version + " " + revision()}
-	var of nodeFlags
-	restore := backups.Restore(shell, of.load)
-	of.define(restore)
-	backup, salvage := backups.Backup(shell), backups.Salvage(shell, of.load)
-	of.define(salvage)
+	shell := &backups.Shell{Args: argsFromUse, Version: version + " " + revision()}
+	var nodeConf nodeFlags
+	restore := backups.Restore(shell, nodeConf.load)
+	nodeConf.define(restore)
+	backup, salvage := backups.Backup(shell), backups.Salvage(shell, nodeConf.load)
+	nodeConf.define(salvage)
 	backup.AddCommand(salvage)
 	return []*cobra.Command{backup, restore}
 }
 
-// nodeFlags say which node's configuration is meant.
+// nodeFlags are the flags that select a node's configuration.
 type nodeFlags struct {
-	file string
-	set  serveFlags
+	file      string
+	overrides serveFlags
 }
 
 func (f *nodeFlags) define(c *cobra.Command) {
-	c.Flags().StringVar(&f.file, "config", "", "the node's YAML file; without it the defaults of a single node")
-	c.Flags().StringVar(&f.set.dir, "dir", "", "where data is kept (default data)")
-	c.Flags().Uint64Var(&f.set.id, "id", 0, "which node of the cluster this is: replication.id (default the file's)")
+	c.Flags().StringVar(&f.file, "config", "", "the node's YAML configuration file (default: the settings of a single node)")
+	c.Flags().StringVar(&f.overrides.dir, "dir", "", "data directory (default data)")
+	c.Flags().Uint64Var(&f.overrides.id, "id", 0, "this node's ID in the cluster; overrides replication.id")
 }
 
 func (f *nodeFlags) load() (config.Config, error) {
 	c, err := config.Load(f.file)
 	if err == nil {
-		f.set.apply(&c)
+		f.overrides.apply(&c)
 		err = c.Check()
 	}
 	return c, err

@@ -16,40 +16,40 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// changesAsk is what the changes command wants to know or to tell.
-type changesAsk struct {
-	client
+// changesFlags holds the flags of "changes" and "changes add".
+type changesFlags struct {
+	consoleClient
 	topic, group, at string
 	last             time.Duration
 	limit            int
 }
 
 func changesCommand() *cobra.Command {
-	a := changesAsk{last: time.Hour}
+	a := changesFlags{last: time.Hour}
 	c := &cobra.Command{
-		Use: "changes", Short: "What changed: members, versions, subscriptions, offsets, topics, leaders, settings, deploys",
-		Long: "What changed, newest first, and since when messages flow differently. What stands next to such a moment need not be its cause.",
-		Args: asUsed,
+		Use: "changes", Short: "List recent changes to consumers, topics, offsets, leaders, settings and deployments",
+		Long: "List recent changes, newest first, and the times at which traffic changed. A change that is close in time to a traffic change did not necessarily cause it.",
+		Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.list(cmd) },
 	}
 	a.flags(c)
-	c.PersistentFlags().StringVar(&a.topic, "topic", "", "about this topic")
-	c.PersistentFlags().StringVar(&a.group, "group", "", "about this consumer group")
-	c.Flags().Var((*parse.DurationFlag)(&a.last), "last", "how far back")
-	c.Flags().IntVar(&a.limit, "limit", 50, "how many to list, up to 1000")
+	c.PersistentFlags().StringVar(&a.topic, "topic", "", "topic that the changes concern")
+	c.PersistentFlags().StringVar(&a.group, "group", "", "consumer group that the changes concern")
+	c.Flags().Var((*parse.DurationFlag)(&a.last), "last", "how far back to look")
+	c.Flags().IntVar(&a.limit, "limit", 50, "maximum number of changes to list, up to 1000")
 	add := &cobra.Command{
-		Use: "add TEXT", Short: "Tell of a deploy, or of anything else that may change how messages flow", Args: asUsed,
+		Use: "add TEXT", Short: "Record a deployment or another change that may affect traffic", Args: argsFromUse,
 		Example: "  contrail changes add 'billing 5.3.1' --group billing",
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.add(cmd, args[0]) },
 	}
-	add.Flags().StringVar(&a.at, "at", "", "when it was, as 2026-11-24T02:14:03Z (default now)")
+	add.Flags().StringVar(&a.at, "at", "", "time of the change, such as 2026-11-24T02:14:03Z (default now)")
 	c.AddCommand(add)
 	return c
 }
 
-func (a *changesAsk) list(cmd *cobra.Command) error {
+func (a *changesFlags) list(cmd *cobra.Command) error {
 	if a.last <= 0 {
-		return fmt.Errorf("--last %s; a time such as 90m or 24h is possible", a.last)
+		return fmt.Errorf("invalid --last %s: must be a positive duration such as 90m or 24h", a.last)
 	}
 	q := url.Values{"limit": {strconv.Itoa(a.limit)}}
 	q.Set("from", strconv.FormatInt(time.Now().Add(-a.last).UnixMicro(), 10))
@@ -65,29 +65,29 @@ func (a *changesAsk) list(cmd *cobra.Command) error {
 
 func printChanges(out io.Writer, l catalog.Locale, w *api.WhatChanged) {
 	if len(w.Changes) == 0 {
-		line(out, noneOf(w.Answer, w.Reason, "nothing that is recorded changed"))
+		writeRow(out, emptyResultText(w.Answer, w.Reason, "no changes were recorded"))
 	}
 	for i := range w.Changes {
 		c := &w.Changes[i]
-		when := seconds(c.AtMicros)
+		when := formatSeconds(c.AtMicros)
 		if c.EveryMicros > 0 {
 			when = "since " + when
 		}
-		line(out, when, c.Kind, c.Words(l))
+		writeRow(out, when, c.Kind, c.Words(l))
 	}
 	if w.Omitted > 0 {
-		line(out, fmt.Sprintf("%d older ones are not listed (--limit)", w.Omitted))
+		writeRow(out, fmt.Sprintf("%d older changes are not listed; raise --limit to see them", w.Omitted))
 	}
 	for i := range w.Series {
 		if s := &w.Series[i]; s.Onset.Why == changes.Clear {
-			line(out, s.Onset.Words(l, s.Series, s.Beside, seconds))
+			writeRow(out, s.Onset.Words(l, s.Series, s.Beside, formatSeconds))
 		}
 	}
 }
 
-func seconds(micros int64) string { return time.UnixMicro(micros).Format(time.DateTime) }
+func formatSeconds(micros int64) string { return time.UnixMicro(micros).Format(time.DateTime) }
 
-func (a *changesAsk) add(cmd *cobra.Command, text string) error {
+func (a *changesFlags) add(cmd *cobra.Command, text string) error {
 	b := api.PostChange{Text: text, Topic: a.topic, Group: a.group}
 	if a.at != "" {
 		at, err := parse.Time(a.at, time.Now())
@@ -96,18 +96,18 @@ func (a *changesAsk) add(cmd *cobra.Command, text string) error {
 		}
 		b.Time = at.UnixMilli()
 	}
-	answer, err := a.Post(cmd.Context(), "/api/v1/changes", b)
+	body, err := a.Post(cmd.Context(), "/api/v1/changes", b)
 	if err != nil {
 		return err
 	}
 	if a.output == "json" {
-		_, err = cmd.OutOrStdout().Write(answer)
+		_, err = cmd.OutOrStdout().Write(body)
 		return err
 	}
 	var c changes.Change
-	if err := json.Unmarshal(answer, &c); err != nil {
-		return fmt.Errorf("the answer: %w", err)
+	if err := json.Unmarshal(body, &c); err != nil {
+		return fmt.Errorf("cannot decode the response: %w", err)
 	}
-	line(cmd.OutOrStdout(), seconds(c.AtMicros)+"  "+c.Words(a.Locale()))
+	writeRow(cmd.OutOrStdout(), formatSeconds(c.AtMicros)+"  "+c.Words(a.Locale()))
 	return nil
 }

@@ -17,52 +17,53 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/status"
 )
 
-// clusterAsk asks one member; a member that does not lead hands on what the leader must do.
-type clusterAsk struct {
+// clusterClient runs the "cluster" subcommands. It can connect to any replica, because followers
+// forward changes to the leader.
+type clusterClient struct {
 	admin.Client
 	group, output string
 	out           io.Writer
 }
 
 func clusterCommand() *cobra.Command {
-	a := &clusterAsk{}
-	c := &cobra.Command{Use: "cluster", Short: "Broker groups and nodes: who leads, members, and changes of all"}
+	a := &clusterClient{}
+	c := &cobra.Command{Use: "cluster", Short: "Show and change nodes, broker groups, replicas and leaders"}
 	c.PersistentFlags().StringVar(&a.Addr, "broker", "127.0.0.1:10911",
-		"address of any member of the cluster, as clients dial it")
-	c.PersistentFlags().StringVar(&a.group, "group", "", "broker group (default that of --broker)")
-	c.PersistentFlags().StringVar(&a.output, "output", "text", "text or json")
+		"address of any node's broker port")
+	c.PersistentFlags().StringVar(&a.group, "group", "", "broker group (default: the one at --broker; all of them for status)")
+	c.PersistentFlags().StringVar(&a.output, "output", "text", "output format: text or json")
 	c.AddCommand(
-		a.command("status", "Show nodes, broker groups, members and changes under way",
+		a.command("status", "Show nodes, broker groups, replicas and changes in progress",
 			func([]uint64) error { return a.status() }),
-		a.command("move-leader MEMBER", "Let another member lead from now on, without failing a request",
+		a.command("move-leader MEMBER", "Transfer a broker group's leadership to another replica without failing requests",
 			func(ids []uint64) error {
-				return a.ofGroup("the leader moves", func(group string) error { return a.MoveLeader(group, ids[0]) })
+				return a.changeGroup("leadership transfer started", func(group string) error { return a.MoveLeader(group, ids[0]) })
 			}),
-		a.command("add-member MEMBER", "Let a configured node's member join: it learns first, then votes",
+		a.command("add-member MEMBER", "Add a replica on a configured node; it becomes a voter once it has caught up",
 			func(ids []uint64) error {
-				return a.ofGroup("the member joins", func(group string) error { return a.Members(group, ids[0], 0) })
+				return a.changeGroup("adding the replica", func(group string) error { return a.Members(group, ids[0], 0) })
 			}),
-		a.command("remove-member MEMBER", "Remove a member that does not lead", func(ids []uint64) error {
-			return a.ofGroup("the member goes", func(group string) error { return a.Members(group, 0, ids[0]) })
+		a.command("remove-member MEMBER", "Remove a replica that is not the leader", func(ids []uint64) error {
+			return a.changeGroup("removing the replica", func(group string) error { return a.Members(group, 0, ids[0]) })
 		}),
 		a.command("replace-member OLD NEW",
-			"Let a member take another's place, in one step once it has learned everything", func(ids []uint64) error {
-				return a.ofGroup("the members change",
+			"Replace one replica with another, in one step once the new one has caught up", func(ids []uint64) error {
+				return a.changeGroup("replacing the replica",
 					func(group string) error { return a.Members(group, ids[1], ids[0]) })
 			}),
-		a.command("undrain NODE", "Let a drained node lead again", func(ids []uint64) error {
-			return a.say("the node leads again", a.Change(inspect.ClusterChange{Kind: inspect.Undrain, Node: ids[0]}))
+		a.command("undrain NODE", "Allow a drained node to lead broker groups again", func(ids []uint64) error {
+			return a.report("the node is no longer drained", a.Change(inspect.ClusterChange{Kind: inspect.Undrain, Node: ids[0]}))
 		}),
 		a.drainCommand(), a.addGroupCommand(),
 	)
 	return c
 }
 
-// command is one whose arguments are ids of nodes or members.
-func (a *clusterAsk) command(use, short string, run func([]uint64) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Args: asUsed, RunE: func(cmd *cobra.Command, args []string) error {
+// command returns a subcommand whose arguments are all node or replica IDs.
+func (a *clusterClient) command(use, short string, run func([]uint64) error) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Args: argsFromUse, RunE: func(cmd *cobra.Command, args []string) error {
 		a.out = cmd.OutOrStdout()
-		ids, err := ids(args)
+		ids, err := parseIDs(args)
 		if err != nil {
 			return err
 		}
@@ -70,35 +71,35 @@ func (a *clusterAsk) command(use, short string, run func([]uint64) error) *cobra
 	}}
 }
 
-func ids(args []string) (ids []uint64, err error) {
+func parseIDs(args []string) (ids []uint64, err error) {
 	for _, text := range args {
 		id, err := strconv.ParseUint(text, 10, 64)
 		if err != nil || id == 0 {
-			return nil, fmt.Errorf("%q is no id; ids of nodes and members are numbers from 1 on", text)
+			return nil, fmt.Errorf("invalid ID %q: node and replica IDs are positive integers", text)
 		}
 		ids = append(ids, id)
 	}
 	return ids, nil
 }
 
-func (a *clusterAsk) drainCommand() *cobra.Command {
+func (a *clusterClient) drainCommand() *cobra.Command {
 	var by uint64
-	c := a.command("drain NODE", "Let a node lead nothing until it is undrained, to work on it or to take it away",
+	c := a.command("drain NODE", "Move all leadership off a node for maintenance or removal, until it is undrained",
 		func(ids []uint64) error {
-			return a.say("the node is drained",
+			return a.report("draining the node",
 				a.Change(inspect.ClusterChange{Kind: inspect.DrainOf, Node: ids[0], By: by}))
 		})
-	c.Flags().Uint64Var(&by, "replace-by", 0, "node that takes its members' places, too")
+	c.Flags().Uint64Var(&by, "replace-by", 0, "also move the node's replicas to the node with this ID")
 	return c
 }
 
-func (a *clusterAsk) addGroupCommand() *cobra.Command {
+func (a *clusterClient) addGroupCommand() *cobra.Command {
 	var nodes, addrs []string
 	c := &cobra.Command{Use: "add-group NAME",
-		Short: "Add a broker group to the running cluster; its nodes start members at once", Args: asUsed,
+		Short: "Add a broker group to the running cluster and start its replicas", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.out = cmd.OutOrStdout()
-			founders, err := ids(nodes)
+			founders, err := parseIDs(nodes)
 			if err != nil {
 				return fmt.Errorf("--nodes: %w", err)
 			}
@@ -106,22 +107,23 @@ func (a *clusterAsk) addGroupCommand() *cobra.Command {
 				Addrs: map[uint64]string{}}
 			for _, text := range addrs {
 				node, addr, _ := strings.Cut(text, "=")
-				id, err := ids([]string{node})
+				id, err := parseIDs([]string{node})
 				if err != nil || addr == "" {
-					return fmt.Errorf("--address %q: NODE=IP:PORT is possible", text)
+					return fmt.Errorf("invalid --address %q: must be NODE=IP:PORT", text)
 				}
 				c.Addrs[id[0]] = addr
 			}
-			return a.say("the broker group "+args[0]+" is added; its members start within seconds", a.Change(c))
+			return a.report("added broker group "+args[0]+"; its replicas will start within seconds", a.Change(c))
 		}}
 	c.Flags().StringSliceVar(&nodes, "nodes", nil,
-		"nodes of its initial members, such as 1,2,3 (default those of the first broker groups)")
+		"IDs of the nodes for its initial replicas, such as 1,2,3 (default: the cluster's initial members)")
 	c.Flags().StringSliceVar(&addrs, "address", nil,
-		"NODE=IP:PORT where clients dial a member (default the next free port of the node)")
+		"client address of a replica, as NODE=IP:PORT (default: the node's next free port)")
 	return c
 }
 
-func (a *clusterAsk) say(done string, err error) error {
+// report prints done if err is nil, and otherwise returns err.
+func (a *clusterClient) report(done string, err error) error {
 	if err != nil {
 		return err
 	}
@@ -129,8 +131,9 @@ func (a *clusterAsk) say(done string, err error) error {
 	return err
 }
 
-// ofGroup does something with the broker group that is meant.
-func (a *clusterAsk) ofGroup(done string, change func(group string) error) error {
+// changeGroup calls change with the broker group named by --group, or else the one at --broker, and
+// prints done if it succeeds.
+func (a *clusterClient) changeGroup(done string, change func(group string) error) error {
 	name := a.group
 	if name == "" {
 		b, err := admin.Do(a.Addr, wire.BrokerGroupInfo, nil)
@@ -143,10 +146,10 @@ func (a *clusterAsk) ofGroup(done string, change func(group string) error) error
 		}
 		name = g.Name
 	}
-	return a.say(name+": "+done, change(name))
+	return a.report(name+": "+done, change(name))
 }
 
-func (a *clusterAsk) status() error {
+func (a *clusterClient) status() error {
 	c, err := a.Cluster()
 	if err != nil {
 		return err

@@ -15,23 +15,23 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// compareFlags are the API's parameters under the names of the command line.
+// compareFlags maps the flags of "compare" to API parameters.
 var compareFlags = []struct{ flag, param, help string }{
-	{"topic", "topic", "only messages of this topic"}, {"group", "group", "only what this consumer group was handed"},
-	{"against", "against", "rest (default) or earlier: as much time before --from"},
-	{"tag", "tag", "matching: this tag"}, {"key", "key", "matching: this key"},
-	{"producer-group", "producerGroup", "matching: sent by this producer group"},
-	{"client", "client", "matching: sent by this client or address"},
+	{"topic", "topic", "only messages in this topic"}, {"group", "group", "only messages delivered to this consumer group"},
+	{"against", "against", "baseline: rest (all other messages, the default) or earlier (an equally long range before --from)"},
+	{"tag", "tag", "for the set matching: messages with this tag"}, {"key", "key", "for the set matching: messages with this key"},
+	{"producer-group", "producerGroup", "for the set matching: messages sent by this producer group"},
+	{"client", "client", "for the set matching: messages sent by this client ID or address"},
 }
 
 func compareCommand() *cobra.Command {
-	var c client
+	var c consoleClient
 	values := map[string]*string{}
 	var from, to string
 	var least time.Duration
 	s := &cobra.Command{
-		Use: "compare SET", Args: asUsed,
-		Short: "What messages have in common that others have not; SET is " + strings.Join(compare.Sets, ", "),
+		Use: "compare SET", Args: argsFromUse,
+		Short: "Find what sets some messages apart from the others; SET is one of " + strings.Join(compare.Sets, ", "),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"set": {args[0]}}
 			for param, v := range values {
@@ -56,37 +56,37 @@ func compareCommand() *cobra.Command {
 	for _, f := range compareFlags {
 		values[f.param] = s.Flags().String(f.flag, "", f.help)
 	}
-	s.Flags().StringVar(&from, "from", "", "begin, like 2026-11-24T15:04:05Z; default an hour ago")
-	s.Flags().StringVar(&to, "to", "", "end; default now")
-	s.Flags().Var((*parse.DurationFlag)(&least), "least", "late, slow: from this duration on; default the longest 5 %")
+	s.Flags().StringVar(&from, "from", "", "start of the time range, such as 2026-11-24T15:04:05Z (default an hour ago)")
+	s.Flags().StringVar(&to, "to", "", "end of the time range (default now)")
+	s.Flags().Var((*parse.DurationFlag)(&least), "least", "for the sets late and slow: minimum duration (default: the slowest 5%)")
 	return s
 }
 
 func printComparison(w io.Writer, a *api.Comparison) {
 	if a.Answer != trail.Found {
-		fmt.Fprintln(w, noneOf(a.Answer, a.Reason, "Nothing was stored in this time."))
+		fmt.Fprintln(w, emptyResultText(a.Answer, a.Reason, "No messages were stored in this time range."))
 		return
 	}
-	line(w, a.Text)
+	writeRow(w, a.Text)
 	if len(a.Findings) > 0 {
-		line(w, "CHOSEN", "OTHERS", "THEY", "EXAMPLE")
+		writeRow(w, "CHOSEN", "OTHERS", "THEY", "EXAMPLE")
 	}
 	for _, x := range a.Findings {
 		f := &x.Finding
-		line(w, ratio(f.Chosen, f.ChosenOf), ratio(f.Others, f.OthersOf), x.Text, strings.Join(f.Examples[:1], ""))
+		writeRow(w, ratio(f.Chosen, f.ChosenOf), ratio(f.Others, f.OthersOf), x.Text, strings.Join(f.Examples[:1], ""))
 	}
-	fmt.Fprintln(w, restsOn(a))
+	fmt.Fprintln(w, comparisonBasis(a))
 }
 
 func ratio(n, of int) string { return fmt.Sprintf("%d of %d", n, of) }
 
-// restsOn says what was looked at.
-func restsOn(a *api.Comparison) string {
-	text := fmt.Sprintf("%d of %d and %d of %d others were compared, stored from %s to %s", a.ChosenCompared,
-		a.ChosenFound, a.OthersCompared, a.OthersFound, clock(a.Looked.FromMicros), clock(a.Looked.ToMicros))
+// comparisonBasis describes the messages and the time range that a comparison is based on.
+func comparisonBasis(a *api.Comparison) string {
+	text := fmt.Sprintf("compared %d of %d selected messages with %d of %d others, stored from %s to %s", a.ChosenCompared,
+		a.ChosenFound, a.OthersCompared, a.OthersFound, formatMicros(a.Looked.FromMicros), formatMicros(a.Looked.ToMicros))
 	if a.Looked.Share < 1 {
-		text += fmt.Sprintf("; a sample: %.2g %% of %d messages, from %d moments", 100*a.Looked.Share, a.Looked.Stored,
+		text += fmt.Sprintf("; sampled %.2g%% of %d messages in %d time slices", 100*a.Looked.Share, a.Looked.Stored,
 			a.Looked.Moments)
 	}
-	return text + fmt.Sprintf("; properties of %d", a.Properties.Read)
+	return text + fmt.Sprintf("; read the properties of %d", a.Properties.Read)
 }

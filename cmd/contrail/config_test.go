@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestConfigCheckSaysWhatANodeWouldDo, with the settings as the node would take them, without secrets.
-func TestConfigCheckSaysWhatANodeWouldDo(t *testing.T) {
+// The output of "config check" shows the effective settings and no secrets.
+func TestConfigCheck(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	write := func(text string) {
 		t.Helper()
@@ -18,12 +18,12 @@ func TestConfigCheckSaysWhatANodeWouldDo(t *testing.T) {
 		}
 	}
 	write("dir: /srv/data\nlog: {keepFor: 10d, segmentBytes: 64MiB}\ntrail: {engine: 'clickhouse://me:hidden@ch:8123/x'}\nremoting: {advertise: '10.0.0.5:10911'}\n")
-	out, err := command("config", "check", file)
+	out, err := runCommand("config", "check", file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"keeps its data in /srv/data", "which clients dial as 10.0.0.5:10911", "keeps it for 240h",
+		"stores its data in /srv/data", "which clients dial as 10.0.0.5:10911", "keeps it for 240h",
 		"in ClickHouse at ch:8123",
 		"log.keepFor", "log.segmentBytes", "64MiB", "(default 128MiB)",
 	} {
@@ -41,28 +41,28 @@ func TestConfigCheckSaysWhatANodeWouldDo(t *testing.T) {
 		"replication: {id: 1, keyFile: /none, nodes: [{id: 1, listen: '127.0.0.1:1', nameServer: '127.0.0.1:2', brokers: {b: '127.0.0.1:3'}}]}": "would not start on this machine: replication.keyFile",
 	} {
 		write(text)
-		if _, err := command("config", "check", file); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, expected %q", text, err, want)
+		if _, err := runCommand("config", "check", file); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
 }
 
-// TestServiceIsStartedAgain: systemd gives up a service that ended five times in ten seconds, and Kubernetes'
-// runAsNonRoot takes no user by name.
-func TestServiceIsStartedAgain(t *testing.T) {
+// By default systemd stops restarting a service that exits five times in ten seconds. Kubernetes'
+// runAsNonRoot requires a numeric user ID.
+func TestServiceUnitAndImage(t *testing.T) {
 	unit, err := os.ReadFile("../../deploy/server/contrail.service")
 	if err != nil {
 		t.Fatal(err)
 	}
 	head, service, _ := strings.Cut(string(unit), "[Service]")
 	if !strings.Contains(head, "\nStartLimitIntervalSec=0\n") || !strings.Contains(service, "\nRestart=always\n") {
-		t.Error("systemd may leave the service down")
+		t.Error("the unit does not make systemd restart the service indefinitely")
 	}
 	image, err := os.ReadFile("../../deploy/server/Dockerfile")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !regexp.MustCompile(`(?m)^USER \d+:\d+$`).Match(image) {
-		t.Error("the image's user is no number")
+		t.Error("the image's user is not numeric")
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// written is a log with n messages.
-func written(t *testing.T, n int) string {
+// writeLog creates a log with n messages and returns its directory.
+func writeLog(t *testing.T, n int) string {
 	t.Helper()
 	dir := t.TempDir()
 	s, err := service.Open(context.Background(), service.Options{
@@ -51,8 +51,8 @@ func written(t *testing.T, n int) string {
 	return dir
 }
 
-func command(args ...string) (string, error) {
-	c, out := root(), &bytes.Buffer{}
+func runCommand(args ...string) (string, error) {
+	c, out := rootCommand(), &bytes.Buffer{}
 	c.SetOut(out)
 	c.SetArgs(args)
 	err := withNextStep(c.ExecuteC())
@@ -60,12 +60,12 @@ func command(args ...string) (string, error) {
 }
 
 func TestLogDumpAndVerify(t *testing.T) {
-	dir := written(t, 20)
-	out, err := command("log", "dump", dir)
+	dir := writeLog(t, 20)
+	out, err := runCommand("log", "dump", dir)
 	if err != nil || strings.Count(out, "ID-of-the-message") != 20 {
 		t.Fatalf("dump: %v, %d messages", err, strings.Count(out, "ID-of-the-message"))
 	}
-	out, err = command("log", "verify", dir)
+	out, err = runCommand("log", "verify", dir)
 	if err != nil || !strings.Contains(out, "20 messages") {
 		t.Fatalf("verify: %v %s", err, out)
 	}
@@ -79,9 +79,9 @@ func TestLogDumpAndVerify(t *testing.T) {
 	if err := os.WriteFile(segments[0], b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err = command("log", "verify", dir)
+	out, err = runCommand("log", "verify", dir)
 	if err == nil {
-		t.Fatalf("a flipped bit was not found: %s", out)
+		t.Fatalf("verify did not detect a flipped bit: %s", out)
 	} else {
 		t.Log(err)
 	}
@@ -103,15 +103,16 @@ func TestClickHouseAddress(t *testing.T) {
 	for _, wrong := range []string{
 		"mysql://me:secret@ch", "clickhouse://me:secret@", "clickhouse://me:secret@ch1:8123,/trail?cluster=main",
 		"clickhouse://me:secret@ch1:x,ch2:1?cluster=main",
-		"clickhouse://me:secret@ch1:8123,ch2:8123/trail", // replicas of no cluster: rows would be scattered
+		"clickhouse://me:secret@ch1:8123,ch2:8123/trail", // without a cluster, rows would be scattered across the servers
 	} {
 		if _, err := config.ClickHouseAddress(wrong); err == nil || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s gives %v", wrong, err)
+			t.Errorf("%s: got %v, want an error without the password", wrong, err)
 		}
 	}
 }
 
-// TestMessageCommands asks a server that answers as the console does; what users wrote cannot move the cursor.
+// TestMessageCommands runs the message commands against a fake console. Control characters in
+// messages must be escaped.
 func TestMessageCommands(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
@@ -130,34 +131,34 @@ func TestMessageCommands(t *testing.T) {
 		}
 	}))
 	defer s.Close()
-	out, err := command("message", "search", "--topic", "orders", "--server", s.URL)
+	out, err := runCommand("message", "search", "--topic", "orders", "--server", s.URL)
 	if err != nil || !strings.Contains(out, "orders") || !strings.Contains(out, `"evil\x1b[2J"`) ||
 		strings.Contains(out, "\x1b") || !strings.Contains(out, "--before c7") {
 		t.Fatalf("search: %v\n%s", err, out)
 	}
-	out, err = command("message", "search", "--trace", "4bf9", "--server", s.URL)
+	out, err = runCommand("message", "search", "--trace", "4bf9", "--server", s.URL)
 	if err != nil || !strings.Contains(out, "4bf9") {
 		t.Fatalf("search by trace: %v\n%s", err, out)
 	}
-	_, err = command("message", "search", "order-1", "--server", s.URL)
-	if err == nil || !strings.Contains(err.Error(), `"order-1" needs a flag that says what it is: --key`) {
+	_, err = runCommand("message", "search", "order-1", "--server", s.URL)
+	if err == nil || !strings.Contains(err.Error(), `pass "order-1" with a flag: --key`) {
 		t.Fatalf("search for a bare word: %v", err)
 	}
-	out, err = command("message", "show", "A1", "--server", s.URL)
+	out, err = runCommand("message", "show", "A1", "--server", s.URL)
 	if err != nil || !strings.Contains(out, "billing") || !strings.Contains(out, "7 ahead") ||
 		!strings.Contains(out, "3 of 4 steps") ||
 		!inOrder(out, "4bf9", "from the sender", "https://t/4bf9", "stored", "send-back", "acknowledged") {
 		t.Fatalf("show: %v\n%s", err, out)
 	}
-	out, err = command("message", "show", "A1", "--server", s.URL, "--output", "json")
+	out, err = runCommand("message", "show", "A1", "--server", s.URL, "--output", "json")
 	if err != nil || !json.Valid([]byte(out)) {
 		t.Fatalf("json: %v\n%s", err, out)
 	}
 	for _, args := range [][]string{{"message", "show", "x"}, {"message", "show", "none"}, {"message", "show", "none"},
 		{"message", "search", "--from", "yesterday"}, {"message", "show", "A1", "--output", "xml"}} {
-		_, err = command(append(args, "--server", s.URL)...)
+		_, err = runCommand(append(args, "--server", s.URL)...)
 		if err == nil {
-			t.Errorf("%v was taken", args)
+			t.Errorf("%v succeeded, want an error", args)
 		} else {
 			t.Log(err)
 		}

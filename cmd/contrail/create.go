@@ -18,58 +18,60 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
-// messageTypes are those that a topic may take; 5.x clients refuse to send others, and so does the gRPC port.
+// messageTypes are the valid topic types. RocketMQ 5 clients and the gRPC port reject messages that
+// do not match their topic's type.
 var messageTypes = []string{"NORMAL", "FIFO", "DELAY", "TRANSACTION", catalog.TypePriority, "MIXED", catalog.TypeLite}
 
-// How long a lite topic may stay without messages (org.apache.rocketmq.common.TopicAttributes,
-// BrokerConfig.minLiteTTl).
+// Bounds on how long a lite topic may be idle before it expires. See
+// org.apache.rocketmq.common.TopicAttributes and BrokerConfig.minLiteTTl.
 const (
-	liteLeast = 15 * time.Minute
-	liteMost  = 30 * 24 * time.Hour
+	minLiteExpiry = 15 * time.Minute
+	maxLiteExpiry = 30 * 24 * time.Hour
 )
 
-// newTopic is what `topic create` is to make.
-type newTopic struct {
-	*target
-	queues int32
-	kind   string
-	expire time.Duration
-	given  func(flag string) bool
+// topicCreator runs "topic create".
+type topicCreator struct {
+	*brokerClient
+	queues  int32
+	kind    string
+	expire  time.Duration
+	flagSet func(flag string) bool
 }
 
-func (w *target) createTopicCommand() *cobra.Command {
-	n := &newTopic{target: w}
+func (w *brokerClient) createTopicCommand() *cobra.Command {
+	n := &topicCreator{brokerClient: w}
 	c := &cobra.Command{
-		Use: "create TOPIC", Short: "Make a topic in the broker groups that do not have it", Args: asUsed,
-		Long: "A topic that is there stays as it is: topic update changes its queues. Where a broker group is without it, it is made with the settings that it has in the others.",
+		Use: "create TOPIC", Short: "Create a topic in the broker groups that do not have it", Args: argsFromUse,
+		Long: "Create a topic. An existing topic is not modified; use \"topic update\" to change its queues. If only some broker groups have the topic, it is created in the others with the same settings.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n.given = cmd.Flags().Changed
+			n.flagSet = cmd.Flags().Changed
 			return n.run(cmd.OutOrStdout(), args[0])
 		},
 	}
-	c.Flags().Int32Var(&n.queues, "queues", 8, "in each broker group")
-	c.Flags().StringVar(&n.kind, "type", "NORMAL", "of the messages that 5.x clients may send: "+
+	c.Flags().Int32Var(&n.queues, "queues", 8, "number of queues in each broker group")
+	c.Flags().StringVar(&n.kind, "type", "NORMAL", "message type that RocketMQ 5 clients may send: "+
 		strings.Join(messageTypes, ", "))
 	c.Flags().Var((*parse.DurationFlag)(&n.expire), "lite-expires",
-		"of type LITE: a lite topic goes when nobody has written to it for so long, from 15m to 720h; 0: it stays")
+		"with --type LITE: delete a lite topic after this long without writes, 15m to 720h (default never)")
 	return c
 }
 
-func (n *newTopic) run(out io.Writer, name string) error {
+func (n *topicCreator) run(out io.Writer, name string) error {
 	kind := strings.ToUpper(n.kind)
 	if !slices.Contains(messageTypes, kind) {
-		return fmt.Errorf("--type %q: possible are %s", n.kind, strings.Join(messageTypes, ", "))
+		return fmt.Errorf("invalid --type %q: must be one of %s", n.kind, strings.Join(messageTypes, ", "))
 	}
-	if n.expire != 0 && (kind != catalog.TypeLite || n.expire < liteLeast || n.expire > liteMost) {
-		return fmt.Errorf("--lite-expires %s: from %s to %s are possible, with --type LITE", n.expire, liteLeast,
-			liteMost)
+	if n.expire != 0 && (kind != catalog.TypeLite || n.expire < minLiteExpiry || n.expire > maxLiteExpiry) {
+		return fmt.Errorf("invalid --lite-expires %s: must be between %s and %s, and requires --type LITE", n.expire, minLiteExpiry,
+			maxLiteExpiry)
 	}
 	if n.queues < 1 || n.queues > service.QueuesMax {
-		return fmt.Errorf("--queues %d: from 1 to %d are possible", n.queues, service.QueuesMax)
+		return fmt.Errorf("invalid --queues %d: must be between 1 and %d", n.queues, service.QueuesMax)
 	}
-	all, chosen, err := n.AllAnd(n.in)
+	all, chosen, err := n.AllAnd(n.brokerGroups)
 	if err != nil {
 		return err
 	}
@@ -83,13 +85,13 @@ func (n *newTopic) run(out io.Writer, name string) error {
 		t.Attributes[catalog.LiteExpiration] = strconv.Itoa(int(n.expire / time.Minute))
 	}
 	if source != "" {
-		t, err = n.asItIs(has[source], kind)
+		t, err = n.checkExisting(has[source], kind)
 		if err != nil {
 			return err
 		}
 	}
 	for i := range chosen {
-		if _, there := has[chosen[i].Name]; there {
+		if _, exists := has[chosen[i].Name]; exists {
 			continue
 		}
 		err := n.CopyGroups(all, source, &chosen[i])
@@ -104,62 +106,62 @@ func (n *newTopic) run(out io.Writer, name string) error {
 		}
 		has[chosen[i].Name] = t
 	}
-	_, err = fmt.Fprintf(out, "topic %s is in %s\n", name, inEach(has, topicWords))
+	_, err = fmt.Fprintf(out, "topic %s is in %s\n", name, describeByBrokerGroup(has, describeTopic))
 	return err
 }
 
-// asItIs is a topic that is there, if it is what was asked for: its messages, and its clients, rely on its type and its
-// queues.
-func (n *newTopic) asItIs(t catalog.Topic, kind string) (catalog.Topic, error) {
-	if was := messageType(&t); n.given("type") && was != kind {
+// checkExisting returns the existing topic t, or an error if the flags ask for a different type or
+// queue count. Clients and stored messages depend on both, so "topic create" never changes them.
+func (n *topicCreator) checkExisting(t catalog.Topic, kind string) (catalog.Topic, error) {
+	if was := messageType(&t); n.flagSet("type") && was != kind {
 		return t,
-			fmt.Errorf("topic %s is there and takes %s messages: --type %s would refuse its clients (mqadmin updateTopic -a +message.type=%s changes it all the same)",
+			fmt.Errorf("topic %s already exists with type %s, and --type %s would reject its producers; to change it anyway, run mqadmin updateTopic -a +message.type=%s",
 				t.Name, was, kind, kind)
 	}
-	if n.given("queues") && n.queues != t.WriteQueues {
-		return t, fmt.Errorf("topic %s is there with %s: topic update changes them", t.Name,
-			plural(int(t.WriteQueues), "queue"))
+	if n.flagSet("queues") && n.queues != t.WriteQueues {
+		return t, fmt.Errorf("topic %s already exists with %s; use topic update to change the number", t.Name,
+			format.Plural(int(t.WriteQueues), "queue"))
 	}
 	return t, nil
 }
 
-// newGroup is what `group create` is to make or to change.
-type newGroup struct {
-	*target
+// groupCreator runs "group create".
+type groupCreator struct {
+	*brokerClient
 	ordered bool
 	retries int32
 	backoff []time.Duration
 	lite    string
-	given   func(flag string) bool
+	flagSet func(flag string) bool
 }
 
-func (w *target) createGroupCommand() *cobra.Command {
-	g := &newGroup{target: w}
+func (w *brokerClient) createGroupCommand() *cobra.Command {
+	g := &groupCreator{brokerClient: w}
 	c := &cobra.Command{
-		Use: "create GROUP", Short: "Make a consumer group, or change those of its settings that are given",
-		Args: asUsed,
-		Long: "Groups are also made by themselves when their first consumer comes (log.autoCreateGroup); what differs from the defaults is set here.",
+		Use: "create GROUP", Short: "Create a consumer group, or update the given settings of an existing one",
+		Args: argsFromUse,
+		Long: "Create a consumer group, or update the given settings of an existing one. By default a group is also created automatically when its first consumer connects (log.autoCreateGroup), so you only need this command for settings that differ from the defaults.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			g.given = cmd.Flags().Changed
+			g.flagSet = cmd.Flags().Changed
 			return g.run(cmd.OutOrStdout(), args[0])
 		},
 	}
 	f := c.Flags()
 	f.BoolVar(&g.ordered, "ordered", false,
-		"5.x consumers get the messages of a message group in order, one after the other")
-	f.Int32Var(&g.retries, "max-retries", 16, "after which a message is a dead letter")
+		"deliver the messages of each message group to RocketMQ 5 consumers in order")
+	f.Int32Var(&g.retries, "max-retries", 16, "number of retries before a message is dead-lettered")
 	f.StringVar(&g.lite, "lite-topic", "",
 		"bind the group to this topic of type LITE; implies --ordered unless --ordered=false is given")
 	f.DurationSliceVar(&g.backoff, "backoff", nil,
-		"waits before the retries, such as 1s,5s,1m; the last one for all further ones (default RocketMQ's 10s, 30s, 1m … 2h)")
+		"delays before retries, such as 1s,5s,1m; the last one repeats (default RocketMQ's 10s, 30s, 1m … 2h)")
 	return c
 }
 
-func (g *newGroup) run(out io.Writer, name string) error {
+func (g *groupCreator) run(out io.Writer, name string) error {
 	if err := g.check(name); err != nil {
 		return err
 	}
-	all, chosen, err := g.AllAnd(g.in)
+	all, chosen, err := g.AllAnd(g.brokerGroups)
 	if err != nil {
 		return err
 	}
@@ -168,16 +170,16 @@ func (g *newGroup) run(out io.Writer, name string) error {
 		return err
 	}
 	for i := range chosen {
-		old, there := has[chosen[i].Name]
+		old, exists := has[chosen[i].Name]
 		switch {
-		case there:
+		case exists:
 		case source != "":
 			old = has[source]
 		default:
 			old = catalog.NewGroup(name)
 		}
-		next := g.change(old)
-		if there && reflect.DeepEqual(old, next) {
+		next := g.applyFlags(old)
+		if exists && reflect.DeepEqual(old, next) {
 			continue
 		}
 		if err := admin.PutGroup(&chosen[i], &next); err != nil {
@@ -185,51 +187,53 @@ func (g *newGroup) run(out io.Writer, name string) error {
 		}
 		has[chosen[i].Name] = next
 	}
-	_, err = fmt.Fprintf(out, "consumer group %s is in %s\n", name, inEach(has, groupWords))
+	_, err = fmt.Fprintf(out, "consumer group %s is in %s\n", name, describeByBrokerGroup(has, describeGroup))
 	return err
 }
 
-const groupMax = 120 // TopicValidator.GROUP_MAX_LENGTH; brokers take longer ones of older clients
+// maxGroupName is RocketMQ's TopicValidator.GROUP_MAX_LENGTH. The broker still accepts longer names
+// from older clients.
+const maxGroupName = 120
 
-func (g *newGroup) check(name string) error {
+func (g *groupCreator) check(name string) error {
 	if _, own := message.OwnerOf(name); own || service.IsSystemGroup(name) {
-		return fmt.Errorf("consumer group %s: the name has a meaning of its own to brokers", name)
+		return fmt.Errorf("invalid consumer group %s: the name is reserved", name)
 	}
-	if len(name) > groupMax {
-		return fmt.Errorf("consumer group %.40s…: the name has %d bytes, and RocketMQ's clients accept %d at most",
-			name, len(name), groupMax)
+	if len(name) > maxGroupName {
+		return fmt.Errorf("invalid consumer group %.40s…: the name has %d bytes, and RocketMQ clients accept at most %d",
+			name, len(name), maxGroupName)
 	}
 	if g.retries < 0 {
-		return fmt.Errorf("--max-retries %d: from 0 on are possible", g.retries)
+		return fmt.Errorf("invalid --max-retries %d: must not be negative", g.retries)
 	}
 	for _, d := range g.backoff {
 		if d < time.Millisecond {
-			return fmt.Errorf("--backoff %s: from 1ms on are possible", d)
+			return fmt.Errorf("invalid --backoff %s: must be at least 1ms", d)
 		}
 	}
 	return nil
 }
 
-// change is old with what was given.
-func (g *newGroup) change(old catalog.Group) catalog.Group {
-	if g.given("ordered") {
+// applyFlags returns old, updated with the flags that were set on the command line.
+func (g *groupCreator) applyFlags(old catalog.Group) catalog.Group {
+	if g.flagSet("ordered") {
 		old.ConsumeMessageOrderly = g.ordered
 	}
-	if g.given("max-retries") {
+	if g.flagSet("max-retries") {
 		old.RetryMaxTimes = g.retries
 	}
-	if g.given("lite-topic") {
+	if g.flagSet("lite-topic") {
 		old.Attributes = maps.Clone(old.Attributes)
 		if old.Attributes == nil {
 			old.Attributes = map[string]string{}
 		}
 		old.Attributes[lite.BindTopic] = g.lite
 		// Clients process a lite topic's messages concurrently unless their group is ordered.
-		if g.lite != "" && !g.given("ordered") {
+		if g.lite != "" && !g.flagSet("ordered") {
 			old.ConsumeMessageOrderly = true
 		}
 	}
-	if g.given("backoff") {
+	if g.flagSet("backoff") {
 		var next []int64
 		for _, d := range g.backoff {
 			next = append(next, d.Milliseconds())

@@ -15,63 +15,64 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
-func (w *target) deleteTopicCommand() *cobra.Command {
+func (w *brokerClient) deleteTopicCommand() *cobra.Command {
 	apply, force := false, false
 	c := &cobra.Command{
-		Use: "delete TOPIC", Short: "Show what a topic holds, and with --yes delete it with its messages", Args: asUsed,
-		Long: "Without --yes nothing is changed. The trail of its messages is kept. Producers that go on make the topic again where log.autoCreateTopic is on.",
+		Use: "delete TOPIC", Short: "Delete a topic and its messages; a dry run unless --yes is given", Args: argsFromUse,
+		Long: "Delete a topic and its messages. Without --yes, the command only shows what would be deleted. The trail of the messages is kept. If log.autoCreateTopic is on, a producer that is still running will create the topic again.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return w.deleteTopic(cmd.OutOrStdout(), args[0], apply, force)
 		},
 	}
-	c.Flags().BoolVar(&apply, "yes", false, "do it")
+	c.Flags().BoolVar(&apply, "yes", false, "delete the topic instead of doing a dry run")
 	c.Flags().BoolVar(&force, "force", false,
-		"also while consumers are online; when the topic is made again they begin with its first message")
+		"delete the topic even if it has online consumers; if it is created again, they start at its first message")
 	return c
 }
 
-func (w *target) deleteGroupCommand() *cobra.Command {
+func (w *brokerClient) deleteGroupCommand() *cobra.Command {
 	apply := false
 	c := &cobra.Command{
 		Use:   "delete GROUP",
-		Short: "Show what a consumer group leaves, and with --yes delete it with offsets, retries and dead letters",
-		Args:  asUsed,
-		Long:  "Without --yes nothing is changed. Its members must have ended: they would make the group again, somewhere else in its queues.",
+		Short: "Delete a consumer group with its offsets, retries and dead letters; a dry run unless --yes is given",
+		Args:  argsFromUse,
+		Long:  "Delete a consumer group with its offsets, retries and dead letters. Without --yes, the command only shows what would be deleted. Stop the group's consumers first, or they would create the group again at different offsets.",
 		RunE: func(cmd *cobra.Command,
 			args []string) error {
 			return w.deleteGroup(cmd.OutOrStdout(), args[0], apply)
 		},
 	}
-	c.Flags().BoolVar(&apply, "yes", false, "do it")
+	c.Flags().BoolVar(&apply, "yes", false, "delete the group instead of doing a dry run")
 	return c
 }
 
-func (w *target) deleteTopic(out io.Writer, name string, apply, force bool) error {
-	t, err := w.aTopic(name)
+func (w *brokerClient) deleteTopic(out io.Writer, name string, apply, force bool) error {
+	t, err := w.findTopic(name)
 	if err != nil {
 		return err
 	}
 	if t.System {
 		return &admin.Refusal{Code: service.CodeNoPermission,
-			Text: fmt.Sprintf("topic %s is the broker's own and cannot be deleted", name)}
+			Text: fmt.Sprintf("topic %s is a system topic and cannot be deleted", name)}
 	}
-	what := fmt.Sprintf("topic %s with %s", name, plural(int(t.Messages), "message"))
+	what := fmt.Sprintf("topic %s with %s", name, format.Plural(int(t.Messages), "message"))
 	if len(t.Groups) > 0 {
 		what += ", read by " + strings.Join(t.Groups, ", ")
 	}
-	if online, err := w.onlineAt(&t); err != nil || online != "" && apply && !force {
-		return cmp.Or(err, fmt.Errorf("topic %s is read by %s, which is online: end its consumers first, or give --force",
+	if online, err := w.onlineSubscriber(&t); err != nil || online != "" && apply && !force {
+		return cmp.Or(err, fmt.Errorf("topic %s has online consumers in group %s; stop them first, or pass --force",
 			name, online))
 	}
 	return w.delete(out, what, apply, func(g *inspect.BrokerGroup) error { return dropTopic(g, name) })
 }
 
-// onlineAt is a consumer group with members that subscribe to a topic; "": there is none.
-func (w *target) onlineAt(t *inspect.Topic) (string, error) {
+// onlineSubscriber returns a consumer group that is online and subscribes to t, or "" if there is none.
+func (w *brokerClient) onlineSubscriber(t *inspect.Topic) (string, error) {
 	for _, name := range t.Groups {
-		g, err := w.aGroup(name)
+		g, err := w.findGroup(name)
 		if err != nil {
 			return "", err
 		}
@@ -88,21 +89,21 @@ func dropTopic(g *inspect.BrokerGroup, name string) error {
 	return err
 }
 
-func (w *target) deleteGroup(out io.Writer, name string, apply bool) error {
-	g, err := w.aGroup(name)
+func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error {
+	g, err := w.findGroup(name)
 	if err != nil {
 		return err
 	}
 	if g.System {
 		return &admin.Refusal{Code: service.CodeNoPermission,
-			Text: fmt.Sprintf("consumer group %s is the cluster's own and cannot be deleted", name)}
+			Text: fmt.Sprintf("consumer group %s is a system group and cannot be deleted", name)}
 	}
 	switch {
 	case len(g.Members) > 0:
-		return fmt.Errorf("consumer group %s has %s online, %q first: end what consumes, or it makes the group again",
-			name, plural(len(g.ClientIDs()), "member"), g.Members[0].ClientID)
+		return fmt.Errorf("consumer group %s has %s online, including %q; stop them first, or they will create the group again",
+			name, format.Plural(len(g.ClientIDs()), "consumer"), g.Members[0].ClientID)
 	case g.Online:
-		return fmt.Errorf("consumer group %s had members before its broker started a moment ago, and they may come back: ask again in a minute",
+		return fmt.Errorf("consumer group %s had consumers before the broker's recent restart, and they may reconnect; try again in a minute",
 			name)
 	}
 	dead, err := w.topics(message.DeadPrefix + name)
@@ -114,32 +115,34 @@ func (w *target) deleteGroup(out io.Writer, name string, apply bool) error {
 		letters = dead[0].Messages
 	}
 	what := fmt.Sprintf("consumer group %s with its offsets (%s waiting) and %s", name,
-		plural(int(g.LagMessages), "message"), plural(int(letters), "dead letter"))
+		format.Plural(int(g.LagMessages), "message"), format.Plural(int(letters), "dead letter"))
 	return w.delete(out, what, apply, func(b *inspect.BrokerGroup) error {
-		for _, own := range []string{message.RetryPrefix, message.DeadPrefix} { // as mqadmin's deleteSubGroup
-			if err := dropTopic(b, own+name); err != nil {
+		for _, prefix := range []string{message.RetryPrefix, message.DeadPrefix} { // like mqadmin deleteSubGroup
+			if err := dropTopic(b, prefix+name); err != nil {
 				return err
 			}
 		}
-		// last, so that the command can be given again
+		// Delete the group last, so that the command can be run again after a failure.
 		_, err := admin.AskGroup(b, wire.DeleteGroup, nil, rpc.Field{Name: "groupName", Value: name})
 		return err
 	})
 }
 
-// delete does it in one broker group after the other; what is gone already is no error, so that it can be given again.
-func (w *target) delete(out io.Writer, what string, apply bool, in func(*inspect.BrokerGroup) error) error {
+// delete calls deleteIn for each selected broker group, or only prints what would be deleted if
+// apply is false. Deleting something that is already gone succeeds, so the command can be run again
+// after a failure.
+func (w *brokerClient) delete(out io.Writer, what string, apply bool, deleteIn func(*inspect.BrokerGroup) error) error {
 	if !apply {
-		_, err := fmt.Fprintf(out, "would delete %s. Nothing is changed: give --yes to do it.\n", what)
+		_, err := fmt.Fprintf(out, "would delete %s. This was a dry run; pass --yes to apply it.\n", what)
 		return err
 	}
-	groups, err := w.chosen()
+	groups, err := w.selectedGroups()
 	if err != nil {
 		return err
 	}
 	for i := range groups {
-		if err := in(&groups[i]); err != nil {
-			return fmt.Errorf("%s: %w (deleted before: in %d of %d broker groups)", groups[i].Name, err, i, len(groups))
+		if err := deleteIn(&groups[i]); err != nil {
+			return fmt.Errorf("%s: %w (already deleted in %d of %d broker groups)", groups[i].Name, err, i, len(groups))
 		}
 	}
 	_, err = fmt.Fprintf(out, "deleted %s\n", what)

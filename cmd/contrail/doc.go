@@ -1,7 +1,8 @@
-// Command contrail is the whole product in one binary: `contrail serve` runs name server, broker and console in one
-// process or apart; the other commands look into a log or talk to a running node.
+// Command contrail is the Contrail server and its command-line client. "contrail serve" runs the
+// name server, the broker and the console, in one process or separately. The other commands manage
+// a running cluster, send and read messages, or inspect a node's files offline.
 //
-// This package is main and the commands. What a node is stands below it: config (settings, defaults, bounds), node
-// (opening and wiring the parts), cluster (what the nodes agree on), admin (the client that commands and console
-// share).
+// This package and its direct subdirectories define the commands. The code behind them is below
+// internal: node (the server), cluster (state shared by all nodes), config (settings), admin (a
+// client for the broker port) and apiclient (a client for the HTTP API).
 package main

@@ -19,8 +19,8 @@ var (
 	shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 )
 
-// Who copies a command at 3 a.m. is not told that there is none such: each has its words, arguments and flags.
-func TestCommandsInTheDocsAreReal(t *testing.T) {
+// Every command line in the docs must have a valid command, arguments and flags.
+func TestDocumentedCommandsExist(t *testing.T) {
 	pages, _ := filepath.Glob("../../docs/*.md")
 	seen := 0
 	for _, page := range append(pages, "../../README.md") {
@@ -36,7 +36,7 @@ func TestCommandsInTheDocsAreReal(t *testing.T) {
 					continue
 				}
 				seen++
-				err := possible(words[1:], m[0][0] == '`')
+				err := checkCommandLine(words[1:], m[0][0] == '`')
 				if err != nil {
 					t.Errorf("%s: %s: %v", filepath.Base(page), part, err)
 				}
@@ -48,10 +48,11 @@ func TestCommandsInTheDocsAreReal(t *testing.T) {
 	}
 }
 
-// possible says why a command cannot be given. Within a sentence its name alone is enough.
-func possible(words []string, sentence bool) error {
-	c, args, err := root().Find(words)
-	if err != nil || sentence && len(args) == 0 {
+// checkCommandLine returns an error if words are not a valid invocation of contrail. If inline is
+// true, a command name without its arguments is accepted too.
+func checkCommandLine(words []string, inline bool) error {
+	c, args, err := rootCommand().Find(words)
+	if err != nil || inline && len(args) == 0 {
 		return err
 	}
 	err = c.ParseFlags(args)
@@ -59,7 +60,7 @@ func possible(words []string, sentence bool) error {
 		return nil
 	}
 	if rest := c.Flags().Args(); err == nil && c.HasSubCommands() && c.Args == nil && len(rest) > 0 {
-		err = refuseUnknown(c, rest)
+		err = rejectUnknown(c, rest)
 	}
 	if err == nil {
 		err = c.ValidateArgs(c.Flags().Args())
@@ -67,8 +68,9 @@ func possible(words []string, sentence bool) error {
 	return err
 }
 
-// Flags that a page names by themselves are those of some command. Two pages tell about contrail-bench.
-func TestFlagsInTheDocsAreReal(t *testing.T) {
+// Every flag that the docs mention on its own must belong to some command. The two pages about
+// contrail-bench are skipped.
+func TestDocumentedFlagsExist(t *testing.T) {
 	flags := map[string]bool{"--help": true}
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
@@ -79,7 +81,7 @@ func TestFlagsInTheDocsAreReal(t *testing.T) {
 			walk(part)
 		}
 	}
-	walk(root())
+	walk(rootCommand())
 	pages, _ := filepath.Glob("../../docs/*.md")
 	for _, page := range append(pages, "../../README.md") {
 		name := filepath.Base(page)

@@ -9,18 +9,19 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// engineCommand is what can be done with the trail's embedded engine without a node.
+// engineCommand returns the "engine" command, which installs the library of the embedded trail
+// engine without running a node.
 func engineCommand() *cobra.Command {
-	c := &cobra.Command{Use: "engine", Short: "The trail's embedded engine"}
+	c := &cobra.Command{Use: "engine", Short: "Install the library of the embedded trail engine"}
 	c.AddCommand(&cobra.Command{
 		Use:   "fetch",
-		Short: "Fetch the engine's library now instead of at a node's first start (for images and tests), and print where it is",
-		Args:  asUsed,
+		Short: "Download the engine's library ahead of a node's first start, and print its path",
+		Args:  argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var told time.Time
+			var reported time.Time
 			library, err := engine.Fetch(cmd.Context(), "", func(done, total int64) {
-				if time.Since(told) > 5*time.Second {
-					told = time.Now()
+				if time.Since(reported) > 5*time.Second {
+					reported = time.Now()
 					have := engine.Progress(done, total)
 					fmt.Fprintln(cmd.ErrOrStderr(), "fetching the trail engine's library:", have)
 				}
@@ -34,35 +35,37 @@ func engineCommand() *cobra.Command {
 	return c
 }
 
-const waitsAfter = 30 * time.Second // to unpack it takes less
+// slowAddNotice is how long "engine add" runs before it explains the delay. Unpacking the library
+// takes less time.
+const slowAddNotice = 30 * time.Second
 
 func engineAddCommand() *cobra.Command {
 	var o engine.AddOptions
 	c := &cobra.Command{
 		Use:   "add FILE",
-		Short: "Take the engine's library from a file, on a machine that reaches no registry, and print where it is",
-		Args:  asUsed,
+		Short: "Install the engine's library from a file on a machine without registry access, and print its path",
+		Args:  argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			waits := time.AfterFunc(waitsAfter, func() {
+			notice := time.AfterFunc(slowAddNotice, func() {
 				fmt.Fprintln(cmd.ErrOrStderr(),
-					"not done yet: a node on this machine may be fetching the library, and is waited for; stop it to go on")
+					"still waiting: a node on this machine may be downloading the library; stop that node to continue")
 			})
-			defer waits.Stop()
+			defer notice.Stop()
 			library, known, err := engine.Add(cmd.Context(), "", args[0], o)
 			if err != nil {
 				return err
 			}
 			if !known {
 				fmt.Fprintln(cmd.ErrOrStderr(),
-					"this library is not the one that the program was tested with; nodes on this machine load it all the same")
+					"warning: contrail was not tested with this library; nodes on this machine will load it anyway")
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), library)
 			return nil
 		},
 	}
 	c.Flags().StringVar(&o.Digest, "digest", "",
-		"the digest that its makers name: sha256:HEX, or sha512-BASE64 as npm view tells it")
+		"the file's published digest: sha256:HEX, or sha512-BASE64 as shown by npm view")
 	c.Flags().BoolVar(&o.Unknown, "unknown", false,
-		"take a library of which you have no digest: nodes will run its code")
+		"accept a library without verifying a digest; nodes will run its code")
 	return c
 }

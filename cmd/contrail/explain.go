@@ -10,13 +10,14 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// explainCommand tells what a page says, as text for a ticket.
+// explainCommand returns the "explain" command, which prints the console's diagnosis as plain text
+// that can be pasted into a ticket.
 func explainCommand() *cobra.Command {
-	var c client
+	var c consoleClient
 	var kind string
 	x := &cobra.Command{
-		Use: "explain MESSAGE|KEY|GROUP", Args: asUsed,
-		Short: "Say where a message is, which way a key took, or what is wrong with a consumer group, and why",
+		Use: "explain MESSAGE|KEY|GROUP", Args: argsFromUse,
+		Short: "Explain what happened to a message or key, or what is wrong with a consumer group",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"what": {args[0]}}
 			if kind != "" {
@@ -31,6 +32,6 @@ func explainCommand() *cobra.Command {
 		},
 	}
 	c.flags(x)
-	x.Flags().StringVar(&kind, "kind", "", "message, key or group, when a text is several of them")
+	x.Flags().StringVar(&kind, "kind", "", "how to interpret an ambiguous argument: message, key or group")
 	return x
 }

@@ -15,10 +15,10 @@ import (
 
 // findingsCommand lists the problems that the overview page shows.
 func findingsCommand() *cobra.Command {
-	var c client
+	var c consoleClient
 	var group, topic string
 	x := &cobra.Command{
-		Use: "findings", Args: asUsed,
+		Use: "findings", Args: argsFromUse,
 		Short:   "List current problems with their causes, and those that ended in the last hour",
 		Example: "  contrail findings\n  contrail findings --group billing",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -39,7 +39,8 @@ func findingsCommand() *cobra.Command {
 	return x
 }
 
-// oneLine keeps names that clients chose from starting a line or a column of their own.
+// oneLine replaces each run of white space with one space, so that names chosen by clients cannot
+// start a new line or column.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 func printFindings(w io.Writer, l catalog.Locale, found *api.Findings) {

@@ -15,11 +15,12 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
-// reset is what `group reset-offset` is to do.
-type reset struct {
-	*target
+// offsetReset runs "group reset-offset".
+type offsetReset struct {
+	*brokerClient
 	group, topic, to string
 	queue            int32
 	offset           int64
@@ -27,54 +28,54 @@ type reset struct {
 }
 
 func groupCommand() *cobra.Command {
-	w := &target{output: "text"}
-	c := &cobra.Command{Use: "group", Short: "Consumer groups: where they are in their queues"}
-	w.place(c.PersistentFlags())
+	w := &brokerClient{output: "text"}
+	c := &cobra.Command{Use: "group", Short: "Manage consumer groups and their offsets"}
+	w.addressFlags(c.PersistentFlags())
 	c.AddCommand(w.listGroupsCommand(), w.showGroupCommand(), w.createGroupCommand(), w.resetCommand(),
 		w.deleteGroupCommand(), checkGroupCommand())
 	return c
 }
 
-func (w *target) resetCommand() *cobra.Command {
-	r := &reset{target: w}
+func (w *brokerClient) resetCommand() *cobra.Command {
+	r := &offsetReset{brokerClient: w}
 	c := &cobra.Command{
-		Use: "reset-offset GROUP", Short: "Show what a group would get again or never get, and with --yes move it",
-		Args: asUsed,
-		Long: "Without --yes nothing is changed. A group need not be online; one that is takes it with its next pull, and Java's and Go's clients then pause for ten seconds.",
+		Use: "reset-offset GROUP", Short: "Move a consumer group's offsets; a dry run unless --yes is given",
+		Args: argsFromUse,
+		Long: "Move a consumer group's offsets. Without --yes, the command only shows which messages would be redelivered or skipped. The group does not have to be online. Online consumers get the new offsets with their next pull, after which the Java and Go clients pause for ten seconds.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.group = args[0]
 			return r.run(cmd.OutOrStdout())
 		},
 	}
 	f := c.Flags()
-	w.form(f)
-	f.StringVar(&r.topic, "topic", "", "topic to be moved in")
+	w.outputFlag(f)
+	f.StringVar(&r.topic, "topic", "", "topic whose offsets to reset (required)")
 	f.StringVar(&r.to, "to", "", "earliest, latest, or a time such as 2026-10-31T08:00:00+08:00")
-	f.Int32Var(&r.queue, "queue", -1, "one queue (default all)")
-	f.Int64Var(&r.offset, "offset", -1, "offset in --queue, instead of --to")
-	f.BoolVar(&r.apply, "yes", false, "do it")
+	f.Int32Var(&r.queue, "queue", -1, "reset only this queue; -1 means all queues")
+	f.Int64Var(&r.offset, "offset", -1, "new offset in --queue, instead of --to")
+	f.BoolVar(&r.apply, "yes", false, "reset the offsets instead of doing a dry run")
 	return c
 }
 
-func (r *reset) run(out io.Writer) error {
+func (r *offsetReset) run(out io.Writer) error {
 	fields, err := r.fields()
 	if err != nil {
 		return err
 	}
-	groups, err := r.chosen()
+	groups, err := r.selectedGroups()
 	if err != nil {
 		return err
 	}
-	plan, with, err := r.PreviewReset(groups, fields)
+	plan, affected, err := r.PreviewReset(groups, fields)
 	if err != nil {
 		return err
 	}
-	for i := range with {
+	for i := range affected {
 		if !r.apply {
 			break
 		}
-		if _, err := admin.AskGroup(&with[i], wire.ResetOffset, nil, fields...); err != nil {
-			return fmt.Errorf("%s: %w (moved before: %d of %d broker groups)", with[i].Name, err, i, len(with))
+		if _, err := admin.AskGroup(&affected[i], wire.ResetOffset, nil, fields...); err != nil {
+			return fmt.Errorf("%s: %w (already reset in %d of %d broker groups)", affected[i].Name, err, i, len(affected))
 		}
 	}
 	if r.output == "json" {
@@ -84,16 +85,16 @@ func (r *reset) run(out io.Writer) error {
 	return r.show(out, plan)
 }
 
-// fields is the request's header.
-func (r *reset) fields() ([]rpc.Field, error) {
+// fields validates the flags and returns the header of the reset request.
+func (r *offsetReset) fields() ([]rpc.Field, error) {
 	millis := int64(-1)
 	switch {
 	case r.topic == "":
-		return nil, errors.New("--topic is needed")
+		return nil, errors.New("--topic is required")
 	case (r.to == "") == (r.offset < 0):
-		return nil, errors.New("name either --to or --offset")
+		return nil, errors.New("pass either --to or --offset")
 	case r.offset >= 0 && r.queue < 0:
-		return nil, errors.New("--offset needs --queue: each queue has offsets of its own")
+		return nil, errors.New("--offset requires --queue, because each queue has its own offsets")
 	case r.to == "earliest":
 		millis = 0
 	case r.to != "" && r.to != "latest":
@@ -106,14 +107,14 @@ func (r *reset) fields() ([]rpc.Field, error) {
 	return admin.ResetFields(r.group, r.topic, r.queue, millis, r.offset), nil
 }
 
-func (r *reset) show(out io.Writer, plan []admin.Moved) error {
+func (r *offsetReset) show(out io.Writer, plan []admin.Moved) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "BROKER GROUP\tQUEUE\tCOMMITTED\tNEW\tAGAIN\tSKIPPED\tSTORED FROM\tTO")
-	again, skipped, begins, gets := int64(0), int64(0), 0, int64(0)
+	again, skipped, newQueues, backlog := int64(0), int64(0), 0, int64(0)
 	for _, p := range plan {
 		again, skipped = again+p.Again, skipped+p.Skipped
 		if p.Committed < 0 {
-			begins, gets = begins+1, gets+p.Max-p.To
+			newQueues, backlog = newQueues+1, backlog+p.Max-p.To
 		}
 		committed := strconv.FormatInt(p.Committed, 10)
 		if p.Committed < 0 {
@@ -125,14 +126,14 @@ func (r *reset) show(out io.Writer, plan []admin.Moved) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	what := fmt.Sprintf("%d messages would be delivered to %s again, and %d never. Nothing is changed: give --yes to do it.",
+	what := fmt.Sprintf("%d messages would be redelivered to %s and %d skipped. This was a dry run; pass --yes to apply it.",
 		again, r.group, skipped)
 	if r.apply {
-		what = fmt.Sprintf("moved: %d messages are delivered to %s again, and %d never", again, r.group, skipped)
+		what = fmt.Sprintf("offsets reset: %d messages will be redelivered to %s and %d skipped", again, r.group, skipped)
 	}
-	if begins > 0 {
-		what += fmt.Sprintf("\n%s had no place in %s yet: it begins at the new one, with %s that are stored.", r.group,
-			plural(begins, "queue"), plural(int(gets), "message"))
+	if newQueues > 0 {
+		what += fmt.Sprintf("\n%s had no committed offset in %s; from the new offset it will receive %s.", r.group,
+			format.Plural(newQueues, "queue"), format.Plural(int(backlog), "message"))
 	}
 	_, err := fmt.Fprintln(out, what)
 	return err

@@ -10,14 +10,14 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
-// A reset is shown before it is done, and done only when it is asked for.
-func TestResetOffsetIsShownFirst(t *testing.T) {
+// A reset is a dry run unless --yes is given.
+func TestResetOffset(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	run := func(args ...string) (string, error) {
-		return command(append([]string{"group", "reset-offset", "billing", "--broker", addr, "--topic", "orders"},
+		return runCommand(append([]string{"group", "reset-offset", "billing", "--broker", addr, "--topic", "orders"},
 			args...)...)
 	}
-	place := func() int64 {
+	committed := func() int64 {
 		at, err := svc.Offsets.Query("billing", "orders", 0, false)
 		if err != nil {
 			t.Fatal(err)
@@ -25,38 +25,38 @@ func TestResetOffsetIsShownFirst(t *testing.T) {
 		return at
 	}
 	out, err := run("--to", "earliest")
-	if err != nil || place() != 2 ||
-		!strings.Contains(out, "2 messages would be delivered to billing again, and 0 never. Nothing is changed") {
-		t.Fatalf("%v, the group is at %d\n%s", err, place(), out)
+	if err != nil || committed() != 2 ||
+		!strings.Contains(out, "2 messages would be redelivered to billing and 0 skipped. This was a dry run") {
+		t.Fatalf("%v, the group is at %d\n%s", err, committed(), out)
 	}
 	out, err = run("--to", "latest", "--output", "json")
-	var answer struct {
+	var result struct {
 		Applied bool
 		Queues  []admin.Moved
 	}
-	if err != nil || json.Unmarshal([]byte(out), &answer) != nil || answer.Applied || len(answer.Queues) != 1 ||
-		answer.Queues[0].Skipped != 1 || answer.Queues[0].BrokerGroup != "broker-a" {
+	if err != nil || json.Unmarshal([]byte(out), &result) != nil || result.Applied || len(result.Queues) != 1 ||
+		result.Queues[0].Skipped != 1 || result.Queues[0].BrokerGroup != "broker-a" {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	out, err = run("--queue", "0", "--offset", "1", "--yes")
-	if err != nil || place() != 1 || !strings.Contains(out, "moved: 1 messages are delivered to billing again") {
-		t.Fatalf("%v, the group is at %d\n%s", err, place(), out)
+	if err != nil || committed() != 1 || !strings.Contains(out, "offsets reset: 1 messages will be redelivered to billing") {
+		t.Fatalf("%v, the group is at %d\n%s", err, committed(), out)
 	}
 	out, err = run("--to", time.Now().Add(time.Hour).Format(time.RFC3339), "--yes")
-	if err != nil || place() != 3 {
-		t.Fatalf("%v, the group is at %d\n%s", err, place(), out)
+	if err != nil || committed() != 3 {
+		t.Fatalf("%v, the group is at %d\n%s", err, committed(), out)
 	}
 	for want, args := range map[string][]string{
 		"either --to or --offset":    {},
-		"needs --queue":              {"--offset", "3"},
+		"requires --queue":           {"--offset", "3"},
 		"earliest, latest":           {"--to", "yesterday"},
-		"text, json":                 {"--to", "latest", "--output", "xml"},
+		"text or json":               {"--to", "latest", "--output", "xml"},
 		"not in consume queue range": {"--queue", "0", "--offset", "99"},
 		"is not in this cluster":     {"--to", "latest", "--groups", "broker-z"},
 		"Topic none does not exist":  {"--to", "latest", "--topic", "none"},
 	} {
 		if out, err := run(args...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: %v %s, expected %s", args, err, out, want)
+			t.Errorf("%v: got %v %s, want %s", args, err, out, want)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestLiteTopicImpliesOrdered(t *testing.T) {
 		if !want {
 			args = append(args, "--ordered=false")
 		}
-		out, err := command(args...)
+		out, err := runCommand(args...)
 		if g, _ := svc.Admin.Group(name); err != nil || g.ConsumeMessageOrderly != want {
 			t.Errorf("%v: ordered is %t; %v\n%s", args, g.ConsumeMessageOrderly, err, out)
 		}

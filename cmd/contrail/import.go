@@ -18,16 +18,16 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/rocketmq"
 )
 
-// takeover is what `import` is to do.
-type takeover struct {
-	*target
+// importer runs "import", which copies metadata from a RocketMQ cluster (the source) into this cluster.
+type importer struct {
+	*brokerClient
 	from                  rocketmq.Cluster
 	accessKey, secretFile string
 	apply                 bool
 }
 
-// taken is what became of a topic or consumer group of the other cluster.
-type taken struct {
+// importResult is the outcome of importing one topic, consumer group, user or broker setting.
+type importResult struct {
 	Kind     string `json:"kind"`
 	Name     string `json:"name"`
 	Outcome  string `json:"outcome"`
@@ -35,43 +35,44 @@ type taken struct {
 	Note     string `json:"note"`
 }
 
-// Outcomes.
+// Values of importResult.Outcome. Scripts read them from the JSON output, so they must not change.
+// Text output uses outcomeLabels.
 const (
-	isNew   = "new"
-	made    = "made"
-	isHere  = "here already"
-	leftOut = "left out"
-	failed  = "refused"
-	notTold = "not told"
+	outcomeNew         = "new"
+	outcomeCreated     = "made"
+	outcomeExists      = "here already"
+	outcomeSkipped     = "left out"
+	outcomeRejected    = "refused"
+	outcomeUnavailable = "not told"
 )
 
 func importCommand() *cobra.Command {
-	t := &takeover{target: &target{}}
+	t := &importer{brokerClient: &brokerClient{}}
 	c := &cobra.Command{
 		Use:   "import",
-		Short: "Take over the topics, consumer groups and users of a RocketMQ cluster, with their settings",
-		Args:  asUsed,
-		Long:  "Without --yes nothing is changed here, and nothing ever in the other cluster. What is here already stays as it is. Settings of the brokers are compared, and changed in a node's file. Messages and offsets are not copied: docs/moving.md tells how clients move without losing any.",
+		Short: "Import topics, consumer groups and users from a RocketMQ cluster",
+		Args:  argsFromUse,
+		Long:  "Import topics, consumer groups and users from a RocketMQ cluster, with their settings. Without --yes, the command only shows what would be imported. It never modifies the source cluster, or anything that already exists in this one. Broker settings are only compared; change them in the nodes' configuration files. Messages and offsets are not copied. The migration guide explains how to move clients without losing messages.",
 		RunE:  func(cmd *cobra.Command, _ []string) error { return t.run(cmd.OutOrStdout()) },
 	}
 	f := c.Flags()
-	t.place(f)
-	t.form(f)
+	t.addressFlags(f)
+	t.outputFlag(f)
 	f.StringVar(&t.from.NameServers, "from", "",
-		"the other cluster's name servers, such as 10.0.0.1:9876;10.0.0.2:9876")
-	f.StringVar(&t.from.Name, "from-cluster", "", "its name, where those name servers have several")
-	f.StringVar(&t.accessKey, "from-access-key", "", "user as which it is asked, where it has access control")
-	f.StringVar(&t.secretFile, "from-secret-file", "", "file with that user's secret")
-	f.BoolVar(&t.apply, "yes", false, "do it")
+		"name servers of the source cluster, such as 10.0.0.1:9876;10.0.0.2:9876 (required)")
+	f.StringVar(&t.from.Name, "from-cluster", "", "name of the source cluster, if its name servers know several")
+	f.StringVar(&t.accessKey, "from-access-key", "", "user for the source cluster, if it has access control")
+	f.StringVar(&t.secretFile, "from-secret-file", "", "file that holds the secret of --from-access-key")
+	f.BoolVar(&t.apply, "yes", false, "import instead of doing a dry run")
 	return c
 }
 
-func (t *takeover) run(out io.Writer) error {
+func (t *importer) run(out io.Writer) error {
 	if t.from.NameServers == "" {
-		return errors.New("--from is needed: the other cluster's name servers")
+		return errors.New("--from is required: the name servers of the source cluster")
 	}
 	if (t.accessKey == "") != (t.secretFile == "") {
-		return errors.New("--from-access-key and --from-secret-file belong together")
+		return errors.New("--from-access-key and --from-secret-file must be used together")
 	}
 	if t.accessKey != "" {
 		secret, err := config.ReadSecret(t.secretFile)
@@ -80,42 +81,43 @@ func (t *takeover) run(out io.Writer) error {
 		}
 		t.from.As = wire.Credentials{AccessKey: t.accessKey, SecretKey: secret}
 	}
-	chosen, err := t.chosen()
+	chosen, err := t.selectedGroups()
 	if err != nil {
 		return err
 	}
-	here, err := t.here()
+	local, err := t.localSettings()
 	if err != nil {
 		return err
 	}
-	there, err := t.from.Settings()
+	exists, err := t.from.Settings()
 	if err != nil {
 		return err
 	}
-	var done []taken
-	// first: consumers must be known, with their limits, when messages come
-	for _, name := range slices.Sorted(maps.Keys(there.Groups)) {
-		done = append(done, t.group(name, &there, &here, chosen))
+	var done []importResult
+	// Import consumer groups first, so that their retry limits apply as soon as messages arrive.
+	for _, name := range slices.Sorted(maps.Keys(exists.Groups)) {
+		done = append(done, t.group(name, &exists, &local, chosen))
 	}
-	for _, name := range slices.Sorted(maps.Keys(there.Topics)) {
-		done = append(done, t.topic(name, &there, &here, chosen))
+	for _, name := range slices.Sorted(maps.Keys(exists.Topics)) {
+		done = append(done, t.topic(name, &exists, &local, chosen))
 	}
-	done = append(done, orWhyNot("user", t.users)...)
-	done = append(done, orWhyNot("setting", func() ([]taken, error) { return t.settings(chosen) })...)
-	return t.tell(out, done)
+	done = append(done, resultsOrError("user", t.users)...)
+	done = append(done, resultsOrError("setting", func() ([]importResult, error) { return t.settings(chosen) })...)
+	return t.report(out, done)
 }
 
-// orWhyNot tells an error in its line: what was made before is told all the same.
-func orWhyNot(kind string, take func() ([]taken, error)) []taken {
-	all, err := take()
+// resultsOrError calls run and appends its error, if any, as one more result. That way the items
+// imported before the error are still reported.
+func resultsOrError(kind string, run func() ([]importResult, error)) []importResult {
+	all, err := run()
 	if err != nil {
-		all = append(all, taken{Kind: kind, Name: "all", Outcome: notTold, Note: err.Error()})
+		all = append(all, importResult{Kind: kind, Name: "all", Outcome: outcomeUnavailable, Note: err.Error()})
 	}
 	return all
 }
 
-// here is what this cluster's broker groups have.
-func (t *takeover) here() (rocketmq.Settings, error) {
+// localSettings returns the topics and consumer groups of this cluster.
+func (t *importer) localSettings() (rocketmq.Settings, error) {
 	all := rocketmq.NewSettings()
 	groups, err := t.Groups(nil)
 	for i := range groups {
@@ -127,53 +129,55 @@ func (t *takeover) here() (rocketmq.Settings, error) {
 	return all, err
 }
 
-func (t *takeover) group(name string, there, here *rocketmq.Settings, in []inspect.BrokerGroup) taken {
-	c := there.Groups[name]
-	r := taken{Kind: "consumer group", Name: name, Settings: groupWords(&c.Is), Note: differences(c.Differ)}
-	is := c.Is
-	if had := here.Groups[name]; had != nil {
-		is, in = had.Is, r.isHere(groupWords(&had.Is), had.In, in)
+func (t *importer) group(name string, exists, local *rocketmq.Settings, in []inspect.BrokerGroup) importResult {
+	c := exists.Groups[name]
+	r := importResult{Kind: "consumer group", Name: name, Settings: describeGroup(&c.Is), Note: mismatchNote(c.Differ)}
+	wanted := c.Is
+	if existing := local.Groups[name]; existing != nil {
+		wanted, in = existing.Is, r.markExisting(describeGroup(&existing.Is), existing.In, in)
 	}
-	t.make(&r, in, func(g *inspect.BrokerGroup) error { return admin.PutGroup(g, &is) })
+	t.create(&r, in, func(g *inspect.BrokerGroup) error { return admin.PutGroup(g, &wanted) })
 	return r
 }
 
-func (t *takeover) topic(name string, there, here *rocketmq.Settings, in []inspect.BrokerGroup) taken {
-	c := there.Topics[name]
-	r := taken{Kind: "topic", Name: name, Settings: topicWords(&c.Is), Note: differences(c.Differ)}
-	had, is := here.Topics[name], c.Is
-	if there.Static[name] {
-		r.Note = strings.TrimPrefix(r.Note+"; static there, an ordinary topic here", "; ")
+func (t *importer) topic(name string, exists, local *rocketmq.Settings, in []inspect.BrokerGroup) importResult {
+	c := exists.Topics[name]
+	r := importResult{Kind: "topic", Name: name, Settings: describeTopic(&c.Is), Note: mismatchNote(c.Differ)}
+	existing, wanted := local.Topics[name], c.Is
+	if exists.Static[name] {
+		r.Note = strings.TrimPrefix(r.Note+"; static in the source, imported as an ordinary topic", "; ")
 	}
 	switch {
-	case had != nil:
-		is, in = had.Is, r.isHere(topicWords(&had.Is), had.In, in)
-	case here.Own[name]:
-		r.Outcome, r.Note = leftOut, "a topic of the broker has this name here"
+	case existing != nil:
+		wanted, in = existing.Is, r.markExisting(describeTopic(&existing.Is), existing.In, in)
+	case local.Own[name]:
+		r.Outcome, r.Note = outcomeSkipped, "the name belongs to a system topic in this cluster"
 		return r
-	case !slices.Contains(messageTypes, messageType(&is)):
-		r.Outcome, r.Note = leftOut, "topics of this type are not served here"
+	case !slices.Contains(messageTypes, messageType(&wanted)):
+		r.Outcome, r.Note = outcomeSkipped, "this topic type is not supported"
 		return r
-	case is.ReadQueues < is.WriteQueues:
-		is.ReadQueues = is.WriteQueues
-		r.Note = strings.TrimPrefix(r.Note+"; all queues are read here", "; ")
+	case wanted.ReadQueues < wanted.WriteQueues:
+		wanted.ReadQueues = wanted.WriteQueues
+		r.Note = strings.TrimPrefix(r.Note+"; read queues raised to match the write queues", "; ")
 	}
-	t.make(&r, in, func(g *inspect.BrokerGroup) error { return admin.PutTopic(g, is, admin.Queues{}) })
+	t.create(&r, in, func(g *inspect.BrokerGroup) error { return admin.PutTopic(g, wanted, admin.Queues{}) })
 	return r
 }
 
-func differences(any bool) string {
-	if any {
-		return "the brokers there differ in it"
+func mismatchNote(differ bool) string {
+	if differ {
+		return "settings differ between the source brokers"
 	}
 	return ""
 }
 
-// isHere says that a part of the broker groups has it, and gives the others: they get it as it is here.
-func (r *taken) isHere(settings string, has []string, in []inspect.BrokerGroup) (without []inspect.BrokerGroup) {
-	r.Outcome, r.Note = isHere, ""
+// markExisting records that the item already exists in the broker groups in has, with the given
+// settings. It returns the broker groups of in that lack it; they get the existing settings rather
+// than the source's.
+func (r *importResult) markExisting(settings string, has []string, in []inspect.BrokerGroup) (without []inspect.BrokerGroup) {
+	r.Outcome, r.Note = outcomeExists, ""
 	if settings != r.Settings {
-		r.Note = "with other settings: " + settings
+		r.Note = "with different settings: " + settings
 	}
 	for i := range in {
 		if !slices.Contains(has, in[i].Name) {
@@ -181,41 +185,42 @@ func (r *taken) isHere(settings string, has []string, in []inspect.BrokerGroup) 
 		}
 	}
 	if len(without) > 0 {
-		r.Note = fmt.Sprintf("in %s only, with %s", strings.Join(has, ", "), settings)
+		r.Note = fmt.Sprintf("exists only in %s, with %s", strings.Join(has, ", "), settings)
 	}
 	return without
 }
 
-// make makes it in each of some broker groups, if that is asked for.
-func (t *takeover) make(r *taken, in []inspect.BrokerGroup, put func(*inspect.BrokerGroup) error) {
+// create calls put for each broker group in in and records the outcome in r. In a dry run it only
+// records the outcome.
+func (t *importer) create(r *importResult, in []inspect.BrokerGroup, put func(*inspect.BrokerGroup) error) {
 	if len(in) == 0 {
 		return
 	}
-	r.Outcome = isNew
+	r.Outcome = outcomeNew
 	if !t.apply {
 		return
 	}
-	r.Outcome = made
+	r.Outcome = outcomeCreated
 	for i := range in {
 		if err := put(&in[i]); err != nil {
-			r.Outcome, r.Note = failed, fmt.Sprintf("%s: %v", in[i].Name, err)
+			r.Outcome, r.Note = outcomeRejected, fmt.Sprintf("%s: %v", in[i].Name, err)
 			return
 		}
 	}
 }
 
-// outcomes is how many had each.
-func outcomes(count map[string]int) string {
+// summarizeOutcomes formats the number of results with each outcome.
+func summarizeOutcomes(count map[string]int) string {
 	var sums []string
-	for _, outcome := range []string{isNew, made, isHere, leftOut, failed, otherHere, notTold} {
+	for _, outcome := range []string{outcomeNew, outcomeCreated, outcomeExists, outcomeSkipped, outcomeRejected, outcomeDiffers, outcomeUnavailable} {
 		if n := count[outcome]; n > 0 {
-			sums = append(sums, fmt.Sprintf("%d %s", n, outcome))
+			sums = append(sums, fmt.Sprintf("%d %s", n, outcomeLabels[outcome]))
 		}
 	}
 	return strings.Join(sums, ", ")
 }
 
-func (t *takeover) tell(out io.Writer, done []taken) error {
+func (t *importer) report(out io.Writer, done []importResult) error {
 	own, users, settings := map[string]int{}, map[string]int{}, map[string]int{}
 	for _, r := range done {
 		switch r.Kind {
@@ -227,25 +232,29 @@ func (t *takeover) tell(out io.Writer, done []taken) error {
 			own[r.Outcome]++
 		}
 	}
-	head := "topics and consumer groups: " + cmp.Or(outcomes(own), "the other cluster has none of its users")
+	head := "topics and consumer groups: " + cmp.Or(summarizeOutcomes(own), "none in the source cluster")
 	if len(users) > 0 {
-		head += "; users: " + outcomes(users)
+		head += "; users: " + summarizeOutcomes(users)
 	}
 	if len(settings) > 0 {
-		head += "; settings of the brokers: " + outcomes(settings)
+		head += "; broker settings: " + summarizeOutcomes(settings)
 	}
 	if !t.apply {
-		head += ". Nothing is changed: give --yes to do it."
+		head += ". This was a dry run; pass --yes to apply it."
 	}
-	err := t.show(out, append([]taken{}, done...), head, func(out io.Writer) {
-		line(out, "", "NAME", "", "SETTINGS THERE", "")
+	err := t.show(out, append([]importResult{}, done...), head, func(out io.Writer) {
+		writeRow(out, "", "NAME", "", "SETTINGS THERE", "")
 		for _, r := range done {
-			line(out, r.Kind, r.Name, r.Outcome, r.Settings, r.Note)
+			writeRow(out, r.Kind, r.Name, outcomeLabels[r.Outcome], r.Settings, r.Note)
 		}
 	})
-	if n := own[failed] + users[failed]; err == nil && n > 0 {
-		err = fmt.Errorf("%d of %d were refused; what was made stays, and import can be given again", n,
+	if n := own[outcomeRejected] + users[outcomeRejected]; err == nil && n > 0 {
+		err = fmt.Errorf("%d of %d items were rejected; the others were imported, and it is safe to run import again", n,
 			len(done)-len(settings))
 	}
 	return err
 }
+
+// outcomeLabels are the names of the outcomes in text output.
+var outcomeLabels = map[string]string{outcomeNew: "new", outcomeCreated: "created", outcomeExists: "existing", outcomeSkipped: "skipped",
+	outcomeRejected: "rejected", outcomeUnavailable: "unavailable", outcomeDiffers: "different"}

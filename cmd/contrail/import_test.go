@@ -23,11 +23,11 @@ import (
 
 var spaces = regexp.MustCompile(` +`)
 
-// apache answers what Apache RocketMQ 5.5.0 answered (testdata/apache, by request code), as a name server and its
-// broker behind one port.
+// apache is a fake RocketMQ name server and broker on one port. It replays responses recorded from
+// Apache RocketMQ 5.5.0, which are stored in testdata/apache by request code.
 type apache struct {
-	addr  string
-	other map[int32]string // what it answers instead
+	addr      string
+	overrides map[int32]string // responses that override the recorded ones
 }
 
 func (a *apache) Open(*rpc.Conn)  {}
@@ -35,7 +35,7 @@ func (a *apache) Flush(*rpc.Conn) {}
 func (a *apache) Close(*rpc.Conn) {}
 func (a *apache) Frame(c *rpc.Conn, f *wire.Frame) {
 	call := c.Call(f)
-	if other, ok := a.other[f.Code]; ok {
+	if other, ok := a.overrides[f.Code]; ok {
 		call.OK([]byte(other))
 		return
 	}
@@ -49,7 +49,7 @@ func (a *apache) Frame(c *rpc.Conn, f *wire.Frame) {
 
 func startApache(t *testing.T, other map[int32]string) *apache {
 	t.Helper()
-	h := &apache{other: other}
+	h := &apache{overrides: other}
 	s, err := rpc.Listen(rpc.Options{Name: "apache", Listen: "127.0.0.1:0", Handler: h,
 		Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -60,24 +60,24 @@ func startApache(t *testing.T, other map[int32]string) *apache {
 	return h
 }
 
-// Topics and groups of a RocketMQ cluster are taken over with their settings; what is here stays as it is.
-func TestAnotherClustersTopicsAreTakenOver(t *testing.T) {
-	addr, svc := admintest.StartBroker(t) // it has a topic orders and a group billing
+// Topics and consumer groups are imported with their settings. Existing ones are not modified.
+func TestImportTopicsAndGroups(t *testing.T) {
+	addr, svc := admintest.StartBroker(t) // has the topic orders and the group billing
 	h := startApache(t, nil)
 	run := func(want string, args ...string) {
 		t.Helper()
-		out, err := command(append([]string{"import", "--from", "127.0.0.1:1;" + h.addr, "--broker", addr}, args...)...)
+		out, err := runCommand(append([]string{"import", "--from", "127.0.0.1:1;" + h.addr, "--broker", addr}, args...)...)
 		if err != nil || !strings.Contains(spaces.ReplaceAllString(out, " "), want) {
-			t.Errorf("%v: %v, without %q:\n%s", args, err, want, out)
+			t.Errorf("%v: %v; output lacks %q:\n%s", args, err, want, out)
 		}
 	}
 	run("shop-orders new FIFO, 6 queues")
-	run("consumer group billing here already")
-	run("topics and consumer groups: 3 new, 1 here already. Nothing is changed: give --yes")
-	if _, there := svc.Admin.Topic("shop-orders"); there {
-		t.Error("the topic was made")
+	run("consumer group billing existing")
+	run("topics and consumer groups: 3 new, 1 existing. This was a dry run; pass --yes")
+	if _, exists := svc.Admin.Topic("shop-orders"); exists {
+		t.Error("the dry run created the topic")
 	}
-	run("3 made, 1 here already", "--yes")
+	run("3 created, 1 existing", "--yes")
 	if c, _ := svc.Admin.Topic("shop-orders"); c.WriteQueues != 6 || c.Attributes["message.type"] != "FIFO" {
 		t.Errorf("%+v", c)
 	}
@@ -89,20 +89,20 @@ func TestAnotherClustersTopicsAreTakenOver(t *testing.T) {
 			t.Errorf("%+v", g)
 		}
 	}
-	run("4 here already", "--yes")
+	run("4 existing", "--yes")
 	run(`{"kind":"topic","name":"shop-orders","outcome":"here already","settings":"FIFO, 6 queues","note":""}`,
 		"--output", "json")
-	for want, args := range map[string][]string{"--from is needed": {},
-		"belong together": {"--from", h.addr, "--from-access-key", "x"}, "127.0.0.1:1": {"--from", "127.0.0.1:1"}} {
-		if _, err := command(append([]string{"import", "--broker", addr}, args...)...); err == nil ||
+	for want, args := range map[string][]string{"--from is required": {},
+		"must be used together": {"--from", h.addr, "--from-access-key", "x"}, "127.0.0.1:1": {"--from", "127.0.0.1:1"}} {
+		if _, err := runCommand(append([]string{"import", "--broker", addr}, args...)...); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v", args, err)
 		}
 	}
 }
 
-// What cannot be taken over as it is there is told, and does not keep the rest from being taken over.
-func TestOddTopicsAreTakenOverOrTold(t *testing.T) {
+// Items that cannot be imported unchanged are reported, and do not stop the rest of the import.
+func TestImportUnusualTopics(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	topic := func(name string, read, write int, more string) string {
 		return fmt.Sprintf(`%q:{"topicName":%q,"readQueueNums":%d,"writeQueueNums":%d,"perm":6%s}`, name, name, read,
@@ -124,58 +124,58 @@ func TestOddTopicsAreTakenOverOrTold(t *testing.T) {
 			`{"brokerAddrTable":{"broker-x":{"brokerAddrs":{0:%q},"cluster":"one"},"broker-y":{"brokerAddrs":{0:%q},"cluster":"one"},"broker-z":{"brokerAddrs":{1:"x:1"},"cluster":"two"}},"clusterAddrTable":{"one":["broker-x","broker-y"],"two":["broker-z"]}}`,
 			a, b)})
 	run := func(args ...string) (string, error) {
-		out, err := command(append([]string{"import", "--from", two.addr, "--broker", addr}, args...)...)
+		out, err := runCommand(append([]string{"import", "--from", two.addr, "--broker", addr}, args...)...)
 		return spaces.ReplaceAllString(out, " "), err
 	}
 	for want, args := range map[string][]string{"has the clusters one, two": {},
 		"--from-cluster three": {"--from-cluster", "three"}, "broker-z of --from": {"--from-cluster", "two"},
-		"is no name server": {"--from", addr}} {
+		"is not a name server": {"--from", addr}} {
 		if _, err := run(args...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: %v, expected %s", args, err, want)
+			t.Errorf("%v: got %v, want %s", args, err, want)
 		}
 	}
 	out, err := run("--from-cluster", "one", "--yes")
-	if err == nil || !strings.Contains(err.Error(), "1 of 6 were refused") {
+	if err == nil || !strings.Contains(err.Error(), "1 of 6 items were rejected") {
 		t.Error(err)
 	}
 	for _, want := range []string{
-		"few-read made NORMAL, 16 write and 4 read queues all queues are read here",
-		"odd left out ODD, 1 queue topics of this type", "TBW102 left out NORMAL, 8 queues a topic of the broker",
-		"unlike made NORMAL, 6 queues, queues in a fixed order the brokers there differ in it", "bad name refused",
-		"old made retried up to 3 times",
+		"few-read created NORMAL, 16 write and 4 read queues read queues raised to match the write queues",
+		"odd skipped ODD, 1 queue this topic type", "TBW102 skipped NORMAL, 8 queues the name belongs to a system topic",
+		"unlike created NORMAL, 6 queues, fixed queue order settings differ between the source brokers", "bad name rejected",
+		"old created retried up to 3 times",
 	} {
 		if !strings.Contains(out, want) {
-			t.Errorf("without %q:\n%s", want, out)
+			t.Errorf("output lacks %q:\n%s", want, out)
 		}
 	}
 	if c, _ := svc.Admin.Topic("few-read"); c.ReadQueues != 16 {
 		t.Errorf("%+v", c)
 	}
 	if g, _ := svc.Admin.Group("old"); !g.ConsumeEnable || g.RetryMaxTimes != 3 || g.RetryQueues != 1 {
-		t.Errorf("what it does not say is not the default: %+v", g)
+		t.Errorf("settings that the source omits did not get their defaults: %+v", g)
 	}
 }
 
-// An import that ended half way goes on in the broker groups that lack what it made.
-func TestImportGoesOnWhereItEnded(t *testing.T) {
-	r := taken{Settings: "FIFO, 6 queues"}
+// An interrupted import resumes in the broker groups that still lack an item.
+func TestImportResumes(t *testing.T) {
+	r := importResult{Settings: "FIFO, 6 queues"}
 	in := []inspect.BrokerGroup{{Name: "broker-a"}, {Name: "broker-b"}}
-	if without := r.isHere("FIFO, 4 queues", []string{"broker-a"}, in); len(without) != 1 ||
-		without[0].Name != "broker-b" || r.Note != "in broker-a only, with FIFO, 4 queues" {
+	if without := r.markExisting("FIFO, 4 queues", []string{"broker-a"}, in); len(without) != 1 ||
+		without[0].Name != "broker-b" || r.Note != "exists only in broker-a, with FIFO, 4 queues" {
 		t.Errorf("%+v: %s", without, r.Note)
 	}
-	if without := r.isHere(r.Settings, []string{"broker-a", "broker-b"}, in); len(without) != 0 || r.Note != "" ||
-		r.Outcome != isHere {
+	if without := r.markExisting(r.Settings, []string{"broker-a", "broker-b"}, in); len(without) != 0 || r.Note != "" ||
+		r.Outcome != outcomeExists {
 		t.Errorf("%+v: %+v", without, r)
 	}
 }
 
-// Who may do what is taken over with the secrets, which RocketMQ tells to who may ask; what its brokers do otherwise
-// than this one is told with the setting that changes it. A static topic, whose description is no JSON, is one of the
-// topics.
-func TestUsersAndSettingsAreTakenOverOrTold(t *testing.T) {
+// Users are imported with their policies and secrets, which RocketMQ reveals to administrators.
+// Broker settings that differ are reported along with the Contrail setting that controls them. A
+// static topic is imported too, although its description is not valid JSON.
+func TestImportUsersAndSettings(t *testing.T) {
 	addr, secret := serveNode(t)
-	there := startApache(t, map[int32]string{
+	exists := startApache(t, map[int32]string{
 		wire.AllTopicConfig: `{"topicConfigTable":{"fixed":{"topicName":"fixed","readQueueNums":4,"writeQueueNums":4,"perm":6}},` +
 			`"topicQueueMappingDetailMap":{"fixed":{"bname":"broker-a","currIdMap":{},"hostedQueues":{0:[{"bname":"broker-a","gen":0}],1:[{"gen":0}]},"totalQueues":4}}}`,
 		wire.ListUsers:    `[{"password":"rootsecret12","userStatus":"enable","userType":"Super","username":"root"},{"password":"shopsecret12","userStatus":"enable","userType":"Normal","username":"shop"}]`,
@@ -184,34 +184,34 @@ func TestUsersAndSettingsAreTakenOverOrTold(t *testing.T) {
 	})
 	run := func(args ...string) string {
 		t.Helper()
-		out, err := command(append(args, "--broker", addr, "--access-key", "admin", "--secret-file", secret)...)
+		out, err := runCommand(append(args, "--broker", addr, "--access-key", "admin", "--secret-file", secret)...)
 		if err != nil {
 			t.Fatalf("%v: %v", args, err)
 		}
 		return spaces.ReplaceAllString(out, " ")
 	}
-	out := run("import", "--from", there.addr, "--yes")
+	out := run("import", "--from", exists.addr, "--yes")
 	for _, want := range []string{
-		"topic fixed made NORMAL, 4 queues static there, an ordinary topic here",
-		"user shop made Normal, enable, Pub,Sub Topic:orders from 10.0.0.0/8",
-		"setting messageDelayLevel other here 1s 5s 1m 1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h here (timers.delayLevels)",
-		"setting maxMessageSize other here 8388608 4194304 here (log.maxMessageBytes)",
-		"users: 2 made; settings of the brokers: 2 other here",
+		"topic fixed created NORMAL, 4 queues static in the source, imported as an ordinary topic",
+		"user shop created Normal, enable, Pub,Sub Topic:orders from 10.0.0.0/8",
+		"setting messageDelayLevel different 1s 5s 1m 1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h here (timers.delayLevels)",
+		"setting maxMessageSize different 8388608 4194304 here (log.maxMessageBytes)",
+		"users: 2 created; broker settings: 2 different",
 	} {
 		if !strings.Contains(out, want) {
-			t.Errorf("without %q:\n%s", want, out)
+			t.Errorf("output lacks %q:\n%s", want, out)
 		}
 	}
 	if out := run("user", "list"); !strings.Contains(out, "shop Normal enable Pub,Sub Topic:orders from 10.0.0.0/8") {
 		t.Error(out)
 	}
-	if out := run("import", "--from", there.addr); !strings.Contains(out, "users: 2 here already") {
+	if out := run("import", "--from", exists.addr); !strings.Contains(out, "users: 2 existing") {
 		t.Error(out)
 	}
 }
 
-// serveNode runs a node with access control until the test ends, and gives its broker's address and the first user's
-// secret file.
+// serveNode runs a node with access control until the test ends. It returns the broker's address
+// and the path of the admin user's secret file.
 func serveNode(t *testing.T) (addr, secret string) {
 	t.Helper()
 	port := func() string {
@@ -236,7 +236,7 @@ func serveNode(t *testing.T) (addr, secret string) {
 	})
 	secret = filepath.Join(c.Dir, "admin.secret")
 	for end := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		_, err := command("user", "list", "--broker", c.Remoting.Listen, "--access-key", "admin",
+		_, err := runCommand("user", "list", "--broker", c.Remoting.Listen, "--access-key", "admin",
 			"--secret-file", secret)
 		if err == nil {
 			return c.Remoting.Listen, secret

@@ -22,12 +22,12 @@ func TestLanguageFlagAndVariable(t *testing.T) {
 		{"zh", "--lang=en", "en", "b-1 left"},
 	} {
 		t.Setenv("CONTRAIL_LANG", c.variable)
-		out, err := command("changes", "--server", console.URL, c.flag)
+		out, err := runCommand("changes", "--server", console.URL, c.flag)
 		if err != nil || <-headers != c.header || !strings.Contains(out, c.want) {
 			t.Errorf("%+v: got %q, %v", c, out, err)
 		}
 	}
-	_, err := command("changes", "--server", console.URL, "--lang=fr")
+	_, err := runCommand("changes", "--server", console.URL, "--lang=fr")
 	if err == nil || !strings.Contains(err.Error(), "must be en or zh") {
 		t.Errorf("got %v", err)
 	}
@@ -55,7 +55,7 @@ func TestCommandsRenderTheRequestedLanguage(t *testing.T) {
 		"message show 7F00 --lang=en": {"stored in orders"},
 		"message show 7F00 --lang=zh": {"写入 orders"},
 	} {
-		out, err := command(append(strings.Fields(args), "--server", console.URL)...)
+		out, err := runCommand(append(strings.Fields(args), "--server", console.URL)...)
 		for _, part := range parts {
 			if err != nil || !strings.Contains(out, part) {
 				t.Errorf("%s: got %q, %v; want %q", args, out, err, part)

@@ -17,65 +17,66 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
-func (w *target) listTopicsCommand() *cobra.Command {
+func (w *brokerClient) listTopicsCommand() *cobra.Command {
 	all := false
 	c := &cobra.Command{
-		Use: "list", Short: "All topics, with what they keep and who reads them", Args: asUsed,
+		Use: "list", Short: "List topics with their message counts and consumer groups", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error { return w.listTopics(cmd.OutOrStdout(), all) },
 	}
-	w.form(c.Flags())
-	c.Flags().BoolVar(&all, "all", false, "also the broker's own, and consumer groups' retry and dead-letter topics")
+	w.outputFlag(c.Flags())
+	c.Flags().BoolVar(&all, "all", false, "include system, retry and dead-letter topics")
 	return c
 }
 
-func (w *target) showTopicCommand() *cobra.Command {
+func (w *brokerClient) showTopicCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "show TOPIC", Short: "A topic's queues: what each keeps, and when it got its last message", Args: asUsed,
+		Use: "show TOPIC", Short: "Show a topic's queues with their offsets and the time of their last message", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error { return w.showTopic(cmd.OutOrStdout(), args[0]) },
 	}
-	w.form(c.Flags())
+	w.outputFlag(c.Flags())
 	return c
 }
 
-func (w *target) listGroupsCommand() *cobra.Command {
+func (w *brokerClient) listGroupsCommand() *cobra.Command {
 	all := false
 	c := &cobra.Command{
-		Use: "list", Short: "All consumer groups, those with the most waiting messages first", Args: asUsed,
+		Use: "list", Short: "List consumer groups, largest backlog first", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error { return w.listGroups(cmd.OutOrStdout(), all) },
 	}
-	w.form(c.Flags())
-	c.Flags().BoolVar(&all, "all", false, "also the cluster's own")
+	w.outputFlag(c.Flags())
+	c.Flags().BoolVar(&all, "all", false, "include system groups")
 	return c
 }
 
-func (w *target) showGroupCommand() *cobra.Command {
+func (w *brokerClient) showGroupCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "show GROUP", Short: "Where a consumer group is in each queue, and who has it", Args: asUsed,
+		Use: "show GROUP", Short: "Show a consumer group's offset, backlog and consumer for each queue", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error { return w.showGroup(cmd.OutOrStdout(), args[0]) },
 	}
-	w.form(c.Flags())
+	w.outputFlag(c.Flags())
 	return c
 }
 
-// topics asks for all topics, or for one with its queues.
-func (w *target) topics(name string) ([]inspect.Topic, error) {
+// topics returns the named topic with its queues, or all topics if name is empty.
+func (w *brokerClient) topics(name string) ([]inspect.Topic, error) {
 	var all []inspect.Topic
 	err := gather(w, wire.InspectTopics, func(part []inspect.Topic) { all = append(all, part...) },
 		rpc.Field{Name: "topic", Value: name})
 	return admin.Merged(all, func(t *inspect.Topic) string { return t.Name }, admin.AddTopic), err
 }
 
-// aTopic is one that exists.
-func (w *target) aTopic(name string) (inspect.Topic, error) {
+// findTopic returns the named topic, or an error if it does not exist.
+func (w *brokerClient) findTopic(name string) (inspect.Topic, error) {
 	if name == "" {
-		return inspect.Topic{}, &admin.Refusal{Code: service.CodeInvalidParameter, Text: "the topic's name is empty"}
+		return inspect.Topic{}, &admin.Refusal{Code: service.CodeInvalidParameter, Text: "the topic name is empty"}
 	}
 	found, err := w.topics(name)
 	if err == nil && len(found) == 0 {
 		err = &admin.Refusal{Code: service.CodeTopicNotExist,
-			Text: fmt.Sprintf("no broker group has a topic %.127q; topic list tells them", name)}
+			Text: fmt.Sprintf("topic %.127q does not exist; see contrail topic list", name)}
 	}
 	if err != nil {
 		return inspect.Topic{}, err
@@ -83,7 +84,7 @@ func (w *target) aTopic(name string) (inspect.Topic, error) {
 	return found[0], nil
 }
 
-func (w *target) listTopics(out io.Writer, all bool) error {
+func (w *brokerClient) listTopics(out io.Writer, all bool) error {
 	found, err := w.topics("")
 	if err != nil {
 		return err
@@ -95,23 +96,23 @@ func (w *target) listTopics(out io.Writer, all bool) error {
 			return t.System || owned
 		})
 	}
-	head := fmt.Sprintf("%s; %d others are the broker's or a consumer group's own (--all)", plural(len(found), "topic"),
+	head := fmt.Sprintf("%s; %d system, retry and dead-letter topics are hidden (--all shows them)", format.Plural(len(found), "topic"),
 		count-len(found))
 	return w.show(out, append([]inspect.Topic{}, found...), head, func(out io.Writer) {
-		line(out, "TOPIC", "MESSAGES KEPT", "LAST STORED", "READ BY", "SETTINGS (QUEUES OF ALL BROKER GROUPS)")
+		writeRow(out, "TOPIC", "MESSAGES KEPT", "LAST STORED", "READ BY", "SETTINGS (QUEUES OF ALL BROKER GROUPS)")
 		for _, t := range found {
-			line(out, t.Name, strconv.FormatInt(t.Messages, 10), millis(t.LastStored),
-				cmp.Or(strings.Join(t.Groups, ","), "-"), topicWords(settingsOf(&t)))
+			writeRow(out, t.Name, strconv.FormatInt(t.Messages, 10), formatMillis(t.LastStored),
+				cmp.Or(strings.Join(t.Groups, ","), "-"), describeTopic(settingsOf(&t)))
 		}
 	})
 }
 
-func (w *target) showTopic(out io.Writer, name string) error {
-	t, err := w.aTopic(name)
+func (w *brokerClient) showTopic(out io.Writer, name string) error {
+	t, err := w.findTopic(name)
 	if err != nil {
 		return err
 	}
-	groups, err := w.chosen()
+	groups, err := w.selectedGroups()
 	if err != nil {
 		return err
 	}
@@ -119,18 +120,18 @@ func (w *target) showTopic(out io.Writer, name string) error {
 	if err != nil {
 		return err
 	}
-	head := fmt.Sprintf("%s keeps %s; read by %s\nin %s", t.Name, plural(int(t.Messages), "message"),
-		cmp.Or(strings.Join(t.Groups, ", "), "nobody"), inEach(has, topicWords))
+	head := fmt.Sprintf("%s holds %s; read by %s\nin %s", t.Name, format.Plural(int(t.Messages), "message"),
+		cmp.Or(strings.Join(t.Groups, ", "), "no consumer group"), describeByBrokerGroup(has, describeTopic))
 	return w.show(out, t, head, func(out io.Writer) {
-		line(out, "BROKER GROUP", "QUEUE", "FIRST", "NEXT", "LAST STORED")
+		writeRow(out, "BROKER GROUP", "QUEUE", "FIRST", "NEXT", "LAST STORED")
 		for _, q := range t.Queues {
-			line(out, q.Broker, strconv.Itoa(int(q.ID)), strconv.FormatInt(q.Min, 10), strconv.FormatInt(q.Max, 10),
-				millis(q.LastStored))
+			writeRow(out, q.Broker, strconv.Itoa(int(q.ID)), strconv.FormatInt(q.Min, 10), strconv.FormatInt(q.Max, 10),
+				formatMillis(q.LastStored))
 		}
 	})
 }
 
-func (w *target) listGroups(out io.Writer, all bool) error {
+func (w *brokerClient) listGroups(out io.Writer, all bool) error {
 	var found []inspect.Group
 	if err := gather(w, wire.InspectGroups, func(part []inspect.Group) { found = append(found, part...) }); err != nil {
 		return err
@@ -140,21 +141,21 @@ func (w *target) listGroups(out io.Writer, all bool) error {
 		found = slices.DeleteFunc(found, func(g inspect.Group) bool { return g.System })
 	}
 	slices.SortStableFunc(found, func(a, b inspect.Group) int { return cmp.Compare(b.LagMessages, a.LagMessages) })
-	reads, err := w.reads()
+	reads, err := w.topicsByGroup()
 	if err != nil {
 		return err
 	}
-	return w.show(out, append([]inspect.Group{}, found...), plural(len(found), "consumer group"), func(out io.Writer) {
-		line(out, "GROUP", "WAITING", "OLDEST SINCE", "MEMBERS", "LAST SEEN", "TOPICS")
+	return w.show(out, append([]inspect.Group{}, found...), format.Plural(len(found), "consumer group"), func(out io.Writer) {
+		writeRow(out, "GROUP", "WAITING", "OLDEST SINCE", "MEMBERS", "LAST SEEN", "TOPICS")
 		for _, g := range found {
-			line(out, g.Name, strconv.FormatInt(g.LagMessages, 10), millis(g.OldestWaiting),
-				strconv.Itoa(len(g.ClientIDs())+g.Awaited), seen(&g), strings.Join(reads[g.Name], ","))
+			writeRow(out, g.Name, strconv.FormatInt(g.LagMessages, 10), formatMillis(g.OldestWaiting),
+				strconv.Itoa(len(g.ClientIDs())+g.Awaited), lastSeen(&g), strings.Join(reads[g.Name], ","))
 		}
 	})
 }
 
-// reads are the topics of each consumer group, of one that is offline, too.
-func (w *target) reads() (map[string][]string, error) {
+// topicsByGroup returns the topics that each consumer group reads, including offline groups.
+func (w *brokerClient) topicsByGroup() (map[string][]string, error) {
 	found, err := w.topics("")
 	reads := map[string][]string{}
 	for _, t := range found {
@@ -168,15 +169,15 @@ func (w *target) reads() (map[string][]string, error) {
 	return reads, err
 }
 
-func seen(g *inspect.Group) string {
+func lastSeen(g *inspect.Group) string {
 	if g.Online {
 		return "online"
 	}
-	return millis(g.LastSeen)
+	return formatMillis(g.LastSeen)
 }
 
-// aGroup is one that exists, with its queues.
-func (w *target) aGroup(name string) (inspect.Group, error) {
+// findGroup returns the named consumer group with its queues, or an error if it does not exist.
+func (w *brokerClient) findGroup(name string) (inspect.Group, error) {
 	var all []inspect.Group
 	if err := gather(w, wire.InspectGroup, func(g inspect.Group) { all = append(all, g) },
 		rpc.Field{Name: "consumerGroup", Value: name}); err != nil {
@@ -185,21 +186,21 @@ func (w *target) aGroup(name string) (inspect.Group, error) {
 	return admin.Merged(all, func(g *inspect.Group) string { return g.Name }, admin.AddGroup)[0], nil
 }
 
-func (w *target) showGroup(out io.Writer, name string) error {
-	g, err := w.aGroup(name)
+func (w *brokerClient) showGroup(out io.Writer, name string) error {
+	g, err := w.findGroup(name)
 	if err != nil {
 		return err
 	}
-	head := fmt.Sprintf("%s: %s waiting", g.Name, plural(int(g.LagMessages), "message"))
+	head := fmt.Sprintf("%s: %s waiting", g.Name, format.Plural(int(g.LagMessages), "message"))
 	if g.OldestWaiting > 0 {
-		head += ", the oldest since " + millis(g.OldestWaiting)
+		head += ", the oldest since " + formatMillis(g.OldestWaiting)
 	}
 	if g.Online {
-		head += "; " + plural(len(g.ClientIDs()), "member")
+		head += "; " + format.Plural(len(g.ClientIDs()), "consumer")
 	} else {
-		head += "; nobody is online"
+		head += "; no consumers are online"
 	}
-	groups, err := w.chosen()
+	groups, err := w.selectedGroups()
 	if err != nil {
 		return err
 	}
@@ -207,22 +208,22 @@ func (w *target) showGroup(out io.Writer, name string) error {
 	if err != nil {
 		return err
 	}
-	if len(has) > 0 { // else it has only offsets
-		head += "\nin " + inEach(has, groupWords)
+	if len(has) > 0 { // a group can have offsets but no settings
+		head += "\nin " + describeByBrokerGroup(has, describeGroup)
 	}
 	whole := struct {
 		inspect.Group
 		Settings map[string]catalog.Group `json:"settings"` // by broker group
 	}{g, has}
 	return w.show(out, whole, head, func(out io.Writer) {
-		line(out, "BROKER GROUP", "TOPIC", "QUEUE", "COMMITTED", "NEXT", "WAITING", "LAST COMMIT", "CLIENT")
+		writeRow(out, "BROKER GROUP", "TOPIC", "QUEUE", "COMMITTED", "NEXT", "WAITING", "LAST COMMIT", "CLIENT")
 		for _, q := range g.Queues {
 			committed := "-"
 			if q.Committed >= 0 {
 				committed = strconv.FormatInt(q.Committed, 10)
 			}
-			line(out, q.Broker, q.Topic, queueName(q.QueueID), committed, strconv.FormatInt(q.Max, 10),
-				strconv.FormatInt(q.Lag, 10), millis(q.LastCommit), q.Client)
+			writeRow(out, q.Broker, q.Topic, queueName(q.QueueID), committed, strconv.FormatInt(q.Max, 10),
+				strconv.FormatInt(q.Lag, 10), formatMillis(q.LastCommit), q.Client)
 		}
 	})
 }

@@ -18,31 +18,32 @@ import (
 )
 
 func logCommand() *cobra.Command {
-	c := &cobra.Command{Use: "log", Short: "Look into a broker's log offline"}
+	c := &cobra.Command{Use: "log", Short: "Inspect a broker's log files offline"}
 	var from uint64
 	var limit int
 	dump := &cobra.Command{
-		Use: "dump DIR", Short: "Print entries as JSON lines: commands and messages with their places", Args: asUsed,
+		Use: "dump DIR", Short: "Print log entries as JSON lines, with their commands and message positions", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error { return dumpLog(cmd.OutOrStdout(), args[0], from, limit) },
 	}
-	dump.Flags().Uint64Var(&from, "from", 0, "first entry; 0: the oldest on the disk")
-	dump.Flags().IntVar(&limit, "limit", math.MaxInt, "how many entries")
+	dump.Flags().Uint64Var(&from, "from", 0, "index of the first entry to print (default: the oldest on disk)")
+	dump.Flags().IntVar(&limit, "limit", math.MaxInt, "maximum number of entries to print")
 	verify := &cobra.Command{
-		Use: "verify DIR", Short: "Check every checksum, the chain and each message's place", Args: asUsed,
+		Use: "verify DIR", Short: "Verify the log's checksums, hash chain and message positions", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error { return verifyLog(cmd.OutOrStdout(), args[0]) },
 	}
 	c.AddCommand(dump, verify)
 	return c
 }
 
-// openLog reads what is on the disk; the rest is compared whenever it is read from its store.
+// openLog opens the log in dir read-only. Offloaded segments cannot be read through it; a node
+// verifies those whenever it reads them from tiered storage.
 func openLog(dir string) (*seglog.Log, error) {
 	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: dir})
 	return seglog.Open(fs, dir, seglog.Options{ReadOnly: true, SegmentBytes: 1 << 30})
 }
 
-// dumped is one line of `log dump`.
-type dumped struct {
+// dumpedEntry is one line of the output of "log dump".
+type dumpedEntry struct {
 	Index    uint64          `json:"index"`
 	Term     uint64          `json:"term"`
 	Position int64           `json:"position"`
@@ -63,7 +64,7 @@ type dumpedMessage struct {
 	Body     int    `json:"bodyBytes"`
 }
 
-var errEnough = errors.New("enough")
+var errLimitReached = errors.New("limit reached")
 
 func dumpLog(out io.Writer, dir string, from uint64, limit int) error {
 	l, err := openLog(dir)
@@ -75,7 +76,7 @@ func dumpLog(out io.Writer, dir string, from uint64, limit int) error {
 	n := 0
 	next := max(from, l.FirstIndex())
 	for _, s := range l.Segments() {
-		if s.Elsewhere { // the oldest are
+		if s.Elsewhere { // skip offloaded segments, which are always the oldest
 			next = max(next, s.LastIndex+1)
 		}
 	}
@@ -83,23 +84,23 @@ func dumpLog(out io.Writer, dir string, from uint64, limit int) error {
 		next, err = l.Read(next, 1<<20, func(r seglog.Record) error {
 			n++
 			if n > limit {
-				return errEnough
+				return errLimitReached
 			}
-			d, err := describe(r)
+			d, err := decodeEntry(r)
 			if err != nil {
 				return err
 			}
 			return enc.Encode(d)
 		})
 	}
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errLimitReached) {
 		return nil
 	}
 	return err
 }
 
-func describe(r seglog.Record) (dumped, error) {
-	d := dumped{Index: r.Index, Term: r.Term, Position: r.Pos, Bytes: len(r.Data)}
+func decodeEntry(r seglog.Record) (dumpedEntry, error) {
+	d := dumpedEntry{Index: r.Index, Term: r.Term, Position: r.Pos, Bytes: len(r.Data)}
 	if r.Type != 0 {
 		d.Commands = []string{"members"}
 		return d, nil
@@ -121,7 +122,7 @@ func describe(r seglog.Record) (dumped, error) {
 	base := r.Pos + seglog.RecordHeaderSize
 	return d, b.Messages(func(at int, v message.View, _ entry.Origin) error {
 		if v.Position() != base+int64(at) {
-			return fmt.Errorf("entry %d: a message of %s says position %d and stands at %d", r.Index, v.Topic(),
+			return fmt.Errorf("entry %d: a message of topic %s records position %d but is stored at %d", r.Index, v.Topic(),
 				v.Position(), base+int64(at))
 		}
 		p := v.Properties()
@@ -143,7 +144,7 @@ func verifyLog(out io.Writer, dir string) error {
 	entries, messages := 0, 0
 	for _, s := range l.Segments() {
 		if s.Elsewhere {
-			fmt.Fprintf(out, "%s: entries %d to %d are in log.store, and were not read\n", s.Name, s.FirstIndex,
+			fmt.Fprintf(out, "%s: entries %d to %d are offloaded to log.store and were not verified\n", s.Name, s.FirstIndex,
 				s.LastIndex)
 			continue
 		}
@@ -153,7 +154,7 @@ func verifyLog(out io.Writer, dir string) error {
 		next := s.FirstIndex
 		for next <= s.LastIndex {
 			next, err = l.Read(next, 1<<20, func(r seglog.Record) error {
-				d, err := describe(r)
+				d, err := decodeEntry(r)
 				entries, messages = entries+1, messages+len(d.Messages)
 				return err
 			})
@@ -161,9 +162,9 @@ func verifyLog(out io.Writer, dir string) error {
 				return err
 			}
 		}
-		fmt.Fprintf(out, "%s: entries %d to %d, positions %d to %d: good\n", s.Name, s.FirstIndex, s.LastIndex,
+		fmt.Fprintf(out, "%s: entries %d to %d, positions %d to %d: ok\n", s.Name, s.FirstIndex, s.LastIndex,
 			s.FirstPos, s.EndPos)
 	}
-	fmt.Fprintf(out, "%d entries, %d messages: good\n", entries, messages)
+	fmt.Fprintf(out, "%d entries, %d messages: ok\n", entries, messages)
 	return nil
 }

@@ -24,18 +24,18 @@ var version = "dev"
 func main() {
 	info, ok := debug.ReadBuildInfo()
 	if ok && version == "dev" && strings.HasPrefix(info.Main.Version, "v") {
-		version = info.Main.Version // of go install
+		version = info.Main.Version // built by go install
 	}
 	node.Version, node.Revision = version, revision()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if o, child, err := engine.ChildOptionsFromEnv(); child { // this process is to be the trail engine
+	if o, child, err := engine.ChildOptionsFromEnv(); child { // a node started this process to run its trail engine
 		if err == nil {
 			err = engine.RunChild(ctx, o)
 		}
 		exit(err)
 	}
-	c := root()
+	c := rootCommand()
 	c.SetOut(terminal.Guard(os.Stdout))
 	exit(withNextStep(c.ExecuteContextC(ctx)))
 }
@@ -48,37 +48,39 @@ func exit(err error) {
 	os.Exit(0)
 }
 
-func root() *cobra.Command {
+func rootCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "contrail", Short: "A message broker for RocketMQ's clients that tells each message's story",
+		Use: "contrail", Short: "An observability-first message broker for RocketMQ clients",
 		SilenceUsage: true, SilenceErrors: true, Version: strings.TrimSuffix(version+" "+revision(), " unknown"),
 	}
-	as := &user{}
-	as.define(c)
-	c.PersistentPreRunE = func(part *cobra.Command, _ []string) error {
-		if asksNobody(part) {
+	creds := &credentialFlags{}
+	creds.define(c)
+	c.PersistentPreRunE = func(sub *cobra.Command, _ []string) error {
+		if isLocalCommand(sub) {
 			return nil
 		}
-		return as.take()
+		return creds.apply()
 	}
 	c.AddCommand(serveCommand(), configCommand(), clusterCommand(), topicCommand(), groupCommand(), userCommand(),
 		messageCommand(), scheduleCommand(), txnCommand(), dlqCommand(), importCommand(), logCommand(), engineCommand())
 	c.AddCommand(compareCommand(), mapCommand())
 	c.AddCommand(messages.ProduceCommand(), messages.ConsumeCommand())
-	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alarmsCommand())
+	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alertsCommand())
 	c.AddCommand(changesCommand())
 	c.AddCommand(backupCommands()...)
-	for _, part := range c.Commands() {
-		if part.HasSubCommands() && !part.Runnable() {
-			part.RunE = refuseUnknown
+	addExamples(c)
+	for _, sub := range c.Commands() {
+		if sub.HasSubCommands() && !sub.Runnable() {
+			sub.RunE = rejectUnknown
 		}
 	}
 	return c
 }
 
-// asksNobody says that a command signs nothing: a name without a secret in the environment of a shell must not keep a
-// node from starting in it.
-func asksNobody(c *cobra.Command) bool {
+// isLocalCommand reports whether c never authenticates to a cluster. Such commands ignore the
+// credential flags and variables, so that an access key without a secret in the environment does
+// not stop a node from starting.
+func isLocalCommand(c *cobra.Command) bool {
 	for ; c != nil; c = c.Parent() {
 		if slices.Contains([]string{"serve", "config", "log", "engine", "restore", "salvage"}, c.Name()) {
 			return true
@@ -87,10 +89,11 @@ func asksNobody(c *cobra.Command) bool {
 	return false
 }
 
-// refuseUnknown is a command of which only parts can be run.
-func refuseUnknown(c *cobra.Command, args []string) error {
+// rejectUnknown is the RunE of commands that only group subcommands. It prints help, or fails if an
+// unknown subcommand was given.
+func rejectUnknown(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return fmt.Errorf("%s: there is no %q; %s --help tells what there is", c.CommandPath(), args[0],
+		return fmt.Errorf("%s: unknown command %q; see %s --help", c.CommandPath(), args[0],
 			c.CommandPath())
 	}
 	return c.Help()

@@ -15,10 +15,10 @@ import (
 )
 
 func mapCommand() *cobra.Command {
-	var c client
+	var c consoleClient
 	var from, to string
 	m := &cobra.Command{
-		Use: "map", Short: "Which producers, topics and consumer groups messages go through", Args: asUsed,
+		Use: "map", Short: "Show the traffic between producers, topics and consumer groups", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}
 			if err := timeRange(q, from, to, time.Now()); err != nil {
@@ -29,17 +29,17 @@ func mapCommand() *cobra.Command {
 		},
 	}
 	c.flags(m)
-	m.Flags().StringVar(&from, "from", "", "begin, like 2026-11-24T15:04:05Z; default 15 minutes ago")
-	m.Flags().StringVar(&to, "to", "", "end; default now")
+	m.Flags().StringVar(&from, "from", "", "start of the time range, such as 2026-11-24T15:04:05Z (default 15 minutes before --to)")
+	m.Flags().StringVar(&to, "to", "", "end of the time range (default now)")
 	return m
 }
 
 func printMap(w io.Writer, a *api.TrafficMap) {
 	if a.Answer != trail.Found {
-		fmt.Fprintln(w, noneOf(a.Answer, a.Reason, "Nothing was stored or delivered in this time."))
+		fmt.Fprintln(w, emptyResultText(a.Answer, a.Reason, "No messages were stored or delivered in this time range."))
 		return
 	}
-	line(w, "FROM", "", "TO", "", "PER SECOND", "FAILED", "P99", "")
+	writeRow(w, "FROM", "", "TO", "", "PER SECOND", "FAILED", "P99", "")
 	for i := range a.Map.Lines {
 		l, p99 := &a.Map.Lines[i], "-"
 		if l.Measured > 0 {
@@ -49,9 +49,9 @@ func printMap(w io.Writer, a *api.TrafficMap) {
 		if l.Proof == traffic.Recorded {
 			proof = ""
 		}
-		line(w, l.FromKind, l.From, l.ToKind, l.To, fmt.Sprint(l.PerSecond), fmt.Sprint(l.Failed), p99, proof)
+		writeRow(w, l.FromKind, l.From, l.ToKind, l.To, fmt.Sprint(l.PerSecond), fmt.Sprint(l.Failed), p99, proof)
 	}
 	if a.Map.Hidden > 0 {
-		line(w, fmt.Sprintf("%d lines with fewer messages are left out", a.Map.Hidden))
+		writeRow(w, fmt.Sprintf("%d flows with less traffic are not shown", a.Map.Hidden))
 	}
 }

@@ -23,23 +23,24 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// client asks a running node's API, as the page does.
-type client struct {
+// consoleClient runs commands that use the HTTP API of a node's console.
+type consoleClient struct {
 	apiclient.Console
 	output string
 }
 
-func (c *client) flags(cmd *cobra.Command) {
-	cmd.PersistentFlags().StringVar(&c.Server, "server", "http://127.0.0.1:8080", "a running node's console")
-	cmd.PersistentFlags().StringVar(&c.output, "output", "text", "text or json")
+func (c *consoleClient) flags(cmd *cobra.Command) {
+	cmd.PersistentFlags().StringVar(&c.Server, "server", "http://127.0.0.1:8080", "URL of a running node's console")
+	cmd.PersistentFlags().StringVar(&c.output, "output", "text", "output format: text or json")
 	cmd.PersistentFlags().StringVar(&c.Language, "lang", os.Getenv("CONTRAIL_LANG"),
 		"language of events and diagnoses: en or zh; defaults to CONTRAIL_LANG, then en")
 }
 
-// call prints an answer as it came, or as text.
-func (c *client) call(cmd *cobra.Command, path string, query url.Values, into any, text func(io.Writer)) error {
+// call sends a GET request. With --output json it prints the response unchanged. Otherwise it
+// decodes the response into into and calls text to print it.
+func (c *consoleClient) call(cmd *cobra.Command, path string, query url.Values, into any, text func(io.Writer)) error {
 	if c.output != "text" && c.output != "json" {
-		return fmt.Errorf("--output %q; possible are text, json", c.output)
+		return fmt.Errorf("invalid --output %q: must be text or json", c.output)
 	}
 	b, err := c.Get(cmd.Context(), path, query)
 	c.warnOmitted(cmd)
@@ -51,15 +52,15 @@ func (c *client) call(cmd *cobra.Command, path string, query url.Values, into an
 		return err
 	}
 	if err := json.Unmarshal(b, into); err != nil {
-		return fmt.Errorf("answer of %s: %w", path, err)
+		return fmt.Errorf("cannot decode the response from %s: %w", path, err)
 	}
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
 	text(w)
 	return w.Flush()
 }
 
-// warnOmitted says if the node that was asked sees only part of the cluster.
-func (c *client) warnOmitted(cmd *cobra.Command) {
+// warnOmitted prints a warning if the last response covered only some of the broker groups.
+func (c *consoleClient) warnOmitted(cmd *cobra.Command) {
 	if c.Omitted != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this node holds no replica of %q, so the topics, backlog and dead "+
 			"letters there are left out; name another node with --server\n", c.Omitted)
@@ -67,48 +68,49 @@ func (c *client) warnOmitted(cmd *cobra.Command) {
 }
 
 func messageCommand() *cobra.Command {
-	var c client
-	m := &cobra.Command{Use: "message", Short: "Find messages and tell what happened to one, by a running node"}
+	var c consoleClient
+	m := &cobra.Command{Use: "message", Short: "Search for messages and show their lifecycles"}
 	c.flags(m)
 	m.AddCommand(c.showCommand(), c.searchCommand())
 	return m
 }
 
-func (c *client) showCommand() *cobra.Command {
+func (c *consoleClient) showCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "The life of one message, by UNIQ_KEY or offset message id", Args: asUsed,
+		Use: "show ID", Short: "Show the lifecycle of a message, given its UNIQ_KEY or offset message ID", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var l api.MessageLife
 			err := c.call(cmd, "/api/v1/messages/"+url.PathEscape(args[0]), nil, &l,
-				func(w io.Writer) { printLife(w, c.Locale(), &l) })
+				func(w io.Writer) { printLifecycle(w, c.Locale(), &l) })
 			if err == nil && c.output == "text" && len(l.Life.Messages) == 0 && l.Stored == nil {
 				err = fmt.Errorf("message %s: %s", args[0],
-					noneOf(l.Life.Answer, l.Life.Reason, "no message has this ID"))
+					emptyResultText(l.Life.Answer, l.Life.Reason, "no message has this ID"))
 			}
 			return err
 		},
 	}
 }
 
-// noneOf says why there is no message: there is none, or it cannot be known.
-func noneOf(a trail.Answer, reason, none string) string {
+// emptyResultText explains an empty result. It returns none if the trail is known to hold no
+// matches, and otherwise the reason why the trail cannot answer.
+func emptyResultText(a trail.Answer, reason, none string) string {
 	if a == trail.Nothing {
 		return none
 	}
 	return strings.TrimSuffix(fmt.Sprintf("%s: %s", a, reason), ": ")
 }
 
-func clock(micros int64) string {
+func formatMicros(micros int64) string {
 	if micros <= 0 {
 		return "-"
 	}
 	return time.UnixMicro(micros).Format("2006-01-02 15:04:05.000000")
 }
 
-// line prints cells of one row.
-func line(w io.Writer, cells ...string) { admin.Line(w, cells...) }
+// writeRow writes one row of a table.
+func writeRow(w io.Writer, cells ...string) { admin.Line(w, cells...) }
 
-func printLife(w io.Writer, local catalog.Locale, l *api.MessageLife) {
+func printLifecycle(w io.Writer, locale catalog.Locale, l *api.MessageLife) {
 	copies := l.Life.Messages
 	if len(copies) == 0 && l.Stored != nil {
 		copies = []trail.Message{*l.Stored}
@@ -118,7 +120,7 @@ func printLife(w io.Writer, local catalog.Locale, l *api.MessageLife) {
 	}
 	for i := range copies {
 		m := &copies[i]
-		line(w, "message", m.ID, m.Topic, "queue "+strconv.Itoa(int(m.QueueID))+" offset "+
+		writeRow(w, "message", m.ID, m.Topic, "queue "+strconv.Itoa(int(m.QueueID))+" offset "+
 			strconv.FormatInt(m.QueueOffset, 10))
 	}
 	if l.Life.TraceID != "" {
@@ -126,21 +128,21 @@ func printLife(w io.Writer, local catalog.Locale, l *api.MessageLife) {
 		if copies[0].TraceIn != "" {
 			origin = "from the sender"
 		}
-		line(w, "trace", l.Life.TraceID, origin, l.TraceURL)
+		writeRow(w, "trace", l.Life.TraceID, origin, l.TraceURL)
 	}
-	for _, e := range verdict.Story(local, copies, &l.Life) {
-		line(w, append([]string{clock(e.AtMicros)}, e.Cells...)...)
+	for _, e := range verdict.Story(locale, copies, &l.Life) {
+		writeRow(w, append([]string{formatMicros(e.AtMicros)}, e.Cells...)...)
 	}
 	if len(l.Sends) > 1 {
 		for _, s := range l.Sends {
-			s.Localize(local)
-			line(w, "send", s.OffsetID, s.Text)
+			s.Localize(locale)
+			writeRow(w, "send", s.OffsetID, s.Text)
 		}
 	}
 	for i := range l.Verdicts {
-		printVerdict(w, &l.Verdicts[i], len(l.Sends) > 1, local)
+		printVerdict(w, &l.Verdicts[i], len(l.Sends) > 1, locale)
 	}
-	line(w, "recorded", fmt.Sprintf("%d of %d steps", l.Recorded, l.Expected))
+	writeRow(w, "recorded", fmt.Sprintf("%d of %d steps", l.Recorded, l.Expected))
 }
 
 func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.Locale) {
@@ -152,7 +154,7 @@ func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.
 	if severalSends {
 		text += fmt.Sprintf(" (send %d)", v.Send)
 	}
-	line(w, "now", string(v.State), v.Group, ahead, text)
+	writeRow(w, "now", string(v.State), v.Group, ahead, text)
 	if v.State == verdict.NotSubscribed {
 		return
 	}
@@ -160,38 +162,38 @@ func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.
 		e.Localize(l)
 		at := ""
 		if e.AtMicros > 0 {
-			at = clock(e.AtMicros)
+			at = formatMicros(e.AtMicros)
 		}
-		line(w, "why", at, v.Group, e.Text)
+		writeRow(w, "why", at, v.Group, e.Text)
 	}
 	for _, r := range v.Repeats {
 		r.Localize(l)
-		line(w, "again", clock(r.AtMicros), v.Group, r.Text)
+		writeRow(w, "again", formatMicros(r.AtMicros), v.Group, r.Text)
 	}
 	if v.Next != "" {
-		line(w, "next", "", v.Group, v.Next)
+		writeRow(w, "next", "", v.Group, v.Next)
 	}
 }
 
-// searchFlags are the API's parameters under the names of the command line.
+// searchFlags maps the flags of "message search" to API parameters.
 var searchFlags = []struct{ flag, param, help string }{
-	{"topic", "topic", "topic"}, {"id", "id", "message id of either kind"}, {"key", "key", "one of its keys"},
-	{"trace", "trace", "trace ID"}, {"tag", "tag", "tag"},
-	{"producer-group", "producerGroup", "producer group"}, {"client", "client", "client that sent it or got it"},
-	{"group", "group", "consumer group that got it"}, {"limit", "limit", "at most so many, up to 1000"},
-	{"before", "before", "cursor: where an earlier answer ended"},
+	{"topic", "topic", "only messages in this topic"}, {"id", "id", "only the message with this UNIQ_KEY or offset message ID"}, {"key", "key", "only messages with this key"},
+	{"trace", "trace", "only messages with this trace ID"}, {"tag", "tag", "only messages with this tag"},
+	{"producer-group", "producerGroup", "only messages sent by this producer group"}, {"client", "client", "only messages sent or received by this client"},
+	{"group", "group", "only messages delivered to this consumer group"}, {"limit", "limit", "maximum number of messages, up to 1000"},
+	{"before", "before", "cursor for the next page, as printed by the previous search"},
 }
 
-func (c *client) searchCommand() *cobra.Command {
+func (c *consoleClient) searchCommand() *cobra.Command {
 	values := map[string]*string{}
 	var from, to string
 	s := &cobra.Command{
-		Use: "search", Short: "Messages by topic, key, trace, tag, client or group, newest first",
+		Use: "search", Short: "Search for messages by topic, key, trace, tag, client or group, newest first",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil
 			}
-			return fmt.Errorf("%q needs a flag that says what it is: --key, --id, --topic, --tag or --trace", args[0])
+			return fmt.Errorf("pass %q with a flag: --key, --id, --topic, --tag or --trace", args[0])
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}
@@ -205,9 +207,9 @@ func (c *client) searchCommand() *cobra.Command {
 			}
 			var m trail.Matches
 			err := c.call(cmd, "/api/v1/messages", q, &m, func(w io.Writer) { printMatches(w, &m) })
-			if err == nil && c.output == "text" && len(m.Messages) == 0 { // as grep does: nothing found is no success
-				err = fmt.Errorf("from %s to %s: %s%s", local(q.Get("from")), local(q.Get("to")),
-					noneOf(m.Answer, m.Reason, "no message matches"), c.unknown(cmd.Context(), q))
+			if err == nil && c.output == "text" && len(m.Messages) == 0 { // like grep, fail if nothing matches
+				err = fmt.Errorf("from %s to %s: %s%s", formatMicrosParam(q.Get("from")), formatMicrosParam(q.Get("to")),
+					emptyResultText(m.Answer, m.Reason, "no message matches"), c.unknownNames(cmd.Context(), q))
 			}
 			return err
 		},
@@ -216,18 +218,18 @@ func (c *client) searchCommand() *cobra.Command {
 		values[f.param] = s.Flags().String(f.flag, "", f.help)
 	}
 	s.Flags().StringVar(&from, "from", "",
-		"begin, like 2026-11-24T15:04:05Z; default 15 minutes before the end, a day with --key, --id or --trace")
-	s.Flags().StringVar(&to, "to", "", "end; default now")
+		"start of the time range, such as 2026-11-24T15:04:05Z (default 15 minutes before --to, or a day with --key, --id or --trace)")
+	s.Flags().StringVar(&to, "to", "", "end of the time range (default now)")
 	return s
 }
 
-// unknown names the topic and the consumer group of a search if the node has none such: they may be misspelt.
-func (c *client) unknown(ctx context.Context, q url.Values) (text string) {
+// unknownNames returns a hint if the topic or consumer group in q does not exist, which suggests a typo.
+func (c *consoleClient) unknownNames(ctx context.Context, q url.Values) (text string) {
 	for _, p := range []struct{ param, path, kind string }{
 		{"topic", "/api/v1/topics/", "topic"}, {"group", "/api/v1/groups/", "consumer group"},
 	} {
 		if name := q.Get(p.param); name != "" && c.Lacks(ctx, p.path+url.PathEscape(name)) {
-			text += fmt.Sprintf("; the node knows no %s %q", p.kind, name)
+			text += fmt.Sprintf("; %s %q does not exist", p.kind, name)
 		}
 	}
 	return text
@@ -242,34 +244,34 @@ func timeRange(q url.Values, from, to string, now time.Time) error {
 			return fmt.Errorf("--to: %w", err)
 		}
 	}
-	begin := end.Add(-15 * time.Minute)
-	if q.Has("key") || q.Has("id") || q.Has("trace") { // as the page does: there are few of them
-		begin = end.Add(-24 * time.Hour)
+	start := end.Add(-15 * time.Minute)
+	if q.Has("key") || q.Has("id") || q.Has("trace") { // these match few messages, so search further back, as the console does
+		start = end.Add(-24 * time.Hour)
 	}
 	if from != "" {
-		begin, err = parse.Time(from, now)
+		start, err = parse.Time(from, now)
 		if err != nil {
 			return fmt.Errorf("--from: %w", err)
 		}
 	}
-	q.Set("from", strconv.FormatInt(begin.UnixMicro(), 10))
+	q.Set("from", strconv.FormatInt(start.UnixMicro(), 10))
 	q.Set("to", strconv.FormatInt(end.UnixMicro(), 10))
 	return nil
 }
 
-// local is µs as a clock here.
-func local(micros string) string {
+// formatMicrosParam formats a query parameter in Unix microseconds as local time.
+func formatMicrosParam(micros string) string {
 	n, _ := strconv.ParseInt(micros, 10, 64)
-	return clock(n)
+	return formatMicros(n)
 }
 
 func printMatches(w io.Writer, m *trail.Matches) {
 	for i := range m.Messages {
 		x := &m.Messages[i]
-		line(w, clock(x.AppendedMicros), x.Topic, x.Tag, strings.Join(x.Keys, " "), x.ID)
+		writeRow(w, formatMicros(x.AppendedMicros), x.Topic, x.Tag, strings.Join(x.Keys, " "), x.ID)
 	}
-	line(w, string(m.Answer), fmt.Sprintf("%d messages", len(m.Messages)), m.Reason)
+	writeRow(w, string(m.Answer), fmt.Sprintf("%d messages", len(m.Messages)), m.Reason)
 	if m.Next != "" {
-		line(w, "more", "--before "+m.Next)
+		writeRow(w, "more", "--before "+m.Next)
 	}
 }

@@ -17,54 +17,61 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// testdata/released lists what the first release, 6546c8c, had: a program, script or dashboard that was written against
-// it works with every later version. Only a new release adds lines.
+// The files in testdata/released list the commands, settings and API of the first release, 6546c8c. Scripts
+// and dashboards written against it must work with every later version, so lines are only added, and only
+// for a new release. To regenerate the API list from a release's OpenAPI document, run:
 //
-//	go test ./cmd/contrail -run TestTheReleasedAPI -openapi …/openapi.json	writes the API's list from a release
+//	go test ./cmd/contrail -run TestReleasedAPI -openapi path/to/openapi.json
 var openAPI = flag.String("openapi", "", "write testdata/released/api.txt from this file")
 
-// has fails for each line of a list that is not there any more.
-func has(t *testing.T, list string, now map[string]bool, least int) {
+// checkReleased fails the test for each line of the named list that is missing from now, or if the
+// list has fewer than minLines lines.
+func checkReleased(t *testing.T, list string, now map[string]bool, minLines int) {
 	t.Helper()
 	b, err := os.ReadFile("testdata/released/" + list)
 	if err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.Trim(string(b), "\n"), "\n")
-	if len(lines) < least {
+	if len(lines) < minLines {
 		t.Fatalf("%d lines in %s", len(lines), list)
 	}
 	for _, l := range lines {
 		if !now[l] {
-			t.Errorf("%s: the release has %q", list, l)
+			t.Errorf("%s: %q was released but no longer exists", list, l)
 		}
 	}
 }
 
-func TestTheReleasedCommandsAreThere(t *testing.T) {
+func TestReleasedCommands(t *testing.T) {
 	now := map[string]bool{}
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		path := strings.TrimPrefix(strings.TrimPrefix(c.CommandPath(), "contrail"), " ")
-		now[path] = true
 		c.InitDefaultHelpFlag()
 		c.InitDefaultVersionFlag()
-		c.LocalFlags().VisitAll(func(f *pflag.Flag) { now[path+" --"+f.Name] = true })
+		for _, name := range append([]string{c.Name()}, c.Aliases...) {
+			if c.HasParent() {
+				path = strings.TrimSpace(strings.TrimPrefix(c.Parent().CommandPath(), "contrail") + " " + name)
+			}
+			now[path] = true
+			c.LocalFlags().VisitAll(func(f *pflag.Flag) { now[path+" --"+f.Name] = true })
+		}
 		for _, part := range c.Commands() {
 			walk(part)
 		}
 	}
-	walk(root())
-	has(t, "cli.txt", now, 190)
+	walk(rootCommand())
+	checkReleased(t, "cli.txt", now, 190)
 }
 
-func TestTheReleasedSettingsAreThere(t *testing.T) {
+func TestReleasedSettings(t *testing.T) {
 	now := map[string]bool{}
 	settingNames(reflect.TypeFor[config.Config](), "", now)
-	has(t, "config.txt", now, 60)
+	checkReleased(t, "config.txt", now, 60)
 }
 
-// settingNames lists the settings of a section by their full names.
+// settingNames adds the full names of the settings in typ to into.
 func settingNames(typ reflect.Type, path string, into map[string]bool) {
 	for i := range typ.NumField() {
 		f := typ.Field(i)
@@ -86,17 +93,18 @@ func settingNames(typ reflect.Type, path string, into map[string]bool) {
 	}
 }
 
-// Paths, methods, parameters and the fields of answers stay, with their types; what may be asked needs nothing more.
-func TestTheReleasedAPI(t *testing.T) {
+// Released paths, methods, parameters and response fields must keep their names and types, and
+// released calls must not gain required parameters.
+func TestReleasedAPI(t *testing.T) {
 	if *openAPI != "" {
-		lines := slices.Sorted(maps.Keys(apiOf(t, *openAPI)))
+		lines := slices.Sorted(maps.Keys(apiFacts(t, *openAPI)))
 		err := os.WriteFile("testdata/released/api.txt", []byte(strings.Join(lines, "\n")+"\n"), 0o644)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	now := apiOf(t, "../../ui/api/openapi.json")
-	has(t, "api.txt", now, 500)
+	now := apiFacts(t, "../../ui/api/openapi.json")
+	checkReleased(t, "api.txt", now, 500)
 	b, err := os.ReadFile("testdata/released/api.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -104,15 +112,15 @@ func TestTheReleasedAPI(t *testing.T) {
 	for l := range now {
 		of, _, needed := strings.Cut(l, " needs ")
 		if needed && strings.Contains(string(b), of+" ") && !strings.Contains(string(b), l+"\n") {
-			t.Errorf("requests of the release lack what is needed now: %s", l)
+			t.Errorf("a released call has a new required parameter: %s", l)
 		}
 	}
 }
 
 type schema = map[string]any
 
-// apiOf lists what an OpenAPI document says, a line for each thing.
-func apiOf(t *testing.T, file string) map[string]bool {
+// apiFacts returns one line for each call, parameter, response and field in an OpenAPI document.
+func apiFacts(t *testing.T, file string) map[string]bool {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {

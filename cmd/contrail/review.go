@@ -21,7 +21,7 @@ import (
 
 // reviewFlags holds the flags of the review command.
 type reviewFlags struct {
-	client
+	consoleClient
 	from, to, group, topic string
 	file, format           string
 	late                   time.Duration
@@ -31,7 +31,7 @@ func reviewCommand() *cobra.Command {
 	f := reviewFlags{late: review.DefaultLate}
 	f.Timeout = time.Minute
 	x := &cobra.Command{
-		Use: "review", Args: asUsed,
+		Use: "review", Args: argsFromUse,
 		Short: "Show what went wrong in a past time range, and which messages it affected",
 		Example: "  contrail review --from 10:00 --to 10:30\n" +
 			"  contrail review --from 2h --group billing --late 5m --file affected.xlsx",
@@ -42,8 +42,8 @@ func reviewCommand() *cobra.Command {
 	x.Flags().StringVar(&f.to, "to", "", "end (default now)")
 	x.Flags().StringVar(&f.group, "group", "", "review only this consumer group")
 	x.Flags().StringVar(&f.topic, "topic", "", "review only this topic")
-	x.Flags().Var((*parse.DurationFlag)(&f.late), "late", "the wait from which a message counts as late")
-	x.Flags().StringVar(&f.file, "file", "", "write all affected messages to this file, or with - to standard output")
+	x.Flags().Var((*parse.DurationFlag)(&f.late), "late", "minimum wait for a message to count as late")
+	x.Flags().StringVar(&f.file, "file", "", "write all affected messages to this file; - means standard output")
 	x.Flags().StringVar(&f.format, "format", "", "csv, jsonl or xlsx (default the file's extension, or csv)")
 	return x
 }
@@ -68,12 +68,12 @@ func (f *reviewFlags) run(cmd *cobra.Command) error {
 	return f.Export(cmd, "/api/v1/review/export", q, f.file)
 }
 
-func printReview(w io.Writer, local catalog.Locale, out *api.Review) {
+func printReview(w io.Writer, locale catalog.Locale, out *api.Review) {
 	r := &out.Review
 	text := func(code string, pairs ...any) string {
-		return findings.Reports.Text(local, code, catalog.Values(pairs...))
+		return findings.Reports.Text(locale, code, catalog.Values(pairs...))
 	}
-	duration := func(micros int64) string { return local.Duration(time.Duration(micros) * time.Microsecond) }
+	duration := func(micros int64) string { return locale.Duration(time.Duration(micros) * time.Microsecond) }
 	fmt.Fprintln(w, text("review", "from", r.FromMicros, "to", r.ToMicros))
 	if len(r.Findings) == 0 && r.Complete {
 		fmt.Fprintln(w, "\n"+text("review-none"))

@@ -11,7 +11,7 @@ func serveCommand() *cobra.Command {
 	var file string
 	var set serveFlags
 	c := &cobra.Command{
-		Use: "serve", Short: "Run name server, broker and console", Args: asUsed,
+		Use: "serve", Short: "Run a node: the name server, the broker and the console", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(file)
 			if err != nil {
@@ -25,12 +25,12 @@ func serveCommand() *cobra.Command {
 			return node.Serve(cmd.Context(), c)
 		},
 	}
-	c.Flags().StringVar(&file, "config", "", "YAML file; without it the defaults of a single node")
+	c.Flags().StringVar(&file, "config", "", "YAML configuration file (default: the settings of a single node)")
 	set.define(c)
 	return c
 }
 
-// serveFlags are the settings that are often given by hand; they win over the file.
+// serveFlags are the most commonly changed settings. They override the configuration file.
 type serveFlags struct {
 	dir, console, ack, engine string
 	roles                     []string
@@ -38,13 +38,13 @@ type serveFlags struct {
 }
 
 func (s *serveFlags) define(c *cobra.Command) {
-	c.Flags().StringVar(&s.dir, "dir", "", "where data is kept (default data)")
-	c.Flags().StringVar(&s.console, "console", "", "where the console listens (default 127.0.0.1:8080)")
+	c.Flags().StringVar(&s.dir, "dir", "", "data directory (default data)")
+	c.Flags().StringVar(&s.console, "console", "", "listen address of the console (default 127.0.0.1:8080)")
 	c.Flags().StringVar(&s.ack, "ack", "", "when a message counts as stored: fdatasync (default) or page-cache")
 	c.Flags().StringVar(&s.engine, "trail", "",
 		"trail store: embedded (default), off, or clickhouse://user:password@host:port/database")
-	c.Flags().Uint64Var(&s.id, "id", 0, "which node of the cluster this is: replication.id (default the file's)")
-	c.Flags().StringSliceVar(&s.roles, "roles", nil, "what runs here: namesrv,broker,console")
+	c.Flags().Uint64Var(&s.id, "id", 0, "this node's ID in the cluster; overrides replication.id")
+	c.Flags().StringSliceVar(&s.roles, "roles", nil, "roles of this process (default namesrv,broker,console)")
 }
 
 func (s *serveFlags) apply(c *config.Config) {

@@ -11,46 +11,46 @@ import (
 )
 
 func topicCommand() *cobra.Command {
-	w, q := &target{output: "text"}, &admin.Queues{}
+	w, q := &brokerClient{output: "text"}, &admin.Queues{}
 	c := &cobra.Command{Use: "topic",
-		Short: "Topics: what they keep, how many queues they have, and in which broker groups"}
-	w.place(c.PersistentFlags())
+		Short: "Manage topics and their queues"}
+	w.addressFlags(c.PersistentFlags())
 	update := &cobra.Command{
 		Use:   "update TOPIC",
-		Short: "Change the number of queues, or extend a topic onto broker groups that do not have it", Args: asUsed,
-		Long: "Fewer queues take two steps, as in RocketMQ: first --write-queues; then --read-queues, once the groups have read what the queues hold.",
+		Short: "Change a topic's queue counts, or extend it to broker groups that do not have it", Args: argsFromUse,
+		Long: "Change a topic's queue counts, or extend it to broker groups that do not have it. As in RocketMQ, removing queues takes two steps: lower --write-queues first, and lower --read-queues once consumers have drained the removed queues.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			q.Groups = w.in
+			q.Groups = w.brokerGroups
 			return w.updateTopic(cmd.OutOrStdout(), args[0], *q)
 		},
 	}
-	update.Flags().Int32Var(&q.Read, "read-queues", 0, "in each broker group; 0: as many as there are")
-	update.Flags().Int32Var(&q.Write, "write-queues", 0, "in each broker group; 0: as many as there are")
+	update.Flags().Int32Var(&q.Read, "read-queues", 0, "number of read queues in each broker group (default unchanged)")
+	update.Flags().Int32Var(&q.Write, "write-queues", 0, "number of write queues in each broker group (default unchanged)")
 	var to int32
 	add := &cobra.Command{
-		Use: "add-queues TOPIC", Short: "Let a topic have more queues; what is stored and read so far stays as it is",
-		Args: asUsed,
+		Use: "add-queues TOPIC", Short: "Add queues to a topic; existing messages and offsets are not affected",
+		Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return w.updateTopic(cmd.OutOrStdout(), args[0],
-				admin.Queues{Read: to, Write: to, Grow: true, Groups: w.in})
+				admin.Queues{Read: to, Write: to, Grow: true, Groups: w.brokerGroups})
 		},
 	}
-	add.Flags().Int32Var(&to, "to", 0, "queues in each broker group from now on")
+	add.Flags().Int32Var(&to, "to", 0, "new number of queues in each broker group")
 	c.AddCommand(w.listTopicsCommand(), w.showTopicCommand(), w.createTopicCommand(), update, add,
 		w.deleteTopicCommand())
 	return c
 }
 
-func (w *target) updateTopic(out io.Writer, name string, q admin.Queues) error {
+func (w *brokerClient) updateTopic(out io.Writer, name string, q admin.Queues) error {
 	if q.Read < 0 || q.Write < 0 || q.Read == 0 && q.Write == 0 {
-		return fmt.Errorf("--read-queues %d, --write-queues %d: numbers from 1 on are possible, one of both at least",
+		return fmt.Errorf("invalid --read-queues %d, --write-queues %d: pass a positive number for at least one of them",
 			q.Read, q.Write)
 	}
 	done, err := w.Topic(name, q)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "topic %s changed in %s; clients take it with their next look at the route, within 30 s\n", name,
+	fmt.Fprintf(out, "updated topic %s in %s; clients will see the change at their next route refresh, within 30s\n", name,
 		strings.Join(done, ", "))
 	return nil
 }

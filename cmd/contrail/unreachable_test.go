@@ -11,18 +11,18 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// closedPort is an address at which nothing listens.
+// closedPort returns a local address on which nothing listens.
 func closedPort() string {
 	s := httptest.NewServer(nil)
 	s.Close()
 	return s.Listener.Addr().String()
 }
 
-func TestACommandThatReachesNoNodeSaysWhatToCheck(t *testing.T) {
+func TestUnreachableAddressHint(t *testing.T) {
 	closed := closedPort()
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, _ := http.NewResponseController(w).Hijack()
-		conn.Close() // as a broker's port does with HTTP
+		conn.Close() // as a broker port does on an HTTP request
 	}))
 	defer web.Close()
 	for _, c := range []struct{ flag, args string }{
@@ -35,14 +35,14 @@ func TestACommandThatReachesNoNodeSaysWhatToCheck(t *testing.T) {
 		{"--server", "message search --key k --server " + closed},
 		{"--server", "alarms --server " + web.URL},
 	} {
-		_, err := command(strings.Fields(c.args)...)
-		if err == nil || !strings.Contains(err.Error(), "; check that the node runs, and that "+c.flag+" is ") {
+		_, err := runCommand(strings.Fields(c.args)...)
+		if err == nil || !strings.Contains(err.Error(), "; check that the node is running and that "+c.flag+" is ") {
 			t.Errorf("%s: %v", c.args, err)
 		}
 	}
 }
 
-func TestABrokerFlagThatNamesAWebServerIsToldSo(t *testing.T) {
+func TestBrokerFlagPointsToHTTPServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -55,14 +55,14 @@ func TestABrokerFlagThatNamesAWebServerIsToldSo(t *testing.T) {
 			_, _ = conn.Read(make([]byte, 1<<10))
 		}
 	}()
-	_, err = command("topic", "list", "--broker", l.Addr().String())
+	_, err = runCommand("topic", "list", "--broker", l.Addr().String())
 	if err == nil || !strings.Contains(err.Error(), "--broker is the address of a node's broker port") {
 		t.Error(err)
 	}
 }
 
-func TestTheFlagIsNotBlamedForAnotherMemberOrARefusal(t *testing.T) {
-	list, _, _ := root().Find([]string{"topic", "list"})
+func TestNoHintForOtherErrors(t *testing.T) {
+	list, _, _ := rootCommand().Find([]string{"topic", "list"})
 	if err := list.ParseFlags([]string{"--broker", "127.0.0.1:1"}); err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestTheFlagIsNotBlamedForAnotherMemberOrARefusal(t *testing.T) {
 	}
 }
 
-func TestASearchThatFindsNothingNamesWhatTheNodeDoesNotKnow(t *testing.T) {
+func TestEmptySearchReportsUnknownNames(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/api/v1/messages", "/api/v1/topics/%DLQ%billing", "/api/v1/groups/billing":
@@ -91,25 +91,25 @@ func TestASearchThatFindsNothingNamesWhatTheNodeDoesNotKnow(t *testing.T) {
 	for args, want := range map[string]string{
 		"--topic %DLQ%billing --group billing": "no message matches",
 		"--topic secret":                       "no message matches",
-		"--topic ordres":                       `no message matches; the node knows no topic "ordres"`,
-		"--key k --group biling":               `no message matches; the node knows no consumer group "biling"`,
+		"--topic ordres":                       `no message matches; topic "ordres" does not exist`,
+		"--key k --group biling":               `no message matches; consumer group "biling" does not exist`,
 	} {
-		// The address has no scheme, as those of the other flags.
-		_, err := command(strings.Fields("message search --server " + s.Listener.Addr().String() + " " + args)...)
+		// --server also accepts an address without a scheme.
+		_, err := runCommand(strings.Fields("message search --server " + s.Listener.Addr().String() + " " + args)...)
 		if err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v", args, err)
 		}
 	}
 }
 
-func TestNoSecretIsSentToAConsoleWhoseSchemeIsGuessed(t *testing.T) {
-	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was asked") }))
+func TestCredentialsRequireExplicitScheme(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("unexpected request") }))
 	defer s.Close()
 	before := admin.Asking.Load()
 	t.Cleanup(func() { admin.Asking.Store(before) })
 	t.Setenv("CONTRAIL_SECRET_KEY", "a secret")
-	_, err := command("alarms", "--access-key", "me", "--server", s.Listener.Addr().String())
-	if err == nil || !strings.Contains(err.Error(), "begin it with https:// or http://") {
+	_, err := runCommand("alarms", "--access-key", "me", "--server", s.Listener.Addr().String())
+	if err == nil || !strings.Contains(err.Error(), "must start with https:// or http://") {
 		t.Error(err)
 	}
 }

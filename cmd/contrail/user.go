@@ -18,8 +18,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// user is as whom a command asks.
-type user struct {
+// credentialFlags are the global flags that control how commands authenticate.
+type credentialFlags struct {
 	accessKey, secretFile string
 	tls                   bool
 }
@@ -29,17 +29,17 @@ const (
 	secretKeyEnv = "CONTRAIL_SECRET_KEY"
 )
 
-func (i *user) define(c *cobra.Command) {
+func (i *credentialFlags) define(c *cobra.Command) {
 	f := c.PersistentFlags()
-	f.StringVar(&i.accessKey, "access-key", "", "user as which a cluster with access control is asked (default $"+
+	f.StringVar(&i.accessKey, "access-key", "", "user name, for a cluster with access control (default $"+
 		accessKeyEnv+")")
-	f.BoolVar(&i.tls, "tls", false, "ask brokers with TLS, whatever certificate they have")
-	f.StringVar(&i.secretFile, "secret-file", "", "file with the user's secret (default the secret in $"+secretKeyEnv+
+	f.BoolVar(&i.tls, "tls", false, "connect to brokers with TLS, without verifying their certificates")
+	f.StringVar(&i.secretFile, "secret-file", "", "file that holds the user's secret (default: the secret in $"+secretKeyEnv+
 		")")
 }
 
-// take makes what this process asks signed.
-func (i *user) take() error {
+// apply makes all later requests from this process use the credentials and the TLS setting.
+func (i *credentialFlags) apply() error {
 	as := wire.Credentials{AccessKey: i.accessKey, SecretKey: os.Getenv(secretKeyEnv)}
 	if as.AccessKey == "" {
 		as.AccessKey = os.Getenv(accessKeyEnv)
@@ -52,7 +52,7 @@ func (i *user) take() error {
 		}
 	}
 	if signs := as.AccessKey != "" || i.secretFile != ""; signs && (as.AccessKey == "" || as.SecretKey == "") {
-		return fmt.Errorf("--access-key %q without a secret, or the other way round: both are needed (--secret-file, $%s)",
+		return fmt.Errorf("incomplete credentials: both --access-key (got %q) and a secret (--secret-file or $%s) are required",
 			as.AccessKey, secretKeyEnv)
 	}
 	to := &admin.Identity{User: as}
@@ -66,8 +66,8 @@ func (i *user) take() error {
 	return nil
 }
 
-// userAsk changes users through any broker.
-type userAsk struct {
+// userClient runs the "user" subcommands, which work through any broker.
+type userClient struct {
 	admin.Client
 	out        io.Writer
 	super      bool
@@ -77,55 +77,56 @@ type userAsk struct {
 }
 
 func userCommand() *cobra.Command {
-	a := &userAsk{}
-	c := &cobra.Command{Use: "user", Short: "Users of a cluster with access control, and what they may do"}
+	a := &userClient{}
+	c := &cobra.Command{Use: "user", Short: "Manage users and their permissions"}
 	c.PersistentFlags().StringVar(&a.Addr, "broker", "127.0.0.1:10911",
-		"address of any member of the cluster, as clients dial it")
-	create := a.command("create NAME", "Add a user; without --new-secret-file a secret is made and shown once",
+		"address of any node's broker port")
+	create := a.command("create NAME", "Create a user; without --new-secret-file, a secret is generated and shown once",
 		func(args []string) error { return a.create(args[0]) })
-	create.Flags().BoolVar(&a.super, "super", false, "it may do everything")
+	create.Flags().BoolVar(&a.super, "super", false, "create a super user, which has all permissions")
 	secret := a.command("set-secret NAME",
-		"Give a user another secret; without --new-secret-file one is made and shown once",
-		func(args []string) error { return a.secret(args[0]) })
+		"Change a user's secret; without --new-secret-file, one is generated and shown once",
+		func(args []string) error { return a.setSecret(args[0]) })
 	for _, k := range []*cobra.Command{create, secret} {
-		k.Flags().StringVar(&a.secretFile, "new-secret-file", "", "file with the secret")
+		k.Flags().StringVar(&a.secretFile, "new-secret-file", "", "file that holds the new secret")
 	}
 	c.AddCommand(create, secret,
-		a.command("list", "Show users and what they may do", func([]string) error { return a.list() }),
-		a.command("enable NAME", "Let a user connect again",
-			func(args []string) error { return a.put(args[0], map[string]string{"userStatus": "enable"}) }),
-		a.command("disable NAME", "Refuse all that a user asks, from now on",
-			func(args []string) error { return a.put(args[0], map[string]string{"userStatus": "disable"}) }),
-		a.command("delete NAME", "Remove a user and its policies",
+		a.command("list", "List users and their permissions", func([]string) error { return a.list() }),
+		a.command("enable NAME", "Enable a disabled user",
+			func(args []string) error { return a.update(args[0], map[string]string{"userStatus": "enable"}) }),
+		a.command("disable NAME", "Disable a user, so that all its requests are rejected",
+			func(args []string) error { return a.update(args[0], map[string]string{"userStatus": "disable"}) }),
+		a.command("delete NAME", "Delete a user and its policies",
 			func(args []string) error { return a.delete(args[0]) }),
-		a.policyCommand("allow", "Let a user do something with resources"),
-		a.policyCommand("deny", "Forbid a user something, whatever a policy for more resources allows"),
+		a.policyCommand("allow", "Allow a user to perform actions on resources"),
+		a.policyCommand("deny", "Deny a user actions on resources, overriding broader policies"),
 		a.command("revoke NAME RESOURCE…", "Remove a user's policies for these resources",
 			func(args []string) error { return a.revoke(args[0], args[1:]) }),
 	)
 	return c
 }
 
-func (a *userAsk) command(use, short string, run func([]string) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Args: asUsed, RunE: func(cmd *cobra.Command, args []string) error {
+func (a *userClient) command(use, short string, run func([]string) error) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Args: argsFromUse, RunE: func(cmd *cobra.Command, args []string) error {
 		a.out = cmd.OutOrStdout()
 		return run(args)
 	}}
 }
 
-func (a *userAsk) policyCommand(word, short string) *cobra.Command {
-	c := a.command(word+" NAME RESOURCE…", short,
-		func(args []string) error { return a.policies(args[0], word, splitResources(args[1:])) })
-	c.Long = short + ". A resource is Topic:orders, Topic:ord* for all that begin so, Group:billing, Cluster:DefaultCluster, or * for everything. The closest one counts. Actions are added to those that the user has there already."
-	c.Example = "  contrail user " + word + " shop Topic:orders --actions Pub\n  contrail user " + word +
+func (a *userClient) policyCommand(decision, short string) *cobra.Command {
+	c := a.command(decision+" NAME RESOURCE…", short,
+		func(args []string) error { return a.policies(args[0], decision, splitResources(args[1:])) })
+	c.Long = short + ". A resource is a topic (Topic:orders), a prefix (Topic:ord*), a consumer group (Group:billing), a cluster (Cluster:DefaultCluster) or everything (*). The most specific policy wins. The actions are added to any that the user already has for the resource."
+	c.Example = "  contrail user " + decision + " shop Topic:orders --actions Pub\n  contrail user " + decision +
 		" billing Topic:orders Group:billing --actions Sub --from 10.1.0.0/16"
-	c.Flags().StringSliceVar(&a.actions, "actions", nil, "Pub, Sub, Create, Update, Delete, Get, List, or All")
-	c.Flags().StringSliceVar(&a.from, "from", nil, "addresses or networks of clients for which it counts (default all)")
+	c.Flags().StringSliceVar(&a.actions, "actions", nil, "comma-separated actions: Pub, Sub, Create, Update, Delete, Get, List or All (required)")
+	c.Flags().StringSliceVar(&a.from, "from", nil, "client addresses or networks that the policy applies to (default all)")
 	_ = c.MarkFlagRequired("actions")
 	return c
 }
 
-func (a *userAsk) said(done string, code int32, body any, fields ...rpc.Field) error {
+// send sends a request with body encoded as JSON, and prints done if it succeeds.
+func (a *userClient) send(done string, code int32, body any, fields ...rpc.Field) error {
 	var b []byte
 	if body != nil {
 		var err error
@@ -141,22 +142,23 @@ func (a *userAsk) said(done string, code int32, body any, fields ...rpc.Field) e
 	return err
 }
 
-func (a *userAsk) put(name string, changed map[string]string) error {
-	return a.said("user "+name+" is changed", wire.UpdateUser, changed, rpc.Field{Name: "username", Value: name})
+func (a *userClient) update(name string, changed map[string]string) error {
+	return a.send("user "+name+" updated", wire.UpdateUser, changed, rpc.Field{Name: "username", Value: name})
 }
 
-// newSecret reads the secret that was given, or makes one, which told shows.
-func (a *userAsk) newSecret() (secret, told string, err error) {
+// newSecret returns the secret from --new-secret-file or generates one. For a generated secret,
+// notice is the text that shows it to the user.
+func (a *userClient) newSecret() (secret, notice string, err error) {
 	if a.secretFile != "" {
 		secret, err = config.ReadSecret(a.secretFile)
 		return secret, "", err
 	}
 	secret = rand.Text()
-	return secret, "; its secret, which is not shown again: " + secret, nil
+	return secret, "; its secret will not be shown again: " + secret, nil
 }
 
-func (a *userAsk) create(name string) error {
-	secret, told, err := a.newSecret()
+func (a *userClient) create(name string) error {
+	secret, notice, err := a.newSecret()
 	if err != nil {
 		return fmt.Errorf("--new-secret-file: %w", err)
 	}
@@ -164,30 +166,30 @@ func (a *userAsk) create(name string) error {
 	if a.super {
 		u["userType"] = "Super"
 	} else {
-		told += "\nit may do nothing yet: contrail user allow " + name + " Topic:... --actions Pub,Sub"
+		notice += "\nit has no permissions yet; to grant some, run: contrail user allow " + name + " Topic:... --actions Pub,Sub"
 	}
-	return a.said("user "+name+" is there"+told, wire.CreateUser, u, rpc.Field{Name: "username", Value: name})
+	return a.send("user "+name+" created"+notice, wire.CreateUser, u, rpc.Field{Name: "username", Value: name})
 }
 
-// delete looks first: a name that was mistyped must not seem to be gone.
-func (a *userAsk) delete(name string) error {
-	who := rpc.Field{Name: "username", Value: name}
-	there, err := admin.Do(a.Addr, wire.GetUser, nil, who)
-	if err == nil && len(there) == 0 {
-		err = fmt.Errorf("there is no user %s", name)
+// delete first checks that the user exists, so that a mistyped name is not reported as deleted.
+func (a *userClient) delete(name string) error {
+	username := rpc.Field{Name: "username", Value: name}
+	exists, err := admin.Do(a.Addr, wire.GetUser, nil, username)
+	if err == nil && len(exists) == 0 {
+		err = fmt.Errorf("user %s does not exist", name)
 	}
 	if err != nil {
 		return err
 	}
-	return a.said("user "+name+" is gone", wire.DeleteUser, nil, who)
+	return a.send("user "+name+" deleted", wire.DeleteUser, nil, username)
 }
 
-func (a *userAsk) secret(name string) error {
-	secret, told, err := a.newSecret()
+func (a *userClient) setSecret(name string) error {
+	secret, notice, err := a.newSecret()
 	if err != nil {
 		return fmt.Errorf("--new-secret-file: %w", err)
 	}
-	return a.said("user "+name+" has another secret"+told, wire.UpdateUser, map[string]string{"password": secret},
+	return a.send("user "+name+" has a new secret"+notice, wire.UpdateUser, map[string]string{"password": secret},
 		rpc.Field{Name: "username", Value: name})
 }
 
@@ -207,17 +209,17 @@ type listedPolicy struct {
 	Decision string   `json:"decision"`
 }
 
-func (a *userAsk) policies(name, word string, resources []string) error {
+func (a *userClient) policies(name, decision string, resources []string) error {
 	if _, err := access.ParseActions(a.actions); err != nil {
 		return fmt.Errorf("--actions: %w", err)
 	}
 	entries := []listedPolicy{}
 	for _, r := range resources {
-		entries = append(entries, listedPolicy{Resource: r, Actions: a.actions, From: a.from, Decision: word})
+		entries = append(entries, listedPolicy{Resource: r, Actions: a.actions, From: a.from, Decision: decision})
 	}
 	body := map[string]any{"policies": []any{map[string]any{"policyType": "Custom", "entries": entries}}}
-	return a.said(fmt.Sprintf("%s %s on %s: %s", name, strings.Join(a.actions, ","), strings.Join(resources, ", "),
-		word), wire.CreateACL, body, rpc.Field{Name: "subject", Value: "User:" + name},
+	return a.send(fmt.Sprintf("%s %s on %s: %s", name, strings.Join(a.actions, ","), strings.Join(resources, ", "),
+		decision), wire.CreateACL, body, rpc.Field{Name: "subject", Value: "User:" + name},
 		rpc.Field{Name: "add", Value: "true"})
 }
 
@@ -232,12 +234,12 @@ func splitResources(args []string) (resources []string) {
 		}
 	}
 	if len(resources) == 0 {
-		return args // the broker names what is wrong with them
+		return args // let the broker report what is wrong with them
 	}
 	return resources
 }
 
-func (a *userAsk) revoke(name string, args []string) error {
+func (a *userClient) revoke(name string, args []string) error {
 	resources := splitResources(args)
 	for _, arg := range args { // earlier versions stored a list as one resource
 		if strings.ContainsAny(arg, ",;") && !strings.Contains(strings.TrimSuffix(arg, "*"), "*") {
@@ -245,7 +247,7 @@ func (a *userAsk) revoke(name string, args []string) error {
 		}
 	}
 	for _, r := range resources {
-		if err := a.said("no policy of "+name+" for "+r+" any more", wire.DeleteACL, nil,
+		if err := a.send("revoked the policies of "+name+" for "+r, wire.DeleteACL, nil,
 			rpc.Field{Name: "subject", Value: "User:" + name}, rpc.Field{Name: "resource", Value: r}); err != nil {
 			return err
 		}
@@ -253,7 +255,7 @@ func (a *userAsk) revoke(name string, args []string) error {
 	return nil
 }
 
-func (a *userAsk) list() error {
+func (a *userClient) list() error {
 	var users []struct {
 		Name   string `json:"username"`
 		Type   string `json:"userType"`
@@ -269,27 +271,27 @@ func (a *userAsk) list() error {
 			return err
 		}
 	}
-	may := map[string][]string{}
+	permissions := map[string][]string{}
 	for _, p := range policies {
 		for _, list := range p.Policies {
 			for _, e := range list.Entries {
-				may[p.Subject] = append(may[p.Subject], sentence(&e))
+				permissions[p.Subject] = append(permissions[p.Subject], formatPolicy(&e))
 			}
 		}
 	}
 	w := tabwriter.NewWriter(a.out, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(w, "USER\tTYPE\tSTATUS\tMAY")
 	for _, u := range users {
-		what := may["User:"+u.Name]
+		what := permissions["User:"+u.Name]
 		if u.Type == "Super" {
 			what = []string{"everything"}
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", u.Name, u.Type, u.Status, nothing(what))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", u.Name, u.Type, u.Status, joinOrDash(what))
 	}
 	return w.Flush()
 }
 
-func sentence(e *listedPolicy) string {
+func formatPolicy(e *listedPolicy) string {
 	text := strings.Join(e.Actions, ",") + " " + e.Resource
 	if strings.EqualFold(e.Decision, "deny") {
 		text = "not " + text

@@ -33,7 +33,7 @@ type place struct {
 
 func (p *place) flags(f *pflag.FlagSet) {
 	f.StringVar(&p.endpoint, "endpoint", "",
-		"URL of the store with the S3 API (default $AWS_ENDPOINT_URL_S3, or Amazon's)")
+		"URL of the S3-compatible store (default $AWS_ENDPOINT_URL_S3, or Amazon S3)")
 }
 
 func (p *place) open(at string) (objects.Store, error) {
@@ -59,26 +59,26 @@ func Backup(w *Shell) *cobra.Command {
 	p, a, keep := &place{}, &admin.Client{}, ""
 	c := &cobra.Command{
 		Use:   "backup PLACE",
-		Short: "Copy a running cluster into a folder or s3://BUCKET/PREFIX; only what is new is copied",
+		Short: "Back up a running cluster incrementally to a directory or to s3://BUCKET/PREFIX",
 		Args:  w.Args,
 		RunE:  func(cmd *cobra.Command, args []string) error { return w.backup(cmd, p, a, args[0], keep) },
 	}
 	p.flags(c.PersistentFlags())
 	f := c.Flags()
-	f.StringVar(&a.Addr, "broker", "127.0.0.1:10911", "address of any member of the cluster, as clients dial it")
-	f.StringVar(&p.rate, "rate", "50MiB", "how much a second is taken from the cluster; 0: no limit")
+	f.StringVar(&a.Addr, "broker", "127.0.0.1:10911", "address of any node's broker port")
+	f.StringVar(&p.rate, "rate", "50MiB", "maximum bytes per second to read from the cluster; 0 means no limit")
 	f.StringVar(&p.recheck, "recheck", "4GiB",
-		"how much of the previous backup to verify before reusing it; successive backups take turns")
-	f.StringVar(&keep, "keep", "", "delete older backups afterwards: those before the newest 7, or older than 14d")
+		"how much of the previous backup to verify before reusing it; each run checks a different part")
+	f.StringVar(&keep, "keep", "", "afterward, delete old backups: keep a number of them, such as 7, or an age, such as 14d")
 	f.BoolVar(&p.withoutTrail, "without-trail", false,
-		"leave out the trail, which is larger than the rest where messages are small")
+		"do not back up the trail, which is larger than the log if messages are small")
 	list := &cobra.Command{
-		Use: "list PLACE", Short: "Show the backups in a place", Args: w.Args,
+		Use: "list PLACE", Short: "List the backups in a directory or bucket", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error { return p.list(cmd, args[0]) },
 	}
-	list.Flags().StringVar(&p.output, "output", "text", "text or json")
+	list.Flags().StringVar(&p.output, "output", "text", "output format: text or json")
 	verify := &cobra.Command{
-		Use: "verify PLACE", Short: "Read all backups and name what is damaged; the next backup replaces it",
+		Use: "verify PLACE", Short: "Read all backups and report damaged objects, which the next backup replaces",
 		Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error { return p.verify(cmd, args[0]) },
 	}
@@ -187,7 +187,7 @@ func (p *place) list(cmd *cobra.Command, at string) error {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(all)
 	case "text":
 	default:
-		return fmt.Errorf("--output %q; possible are text, json", p.output)
+		return fmt.Errorf("invalid --output %q: must be text or json", p.output)
 	}
 	if len(all) == 0 {
 		return fmt.Errorf("%s has no backup", store)

@@ -27,7 +27,7 @@ import (
 func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 	p, to := &place{}, ""
 	c := &cobra.Command{
-		Use: "restore PLACE", Short: "Make a node's data folder of a backup, before the node's first start", Args: w.Args,
+		Use: "restore PLACE", Short: "Restore a node's data directory from a backup, before the node's first start", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at, err := parseTime(to)
 			if err != nil {
@@ -52,9 +52,9 @@ func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 		},
 	}
 	p.flags(c.Flags())
-	c.Flags().StringVar(&to, "to", "", "time of the state, like 2026-12-24T08:15:00+01:00 (default that of the newest backup)")
-	c.Flags().BoolVar(&p.withoutTrail, "without-trail", false, "begin the trail with what the log still has")
-	c.Flags().StringVar(&p.rate, "rate", "0", "how much a second is read from the place; 0: no limit")
+	c.Flags().StringVar(&to, "to", "", "point in time to restore, such as 2026-12-24T08:15:00+01:00 (default: the newest backup)")
+	c.Flags().BoolVar(&p.withoutTrail, "without-trail", false, "do not restore the trail; rebuild it from the restored log")
+	c.Flags().StringVar(&p.rate, "rate", "0", "maximum bytes per second to read from the backup; 0 means no limit")
 	return c
 }
 

@@ -22,11 +22,11 @@ type changeFlags struct {
 
 func (c *changeFlags) flags(f *pflag.FlagSet) {
 	c.set = f
-	f.StringVar(&c.body, "body", "", "file with another body for the copy of one letter; - is the standard input")
-	f.StringVar(&c.tag, "tag", "", `another tag; "" for none`)
-	f.StringArrayVar(&c.keys, "key", nil, `another key instead of all that it has; may be repeated; "" for none`)
-	f.StringArrayVar(&c.properties, "property", nil, "NAME=VALUE of a property that it gets; may be repeated")
-	f.StringArrayVar(&c.remove, "without-property", nil, "name of a property that it does not get; may be repeated")
+	f.StringVar(&c.body, "body", "", "file with a new body, for a single dead letter; - means standard input")
+	f.StringVar(&c.tag, "tag", "", `new tag; "" removes the tag`)
+	f.StringArrayVar(&c.keys, "key", nil, `new key, replacing all existing keys; repeatable; "" removes them`)
+	f.StringArrayVar(&c.properties, "property", nil, "property to set, as NAME=VALUE; repeatable")
+	f.StringArrayVar(&c.remove, "without-property", nil, "property to remove; repeatable")
 }
 
 // change is what was asked for; nil: nothing.

@@ -21,21 +21,21 @@ type Shell struct {
 
 // Command is `dlq` without the flags that say where to ask.
 func Command(w *Shell) *cobra.Command {
-	c := &cobra.Command{Use: "dlq", Short: "Dead letters of consumer groups: list, export and resend them"}
+	c := &cobra.Command{Use: "dlq", Short: "List, export and resend dead letters"}
 	var l letters
 	list := &cobra.Command{
-		Use: "list GROUP", Short: "A group's dead letters, oldest first", Args: w.Args,
+		Use: "list GROUP", Short: "List a consumer group's dead letters, oldest first", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error { return w.list(cmd.OutOrStdout(), args[0], l) },
 	}
-	list.Flags().Int64Var(&l.from, "offset", 0, "begin at this offset")
-	list.Flags().StringVar(&l.reason, "reason", "", "only those that died so: "+reasonNames)
+	list.Flags().Int64Var(&l.from, "offset", 0, "offset to start at")
+	list.Flags().StringVar(&l.reason, "reason", "", "only dead letters with this reason: "+reasonNames)
 	var r admin.Resend
 	var change changeFlags
 	again := &cobra.Command{
 		Use:   "resend GROUP OFFSET…",
-		Short: "Resend dead letters to their group; one that was resent before is left alone",
+		Short: "Resend dead letters to their consumer group, skipping those already resent",
 		Args:  w.Args,
-		Long:  "The letters are named by their offsets, as `dlq list` tells them. They go to the group's retry topic: no other group gets them. The copies may differ from their letters, which stay as they are.",
+		Long:  "Resend dead letters, given the offsets shown by \"dlq list\". A copy of each goes to the group's retry topic, so no other group receives it. Flags can modify the copies; the dead letters themselves never change.",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			r.Change, err = change.change(cmd.InOrStdin(), len(args)-1)
 			if err != nil {
@@ -44,8 +44,8 @@ func Command(w *Shell) *cobra.Command {
 			return w.resend(cmd.OutOrStdout(), args[0], args[1:], r)
 		},
 	}
-	again.Flags().BoolVar(&r.Again, "again", false, "also those that were resent before")
-	again.Flags().StringVar(&r.By, "by", "", "who asks, for the trail")
+	again.Flags().BoolVar(&r.Again, "again", false, "also resend dead letters that were already resent")
+	again.Flags().StringVar(&r.By, "by", "", "name of the operator, recorded in the trail")
 	change.flags(again.Flags())
 	c.AddCommand(list, again, exportCommand(w.Args))
 	return c

@@ -43,7 +43,7 @@ func exportCommand(args cobra.PositionalArgs) *cobra.Command {
 		RunE:    func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0]) },
 	}
 	f := c.Flags()
-	f.StringVar(&e.console.Server, "server", "http://127.0.0.1:8080", "a running node's console")
+	f.StringVar(&e.console.Server, "server", "http://127.0.0.1:8080", "URL of a running node's console")
 	f.StringVar(&e.file, "file", "", "file to write (default standard output)")
 	f.StringVar(&e.format, "format", "", "jsonl, json, csv or xlsx (default the file's extension, or jsonl)")
 	f.BoolVar(&e.bodies, "bodies", true, "include message bodies")

@@ -62,7 +62,7 @@ func (w *Shell) list(out io.Writer, group string, l letters) error {
 	if !known {
 		return unknown
 	}
-	head := fmt.Sprintf("%d dead letters of %s are kept", total, group)
+	head := fmt.Sprintf("%d dead letters stored for %s", total, group)
 	if deletes > 0 {
 		head += "; retention deletes the oldest at " + admin.Millis(deletes)
 	}

@@ -15,14 +15,14 @@ import (
 // clusterFlags say where a topic is.
 func clusterFlags(c *cobra.Command, to *Cluster) {
 	c.Flags().StringVar(&to.Broker, "broker", "127.0.0.1:10911",
-		"address of any member of the cluster, as clients dial it")
+		"address of any node's broker port")
 	c.Flags().StringVar(&to.NameServer, "name-server", "",
-		"ask a name server for the topic's brokers, as clients do, in place of --broker")
+		"find the topic's brokers through this name server instead of --broker")
 }
 
 func asJSON(output string) (bool, error) {
 	if output != "text" && output != "json" {
-		return false, fmt.Errorf("--output %q; possible are text, json", output)
+		return false, fmt.Errorf("invalid --output %q: must be text or json", output)
 	}
 	return output == "json", nil
 }
@@ -34,9 +34,8 @@ func ProduceCommand() *cobra.Command {
 	var priority int32
 	c := &cobra.Command{
 		Use: "produce TOPIC [BODY]", Args: topicAnd(1),
-		Short: "Send messages: one from the command line or a file, or each line of standard input",
-		Long: "Send one message with BODY or --file as its body, or each line of standard input as a message. Empty lines are skipped, and line ends (\\n or \\r\\n) are no part of a body.\n\n" +
-			"Each message that is stored is told with its ID, queue and offset; each that is not, with its line and the reason. The exit code is 0 when all is stored.",
+		Short:   "Send messages: one from the command line or a file, or each line of standard input",
+		Long:    "Send one message whose body is BODY or the contents of --file, or send each line of standard input as a message. Empty lines are skipped, and line endings are removed.\n\n" + "The command prints the ID, queue and offset of each stored message, and the line number and error of each failed one. The exit code is 0 if all messages were stored.",
 		Example: "  contrail produce orders '{\"id\": 8841}' --key order-8841 --tag paid\n  contrail produce orders < lines.txt\n  contrail produce orders \"pay now\" --delay 30s",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var err error
@@ -55,7 +54,7 @@ func ProduceCommand() *cobra.Command {
 				p.Body = args[1]
 			}
 			if p.File != "" && len(args) == 2 {
-				return errors.New("the body is on the command line and in --file: one of both is possible")
+				return errors.New("pass the body as an argument or with --file, not both")
 			}
 			p.In, p.Out, p.Err = cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr()
 			return p.Run(cmd.Context())
@@ -63,16 +62,16 @@ func ProduceCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	clusterFlags(c, &p.Cluster)
-	f.StringVar(&p.File, "file", "", "file with the body of one message; -: standard input")
-	f.StringVar(&p.Keys, "key", "", "key by which the messages are found; several with blanks between them")
-	f.StringVar(&p.Tag, "tag", "", "tag by which consumers choose")
-	f.StringArrayVar(&p.Properties, "property", nil, "name=value; again for another one")
-	f.StringVar(&p.OrderedBy, "ordered-by", "", "message group: messages with the same go to the same queue, in order")
-	f.StringVar(&p.LiteTopic, "lite-topic", "", "of a topic of type LITE: the lite topic that gets the messages")
-	f.Int32Var(&priority, "priority", 0, "of a topic of type PRIORITY: higher numbers are delivered first")
-	f.StringVar(&delay, "delay", "", "deliver it so much later, like 30s, 5m or 2h")
-	f.StringVar(&at, "at", "", "deliver it at this time, like 2026-11-24T15:04:05Z or 15:04")
-	f.StringVar(&output, "output", "text", "text or json")
+	f.StringVar(&p.File, "file", "", "file that holds the body of one message; - means standard input")
+	f.StringVar(&p.Keys, "key", "", "keys for looking up the messages, separated by spaces")
+	f.StringVar(&p.Tag, "tag", "", "tag that consumers can filter on")
+	f.StringArrayVar(&p.Properties, "property", nil, "message property, as name=value; repeatable")
+	f.StringVar(&p.OrderedBy, "ordered-by", "", "message group; messages of one group go to the same queue, in order")
+	f.StringVar(&p.LiteTopic, "lite-topic", "", "lite topic to send to, in a topic of type LITE")
+	f.Int32Var(&priority, "priority", 0, "priority, in a topic of type PRIORITY; by default higher numbers are delivered first")
+	f.StringVar(&delay, "delay", "", "deliver after this delay, such as 30s, 5m or 2h")
+	f.StringVar(&at, "at", "", "deliver at this time, such as 2026-11-24T15:04:05Z or 15:04")
+	f.StringVar(&output, "output", "text", "output format: text or json")
 	return c
 }
 
@@ -83,9 +82,9 @@ func topicAnd(more int) cobra.PositionalArgs {
 		case len(args) == 0:
 			return fmt.Errorf("TOPIC is missing: %s", c.UseLine())
 		case len(args) > 1+more && more > 0:
-			return fmt.Errorf("%q is one argument too many: a body with blanks is written in quotes", args[1+more])
+			return fmt.Errorf("unexpected argument %q; quote a body that contains spaces", args[1+more])
 		case len(args) > 1+more:
-			return fmt.Errorf("%q is one argument too many: %s", args[1], c.UseLine())
+			return fmt.Errorf("unexpected argument %q; usage: %s", args[1], c.UseLine())
 		}
 		return nil
 	}
@@ -94,12 +93,12 @@ func topicAnd(more int) cobra.PositionalArgs {
 // due reads when messages are to be delivered.
 func due(d *Draft, delay, at string, now time.Time) (err error) {
 	if delay != "" && at != "" {
-		return errors.New("--delay and --at: one of both is possible")
+		return errors.New("pass --delay or --at, not both")
 	}
 	if delay != "" {
 		d.Delay, err = parse.Duration(delay)
 		if err != nil || d.Delay <= 0 {
-			return fmt.Errorf("--delay %q: a time from now on with its unit is possible, like 30s, 5m or 2h", delay)
+			return fmt.Errorf("invalid --delay %q: must be a positive duration such as 30s, 5m or 2h", delay)
 		}
 	}
 	if at != "" {
@@ -120,11 +119,9 @@ func ConsumeCommand() *cobra.Command {
 	var output string
 	c := &cobra.Command{
 		Use: "consume TOPIC", Args: topicAnd(0),
-		Short: "Print the messages of a topic, and with --follow those that come",
-		Long: "Print the messages of all queues of a topic, in the order in which they were stored. That changes nothing: no consumer group's offset moves.\n\n" +
-			"With --group it consumes as a member of the group: what is printed is acknowledged, and the group's other members do not get it. With --tag the group skips all other messages for good. It ends when nothing has come for a second.\n\n" +
-			"A format may have: " + FormatHelp +
-			". On a terminal, control characters are written as escapes, and a body that is no text as its size.",
+		Short: "Print a topic's messages, and with --follow wait for new ones",
+		Long: "Print the messages in all queues of a topic, in the order in which they were stored. This does not affect any consumer group.\n\n" + "With --group, the command consumes as a member of that group: it acknowledges the messages that it prints, so the group's other consumers do not receive them. With --group and --tag, the group permanently skips all other messages. Without --follow, it exits after one second with no messages.\n\n" + "Directives for --format: " + FormatHelp +
+			". On a terminal, control characters are escaped, and a binary body is replaced by its size.",
 		Example: "  contrail consume orders --follow\n  contrail consume orders --from -10 --format '%T %k %t %b\\n'\n  contrail consume orders --from 15:04 --key order-8841 --output json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var err error
@@ -140,14 +137,14 @@ func ConsumeCommand() *cobra.Command {
 	f := c.Flags()
 	clusterFlags(c, &r.Cluster)
 	f.StringVar(&r.From, "from", "beginning",
-		"beginning, end, -100 (begin 100 messages before the end), or a time; with --group where a new group begins")
-	f.BoolVar(&r.Follow, "follow", false, "go on with what comes, until Ctrl-C")
-	f.IntVar(&r.Count, "count", 0, "end after so many messages; 0: print all")
+		"where to start: beginning, end, -100 (the last 100 messages) or a time; with --group, only affects a new group")
+	f.BoolVar(&r.Follow, "follow", false, "keep printing new messages until interrupted")
+	f.IntVar(&r.Count, "count", 0, "exit after this many messages (default no limit)")
 	f.StringVar(&r.Tag, "tag", "", "only messages with this tag, or one of several: 'paid || sent'")
 	f.StringVar(&r.Key, "key", "", "only messages with this key")
 	f.StringVar(&r.Group, "group", "", "consume as a member of this consumer group, and acknowledge what is printed")
-	f.StringVar(&r.Format, "format", `%b\n`, "how a message is printed")
+	f.StringVar(&r.Format, "format", `%b\n`, "format of each message")
 	f.StringVar(&output, "output", "text",
-		"text, or json for a line of JSON each, in which bodies that are no text are in Base64")
+		"output format: text, or json for one JSON object per line with binary bodies in Base64")
 	return c
 }

@@ -55,7 +55,7 @@ func (d *Draft) run() (run []byte, err error) {
 		case !ok || name == "" || value == "":
 			return nil, fmt.Errorf("property %q: name=value is possible, and neither may be empty", p)
 		case message.Reserved[name]:
-			return nil, fmt.Errorf("property %s has a meaning of its own in RocketMQ, and cannot be set", name)
+			return nil, fmt.Errorf("property %s is reserved by RocketMQ and cannot be set", name)
 		}
 		add(name, value)
 	}
@@ -75,7 +75,7 @@ func (d *Draft) run() (run []byte, err error) {
 func (d *Draft) checkPriority() error {
 	switch {
 	case *d.Priority < 0:
-		return fmt.Errorf("priority %d: from 0 on are possible", *d.Priority)
+		return fmt.Errorf("invalid priority %d: must not be negative", *d.Priority)
 	case d.OrderedBy != "" || d.Delay > 0 || !d.At.IsZero():
 		return errors.New("a message with a priority cannot be delayed or ordered, too: brokers would forget the priority")
 	}

@@ -13,11 +13,12 @@ import (
 	"unicode/utf8"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // FormatHelp lists what a format may have.
-const FormatHelp = `%b body, %k keys, %t tag, %i message ID, %T store time, %g broker group, %q queue, %o offset, %p properties, %s bytes of the body, %n topic; %% is a percent sign, \n a line's end, \t a tab, \0 a zero byte`
+const FormatHelp = `%b body, %k keys, %t tag, %i message ID, %T store time, %g broker group, %q queue, %o offset, %p properties, %s body size, %n topic, %% percent sign, \n newline, \t tab, \0 zero byte`
 
 // printer writes messages.
 type printer struct {
@@ -67,7 +68,7 @@ func parseFormat(format string) (all []piece, err error) {
 			all = append(all, piece{field: format[i]})
 		default:
 			r, _ := utf8.DecodeRuneInString(format[i:])
-			return nil, fmt.Errorf("--format has %c%c; possible are %s", c, r, FormatHelp)
+			return nil, fmt.Errorf("invalid --format directive %c%c; valid directives: %s", c, r, FormatHelp)
 		}
 	}
 	end()
@@ -103,7 +104,7 @@ func (p *printer) appendPiece(b []byte, at piece, m *Message, body []byte) []byt
 	case 'b':
 		value = body
 		if p.terminal && !readable(body) {
-			return fmt.Appendf(b, "(%s, no text)", plural(len(body), "byte"))
+			return fmt.Appendf(b, "(%s, no text)", format.Plural(len(body), "byte"))
 		}
 	case 'k':
 		value = message.Property(m.Properties(), message.PropKeys)

@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 const (
@@ -42,7 +43,7 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 		return nil, err
 	}
 	if service.IsSystemGroup(group) {
-		return nil, fmt.Errorf("consumer group %s has a meaning of its own", group)
+		return nil, fmt.Errorf("consumer group %s is reserved", group)
 	}
 	all, err := c.places(topic)
 	if err != nil {
@@ -104,7 +105,7 @@ func (m *Member) alone(g *inspect.Group) error {
 	}
 	if n := len(others) + g.Awaited; n > 0 {
 		return fmt.Errorf("consumer group %s has %s online to which whole queues are assigned (%s): both would consume the same messages. Stop them, take another group, or look without --group",
-			m.group, plural(n, "member"), strings.Join(others[:min(len(others), 3)], ", "))
+			m.group, format.Plural(n, "member"), strings.Join(others[:min(len(others), 3)], ", "))
 	}
 	return nil
 }

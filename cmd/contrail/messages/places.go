@@ -50,7 +50,7 @@ func (c Cluster) places(topic string) (all []*place, err error) {
 	}
 	if len(all) == 0 {
 		return nil, &admin.Refusal{Code: service.CodeTopicNotExist,
-			Text: fmt.Sprintf("there is no topic %s; contrail topic create %s makes it", topic, topic)}
+			Text: fmt.Sprintf("topic %s does not exist; create it with contrail topic create %s", topic, topic)}
 	}
 	slices.SortFunc(all, func(a, b *place) int { return cmp.Compare(a.group, b.group) })
 	return all, nil

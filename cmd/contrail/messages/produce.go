@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"time"
 
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
@@ -149,9 +149,9 @@ func (p *Produce) finish(to *Producer) {
 	if p.progress {
 		fmt.Fprint(p.Err, "\r\x1b[K")
 	}
-	done := plural(p.sent-p.failed, "message") + " stored"
+	done := format.Plural(p.sent-p.failed, "message") + " stored"
 	if p.empty > 0 {
-		done += ", " + plural(p.empty, "empty line") + " skipped"
+		done += ", " + format.Plural(p.empty, "empty line") + " skipped"
 	}
 	fmt.Fprintln(p.Err, done)
 }
@@ -162,9 +162,9 @@ func (p *Produce) end(stopped error) error {
 		return p.output
 	case stopped != nil:
 		return fmt.Errorf("%d of %s not stored, and what follows line %d is not sent: %w", p.failed,
-			plural(p.sent, "message"), p.last, stopped)
+			format.Plural(p.sent, "message"), p.last, stopped)
 	case p.failed > 0:
-		return fmt.Errorf("%d of %s not stored", p.failed, plural(p.sent, "message"))
+		return fmt.Errorf("%d of %s not stored", p.failed, format.Plural(p.sent, "message"))
 	}
 	return nil
 }
@@ -233,7 +233,7 @@ func readLines(ctx context.Context, from io.Reader, all chan<- line) {
 	}
 }
 
-var errLong = fmt.Errorf("it has more than %d bytes, which is the most that brokers take", BodyMax)
+var errLong = fmt.Errorf("the body exceeds the maximum size of %d bytes", BodyMax)
 
 // readLine gives a line without its end, which is \n or \r\n.
 func readLine(r *bufio.Reader) (body []byte, err error) {
@@ -256,11 +256,4 @@ func readLine(r *bufio.Reader) (body []byte, err error) {
 		body = bytes.TrimSuffix(bytes.TrimSuffix(body, []byte("\n")), []byte("\r"))
 		return body, nil
 	}
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return strconv.Itoa(n) + " " + noun + "s"
 }

@@ -188,7 +188,7 @@ func (a *Client) Topic(name string, q Queues) (done []string, err error) {
 		return nil, err
 	}
 	if source == "" { // a name that is misspelt makes no topic
-		return nil, &Refusal{Code: service.CodeTopicNotExist, Text: fmt.Sprintf("no broker group has a topic %s", name)}
+		return nil, &Refusal{Code: service.CodeTopicNotExist, Text: fmt.Sprintf("topic %s does not exist", name)}
 	}
 	for i := range chosen {
 		g := &chosen[i]

@@ -108,7 +108,7 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	signed := as != nil && as.User.AccessKey != ""
 	if !strings.Contains(c.Server, "://") { // written as the addresses of other flags are
 		if signed {
-			return nil, fmt.Errorf("--server %q: begin it with https:// or http://, because a secret is sent", c.Server)
+			return nil, fmt.Errorf("--server %q must start with https:// or http://, because a secret is sent", c.Server)
 		}
 		address = "http://" + address
 	}

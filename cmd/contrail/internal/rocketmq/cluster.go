@@ -169,7 +169,7 @@ func (c *Cluster) askAny(code int32) (body []byte, err error) {
 		}
 		var r *admin.Refusal
 		if errors.As(err, &r) && r.Code == service.CodeNotSupported {
-			return nil, fmt.Errorf("--from %s is no name server (%w)", addr, err)
+			return nil, fmt.Errorf("--from %s is not a name server (%w)", addr, err)
 		}
 	}
 	return nil, fmt.Errorf("--from %s: %w", c.NameServers, err)

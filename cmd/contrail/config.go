@@ -18,9 +18,9 @@ import (
 )
 
 func configCommand() *cobra.Command {
-	c := &cobra.Command{Use: "config", Short: "Check a node's configuration without starting it"}
+	c := &cobra.Command{Use: "config", Short: "Check a node's configuration without starting the node"}
 	c.AddCommand(&cobra.Command{
-		Use: "check FILE", Short: "Say what a node would do with a file, or what is wrong in it", Args: asUsed,
+		Use: "check FILE", Short: "Validate a configuration file and describe the node that it configures", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error { return checkConfig(cmd.OutOrStdout(), args[0]) },
 	})
 	return c
@@ -40,14 +40,14 @@ func checkConfig(out io.Writer, file string) error {
 	changed := config.Differences(c, config.Default())
 	c.Own()
 	foreign := c.ProbeHosts()
-	if foreign != nil && c.Replication.On() { // the files of all nodes are often checked in one place
+	if foreign != nil && c.Replication.On() { // not an error: the files of all nodes are often checked on one machine
 		fmt.Fprintf(out, "This file is for another machine:\n%v\n\n", foreign)
 		foreign = nil
 	}
 	if err := errors.Join(checkFiles(&c), foreign); err != nil {
 		return fmt.Errorf("a node with %s would not start on this machine: %w", file, err)
 	}
-	did, err := does(&c)
+	did, err := describeNode(&c)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func checkConfig(out io.Writer, file string) error {
 		fmt.Fprintln(out, "\nAll settings are the defaults.")
 		return nil
 	}
-	fmt.Fprintln(out, "\nSettings that are not the defaults:")
+	fmt.Fprintln(out, "\nSettings that differ from the defaults:")
 	w := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	for _, s := range changed {
 		was := ""
@@ -68,7 +68,7 @@ func checkConfig(out io.Writer, file string) error {
 	return w.Flush()
 }
 
-// checkFiles reads the files that settings name.
+// checkFiles checks that the files named in the settings can be read and are valid.
 func checkFiles(c *config.Config) error {
 	_, err := c.Replication.ClusterKey()
 	if c.Access.Mode != "off" && c.Access.SecretFile != "" {
@@ -88,39 +88,39 @@ func checkFiles(c *config.Config) error {
 	return errors.Join(err, refused)
 }
 
-// does tells in sentences what a node with these settings does.
-func does(c *config.Config) (lines []string, err error) {
+// describeNode returns a list of phrases that describe a node with these settings.
+func describeNode(c *config.Config) (lines []string, err error) {
 	say := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	dir, err := filepath.Abs(c.Dir)
 	if err != nil {
 		return nil, err
 	}
-	say("keeps its data in %s", dir)
+	say("stores its data in %s", dir)
 	if c.Is(config.RoleNamesrv) {
 		say("runs a name server on %s", c.NameServer.Listen)
 	}
 	if c.Is(config.RoleBroker) {
-		if err := doesBrokers(c, say); err != nil {
+		if err := describeBrokers(c, say); err != nil {
 			return nil, err
 		}
 	}
 	if c.Is(config.RoleConsole) {
-		say("shows the console on %s", c.Console.Listen)
+		say("serves the console on %s", c.Console.Listen)
 	}
 	switch c.Access.Mode {
 	case "off":
-		say("lets everyone who reaches a port do everything (access.mode)")
+		say("allows any client that can connect to do anything (access.mode)")
 	case "observe":
-		say("reports clients that would be refused, and refuses none (access.mode)")
+		say("reports requests that access control would reject, but allows them (access.mode)")
 	default:
-		say("refuses unknown users and requests without permission")
+		say("rejects unknown users and requests without permission")
 	}
 	return lines, nil
 }
 
-func doesBrokers(c *config.Config, say func(string, ...any)) error {
+func describeBrokers(c *config.Config, say func(string, ...any)) error {
 	if r := &c.Replication; r.On() {
-		say("is node %d of %v, with a member of the broker groups %s", r.ID, r.IDs(), strings.Join(r.Groups(), ", "))
+		say("is node %d of %v, with replicas of the broker groups %s", r.ID, r.IDs(), strings.Join(r.Groups(), ", "))
 	} else {
 		dialled, _, err := c.Advertised()
 		if err != nil {
@@ -129,26 +129,26 @@ func doesBrokers(c *config.Config, say func(string, ...any)) error {
 		say("runs the broker group %s on %s, which clients dial as %s", c.Broker, c.Remoting.Listen, dialled)
 	}
 	if listen, dialled := c.GRPCAt(); listen != "" {
-		say("takes gRPC clients on %s, which they dial as %s", listen, dialled)
+		say("accepts gRPC clients on %s, which they dial as %s", listen, dialled)
 	}
 	stored := "is on stable storage"
 	if c.Log.Ack == "page-cache" {
-		stored = "is in the page cache, which a loss of power takes"
+		stored = "is in the page cache, where a power failure can lose it"
 	}
 	say("acknowledges a message when it %s, and keeps it for %v", stored, c.Log.KeepFor)
 	switch c.Trail.Engine {
 	case config.TrailOff:
-		say("keeps no trail")
+		say("does not record a trail")
 	case config.TrailEmbedded:
 		if nodes := c.TrailNodes(); !slices.Contains(nodes, c.Replication.ID) {
 			by := fmt.Sprint("node ", nodes[0])
 			if len(nodes) > 1 {
 				by += fmt.Sprint(" and node ", nodes[1])
 			}
-			say("has its trail kept by %s, for %v", by, c.Trail.KeepFor)
+			say("stores its trail on %s for %v", by, c.Trail.KeepFor)
 			break
 		}
-		say("keeps the trail for %v in an engine of its own with up to %v of memory", c.Trail.KeepFor,
+		say("keeps the trail for %v in an embedded engine with up to %v of memory", c.Trail.KeepFor,
 			c.Trail.MemoryBytes)
 	default:
 		o, err := config.ClickHouseAddress(c.Trail.Engine)

@@ -23,13 +23,13 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
 )
 
-// shell is a broker and what is typed.
+// shell runs commands against a test broker.
 type shell struct {
 	*testing.T
 	addr string
 }
 
-// run gives what a command writes, and with its error what it says beside that.
+// run runs a command with the given standard input and returns its standard output and standard error.
 func (s shell) run(input string, args ...string) (out, said string, err error) {
 	var o, e bytes.Buffer
 	err = s.start(s.Context(), strings.NewReader(input), &o, &e, args...)
@@ -37,7 +37,7 @@ func (s shell) run(input string, args ...string) (out, said string, err error) {
 }
 
 func (s shell) start(ctx context.Context, in io.Reader, out, said io.Writer, args ...string) error {
-	c := root()
+	c := rootCommand()
 	c.SetIn(in)
 	c.SetOut(out)
 	c.SetErr(said)
@@ -61,7 +61,7 @@ func newShell(t *testing.T) shell {
 	return s
 }
 
-// What is produced is told with its place, and read there with all that it was given.
+// A produced message is reported with its queue and offset, and is consumed with all its attributes.
 func TestProduceAndConsume(t *testing.T) {
 	s := newShell(t)
 	var at messages.Stored
@@ -98,7 +98,8 @@ func TestProduceAndConsume(t *testing.T) {
 	}
 }
 
-// Each line is a message, in order within its queue, and all queues are used. What cannot be sent is named.
+// Each input line becomes a message. All queues are used, each keeps the input order, and lines
+// that cannot be sent are reported.
 func TestProduceLines(t *testing.T) {
 	s := newShell(t)
 	var lines, want []string
@@ -121,7 +122,7 @@ func TestProduceLines(t *testing.T) {
 		for _, b := range bodies {
 			i := slices.Index(want, b)
 			if i <= at {
-				t.Fatalf("%q is behind line %d", b, at)
+				t.Fatalf("%q came after line %d", b, at)
 			}
 			at = i
 		}
@@ -133,14 +134,14 @@ func TestProduceLines(t *testing.T) {
 		t.Errorf("%d messages in %d queues", len(got), len(queues))
 	}
 	if all := s.ok("", "consume", "shipments", "--from", "-500"); all != strings.Join(lines[1501:], "\n")+"\nlast\n" {
-		t.Errorf("the last 500 are not those that were sent last, in their order: %.200q", all)
+		t.Errorf("--from -500 did not print the last 500 messages in order: %.200q", all)
 	}
 	long := strings.Repeat("x", 4<<20+1)
 	endless := strings.Repeat("y", messages.BodyMax+9)
 	out, said, err = s.run("a\n"+long+"\nb\n"+endless+"\nc", "produce", "shipments", "--tag", "some")
 	if err == nil || err.Error() != "2 of 5 messages not stored" || strings.Count(out, "\n") != 3 ||
 		!strings.Contains(said, "line 2: the message is illegal") || !strings.Contains(said, "4194305") ||
-		!strings.Contains(said, "line 4: it has more than 15728640 bytes") {
+		!strings.Contains(said, "line 4: the body exceeds the maximum size of 15728640 bytes") {
 		t.Errorf("%v\n%s%s", err, out, said)
 	}
 	if got := s.ok("", "consume", "shipments", "--tag", "some || none"); got != "a\nb\nc\n" {
@@ -153,11 +154,11 @@ func TestProduceLines(t *testing.T) {
 	}
 }
 
-// Reading begins where it is asked to, ends where the queues end, and moves no group.
+// Consume starts at --from, stops at the end of the queues, and commits no offsets.
 func TestConsumeFrom(t *testing.T) {
 	s := newShell(t)
 	s.ok("a\nb\nc\n", "produce", "shipments")
-	time.Sleep(2 * time.Millisecond) // of another millisecond
+	time.Sleep(2 * time.Millisecond) // so that the store times differ
 	middle := time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
 	s.ok("d\ne\nf\n", "produce", "shipments")
 	for from, want := range map[string]string{
@@ -172,11 +173,11 @@ func TestConsumeFrom(t *testing.T) {
 		t.Errorf("two: %q", got)
 	}
 	if got := s.ok("", "group", "list", "--output", "json"); strings.Contains(got, `"shipments"`) {
-		t.Errorf("a group has read: %s", got)
+		t.Errorf("consume created a consumer group: %s", got)
 	}
 }
 
-// Follow prints what comes, until it is interrupted, which is no failure.
+// With --follow, consume prints new messages until it is interrupted, and then exits successfully.
 func TestConsumeFollows(t *testing.T) {
 	s := newShell(t)
 	s.ok("", "produce", "shipments", "before")
@@ -205,8 +206,8 @@ func TestConsumeFollows(t *testing.T) {
 	}
 }
 
-// A member acknowledges what it printed: nobody of the group gets that again, and the rest comes later.
-func TestConsumeInAGroup(t *testing.T) {
+// With --group, consume acknowledges exactly the messages that it printed.
+func TestConsumeWithGroup(t *testing.T) {
 	s := newShell(t)
 	s.ok("a\nb\nc\nd\ne\n", "produce", "shipments")
 	first := s.ok("", "consume", "shipments", "--group", "packers", "--count", "2")
@@ -223,7 +224,7 @@ func TestConsumeInAGroup(t *testing.T) {
 		t.Error(got)
 	}
 	if got := s.ok("", "consume", "shipments"); strings.Count(got, "\n") != 5 {
-		t.Errorf("looking shows all: %q", got)
+		t.Errorf("without --group, want all 5 messages: %q", got)
 	}
 	// billing has consumed two of three
 	if got := s.ok("", "consume", "orders", "--group", "billing"); got != "x\n" {
@@ -241,12 +242,12 @@ func TestConsumeInAGroup(t *testing.T) {
 	}
 	if _, _, err := s.run("", "consume", "shipments", "--group", "packers"); err == nil ||
 		!strings.Contains(err.Error(), "packer-1") {
-		t.Errorf("beside a member that reads whole queues: %v", err)
+		t.Errorf("want an error that names the pull consumer: %v", err)
 	}
 }
 
-// A delayed message is told with what cancels it.
-func TestProduceLater(t *testing.T) {
+// For a delayed message, produce prints the command that cancels it.
+func TestProduceDelayed(t *testing.T) {
 	s := newShell(t)
 	told := s.ok("", "produce", "shipments", "later", "--delay", "1h")
 	command := regexp.MustCompile(`contrail (schedule cancel shipments \S+)`).FindStringSubmatch(told)
@@ -259,48 +260,48 @@ func TestProduceLater(t *testing.T) {
 	due := time.Now().Add(time.Second).Truncate(time.Millisecond)
 	s.ok("", "produce", "shipments", "soon", "--at", due.Format(time.RFC3339Nano))
 	if got := s.ok("", "consume", "shipments"); got != "" && time.Now().Before(due) {
-		t.Errorf("at once: %q", got)
+		t.Errorf("delivered early: %q", got)
 	}
 	if got := s.ok("", "consume", "shipments", "--follow", "--count", "1"); got != "soon\n" {
 		t.Errorf("later: %q", got)
 	}
 }
 
-// Mistakes are named with what is possible, and nothing is sent or made.
-func TestShellMistakes(t *testing.T) {
+// Invalid arguments produce a helpful error, and nothing is sent or created.
+func TestProduceAndConsumeErrors(t *testing.T) {
 	s := newShell(t)
 	for args, want := range map[string]string{
 		"produce":                                  "TOPIC is missing",
-		"produce shipments a b":                    `"b" is one argument too many`,
-		"produce shipmnets a":                      "there is no topic shipmnets",
+		"produce shipments a b":                    `unexpected argument "b"`,
+		"produce shipmnets a":                      "topic shipmnets does not exist",
 		"produce ship/ments a":                     "ship/ments",
-		"produce shipments a --file x":             "one of both",
+		"produce shipments a --file x":             "not both",
 		"produce shipments --file /x/y":            "no such file",
 		"produce shipments --file /":               "is a directory",
 		"produce shipments a --property color":     "name=value",
-		"produce shipments a --property TAGS=a":    "TAGS has a meaning of its own",
-		"produce shipments a --delay 30":           "like 30s, 5m or 2h",
-		"produce shipments a --delay -3s":          "like 30s, 5m or 2h",
+		"produce shipments a --property TAGS=a":    "TAGS is reserved",
+		"produce shipments a --delay 30":           "such as 30s, 5m or 2h",
+		"produce shipments a --delay -3s":          "such as 30s, 5m or 2h",
 		"produce shipments a --delay 3y":           "max delay",
-		"produce shipments a --delay 3s --at 1:00": "one of both",
+		"produce shipments a --delay 3s --at 1:00": "not both",
 		"produce shipments a --at 2026-13-01":      "is not a time",
 		"produce shipments a --at 2020-01-01":      "in the past",
-		"produce shipments a --output xml":         "possible are text, json",
+		"produce shipments a --output xml":         "must be text or json",
 		"consume":                                  "TOPIC is missing",
-		"consume shipmnets":                        "there is no topic shipmnets",
+		"consume shipmnets":                        "topic shipmnets does not exist",
 		"consume shipments --from tomorrow":        "-100 (the last 100",
 		"consume shipments --from 2999-01-01":      "in the future",
 		"consume shipments --from -3x":             "-100 (the last 100",
-		"consume shipments --format %x":            "--format has %x; possible are %b body",
+		"consume shipments --format %x":            "invalid --format directive %x; valid directives: %b body",
 		"consume shipments --format a%":            "ends in %",
 		"consume shipments --count -1":             "--count -1",
 		"consume shipments --group a --key b":      "would lose the messages",
 		"consume shipments --group a --from -3":    "reset-offset",
-		"consume shipments --group TOOLS_CONSUMER": "has a meaning of its own",
+		"consume shipments --group TOOLS_CONSUMER": "is reserved",
 	} {
 		out, _, err := s.run("", strings.Fields(args)...)
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, expected %q\n%s", args, err, want, out)
+			t.Errorf("%s: got %v, want %q\n%s", args, err, want, out)
 		}
 	}
 	if _, _, err := s.run("", "produce", "shipments", ""); err == nil || !strings.Contains(err.Error(), "is empty") {
@@ -315,8 +316,9 @@ func TestShellMistakes(t *testing.T) {
 	}
 }
 
-// Of a topic in several broker groups all queues are written and read. One that is away keeps nobody from sending.
-func TestShellWithSeveralBrokerGroups(t *testing.T) {
+// Produce and consume use the queues of all broker groups. An unreachable broker group does not
+// block sending.
+func TestProduceAndConsumeAcrossBrokerGroups(t *testing.T) {
 	names, err := namesrv.Start(namesrv.Options{Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
@@ -337,7 +339,7 @@ func TestShellWithSeveralBrokerGroups(t *testing.T) {
 	s := shells[0]
 	for _, body := range strings.Split("abcdefghijklmnop", "") {
 		s.ok(body+"\n", append(at, "produce", "shipments")...)
-		time.Sleep(2 * time.Millisecond) // the two have a clock in common, not a log
+		time.Sleep(2 * time.Millisecond) // messages of different broker groups are ordered only by time
 	}
 	got := s.ok("", append(at, "consume", "shipments", "--format", `%b`)...)
 	if got != "abcdefghijklmnop" {
@@ -349,18 +351,18 @@ func TestShellWithSeveralBrokerGroups(t *testing.T) {
 	s.ok("1\n2\n3\n4\n5\n6\n7\n8\n", append(at, "produce", "shipments", "--tag", "round")...)
 	for _, one := range shells {
 		if got := one.ok("", "consume", "shipments", "--tag", "round"); strings.Count(got, "\n") != 4 {
-			t.Errorf("one of two has %q", got)
+			t.Errorf("one broker group has %q, want 4 messages", got)
 		}
 	}
-	register("broker-c", "127.0.0.1:1") // nobody listens there
+	register("broker-c", "127.0.0.1:1") // nothing listens on this port
 	out := s.ok(strings.Repeat("x\n", 24), append(at, "produce", "shipments", "--tag", "away")...)
 	if strings.Count(out, "\n") != 24 || strings.Contains(out, "broker-c") {
-		t.Errorf("with one away:\n%s", out)
+		t.Errorf("with one broker group unreachable:\n%s", out)
 	}
 }
 
-// A priority is a queue of a topic of type PRIORITY, and the shell says so where a priority makes no sense.
-func TestProduceWithAPriority(t *testing.T) {
+// In a PRIORITY topic the priority selects the queue. Invalid uses of --priority are rejected.
+func TestProduceWithPriority(t *testing.T) {
 	s := newShell(t)
 	if told := s.ok("", "topic", "create", "alarms", "--type", "priority", "--queues", "4"); !strings.Contains(told,
 		"PRIORITY, 4 queues") {
@@ -371,7 +373,7 @@ func TestProduceWithAPriority(t *testing.T) {
 			t.Errorf("priority %s: %s", priority, told)
 		}
 	}
-	for _, c := range [][]string{{"from 0 on", "--priority", "-1"}, {"delayed or ordered", "--priority", "1",
+	for _, c := range [][]string{{"must not be negative", "--priority", "-1"}, {"delayed or ordered", "--priority", "1",
 		"--delay", "5s"},
 		{"delayed or ordered", "--priority", "1", "--ordered-by", "x"}} {
 		_, _, err := s.run("", append([]string{"produce", "alarms", "fire"}, c[1:]...)...)

@@ -11,11 +11,13 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/delivery"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 const typeAttribute = "message.type"
 
-// messageType is NORMAL also where RocketMQ's dashboard was told none.
+// messageType returns the topic's message type. A missing type counts as NORMAL, and so does
+// UNSPECIFIED, which RocketMQ's dashboard sets by default.
 func messageType(t *catalog.Topic) string {
 	if kind := t.Attributes[typeAttribute]; kind != "UNSPECIFIED" {
 		return cmp.Or(kind, "NORMAL")
@@ -23,24 +25,24 @@ func messageType(t *catalog.Topic) string {
 	return "NORMAL"
 }
 
-// topicWords are a topic's settings: its type and queues, and what is unusual.
-func topicWords(t *catalog.Topic) string {
+// describeTopic summarizes a topic's type, its queue counts and any unusual settings.
+func describeTopic(t *catalog.Topic) string {
 	words := []string{messageType(t)}
 	if t.ReadQueues == t.WriteQueues {
-		words = append(words, plural(int(t.ReadQueues), "queue"))
+		words = append(words, format.Plural(int(t.ReadQueues), "queue"))
 	} else {
 		words = append(words, fmt.Sprintf("%d write and %d read queues", t.WriteQueues, t.ReadQueues))
 	}
 	switch t.Perm & (catalog.PermRead | catalog.PermWrite) {
 	case catalog.PermRead:
-		words = append(words, "takes no messages")
+		words = append(words, "read-only")
 	case catalog.PermWrite:
-		words = append(words, "gives no messages")
+		words = append(words, "write-only")
 	case 0:
-		words = append(words, "takes and gives no messages")
+		words = append(words, "neither readable nor writable")
 	}
 	if t.Order {
-		words = append(words, "queues in a fixed order")
+		words = append(words, "fixed queue order")
 	}
 	words = append(words, t.IgnoredAttributes()...)
 	return strings.Join(words, ", ")
@@ -51,28 +53,28 @@ func settingsOf(t *inspect.Topic) *catalog.Topic {
 		Attributes: t.Attributes}
 }
 
-// groupWords are a consumer group's settings: its retries, and what is unusual.
-func groupWords(g *catalog.Group) string {
+// describeGroup summarizes a consumer group's retry policy and any unusual settings.
+func describeGroup(g *catalog.Group) string {
 	words := []string{"no retries"}
 	if g.RetryMaxTimes != 0 {
-		words[0] = "retried up to " + plural(int(g.RetryMaxTimes), "time") + backoff(g)
+		words[0] = "retried up to " + format.Plural(int(g.RetryMaxTimes), "time") + describeBackoff(g)
 	}
 	if g.ConsumeMessageOrderly {
 		words = append(words, "in order")
 	}
 	if !g.ConsumeEnable {
-		words = append(words, "consuming is switched off")
+		words = append(words, "consuming disabled")
 	}
 	if !g.ConsumeBroadcastEnable {
-		words = append(words, "may not broadcast")
+		words = append(words, "broadcasting disabled")
 	}
 	return strings.Join(words, ", ")
 }
 
-// backoff is a group's own policy; "" while it has RocketMQ's.
-func backoff(g *catalog.Group) string {
+// describeBackoff describes a group's retry delays. It returns "" if the group uses RocketMQ's defaults.
+func describeBackoff(g *catalog.Group) string {
 	if e, ok := delivery.Exponential(g); ok {
-		return fmt.Sprintf(" (after %s, then %d times as long each, up to %s)",
+		return fmt.Sprintf(" (after %s, then %d times longer each time, up to %s)",
 			time.Duration(e.InitialMillis)*time.Millisecond, e.Multiplier, time.Duration(e.MaxMillis)*time.Millisecond)
 	}
 	if p := g.RetryPolicy; p == nil || p.Customized == nil || len(p.Customized.NextMillis) == 0 {
@@ -85,12 +87,13 @@ func backoff(g *catalog.Group) string {
 	return " (after " + strings.Join(waits, ", ") + ")"
 }
 
-// inEach tells settings by broker group, those that are the same together.
-func inEach[T any](has map[string]T, words func(*T) string) string {
+// describeByBrokerGroup describes the settings of each broker group, and lists broker groups with
+// equal descriptions together.
+func describeByBrokerGroup[T any](has map[string]T, describe func(*T) string) string {
 	where, told := map[string][]string{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(has)) {
 		v := has[name]
-		w := words(&v)
+		w := describe(&v)
 		if where[w] == nil {
 			told = append(told, w)
 		}

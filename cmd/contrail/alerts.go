@@ -1,0 +1,57 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// alertsCommand returns the "alerts" command, which lists the same alerts as the console.
+func alertsCommand() *cobra.Command {
+	var c consoleClient
+	var all bool
+	a := &cobra.Command{
+		Use: "alerts", Aliases: []string{"alarms"}, Short: "List firing alerts, each with its start time and a first step to take", Args: argsFromUse,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var v api.Alarms
+			return c.call(cmd, "/api/v1/alarms", nil, &v, func(w io.Writer) { printAlerts(w, &v, all) })
+		},
+	}
+	c.flags(a)
+	a.Flags().BoolVar(&all, "all", false, "also list pending and resolved alerts")
+	return a
+}
+
+func printAlerts(w io.Writer, v *api.Alarms, all bool) {
+	if v.Looked == 0 {
+		writeRow(w, "unknown", v.Silent)
+		return
+	}
+	rules := map[string]*api.AlarmRule{}
+	for i := range v.Rules {
+		rules[v.Rules[i].ID] = &v.Rules[i]
+	}
+	tell := func(state string, lines []api.AlarmLine) {
+		for i := range lines {
+			l := &lines[i]
+			writeRow(w, state, l.Severity, formatMicros(l.Alarm.Since*1000), l.Text, l.Alarm.ID)
+			if r := rules[l.Alarm.Rule]; r != nil && state == "firing" {
+				writeRow(w, "", "first step", "", r.FirstStep)
+			}
+		}
+	}
+	tell("firing", v.Firing)
+	if all {
+		tell("pending", v.Pending)
+		tell("resolved", v.Resolved)
+	}
+	if len(v.Firing) == 0 {
+		writeRow(w, "no alerts firing", fmt.Sprintf("%d rules were evaluated at %s", len(v.Rules), formatMicros(v.Looked*1000)))
+	}
+	if v.Silent != "" {
+		writeRow(w, "note", v.Silent)
+	}
+}

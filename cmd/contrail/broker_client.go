@@ -1,0 +1,112 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+// brokerClient runs commands that use the broker port. It holds their common flags.
+type brokerClient struct {
+	admin.Client
+	output       string
+	brokerGroups []string // --groups; empty means all
+	limit        int
+}
+
+func (w *brokerClient) flags(c *cobra.Command) {
+	f := c.PersistentFlags()
+	w.addressFlags(f)
+	w.outputFlag(f)
+	f.IntVar(&w.limit, "limit", 20, "maximum number of rows for each broker group")
+}
+
+func (w *brokerClient) addressFlags(f *pflag.FlagSet) {
+	f.StringVar(&w.Addr, "broker", "127.0.0.1:10911", "address of any node's broker port")
+	f.StringSliceVar(&w.brokerGroups, "groups", nil, "broker groups to use (default all)")
+}
+
+func (w *brokerClient) outputFlag(f *pflag.FlagSet) {
+	f.StringVar(&w.output, "output", "text", "output format: text or json")
+}
+
+// selectedGroups validates the common flags and returns the broker groups that --groups selects.
+func (w *brokerClient) selectedGroups() ([]inspect.BrokerGroup, error) {
+	if w.output != "text" && w.output != "json" {
+		return nil, fmt.Errorf("invalid --output %q: must be text or json", w.output)
+	}
+	if w.limit < 0 || w.limit > service.WaitingMax {
+		return nil, fmt.Errorf("invalid --limit %d: must be between 0 and %d", w.limit, service.WaitingMax)
+	}
+	return w.Groups(w.brokerGroups)
+}
+
+// gather sends a request to each selected broker group and passes the decoded responses to add. An
+// unknown consumer group is an error only if no broker group knows it.
+func gather[T any](w *brokerClient, code int32, add func(T), fields ...rpc.Field) error {
+	groups, err := w.selectedGroups()
+	if err != nil {
+		return err
+	}
+	var unknown error
+	told := 0
+	for i := range groups {
+		b, err := admin.AskGroup(&groups[i], code, nil, append(fields, admin.Number("limit", uint64(w.limit)))...)
+		var r *admin.Refusal
+		if errors.As(err, &r) && r.Code == service.CodeSubscriptionGroupMissing {
+			unknown = err
+			continue
+		}
+		var part T
+		if err == nil {
+			err = json.Unmarshal(b, &part)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", groups[i].Name, err)
+		}
+		told++
+		add(part)
+	}
+	if told == 0 {
+		return unknown
+	}
+	return nil
+}
+
+// show prints v with --output json, and otherwise a summary line followed by a table.
+func (w *brokerClient) show(out io.Writer, v any, head string, table func(io.Writer)) error {
+	if w.output == "json" {
+		return json.NewEncoder(out).Encode(v)
+	}
+	fmt.Fprintln(out, head)
+	t := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	table(t)
+	return t.Flush()
+}
+
+func formatMillis(at int64) string { return admin.Millis(at) }
+
+// argsFromUse checks that args match the argument names in c.Use. The last argument may repeat if
+// its name ends in "…".
+func argsFromUse(c *cobra.Command, args []string) error {
+	names := strings.Fields(c.Use)[1:]
+	usage := strings.TrimSuffix(c.CommandPath(), c.Name()) + c.Use
+	switch {
+	case len(args) < len(names):
+		return fmt.Errorf("%s is missing: %s", strings.TrimSuffix(names[len(args)], "…"), usage)
+	case len(args) > len(names) && (len(names) == 0 || !strings.HasSuffix(names[len(names)-1], "…")):
+		return fmt.Errorf("unexpected argument %q; usage: %s", args[len(names)], usage)
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/cmd/contrail/dlq"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+func scheduleCommand() *cobra.Command {
+	w := &brokerClient{}
+	c := &cobra.Command{Use: "schedule", Short: "List and cancel delayed and scheduled messages"}
+	w.flags(c)
+	c.AddCommand(&cobra.Command{
+		Use: "list", Short: "List the scheduled messages that are due next", Args: argsFromUse,
+		RunE: func(cmd *cobra.Command, _ []string) error { return w.listScheduled(cmd.OutOrStdout()) },
+	}, &cobra.Command{
+		Use:   "cancel TOPIC HANDLE",
+		Short: "Cancel a scheduled message, given the handle from its send result or from \"schedule list\"", Args: argsFromUse,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return w.cancelScheduled(cmd.OutOrStdout(), args[0], args[1])
+		},
+	})
+	return c
+}
+
+func (w *brokerClient) listScheduled(out io.Writer) error {
+	all := inspect.ScheduledList{Messages: []inspect.Scheduled{}}
+	if err := gather(w, wire.Scheduled, all.Add); err != nil {
+		return err
+	}
+	slices.SortStableFunc(all.Messages, func(a, b inspect.Scheduled) int { return cmp.Compare(a.Due, b.Due) })
+	head := fmt.Sprintf("%d messages pending; in total %d scheduled, %d fired, %d canceled", all.Pending, all.Scheduled,
+		all.Fired, all.Cancelled)
+	return w.show(out, all, head, func(t io.Writer) {
+		writeRow(t, "DUE", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "HANDLE")
+		for _, m := range all.Messages {
+			writeRow(t, formatMillis(m.Due), m.Topic, m.UniqKey, m.Keys, strconv.Itoa(int(m.Attempts)), m.Handle)
+		}
+	})
+}
+
+func (w *brokerClient) cancelScheduled(out io.Writer, topic, handle string) error {
+	groups, err := w.selectedGroups()
+	if err == nil {
+		err = admin.CancelScheduled(groups, topic, handle)
+	}
+	if err == nil {
+		fmt.Fprintln(out, "cancelled")
+	}
+	return err
+}
+
+func txnCommand() *cobra.Command {
+	w, group := &brokerClient{}, ""
+	c := &cobra.Command{Use: "txn", Short: "List and resolve open transactions"}
+	w.flags(c)
+	list := &cobra.Command{
+		Use: "list", Short: "List open transactions, oldest first", Args: argsFromUse,
+		RunE: func(cmd *cobra.Command, _ []string) error { return w.listTransactions(cmd.OutOrStdout(), group) },
+	}
+	list.Flags().StringVar(&group, "producer-group", "", "only transactions of this producer group")
+	c.AddCommand(list)
+	for decision, short := range map[string]string{"commit": "Commit an open transaction whose producer is gone, which delivers its message",
+		"rollback": "Roll back an open transaction whose producer is gone, which drops its message"} {
+		var offset, position int64
+		d := &cobra.Command{
+			Use: decision, Short: short, Args: argsFromUse,
+			RunE: func(cmd *cobra.Command, _ []string) error {
+				return w.decide(cmd.OutOrStdout(), decision, offset, position)
+			},
+		}
+		d.Flags().Int64Var(&offset, "offset", -1, "offset of the half message, as shown by txn list (required)")
+		d.Flags().Int64Var(&position, "position", -1, "position of the half message, as shown by txn list (required)")
+		c.AddCommand(d)
+	}
+	return c
+}
+
+func (w *brokerClient) listTransactions(out io.Writer, group string) error {
+	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
+	if err := gather(w, wire.Transactions, all.Add, rpc.Field{Name: "producerGroup", Value: group}); err != nil {
+		return err
+	}
+	head := fmt.Sprintf("%d transactions open; in total %d started, %d committed, %d rolled back, %d discarded, %d checks",
+		all.Open, all.Begun, all.Committed, all.RolledBack, all.GivenUp, all.Checks)
+	return w.show(out, all, head, func(t io.Writer) {
+		writeRow(t, "SINCE", "BROKER", "OFFSET", "POSITION", "TOPIC", "PRODUCER GROUP", "CHECKS", "UNIQ_KEY")
+		for _, h := range all.Halves {
+			writeRow(t, formatMillis(h.Stored), h.Broker, strconv.FormatInt(h.Offset, 10), strconv.FormatInt(h.Position, 10),
+				h.Topic, h.Group, strconv.Itoa(int(h.Checks)), h.UniqKey)
+		}
+	})
+}
+
+func (w *brokerClient) decide(out io.Writer, decision string, offset, position int64) error {
+	if offset < 0 || position < 0 {
+		return fmt.Errorf("invalid --offset %d, --position %d: pass both, as shown by txn list", offset, position)
+	}
+	groups, err := w.selectedGroups()
+	if err != nil {
+		return err
+	}
+	if len(groups) != 1 {
+		return fmt.Errorf("--groups must name the half message's broker group, one of %v", admin.GroupNames(groups))
+	}
+	err = admin.Decide(&groups[0], decision, offset, position)
+	if err == nil {
+		fmt.Fprintf(out, "half message %d: %s\n", offset, decision)
+	}
+	return err
+}
+
+func dlqCommand() *cobra.Command {
+	w := &brokerClient{}
+	c := dlq.Command(&dlq.Shell{Groups: w.selectedGroups, Show: w.show, Limit: &w.limit, Args: argsFromUse})
+	w.flags(c)
+	return c
+}
