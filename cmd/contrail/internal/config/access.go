@@ -7,11 +7,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 )
 
-// accessConfig says whether users must be known, and who the first one is.
+// Access configures access control.
 type Access struct {
-	Mode       string `yaml:"mode"`       // off, observe: tell what would be refused, enforce
-	Admin      string `yaml:"admin"`      // the super user that is made when there is no user
-	SecretFile string `yaml:"secretFile"` // its secret; a node that is alone makes one in its data folder
+	Mode       string `yaml:"mode"`       // off, observe (only report violations) or enforce
+	Admin      string `yaml:"admin"`      // name of the super user that is created at the first start
+	SecretFile string `yaml:"secretFile"` // holds Admin's secret; a single node generates one by default
 }
 
 var AccessModes = map[string]access.Mode{"off": access.Off, "observe": access.Observe, "enforce": access.Enforce}

@@ -19,35 +19,36 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// alertsConfig says what is looked for, and who is told.
+// Alerts configures alert rules and notifications.
 type Alerts struct {
 	Enabled bool `yaml:"enabled"`
-	// what the console's addresses begin with, for links in what is sent
+	// PageURL is the console's base URL, for links in notifications.
 	PageURL    string               `yaml:"pageURL"`
-	KeepFiring Duration             `yaml:"keepFiring"` // a condition must be gone for so long until its alarm is over
+	KeepFiring Duration             `yaml:"keepFiring"` // how long a condition must be absent before its alert resolves
 	Receivers  []AlertReceiver      `yaml:"receivers"`
-	Rules      map[string]AlertRule `yaml:"rules"` // by id: what is other than in the table
+	Rules      map[string]AlertRule `yaml:"rules"` // overrides, by rule ID
 }
 
-// AlertReceiver is told of alarms.
+// AlertReceiver is a destination for alert notifications.
 type AlertReceiver struct {
 	Name       string            `yaml:"name"`
 	Type       string            `yaml:"type"` // alertmanager or webhook
 	URL        string            `yaml:"url"`
-	Secret     string            `yaml:"secret"`     // signs what a webhook gets
-	SecretFile string            `yaml:"secretFile"` // or a file that holds it
-	Headers    map[string]string `yaml:"headers"`    // of each request; they may be secret, so they are never told
+	Secret     string            `yaml:"secret"`     // key for signing webhook requests
+	SecretFile string            `yaml:"secretFile"` // alternative to Secret
+	Headers    map[string]string `yaml:"headers"`    // added to each request; never logged
 	Language   string            `yaml:"language"`   // of the text: en (the default) or zh
 }
 
-// AlertRule changes a rule.
+// AlertRule overrides the defaults of a rule.
 type AlertRule struct {
 	Off       bool       `yaml:"off"`
 	Threshold *threshold `yaml:"threshold"`
 	Hold      *Duration  `yaml:"hold"`
 }
 
-// threshold is a number in its rule's unit; 10m and 85% are understood, too.
+// threshold is a number in its rule's unit. It may also be written as a duration (10m) or a
+// percentage (85%).
 type threshold float64
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -70,20 +71,20 @@ func (v *threshold) UnmarshalYAML(n *yaml.Node) error {
 	return nil
 }
 
-// Kinds and limits of receivers.
+// Receiver types and limits.
 const (
 	alertmanager    = "alertmanager"
 	Webhook         = "webhook"
 	receiversMax    = 16
 	alertHoldMax    = 24 * time.Hour
-	alertSecretFrom = 16 // bytes: what signs must not be guessed
+	alertSecretFrom = 16 // in bytes
 )
 
 func defaultAlerts() Alerts {
 	return Alerts{Enabled: true, KeepFiring: Duration(2 * time.Minute)}
 }
 
-// check names the field, its value and what is possible.
+// check validates the alert settings.
 func (c *Alerts) check() error {
 	if d := time.Duration(c.KeepFiring); d < 0 || d > alertHoldMax {
 		return fmt.Errorf("alerts.keepFiring: %v; from 0s to %v are possible", d, alertHoldMax)
@@ -142,8 +143,8 @@ func (r *AlertReceiver) check() error {
 	return nil
 }
 
-// shownName is what the page and the log call a receiver; by default its host, without what may be secret in its
-// address.
+// shownName returns the receiver's name for the console and the log. It defaults to the host,
+// because the rest of the URL may hold a secret.
 func (r *AlertReceiver) shownName() string {
 	if r.Name != "" {
 		return r.Name
@@ -180,7 +181,7 @@ func ruleNames() (names []string) {
 	return names
 }
 
-// Settings are the table's with what is changed here.
+// Settings returns the default settings of all rules with the overrides applied.
 func (c *Alerts) Settings() []engine.Setting {
 	all := engine.Defaults()
 	for i := range all {

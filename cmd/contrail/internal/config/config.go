@@ -20,39 +20,41 @@ import (
 // Config is a node's settings. Every field has a default that makes a single node work.
 type Config struct {
 	Cluster string   `yaml:"cluster"` // RocketMQ's cluster name
-	Broker  string   `yaml:"broker"`  // broker group's name
-	Node    string   `yaml:"node"`    // this process
+	Broker  string   `yaml:"broker"`  // name of the broker group
+	Node    string   `yaml:"node"`    // name of this process
 	Roles   []string `yaml:"roles"`   // namesrv, broker, console
-	Dir     string   `yaml:"dir"`     // data
+	Dir     string   `yaml:"dir"`     // data directory
 
 	NameServer struct {
 		Listen    string   `yaml:"listen"`
-		Addresses []string `yaml:"addresses"` // where the broker registers; empty: the own one
-		// AcceptBrokers lets brokers of other processes register; by default only where no broker runs beside it.
+		Addresses []string `yaml:"addresses"` // other name servers that the broker registers with
+		// AcceptBrokers lets brokers in other processes register. It defaults to true only if this
+		// process runs no broker.
 		AcceptBrokers *bool `yaml:"acceptBrokers"`
 	} `yaml:"nameServer"`
 
 	Remoting struct {
 		Listen    string `yaml:"listen"`
-		Advertise string `yaml:"advertise"` // ip:port or name:port that clients dial; empty: found by itself
-		TLS       string `yaml:"tls"`       // as grpc.tls, for broker and name server; the certificate is gRPC's
-		// also on the port two below, which old clients and RocketMQ's dashboard dial
+		Advertise string `yaml:"advertise"` // host:port that clients dial; detected if empty
+		TLS       string `yaml:"tls"`       // like grpc.tls, and with the same certificate
+		// VIP also listens two ports lower, for old clients and RocketMQ's dashboard.
 		VIP bool `yaml:"vipChannel"`
 	} `yaml:"remoting"`
 
-	GRPC grpcConfig `yaml:"grpc"` // where 5.x clients connect
+	GRPC grpcConfig `yaml:"grpc"` // for RocketMQ 5 clients
 
 	Console struct {
 		Listen string `yaml:"listen"`
 		// Actions is false for a console that is read-only.
 		Actions bool `yaml:"actions"`
-		// AllowChanges lets the page's API change the cluster, topics, groups and messages; by default only where it
-		// listens on loopback.
+		// AllowChanges lets the API modify the cluster, topics, groups and messages. It defaults to
+		// true on loopback or when access control is enforced.
 		AllowChanges *bool    `yaml:"allowChanges"`
-		Hosts        []string `yaml:"hosts"` // names under which browsers reach it besides addresses and localhost
-		// where a tracing tool shows a trace, with {traceId} in it; empty: there is none
+		Hosts        []string `yaml:"hosts"` // allowed host names, besides IP addresses and localhost
+		// TraceURL is the URL of a trace in an external tracing tool, with {traceId} as a placeholder.
 		TraceURL string `yaml:"traceURL"`
-		// how many have series of their own in /metrics; the others are summed. 0: all
+		// These limit how many topics and groups get their own series in /metrics. The rest are
+		// summed. 0 means no limit.
 		MetricsTopics int `yaml:"metricsTopics"`
 		MetricsGroups int `yaml:"metricsGroups"`
 		// LocalMetrics serves /metrics to this machine without sign-in when access control is enforced.
@@ -68,9 +70,10 @@ type Config struct {
 		Ack          string   `yaml:"ack"` // fdatasync or page-cache
 		KeepFor      Duration `yaml:"keepFor"`
 		KeepBytes    Size     `yaml:"keepBytes"` // 0: no limit
-		// of dead letters, when that is longer than KeepFor
+		// KeepLetters is the retention of dead letters. It applies only if it is longer than KeepFor.
 		KeepLetters Duration `yaml:"keepDeadLettersFor"`
-		// where segments go that are older than KeepLocal: s3://bucket/prefix or a folder; empty: they stay
+		// Store is the directory or s3://bucket/prefix to which segments older than KeepLocal are
+		// offloaded. Empty disables tiered storage.
 		Store        string   `yaml:"store"`
 		KeepLocal    Duration `yaml:"keepLocalFor"`
 		MaxMessage   Size     `yaml:"maxMessageBytes"`
@@ -90,24 +93,24 @@ type Config struct {
 		// embedded, off, or the address of a ClickHouse (clickhouse://user:password@host:port/database)
 		Engine      string   `yaml:"engine"`
 		KeepFor     Duration `yaml:"keepFor"`
-		MemoryBytes Size     `yaml:"memoryBytes"` // cap of the embedded engine
-		// of a cluster: whose embedded engine keeps the trail; 0: the first founder's
+		MemoryBytes Size     `yaml:"memoryBytes"` // memory limit of the embedded engine
+		// Node is the node whose embedded engine stores the trail. 0 selects the first initial member.
 		Node uint64 `yaml:"node"`
 		// Replicas is 2 if a second node of a cluster keeps the trail too, and otherwise 1.
 		Replicas int `yaml:"replicas"`
 		// StandbyNode is that second node; 0 selects one (see TrailNodes).
 		StandbyNode uint64 `yaml:"standbyNode"`
 
-		OTLP trailReceiver `yaml:"otlp"` // a second way out for a sample of the messages' spans
+		OTLP trailReceiver `yaml:"otlp"` // exports a sample of message spans
 	} `yaml:"trail"`
 
-	Telemetry receiver `yaml:"telemetry"` // of what this process itself does
+	Telemetry receiver `yaml:"telemetry"` // exports the process's own spans
 
-	Access Access `yaml:"access"` // who may do what
+	Access Access `yaml:"access"`
 
-	Alerts Alerts `yaml:"alerts"` // what is looked for, and who is told
+	Alerts Alerts `yaml:"alerts"`
 
-	Replication Replication `yaml:"replication"` // several nodes; absent: this one alone
+	Replication Replication `yaml:"replication"` // empty on a single node
 
 	blank map[string]int  // line numbers of the settings that the file names without a value
 	given map[string]bool // the settings that the file gives a value
@@ -144,7 +147,7 @@ func Default() Config {
 	return c
 }
 
-// Load reads a file over the defaults.
+// Load returns the defaults, overridden by the file at path if path is not empty.
 func Load(path string) (Config, error) {
 	c := Default()
 	if path == "" {
@@ -163,7 +166,7 @@ func Load(path string) (Config, error) {
 	return c, nil
 }
 
-// Check names the field, its value and what is possible.
+// Check validates the settings.
 func (c *Config) Check() error {
 	for _, r := range c.Roles {
 		if !slices.Contains([]string{RoleNamesrv, RoleBroker, RoleConsole}, r) {
@@ -224,7 +227,7 @@ func (c *Config) Check() error {
 	return errors.Join(c.checkListeners(), c.checkTrail())
 }
 
-// checkKeep refuses what would delete messages as soon as they may be.
+// checkKeep rejects retention limits that would delete messages almost immediately.
 func (c *Config) checkKeep() error {
 	for name, d := range map[string]Duration{"log.keepFor": c.Log.KeepFor, "trail.keepFor": c.Trail.KeepFor} {
 		if v := time.Duration(d); v < time.Minute {
@@ -270,7 +273,8 @@ func (c *Config) Is(role string) bool { return slices.Contains(c.Roles, role) }
 
 func (c *Config) TrailDir() string { return filepath.Join(c.Dir, "trail") }
 
-// ShipDir is where it is kept how far a broker group's trail was written. It has its name of old where a node is alone.
+// ShipDir returns the directory of a broker group's trail shipping checkpoints. A single node keeps
+// the layout of earlier releases, which has no subdirectory for the group.
 func (c *Config) ShipDir(broker string) string {
 	if !c.Replication.On() {
 		return filepath.Join(c.TrailDir(), "ship")
@@ -278,7 +282,8 @@ func (c *Config) ShipDir(broker string) string {
 	return filepath.Join(c.TrailDir(), "ship", broker)
 }
 
-// Advertised is the address that clients are told to dial, and the same with the ip that messages' IDs have.
+// Advertised returns the address that clients should dial, and the same address with an IP, for use
+// in message IDs.
 func (c *Config) Advertised() (told string, at netip.AddrPort, err error) {
 	if a := c.Remoting.Advertise; a != "" {
 		err := hostport.Check(a)
@@ -292,7 +297,7 @@ func (c *Config) Advertised() (told string, at netip.AddrPort, err error) {
 	return at.String(), at, err
 }
 
-// listening is where the broker listens.
+// listening returns the broker's listen address, with this machine's IP in place of a wildcard or a name.
 func (c *Config) listening() (netip.AddrPort, error) {
 	host, port, err := net.SplitHostPort(c.Remoting.Listen)
 	if err != nil {
@@ -320,7 +325,7 @@ func OwnIP() netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 0, 0, 1})
 }
 
-// ToldNameServers is what the console tells people to put into their clients.
+// ToldNameServers returns the name server addresses that users should configure in their clients.
 func (c *Config) ToldNameServers(store netip.AddrPort) string {
 	if c.Replication.On() {
 		var all []string

@@ -1,5 +1,4 @@
-// Package config reads settings as people type them: 3d, 128MiB, a list in one line, a setting by its full name. What
-// it cannot read it names, with the line, the setting and what was probably meant.
-//
-// Words: a setting's name is its path in the file, log.keepFor.
+// Package config loads and validates a node's settings. It accepts durations such as 3d, sizes such
+// as 128MiB, lists written on one line, and dotted names such as log.keepFor. Errors give the line,
+// the setting and, for a typo, the closest valid name.
 package config

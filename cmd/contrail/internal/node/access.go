@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-const usersEvery = 100 * time.Millisecond // in which a change is followed
+const usersEvery = 100 * time.Millisecond // how often changes to users are applied
 
-// startAccess makes the guard that all ports ask; without access control there is none.
+// startAccess creates the guard that all ports consult, unless access control is off.
 func (n *node) startAccess() error {
 	mode := config.AccessModes[n.conf.Access.Mode]
 	if mode == access.Off {
@@ -41,14 +41,15 @@ func (n *node) startAccess() error {
 	return nil
 }
 
-// releasePolls has clients ask again for what they wait for: who lost the right must not get the next message.
+// releasePolls ends all long polls, so that a client that lost its permission does not receive
+// another message.
 func (n *node) releasePolls() {
 	for _, b := range n.brokers.all() {
 		b.svc.ReleasePolls()
 	}
 }
 
-// consolePeople are the users that may use the console; nil: everybody may.
+// consolePeople returns the console's authenticator, or nil if no sign-in is required.
 func (n *node) consolePeople() server.People {
 	if !n.guard.Enforces() {
 		return nil
@@ -56,7 +57,7 @@ func (n *node) consolePeople() server.People {
 	return n.users
 }
 
-// remotingUsers answers what is asked about users; nil: access control is off.
+// remotingUsers returns the handler of user management requests, or nil if access control is off.
 func (n *node) remotingUsers() remoting.Users {
 	if n.users == nil {
 		return nil
@@ -64,20 +65,20 @@ func (n *node) remotingUsers() remoting.Users {
 	return n.users
 }
 
-// knowUsers takes what is stored before a port opens.
+// knowUsers loads the stored users. It must run before any port opens.
 func (n *node) knowUsers(ctx context.Context) error {
 	if n.users == nil {
 		return nil
 	}
 	n.users.Open.Store(true)
 	n.users.Follow()
-	if n.members != nil { // who leads is not known yet
+	if n.members != nil { // no leader yet; followUsers creates the super user
 		return nil
 	}
 	return n.users.First(ctx)
 }
 
-// followUsers goes by changes, until the stop.
+// followUsers applies changes to the users in the background until the node stops.
 func (n *node) followUsers(ctx context.Context) {
 	if n.users == nil {
 		return
@@ -87,13 +88,13 @@ func (n *node) followUsers(ctx context.Context) {
 		n.users.Follow()
 		if err := n.users.First(ctx); err != nil && err.Error() != last {
 			last = err.Error()
-			n.log.Error("there is no super user yet; it is tried again", "err", err)
+			n.log.Error("cannot create the super user yet; will retry", "err", err)
 		}
 	})
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// meta is this node's member of the first broker group.
+// meta returns this node's replica of the meta group.
 func (n *node) meta() cluster.Meta {
 	b := n.home()
 	return cluster.Meta{Svc: b.svc, Name: b.name, Happened: b.record,

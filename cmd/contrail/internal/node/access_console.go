@@ -4,7 +4,7 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-// consoleAccess is what the console tells of users; nil: access control is off.
+// consoleAccess returns the console's view of the users, or nil if access control is off.
 func (n *node) consoleAccess() server.Access {
 	if !n.guard.On() {
 		return nil

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	backupsFile = "backups.json" // in the data folder
+	backupsFile = "backups.json" // in the data directory
 	backupsMax  = 64 << 10
 )
 
-// backupsKnown keeps what backups told this node, over its restarts.
+// backupsKnown persists the outcome of the latest backups, as reported by the backup command.
 type backupsKnown struct {
 	mu   sync.Mutex
 	file string
@@ -58,11 +58,11 @@ func (k *backupsKnown) hear(told inspect.Backups) error {
 	return err
 }
 
-// openBackups: what is not known warns nobody, so a node starts without it.
+// openBackups loads the backup status. A failure is logged, and does not stop the node from starting.
 func (n *node) openBackups() {
 	err := n.backups.open(n.conf.Dir)
 	if err != nil {
-		n.log.Warn("it is not known when the last backup was made; the next one tells it", "err", err)
+		n.log.Warn("cannot read the time of the last backup; it is unknown until the next one", "err", err)
 	}
 }
 

@@ -31,28 +31,28 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// broker is this node's member of one broker group.
+// broker is this node's replica of one broker group.
 type broker struct {
 	name   string
 	dir    string
 	listen string
 	svc    *service.Service
-	front  atomic.Pointer[remoting.Server] // nil until its port is open: who asks a node may be faster than its start
+	front  atomic.Pointer[remoting.Server] // nil until the port is open; requests may arrive earlier
 	grpc   atomic.Pointer[grpcapi.Member]  // likewise
 	copied atomic.Pointer[catalogCopy]     // nil while this node holds a replica; see elsewhere.go
 	notes  *journal.Log
-	told   string         // what clients dial
-	store  netip.AddrPort // the same with its ip, which messages' IDs have
+	told   string         // address that clients dial
+	store  netip.AddrPort // the same address with an IP, used in message IDs
 	roll   atomic.Pointer[registrar.Registrar]
 
 	registering sync.Mutex
-	stops       []func(context.Context) error // of its parts, in the order of their start
-	endShipper  func()                        // nil: nothing of it is shipped
+	stops       []func(context.Context) error // cleanup functions, in start order
+	endShipper  func()                        // nil if the trail is not being shipped
 
 	journaled uint64 // the next journal record when the replica was opened
 
 	terms   cluster.Terms
-	ledTerm uint64 // in which this member led as far as was noted; the shard's loop owns it
+	ledTerm uint64 // last recorded term in which this replica led; owned by the shard's loop
 }
 
 func (n *node) startBrokers(ctx context.Context) error {
@@ -106,7 +106,7 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 	return nil
 }
 
-// lockDir makes sure that no second process uses the data folder.
+// lockDir locks the data directory against other processes, and rejects a partly restored one.
 func (n *node) lockDir() error {
 	if err := (vfs.OS{}).MkdirAll(n.conf.Dir); err != nil {
 		return fmt.Errorf("dir: %w", err)
@@ -126,7 +126,7 @@ func (n *node) lockDir() error {
 
 func (n *node) serviceOptions(b *broker) service.Options {
 	c := &n.conf
-	levels, _ := c.Timers.Delays() // checked
+	levels, _ := c.Timers.Delays() // validated by Config.Check
 	return service.Options{
 		DelayLevels: levels, MaxDelay: time.Duration(c.Timers.MaxDelay), Aliases: c.Timers.Aliases,
 		Transactions: c.Transactions.Settings(c.Log.KeepFor), Priorities: c.Priorities.Settings(),
@@ -144,7 +144,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 	}
 }
 
-// portStats are the counters of the port, none when it is not open yet.
+// portStats returns the port's counters, which are zero until it is open.
 func (b *broker) portStats() *rpc.Stats {
 	if front := b.front.Load(); front != nil {
 		return front.Stats()
@@ -173,7 +173,7 @@ func (n *node) startFront(b *broker) error {
 	n.log.Info("broker listens", "broker", b.name, "address", front.Addr(), "clientsDial", b.told,
 		"ack", n.conf.Log.Ack)
 	if !n.guard.Enforces() && !strings.HasPrefix(b.listen, "127.") {
-		n.log.Warn("whoever reaches the broker's port may send and consume (access.mode)", "address", b.listen,
+		n.log.Warn("any client that can reach the broker port can send and consume (access.mode)", "address", b.listen,
 			"mode", n.conf.Access.Mode)
 	}
 	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.name, Addr: b.told, ID: b.svc.BrokerID(),
@@ -181,7 +181,7 @@ func (n *node) startFront(b *broker) error {
 	roll := registrar.Start(m, n.nameServers(), b.svc.Admin, n.log)
 	b.roll.Store(roll)
 	b.svc.Admin.OnTopicChange(roll.Changed)
-	first := b == n.brokers.first() // a node starts and stops once, however many groups it has a member of
+	first := b == n.brokers.first() // record start and stop once per node, not once per broker group
 	if first {
 		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version))
 	}
@@ -204,7 +204,7 @@ func (n *node) reservedAddresses() []string {
 	return all
 }
 
-// nameServers are those that this node's brokers register with.
+// nameServers returns the name servers that this node's brokers register with.
 func (n *node) nameServers() (servers []registrar.NameServer) {
 	if n.names != nil {
 		servers = append(servers, registrar.Local{Server: n.names})
@@ -215,7 +215,8 @@ func (n *node) nameServers() (servers []registrar.NameServer) {
 	return servers
 }
 
-// delivered notes what an answer hands out; the front flushes before it writes the answer.
+// delivered adds a delivery to the journal. The front end flushes the journal before it writes the
+// response.
 func (b *broker) delivered(d service.Delivery) {
 	n := journal.Delivery{
 		Topic: d.Topic, Group: d.Group, Client: d.Identity.ClientID, Language: d.Identity.Language,

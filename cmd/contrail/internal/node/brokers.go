@@ -13,10 +13,10 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/changes"
 )
 
-// brokerList is this node's members of broker groups; it grows while the node runs. The configured ones are first.
+// brokerList holds this node's replicas: first the configured broker groups, then those added at run time.
 type brokerList struct {
 	mu   sync.Mutex
-	list atomic.Pointer[[]*broker] // the slice never changes
+	list atomic.Pointer[[]*broker] // copy on write
 }
 
 func (l *brokerList) all() []*broker {
@@ -59,7 +59,7 @@ func (b *broker) stop(ctx context.Context) (err error) {
 	return err
 }
 
-// stopBrokers stops the members in the opposite order of their start.
+// stopBrokers stops the replicas in reverse start order.
 func (n *node) stopBrokers(ctx context.Context) (err error) {
 	all := n.brokers.all()
 	for i := len(all) - 1; i >= 0; i-- {

@@ -57,13 +57,13 @@ func (n *node) startConsole() error {
 		return errors.Join(err, l.Close())
 	}
 	if !n.guard.Enforces() && !onLoopback(l.Addr()) {
-		n.log.Warn("whoever reaches the console can read messages (access.mode)", "address", l.Addr(),
+		n.log.Warn("anyone who can reach the console can read messages (access.mode)", "address", l.Addr(),
 			"mode", n.conf.Access.Mode)
 	}
 	h := server.HTTPServer(console)
 	go func() {
 		if err := h.Serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			n.log.Error("the console ended", "err", err)
+			n.log.Error("the console stopped", "err", err)
 		}
 	}()
 	n.onStop(func(ctx context.Context) error { return errors.Join(console.Close(), h.Shutdown(ctx)) })
@@ -85,7 +85,7 @@ func onLoopback(addr net.Addr) bool {
 	return ok && a.IP.IsLoopback()
 }
 
-// noChanges says why the console changes nothing; "": it does.
+// noChanges returns the reason why the console is read-only, or "" if it allows changes.
 func (n *node) noChanges(addr net.Addr) string {
 	switch allow := n.conf.Console.AllowChanges; {
 	case !n.conf.Console.Actions:
@@ -99,7 +99,7 @@ func (n *node) noChanges(addr net.Addr) string {
 	return ""
 }
 
-// consoleAdmin changes the cluster for the console, as the commands do.
+// consoleAdmin applies the console's cluster changes through the same client as the commands.
 type consoleAdmin struct {
 	n *node
 	admin.Client
@@ -111,7 +111,7 @@ func (c consoleAdmin) As(user string) server.Cluster {
 	return c
 }
 
-// Cluster and the like implement server.Cluster.
+// Cluster and the following methods implement server.Cluster.
 func (c consoleAdmin) Cluster() inspect.Cluster                  { return c.n.Cluster() }
 func (c consoleAdmin) Change(change inspect.ClusterChange) error { return c.Client.Change(change) }
 func (c consoleAdmin) MoveLeader(group string, member uint64) error {
@@ -124,7 +124,7 @@ func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, 
 	return c.Client.Topic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups})
 }
 
-// metrics are this process's, in RocketMQ's names and our own.
+// metrics creates the metrics that the console serves at /metrics.
 func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 	o := metrics.Options{Source: b, Front: n.frontNumbers, Latency: &n.latency, Waiting: b.waiting, Version: Version,
 		Backups: n.backups.get,
@@ -147,7 +147,7 @@ func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 	return m, m.Registerer().Register(n.own)
 }
 
-// frontNumbers adds up the ports of all broker groups.
+// frontNumbers sums the port counters of all broker groups.
 func (n *node) frontNumbers() (sum metrics.Front) {
 	if n.guard != nil {
 		sum.Unknown, sum.Forbidden = n.guard.Unknown.Load(), n.guard.Forbidden.Load()
@@ -176,7 +176,7 @@ func (n *node) frontNumbers() (sum metrics.Front) {
 	return sum
 }
 
-// memberAddr is what clients dial for a member of a broker group.
+// memberAddr returns the address that clients dial for a replica of a broker group.
 func (n *node) memberAddr(group string, member uint64) string {
 	if r := &n.conf.Replication; r.On() {
 		if p := r.Node(member); p != nil && p.Brokers[group] != "" {

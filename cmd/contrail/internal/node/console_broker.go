@@ -14,19 +14,20 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// consoleBroker is what the console and a scrape ask for: this node's members of all broker groups as if they were one
-// broker. Followers have what their leaders have, a moment later, so any node's page tells of all groups.
+// consoleBroker presents this node's replicas of all broker groups as one broker, for the console
+// and the metrics. Followers lag their leaders only slightly, so any node can report on every group
+// that it replicates.
 type consoleBroker struct {
 	brokers func() []*broker
-	// addr gives the address that clients dial for a member of a group.
+	// addr returns the address that clients dial for a replica.
 	addr func(group string, member uint64) string
-	// connected says whether this node reaches another one; nil: there is none.
+	// connected reports whether another node is reachable. It is nil on a single node.
 	connected func(node uint64) bool
 	// elsewhere is node.elsewhere; nil on a single node.
 	elsewhere func(*broker) (inspect.LedGroup, bool)
 }
 
-// InspectNode implements server.Broker: connections are the fronts' to count.
+// InspectNode implements server.Broker.
 func (c consoleBroker) InspectNode() inspect.Node {
 	var n inspect.Node
 	for i, b := range c.brokers() {
@@ -50,7 +51,7 @@ func (c consoleBroker) InspectNode() inspect.Node {
 		for j := range g.Members {
 			m := &g.Members[j]
 			m.Addr = c.addr(g.Name, m.ID)
-			if g.Leader == 0 && c.connected != nil { // there is no leader who would tell
+			if g.Leader == 0 && c.connected != nil { // without a leader to track the replicas, use connectivity
 				m.Active, m.State = m.ID == g.Member || c.connected(m.ID), inspect.MemberUnled
 			}
 		}
@@ -58,7 +59,7 @@ func (c consoleBroker) InspectNode() inspect.Node {
 	return n
 }
 
-// addNode adds what another group's member counts.
+// addNode adds the counters of one to n.
 func addNode(n, one *inspect.Node) {
 	n.Groups = append(n.Groups, one.Groups...)
 	n.LogBytes += one.LogBytes
@@ -152,11 +153,11 @@ func (c consoleBroker) InspectClients() []inspect.Client {
 	return all.clients
 }
 
-// clientList is all connections: one for each broker group's port of this node, but one of a gRPC client, which all
-// registries know.
+// clientList merges the client lists of several broker groups. Each remoting connection is a
+// separate entry. A gRPC client is registered in every broker group, but is listed once.
 type clientList struct {
 	clients []inspect.Client
-	grpc    map[string]int // where a gRPC client is
+	grpc    map[string]int // index in clients, by client ID
 }
 
 func (l *clientList) add(clients []inspect.Client) {
@@ -183,7 +184,7 @@ func addClient(to, from *inspect.Client) {
 		admin.Union(to.ConsumerOf, from.ConsumerOf)
 }
 
-// InspectClient implements server.Broker: of what the broker groups know of a client, the newest.
+// InspectClient implements server.Broker. It returns the most recent data from any broker group.
 func (c consoleBroker) InspectClient(id, addr string) (d inspect.ClientDetail, found bool) {
 	for _, b := range c.brokers() {
 		one, ok := b.svc.Inspect.Client(id, addr)
@@ -197,8 +198,8 @@ func (c consoleBroker) InspectClient(id, addr string) (d inspect.ClientDetail, f
 	return d, found
 }
 
-// newest is the one that was heard last, with the settings that were given last. What a gRPC client consumes and
-// produces is known everywhere.
+// newest returns the record with the later heartbeat, combined with the more recent settings. For a
+// gRPC client it also merges the producer and consumer lists.
 func newest(a, b inspect.ClientDetail) inspect.ClientDetail {
 	if b.Client.LastHeartbeat > a.Client.LastHeartbeat {
 		a, b = b, a
@@ -275,7 +276,7 @@ func (c consoleBroker) Find(ctx context.Context, topic, key string, unique bool)
 	return all, nil
 }
 
-// Read implements server.Broker: what this node's member of the broker group has.
+// Read implements server.Broker. It reads from this node's replica.
 func (c consoleBroker) Read(group, topic string, queue int32, from int64, most int) ([]message.View, error) {
 	for _, b := range c.brokers() {
 		if b.name != group {
@@ -290,8 +291,7 @@ func (c consoleBroker) Read(group, topic string, queue int32, from int64, most i
 	return nil, nil
 }
 
-// InspectScheduled gives what this node's members of all broker groups know of scheduled messages: those that are due
-// next.
+// InspectScheduled returns the scheduled messages that are due next, across all broker groups.
 func (c consoleBroker) InspectScheduled(limit int) (inspect.ScheduledList, error) {
 	all := inspect.ScheduledList{Messages: []inspect.Scheduled{}}
 	for _, b := range c.brokers() {
@@ -306,7 +306,7 @@ func (c consoleBroker) InspectScheduled(limit int) (inspect.ScheduledList, error
 	return all, nil
 }
 
-// InspectTransactions gives the oldest open transactions, of one producer group or, with "", of all.
+// InspectTransactions returns the oldest open transactions of a producer group, or of all if group is "".
 func (c consoleBroker) InspectTransactions(group string, limit int) inspect.TransactionList {
 	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
 	for _, b := range c.brokers() {
@@ -317,16 +317,17 @@ func (c consoleBroker) InspectTransactions(group string, limit int) inspect.Tran
 	return all
 }
 
-// waiting adds to the lists what is late: the leaders know it, followers fire and decide nothing.
+// waiting returns the metrics of scheduled messages, transactions and leases. Only leaders report
+// overdue work, because followers do not process it.
 func (c consoleBroker) waiting() metrics.Waiting {
-	scheduled, _ := c.InspectScheduled(0) // counts are in memory
+	scheduled, _ := c.InspectScheduled(0) // cannot fail: the counts are in memory
 	w := metrics.Waiting{Scheduled: scheduled, Transactions: c.InspectTransactions("", 0)}
 	now := time.Now().UnixMilli()
 	w.Soon = &inspect.Soon{}
 	for _, b := range c.brokers() {
 		w.Histograms.Add(b.svc.Inspect.Histograms())
 		soon, err := b.svc.Inspect.Soon(now)
-		if err != nil { // its log tells
+		if err != nil { // omit the metric rather than report a partial sum
 			w.Soon = nil
 		}
 		for i := 0; i < len(soon) && w.Soon != nil; i++ {

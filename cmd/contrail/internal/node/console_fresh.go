@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	freshPatience = time.Second     // for a leader's answer
-	freshPause    = 5 * time.Second // in which one that did not answer is not asked again: a page asks for many groups
+	freshPatience = time.Second     // timeout for a leader's response
+	freshPause    = 5 * time.Second // how long an unresponsive leader is skipped
 )
 
-// freshBroker is what the page sees: a consumer group as the leaders of its broker groups see it. They alone are asked
-// for messages, and a follower's page said that a group had asked last when this node led.
+// freshBroker is a consoleBroker that gets consumer groups from the leaders. Only leaders serve
+// pulls, so a follower's record of consumer activity is stale.
 type freshBroker struct {
 	consoleBroker
-	silent sync.Map // address → when it did not answer
+	silent sync.Map // time of the last failure, by address
 }
 
 // InspectGroup implements server.Broker.

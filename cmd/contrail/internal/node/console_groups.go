@@ -6,7 +6,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// DeletesAt implements server.Retention: the first broker group to delete a message of that time.
+// DeletesAt implements server.Retention. It returns the earliest time at which any broker group
+// deletes a message stored at storedMillis.
 func (c consoleBroker) DeletesAt(storedMillis int64) (at int64) {
 	now := time.Now()
 	for _, b := range c.brokers() {

@@ -17,8 +17,8 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-// consoleOperator does for the console what the commands do: it asks the members that lead, over the port that clients
-// use. Lists are of this node's members.
+// consoleOperator performs the console's actions. Like the commands, it sends changes to the
+// leaders through the broker port. It reads lists from this node's replicas.
 type consoleOperator struct {
 	broker consoleBroker
 	admin.Client
@@ -39,7 +39,7 @@ func (c consoleOperator) groupNamed(name string) (*inspect.BrokerGroup, error) {
 	return &g[0], nil
 }
 
-// DeadLetters and the like implement server.Operator.
+// DeadLetters and the following methods implement server.Operator.
 func (c consoleOperator) DeadLetters(broker, group string, from int64, limit int) (list inspect.DeadLetterList,
 	err error) {
 	for _, b := range c.broker.brokers() {
@@ -111,7 +111,8 @@ func (c consoleOperator) Scheduled(limit int) (inspect.ScheduledList, error) {
 	return c.broker.InspectScheduled(limit)
 }
 
-// Cancel tells the outcomes apart that are answers.
+// Cancel cancels a scheduled message. A rejection with a known reason, such as a message that was
+// already delivered, is returned as an outcome rather than an error.
 func (c consoleOperator) Cancel(topic, handle string) (api.Cancelled, error) {
 	groups, err := c.Groups(nil)
 	if err == nil {
@@ -131,7 +132,7 @@ func (c consoleOperator) Cancel(topic, handle string) (api.Cancelled, error) {
 	return api.Cancelled{Outcome: service.RecallCancelled}, nil
 }
 
-// Send asks the broker groups that have the topic.
+// Send sends a test message to the topic.
 func (c consoleOperator) Send(topic string, m *api.SendMessage) (api.SentMessage, error) {
 	d := messages.Draft{Keys: m.Keys, Tag: m.Tag, OrderedBy: m.MessageGroup, LiteTopic: m.LiteTopic,
 		Priority: m.Priority,
@@ -171,8 +172,8 @@ func (c consoleOperator) ConsumeDirectly(id string, v *api.VerifyMessage) ([]byt
 		rpc.Field{Name: "brokerName", Value: v.Broker}, c.Actor())
 }
 
-// RunningInfo asks through one broker group after the other: a client need not be connected to all. One where it is not
-// online answers with a system error, as RocketMQ does.
+// RunningInfo tries each broker group in turn, because the client may not be connected to all of
+// them. As in RocketMQ, a broker to which it is not connected responds with a system error.
 func (c consoleOperator) RunningInfo(a *api.AskRunning) (answer []byte, err error) {
 	groups, err := c.Groups(nil)
 	for i := range groups {

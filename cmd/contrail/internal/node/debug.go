@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// startDebug serves pprof to this machine, when a configuration asks for it.
+// startDebug serves pprof on loopback if debug.listen is set.
 func (n *node) startDebug() error {
 	addr := n.conf.Debug.Listen
 	if addr == "" {

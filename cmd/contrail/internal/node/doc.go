@@ -1,8 +1,6 @@
-// Package node is what one process of Contrail runs: it opens and wires name server, broker groups, trail, console and
-// alarms, and stops them in the opposite order.
+// Package node implements a Contrail server process. It starts and connects the name server, the
+// broker groups, the trail, the console and alerting, and stops them in reverse order.
 //
-// A node has a member of each of its broker groups (broker.go). What the nodes agree on is package cluster; this one
-// does what it says (follow.go) and changes it for shell and console (agreed.go, access.go).
-//
-// Goroutines: each part has its own; Serve returns when all have ended.
+// State that all nodes share, the topology and the users, is stored in the log of the first broker
+// group, called the meta group. See package cluster.
 package node

@@ -21,15 +21,16 @@ const (
 	flowAnswer = time.Second
 )
 
-// flow counts what the whole cluster takes and hands out, for the page's charts. Every member applies each message,
-// also what it missed while it was away, so each node counts what came while it led; what it handed out is its own in
-// any case. It asks the others for theirs.
+// flow counts the messages that the whole cluster receives and delivers, for the console's charts.
+// Every replica applies every message, so to avoid double counting a node counts incoming messages
+// only while it leads. Deliveries are always counted by the node that makes them. Each node polls
+// the others for their counts.
 type flow struct {
 	mu     sync.Mutex
 	own    inspect.Flow
 	before map[string]flowAt
-	others map[uint64]inspect.Flow // that they told, added up over their restarts
-	told   map[uint64]toldVersion  // by the others, last
+	others map[uint64]inspect.Flow // totals by node, accumulated across restarts
+	told   map[uint64]toldVersion  // latest version reported by each node
 }
 
 type toldVersion struct {
@@ -38,7 +39,7 @@ type toldVersion struct {
 	at      time.Time
 }
 
-// flowAt is how far one member was when it was looked at.
+// flowAt is a snapshot of one replica's counters.
 type flowAt struct {
 	inspect.Flow
 	led bool
@@ -50,10 +51,11 @@ func (n *node) Flow() inspect.NodeFlow {
 		Trail: n.trailReports.own()}
 }
 
-// program is the version as `contrail --version` has it: nodes may run two builds of one version.
+// program returns the version as "contrail --version" prints it. It includes the revision, because
+// nodes may run different builds of one version.
 func program() string { return strings.TrimSuffix(Version+" "+Revision, " unknown") }
 
-// versionOf is what another node told lately; "": it did not answer.
+// versionOf returns the version that another node reported recently, or "" if it has not responded.
 func (f *flow) versionOf(node uint64, now time.Time) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -82,7 +84,7 @@ func (f *flow) understand(format int, self uint64, nodes []uint64) bool {
 	return 2*current > len(nodes)
 }
 
-// hear takes what another node told; since: what it took and handed out since it was heard before.
+// hear records another node's report. since is its traffic since the previous report.
 func (f *flow) hear(node uint64, told *inspect.NodeFlow, since inspect.Flow, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,7 +95,7 @@ func (f *flow) hear(node uint64, told *inspect.NodeFlow, since inspect.Flow, now
 	f.others[node] = f.others[node].Plus(since)
 }
 
-// ownFlow is what this node took and handed out as a leader since its start.
+// ownFlow returns this node's share of the traffic since it started.
 func (n *node) ownFlow() inspect.Flow {
 	f := &n.flow
 	f.mu.Lock()
@@ -113,7 +115,7 @@ func (n *node) ownFlow() inspect.Flow {
 	return f.own
 }
 
-// clusterFlow is what all nodes took and handed out, as far as they told.
+// clusterFlow returns the sum of the traffic that all nodes have reported.
 func (n *node) clusterFlow() inspect.Flow {
 	sum := n.ownFlow()
 	n.flow.mu.Lock()
@@ -124,7 +126,7 @@ func (n *node) clusterFlow() inspect.Flow {
 	return sum
 }
 
-// askFlows asks each other node, until the stop.
+// askFlows polls each other node for its report until this node stops.
 func (n *node) askFlows() {
 	for _, p := range n.conf.Replication.Nodes {
 		if p.ID == n.conf.Replication.ID {
@@ -132,7 +134,7 @@ func (n *node) askFlows() {
 		}
 		c := admin.BrokerAt(p.Brokers[n.home().name], flowAnswer)
 		var last *inspect.Flow
-		var at time.Time // of last: what it did before, or while it was not heard, is no part of the charts
+		var at time.Time // when last was received; traffic during a gap is not counted
 		stop := rpc.Repeat(flowEvery, func(now time.Time) {
 			f, err := c.Do(wire.NodeFlow, nil, nil)
 			told := &inspect.NodeFlow{}
@@ -149,7 +151,7 @@ func (n *node) askFlows() {
 			last, at = &told.Flow, now
 		})
 		n.onStop(func(context.Context) error {
-			go func() { stop(); c.Close() }() // a stop does not wait for a node that does not answer
+			go func() { stop(); c.Close() }() // do not delay shutdown for an unresponsive node
 			return nil
 		})
 	}

@@ -62,7 +62,7 @@ func (n *node) startGRPC() error {
 	return nil
 }
 
-// grpcMembers are this node's members of broker groups whose ports are open.
+// grpcMembers returns the replicas whose ports are open.
 func (n *node) grpcMembers() []*grpcapi.Member {
 	all := n.brokers.all()
 	members := make([]*grpcapi.Member, 0, len(all))
@@ -74,7 +74,7 @@ func (n *node) grpcMembers() []*grpcapi.Member {
 	return members
 }
 
-// grpcMember is what the gRPC front needs of a member.
+// grpcMember returns the gRPC server's view of a replica.
 func (n *node) grpcMember(b *broker, refused func(remoting.Refusal)) *grpcapi.Member {
 	return &grpcapi.Member{
 		Name: b.name, Service: b.svc, Clients: b.front.Load().Clients(), Flush: b.notes.Flush, Leader: n.grpcLeader(b),
@@ -86,7 +86,7 @@ func (n *node) grpcMember(b *broker, refused func(remoting.Refusal)) *grpcapi.Me
 	}
 }
 
-// grpcOthers are the other nodes' addresses.
+// grpcOthers returns the gRPC addresses of the other nodes.
 func (n *node) grpcOthers() (all []string) {
 	for _, k := range n.conf.Replication.Nodes {
 		if k.ID != n.conf.Replication.ID && k.GRPC != "" {
@@ -96,7 +96,7 @@ func (n *node) grpcOthers() (all []string) {
 	return all
 }
 
-// grpcLeader gives where clients reach the node that leads b's group.
+// grpcLeader returns a function that looks up the gRPC address of the leader of b's group.
 func (n *node) grpcLeader(b *broker) func() (string, bool) {
 	r := &n.conf.Replication
 	if !r.On() {
@@ -114,7 +114,7 @@ func (n *node) grpcLeader(b *broker) func() (string, bool) {
 
 const receiptKeyBytes = 32
 
-// receiptKey signs receipts: it must be the same on all nodes, and after a restart.
+// receiptKey returns the key that signs receipt handles. It is the same on all nodes and across restarts.
 func (n *node) receiptKey() ([]byte, error) {
 	if r := &n.conf.Replication; r.On() {
 		secret, err := r.ClusterKey()
@@ -138,7 +138,7 @@ func (n *node) receiptKey() ([]byte, error) {
 	return key, vfs.WriteFileAtomic(vfs.OS{}, path, key)
 }
 
-// certificate is for a port whose TLS has a mode; nil: it is disabled.
+// certificate returns the TLS configuration for a port, or nil if mode disables TLS.
 func (n *node) certificate(mode string, protocols ...string) *tls.Config {
 	if mode == config.TLSDisabled {
 		return nil
@@ -146,8 +146,8 @@ func (n *node) certificate(mode string, protocols ...string) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{n.pair}}
 }
 
-// keyPair is the configured one, or one that is made now: clients of most languages use TLS and do not ask who vouches
-// for it.
+// keyPair loads the configured certificate or generates a self-signed one. Most RocketMQ 5 clients
+// use TLS by default but do not verify the certificate.
 func (n *node) keyPair() (tls.Certificate, error) {
 	if n.conf.GRPC.Cert != "" {
 		pair, err := tls.LoadX509KeyPair(n.conf.GRPC.Cert, n.conf.GRPC.Key)

@@ -29,18 +29,18 @@ import (
 
 const (
 	balanceEvery = time.Second
-	handOverFor  = 3 * time.Second // that a stop waits for others to lead
+	handOverFor  = 3 * time.Second // how long shutdown waits for leadership transfers
 )
 
-// members is this node's part in the cluster.
+// members connects this node's replicas to the other nodes.
 type members struct {
 	net    *transport.Transport
-	groups atomic.Pointer[map[string]*broker] // that take messages
+	groups atomic.Pointer[map[string]*broker] // replicas that receive raft messages
 	trail  atomic.Pointer[trailStore]         // whose engine other nodes may use
 	who    *identity.Identity
 }
 
-// startMembers opens this node's member of every broker group, then lets the nodes talk.
+// startMembers opens this node's replica of every broker group and connects to the other nodes.
 func (n *node) startMembers(ctx context.Context) error {
 	r := &n.conf.Replication
 	key, err := r.ClusterKey()
@@ -89,7 +89,7 @@ func (n *node) startMembers(ctx context.Context) error {
 		if err := n.startFront(b); err != nil {
 			return err
 		}
-		b.register() // it may have changed before there was somebody to tell
+		b.register() // the leader may have changed before the registrar existed
 	}
 	n.onStop(n.handOver)
 	return nil
@@ -104,7 +104,7 @@ func (n *node) newMember(name, addr string) (*broker, error) {
 		store: store}, nil
 }
 
-// openMember recovers this node's member of a group that founders began.
+// openMember recovers this node's replica of a group whose initial members are founders.
 func (n *node) openMember(ctx context.Context, b *broker, founders []uint64) error {
 	o, name, who := n.serviceOptions(b), b.name, n.members.who
 	if err := who.Check(name, founders, noLog(o.Dir)); err != nil {
@@ -126,7 +126,7 @@ func (n *node) openMember(ctx context.Context, b *broker, founders []uint64) err
 	return who.Opened(name, founders)
 }
 
-// noLog says that a member's folder has neither a log nor the note that a damaged one was put aside.
+// noLog reports whether dir holds neither a log nor the marker of a repair in progress.
 func noLog(dir string) bool {
 	names, err := vfs.OS{}.List(dir)
 	return err != nil && errors.Is(err, fs.ErrNotExist) || err == nil &&
@@ -135,7 +135,7 @@ func noLog(dir string) bool {
 		})
 }
 
-// hear lets messages to these members in.
+// hear routes incoming raft messages to the given replicas.
 func (n *node) hear(brokers []*broker) {
 	groups := map[string]*broker{}
 	for _, b := range brokers {
@@ -144,7 +144,7 @@ func (n *node) hear(brokers []*broker) {
 	n.members.groups.Store(&groups)
 }
 
-// meet tells the transport where the other nodes are.
+// meet gives the transport the addresses of the other nodes.
 func (n *node) meet() {
 	peers := map[uint64]string{}
 	for _, p := range n.conf.Replication.Nodes {
@@ -167,7 +167,7 @@ func (m *members) peerMessage(group string, from uint64, kind uint8, body []byte
 	}
 }
 
-// connected says that another node answers this one.
+// connected reports whether another node is reachable.
 func (m *members) connected(node uint64) bool {
 	for _, p := range m.net.Peers() {
 		if p.ID == node {
@@ -183,7 +183,8 @@ func (m *members) unreachable(group string, node uint64) {
 	}
 }
 
-// leaderOf gives the address of the member that leads b's group.
+// leaderOf returns a function that looks up the address of the leader of b's group, or nil on a
+// single node.
 func (n *node) leaderOf(b *broker) func() (string, bool) {
 	r := &n.conf.Replication
 	if !r.On() {
@@ -195,7 +196,7 @@ func (n *node) leaderOf(b *broker) func() (string, bool) {
 	}
 }
 
-// led tells of changes of leadership. It is called by the shard's loop.
+// led handles a leadership change. The shard's loop calls it.
 func (n *node) led(b *broker, st shard.Status) {
 	b.register()
 	b.terms.Note(st.Term, st.Lead)
@@ -205,7 +206,7 @@ func (n *node) led(b *broker, st shard.Status) {
 	b.leaderChanged(&n.conf.Replication, st)
 }
 
-// leaderChanged notes what this member sees: who leads, or that nobody does. The shard's loop calls it.
+// leaderChanged records an event for a leadership change. The shard's loop calls it.
 func (b *broker) leaderChanged(r *config.Replication, st shard.Status) {
 	own := r.NodeName(st.ID)
 	if b.ledTerm != 0 && (!st.Leads || st.Term != b.ledTerm) {
@@ -216,7 +217,7 @@ func (b *broker) leaderChanged(r *config.Replication, st shard.Status) {
 	case st.Leads:
 		b.ledTerm = st.Term
 		b.noteLeader(journal.LeaderElected, trail.StateLeads, own, own, st.Term)
-	case st.Lead == st.ID: // voted in, and not there yet
+	case st.Lead == st.ID: // elected, but not ready to serve yet
 	case st.Lead == 0:
 		b.noteLeader(journal.LeaderUnknown, trail.StateNobody, own, "", st.Term)
 	default:
@@ -230,7 +231,7 @@ func (b *broker) noteLeader(code, state, node, leader string, term uint64) {
 	b.record(e)
 }
 
-// serveStream gives another node this node's trail engine.
+// serveStream connects another node to this node's trail engine.
 func (n *node) serveStream(_ uint64, c net.Conn) {
 	defer c.Close()
 	if t := n.members.trail.Load(); t != nil {
@@ -242,8 +243,8 @@ func (n *node) serveStream(_ uint64, c net.Conn) {
 	}
 }
 
-// register tells the name servers under which id this member is. Its start and the shard's loop may call it at once:
-// each looks at what is true now, and who looks later tells later.
+// register updates this replica's broker ID at the name servers; the leader has ID 0. Concurrent
+// calls are safe because each reads the current status under the lock.
 func (b *broker) register() {
 	roll := b.roll.Load()
 	if roll == nil {
@@ -259,7 +260,7 @@ func (b *broker) register() {
 	roll.SetID(id, st.Term)
 }
 
-// balance gives groups back to the nodes that shall lead them, once those have what this node has.
+// balance transfers each group to its preferred leader once that replica has caught up.
 func (n *node) balance() {
 	since, silent := map[string]*cluster.Wish{}, &cluster.Watch{}
 	stop := rpc.Repeat(balanceEvery, func(now time.Time) {
@@ -279,7 +280,7 @@ func (n *node) balance() {
 				settled = 0
 			}
 			if since[b.name].Due(now, settled, st.CanLead(want)) {
-				n.log.Info("the group's leader moves", "broker", b.name, "to", want)
+				n.log.Info("transferring leadership", "broker", b.name, "to", want)
 				b.svc.Shard().Transfer(want)
 			}
 		}
@@ -287,7 +288,7 @@ func (n *node) balance() {
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// handOver lets other nodes lead before this one stops, so that no request fails.
+// handOver transfers leadership away before shutdown, so that no request fails.
 func (n *node) handOver(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, handOverFor)
 	defer cancel()

@@ -23,38 +23,38 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// Version and Revision are those of the program, as the node tells them; set before a node is served.
+// Version and Revision identify the build. Set them before calling Serve.
 var Version, Revision = "dev", "unknown"
 
-// drainFor is how long a stop waits for answers that are on their way.
+// drainFor is how long shutdown waits for requests in flight.
 const drainFor = 10 * time.Second
 
-// node is what runs in this process; parts are stopped in the opposite order of their start.
+// node holds the components of a server process. They stop in reverse start order.
 type node struct {
 	conf      config.Config
 	peers     *peers
 	log       *slog.Logger
 	names     *namesrv.Server
 	brokers   brokerList
-	members   *members // nil: this node is alone
+	members   *members // nil on a single node
 	latency   metrics.RPCLatency
 	trail     *trailStore
 	copies    trailCopies
-	own       *prometheus.Registry // of the telemetry of this process
+	own       *prometheus.Registry // metrics of the process's own telemetry
 	stops     []func(context.Context) error
-	agreed    cluster.Agreement // with the other nodes
-	guard     *access.Guard     // nil: everybody may do everything
+	agreed    cluster.Agreement // cluster topology
+	guard     *access.Guard     // nil if access control is off
 	users     *cluster.Users    // nil without a guard
 	pair      tls.Certificate
-	tls       *tls.Config // of the ports for remoting clients; nil: without
+	tls       *tls.Config // for the remoting ports; nil if TLS is disabled
 	flow      flow
 	diagnosis diagnosis
 	leaders   leaderReports
 	backups   backupsKnown
-	alarms    atomic.Pointer[alarms] // nil: nothing is looked for, or not yet
-	linger    time.Duration          // of a block of the trail; 0: as the shipper has it
-	page      string                 // the console's address; "": it does not run here
-	blocks    *far.Cache             // of old segments in log.store; nil: there is none
+	alarms    atomic.Pointer[alarms] // nil until alerting has started
+	linger    time.Duration          // how long a trail block is buffered; 0 means the shipper's default
+	page      string                 // console URL; empty without the console role
+	blocks    *far.Cache             // cache for offloaded segments; nil without log.store
 
 	trailReports trailReports
 	hadLog       bool // a broker group's log existed before this start
@@ -64,15 +64,16 @@ type node struct {
 
 func (n *node) onStop(f func(context.Context) error) { n.stops = append(n.stops, f) }
 
-// collectAt is how much the heap may grow between two collections, in per cent: little of it lives long, and what lives
-// is small beside the page cache that the log needs anyway.
+// collectAt is the default GOGC percentage. Most allocations are short-lived, and the live heap is
+// small compared with the page cache that the log needs.
 const collectAt = 300
 
-// ballastBytes is memory that is counted and never touched: a heap that lives of little is not collected again and
-// again, and given back to the machine in between, which on a virtual one costs more than all else about it. It lets
-// the garbage of a loaded node grow to about 4 x 32 MiB; a large heap does not feel it.
+// ballastBytes is the size of an allocation that is never touched. Without it, a small heap is
+// collected and returned to the OS constantly, which is expensive on virtual machines. It lets
+// garbage grow to about 4 x 32 MiB, and hardly affects a large heap.
 const ballastBytes = 32 << 20
 
+// Serve runs a node until ctx is canceled, and returns once it has shut down.
 func Serve(ctx context.Context, c config.Config) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(collectAt)
@@ -98,7 +99,7 @@ func Serve(ctx context.Context, c config.Config) error {
 	return err
 }
 
-// tellReady says what a person wants to know next.
+// tellReady logs the addresses that a new user needs.
 func (n *node) tellReady() {
 	if n.conf.Is(config.RoleBroker) {
 		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ToldNameServers(n.home().store),
@@ -106,10 +107,10 @@ func (n *node) tellReady() {
 	}
 }
 
-// tellSystemd says how far this process is, if systemd started it and waits for that (Type=notify).
+// tellSystemd reports the process's state to systemd, if it runs as a Type=notify service.
 func (n *node) tellSystemd(state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
-		n.log.Warn("systemd is not told", "state", state, "err", err)
+		n.log.Warn("cannot notify systemd", "state", state, "err", err)
 	}
 }
 

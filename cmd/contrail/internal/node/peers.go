@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// peers are the addresses of the cluster's nodes. Those that are given by names are looked up when somebody comes whom
-// nobody knows, at most every peersEvery: a node may come back with another address.
+// peers recognizes the IP addresses of the cluster's nodes. A node may restart with a new address,
+// so an unknown address triggers a DNS lookup, at most once per peersEvery.
 type peers struct {
 	nodes  []config.ReplicationNode
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
@@ -19,7 +19,7 @@ type peers struct {
 	mu struct {
 		sync.Mutex
 		known map[netip.Addr]bool
-		at    time.Time // of the last look
+		at    time.Time // of the last lookup
 	}
 }
 
@@ -32,7 +32,7 @@ func peersOf(c *config.Config) *peers {
 	return &peers{nodes: c.Replication.Nodes, lookup: net.DefaultResolver.LookupNetIP}
 }
 
-// has says that an address is a node's.
+// has reports whether a belongs to a node of the cluster.
 func (p *peers) has(a netip.Addr) bool {
 	if p == nil || len(p.nodes) == 0 {
 		return false
@@ -52,7 +52,7 @@ func (p *peers) addresses() map[netip.Addr]bool {
 	known := map[netip.Addr]bool{}
 	for _, n := range p.nodes {
 		host, _, _ := net.SplitHostPort(n.Listen)
-		all, _ := p.lookup(ctx, "ip", host) // an ip is its own; who is not found is none
+		all, _ := p.lookup(ctx, "ip", host) // an IP resolves to itself; skip names that fail
 		for _, a := range all {
 			known[a.Unmap()] = true
 		}

@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// post keeps an event that somebody told the console; nil: no trail is kept, so nobody would ever see it.
+// post returns a function that records an event posted to the API, or nil if the trail is off.
 func (n *node) post() func(trail.Happening) {
 	if n.trail == nil {
 		return nil
@@ -14,6 +14,6 @@ func (n *node) post() func(trail.Happening) {
 		notes := n.home().notes
 		notes.AddEvent(&journal.Event{AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Text: h.Text,
 			Count: 1, Detail: h.Detail})
-		notes.Flush() // who posted it may rely on it
+		notes.Flush() // before the API reports success
 	}
 }

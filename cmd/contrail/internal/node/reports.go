@@ -24,7 +24,7 @@ const (
 	reportBytesMax = 4 << 20
 )
 
-// reports keeps those of group checks, each in a file: when it was made, and of which group.
+// reports stores the reports of group checks, one per file, named by time and group.
 type reports struct {
 	mu  sync.Mutex
 	fs  vfs.FS
@@ -33,7 +33,7 @@ type reports struct {
 
 var reportFile = regexp.MustCompile(`^\d{13}-[0-9a-f]{16}\.json$`)
 
-// mark is a group's part of a file's name: groups may have names that no file can have.
+// mark hashes a group name for use in a file name, because not all group names are valid file names.
 func mark(group string) string {
 	sum := sha256.Sum256([]byte(group))
 	return hex.EncodeToString(sum[:8])
@@ -68,7 +68,7 @@ func (k *reports) Keep(r *groups.Report) (id string, err error) {
 	return id, k.forget(append(all, id+".json"), mark(r.Group))
 }
 
-// forget removes the oldest reports of a group, and of all groups.
+// forget deletes the oldest reports that exceed the group's limit or the total limit.
 func (k *reports) forget(all []string, group string) error {
 	slices.Sort(all)
 	var own []string

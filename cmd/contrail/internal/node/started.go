@@ -16,18 +16,19 @@ import (
 )
 
 const (
-	startedFile  = "started.json" // in the data folder
+	startedFile  = "started.json" // in the data directory
 	startedMax   = 1 << 20
-	settingsShow = 600 // bytes of an event that names changed settings
+	settingsShow = 600 // maximum length of the list of changed settings, in bytes
 )
 
-// lastStart is what a node ran with when it started last.
+// lastStart records the version and the settings that a node started with.
 type lastStart struct {
 	Version  string            `json:"version"`
-	Settings map[string]string `json:"settings"` // that are not the defaults; secrets are not in it
+	Settings map[string]string `json:"settings"` // non-default settings, without secrets
 }
 
-// tellStart has the trail say what is not as it was when this node ran last.
+// tellStart records an event if the version or the settings changed since the last start, and saves
+// the current ones.
 func (n *node) tellStart() {
 	name := filepath.Join(n.conf.Dir, startedFile)
 	now := lastStart{Version: Version, Settings: map[string]string{}}
@@ -43,7 +44,7 @@ func (n *node) tellStart() {
 		err = vfs.WriteFileAtomic(vfs.OS{}, name, body)
 	}
 	if err != nil {
-		n.log.Warn("the next start will not tell which settings changed", "file", name, "err", err)
+		n.log.Warn("cannot save the current settings; the next start will not report changes", "file", name, "err", err)
 	}
 }
 

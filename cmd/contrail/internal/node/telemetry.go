@@ -17,11 +17,11 @@ import (
 // selfMetrics is the SDK's switch for counters of its own queues and exporters.
 const selfMetrics = "OTEL_GO_X_OBSERVABILITY"
 
-// farewell bounds how long a stop waits for each receiver: what clients wait for needs the time of the stop more.
+// farewell limits how long shutdown waits for each OTLP receiver, to leave time for client requests.
 const farewell = 2 * time.Second
 
-// startTelemetry comes first, so that the start itself is told. Its metrics wait in a registry of their own until there
-// is one that is served.
+// startTelemetry runs first, so that startup itself is traced. Its metrics go to a separate
+// registry, which the console adds to /metrics later.
 func (n *node) startTelemetry(ctx context.Context) error {
 	if _, set := os.LookupEnv(selfMetrics); !set {
 		if err := os.Setenv(selfMetrics, "true"); err != nil {
@@ -47,18 +47,18 @@ func (n *node) startTelemetry(ctx context.Context) error {
 	n.onStop(func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, farewell)
 		defer cancel()
-		if err := stop(ctx); err != nil { // what was not told of a good stop does not make it a bad one
-			n.log.Warn("the last of this process's telemetry was not sent", "err", err)
+		if err := stop(ctx); err != nil { // lost telemetry does not fail the shutdown
+			n.log.Warn("cannot flush telemetry at shutdown", "err", err)
 		}
 		return nil
 	})
 	if t.Endpoint != "" {
-		n.log.Info("this process tells of itself", "endpoint", t.Endpoint, "protocol", t.Protocol)
+		n.log.Info("telemetry export enabled", "endpoint", t.Endpoint, "protocol", t.Protocol)
 	}
 	return nil
 }
 
-// startTee gives the sink that sends a sample of the trail's spans on; nil when none is configured.
+// startTee returns the sink that exports a sample of message spans, or nil if none is configured.
 func (n *node) startTee(ctx context.Context) (trail.Sink, error) {
 	t := &n.conf.Trail.OTLP
 	if t.Endpoint == "" {
@@ -77,11 +77,11 @@ func (n *node) startTee(ctx context.Context) (trail.Sink, error) {
 		return nil, fmt.Errorf("trail.otlp: %w", err)
 	}
 	telemetry.Watch("trail", sink.Stats)
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // it ends after the shipper, which fills it
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // must outlive the shippers that feed it
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = sink.Run(ctx) // its error is ctx's
+		_ = sink.Run(ctx) // only returns ctx's error
 	}()
 	n.onStop(func(stopping context.Context) error {
 		cancel()
@@ -90,10 +90,10 @@ func (n *node) startTee(ctx context.Context) (trail.Sink, error) {
 		select {
 		case <-ended:
 		case <-stopping.Done():
-			n.log.Warn("the last spans of messages were not sent", "stats", sink.Stats())
+			n.log.Warn("cannot flush message spans at shutdown", "stats", sink.Stats())
 		}
 		return nil
 	})
-	n.log.Info("spans of messages are sent on", "endpoint", t.Endpoint, "protocol", t.Protocol, "sample", t.Sample)
+	n.log.Info("message span export enabled", "endpoint", t.Endpoint, "protocol", t.Protocol, "sample", t.Sample)
 	return sink, nil
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// startTLS gets the certificate of all ports for clients, and says how this node asks others.
+// startTLS loads the certificate for the client ports, and sets the identity that this node uses
+// for requests to other nodes.
 func (n *node) startTLS() (err error) {
 	n.pair, err = n.keyPair()
 	if err != nil {
@@ -18,7 +19,8 @@ func (n *node) startTLS() (err error) {
 	return nil
 }
 
-// toPeers is how this node dials other nodes' ports: with TLS only where they take nothing else.
+// toPeers returns the TLS configuration for dialing other nodes' broker ports. It is nil unless TLS
+// is enforced.
 func (n *node) toPeers() *tls.Config {
 	if n.conf.Remoting.TLS != config.TLSEnforcing {
 		return nil

@@ -26,16 +26,16 @@ import (
 
 const (
 	fetchAgain = time.Minute
-	engineSoon = 3 * time.Second // a start takes less: who asks meanwhile waits
+	engineSoon = 3 * time.Second // how long a dial waits for a starting engine
 )
 
-// trailStore is where the trail goes: an engine of our own or a ClickHouse at an address.
+// trailStore is the trail's storage: embedded engines or an external ClickHouse server.
 type trailStore struct {
 	store    *clickhouse.Store // for queries; with two replicas its connections go to the selected one
 	replicas []*trailReplica   // that of trail.node first
 	selector selector
 	keeper   *trailKeeper // nil if this node runs no engine
-	tee      trail.Sink   // nil: there is none
+	tee      trail.Sink   // exports spans; may be nil
 	engine   atomic.Pointer[engine.Engine]
 	why      atomic.Pointer[string] // why there is no engine yet
 	cut      atomic.Int64           // trail.Status.CutMicros
@@ -56,7 +56,7 @@ type trailReplica struct {
 
 func (t *trailStore) say(why string) { t.why.Store(&why) }
 
-// dial reaches the embedded engine, or says why it is not there.
+// dial connects to the embedded engine, or returns the reason why it is not running.
 func (t *trailStore) dial(ctx context.Context) (net.Conn, error) {
 	if e := t.engine.Load(); e != nil {
 		soon, cancel := context.WithTimeout(ctx, engineSoon)
@@ -69,8 +69,8 @@ func (t *trailStore) dial(ctx context.Context) (net.Conn, error) {
 	return nil, errors.New(*t.why.Load())
 }
 
-// startTrail begins to ship. Nothing here holds up the broker: an engine that must be fetched first is fetched beside
-// it.
+// startTrail starts shipping the trail. It does not block the broker: a missing engine library is
+// downloaded in the background.
 func (n *node) startTrail(ctx context.Context) error {
 	if n.conf.Trail.Engine == config.TrailOff {
 		n.log.Warn("no trail is kept (trail.engine: off)")
@@ -121,7 +121,7 @@ func (n *node) startTrail(ctx context.Context) error {
 	return nil
 }
 
-// status is that of all broker groups: as far as the one that is the furthest behind.
+// status combines the shipping status of all broker groups, using the progress of the slowest.
 func (t *trailReplica) status() trail.Status {
 	sum, _ := t.progress()
 	return sum
@@ -150,12 +150,12 @@ func (t *trailReplica) progress() (sum trail.Status, logs []string) {
 		}
 	}
 	for broker, err := range t.stopped {
-		sum.Stopped = max(sum.Stopped, fmt.Sprintf("%s: %v", broker, err)) // any, but the same each time
+		sum.Stopped = max(sum.Stopped, fmt.Sprintf("%s: %v", broker, err)) // max makes the choice deterministic
 	}
 	return sum, logs
 }
 
-// stops remembers why a broker group's trail is not shipped; nil: it is begun again.
+// stops records why shipping stopped for a broker group. A nil err clears it.
 func (t *trailReplica) stops(broker string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -168,10 +168,10 @@ func (t *trailReplica) stops(broker string, err error) {
 
 const shipAgain = time.Minute
 
-// startShipper ships a broker group's part of the trail, until the stop. What ends it before, a damaged checkpoint say,
-// may be mended meanwhile.
+// startShipper ships a broker group's trail until the node stops. After a failure it retries every
+// shipAgain, because an operator may have fixed the cause, such as a damaged checkpoint.
 func (n *node) startShipper(ctx context.Context, t *trailStore, b *broker) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // it has something to write at the stop
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // shipping continues during shutdown
 	var ended sync.WaitGroup
 	release := shareJournal(b.notes, len(t.replicas))
 	for i, r := range t.replicas {
@@ -250,7 +250,7 @@ func (b *broker) born(ctx context.Context) error {
 	return nil
 }
 
-// startEngine fetches the library when it must, and supervises the engine.
+// startEngine downloads the engine's library if necessary, and supervises the engine.
 func (n *node) startEngine(ctx context.Context, t *trailStore) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -338,22 +338,23 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 		return errors.Join(err, e.Close())
 	}
 	t.engine.Store(e)
-	// started is not up; nobody waits for this goroutine but a stop
+	// Ready blocks until the engine is up. Only shutdown waits for this goroutine.
 	telemetry.EngineStarted(began, library, e.Ready(ctx))
 	return nil
 }
 
-// trailCut says what nobody could count: rows that were stored and are gone.
+// trailCut reports that the engine may have lost an unknown number of rows in a power failure.
 func (n *node) trailCut(t *trailStore) {
 	t.cut.Store(time.Now().UnixMicro())
 	t.keeper.notePowerLoss()
 	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
-	if all := n.brokers.all(); len(all) > 0 { // the trail is one
+	if all := n.brokers.all(); len(all) > 0 { // all broker groups share one trail
 		all[0].record(journal.NewEvent(journal.TrailCut))
 	}
 }
 
-// socketDir is trail/run in the data folder, or a temporary folder where that would make a path too long for a socket.
+// socketDir returns trail/run in the data directory, or a temporary directory if that path is too
+// long for a Unix socket.
 func (n *node) socketDir() (string, error) {
 	const longest = 80
 	dir, err := filepath.Abs(filepath.Join(n.conf.TrailDir(), "run"))

@@ -9,15 +9,16 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// How long rows wait for a reader of the embedded engine: it takes as long for a few rows as for thousands. What a node
-// that dies had not written is missing until it is back, so in a cluster they wait for a shorter time.
+// The embedded engine takes as long to write a few rows as thousands, so rows are held until a
+// query needs them or these limits expire. The limit is shorter in a cluster, where the held rows
+// of a dead node are missing until it returns.
 const (
 	holdAlone     = 30 * time.Second
 	holdInCluster = 3 * time.Second
 	flushAtEnd    = 2 * time.Second
 )
 
-// askReaders hears of those who read the embedded engine.
+// askReaders makes queries of the embedded engine trigger a flush of the held rows.
 func (n *node) askReaders(ctx context.Context, t *trailReplica) {
 	t.readers = engine.NewReaders(t.dial, t.flush)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -42,7 +43,7 @@ func (t *trailReplica) hold(inCluster bool) func() time.Duration {
 	}
 }
 
-// flush has all broker groups' rows written.
+// flush writes the held rows of all broker groups.
 func (t *trailReplica) flush(ctx context.Context) error {
 	t.mu.Lock()
 	errs := make(chan error, len(t.shippers))
@@ -57,21 +58,22 @@ func (t *trailReplica) flush(ctx context.Context) error {
 	return all
 }
 
-// flushSoon is flush for who looks again.
+// flushSoon starts a flush in the background, for callers that poll.
 func (t *trailReplica) flushSoon() {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), flushAtEnd)
 		defer cancel()
-		_ = t.flush(ctx) // what is not written now is written later
+		_ = t.flush(ctx) // rows that fail are written later
 	}()
 }
 
-// flushLast writes what waits for a reader, as far as that is quick: others may read while this node is stopped.
+// flushLast writes the held rows at shutdown, within timeout, because other nodes may query them
+// while this one is down.
 func (t *trailReplica) flushLast(ctx context.Context, timeout time.Duration) {
 	if t.readers == nil || !t.readers.Ask() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_ = t.flush(ctx) // the rest is made of the log after the next start
+	_ = t.flush(ctx) // the rest is derived from the log after the next start
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 )
 
-// tellSilent notes in the trail who went and who came back.
+// tellSilent records an event for each node that became unreachable or reachable again.
 func (n *node) tellSilent(w *cluster.Watch) {
 	home := n.home()
 	st := home.svc.Shard().Status()

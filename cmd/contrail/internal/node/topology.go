@@ -30,7 +30,7 @@ const (
 	planAttribute = "plan"
 )
 
-// plan is the cluster topology as far as this node knows it.
+// plan returns the newest cluster topology that this node knows.
 func (n *node) plan() topology.Topology {
 	if p := n.agreed.Newest.Load(); p != nil {
 		return *p
@@ -38,7 +38,7 @@ func (n *node) plan() topology.Topology {
 	return topology.Topology{}
 }
 
-// planOf reads the plan from what a member of a group has applied.
+// planOf reads the topology from a replica's applied state.
 func planOf(b *broker) (topology.Topology, error) {
 	t, ok := b.svc.Admin.Topic(planTopic)
 	if !ok {
@@ -54,7 +54,7 @@ func (n *node) layout() topology.Cluster {
 	return topology.Cluster{Nodes: r.IDs(), Groups: r.Groups()}
 }
 
-// changePlan stores another plan in the home group, which this node must lead.
+// changePlan commits a topology change to the meta group, which this node must lead.
 func (n *node) changePlan(ctx context.Context,
 	change func(topology.Topology) (topology.Topology, error)) (topology.Topology,
 	*service.Error) {
@@ -64,7 +64,7 @@ func (n *node) changePlan(ctx context.Context,
 	if err != nil {
 		return old, service.Refuse(service.CodeSystemError, "%v", err)
 	}
-	if known := n.plan(); known.Version > old.Version { // of an older home group
+	if known := n.plan(); known.Version > old.Version { // the saved topology is newer than the log's
 		old = known
 	}
 	term := n.home().svc.Term()
@@ -82,14 +82,14 @@ func (n *node) changePlan(ctx context.Context,
 		func() *service.Error { return n.home().svc.Admin.PutTopic(ctx, topic) })
 }
 
-// ClusterChange implements remoting.Cluster: it answers when a majority has the change.
+// ClusterChange implements remoting.Cluster. It returns once the change is committed.
 func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	var c inspect.ClusterChange
 	if err := json.Unmarshal(body, &c); err != nil {
-		return nil, service.Refuse(service.CodeInvalidParameter, "change of the cluster: %v", err)
+		return nil, service.Refuse(service.CodeInvalidParameter, "invalid cluster change: %v", err)
 	}
 	if n.members == nil {
-		return nil, service.Refuse(service.CodeInvalidParameter, "this node is alone (replication is not configured)")
+		return nil, service.Refuse(service.CodeInvalidParameter, "this node is not part of a cluster (replication is not configured)")
 	}
 	if c.Kind == inspect.PlanOf {
 		return n.plan().Encode(), nil
@@ -108,7 +108,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 		if err == nil || err.Code != service.CodeServiceNotAvailable || c.Relayed {
 			return nil, err
 		}
-		select { // repeating a change does no harm, and a leader that died is followed by another one soon
+		select { // changes are idempotent, so retry until a new leader is elected
 		case <-ctx.Done():
 			return nil, err
 		case <-time.After(cluster.Again):
@@ -116,7 +116,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	}
 }
 
-// changeHere makes a change, or hands it to who leads the home group.
+// changeHere applies a change if this node leads the meta group, and otherwise forwards it.
 func (n *node) changeHere(ctx context.Context, c inspect.ClusterChange) *service.Error {
 	if n.home().svc.Leads() {
 		return n.change(ctx, c)
@@ -124,7 +124,7 @@ func (n *node) changeHere(ctx context.Context, c inspect.ClusterChange) *service
 	return n.relayChange(c)
 }
 
-// relayChange hands a change to the node that leads the home group.
+// relayChange forwards a change to the leader of the meta group.
 func (n *node) relayChange(c inspect.ClusterChange) *service.Error {
 	addr := n.memberAddr(n.home().name, n.leader(n.home()))
 	if addr == "" || c.Relayed {
@@ -136,7 +136,7 @@ func (n *node) relayChange(c inspect.ClusterChange) *service.Error {
 	return err
 }
 
-// ask sends a change to another node's port.
+// ask sends a cluster change request to another node.
 func ask(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
 	b, err := json.Marshal(c)
 	if err != nil {
@@ -154,7 +154,7 @@ func ask(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
 	return slices.Clone(f.Body), nil
 }
 
-// change makes a change as the leader of the home group.
+// change applies a change. This node must lead the meta group.
 func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Error {
 	cluster, now := n.layout(), time.Now().UnixMilli()
 	var change func(topology.Topology) (topology.Topology, error)
@@ -173,7 +173,7 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 		}
 	default:
 		return service.Refuse(service.CodeInvalidParameter,
-			"change %.100q; add-group, drain, undrain and prefer are possible", c.Kind)
+			"invalid change %.100q: must be add-group, drain, undrain or prefer", c.Kind)
 	}
 	before := n.plan().Version
 	p, err := n.changePlan(ctx, change)
@@ -203,7 +203,8 @@ func startOf(c inspect.ClusterChange) inspect.ChangeProgress {
 	return p
 }
 
-// addGroup asks all nodes where they can listen, then stores the group. Nothing is changed when a node refuses.
+// addGroup gets a listen address from each node and then commits the new broker group. If a node
+// rejects the request, nothing changes.
 func (n *node) addGroup(ctx context.Context, c inspect.ClusterChange) *service.Error {
 	cluster := n.layout()
 	if len(c.Nodes) == 0 {
@@ -231,8 +232,8 @@ func (n *node) addGroup(ctx context.Context, c inspect.ClusterChange) *service.E
 	return err
 }
 
-// offers gives each node's address for a new group. A group is founded when all its founders agreed, so they must be
-// there; another node that is down has the address that is likely to be free, and may join later.
+// offers returns each node's address for a new broker group. All initial members must respond, because
+// bootstrapping needs them all. Any other node that is down is assigned an address that is probably free.
 func (n *node) offers(c inspect.ClusterChange) (map[uint64]string, error) {
 	r, addrs := &n.conf.Replication, maps.Clone(c.Addrs)
 	if addrs == nil {
@@ -257,7 +258,7 @@ func (n *node) offers(c inspect.ClusterChange) (map[uint64]string, error) {
 	return addrs, nil
 }
 
-// likely is the nth address behind those of a node's groups.
+// likely returns a probably free address on node p: its highest broker port plus nth times portStep.
 func (n *node) likely(p *config.ReplicationNode, nth int) string {
 	host, last := "", 0
 	addrs := slices.Collect(maps.Values(p.Brokers))
@@ -301,13 +302,13 @@ func free(addr string) error {
 	return l.Close()
 }
 
-// drained says that this node shall lead nothing.
+// drained reports whether this node is drained and so should not lead any group.
 func (n *node) drained() bool {
 	_, ok := n.plan().Drained[n.conf.Replication.ID]
 	return ok
 }
 
-// leaderFor is the node that shall lead a group; 0: any.
+// leaderFor returns the node that should lead a group, or 0 if any will do.
 func (n *node) leaderFor(group string, voters []uint64) uint64 {
 	p, r := n.plan(), &n.conf.Replication
 	wanted := r.Preferred(group)
@@ -317,7 +318,8 @@ func (n *node) leaderFor(group string, voters []uint64) uint64 {
 	return p.Leader(voters, append([]uint64{wanted}, n.heirs(group, wanted, voters)...)...)
 }
 
-// heirs are a group's other voters, each group's in another order: what one node led is spread when it goes.
+// heirs returns a group's voters other than wanted, in order of preference. The order differs
+// between groups, so that a departing node's groups are spread over the others.
 func (n *node) heirs(group string, wanted uint64, voters []uint64) []uint64 {
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(voters)), func(id uint64) bool { return id == wanted })
 	if len(others) == 0 {

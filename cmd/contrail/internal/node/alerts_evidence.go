@@ -14,12 +14,12 @@ import (
 const (
 	happenedBefore = 15 * time.Minute
 	happenedAsked  = 500
-	examplesWithin = time.Minute // of the oldest unread message
+	examplesWithin = time.Minute // time range searched, from the oldest unconsumed message
 	examplesAsked  = 500
 )
 
-// Prove implements engine.Source: messages and what happened are asked for when an alarm fires, because later they may
-// be gone.
+// Prove implements engine.Source. It collects example messages and recent events when an alert
+// fires, because retention may delete them later.
 func (a *alarms) Prove(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	a.countQueues(f)
 	f.HappeningsSince = time.UnixMilli(f.At).Add(-happenedBefore).UnixMilli()
@@ -39,7 +39,7 @@ func (a *alarms) Prove(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	a.before(ctx, x, f)
 }
 
-// countQueues adds how many queues a group's members share.
+// countQueues records how many queues the group's consumers share.
 func (a *alarms) countQueues(f *engine.Frozen) {
 	if f.Sharing == nil || f.Group == nil {
 		return
@@ -56,7 +56,7 @@ func (a *alarms) countQueues(f *engine.Frozen) {
 	}
 }
 
-// deadExamples are a group's newest dead letters, or the oldest ones, which go first.
+// deadExamples returns a group's newest dead letters, or its oldest if oldest is true.
 func (a *alarms) deadExamples(group string, oldest bool) (all []engine.Example) {
 	for _, b := range a.broker.brokers() {
 		list, refused := b.svc.DeadLetters.List(group, 0, 1)
@@ -81,7 +81,7 @@ func (a *alarms) deadExamples(group string, oldest bool) (all []engine.Example) 
 	return all[:min(len(all), engine.ExamplesMax)]
 }
 
-// unreadExamples are the oldest messages that a group has not acknowledged, as far as the trail has them.
+// unreadExamples adds the group's oldest unacknowledged messages to f, if the trail has them.
 func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
 	from := time.UnixMilli(f.Group.OldestWaiting)
 	topics := map[string]bool{}
@@ -123,7 +123,7 @@ func waits(g *inspect.Group, m *trail.Message) bool {
 	})
 }
 
-// before is what happened to the thing that is in trouble, and to the brokers.
+// before adds to f the recent events about the alert's group or topic, and those about the cluster itself.
 func (a *alarms) before(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	all, err := a.n.trail.store.Happenings(ctx, f.HappeningsSince*1000, f.At*1000, happenedAsked)
 	if err != nil {

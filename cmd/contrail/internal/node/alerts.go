@@ -26,19 +26,21 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-var alarmsEvery = 10 * time.Second // a test cannot wait
+var alarmsEvery = 10 * time.Second // a variable so that tests can shorten it
 
 const (
-	unledFor     = 15 * time.Second // after which a node speaks though nobody leads: an election takes less
+	// unledFor is how long the meta group must be leaderless before another node becomes the alert
+	// coordinator. It is longer than an election.
+	unledFor     = 15 * time.Second
 	alarmsAnswer = 5 * time.Second
 )
 
-// alarms is what the engine asks of this node, and what the other nodes told it.
+// alarms supplies the alert engine with this node's data and the reports of the other nodes.
 type alarms struct {
 	n       *node
 	broker  consoleBroker
 	runner  atomic.Pointer[engine.Runner]
-	unled   time.Time // when the home group lost its leader; the alert loop owns this field and the next
+	unled   time.Time // when the meta group lost its leader; the alert loop owns this field and the next
 	sent    time.Time // when this node last sent its snapshot to another node
 	retries engine.RetryFilter
 
@@ -46,7 +48,7 @@ type alarms struct {
 	told map[string]engine.Node
 }
 
-// startAlarms begins to look for what is wrong.
+// startAlarms starts evaluating alert rules, if alerting is enabled.
 func (n *node) startAlarms() error {
 	c := &n.conf.Alerts
 	if !c.Enabled {
@@ -69,12 +71,12 @@ func (n *node) startAlarms() error {
 	n.alarms.Store(a)
 	n.onStop(func(context.Context) error { return r.Close() })
 	if len(receivers) == 0 {
-		n.log.Warn("no alarm is sent: alerts.receivers is empty; alarms are on the console's page")
+		n.log.Warn("alerts.receivers is empty, so alerts appear only in the console")
 	}
 	return nil
 }
 
-// consoleAlarms is for the console; nil: nothing is looked for.
+// consoleAlarms returns the console's view of the alerts, or nil if alerting is off.
 func (n *node) consoleAlarms() server.Alarms {
 	if a := n.alarms.Load(); a != nil {
 		return a.runner.Load()
@@ -82,8 +84,9 @@ func (n *node) consoleAlarms() server.Alarms {
 	return nil
 }
 
-// Speaks implements engine.Source: the node that leads the home group does. While nobody leads it, the one with the
-// lowest id of those that reach each other: that nobody leads is what has to be told.
+// Speaks implements engine.Source. The alert coordinator is the leader of the meta group. If that
+// group stays leaderless, the reachable node with the lowest ID takes over, so that the outage is
+// still reported.
 func (a *alarms) Speaks() (speaker string, own bool) {
 	n := a.n
 	if n.members == nil || n.home().svc.Leads() {
@@ -118,7 +121,7 @@ func (a *alarms) Look(context.Context) (*engine.Snapshot, error) {
 		Coordinator: n.conf.Node, Brokers: a.broker.InspectNode().Groups}
 	own := a.facts()
 	s.Nodes = append(a.others(s.Brokers), own)
-	led := map[string]bool{} // broker groups of which a leader told
+	led := map[string]bool{} // nodes with a recent report
 	var groups []inspect.GroupLag
 	for i := range s.Nodes {
 		if one := &s.Nodes[i]; !one.Away && s.At.Sub(one.At) < 3*alarmsEvery {
@@ -145,7 +148,7 @@ func (a *alarms) Look(context.Context) (*engine.Snapshot, error) {
 	return s, nil
 }
 
-// name of a member's node; "" of none.
+// name returns the node name for a replica ID, or "" for 0.
 func (a *alarms) name(member uint64) string {
 	switch {
 	case member == 0:
@@ -179,7 +182,7 @@ func (a *alarms) others(groups []inspect.BrokerGroup) (all []engine.Node) {
 	return all
 }
 
-// facts is what this node tells of itself.
+// facts returns this node's report about itself.
 func (a *alarms) facts() engine.Node {
 	n, in := a.n, a.broker.InspectNode()
 	f := engine.Node{Name: n.conf.Node, At: time.Now(), DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
@@ -203,7 +206,7 @@ func (a *alarms) facts() engine.Node {
 	return f
 }
 
-// openFiles is how many files this process has open, and may have.
+// openFiles returns the number of open file descriptors and their limit.
 func openFiles() (l engine.Limit) {
 	l.Name = "files"
 	var most syscall.Rlimit
@@ -214,7 +217,7 @@ func openFiles() (l engine.Limit) {
 	return l
 }
 
-// retried are the groups that got retries.
+// retried sums deliveries by consumer group, and returns the groups that had retries.
 func retried(all []inspect.Out) (out []engine.Out) {
 	sums := map[string]*engine.Out{}
 	for _, o := range all {
@@ -242,10 +245,11 @@ func retried(all []inspect.Out) (out []engine.Out) {
 // activeMax limits the groups that a node reports as active.
 const activeMax = 100_000
 
-// activeFor is how long ago a group may have acknowledged something to be active.
+// activeFor is how long a group counts as active after its last acknowledgment.
 const activeFor = 10 * time.Minute
 
-// active are the users' groups that acknowledge something, or have just come, and wait for nothing here.
+// active returns the IdleSince time of each non-system group that was recently active and has no
+// backlog on this node.
 func active(all []inspect.GroupLag, now time.Time) map[string]int64 {
 	since := map[string]int64{}
 	for i := range all {
@@ -258,7 +262,8 @@ func active(all []inspect.GroupLag, now time.Time) map[string]int64 {
 	return since
 }
 
-// toldAlarms is what one node sends to the one that speaks, again and again; now and then with what it tells of itself.
+// toldAlarms is the request that each node periodically sends to the alert coordinator. It includes
+// the node's report once per alarmsEvery.
 type toldAlarms struct {
 	Node *engine.Node `json:"node,omitempty"`
 	Act  *engine.Act  `json:"act,omitempty"`
@@ -285,7 +290,7 @@ func (a *alarms) Copy(_ context.Context, act *engine.Act) ([]byte, error) {
 	defer c.Close()
 	f, err := c.Do(wire.NodeAlarms, nil, body)
 	if err != nil {
-		return nil, fmt.Errorf("%s, which looks for alarms, does not answer: %w", speaker, err)
+		return nil, fmt.Errorf("the alert coordinator, %s, is not responding: %w", speaker, err)
 	}
 	if f.Code != 0 {
 		return nil, engine.Refusal(string(f.Remark))
@@ -296,19 +301,19 @@ func (a *alarms) Copy(_ context.Context, act *engine.Act) ([]byte, error) {
 	return slices.Clone(f.Body), nil
 }
 
-// alarmsAsked answers another node's Copy.
+// alarmsAsked handles the request that another node sends in Copy.
 func (n *node) alarmsAsked(body []byte) ([]byte, *service.Error) {
 	a := n.alarms.Load()
 	if a == nil {
 		return nil, service.Refuse(service.CodeServiceNotAvailable,
-			"%s looks for no alarms: it starts, or alerts.enabled is false", n.conf.Node)
+			"%s is not evaluating alerts: it is starting, or alerts.enabled is false", n.conf.Node)
 	}
 	var t toldAlarms
 	if err := json.Unmarshal(body, &t); err != nil {
 		return nil, service.Refuse(service.CodeInvalidParameter, "the body cannot be read: %v", err)
 	}
 	if t.Node != nil && !a.tells(t.Node) {
-		return nil, service.Refuse(service.CodeInvalidParameter, "%.64q is no other node of this cluster", t.Node.Name)
+		return nil, service.Refuse(service.CodeInvalidParameter, "%.64q is not another node of this cluster", t.Node.Name)
 	}
 	r := a.runner.Load()
 	if t.Act != nil {
@@ -325,21 +330,21 @@ func (n *node) alarmsAsked(body []byte) ([]byte, *service.Error) {
 	return b, nil
 }
 
-// tells takes what another node tells of itself.
+// tells stores another node's report. It returns false if the sender is not another node of this cluster.
 func (a *alarms) tells(one *engine.Node) bool {
 	r := &a.n.conf.Replication
 	if !slices.ContainsFunc(r.Nodes,
 		func(p config.ReplicationNode) bool { return p.ID != r.ID && r.NodeName(p.ID) == one.Name }) {
 		return false
 	}
-	one.At = time.Now() // its clock is its own
+	one.At = time.Now() // do not trust the sender's clock
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.told[one.Name] = *one
 	return true
 }
 
-// Happened implements engine.Source: alarms are among what happened.
+// Happened implements engine.Source. It records an event when an alert fires or resolves.
 func (a *alarms) Happened(x *engine.Alarm) {
 	r, _ := rules.Find(x.Rule)
 	code := journal.AlertFired

@@ -11,13 +11,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// keepAway has old segments of a broker group leave the disk for log.store.
+// keepAway configures o to offload old segments to log.store. It fails if segments were offloaded
+// but log.store is no longer set.
 func (n *node) keepAway(b *broker, o *service.Options) error {
 	place := n.conf.Log.Store
 	if place == "" {
 		away, err := far.Away(vfs.OS{}, o.Dir)
 		if err == nil && away > 0 {
-			err = fmt.Errorf("log.store: none; %d segments of %s are in the store that was set here before: name it again",
+			err = fmt.Errorf("log.store is not set, but %d segments of %s are offloaded; restore the previous setting",
 				away, b.name)
 		}
 		return err

@@ -10,8 +10,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// refusals folds refused requests into at most one happening a second for each request code and client, so that a
-// client that repeats its mistake does not flood the trail. What is folded is told when the second is over.
+// refusals aggregates rejected requests into at most one event per second for each request code,
+// client and topic, so that a misbehaving client cannot flood the trail. The first rejection is
+// reported immediately, and later ones at the end of each second.
 type refusals struct {
 	tell func(*journal.Event)
 	mu   sync.Mutex
@@ -23,14 +24,14 @@ type refusalKey struct {
 	client, topic string
 }
 
-// refusal is what was not told yet.
+// refusal holds the rejections that have not been reported yet.
 type refusal struct {
 	last  remoting.Refusal
 	count uint32
-	keys  []string // of refused messages
+	keys  []string // keys of the rejected messages
 }
 
-// Limits: clients and topics that are told apart in one second, and keys that one happening names.
+// Limits on the distinct sources tracked at once and the keys in one event, and the aggregation interval.
 const (
 	refusalRowsMax = 10_000
 	refusalKeysMax = 32
@@ -66,7 +67,8 @@ func (r *refusals) refused(x remoting.Refusal) {
 	}
 }
 
-// over ends a second: what came meanwhile is told, and the next second begins.
+// over ends an interval. It reports the accumulated rejections, and starts another interval if
+// there were any.
 func (r *refusals) over(k refusalKey) {
 	r.mu.Lock()
 	row := r.rows[k]

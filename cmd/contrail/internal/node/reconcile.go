@@ -19,25 +19,25 @@ import (
 const (
 	followEvery = 500 * time.Millisecond
 	askEvery    = 2 * time.Second
-	replaceWait = 5 * time.Second // between two tries to replace a member of a drained node
+	replaceWait = 5 * time.Second // between attempts to replace a drained node's replica
 )
 
-// followPlan makes this node what the plan says, until the stop.
+// followPlan reconciles this node with the cluster topology until the node stops.
 func (n *node) followPlan(ctx context.Context) {
 	if n.members == nil {
 		return
 	}
 	f := &follower{n: n, tried: map[string]time.Time{}}
-	f.startAll(ctx) // before requests come: what was agreed on before this start
+	f.startAll(ctx) // start the broker groups in the saved topology right away
 	stop := rpc.Repeat(followEvery, func(now time.Time) { f.look(ctx, now) })
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// follower is what followPlan's goroutine knows.
+// follower is the state of followPlan's goroutine.
 type follower struct {
 	n     *node
-	tried map[string]time.Time // broker group: when a member's replacement was tried last
-	asked time.Time            // when another node was asked for the plan
+	tried map[string]time.Time // last replacement attempt, by broker group
+	asked time.Time            // when the topology was last fetched from other nodes
 }
 
 func (f *follower) look(ctx context.Context, now time.Time) {
@@ -59,8 +59,8 @@ func (f *follower) look(ctx context.Context, now time.Time) {
 	}
 }
 
-// askAround asks another node for the plan when this one is no member of the home group, or was made none, and so is
-// not told.
+// askAround fetches the topology and the users from other nodes if this node does not receive the
+// meta group's log.
 func (f *follower) askAround(now time.Time) {
 	n := f.n
 	if n.told() || now.Sub(f.asked) < askEvery {
@@ -88,13 +88,14 @@ func (f *follower) askAround(now time.Time) {
 	}
 }
 
-// told says that this node hears what the home group stores.
+// told reports whether this node is a voter in the meta group and knows its leader.
 func (n *node) told() bool {
 	st := n.home().svc.Shard().Status()
 	return slices.Contains(st.Members.Voters, st.ID) && st.Lead != 0
 }
 
-// startAll starts the members that are missing. One that cannot be started is tried again.
+// startAll starts the replicas that the topology lists but that are not running. Failures are
+// retried by the next call.
 func (f *follower) startAll(ctx context.Context) {
 	n := f.n
 	for _, g := range n.plan().Groups {
@@ -112,7 +113,7 @@ func (f *follower) startAll(ctx context.Context) {
 		}
 		n.agreed.Failed.Store(g.Name, err.Error())
 		if !failed || old != err.Error() {
-			n.log.Error("member of an added broker group not started; it is tried again", "broker", g.Name, "err", err)
+			n.log.Error("cannot start the replica of an added broker group; will retry", "broker", g.Name, "err", err)
 			failure := inspect.ChangeProgress{Subject: g.Name, State: inspect.Failed}
 			describe(&failure, journal.ReplicaNotStarted, "node", n.conf.Node, "error", err)
 			n.home().progress(failure)
@@ -120,8 +121,8 @@ func (f *follower) startAll(ctx context.Context) {
 	}
 }
 
-// placed is the group with an address of this node. One that came into the cluster after the group has none yet: it
-// looks for one, and tells the others.
+// placed returns g with an address for this node. A node that joined after the group was added has
+// none yet, so it picks one and adds it to the topology.
 func (n *node) placed(ctx context.Context, g topology.Group) (topology.Group, error) {
 	id := n.conf.Replication.ID
 	if g.Addrs[id] != "" {
@@ -146,7 +147,7 @@ func (n *node) placed(ctx context.Context, g topology.Group) (topology.Group, er
 	return g, nil
 }
 
-// grow starts this node's member of a group that was added.
+// grow starts this node's replica of an added broker group.
 func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
 	b, err := n.newMember(g.Name, g.Addrs[n.conf.Replication.ID])
 	if err != nil {
@@ -178,8 +179,8 @@ func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
 	return nil
 }
 
-// replace lets the members of drained nodes be replaced in the groups that this node leads. It is tried until it is so:
-// the change ends when the leader changes meanwhile.
+// replace replaces the replicas of drained nodes in the groups that this node leads. It keeps
+// retrying, because a leader change aborts a membership change.
 func (f *follower) replace(now time.Time) {
 	for _, b := range f.n.brokers.all() {
 		st := b.svc.Shard().Status()
@@ -196,7 +197,7 @@ func (f *follower) replace(now time.Time) {
 			}
 			f.tried[b.name] = now
 			if err := b.svc.Members.Change(add, node); err != nil && err.Code != service.CodeSystemBusy {
-				f.n.log.Warn("member of a drained node not replaced; it is tried again", "broker", b.name, "node", node,
+				f.n.log.Warn("cannot replace the replica of a drained node; will retry", "broker", b.name, "node", node,
 					"by", d.By, "err", err)
 			}
 			break
@@ -204,7 +205,7 @@ func (f *follower) replace(now time.Time) {
 	}
 }
 
-// finish notes as the leader of the home group what came to its end.
+// finish marks a completed change as done in the topology. This node must lead the meta group.
 func (f *follower) finish(ctx context.Context) {
 	n := f.n
 	for _, c := range n.changes() {
@@ -232,11 +233,11 @@ func (f *follower) finish(ctx context.Context) {
 		if err == nil {
 			n.home().progress(c)
 		}
-		return // the others when this node has seen the plan
+		return // one per call; the next must start from the updated topology
 	}
 }
 
-// changes are those that the plan asks for, and how far they are as far as this node sees.
+// changes returns the progress of the topology changes, as this node sees it.
 func (n *node) changes() []inspect.ChangeProgress {
 	p, out := n.plan(), []inspect.ChangeProgress{}
 	for _, g := range p.Groups {
@@ -287,7 +288,7 @@ func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress
 		switch st.Lead {
 		case id:
 			leads++
-		case 0: // it may be voted in
+		case 0: // the drained node could still be elected
 			unled++
 		}
 		if d.By != 0 && slices.Contains(slices.Concat(st.Members.Voters, st.Members.Learners, st.Members.Outgoing),

@@ -14,18 +14,18 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// A member writes down who is connected, for its own next start, and asks the others after it: clients tell again only
-// every 30 s.
+// Clients send a heartbeat only every 30 seconds. To know them right after a restart, a replica saves its
+// client registry to a file, and also fetches the registry of another replica when it starts.
 const (
 	recallName   = "clients.json"
-	recallEvery  = time.Second      // that changes are written down
-	recallFresh  = 30 * time.Second // that it is written down without a change: one that is too old tells nothing
+	recallEvery  = time.Second      // how often changes are saved
+	recallFresh  = 30 * time.Second // how often the file is rewritten without changes, to keep it from expiring
 	recallAsk    = 5 * time.Second
 	recallAnswer = time.Second
-	recallMax    = 256 << 20 // bytes of the file: some million consumers; the other members tell of 100 000
+	recallMax    = 256 << 20 // maximum file size; enough for a few million consumers
 )
 
-// recalled reads who was connected before this start; nil: it is not known.
+// recalled reads the client registry saved before the restart. It returns nil if there is none.
 func (b *broker) recalled() *group.Recollection {
 	text, err := vfs.ReadFile(vfs.OS{}, filepath.Join(b.dir, recallName), recallMax)
 	r := &group.Recollection{}
@@ -35,25 +35,25 @@ func (b *broker) recalled() *group.Recollection {
 	return r
 }
 
-// remember lives as long as b's port.
+// remember keeps saving b's client registry until b stops.
 func (n *node) remember(b *broker) {
 	k := &keeper{n: n, b: b, began: time.Now()}
 	stop := rpc.Repeat(recallEvery, k.look)
 	b.onStop(func(context.Context) error {
 		stop()
-		k.write(time.Now(), true) // before their connections end
+		k.write(time.Now(), true) // before the connections close
 		return nil
 	})
 }
 
-// keeper is what remember's goroutine knows.
+// keeper is the state of remember's goroutine.
 type keeper struct {
 	n       *node
 	b       *broker
 	began   time.Time
 	asked   time.Time
 	written time.Time
-	changes int64 // as of written
+	changes int64 // the registry's change count at the last write
 	asking  atomic.Bool
 	failed  bool
 }
@@ -62,7 +62,7 @@ func (k *keeper) look(now time.Time) {
 	if now.Sub(k.began).Milliseconds() < group.HeardMillis && now.Sub(k.asked) >= recallAsk {
 		k.asked = now
 		if k.asking.CompareAndSwap(false, true) {
-			go k.ask() // a stop does not wait for a node that does not answer
+			go k.ask() // do not delay shutdown for an unresponsive node
 		}
 	}
 	if k.b.front.Load().Clients().Changes() != k.changes || now.Sub(k.written) >= recallFresh {
@@ -86,7 +86,7 @@ func (k *keeper) write(now time.Time, stops bool) {
 	k.failed = err != nil
 }
 
-// ask takes what another member hears, if there is one that was there long enough.
+// ask fetches the client registry from the first other replica that has a complete one.
 func (k *keeper) ask() {
 	defer k.asking.Store(false)
 	for _, p := range k.n.conf.Replication.Nodes {
@@ -101,7 +101,7 @@ func (k *keeper) ask() {
 	}
 }
 
-// hears asks a member who is connected to it; nil: it does not answer.
+// hears fetches a replica's client registry. It returns nil on failure.
 func hears(addr string) *group.Recollection {
 	c := admin.BrokerAt(addr, recallAnswer)
 	defer c.Close()
@@ -110,6 +110,6 @@ func hears(addr string) *group.Recollection {
 	if err != nil || f.Code != 0 || json.Unmarshal(f.Body, r) != nil {
 		return nil
 	}
-	r.AtMillis, r.Now = time.Now().UnixMilli(), true // the other node's clock may be another one
+	r.AtMillis, r.Now = time.Now().UnixMilli(), true // do not trust the other node's clock
 	return r
 }

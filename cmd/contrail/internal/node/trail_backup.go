@@ -28,32 +28,32 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// trailCopies gives a backup the trail that the embedded engine keeps, on whichever node.
+// trailCopies serves the embedded engine's trail to the backup command.
 type trailCopies struct {
-	trail   atomic.Pointer[trailStore] // nil: there is none, or not yet
+	trail   atomic.Pointer[trailStore] // nil until an embedded trail has started
 	none    atomic.Pointer[string]     // why there is nothing to copy
 	mu      sync.Mutex
 	readers map[string]*trailReader
 }
 
-// trailReader is a query that is read piece by piece.
+// trailReader is a running query whose result is read in chunks.
 type trailReader struct {
 	mu    sync.Mutex // one piece at a time
 	rows  io.ReadCloser
 	end   context.CancelFunc
 	at    int64
-	quiet *time.Timer // ends it
+	quiet *time.Timer // closes the reader when it is idle
 }
 
 const (
 	trailPiece   = 4 << 20
-	readersMax   = 4 // at once
+	readersMax   = 4 // concurrent readers
 	readerSilent = time.Minute
 )
 
 var _ remoting.TrailCopies = (*trailCopies)(nil)
 
-// of says what there is to copy; engine is the setting.
+// of sets the trail to serve. engine is the value of trail.engine.
 func (c *trailCopies) of(t *trailStore, engine string) {
 	why := ""
 	switch engine {
@@ -118,7 +118,7 @@ func (c *trailCopies) TrailRows(reader string, of backup.TrailSlice, off int64) 
 	return b[:n], err
 }
 
-// reader finds a query that runs, or begins one.
+// reader returns the named reader, starting its query if necessary.
 func (c *trailCopies) reader(name string, of backup.TrailSlice, off int64) (*trailReader, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,8 +159,8 @@ func (c *trailCopies) forget(name string) {
 	}
 }
 
-// takeTrailBack writes what a restore left into the engine, before anybody asks it: an answer without it would be
-// wrong. What was written is written again without effect when it is interrupted.
+// takeTrailBack loads the trail files left by a restore into the engine. It runs before any query,
+// which would otherwise return incomplete results. It is safe to repeat after an interruption.
 func (n *node) takeTrailBack(ctx context.Context, t *trailStore, e *engine.Engine) error {
 	dir := filepath.Join(n.conf.TrailDir(), backups.TrailBack)
 	names, err := vfs.OS{}.List(dir)
@@ -182,9 +182,9 @@ func (n *node) takeTrailBack(ctx context.Context, t *trailStore, e *engine.Engin
 	defer store.Close()
 	err = e.Ready(ctx)
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ".zst") })
-	n.log.Info("the trail of a backup is taken back", "files", len(names))
+	n.log.Info("restoring the trail from a backup", "files", len(names))
 	for i, name := range names {
-		t.say(fmt.Sprintf("the trail of a backup is being taken back: %d of %d parts are there", i, len(names)))
+		t.say(fmt.Sprintf("restoring the trail from a backup: %d of %d parts done", i, len(names)))
 		if err == nil {
 			err = takeSliceBack(ctx, store, filepath.Join(dir, name), &until)
 		}
