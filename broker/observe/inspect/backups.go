@@ -1,14 +1,15 @@
 package inspect
 
-// Backups is what a node was told of the cluster's backups. They are made by a command that ends, so the command tells
-// all nodes that answer how it ended. Of two nodes the one with the newer time knows better.
+// Backups holds the backup results that a node knows about. Backups are made by a short-lived
+// command, which reports its result to every reachable node. Nodes can therefore disagree, and the
+// newer time wins.
 type Backups struct {
-	Succeeded int64  `json:"succeeded"` // when the newest whole backup was begun, ms; 0: none is known
-	Failed    int64  `json:"failed"`    // when the newest one that failed was begun, ms; 0: none is known
-	Why       string `json:"why"`       // it failed
+	Succeeded int64  `json:"succeeded"` // start of the last successful backup, Unix ms; 0 if none
+	Failed    int64  `json:"failed"`    // start of the last failed backup, Unix ms; 0 if none
+	Why       string `json:"why"`       // error of the last failed backup
 }
 
-// Newest is what two nodes know together.
+// Newest merges the results known to two nodes.
 func (b Backups) Newest(o Backups) Backups {
 	b.Succeeded = max(b.Succeeded, o.Succeeded)
 	if o.Failed > b.Failed {
@@ -17,5 +18,5 @@ func (b Backups) Newest(o Backups) Backups {
 	return b
 }
 
-// LastFailed says that the last backup of somebody who makes backups failed.
+// LastFailed reports whether the latest backup failed after an earlier one had succeeded.
 func (b Backups) LastFailed() bool { return b.Succeeded > 0 && b.Failed > b.Succeeded }

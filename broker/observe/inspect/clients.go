@@ -2,74 +2,76 @@ package inspect
 
 import "strings"
 
-// ClientDetail is one client with what it told of itself and what it was told.
+// ClientDetail is a client with its subscriptions and settings.
 type ClientDetail struct {
-	Client   Client          `json:"client"`
-	Consumes []Consuming     `json:"consumes"` // by group
-	Settings *ClientSettings `json:"settings"` // null: it talks remoting, or told none to this broker yet
+	Client   Client          `json:"client"`   // the client's connection
+	Consumes []Consuming     `json:"consumes"` // one entry for each of the client's consumer groups
+	Settings *ClientSettings `json:"settings"` // null for remoting clients, and until a gRPC client sends its settings
 }
 
-// Consuming is what a client's heartbeat says of one consumer group.
+// Consuming describes one consumer group in a client's heartbeat.
 type Consuming struct {
-	Group         string         `json:"group"`
-	ConsumeType   string         `json:"consumeType"` // CONSUME_ACTIVELY, CONSUME_PASSIVELY, CONSUME_POP
-	Model         string         `json:"model"`       // CLUSTERING, BROADCASTING
-	FromWhere     string         `json:"fromWhere"`   // of a group that is new: CONSUME_FROM_LAST_OFFSET …
-	Subscriptions []Subscription `json:"subscriptions"`
+	Group         string         `json:"group"`         // consumer group name
+	ConsumeType   string         `json:"consumeType"`   // CONSUME_ACTIVELY, CONSUME_PASSIVELY or CONSUME_POP
+	Model         string         `json:"model"`         // CLUSTERING or BROADCASTING
+	FromWhere     string         `json:"fromWhere"`     // where a new group starts, such as CONSUME_FROM_LAST_OFFSET
+	Subscriptions []Subscription `json:"subscriptions"` // subscribed topics and their filters
 }
 
-// ClientSettings are those that a gRPC client works by: its own words with what the broker decided, as it was answered
-// last. It is shared: not to be changed.
+// ClientSettings holds the effective settings of a gRPC client, as the broker last returned them. They combine the
+// client's own values with those that the broker decides. The value is read-only.
 type ClientSettings struct {
-	GivenAt        int64     `json:"givenAt"`    // ms
-	ClientType     string    `json:"clientType"` // PRODUCER, PUSH_CONSUMER, SIMPLE_CONSUMER …
-	RequestTimeout int64     `json:"requestTimeoutMillis"`
-	UserAgent      UserAgent `json:"userAgent"`
-	// that it signs its calls with; empty: it signs none. Nobody checks it while there is no access control
+	GivenAt        int64     `json:"givenAt"`              // when the broker returned these settings, Unix ms
+	ClientType     string    `json:"clientType"`           // for example PRODUCER, PUSH_CONSUMER or SIMPLE_CONSUMER
+	RequestTimeout int64     `json:"requestTimeoutMillis"` // request timeout in ms
+	UserAgent      UserAgent `json:"userAgent"`            // the client's SDK and host
+	// Key that signs the client's calls, or empty; not verified while access control is off.
 	AccessKey    string      `json:"accessKey"`
-	Backoff      *Backoff    `json:"backoff"`
-	Publishing   *Publishing `json:"publishing"`   // of a producer
-	Subscription *Subscribed `json:"subscription"` // of a consumer
+	Backoff      *Backoff    `json:"backoff"`      // retry policy, if any
+	Publishing   *Publishing `json:"publishing"`   // producer settings; null for a consumer
+	Subscription *Subscribed `json:"subscription"` // consumer settings; null for a producer
 }
 
-// UserAgent is what an SDK says of itself and its machine.
+// UserAgent is an SDK's description of itself and its host.
 type UserAgent struct {
-	Language string `json:"language"`
-	Version  string `json:"version"`
-	Platform string `json:"platform"`
-	Hostname string `json:"hostname"`
+	Language string `json:"language"` // language of the client library
+	Version  string `json:"version"`  // version of the client library
+	Platform string `json:"platform"` // operating system or runtime
+	Hostname string `json:"hostname"` // name of the client's host
 }
 
-// Backoff is how often something is tried and how long is waited in between.
+// Backoff is a retry policy.
 type Backoff struct {
-	MaxAttempts   int32   `json:"maxAttempts"` // the first one included
-	Strategy      string  `json:"strategy"`    // exponential, customized; "": none
-	Initial       int64   `json:"initialMillis"`
-	Max           int64   `json:"maxMillis"`
-	Multiplier    float32 `json:"multiplier"`
-	Delays        []int64 `json:"delaysMillis"` // customized: before the second attempt, the third …
-	DelaysOmitted int     `json:"delaysOmitted"`
+	MaxAttempts   int32   `json:"maxAttempts"`   // maximum number of attempts, including the first
+	Strategy      string  `json:"strategy"`      // exponential, customized, or empty for none
+	Initial       int64   `json:"initialMillis"` // first exponential delay in ms
+	Max           int64   `json:"maxMillis"`     // longest exponential delay in ms
+	Multiplier    float32 `json:"multiplier"`    // growth factor of exponential delays
+	Delays        []int64 `json:"delaysMillis"`  // customized delays in ms, one for each retry
+	DelaysOmitted int     `json:"delaysOmitted"` // number of further delays that are not listed
 }
 
-// Publishing is a producer's part of its settings.
+// Publishing holds the settings of a gRPC producer.
 type Publishing struct {
-	Topics              []string `json:"topics"`
-	TopicsOmitted       int      `json:"topicsOmitted"` // that were not kept
-	MaxBodyBytes        int32    `json:"maxBodyBytes"`
-	ValidateMessageType bool     `json:"validateMessageType"`
+	Topics        []string `json:"topics"`        // topics that the producer declared
+	TopicsOmitted int      `json:"topicsOmitted"` // number of further topics that are not listed
+	MaxBodyBytes  int32    `json:"maxBodyBytes"`  // maximum size of a message body in bytes
+	// Whether the client checks message types against the topic.
+	ValidateMessageType bool `json:"validateMessageType"`
 }
 
-// Subscribed is a consumer's part of its settings.
+// Subscribed holds the settings of a gRPC consumer.
 type Subscribed struct {
-	Group                string         `json:"group"`
-	FIFO                 bool           `json:"fifo"`
-	ReceiveBatchSize     int32          `json:"receiveBatchSize"`
-	LongPolling          int64          `json:"longPollingMillis"`
-	Subscriptions        []Subscription `json:"subscriptions"`
-	SubscriptionsOmitted int            `json:"subscriptionsOmitted"` // that were not kept
+	Group            string         `json:"group"`             // consumer group name
+	FIFO             bool           `json:"fifo"`              // whether the group consumes in order
+	ReceiveBatchSize int32          `json:"receiveBatchSize"`  // maximum number of messages per receive call
+	LongPolling      int64          `json:"longPollingMillis"` // long-polling timeout in ms
+	Subscriptions    []Subscription `json:"subscriptions"`     // subscribed topics and their filters
+	// Number of further subscriptions that are not listed.
+	SubscriptionsOmitted int `json:"subscriptionsOmitted"`
 }
 
-// Cut is at most n bytes of what a client said; more is told by an ellipsis.
+// Cut truncates s to at most n bytes and appends an ellipsis if anything was removed.
 func Cut(s string, n int) string {
 	if len(s) <= n {
 		return s

@@ -1,43 +1,41 @@
 package inspect
 
-// Cluster is what a node knows of its cluster's layout and of what changes there.
+// Cluster is one node's view of the cluster topology and of changes to it.
 type Cluster struct {
-	Node    uint64           `json:"node"` // this one; 0: it is alone
-	Nodes   []ClusterNode    `json:"nodes"`
-	Groups  []BrokerGroup    `json:"brokerGroups"`
-	Changes []ChangeProgress `json:"changes"` // under way, failed, or wished for without end (a drained node)
-	Version uint64           `json:"version"` // of the plan that the nodes agreed on
-	// NodeVersion is that of the program that answers.
-	NodeVersion string `json:"nodeVersion"`
+	Node   uint64        `json:"node"`         // ID of the responding node; 0 if it runs standalone
+	Nodes  []ClusterNode `json:"nodes"`        // all nodes of the cluster
+	Groups []BrokerGroup `json:"brokerGroups"` // all broker groups
+	// Changes that are running, have failed, or stay in effect (drains).
+	Changes     []ChangeProgress `json:"changes"`
+	Version     uint64           `json:"version"`     // version of the topology that the nodes agreed on
+	NodeVersion string           `json:"nodeVersion"` // Contrail version of the responding node
 }
 
-// ClusterNode is one node as the cluster's configuration and plan say.
+// ClusterNode is one node in the cluster topology.
 type ClusterNode struct {
-	ID         uint64   `json:"id"`
-	Name       string   `json:"name"`
-	Drained    bool     `json:"drained"`
-	ReplacedBy uint64   `json:"replacedBy"` // node that takes its members' places; 0: they stay
-	Leads      []string `json:"leads"`      // broker groups
-	MemberOf   []string `json:"memberOf"`
-	// Version is that of its program; empty: it does not answer. See EarlierVersion.
+	ID         uint64   `json:"id"`         // node ID
+	Name       string   `json:"name"`       // node name
+	Drained    bool     `json:"drained"`    // whether the node is drained and must not lead
+	ReplacedBy uint64   `json:"replacedBy"` // node that takes over its replicas; 0 if they stay
+	Leads      []string `json:"leads"`      // broker groups that the node leads
+	MemberOf   []string `json:"memberOf"`   // broker groups that have a replica on the node
+	// The node's Contrail version; empty if it is unreachable, "earlier" if it is too old to report one.
 	Version string `json:"version"`
 }
 
-// EarlierVersion stands for the version of a node that answers without telling it: those before it was told do so.
+// EarlierVersion is the version shown for a node that responds but is too old to report its version.
 const EarlierVersion = "earlier"
 
-// ChangeProgress is how far a change is.
+// ChangeProgress reports the progress of a topology change.
 type ChangeProgress struct {
-	Kind    string `json:"kind"`    // add-group, members, drain
-	Subject string `json:"subject"` // broker group or node
-	State   string `json:"state"`   // running, done, failed
-	Percent int    `json:"percent"`
-	Text    string `json:"text"`
-	Since   int64  `json:"since"` // ms; 0: not known
-
-	// Code is the event code that Text was rendered from, with Values.
-	Code   string            `json:"code,omitempty"`
-	Values map[string]string `json:"values,omitempty"`
+	Kind    string            `json:"kind"`             // add-group, members or drain
+	Subject string            `json:"subject"`          // the broker group or node that is changing
+	State   string            `json:"state"`            // running, done or failed
+	Percent int               `json:"percent"`          // progress from 0 to 100
+	Text    string            `json:"text"`             // description of the current step
+	Since   int64             `json:"since"`            // start time, Unix ms; 0 if unknown
+	Code    string            `json:"code,omitempty"`   // event code from which text was rendered
+	Values  map[string]string `json:"values,omitempty"` // values from which text was rendered
 }
 
 // States of a ChangeProgress.
@@ -47,26 +45,26 @@ const (
 	Failed  = "failed"
 )
 
-// ClusterChange asks for a change of the plan.
+// ClusterChange is a request to change the cluster topology.
 type ClusterChange struct {
-	Kind  string   `json:"kind"` // add-group, drain, undrain, prefer; between nodes: address, plan, offer
+	Kind  string   `json:"kind"` // one of the kinds below
 	Group string   `json:"group,omitempty"`
-	Node  uint64   `json:"node,omitempty"`  // drain, undrain, prefer
-	By    uint64   `json:"by,omitempty"`    // drain: takes its members' places
-	Nodes []uint64 `json:"nodes,omitempty"` // add-group: founders; absent: all
-	// add-group: where clients dial each node; absent: chosen by the nodes
+	Node  uint64   `json:"node,omitempty"`  // target node of drain, undrain and prefer
+	By    uint64   `json:"by,omitempty"`    // for drain, the node that takes over the replicas
+	Nodes []uint64 `json:"nodes,omitempty"` // for add-group, the initial members; all nodes if empty
+	// Addrs holds, for add-group, the client address of each replica. If it is empty, the nodes choose.
 	Addrs map[uint64]string `json:"addrs,omitempty"`
-	// Relayed is set by a node that hands the change to the one that leads the home group.
+	// Relayed is set by a node that forwards the change to the leader of the meta group.
 	Relayed bool `json:"relayed,omitempty"`
 }
 
-// Kinds of a ClusterChange.
+// Kinds of ClusterChange. The last three are used only between nodes.
 const (
 	AddGroup = "add-group"
 	DrainOf  = "drain"
 	Undrain  = "undrain"
 	Prefer   = "prefer"
-	Address  = "address" // of a node in a group that was added
-	PlanOf   = "plan"    // asks for the plan that a node knows
-	Offer    = "offer"   // asks a node where it could listen for a new group
+	Address  = "address" // records a node's address in an added broker group
+	PlanOf   = "plan"    // requests a node's copy of the topology
+	Offer    = "offer"   // requests an address at which a node can serve a new broker group
 )

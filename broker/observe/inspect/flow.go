@@ -1,6 +1,6 @@
 package inspect
 
-// Flow is how much was taken in and handed out since the start.
+// Flow counts the messages and bytes stored and delivered since the process started.
 type Flow struct {
 	MessagesIn  int64 `json:"messagesIn"`
 	MessagesOut int64 `json:"messagesOut"`
@@ -12,13 +12,14 @@ type Flow struct {
 	SystemBytesIn    int64 `json:"systemBytesIn"`
 }
 
-// Plus adds up.
+// Plus returns the sum of f and g.
 func (f Flow) Plus(g Flow) Flow {
 	return Flow{f.MessagesIn + g.MessagesIn, f.MessagesOut + g.MessagesOut, f.BytesIn + g.BytesIn,
 		f.BytesOut + g.BytesOut, f.SystemMessagesIn + g.SystemMessagesIn, f.SystemBytesIn + g.SystemBytesIn}
 }
 
-// Since is what came after an earlier look. Who counts less than then was started again since.
+// Since returns the increase from an earlier reading. If a message counter went down, the node has
+// restarted, and Since returns f.
 func (f Flow) Since(then Flow) Flow {
 	if f.MessagesIn < then.MessagesIn || f.MessagesOut < then.MessagesOut {
 		return f
@@ -29,20 +30,20 @@ func (f Flow) Since(then Flow) Flow {
 		max(0, f.SystemBytesIn-then.SystemBytesIn)}
 }
 
-// NodeFlow is what a node tells others of itself, again and again.
+// NodeFlow is the report that each node periodically provides to the other nodes.
 type NodeFlow struct {
 	Flow
-	Version string     `json:"version"`          // of its program
+	Version string     `json:"version"`          // the node's Contrail version
 	Format  int        `json:"format,omitempty"` // the newest format version that it understands; 0 before version 7
 	Led     []LedGroup `json:"led,omitempty"`
 	// Trail is nil only in reports of versions that have a single trail replica.
 	Trail *TrailReport `json:"trail,omitempty"`
 }
 
-// TrailReport is a node's part in the replicated trail.
+// TrailReport describes a node's part in the replicated trail.
 type TrailReport struct {
-	Shipped map[uint64]TrailProgress `json:"shipped"`           // by the node that holds the replica
-	Replica *TrailReplica            `json:"replica,omitempty"` // the one that this node holds
+	Shipped map[uint64]TrailProgress `json:"shipped"`           // keyed by the node that holds the replica
+	Replica *TrailReplica            `json:"replica,omitempty"` // the replica on this node, if any
 }
 
 // TrailProgress is how far one node has shipped to one trail replica.

@@ -8,6 +8,6 @@ func TestFlowSince(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if again := (Flow{3, 2, 300, 200, 1, 10}); again.Since(now) != again {
-		t.Errorf("who was started again has handed out less than nothing: %+v", again.Since(now))
+		t.Errorf("Since after a restart = %+v, want the current counters", again.Since(now))
 	}
 }

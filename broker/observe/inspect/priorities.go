@@ -2,13 +2,14 @@ package inspect
 
 import "github.com/contrailmq/contrail/broker/state/message"
 
-// In which order the messages of a topic with priorities are delivered.
+// Delivery orders of a priority topic.
 const (
 	HighestFirst = "highest-first"
 	ZeroFirst    = "zero-first"
 )
 
-// PopRetryPrefix is how the names of topics begin in which a group's retries of other topics are, which follow.
+// PopRetryPrefix returns the prefix of a group's pop retry topics. The name of the original topic
+// follows it.
 func PopRetryPrefix(group string) string {
 	return message.RetryPrefix + group + string(message.PopRetryMark)
 }

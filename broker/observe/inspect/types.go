@@ -5,61 +5,61 @@ import (
 	"strings"
 )
 
-// Node is one process.
+// Node describes one Contrail process. Its raft fields refer to the node's first broker group.
 type Node struct {
-	Cluster      string   `json:"cluster"`
-	Broker       string   `json:"broker"` // broker group's name
-	NodeID       string   `json:"nodeId"`
-	Version      string   `json:"version"`
-	Roles        []string `json:"roles"`
-	StartedAt    int64    `json:"startedAt"`
-	Now          int64    `json:"now"`
-	StoreHost    string   `json:"storeHost"` // what clients dial
-	NameServer   string   `json:"nameServer"`
-	Term         uint64   `json:"term"`
-	Leader       bool     `json:"leader"`
-	LogFirstPos  int64    `json:"logFirstPosition"`
-	LogEndPos    int64    `json:"logEndPosition"`
-	CommitIndex  uint64   `json:"commitIndex"`
-	AppliedIndex uint64   `json:"appliedIndex"`
-	SyncMode     string   `json:"syncMode"` // fdatasync or page-cache
-	DiskTotal    int64    `json:"diskTotalBytes"`
-	DiskFree     int64    `json:"diskFreeBytes"`
-	LogBytes     int64    `json:"logBytes"`
-	LogSince     int64    `json:"logSince"` // ms, when the oldest part of the log that is kept was begun; 0: not known
-	FsyncP50     float64  `json:"fsyncP50Micros"`
-	FsyncP99     float64  `json:"fsyncP99Micros"`
-	MessagesIn   int64    `json:"messagesInTotal"`
-	MessagesOut  int64    `json:"messagesOutTotal"`
-	BytesIn      int64    `json:"bytesInTotal"`
-	BytesOut     int64    `json:"bytesOutTotal"`
-	Connections  int      `json:"connections"`
-	Stopped      string   `json:"stopped,omitempty"` // why the broker refuses writes; empty when it serves
-	// StoreFailure is why old segments cannot be offloaded to log.store; empty if they can.
-	StoreFailure string `json:"storeFailure,omitempty"`
-	// ClockJump is the size of a recent jump of the clock, or how far the clock is behind the log, in milliseconds.
-	ClockJump int64 `json:"clockJumpMillis,omitempty"`
-
-	Groups []BrokerGroup `json:"brokerGroups"` // of which this process has a member
+	Cluster      string   `json:"cluster"`          // cluster name
+	Broker       string   `json:"broker"`           // name of the node's first broker group
+	NodeID       string   `json:"nodeId"`           // node name
+	Version      string   `json:"version"`          // Contrail version
+	Roles        []string `json:"roles"`            // roles that the process runs
+	StartedAt    int64    `json:"startedAt"`        // start time of the process, Unix ms
+	Now          int64    `json:"now"`              // the node's current time, Unix ms
+	StoreHost    string   `json:"storeHost"`        // broker address that clients connect to
+	NameServer   string   `json:"nameServer"`       // name server address
+	Term         uint64   `json:"term"`             // current raft term
+	Leader       bool     `json:"leader"`           // whether this node is the leader
+	LogFirstPos  int64    `json:"logFirstPosition"` // position of the first retained byte of the log
+	LogEndPos    int64    `json:"logEndPosition"`   // position after the last byte of the log
+	CommitIndex  uint64   `json:"commitIndex"`      // index of the last committed log entry
+	AppliedIndex uint64   `json:"appliedIndex"`     // index of the last applied log entry
+	// When writes are acknowledged: fdatasync or page-cache.
+	SyncMode  string `json:"syncMode"`
+	DiskTotal int64  `json:"diskTotalBytes"` // size of the log's file system in bytes
+	DiskFree  int64  `json:"diskFreeBytes"`  // free space on it in bytes
+	LogBytes  int64  `json:"logBytes"`       // size of the log in bytes
+	// Start of the oldest retained segment, Unix ms; 0 if unknown.
+	LogSince    int64   `json:"logSince"`
+	FsyncP50    float64 `json:"fsyncP50Micros"`   // median fsync latency in µs
+	FsyncP99    float64 `json:"fsyncP99Micros"`   // 99th percentile of fsync latency in µs
+	MessagesIn  int64   `json:"messagesInTotal"`  // messages stored since the process started
+	MessagesOut int64   `json:"messagesOutTotal"` // messages delivered since the process started
+	BytesIn     int64   `json:"bytesInTotal"`     // bytes stored since the process started
+	BytesOut    int64   `json:"bytesOutTotal"`    // bytes delivered since the process started
+	Connections int     `json:"connections"`      // number of open client connections
+	// Why writes are rejected; absent if they are accepted.
+	Stopped      string `json:"stopped,omitempty"`
+	StoreFailure string `json:"storeFailure,omitempty"` // why segments cannot be offloaded to log.store
+	// Size of a recent clock jump, or how far the clock is behind the log, in ms.
+	ClockJump int64         `json:"clockJumpMillis,omitempty"`
+	Groups    []BrokerGroup `json:"brokerGroups"` // the broker groups known to this node
 }
 
-// BrokerGroup is a replicated log as this process's member sees it.
+// BrokerGroup is a replicated log, as seen from the responding node.
 type BrokerGroup struct {
-	Name         string         `json:"name"`
-	Member       uint64         `json:"member"` // this process's
-	Term         uint64         `json:"term"`
-	Leader       uint64         `json:"leader"` // member; 0: nobody leads as far as is known here
-	Leads        bool           `json:"leads"`  // this process's member does
-	CommitIndex  uint64         `json:"commitIndex"`
-	AppliedIndex uint64         `json:"appliedIndex"`
-	LogEndPos    int64          `json:"logEndPosition"`
-	Stopped      string         `json:"stopped,omitempty"`
-	Members      []BrokerMember `json:"members"`
-	// NoLeaderSince is when this process's member lost its leader, in ms; 0: it has one, or has known none since its
-	// start.
+	Name         string `json:"name"`           // broker group name
+	Member       uint64 `json:"member"`         // ID of this node's replica
+	Term         uint64 `json:"term"`           // current raft term
+	Leader       uint64 `json:"leader"`         // ID of the leader; 0 if none is known
+	Leads        bool   `json:"leads"`          // whether this node is the leader
+	CommitIndex  uint64 `json:"commitIndex"`    // index of the last committed log entry
+	AppliedIndex uint64 `json:"appliedIndex"`   // index of the last applied log entry
+	LogEndPos    int64  `json:"logEndPosition"` // position after the last byte of the log
+	// Why writes are rejected; absent if they are accepted.
+	Stopped string         `json:"stopped,omitempty"`
+	Members []BrokerMember `json:"members"` // the group's replicas
+	// When this node lost the leader, Unix ms; absent if there is one or none has been seen since startup.
 	NoLeaderSince int64 `json:"noLeaderSince,omitempty"`
-	// Elsewhere is set if this node holds no replica of the group. Leader and Members are then as the leader reports
-	// them.
+	// set if this node has no replica of the group, in which case leader and members come from the leader's report
 	Elsewhere bool `json:"elsewhere,omitempty"`
 }
 
@@ -68,107 +68,116 @@ func (g *BrokerGroup) HasReplicaOn(node uint64) bool {
 	return slices.ContainsFunc(g.Members, func(m BrokerMember) bool { return m.ID == node })
 }
 
-// MemberUnled is the state of a member of a group that nobody leads: only whether it is reached is known.
+// MemberUnled is the state of every replica of a broker group without a leader. Only reachability
+// is known then.
 const MemberUnled = "unled"
 
-// BrokerMember is a member of a broker group as the group's leader told of it last.
+// BrokerMember is a replica of a broker group, as the leader last reported it.
 type BrokerMember struct {
-	ID   uint64 `json:"id"`
-	Addr string `json:"addr"` // what clients dial
-	// leader, replicating, probing, snapshot, learner; unled when nobody leads; unknown
+	ID   uint64 `json:"id"`   // ID of the replica, which is also its node's ID
+	Addr string `json:"addr"` // address that clients connect to
+	// leader, replicating, probing, snapshot, learner, unknown, or unled if the group has no leader
 	State      string `json:"state"`
-	Active     bool   `json:"active"`
-	MatchIndex uint64 `json:"matchIndex"` // newest entry that it is known to have; 0: not known
-	// -1: not known, as of a member that was dead already when its leader began to lead
+	Active     bool   `json:"active"`     // whether the replica responded recently
+	MatchIndex uint64 `json:"matchIndex"` // last log entry that it is known to have; 0 if unknown
+	// Entries behind the leader; -1 if unknown, as when it was down before the leader was elected.
 	LagEntries int64 `json:"lagEntries"`
 }
 
-// InStepEntries is how far a member may be behind its leader and still count as in step: what is under way at full
-// load.
+// InStepEntries is the number of log entries by which a replica may lag and still count as in sync.
+// About that many are in flight at full load.
 const InStepEntries = 1000
 
-// InStep says that a member answers and has what its leader has.
+// InStep reports whether the replica is reachable and in sync with its leader.
 func (m *BrokerMember) InStep() bool {
 	return m.Active && m.LagEntries >= 0 && m.LagEntries <= InStepEntries
 }
 
-// Topic is one topic with its queues' ends.
+// Topic describes a topic and its queues.
 type Topic struct {
-	Name        string            `json:"name"`
-	System      bool              `json:"system"`
-	Perm        int32             `json:"perm"`
-	ReadQueues  int32             `json:"readQueues"`
-	WriteQueues int32             `json:"writeQueues"`
-	Order       bool              `json:"order"`
-	Attributes  map[string]string `json:"attributes,omitempty"`
-	Messages    int64             `json:"messages"` // kept; of type LITE all that its lite topics got
-	MessagesIn  int64             `json:"messagesInTotal"`
-	BytesIn     int64             `json:"bytesInTotal"`
-	LastStored  int64             `json:"lastStoredAt"` // 0: never
-	Groups      []string          `json:"groups"`       // with offsets or members
-	Queues      []Queue           `json:"queues,omitempty"`
-	// Priorities says in which order a topic of type PRIORITY is delivered: highest-first or zero-first.
+	Name        string            `json:"name"`                 // topic name
+	System      bool              `json:"system"`               // whether it is a system topic
+	Perm        int32             `json:"perm"`                 // permission bits: 2 write, 4 read, 6 both
+	ReadQueues  int32             `json:"readQueues"`           // number of queues that consumers read
+	WriteQueues int32             `json:"writeQueues"`          // number of queues that producers write
+	Order       bool              `json:"order"`                // RocketMQ's order flag of the topic
+	Attributes  map[string]string `json:"attributes,omitempty"` // topic attributes, such as message.type
+	// Number of retained messages; for a LITE topic, all messages ever written to its lite topics.
+	Messages   int64 `json:"messages"`
+	MessagesIn int64 `json:"messagesInTotal"` // messages stored since the process started
+	BytesIn    int64 `json:"bytesInTotal"`    // bytes stored since the process started
+	LastStored int64 `json:"lastStoredAt"`    // store time of the newest message, Unix ms; 0 if none
+	// Consumer groups with offsets or online consumers for the topic.
+	Groups []string `json:"groups"`
+	Queues []Queue  `json:"queues,omitempty"` // the topic's queues
+	// Delivery order of a PRIORITY topic: highest-first or zero-first.
 	Priorities string `json:"priorities,omitempty"`
-	// LiteTopics is how many a topic of type LITE has; Lites are the newest of them, where one topic is asked for.
-	LiteTopics int         `json:"liteTopics,omitempty"`
-	Lites      []LiteTopic `json:"lites,omitempty"`
+	LiteTopics int    `json:"liteTopics,omitempty"` // number of lite topics in a LITE topic
+	// The newest lite topics; present only when a single topic is requested.
+	Lites []LiteTopic `json:"lites,omitempty"`
 }
 
-// LiteTopic is a small queue of a topic of type LITE.
+// LiteTopic is a lightweight queue within a topic of type LITE.
 type LiteTopic struct {
-	Name        string `json:"name"`
-	Broker      string `json:"broker"` // broker group's name
-	QueueID     int32  `json:"queueId"`
-	Messages    int64  `json:"messages"` // ever written to it
-	LastStored  int64  `json:"lastStoredAt"`
-	ExpiresAt   int64  `json:"expiresAt"`  // ms; 0: it stays
-	Unconsumed  int64  `json:"unconsumed"` // by the group that is furthest behind
-	Subscribers int    `json:"subscribers"`
+	Name        string `json:"name"`         // name of the lite topic
+	Broker      string `json:"broker"`       // broker group name
+	QueueID     int32  `json:"queueId"`      // queue ID
+	Messages    int64  `json:"messages"`     // number of messages ever written to it
+	LastStored  int64  `json:"lastStoredAt"` // store time of the newest message, Unix ms; 0 if none
+	ExpiresAt   int64  `json:"expiresAt"`    // expiry time, Unix ms; 0 if it does not expire
+	Unconsumed  int64  `json:"unconsumed"`   // backlog of the group that is furthest behind
+	Subscribers int    `json:"subscribers"`  // number of subscribers
 }
 
-// AllLite is the QueueID of a GroupQueue that stands for all lite topics of its topic.
+// AllLite is the QueueID of a GroupQueue that represents all lite topics of its parent topic.
 const AllLite = -1
 
-// Queue is one queue's range: [Min, Max) exists.
+// Queue describes a queue, which holds the offsets from min up to but excluding max.
 type Queue struct {
-	Broker     string `json:"broker"` // broker group's name
-	ID         int32  `json:"id"`
-	Min        int64  `json:"min"`
-	Max        int64  `json:"max"`
-	LastStored int64  `json:"lastStoredAt"`
+	Broker     string `json:"broker"`       // broker group name
+	ID         int32  `json:"id"`           // queue ID
+	Min        int64  `json:"min"`          // offset of the oldest retained message
+	Max        int64  `json:"max"`          // offset that the next message will get
+	LastStored int64  `json:"lastStoredAt"` // store time of the newest message, Unix ms; 0 if none
 }
 
-// Group is one consumer group.
+// Group describes a consumer group.
 type Group struct {
-	Name        string   `json:"name"`
-	System      bool     `json:"system"`
-	Online      bool     `json:"online"`
-	Model       string   `json:"model"`       // CLUSTERING or BROADCASTING; empty when never online
-	ConsumeType string   `json:"consumeType"` // CONSUME_ACTIVELY, CONSUME_PASSIVELY, CONSUME_POP
-	Members     []Member `json:"members"`
-	// that were there before the broker started, and have not said yet that they still are
-	Awaited       int            `json:"membersAwaited"`
-	LastSeen      int64          `json:"lastSeenAt"` // when the last member was online; 0 unknown
-	LagMessages   int64          `json:"lagMessages"`
-	OldestWaiting int64          `json:"oldestWaitingAt"` // store time of the oldest message not acknowledged; 0 none
-	OldestReady   int64          `json:"oldestReadyAt"`   // the same of those that no consumer was handed
-	Subscriptions []Subscription `json:"subscriptions"`
-	Consistent    bool           `json:"subscriptionsConsistent"`
-	// client IDs that two processes use now: each of the two gets the same queues
+	Name   string `json:"name"`   // consumer group name
+	System bool   `json:"system"` // whether it is a system group
+	Online bool   `json:"online"` // whether any consumer is connected
+	// CLUSTERING or BROADCASTING; empty if the group has never been online.
+	Model string `json:"model"`
+	// CONSUME_ACTIVELY, CONSUME_PASSIVELY or CONSUME_POP.
+	ConsumeType string   `json:"consumeType"`
+	Members     []Member `json:"members"` // the connected consumers
+	// Number of consumers that were connected before the broker started and have not reconnected yet.
+	Awaited int `json:"membersAwaited"`
+	// When a consumer was last online, Unix ms; 0 if unknown.
+	LastSeen    int64 `json:"lastSeenAt"`
+	LagMessages int64 `json:"lagMessages"` // number of unacknowledged messages
+	// Store time of the oldest unacknowledged message, Unix ms; 0 if none.
+	OldestWaiting int64 `json:"oldestWaitingAt"`
+	// Store time of the oldest undelivered message, Unix ms; 0 if none.
+	OldestReady   int64          `json:"oldestReadyAt"`
+	Subscriptions []Subscription `json:"subscriptions"`           // subscribed topics and their filters
+	Consistent    bool           `json:"subscriptionsConsistent"` // whether all consumers have the same subscriptions
+	// Client IDs in use by two processes, which are then assigned the same queues.
 	SharedIDs []string `json:"sharedClientIds,omitempty"`
-	// FIFO topics that the group does not consume in order
-	Unordered     []string     `json:"unorderedTopics,omitempty"`
-	Queues        []GroupQueue `json:"queues,omitempty"`
-	MessagesOut   int64        `json:"messagesOutTotal"`
-	RetryMaxTimes int32        `json:"retryMaxTimes"`
-	ConsumeEnable bool         `json:"consumeEnable"`
+	// FIFO topics that the group does not consume in order.
+	Unordered   []string     `json:"unorderedTopics,omitempty"`
+	Queues      []GroupQueue `json:"queues,omitempty"` // the group's progress in each queue
+	MessagesOut int64        `json:"messagesOutTotal"` // messages delivered since the process started
+	// Number of retries before a message is dead-lettered.
+	RetryMaxTimes int32 `json:"retryMaxTimes"`
+	ConsumeEnable bool  `json:"consumeEnable"` // whether the group is allowed to consume
 }
 
 // Pulls reports whether the consumer is a remoting client that did not announce that it pops.
 func (m *Member) Pulls() bool { return m.Protocol != "grpc" && m.ConsumeType != "CONSUME_POP" }
 
-// ClientIDs are those of the members, sorted, each once: RocketMQ shares the queues out among client IDs, so two
-// processes with one ID are one member.
+// ClientIDs returns the sorted, distinct client IDs of the group's consumers. RocketMQ assigns
+// queues by client ID, so two processes that share an ID count as one consumer.
 func (g *Group) ClientIDs() []string {
 	ids := make([]string, 0, len(g.Members))
 	for i := range g.Members {
@@ -178,33 +187,32 @@ func (g *Group) ClientIDs() []string {
 	return slices.Compact(ids)
 }
 
-// GroupQueue is a group's place in one queue.
+// GroupQueue is a consumer group's progress in one queue.
 type GroupQueue struct {
-	Broker      string `json:"broker"` // broker group's name
-	Topic       string `json:"topic"`
-	QueueID     int32  `json:"queueId"`
-	Min         int64  `json:"min"`
-	Max         int64  `json:"max"`
-	Committed   int64  `json:"committed"`        // next offset to consume; -1 when never committed
-	Lag         int64  `json:"lagMessages"`      // not acknowledged
-	InFlight    int64  `json:"inFlightMessages"` // of these, what was handed to consumers
-	LastCommit  int64  `json:"lastCommitAt"`
-	Client      string `json:"client"` // who pulled or committed last
-	LastPull    int64  `json:"lastPullAt"`
-	LastPullOff int64  `json:"lastPullOffset"`
-	Head        *Head  `json:"head,omitempty"` // of a queue that is consumed in order
-	// ReadySince is when the first message was stored that no consumer was handed, ms; only of topics with priorities,
-	// and of the group's retries of them.
+	Broker      string `json:"broker"`           // broker group name
+	Topic       string `json:"topic"`            // topic name
+	QueueID     int32  `json:"queueId"`          // queue ID
+	Min         int64  `json:"min"`              // offset of the oldest retained message
+	Max         int64  `json:"max"`              // offset that the next message will get
+	Committed   int64  `json:"committed"`        // next offset to consume; -1 if none was committed
+	Lag         int64  `json:"lagMessages"`      // number of unacknowledged messages
+	InFlight    int64  `json:"inFlightMessages"` // number of delivered but unacknowledged messages
+	LastCommit  int64  `json:"lastCommitAt"`     // time of the last commit, Unix ms
+	Client      string `json:"client"`           // client that last pulled or committed
+	LastPull    int64  `json:"lastPullAt"`       // time of the last pull, Unix ms
+	LastPullOff int64  `json:"lastPullOffset"`   // offset requested by the last pull
+	Head        *Head  `json:"head,omitempty"`   // first unconsumed message, if the queue is consumed in order
+	// Store time of the oldest undelivered message, Unix ms; only for priority topics and their retries.
 	ReadySince int64 `json:"readySinceAt,omitempty"`
-	// Stranded is the reason why no consumer of the group reads this queue, or empty if one can.
+	// Why no consumer of the group reads this queue: not-readable or pop-retries.
 	Stranded string `json:"stranded,omitempty"`
-	// Unsubscribed reports that the group has an offset here but no longer subscribes to the topic. Lag is then 0.
+	// set if the group has an offset here but no longer subscribes to the topic; the lag is then 0
 	Unsubscribed bool `json:"unsubscribed,omitempty"`
-	// Next is the offset after the last message that the latest pull or pop returned, or 0 if that is not known.
+	// Offset after the last message that the latest pull or pop returned; absent if unknown.
 	Next int64 `json:"nextOffset,omitempty"`
-	// Blocked is the reason why pulls or pops of this queue return nothing, or empty if none is known.
+	// Code for why pulls or pops return nothing, such as group-disabled; absent if no reason is known.
 	Blocked string `json:"blocked,omitempty"`
-	// FromFollower reports that a follower produced this row. Only the leader knows about pulls and pops.
+	// set if a follower produced this row; only the leader knows about pulls and pops
 	FromFollower bool `json:"fromFollower,omitempty"`
 }
 
@@ -231,77 +239,78 @@ const (
 	PopRetries  = "pop-retries"  // the queue holds retries of consumers that popped, and all consumers now pull
 )
 
-// Head is the first message that a group has not consumed in a queue that it consumes in order: those behind it wait
-// for it.
+// Head is the first unconsumed message of a queue that is consumed in order. All later messages wait for it.
 type Head struct {
-	Offset  int64  `json:"offset"`
-	UniqKey string `json:"uniqKey"`
-	Keys    string `json:"keys,omitempty"`
-	Since   int64  `json:"sinceAt"`           // ms: since then nothing was consumed here
-	Client  string `json:"client"`            // that holds the queue; "": nobody does
-	Until   int64  `json:"untilAt,omitempty"` // ms, of a message that was popped
-	Times   int32  `json:"times,omitempty"`   // how often it was popped before
-	Behind  int64  `json:"behind"`            // messages
+	Offset  int64  `json:"offset"`            // queue offset of the message
+	UniqKey string `json:"uniqKey"`           // message ID (the UNIQ_KEY property)
+	Keys    string `json:"keys,omitempty"`    // message keys, separated by spaces
+	Since   int64  `json:"sinceAt"`           // time since which the queue has made no progress, Unix ms
+	Client  string `json:"client"`            // client that holds the queue; empty if none does
+	Until   int64  `json:"untilAt,omitempty"` // when the lease of a popped message expires, Unix ms
+	Times   int32  `json:"times,omitempty"`   // number of times it has been popped
+	Behind  int64  `json:"behind"`            // number of messages waiting after it
 }
 
-// Subscription is one topic of a group as one or more of its members told it.
+// Subscription is a subscribed topic with its filter.
 type Subscription struct {
-	Topic      string `json:"topic"`
-	Type       string `json:"type"` // TAG or SQL92
-	Expression string `json:"expression"`
-	Version    int64  `json:"version"`
+	Topic      string `json:"topic"`      // topic name
+	Type       string `json:"type"`       // filter type: TAG or SQL92
+	Expression string `json:"expression"` // filter expression
+	Version    int64  `json:"version"`    // subscription version that the client sent
 }
 
-// ByClient stands before the subscription in the note of a delivery that let everything through, because the client
-// chooses by its tags itself.
+// ByClient prefixes the subscription in a delivery journal record if the broker did not filter and
+// left tag filtering to the client.
 const ByClient = "by the client: "
 
-// ownMark stands in the note of a delivery between the expression by which the broker chose, which a member of the
-// group told last, and the one that the client itself subscribes to, where they differ.
-const ownMark = "; the client itself: "
+// clientFilterMark separates two filter expressions in a delivery journal record: the one that the
+// broker applied, which is the group's latest subscription, and the receiving client's own. It is
+// used only if they differ.
+const clientFilterMark = "; the client itself: "
 
-// Chosen notes by what a delivery was chosen: by the broker, and by the client among what it got.
+// Chosen encodes the filter expressions of the broker and the client for a delivery journal record.
 func Chosen(broker, client string) string {
 	if client == "" || client == broker {
 		return broker
 	}
-	return broker + ownMark + client
+	return broker + clientFilterMark + client
 }
 
-// Choosers reads what Chosen or ByClient noted. They are the same where members subscribe alike.
+// Choosers decodes a string made with Chosen or ByClient. The results are equal if the group's
+// subscriptions are consistent.
 func Choosers(noted string) (broker, client string) {
 	if own, ok := strings.CutPrefix(noted, ByClient); ok {
 		return "*", own
 	}
-	if i := strings.LastIndex(noted, ownMark); i >= 0 {
-		return noted[:i], noted[i+len(ownMark):]
+	if i := strings.LastIndex(noted, clientFilterMark); i >= 0 {
+		return noted[:i], noted[i+len(clientFilterMark):]
 	}
 	return noted, noted
 }
 
-// Member is one online consumer of a group.
+// Member is a connected consumer of a consumer group.
 type Member struct {
-	ClientID      string         `json:"clientId"`
-	Addr          string         `json:"addr"`
-	Protocol      string         `json:"protocol,omitempty"` // remoting or grpc
-	Language      string         `json:"language"`
-	Version       string         `json:"version"`
-	ConnectedAt   int64          `json:"connectedAt"`
-	LastHeartbeat int64          `json:"lastHeartbeatAt"`
-	ConsumeType   string         `json:"consumeType,omitempty"` // as Consuming's
-	Model         string         `json:"model,omitempty"`
-	Subscriptions []Subscription `json:"subscriptions,omitempty"`
+	ClientID      string         `json:"clientId"`                // client ID
+	Addr          string         `json:"addr"`                    // client address, as host:port
+	Protocol      string         `json:"protocol,omitempty"`      // remoting or grpc
+	Language      string         `json:"language"`                // language of the client library
+	Version       string         `json:"version"`                 // version of the client library
+	ConnectedAt   int64          `json:"connectedAt"`             // when the client connected, Unix ms
+	LastHeartbeat int64          `json:"lastHeartbeatAt"`         // time of the last heartbeat, Unix ms
+	ConsumeType   string         `json:"consumeType,omitempty"`   // CONSUME_ACTIVELY, CONSUME_PASSIVELY or CONSUME_POP
+	Model         string         `json:"model,omitempty"`         // CLUSTERING or BROADCASTING
+	Subscriptions []Subscription `json:"subscriptions,omitempty"` // subscribed topics and their filters
 }
 
-// Client is one connection.
+// Client is a client connection.
 type Client struct {
-	ClientID      string   `json:"clientId"`
-	Addr          string   `json:"addr"`
-	Protocol      string   `json:"protocol"`
-	Language      string   `json:"language"`
-	Version       string   `json:"version"`
-	ConnectedAt   int64    `json:"connectedAt"`
-	LastHeartbeat int64    `json:"lastHeartbeatAt"`
-	ProducerOf    []string `json:"producerOf"` // producer groups
-	ConsumerOf    []string `json:"consumerOf"` // consumer groups
+	ClientID      string   `json:"clientId"`        // client ID
+	Addr          string   `json:"addr"`            // client address, as host:port
+	Protocol      string   `json:"protocol"`        // remoting or grpc
+	Language      string   `json:"language"`        // language of the client library
+	Version       string   `json:"version"`         // version of the client library
+	ConnectedAt   int64    `json:"connectedAt"`     // when the client connected, Unix ms
+	LastHeartbeat int64    `json:"lastHeartbeatAt"` // time of the last heartbeat, Unix ms
+	ProducerOf    []string `json:"producerOf"`      // the client's producer groups
+	ConsumerOf    []string `json:"consumerOf"`      // the client's consumer groups
 }

@@ -9,19 +9,20 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// gatherer reads the sources at a scrape.
+// gatherer reads the sources at each scrape.
 type gatherer struct {
 	o       Options
 	ledger  *ledger
 	dropped atomic.Uint64
 }
 
-// gather is one scrape. sized is how many topics have a histogram of sizes each, at most.
-func (c *gatherer) gather(sized int) []*dto.MetricFamily {
+// gather performs one scrape. If more than maxSized topics have messages, size histograms are per
+// message type instead of per topic.
+func (c *gatherer) gather(maxSized int) []*dto.MetricFamily {
 	n := c.o.Source.InspectNode()
 	s := &scrape{o: &c.o, ledger: c.ledger, node: n, base: nodeLabels(n.Cluster, "broker", n.NodeID),
 		families: map[string]*family{}}
-	s.counters(sized)
+	s.counters(maxSized)
 	s.clients()
 	s.latencies()
 	s.log()
@@ -31,41 +32,43 @@ func (c *gatherer) gather(sized int) []*dto.MetricFamily {
 	s.backups()
 	s.waiting()
 	dropped := c.dropped.Add(s.dropped)
-	s.own("metrics_series_dropped_total", "Series that were left out of scrapes because their family had too many.",
+	s.emitOwn("metrics_series_dropped_total", "Series dropped from scrapes because their metric family was too large.",
 		counter, float64(dropped))
 	return s.all()
 }
 
-// counters tells of topics and consumer groups. One scrape after the other: the ledger goes from one to the next.
-func (s *scrape) counters(sized int) {
+// counters emits the metrics of topics and consumer groups. It locks the ledger, which carries
+// state from one scrape to the next.
+func (s *scrape) counters(maxSized int) {
 	s.ledger.mu.Lock()
 	defer s.ledger.mu.Unlock()
-	shrunk := s.ledger.begin(s.node.Now)
-	s.topics(sized, shrunk)
-	s.groups(shrunk)
-	s.handedOut()
+	decay := s.ledger.begin(s.node.Now)
+	s.topics(maxSized, decay)
+	s.groups(decay)
+	s.deliveries()
 }
 
-// scrape is one scrape under way.
+// scrape is the state of a scrape in progress.
 type scrape struct {
 	o        *Options
 	ledger   *ledger
 	node     inspect.Node
 	known    map[string]*inspect.GroupLag
-	names    map[string]string // of consumer groups in series
+	names    map[string]string // label value of each consumer group: its name or _other
 	base     []*dto.LabelPair
 	families map[string]*family
 	dropped  uint64
 }
 
-// unit tells a value under the documented name, the one with its unit, or both.
-func (s *scrape) unit(name, suffix, help string, kind prometheus.ValueType, value float64, labels ...string) {
-	for _, n := range s.spelled(name, suffix) {
+// emitWithUnit emits a value under the name without its unit suffix, with it, or both, as
+// Options.Names selects.
+func (s *scrape) emitWithUnit(name, suffix, help string, kind prometheus.ValueType, value float64, labels ...string) {
+	for _, n := range s.spellings(name, suffix) {
 		s.emit(n, help, kind, value, labels...)
 	}
 }
 
-func (s *scrape) spelled(name, suffix string) []string {
+func (s *scrape) spellings(name, suffix string) []string {
 	switch s.o.Names {
 	case NamesDocs:
 		return []string{name}
@@ -75,12 +78,12 @@ func (s *scrape) spelled(name, suffix string) []string {
 	return []string{name, name + suffix}
 }
 
-// own tells one of our own: they have the same labels as RocketMQ's.
-func (s *scrape) own(name, help string, kind prometheus.ValueType, value float64, labels ...string) {
+// emitOwn emits a metric with the prefix contrail_.
+func (s *scrape) emitOwn(name, help string, kind prometheus.ValueType, value float64, labels ...string) {
 	s.emit("contrail_"+name, help, kind, value, labels...)
 }
 
-func truth(b bool) float64 {
+func boolValue(b bool) float64 {
 	if b {
 		return 1
 	}

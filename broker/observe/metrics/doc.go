@@ -1,22 +1,20 @@
-// Package metrics tells the broker's numbers to Prometheus: under RocketMQ 5's own names, so that dashboards and alerts
-// made for it work, and what is ours alone under contrail_.
+// Package metrics exports the broker's metrics to Prometheus. Metrics that RocketMQ 5 also has use
+// its names, so that existing dashboards and alerts work. All others start with contrail_. Metric
+// names must not change; testdata/metrics.txt lists them.
 //
-// Words: a source is asked at scrape time; nothing is counted twice. A suffixed name carries its unit
-// (rocketmq_rpc_latency_milliseconds), as scrapes of the Java broker really show; the documented name does not: both
-// are served unless told otherwise.
+// Values are read from a [Source] at scrape time. Only [RPCLatency] is on the message path, and it
+// neither locks nor allocates.
 //
-// A ledger knows from scrape to scrape which topics and consumer groups have series of their own, and sums up all
-// others under _other; tally.go says why no counter goes back when a series changes hands.
+// RocketMQ's documentation names some metrics without a unit (rocketmq_rpc_latency), while its
+// broker exports them with one (rocketmq_rpc_latency_milliseconds). By default both spellings are
+// served. A RocketMQ metric that does not apply to Contrail is 0 if dashboards expect it, as with
+// thread pool watermarks, and absent otherwise.
 //
-// Invariants: nothing here is on a message's way but RPCLatency, which neither locks nor allocates to count. A scrape
-// has at most SeriesMax series per family; what is left out is counted (contrail_metrics_series_dropped_total). The
-// names are a promise: testdata/metrics.txt holds them all.
+// To bound cardinality, only a limited number of topics and consumer groups get their own series,
+// and the rest are summed under the name _other. tally.go explains how counters stay monotonic when
+// that selection changes. In addition, a family has at most [SeriesMax] series, and
+// contrail_metrics_series_dropped_total counts the excess.
 //
-// What a consumer group has to do with is told by the process that leads the broker group, so that sums over nodes are
-// right; grouplags.go says it.
-//
-// What the broker does not have is 0 where dashboards expect it (processor watermarks: there are no thread pools), and
-// absent elsewhere.
-//
-// Goroutines: none.
+// The state of a consumer group is reported only by the leader of each broker group, so that sums
+// across nodes are correct.
 package metrics

@@ -10,16 +10,17 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// family is one metric with its series, as Prometheus's encoders take them. They are made here and not by a registry,
-// which checks each series of each scrape against all others: of ten thousands that was most of the time.
+// family is a metric family in the form that Prometheus's encoders take. Families are built
+// directly rather than through a registry, whose consistency checks took most of the time of a
+// scrape with tens of thousands of series.
 type family struct {
 	*dto.MetricFamily
-	names []string // of the labels, the node's first
-	order []int    // in which the labels are told: by name
+	names []string // label names, starting with baseLabels
+	order []int    // indexes into names, in sorted order
 	slab  slab
 }
 
-// slab is memory for the next series of a family.
+// slab is preallocated memory for the next series of a family.
 type slab struct {
 	left     int
 	metrics  []dto.Metric
@@ -31,11 +32,11 @@ type slab struct {
 	labels   []*dto.LabelPair
 }
 
-const slabMax = 512
+const maxSlab = 512
 
-// more makes memory for as many series again as there are.
-func (f *family) more() {
-	n := min(max(1, len(f.Metric)), slabMax)
+// grow allocates a slab for as many series as the family already has, up to maxSlab.
+func (f *family) grow() {
+	n := min(max(1, len(f.Metric)), maxSlab)
 	own := n * (len(f.names) - len(baseLabels))
 	f.slab = slab{left: n, metrics: make([]dto.Metric, n), pairs: make([]dto.LabelPair, own), texts: make([]string,
 		own),
@@ -48,7 +49,7 @@ func (f *family) more() {
 	}
 }
 
-// nodeLabels are those that all series of a node have.
+// nodeLabels returns the label pairs for the given values of baseLabels.
 func nodeLabels(values ...string) []*dto.LabelPair {
 	pairs := make([]*dto.LabelPair, len(baseLabels))
 	for i := range baseLabels {
@@ -59,7 +60,8 @@ func nodeLabels(values ...string) []*dto.LabelPair {
 
 var baseLabels = []string{"cluster", "node_type", "node_id"}
 
-// family finds or makes one; labels are name, value pairs, whose names are the same at every call of a scrape.
+// family returns the named family, creating it if necessary. labels holds name and value pairs, and
+// the names must be the same in every call for that family.
 func (s *scrape) family(name, help string, kind dto.MetricType, labels []string) *family {
 	f := s.families[name]
 	if f != nil {
@@ -78,10 +80,10 @@ func (s *scrape) family(name, help string, kind dto.MetricType, labels []string)
 	return f
 }
 
-// add makes the next series. A client may write what is no text.
+// add appends a series. Label values may come from clients, so invalid UTF-8 is replaced.
 func (f *family) add(base []*dto.LabelPair, labels []string) *dto.Metric {
 	if f.slab.left == 0 {
-		f.more()
+		f.grow()
 	}
 	b := &f.slab
 	b.left--
@@ -102,7 +104,7 @@ func (f *family) add(base []*dto.LabelPair, labels []string) *dto.Metric {
 	return one
 }
 
-// admit counts a series of a family.
+// admit reports whether the named family can take another series, and counts a dropped series if it cannot.
 func (s *scrape) admit(name string) bool {
 	if f := s.families[name]; f != nil && len(f.Metric) >= SeriesMax {
 		s.dropped++
@@ -111,7 +113,7 @@ func (s *scrape) admit(name string) bool {
 	return true
 }
 
-// emit tells one value. labels are name, value pairs.
+// emit adds a gauge or counter series. labels holds name and value pairs.
 func (s *scrape) emit(name, help string, kind prometheus.ValueType, value float64, labels ...string) {
 	if !s.admit(name) {
 		return
@@ -133,7 +135,7 @@ func (s *scrape) emit(name, help string, kind prometheus.ValueType, value float6
 	one.Gauge.Value = number
 }
 
-// histogram tells one histogram; buckets are cumulative.
+// histogram adds a histogram series. buckets maps upper bounds to cumulative counts.
 func (s *scrape) histogram(name, help string, count uint64, sum float64, buckets map[float64]uint64, labels ...string) {
 	if !s.admit(name) {
 		return
@@ -146,7 +148,7 @@ func (s *scrape) histogram(name, help string, count uint64, sum float64, buckets
 	s.family(name, help, dto.MetricType_HISTOGRAM, labels).add(s.base, labels).Histogram = h
 }
 
-// all are the families of the scrape by name.
+// all returns the scrape's families, sorted by name.
 func (s *scrape) all() []*dto.MetricFamily {
 	out := make([]*dto.MetricFamily, 0, len(s.families))
 	for _, f := range s.families {

@@ -4,32 +4,34 @@ import (
 	"sync/atomic"
 )
 
-// latencyBounds are the upper bounds of rocketmq_rpc_latency in µs; the last bucket has none. RocketMQ's, in ms.
+// latencyBounds are RocketMQ's bucket bounds for rocketmq_rpc_latency, converted to µs. A final
+// bucket holds larger values.
 var latencyBounds = [...]int64{1_000, 3_000, 5_000, 7_000, 10_000, 100_000, 1_000_000, 2_000_000, 3_000_000}
 
-// latencySlots is the size of the table of (request, response, long polling): a power of two, several times what
-// exists. Half of it is used at most, so that a probe is short; what comes later is counted together.
+// The hash table has one histogram for each combination of request code, response code and long
+// polling. Its size is a power of two, and it is kept at most half full so that probe sequences are
+// short. Further combinations share one overflow histogram.
 const (
-	latencySlots = 1024
-	latencyMax   = latencySlots / 2
+	latencySlots    = 1024
+	maxLatencyKinds = latencySlots / 2
 )
 
-// RPCLatency counts how long requests take. Observe may be called from any goroutine; the zero value is ready.
+// RPCLatency records request latencies. It is safe for concurrent use, and the zero value is ready to use.
 type RPCLatency struct {
-	table [latencySlots]atomic.Pointer[latency]
-	used  atomic.Int64
-	rest  latency // of codes for which there is no place
+	table    [latencySlots]atomic.Pointer[latency]
+	used     atomic.Int64
+	overflow latency // requests that did not fit into the table
 }
 
 // latency is the histogram of one kind of request.
 type latency struct {
 	code, response int32
-	held           bool
+	longPolling    bool
 	buckets        [len(latencyBounds) + 1]atomic.Uint64
 	micros         atomic.Int64
 }
 
-// Observe counts a request with its answer. It does not allocate, but for the first of a kind.
+// Observe records one request. It allocates only for the first request of each kind.
 func (r *RPCLatency) Observe(code, response int32, micros int64, longPolling bool) {
 	r.ObserveAll(code, response, micros, longPolling, 1)
 }
@@ -46,52 +48,53 @@ func (r *RPCLatency) ObserveAll(code, response int32, micros int64, longPolling 
 	l.micros.Add(micros * int64(n))
 }
 
-// find gives the histogram of a kind, made when it is the first. Slots are only ever filled, so readers need no lock.
-func (r *RPCLatency) find(code, response int32, held bool) *latency {
+// find returns the histogram for a kind of request, creating it if necessary. Slots are never
+// cleared, so lookups need no lock.
+func (r *RPCLatency) find(code, response int32, longPolling bool) *latency {
 	var made *latency
-	for at := slotOf(code, response, held); ; at = (at + 1) % latencySlots {
+	for at := slotOf(code, response, longPolling); ; at = (at + 1) % latencySlots {
 		l := r.table[at].Load()
 		if l == nil {
 			if made == nil {
-				if r.used.Add(1) > latencyMax {
+				if r.used.Add(1) > maxLatencyKinds {
 					r.used.Add(-1)
-					return &r.rest
+					return &r.overflow
 				}
-				made = &latency{code: code, response: response, held: held}
+				made = &latency{code: code, response: response, longPolling: longPolling}
 			}
 			if r.table[at].CompareAndSwap(nil, made) {
 				return made
 			}
 			l = r.table[at].Load()
 		}
-		if l.code == code && l.response == response && l.held == held {
+		if l.code == code && l.response == response && l.longPolling == longPolling {
 			if made != nil {
-				r.used.Add(-1) // another goroutine was first
+				r.used.Add(-1) // another goroutine inserted it first
 			}
 			return l
 		}
 	}
 }
 
-func slotOf(code, response int32, held bool) uint32 {
+func slotOf(code, response int32, longPolling bool) uint32 {
 	h := uint32(code)*2654435761 ^ uint32(response)*40503
-	if held {
+	if longPolling {
 		h ^= 0x9e3779b9
 	}
 	return (h ^ h>>15) % latencySlots
 }
 
-// each calls f for every kind that was seen.
-func (r *RPCLatency) each(f func(l *latency, rest bool)) {
+// each calls f for every histogram, and last for the overflow histogram.
+func (r *RPCLatency) each(f func(l *latency, overflow bool)) {
 	for i := range r.table {
 		if l := r.table[i].Load(); l != nil {
 			f(l, false)
 		}
 	}
-	f(&r.rest, true)
+	f(&r.overflow, true)
 }
 
-// cumulative gives the histogram as Prometheus wants it, in ms.
+// cumulative returns the histogram with cumulative counts and bounds in ms.
 func (l *latency) cumulative() (count uint64, sum float64, buckets map[float64]uint64) {
 	buckets = make(map[float64]uint64, len(latencyBounds))
 	for i := range l.buckets {

@@ -9,131 +9,131 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// ledger knows from scrape to scrape which topics and consumer groups have series of their own, and what is in the
-// sums of all others.
+// ledger carries state from one scrape to the next: which topics and consumer groups have their own
+// series, and the totals of the _other series.
 type ledger struct {
-	mu     sync.Mutex // held through the part of a scrape that asks it
+	mu     sync.Mutex // held while a scrape uses the ledger
 	round  uint64
-	at     int64 // ms, of the last scrape
+	at     int64 // time of the last scrape, Unix ms
 	limits struct{ topics, groups int }
 
 	topics map[string]*topicTally
-	groups map[string]*groupSeat
-	out    map[[2]string]*tally // by topic and group
-	dead   map[[2]string]*tally // by group and broker group; "": what retention took from the group unread
-	rests  map[rest]*sum
+	groups map[string]*groupCandidate
+	out    map[[2]string]*tally // by topic and consumer group
+	dead   map[[2]string]*tally // by consumer group and broker group; an empty broker group means deleted unread
+	sums   map[seriesKey]*sum
 	sizes  map[string]*typeSizes // by message type
 }
 
-// topicTally is what a scrape knows of a topic.
+// topicTally is the ledger's state for one topic.
 type topicTally struct {
 	tally
-	seat
-	seen   uint64 // the round in which now and sizes are
-	kind   string
-	system bool
-	now    counts
-	sizes  sizes
-	sized  sizes // those of the last round
-	rest   *sum  // of its type
+	candidate
+	seen      uint64 // the scrape that last updated now and sizes
+	kind      string
+	system    bool
+	now       counts
+	sizes     sizes
+	prevSizes sizes // sizes at the previous scrape
+	aggregate *sum  // the _other series for the topic's message type
 }
 
-// groupSeat is a consumer group's.
-type groupSeat struct {
-	seat
+// groupCandidate is the ledger's state for one consumer group.
+type groupCandidate struct {
+	candidate
 	round uint64
-	out   int64 // messages that it was handed, as told last
+	out   int64 // messages delivered as of the last scrape
 }
 
-// rest is what the sum of a series is of: its labels.
-type rest struct {
+// seriesKey identifies a series by its family and labels.
+type seriesKey struct {
 	family                     byte
 	topic, group, kind, broker string
 	retry, system              bool
 }
 
-// Kinds of sums.
+// Values of seriesKey.family.
 const (
-	restIn = iota
-	restOut
-	restDead
-	restDeleted
+	familyIn = iota
+	familyOut
+	familyDead
+	familyDeleted
 )
 
-// sizes counts messages by size.
+// sizes holds the bucket counts of a message size histogram.
 type sizes [inspect.SizeBuckets]uint64
 
-// typeSizes are those of all messages of a type since the start, also of topics that were deleted.
+// typeSizes is the size histogram of one message type, including topics that have been deleted.
 type typeSizes struct {
 	counts sizes
 	bytes  int64
 }
 
 func newLedger(topics, groups int) *ledger {
-	l := &ledger{topics: map[string]*topicTally{}, groups: map[string]*groupSeat{}, out: map[[2]string]*tally{},
-		dead: map[[2]string]*tally{}, rests: map[rest]*sum{}, sizes: map[string]*typeSizes{}}
+	l := &ledger{topics: map[string]*topicTally{}, groups: map[string]*groupCandidate{}, out: map[[2]string]*tally{},
+		dead: map[[2]string]*tally{}, sums: map[seriesKey]*sum{}, sizes: map[string]*typeSizes{}}
 	l.limits.topics, l.limits.groups = topics, groups
 	return l
 }
 
-// begin is the beginning of a scrape; it gives by how much weights shrank since the last one.
-func (l *ledger) begin(now int64) (shrunk float64) {
-	shrunk = halved(max(0, now-l.at))
+// begin starts a scrape, and returns the factor by which weights have decayed since the previous one.
+func (l *ledger) begin(now int64) (decay float64) {
+	decay = decayFactor(max(0, now-l.at))
 	l.at = max(l.at, now)
 	l.round++
-	return shrunk
+	return decay
 }
 
-// sum is the one with the labels of k.
-func (l *ledger) sum(k rest) *sum {
-	r := l.rests[k]
+// sum returns the aggregate series for k, creating it if necessary.
+func (l *ledger) sum(k seriesKey) *sum {
+	r := l.sums[k]
 	if r == nil {
 		r = &sum{}
-		l.rests[k] = r
+		l.sums[k] = r
 	}
 	return r
 }
 
-// restsOf are the sums of a family, in a fixed order. Those that nothing is counted in for long are forgotten: one that
-// begins again at 0 is what Prometheus expects of a counter.
-func (l *ledger) restsOf(family byte) []rest {
-	var out []rest
-	for k, r := range l.rests {
+// activeSums returns the keys of a family's aggregate series, sorted. It drops those that have been unused
+// for a while. If one returns, it restarts from 0, which Prometheus treats as a counter reset.
+func (l *ledger) activeSums(family byte) []seriesKey {
+	var out []seriesKey
+	for k, r := range l.sums {
 		if k.family != family {
 			continue
 		}
 		switch {
 		case r.until > l.at:
 			out = append(out, k)
-		case family != restIn: // of those there are few, and topics refer to them
-			delete(l.rests, k)
+		case family != familyIn: // these are few, and topics hold pointers to them
+			delete(l.sums, k)
 		}
 	}
-	slices.SortFunc(out, func(a, b rest) int {
+	slices.SortFunc(out, func(a, b seriesKey) int {
 		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.group, b.group), cmp.Compare(a.kind, b.kind),
-			cmp.Compare(a.broker, b.broker), cmp.Compare(truth(a.retry), truth(b.retry)),
-			cmp.Compare(truth(a.system), truth(b.system)))
+			cmp.Compare(a.broker, b.broker), cmp.Compare(boolValue(a.retry), boolValue(b.retry)),
+			cmp.Compare(boolValue(a.system), boolValue(b.system)))
 	})
 	return out
 }
 
-// lookTopics takes what all topics have now, and chooses those that have series of their own.
-func (l *ledger) lookTopics(source Source, shrunk float64) []*topicTally {
+// updateTopics reads the counters of all topics, and selects the topics that get their own series.
+func (l *ledger) updateTopics(source Source, decay float64) []*topicTally {
 	present := make([]*topicTally, 0, len(l.topics))
 	source.EachTopic(func(c *inspect.TopicCount) {
 		t := l.topics[c.Name]
 		if t == nil {
-			t = &topicTally{seat: seat{name: c.Name}}
+			t = &topicTally{candidate: candidate{name: c.Name}}
 			l.topics[c.Name] = t
 		}
-		if t.round == 0 { // also of its share in another broker group
+		if t.round == 0 { // a new topic's weight is its retained messages in all broker groups
 			t.weight += float64(c.Stored())
 		}
 		if t.seen != l.round {
 			t.seen, t.now, t.sizes = l.round, counts{}, sizes{}
-			if kind := messageType(c.Type); t.rest == nil || kind != t.kind || c.System != t.system {
+			if kind := messageType(c.Type); t.aggregate == nil || kind != t.kind || c.System != t.system {
 				t.kind, t.system = kind, c.System
-				t.rest = l.sum(rest{family: restIn, topic: other, kind: kind, system: c.System})
+				t.aggregate = l.sum(seriesKey{family: familyIn, topic: other, kind: kind, system: c.System})
 			}
 			present = append(present, t)
 		}
@@ -150,18 +150,18 @@ func (l *ledger) lookTopics(source Source, shrunk float64) []*topicTally {
 			}
 		}
 	}
-	seats := make([]*seat, len(present))
+	candidates := make([]*candidate, len(present))
 	for i, t := range present {
 		if t.round != 0 {
-			t.weight = t.weight*shrunk + float64(max(0, t.now[0]-t.last[0]))
+			t.weight = t.weight*decay + float64(max(0, t.now[0]-t.last[0]))
 		}
-		seats[i] = &t.seat
+		candidates[i] = &t.candidate
 	}
-	seated(seats, l.limits.topics)
+	selectCandidates(candidates, l.limits.topics)
 	for _, t := range present {
 		l.addSizes(t)
-		to := t.rest
-		if t.taken && t.name != other {
+		to := t.aggregate
+		if t.selected && t.name != other {
 			to = nil
 		}
 		t.add(t.now, to, l)
@@ -169,7 +169,7 @@ func (l *ledger) lookTopics(source Source, shrunk float64) []*topicTally {
 	return present
 }
 
-// addSizes adds what came to a topic to the sizes of its type.
+// addSizes adds a topic's new messages to the size histogram of its message type.
 func (l *ledger) addSizes(t *topicTally) {
 	all := l.sizes[t.kind]
 	if all == nil {
@@ -177,13 +177,13 @@ func (l *ledger) addSizes(t *topicTally) {
 		l.sizes[t.kind] = all
 	}
 	for i, n := range t.sizes {
-		all.counts[i] += since(n, t.sized[i])
+		all.counts[i] += since(n, t.prevSizes[i])
 	}
 	all.bytes += since(t.now[1], t.last[1])
-	t.sized = t.sizes
+	t.prevSizes = t.sizes
 }
 
-// since is what a counter grew; one that is smaller was begun again.
+// since returns a counter's increase, treating a decrease as a reset.
 func since[N int64 | uint64](now, last N) N {
 	if now < last {
 		return now
@@ -191,48 +191,48 @@ func since[N int64 | uint64](now, last N) N {
 	return now - last
 }
 
-// topic is what a topic is called in a series of a named consumer group.
+// topic returns the label value for a topic in a consumer group's series: its name or _other.
 func (l *ledger) topic(name string) string {
-	if t := l.topics[name]; t != nil && !t.taken && !strings.HasPrefix(name, retryPrefix) {
+	if t := l.topics[name]; t != nil && !t.selected && !strings.HasPrefix(name, retryPrefix) {
 		return other
 	}
 	return name
 }
 
-// lookGroups chooses the consumer groups that have series of their own: first those with which something is wrong.
-func (l *ledger) lookGroups(all []inspect.GroupLag, shrunk float64) {
-	seats := make([]*seat, 0, len(all))
+// updateGroups selects the consumer groups that get their own series, preferring those with a problem.
+func (l *ledger) updateGroups(all []inspect.GroupLag, decay float64) {
+	candidates := make([]*candidate, 0, len(all))
 	for i := range all {
 		g := &all[i]
 		s := l.groups[g.Name]
 		if s == nil {
-			s = &groupSeat{seat: seat{name: g.Name, weight: float64(g.LagMessages)}}
+			s = &groupCandidate{candidate: candidate{name: g.Name, weight: float64(g.LagMessages)}}
 			l.groups[g.Name] = s
 		}
-		s.weight = s.weight*shrunk + float64(since(g.MessagesOut, s.out))
-		s.round, s.out, s.urgent = l.round, g.MessagesOut, wrong(g, l.at)
-		seats = append(seats, &s.seat)
+		s.weight = s.weight*decay + float64(since(g.MessagesOut, s.out))
+		s.round, s.out, s.urgent = l.round, g.MessagesOut, hasProblem(g, l.at)
+		candidates = append(candidates, &s.candidate)
 	}
 	for name, s := range l.groups {
 		if s.round != l.round {
 			delete(l.groups, name)
 		}
 	}
-	for k := range l.dead { // also those of broker groups that are led elsewhere now: they may come back
+	for k := range l.dead { // keep the entries of broker groups led elsewhere, as leadership may return
 		if l.groups[k[0]] == nil {
 			delete(l.dead, k)
 		}
 	}
-	seated(seats, l.limits.groups)
+	selectCandidates(candidates, l.limits.groups)
 }
 
 const (
-	lateAfter    = 60_000     // ms: a message that waits so long is worth a look
-	expiresAfter = 86_400_000 // ms: so is a dead letter that is deleted then
+	lateAfter    = 60_000     // ms; a backlog this old counts as a problem
+	expiresAfter = 86_400_000 // ms; so does a dead letter that expires this soon
 )
 
-// wrong says whether an alarm may be about the group.
-func wrong(g *inspect.GroupLag, now int64) bool {
+// hasProblem reports whether the group may be the subject of an alert.
+func hasProblem(g *inspect.GroupLag, now int64) bool {
 	if !g.Leads || g.System {
 		return false
 	}
@@ -245,16 +245,17 @@ func wrong(g *inspect.GroupLag, now int64) bool {
 		})
 }
 
-// group is what a consumer group is called in a series.
+// group returns the label value for a consumer group: its name or _other.
 func (l *ledger) group(name string) string {
-	if s := l.groups[name]; s != nil && (!s.taken || name == other) {
+	if s := l.groups[name]; s != nil && (!s.selected || name == other) {
 		return other
 	}
 	return name
 }
 
-// follow takes the counters of a pair. They are summed up under k unless they are named.
-func (l *ledger) follow(all map[[2]string]*tally, pair [2]string, now counts, named bool, k rest) *tally {
+// track updates the tally of a pair. The increase goes to the pair's own series if named is set,
+// and otherwise to the aggregate series k.
+func (l *ledger) track(all map[[2]string]*tally, pair [2]string, now counts, named bool, k seriesKey) *tally {
 	t := all[pair]
 	if t == nil {
 		t = &tally{}
@@ -268,8 +269,8 @@ func (l *ledger) follow(all map[[2]string]*tally, pair [2]string, now counts, na
 	return t
 }
 
-// forgetOut drops the pairs that were not looked at in this scrape.
-func (l *ledger) forgetOut() {
+// pruneOut drops the delivery tallies that this scrape did not update.
+func (l *ledger) pruneOut() {
 	for k, t := range l.out {
 		if t.round != l.round {
 			delete(l.out, k)

@@ -13,7 +13,7 @@ import (
 // TestScrapeOfManyTopics checks that with many busy topics a scrape has one size histogram per message type, covering
 // all messages. Per-topic histograms are included only on request.
 func TestScrapeOfManyTopics(t *testing.T) {
-	topics := testenv.Size(sizedTopicsMax+500, 12_500, 12_500)
+	topics := testenv.Size(maxSizedTopics+500, 12_500, 12_500)
 	o := example()
 	source := o.Source.(*fakeSource)
 	source.topics, source.sizes = nil, map[string]sizes{}
@@ -34,11 +34,11 @@ func TestScrapeOfManyTopics(t *testing.T) {
 	text := scrape("/metrics")
 	if n := strings.Count(text, "rocketmq_message_size_count{"); n != 1 ||
 		!strings.Contains(text, fmt.Sprintf(`topic="_all"} %d`, 3*topics)) {
-		t.Errorf("%d histograms of sizes, and not one of all messages", n)
+		t.Errorf("%d size histograms, want one that covers all messages", n)
 	}
 	all := scrape("/metrics?sizes=topics")
 	if n := strings.Count(all, "rocketmq_message_size_count{"); n != topics {
-		t.Errorf("asked for each topic's sizes: %d histograms", n)
+		t.Errorf("%d size histograms with sizes=topics", n)
 	}
 	if len(text) > topics*(6<<20/12_500) || len(all) < 2*len(text) {
 		t.Errorf("a scrape of %d topics has %d bytes, with each topic's sizes %d", topics, len(text), len(all))

@@ -16,54 +16,54 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// Names says which spellings of names with a unit are served.
+// Names selects whether metric names are served with their unit suffix, without it, or both.
 type Names string
 
-// Spellings.
+// Values of Names.
 const (
 	NamesBoth     Names = "both"
 	NamesDocs     Names = "docs"     // rocketmq_rpc_latency
 	NamesSuffixed Names = "suffixed" // rocketmq_rpc_latency_milliseconds
 )
 
-// SeriesMax bounds the series of one family, as RocketMQ does.
+// SeriesMax is the maximum number of series in one metric family, as in RocketMQ.
 const SeriesMax = 50_000
 
-// Options configure Metrics. Only Source is needed.
+// Options configures Metrics. Only Source is required; a nil field omits the corresponding metrics.
 type Options struct {
 	Source            Source
-	Front             func() Front           // nil: no port's numbers
-	Trail             func() Trail           // nil: no trail is kept
-	Waiting           func() Waiting         // scheduled messages and transactions; nil: not told
-	Backups           func() inspect.Backups // nil: not told
-	Latency           *RPCLatency            // nil: no rocketmq_rpc_latency
-	Proxy             bool                   // clients of gRPC are served
+	Front             func() Front // connections and limits
+	Trail             func() Trail
+	Waiting           func() Waiting // scheduled messages and transactions
+	Backups           func() inspect.Backups
+	Latency           *RPCLatency
+	Proxy             bool // the node serves gRPC clients
 	Version, Revision string
-	Names             Names // "": both
-	// How many topics and consumer groups have series of their own; the others are summed. 0: all.
+	Names             Names // defaults to NamesBoth
+	// Topics and Groups limit how many topics and consumer groups get their own series. 0 means no limit.
 	Topics, Groups int
 }
 
-// sizedTopicsMax is how many topics have a histogram of their messages' sizes each. With more, each message type has
-// one: they were most of a scrape, 30 MB with 12,500 topics.
-const sizedTopicsMax = 1000
+// maxSizedTopics is the maximum number of topics that get their own size histogram. Beyond it there is one
+// for each message type, because with 12,500 topics these histograms were most of a 30 MB scrape.
+const maxSizedTopics = 1000
 
-// Metrics are all of the process's metrics.
+// Metrics collects and serves all metrics of the process.
 type Metrics struct {
-	registry *prometheus.Registry // of the process, and of other packages
-	broker   *gatherer            // what the sources tell
+	registry *prometheus.Registry // process metrics and those of other packages
+	broker   *gatherer            // metrics read from the sources
 }
 
-// New makes the metrics.
+// New returns a Metrics for the given sources.
 func New(o Options) (*Metrics, error) {
 	if o.Source == nil {
-		return nil, errors.New("metrics: no source")
+		return nil, errors.New("metrics: Options.Source is required")
 	}
 	if o.Names == "" {
 		o.Names = NamesBoth
 	}
 	if !slices.Contains([]Names{NamesBoth, NamesDocs, NamesSuffixed}, o.Names) {
-		return nil, errors.New("metrics: names are both, docs or suffixed, not " + string(o.Names))
+		return nil, errors.New("metrics: names must be both, docs or suffixed, not " + string(o.Names))
 	}
 	m := &Metrics{prometheus.NewRegistry(), &gatherer{o: o, ledger: newLedger(o.Topics, o.Groups)}}
 	return m, errors.Join(
@@ -73,35 +73,35 @@ func New(o Options) (*Metrics, error) {
 	)
 }
 
-// gathered is a scrape with at most so many topics that have a histogram of sizes each.
-func (m *Metrics) gathered(sized int) prometheus.GathererFunc {
+// gathered returns a Gatherer that emits size histograms for at most maxSized topics.
+func (m *Metrics) gathered(maxSized int) prometheus.GathererFunc {
 	return func() ([]*dto.MetricFamily, error) {
 		all, err := m.registry.Gather()
-		return byName(append(all, m.broker.gather(sized)...)), err
+		return byName(append(all, m.broker.gather(maxSized)...)), err
 	}
 }
 
-// Registerer takes metrics of other packages.
+// Registerer returns the registry to which other packages add their metrics.
 func (m *Metrics) Registerer() prometheus.Registerer { return m.registry }
 
-// Limits of scrapes.
+// Limits on scrapes.
 const (
-	scrapesMax    = 4 // at a time
+	maxScrapes    = 4 // concurrent scrapes
 	scrapeTimeout = 20 * time.Second
 )
 
-// Handler serves them. One family that fails does not take the others with it. A request with sizes=topics gets the
-// histogram of sizes of each topic, also of very many.
+// Handler returns the handler for /metrics. An error in one family does not fail the scrape. With
+// the query sizes=topics, every topic gets a size histogram, however many there are.
 func (m *Metrics) Handler() http.Handler {
 	o := promhttp.HandlerOpts{
-		MaxRequestsInFlight: scrapesMax, Timeout: scrapeTimeout, ErrorHandling: promhttp.ContinueOnError,
+		MaxRequestsInFlight: maxScrapes, Timeout: scrapeTimeout, ErrorHandling: promhttp.ContinueOnError,
 		Registry: m.registry, EnableOpenMetrics: true,
 	}
-	usual := promhttp.HandlerFor(m.gathered(sizedTopicsMax), o)
-	sized := promhttp.HandlerFor(m.gathered(math.MaxInt), o)
+	usual := promhttp.HandlerFor(m.gathered(maxSizedTopics), o)
+	perTopic := promhttp.HandlerFor(m.gathered(math.MaxInt), o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("sizes") == "topics" {
-			sized.ServeHTTP(w, r)
+			perTopic.ServeHTTP(w, r)
 			return
 		}
 		usual.ServeHTTP(w, r)
@@ -110,7 +110,7 @@ func (m *Metrics) Handler() http.Handler {
 
 func buildInfo(o Options) prometheus.Collector {
 	g := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "contrail_build_info", Help: "1, with the build in its labels.",
+		Name: "contrail_build_info", Help: "Always 1. The labels describe the build.",
 		ConstLabels: prometheus.Labels{"version": o.Version, "revision": o.Revision, "goversion": runtime.Version()},
 	})
 	g.Set(1)

@@ -21,7 +21,7 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/metrics.txt")
 
-// fakeSource is a small broker.
+// fakeSource is a Source with fixed values.
 type fakeSource struct {
 	node    inspect.Node
 	topics  []inspect.Topic
@@ -125,7 +125,7 @@ func example() Options {
 	}
 }
 
-// scraped gives what Prometheus would read.
+// scraped scrapes the handler and parses the result.
 func scraped(t *testing.T, o Options) map[string]*dto.MetricFamily {
 	t.Helper()
 	m, err := New(o)
@@ -152,7 +152,7 @@ func scraped(t *testing.T, o Options) map[string]*dto.MetricFamily {
 	return families
 }
 
-// value gives a series' value; labels are parts of its text, name="value".
+// value returns the value of the one series that has all the given labels, each written as name=value.
 func value(t *testing.T, families map[string]*dto.MetricFamily, name string, labels ...string) float64 {
 	t.Helper()
 	f := families[name]
@@ -284,12 +284,12 @@ func TestValues(t *testing.T) {
 		}
 	}
 	if n := len(f["contrail_broker_group_member_lag_entries"].Metric); n != 2 {
-		t.Errorf("%d members have a lag, want the 2 of which it is known", n)
+		t.Errorf("%d replicas have a lag series, want the 2 whose lag is known", n)
 	}
 	o := example()
 	o.Source.(*fakeSource).node.Stopped = "sync failed"
 	if f := scraped(t, o); value(t, f, "rocketmq_broker_permission") != 4 || value(t, f, "contrail_stopped") != 1 {
-		t.Error("a stopped broker says that it can be written")
+		t.Error("a stopped broker is reported as writable")
 	}
 }
 
@@ -327,8 +327,8 @@ func TestSizeBuckets(t *testing.T) {
 	}
 }
 
-// The histograms of what takes time have RocketMQ's buckets, which are cumulative.
-func TestSpans(t *testing.T) {
+// Duration histograms have RocketMQ's buckets and cumulative counts.
+func TestDurationHistograms(t *testing.T) {
 	f := scraped(t, example())
 	for name, labels := range map[string]string{"rocketmq_delay_message_latency_seconds": "topic=orders",
 		"rocketmq_finish_message_latency":                            "topic=orders",
@@ -348,7 +348,7 @@ func TestSpans(t *testing.T) {
 	}
 }
 
-// The names are a promise to dashboards and alerts: a change of them is to be seen in review.
+// Dashboards and alerts depend on the metric names, so any change must show up in review.
 func TestNamesDoNotChange(t *testing.T) {
 	var names []string
 	for name, f := range scraped(t, example()) {
@@ -388,13 +388,13 @@ func TestNamesDoNotChange(t *testing.T) {
 	}
 }
 
-// Our own names follow Prometheus's rules; RocketMQ's are what they are.
-func TestOwnNamesAreProper(t *testing.T) {
+// The contrail_ metrics follow Prometheus's naming conventions. RocketMQ's names are exempt.
+func TestOwnNamesPassLint(t *testing.T) {
 	m, err := New(example())
 	if err != nil {
 		t.Fatal(err)
 	}
-	families, err := m.gathered(sizedTopicsMax)()
+	families, err := m.gathered(maxSizedTopics)()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -425,23 +425,23 @@ func TestSpellings(t *testing.T) {
 		}
 	}
 	if _, err := New(Options{}); err == nil {
-		t.Error("no source")
+		t.Error("New accepted a nil Source")
 	}
 	if _, err := New(Options{Source: &fakeSource{}, Names: "x"}); err == nil {
-		t.Error("names x")
+		t.Error("New accepted invalid Names")
 	}
 }
 
-// A broker with nothing, no front, no trail: what there is is told.
+// Optional sources that are not set produce no metrics.
 func TestEmptyBroker(t *testing.T) {
 	f := scraped(t, Options{Source: &fakeSource{}})
 	if value(t, f, "rocketmq_topic_number") != 0 || f["contrail_trail_store_up"] != nil ||
 		f["contrail_limit_used"] != nil || f["rocketmq_rpc_latency"] != nil {
-		t.Error("what is not there is told")
+		t.Error("got metrics for a source that is not set")
 	}
 }
 
-// Too many series are left out and counted, and the rest is still served.
+// Series beyond the limit are dropped and counted, and the rest of the scrape succeeds.
 func TestSeriesAreBounded(t *testing.T) {
 	o := example()
 	s := o.Source.(*fakeSource)
@@ -452,7 +452,7 @@ func TestSeriesAreBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	families := m.broker.gather(sizedTopicsMax)
+	families := m.broker.gather(maxSizedTopics)
 	counts := map[string]int{}
 	for _, f := range families {
 		counts[f.GetName()] = len(f.Metric)
@@ -471,11 +471,12 @@ func TestObserveDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// Nothing is lost or counted twice, whoever comes first; kinds beyond the table are counted together.
+// Concurrent observations are counted exactly once, and kinds beyond the table's capacity go to the
+// overflow histogram.
 func TestObserveFromManyGoroutines(t *testing.T) {
 	var l RPCLatency
 	var all sync.WaitGroup
-	const goroutines, kinds, each = 8, latencyMax + 50, 20
+	const goroutines, kinds, each = 8, maxLatencyKinds + 50, 20
 	for g := range goroutines {
 		all.Go(func() {
 			for i := range kinds * each {
@@ -489,17 +490,17 @@ func TestObserveFromManyGoroutines(t *testing.T) {
 	l.each(func(h *latency, rest bool) {
 		count, sum, _ := h.cumulative()
 		total += count
-		if math.Abs(sum-float64(count)*0.01) > 1e-6 { // it was added up in another order
+		if math.Abs(sum-float64(count)*0.01) > 1e-6 { // allow for rounding
 			t.Errorf("%d of %v ms", count, sum)
 		}
-		key := [3]int32{h.code, h.response, int32(truth(h.held))}
+		key := [3]int32{h.code, h.response, int32(boolValue(h.longPolling))}
 		if !rest && seen[key] {
-			t.Errorf("%v is there twice", key)
+			t.Errorf("%v has two histograms", key)
 		}
 		seen[key] = true
 	})
-	if total != goroutines*kinds*each || l.used.Load() > latencyMax || l.rest.buckets[0].Load() == 0 {
-		t.Errorf("%d counted, %d kinds, %d in the rest", total, l.used.Load(), l.rest.buckets[0].Load())
+	if total != goroutines*kinds*each || l.used.Load() > maxLatencyKinds || l.overflow.buckets[0].Load() == 0 {
+		t.Errorf("%d counted, %d kinds, %d in the overflow histogram", total, l.used.Load(), l.overflow.buckets[0].Load())
 	}
 }
 

@@ -2,10 +2,10 @@ package metrics
 
 import "strings"
 
-// Sends counts the requests that send messages: all, those answered with a code that counts as failed, by its name, and
-// those that took longer than 100 ms. What is counted together, because there are too many kinds, is in none.
+// Sends returns the number of send requests, how many had a response code for which failed returns
+// true, and how many took longer than 100 ms. Requests in the overflow histogram are not included.
 func (r *RPCLatency) Sends(failed func(response string) bool) (all, bad, slow uint64) {
-	const fast = 6 // bounds up to 100 ms
+	const fast = 6 // number of buckets up to 100 ms
 	for i := range r.table {
 		l := r.table[i].Load()
 		if l == nil || !strings.HasPrefix(requestName(l.code), "send_") {

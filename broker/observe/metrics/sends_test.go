@@ -20,7 +20,7 @@ func TestSends(t *testing.T) {
 	}
 }
 
-func TestRequestsThatAreAlikeCountAsMany(t *testing.T) {
+func TestObserveAll(t *testing.T) {
 	var r RPCLatency
 	r.ObserveAll(310, 0, 200_000, false, 7)
 	all, _, slow := r.Sends(func(string) bool { return false })

@@ -2,37 +2,37 @@ package metrics
 
 import "github.com/contrailmq/contrail/broker/observe/inspect"
 
-// Source is what a scrape asks of the broker.
+// Source provides the broker state that a scrape reads.
 type Source interface {
 	InspectNode() inspect.Node
-	// EachTopic tells of each topic what each broker group's member counted: a topic may come several times. What it
-	// is called with is not to be kept.
+	// EachTopic calls the function with the counters of each topic in each broker group, so a topic
+	// may appear several times. The function must not retain its argument.
 	EachTopic(func(*inspect.TopicCount))
 	InspectGroupLags() []inspect.GroupLag
 	InspectClients() []inspect.Client
 	InspectOut() []inspect.Out
 }
 
-// Front is a port's own numbers: what is used of its limits, and what it refused.
+// Front holds the statistics of the client-facing port: resource usage, limits and rejections.
 type Front struct {
 	Connections, ConnectionsMax   int64
-	InboundBytes, InboundBytesMax int64 // of unfinished frames
+	InboundBytes, InboundBytesMax int64 // buffered for incomplete frames
 	HeldPulls, HeldPullsMax       int64
-	PendingBytes, PendingBytesMax int64 // of requests that wait for the log
+	PendingBytes, PendingBytesMax int64 // of requests waiting for the log
 
-	Accepted, Refused, Malformed, TimedOut, OverBudget, Stalled int64 // connections, by what became of them
+	Accepted, Refused, Malformed, TimedOut, OverBudget, Stalled int64 // connections, by outcome
 	Frames, BytesIn, BytesOut, Writes                           int64
 
-	Unknown, Forbidden int64 // requests that access control did not allow: who asked, or what
+	Unknown, Forbidden int64 // requests that access control rejected as unauthenticated or unauthorized
 }
 
-// Limit is what is used of one.
+// Limit is the usage of a limited resource.
 type Limit struct {
 	Name      string
 	Used, Max int64
 }
 
-// Limits are the port's.
+// Limits returns the port's limits and their usage.
 func (f Front) Limits() []Limit {
 	return []Limit{
 		{"connections", f.Connections, f.ConnectionsMax}, {"inbound_bytes", f.InboundBytes, f.InboundBytesMax},
@@ -40,7 +40,7 @@ func (f Front) Limits() []Limit {
 	}
 }
 
-// Trail is the trail's state. It is told in own words: the broker knows nothing of the trail.
+// Trail is the state of the trail. It has its own type because broker packages do not import the trail's.
 type Trail struct {
 	StoreUp, Stopped             bool
 	ShippedToMicros, LagMicros   int64
@@ -49,13 +49,14 @@ type Trail struct {
 	ReplicasDown                 int
 }
 
-// Waiting is what waits in the broker's own topics, and what became of it since the broker group began.
+// Waiting describes scheduled messages and transactions. Its totals count from the creation of each
+// broker group.
 type Waiting struct {
 	Scheduled    inspect.ScheduledList
 	Transactions inspect.TransactionList
-	NextDue      int64         // ms, of the next scheduled message; 0: there is none, as far as this process leads
-	OldestHalf   int64         // ms, when the oldest open half message was stored; 0 as well
-	Soon         *inspect.Soon // scheduled messages by when they are due; nil: not known
-	Over         inspect.Over  // of what this process leads
+	NextDue      int64         // earliest delivery time in the groups that this node leads, Unix ms; 0 if none
+	OldestHalf   int64         // store time of the oldest open half message, Unix ms; 0 if none
+	Soon         *inspect.Soon // scheduled messages by delivery time; nil if unknown
+	Over         inspect.Over  // expired leases in the groups that this node leads
 	Histograms   inspect.Histograms
 }

@@ -7,39 +7,44 @@ import (
 	"time"
 )
 
-// other is the topic or the consumer group of a series in which all are summed that have none of their own.
+// other is the label value of the series that sums all topics or consumer groups without a series
+// of their own.
 const other = "_other"
 
-// A series is told for so long before anything is counted there, and for so long after it lost its topic or group:
-// each Prometheus that scrapes this node has then seen its first and its last value.
+// When a topic or group moves between its own series and _other, the new series is exported for
+// warmup before it receives increments, and the old one for linger after its last increment. Every
+// Prometheus that scrapes the node then sees the first and the last value of each series, so no
+// increments are lost.
 const (
-	warms   = 2 * time.Minute
-	lingers = 5 * time.Minute
+	warmup = 2 * time.Minute
+	linger = 5 * time.Minute
 )
 
-// counts are values that grow, of one topic or group or of several.
+// counts holds the related counters of one series.
 type counts [5]int64
 
-// sum is a series for all that have none of their own.
+// sum is an aggregate (_other) series.
 type sum struct {
 	counts
-	until int64 // ms: to when it is told
+	until int64 // exported until this time, Unix ms
 }
 
-// tally follows the counters of one topic, or of a consumer group's share of it. What comes is counted either in a
-// series of its own or in a sum: so neither ever goes back, and together they tell each message once. What was counted
-// before the first look is where the first look puts it.
+// tally tracks the counters of one topic, or of one consumer group in a topic. Each increment is
+// added either to its own series or to an aggregate series, never to both and never moved
+// afterward. Therefore no series decreases, and together they count each message once. Whatever was
+// counted before the first scrape goes to the series chosen in that scrape.
 type tally struct {
-	round uint64 // of the last look; 0: there was none
-	last  counts // as they were told then
-	apart counts // the part of it that is in sums
-	to    *sum   // where it is counted; nil: in its own series
-	next  *sum   // where it will be from some time on
-	from  int64  // that time, ms
-	until int64  // ms: to when its own series is told at least
+	round      uint64 // the scrape that last updated it; 0 if none has
+	last       counts // the source's values at that scrape
+	aggregated counts // the part of last that went to aggregate series
+	to         *sum   // where increments go; nil for the tally's own series
+	next       *sum   // where they will go after the warmup
+	from       int64  // end of the warmup, Unix ms
+	until      int64  // its own series is exported until this time, Unix ms
 }
 
-// add takes what is counted now, and where it is to be counted; nil: in its own series.
+// add records the current counter values. to selects the series for future increments: an
+// aggregate, or nil for the tally's own.
 func (t *tally) add(now counts, to *sum, l *ledger) {
 	if t.round == 0 {
 		t.to, t.next = to, to
@@ -47,102 +52,104 @@ func (t *tally) add(now counts, to *sum, l *ledger) {
 	t.round = l.round
 	for i, n := range now {
 		grown := n - t.last[i]
-		if grown < 0 { // it is counted from the beginning again
-			grown, t.apart[i] = n, 0
+		if grown < 0 { // the counter was reset
+			grown, t.aggregated[i] = n, 0
 		}
 		if t.to != nil {
 			t.to.counts[i] += grown
-			t.apart[i] += grown
+			t.aggregated[i] += grown
 		}
 		t.last[i] = n
 	}
 	if to != t.next {
-		t.next, t.from = to, l.at+warms.Milliseconds()
+		t.next, t.from = to, l.at+warmup.Milliseconds()
 	}
 	if t.to != t.next && l.at >= t.from {
 		t.to = t.next
 	}
 	for _, used := range []*sum{t.to, t.next} {
 		if used == nil {
-			t.until = l.at + lingers.Milliseconds()
+			t.until = l.at + linger.Milliseconds()
 		} else {
-			used.until = l.at + lingers.Milliseconds()
+			used.until = l.at + linger.Milliseconds()
 		}
 	}
 }
 
-// own is what counts in its own series.
+// own returns the values of the tally's own series.
 func (t *tally) own() (c counts) {
 	for i := range c {
-		c[i] = t.last[i] - t.apart[i]
+		c[i] = t.last[i] - t.aggregated[i]
 	}
 	return c
 }
 
-// told says whether it has its own series in this scrape.
-func (t *tally) told(l *ledger) bool { return t.until > l.at }
+// exported reports whether the tally's own series is part of this scrape.
+func (t *tally) exported(l *ledger) bool { return t.until > l.at }
 
-// seat is a topic or group that may have series of its own.
-type seat struct {
-	name   string
-	taken  bool
-	weight float64 // messages, of which each counts half as much after a day
-	urgent bool    // something is wrong with it
+// candidate is a topic or consumer group that competes for a dedicated series.
+type candidate struct {
+	name     string
+	selected bool
+	weight   float64 // message count, decaying with a half-life of one day
+	urgent   bool    // it has a problem, and outranks those that do not
 }
 
-// heavier is how much more a topic must weigh to take another one's series: they shall not change all the time.
-const heavier = 2
+// displaceFactor is how many times the weight of a selected candidate another one needs to replace
+// it. It keeps the selection stable.
+const displaceFactor = 2
 
-// urgentWeight is more than all messages of any topic.
+// urgentWeight exceeds any real message count.
 const urgentWeight = 1e15
 
-func (s *seat) rank() float64 {
+func (s *candidate) rank() float64 {
 	if s.urgent {
 		return s.weight + urgentWeight
 	}
 	return s.weight
 }
 
-// seated gives the series to limit of all, 0: to all. Who has them keeps them until another one weighs twice as much.
-func seated(all []*seat, limit int) {
+// selectCandidates selects up to limit candidates, or all of them if limit is 0. A selected
+// candidate stays selected until another has more than displaceFactor times its rank.
+func selectCandidates(all []*candidate, limit int) {
 	if limit <= 0 || len(all) <= limit {
 		for _, s := range all {
-			s.taken = true
+			s.selected = true
 		}
 		return
 	}
-	var with, without []*seat
+	var with, without []*candidate
 	least := math.Inf(1)
 	for _, s := range all {
-		if s.taken {
+		if s.selected {
 			with, least = append(with, s), min(least, s.rank())
 		}
 	}
 	free := limit - len(with)
 	for _, s := range all {
-		if !s.taken && (free > 0 || s.rank() > heavier*least) {
+		if !s.selected && (free > 0 || s.rank() > displaceFactor*least) {
 			without = append(without, s)
 		}
 	}
 	if len(without) == 0 {
 		return
 	}
-	slices.SortFunc(without, func(a, b *seat) int {
+	slices.SortFunc(without, func(a, b *candidate) int {
 		return cmp.Or(cmp.Compare(b.rank(), a.rank()), cmp.Compare(a.name, b.name))
 	})
 	for _, s := range without[:min(max(free, 0), len(without))] {
-		s.taken = true
+		s.selected = true
 	}
-	slices.SortFunc(with, func(a, b *seat) int { return cmp.Compare(a.rank(), b.rank()) })
+	slices.SortFunc(with, func(a, b *candidate) int { return cmp.Compare(a.rank(), b.rank()) })
 	for i, s := range without[min(max(free, 0), len(without)):] {
-		if i == len(with) || s.rank() <= heavier*with[i].rank() {
+		if i == len(with) || s.rank() <= displaceFactor*with[i].rank() {
 			return
 		}
-		s.taken, with[i].taken = true, false
+		s.selected, with[i].selected = true, false
 	}
 }
 
-// halved is by how much weights shrink in so many ms.
-func halved(millis int64) float64 {
+// decayFactor returns the factor by which weights decay in the given time.
+func decayFactor(millis int64) float64 {
 	return math.Exp2(-float64(millis) / float64((24 * time.Hour).Milliseconds()))
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// view is what a Prometheus has of the counters of a family: the last value of each series, and what all of them grew
-// since they were first seen.
+// view models one Prometheus server's view of a counter family: the last value of each series, and
+// the total increase since each was first seen.
 type view struct {
 	last map[string]float64
-	at   map[string]int64 // ms, of the last
+	at   map[string]int64 // time of the last sample, Unix ms
 	grew float64
 }
 
@@ -29,7 +29,8 @@ func labelsOf(m *dto.Metric) string {
 	return b.String()
 }
 
-// see reads one scrape. A new series counts from its first value. One that was away for long may begin again at 0.
+// see records one scrape. A new series counts from its first value, and one that has been absent
+// for long may restart at 0.
 func (v *view) see(t *testing.T, families []*dto.MetricFamily, name string, now int64) {
 	t.Helper()
 	for _, f := range families {
@@ -40,15 +41,15 @@ func (v *view) see(t *testing.T, families []*dto.MetricFamily, name string, now 
 		for _, m := range f.Metric {
 			labels, value := labelsOf(m), m.Counter.GetValue()
 			if seen[labels] {
-				t.Fatalf("%s{%s} is there twice", name, labels)
+				t.Fatalf("duplicate series %s{%s}", name, labels)
 			}
 			seen[labels] = true
 			last, known := v.last[labels]
-			if known && value < last && now-v.at[labels] > lingers.Milliseconds() {
+			if known && value < last && now-v.at[labels] > linger.Milliseconds() {
 				last = 0
 			}
 			if known && value < last {
-				t.Fatalf("%s{%s} went back from %v to %v", name, labels, last, value)
+				t.Fatalf("%s{%s} decreased from %v to %v", name, labels, last, value)
 			}
 			if known {
 				v.grew += value - last
@@ -58,9 +59,8 @@ func (v *view) see(t *testing.T, families []*dto.MetricFamily, name string, now 
 	}
 }
 
-// TestCountersNeverGoBack: topics and consumer groups come, go, and change in how busy they are, so that series change
-// hands. No counter goes back, and what all series of a family grow is what was stored, handed out and given up, for
-// every Prometheus that scrapes.
+// Traffic shifts between topics and groups, so that they move in and out of _other. No counter may
+// decrease, and every scraper must see the true total increase.
 func TestCountersNeverGoBack(t *testing.T) {
 	const topics, groups, limit, rounds = 60, 40, 10, 400
 	r := rand.New(rand.NewPCG(1, 2))
@@ -91,7 +91,7 @@ func TestCountersNeverGoBack(t *testing.T) {
 		for range 200 {
 			n := (1 + r.IntN(50)) << (round / 50)
 			at := (busy + r.IntN(12)) % topics
-			if round > 0 && round < rounds-2 { // both have seen the first values, and see the last ones
+			if round > 0 && round < rounds-2 { // so that both scrapers see the first and last values
 				source.topics[at].MessagesIn += int64(n)
 				stored += n
 				source.out[2*(at%groups)+r.IntN(2)].Messages += int64(n)
@@ -104,27 +104,27 @@ func TestCountersNeverGoBack(t *testing.T) {
 			dead++
 			g.MessagesOut += 1000
 		}
-		families := m.broker.gather(sizedTopicsMax)
+		families := m.broker.gather(maxSizedTopics)
 		for i := range in {
-			if round == 0 || round >= rounds-2 || (round+i)%2 == 0 { // two that take turns
+			if round == 0 || round >= rounds-2 || (round+i)%2 == 0 { // the two scrapers alternate
 				in[i].see(t, families, "rocketmq_messages_in_total", source.node.Now)
 				out[i].see(t, families, "rocketmq_messages_out_total", source.node.Now)
 				letters[i].see(t, families, "contrail_group_dead_letters_total", source.node.Now)
 			}
 		}
 		for _, topic := range m.broker.ledger.topics {
-			if topic.taken {
+			if topic.selected {
 				changed[topic.name] = true
 			}
 		}
 	}
 	for i := range in {
 		if int(in[i].grew) != stored || int(out[i].grew) != handed || int(letters[i].grew) != dead {
-			t.Errorf("Prometheus %d saw %v stored, %v handed out, %v dead letters; there were %d, %d, %d", i,
+			t.Errorf("Prometheus %d saw %v stored, %v delivered, %v dead letters; want %d, %d, %d", i,
 				in[i].grew, out[i].grew, letters[i].grew, stored, handed, dead)
 		}
 	}
 	if len(changed) < 2*limit || stored == 0 || dead == 0 {
-		t.Errorf("only %d topics ever had a series: the test does not show what it should", len(changed))
+		t.Errorf("only %d topics ever had their own series, so the selection hardly changed", len(changed))
 	}
 }

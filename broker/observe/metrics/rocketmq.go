@@ -19,103 +19,103 @@ const (
 	counter = prometheus.CounterValue
 
 	retryPrefix = message.RetryPrefix
-	// anyTopic stands where a number is known of a group only, and the group has several topics.
+	// anyTopic is the topic label of a value that is not broken down by topic.
 	anyTopic = "_all"
 )
 
-// Permissions as RocketMQ's bits.
+// RocketMQ's permission bits.
 const (
 	permRead      = 4
 	permReadWrite = 6
 )
 
-func (s *scrape) topics(sized int, shrunk float64) {
-	topics := s.ledger.lookTopics(s.o.Source, shrunk)
-	s.emit("rocketmq_topic_number", "Topics.", gauge, float64(len(topics)))
-	var told []*topicTally
+func (s *scrape) topics(maxSized int, decay float64) {
+	topics := s.ledger.updateTopics(s.o.Source, decay)
+	s.emit("rocketmq_topic_number", "Number of topics.", gauge, float64(len(topics)))
+	var exported []*topicTally
 	summed := 0
 	for _, t := range topics {
-		if t.told(s.ledger) {
-			told = append(told, t)
+		if t.exported(s.ledger) {
+			exported = append(exported, t)
 		}
-		if !t.taken {
+		if !t.selected {
 			summed++
 		}
 	}
-	slices.SortFunc(told, func(a, b *topicTally) int { return cmp.Compare(a.name, b.name) })
-	for _, t := range told {
-		s.stored(t.own(), t.name, t.kind, t.system)
+	slices.SortFunc(exported, func(a, b *topicTally) int { return cmp.Compare(a.name, b.name) })
+	for _, t := range exported {
+		s.emitStored(t.own(), t.name, t.kind, t.system)
 	}
-	for _, k := range s.ledger.restsOf(restIn) {
-		s.stored(s.ledger.rests[k].counts, k.topic, k.kind, k.system)
+	for _, k := range s.ledger.activeSums(familyIn) {
+		s.emitStored(s.ledger.sums[k].counts, k.topic, k.kind, k.system)
 	}
 	s.summed("topics", summed)
-	s.sizes(topics, sized)
+	s.sizes(topics, maxSized)
 	permission := permReadWrite
 	if s.node.Stopped != "" || !s.node.Leader {
 		permission = permRead
 	}
-	s.emit("rocketmq_broker_permission", "2 write, 4 read, 6 both.", gauge, float64(permission))
+	s.emit("rocketmq_broker_permission", "Broker permission bits: 4 is read-only, 6 is read and write.", gauge, float64(permission))
 }
 
 func (s *scrape) summed(what string, n int) {
-	s.own("metrics_summed",
-		"Topics and consumer groups that have no series of their own: those called _other sum them.",
+	s.emitOwn("metrics_summed",
+		"Number of topics or consumer groups that have no dedicated series and are summed under _other.",
 		gauge, float64(n), "of", what)
 }
 
-func (s *scrape) stored(c counts, topic, kind string, system bool) {
+func (s *scrape) emitStored(c counts, topic, kind string, system bool) {
 	labels := []string{"topic", topic, "message_type", kind, "is_system", boolText(system)}
-	s.emit("rocketmq_messages_in_total", "Messages stored since the start.", counter, float64(c[0]), labels...)
-	s.emit("rocketmq_throughput_in_total", "Bytes of messages stored since the start.", counter, float64(c[1]),
+	s.emit("rocketmq_messages_in_total", "Messages stored since the process started.", counter, float64(c[0]), labels...)
+	s.emit("rocketmq_throughput_in_total", "Bytes of messages stored since the process started.", counter, float64(c[1]),
 		labels...)
 }
 
-// handedOut is what went to consumers, by topic and group.
-func (s *scrape) handedOut() {
+// deliveries emits the delivery counters by topic and consumer group.
+func (s *scrape) deliveries() {
 	l := s.ledger
 	for _, o := range s.o.Source.InspectOut() {
-		to := rest{family: restOut, topic: l.topic(o.Topic), group: l.group(o.Group), system: o.System,
+		to := seriesKey{family: familyOut, topic: l.topic(o.Topic), group: l.group(o.Group), system: o.System,
 			retry: strings.HasPrefix(o.Topic, retryPrefix)}
 		if to.group == other && to.retry {
 			to.topic = other
 		}
 		named := to.topic == o.Topic && to.group == o.Group && o.Topic != other
-		t := l.follow(l.out, [2]string{o.Topic, o.Group},
+		t := l.track(l.out, [2]string{o.Topic, o.Group},
 			counts{o.Messages, o.Bytes, o.Leases, o.Acks, o.Revived}, named, to)
-		if t.told(l) {
-			s.handed(t.own(), rest{topic: o.Topic, group: o.Group, retry: to.retry, system: o.System})
+		if t.exported(l) {
+			s.emitDelivered(t.own(), seriesKey{topic: o.Topic, group: o.Group, retry: to.retry, system: o.System})
 		}
 	}
-	l.forgetOut()
-	for _, k := range l.restsOf(restOut) {
-		s.handed(l.rests[k].counts, k)
+	l.pruneOut()
+	for _, k := range l.activeSums(familyOut) {
+		s.emitDelivered(l.sums[k].counts, k)
 	}
 }
 
-func (s *scrape) handed(c counts, of rest) {
+func (s *scrape) emitDelivered(c counts, of seriesKey) {
 	labels := []string{"topic", of.topic, "consumer_group", of.group, "is_retry", boolText(of.retry),
 		"is_system", boolText(of.system)}
-	s.emit("rocketmq_messages_out_total", "Messages sent to consumers since the start.", counter, float64(c[0]),
+	s.emit("rocketmq_messages_out_total", "Messages delivered to consumers since the process started.", counter, float64(c[0]),
 		labels...)
-	s.emit("rocketmq_throughput_out_total", "Bytes of messages sent to consumers since the start.", counter,
+	s.emit("rocketmq_throughput_out_total", "Bytes of messages delivered to consumers since the process started.", counter,
 		float64(c[1]), labels...)
 	s.popped(c, of)
 }
 
-// allTopics stands for the topics of a histogram that are not told apart.
+// allTopics is the topic label of a size histogram that covers a whole message type.
 const allTopics = "_all"
 
-// sizes are histograms of messages' sizes, of each topic that got any, or with more than sized of them of each message
-// type.
-func (s *scrape) sizes(topics []*topicTally, sized int) {
+// sizes emits a size histogram for each topic that has received messages or, if there are more than
+// maxSized of them, for each message type.
+func (s *scrape) sizes(topics []*topicTally, maxSized int) {
 	var each []*topicTally
 	for _, t := range topics {
 		if t.sizes != (sizes{}) {
 			each = append(each, t)
 		}
 	}
-	if len(each) <= sized {
+	if len(each) <= maxSized {
 		slices.SortFunc(each, func(a, b *topicTally) int { return cmp.Compare(a.name, b.name) })
 		for _, t := range each {
 			s.size(t.name, t.kind, t.sizes, t.now[1])
@@ -137,8 +137,8 @@ func (s *scrape) size(topic, kind string, z sizes, bytes int64) {
 			buckets[float64(queue.SizeBounds[i])] = count
 		}
 	}
-	for _, name := range s.spelled("rocketmq_message_size", "_bytes") {
-		s.histogram(name, "Sizes of messages stored since the start, with their properties, in bytes.", count,
+	for _, name := range s.spellings("rocketmq_message_size", "_bytes") {
+		s.histogram(name, "Size of stored messages, including their properties, in bytes.", count,
 			float64(bytes), buckets, "topic", topic, "message_type", kind)
 	}
 }
@@ -150,20 +150,20 @@ func messageType(kind string) string {
 	return "normal"
 }
 
-func (s *scrape) groups(shrunk float64) {
+func (s *scrape) groups(decay float64) {
 	groups := s.o.Source.InspectGroupLags()
 	s.known, s.names = make(map[string]*inspect.GroupLag, len(groups)), make(map[string]string, len(groups))
 	slices.SortFunc(groups, func(a, b inspect.GroupLag) int { return cmp.Compare(a.Name, b.Name) })
-	s.emit("rocketmq_consumer_group_number", "Consumer groups.", gauge, float64(len(groups)))
-	s.ledger.lookGroups(groups, shrunk)
-	var rest others
+	s.emit("rocketmq_consumer_group_number", "Number of consumer groups.", gauge, float64(len(groups)))
+	s.ledger.updateGroups(groups, decay)
+	var rest otherGroups
 	for i := range groups {
 		g := &groups[i]
 		s.known[g.Name], s.names[g.Name] = g, s.ledger.group(g.Name)
 		if s.names[g.Name] == other {
 			rest.add(g)
 		} else {
-			s.group(g.Name, g.System, s.placesOf(&g.Group), g.OldestWaiting, g.OldestReady)
+			s.group(g.Name, g.System, s.lagsByTopic(&g.Group), g.OldestWaiting, g.OldestReady)
 		}
 		s.groupLag(g)
 	}
@@ -171,88 +171,88 @@ func (s *scrape) groups(shrunk float64) {
 	s.summed("groups", rest.groups)
 }
 
-// place is how a group does in one topic.
-type place struct {
-	topic                  string
-	retry                  bool
-	lag, inflight, waiting int64
+// topicLag is a consumer group's backlog in one topic.
+type topicLag struct {
+	topic                string
+	retry                bool
+	lag, inflight, ready int64
 }
 
-func (s *scrape) group(name string, isSystem bool, places []place, oldestWaiting, oldestReady int64) {
+func (s *scrape) group(name string, isSystem bool, lags []topicLag, oldestWaiting, oldestReady int64) {
 	system := boolText(isSystem)
-	lagging := place{}
-	for _, p := range places {
+	lagging := topicLag{}
+	for _, p := range lags {
 		labels := []string{"consumer_group", name, "topic", p.topic, "is_retry", boolText(p.retry), "is_system", system}
 		s.emit("rocketmq_consumer_lag_messages", "Messages that the group has not acknowledged.", gauge, float64(p.lag),
 			labels...)
-		s.emit("rocketmq_consumer_inflight_messages", "Messages handed out and not acknowledged.", gauge,
+		s.emit("rocketmq_consumer_inflight_messages", "Messages that were delivered but not yet acknowledged.", gauge,
 			float64(p.inflight), labels...)
-		s.emit("rocketmq_consumer_ready_messages", "Messages not handed out yet.", gauge, float64(p.waiting), labels...)
+		s.emit("rocketmq_consumer_ready_messages", "Messages that have not been delivered yet.", gauge, float64(p.ready), labels...)
 		if p.lag > 0 && lagging.topic == "" {
 			lagging = p
 		} else if p.lag > 0 {
-			lagging = place{topic: anyTopic}
+			lagging = topicLag{topic: anyTopic}
 		}
 	}
-	if len(places) == 0 {
+	if len(lags) == 0 {
 		return
 	}
-	if lagging.topic == "" { // nothing is late: of which topic, matters only when there is one
-		lagging = place{topic: anyTopic}
-		if len(places) == 1 {
-			lagging = places[0]
+	if lagging.topic == "" { // no topic has a backlog
+		lagging = topicLag{topic: anyTopic}
+		if len(lags) == 1 {
+			lagging = lags[0]
 		}
 	}
 	labels := []string{"consumer_group", name, "topic", lagging.topic, "is_retry", boolText(lagging.retry),
 		"is_system", system}
-	s.unit("rocketmq_consumer_lag_latency", "_milliseconds",
-		"Age of the oldest message that the group has not acknowledged, in ms.", gauge, 1000*s.ago(oldestWaiting),
+	s.emitWithUnit("rocketmq_consumer_lag_latency", "_milliseconds",
+		"Age of the oldest message that the group has not acknowledged, in ms.", gauge, 1000*s.secondsSince(oldestWaiting),
 		labels...)
-	s.unit("rocketmq_consumer_queueing_latency", "_milliseconds",
-		"Age of the oldest message that no consumer of the group was handed, in ms.", gauge, 1000*s.ago(oldestReady),
+	s.emitWithUnit("rocketmq_consumer_queueing_latency", "_milliseconds",
+		"Age of the oldest message that has not been delivered to the group, in ms.", gauge, 1000*s.secondsSince(oldestReady),
 		labels...)
 }
 
-// placesOf sums a group's queues up by topic.
-func (s *scrape) placesOf(g *inspect.Group) (places []place) {
+// lagsByTopic sums a group's queues by topic.
+func (s *scrape) lagsByTopic(g *inspect.Group) (lags []topicLag) {
 	for i := range g.Queues {
 		q := &g.Queues[i]
-		places = addPlace(places, s.ledger.topic(q.Topic), q)
+		lags = addQueueLag(lags, s.ledger.topic(q.Topic), q)
 	}
-	return places
+	return lags
 }
 
-// addPlace adds a queue to its topic; a topic's queues are in several broker groups.
-func addPlace(places []place, topic string, q *inspect.GroupQueue) []place {
+// addQueueLag adds a queue's backlog to the entry for its topic.
+func addQueueLag(lags []topicLag, topic string, q *inspect.GroupQueue) []topicLag {
 	retry := strings.HasPrefix(q.Topic, retryPrefix)
-	at := slices.IndexFunc(places, func(p place) bool { return p.topic == topic && p.retry == retry })
+	at := slices.IndexFunc(lags, func(p topicLag) bool { return p.topic == topic && p.retry == retry })
 	if at < 0 {
-		at, places = len(places), append(places, place{topic: topic, retry: retry})
+		at, lags = len(lags), append(lags, topicLag{topic: topic, retry: retry})
 	}
-	p := &places[at]
+	p := &lags[at]
 	p.lag += q.Lag
 	p.inflight += q.InFlight
-	p.waiting += q.Lag - q.InFlight
-	return places
+	p.ready += q.Lag - q.InFlight
+	return lags
 }
 
-// who is a kind of client.
-type who struct{ language, version, protocol, group, mode, system string }
+// clientKind is the label set of a connection metric.
+type clientKind struct{ language, version, protocol, group, mode, system string }
 
 var consumeModes = map[string]string{"CONSUME_ACTIVELY": "pull", "CONSUME_PASSIVELY": "push", "CONSUME_POP": "pop"}
 
 func (s *scrape) clients() {
-	producers, consumers := map[who]int{}, map[who]int{}
+	producers, consumers := map[clientKind]int{}, map[clientKind]int{}
 	for _, c := range s.o.Source.InspectClients() {
-		kind := who{language: strings.ToLower(c.Language), version: strings.ToLower(c.Version),
+		kind := clientKind{language: strings.ToLower(c.Language), version: strings.ToLower(c.Version),
 			protocol: strings.ToLower(c.Protocol)}
 		if len(c.ProducerOf) > 0 {
 			producers[kind]++
 		}
 		for _, name := range c.ConsumerOf {
 			kind.group, kind.mode, kind.system = name, "", boolText(false)
-			if told := s.names[name]; told != "" {
-				kind.group = told
+			if label := s.names[name]; label != "" {
+				kind.group = label
 			}
 			if g := s.known[name]; g != nil {
 				kind.mode, kind.system = consumeModes[g.ConsumeType], boolText(g.System)
@@ -261,22 +261,22 @@ func (s *scrape) clients() {
 		}
 	}
 	for _, w := range sorted(producers) {
-		s.emit("rocketmq_producer_connections", "Connections of producers.", gauge, float64(producers[w]),
+		s.emit("rocketmq_producer_connections", "Number of producer connections.", gauge, float64(producers[w]),
 			"language", w.language, "version", w.version, "protocol_type", w.protocol)
 	}
 	for _, w := range sorted(consumers) {
-		s.emit("rocketmq_consumer_connections", "Connections of consumers.", gauge, float64(consumers[w]),
+		s.emit("rocketmq_consumer_connections", "Number of consumer connections.", gauge, float64(consumers[w]),
 			"language", w.language, "version", w.version, "protocol_type", w.protocol, "consumer_group", w.group,
 			"consume_mode", w.mode, "is_system", w.system)
 	}
 }
 
-func sorted(m map[who]int) []who {
-	all := make([]who, 0, len(m))
+func sorted(m map[clientKind]int) []clientKind {
+	all := make([]clientKind, 0, len(m))
 	for w := range m {
 		all = append(all, w)
 	}
-	slices.SortFunc(all, func(a, b who) int {
+	slices.SortFunc(all, func(a, b clientKind) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.language, b.language),
 			cmp.Compare(a.version, b.version), cmp.Compare(a.protocol, b.protocol), cmp.Compare(a.mode, b.mode))
 	})
@@ -299,19 +299,19 @@ func (s *scrape) latencies() {
 		if l.code == GRPCSend {
 			protocol = "grpc"
 		}
-		for _, name := range s.spelled("rocketmq_rpc_latency", "_milliseconds") {
-			s.histogram(name, "How long requests took until they were answered, in ms.", count, sum, buckets,
+		for _, name := range s.spellings("rocketmq_rpc_latency", "_milliseconds") {
+			s.histogram(name, "Time taken to respond to requests, in ms.", count, sum, buckets,
 				"protocol_type", protocol, "request_code", request, "response_code", response,
-				"is_long_polling", boolText(l.held), "result", "success")
+				"is_long_polling", boolText(l.longPolling), "result", "success")
 		}
 	})
 }
 
-// GRPCSend stands for SendMessage of gRPC where RPCLatency wants a request's code: its failures are in its answer,
-// which gRPC's own metrics do not see.
+// GRPCSend is the request code under which RPCLatency records gRPC SendMessage calls. They report
+// failures in the response body, which the generic gRPC metrics do not see.
 const GRPCSend = -1
 
-// requestNames are RocketMQ's names of the requests that are known here; others go by their number.
+// requestNames maps request codes to RocketMQ's names for them. Other codes are labeled with their number.
 var requestNames = map[int32]string{
 	10: "send_message", 11: "pull_message", 12: "query_message", 14: "query_consumer_offset",
 	15: "update_consumer_offset", 17: "update_and_create_topic",
@@ -343,7 +343,7 @@ var responseNames = map[int32]string{
 	20: "pull_retry_immediately", 21: "pull_offset_moved", 22: "query_not_found", 23: "subscription_parse_failed",
 	24: "subscription_not_exist", 25: "subscription_not_latest",
 	26: "subscription_group_not_exist", 206: "consumer_not_online", 215: "flow_control",
-	// of gRPC
+	// gRPC status codes
 	20000: "success", 30000: "multiple_results", 42900: "too_many_requests", 50000: "internal_error",
 	50001: "internal_server_error", 50002: "ha_not_available",
 	50400: "proxy_timeout", 50401: "master_persistence_timeout", 50402: "slave_persistence_timeout",

@@ -1,0 +1,122 @@
+package inspect
+
+// Scheduled is a message that is waiting for its delivery time.
+type Scheduled struct {
+	Broker   string `json:"broker"`               // broker group name
+	Topic    string `json:"topic"`                // destination topic
+	QueueID  int32  `json:"queueId"`              // queue ID
+	UniqKey  string `json:"uniqKey"`              // message ID (the UNIQ_KEY property)
+	Keys     string `json:"keys,omitempty"`       // message keys, separated by spaces
+	Tags     string `json:"tags,omitempty"`       // message tag
+	Due      int64  `json:"dueAt"`                // delivery time, Unix ms
+	Stored   int64  `json:"storedAt"`             // store time, Unix ms
+	Position int64  `json:"position"`             // position in the broker group's log
+	Level    int32  `json:"delayLevel,omitempty"` // delay level, if the message uses one
+	Attempts int32  `json:"attempts,omitempty"`   // for a retry, the number of earlier attempts
+	Bytes    int32  `json:"bytes"`                // message size in bytes
+	Handle   string `json:"recallHandle"`         // handle with which to cancel the message
+}
+
+// ScheduledList holds the scheduled messages that are due next, and totals for all of them.
+type ScheduledList struct {
+	Pending   int64       `json:"pending"`        // number of messages waiting for their delivery time
+	Scheduled int64       `json:"scheduledTotal"` // total number of messages scheduled
+	Fired     int64       `json:"firedTotal"`     // total number that became due and reached their topic
+	Cancelled int64       `json:"cancelledTotal"` // total number canceled
+	Messages  []Scheduled `json:"messages"`       // the messages that are due next
+}
+
+// Add merges the list of another broker group into l.
+func (l *ScheduledList) Add(o ScheduledList) {
+	l.Pending, l.Scheduled, l.Fired, l.Cancelled = l.Pending+o.Pending, l.Scheduled+o.Scheduled, l.Fired+o.Fired,
+		l.Cancelled+o.Cancelled
+	l.Messages = append(l.Messages, o.Messages...)
+}
+
+// Transaction is a half message that has been neither committed nor rolled back.
+type Transaction struct {
+	Broker    string `json:"broker"`                // broker group name
+	Topic     string `json:"topic"`                 // destination topic
+	UniqKey   string `json:"uniqKey"`               // message ID (the UNIQ_KEY property)
+	Keys      string `json:"keys,omitempty"`        // message keys, separated by spaces
+	Group     string `json:"producerGroup"`         // producer group name
+	Offset    int64  `json:"halfOffset"`            // offset in the queue of half messages
+	Position  int64  `json:"position"`              // position in the broker group's log
+	Stored    int64  `json:"storedAt"`              // store time, Unix ms
+	Checks    int32  `json:"checks"`                // number of transaction checks so far
+	LastCheck int64  `json:"lastCheckAt,omitempty"` // time of the last check, Unix ms
+	NextCheck int64  `json:"nextCheckAt"`           // time of the next check, Unix ms
+	GiveUp    bool   `json:"givenUpThen"`           // whether it will be discarded at nextCheckAt instead of checked
+	Bytes     int32  `json:"bytes"`                 // message size in bytes
+}
+
+// TransactionList holds the oldest open transactions, and totals for all transactions.
+type TransactionList struct {
+	Open       int64         `json:"open"`            // number of undecided transactions
+	Begun      int64         `json:"begunTotal"`      // total number started
+	Committed  int64         `json:"committedTotal"`  // total number committed
+	RolledBack int64         `json:"rolledBackTotal"` // total number rolled back
+	GivenUp    int64         `json:"givenUpTotal"`    // total number discarded after too many checks
+	Checks     int64         `json:"checksTotal"`     // total number of transaction checks
+	Halves     []Transaction `json:"halves"`          // the oldest undecided transactions
+}
+
+// Add merges the list of another broker group into l.
+func (l *TransactionList) Add(o TransactionList) {
+	l.Open, l.Begun, l.Committed, l.RolledBack = l.Open+o.Open, l.Begun+o.Begun, l.Committed+o.Committed,
+		l.RolledBack+o.RolledBack
+	l.GivenUp, l.Checks = l.GivenUp+o.GivenUp, l.Checks+o.Checks
+	l.Halves = append(l.Halves, o.Halves...)
+}
+
+// DeadLetter is a message in a consumer group's dead-letter queue.
+type DeadLetter struct {
+	Broker   string `json:"broker"`                 // broker group name
+	Group    string `json:"group"`                  // consumer group name
+	Offset   int64  `json:"offset"`                 // offset in the dead-letter queue
+	Topic    string `json:"topic"`                  // topic from which it was consumed
+	Origin   string `json:"originMessage"`          // offset message ID of the first copy
+	UniqKey  string `json:"uniqKey"`                // message ID (the UNIQ_KEY property)
+	Keys     string `json:"keys,omitempty"`         // message keys, separated by spaces
+	Tags     string `json:"tags,omitempty"`         // message tag
+	Attempts int32  `json:"attempts"`               // number of delivery attempts
+	Stored   int64  `json:"storedAt"`               // when it was dead-lettered, Unix ms
+	Born     int64  `json:"bornAt"`                 // when the producer created it, Unix ms
+	Position int64  `json:"position"`               // position in the broker group's log
+	Bytes    int32  `json:"bytes"`                  // message size in bytes
+	Resent   int64  `json:"resentAt,omitempty"`     // when it was resent, Unix ms; absent if never
+	ResentBy string `json:"resentBy,omitempty"`     // who resent it
+	Change   string `json:"resentChange,omitempty"` // how the resent copy differs from it
+	Reason   string `json:"reason,omitempty"`       // failed, timeout or given-up; absent if unknown
+}
+
+// LetterChange describes how the resent copy of a dead letter differs from the original. Unset
+// fields are unchanged.
+type LetterChange struct {
+	Tags       *string           `json:"tags,omitempty"` // "" removes the tag
+	Keys       *string           `json:"keys,omitempty"` // space-separated; "" removes the keys
+	Properties map[string]string `json:"properties,omitempty"`
+	Remove     []string          `json:"remove,omitempty"` // names of properties to remove
+	NewBody    bool              `json:"newBody,omitempty"`
+	Body       []byte            `json:"-"` // used only if NewBody is set
+}
+
+// DeadLetterList is a page of a consumer group's dead letters in one broker group, oldest first.
+type DeadLetterList struct {
+	First   int64        `json:"first"` // the queue holds the offsets [First, End)
+	End     int64        `json:"end"`
+	Letters []DeadLetter `json:"letters"`
+	// DeletesAt is when retention will delete the oldest dead letter, in Unix ms, or 0 if that
+	// cannot be predicted.
+	DeletesAt int64 `json:"deletesAt,omitempty"`
+}
+
+// Resent is the result of resending one dead letter.
+type Resent struct {
+	Broker  string `json:"broker"`
+	Offset  int64  `json:"offset"`          // offset of the dead letter
+	Outcome string `json:"outcome"`         // resent, already or missing
+	At      int64  `json:"at,omitempty"`    // when the copy was stored, Unix ms
+	Topic   string `json:"topic,omitempty"` // topic of the copy
+	CopyAt  int64  `json:"copyPosition,omitempty"`
+}
