@@ -15,37 +15,38 @@ const (
 	UnitPerSecond = "messages/s"
 	UnitPerMinute = "messages/min"
 	UnitClosed    = "connections/s"
-	UnitShare     = "share" // 0 to 1
+	UnitShare     = "share" // a fraction from 0 to 1
 	UnitRows      = "rows"
-	UnitNone      = "" // it holds or it does not; there is no threshold
+	UnitNone      = "" // the rule is a yes-or-no condition without a threshold
 )
 
-// Check is a rule of alerts/rules as a function.
+// Check implements one rule of alerts/rules.
 type Check struct {
-	Rule      string // its id
-	Unit      string
-	Threshold float64 // the rule's
-	Below     bool    // it holds below the threshold, not above
-	find      func(l *look, limit float64) []Finding
-	blind     bool // it needs no leader
-	// memory is how far it looks back. Who began to look later, after a restart say, cannot know that an alarm is over.
-	memory time.Duration
+	Rule       string // rule ID
+	Unit       string
+	Threshold  float64 // the rule's default
+	Below      bool    // the rule matches below the threshold instead of above it
+	find       func(l *evaluation, limit float64) []Finding
+	leaderless bool // can be evaluated without a meta group leader
+	// window is how far back the rule looks. Until the trends cover that much time, for example
+	// after a restart, the rule's alerts cannot resolve.
+	window time.Duration
 }
 
-// look is a snapshot with what came before it.
-type look struct {
+// evaluation is the input of a check: a snapshot and the trends of earlier ones.
+type evaluation struct {
 	*Snapshot
 	trends *Trends
 }
 
-// Elsewhere are the rules that only Prometheus can apply: a node that ended finds nothing any more, and nothing here
-// remembers days, or what happened before another node began to speak.
+// PrometheusOnly lists the rules that the engine does not evaluate. They need an outside observer,
+// days of history, or history from before the current coordinator took over.
 var Elsewhere = []string{
 	"cluster-down", "node-restarts", "leaders-change", "send-objective-burns", "send-objective-leaks", "topic-quiet",
 	"metrics-cut",
 }
 
-// checks are all others of the table of rules; a test holds the two against each other.
+// checks implements every rule that is not in PrometheusOnly, which a test verifies.
 var checks = withThresholds(slices.Concat(groupChecks, messageChecks, nodeChecks))
 
 func withThresholds(all []Check) []Check {
@@ -56,10 +57,10 @@ func withThresholds(all []Check) []Check {
 	return all
 }
 
-// Checks are all, by the rule's id.
+// Checks returns all checks.
 func Checks() []Check { return slices.Clone(checks) }
 
-// CheckOf finds one.
+// CheckOf returns the check for a rule ID.
 func CheckOf(rule string) (Check, bool) {
 	i := slices.IndexFunc(checks, func(c Check) bool { return c.Rule == rule })
 	if i < 0 {
@@ -68,7 +69,7 @@ func CheckOf(rule string) (Check, bool) {
 	return checks[i], true
 }
 
-// Defaults are the settings that the table has.
+// Defaults returns the default settings of all checks.
 func Defaults() []Setting {
 	var out []Setting
 	for _, c := range checks {
@@ -78,29 +79,29 @@ func Defaults() []Setting {
 	return out
 }
 
-// Find applies the rules to a snapshot. The trends are to be the same from one snapshot to the next.
+// Evaluate applies the enabled rules to a snapshot. Pass the same trends with each successive snapshot.
 func Find(s *Snapshot, trends *Trends, settings []Setting) []Result {
 	trends.begin(s.At)
-	l := &look{s, trends}
+	l := &evaluation{s, trends}
 	var out []Result
 	for _, set := range settings {
 		c, ok := CheckOf(set.Rule)
 		if !ok || set.Off {
 			continue
 		}
-		if s.Blind && !c.blind {
+		if s.Blind && !c.leaderless {
 			out = append(out, Result{Rule: set.Rule, Unknown: true})
 			continue
 		}
 		trends.rule = set.Rule
 		found := c.find(l, set.Threshold)
 		worstFirst(found, c.Below)
-		out = append(out, Result{Rule: set.Rule, Partial: s.Partial && !c.blind || s.At.Sub(trends.began) < c.memory,
+		out = append(out, Result{Rule: set.Rule, Partial: s.Partial && !c.leaderless || s.At.Sub(trends.started) < c.window,
 			Findings: found})
 	}
 	for i := range s.Nodes {
-		if n := &s.Nodes[i]; s.known(n) {
-			trends.heard[n.Name] = s.At
+		if n := &s.Nodes[i]; s.isCurrent(n) {
+			trends.lastReport[n.Name] = s.At
 		}
 	}
 	return out
@@ -115,18 +116,18 @@ func worstFirst(found []Finding, below bool) {
 	})
 }
 
-func group(name string) map[string]string { return map[string]string{"consumer_group": name} }
+func groupLabels(name string) map[string]string { return map[string]string{"consumer_group": name} }
 
-func groupTopic(name, topic string) map[string]string {
+func groupTopicLabels(name, topic string) map[string]string {
 	return map[string]string{"consumer_group": name, "topic": topic}
 }
 
-// ago is how long something lasts, seconds.
-func (s *Snapshot) ago(millis int64) float64 {
+// secondsSince returns the seconds from a Unix ms time to the snapshot, or 0 if that time is later.
+func (s *Snapshot) secondsSince(millis int64) float64 {
 	return max(0, s.At.Sub(time.UnixMilli(millis)).Seconds())
 }
 
-// until is how long it takes until then, seconds.
-func (s *Snapshot) until(millis int64) float64 {
+// secondsUntil returns the seconds from the snapshot to a Unix ms time, or 0 if that time has passed.
+func (s *Snapshot) secondsUntil(millis int64) float64 {
 	return max(0, time.UnixMilli(millis).Sub(s.At).Seconds())
 }

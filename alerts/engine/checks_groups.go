@@ -7,34 +7,35 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// groupChecks are about consumer groups.
+// groupChecks implements the rules about consumer groups.
 var groupChecks = []Check{
-	{Rule: "unread-deleted", Unit: UnitMessages, find: deletedUnread, memory: unreadWindow},
+	{Rule: "unread-deleted", Unit: UnitMessages, find: deletedUnread, window: unreadWindow},
 	{Rule: "unread-deleted-soon", Unit: UnitSeconds, Below: true, find: deletedSoon},
 	{Rule: "group-offline", Unit: UnitMessages, find: offline},
 	{Rule: "group-stalled", Unit: UnitMessages, find: stalled},
 	{Rule: "group-late", Unit: UnitSeconds, find: late},
 	{Rule: "group-falls-behind", Unit: UnitPerSecond, find: fallsBehind,
-		memory: backlogWindow / slopeFrom},
+		window: backlogWindow / slopeWindowDivisor},
 	{Rule: "ordered-queue-blocked", Unit: UnitSeconds, find: blocked},
-	{Rule: "subscriptions-differ", find: differ},
+	{Rule: "subscriptions-differ", find: subscriptionsDiffer},
 	{Rule: "client-id-shared", find: sharedIDs},
 	{Rule: "order-not-kept", find: unordered},
-	{Rule: "many-retries", Unit: UnitShare, find: manyRetries, memory: retriesWindow},
+	{Rule: "many-retries", Unit: UnitShare, find: manyRetries, window: retriesWindow},
 	{Rule: "dead-letters", Unit: UnitMessages, find: deadLetters},
 	{Rule: "many-dead-letters", Unit: UnitPerMinute, find: manyDeadLetters},
-	{Rule: "dead-letters-expire", Unit: UnitSeconds, Below: true, find: lettersExpire},
+	{Rule: "dead-letters-expire", Unit: UnitSeconds, Below: true, find: deadLettersExpire},
 }
 
-func deletedSoon(l *look, limit float64) (found []Finding) {
+func deletedSoon(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
 		if g.DeletesAt == 0 {
 			continue
 		}
-		// else it is young, and retention short
-		if left := l.until(g.DeletesAt); left < limit && left < l.ago(g.OldestWaiting) {
-			found = append(found, Finding{Labels: group(g.Name), Value: left, frozen: l.freezeGroup(g)})
+		// Require that more than half of the retention time has passed. Otherwise a short retention
+		// would match every new message.
+		if left := l.secondsUntil(g.DeletesAt); left < limit && left < l.secondsSince(g.OldestWaiting) {
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: left, evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
@@ -42,27 +43,29 @@ func deletedSoon(l *look, limit float64) (found []Finding) {
 
 const unreadWindow = 15 * time.Minute
 
-// deletedUnread adds up what each node counted while it led: one that is away does not make it less.
-func deletedUnread(l *look, limit float64) (found []Finding) {
+// deletedUnread sums the increases of each node's own counter, so that a node going down does not
+// lower the total.
+func deletedUnread(l *evaluation, limit float64) (found []Finding) {
 	sums := map[string]float64{}
 	for i := range l.Nodes {
 		for _, g := range l.Nodes[i].Groups {
 			if g.Deleted > 0 {
 				sums[g.Name] += l.trends.increase("unread/"+l.Nodes[i].Name+"/"+g.Name, unreadWindow,
-					float64(g.Deleted), l.At.Sub(l.trends.heard[l.Nodes[i].Name]) < unreadWindow)
+					float64(g.Deleted), l.At.Sub(l.trends.lastReport[l.Nodes[i].Name]) < unreadWindow)
 			}
 		}
 	}
 	for name, n := range sums {
 		if n > limit {
-			found = append(found, Finding{Labels: group(name), Value: n, frozen: l.freezeNamed(name)})
+			found = append(found, Finding{Labels: groupLabels(name), Value: n, evidence: l.freezeNamed(name)})
 		}
 	}
 	return found
 }
 
-// freezeNamed keeps a consumer group of which only the name is at hand.
-func (l *look) freezeNamed(name string) func() Frozen {
+// freezeNamed is like freezeGroup, but looks the group up by name. It returns nil if there is no
+// such group.
+func (l *evaluation) freezeNamed(name string) func() Frozen {
 	for i := range l.Groups {
 		if l.Groups[i].Name == name {
 			return l.freezeGroup(&l.Groups[i])
@@ -71,48 +74,51 @@ func (l *look) freezeNamed(name string) func() Frozen {
 	return nil
 }
 
-// offline: consumers that were there before a broker's start get the time to come back.
-func offline(l *look, limit float64) (found []Finding) {
+// offline finds groups with a backlog and no consumers. The finding is uncertain while consumers
+// from before a broker restart may still reconnect.
+func offline(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
 		if g.Online || float64(g.LagMessages) <= limit {
 			continue
 		}
 		found = append(found,
-			Finding{Labels: group(g.Name), Value: float64(g.LagMessages), Unsure: g.Awaited > 0,
-				frozen: l.freezeGroup(g)})
+			Finding{Labels: groupLabels(g.Name), Value: float64(g.LagMessages), Unsure: g.Awaited > 0,
+				evidence: l.freezeGroup(g)})
 	}
 	return found
 }
 
-// idleFrom is how long nothing is acknowledged, seconds, until a group may be stalled: a message may take minutes.
-const idleFrom = 300
+// minIdleSeconds is how long a group must go without an ack to count as stalled. One message can
+// legitimately take minutes.
+const minIdleSeconds = 300
 
-// stalled: consumers are there, messages wait, and none is acknowledged.
-func stalled(l *look, limit float64) (found []Finding) {
+// stalled finds groups that have consumers and a backlog, but acknowledge nothing.
+func stalled(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
-		if !g.Online || g.OldestWaiting == 0 || l.ago(g.OldestWaiting) <= idleFrom || float64(g.LagMessages) <= limit {
+		if !g.Online || g.OldestWaiting == 0 || l.secondsSince(g.OldestWaiting) <= minIdleSeconds || float64(g.LagMessages) <= limit {
 			continue
 		}
-		idle := g.IdleSince > 0 && l.ago(g.IdleSince) > idleFrom
-		// After a restart nobody knows what the group did before: that its members are new is no acknowledgement.
+		idle := g.IdleSince > 0 && l.secondsSince(g.IdleSince) > minIdleSeconds
+		// After a broker restart the idle time starts again from zero. Until the group acknowledges
+		// something, it may still be stalled.
 		if unsure := !idle && g.Answered == 0; idle || unsure {
-			found = append(found, Finding{Labels: group(g.Name), Value: float64(g.LagMessages), Unsure: unsure,
-				frozen: l.freezeGroup(g)})
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: float64(g.LagMessages), Unsure: unsure,
+				evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
 }
 
-func late(l *look, limit float64) (found []Finding) {
+func late(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
-		if g.OldestWaiting == 0 || !g.Online { // that nobody is there is told by another
+		if g.OldestWaiting == 0 || !g.Online { // group-offline covers groups without consumers
 			continue
 		}
-		if age := l.ago(g.OldestWaiting); age > limit {
-			found = append(found, Finding{Labels: group(g.Name), Value: age, frozen: l.freezeGroup(g)})
+		if age := l.secondsSince(g.OldestWaiting); age > limit {
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: age, evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
@@ -120,59 +126,59 @@ func late(l *look, limit float64) (found []Finding) {
 
 const backlogWindow = 30 * time.Minute
 
-func fallsBehind(l *look, limit float64) (found []Finding) {
+func fallsBehind(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
 		if slope, known := l.trends.slope("backlog/"+g.Name, backlogWindow, float64(g.LagMessages)); known &&
 			slope > limit {
-			found = append(found, Finding{Labels: group(g.Name), Value: slope, frozen: l.freezeGroup(g)})
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: slope, evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
 }
 
-// blocked: of the queues of a topic the one that stands longest.
-func blocked(l *look, limit float64) (found []Finding) {
+// blocked reports, for each group and topic, the ordered queue that has been blocked the longest.
+func blocked(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
 		longest := map[string]float64{}
 		for j := range g.Queues {
 			if q := &g.Queues[j]; q.Head != nil && q.Head.Since > 0 {
-				longest[q.Topic] = max(longest[q.Topic], l.ago(q.Head.Since))
+				longest[q.Topic] = max(longest[q.Topic], l.secondsSince(q.Head.Since))
 			}
 		}
 		for topic, age := range longest {
 			if age > limit {
-				found = append(found, Finding{Labels: groupTopic(g.Name, topic), Value: age, frozen: l.freezeGroup(g)})
+				found = append(found, Finding{Labels: groupTopicLabels(g.Name, topic), Value: age, evidence: l.freezeGroup(g)})
 			}
 		}
 	}
 	return found
 }
 
-func differ(l *look, _ float64) (found []Finding) {
+func subscriptionsDiffer(l *evaluation, _ float64) (found []Finding) {
 	for i := range l.Groups {
 		if g := &l.Groups[i]; g.Online && !g.Consistent {
-			found = append(found, Finding{Labels: group(g.Name), frozen: l.freezeGroup(g)})
+			found = append(found, Finding{Labels: groupLabels(g.Name), evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
 }
 
-func sharedIDs(l *look, _ float64) []Finding {
-	return l.counted(func(g *Group) int { return len(g.SharedIDs) })
+func sharedIDs(l *evaluation, _ float64) []Finding {
+	return l.groupsWithAny(func(g *Group) int { return len(g.SharedIDs) })
 }
 
-func unordered(l *look, _ float64) []Finding {
-	return l.counted(func(g *Group) int { return len(g.Unordered) })
+func unordered(l *evaluation, _ float64) []Finding {
+	return l.groupsWithAny(func(g *Group) int { return len(g.Unordered) })
 }
 
-// counted are the groups that have any of something.
-func (l *look) counted(of func(*Group) int) (found []Finding) {
+// groupsWithAny returns a finding for each group with a nonzero count.
+func (l *evaluation) groupsWithAny(count func(*Group) int) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
-		if n := of(g); n > 0 {
-			found = append(found, Finding{Labels: group(g.Name), Value: float64(n), frozen: l.freezeGroup(g)})
+		if n := count(g); n > 0 {
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: float64(n), evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
@@ -181,10 +187,10 @@ func (l *look) counted(of func(*Group) int) (found []Finding) {
 const (
 	rateWindow    = 5 * time.Minute
 	retriesWindow = 10 * time.Minute
-	retriesFrom   = 20 // deliveries within the window: of fewer a share says nothing
+	minDeliveries = 20 // deliveries in the window; the ratio is meaningless with fewer
 )
 
-func manyRetries(l *look, limit float64) (found []Finding) {
+func manyRetries(l *evaluation, limit float64) (found []Finding) {
 	type out struct{ all, retries float64 }
 	sums := map[string]out{}
 	for i := range l.Nodes {
@@ -197,34 +203,35 @@ func manyRetries(l *look, limit float64) (found []Finding) {
 		}
 	}
 	for name, s := range sums {
-		if s.all >= retriesFrom && s.retries/s.all > limit {
-			found = append(found, Finding{Labels: group(name), Value: s.retries / s.all, frozen: l.freezeNamed(name)})
+		if s.all >= minDeliveries && s.retries/s.all > limit {
+			found = append(found, Finding{Labels: groupLabels(name), Value: s.retries / s.all, evidence: l.freezeNamed(name)})
 		}
 	}
 	return found
 }
 
-// letters counts a group's recent and latest dead letters in all broker groups.
-func letters(g *Group) (recent, latest float64) {
+// countDeadLetters sums a group's Recent and Latest dead-letter counts over all broker groups.
+func countDeadLetters(g *Group) (recent, latest float64) {
 	for _, d := range g.Dead {
 		recent, latest = recent+float64(d.Recent), latest+float64(d.Latest)
 	}
 	return recent, latest
 }
 
-// unwindowed holds an alert about dead letters while an older node leads a broker group that has some.
+// unwindowed returns an uncertain finding if the group has dead letters on a node that is too old
+// to report recent counts. That keeps an existing alert from resolving.
 func unwindowed(g *Group) []Finding {
 	if !slices.ContainsFunc(g.Dead, func(d inspect.Dead) bool { return d.Total > 0 && !d.Windowed }) {
 		return nil
 	}
-	return []Finding{{Labels: group(g.Name), Unsure: true}}
+	return []Finding{{Labels: groupLabels(g.Name), Unsure: true}}
 }
 
-func deadLetters(l *look, limit float64) (found []Finding) {
+func deadLetters(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
-		if n, _ := letters(g); n > limit {
-			found = append(found, Finding{Labels: group(g.Name), Value: n, frozen: l.freezeGroup(g)})
+		if n, _ := countDeadLetters(g); n > limit {
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: n, evidence: l.freezeGroup(g)})
 		} else {
 			found = append(found, unwindowed(g)...)
 		}
@@ -232,12 +239,12 @@ func deadLetters(l *look, limit float64) (found []Finding) {
 	return found
 }
 
-func manyDeadLetters(l *look, limit float64) (found []Finding) {
+func manyDeadLetters(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
-		_, latest := letters(g)
+		_, latest := countDeadLetters(g)
 		if n := latest / inspect.DeadLatest.Minutes(); n > limit {
-			found = append(found, Finding{Labels: group(g.Name), Value: n, frozen: l.freezeGroup(g)})
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: n, evidence: l.freezeGroup(g)})
 		} else {
 			found = append(found, unwindowed(g)...)
 		}
@@ -245,7 +252,7 @@ func manyDeadLetters(l *look, limit float64) (found []Finding) {
 	return found
 }
 
-func lettersExpire(l *look, limit float64) (found []Finding) {
+func deadLettersExpire(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
 		at := int64(0)
@@ -254,33 +261,33 @@ func lettersExpire(l *look, limit float64) (found []Finding) {
 				at = d.DeletesAt
 			}
 		}
-		if left := l.until(at); at != 0 && left < limit {
-			found = append(found, Finding{Labels: group(g.Name), Value: left, frozen: l.freezeGroup(g)})
+		if left := l.secondsUntil(at); at != 0 && left < limit {
+			found = append(found, Finding{Labels: groupLabels(g.Name), Value: left, evidence: l.freezeGroup(g)})
 		}
 	}
 	return found
 }
 
-// messageChecks are about messages that are not delivered at once, and about what producers feel.
+// messageChecks implements the rules about transactions, scheduled messages and sends.
 var messageChecks = []Check{
-	{Rule: "half-message-old", Unit: UnitSeconds, find: halfOld},
-	{Rule: "transaction-given-up", Unit: UnitMessages, find: givenUp, memory: givenUpWindow},
+	{Rule: "half-message-old", Unit: UnitSeconds, find: oldHalfMessage},
+	{Rule: "transaction-given-up", Unit: UnitMessages, find: discardedTransactions, window: discardWindow},
 	{Rule: "scheduled-late", Unit: UnitSeconds, find: scheduledLate},
 	{Rule: "sends-fail", Unit: UnitShare,
-		find: sendsAre("failed", func(s *Sends) uint64 { return s.Failed }), memory: rateWindow},
+		find: sendRatio("failed", func(s *Sends) uint64 { return s.Failed }), window: rateWindow},
 	{Rule: "sends-slow", Unit: UnitShare,
-		find: sendsAre("slow", func(s *Sends) uint64 { return s.Slow }), memory: rateWindow},
+		find: sendRatio("slow", func(s *Sends) uint64 { return s.Slow }), window: rateWindow},
 }
 
-func halfOld(l *look, limit float64) []Finding {
+func oldHalfMessage(l *evaluation, limit float64) []Finding {
 	if len(l.Halves.Halves) == 0 {
 		return nil
 	}
-	age := l.ago(l.Halves.Halves[0].Stored)
+	age := l.secondsSince(l.Halves.Halves[0].Stored)
 	if age <= limit {
 		return nil
 	}
-	return []Finding{{Labels: map[string]string{}, Value: age, frozen: func() Frozen {
+	return []Finding{{Labels: map[string]string{}, Value: age, evidence: func() Frozen {
 		f := Frozen{Facts: []Fact{{Name: "open", Value: float64(l.Halves.Open), Unit: UnitCount}}}
 		for _, h := range l.Halves.Halves[:min(len(l.Halves.Halves), ExamplesMax)] {
 			f.Examples = append(f.Examples,
@@ -291,28 +298,28 @@ func halfOld(l *look, limit float64) []Finding {
 	}}}
 }
 
-const givenUpWindow = 15 * time.Minute
+const discardWindow = 15 * time.Minute
 
-func givenUp(l *look, limit float64) []Finding {
-	n := l.trends.increase("given-up", givenUpWindow, float64(l.Halves.GivenUp), false)
+func discardedTransactions(l *evaluation, limit float64) []Finding {
+	n := l.trends.increase("given-up", discardWindow, float64(l.Halves.GivenUp), false)
 	if n <= limit {
 		return nil
 	}
-	return []Finding{{Labels: map[string]string{}, Value: n, frozen: freezeFacts(
+	return []Finding{{Labels: map[string]string{}, Value: n, evidence: freezeFacts(
 		Fact{Name: "givenUp", Value: float64(l.Halves.GivenUp), Unit: UnitCount},
 		Fact{Name: "open", Value: float64(l.Halves.Open), Unit: UnitCount},
 	)}}
 }
 
-func scheduledLate(l *look, limit float64) []Finding {
+func scheduledLate(l *evaluation, limit float64) []Finding {
 	if len(l.Scheduled.Messages) == 0 {
 		return nil
 	}
-	late := l.ago(l.Scheduled.Messages[0].Due)
+	late := l.secondsSince(l.Scheduled.Messages[0].Due)
 	if late <= limit {
 		return nil
 	}
-	return []Finding{{Labels: map[string]string{}, Value: late, frozen: func() Frozen {
+	return []Finding{{Labels: map[string]string{}, Value: late, evidence: func() Frozen {
 		f := Frozen{Facts: []Fact{{Name: "pending", Value: float64(l.Scheduled.Pending), Unit: UnitCount}}}
 		for _, m := range l.Scheduled.Messages[:min(len(l.Scheduled.Messages), ExamplesMax)] {
 			f.Examples = append(f.Examples, exampleDue(&m))
@@ -326,22 +333,22 @@ func exampleDue(m *inspect.Scheduled) Example {
 		Due: m.Due}
 }
 
-const sendsFrom = 100 // within the window: of fewer a share says nothing
+const minSends = 100 // sends in the window; the ratio is meaningless with fewer
 
-// sendsAre gives the share of sends that are failed or slow, of all nodes.
-func sendsAre(what string, of func(*Sends) uint64) func(*look, float64) []Finding {
-	return func(l *look, limit float64) []Finding {
+// sendRatio returns a check on the cluster-wide fraction of sends that the given counter covers.
+func sendRatio(name string, count func(*Sends) uint64) func(*evaluation, float64) []Finding {
+	return func(l *evaluation, limit float64) []Finding {
 		var all, bad float64
 		for i := range l.Nodes {
 			n := &l.Nodes[i]
-			all += l.trends.increase("sends/"+what+"/all/"+n.Name, rateWindow, float64(n.Sends.All), false)
-			bad += l.trends.increase("sends/"+what+"/"+n.Name, rateWindow, float64(of(&n.Sends)), false)
+			all += l.trends.increase("sends/"+name+"/all/"+n.Name, rateWindow, float64(n.Sends.All), false)
+			bad += l.trends.increase("sends/"+name+"/"+n.Name, rateWindow, float64(count(&n.Sends)), false)
 		}
-		if all < sendsFrom || bad/all <= limit {
+		if all < minSends || bad/all <= limit {
 			return nil
 		}
-		return []Finding{{Labels: map[string]string{}, Value: bad / all, frozen: freezeFacts(
-			Fact{Name: "sends", Value: all, Unit: UnitCount}, Fact{Name: what, Value: bad, Unit: UnitCount},
+		return []Finding{{Labels: map[string]string{}, Value: bad / all, evidence: freezeFacts(
+			Fact{Name: "sends", Value: all, Unit: UnitCount}, Fact{Name: name, Value: bad, Unit: UnitCount},
 		)}}
 	}
 }

@@ -8,39 +8,40 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// nodeChecks are about processes, disks, broker groups and the trail.
+// nodeChecks implements the rules about processes, disks, broker groups and the trail.
 var nodeChecks = []Check{
-	{Rule: "node-down", blind: true, find: nodeDown},
-	{Rule: "log-failed", blind: true, find: logFailed},
-	{Rule: "no-leader", blind: true, find: noLeader},
+	{Rule: "node-down", leaderless: true, find: nodeDown},
+	{Rule: "log-failed", leaderless: true, find: logFailed},
+	{Rule: "no-leader", leaderless: true, find: noLeader},
 	{Rule: "member-out-of-sync", find: outOfSync},
-	{Rule: "disk-nearly-full", Unit: UnitShare, blind: true, find: diskFull},
-	{Rule: "disk-filling", Unit: UnitShare, blind: true, find: diskFilling,
-		memory: diskWindow / slopeFrom},
-	{Rule: "log-store-down", blind: true, find: logStoreDown},
-	{Rule: "clock-jumped", Unit: UnitSeconds, blind: true, find: clockJumped},
-	{Rule: "limit-near", Unit: UnitShare, blind: true, find: limitNear},
-	{Rule: "files-near-limit", Unit: UnitShare, blind: true, find: filesNear},
-	{Rule: "clients-refused", Unit: UnitClosed, blind: true, find: clientsRefused, memory: rateWindow},
+	{Rule: "disk-nearly-full", Unit: UnitShare, leaderless: true, find: diskFull},
+	{Rule: "disk-filling", Unit: UnitShare, leaderless: true, find: diskFilling,
+		window: diskWindow / slopeWindowDivisor},
+	{Rule: "log-store-down", leaderless: true, find: logStoreDown},
+	{Rule: "clock-jumped", Unit: UnitSeconds, leaderless: true, find: clockJumped},
+	{Rule: "limit-near", Unit: UnitShare, leaderless: true, find: limitNear},
+	{Rule: "files-near-limit", Unit: UnitShare, leaderless: true, find: filesNear},
+	{Rule: "clients-refused", Unit: UnitClosed, leaderless: true, find: clientsRejected, window: rateWindow},
 	{Rule: "backup-old", Unit: UnitSeconds, find: backupOld},
 	{Rule: "backup-failed", find: backupFailed},
-	{Rule: "trail-down", blind: true, find: trailDown},
-	{Rule: "trail-behind", Unit: UnitSeconds, blind: true, find: trailBehind},
-	{Rule: "trail-lossy", Unit: UnitRows, blind: true, find: trailLossy, memory: lossyWindow},
+	{Rule: "trail-down", leaderless: true, find: trailDown},
+	{Rule: "trail-behind", Unit: UnitSeconds, leaderless: true, find: trailBehind},
+	{Rule: "trail-lossy", Unit: UnitRows, leaderless: true, find: trailLossy, window: lossyWindow},
 }
 
-// instance is what Prometheus calls a node that it cannot ask for its name.
-func instance(name string) map[string]string { return map[string]string{"instance": name} }
+// instanceLabels labels a node with "instance", to match the Prometheus rules that cannot use node_id.
+func instanceLabels(name string) map[string]string { return map[string]string{"instance": name} }
 
-func node(name string) map[string]string { return map[string]string{"node_id": name} }
+func nodeLabels(name string) map[string]string { return map[string]string{"node_id": name} }
 
-// nodeDown: a node cannot tell that it is down itself, so one that is alone never does.
-func nodeDown(l *look, _ float64) (found []Finding) {
+// nodeDown finds unreachable nodes. A node cannot report its own failure, so this never fires on a
+// standalone node.
+func nodeDown(l *evaluation, _ float64) (found []Finding) {
 	for i := range l.Nodes {
 		if n := &l.Nodes[i]; n.Away {
 			found = append(found,
-				Finding{Labels: instance(n.Name),
-					frozen: freezeFacts(Fact{Name: "heard", Value: millis(n.At), Unit: UnitTime})})
+				Finding{Labels: instanceLabels(n.Name),
+					evidence: freezeFacts(Fact{Name: "heard", Value: millis(n.At), Unit: UnitTime})})
 		}
 	}
 	return found
@@ -53,72 +54,74 @@ func millis(t time.Time) float64 {
 	return float64(t.UnixMilli())
 }
 
-// ofNodes asks each node's facts; what a node has not told lately is not known.
-func ofNodes(l *look, f func(*Node) []Finding) (found []Finding) {
+// forEachNode collects the findings of f for every node, and marks them as uncertain if the node's
+// report is stale.
+func forEachNode(l *evaluation, f func(*Node) []Finding) (found []Finding) {
 	for i := range l.Nodes {
 		n := &l.Nodes[i]
 		for _, one := range f(n) {
-			one.Unsure = !l.known(n)
+			one.Unsure = !l.isCurrent(n)
 			found = append(found, one)
 		}
 	}
 	return found
 }
 
-func logFailed(l *look, _ float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func logFailed(l *evaluation, _ float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		if n.Stopped == "" {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name),
-			frozen: freezeFacts(Fact{Name: "why", Unit: UnitText, Text: n.Stopped})}}
+		return []Finding{{Labels: nodeLabels(n.Name),
+			evidence: freezeFacts(Fact{Name: "why", Unit: UnitText, Text: n.Stopped})}}
 	})
 }
 
-func logStoreDown(l *look, _ float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func logStoreDown(l *evaluation, _ float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		if n.StoreFailure == "" {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name),
-			frozen: freezeFacts(Fact{Name: "why", Unit: UnitText, Text: n.StoreFailure})}}
+		return []Finding{{Labels: nodeLabels(n.Name),
+			evidence: freezeFacts(Fact{Name: "why", Unit: UnitText, Text: n.StoreFailure})}}
 	})
 }
 
-func clockJumped(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func clockJumped(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		seconds := float64(n.ClockJump) / 1000
 		if seconds <= limit {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name), Value: seconds,
-			frozen: freezeFacts(Fact{Name: "heard", Value: millis(n.At), Unit: UnitTime})}}
+		return []Finding{{Labels: nodeLabels(n.Name), Value: seconds,
+			evidence: freezeFacts(Fact{Name: "heard", Value: millis(n.At), Unit: UnitTime})}}
 	})
 }
 
-func brokerGroup(name string) map[string]string { return map[string]string{"broker_group": name} }
+func brokerGroupLabels(name string) map[string]string { return map[string]string{"broker_group": name} }
 
-func noLeader(l *look, _ float64) (found []Finding) {
+func noLeader(l *evaluation, _ float64) (found []Finding) {
 	for _, g := range l.Brokers {
 		if g.Leader == 0 {
-			found = append(found, Finding{Labels: brokerGroup(g.Name), frozen: freezeBroker(g)})
+			found = append(found, Finding{Labels: brokerGroupLabels(g.Name), evidence: freezeBroker(g)})
 		}
 	}
 	return found
 }
 
-// entriesBehind are more than what is on its way to a member that keeps up.
-const entriesBehind = 1000
+// maxReplicaLag is the number of entries that may be in flight to a healthy replica.
+const maxReplicaLag = 1000
 
-// outOfSync: only a leader knows how far the others are.
-func outOfSync(l *look, _ float64) (found []Finding) {
+// outOfSync finds replicas that are unreachable or lag behind. Only a leader knows that, so the
+// findings are uncertain if there is none.
+func outOfSync(l *evaluation, _ float64) (found []Finding) {
 	for _, g := range l.Brokers {
 		for i := range g.Members {
 			m := &g.Members[i]
-			if unled := g.Leader == 0; unled || !m.Active || m.LagEntries < 0 || m.LagEntries > entriesBehind {
-				labels := brokerGroup(g.Name)
+			if noLeader := g.Leader == 0; noLeader || !m.Active || m.LagEntries < 0 || m.LagEntries > maxReplicaLag {
+				labels := brokerGroupLabels(g.Name)
 				labels["member"] = strconv.FormatUint(m.ID, 10)
-				found = append(found, Finding{Labels: labels, Unsure: unled, frozen: freezeBroker(g)})
+				found = append(found, Finding{Labels: labels, Unsure: noLeader, evidence: freezeBroker(g)})
 			}
 		}
 	}
@@ -126,8 +129,8 @@ func outOfSync(l *look, _ float64) (found []Finding) {
 }
 
 const (
-	diskWindow = 6 * time.Hour
-	diskSoon   = 24 * time.Hour
+	diskWindow   = 6 * time.Hour
+	diskForecast = 24 * time.Hour
 )
 
 func diskFacts(n *Node) func() Frozen {
@@ -135,46 +138,46 @@ func diskFacts(n *Node) func() Frozen {
 		Fact{Name: "diskTotal", Value: float64(n.DiskTotal), Unit: UnitBytes})
 }
 
-func diskFilling(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
-		if n.DiskTotal == 0 || !l.known(n) {
+func diskFilling(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
+		if n.DiskTotal == 0 || !l.isCurrent(n) {
 			return nil
 		}
 		slope, known := l.trends.slope("disk/"+n.Name, diskWindow, float64(n.DiskFree))
 		if used := 1 - float64(n.DiskFree)/float64(n.DiskTotal); known && used > limit &&
-			float64(n.DiskFree)+slope*diskSoon.Seconds() < 0 {
-			return []Finding{{Labels: node(n.Name), Value: used, frozen: diskFacts(n)}}
+			float64(n.DiskFree)+slope*diskForecast.Seconds() < 0 {
+			return []Finding{{Labels: nodeLabels(n.Name), Value: used, evidence: diskFacts(n)}}
 		}
 		return nil
 	})
 }
 
-func diskFull(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func diskFull(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		if n.DiskTotal == 0 {
 			return nil
 		}
 		if used := 1 - float64(n.DiskFree)/float64(n.DiskTotal); used > limit {
-			return []Finding{{Labels: node(n.Name), Value: used, frozen: diskFacts(n)}}
+			return []Finding{{Labels: nodeLabels(n.Name), Value: used, evidence: diskFacts(n)}}
 		}
 		return nil
 	})
 }
 
-// near finds a limit of which more than a share is used.
+// near returns a finding if more than the given fraction of the limit is in use.
 func (m Limit) near(share float64, labels map[string]string) []Finding {
 	if m.Max <= 0 || float64(m.Used)/float64(m.Max) <= share {
 		return nil
 	}
 	return []Finding{{
 		Labels: labels, Value: float64(m.Used) / float64(m.Max),
-		frozen: freezeFacts(Fact{Name: "used", Value: float64(m.Used), Unit: UnitCount},
+		evidence: freezeFacts(Fact{Name: "used", Value: float64(m.Used), Unit: UnitCount},
 			Fact{Name: "max", Value: float64(m.Max), Unit: UnitCount}),
 	}}
 }
 
-func limitNear(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) (found []Finding) {
+func limitNear(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) (found []Finding) {
 		limits := n.Limits
 		if n.Name == l.Coordinator {
 			limits = append(slices.Clone(limits), l.trends.fullest())
@@ -186,27 +189,27 @@ func limitNear(l *look, limit float64) []Finding {
 	})
 }
 
-func filesNear(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding { return n.Files.near(limit, instance(n.Name)) })
+func filesNear(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding { return n.Files.near(limit, instanceLabels(n.Name)) })
 }
 
-func clientsRefused(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func clientsRejected(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		closed := l.trends.increase("closed/"+n.Name, rateWindow, float64(n.Closed), false)
 		if closed/rateWindow.Seconds() <= limit {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name), Value: closed / rateWindow.Seconds(),
-			frozen: freezeFacts(Fact{Name: "closed", Value: closed, Unit: UnitCount})}}
+		return []Finding{{Labels: nodeLabels(n.Name), Value: closed / rateWindow.Seconds(),
+			evidence: freezeFacts(Fact{Name: "closed", Value: closed, Unit: UnitCount})}}
 	})
 }
 
-// backups is what all nodes know together, also as told by those that are away now; unsure: one that answers may know
-// of a newer backup, and has not told yet.
-func (l *look) backups() (b inspect.Backups, unsure bool) {
+// backups merges the backup results of all nodes, including the last reports of unreachable ones. unsure is
+// set if a reachable node has not reported recently, because it may know of a newer backup.
+func (l *evaluation) backups() (b inspect.Backups, unsure bool) {
 	for i := range l.Nodes {
 		n := &l.Nodes[i]
-		b, unsure = b.Newest(n.Backups), unsure || !n.Away && !l.known(n)
+		b, unsure = b.Newest(n.Backups), unsure || !n.Away && !l.isCurrent(n)
 	}
 	return b, unsure
 }
@@ -220,21 +223,21 @@ func backupFacts(b inspect.Backups) func() Frozen {
 	return freezeFacts(facts...)
 }
 
-func backupOld(l *look, limit float64) []Finding {
+func backupOld(l *evaluation, limit float64) []Finding {
 	b, unsure := l.backups()
 	age := l.At.Sub(time.UnixMilli(b.Succeeded)).Seconds()
 	if b.Succeeded == 0 || age <= limit {
 		return nil
 	}
-	return []Finding{{Labels: map[string]string{}, Value: age, Unsure: unsure, frozen: backupFacts(b)}}
+	return []Finding{{Labels: map[string]string{}, Value: age, Unsure: unsure, evidence: backupFacts(b)}}
 }
 
-func backupFailed(l *look, _ float64) []Finding {
+func backupFailed(l *evaluation, _ float64) []Finding {
 	b, unsure := l.backups()
 	if !b.LastFailed() {
 		return nil
 	}
-	return []Finding{{Labels: map[string]string{}, Unsure: unsure, frozen: backupFacts(b)}}
+	return []Finding{{Labels: map[string]string{}, Unsure: unsure, evidence: backupFacts(b)}}
 }
 
 func trailFacts(n *Node) func() Frozen {
@@ -251,28 +254,28 @@ func trailFacts(n *Node) func() Frozen {
 	}
 }
 
-func trailDown(l *look, _ float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func trailDown(l *evaluation, _ float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		if n.Trail == nil || n.Trail.StoreUp && n.Trail.Stopped == "" {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name), frozen: trailFacts(n)}}
+		return []Finding{{Labels: nodeLabels(n.Name), evidence: trailFacts(n)}}
 	})
 }
 
-func trailBehind(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func trailBehind(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		if n.Trail == nil || float64(n.Trail.LagMicros)/1e6 <= limit {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name), Value: float64(n.Trail.LagMicros) / 1e6, frozen: trailFacts(n)}}
+		return []Finding{{Labels: nodeLabels(n.Name), Value: float64(n.Trail.LagMicros) / 1e6, evidence: trailFacts(n)}}
 	})
 }
 
 const lossyWindow = 15 * time.Minute
 
-func trailLossy(l *look, limit float64) []Finding {
-	return ofNodes(l, func(n *Node) []Finding {
+func trailLossy(l *evaluation, limit float64) []Finding {
+	return forEachNode(l, func(n *Node) []Finding {
 		if n.Trail == nil {
 			return nil
 		}
@@ -280,6 +283,6 @@ func trailLossy(l *look, limit float64) []Finding {
 		if rows <= limit {
 			return nil
 		}
-		return []Finding{{Labels: node(n.Name), Value: rows, frozen: trailFacts(n)}}
+		return []Finding{{Labels: nodeLabels(n.Name), Value: rows, evidence: trailFacts(n)}}
 	})
 }

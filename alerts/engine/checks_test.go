@@ -15,13 +15,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-var began = time.UnixMilli(1_700_000_000_000)
+var start = time.UnixMilli(1_700_000_000_000)
 
-const lookEvery = 10 * time.Second
+const evalInterval = 10 * time.Second
 
-// healthy is a cluster in which nothing is wrong, seconds after began.
+// healthy returns a snapshot of a healthy cluster at the given number of seconds after start.
 func healthy(seconds int) *Snapshot {
-	at := began.Add(time.Duration(seconds) * time.Second)
+	at := start.Add(time.Duration(seconds) * time.Second)
 	s := &Snapshot{At: at}
 	s.Groups = []Group{{Group: inspect.Group{
 		Name: "billing", Online: true, Consistent: true, LagMessages: 3, OldestWaiting: at.UnixMilli() - 1000,
@@ -43,11 +43,12 @@ func healthy(seconds int) *Snapshot {
 	return s
 }
 
-// symptom is what a rule looks at: well brings it as near to the threshold as is still well, ill over it.
+// symptom is the test case for one rule. ok brings a snapshot as close to the threshold as it can
+// without matching, and bad takes it past the threshold.
 type symptom struct {
-	well, ill func(s *Snapshot, seconds int)
-	where     map[string]string // labels of the finding
-	seconds   int               // for which it lasts; 0: one look
+	ok, bad func(s *Snapshot, seconds int)
+	labels  map[string]string // expected labels of the finding
+	seconds int               // how long the condition lasts; 0 means one evaluation
 }
 
 func groupWith(f func(g *Group, s *Snapshot, seconds int)) func(*Snapshot, int) {
@@ -67,7 +68,7 @@ func head(age time.Duration) func(*Snapshot, int) {
 	})
 }
 
-// idle: nothing was acknowledged for a time, and the oldest message waits for another.
+// idle sets the time since the group's last ack and the age of its oldest unacknowledged message.
 func idle(since, oldest time.Duration) func(*Snapshot, int) {
 	return groupWith(func(g *Group, s *Snapshot, _ int) {
 		g.IdleSince, g.OldestWaiting = s.At.Add(-since).UnixMilli(), s.At.Add(-oldest).UnixMilli()
@@ -99,7 +100,7 @@ var (
 	ofOrders    = map[string]string{"consumer_group": "billing", "topic": "orders"}
 	ofInstance2 = map[string]string{"instance": "node-2"}
 	ofNode2     = map[string]string{"node_id": "node-2"}
-	everywhere  = map[string]string{}
+	noLabels    = map[string]string{}
 	ofBrokerA   = map[string]string{"broker_group": "broker-a"}
 )
 
@@ -145,19 +146,19 @@ var symptoms = map[string]symptom{
 			{DeletesAt: s.At.Add(time.Hour).UnixMilli()}}
 	}), ofBilling, 0},
 	"group-stalled":    {idle(5*time.Minute, time.Hour), idle(301*time.Second, 301*time.Second), ofBilling, 0},
-	"half-message-old": {half(3 * time.Minute), half(4 * time.Minute), everywhere, 0},
+	"half-message-old": {half(3 * time.Minute), half(4 * time.Minute), noLabels, 0},
 	"transaction-given-up": {
 		func(s *Snapshot, _ int) { s.Halves.GivenUp = 7 },
-		func(s *Snapshot, seconds int) { s.Halves.GivenUp = int64(7 + seconds/10) }, everywhere, 10,
+		func(s *Snapshot, seconds int) { s.Halves.GivenUp = int64(7 + seconds/10) }, noLabels, 10,
 	},
-	"scheduled-late": {due(5 * time.Second), due(6 * time.Second), everywhere, 0},
+	"scheduled-late": {due(5 * time.Second), due(6 * time.Second), noLabels, 0},
 	"sends-fail": {
 		nodes(func(n *Node, seconds int) { n.Sends.Failed = uint64(seconds / 2) }),
-		nodes(func(n *Node, seconds int) { n.Sends.Failed = uint64(seconds * 2) }), everywhere, 300,
+		nodes(func(n *Node, seconds int) { n.Sends.Failed = uint64(seconds * 2) }), noLabels, 300,
 	},
 	"sends-slow": {
 		nodes(func(n *Node, seconds int) { n.Sends.Slow = uint64(seconds * 9) }),
-		nodes(func(n *Node, seconds int) { n.Sends.Slow = uint64(seconds * 11) }), everywhere, 300,
+		nodes(func(n *Node, seconds int) { n.Sends.Slow = uint64(seconds * 11) }), noLabels, 300,
 	},
 	"node-down": {nodes(func(*Node, int) {}), nodes(func(n *Node, _ int) { n.Away = true }), ofInstance2, 0},
 	"log-failed": {nodes(func(*Node, int) {}),
@@ -168,7 +169,7 @@ var symptoms = map[string]symptom{
 		nodes(func(n *Node, _ int) { n.ClockJump = 3_600_000 }), ofNode2, 0},
 	"no-leader": {func(*Snapshot, int) {}, func(s *Snapshot, _ int) { s.Brokers[0].Leader = 0 }, ofBrokerA, 0},
 	"member-out-of-sync": {
-		func(s *Snapshot, _ int) { s.Brokers[0].Members[1].LagEntries = entriesBehind },
+		func(s *Snapshot, _ int) { s.Brokers[0].Members[1].LagEntries = maxReplicaLag },
 		func(s *Snapshot, _ int) { s.Brokers[0].Members[1].Active = false },
 		map[string]string{"broker_group": "broker-a", "member": "2"}, 0,
 	},
@@ -178,8 +179,8 @@ var symptoms = map[string]symptom{
 	},
 	"clients-refused": {nodes(func(n *Node, _ int) { n.Closed = 70 }),
 		nodes(func(n *Node, s int) { n.Closed = int64(s) }), ofNode2, 30},
-	"backup-old":    {backups(26*time.Hour, 0), backups(26*time.Hour+time.Second, 0), everywhere, 0},
-	"backup-failed": {backups(time.Hour, 2*time.Hour), backups(2*time.Hour, time.Hour), everywhere, 0},
+	"backup-old":    {backups(26*time.Hour, 0), backups(26*time.Hour+time.Second, 0), noLabels, 0},
+	"backup-failed": {backups(time.Hour, 2*time.Hour), backups(2*time.Hour, time.Hour), noLabels, 0},
 	"trail-down": {nodes(func(*Node, int) {}), nodes(func(n *Node, _ int) { n.Trail.StoreUp = false }), ofNode2,
 		0},
 	"disk-filling": {
@@ -204,7 +205,8 @@ var symptoms = map[string]symptom{
 	},
 }
 
-// backups: one node was away when the newest ones told how they ended. Ages; failed 0: none did.
+// backups sets the ages of the last successful and failed backups on one node, while the other node
+// knows only older ones. A failed of 0 means no recent failure.
 func backups(succeeded, failed time.Duration) func(*Snapshot, int) {
 	return func(s *Snapshot, _ int) {
 		s.Nodes[0].Backups = inspect.Backups{Succeeded: s.At.Add(-50 * time.Hour).UnixMilli(),
@@ -216,9 +218,9 @@ func backups(succeeded, failed time.Duration) func(*Snapshot, int) {
 	}
 }
 
-// Who never made a whole backup does not make backups: a first try that failed is no alarm.
-func TestWhoMakesNoBackupsIsNotWarned(t *testing.T) {
-	tried := nodes(func(n *Node, _ int) { n.Backups = inspect.Backups{Failed: began.UnixMilli(), Why: "no space"} })
+// A cluster that has never completed a backup is assumed not to use backups, even if an attempt failed.
+func TestNoBackupAlertsWithoutBackups(t *testing.T) {
+	tried := nodes(func(n *Node, _ int) { n.Backups = inspect.Backups{Failed: start.UnixMilli(), Why: "no space"} })
 	for _, rule := range []string{"backup-old", "backup-failed"} {
 		if found := findings(rule, 0, tried); len(found) != 0 {
 			t.Errorf("%s: %+v", rule, found)
@@ -226,15 +228,15 @@ func TestWhoMakesNoBackupsIsNotWarned(t *testing.T) {
 	}
 }
 
-// After a restart the alert coordinator may know of older backups than a node that has not told of itself yet.
-func TestWhatOtherNodesKnowOfBackupsIsAwaited(t *testing.T) {
+// After a restart, a node that has not reported yet may know of a newer backup than the coordinator does.
+func TestBackupAlertWaitsForReports(t *testing.T) {
 	for _, away := range []bool{false, true} {
 		found := findings("backup-failed", 0, func(s *Snapshot, n int) {
 			backups(2*time.Hour, time.Hour)(s, n)
 			s.Nodes[0].At, s.Nodes[0].Away = time.Time{}, away
 		})
 		if len(found) != 1 || found[0].Unsure == away {
-			t.Errorf("away %t: %+v", away, found)
+			t.Errorf("unreachable %t: %+v", away, found)
 		}
 	}
 }
@@ -253,11 +255,12 @@ func due(late time.Duration) func(*Snapshot, int) {
 	}
 }
 
-// findings of the last look when something lasts.
+// findings applies change to every snapshot for the given time, and returns the rule's findings in
+// the last one.
 func findings(rule string, seconds int, change func(*Snapshot, int)) []Finding {
 	trends, settings := NewTrends(), Defaults()
 	var last []Result
-	for at := 0; at <= seconds; at += int(lookEvery.Seconds()) {
+	for at := 0; at <= seconds; at += int(evalInterval.Seconds()) {
 		s := healthy(at)
 		change(s, at)
 		last = Find(s, trends, settings)
@@ -266,50 +269,50 @@ func findings(rule string, seconds int, change func(*Snapshot, int)) []Finding {
 	return last[i].Findings
 }
 
-// here are the rules that the engine has.
-func here() []rules.Rule {
+// engineRules returns the rules that the engine evaluates.
+func engineRules() []rules.Rule {
 	return slices.DeleteFunc(rules.All(), func(r rules.Rule) bool { return slices.Contains(Elsewhere, r.ID) })
 }
 
-func TestEachRuleFindsWhatItIsFor(t *testing.T) {
-	for _, r := range here() {
+func TestRules(t *testing.T) {
+	for _, r := range engineRules() {
 		t.Run(r.ID, func(t *testing.T) {
 			y, ok := symptoms[r.ID]
 			if !ok {
-				t.Fatal("nothing shows that this rule works: add its symptom")
+				t.Fatal("the rule has no entry in symptoms")
 			}
-			if found := findings(r.ID, y.seconds, y.well); len(found) != 0 {
-				t.Errorf("found although it is well: %+v", found)
+			if found := findings(r.ID, y.seconds, y.ok); len(found) != 0 {
+				t.Errorf("findings below the threshold: %+v", found)
 			}
-			found := findings(r.ID, y.seconds, y.ill)
-			if len(found) != 1 || !maps.Equal(found[0].Labels, y.where) || found[0].Unsure {
-				t.Fatalf("found %+v, want one of %v", found, y.where)
+			found := findings(r.ID, y.seconds, y.bad)
+			if len(found) != 1 || !maps.Equal(found[0].Labels, y.labels) || found[0].Unsure {
+				t.Fatalf("found %+v, want one of %v", found, y.labels)
 			}
 			if labels := slices.Sorted(maps.Keys(found[0].Labels)); !slices.Equal(labels,
 				slices.Sorted(slices.Values(r.Where))) {
 				t.Errorf("labels %v; the rule has %v", labels, r.Where)
 			}
-			if found[0].frozen == nil {
-				t.Error("nothing is frozen with it")
+			if found[0].evidence == nil {
+				t.Error("the finding has no evidence")
 			}
 		})
 	}
 }
 
-func TestAMemberOfWhichNothingIsKnownIsNotInSync(t *testing.T) {
+func TestUnknownLagIsOutOfSync(t *testing.T) {
 	unknown := func(s *Snapshot, _ int) { s.Brokers[0].Members[1].LagEntries = -1 }
 	if found := findings("member-out-of-sync", 0, unknown); len(found) != 1 {
 		t.Errorf("found %+v", found)
 	}
 }
 
-// What the engine knows as a number stands in Prometheus's expression, too.
-func TestThresholdsAreThoseOfTheTable(t *testing.T) {
-	if len(Checks()) != len(here()) || len(here())+len(Elsewhere) != len(rules.All()) {
-		t.Errorf("%d checks for %d rules; %d are elsewhere", len(Checks()), len(here()), len(Elsewhere))
+// Each check's threshold must also appear in the rule's PromQL expression.
+func TestThresholdsMatchPromQL(t *testing.T) {
+	if len(Checks()) != len(engineRules()) || len(engineRules())+len(Elsewhere) != len(rules.All()) {
+		t.Errorf("%d checks for %d rules; %d rules are Prometheus-only", len(Checks()), len(engineRules()), len(Elsewhere))
 	}
 	bound := regexp.MustCompile(`([<>]|==) ([\d.]+)(?: \* ([\d.]+))?`)
-	for _, r := range here() {
+	for _, r := range engineRules() {
 		c, ok := CheckOf(r.ID)
 		if !ok {
 			t.Errorf("%s: no check", r.ID)
@@ -334,17 +337,17 @@ func TestThresholdsAreThoseOfTheTable(t *testing.T) {
 	}
 }
 
-// Whether a group takes messages says nothing of whether it hangs: one that hangs goes on to take them.
-func TestWhatIsNoStalledGroup(t *testing.T) {
-	for what, x := range map[string]struct {
+// Only acks show that a group is making progress, because a hung consumer keeps fetching messages.
+func TestStalledGroup(t *testing.T) {
+	for name, x := range map[string]struct {
 		change func(*Snapshot, int)
 		want   int
 	}{
-		"takes messages, acknowledges none": {idle(time.Hour, time.Hour), 1},
-		"idle, and a message has just come": {idle(time.Hour, time.Second), 0},
-		"its members have just come back":   {idle(time.Second, time.Hour), 0},
-		"needs minutes for a message":       {idle(4*time.Minute, time.Hour), 0},
-		"nobody is there": {groupWith(func(g *Group, s *Snapshot, n int) {
+		"fetches messages but acknowledges none": {idle(time.Hour, time.Hour), 1},
+		"idle with a new message":                {idle(time.Hour, time.Second), 0},
+		"consumers just reconnected":             {idle(time.Second, time.Hour), 0},
+		"takes minutes per message":              {idle(4*time.Minute, time.Hour), 0},
+		"no consumers": {groupWith(func(g *Group, s *Snapshot, n int) {
 			idle(time.Hour, time.Hour)(s, n)
 			g.Online = false
 		}), 0},
@@ -354,23 +357,23 @@ func TestWhatIsNoStalledGroup(t *testing.T) {
 		}), 0},
 	} {
 		if found := findings("group-stalled", 600, x.change); len(found) != x.want {
-			t.Errorf("%s: %+v", what, found)
+			t.Errorf("%s: %+v", name, found)
 		}
 	}
 }
 
-// A restart of the broker ends no alarm about a group that hangs; an acknowledgement does.
-func TestAStalledGroupOverARestart(t *testing.T) {
-	for what, x := range map[string]struct {
-		idle, answered time.Duration // ago; 0: never
+// A broker restart does not resolve the alert for a stalled group, but an ack does.
+func TestStalledGroupAcrossRestart(t *testing.T) {
+	for name, x := range map[string]struct {
+		idle, answered time.Duration // time before the snapshot; 0 means never
 		want           string
 	}{
-		"its members are awaited":      {0, 0, "[true]"},
-		"they are back":                {time.Minute, 0, "[true]"},
-		"it goes on to hang":           {6 * time.Minute, 0, "[false]"},
-		"it acknowledges something":    {time.Second, time.Second, "[]"},
-		"it acknowledged something":    {time.Minute, time.Minute, "[]"},
-		"it did, and hangs once again": {time.Hour, time.Hour, "[false]"},
+		"consumers have not reconnected": {0, 0, "[true]"},
+		"consumers reconnected":          {time.Minute, 0, "[true]"},
+		"still stalled":                  {6 * time.Minute, 0, "[false]"},
+		"ack a second ago":               {time.Second, time.Second, "[]"},
+		"ack a minute ago":               {time.Minute, time.Minute, "[]"},
+		"stalled again after an ack":     {time.Hour, time.Hour, "[false]"},
 	} {
 		unsure := []bool{}
 		for _, f := range findings("group-stalled", 0, groupWith(func(g *Group, s *Snapshot, _ int) {
@@ -385,28 +388,29 @@ func TestAStalledGroupOverARestart(t *testing.T) {
 			unsure = append(unsure, f.Unsure)
 		}
 		if fmt.Sprint(unsure) != x.want {
-			t.Errorf("%s: unsure %v, want %s", what, unsure, x.want)
+			t.Errorf("%s: unsure %v, want %s", name, unsure, x.want)
 		}
 	}
 }
 
-func TestHealthyIsHealthy(t *testing.T) {
-	for _, r := range here() {
+func TestHealthyClusterHasNoFindings(t *testing.T) {
+	for _, r := range engineRules() {
 		if found := findings(r.ID, 7200, func(*Snapshot, int) {}); len(found) != 0 {
 			t.Errorf("%s: %+v", r.ID, found)
 		}
 	}
 }
 
-// A node that speaks because nobody leads knows of nodes and broker groups, and nothing of consumer groups.
-func TestWithoutALeaderOnlyNodesAreKnown(t *testing.T) {
+// Without a meta group leader, the coordinator knows about nodes and broker groups but not about
+// consumer groups.
+func TestLeaderlessEvaluation(t *testing.T) {
 	s := healthy(0)
 	s.Blind, s.Brokers[0].Leader, s.Groups[0].Online = true, 0, false
 	for _, r := range Find(s, NewTrends(), Defaults()) {
 		switch r.Rule {
 		case "group-offline", "dead-letters", "member-out-of-sync":
 			if !r.Unknown {
-				t.Errorf("%s claims to know: %+v", r.Rule, r.Findings)
+				t.Errorf("%s is not marked unknown: %+v", r.Rule, r.Findings)
 			}
 		case "no-leader":
 			if len(r.Findings) != 1 {
@@ -416,84 +420,84 @@ func TestWithoutALeaderOnlyNodesAreKnown(t *testing.T) {
 	}
 }
 
-// While a leader has not told, an alarm that is not found any more is not over.
-func TestWhatIsNotToldIsNotOver(t *testing.T) {
+// An alert does not resolve while a leader's report is missing.
+func TestPartialDataDoesNotResolve(t *testing.T) {
 	b, trends, now := NewBook(Defaults(), 0, nil), NewTrends(), 0
-	look := func(partial, offline bool) (fired, resolved []*Alarm) {
+	evaluate := func(partial, offline bool) (fired, resolved []*Alarm) {
 		now += 200
 		s := healthy(now)
 		s.Partial, s.Groups[0].Online = partial, !offline
 		return b.Step(s.At, Find(s, trends, Defaults()))
 	}
-	look(false, true)
-	if fired, _ := look(false, true); len(fired) != 1 {
-		t.Fatalf("%d fire", len(fired))
+	evaluate(false, true)
+	if fired, _ := evaluate(false, true); len(fired) != 1 {
+		t.Fatalf("%d alerts fired, want 1", len(fired))
 	}
-	if _, resolved := look(true, false); len(resolved) != 0 {
-		t.Error("it is over, though nobody told")
+	if _, resolved := evaluate(true, false); len(resolved) != 0 {
+		t.Error("the alert resolved on partial data")
 	}
-	if _, resolved := look(false, false); len(resolved) != 1 {
-		t.Error("it is not over")
+	if _, resolved := evaluate(false, false); len(resolved) != 1 {
+		t.Error("the alert did not resolve")
 	}
 }
 
-// After a restart nobody knows what came before it: an alarm about it goes on until that would be over.
-func TestARestartEndsNoAlarmThatLooksBack(t *testing.T) {
+// A restart loses the trends, so an alert of a rule with a window keeps firing until a full window
+// has been observed.
+func TestRestartKeepsWindowedAlert(t *testing.T) {
 	b, trends := NewBook(Defaults(), 0, nil), NewTrends()
-	look := func(seconds int, total int64) (fired, resolved []*Alarm) {
+	evaluate := func(seconds int, total int64) (fired, resolved []*Alarm) {
 		s := healthy(seconds)
 		s.Halves.GivenUp = total
 		return b.Step(s.At, Find(s, trends, Defaults()))
 	}
-	look(0, 5)
-	if fired, _ := look(10, 6); len(fired) != 1 {
-		t.Fatalf("%d fire", len(fired))
+	evaluate(0, 5)
+	if fired, _ := evaluate(10, 6); len(fired) != 1 {
+		t.Fatalf("%d alerts fired, want 1", len(fired))
 	}
 	trends = NewTrends()
-	for at := 20; at < 20+int(givenUpWindow.Seconds()); at += 10 {
-		if _, resolved := look(at, 6); len(resolved) > 0 {
-			t.Fatalf("over %d s after it", at-10)
+	for at := 20; at < 20+int(discardWindow.Seconds()); at += 10 {
+		if _, resolved := evaluate(at, 6); len(resolved) > 0 {
+			t.Fatalf("the alert resolved after only %d s", at-10)
 		}
 	}
-	if _, resolved := look(30+int(givenUpWindow.Seconds()), 6); len(resolved) != 1 {
-		t.Error("it is never over")
+	if _, resolved := evaluate(30+int(discardWindow.Seconds()), 6); len(resolved) != 1 {
+		t.Error("the alert did not resolve")
 	}
 }
 
-// Consumers that were there before a broker's start get the time to come back; what a node told long ago is not what
-// is.
-func TestWhatIsNotSure(t *testing.T) {
+// Findings are uncertain while consumers may still reconnect, and when a node's report is stale.
+func TestUncertainFindings(t *testing.T) {
 	found := findings("group-offline", 0,
 		groupWith(func(g *Group, _ *Snapshot, _ int) { g.Online, g.Awaited = false, 2 }))
 	if len(found) != 1 || !found[0].Unsure {
-		t.Errorf("consumers are awaited: %+v", found)
+		t.Errorf("consumers may reconnect: %+v", found)
 	}
 	found = findings("disk-nearly-full", 0,
 		nodes(func(n *Node, _ int) { n.DiskFree, n.At = 0, n.At.Add(-time.Minute) }))
 	if len(found) != 1 || !found[0].Unsure {
-		t.Errorf("a node that is silent: %+v", found)
+		t.Errorf("stale node report: %+v", found)
 	}
 }
 
-// A counter that begins anew after a restart has not become less.
-func TestTrendsOverRestarts(t *testing.T) {
+// A counter reset does not count as a decrease.
+func TestTrendsCounterReset(t *testing.T) {
 	trends, got := NewTrends(), 0.0
 	for i, v := range []float64{100, 110, 5, 10} {
-		trends.begin(began.Add(time.Duration(i) * time.Minute))
+		trends.begin(start.Add(time.Duration(i) * time.Minute))
 		got = trends.increase("sends", 10*time.Minute, v, false)
 	}
 	if got != 20 {
 		t.Errorf("grew by %v, want 20", got)
 	}
 	for i := range 100 {
-		trends.begin(began.Add(time.Duration(10+i) * time.Minute))
+		trends.begin(start.Add(time.Duration(10+i) * time.Minute))
 		got = trends.increase("sends", 10*time.Minute, float64(10+i), false)
 	}
 	if got < 10 || got > 11 {
 		t.Errorf("grew by %v within ten minutes, want 10", got)
 	}
-	trends.begin(began.Add(24 * time.Hour))
+	trends.begin(start.Add(24 * time.Hour))
 	if len(trends.series) != 0 {
-		t.Error("what is not looked at any more is remembered")
+		t.Error("an unused series was not dropped")
 	}
 }

@@ -1,29 +1,24 @@
-// Package engine finds out what is wrong and remembers it: Contrail's own alarms, which need no Prometheus.
+// Package engine evaluates the alert rules inside the cluster, so that alerting works without Prometheus.
 //
-// Words: a Snapshot is what one node knows of the cluster at one moment. A Finding says that a rule of alerts/rules
-// holds for one thing (a consumer group, a broker group, a node), which its labels name. An Alarm is what becomes of
-// findings about one thing: pending until they have held as long as the rule wants, then firing, and resolved when the
-// condition was not found for a while. The Book has all alarms. The node that speaks evaluates the rules and tells the
-// receivers; every other node has a copy of its book.
+// One node, the alert coordinator, periodically takes a [Snapshot] of the cluster and evaluates the
+// rules of alerts/rules against it. Each match is a [Finding], whose labels identify its subject: a
+// consumer group, a broker group or a node. The [Book] holds the alert state and turns findings
+// into alerts ([Alarm]). An alert is pending until its condition has lasted for the rule's hold
+// time, then firing, and resolved once the condition has been absent for a while. The coordinator
+// notifies the receivers. Every other node keeps a copy of the alert state, so that it can display
+// it and take over.
 //
-// Invariants:
-//   - What is not known changes nothing: an alarm about it neither fires nor resolves.
-//   - What a firing alarm rests on is frozen with it: its page is still true in the morning.
+// Missing data never changes an alert: it neither fires nor resolves. When an alert fires, its
+// evidence is captured ([Frozen]), so that its page still shows the cause hours later.
 //
-// - A receiver is told of each state of an alarm until it has taken it. What it has is in the book, and the book is in
-// a file before anything
-// else happens: a restart neither forgets an alarm nor tells it anew. One that a receiver took in the moment of a crash
-// may be told twice,
+// Notifications are delivered at least once. Each state change is retried until the receiver
+// accepts it. The alert state, including what each receiver has accepted, is written to disk before
+// anything is sent, so a restart neither loses an alert nor repeats it. A notification that was
+// accepted just before a crash may be repeated, with the same ID and state.
 //
-//	with the same id and state.
+// The numbers of active alerts, alerts per rule, resolved alerts and history entries are bounded.
+// Findings beyond these limits are counted.
 //
-// - The number of alarms, of findings of one rule, of kept old alarms and of moments in one history has a limit; what
-// is left out is counted.
-//
-// Goroutines: Runner's loop owns the book; one worker for each receiver sends. Everything else is called by them, or
-// reads what the loop has published.
-//
-// Files: snapshot.go, trends.go (rates) and checks*.go (the rules as functions), book.go, step.go (the states),
-// people.go (acknowledge, mute), owed.go (who is to be told what), saved.go (the file), frozen.go (evidence), words.go,
-// view.go (what others read), run.go and worker.go (the loop, and who sends).
+// The [Runner]'s goroutine owns the Book, and each receiver has a worker goroutine. Other
+// goroutines read the immutable [View] that the Runner publishes.
 package engine

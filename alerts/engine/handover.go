@@ -2,29 +2,32 @@ package engine
 
 import "slices"
 
-// When nodes go and come, more than one may have spoken, none of them hearing the others: each then has told receivers
-// of alarms that are not in the others' books. Who follows hands over what he told and the speaker does not know of, so
-// that what was told as firing is also told as over, and what is over not once more.
+// During a partition or an outage, several nodes may act as coordinator without knowing of each other, and
+// each may send notifications that the others have no record of. When such a node becomes a follower, it
+// hands those alerts over to the current coordinator. That way every alert that was reported as firing is
+// eventually reported as resolved, and a resolution is not reported twice.
+//
+// stateOrder lists the states in the order in which an alert passes through them.
 
 var stateOrder = []State{"", Pending, Firing, Resolved}
 
-// later says that a state comes after another one.
+// later reports whether state a comes after state b.
 func later(a, b State) bool { return slices.Index(stateOrder, a) > slices.Index(stateOrder, b) }
 
-// ahead are alarms of which a receiver has heard more than another book knows.
-func (b *Book) ahead(other *saved) (out []*Alarm) {
+// ahead returns the alerts for which b has recorded a later notification than other has.
+func (b *Book) ahead(other *savedState) (out []*Alarm) {
 	known := map[string]*Alarm{}
 	for _, a := range slices.Concat(other.Alarms, other.Past) {
 		known[a.ID] = a
 	}
 	for _, a := range b.all() {
 		o, more := known[a.ID], false
-		for receiver, told := range a.Told {
+		for receiver, notified := range a.Told {
 			switch {
 			case o != nil:
-				more = more || later(State(told), State(o.Told[receiver]))
+				more = more || later(State(notified), State(o.Told[receiver]))
 			default:
-				more = more || State(told) == Firing // one that is over, and told so, may have been forgotten there
+				more = more || State(notified) == Firing // other may just have expired a resolved alert
 			}
 		}
 		if more && len(out) < OwedMax {
@@ -34,41 +37,40 @@ func (b *Book) ahead(other *saved) (out []*Alarm) {
 	return out
 }
 
-// adopt takes what another node knew better. An alarm of which receivers have heard is over only when they have heard
-// that, too.
+// adopt merges an alert that another node handed over, keeping the later state and the later notifications.
 func (b *Book) adopt(a *Alarm, at int64) {
-	b.changed = true
+	b.dirty = true
 	if own := b.find(a.ID); own != nil {
-		for receiver, told := range a.Told {
-			if later(State(told), State(own.Told[receiver])) {
-				own.tell(receiver, State(told))
+		for receiver, notified := range a.Told {
+			if later(State(notified), State(own.Told[receiver])) {
+				own.setNotified(receiver, State(notified))
 			}
 		}
 		if later(a.State, own.State) {
 			own.State, own.Fired, own.Seen, own.Resolved, own.Frozen, own.History = a.State, a.Fired, a.Seen,
 				a.Resolved, a.Frozen, a.History
-			b.bury(own)
+			b.archive(own)
 		}
 		return
 	}
-	key := keyOf(a.Rule, a.Labels)
-	// the same trouble, told under two ids
+	key := alertKey(a.Rule, a.Labels)
+	// The same problem is firing under two IDs. Keep ours and resolve theirs.
 	if now := b.active[key]; a.State == Firing && now != nil && now.State == Firing {
 		a.State, a.Resolved = Resolved, at
-		b.note(a, Moment{At: at, Kind: MomentResolved})
+		b.addHistory(a, Moment{At: at, Kind: MomentResolved})
 	}
-	if a.State == Resolved || len(b.active) >= activeMax {
-		b.past = append(b.past, a)
+	if a.State == Resolved || len(b.active) >= maxActive {
+		b.resolved = append(b.resolved, a)
 		return
 	}
 	a.Kept = at
 	b.active[key] = a
 }
 
-// bury moves an alarm that is over to the past.
-func (b *Book) bury(a *Alarm) {
-	if key := keyOf(a.Rule, a.Labels); a.State == Resolved && b.active[key] == a {
+// archive moves a from the active to the resolved alerts if it has resolved.
+func (b *Book) archive(a *Alarm) {
+	if key := alertKey(a.Rule, a.Labels); a.State == Resolved && b.active[key] == a {
 		delete(b.active, key)
-		b.past = append(b.past, a)
+		b.resolved = append(b.resolved, a)
 	}
 }

@@ -11,15 +11,16 @@ import (
 
 // Limits of what a node reports about consumer groups. They keep a report well below the size of one frame.
 const (
-	reportedGroupsMax = 5000
-	reportedQueuesMax = 64     // of one group
-	allQueuesMax      = 15_000 // of all groups; beyond it, a group has only its most important queue
+	maxReportedGroups = 5000
+	maxQueuesPerGroup = 64     // per consumer group
+	maxReportedQueues = 15_000 // in total; beyond this, each group reports only its worst queue
 )
 
-// troubles rate a consumer group for the different kinds of rule. A higher rating is worse, and 0 is no trouble.
-var troubles = []func(g *Group, now time.Time) float64{
+// problemScores rate a consumer group for each kind of problem. A higher score is worse, and 0
+// means no problem.
+var problemScores = []func(g *Group, now time.Time) float64{
 	func(g *Group, _ time.Time) float64 { return float64(g.Deleted) },
-	func(g *Group, _ time.Time) float64 { recent, _ := letters(g); return recent },
+	func(g *Group, _ time.Time) float64 { recent, _ := countDeadLetters(g); return recent },
 	func(g *Group, now time.Time) (soon float64) {
 		for _, d := range g.Dead {
 			if left := time.UnixMilli(d.DeletesAt).Sub(now); d.DeletesAt != 0 && left < 48*time.Hour {
@@ -48,22 +49,23 @@ var troubles = []func(g *Group, now time.Time) float64{
 	},
 }
 
-// Report selects the consumer groups that a node reports to the alert coordinator. If there are too many, each kind of
-// trouble gets an equal share for its worst groups, so thousands of lagging groups cannot hide one that loses messages.
-// The returned limit counts the groups in trouble, including those that were left out.
+// Report selects the consumer groups that a node reports to the alert coordinator. If there are too
+// many, each kind of problem gets an equal share for its worst groups, so thousands of lagging
+// groups cannot hide one that loses messages. The returned limit counts all groups with a problem,
+// including those that were left out.
 func Report(all []Group, now time.Time) ([]Group, Limit) {
 	all = slices.DeleteFunc(all, func(g Group) bool {
 		dead := slices.ContainsFunc(g.Dead, func(d inspect.Dead) bool { return d.Total > 0 })
 		alike := g.Consistent && len(g.SharedIDs)+len(g.Unordered) == 0
 		return g.System || g.LagMessages == 0 && g.Deleted == 0 && alike && !dead
 	})
-	// A group's rank is its best position among the groups with the same trouble.
-	ranks, limit := map[string]int{}, Limit{Name: "alert-groups", Max: reportedGroupsMax}
+	// A group's rank is its best position in the ranking for any one problem.
+	ranks, limit := map[string]int{}, Limit{Name: "alert-groups", Max: maxReportedGroups}
 	type rated struct {
 		name   string
 		rating float64
 	}
-	for _, rate := range troubles {
+	for _, rate := range problemScores {
 		var troubled []rated
 		for i := range all {
 			if rating := rate(&all[i], now); rating > 0 {
@@ -85,9 +87,9 @@ func Report(all []Group, now time.Time) ([]Group, Limit) {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.LagMessages, a.LagMessages))
 	})
 	var reported []Group
-	queuesLeft := allQueuesMax
-	for _, g := range order[:min(len(order), reportedGroupsMax)] {
-		g.Queues = worstQueues(g.Queues, min(max(queuesLeft, 1), reportedQueuesMax))
+	queuesLeft := maxReportedQueues
+	for _, g := range order[:min(len(order), maxReportedGroups)] {
+		g.Queues = worstQueues(g.Queues, min(max(queuesLeft, 1), maxQueuesPerGroup))
 		queuesLeft -= len(g.Queues)
 		reported = append(reported, *g)
 	}

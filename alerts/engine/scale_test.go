@@ -9,9 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-func TestOneRuleCannotBlindAnother(t *testing.T) {
+func TestSeriesLimitIsPerRule(t *testing.T) {
 	var out []Out
-	for i := range seriesMax / 2 {
+	for i := range maxSeries / 2 {
 		out = append(out, Out{Group: fmt.Sprint("g", i), All: 1, Retries: 1})
 	}
 	failing := func(s *Snapshot, seconds int) {
@@ -26,7 +26,7 @@ func TestOneRuleCannotBlindAnother(t *testing.T) {
 	}
 }
 
-func TestReportKeepsTheWorstOfEachTrouble(t *testing.T) {
+func TestReportKeepsWorstOfEachProblem(t *testing.T) {
 	var all []Group
 	for i := range 20_000 {
 		all = append(all, Group{Group: inspect.Group{Name: fmt.Sprint("lagging-", i), Consistent: true, Online: true,
@@ -35,29 +35,29 @@ func TestReportKeepsTheWorstOfEachTrouble(t *testing.T) {
 	all = append(all, Group{Group: inspect.Group{Name: "losing", Consistent: true}, Deleted: 1},
 		Group{Group: inspect.Group{Name: "failing", Consistent: true}, Dead: []inspect.Dead{{Total: 1, Recent: 1}}},
 		Group{Group: inspect.Group{Name: "offline", Consistent: true, LagMessages: 1,
-			OldestWaiting: began.Add(-time.Hour).UnixMilli()}})
-	reported, limit := Report(all, began)
+			OldestWaiting: start.Add(-time.Hour).UnixMilli()}})
+	reported, limit := Report(all, start)
 	for _, name := range []string{"losing", "failing", "offline", "lagging-19999"} {
 		if !slices.ContainsFunc(reported, func(g Group) bool { return g.Name == name }) {
 			t.Errorf("%s is missing", name)
 		}
 	}
-	if len(reported) != reportedGroupsMax || limit.Used != 19_003 {
+	if len(reported) != maxReportedGroups || limit.Used != 19_003 {
 		t.Errorf("%d groups reported, limit %+v", len(reported), limit)
 	}
 }
 
 func TestOldRetriesAreNotReported(t *testing.T) {
 	var f RetryFilter
-	f.Recent([]Out{{Group: "quiet", Retries: 1}, {Group: "failing", Retries: 1}}, began)
-	got := f.Recent([]Out{{Group: "quiet", Retries: 1}, {Group: "failing", Retries: 2}}, began.Add(time.Hour))
+	f.Recent([]Out{{Group: "quiet", Retries: 1}, {Group: "failing", Retries: 1}}, start)
+	got := f.Recent([]Out{{Group: "quiet", Retries: 1}, {Group: "failing", Retries: 2}}, start.Add(time.Hour))
 	if len(got) != 1 || got[0].Group != "failing" {
 		t.Errorf("%+v", got)
 	}
 }
 
 // A new coordinator hears from the other nodes only after its first evaluation. Their totals are not new events.
-func TestANewCoordinatorRaisesNoOldTotals(t *testing.T) {
+func TestNewCoordinatorIgnoresOldTotals(t *testing.T) {
 	for _, rule := range []string{"unread-deleted", "dead-letters"} {
 		found := findings(rule, 30, func(s *Snapshot, seconds int) {
 			if seconds == 0 {
@@ -73,11 +73,11 @@ func TestANewCoordinatorRaisesNoOldTotals(t *testing.T) {
 	}
 }
 
-func TestDeadLetterAlertEndsOnTimeAfterAChangeOfCoordinator(t *testing.T) {
+func TestDeadLetterAlertAcrossFailover(t *testing.T) {
 	b, s := NewBook(Defaults(), 0, nil), healthy(0)
 	s.Groups[0].Dead = []inspect.Dead{{Total: 1, Recent: 1}}
 	if fired, _ := b.Step(s.At, Find(s, NewTrends(), Defaults())); len(fired) != 1 {
-		t.Fatalf("%d fire", len(fired))
+		t.Fatalf("%d alerts fired, want 1", len(fired))
 	}
 	s = healthy(600)
 	s.Groups[0].Dead = []inspect.Dead{{Total: 1}} // from a node of an older version

@@ -7,74 +7,77 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Snapshot is what the node that speaks knows at one moment. Counters are since a node's start or longer; the Trends
-// make rates of them.
+// Snapshot is the coordinator's view of the cluster at one moment. Its counters are cumulative, and
+// Trends derives rates from them.
 type Snapshot struct {
 	At time.Time
-	// Blind: this node speaks because nobody leads the first broker group. What only leaders know is not known.
+	// Leaderless is set if the meta group has no leader. Only the rules about nodes and missing
+	// leaders can be evaluated then.
 	Blind bool
-	// Partial: the leaders of some broker groups have not told lately. What is not found may be there.
+	// Partial is set if the leaders of some broker groups have not reported recently, so problems
+	// may be missed.
 	Partial bool
 	// Coordinator is the name of the node that took the snapshot.
 	Coordinator string
 
-	Groups    []Group // consumer groups, the broker's own excepted
+	Groups    []Group // consumer groups, excluding system groups
 	Brokers   []inspect.BrokerGroup
-	Halves    inspect.TransactionList // with the oldest
-	Scheduled inspect.ScheduledList   // with the next
+	Halves    inspect.TransactionList // includes the oldest open transactions
+	Scheduled inspect.ScheduledList   // includes the messages that are due next
 	Nodes     []Node
 }
 
-// Group is a consumer group as the leaders of its broker groups know it.
+// Group is a consumer group as the leaders of its broker groups report it.
 type Group = inspect.GroupLag
 
-// Node is what a node tells of itself.
+// Node is a node's report to the coordinator.
 type Node struct {
 	Name         string    `json:"name"`
-	Away         bool      `json:"-"` // the leader does not hear it
+	Away         bool      `json:"-"` // the leader cannot reach the node
 	At           time.Time `json:"at"`
 	DiskTotal    int64     `json:"diskTotal"`
 	DiskFree     int64     `json:"diskFree"`
-	Stopped      string    `json:"stopped"`                // why it refuses writes
+	Stopped      string    `json:"stopped"`                // why the node rejects writes
 	StoreFailure string    `json:"storeFailure,omitempty"` // why it cannot offload segments
 	ClockJump    int64     `json:"clockJump,omitempty"`    // ms; see inspect.Node
 	Sends        Sends     `json:"sends"`
 	Limits       []Limit   `json:"limits"`
-	Files        Limit     `json:"files"`  // that are open
+	Files        Limit     `json:"files"`  // open file descriptors
 	Closed       int64     `json:"closed"` // connections closed for a limit, or for not reading responses
-	Out          []Out     `json:"out"`    // of groups that got retries
+	Out          []Out     `json:"out"`    // only the groups with recent retries
 	Groups       []Group   `json:"groups"` // only the groups with something to report
-	// ms, of other groups that acknowledged something lately, or have just come: since when they are idle. What such a
-	// group does not acknowledge in another node's broker groups is no standstill.
+	// Active holds, for groups that recently connected or acknowledged a message, the time since
+	// which they have been idle, in Unix ms. A group that is active on this node is not stalled,
+	// even if it acknowledges nothing on another.
 	Active map[string]int64 `json:"active"`
 
-	Trail   *trail.Status   `json:"trail"` // nil: none is kept
+	Trail   *trail.Status   `json:"trail"` // nil if the trail is disabled
 	Backups inspect.Backups `json:"backups"`
 }
 
-// Sends counts requests that send messages.
+// Sends counts send requests.
 type Sends struct {
 	All    uint64 `json:"all"`
 	Failed uint64 `json:"failed"`
-	Slow   uint64 `json:"slow"` // longer than 100 ms
+	Slow   uint64 `json:"slow"` // took longer than 100 ms
 }
 
-// Limit is how much is used of one.
+// Limit is the usage of a limited resource.
 type Limit struct {
 	Name string `json:"name"`
 	Used int64  `json:"used"`
 	Max  int64  `json:"max"`
 }
 
-// Out is what a group was handed by a node.
+// Out counts one node's deliveries to a consumer group.
 type Out struct {
 	Group   string `json:"group"`
 	All     int64  `json:"all"`
 	Retries int64  `json:"retries"`
 }
 
-// fresh is how old what a node told of itself may be.
-const fresh = 30 * time.Second
+// maxReportAge is the age at which a node's report becomes stale.
+const maxReportAge = 30 * time.Second
 
-// known reports whether a node's facts are of now.
-func (s *Snapshot) known(n *Node) bool { return !n.Away && s.At.Sub(n.At) < fresh }
+// isCurrent reports whether a node is reachable and its report is recent.
+func (s *Snapshot) isCurrent(n *Node) bool { return !n.Away && s.At.Sub(n.At) < maxReportAge }

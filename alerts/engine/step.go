@@ -6,60 +6,61 @@ import (
 	"time"
 )
 
-// Finding says that a rule holds for one thing.
+// Finding is a match of a rule for one subject.
 type Finding struct {
 	Labels map[string]string
 	Value  float64
-	// Unsure: nobody knows whether it holds. An alarm about this thing stays as it is.
+	// Unsure is set if the data is too incomplete to decide. An existing alert keeps its state, and
+	// no new one starts.
 	Unsure bool
-	// frozen gives what the finding rests on; asked for when its alarm fires.
-	frozen func() Frozen
+	// evidence captures the evidence for the finding. It is called only when the alert fires.
+	evidence func() Frozen
 }
 
-// Result is what one rule found.
+// Result is the outcome of evaluating one rule.
 type Result struct {
 	Rule     string
-	Unknown  bool // nothing is known of what it looks at
-	Partial  bool // not everything is known: what was not found may be there
+	Unknown  bool // the rule could not be evaluated
+	Partial  bool // some data is missing, so there may be more findings
 	Findings []Finding
 }
 
-// Step takes what was found at a moment and gives the alarms that fire or are resolved since.
+// Step applies the results of one evaluation, and returns the alerts that fired or resolved because of it.
 func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) {
 	at := now.UnixMilli()
 	b.expireMutes(at)
-	looked := map[string]bool{}
+	evaluated := map[string]bool{}
 	for _, r := range results {
 		s, ok := b.settings[r.Rule]
 		if !ok || s.Off {
 			continue
 		}
-		looked[r.Rule] = true
+		evaluated[r.Rule] = true
 		if r.Unknown || r.Partial {
-			b.hold(r.Rule, at)
+			b.keepAlive(r.Rule, at)
 		}
 		if r.Unknown {
 			continue
 		}
-		fired = append(fired, b.found(s, r.Findings, at)...)
+		fired = append(fired, b.applyFindings(s, r.Findings, at)...)
 	}
 	for key, a := range b.active {
-		if a.Kept == at && looked[a.Rule] {
+		if a.Kept == at && evaluated[a.Rule] {
 			continue
 		}
-		if b.over(a, key, at, looked[a.Rule]) {
+		if b.resolveIfDue(a, key, at, evaluated[a.Rule]) {
 			resolved = append(resolved, a)
 		}
 	}
-	b.forget(at)
+	b.expireResolved(at)
 	byRule := func(x, y *Alarm) int { return cmp.Or(cmp.Compare(x.Rule, y.Rule), cmp.Compare(x.ID, y.ID)) }
 	slices.SortFunc(fired, byRule)
 	slices.SortFunc(resolved, byRule)
 	return fired, resolved
 }
 
-// hold keeps the alarms of a rule as they are.
-func (b *Book) hold(rule string, at int64) {
+// keepAlive keeps the alerts of a rule from resolving in this step.
+func (b *Book) keepAlive(rule string, at int64) {
 	for _, a := range b.active {
 		if a.Rule == rule {
 			a.Kept = at
@@ -67,23 +68,24 @@ func (b *Book) hold(rule string, at int64) {
 	}
 }
 
-// found brings a rule's findings in; those of alarms that exist first, so that a flood of others does not resolve them.
-func (b *Book) found(s Setting, findings []Finding, at int64) (fired []*Alarm) {
-	places := perRuleMax
+// applyFindings updates and creates the alerts of one rule. Existing alerts come first, so that a
+// flood of new findings cannot displace them.
+func (b *Book) applyFindings(s Setting, findings []Finding, at int64) (fired []*Alarm) {
+	slots := maxPerRule
 	var others []Finding
 	for _, f := range findings {
-		a := b.active[keyOf(s.Rule, f.Labels)]
+		a := b.active[alertKey(s.Rule, f.Labels)]
 		if a == nil {
 			others = append(others, f)
 			continue
 		}
-		places--
+		slots--
 		a.Kept = at
 		if f.Unsure {
 			continue
 		}
 		a.Seen, a.Value, a.Threshold = at, f.Value, s.Threshold
-		if b.ripe(a, s, &f, at) {
+		if b.fireIfDue(a, s, &f, at) {
 			fired = append(fired, a)
 		}
 	}
@@ -92,23 +94,23 @@ func (b *Book) found(s Setting, findings []Finding, at int64) (fired []*Alarm) {
 		if f.Unsure {
 			continue
 		}
-		if places <= 0 || len(b.active) >= activeMax {
+		if slots <= 0 || len(b.active) >= maxActive {
 			b.omitted[s.Rule]++
 			continue
 		}
-		places--
-		a := b.begin(s, &f, at)
-		if b.ripe(a, s, &f, at) {
+		slots--
+		a := b.newAlert(s, &f, at)
+		if b.fireIfDue(a, s, &f, at) {
 			fired = append(fired, a)
 		}
 	}
 	return fired
 }
 
-func (b *Book) begin(s Setting, f *Finding, at int64) *Alarm {
-	key := keyOf(s.Rule, f.Labels)
+func (b *Book) newAlert(s Setting, f *Finding, at int64) *Alarm {
+	key := alertKey(s.Rule, f.Labels)
 	a := &Alarm{
-		ID: idOf(key, at), Rule: s.Rule, State: Pending, Labels: f.Labels, Value: f.Value, Threshold: s.Threshold,
+		ID: alertID(key, at), Rule: s.Rule, State: Pending, Labels: f.Labels, Value: f.Value, Threshold: s.Threshold,
 		Since: at, Seen: at, Kept: at,
 		History: []Moment{{At: at, Kind: MomentBegan}}, Told: map[string]string{},
 	}
@@ -116,43 +118,44 @@ func (b *Book) begin(s Setting, f *Finding, at int64) *Alarm {
 	return a
 }
 
-// ripe lets a pending alarm fire when its condition has held long enough.
-func (b *Book) ripe(a *Alarm, s Setting, f *Finding, at int64) bool {
+// fireIfDue fires a pending alert whose condition has lasted for the hold time, and reports whether it did.
+func (b *Book) fireIfDue(a *Alarm, s Setting, f *Finding, at int64) bool {
 	if a.State != Pending || at-a.Since < s.Hold.Milliseconds() {
 		return false
 	}
 	a.State, a.Fired = Firing, at
-	if f.frozen != nil {
-		frozen := f.frozen()
+	if f.evidence != nil {
+		frozen := f.evidence()
 		a.Frozen = &frozen
 	}
-	b.note(a, Moment{At: at, Kind: MomentFired})
+	b.addHistory(a, Moment{At: at, Kind: MomentFired})
 	return true
 }
 
-// over ends an alarm whose condition is gone. One of a rule that is not used any more ends at once.
-func (b *Book) over(a *Alarm, key string, at int64, used bool) (resolved bool) {
+// resolveIfDue handles an alert whose condition was not found. A pending alert is discarded. A
+// firing one resolves after keepFiring, or immediately if its rule is no longer enabled.
+func (b *Book) resolveIfDue(a *Alarm, key string, at int64, enabled bool) (resolved bool) {
 	if a.State == Pending {
 		delete(b.active, key)
 		return false
 	}
-	if used && at-a.Kept < b.keepFiring.Milliseconds() {
+	if enabled && at-a.Kept < b.keepFiring.Milliseconds() {
 		return false
 	}
 	a.State, a.Resolved = Resolved, at
-	b.note(a, Moment{At: at, Kind: MomentResolved})
+	b.addHistory(a, Moment{At: at, Kind: MomentResolved})
 	delete(b.active, key)
-	b.past = append(b.past, a)
+	b.resolved = append(b.resolved, a)
 	return true
 }
 
-// forget drops old alarms.
-func (b *Book) forget(at int64) {
-	n := max(0, len(b.past)-pastMax)
-	for n < len(b.past) && at-b.past[n].Resolved > pastFor.Milliseconds() {
+// expireResolved drops the resolved alerts that exceed the limits on number and age.
+func (b *Book) expireResolved(at int64) {
+	n := max(0, len(b.resolved)-maxResolved)
+	for n < len(b.resolved) && at-b.resolved[n].Resolved > resolvedRetention.Milliseconds() {
 		n++
 	}
 	if n > 0 {
-		b.past, b.changed = slices.Clone(b.past[n:]), true
+		b.resolved, b.dirty = slices.Clone(b.resolved[n:]), true
 	}
 }

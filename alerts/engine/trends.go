@@ -2,29 +2,29 @@ package engine
 
 import "time"
 
-// Trends remembers counters and gauges for as long as rules look back. It has no clock.
+// Trends keeps the recent history of counters and gauges for the rules that look at a window of time.
 type Trends struct {
-	series map[string]*series
-	began  time.Time // the first look
-	now    time.Time
-	rule   string               // that is being evaluated
-	counts map[string]int       // of series, by rule
-	heard  map[string]time.Time // when each node's report was last part of an evaluation
+	series     map[string]*series
+	started    time.Time // time of the first evaluation
+	now        time.Time
+	rule       string               // the rule being evaluated
+	counts     map[string]int       // number of series, by rule
+	lastReport map[string]time.Time // when each node's report was last part of an evaluation
 }
 
-// Limits of the memory. Each rule has its own seriesMax, so a rule with many series cannot blind another. A series has
-// at most pointsMax evenly spaced points.
+// Each rule has its own maxSeries, so a rule with many series cannot crowd out another. A series
+// has about maxPoints evenly spaced points.
 const (
-	seriesMax = 100_000
-	pointsMax = 60
-	slopeFrom = 4 // a slope is known when this part of its window was seen
+	maxSeries          = 100_000
+	maxPoints          = 60
+	slopeWindowDivisor = 4 // a slope needs 1/slopeWindowDivisor of its window
 )
 
 type series struct {
 	rule   string
 	window time.Duration
 	points []point // oldest first
-	total  float64 // of a counter, over its restarts
+	total  float64 // a counter's total increase, across resets
 	last   float64
 }
 
@@ -33,16 +33,16 @@ type point struct {
 	value float64
 }
 
-// NewTrends remembers nothing yet.
+// NewTrends returns an empty Trends.
 func NewTrends() *Trends {
-	return &Trends{series: map[string]*series{}, counts: map[string]int{}, heard: map[string]time.Time{}}
+	return &Trends{series: map[string]*series{}, counts: map[string]int{}, lastReport: map[string]time.Time{}}
 }
 
-// begin starts a look; what was not seen for twice its window is forgotten.
+// begin starts an evaluation, and drops the series that have not been updated for twice their window.
 func (t *Trends) begin(now time.Time) {
 	t.now = now
-	if t.began.IsZero() {
-		t.began = now
+	if t.started.IsZero() {
+		t.started = now
 	}
 	for name, s := range t.series {
 		if now.Sub(s.points[len(s.points)-1].at) > 2*s.window {
@@ -52,10 +52,11 @@ func (t *Trends) begin(now time.Time) {
 	}
 }
 
-// see gives a series, made when it is the first look at it; nil when there is no place.
-func (t *Trends) see(name string, window time.Duration) *series {
+// getSeries returns the named series, creating it if necessary. It returns nil if the current rule
+// is at its limit.
+func (t *Trends) getSeries(name string, window time.Duration) *series {
 	s := t.series[name]
-	if s == nil && t.counts[t.rule] < seriesMax {
+	if s == nil && t.counts[t.rule] < maxSeries {
 		s = &series{rule: t.rule, window: window}
 		t.counts[t.rule]++
 		t.series[name] = s
@@ -65,16 +66,17 @@ func (t *Trends) see(name string, window time.Duration) *series {
 
 // fullest returns the usage of the rule that has the most series.
 func (t *Trends) fullest() Limit {
-	l := Limit{Name: "alert-series", Max: seriesMax}
+	l := Limit{Name: "alert-series", Max: maxSeries}
 	for _, n := range t.counts {
 		l.Used = max(l.Used, int64(n))
 	}
 	return l
 }
 
-// add keeps the points apart: the newest moves until the one before it is old enough.
+// add appends a point and drops those outside the window. To limit the number of points, it
+// overwrites the newest one while the last two are close together.
 func (s *series) add(p point) {
-	if n := len(s.points); n > 1 && p.at.Sub(s.points[n-2].at) < s.window/pointsMax {
+	if n := len(s.points); n > 1 && p.at.Sub(s.points[n-2].at) < s.window/maxPoints {
 		s.points[n-1] = p
 	} else {
 		s.points = append(s.points, p)
@@ -86,36 +88,36 @@ func (s *series) add(p point) {
 	s.points = s.points[from:]
 }
 
-// increase returns how much a counter grew within its window. born means that a counter without a series is known to
-// have been 0 at the previous evaluation.
-func (t *Trends) increase(name string, window time.Duration, value float64, born bool) float64 {
-	s := t.see(name, window)
+// increase records a counter's value and returns how much it grew within the window. startsAtZero
+// means that a counter without a series is known to have been 0 at the previous evaluation.
+func (t *Trends) increase(name string, window time.Duration, value float64, startsAtZero bool) float64 {
+	s := t.getSeries(name, window)
 	switch {
 	case s == nil:
 		return 0
-	case len(s.points) == 0 && born:
+	case len(s.points) == 0 && startsAtZero:
 		s.add(point{t.now, 0})
 		s.total = value
 	case len(s.points) == 0:
 	case value >= s.last:
 		s.total += value - s.last
 	default:
-		s.total += value // it began again
+		s.total += value // the counter was reset
 	}
 	s.last = value
 	s.add(point{t.now, s.total})
 	return s.total - s.points[0].value
 }
 
-// slope is how fast a gauge changes within its window, per second: the line that fits best. known is false until a
-// quarter of the window was seen.
+// slope records a gauge's value and returns its least-squares rate of change per second within the
+// window. known is false until a quarter of the window has been observed.
 func (t *Trends) slope(name string, window time.Duration, value float64) (perSecond float64, known bool) {
-	s := t.see(name, window)
+	s := t.getSeries(name, window)
 	if s == nil {
 		return 0, false
 	}
 	s.add(point{t.now, value})
-	if t.now.Sub(s.points[0].at) < window/slopeFrom {
+	if t.now.Sub(s.points[0].at) < window/slopeWindowDivisor {
 		return 0, false
 	}
 	var n, sx, sy, sxx, sxy float64

@@ -5,36 +5,36 @@ import (
 	"time"
 )
 
-// View is a book as others may read it: nothing in it is changed any more.
+// View is an immutable copy of the alert state.
 type View struct {
-	At        time.Time // when the rules were looked at last
-	Speaker   string    // the node that looks, and tells the receivers
-	Alarms    []Alarm   // those that began last first
+	At        time.Time // time of the last evaluation
+	Speaker   string    // name of the alert coordinator
+	Alarms    []Alarm   // newest first
 	Rules     []RuleState
 	Mutes     []Mute
 	Receivers []ReceiverState
-	Failed    string // why the rules could not be looked at; "" when they could
+	Failed    string // why the last evaluation failed; "" if it succeeded
 }
 
-// RuleState is how a rule is used here, and what it found.
+// RuleState is a rule's settings and alert counts.
 type RuleState struct {
 	Setting
 	Firing, Pending int
-	Omitted         int   // findings for which there was no place
-	LastFired       int64 // ms; 0: never as far as is kept
+	Omitted         int   // findings dropped at the limits
+	LastFired       int64 // Unix ms; 0 if not in the retained history
 }
 
-// ReceiverState is how a receiver is reached.
+// ReceiverState is the delivery status of a notification receiver.
 type ReceiverState struct {
-	Name      string `json:"name"`
-	Kind      string `json:"kind"`      // alertmanager, webhook
-	Sent      int64  `json:"sentAt"`    // ms, when it took something last; 0: never since this node's start
-	FailedAt  int64  `json:"failedAt"`  // ms; 0: it did not since the last that it took
-	LastError string `json:"lastError"` // "" likewise
-	Tries     int    `json:"tries"`     // in vain since the last that it took
+	Name      string `json:"name"`      // receiver name
+	Kind      string `json:"kind"`      // alertmanager or webhook
+	Sent      int64  `json:"sentAt"`    // last success since the coordinator started, Unix ms; 0 if none
+	FailedAt  int64  `json:"failedAt"`  // last failure since the last success, Unix ms; 0 if none
+	LastError string `json:"lastError"` // error of that failure
+	Tries     int    `json:"tries"`     // number of consecutive failed attempts
 }
 
-// view copies what the loop owns.
+// view returns a copy of the Book's state.
 func (b *Book) view() View {
 	v := View{Mutes: b.mutes}
 	counts := map[string]*RuleState{}
@@ -49,7 +49,7 @@ func (b *Book) view() View {
 		v.Alarms = append(v.Alarms, one)
 		r := counts[a.Rule]
 		if r == nil {
-			continue // of a rule that this version does not have
+			continue // this version does not have the rule
 		}
 		r.LastFired = max(r.LastFired, a.Fired)
 		switch a.State {
@@ -69,16 +69,16 @@ func (b *Book) view() View {
 	return v
 }
 
-// settledPart of its rule's hold is how long a condition must last until a pending alarm is worth a look: a group whose
-// consumers start is without them for seconds, and healthy.
-const settledPart = 4
+// A pending alert is shown only after 1/settleDivisor of its rule's hold time. For example, a
+// healthy group has no consumers for a few seconds while they start.
+const settleDivisor = 4
 
-// Settled says that a pending alarm may be shown; hold is its rule's.
+// Settled reports whether a pending alert has lasted long enough to be shown, given its rule's hold time.
 func (a *Alarm) Settled(hold time.Duration) bool {
-	return a.Seen-a.Since >= hold.Milliseconds()/settledPart
+	return a.Seen-a.Since >= hold.Milliseconds()/settleDivisor
 }
 
-// Find gives an alarm by its id.
+// Find returns the alert with the given ID.
 func (v *View) Find(id string) (Alarm, bool) {
 	i := slices.IndexFunc(v.Alarms, func(a Alarm) bool { return a.ID == id })
 	if i < 0 {

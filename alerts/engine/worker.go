@@ -5,28 +5,29 @@ import (
 	"time"
 )
 
-// How a receiver is tried again.
+// Timeouts and backoff of notifications.
 const (
-	sendFor    = 30 * time.Second // one try
-	againFirst = 5 * time.Second
-	againMax   = 5 * time.Minute
-	goodbye    = 3 * time.Second // for what is on its way when the node stops
+	sendTimeout    = 30 * time.Second // for one attempt
+	initialBackoff = 5 * time.Second
+	maxBackoff     = 5 * time.Minute
+	shutdownGrace  = 3 * time.Second // how long Close waits for notifications in flight
 )
 
-// worker sends to one receiver. Only run uses the receiver; the rest belongs to the loop.
+// worker sends notifications to one receiver. Only its run goroutine calls Send. The Runner's
+// goroutine owns all fields below jobs.
 type worker struct {
-	receiver Receiver
-	jobs     chan []Alarm
-	busy     bool
-	next     time.Time // not before
-	standing time.Time // when it was told of everything last
-	state    ReceiverState
+	receiver   Receiver
+	jobs       chan []Alarm
+	busy       bool
+	next       time.Time // earliest time of the next attempt
+	lastRepeat time.Time // when all standing alerts were last sent
+	state      ReceiverState
 }
 
-// sending is what became of a try.
-type sending struct {
+// sendResult is the outcome of one attempt.
+type sendResult struct {
 	worker *worker
-	alarms []Alarm
+	alerts []Alarm
 	at     time.Time
 	err    error
 }
@@ -35,86 +36,89 @@ func newWorker(r Receiver) *worker {
 	return &worker{receiver: r, jobs: make(chan []Alarm, 1), state: ReceiverState{Name: r.Name(), Kind: r.Kind()}}
 }
 
-// run sends until the end; a job that was given before is done. ctx ends later.
-func (w *worker) run(ctx context.Context, ended <-chan struct{}, sent chan<- sending) {
+// run sends batches until stop is closed, and then sends any batch that is still queued. ctx stays
+// valid for a grace period after that.
+func (w *worker) run(ctx context.Context, stop <-chan struct{}, sent chan<- sendResult) {
 	for {
 		select {
-		case alarms := <-w.jobs:
-			sent <- w.try(ctx, alarms)
+		case alerts := <-w.jobs:
+			sent <- w.try(ctx, alerts)
 			continue
-		case <-ended:
+		case <-stop:
 		}
 		select {
-		case alarms := <-w.jobs:
-			sent <- w.try(ctx, alarms)
+		case alerts := <-w.jobs:
+			sent <- w.try(ctx, alerts)
 		default:
 		}
 		return
 	}
 }
 
-func (w *worker) try(ctx context.Context, alarms []Alarm) sending {
-	ctx, cancel := context.WithTimeout(ctx, sendFor)
+func (w *worker) try(ctx context.Context, alerts []Alarm) sendResult {
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
-	err := w.receiver.Send(ctx, alarms)
-	return sending{w, alarms, time.Now(), err}
+	err := w.receiver.Send(ctx, alerts)
+	return sendResult{w, alerts, time.Now(), err}
 }
 
-// finish notes what receivers took while the node stopped, so that the next start does not tell it again.
+// finish waits for the notifications in flight at shutdown and records their results, so that they
+// are not repeated after a restart.
 func (r *Runner) finish() {
-	late := time.After(goodbye)
+	deadline := time.After(shutdownGrace)
 	for _, w := range r.workers {
 		for w.busy {
 			select {
 			case s := <-r.sent:
-				r.note(s)
-			case <-late:
+				r.recordResult(s)
+			case <-deadline:
 				return
 			}
 		}
 	}
 }
 
-// send gives each receiver that is free what it is to be told.
+// send gives the outstanding notifications to each worker that is idle and not backing off.
 func (r *Runner) send(now time.Time) {
 	for _, w := range r.workers {
 		if w.busy || now.Before(w.next) {
 			continue
 		}
-		alarms := r.book.Owed(w.receiver.Name(), now)
-		if w.receiver.Standing() && (len(alarms) > 0 || now.Sub(w.standing) >= standingEach) {
-			alarms = r.book.Standing(w.receiver.Name(), now)
-			w.standing = now
+		alerts := r.book.Owed(w.receiver.Name(), now)
+		if w.receiver.Standing() && (len(alerts) > 0 || now.Sub(w.lastRepeat) >= repeatInterval) {
+			alerts = r.book.Standing(w.receiver.Name(), now)
+			w.lastRepeat = now
 		}
-		if len(alarms) > 0 {
+		if len(alerts) > 0 {
 			w.busy = true
-			w.jobs <- alarms
+			w.jobs <- alerts
 		}
 	}
-	r.keep()
+	r.persist()
 }
 
-// took notes what became of a try, and goes on with what came meanwhile.
-func (r *Runner) took(s sending) {
-	r.note(s)
+// handleResult records the outcome of an attempt and, if it succeeded, sends whatever became due in
+// the meantime.
+func (r *Runner) handleResult(s sendResult) {
+	r.recordResult(s)
 	r.publish(*r.view.Load())
-	if _, own := r.o.Source.Speaks(); own && s.err == nil {
+	if _, isSelf := r.o.Source.Speaks(); isSelf && s.err == nil {
 		r.send(time.Now())
 	}
 }
 
-func (r *Runner) note(s sending) {
+func (r *Runner) recordResult(s sendResult) {
 	w := s.worker
 	w.busy = false
 	if s.err == nil {
 		w.state = ReceiverState{Name: w.state.Name, Kind: w.state.Kind, Sent: s.at.UnixMilli()}
-		r.book.Tell(w.state.Name, s.alarms, s.at)
-		r.keep()
+		r.book.Tell(w.state.Name, s.alerts, s.at)
+		r.persist()
 		return
 	}
 	w.state.FailedAt, w.state.LastError = s.at.UnixMilli(), s.err.Error()
 	w.state.Tries++
-	w.next = s.at.Add(min(againFirst<<min(w.state.Tries-1, 10), againMax))
-	r.o.Log.Warn("alarms: a receiver was not told; it is tried again", "receiver", w.state.Name, "tries", w.state.Tries,
+	w.next = s.at.Add(min(initialBackoff<<min(w.state.Tries-1, 10), maxBackoff))
+	r.o.Log.Warn("alerts: notification failed, will retry", "receiver", w.state.Name, "tries", w.state.Tries,
 		"err", s.err)
 }

@@ -12,14 +12,15 @@ import (
 	"github.com/contrailmq/contrail/alerts/rules"
 )
 
-// forgetAfter is when an Alertmanager takes an alarm for over of which it hears nothing any more: four of the minutes
-// after which it is told again, as Prometheus does it.
-const forgetAfter = 4 * time.Minute
+// expireAfter is how long Alertmanager keeps an alert firing without hearing of it again. As in
+// Prometheus, it is four times the resend interval.
+const expireAfter = 4 * time.Minute
 
-// Alertmanager tells one Alertmanager. Each of a cluster is to be told, not a balancer in front of them.
+// Alertmanager sends alerts to one Alertmanager. Configure one for each instance of an Alertmanager
+// cluster, rather than one for a load balancer.
 type Alertmanager struct{ o Options }
 
-// NewAlertmanager checks the address: that of the Alertmanager, with its path prefix if it has one.
+// NewAlertmanager returns a receiver for the Alertmanager at o.URL, which may include a path prefix.
 func NewAlertmanager(o Options) (*Alertmanager, error) {
 	u, err := Address(o.URL)
 	if err != nil {
@@ -29,12 +30,12 @@ func NewAlertmanager(o Options) (*Alertmanager, error) {
 	return &Alertmanager{o}, nil
 }
 
-// Name and the like implement engine.Receiver.
+// Name, Kind and Standing implement engine.Receiver.
 func (m *Alertmanager) Name() string   { return m.o.Name }
 func (m *Alertmanager) Kind() string   { return "alertmanager" }
 func (m *Alertmanager) Standing() bool { return true }
 
-// postable is PostableAlert of the API v2.
+// postable is the PostableAlert type of Alertmanager's API v2.
 type postable struct {
 	Labels       map[string]string `json:"labels"`
 	Annotations  map[string]string `json:"annotations"`
@@ -44,10 +45,10 @@ type postable struct {
 }
 
 // Send implements engine.Receiver.
-func (m *Alertmanager) Send(ctx context.Context, alarms []engine.Alarm) error {
-	all := make([]postable, 0, len(alarms))
-	for i, d := range m.o.diagnose(alarms) {
-		all = append(all, m.postable(&alarms[i], d))
+func (m *Alertmanager) Send(ctx context.Context, alerts []engine.Alarm) error {
+	all := make([]postable, 0, len(alerts))
+	for i, d := range m.o.diagnose(alerts) {
+		all = append(all, m.postable(&alerts[i], d))
 	}
 	body, err := json.Marshal(all)
 	if err != nil {
@@ -56,15 +57,15 @@ func (m *Alertmanager) Send(ctx context.Context, alarms []engine.Alarm) error {
 	return m.o.post(ctx, m.o.URL, body, nil)
 }
 
-// postable has the labels that Prometheus gives to the same alarm, so that routes, silences and inhibitions hold for
-// both.
+// postable converts an alert. It uses the same labels as the Prometheus rules, so that routes,
+// silences and inhibitions apply to both.
 func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
 	r, _ := rules.Find(a.Rule)
 	l := m.o.Locale
 	p := postable{
 		Labels: map[string]string{"alertname": r.Alert, "severity": string(r.Severity), "alarm": r.ID,
 			"cluster": m.o.Cluster},
-		StartsAt: at(a.Fired), EndsAt: at(a.Resolved), GeneratorURL: m.o.page(a),
+		StartsAt: formatTime(a.Fired), EndsAt: formatTime(a.Resolved), GeneratorURL: m.o.page(a),
 		Annotations: map[string]string{"summary": a.Summary(l), "description": r.Meaning(l) + " " + a.FirstStep(l),
 			"runbook_url": prometheus.Runbook + r.ID},
 	}
@@ -76,7 +77,7 @@ func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
 		p.Annotations["page"] = p.GeneratorURL
 	}
 	if a.State != engine.Resolved {
-		p.EndsAt = m.o.now().Add(forgetAfter).UTC().Format(time.RFC3339)
+		p.EndsAt = m.o.now().Add(expireAfter).UTC().Format(time.RFC3339)
 	}
 	return p
 }

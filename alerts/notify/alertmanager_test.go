@@ -55,8 +55,9 @@ func startAlertmanager(t *testing.T) string {
 	}
 }
 
-// TestARealAlertmanager: it takes what fires under the labels that Prometheus gives, and lets go what is over.
-func TestARealAlertmanager(t *testing.T) {
+// A real Alertmanager accepts a firing alert with the labels that Prometheus would use, and drops
+// it once resolved.
+func TestAlertmanagerIntegration(t *testing.T) {
 	url := startAlertmanager(t)
 	m, err := NewAlertmanager(Options{Name: "am", URL: url + "/", Console: "https://contrail.example", Cluster: "shop"})
 	if err != nil {
@@ -92,14 +93,14 @@ func TestARealAlertmanager(t *testing.T) {
 		got[0].GeneratorURL != "https://contrail.example/alarms/a1b2" {
 		t.Fatalf("%+v", got)
 	}
-	if left := time.Until(got[0].EndsAt); left < forgetAfter-time.Minute || left > forgetAfter {
-		t.Errorf("it is forgotten in %v when nobody speaks any more", left)
+	if left := time.Until(got[0].EndsAt); left < expireAfter-time.Minute || left > expireAfter {
+		t.Errorf("the alert expires in %v", left)
 	}
 	a.State, a.Resolved = engine.Resolved, time.Now().Add(-time.Second).UnixMilli()
 	if err := m.Send(t.Context(), []engine.Alarm{a}); err != nil {
 		t.Fatal(err)
 	}
 	if got := active(); len(got) != 0 {
-		t.Errorf("it is over, and still there: %+v", got)
+		t.Errorf("the resolved alert is still active: %+v", got)
 	}
 }

@@ -30,7 +30,7 @@ type Diagnoser func(group string) ([]findings.Finding, findings.Coverage)
 
 // Diagnosis holds the live findings that concern an alert at the time it is sent.
 type Diagnosis struct {
-	Text     string    `json:"text"`     // all of the other fields, for people
+	Text     string    `json:"text"`     // the other fields as readable text
 	Complete bool      `json:"complete"` // if false, findings may be missing
 	Reason   string    `json:"reason"`   // why it is incomplete
 	Findings []Finding `json:"findings"` // the most severe first
@@ -63,15 +63,15 @@ func concerns(f *findings.Finding, a *engine.Alarm) bool {
 }
 
 // diagnose returns the diagnosis of each alert. It is nil for a resolved alert and for one that no finding can concern.
-func (o *Options) diagnose(alarms []engine.Alarm) []*Diagnosis {
+func (o *Options) diagnose(alerts []engine.Alarm) []*Diagnosis {
 	type lookup struct {
 		active   []findings.Finding
 		coverage findings.Coverage
 	}
-	all, byGroup := make([]*Diagnosis, len(alarms)), map[string]lookup{}
+	all, byGroup := make([]*Diagnosis, len(alerts)), map[string]lookup{}
 	deadline := o.now().Add(diagnoseTimeout)
-	for i := range alarms {
-		a := &alarms[i]
+	for i := range alerts {
+		a := &alerts[i]
 		group := a.Labels["consumer_group"]
 		hasSubject := group != "" || a.Labels["topic"] != "" || slices.Contains(transactionRules, a.Rule)
 		if o.Diagnose == nil || a.State != engine.Firing || !hasSubject {
@@ -107,7 +107,7 @@ func newDiagnosis(l catalog.Locale, a *engine.Alarm, active []findings.Finding, 
 		}
 		d.Findings = append(d.Findings, render(l, &f))
 		add("finding", "title", f.Title)
-		for _, detail := range f.Details(l, func(micros int64) string { return at(micros / 1000) }) {
+		for _, detail := range f.Details(l, func(micros int64) string { return formatTime(micros / 1000) }) {
 			lines = append(lines, "  "+detail)
 		}
 	}
@@ -135,7 +135,7 @@ func render(l catalog.Locale, f *findings.Finding) Finding {
 	f.Values, f.Evidence = values, f.Evidence[:min(len(f.Evidence), maxEvidence)]
 	f.Localize(l)
 	f.Title, f.Next.Text = inspect.Cut(f.Title, maxSentenceBytes), inspect.Cut(f.Next.Text, maxSentenceBytes)
-	out := Finding{ID: f.ID, Code: f.Code, Severity: string(f.Severity), Since: at(f.SinceMicros / 1000),
+	out := Finding{ID: f.ID, Code: f.Code, Severity: string(f.Severity), Since: formatTime(f.SinceMicros / 1000),
 		Stale: f.Stale, Title: f.Title, Evidence: []string{}, NextStep: f.Next.Text}
 	for i := range f.Evidence {
 		f.Evidence[i].Text = inspect.Cut(f.Evidence[i].Text, maxSentenceBytes)

@@ -33,7 +33,7 @@ func diagnosisOf(d Diagnoser, a engine.Alarm) *Diagnosis {
 	return (&Options{Diagnose: d}).diagnose([]engine.Alarm{a})[0]
 }
 
-func TestEveryReceiverGetsFindingsInItsLanguage(t *testing.T) {
+func TestDiagnosisIsLocalized(t *testing.T) {
 	bodies := make(chan []byte, 1)
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -80,7 +80,7 @@ func TestEveryReceiverGetsFindingsInItsLanguage(t *testing.T) {
 	}
 }
 
-func TestAlertsCarryOnlyTheFindingsThatConcernThem(t *testing.T) {
+func TestDiagnosisSelectsFindings(t *testing.T) {
 	all := returning(complete, hung("audit", "a"), hung("billing", "b"),
 		findings.Finding{ID: "shared", Code: findings.SharedDependency, Groups: []string{"audit", "billing"}},
 		findings.Finding{ID: "surge", Code: findings.TrafficSurged, Topics: []string{"orders"}},
@@ -126,7 +126,7 @@ func TestIncompleteCoverageIsAlwaysStated(t *testing.T) {
 	}
 }
 
-func TestNamesStayTextAndSizeIsBounded(t *testing.T) {
+func TestDiagnosisEscapingAndLimits(t *testing.T) {
 	name := "x\n[critical] <!channel> {idle}\u202e\xff" + strings.Repeat("长", 10_000)
 	f := hung("billing", name)
 	f.Evidence = slices.Repeat([]findings.Statement{{Code: findings.ConsumerHung}}, 20)
@@ -149,7 +149,7 @@ func TestNamesStayTextAndSizeIsBounded(t *testing.T) {
 	}
 }
 
-func TestSlowLookupsDoNotHoldBackAlerts(t *testing.T) {
+func TestDiagnosisTimeout(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	var asked []string
 	o := Options{Now: func() time.Time { return now }}
@@ -157,11 +157,11 @@ func TestSlowLookupsDoNotHoldBackAlerts(t *testing.T) {
 		asked, now = append(asked, group), now.Add(3*time.Second)
 		return nil, complete
 	}
-	var alarms []engine.Alarm
+	var alerts []engine.Alarm
 	for _, group := range []string{"a", "b", "c", "a"} {
-		alarms = append(alarms, engine.Alarm{State: engine.Firing, Labels: map[string]string{"consumer_group": group}})
+		alerts = append(alerts, engine.Alarm{State: engine.Firing, Labels: map[string]string{"consumer_group": group}})
 	}
-	all := o.diagnose(alarms)
+	all := o.diagnose(alerts)
 	if !slices.Equal(asked, []string{"a", "b"}) || all[2].Complete || !strings.Contains(all[2].Text, "more than 5 s") ||
 		!all[3].Complete {
 		t.Errorf("looked up %q; got %+v and %+v", asked, all[2], all[3])

@@ -1,20 +1,18 @@
-// Package notify tells receivers of alarms: Alertmanagers by their API v2, and webhooks.
+// Package notify sends alert notifications to Alertmanager (API v2) and to webhooks.
 //
-// Both are engine.Receivers: one try each time, made by one goroutine of the engine, which tries again and knows what a
-// receiver has. What is sent says what is wrong, where, since when, the value against the threshold, what it usually
-// means, what to do first, and where to look. A firing alert also carries the live findings that concern it; see
-// [Diagnosis].
+// Both implement [engine.Receiver]. Send makes a single attempt; the engine retries and tracks what
+// each receiver has accepted. A notification states the problem, its subject, its start time, the
+// value and the threshold, the usual cause, the first thing to check, and a link to the console. A
+// firing alert also carries the live findings that concern it; see [Diagnosis].
 //
-// A webhook gets POST with JSON, a Payload, signed when there is a secret:
+// A webhook receives a POST with a JSON [Payload]. If a secret is configured, the request is signed:
 //
 //	X-Contrail-Timestamp: 1700000000
 //	X-Contrail-Signature: v1=hex(HMAC-SHA256(secret, timestamp + "." + body))
 //
-// Any status from 200 to 299 means that it has them. An alarm may come twice with the same id and state; receivers that
-// open tickets go by these.
+// Any 2xx status counts as accepted. An alert may be delivered twice, so receivers that open
+// tickets should deduplicate by ID and state.
 //
-// Invariants: addresses come from the configuration alone, never from the page, the API or an answer: redirects are not
-// followed. An answer is read to a limit. Secrets are in no log and no error.
-//
-// Goroutines: none.
+// URLs come only from the configuration, and redirects are not followed. Only the start of a
+// response is read. Secrets never appear in logs or errors.
 package notify

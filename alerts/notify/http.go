@@ -15,53 +15,53 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// Options say whom to tell.
+// Options configures a receiver.
 type Options struct {
 	Name    string            // unique among the receivers
 	URL     string            // http or https
-	Secret  []byte            // signs what a webhook gets; empty: it is not signed
-	Headers map[string]string // of each request, for tokens
-	Console string            // what the console's addresses begin with; "": there are no links
+	Secret  []byte            // key for signing webhook requests; unsigned if empty
+	Headers map[string]string // added to each request, for example for tokens
+	Console string            // base URL of the console; "" omits links
 	Cluster string
-	Locale  catalog.Locale // of titles, summaries and other text for people
+	Locale  catalog.Locale // language of titles, summaries and other text
 	// Diagnose looks up the findings that are sent with an alert. If it is nil, none are.
 	Diagnose Diagnoser
-	Now      func() time.Time // nil: the real clock
+	Now      func() time.Time // defaults to time.Now
 }
 
-// Limits of one try.
+// Limits of one attempt.
 const (
-	dialFor    = 5 * time.Second
-	answerFor  = 10 * time.Second
-	answerRead = 512 // bytes of an answer that go into an error
+	dialTimeout      = 5 * time.Second
+	responseTimeout  = 10 * time.Second
+	maxResponseBytes = 512 // how much of a response body an error includes
 )
 
-// client follows no redirect: where a receiver is, only the configuration says.
+// client does not follow redirects, so that notifications go only to the configured URLs.
 var client = &http.Client{
 	Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: dialFor}).DialContext,
-		TLSHandshakeTimeout:   dialFor,
-		ResponseHeaderTimeout: answerFor, MaxIdleConnsPerHost: 1, IdleConnTimeout: 2 * time.Minute,
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		TLSHandshakeTimeout:   dialTimeout,
+		ResponseHeaderTimeout: responseTimeout, MaxIdleConnsPerHost: 1, IdleConnTimeout: 2 * time.Minute,
 		MaxResponseHeaderBytes: 16 << 10,
 	},
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// Address checks a receiver's address.
+// Address parses and validates a receiver's URL.
 func Address(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
-	// the text may hold a password: it is not repeated
+	// The URL may contain a password, so the error does not include it.
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" || u.Fragment != "" {
-		return nil, errors.New("no address; possible are http://host:port/path and https://host/path")
+		return nil, errors.New("invalid URL: expected http://host:port/path or https://host/path")
 	}
 	return u, nil
 }
 
-// post sends JSON and wants an answer from 200 to 299.
+// post sends a JSON body and returns an error unless the response has a 2xx status.
 func (o *Options) post(ctx context.Context, to string, body []byte, headers map[string]string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
-		return errors.New("no request can be made of its address")
+		return errors.New("cannot create a request for the receiver's URL")
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("User-Agent", "contrail")
@@ -70,24 +70,24 @@ func (o *Options) post(ctx context.Context, to string, body []byte, headers map[
 			r.Header.Set(name, value)
 		}
 	}
-	a, err := client.Do(r)
+	resp, err := client.Do(r)
 	if err != nil {
-		return withoutAddress(err)
+		return withoutURL(err)
 	}
-	defer a.Body.Close()
-	said, _ := io.ReadAll(io.LimitReader(a.Body, answerRead))
+	defer resp.Body.Close()
+	excerpt, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	switch {
-	case a.StatusCode >= 200 && a.StatusCode < 300:
+	case resp.StatusCode >= 200 && resp.StatusCode < 300:
 		return nil
-	case a.StatusCode >= 300 && a.StatusCode < 400:
-		return fmt.Errorf("it answers %s: redirects are not followed, name its real address in the configuration",
-			a.Status)
+	case resp.StatusCode >= 300 && resp.StatusCode < 400:
+		return fmt.Errorf("receiver returned %s: redirects are not followed, so configure the final URL",
+			resp.Status)
 	}
-	return fmt.Errorf("it answers %s: %s", a.Status, strings.ToValidUTF8(strings.TrimSpace(string(said)), "?"))
+	return fmt.Errorf("receiver returned %s: %s", resp.Status, strings.ToValidUTF8(strings.TrimSpace(string(excerpt)), "?"))
 }
 
-// withoutAddress takes the address, which may hold a secret, out of an error.
-func withoutAddress(err error) error {
+// withoutURL removes the URL, which may contain a secret, from an error.
+func withoutURL(err error) error {
 	var u *url.Error
 	if errors.As(err, &u) {
 		return u.Err

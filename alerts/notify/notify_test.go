@@ -29,10 +29,10 @@ func offline(state engine.State) engine.Alarm {
 	return a
 }
 
-// hook starts a server that answers as told.
-func hook(t *testing.T, answer http.HandlerFunc) *Webhook {
+// hook starts a server with the given handler and returns a Webhook that posts to it.
+func hook(t *testing.T, handler http.HandlerFunc) *Webhook {
 	t.Helper()
-	s := httptest.NewServer(answer)
+	s := httptest.NewServer(handler)
 	t.Cleanup(s.Close)
 	w, err := NewWebhook(Options{Name: "pager", URL: s.URL + "/hook?token=secret", Secret: []byte("s3cret"),
 		Console: "https://contrail.example/", Cluster: "shop", Headers: map[string]string{"Authorization": "Bearer x"}})
@@ -42,7 +42,7 @@ func hook(t *testing.T, answer http.HandlerFunc) *Webhook {
 	return w
 }
 
-func TestAWebhookIsToldEverythingThatAPersonNeeds(t *testing.T) {
+func TestWebhookPayload(t *testing.T) {
 	var got Payload
 	w := hook(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -71,23 +71,23 @@ func TestAWebhookIsToldEverythingThatAPersonNeeds(t *testing.T) {
 		"12 min.",
 	} {
 		if !strings.Contains(got.Text, part) {
-			t.Errorf("the text does not say %q:\n%s", part, got.Text)
+			t.Errorf("the text does not contain %q:\n%s", part, got.Text)
 		}
 	}
 }
 
-// A signature is of the time and the body: neither can be changed, nor can a byte move from one to the other.
+// The signature covers the timestamp and the body, and the boundary between them.
 func TestSignature(t *testing.T) {
 	if got := Signature([]byte("key"),
 		"1700000000", []byte(`{"version":1}`)); got != "v1=80058724fbd6eb86d914db9b9878a871d9f90c1568c4870915228aeae5491498" {
-		t.Errorf("%s: receivers that check it would refuse it", got)
+		t.Errorf("signature changed to %s, which breaks existing receivers", got)
 	}
 	if Signature([]byte("key"), "1", []byte("23")) == Signature([]byte("key"), "12", []byte("3")) {
-		t.Error("a byte moved, and the signature is the same")
+		t.Error("the signature does not separate the timestamp from the body")
 	}
 }
 
-func TestAReceiverThatDoesNotTakeIt(t *testing.T) {
+func TestWebhookErrors(t *testing.T) {
 	followed := false
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { followed = true }))
 	defer elsewhere.Close()
@@ -114,18 +114,18 @@ func TestAReceiverThatDoesNotTakeIt(t *testing.T) {
 		}, "400"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			patience := time.Minute
+			timeout := time.Minute
 			if name == "slow" {
-				patience = 50 * time.Millisecond
+				timeout = 50 * time.Millisecond
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			err := hook(t, x.answer).Send(ctx, []engine.Alarm{offline(engine.Firing)})
 			if name == "slow" {
 				close(release)
 			}
 			if err == nil || !strings.Contains(err.Error(), x.want) || strings.Contains(err.Error(), "token") ||
-				len(err.Error()) > 2*answerRead {
+				len(err.Error()) > 2*maxResponseBytes {
 				t.Errorf("%v, want %q and no secret", err, x.want)
 			}
 		})
@@ -149,7 +149,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-func TestReceiversGetTheirLanguage(t *testing.T) {
+func TestNotificationLanguage(t *testing.T) {
 	o, a := Options{Locale: catalog.Locale{Chinese: true}}, offline(engine.Firing)
 	const summary = "billing 没有在线的消费者，堆积 42 条消息（阈值 0）"
 	n, text := (&Webhook{o}).notice(&a, nil)

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// page is the alarm's own page; "" when nobody said where the console is.
+// page returns the URL of the alert's console page, or "" if no console URL is configured.
 func (o *Options) page(a *engine.Alarm) string {
 	if o.Console == "" {
 		return ""
@@ -17,14 +17,14 @@ func (o *Options) page(a *engine.Alarm) string {
 	return strings.TrimSuffix(o.Console, "/") + "/alarms/" + a.ID
 }
 
-func at(millis int64) string {
+func formatTime(millis int64) string {
 	if millis == 0 {
 		return ""
 	}
 	return time.UnixMilli(millis).UTC().Format(time.RFC3339)
 }
 
-// text renders a notification for people. d may be nil.
+// text renders a notification as readable text. d may be nil.
 func (o *Options) text(a *engine.Alarm, r *rules.Rule, d *Diagnosis) string {
 	code := "firing"
 	if a.State == engine.Resolved {
@@ -32,8 +32,8 @@ func (o *Options) text(a *engine.Alarm, r *rules.Rule, d *Diagnosis) string {
 	}
 	l := o.Locale
 	values := catalog.Values("severity", r.Severity, "title", r.Title(l),
-		"summary", a.Summary(l), "meaning", r.Meaning(l), "firstStep", a.FirstStep(l), "since", at(a.Since),
-		"until", at(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond)
+		"summary", a.Summary(l), "meaning", r.Meaning(l), "firstStep", a.FirstStep(l), "since", formatTime(a.Since),
+		"until", formatTime(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond)
 	if d != nil {
 		values["diagnosis"] = d.Text
 	}

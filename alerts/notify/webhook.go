@@ -13,10 +13,10 @@ import (
 	"github.com/contrailmq/contrail/alerts/rules"
 )
 
-// Webhook tells any HTTP server.
+// Webhook posts notifications to an HTTP endpoint.
 type Webhook struct{ o Options }
 
-// NewWebhook checks the address.
+// NewWebhook returns a receiver that posts to o.URL.
 func NewWebhook(o Options) (*Webhook, error) {
 	if _, err := Address(o.URL); err != nil {
 		return nil, err
@@ -24,52 +24,53 @@ func NewWebhook(o Options) (*Webhook, error) {
 	return &Webhook{o}, nil
 }
 
-// Name and the like implement engine.Receiver.
+// Name, Kind and Standing implement engine.Receiver.
 func (w *Webhook) Name() string   { return w.o.Name }
 func (w *Webhook) Kind() string   { return "webhook" }
 func (w *Webhook) Standing() bool { return false }
 
-// Payload is what a webhook gets: alarms that began to fire or are over. Times are RFC 3339, UTC; "": not yet.
+// Payload is the body of a webhook request. It lists alerts that have fired or resolved. Times are
+// in RFC 3339 and UTC, or "" if they have not happened yet.
 type Payload struct {
-	Version int      `json:"version"` // 1
+	Version int      `json:"version"` // always 1
 	Cluster string   `json:"cluster"`
 	SentAt  string   `json:"sentAt"`
-	Text    string   `json:"text"` // all alarms, for people
+	Text    string   `json:"text"` // all alerts as readable text
 	Alarms  []Notice `json:"alarms"`
 }
 
-// Notice is one alarm.
+// Notice is one alert in a Payload.
 type Notice struct {
-	ID         string            `json:"id"`    // the same from its beginning to its end
-	State      string            `json:"state"` // firing, resolved
+	ID         string            `json:"id"`    // the same when firing and when resolved
+	State      string            `json:"state"` // firing or resolved
 	Rule       string            `json:"rule"`
 	Alert      string            `json:"alert"`    // the rule's name in Prometheus
 	Severity   string            `json:"severity"` // critical, major, warning
-	Title      string            `json:"title"`    // what
-	Labels     map[string]string `json:"labels"`   // where
-	Summary    string            `json:"summary"`  // what, where, value against threshold
+	Title      string            `json:"title"`    // short name of the problem
+	Labels     map[string]string `json:"labels"`   // identify the subject
+	Summary    string            `json:"summary"`  // the problem, subject, value and threshold
 	Value      float64           `json:"value"`
 	Threshold  float64           `json:"threshold"`
-	Unit       string            `json:"unit"` // of both; "": there are none
+	Unit       string            `json:"unit"` // unit of Value and Threshold; "" if there is none
 	Since      string            `json:"since"`
 	FiredAt    string            `json:"firedAt"`
 	ResolvedAt string            `json:"resolvedAt"`
 	Meaning    string            `json:"meaning"`
 	FirstStep  string            `json:"firstStep"`
-	Page       string            `json:"page"`     // "" without alerts.pageURL
-	Messages   []string          `json:"messages"` // ids of examples
+	Page       string            `json:"page"`     // console URL; "" unless alerts.pageURL is set
+	Messages   []string          `json:"messages"` // IDs of example messages
 	// Diagnosis is set for firing alerts about a consumer group, a topic or transactions.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 }
 
 // Send implements engine.Receiver.
-func (w *Webhook) Send(ctx context.Context, alarms []engine.Alarm) error {
-	diagnoses := w.o.diagnose(alarms)
+func (w *Webhook) Send(ctx context.Context, alerts []engine.Alarm) error {
+	diagnoses := w.o.diagnose(alerts)
 	now := w.o.now()
-	p := Payload{Version: 1, Cluster: w.o.Cluster, SentAt: at(now.UnixMilli())}
+	p := Payload{Version: 1, Cluster: w.o.Cluster, SentAt: formatTime(now.UnixMilli())}
 	var texts []string
-	for i := range alarms {
-		n, text := w.notice(&alarms[i], diagnoses[i])
+	for i := range alerts {
+		n, text := w.notice(&alerts[i], diagnoses[i])
 		p.Alarms, texts = append(p.Alarms, n), append(texts, text)
 	}
 	p.Text = strings.Join(texts, "\n\n")
@@ -93,8 +94,8 @@ func (w *Webhook) notice(a *engine.Alarm, d *Diagnosis) (Notice, string) {
 	n := Notice{
 		ID: a.ID, State: string(a.State), Rule: r.ID, Alert: r.Alert, Severity: string(r.Severity), Title: r.Title(l),
 		Labels: a.Labels, Summary: a.Summary(l),
-		Value: a.Value, Threshold: a.Threshold, Unit: c.Unit, Since: at(a.Since), FiredAt: at(a.Fired),
-		ResolvedAt: at(a.Resolved),
+		Value: a.Value, Threshold: a.Threshold, Unit: c.Unit, Since: formatTime(a.Since), FiredAt: formatTime(a.Fired),
+		ResolvedAt: formatTime(a.Resolved),
 		Meaning:    r.Meaning(l), FirstStep: a.FirstStep(l), Page: w.o.page(a), Messages: []string{}, Diagnosis: d,
 	}
 	if a.Frozen != nil {
@@ -105,7 +106,8 @@ func (w *Webhook) notice(a *engine.Alarm, d *Diagnosis) (Notice, string) {
 	return n, w.o.text(a, &r, d)
 }
 
-// Signature is what a receiver compares with X-Contrail-Signature. It should refuse timestamps that are minutes old.
+// Signature returns the value of the X-Contrail-Signature header. To prevent replays, a receiver
+// should also reject timestamps that are more than a few minutes old.
 func Signature(secret []byte, timestamp string, body []byte) string {
 	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte(timestamp + "."))

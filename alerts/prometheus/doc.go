@@ -1,12 +1,12 @@
-// Package prometheus makes Prometheus's rule file of the table of alarms: contrail.rules.yaml. contrail.test.yaml and
-// week.test.yaml show for each alarm that it fires when it must and stays silent when it must not; `promtool test rules
-// *.test.yaml` runs them.
+// Package prometheus generates the Prometheus rule file, contrail.rules.yaml, from the table in
+// alerts/rules. It also generates contrail.test.yaml and week.test.yaml, which check that each
+// alert fires when it should and only then. Run them with `promtool test rules *.test.yaml`.
 //
-// Each alarm carries the labels severity and alarm (its id), and these annotations: summary, description, page (the
-// console's page for it) and runbook_url. The page's address begins with Prometheus's external label contrail_console,
-// or, without one, with a node that answers.
+// Each alert has the labels severity and alarm (the rule ID), and the annotations summary,
+// description, page (a link to the console) and runbook_url. Links start with the Prometheus
+// external label contrail_console or, if that is not set, with the address of a reachable node.
 //
-// Invariants: nothing is written by hand into the file; a test holds it against the table. No goroutines.
+// Do not edit the generated files. A test fails if they are stale.
 package prometheus
 
 //go:generate go run ./gen

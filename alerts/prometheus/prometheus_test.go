@@ -15,15 +15,15 @@ func TestFilesAreUpToDate(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := os.ReadFile(name); err != nil || string(got) != string(want) {
-			t.Errorf("%s is not what the table says: go generate ./alerts/prometheus (%v)", name, err)
+			t.Errorf("%s is stale: run go generate ./alerts/prometheus (read error: %v)", name, err)
 		}
 	}
 }
 
-func TestEveryAlarmHasAScenario(t *testing.T) {
+func TestEveryRuleHasScenario(t *testing.T) {
 	for _, r := range rules.All() {
 		if !slices.ContainsFunc(scenarios, func(s scenario) bool { return s.id == r.ID }) {
-			t.Errorf("nothing shows that %s fires", r.ID)
+			t.Errorf("rule %s has no scenario", r.ID)
 		}
 	}
 }

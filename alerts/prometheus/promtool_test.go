@@ -34,7 +34,7 @@ func tool(t *testing.T, name string, args ...string) string {
 	return string(out)
 }
 
-func TestAlarmsFireWhenTheyMust(t *testing.T) {
+func TestScenarios(t *testing.T) {
 	t.Parallel()
 	tool(t, "promtool", "check", "rules", "contrail.rules.yaml")
 	for _, name := range []string{"contrail.test.yaml", "week.test.yaml"} {
@@ -44,7 +44,7 @@ func TestAlarmsFireWhenTheyMust(t *testing.T) {
 	}
 }
 
-// What deploy/ holds for Prometheus and Alertmanager is understood by them, and names alarms that there are.
+// The Prometheus and Alertmanager configurations in deploy/ are valid and refer only to existing rules.
 func TestShippedConfigurationIsValid(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -63,14 +63,14 @@ func TestShippedConfigurationIsValid(t *testing.T) {
 		for _, id := range strings.Split(m[1], "|") {
 			if !slices.ContainsFunc(rules.All(),
 				func(r rules.Rule) bool { return regexp.MustCompile("^(?:" + id + ")$").MatchString(r.ID) }) {
-				t.Errorf("alertmanager.yaml: there is no alarm %s", id)
+				t.Errorf("alertmanager.yaml: no rule matches %s", id)
 			}
 		}
 	}
 }
 
-// A test of rules that cannot fail shows nothing: with another threshold it does.
-func TestAScenarioNoticesAnotherRule(t *testing.T) {
+// A scenario must fail if its rule's threshold changes; otherwise it tests nothing.
+func TestScenarioDetectsChangedRule(t *testing.T) {
 	t.Parallel()
 	requireTool(t, "promtool")
 	dir := t.TempDir()
@@ -89,10 +89,10 @@ func TestAScenarioNoticesAnotherRule(t *testing.T) {
 		return string(out), err
 	}
 	if out, err := run(right); err != nil {
-		t.Errorf("the rule as it is: %v\n%s", err, out)
+		t.Errorf("original rule: %v\n%s", err, out)
 	}
 	if out, err := run(wrong); err == nil || !strings.Contains(out, "ContrailOrderedQueueBlocked") {
-		t.Errorf("another rule: %v\n%s", err, out)
+		t.Errorf("modified rule: %v\n%s", err, out)
 	}
 }
 

@@ -1,15 +1,15 @@
-// Package rules is the table of Contrail's alarms, the only source of all of them: Prometheus's rule file is made of
-// it, the runbook is held against it, and who evaluates alarms by other means takes ids, titles, severities, holds and
-// texts from here.
+// Package rules defines Contrail's alert rules. The Prometheus rule file, the built-in engine
+// (alerts/engine) and the dashboards all take their IDs, severities, hold times and thresholds from
+// this table. Titles and advice, in English and Chinese, are in diagnostics/catalog/alerts.yaml.
 //
-// Words: an alarm is a Rule; it holds when its expression gives a series for as long as Hold says, once for each place
-// (the labels in Where). Severity says who is woken: critical somebody now, major somebody today, warning nobody.
+// A [Rule] fires once for each series that its expression returns for the hold time.
 //
-// Left out, because no metric tells it truly: a backlog above a group's own limit (groups have none), queues without an
-// owner, frequent rebalances, clients with the same id, late acknowledgements, how long consumers take and the time
-// from send to acknowledgement (the trail has them for each message), transactions whose producers are gone
-// (half-message-old tells them later). The machine's processor, memory and load are for the machine's own exporter.
+// Rule IDs appear in links, silences and other programs, so they never change and are never reused.
+// Each rule has a section in docs/runbook.md whose anchor is its ID.
 //
-// Invariants: ids are a promise to links, silences and other programs; they are never reused. Each has a section in
-// docs/runbook.md whose anchor is the id. Pure data, no goroutines.
+// Some conditions have no rule because no metric measures them reliably: a backlog above a
+// per-group limit (groups have none), unassigned queues, frequent rebalances, late acks, processing
+// time and end-to-end latency (the trail has both for each message), and transactions whose
+// producers are gone (half-message-old catches those later). Use a host exporter for the machine's
+// CPU, memory and load.
 package rules

@@ -1,21 +1,21 @@
 package rules
 
-// members of a consumer group, as the leaders of its broker groups know them.
-const members = `max by (cluster, consumer_group) (contrail_group_members)`
+// consumers is the number of consumers in each group, as the leaders of its broker groups report it.
+const consumers = `max by (cluster, consumer_group) (contrail_group_members)`
 
-// backlog is what a consumer group has not acknowledged.
+// backlog is the number of unacknowledged messages of each group.
 const backlog = `sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})`
 
-// named is the same without those that have no series of their own: which groups these are changes.
-const named = `sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})`
+// namedBacklog is backlog without the _other series, which sums a changing set of groups.
+const namedBacklog = `sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})`
 
-// groups are alarms about consumer groups.
+// groups holds the rules about consumer groups.
 var groups = []Rule{
 	{
 		ID: "unread-deleted", Alert: "ContrailUnreadDeleted", Severity: Critical,
 		Expr:    `sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total[15m])) > 0`,
 		Where:   []string{"consumer_group"},
-		Summary: `Messages that retention deleted before {{ $labels.consumer_group }} acknowledged them: {{ printf "%.0f" $value }} (alarm above 0 in 15m)`,
+		Summary: `Messages that retention deleted before {{ $labels.consumer_group }} acknowledged them: {{ printf "%.0f" $value }} (threshold 0 in 15m)`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
@@ -27,29 +27,29 @@ and on (cluster, consumer_group)
 min by (cluster, consumer_group) (contrail_group_deletion_seconds)
   < max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds) / 1000`,
 		Where:   []string{"consumer_group"},
-		Summary: `Messages that {{ $labels.consumer_group }} has not acknowledged will be deleted in {{ $value | humanizeDuration }} (alarm below LIMIT)`,
+		Summary: `Messages that {{ $labels.consumer_group }} has not acknowledged will be deleted in {{ $value | humanizeDuration }} (threshold LIMIT)`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
 		ID: "group-offline", Alert: "ContrailGroupOffline",
 		Severity: Critical, Hold: 2 * minute,
-		Expr:    backlog + " > 0\nand on (cluster, consumer_group)\n" + members + ` == 0`,
+		Expr:    backlog + " > 0\nand on (cluster, consumer_group)\n" + consumers + ` == 0`,
 		Where:   []string{"consumer_group"},
-		Summary: `No consumer of {{ $labels.consumer_group }} is connected; messages that wait for it: {{ printf "%.0f" $value }} (alarm above 0)`,
+		Summary: `No consumer of {{ $labels.consumer_group }} is connected; backlog: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
 		ID: "group-stalled", Alert: "ContrailGroupStalled",
 		Severity: Critical, Hold: 5 * minute,
-		// Whether messages are taken says nothing: clients take more while they hang, and the same ones again. A
-		// message that came a moment ago is no backlog.
+		// Deliveries do not show progress, because a hung client keeps fetching messages. The last
+		// condition ignores a backlog that has only just arrived.
 		Expr: backlog + ` > 0
 and on (cluster, consumer_group)
 min by (cluster, consumer_group) (contrail_group_idle_seconds) > 300
 and on (cluster, consumer_group)
 max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000 > 300`,
 		Where:   []string{"consumer_group"},
-		Summary: `The consumers of {{ $labels.consumer_group }} are connected and acknowledged no message for 5m; not acknowledged: {{ printf "%.0f" $value }} (alarm above 0)`,
+		Summary: `The consumers of {{ $labels.consumer_group }} are connected but have acknowledged nothing for 5m; backlog: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
@@ -58,18 +58,18 @@ max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_
 		Threshold: 300,
 		Expr: `max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000 > LIMIT
 and on (cluster, consumer_group)
-` + members + ` > 0`,
+` + consumers + ` > 0`,
 		Where:   []string{"consumer_group"},
-		Summary: `The oldest message that {{ $labels.consumer_group }} has not acknowledged is {{ $value | humanizeDuration }} old (alarm above LIMIT)`,
+		Summary: `The oldest message that {{ $labels.consumer_group }} has not acknowledged is {{ $value | humanizeDuration }} old (threshold LIMIT)`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
 		ID: "group-falls-behind", Alert: "ContrailGroupFallsBehind",
 		Severity: Warning, Hold: 10 * minute,
 		Threshold: 1,
-		Expr:      "deriv(\n  " + named + "[30m:1m]\n) > LIMIT",
+		Expr:      "deriv(\n  " + namedBacklog + "[30m:1m]\n) > LIMIT",
 		Where:     []string{"consumer_group"},
-		Summary:   `The backlog of {{ $labels.consumer_group }} grows by {{ $value | humanize }} messages a second (alarm above LIMIT)`,
+		Summary:   `The backlog of {{ $labels.consumer_group }} is growing by {{ $value | humanize }} messages per second (threshold LIMIT)`,
 		Page:      "/groups/{consumer_group}",
 	},
 	{
@@ -78,7 +78,7 @@ and on (cluster, consumer_group)
 		Threshold: 60,
 		Expr:      `max by (cluster, consumer_group, topic) (contrail_group_blocked_seconds) > LIMIT`,
 		Where:     []string{"consumer_group", "topic"},
-		Summary:   `A queue of {{ $labels.topic }} stands still for {{ $labels.consumer_group }} since {{ $value | humanizeDuration }} (alarm above LIMIT)`,
+		Summary:   `A queue of {{ $labels.topic }} has been blocked for {{ $labels.consumer_group }} for {{ $value | humanizeDuration }} (threshold LIMIT)`,
 		Page:      "/groups/{consumer_group}",
 	},
 	{
@@ -86,7 +86,7 @@ and on (cluster, consumer_group)
 		Severity: Major, Hold: 5 * minute,
 		Expr:    `min by (cluster, consumer_group) (contrail_group_subscriptions_consistent) == 0`,
 		Where:   []string{"consumer_group"},
-		Summary: `Members of {{ $labels.consumer_group }} have not the same subscriptions`,
+		Summary: `The consumers of {{ $labels.consumer_group }} have different subscriptions`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
@@ -94,7 +94,7 @@ and on (cluster, consumer_group)
 		Severity: Major, Hold: 2 * minute,
 		Expr:    `max by (cluster, consumer_group) (contrail_group_shared_client_ids) > 0`,
 		Where:   []string{"consumer_group"},
-		Summary: `Client IDs of {{ $labels.consumer_group }} that two processes use: {{ printf "%.0f" $value }}`,
+		Summary: `Client IDs of {{ $labels.consumer_group }} that are used by two processes: {{ printf "%.0f" $value }}`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
@@ -112,18 +112,18 @@ and on (cluster, consumer_group)
 		Expr: `sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{is_retry="true"}[10m]))
   / sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total[10m])) > LIMIT`,
 		Where:   []string{"consumer_group"},
-		Summary: `{{ $value | humanizePercentage }} of what {{ $labels.consumer_group }} gets are retries (alarm above LIMIT)`,
+		Summary: `{{ $value | humanizePercentage }} of the deliveries to {{ $labels.consumer_group }} are retries (threshold LIMIT)`,
 		Page:    "/groups/{consumer_group}",
 	},
 }
 
-// deadLetters are alarms about what groups gave up.
+// deadLetters holds the rules about dead letters.
 var deadLetters = []Rule{
 	{
 		ID: "dead-letters", Alert: "ContrailDeadLetters", Severity: Major,
 		Expr:    `sum by (cluster, consumer_group) (increase(contrail_group_dead_letters_total[15m])) > 0`,
 		Where:   []string{"consumer_group"},
-		Summary: `Messages that {{ $labels.consumer_group }} gave up in 15m: {{ printf "%.0f" $value }} (alarm above 0)`,
+		Summary: `Messages that {{ $labels.consumer_group }} dead-lettered in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/dlq/{consumer_group}",
 	},
 	{
@@ -132,7 +132,7 @@ var deadLetters = []Rule{
 		Threshold: 10,
 		Expr:      `sum by (cluster, consumer_group) (rate(contrail_group_dead_letters_total[5m])) * 60 > LIMIT`,
 		Where:     []string{"consumer_group"},
-		Summary:   `{{ $labels.consumer_group }} gives up {{ $value | humanize }} messages a minute (alarm above LIMIT)`,
+		Summary:   `{{ $labels.consumer_group }} is dead-lettering {{ $value | humanize }} messages per minute (threshold LIMIT)`,
 		Page:      "/dlq/{consumer_group}",
 	},
 	{
@@ -141,7 +141,7 @@ var deadLetters = []Rule{
 		Threshold: 24 * 3600,
 		Expr:      `min by (cluster, consumer_group) (contrail_group_dead_letters_deletion_seconds) < LIMIT`,
 		Where:     []string{"consumer_group"},
-		Summary:   `The oldest dead letter of {{ $labels.consumer_group }} will be deleted in {{ $value | humanizeDuration }} (alarm below LIMIT)`,
+		Summary:   `The oldest dead letter of {{ $labels.consumer_group }} will be deleted in {{ $value | humanizeDuration }} (threshold LIMIT)`,
 		Page:      "/dlq/{consumer_group}",
 	},
 }

@@ -1,33 +1,33 @@
 package rules
 
-// nodes are alarms about processes, disks and the replicated logs.
+// nodes holds the rules about processes, disks and replication.
 var nodes = []Rule{
 	{
 		ID: "cluster-down", Alert: "ContrailClusterDown", Severity: Critical, Hold: minute,
 		Expr:    `max by (job) (up{job="contrail"}) == 0`,
 		Where:   []string{"job"},
-		Summary: `None of the nodes of {{ $labels.job }} answers Prometheus (alarm below 1 node)`,
+		Summary: `No node of job {{ $labels.job }} is responding to Prometheus`,
 		Page:    "/",
 	},
 	{
 		ID: "node-down", Alert: "ContrailNodeDown", Severity: Major, Hold: 2 * minute,
 		Expr:    `up{job="contrail"} == 0 and on (job) max by (job) (up{job="contrail"}) == 1`,
 		Where:   []string{"instance"},
-		Summary: `{{ $labels.instance }} does not answer Prometheus, while others do`,
+		Summary: `{{ $labels.instance }} is not responding to Prometheus, while other nodes are`,
 		Page:    "/",
 	},
 	{
 		ID: "node-restarts", Alert: "ContrailNodeRestarts", Severity: Major,
 		Expr:    `max by (cluster, node_id) (changes(contrail_start_time_seconds[1h])) > 2`,
 		Where:   []string{"node_id"},
-		Summary: `{{ $labels.node_id }} started {{ $value }} times in the last hour (alarm above 2)`,
+		Summary: `{{ $labels.node_id }} started {{ $value }} times in the last hour (threshold 2)`,
 		Page:    "/",
 	},
 	{
 		ID: "log-failed", Alert: "ContrailLogFailed", Severity: Critical,
 		Expr:    `max by (cluster, node_id) (contrail_stopped) == 1`,
 		Where:   []string{"node_id"},
-		Summary: `{{ $labels.node_id }} refuses writes because its log failed`,
+		Summary: `{{ $labels.node_id }} rejects writes because its log failed`,
 		Page:    "/",
 	},
 	{
@@ -35,7 +35,7 @@ var nodes = []Rule{
 		Hold:    minute,
 		Expr:    `max by (cluster, broker_group) (contrail_broker_group_has_leader) == 0`,
 		Where:   []string{"broker_group"},
-		Summary: `Nobody leads {{ $labels.broker_group }}, as far as any node knows: it stores nothing`,
+		Summary: `{{ $labels.broker_group }} has no leader and cannot store messages`,
 		Page:    "/",
 	},
 	{
@@ -43,7 +43,7 @@ var nodes = []Rule{
 		Severity: Warning,
 		Expr:     `sum by (cluster, broker_group) (changes(contrail_broker_group_leads[30m])) > 6`,
 		Where:    []string{"broker_group"},
-		Summary:  `Leadership of {{ $labels.broker_group }} was taken or given up {{ $value }} times in 30m (alarm above 6)`,
+		Summary:  `Leadership of {{ $labels.broker_group }} was gained or lost {{ $value }} times in 30m (threshold 6)`,
 		Page:     "/",
 	},
 	{
@@ -51,7 +51,7 @@ var nodes = []Rule{
 		Severity: Major, Hold: 5 * minute,
 		Expr:    `min by (cluster, broker_group, member) (contrail_broker_group_member_in_sync) == 0`,
 		Where:   []string{"broker_group", "member"},
-		Summary: `Member {{ $labels.member }} of {{ $labels.broker_group }} does not have what its leader has`,
+		Summary: `Replica {{ $labels.member }} of {{ $labels.broker_group }} is out of sync with its leader`,
 		Page:    "/",
 	},
 	{
@@ -60,7 +60,7 @@ var nodes = []Rule{
 		Threshold: 0.85,
 		Expr:      `max by (cluster, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > LIMIT`,
 		Where:     []string{"node_id"},
-		Summary:   `The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full (alarm above LIMIT)`,
+		Summary:   `The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{
@@ -73,7 +73,7 @@ min by (cluster, node_id) (predict_linear(contrail_disk_free_bytes[6h], 24 * 360
 and on (cluster, node_id)
 max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 		Where:   []string{"node_id"},
-		Summary: `The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full, and will be full within 24h at the pace of the last 6h`,
+		Summary: `The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full, and will be full within 24h at the rate of the last 6h`,
 		Page:    "/",
 	},
 	{
@@ -98,7 +98,7 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 		Threshold: 0.8,
 		Expr:      `max by (cluster, node_id, limit) (contrail_limit_used / contrail_limit_max) > LIMIT`,
 		Where:     []string{"node_id", "limit"},
-		Summary:   `{{ $labels.node_id }} uses {{ $value | humanizePercentage }} of its limit of {{ $labels.limit }} (alarm above LIMIT)`,
+		Summary:   `{{ $labels.node_id }} is at {{ $value | humanizePercentage }} of its limit of {{ $labels.limit }} (threshold LIMIT)`,
 		Page:      "/clients",
 	},
 	{
@@ -107,7 +107,7 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 		Threshold: 0.8,
 		Expr:      `process_open_fds{job="contrail"} / process_max_fds{job="contrail"} > LIMIT`,
 		Where:     []string{"instance"},
-		Summary:   `{{ $labels.instance }} has {{ $value | humanizePercentage }} of the files and connections open that the system allows it (alarm above LIMIT)`,
+		Summary:   `{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit of open files and connections (threshold LIMIT)`,
 		Page:      "/clients",
 	},
 	{
@@ -115,7 +115,7 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 		Hold:    5 * minute,
 		Expr:    `sum by (cluster, node_id) (rate(contrail_connections_total{outcome=~"refused|over_budget|stalled"}[5m])) > 0`,
 		Where:   []string{"node_id"},
-		Summary: `{{ $labels.node_id }} closes {{ $value | humanize }} connections a second because a limit is reached or their clients take no answers (alarm above 0)`,
+		Summary: `{{ $labels.node_id }} is closing {{ $value | humanize }} connections per second because a limit is reached or clients do not read responses (threshold 0)`,
 		Page:    "/clients",
 	},
 	{
@@ -123,19 +123,19 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 		Hold:      5 * minute,
 		Threshold: 26 * 3600,
 		Expr:      `time() - max by (cluster) (contrail_backup_last_success_timestamp_seconds) > LIMIT`,
-		Summary:   `The newest backup is {{ $value | humanizeDuration }} old (alarm above LIMIT)`,
+		Summary:   `The newest backup is {{ $value | humanizeDuration }} old (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{
 		ID: "backup-failed", Alert: "ContrailBackupFailed", Severity: Warning,
 		Expr: `max by (cluster) (contrail_backup_last_failure_timestamp_seconds)
 > max by (cluster) (contrail_backup_last_success_timestamp_seconds)`,
-		Summary: `The last backup failed; earlier ones are whole`,
+		Summary: `The last backup failed; earlier ones are intact`,
 		Page:    "/",
 	},
 }
 
-// trail are alarms about the trail and about the metrics themselves.
+// trail holds the rules about the trail and the metrics themselves.
 var trail = []Rule{
 	{
 		ID: "trail-down", Alert: "ContrailTrailDown", Severity: Warning,
@@ -143,7 +143,7 @@ var trail = []Rule{
 		Expr: `max by (cluster, node_id) (contrail_trail_stopped) == 1
 or max by (cluster, node_id) (1 - contrail_trail_store_up) == 1`,
 		Where:   []string{"node_id"},
-		Summary: `The trail of {{ $labels.node_id }} is not written since its store does not answer or the shipping stopped`,
+		Summary: `The trail of {{ $labels.node_id }} is not being written, because its store is unreachable or shipping stopped`,
 		Page:    "/",
 	},
 	{
@@ -152,21 +152,21 @@ or max by (cluster, node_id) (1 - contrail_trail_store_up) == 1`,
 		Threshold: 60,
 		Expr:      `max by (cluster, node_id) (contrail_trail_lag_seconds) > LIMIT`,
 		Where:     []string{"node_id"},
-		Summary:   `What {{ $labels.node_id }} records comes {{ $value | humanizeDuration }} later into the trail's store (alarm above LIMIT)`,
+		Summary:   `Records of {{ $labels.node_id }} reach the trail's store {{ $value | humanizeDuration }} late (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{
 		ID: "trail-lossy", Alert: "ContrailTrailLossy", Severity: Warning,
 		Expr:    `sum by (cluster, node_id) (increase(contrail_trail_rows_not_recorded_total[15m])) > 0`,
 		Where:   []string{"node_id"},
-		Summary: `Rows of {{ $labels.node_id }} that will never be in the trail: {{ printf "%.0f" $value }} (alarm above 0 in 15m)`,
+		Summary: `Rows of {{ $labels.node_id }} that will never reach the trail: {{ printf "%.0f" $value }} (threshold 0 in 15m)`,
 		Page:    "/",
 	},
 	{
 		ID: "metrics-cut", Alert: "ContrailMetricsCut", Severity: Warning,
 		Expr:    `sum by (cluster, node_id) (increase(contrail_metrics_series_dropped_total[15m])) > 0`,
 		Where:   []string{"node_id"},
-		Summary: `Series that {{ $labels.node_id }} left out in 15m: {{ printf "%.0f" $value }} (alarm above 0)`,
+		Summary: `Series that {{ $labels.node_id }} dropped from scrapes in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/topics",
 	},
 }

@@ -1,13 +1,13 @@
 package rules
 
-// waiting are alarms about messages that are not to be delivered at once.
-var waiting = []Rule{
+// deferred holds the rules about transactions and scheduled messages.
+var deferred = []Rule{
 	{
 		ID: "half-message-old", Alert: "ContrailHalfMessageOld",
 		Severity: Major, Hold: minute,
-		Threshold: 180, // by default it is given up after seven and a half minutes
+		Threshold: 180, // by default, a transaction is discarded after 7.5 minutes
 		Expr:      `max by (cluster) (contrail_transactions_oldest_age_seconds) > LIMIT`,
-		Summary:   `The oldest half message waits since {{ $value | humanizeDuration }} for its producer's decision (alarm above LIMIT)`,
+		Summary:   `The oldest half message has waited {{ $value | humanizeDuration }} for its producer's decision (threshold LIMIT)`,
 		Page:      "/transactions",
 	},
 	{
@@ -15,8 +15,8 @@ var waiting = []Rule{
 		Severity: Major,
 		Expr: `max by (cluster) (contrail_transactions_total{outcome="given_up"})
   - max by (cluster) (contrail_transactions_total{outcome="given_up"} offset 15m) > 0`,
-		// every member counts them, and may count anew after its start
-		Summary: `Half messages that were given up in 15m: {{ printf "%.0f" $value }} (alarm above 0)`,
+		// The expression uses max because every replica counts these, and may restart from a lower value.
+		Summary: `Half messages discarded in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/transactions?tab=parked",
 	},
 	{
@@ -24,39 +24,39 @@ var waiting = []Rule{
 		Hold:      2 * minute,
 		Threshold: 5,
 		Expr:      `max by (cluster) (contrail_scheduled_late_seconds) > LIMIT`,
-		Summary:   `The next scheduled message is {{ $value | humanizeDuration }} overdue (alarm above LIMIT)`,
+		Summary:   `The next scheduled message is {{ $value | humanizeDuration }} overdue (threshold LIMIT)`,
 		Page:      "/scheduled",
 	},
 }
 
-// sends are alarms about what producers feel.
+// sends holds the rules about sending messages.
 var sends = []Rule{
 	{
 		ID: "sends-fail", Alert: "ContrailSendsFail", Severity: Critical, Hold: 3 * minute,
 		Threshold: 0.005,
 		Expr:      ErrorRatio("5m") + ` > LIMIT`,
-		Summary:   `{{ $value | humanizePercentage }} of all sends fail (alarm above LIMIT)`,
+		Summary:   `{{ $value | humanizePercentage }} of all sends are failing (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{
 		ID: "sends-slow", Alert: "ContrailSendsSlow", Severity: Major, Hold: 5 * minute,
 		Threshold: 0.05,
 		Expr:      SlowRatio + ` > LIMIT`,
-		Summary:   `{{ $value | humanizePercentage }} of all sends take longer than 100ms (alarm above LIMIT)`,
+		Summary:   `{{ $value | humanizePercentage }} of all sends take longer than 100ms (threshold LIMIT)`,
 		Page:      "/",
 	},
 	{
 		ID: "send-objective-burns", Alert: "ContrailSendObjectiveBurns",
 		Severity: Critical,
 		Expr:     burns("1h", "5m", 14.4) + "\nor\n" + burns("6h", "30m", 6),
-		Summary:  `{{ $value | humanizePercentage }} of all sends failed: at this pace 30 days' allowance is gone within 5 days (objective 99.9%)`,
+		Summary:  `{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will be spent within 5 days (objective 99.9%)`,
 		Page:     "/",
 	},
 	{
 		ID: "send-objective-leaks", Alert: "ContrailSendObjectiveLeaks",
 		Severity: Warning,
 		Expr:     burns("1d", "2h", 3) + "\nor\n" + burns("3d", "6h", 1),
-		Summary:  `{{ $value | humanizePercentage }} of all sends failed: at this pace 30 days' allowance does not last 30 days (objective 99.9%)`,
+		Summary:  `{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will run out early (objective 99.9%)`,
 		Page:     "/",
 	},
 	{
@@ -66,7 +66,7 @@ var sends = []Rule{
   / (max by (cluster, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m] offset 1w)) > 1)
   < 0.3`,
 		Where:   []string{"topic"},
-		Summary: `{{ $labels.topic }} gets {{ $value | humanizePercentage }} of what it got a week ago at this time (alarm below 30%)`,
+		Summary: `{{ $labels.topic }} is receiving {{ $value | humanizePercentage }} of its traffic at this time last week (threshold 30%)`,
 		Page:    "/topics/{topic}",
 	},
 }

@@ -10,29 +10,29 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// Severity says how much an alarm matters.
+// Severity is the urgency of an alert.
 type Severity string
 
 // Severities.
 const (
-	Critical Severity = "critical" // messages are refused, lost, or stand still: somebody is woken
-	Major    Severity = "major"    // it becomes critical when nobody looks today
-	Warning  Severity = "warning"  // worth a look when there is time
+	Critical Severity = "critical" // messages are rejected, lost or stuck; page someone now
+	Major    Severity = "major"    // may become critical unless it is handled today
+	Warning  Severity = "warning"  // can wait
 )
 
-// Rule is one alarm.
+// Rule is an alert rule.
 type Rule struct {
 	ID       string // kebab-case; also the anchor of its section in docs/runbook.md
-	Alert    string // its name in Prometheus
+	Alert    string // alert name in Prometheus
 	Severity Severity
-	Hold     time.Duration // how long the condition must hold
-	// Threshold is what the value is compared with, when it is not 0: seconds, a share, or messages. Expr and Summary
-	// have LIMIT in its place.
+	Hold     time.Duration // how long the condition must last before the alert fires
+	// Threshold is in seconds, messages or a fraction, depending on the rule. It replaces the word
+	// LIMIT in Expr and Summary.
 	Threshold float64
-	Expr      string   // PromQL; gives one series for each place where something is wrong
-	Where     []string // labels of these series that say where
-	Summary   string   // what, where, value against threshold: a template of Prometheus with $labels and $value
-	Page      string   // of the console; {label} stands for a label's value
+	Expr      string   // PromQL that returns one series for each affected subject
+	Where     []string // labels that identify the subject
+	Summary   string   // Prometheus template for the summary annotation
+	Page      string   // console path, in which {label} stands for a label's value
 }
 
 // Text is the catalog section with the text of all rules.
@@ -47,17 +47,17 @@ func (r *Rule) Meaning(l catalog.Locale) string { return Text.Text(l, r.ID+".mea
 // FirstStep returns the first thing to check.
 func (r *Rule) FirstStep(l catalog.Locale) string { return Text.Text(l, r.ID+".first-step", nil) }
 
-// Description is the English meaning and first step, for Prometheus's annotation of that name.
+// Description returns the English meaning and first step, for the Prometheus annotation of that name.
 func (r *Rule) Description() string {
 	return r.Meaning(catalog.Locale{}) + " " + r.FirstStep(catalog.Locale{})
 }
 
 const minute = time.Minute
 
-var table = filled(slices.Concat(groups, deadLetters, waiting, sends, nodes, trail))
+var table = withThresholds(slices.Concat(groups, deadLetters, deferred, sends, nodes, trail))
 
-// filled has the thresholds in the texts.
-func filled(all []Rule) []Rule {
+// withThresholds replaces LIMIT in each rule's expression and summary.
+func withThresholds(all []Rule) []Rule {
 	for i := range all {
 		r := &all[i]
 		r.Expr = strings.ReplaceAll(r.Expr, "LIMIT", strconv.FormatFloat(r.Threshold, 'f', -1, 64))
@@ -66,21 +66,21 @@ func filled(all []Rule) []Rule {
 	return all
 }
 
-// Limit is the threshold as the summary writes values: 5m, 85%, 10.
+// Limit formats the threshold in the same unit as the summary's value, for example 5m, 85% or 10.
 func (r *Rule) Limit() string {
 	switch {
 	case strings.Contains(r.Summary, "humanizeDuration"):
-		return span(r.Threshold)
+		return formatSeconds(r.Threshold)
 	case strings.Contains(r.Summary, "humanizePercentage"):
 		return strconv.FormatFloat(r.Threshold*100, 'f', -1, 64) + "%"
 	}
 	return strconv.FormatFloat(r.Threshold, 'f', -1, 64)
 }
 
-// All gives the alarms in the order in which they are to be read. It is the caller's.
+// All returns a copy of the rules, in display order.
 func All() []Rule { return slices.Clone(table) }
 
-// Find gives an alarm by its id.
+// Find returns the rule with the given ID.
 func Find(id string) (Rule, bool) {
 	i := slices.IndexFunc(table, func(r Rule) bool { return r.ID == id })
 	if i < 0 {
@@ -89,8 +89,8 @@ func Find(id string) (Rule, bool) {
 	return table[i], true
 }
 
-// span is a number of seconds in the largest unit that it is a multiple of.
-func span(seconds float64) string {
+// formatSeconds formats a duration in the largest of s, m and h that divides it evenly.
+func formatSeconds(seconds float64) string {
 	unit := "s"
 	for _, u := range []struct {
 		name string

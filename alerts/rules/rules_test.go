@@ -14,13 +14,13 @@ var (
 	braces = regexp.MustCompile(`\{(\w+)\}`)
 )
 
-// Names are a promise to links and silences; what an alarm says must be there, and be about its own labels.
-func TestEveryRuleIsWhole(t *testing.T) {
+// Every rule has well-formed, unique names and complete text, and refers only to its own labels.
+func TestRulesAreComplete(t *testing.T) {
 	var en catalog.Locale
 	ids, alerts := map[string]bool{}, map[string]bool{}
 	for _, r := range All() {
 		if !kebab.MatchString(r.ID) || !camel.MatchString(r.Alert) || ids[r.ID] || alerts[r.Alert] {
-			t.Errorf("%s, %s: ids are kebab-case, names ContrailCamelCase, and each is there once", r.ID, r.Alert)
+			t.Errorf("%s, %s: IDs must be kebab-case, names must be ContrailCamelCase, and both must be unique", r.ID, r.Alert)
 		}
 		ids[r.ID], alerts[r.Alert] = true, true
 		if r.Severity != Critical && r.Severity != Major && r.Severity != Warning {
@@ -34,19 +34,19 @@ func TestEveryRuleIsWhole(t *testing.T) {
 		}
 		if !strings.HasSuffix(r.Meaning(en), ".") || !strings.HasSuffix(r.FirstStep(en), ".") ||
 			!strings.HasPrefix(r.Page, "/") {
-			t.Errorf("%s: sentences end with a full stop, pages begin with /", r.ID)
+			t.Errorf("%s: sentences must end with a period, and pages must start with /", r.ID)
 		}
 		for _, label := range r.Where {
 			if !strings.Contains(r.Expr, label) && label != "instance" {
 				t.Errorf("%s: its expression does not keep %s", r.ID, label)
 			}
 			if !strings.Contains(r.Summary, "$labels."+label) {
-				t.Errorf("%s: its summary does not say which %s", r.ID, label)
+				t.Errorf("%s: its summary does not include the label %s", r.ID, label)
 			}
 		}
 		for _, m := range braces.FindAllStringSubmatch(r.Page, -1) {
 			if !strings.Contains(strings.Join(r.Where, " "), m[1]) {
-				t.Errorf("%s: its page wants %s", r.ID, m[1])
+				t.Errorf("%s: its page uses the unknown label %s", r.ID, m[1])
 			}
 		}
 		if found, ok := Find(r.ID); !ok || found.Alert != r.Alert {
@@ -54,13 +54,13 @@ func TestEveryRuleIsWhole(t *testing.T) {
 		}
 	}
 	if _, ok := Find("nothing"); ok {
-		t.Error("what is not there is found")
+		t.Error("Find succeeded for an unknown ID")
 	}
 }
 
-func TestWhoGetsTheTableMayChangeIt(t *testing.T) {
+func TestAllReturnsCopy(t *testing.T) {
 	All()[0].ID = "changed"
 	if All()[0].ID == "changed" {
-		t.Error("the table changed")
+		t.Error("modifying the result of All changed the table")
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Who is woken finds a section: what it means, where to look, what to do.
-func TestEveryAlarmHasASectionInTheRunbook(t *testing.T) {
+// Every rule has a runbook section that describes the impact, where to look and what to do.
+func TestRunbookCoversEveryRule(t *testing.T) {
 	b, err := os.ReadFile("../../docs/runbook.md")
 	if err != nil {
 		t.Fatal(err)
@@ -33,11 +33,11 @@ func TestEveryAlarmHasASectionInTheRunbook(t *testing.T) {
 		ids = append(ids, r.ID)
 	}
 	if !slices.Equal(sections, ids) {
-		t.Errorf("the sections are not the alarms, in their order:\n%q\n%q", sections, ids)
+		t.Errorf("the sections do not match the rules in order:\n%q\n%q", sections, ids)
 	}
 	for _, link := range strings.Split(string(b), "](#")[1:] {
 		if id, _, _ := strings.Cut(link, ")"); !slices.Contains(sections, id) {
-			t.Errorf("a link to section %s, which there is not", id)
+			t.Errorf("link to unknown section %s", id)
 		}
 	}
 }

@@ -9,7 +9,7 @@ unread-deleted.summary:
   zh: "最近 15 分钟内有 {value:number} 条消息在 {consumer_group} 确认之前已过期删除（阈值 {threshold:number}）"
 unread-deleted.meaning:
   en: "Retention deleted these messages before the group consumed them. They are lost to the group."
-  zh: "消息在消费组确认之前就到了保留期限，对它来说已经丢失。"
+  zh: "消息在被消费之前已过期删除，该消费组无法再收到这些消息。"
 unread-deleted.first-step:
   en: "Find the queues and offsets in the overview's events, and have the producer send the messages again."
   zh: "在总览的事件中查看涉及的队列和位点，并让生产者重新发送。"
@@ -22,7 +22,7 @@ unread-deleted-soon.summary:
   zh: "{consumer_group} 尚未确认的消息距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
 unread-deleted-soon.meaning:
   en: "The group is so far behind that its oldest unread message has used more than half of its retention time."
-  zh: "消费组落后太多，保留期限即将到达它尚未读取的消息：最早那条消息的保留时间已过去一半以上。"
+  zh: "消费组落后太多，最早一条未读消息的保留时间已过去一半以上。"
 unread-deleted-soon.first-step:
   en: "If the group cannot catch up in time, raise log.keepFor (and log.keepBytes) on all nodes. Then find out why it is behind."
   zh: "若来不及追上，请在所有节点调大 log.keepFor（以及 log.keepBytes），再查明落后的原因。"
@@ -165,7 +165,7 @@ many-dead-letters.summary:
   zh: "{consumer_group} 每分钟产生 {value:rate} 条死信（阈值 {threshold:rate}）"
 many-dead-letters.meaning:
   en: "A dependency of the consumers is down, or one of their versions cannot read the messages."
-  zh: "消费者依赖的服务不可用，或其新版本读不懂这些消息。"
+  zh: "消费者依赖的服务不可用，或某个版本的消费者无法解析这些消息。"
 many-dead-letters.first-step:
   en: "Check what the dead letters share. If every message fails, stop the consumers until the cause is fixed, because undelivered messages are not dead-lettered."
   zh: "先看这些死信有什么共同点。若所有消息都失败，则在修复原因之前停止消费者：不投递就不会变成死信。"
@@ -178,7 +178,7 @@ dead-letters-expire.summary:
   zh: "{consumer_group} 最早的死信距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
 dead-letters-expire.meaning:
   en: "These dead letters were not resent or exported, and retention is about to delete them."
-  zh: "没有人重新发送或导出该组放弃的消息，它们即将到达保留期限。"
+  zh: "这些死信尚未重新发送或导出，即将过期删除。"
 dead-letters-expire.first-step:
   en: "Resend or export the ones that you still need."
   zh: "重新发送仍然需要的消息，或将其导出。"
@@ -246,7 +246,7 @@ sends-slow.meaning:
   zh: "日志落盘缓慢，或多数副本响应较晚。"
 sends-slow.first-step:
   en: "Compare the nodes' sync times. One slow disk out of three matters only where its node is the leader."
-  zh: "比较各节点的落盘时间：三个节点中一块慢盘只在它为主时才有影响。"
+  zh: "比较各节点的落盘时间：三个节点中只有一块慢盘时，仅在该节点担任主节点时才有影响。"
 
 send-objective-burns.title:
   en: "The monthly error budget for sends is burning fast"
@@ -423,7 +423,7 @@ limit-near.meaning:
   zh: "超出上限的请求会被拒绝。"
 limit-near.first-step:
   en: "Check on the Clients page which clients are connected, and how many connections each has."
-  zh: "在客户端页面查看谁在连接、各有多少连接。"
+  zh: "在客户端页面查看已连接的客户端及各自的连接数。"
 
 files-near-limit.title:
   en: "A node is near its open file limit"
@@ -433,7 +433,7 @@ files-near-limit.summary:
   zh: "{instance} 打开的文件和连接数已达系统上限的 {value:percent}（阈值 {threshold:percent}）"
 files-near-limit.meaning:
   en: "Connections count as files. At the limit, no client can connect and the log cannot open its next segment."
-  zh: "连接也算作文件。到达上限后无人能连接，日志也无法打开下一个段。"
+  zh: "连接也算作文件。达到上限后客户端无法连接，日志也无法打开下一个段。"
 files-near-limit.first-step:
   en: "Raise the limit of open files (LimitNOFILE, ulimit -n) and restart the node."
   zh: "调大可打开文件数（LimitNOFILE、ulimit -n）并重新启动节点。"

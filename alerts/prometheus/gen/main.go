@@ -1,4 +1,4 @@
-// Command gen writes Prometheus's rule file and its tests into the folder in which it runs.
+// Command gen writes the Prometheus rule file and its tests to the current directory.
 package main
 
 import (

@@ -13,31 +13,37 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// TestBook runs testdata/book: what is found at which moments, and what comes of it. Commands:
+// TestStateMachine runs the scripts in testdata/state. The commands are:
 //
-//	holds RULE/THING… [unsure] | gone RULE/THING… | unknown RULE…	what is found from now on
-//	after DURATION	the time goes on, and the rules are looked at
-//	acknowledge, mute for=…, unmute THING	a person acts
-//	tell RECEIVER	it takes what it is owed
-//	restart | taken-over	the book is read from its file, or by another node
-func TestBook(t *testing.T) {
-	datadriven.Walk(t, "testdata/book", func(t *testing.T, path string) {
-		p := newPlay()
+//	holds RULE/SUBJECT... [unsure]   report these findings from now on
+//	gone RULE/SUBJECT...             stop reporting them
+//	unknown RULE...                  report that these rules have no data
+//	after DURATION                   advance the clock and evaluate the rules
+//	acknowledge|mute|unmute ALERT    apply a user action; mute takes for=DURATION
+//	notify RECEIVER                  deliver the receiver's outstanding notifications
+//	standing RECEIVER                list what a receiver that needs repeats would get
+//	history ALERT                    print an alert's history
+//	restart                          reload the state from disk
+//	taken-over                       transfer the state to another node
+func TestStateMachine(t *testing.T) {
+	datadriven.Walk(t, "testdata/state", func(t *testing.T, path string) {
+		p := newScript()
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string { return p.run(t, d) })
 	})
 }
 
-// play is a book with a made-up clock: holds are two minutes, what is gone for a minute is resolved.
-type play struct {
+// script runs a test script against a Book with a fake clock. The rule "offline" has a hold time of
+// two minutes, and alerts resolve one minute after their condition ends.
+type script struct {
 	now      time.Time
 	disk     *vfs.Mem
 	book     *Book
-	findings map[string]map[string]*Finding // rule → thing
+	findings map[string]map[string]*Finding // by rule, then by subject
 	unknown  map[string]bool
 }
 
-func newPlay() *play {
-	return &play{now: time.UnixMilli(1_700_000_000_000), disk: vfs.NewMem(), book: newBook(),
+func newScript() *script {
+	return &script{now: time.UnixMilli(1_700_000_000_000), disk: vfs.NewMem(), book: newBook(),
 		findings: map[string]map[string]*Finding{}, unknown: map[string]bool{}}
 }
 
@@ -46,7 +52,7 @@ func newBook() *Book {
 		time.Minute, []string{"hook"})
 }
 
-func (p *play) run(t *testing.T, d *datadriven.TestData) string {
+func (p *script) run(t *testing.T, d *datadriven.TestData) string {
 	var args []string
 	for _, a := range d.CmdArgs {
 		if len(a.Vals) == 0 {
@@ -55,13 +61,13 @@ func (p *play) run(t *testing.T, d *datadriven.TestData) string {
 	}
 	switch d.Cmd {
 	case "holds", "gone", "unknown":
-		p.finds(d.Cmd, args)
+		p.setFindings(d.Cmd, args)
 		return ""
 	case "after":
 		return p.after(t, args[0])
 	case "acknowledge", "mute", "unmute":
-		return p.acts(t, d, args[0])
-	case "tell":
+		return p.applyAction(t, d, args[0])
+	case "notify":
 		owed := p.book.Owed(args[0], p.now)
 		p.book.Tell(args[0], owed, p.now)
 		return lines(owed)
@@ -90,27 +96,27 @@ func (p *play) run(t *testing.T, d *datadriven.TestData) string {
 	return ""
 }
 
-func (p *play) finds(what string, args []string) {
+func (p *script) setFindings(what string, args []string) {
 	unsure := slices.Contains(args, "unsure")
 	for _, a := range args {
-		rule, thing, ok := strings.Cut(a, "/")
+		rule, subject, ok := strings.Cut(a, "/")
 		switch {
 		case what == "unknown":
 			p.unknown[a] = true
 		case !ok:
 		case what == "gone":
-			delete(p.findings[rule], thing)
+			delete(p.findings[rule], subject)
 		default:
 			if p.findings[rule] == nil {
 				p.findings[rule] = map[string]*Finding{}
 			}
 			delete(p.unknown, rule)
-			p.findings[rule][thing] = &Finding{Labels: map[string]string{"thing": thing}, Value: 7, Unsure: unsure}
+			p.findings[rule][subject] = &Finding{Labels: map[string]string{"thing": subject}, Value: 7, Unsure: unsure}
 		}
 	}
 }
 
-func (p *play) after(t *testing.T, text string) string {
+func (p *script) after(t *testing.T, text string) string {
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		t.Fatal(err)
@@ -119,8 +125,8 @@ func (p *play) after(t *testing.T, text string) string {
 	var results []Result
 	for _, rule := range []string{"offline", "dead", "off"} {
 		r := Result{Rule: rule, Unknown: p.unknown[rule]}
-		for _, thing := range slices.Sorted(maps.Keys(p.findings[rule])) {
-			r.Findings = append(r.Findings, *p.findings[rule][thing])
+		for _, subject := range slices.Sorted(maps.Keys(p.findings[rule])) {
+			r.Findings = append(r.Findings, *p.findings[rule][subject])
 		}
 		results = append(results, r)
 	}
@@ -130,7 +136,7 @@ func (p *play) after(t *testing.T, text string) string {
 		fmt.Fprintf(&out, "fires: %s\n", name(a))
 	}
 	for _, a := range resolved {
-		fmt.Fprintf(&out, "is over: %s\n", name(a))
+		fmt.Fprintf(&out, "resolved: %s\n", name(a))
 	}
 	for _, a := range slices.Backward(p.book.all()) {
 		if a.State == Pending {
@@ -140,10 +146,10 @@ func (p *play) after(t *testing.T, text string) string {
 	return out.String()
 }
 
-func (p *play) acts(t *testing.T, d *datadriven.TestData, thing string) string {
-	act := Act{Do: d.Cmd, By: "ada", Text: "I look"}
+func (p *script) applyAction(t *testing.T, d *datadriven.TestData, subject string) string {
+	act := Act{Do: d.Cmd, By: "ada", Text: "investigating"}
 	for _, a := range p.book.all() {
-		if name(a) == thing {
+		if name(a) == subject {
 			act.ID = a.ID
 			break
 		}
@@ -160,10 +166,10 @@ func (p *play) acts(t *testing.T, d *datadriven.TestData, thing string) string {
 	return ""
 }
 
-func (p *play) history(thing string) string {
+func (p *script) history(subject string) string {
 	var out strings.Builder
 	for _, a := range slices.Backward(p.book.all()) {
-		if name(a) != thing {
+		if name(a) != subject {
 			continue
 		}
 		for _, m := range a.History {
@@ -175,16 +181,16 @@ func (p *play) history(thing string) string {
 
 func name(a *Alarm) string { return a.Rule + "/" + a.Labels["thing"] }
 
-func lines(alarms []Alarm) string {
+func lines(alerts []Alarm) string {
 	var out strings.Builder
-	for i := range alarms {
-		fmt.Fprintf(&out, "%s %s\n", name(&alarms[i]), alarms[i].State)
+	for i := range alerts {
+		fmt.Fprintf(&out, "%s %s\n", name(&alerts[i]), alerts[i].State)
 	}
 	return out.String()
 }
 
-// A flood of findings neither fills the book nor ends the alarms that were there before.
-func TestAFloodOfFindings(t *testing.T) {
+// A flood of findings neither exceeds the limits nor displaces existing alerts.
+func TestFindingFlood(t *testing.T) {
 	b, now := newBook(), time.UnixMilli(1_700_000_000_000)
 	flood := func(n int) []Result {
 		r := Result{Rule: "dead"}
@@ -194,32 +200,31 @@ func TestAFloodOfFindings(t *testing.T) {
 		return []Result{r}
 	}
 	if fired, _ := b.Step(now, flood(1)); len(fired) != 1 {
-		t.Fatalf("%d fire", len(fired))
+		t.Fatalf("%d alerts fired, want 1", len(fired))
 	}
-	fired, resolved := b.Step(now.Add(time.Minute), flood(10*perRuleMax))
-	if len(fired) != perRuleMax-1 || len(resolved) != 0 || b.omitted["dead"] != 9*perRuleMax {
-		t.Errorf("%d fire, %d are over, %d left out", len(fired), len(resolved), b.omitted["dead"])
+	fired, resolved := b.Step(now.Add(time.Minute), flood(10*maxPerRule))
+	if len(fired) != maxPerRule-1 || len(resolved) != 0 || b.omitted["dead"] != 9*maxPerRule {
+		t.Errorf("%d fired, %d resolved, %d omitted", len(fired), len(resolved), b.omitted["dead"])
 	}
 }
 
-// Old alarms go, the newest stay.
-func TestOldAlarmsAreForgotten(t *testing.T) {
+func TestResolvedAlertsExpire(t *testing.T) {
 	b, now := newBook(), time.UnixMilli(1_700_000_000_000)
-	for i := range pastMax + 10 {
+	for i := range maxResolved + 10 {
 		b.Step(now, []Result{{Rule: "dead", Findings: []Finding{{Labels: map[string]string{"thing": fmt.Sprint(i)}}}}})
 		now = now.Add(2 * time.Minute)
 		b.Step(now, []Result{{Rule: "dead"}})
 	}
-	if len(b.past) != pastMax || b.past[0].Labels["thing"] != "10" {
-		t.Errorf("%d are kept, from %v on", len(b.past), b.past[0].Labels)
+	if len(b.resolved) != maxResolved || b.resolved[0].Labels["thing"] != "10" {
+		t.Errorf("%d alerts retained, the oldest with labels %v", len(b.resolved), b.resolved[0].Labels)
 	}
-	b.Step(now.Add(pastFor+time.Hour), nil)
-	if len(b.past) != 0 {
-		t.Errorf("%d are kept for ever", len(b.past))
+	b.Step(now.Add(resolvedRetention+time.Hour), nil)
+	if len(b.resolved) != 0 {
+		t.Errorf("%d alerts retained past their expiry", len(b.resolved))
 	}
 }
 
-func TestADamagedBookIsNamed(t *testing.T) {
+func TestCorruptStateErrorNamesFile(t *testing.T) {
 	disk := vfs.NewMem()
 	for _, text := range []string{"{", `{"version":9}`} {
 		if err := vfs.WriteFileAtomic(disk, "alerts/book", []byte(text)); err != nil {
@@ -232,12 +237,12 @@ func TestADamagedBookIsNamed(t *testing.T) {
 	}
 }
 
-// Groups whose consumers start stood as "pending, critical" for seconds, and were healthy.
-func TestWhatHasJustBegunIsNotCounted(t *testing.T) {
+// A group whose consumers are just starting must not show up as a pending critical alert.
+func TestNewPendingAlertIsHidden(t *testing.T) {
 	b := newBook()
 	for _, x := range []struct{ seconds, pending int }{{0, 0}, {20, 0}, {30, 1}, {110, 1}} {
-		b.Step(began.Add(time.Duration(x.seconds)*time.Second),
-			[]Result{{Rule: "offline", Findings: []Finding{{Labels: group("billing")}}}})
+		b.Step(start.Add(time.Duration(x.seconds)*time.Second),
+			[]Result{{Rule: "offline", Findings: []Finding{{Labels: groupLabels("billing")}}}})
 		a := b.all()[0]
 		if got := a.Settled(2 * time.Minute); got != (x.pending > 0) || a.State != Pending {
 			t.Errorf("after %d s: %s, shown: %v", x.seconds, a.State, got)

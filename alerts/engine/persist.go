@@ -11,22 +11,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// savedVersion is of the form below.
+// savedVersion is the format version of savedState.
 const savedVersion = 1
 
-// SavedMax bounds a book's file, and what another node sends of its book.
+// MaxStateBytes is the maximum size of the encoded alert state, on disk or from another node.
 const SavedMax = 32 << 20
 
-// saved is a book in its file and on its way to other nodes: JSON.
-type saved struct {
+// savedState is the JSON form of a Book, used both on disk and between nodes.
+type savedState struct {
 	Version int      `json:"version"`
 	Alarms  []*Alarm `json:"alarms"` // pending and firing
 	Past    []*Alarm `json:"past"`
 	Mutes   []Mute   `json:"mutes"`
 }
 
-func (b *Book) save() saved {
-	s := saved{Version: savedVersion, Past: b.past, Mutes: b.mutes}
+func (b *Book) save() savedState {
+	s := savedState{Version: savedVersion, Past: b.resolved, Mutes: b.mutes}
 	for _, a := range b.all() {
 		if a.State != Resolved {
 			s.Alarms = append(s.Alarms, a)
@@ -35,24 +35,26 @@ func (b *Book) save() saved {
 	return s
 }
 
-// restore replaces the book's state. What fires goes on to fire until its condition is looked for and not found.
-// Without pending, the conditions of alarms that do not fire yet have to hold anew: nobody looked at them meanwhile.
-func (b *Book) restore(now time.Time, s saved, pending bool) error {
+// restore replaces the Book's state with s. Firing alerts keep firing until an evaluation finds
+// that their condition has ended. Pending alerts are restored only if pending is set. After a
+// restart it is not, because their conditions went unobserved in the meantime.
+func (b *Book) restore(now time.Time, s savedState, pending bool) error {
 	if s.Version != savedVersion {
-		return fmt.Errorf("version %d of the alarms' book; this program knows %d", s.Version, savedVersion)
+		return fmt.Errorf("unsupported alert state version %d: expected %d", s.Version, savedVersion)
 	}
-	b.active, b.past, b.mutes, b.omitted = map[string]*Alarm{}, s.Past, s.Mutes, map[string]int{}
+	b.active, b.resolved, b.mutes, b.omitted = map[string]*Alarm{}, s.Past, s.Mutes, map[string]int{}
 	for _, a := range s.Alarms {
-		if len(b.active) < activeMax && (a.State == Firing || pending) {
+		if len(b.active) < maxActive && (a.State == Firing || pending) {
 			a.Kept = now.UnixMilli()
-			b.active[keyOf(a.Rule, a.Labels)] = a
+			b.active[alertKey(a.Rule, a.Labels)] = a
 		}
 	}
 	return nil
 }
 
-// mark changes with all that is not to be forgotten; not with values, which change with each look.
-func (b *Book) mark() string {
+// fingerprint hashes the parts of the state that must be persisted. It omits alert values, which
+// change with every evaluation.
+func (b *Book) fingerprint() string {
 	h := fnv.New128a()
 	for _, a := range b.all() {
 		fmt.Fprintln(h, a.ID, a.State, len(a.History), a.Told)
@@ -64,23 +66,23 @@ func (b *Book) mark() string {
 	return string(h.Sum(nil))
 }
 
-// write brings the book into its file.
+// write saves the Book to a file atomically.
 func (b *Book) write(disk vfs.FS, name string) error {
 	body, err := json.Marshal(b.save())
 	if err == nil {
 		err = vfs.WriteFileAtomic(disk, name, body)
 	}
-	b.changed = err != nil
+	b.dirty = err != nil
 	return err
 }
 
-// read takes the book from its file; there may be none yet.
+// read loads the Book from a file. A missing file is not an error.
 func (b *Book) read(disk vfs.FS, name string, now time.Time) error {
 	body, err := vfs.ReadFile(disk, name, SavedMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	var s saved
+	var s savedState
 	if err == nil {
 		err = json.Unmarshal(body, &s)
 	}

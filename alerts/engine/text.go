@@ -45,7 +45,7 @@ func (a *Alarm) FirstStep(l catalog.Locale) string {
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)
 
-// Page is the console's page about the thing that is in trouble, a path.
+// Page returns the console path of the alert's subject.
 func (a *Alarm) Page() string {
 	r, _ := rules.Find(a.Rule)
 	return placeholder.ReplaceAllStringFunc(r.Page,

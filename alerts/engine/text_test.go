@@ -39,8 +39,8 @@ func TestSummaries(t *testing.T) {
 	}
 }
 
-// "Add consumers" was the advice for groups with more members than queues.
-func TestWhatHelpsAGroupThatFallsBehind(t *testing.T) {
+// Adding consumers is suggested only if there are more queues than consumers.
+func TestFallsBehindAdvice(t *testing.T) {
 	for _, x := range []struct {
 		sharing *Sharing
 		want    string

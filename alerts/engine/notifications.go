@@ -1,0 +1,95 @@
+package engine
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Limits and intervals of notifications.
+const (
+	OwedMax             = 100            // alerts in one notification
+	resolvedRetryPeriod = 24 * time.Hour // how long a resolution is retried
+	// A standing receiver is sent the firing alerts at this interval, and resolved ones for this long.
+	repeatInterval    = time.Minute
+	repeatResolvedFor = 15 * time.Minute
+)
+
+// queueNotifications marks every firing, unmuted alert as due for each receiver that has no entry
+// for it yet.
+func (b *Book) queueNotifications() {
+	for _, a := range b.active {
+		if a.State != Firing || b.muted(a) != nil {
+			continue
+		}
+		for _, r := range b.receivers {
+			if _, known := a.Told[r]; !known {
+				a.setNotified(r, "")
+				b.dirty = true
+			}
+		}
+	}
+}
+
+// setNotified records the last state that a receiver accepted. It copies the map, which published
+// views share.
+func (a *Alarm) setNotified(receiver string, state State) {
+	a.Told = maps.Clone(a.Told)
+	if a.Told == nil {
+		a.Told = map[string]string{}
+	}
+	a.Told[receiver] = string(state)
+}
+
+// isUnsent reports whether the alert's current state still has to be sent to the receiver. A receiver that
+// was sent the firing state is also sent the resolution, even if the alert has been muted since.
+func (b *Book) isUnsent(a *Alarm, receiver string, at int64) bool {
+	sent, known := a.Told[receiver]
+	if !known || sent == string(a.State) {
+		return false
+	}
+	muted := b.muted(a) != nil
+	if a.State == Resolved {
+		return !(muted && sent == "") && at-a.Resolved <= resolvedRetryPeriod.Milliseconds()
+	}
+	return a.State == Firing && !muted
+}
+
+// Unsent returns up to MaxBatch alerts whose current state the receiver has not accepted yet, oldest first.
+func (b *Book) Owed(receiver string, now time.Time) (unsent []Alarm) {
+	b.queueNotifications()
+	for _, a := range slices.Backward(b.all()) {
+		if len(unsent) < OwedMax && b.isUnsent(a, receiver, now.UnixMilli()) {
+			unsent = append(unsent, *a)
+		}
+	}
+	return unsent
+}
+
+// Standing returns the alerts to send to a receiver that needs repeats: the unsent ones, those that
+// are firing and not muted, and those that resolved recently.
+func (b *Book) Standing(receiver string, now time.Time) (all []Alarm) {
+	b.queueNotifications()
+	at := now.UnixMilli()
+	for _, a := range slices.Backward(b.all()) {
+		again := a.State == Firing && b.muted(a) == nil || a.State == Resolved &&
+			at-a.Resolved < repeatResolvedFor.Milliseconds()
+		if b.isUnsent(a, receiver, at) || again && a.Told[receiver] == string(a.State) {
+			all = append(all, *a)
+		}
+	}
+	return all
+}
+
+// MarkSent records that a receiver accepted the alerts in the given states. Any later state change
+// remains unsent.
+func (b *Book) Tell(receiver string, sent []Alarm, now time.Time) {
+	for i := range sent {
+		a := b.find(sent[i].ID)
+		if a == nil || a.Told[receiver] == string(sent[i].State) {
+			continue
+		}
+		a.setNotified(receiver, sent[i].State)
+		b.addHistory(a, Moment{At: now.UnixMilli(), Kind: MomentNotified, By: receiver, Text: string(sent[i].State)})
+	}
+}

@@ -1,0 +1,328 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+// Source connects a Runner to the node that it runs on.
+type Source interface {
+	// Coordinator returns the name of the alert coordinator, or "" if none is known, and whether it
+	// is this node.
+	Speaks() (coordinator string, isSelf bool)
+	// Snapshot collects the current state of the cluster.
+	Look(ctx context.Context) (*Snapshot, error)
+	// AddEvidence adds the evidence that needs extra queries, such as example messages and recent
+	// events, to f.
+	Prove(ctx context.Context, a *Alarm, f *Frozen)
+	// Copy returns the result of Runner.Copy on the coordinator. If act is not nil, the coordinator
+	// applies it first.
+	Copy(ctx context.Context, act *Act) ([]byte, error)
+	// RecordEvent is called when an alert fires or resolves.
+	Happened(a *Alarm)
+}
+
+// Receiver is a destination for alert notifications. Send is never called concurrently.
+type Receiver interface {
+	Name() string // unique among the receivers
+	Kind() string
+	// Standing reports whether the receiver expires alerts, so that firing alerts must be resent
+	// every minute.
+	Standing() bool
+	Send(ctx context.Context, alerts []Alarm) error
+}
+
+// Options configures a Runner.
+type Options struct {
+	Settings   []Setting
+	KeepFiring time.Duration
+	Receivers  []Receiver
+	Source     Source
+	FS         vfs.FS
+	File       string // path of the alert state file
+	Every      time.Duration
+	Log        *slog.Logger
+}
+
+// Timeouts and limits of the Runner's loop.
+const (
+	snapshotTimeout  = 10 * time.Second
+	evidenceTimeout  = 8 * time.Second // for all alerts that fire in one evaluation
+	copyTimeout      = 5 * time.Second
+	copyInterval     = 2 * time.Second // after a failover, notifications from this last interval may be repeated
+	maxQueuedActions = 16
+)
+
+// Runner evaluates the rules periodically and sends notifications. On a node that is not the
+// coordinator, it copies the coordinator's state instead.
+type Runner struct {
+	o              Options
+	book           *Book
+	trends         *Trends
+	wasCoordinator bool // this node was the coordinator at the last tick
+	persistFailed  bool // the last write of the state file failed
+	workers        []*worker
+	sent           chan sendResult
+	actions        chan actionRequest
+	view           atomic.Pointer[View]
+	copied         atomic.Pointer[[]byte]
+	ctx            context.Context
+	cancel         context.CancelFunc
+	wg             sync.WaitGroup
+}
+
+type actionRequest struct {
+	act    *Act
+	result chan error
+}
+
+// Start loads the alert state and starts a Runner. Alerting must never keep a broker from starting,
+// so an unreadable state file is renamed and the Runner starts with an empty state.
+func Start(o Options) *Runner {
+	var names []string
+	for _, r := range o.Receivers {
+		names = append(names, r.Name())
+	}
+	r := &Runner{o: o, book: NewBook(o.Settings, o.KeepFiring, names), trends: NewTrends(),
+		sent: make(chan sendResult, len(names)), actions: make(chan actionRequest, maxQueuedActions)}
+	if err := r.book.read(o.FS, o.File, time.Now()); err != nil {
+		o.Log.Error("alerts: cannot read the state file; moved it aside, so firing alerts will be sent again",
+			"aside", o.File+".damaged", "err", errors.Join(err, o.FS.Rename(o.File, o.File+".damaged")))
+	}
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	for _, receiver := range o.Receivers {
+		r.workers = append(r.workers, newWorker(receiver))
+	}
+	r.publish(View{})
+	sendCtx, cancelSends := context.WithCancel(context.Background())
+	for _, w := range r.workers {
+		r.wg.Go(func() { w.run(sendCtx, r.ctx.Done(), r.sent) })
+	}
+	r.wg.Go(func() {
+		defer cancelSends()
+		r.run()
+		r.finish()
+	})
+	return r
+}
+
+// Close stops the Runner and its workers. Outstanding notifications are sent after the next start.
+func (r *Runner) Close() error {
+	r.cancel()
+	r.wg.Wait()
+	return nil
+}
+
+func (r *Runner) run() {
+	tick := time.NewTimer(0)
+	defer tick.Stop()
+	for {
+		r.tick(time.Now())
+		tick.Reset(r.o.Every)
+		if !r.wasCoordinator {
+			tick.Reset(min(r.o.Every, copyInterval))
+		}
+		for again := false; !again; {
+			select {
+			case <-r.ctx.Done():
+				return
+			case <-tick.C:
+				again = true
+			case s := <-r.sent:
+				r.handleResult(s)
+			case a := <-r.actions:
+				a.result <- r.do(a.act)
+			}
+		}
+	}
+}
+
+// tick evaluates the rules once or, on a follower, copies the coordinator's state.
+func (r *Runner) tick(now time.Time) {
+	coordinator, isSelf := r.o.Source.Speaks()
+	if !isSelf {
+		r.follow(now, coordinator, nil)
+		return
+	}
+	if !r.wasCoordinator {
+		r.wasCoordinator, r.trends = true, NewTrends()
+	}
+	v := View{At: now, Speaker: coordinator}
+	ctx, cancel := context.WithTimeout(r.ctx, snapshotTimeout)
+	defer cancel()
+	s, err := r.o.Source.Look(ctx)
+	if err != nil {
+		if r.ctx.Err() != nil {
+			return
+		}
+		r.o.Log.Warn("alerts: rule evaluation failed", "err", err)
+		v.Failed = err.Error()
+		r.publish(v)
+		return
+	}
+	fired, resolved := r.book.Step(now, Find(s, r.trends, r.o.Settings))
+	r.captureEvidence(fired, now)
+	r.persist()
+	for _, a := range append(fired, resolved...) {
+		r.o.Log.Info("alert state changed", "rule", a.Rule, "state", a.State, "labels", a.Labels, "id", a.ID, "value", a.Value)
+		r.o.Source.Happened(a)
+	}
+	r.publish(v)
+	r.send(now)
+}
+
+// captureEvidence completes the evidence of alerts that have just fired.
+func (r *Runner) captureEvidence(fired []*Alarm, now time.Time) {
+	ctx, cancel := context.WithTimeout(r.ctx, evidenceTimeout)
+	defer cancel()
+	for _, a := range fired {
+		var f Frozen
+		if a.Frozen != nil {
+			f = *a.Frozen
+		}
+		f.At = now.UnixMilli()
+		r.o.Source.Prove(ctx, a, &f)
+		a.Frozen = &f
+	}
+}
+
+// persist writes the alert state to disk if it has changed. It is called before a change is published or
+// sent. A failed write does not hold back notifications, and is retried on the next call.
+func (r *Runner) persist() {
+	if !r.book.dirty {
+		return
+	}
+	err := r.book.write(r.o.FS, r.o.File)
+	if err != nil && !r.persistFailed {
+		r.o.Log.Warn("alerts: cannot write the state file, will retry; a restart may repeat notifications",
+			"file", r.o.File, "err", err)
+	}
+	r.persistFailed = err != nil
+}
+
+// sharedState is the state that the coordinator sends to the other nodes.
+type sharedState struct {
+	At        time.Time       `json:"at"`
+	Speaker   string          `json:"speaker"`
+	Failed    string          `json:"failed"`
+	Receivers []ReceiverState `json:"receivers"`
+	Book      savedState      `json:"book"`
+}
+
+// follow replaces this node's alert state with the coordinator's, after forwarding act if it is not
+// nil. If this node has sent notifications that the coordinator does not know of, it hands those
+// alerts over first.
+func (r *Runner) follow(now time.Time, coordinator string, act *Act) error {
+	r.wasCoordinator = false
+	if coordinator == "" {
+		v := *r.view.Load()
+		v.Speaker, v.Failed = "", "the cluster has no alert coordinator at the moment"
+		r.view.Store(&v)
+		return errors.New(v.Failed)
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, copyTimeout)
+	defer cancel()
+	body, err := r.o.Source.Copy(ctx, act)
+	var c sharedState
+	if err == nil {
+		err = json.Unmarshal(body, &c)
+	}
+	if unknown := r.book.ahead(&c.Book); err == nil && act == nil && len(unknown) > 0 {
+		return r.follow(now, coordinator, &Act{Do: DoHandOver, Alarms: unknown})
+	}
+	before := r.book.fingerprint()
+	if err == nil {
+		err = r.book.restore(now, c.Book, true)
+	}
+	if err != nil {
+		v := *r.view.Load()
+		v.Speaker, v.Failed = coordinator, err.Error()
+		r.view.Store(&v)
+		return err
+	}
+	r.book.dirty = r.book.dirty || r.book.fingerprint() != before
+	r.persist()
+	v := r.book.view()
+	v.At, v.Speaker, v.Failed, v.Receivers = c.At, c.Speaker, c.Failed, c.Receivers
+	r.view.Store(&v)
+	return nil
+}
+
+// publish makes the current state available to View and Copy. It takes At, Speaker and Failed from head.
+func (r *Runner) publish(head View) {
+	v := r.book.view()
+	v.At, v.Speaker, v.Failed = head.At, head.Speaker, head.Failed
+	for _, w := range r.workers {
+		v.Receivers = append(v.Receivers, w.state)
+	}
+	r.view.Store(&v)
+	r.copied.Store(nil)
+}
+
+// View returns the latest published state.
+func (r *Runner) View() *View { return r.view.Load() }
+
+// Copy returns the encoded alert state for another node.
+func (r *Runner) Copy() ([]byte, error) {
+	v := r.view.Load()
+	if b := r.copied.Load(); b != nil {
+		return *b, nil
+	}
+	c := sharedState{At: v.At, Speaker: v.Speaker, Failed: v.Failed, Receivers: v.Receivers,
+		Book: savedState{Version: savedVersion, Mutes: v.Mutes}}
+	for i := range v.Alarms {
+		a := v.Alarms[i]
+		a.Muted = nil
+		if a.State == Resolved {
+			c.Book.Past = append([]*Alarm{&a}, c.Book.Past...) // oldest first
+		} else {
+			c.Book.Alarms = append(c.Book.Alarms, &a)
+		}
+	}
+	body, err := json.Marshal(c)
+	if err == nil && r.view.Load() == v {
+		r.copied.Store(&body)
+	}
+	return body, err
+}
+
+// Do applies an action, forwarding it to the coordinator if necessary.
+func (r *Runner) Do(ctx context.Context, act *Act) error {
+	a := actionRequest{act, make(chan error, 1)}
+	select {
+	case r.actions <- a:
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-r.ctx.Done():
+		return errors.New("the node is shutting down")
+	}
+	select {
+	case err := <-a.result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-r.ctx.Done():
+		return errors.New("the node is shutting down")
+	}
+}
+
+func (r *Runner) do(act *Act) error {
+	coordinator, isSelf := r.o.Source.Speaks()
+	if !isSelf {
+		return r.follow(time.Now(), coordinator, act)
+	}
+	if err := r.book.Act(time.Now(), act); err != nil {
+		return err
+	}
+	r.persist()
+	r.publish(*r.view.Load())
+	r.send(time.Now())
+	return nil
+}

@@ -1,0 +1,159 @@
+package engine
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// State is the state of an alert.
+type State string
+
+// Alert states. An alert whose condition ends while it is pending is discarded.
+const (
+	Pending  State = "pending"
+	Firing   State = "firing"
+	Resolved State = "resolved"
+)
+
+// Limits of the alert state.
+const (
+	maxActive         = 1000 // pending and firing alerts
+	maxPerRule        = 100  // pending and firing alerts of one rule
+	maxResolved       = 200  // resolved alerts
+	resolvedRetention = 30 * 24 * time.Hour
+	maxHistory        = 50 // history entries of one alert
+	MaxMutes          = 200
+)
+
+// Alarm is an alert: the state of one rule for one subject.
+type Alarm struct {
+	ID           string            `json:"id"`           // alert ID, the same on every node
+	Rule         string            `json:"rule"`         // rule ID
+	State        State             `json:"state"`        // pending, firing or resolved
+	Labels       map[string]string `json:"labels"`       // labels that identify the subject; never modified
+	Value        float64           `json:"value"`        // most recent value that matched the rule
+	Threshold    float64           `json:"threshold"`    // the rule's threshold
+	Since        int64             `json:"sinceAt"`      // when the condition began, Unix ms
+	Fired        int64             `json:"firedAt"`      // when the alert fired, Unix ms; 0 if it has not
+	Seen         int64             `json:"seenAt"`       // when the condition was last seen, Unix ms
+	Kept         int64             `json:"-"`            // like Seen, but also advanced while data is missing
+	Resolved     int64             `json:"resolvedAt"`   // when the alert resolved, Unix ms; 0 if it has not
+	Acknowledged *Acknowledged     `json:"acknowledged"` // null if the alert has not been acknowledged
+	Muted        *Mute             `json:"muted"`        // the mute that applies; null if none does
+	Frozen       *Frozen           `json:"frozen"`       // evidence; null before it fires, and in lists
+	History      []Moment          `json:"history"`      // events of the alert, oldest first; empty in lists
+	// Last state that each receiver accepted; empty if the first notification is outstanding.
+	Told map[string]string `json:"told"`
+}
+
+// Acknowledged records that someone is handling an alert.
+type Acknowledged struct {
+	At   int64  `json:"at"`   // time of the acknowledgment, Unix ms
+	By   string `json:"by"`   // who acknowledged the alert
+	Note string `json:"note"` // optional comment
+}
+
+// Values of Moment.Kind.
+const (
+	MomentBegan        = "began" // the condition was first seen
+	MomentFired        = "fired"
+	MomentNotified     = "notified"
+	MomentAcknowledged = "acknowledged"
+	MomentMuted        = "muted"
+	MomentUnmuted      = "unmuted"
+	MomentResolved     = "resolved"
+)
+
+// Moment is an entry in an alert's history.
+type Moment struct {
+	At   int64  `json:"at"`   // time of the event, Unix ms
+	Kind string `json:"kind"` // began, fired, notified, acknowledged, muted, unmuted or resolved
+	By   string `json:"by"`   // the user who acted, or the receiver that was notified
+	Text string `json:"text"` // a note, the reason for a mute, or the state that was sent
+}
+
+// Setting is the effective configuration of one rule.
+type Setting struct {
+	Rule      string
+	Off       bool
+	Hold      time.Duration
+	Threshold float64
+}
+
+// Book holds the alert state: active and resolved alerts, mutes, and what each receiver has been
+// sent. The caller passes in the time. A Book is not safe for concurrent use.
+type Book struct {
+	settings   map[string]Setting
+	keepFiring time.Duration
+	receivers  []string
+
+	active   map[string]*Alarm // pending and firing, by alertKey
+	resolved []*Alarm          // resolved, oldest first
+	mutes    []Mute
+	omitted  map[string]int // by rule, findings dropped at the limits in the last Step
+	dirty    bool           // there are changes that have not been written to disk
+}
+
+// NewBook returns an empty Book. A firing alert resolves only after its condition has been absent
+// for keepFiring, so a flapping condition causes a single notification.
+func NewBook(settings []Setting, keepFiring time.Duration, receivers []string) *Book {
+	b := &Book{settings: map[string]Setting{}, keepFiring: keepFiring, receivers: receivers,
+		active: map[string]*Alarm{}, omitted: map[string]int{}}
+	for _, s := range settings {
+		b.settings[s.Rule] = s
+	}
+	return b
+}
+
+// alertKey identifies a rule and a subject.
+func alertKey(rule string, labels map[string]string) string {
+	var b strings.Builder
+	b.WriteString(rule)
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		b.WriteString("\x00" + name + "\x01" + labels[name])
+	}
+	return b.String()
+}
+
+// alertID derives an alert's ID from its key and start time, so every node computes the same ID.
+func alertID(key string, since int64) string {
+	sum := sha256.Sum256([]byte(key + "\x02" + strconv.FormatInt(since, 10)))
+	return hex.EncodeToString(sum[:5])
+}
+
+// all returns the active and resolved alerts, newest first.
+func (b *Book) all() []*Alarm {
+	out := slices.Concat(slices.Collect(maps.Values(b.active)), b.resolved)
+	slices.SortFunc(out,
+		func(x, y *Alarm) int { return cmp.Or(cmp.Compare(y.Since, x.Since), cmp.Compare(x.ID, y.ID)) })
+	return out
+}
+
+func (b *Book) find(id string) *Alarm {
+	for _, a := range b.active {
+		if a.ID == id {
+			return a
+		}
+	}
+	if i := slices.IndexFunc(b.resolved, func(a *Alarm) bool { return a.ID == id }); i >= 0 {
+		return b.resolved[i]
+	}
+	return nil
+}
+
+// addHistory appends m to an alert's history. If the history is full it drops an entry from the
+// middle, because the first and the latest entries are the most useful.
+func (b *Book) addHistory(a *Alarm, m Moment) {
+	if len(a.History) >= maxHistory {
+		// Copy, because published views share the old slice.
+		a.History = slices.Concat(a.History[:maxHistory/2], a.History[maxHistory/2+1:])
+	}
+	a.History = append(a.History, m)
+	b.dirty = true
+}

@@ -1,0 +1,12 @@
+package rules
+
+import (
+	"regexp"
+	"strings"
+)
+
+var serverErrorPattern = regexp.MustCompile("^(?:" + strings.TrimSuffix(strings.TrimPrefix(serverErrors, `response_code=~"`), `"`) +
+	")$")
+
+// IsServerError reports whether a send with this response_code label counts as failed.
+func Refused(code string) bool { return serverErrorPattern.MatchString(code) }
