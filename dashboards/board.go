@@ -7,33 +7,33 @@ type Board struct {
 	Rows                    []Row
 }
 
-// Row is a heading with panels.
+// Row is a titled group of panels.
 type Row struct {
 	Title  string
 	Panels []Panel
 }
 
-// Panel is one picture.
+// Panel is one graph or stat. About is its description, which must state the normal values.
 type Panel struct {
 	Title, About string
 	Unit         string
-	Number       bool // the newest value alone, instead of a graph
+	Number       bool // show the latest value as a stat instead of a graph
 	Queries      []Query
-	Bad          float64 // from here on it is red; 0: it never is
-	Page         string  // of the console, with {label} for a series' label; "": none
+	Bad          float64 // threshold from which values are red; 0 for none
+	Page         string  // optional console path, in which {label} stands for a label's value
 }
 
-// Query is an expression and how its series are named.
+// Query is a PromQL expression and its legend format.
 type Query struct{ Expr, Legend string }
 
-// Var is a variable whose values are a label's.
+// Var is a dashboard variable that takes the values of a label.
 type Var struct {
 	Name, Title string
-	Series      string // that have the label
+	Series      string // selector for series that have the label
 	Label       string
 }
 
-// Variables of the boards.
+// Dashboard variables.
 var (
 	clusters = Var{"cluster", "Cluster", `contrail_leader`, "cluster"}
 	nodes    = Var{"node", "Node", `contrail_leader{cluster=~"$cluster"}`, "node_id"}
@@ -42,8 +42,8 @@ var (
 	groups = Var{"group", "Consumer group", `contrail_group_members{cluster=~"$cluster"}`, "consumer_group"}
 )
 
-// All gives the boards.
+// All returns all dashboards.
 func All() []Board { return []Board{overview, topicBoard, groupBoard, clusterBoard, trailBoard} }
 
-// one is a single query.
+// one returns a list with a single query.
 func one(expr, legend string) []Query { return []Query{{expr, legend}} }

@@ -13,26 +13,26 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
 )
 
-// Grafana's grid is 24 wide.
+// Panel sizes, in units of Grafana's 24-column grid.
 const (
-	gridWidth   = 24
-	graphWidth  = 12
-	graphHeight = 8
-	numberHigh  = 4
-	tag         = "contrail"
+	gridWidth    = 24
+	graphWidth   = 12
+	graphHeight  = 8
+	numberHeight = 4
+	tag          = "contrail"
 )
 
 var source = common.DataSourceRef{Type: new("prometheus"), Uid: new("${datasource}")}
 
-// JSON is the board as Grafana reads it.
+// JSON returns the dashboard in Grafana's JSON format.
 func (b *Board) JSON() ([]byte, error) {
-	//lint:ignore SA1019 Grafana 10 and 11 read no newer shape
+	//lint:ignore SA1019 Grafana 10 and 11 do not support the newer schema
 	d := dashboard.NewDashboardBuilder(b.Title).Uid(b.UID).Description(b.About).Tags([]string{tag}).Readonly().
 		Time("now-3h", "now").Refresh("30s").Timezone("browser").Tooltip(dashboard.DashboardCursorSyncCrosshair).
 		WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus")).
 		Link(dashboard.NewDashboardLinkBuilder("Contrail").Type(dashboard.DashboardLinkTypeDashboards).Tags(
 			[]string{tag}).IncludeVars(true).KeepTime(true)).
-		Annotation(dashboard.NewAnnotationQueryBuilder().Name("Alarms").Datasource(source).Enable(true).IconColor(
+		Annotation(dashboard.NewAnnotationQueryBuilder().Name("Alerts").Datasource(source).Enable(true).IconColor(
 			"red").Step("60s").
 			Expr(`ALERTS{alertname=~"Contrail.*",alertstate="firing",severity!="warning"}`).TitleFormat(
 			"{{alertname}}").TextFormat("{{consumer_group}} {{topic}} {{node_id}} {{broker_group}}"))
@@ -41,7 +41,7 @@ func (b *Board) JSON() ([]byte, error) {
 	}
 	d.WithVariable(dashboard.NewQueryVariableBuilder("console").Hide(dashboard.VariableHideHideVariable).Datasource(
 		source).
-		Query(asked("contrail_build_info", "instance")).Refresh(dashboard.VariableRefreshOnDashboardLoad))
+		Query(labelValues("contrail_build_info", "instance")).Refresh(dashboard.VariableRefreshOnDashboardLoad))
 	id := uint32(0)
 	for _, r := range b.Rows {
 		id++
@@ -59,7 +59,7 @@ func (b *Board) JSON() ([]byte, error) {
 	return append(out, '\n'), err
 }
 
-// numberWidth shares a row out among its numbers.
+// numberWidth divides the row's width evenly among its stat panels.
 func (r *Row) numberWidth() uint32 {
 	n := uint32(0)
 	for _, p := range r.Panels {
@@ -70,17 +70,17 @@ func (r *Row) numberWidth() uint32 {
 	return gridWidth / max(n, 1)
 }
 
-func asked(series, label string) dashboard.StringOrMap {
+func labelValues(series, label string) dashboard.StringOrMap {
 	return dashboard.StringOrMap{Map: map[string]any{"query": "label_values(" + series + ", " + label + ")",
 		"refId": "PrometheusVariableQueryEditor-VariableQuery"}}
 }
 
-// variable lets one or more values be chosen; at first all are.
+// variable builds a multi-value variable that defaults to All.
 func (v *Var) variable() cog.Builder[dashboard.VariableModel] {
 	all := dashboard.VariableOption{Selected: new(true),
 		Text:  dashboard.StringOrArrayOfString{ArrayOfString: []string{"All"}},
 		Value: dashboard.StringOrArrayOfString{ArrayOfString: []string{"$__all"}}}
-	return dashboard.NewQueryVariableBuilder(v.Name).Label(v.Title).Datasource(source).Query(asked(v.Series,
+	return dashboard.NewQueryVariableBuilder(v.Name).Label(v.Title).Datasource(source).Query(labelValues(v.Series,
 		v.Label)).Refresh(dashboard.VariableRefreshOnTimeRangeChanged).
 		Sort(dashboard.VariableSortAlphabeticalAsc).Multi(true).IncludeAll(true).AllValue(".*").Current(all)
 }
@@ -112,7 +112,7 @@ func (p *Panel) panel(id, numberWidth uint32) cog.Builder[dashboard.Panel] {
 
 func (p *Panel) number(id, width uint32) cog.Builder[dashboard.Panel] {
 	b := stat.NewPanelBuilder().Id(id).Title(p.Title).Description(p.About).Datasource(source).Unit(p.Unit).Span(width).
-		Height(numberHigh).
+		Height(numberHeight).
 		ColorMode(common.BigValueColorModeValue).GraphMode(common.BigValueGraphModeArea).ReduceOptions(
 		common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"}))
 	b.Thresholds(p.thresholds())
@@ -135,9 +135,9 @@ func query(i int, q Query) *prometheus.DataqueryBuilder {
 		i))).Datasource(source).Expr(q.Expr).LegendFormat(q.Legend)
 }
 
-var place = regexp.MustCompile(`\{(\w+)\}`)
+var placeholder = regexp.MustCompile(`\{(\w+)\}`)
 
-// link is the address of a console's page for the series that was clicked.
+// link returns the console URL for the series that the user clicked.
 func link(page string) string {
-	return "http://${console}" + place.ReplaceAllString(page, "$${__field.labels.$1:percentencode}")
+	return "http://${console}" + placeholder.ReplaceAllString(page, "$${__field.labels.$1:percentencode}")
 }

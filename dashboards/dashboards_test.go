@@ -14,19 +14,19 @@ func TestFilesAreUpToDate(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := os.ReadFile(b.File); err != nil || string(got) != string(want) {
-			t.Errorf("%s is not what the tables say: go generate ./dashboards (%v)", b.File, err)
+			t.Errorf("%s is stale: run go generate ./dashboards (read error: %v)", b.File, err)
 		}
 	}
 }
 
-// Who looks at a panel for the first time is told what it shows and what is normal, and in which unit.
-func TestEveryPanelExplainsItself(t *testing.T) {
+// Every panel has a unique title, a unit, and a description of its normal values.
+func TestPanelsAreDocumented(t *testing.T) {
 	for _, b := range All() {
 		seen := map[string]bool{}
 		for _, r := range b.Rows {
 			for _, p := range r.Panels {
 				if p.Title == "" || seen[p.Title] || p.Unit == "" || len(p.Queries) == 0 {
-					t.Errorf("%s: panel %q: title, unit and queries must be there, each title once", b.Title, p.Title)
+					t.Errorf("%s: panel %q needs a unique title, a unit and a query", b.Title, p.Title)
 				}
 				seen[p.Title] = true
 				if !strings.Contains(p.About, "ormal") {
@@ -37,8 +37,8 @@ func TestEveryPanelExplainsItself(t *testing.T) {
 	}
 }
 
-// Panels lie beside each other on Grafana's grid and have ids; the data source is chosen on the page.
-func TestTheLayoutHasNoOverlap(t *testing.T) {
+// Panels have unique IDs, fit the grid without overlapping, and use the data source variable.
+func TestLayout(t *testing.T) {
 	for _, b := range All() {
 		text, err := b.JSON()
 		if err != nil {
@@ -58,7 +58,7 @@ func TestTheLayoutHasNoOverlap(t *testing.T) {
 		taken, ids := map[[2]int]string{}, map[int]bool{}
 		for _, p := range d.Panels {
 			if p.ID == 0 || ids[p.ID] || p.GridPos.X+p.GridPos.W > gridWidth {
-				t.Errorf("%s: %q has id %d and place %+v", b.Title, p.Title, p.ID, p.GridPos)
+				t.Errorf("%s: %q has ID %d and position %+v", b.Title, p.Title, p.ID, p.GridPos)
 			}
 			ids[p.ID] = true
 			if p.Datasource.UID != "${datasource}" && p.GridPos.W != gridWidth {
@@ -68,7 +68,7 @@ func TestTheLayoutHasNoOverlap(t *testing.T) {
 				for y := range p.GridPos.H {
 					at := [2]int{p.GridPos.X + x, p.GridPos.Y + y}
 					if taken[at] != "" {
-						t.Fatalf("%s: %q lies on %q", b.Title, p.Title, taken[at])
+						t.Fatalf("%s: %q overlaps %q", b.Title, p.Title, taken[at])
 					}
 					taken[at] = p.Title
 				}

@@ -1,13 +1,10 @@
-// Package dashboards makes Grafana's dashboards: overview, topics, consumer groups, cluster and storage, trail. The
-// JSON files beside it are made of the tables in this package; nothing is written by hand into them.
+// Package dashboards generates the Grafana dashboards: overview, topics, consumer groups, cluster
+// and storage, and trail. The JSON files in this directory are generated from the [Board] values;
+// do not edit them.
 //
-// Words: a Board is one dashboard, a Panel one of its pictures: its title says what is seen, About what is normal.
-// Expressions use the variables $cluster, $node, $topic and $group, as regular expressions, and $__rate_interval.
-//
-// Invariants: the data source is a variable; every panel has a unit and says what is normal; a test runs every query
-// against a real node's metrics. No goroutines.
-//
-// Files: board.go (what a board is), build.go (Grafana's shape of it), one for each board.
+// Queries may use the variables $cluster, $node, $topic and $group, which are regular expressions, and
+// $__rate_interval. The data source is also a variable. Every panel has a unit and a description that says
+// what is normal. The tests in dashboards/live run every query against a real node.
 package dashboards
 
 //go:generate go run ./gen

@@ -1,67 +1,67 @@
 package dashboards
 
-const ofGroup = `cluster=~"$cluster",consumer_group=~"$group"`
+const groupSelector = `cluster=~"$cluster",consumer_group=~"$group"`
 
 var groupBoard = Board{
 	File: "groups.json", UID: "contrail-groups", Title: "Contrail / Consumer groups",
-	About: "Whether consumer groups keep up, and what holds them up.",
+	About: "Whether consumer groups are keeping up, and what is slowing them down.",
 	Vars:  []Var{clusters, groups},
 	Rows: []Row{
-		{"Do they keep up?", []Panel{
-			{Title: "Messages wait",
-				About: "What a group has not acknowledged. Normal is near 0, with peaks that go away.",
+		{"Progress", []Panel{
+			{Title: "Backlog",
+				About: "Unacknowledged messages. Normally near 0, with short peaks.",
 				Unit:  "short", Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{`+ofGroup+`})`,
+				Queries: one(`sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{`+groupSelector+`})`,
 					"{{consumer_group}}")},
-			{Title: "Age of the oldest message that waits",
-				About: "Normal are seconds; the alarm group-late fires above " + late.minutes() + ".", Unit: "s",
+			{Title: "Age of the oldest unacknowledged message",
+				About: "Normally a few seconds. The group-late alert fires above " + late.minutes() + ".", Unit: "s",
 				Bad:  float64(late),
 				Page: "/groups/{consumer_group}",
-				Queries: one(`max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{`+ofGroup+
+				Queries: one(`max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{`+groupSelector+
 					`}) / 1000`, "{{consumer_group}}")},
-			{Title: "Messages are handed out",
-				About: "Normal is as much as comes in. 0 while messages wait means that the consumers hang.",
+			{Title: "Delivery rate",
+				About: "Normally matches the incoming rate. A rate of 0 with a backlog means that consumers are stuck or offline.",
 				Unit:  "cps", Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{`+ofGroup+
+				Queries: one(`sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{`+groupSelector+
 					`}[$__rate_interval]))`, "{{consumer_group}}")},
-			{Title: "Consumers are connected",
-				About: "Normal is the number that you started. More than there are queues have nothing to do.",
+			{Title: "Connected consumers",
+				About: "Normally the number that you started. Unless they pop, consumers beyond the number of queues are idle.",
 				Unit:  "none", Page: "/groups/{consumer_group}",
-				Queries: one(`max by (cluster, consumer_group) (contrail_group_members{`+ofGroup+`})`,
+				Queries: one(`max by (cluster, consumer_group) (contrail_group_members{`+groupSelector+`})`,
 					"{{consumer_group}}")},
 		}},
-		{"What holds them up?", []Panel{
-			{Title: "Messages are with consumers and not acknowledged",
-				About: "Normal is what they work on. Much of it while little is handed out: they are slow or hang.",
+		{"Bottlenecks", []Panel{
+			{Title: "In-flight messages",
+				About: "Delivered but not yet acknowledged; normally just the work in progress. A high count with a low delivery rate means that consumers are slow or stuck.",
 				Unit:  "short", Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group) (rocketmq_consumer_inflight_messages{`+ofGroup+`})`,
+				Queries: one(`sum by (cluster, consumer_group) (rocketmq_consumer_inflight_messages{`+groupSelector+`})`,
 					"{{consumer_group}}")},
-			{Title: "An ordered queue stands still",
-				About: "Normal is below some seconds, or nothing: not every group consumes in order.",
+			{Title: "Blocked time of ordered queues",
+				About: "Normally a few seconds at most. Empty for groups that do not consume in order.",
 				Unit:  "s", Bad: 60, Page: "/groups/{consumer_group}",
-				Queries: one(`max by (cluster, consumer_group, topic) (contrail_group_blocked_seconds{`+ofGroup+`})`,
-					"{{consumer_group}} of {{topic}}")},
-			{Title: "Share of deliveries that are retries",
-				About: "Normal is 0. The alarm many-retries fires above 5%.", Unit: "percentunit", Bad: 0.05,
+				Queries: one(`max by (cluster, consumer_group, topic) (contrail_group_blocked_seconds{`+groupSelector+`})`,
+					"{{consumer_group}}, {{topic}}")},
+			{Title: "Retry ratio",
+				About: "Share of deliveries that are retries, normally 0. The many-retries alert fires above 5%.", Unit: "percentunit", Bad: 0.05,
 				Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{`+ofGroup+`,is_retry="true"}[10m]))
-  / (sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{`+ofGroup+`}[10m])) > 0)`, "{{consumer_group}}")},
-			{Title: "Messages are given up",
-				About: "Normal is 0. They wait in the dead-letter queue until somebody resends them.",
+				Queries: one(`sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{`+groupSelector+`,is_retry="true"}[10m]))
+  / (sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{`+groupSelector+`}[10m])) > 0)`, "{{consumer_group}}")},
+			{Title: "Dead-lettered messages",
+				About: "Normally 0. Dead letters are not delivered again unless you resend them.",
 				Unit:  "short", Page: "/dlq/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group) (increase(contrail_group_dead_letters_total{`+ofGroup+
-					`}[10m]))`, "{{consumer_group}}, in 10 minutes")},
+				Queries: one(`sum by (cluster, consumer_group) (increase(contrail_group_dead_letters_total{`+groupSelector+
+					`}[10m]))`, "{{consumer_group}}, last 10 minutes")},
 		}},
-		{"What may be lost?", []Panel{
-			{Title: "Time until messages are deleted unread",
-				About: "Normal is near the time that messages are kept, or nothing. Below 4 hours an alarm fires.",
+		{"Retention", []Panel{
+			{Title: "Time until unread messages are deleted",
+				About: "Normally close to the retention period, or empty. An alert fires below 4 hours.",
 				Unit:  "s", Page: "/groups/{consumer_group}",
-				Queries: one(`min by (cluster, consumer_group) (contrail_group_deletion_seconds{`+ofGroup+`})`,
+				Queries: one(`min by (cluster, consumer_group) (contrail_group_deletion_seconds{`+groupSelector+`})`,
 					"{{consumer_group}}")},
-			{Title: "Messages were deleted unread", About: "Normal is 0.",
+			{Title: "Messages deleted unread", About: "Normally 0.",
 				Unit: "short", Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total{`+ofGroup+
-					`}[10m]))`, "{{consumer_group}}, in 10 minutes")},
+				Queries: one(`sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total{`+groupSelector+
+					`}[10m]))`, "{{consumer_group}}, last 10 minutes")},
 		}},
 	},
 }

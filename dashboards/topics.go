@@ -1,42 +1,42 @@
 package dashboards
 
-const ofTopic = `cluster=~"$cluster",topic=~"$topic"`
+const topicSelector = `cluster=~"$cluster",topic=~"$topic"`
 
 var topicBoard = Board{
 	File: "topics.json", UID: "contrail-topics", Title: "Contrail / Topics",
-	About: "What comes into topics, and who reads it.",
+	About: "Incoming traffic and consumption, by topic.",
 	Vars:  []Var{clusters, topics},
 	Rows: []Row{
-		{"What comes in", []Panel{
-			{Title: "Messages come in",
-				About: "Normal is the same hour's picture of last week: the alarm topic-quiet compares them.",
+		{"Incoming", []Panel{
+			{Title: "Message rate",
+				About: "Normally similar to the same hour last week. The topic-quiet alert compares the two.",
 				Unit:  "cps", Page: "/topics/{topic}",
-				Queries: one(`max by (cluster, topic) (rate(rocketmq_messages_in_total{`+ofTopic+
+				Queries: one(`max by (cluster, topic) (rate(rocketmq_messages_in_total{`+topicSelector+
 					`,is_system="false"}[$__rate_interval]))`, "{{topic}}")},
-			{Title: "Bytes come in",
-				About: "With the messages' properties. Normal is steady: it decides how long the disk lasts.",
+			{Title: "Throughput",
+				About: "Includes message properties. Normally steady. It determines how much disk space retention needs.",
 				Unit:  "Bps", Page: "/topics/{topic}",
-				Queries: one(`max by (cluster, topic) (rate(rocketmq_throughput_in_total{`+ofTopic+
+				Queries: one(`max by (cluster, topic) (rate(rocketmq_throughput_in_total{`+topicSelector+
 					`,is_system="false"}[$__rate_interval]))`, "{{topic}}")},
-			{Title: "Mean size of a message",
-				About: "Normal is what it always was: a jump is a change in the producers.", Unit: "bytes",
-				Queries: one(`max by (cluster, topic) (rate(rocketmq_throughput_in_total{`+ofTopic+`}[$__rate_interval]))
-  / (max by (cluster, topic) (rate(rocketmq_messages_in_total{`+ofTopic+`}[$__rate_interval])) > 0)`, "{{topic}}")},
-			{Title: "Messages compared with a week ago",
-				About: "Normal is about 1: as many as a week ago at this time.", Unit: "percentunit",
-				Queries: one(`max by (cluster, topic) (rate(rocketmq_messages_in_total{`+ofTopic+`,is_system="false"}[30m]))
-  / (max by (cluster, topic) (rate(rocketmq_messages_in_total{`+ofTopic+`,is_system="false"}[30m] offset 1w)) > 0)`, "{{topic}}")},
+			{Title: "Mean message size",
+				About: "Normally constant. A jump indicates a change in the producers.", Unit: "bytes",
+				Queries: one(`max by (cluster, topic) (rate(rocketmq_throughput_in_total{`+topicSelector+`}[$__rate_interval]))
+  / (max by (cluster, topic) (rate(rocketmq_messages_in_total{`+topicSelector+`}[$__rate_interval])) > 0)`, "{{topic}}")},
+			{Title: "Message rate compared with last week",
+				About: "Normally about 100% of the rate at the same time last week.", Unit: "percentunit",
+				Queries: one(`max by (cluster, topic) (rate(rocketmq_messages_in_total{`+topicSelector+`,is_system="false"}[30m]))
+  / (max by (cluster, topic) (rate(rocketmq_messages_in_total{`+topicSelector+`,is_system="false"}[30m] offset 1w)) > 0)`, "{{topic}}")},
 		}},
-		{"Who reads it", []Panel{
-			{Title: "Messages are handed out, by consumer group",
-				About: "Normal is as much as comes in, once for each group that subscribes to all of it.",
+		{"Consumption", []Panel{
+			{Title: "Deliveries, by consumer group",
+				About: "Normally matches the incoming rate for each group that subscribes without a filter.",
 				Unit:  "cps", Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group, topic) (rate(rocketmq_messages_out_total{`+ofTopic+
-					`}[$__rate_interval]))`, "{{consumer_group}} of {{topic}}")},
-			{Title: "Messages wait, by consumer group", About: "Normal is near 0, with peaks that go away.",
+				Queries: one(`sum by (cluster, consumer_group, topic) (rate(rocketmq_messages_out_total{`+topicSelector+
+					`}[$__rate_interval]))`, "{{consumer_group}}, {{topic}}")},
+			{Title: "Backlog, by consumer group", About: "Normally near 0, with short peaks.",
 				Unit: "short", Page: "/groups/{consumer_group}",
-				Queries: one(`sum by (cluster, consumer_group, topic) (rocketmq_consumer_lag_messages{`+ofTopic+`})`,
-					"{{consumer_group}} of {{topic}}")},
+				Queries: one(`sum by (cluster, consumer_group, topic) (rocketmq_consumer_lag_messages{`+topicSelector+`})`,
+					"{{consumer_group}}, {{topic}}")},
 		}},
 	},
 }

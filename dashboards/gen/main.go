@@ -1,4 +1,4 @@
-// Command gen writes the dashboards into the folder in which it runs.
+// Command gen writes the dashboards to the current directory.
 package main
 
 import (

@@ -1,7 +1,7 @@
-// Package live proves rules and dashboards on the real thing: a node with the demo's traffic, Prometheus that scrapes
-// it with the configuration and the rules that are shipped, Alertmanager behind it, and a webhook that gets what
-// somebody at 3 a.m. would get.
+// Package live tests the alert rules and dashboards end to end. It runs a node with demo traffic,
+// Prometheus and Alertmanager with the shipped configuration, and a webhook that receives the
+// notifications.
 //
-// The package contains only tests, which need the integration build tag and the Debian packages prometheus and
-// prometheus-alertmanager (make test-deps).
+// The package contains only tests, which need the integration build tag and the Debian packages
+// prometheus and prometheus-alertmanager (make test-deps).
 package live

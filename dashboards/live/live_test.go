@@ -18,40 +18,40 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// haste shortens the alarms' holds: two minutes are a second.
-const haste = 120
+// speedup divides the rules' hold times, so that two minutes become one second.
+const speedup = 120
 
-// world is a node with traffic and all that watches it.
-type world struct {
-	contrail                string // the program
-	broker, console, metric string // addresses of node and Prometheus
+// fixture is a node with traffic and its monitoring stack.
+type fixture struct {
+	contrail                string // path of the binary
+	broker, console, metric string // metric is the address of Prometheus
 	demo                    *process
 	pager                   *pager
 }
 
-// TestOperatorsAreToldAndSeeWhy starts everything once.
-func TestOperatorsAreToldAndSeeWhy(t *testing.T) {
-	w := open(t)
+// TestMonitoring shares one fixture among its subtests.
+func TestMonitoring(t *testing.T) {
+	w := newFixture(t)
 	run(t, w.contrail, "group", "create", "--broker", w.broker, "archive")
-	w.move(t, "earliest") // now messages wait for a consumer group that has no member
-	t.Run("every query finds its metrics", w.queries)
-	t.Run("an alarm arrives with its links, and ends", w.alarm)
+	w.resetOffset(t, "earliest") // creates a backlog for a group without consumers
+	t.Run("queries", w.testQueries)
+	t.Run("alert fires and resolves", w.testAlert)
 }
 
-// move puts the group archive to a place in its topic.
-func (w *world) move(t *testing.T, to string) {
+// resetOffset resets the offsets of the group archive.
+func (w *fixture) resetOffset(t *testing.T, to string) {
 	run(t, w.contrail, "group", "reset-offset", "--broker", w.broker, "archive", "--topic", "orders", "--to", to,
 		"--yes")
 }
 
-func open(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	for _, p := range []string{"prometheus", "promtool"} {
 		tool(t, p, "prometheus")
 	}
 	for _, p := range []string{"prometheus-alertmanager", "amtool"} {
 		tool(t, p, "prometheus-alertmanager")
 	}
-	w := &world{contrail: build(t, "cmd", "contrail"), pager: page(t)}
+	w := &fixture{contrail: build(t, "cmd", "contrail"), pager: newPager(t)}
 	a := ports(t, 5)
 	names := a[0]
 	w.broker, w.console, w.metric = a[1], a[2], a[3]
@@ -65,12 +65,13 @@ console: {listen: %q}
 `, dir, names, w.broker, w.broker, w.console)))
 	await(t, "the node", func() error { _, err := fetch("http://" + w.console + "/api/v1/node"); return err })
 	w.demo = start(t, "demo", build(t, "cmd", "contrail-demo"), "-name-server", names, "-grpc", "", "-rate", "20")
-	w.watch(t, dir, a[4])
+	w.startMonitoring(t, dir, a[4])
 	return w
 }
 
-// watch starts Alertmanager and Prometheus with what is shipped, but for addresses and times.
-func (w *world) watch(t *testing.T, dir, alertmanager string) {
+// startMonitoring starts Alertmanager and Prometheus with the shipped configuration, changing only
+// addresses and intervals.
+func (w *fixture) startMonitoring(t *testing.T, dir, alertmanager string) {
 	read := func(name string) string {
 		b, err := os.ReadFile(filepath.Join(root, "deploy/prometheus", name))
 		if err != nil {
@@ -84,7 +85,7 @@ func (w *world) watch(t *testing.T, dir, alertmanager string) {
 	start(t, "alertmanager", "prometheus-alertmanager", "--config.file", routes,
 		"--storage.path", filepath.Join(dir, "alertmanager"), "--web.listen-address", alertmanager,
 		"--cluster.listen-address=")
-	file, err := prometheus.File(haste)
+	file, err := prometheus.File(speedup)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +107,7 @@ func write(t *testing.T, dir, name, text string) string {
 	return path
 }
 
-// replaced changes a text; what is not there to be changed is a mistake.
+// replaced replaces pairs of strings in text, and fails the test if one is missing.
 func replaced(t *testing.T, text string, pairs ...string) string {
 	t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -118,9 +119,9 @@ func replaced(t *testing.T, text string, pairs ...string) string {
 	return text
 }
 
-// alarm: somebody is told of the group that nobody consumes for; then it is moved to the end, and there is nothing to
-// complain of.
-func (w *world) alarm(t *testing.T) {
+// testAlert waits for the alert about the offline group, then skips its backlog and waits for the
+// resolution.
+func (w *fixture) testAlert(t *testing.T) {
 	a := w.pager.await(t, "group-offline", "archive", "firing")
 	r, _ := rules.Find("group-offline")
 	if s := a.Annotations["summary"]; !strings.Contains(s, "No consumer of archive is connected") ||
@@ -136,14 +137,14 @@ func (w *world) alarm(t *testing.T) {
 	}
 	if b, err := fetch("http://" + w.console + "/api/v1/groups/archive"); err != nil ||
 		!strings.Contains(string(b), `"archive"`) {
-		t.Errorf("what that page shows: %v %s", err, b)
+		t.Errorf("API response for the linked page: %v %s", err, b)
 	}
 	w.demo.stop()
-	w.move(t, "latest")
+	w.resetOffset(t, "latest")
 	w.pager.await(t, "group-offline", "archive", "resolved")
 }
 
-// pager is who gets Alertmanager's webhooks.
+// pager receives Alertmanager's webhooks.
 type pager struct {
 	*httptest.Server
 	mu     sync.Mutex
@@ -153,10 +154,10 @@ type pager struct {
 type alert struct {
 	Status              string
 	Labels, Annotations map[string]string
-	Path                string `json:"-"` // of the receiver
+	Path                string `json:"-"` // URL path on which it was received
 }
 
-func page(t *testing.T) *pager {
+func newPager(t *testing.T) *pager {
 	p := &pager{}
 	p.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var in struct{ Alerts []alert }
@@ -187,7 +188,7 @@ func (p *pager) await(t *testing.T, id, group, status string) (found alert) {
 			}
 			others = append(others, a.Status+" "+a.Labels["alarm"]+" "+a.Labels["consumer_group"])
 		}
-		return fmt.Errorf("there came %q", others)
+		return fmt.Errorf("received only %q", others)
 	})
 	return found
 }

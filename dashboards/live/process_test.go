@@ -17,9 +17,9 @@ import (
 	"time"
 )
 
-const root = "../.." // of the repository
+const root = "../.." // repository root
 
-// ports gives addresses on loopback that were free a moment ago.
+// ports returns n loopback addresses that were free a moment ago.
 func ports(t *testing.T, n int) []string {
 	t.Helper()
 	out := make([]string, n)
@@ -34,7 +34,7 @@ func ports(t *testing.T, n int) []string {
 	return out
 }
 
-// tool finds one of Debian's programs.
+// tool returns the path of a program, and fails the test if it is not installed.
 func tool(t *testing.T, name, pack string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -44,7 +44,7 @@ func tool(t *testing.T, name, pack string) string {
 	return path
 }
 
-// build makes one of the repository's programs.
+// build compiles one of the repository's programs and returns its path.
 func build(t *testing.T, module, what string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), filepath.Base(what))
@@ -56,7 +56,7 @@ func build(t *testing.T, module, what string) string {
 	return path
 }
 
-// process runs until its test ends, or it is stopped.
+// process is a child process that runs until it is stopped or its test ends.
 type process struct {
 	name string
 	cmd  *exec.Cmd
@@ -73,7 +73,7 @@ func start(t *testing.T, name, program string, args ...string) *process {
 		t.Fatal(err)
 	}
 	p.cmd.Stdout, p.cmd.Stderr = log, log
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // nothing is left when the test is killed
+	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // do not outlive a killed test
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func start(t *testing.T, name, program string, args ...string) *process {
 	return p
 }
 
-// stop ends it in order, and after a while by force.
+// stop sends SIGTERM, and kills the process if it has not exited after 15 seconds.
 func (p *process) stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
@@ -99,7 +99,7 @@ func (p *process) stop() {
 	}
 }
 
-// run is a command that must succeed; it is tried again while what it needs is not there yet.
+// run retries a command until it succeeds.
 func run(t *testing.T, program string, args ...string) {
 	t.Helper()
 	await(t, "contrail "+strings.Join(args, " "), func() error {
@@ -111,14 +111,14 @@ func run(t *testing.T, program string, args ...string) {
 	})
 }
 
-// patience is for a machine that has much else to do; on one that has not, nothing takes half of it.
-const patience = 90 * time.Second
+// awaitTimeout is generous, to allow for a heavily loaded machine.
+const awaitTimeout = 90 * time.Second
 
-// await asks again and again until it is true.
-func await(t *testing.T, what string, ask func() error) {
+// await polls check until it returns nil, and fails the test on timeout.
+func await(t *testing.T, what string, check func() error) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
-		err := ask()
+	for end := time.Now().Add(awaitTimeout); ; time.Sleep(100 * time.Millisecond) {
+		err := check()
 		if err == nil {
 			return
 		}
@@ -128,7 +128,7 @@ func await(t *testing.T, what string, ask func() error) {
 	}
 }
 
-// fetch gets a page that must be there.
+// fetch returns the body at url, or an error unless the status is 200.
 func fetch(url string) ([]byte, error) {
 	r, err := http.Get(url)
 	if err != nil {

@@ -19,23 +19,24 @@ import (
 	"github.com/contrailmq/contrail/dashboards"
 )
 
-// rare families are served when the log has several segments, while an ordered queue is held up, or since a backup was
-// made: here their names and labels are taken from the list that the metrics' own test holds against a scrape.
+// rare lists the families that exist only in special conditions: with several log segments, a
+// blocked ordered queue, or after a backup. Their names and labels are taken from the golden file
+// of the metrics tests.
 var rare = []string{"contrail_group_deletion_seconds", "contrail_group_dead_letters_deletion_seconds",
 	"contrail_group_blocked_seconds", "contrail_backup_last_success_timestamp_seconds",
 	"contrail_backup_last_failure_timestamp_seconds"}
 
-// mayMiss are labels whose values need not be there: a healthy node gives no such answers, alarms that do not fire have
-// no place, and a client asks for retries half a minute after the first one.
+// mayMiss lists the labels whose queried values may be absent: a healthy node returns no errors and
+// fires no alerts, and clients start fetching retries only after half a minute.
 var mayMiss = []string{"response_code", "alertname", "alertstate", "severity", "is_retry"}
 
-// served is each metric's labels with their values.
+// served maps each metric to its labels and their values.
 type served map[string]map[string][]string
 
 var block = regexp.MustCompile("(?s)```promql\n(.*?)\n```")
 
-// written is every query that is shipped, by where it is.
-func written(t *testing.T) map[string]string {
+// shippedQueries returns every query in the rules, dashboards and runbook, keyed by its location.
+func shippedQueries(t *testing.T) map[string]string {
 	out := map[string]string{}
 	for _, r := range rules.Recordings() {
 		out[r.Record] = r.Expr
@@ -67,18 +68,19 @@ func written(t *testing.T) map[string]string {
 	return out
 }
 
-// queries: Prometheus understands each, and its metrics and labels are served.
-func (w *world) queries(t *testing.T) {
-	all := written(t)
+// testQueries checks that Prometheus accepts every query, and that the metrics and labels that it
+// uses exist.
+func (w *fixture) testQueries(t *testing.T) {
+	all := shippedQueries(t)
 	if len(all) < 130 {
 		t.Errorf("only %d queries were found", len(all))
 	}
 	for where, q := range all {
-		if _, err := w.ask("query", "query", q); err != nil {
+		if _, err := w.promAPI("query", "query", q); err != nil {
 			t.Errorf("%s: %v\n%s", where, err, q)
 		}
 	}
-	await(t, "metrics that queries want", func() error { // it scrapes and records each second
+	await(t, "the metrics that the queries use", func() error { // Prometheus scrapes and records every second
 		there, err := w.served()
 		for where, q := range all {
 			err = errors.Join(err, there.has(where, q))
@@ -87,7 +89,7 @@ func (w *world) queries(t *testing.T) {
 	})
 }
 
-func (w *world) ask(what, name, value string) (json.RawMessage, error) {
+func (w *fixture) promAPI(what, name, value string) (json.RawMessage, error) {
 	b, err := fetch("http://" + w.metric + "/api/v1/" + what + "?" + name + "=" + url.QueryEscape(value))
 	var answer struct{ Data json.RawMessage }
 	if err == nil {
@@ -96,8 +98,8 @@ func (w *world) ask(what, name, value string) (json.RawMessage, error) {
 	return answer.Data, err
 }
 
-func (w *world) served() (served, error) {
-	data, err := w.ask("series", "match[]", `{__name__!=""}`)
+func (w *fixture) served() (served, error) {
+	data, err := w.promAPI("series", "match[]", `{__name__!=""}`)
 	var series []map[string]string
 	if err == nil {
 		err = json.Unmarshal(data, &series)
@@ -130,7 +132,7 @@ func (s served) add(name string, labels map[string]string) {
 	}
 }
 
-// has says what of a query is not served.
+// has returns an error if a query uses a metric or label that is not served.
 func (s served) has(where, query string) error {
 	e, err := metricsql.Parse(query)
 	if err != nil {
@@ -153,7 +155,7 @@ func (s served) has(where, query string) error {
 	return nil
 }
 
-// selects: the metric is there, with the labels that are asked for and a value that matches.
+// selects checks that a selector's metric exists, with the selected labels and matching values.
 func (s served) selects(e *metricsql.MetricExpr) error {
 	filters := e.LabelFilterss[0]
 	labels := s[filters[0].Value]
@@ -179,7 +181,7 @@ func (s served) selects(e *metricsql.MetricExpr) error {
 	return nil
 }
 
-// keeps: labels that a result is grouped by are those of a metric in it.
+// keeps checks that each grouping label exists on some metric in e.
 func (s served) keeps(e metricsql.Expr, labels []string) (err error) {
 	for _, l := range labels {
 		found := false
@@ -196,8 +198,8 @@ func (s served) keeps(e metricsql.Expr, labels []string) (err error) {
 	return err
 }
 
-// What is not served is noticed: a metric, a label, a value, a label that a result is grouped by.
-func TestAQueryOfWhatIsNotThereIsNoticed(t *testing.T) {
+// served.has detects a missing metric, label, value or grouping label.
+func TestMissingMetricIsDetected(t *testing.T) {
 	s := served{}
 	s.add("up", map[string]string{"job": "contrail", "instance": "a"})
 	for query, wrong := range map[string]string{

@@ -6,7 +6,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/rules"
 )
 
-// limit is an alarm's threshold: boards go by the same.
+// limit is the threshold of an alert rule. Dashboards use the same thresholds as the alerts.
 type limit float64
 
 var late = limitOf("group-late") // seconds
@@ -14,7 +14,7 @@ var late = limitOf("group-late") // seconds
 func limitOf(rule string) limit {
 	r, ok := rules.Find(rule)
 	if !ok {
-		panic("no alarm " + rule)
+		panic("unknown alert rule " + rule)
 	}
 	return limit(r.Threshold)
 }
