@@ -13,7 +13,7 @@ const (
 	mediaTypes = "application/vnd.openxmlformats-officedocument.spreadsheetml."
 )
 
-// Styles of cells, as the part styles.xml counts them.
+// Cell styles, as indexes into cellXfs in styles.xml.
 const (
 	styleNone = iota
 	styleHead
@@ -32,7 +32,7 @@ const styles = `<styleSheet xmlns="` + mainSpace + `">` +
 
 type part struct{ name, text string }
 
-// parts are what a workbook has besides its sheets.
+// parts returns the files of the workbook other than its sheets.
 func (w *Writer) parts() []part {
 	var types, sheets, links strings.Builder
 	for i, name := range w.names {

@@ -1,8 +1,8 @@
-// Package xlsx writes spreadsheets as a stream: a row is written when it is given, and nothing of it is kept. A text
-// stays a text, whatever it begins with; there are no formulas.
+// Package xlsx writes Excel workbooks as a stream, without keeping rows in memory. Strings are
+// always written as text and never interpreted as formulas.
 //
 //	w := xlsx.New(out)
-//	err := w.Sheet("Letters", "topic", "attempts", "stored")
+//	err := w.Sheet("Dead letters", "topic", "attempts", "stored")
 //	err = w.Row("orders", 3, time.Now())
 //	err = w.Close()
 package xlsx
@@ -22,33 +22,34 @@ import (
 
 // Limits of the format.
 const (
-	rowsMax = 1 << 20 // of a sheet
-	cellMax = 32767   // UTF-16 units of a text
-	nameMax = 31      // characters of a sheet's name
+	maxRows       = 1 << 20 // rows per sheet
+	maxCellLength = 32767   // UTF-16 code units per cell
+	maxNameLength = 31      // characters in a sheet name
 )
 
 // Writer writes one workbook. It is not safe for concurrent use.
 type Writer struct {
 	zip   *zip.Writer
-	part  *bufio.Writer // the open sheet; nil: there is none
+	part  *bufio.Writer // the open sheet, or nil
 	names []string
-	name  string // as it was asked for
+	name  string // the open sheet's name as the caller gave it
 	head  []string
 	rows  int
-	max   int // rows of a sheet
+	max   int // rows per sheet
 	line  []byte
 }
 
-// New is a writer of a workbook.
-func New(out io.Writer) *Writer { return &Writer{zip: zip.NewWriter(out), max: rowsMax} }
+// New returns a Writer that writes a workbook to out.
+func New(out io.Writer) *Writer { return &Writer{zip: zip.NewWriter(out), max: maxRows} }
 
-// Sheet begins a sheet with its columns' names. What does not fit into one goes on in another, with the same names.
+// Sheet starts a sheet with the given column headers. Rows beyond a sheet's limit continue in a new
+// sheet with the same headers.
 func (w *Writer) Sheet(name string, head ...string) error {
 	if err := w.endSheet(); err != nil {
 		return err
 	}
 	w.name, w.head, w.rows = name, head, 0
-	w.names = append(w.names, w.free(name))
+	w.names = append(w.names, w.uniqueName(name))
 	part, err := w.zip.Create(fmt.Sprintf("xl/worksheets/sheet%d.xml", len(w.names)))
 	if err != nil {
 		return err
@@ -64,8 +65,9 @@ func (w *Writer) Sheet(name string, head ...string) error {
 	return w.row(cells, styleHead)
 }
 
-// Row adds a row to the open sheet. Cells are texts, whole and real numbers, truths, and times, which are shown in UTC;
-// nil, a time that is zero and a number that is none leave a cell empty. Others become the text that fmt makes of them.
+// Row adds a row to the open sheet. A cell may be a string, an integer, a float64, a bool or a
+// time.Time, which is shown in UTC. Nil, the zero time, NaN and infinities leave the cell empty.
+// Other values are formatted with fmt.Sprint.
 func (w *Writer) Row(cells ...any) error {
 	if w.part == nil {
 		return errors.New("xlsx: no sheet is open")
@@ -90,7 +92,7 @@ func (w *Writer) row(cells []any, style int) error {
 	return err
 }
 
-// Flush hands on what was written, as far as it is compressed.
+// Flush writes buffered data to the underlying writer, except for what the compressor still holds.
 func (w *Writer) Flush() error {
 	if w.part != nil {
 		if err := w.part.Flush(); err != nil {
@@ -100,7 +102,7 @@ func (w *Writer) Flush() error {
 	return w.zip.Flush()
 }
 
-// Close ends the workbook; what it is written to stays open.
+// Close finishes the workbook. It does not close the underlying writer.
 func (w *Writer) Close() error {
 	if len(w.names) == 0 { // a workbook without a sheet cannot be opened
 		if err := w.Sheet("Sheet"); err != nil {
@@ -127,13 +129,13 @@ func (w *Writer) endSheet() error {
 		return nil
 	}
 	_, _ = w.part.WriteString("</sheetData></worksheet>")
-	err := w.part.Flush() // tells a failure before it, too
+	err := w.part.Flush() // also returns any earlier write error
 	w.part = nil
 	return err
 }
 
-// free makes a name that a sheet may have and none has yet.
-func (w *Writer) free(name string) string {
+// uniqueName returns a valid sheet name, based on name, that is not in use yet.
+func (w *Writer) uniqueName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if strings.ContainsRune(`[]:*?/\`, r) || r < ' ' {
 			return '_'
@@ -150,7 +152,7 @@ func (w *Writer) free(name string) string {
 			end = fmt.Sprintf(" (%d)", n)
 		}
 		runes := []rune(name)
-		one := string(runes[:min(len(runes), nameMax-len(end))]) + end
+		one := string(runes[:min(len(runes), maxNameLength-len(end))]) + end
 		if !w.has(one) {
 			return one
 		}
@@ -178,13 +180,13 @@ func appendCell(b []byte, v any, style int) []byte {
 		}
 		return append(b, `<c t="b"><v>0</v></c>`...)
 	case int:
-		return appendWhole(b, int64(v))
+		return appendInt(b, int64(v))
 	case int32:
-		return appendWhole(b, int64(v))
+		return appendInt(b, int64(v))
 	case int64:
-		return appendWhole(b, v)
+		return appendInt(b, v)
 	case uint32:
-		return appendWhole(b, int64(v))
+		return appendInt(b, int64(v))
 	case float64:
 		if math.IsNaN(v) || math.IsInf(v, 0) {
 			return append(b, "<c/>"...)
@@ -196,17 +198,17 @@ func appendCell(b []byte, v any, style int) []byte {
 	return appendText(b, fmt.Sprint(v), style)
 }
 
-// wholeMax is the largest number that a spreadsheet, which has 15 digits, keeps as it is.
-const wholeMax = 999_999_999_999_999
+// maxExactInt is the largest integer that spreadsheets, which keep 15 digits, store exactly.
+const maxExactInt = 999_999_999_999_999
 
-func appendWhole(b []byte, n int64) []byte {
-	if n > wholeMax || n < -wholeMax {
+func appendInt(b []byte, n int64) []byte {
+	if n > maxExactInt || n < -maxExactInt {
 		return appendText(b, strconv.FormatInt(n, 10), styleNone)
 	}
 	return append(strconv.AppendInt(append(b, "<c><v>"...), n, 10), "</v></c>"...)
 }
 
-// epoch is day 0 of a spreadsheet, for days after February 1900.
+// epoch is day 0 of spreadsheet dates. It is correct for dates after February 1900.
 var epoch = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 
 func appendTime(b []byte, t time.Time) []byte {
@@ -224,15 +226,15 @@ func appendText(b []byte, text string, style int) []byte {
 		b = append(b, fmt.Sprintf(` s="%d"`, style)...)
 	}
 	b = append(b, `><is><t xml:space="preserve">`...)
-	return append(escape(b, cut(text)), "</t></is></c>"...)
+	return append(escape(b, truncate(text)), "</t></is></c>"...)
 }
 
 // Fits reports whether a cell can hold all of text.
-func Fits(text string) bool { return cut(text) == text }
+func Fits(text string) bool { return truncate(text) == text }
 
-// cut is as much of a text as a cell holds; more is told by an ellipsis.
-func cut(text string) string {
-	if len(text) <= cellMax {
+// truncate shortens text to fit a cell, ending it with an ellipsis if anything was removed.
+func truncate(text string) string {
+	if len(text) <= maxCellLength {
 		return text
 	}
 	units, end := 0, 0
@@ -241,18 +243,18 @@ func cut(text string) string {
 		if r > 0xFFFF {
 			units++
 		}
-		if units > cellMax {
+		if units > maxCellLength {
 			return text[:end] + "…"
 		}
-		if units < cellMax {
+		if units < maxCellLength {
 			end = i + utf8.RuneLen(r)
 		}
 	}
 	return text
 }
 
-// escape writes text as XML. What XML cannot hold is written as spreadsheets write it, _x001B_; so is the underscore of
-// a text that looks like that.
+// escape appends text as XML character data. Characters that XML cannot represent use the spreadsheet
+// notation _x001B_. If the text itself looks like that notation, its underscore is escaped.
 func escape(b []byte, text string) []byte {
 	for i, r := range text {
 		switch {

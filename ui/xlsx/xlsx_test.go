@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// read gives a sheet's rows as kind:value.
+// read returns a sheet's rows, with each cell as type:value.
 func read(t *testing.T, book []byte, sheet string) (rows [][]string) {
 	t.Helper()
 	z, err := zip.NewReader(bytes.NewReader(book), int64(len(book)))
@@ -61,27 +61,27 @@ func write(t *testing.T, w *Writer, rows ...[]any) {
 	}
 }
 
-func TestCellsKeepWhatTheyAre(t *testing.T) {
+func TestCellTypes(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		cell any
 		want string
 	}{
-		{"a text that would be a formula", `=HYPERLINK("http://x","y")`, `inlineStr:=HYPERLINK("http://x","y")`},
-		{"a text that is a number", "007", "inlineStr:007"},
-		{"blanks and lines", " a\n\tb ", "inlineStr: a\n\tb "},
+		{"formula-like text", `=HYPERLINK("http://x","y")`, `inlineStr:=HYPERLINK("http://x","y")`},
+		{"numeric text", "007", "inlineStr:007"},
+		{"whitespace", " a\n\tb ", "inlineStr: a\n\tb "},
 		{"XML", `<b>&amp;"`, `inlineStr:<b>&amp;"`},
-		{"what XML cannot hold", "a\x1bb\x00", "inlineStr:a_x001B_b_x0000_"},
-		{"a text that looks like that", "_x0041_", "inlineStr:_x005F_x0041_"},
-		{"no UTF-8", "a\xffb", "inlineStr:a\uFFFDb"},
+		{"control characters", "a\x1bb\x00", "inlineStr:a_x001B_b_x0000_"},
+		{"text that looks escaped", "_x0041_", "inlineStr:_x005F_x0041_"},
+		{"invalid UTF-8", "a\xffb", "inlineStr:a\uFFFDb"},
 		{"Chinese", "订单", "inlineStr:订单"},
-		{"a whole number", 1204, ":1204"},
-		{"one with more digits than a spreadsheet has", int64(1<<62 + 1), "inlineStr:4611686018427387905"},
-		{"a real number", 0.25, ":0.25"},
-		{"no number", math.NaN(), ":"},
-		{"a truth", true, "b:1"},
-		{"a time", time.Date(2026, 12, 23, 12, 0, 0, 0, time.UTC), ":46379.5000000000"},
-		{"no time", time.Time{}, ":"},
+		{"integer", 1204, ":1204"},
+		{"integer with more than 15 digits", int64(1<<62 + 1), "inlineStr:4611686018427387905"},
+		{"float", 0.25, ":0.25"},
+		{"NaN", math.NaN(), ":"},
+		{"bool", true, "b:1"},
+		{"time", time.Date(2026, 12, 23, 12, 0, 0, 0, time.UTC), ":46379.5000000000"},
+		{"zero time", time.Time{}, ":"},
 		{"nothing", nil, ":"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,9 +102,9 @@ func TestCellsKeepWhatTheyAre(t *testing.T) {
 	}
 }
 
-func TestALongTextSaysThatItIsCut(t *testing.T) {
+func TestTruncate(t *testing.T) {
 	for _, r := range []string{"x", "单", "😀"} {
-		got := cut(strings.Repeat(r, cellMax+10))
+		got := truncate(strings.Repeat(r, maxCellLength+10))
 		units := 0
 		for _, c := range got {
 			units++
@@ -112,16 +112,16 @@ func TestALongTextSaysThatItIsCut(t *testing.T) {
 				units++
 			}
 		}
-		if units > cellMax || units < cellMax-1 || !strings.HasSuffix(got, r+"…") {
+		if units > maxCellLength || units < maxCellLength-1 || !strings.HasSuffix(got, r+"…") {
 			t.Errorf("%s: %d units, ends in %q", r, units, got[len(got)-8:])
 		}
 	}
-	if whole := strings.Repeat("单", cellMax); cut(whole) != whole {
+	if whole := strings.Repeat("单", maxCellLength); truncate(whole) != whole {
 		t.Error("a text that just fits was cut")
 	}
 }
 
-func TestMoreRowsThanASheetHoldsGoOnInAnother(t *testing.T) {
+func TestSheetOverflow(t *testing.T) {
 	var out bytes.Buffer
 	w := New(&out)
 	w.max = 3
@@ -143,7 +143,7 @@ func TestMoreRowsThanASheetHoldsGoOnInAnother(t *testing.T) {
 	}
 }
 
-func TestAWorkbookWithoutSheetsOpens(t *testing.T) {
+func TestEmptyWorkbook(t *testing.T) {
 	var out bytes.Buffer
 	if err := New(&out).Close(); err != nil {
 		t.Fatal(err)
@@ -153,13 +153,13 @@ func TestAWorkbookWithoutSheetsOpens(t *testing.T) {
 	}
 }
 
-func TestRowsNeedASheet(t *testing.T) {
+func TestRowWithoutSheet(t *testing.T) {
 	if err := New(io.Discard).Row("a"); err == nil {
 		t.Error("no error")
 	}
 }
 
-func TestAFailureIsTold(t *testing.T) {
+func TestWriteError(t *testing.T) {
 	w := New(brokenPipe{})
 	err := w.Sheet("s", "h")
 	for range 100_000 {
@@ -168,7 +168,7 @@ func TestAFailureIsTold(t *testing.T) {
 		}
 		err = w.Row(strings.Repeat("x", 100), time.Now())
 	}
-	t.Error("nobody said that nothing was written")
+	t.Error("the write error was not returned")
 }
 
 type brokenPipe struct{}
