@@ -1,41 +1,42 @@
 package api
 
-// Access says who may do what.
+// Access lists the cluster's users and the requests that access control rejected.
 type Access struct {
-	Mode  string       `json:"mode"` // off, observe, enforce
-	Users []AccessUser `json:"users"`
-	// requests to this node since its start whose client did not prove to be a user
-	Unknown   int64           `json:"unknown"`
-	Forbidden int64           `json:"forbidden"` // requests whose user may not
-	Refused   []RefusedClient `json:"refused"`   // by this node, the newest first; with mode observe what would be
+	Mode    string       `json:"mode"`    // off, observe or enforce
+	Users   []AccessUser `json:"users"`   // all users
+	Unknown int64        `json:"unknown"` // unauthenticated requests to this node since it started
+	// Requests to this node since it started that the user was not permitted to make.
+	Forbidden int64 `json:"forbidden"`
+	// Clients that this node rejected (or would have, in observe mode), newest first.
+	Refused []RefusedClient `json:"refused"`
 }
 
-// AccessUser is a user with its policies.
+// AccessUser is a user and its policies.
 type AccessUser struct {
-	Name     string         `json:"name"`
-	Super    bool           `json:"super"` // may do everything
-	Disabled bool           `json:"disabled"`
-	Policies []AccessPolicy `json:"policies"`
+	Name     string         `json:"name"`     // user name
+	Super    bool           `json:"super"`    // whether the user has every permission
+	Disabled bool           `json:"disabled"` // whether the user is disabled
+	Policies []AccessPolicy `json:"policies"` // the user's policies
 }
 
 // AccessPolicy allows or denies actions on a resource.
 type AccessPolicy struct {
-	Resource string   `json:"resource"` // Topic:orders, Topic:ord*, Group:billing, Cluster:*, *
-	Actions  []string `json:"actions"`  // Pub, Sub, Create, Update, Delete, Get, List, All
-	From     []string `json:"from"`     // addresses or networks; none: all
-	Deny     bool     `json:"deny"`
-	Default  bool     `json:"default"` // counts where none of the others matches
+	Resource string   `json:"resource"` // for example Topic:orders, Topic:ord*, Group:billing, Cluster:* or *
+	Actions  []string `json:"actions"`  // any of Pub, Sub, Create, Update, Delete, Get, List and All
+	From     []string `json:"from"`     // source addresses or networks; empty matches all
+	Deny     bool     `json:"deny"`     // whether the policy denies rather than allows
+	Default  bool     `json:"default"`  // whether it applies only if no other policy matches
 }
 
-// RefusedClient is why a client was refused last.
+// RefusedClient describes the latest rejection of a client.
 type RefusedClient struct {
-	At    int64  `json:"at"`
-	Addr  string `json:"addr"`
-	Text  string `json:"text"`
-	Count int64  `json:"count"` // of requests
+	At    int64  `json:"at"`    // time of the rejection, Unix ms
+	Addr  string `json:"addr"`  // client address
+	Text  string `json:"text"`  // reason for the rejection
+	Count int64  `json:"count"` // number of rejected requests
 }
 
-// Acts of an AccessChange.
+// Values of AccessChange.Act.
 const (
 	AccessCreate  = "create"
 	AccessDelete  = "delete"
@@ -47,22 +48,22 @@ const (
 	AccessRevoke  = "revoke"
 )
 
-// AccessChange is what is done with a user.
+// AccessChange is a request to change a user.
 type AccessChange struct {
-	Act      string   `json:"act"`
-	Super    bool     `json:"super,omitempty"`    // of create
-	Resource string   `json:"resource,omitempty"` // of allow, deny and revoke
-	Actions  []string `json:"actions,omitempty"`  // of allow and deny
-	From     []string `json:"from,omitempty"`     // likewise
+	Act      string   `json:"act"`                // create, delete, enable, disable, set-secret, allow, deny or revoke
+	Super    bool     `json:"super,omitempty"`    // for create, whether to make a super user
+	Resource string   `json:"resource,omitempty"` // the resource for allow, deny and revoke
+	Actions  []string `json:"actions,omitempty"`  // the actions for allow and deny
+	From     []string `json:"from,omitempty"`     // the source addresses or networks for allow and deny
 }
 
-// AccessChanged tells the secret that was made, which nobody sees again.
+// AccessChanged is the result of changing a user.
 type AccessChanged struct {
-	Secret string `json:"secret,omitempty"`
+	Secret string `json:"secret,omitempty"` // the generated secret, if any; it cannot be retrieved again
 }
 
-// AccessRight is whether a user may do something, and which policy says so.
+// AccessRight is the result of a permission check.
 type AccessRight struct {
-	Allowed bool   `json:"allowed"`
-	Why     string `json:"why"`
+	Allowed bool   `json:"allowed"` // whether the user may perform the action
+	Why     string `json:"why"`     // the policy or other reason that decided
 }

@@ -7,69 +7,62 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Comparison says what chosen messages have in common that others have not.
+// Comparison reports the attributes that distinguish a selection of messages from a baseline.
 type Comparison struct {
-	Answer trail.Answer `json:"answer"`
-	Reason string       `json:"reason"`
-	// Text is the answer in a sentence.
-	Text     string          `json:"text"`
-	Set      string          `json:"set"`
-	Outcome  compare.Outcome `json:"outcome"`  // different, alike or too-few
-	Findings []CompareFound  `json:"findings"` // what tells the most first
-	// Compared are the messages of each side that were compared, and Found how many there were in what was looked at.
-	ChosenCompared int    `json:"chosenCompared"`
-	OthersCompared int    `json:"othersCompared"`
-	ChosenFound    uint64 `json:"chosenFound"`
-	OthersFound    uint64 `json:"othersFound"`
-
-	Looked trail.Looked `json:"looked"`
-	// Earlier is what the chosen ones were compared with, when that was an earlier time.
-	Earlier *trail.Looked `json:"earlier"`
-	// LeastMicros is the duration from which on messages are late, slow or in the box.
-	LeastMicros int64           `json:"leastMicros"`
-	Properties  CompareReadFrom `json:"properties"`
-
-	Coverage trail.Coverage `json:"coverage"` // of the requested range
+	// Result of the trail query: found, nothing, failed or not-recorded.
+	Answer         trail.Answer    `json:"answer"`
+	Reason         string          `json:"reason"`         // why the result is missing or incomplete
+	Text           string          `json:"text"`           // one-sentence summary
+	Set            string          `json:"set"`            // the requested selection
+	Outcome        compare.Outcome `json:"outcome"`        // different, alike or too-few
+	Findings       []CompareFound  `json:"findings"`       // distinguishing attributes, strongest first
+	ChosenCompared int             `json:"chosenCompared"` // number of selected messages compared
+	OthersCompared int             `json:"othersCompared"` // number of baseline messages compared
+	ChosenFound    uint64          `json:"chosenFound"`    // number of selected messages in the sample
+	OthersFound    uint64          `json:"othersFound"`    // number of baseline messages in the sample
+	Looked         trail.Looked    `json:"looked"`         // how the range was sampled
+	Earlier        *trail.Looked   `json:"earlier"`        // how the baseline was sampled, if it is an earlier range
+	LeastMicros    int64           `json:"leastMicros"`    // latency threshold of the selection in µs
+	Properties     CompareReadFrom `json:"properties"`     // how many messages had their user properties compared
+	Coverage       trail.Coverage  `json:"coverage"`       // how completely the trail covers the requested range
 }
 
-// CompareFound is one value that is more frequent among the chosen messages.
+// CompareFound is an attribute value that is more frequent among the selected messages.
 type CompareFound struct {
-	Finding compare.Finding `json:"finding"`
-	Text    string          `json:"text"`
-	// Search are the parameters of GET /messages that find messages with this value; empty: a search cannot.
+	Finding compare.Finding `json:"finding"` // the attribute, its value and its frequencies
+	Text    string          `json:"text"`    // one-sentence summary
+	// Parameters for GET /messages that find such messages; empty if the attribute is not searchable.
 	Search map[string]string `json:"search"`
 }
 
-// CompareReadFrom says of how many messages the log was read for properties of the users' own.
+// CompareReadFrom reports how many messages were read from the log to compare their user properties.
 type CompareReadFrom struct {
-	Read int    `json:"messagesRead"`
-	Of   int    `json:"messagesCompared"`
-	Why  string `json:"why"` // why not of all
+	Read int    `json:"messagesRead"`     // number of messages whose properties were read
+	Of   int    `json:"messagesCompared"` // number of messages in the comparison
+	Why  string `json:"why"`              // why some were not read
 }
 
-// LetterClusters are a group's dead letters, parted by what they have in common.
+// LetterClusters holds a consumer group's dead letters, grouped by common attributes.
 type LetterClusters struct {
-	Total    int64           `json:"total"`   // kept of this group
-	Matching int64           `json:"letters"` // that match the filter, of those that were read
-	Read     int64           `json:"scanned"`
-	Clusters []LetterCluster `json:"clusters"` // that with the most letters first
-	// Compared are the other messages that were consumed; 0: letters were parted by topic and tag alone, and Reason
-	// says why.
+	Total    int64           `json:"total"`    // number of dead letters retained for the group
+	Matching int64           `json:"letters"`  // number of scanned dead letters that match the filter
+	Read     int64           `json:"scanned"`  // number of dead letters scanned
+	Clusters []LetterCluster `json:"clusters"` // the clusters, largest first
+	// Number of consumed messages used as the baseline; if 0, only topic and tag were used for grouping.
 	Compared int    `json:"othersCompared"`
-	Reason   string `json:"reason"`
+	Reason   string `json:"reason"` // why the baseline is missing or incomplete
 }
 
-// LetterCluster is a part of them.
+// LetterCluster is a set of dead letters with common attributes.
 type LetterCluster struct {
-	Shares   []CompareFound       `json:"shares"` // what made the cluster first; empty: nothing was found
-	Text     string               `json:"text"`
-	Letters  int                  `json:"letters"`
-	Resent   int                  `json:"resent"`
-	First    int64                `json:"firstDiedAt"` // ms
-	Last     int64                `json:"lastDiedAt"`
-	Examples []inspect.DeadLetter `json:"examples"` // newest first, at most 3
-	// Open are the offsets of those that nobody resent, by broker group, newest first.
-	Open map[string][]int64 `json:"openOffsets"`
+	Shares   []CompareFound       `json:"shares"`      // the common attributes, the defining one first
+	Text     string               `json:"text"`        // one-sentence summary
+	Letters  int                  `json:"letters"`     // number of dead letters
+	Resent   int                  `json:"resent"`      // number that were already resent
+	First    int64                `json:"firstDiedAt"` // when the oldest was dead-lettered, Unix ms
+	Last     int64                `json:"lastDiedAt"`  // when the newest was dead-lettered, Unix ms
+	Examples []inspect.DeadLetter `json:"examples"`    // up to 3 dead letters, newest first
+	Open     map[string][]int64   `json:"openOffsets"` // offsets not yet resent, by broker group, newest first
 }
 
 // Localize implements catalog.Localizer.

@@ -1,10 +1,19 @@
-// Package api is the console's public contract: the JSON shapes of /api/v1 and the OpenAPI document made from them.
+// Package api defines the request and response types of the HTTP API under /api/v1. The operations are listed in
+// gen/operations.go and implemented in ui/server.
 //
-// Words: a Problem is RFC 9457's problem+json with what failed, why, and what to do next. Times named At in broker
-// state are ms since the epoch, those named Micros are µs.
+// Running go generate writes openapi.json and docs/api.md, and a test fails if either is stale. The
+// console's TypeScript types are generated from openapi.json. A Go type's name becomes its schema
+// name, so it must not change once released. The comments on types and fields become their
+// descriptions, so write them for API users.
 //
-// Invariants: openapi.json is generated from these types and checked by a test; the page's TypeScript types come from
-// it. Goroutines: none.
+// Times are Unix milliseconds, except in fields whose names end in Micros.
 package api
 
-//go:generate go run ./gen openapi.json
+import _ "embed"
+
+//go:generate go run ./gen ../..
+
+// Document is the OpenAPI 3.1 document that the server returns at /api/v1/openapi.json.
+//
+//go:embed openapi.json
+var Document []byte

@@ -5,54 +5,52 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// KeyJourney is the way of a business key over all topics.
+// KeyJourney lists the messages with one business key across all topics.
 type KeyJourney struct {
-	Key        string       `json:"key"`
-	Answer     trail.Answer `json:"answer"`
-	Reason     string       `json:"reason,omitempty"`
-	FromMicros int64        `json:"fromMicros"`
-	ToMicros   int64        `json:"toMicros"`
-	Now        int64        `json:"now"`
-	More       bool         `json:"more"` // there are older messages than those that are told
-
-	Coverage trail.Coverage `json:"coverage"`
-	Summary  journey.Note   `json:"summary"` // the number of messages, as far as it is known
-
-	Stops []journey.Stop `json:"stops"` // oldest first
-	Notes []journey.Note `json:"notes"` // what stands out
-	// Findings lists the problems of the topics of these messages, and of the groups that read them.
+	Key string `json:"key"` // the business key
+	// Result of the trail query: found, nothing, failed or not-recorded.
+	Answer     trail.Answer   `json:"answer"`
+	Reason     string         `json:"reason,omitempty"` // why the result is missing or incomplete
+	FromMicros int64          `json:"fromMicros"`       // start of the range, Unix µs
+	ToMicros   int64          `json:"toMicros"`         // end of the range, Unix µs
+	Now        int64          `json:"now"`              // the node's current time, Unix ms
+	More       bool           `json:"more"`             // whether there are older messages that are not listed
+	Coverage   trail.Coverage `json:"coverage"`         // how completely the trail covers the requested range
+	Summary    journey.Note   `json:"summary"`          // the number of messages, as far as it is known
+	Stops      []journey.Stop `json:"stops"`            // the sent and rejected messages, oldest first
+	Notes      []journey.Note `json:"notes"`            // notable patterns, such as duplicate sends
+	// Problems of these messages' topics and of the consumer groups that read them.
 	Findings Findings `json:"findings"`
 }
 
-// Found is what somebody remembers in part. Whole keys only are in an index: parts of keys are looked for among
-// messages that were refused, retried or given up.
+// Found holds the keys and tags that contain a search text. Only whole keys are indexed, so partial keys are matched
+// against rejected, retried and dead-lettered messages.
 type Found struct {
-	What       string       `json:"what"`
-	Answer     trail.Answer `json:"answer"`
-	Reason     string       `json:"reason,omitempty"`
-	FromMicros int64        `json:"fromMicros"`
-	ToMicros   int64        `json:"toMicros"`
-
-	Keys    []trail.FoundKey `json:"keys"`
-	Tags    []trail.FoundTag `json:"tags"`    // of the last hour
-	Guessed []string         `json:"guessed"` // keys that were looked for because others look like them
-
-	Coverage trail.Coverage `json:"coverage"` // of the requested range
+	What string `json:"what"` // the search text
+	// Result of the trail query: found, nothing, failed or not-recorded.
+	Answer     trail.Answer     `json:"answer"`
+	Reason     string           `json:"reason,omitempty"` // why the result is missing or incomplete
+	FromMicros int64            `json:"fromMicros"`       // start of the range, Unix µs
+	ToMicros   int64            `json:"toMicros"`         // end of the range, Unix µs
+	Keys       []trail.FoundKey `json:"keys"`             // matching keys
+	Tags       []trail.FoundTag `json:"tags"`             // matching tags from the last hour
+	Guessed    []string         `json:"guessed"`          // whole keys that were also tried, modeled on existing keys
+	Coverage   trail.Coverage   `json:"coverage"`         // how completely the trail covers the requested range
 }
 
-// Explanation says of a message, a key or a consumer group what its page says.
+// Explanation is a plain-text account of a message, a key or a consumer group.
 type Explanation struct {
-	What  string        `json:"what"`
-	Kind  string        `json:"kind"`  // message, key, group, nothing
-	Title string        `json:"title"` // who or what it is, in a line
-	Parts []Explanatory `json:"parts"`
-	Page  string        `json:"page"` // where a person sees it
-	Text  string        `json:"text"` // all of it, for a ticket; times are UTC
+	What  string        `json:"what"`  // the requested message ID, key or group name
+	Kind  string        `json:"kind"`  // message, key, group or nothing
+	Title string        `json:"title"` // one-line description of the subject
+	Parts []Explanatory `json:"parts"` // the statements of the explanation
+	Page  string        `json:"page"`  // URL of the subject's console page
+	Text  string        `json:"text"`  // the whole explanation, for pasting into a ticket; times are UTC
 }
 
-// Explanatory is one sentence of an explanation, and what it rests on.
+// Explanatory is one statement of an explanation.
 type Explanatory struct {
-	Text     string   `json:"text"`
-	Evidence []string `json:"evidence"`
-	Page     string   `json:"page,omitempty"` // with the evidence
+	Text     string   `json:"text"`           // the statement
+	Evidence []string `json:"evidence"`       // lines that support it
+	Page     string   `json:"page,omitempty"` // URL of the console page that shows the evidence
 }

@@ -5,42 +5,43 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// GroupWork holds the measurements of a consumer group over a range. Its causes and advice quote findings.
+// GroupWork holds the measurements of a consumer group over a time range. Its causes and advice quote findings.
 type GroupWork struct {
-	Group string `json:"group"`
-	// Answer says how far the trail knows: found, nothing (no member took anything), failed, not-recorded.
+	Group string `json:"group"` // consumer group name
+	// found, nothing (no consumer received a message), failed or not-recorded
 	Answer     trail.Answer `json:"answer"`
-	Reason     string       `json:"reason,omitempty"`
-	FromMicros int64        `json:"fromMicros"`
-	ToMicros   int64        `json:"toMicros"`
-	// Current reports whether the range reaches the present. Otherwise a quoted finding may have ended.
-	Current    bool            `json:"current"`
-	StepMicros int64           `json:"stepMicros"`
-	Slice      int64           `json:"sliceMicros"`   // of each step's end that was read; 0: all was
-	Counted    int64           `json:"countedMicros"` // members' rates are from here on
-	Members    groups.Members  `json:"members"`
-	Owners     groups.Owners   `json:"owners"`
-	Backlog    groups.Backlog  `json:"backlog"`
-	Help       groups.Help     `json:"help"`
-	Holes      []trail.Shipped `json:"holes"` // rows that are known to be missing
+	Reason     string       `json:"reason,omitempty"` // why the result is missing or incomplete
+	FromMicros int64        `json:"fromMicros"`       // start of the range, Unix µs
+	ToMicros   int64        `json:"toMicros"`         // end of the range, Unix µs
+	// Whether the range reaches the present; if not, a quoted finding may have ended.
+	Current    bool  `json:"current"`
+	StepMicros int64 `json:"stepMicros"` // length of one step of the time series in µs
+	// Μs sampled at the end of each step; 0 if whole steps were read.
+	Slice   int64           `json:"sliceMicros"`
+	Counted int64           `json:"countedMicros"` // start of the period that consumer rates cover, Unix µs
+	Members groups.Members  `json:"members"`       // throughput and latency of each consumer
+	Owners  groups.Owners   `json:"owners"`        // assignment of queues to consumers over time
+	Backlog groups.Backlog  `json:"backlog"`       // the backlog over time
+	Help    groups.Help     `json:"help"`          // advice on reducing the backlog
+	Holes   []trail.Shipped `json:"holes"`         // parts of the trail that are known to be missing
 }
 
-// OddMember is a group with a member that is not as the others.
+// OddMember names a consumer group that has a hung, slow or failing consumer.
 type OddMember struct {
-	Group string          `json:"group"`
-	At    int64           `json:"at"` // ms: when it was looked at
-	Says  groups.Sentence `json:"says"`
+	Group string          `json:"group"` // consumer group name
+	At    int64           `json:"at"`    // time of the analysis, Unix ms
+	Says  groups.Sentence `json:"says"`  // description of the problem
 }
 
-// GroupChecks are the reports that this node keeps of a group, newest first, without what they found.
+// GroupChecks lists the check reports that this node stores for a consumer group.
 type GroupChecks struct {
-	Reports []groups.Report `json:"reports"`
+	Reports []groups.Report `json:"reports"` // the reports without their details, newest first
 }
 
-// GroupCheck is a report beside another one.
+// GroupCheck is a check report and its differences from another one.
 type GroupCheck struct {
-	Report  groups.Report   `json:"report"`
-	With    string          `json:"with"`   // the other's ID; "": there is none
-	WithAt  int64           `json:"withAt"` // ms
-	Changes []groups.Change `json:"changes"`
+	Report  groups.Report   `json:"report"`  // the requested report
+	With    string          `json:"with"`    // ID of the other report; empty if there is none
+	WithAt  int64           `json:"withAt"`  // time of the other report, Unix ms
+	Changes []groups.Change `json:"changes"` // the differences between the two
 }

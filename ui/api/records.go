@@ -6,16 +6,16 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-const statusNotSaid = -1
+const statusUnreported = -1
 
-// Records tells a life in the traditional form: Pub for what was sent, Receive per stored copy, SubBefore per
-// delivery, SubAfter per client-reported processing, Ack per settlement, Recall for a cancel, EndTransaction for each
-// answer to what became of a transaction. Retries are told by the topic that the group consumed, as clients report
-// them.
+// Records converts a message lifecycle to RocketMQ-style trace records: Pub for a send, Receive for each
+// stored copy, SubBefore for each delivery, SubAfter for each processing result that a client reported, Ack
+// for each settlement, Recall for a cancellation, and EndTransaction for each transaction decision. Retries
+// are listed under the original topic, as RocketMQ clients report them.
 func Records(life *trail.Life, storeHost string) []TraceRecord {
 	out := []TraceRecord{}
 	for i := range life.Messages {
-		out = append(out, stored(&life.Messages[i], storeHost)...)
+		out = append(out, copyRecords(&life.Messages[i], storeHost)...)
 	}
 	if len(life.Messages) == 0 {
 		return out
@@ -25,14 +25,14 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 		if len(d.Skipped) == 1 && d.To-d.From == 1 {
 			continue
 		}
-		r, retries := ranged(life, last, storeHost, d.Broker, d.Topic, d.QueueID, d.From, d.To)
+		r, retries := recordInRange(life, last, storeHost, d.Broker, d.Topic, d.QueueID, d.From, d.To)
 		r.Success, r.TraceType, r.Timestamp, r.GroupName, r.ClientHost = true, "SubBefore", d.SentMicros/1000, d.Group,
 			host(d.Addr, d.Client)
 		r.RetryTimes, r.CostTime = max(int(d.Attempt)-1, retries), d.WaitedMicros/1000
 		out = append(out, r)
 	}
 	for i := range life.Steps {
-		if s := &life.Steps[i]; s.Name != trail.StepCheck && s.Name != trail.StepDiscard { // nobody answered
+		if s := &life.Steps[i]; s.Name != trail.StepCheck && s.Name != trail.StepDiscard { // these steps are not producer decisions
 			r := stepRecord(last, s)
 			if r.TraceType == "EndTransaction" && r.GroupName == "" {
 				r.GroupName = life.Messages[0].ProducerGroup
@@ -41,7 +41,7 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 		}
 	}
 	for _, s := range life.Settlements {
-		r, retries := ranged(life, last, storeHost, s.Broker, s.Topic, s.QueueID, s.From, s.To)
+		r, retries := recordInRange(life, last, storeHost, s.Broker, s.Topic, s.QueueID, s.From, s.To)
 		r.Success, r.TraceType, r.Timestamp, r.GroupName, r.ClientHost = s.Outcome == "acknowledged",
 			"Ack", s.AtMicros/1000, s.Group, s.Client
 		r.RetryTimes = retries
@@ -50,9 +50,9 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 	return out
 }
 
-// ranged is the record of the copy in a range, and how often that had been retried; the newest copy's when none is
-// there.
-func ranged(life *trail.Life, last TraceRecord, storeHost, broker, topic string, queue int32,
+// recordInRange returns the record and retry count of the copy that lies in an offset range of a
+// queue. If no copy does, it returns last.
+func recordInRange(life *trail.Life, last TraceRecord, storeHost, broker, topic string, queue int32,
 	from, to int64) (TraceRecord, int) {
 	for i := range life.Messages {
 		if m := &life.Messages[i]; m.In(broker, topic, queue, from, to) {
@@ -71,7 +71,7 @@ func host(addr, client string) string {
 
 var messageTypes = map[string]string{"fifo": "Order_Msg", "delay": "Delay_Msg", "transaction": "Trans_msg_Commit"}
 
-// record is what all records of a message say.
+// record returns the fields that all records of a message share.
 func record(m *trail.Message, storeHost string) TraceRecord {
 	kind := messageTypes[m.Type]
 	if kind == "" {
@@ -81,14 +81,15 @@ func record(m *trail.Message, storeHost string) TraceRecord {
 		kind = "Trans_Msg_Half"
 	}
 	return TraceRecord{
-		ConsumeStatus: statusNotSaid, Topic: m.UserTopic(), MsgID: m.ID, OffsetMsgID: m.OffsetID, Tags: m.Tag,
+		ConsumeStatus: statusUnreported, Topic: m.UserTopic(), MsgID: m.ID, OffsetMsgID: m.OffsetID, Tags: m.Tag,
 		Keys:      strings.Join(m.Keys, " "),
 		StoreHost: storeHost, BodyLength: int64(m.BodyBytes), MsgType: kind, RetryTimes: int(m.ReconsumeTimes),
 	}
 }
 
-// stored are the records of a copy: nobody sent what the broker fired, nor retries and dead letters.
-func stored(m *trail.Message, storeHost string) []TraceRecord {
+// copyRecords returns the records of one stored copy. Retries, dead letters and copies written by
+// the timer have no Pub record, because no producer sent them.
+func copyRecords(m *trail.Message, storeHost string) []TraceRecord {
 	pub := record(m, storeHost)
 	pub.Success, pub.TraceType, pub.Timestamp, pub.GroupName, pub.ClientHost = true, "Pub", m.BornMicros/1000,
 		m.ProducerGroup, m.ProducerAddr
@@ -107,7 +108,7 @@ func stored(m *trail.Message, storeHost string) []TraceRecord {
 	return []TraceRecord{pub, receive}
 }
 
-// transactionStates are LocalTransactionState's.
+// transactionStates maps steps to the names in RocketMQ's LocalTransactionState.
 var transactionStates = map[string]string{
 	trail.StepCommit: "COMMIT_MESSAGE", trail.StepRollback: "ROLLBACK_MESSAGE", "end-transaction": "UNKNOW",
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A transaction that was rolled back reached nobody: its records name its producer, and no consumer.
-func TestRecordsOfARolledBackMessage(t *testing.T) {
+// A rolled-back message is never delivered, so its records name only the producer.
+func TestRecordsAfterRollback(t *testing.T) {
 	half := trail.Message{
 		ID: "ID", Type: "transaction", Topic: trail.HalfTopic, RealTopic: "orders", Timing: trail.TimingHalf,
 		ProducerGroup: "shop", ProducerAddr: "10.0.0.9:1",
@@ -21,7 +21,7 @@ func TestRecordsOfARolledBackMessage(t *testing.T) {
 	records := Records(life, "")
 	for _, r := range records {
 		kinds = append(kinds, r.TraceType)
-		if r.GroupName != "shop" || r.MsgType != "Trans_Msg_Half" || r.ConsumeStatus != statusNotSaid {
+		if r.GroupName != "shop" || r.MsgType != "Trans_Msg_Half" || r.ConsumeStatus != statusUnreported {
 			t.Errorf("%+v", r)
 		}
 	}

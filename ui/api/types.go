@@ -6,144 +6,154 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Problem is an error's answer (RFC 9457, application/problem+json).
+// Problem is an error response (RFC 9457, application/problem+json).
 type Problem struct {
-	Type   string `json:"type"`
-	Title  string `json:"title"` // what failed
-	Status int    `json:"status"`
-	Detail string `json:"detail"` // why, naming the value and the limit
-	Next   string `json:"next"`   // what to do
-	ID     string `json:"id"`     // request number, also in the log
+	Type   string `json:"type"`   // always about:blank
+	Title  string `json:"title"`  // what failed
+	Status int    `json:"status"` // HTTP status code
+	Detail string `json:"detail"` // why it failed, with the value and the limit
+	Next   string `json:"next"`   // what to do about it
+	ID     string `json:"id"`     // request ID, which also appears in the node's log
 }
 
-// Point is one sample of the broker's counters: rates per second over the sample's length.
+// Point is one sample of the cluster's throughput and backlog.
 type Point struct {
-	At       int64   `json:"at"`       // ms
-	In       float64 `json:"in"`       // stored in topics other than system topics
-	SystemIn float64 `json:"systemIn"` // stored in system topics
-	Out      float64 `json:"out"`      // delivered, once for each group and attempt
-	BytesIn  float64 `json:"bytesIn"`  // of In
-	BytesOut float64 `json:"bytesOut"`
-	Lag      int64   `json:"lag"` // messages, all groups
+	At       int64   `json:"at"`       // end of the sample, Unix ms
+	In       float64 `json:"in"`       // messages stored per second, excluding system topics
+	SystemIn float64 `json:"systemIn"` // messages stored per second in system topics
+	Out      float64 `json:"out"`      // deliveries per second, counting every group and attempt
+	BytesIn  float64 `json:"bytesIn"`  // bytes stored per second, excluding system topics
+	BytesOut float64 `json:"bytesOut"` // bytes delivered per second
+	Lag      int64   `json:"lag"`      // backlog of all non-system groups, in messages
 }
 
-// Overview is the first page.
+// Overview summarizes the state of the cluster for the console's first page.
 type Overview struct {
-	Node  inspect.Node `json:"node"`
-	Trail trail.Status `json:"trail"`
-	// Changes of the cluster that are under way, failed, or last: nodes that are drained.
+	Node  inspect.Node `json:"node"`  // the responding node
+	Trail trail.Status `json:"trail"` // state of the trail
+	// Topology changes that are running, have failed, or stay in effect (drains).
 	Changes []inspect.ChangeProgress `json:"changes"`
-	Nodes   []inspect.ClusterNode    `json:"nodes"` // none: this node is alone
-	Topics  int                      `json:"topics"`
-	Groups  int                      `json:"groups"`
-	Clients int                      `json:"clients"`
-	Lag     int64                    `json:"lagMessages"`
-	Worst   []inspect.Group          `json:"worst"`      // groups with lag, most messages first, at most 20
-	Odd     []OddMember              `json:"oddMembers"` // of these groups: members that hang, are slow, or fail
-	Unread  []string                 `json:"unread"`     // topics with messages and without a group, at most 10
-	// UnreadTopics is how many such topics there are.
-	UnreadTopics int               `json:"unreadTopics"`
-	Firing       int               `json:"alarmsFiring"`
-	Alarms       []AlarmLine       `json:"alarms"`   // that fire, the most severe first, at most 5
-	Series       []Point           `json:"series"`   // last 15 minutes
-	Happenings   []trail.Happening `json:"happened"` // newest first
-	Answer       trail.Answer      `json:"answer"`   // of the happenings
-	Reason       string            `json:"reason"`
+	Nodes   []inspect.ClusterNode    `json:"nodes"`       // the cluster's nodes; empty for a standalone node
+	Topics  int                      `json:"topics"`      // number of non-system topics
+	Groups  int                      `json:"groups"`      // number of non-system consumer groups
+	Clients int                      `json:"clients"`     // number of client connections
+	Lag     int64                    `json:"lagMessages"` // backlog of all non-system groups
+	// Up to 20 groups with the largest or oldest backlogs, largest first.
+	Worst        []inspect.Group   `json:"worst"`
+	Odd          []OddMember       `json:"oddMembers"`   // hung, slow or failing consumers of those groups
+	Unread       []string          `json:"unread"`       // up to 10 topics with messages but no consumer group
+	UnreadTopics int               `json:"unreadTopics"` // total number of such topics
+	Firing       int               `json:"alarmsFiring"` // number of firing alerts
+	Alarms       []AlarmLine       `json:"alarms"`       // up to 5 firing alerts, most severe first
+	Series       []Point           `json:"series"`       // throughput and backlog over the last 15 minutes
+	Happenings   []trail.Happening `json:"happened"`     // recent events, newest first
+	// Result of the query for events: found, nothing, failed or not-recorded.
+	Answer trail.Answer `json:"answer"`
+	Reason string       `json:"reason"` // why the events are missing or incomplete
 }
 
-// MessageLife is everything about one message.
+// MessageLife is the lifecycle of one message.
 type MessageLife struct {
-	Life     trail.Life        `json:"life"`
-	Stored   *trail.Message    `json:"stored"` // as the broker's log has it now; null when it is gone
+	Life trail.Life `json:"life"` // what the trail recorded about the message
+	// The message in the broker's log; null if it was deleted.
+	Stored *trail.Message `json:"stored"`
+	// Number of steps that should have been recorded by now.
 	Expected int               `json:"stepsExpected"`
-	Recorded int               `json:"stepsRecorded"`
-	Verdicts []verdict.Verdict `json:"verdicts"`
-	Clock    verdict.Clock     `json:"clock"`   // the sender's
-	Lineage  []verdict.Copy    `json:"lineage"` // its stored copies as one story, oldest first
-	Records  []TraceRecord     `json:"records"`
-	// Sends has one entry for each time a producer sent the message ID. Each has its own verdicts.
-	Sends []verdict.Send `json:"sends"`
-	// Gaps describes the parts of Life.Coverage that are incomplete.
-	Gaps []verdict.Evidence `json:"gaps"`
-	// Leaders are who led its broker group within its life, oldest first; empty when it was one member all the time.
+	Recorded int               `json:"stepsRecorded"` // number of those steps that were recorded
+	Verdicts []verdict.Verdict `json:"verdicts"`      // the message's state for each consumer group
+	Clock    verdict.Clock     `json:"clock"`         // offset of the producer's clock from the broker's
+	Lineage  []verdict.Copy    `json:"lineage"`       // the stored copies of the message, oldest first
+	Records  []TraceRecord     `json:"records"`       // the lifecycle as RocketMQ-style trace records
+	// One entry for each time a producer sent this message ID.
+	Sends []verdict.Send     `json:"sends"`
+	Gaps  []verdict.Evidence `json:"gaps"` // the gaps in the trail that affect this lifecycle
+	// Leaders of its broker group during its lifecycle, oldest first; empty if the leader did not change.
 	Leaders       []trail.Leadership `json:"leaders"`
-	LeadersReason string             `json:"leadersReason"` // why that is not known; "" when it is
-	Now           int64              `json:"now"`
-	// the trail has no row of it: told from the broker's log alone
-	Rebuilt  bool   `json:"rebuilt"`
-	TraceURL string `json:"traceUrl,omitempty"` // where a tracing tool shows the trace that it brought
+	LeadersReason string             `json:"leadersReason"` // why the leaders are unknown; empty if they are known
+	Now           int64              `json:"now"`           // the node's current time, Unix ms
+	// set if the trail has no row for it and only the log was used
+	Rebuilt bool `json:"rebuilt"`
+	// Link to the message's trace in an external tracing tool.
+	TraceURL string `json:"traceUrl,omitempty"`
 }
 
-// TraceRecord is one record in the traditional form: the 20 fields of the vendor's ListMessageTrace.
+// TraceRecord is a RocketMQ-style trace record, with the 20 fields of Huawei Cloud's ListMessageTrace.
 type TraceRecord struct {
-	Success   bool   `json:"success"`
-	TraceType string `json:"trace_type"` // Pub, Receive, SubBefore, SubAfter, Ack, EndTransaction, Recall
-	Timestamp int64  `json:"timestamp"`  // ms
-	GroupName string `json:"group_name"`
-	CostTime  int64  `json:"cost_time"` // ms
-	RequestID string `json:"request_id"`
-	// 0 success, 1 time-out, 2 exception, 3 null, 5 failed; -1 not said
-	ConsumeStatus        int    `json:"consume_status"`
-	Topic                string `json:"topic"`
-	MsgID                string `json:"msg_id"`
-	OffsetMsgID          string `json:"offset_msg_id"`
-	Tags                 string `json:"tags"`
-	Keys                 string `json:"keys"`
-	StoreHost            string `json:"store_host"`
-	ClientHost           string `json:"client_host"`
-	RetryTimes           int    `json:"retry_times"`
-	BodyLength           int64  `json:"body_length"`
-	MsgType              string `json:"msg_type"` // Normal_Msg, Trans_Msg_Half, Trans_msg_Commit, Delay_Msg, Order_Msg
-	TransactionState     string `json:"transaction_state"`
-	TransactionID        string `json:"transaction_id"`
-	FromTransactionCheck bool   `json:"from_transaction_check"`
+	Success bool `json:"success"` // whether the step succeeded
+	// Pub, Receive, SubBefore, SubAfter, Ack, EndTransaction or Recall.
+	TraceType     string `json:"trace_type"`
+	Timestamp     int64  `json:"timestamp"`      // time of the step, Unix ms
+	GroupName     string `json:"group_name"`     // producer or consumer group
+	CostTime      int64  `json:"cost_time"`      // duration of the step in ms
+	RequestID     string `json:"request_id"`     // request ID that the client reported
+	ConsumeStatus int    `json:"consume_status"` // 0 success, 2 failure, or -1 if not reported
+	Topic         string `json:"topic"`          // topic name
+	MsgID         string `json:"msg_id"`         // message ID
+	OffsetMsgID   string `json:"offset_msg_id"`  // offset message ID
+	Tags          string `json:"tags"`           // message tag
+	Keys          string `json:"keys"`           // message keys, separated by spaces
+	StoreHost     string `json:"store_host"`     // broker address
+	ClientHost    string `json:"client_host"`    // client address or ID
+	RetryTimes    int    `json:"retry_times"`    // number of earlier attempts
+	BodyLength    int64  `json:"body_length"`    // body size in bytes
+	// Normal_Msg, Trans_Msg_Half, Trans_msg_Commit, Delay_Msg or Order_Msg.
+	MsgType              string `json:"msg_type"`
+	TransactionState     string `json:"transaction_state"`      // COMMIT_MESSAGE, ROLLBACK_MESSAGE or UNKNOW
+	TransactionID        string `json:"transaction_id"`         // transaction ID, for EndTransaction
+	FromTransactionCheck bool   `json:"from_transaction_check"` // whether the decision answered a transaction check
 }
 
-// Body is a message's body and properties for display. Looking does not move any offset.
+// Body holds a message's body and properties for display. Reading it does not affect consumers.
 type Body struct {
-	StoredBytes int               `json:"storedBytes"` // of the body as stored
-	Bytes       int               `json:"bytes"`       // after decompression, as far as read
-	Compression string            `json:"compression"` // "", zlib, lz4, zstd
-	Truncated   bool              `json:"truncated"`   // more than the display's limit
-	Kind        string            `json:"kind"`        // json, text, binary
-	Text        string            `json:"text"`        // "" when binary
-	Hex         string            `json:"hex"`         // of the first 4 KiB
-	Properties  map[string]string `json:"properties"`
-	Own         []string          `json:"own"`   // names of properties that its sender chose freely
-	Error       string            `json:"error"` // why it could not be decompressed
+	StoredBytes int               `json:"storedBytes"` // size of the stored body in bytes
+	Bytes       int               `json:"bytes"`       // size after decompression, up to 4 MiB
+	Compression string            `json:"compression"` // compression algorithm, such as zlib; empty if none
+	Truncated   bool              `json:"truncated"`   // whether the body exceeds 4 MiB and was truncated
+	Kind        string            `json:"kind"`        // json, text or binary
+	Text        string            `json:"text"`        // the body; empty if it is binary
+	Hex         string            `json:"hex"`         // the first 4 KiB in hexadecimal
+	Properties  map[string]string `json:"properties"`  // all message properties
+	Own         []string          `json:"own"`         // names of the user-defined properties
+	Error       string            `json:"error"`       // why the body could not be decompressed
 }
 
-// Tick is one event of /api/v1/live.
+// Tick is one event of the live stream.
 type Tick struct {
-	Point   Point        `json:"point"`
-	Trail   trail.Status `json:"trail"`
-	Stopped string       `json:"stopped"`
+	Point   Point        `json:"point"`   // throughput and backlog in the last second
+	Trail   trail.Status `json:"trail"`   // state of the trail
+	Stopped string       `json:"stopped"` // why the node rejects writes; empty if it accepts them
 }
 
-// Progress is a line of /api/v1/messages/stream: exactly one of its fields is set.
+// Progress is one line of a streamed search. Exactly one field is set.
 type Progress struct {
-	Messages []trail.Message `json:"messages,omitempty"`
-	Done     *trail.Matches  `json:"done,omitempty"`
-	ToMicros int64           `json:"scannedToMicros,omitempty"` // everything later than this was scanned
+	Messages []trail.Message `json:"messages,omitempty"`        // the next matching messages
+	Done     *trail.Matches  `json:"done,omitempty"`            // totals of the search, in the last line
+	ToMicros int64           `json:"scannedToMicros,omitempty"` // everything after this time has been searched, Unix µs
 }
 
-// Topics, Groups, Clients, Happenings and Rates are lists.
-type (
-	Topics struct {
-		Topics []inspect.Topic `json:"topics"`
-	}
-	Groups struct {
-		Groups []inspect.Group `json:"groups"`
-	}
-	Clients struct {
-		Clients []inspect.Client `json:"clients"`
-	}
-	Happenings struct {
-		Happenings []trail.Happening `json:"happenings"`
-		Coverage   trail.Coverage    `json:"coverage"` // of the requested range
-	}
-	Rates struct {
-		Rates    []trail.Rate   `json:"rates"`
-		Coverage trail.Coverage `json:"coverage"` // of the requested range
-	}
-)
+// Topics is a list of topics.
+type Topics struct {
+	Topics []inspect.Topic `json:"topics"` // all topics
+}
+
+// Groups is a list of consumer groups.
+type Groups struct {
+	Groups []inspect.Group `json:"groups"` // all consumer groups
+}
+
+// Clients is a list of client connections.
+type Clients struct {
+	Clients []inspect.Client `json:"clients"` // the connected clients
+}
+
+// Happenings is a list of broker and client events.
+type Happenings struct {
+	Happenings []trail.Happening `json:"happenings"` // the events, newest first
+	Coverage   trail.Coverage    `json:"coverage"`   // how completely the trail covers the requested range
+}
+
+// Rates is a time series of message counts and latencies.
+type Rates struct {
+	Rates    []trail.Rate   `json:"rates"`    // one entry for each interval and lifecycle step
+	Coverage trail.Coverage `json:"coverage"` // how completely the trail covers the requested range
+}

@@ -1,0 +1,90 @@
+package api
+
+import (
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+)
+
+// Alarms lists the cluster's alerts, alert rules, receivers and mutes.
+type Alarms struct {
+	Looked    int64                  `json:"lookedAt"`  // time of the last evaluation, Unix ms; 0 if none
+	Now       int64                  `json:"now"`       // the node's current time, Unix ms
+	Speaker   string                 `json:"speaker"`   // the alert coordinator; empty if there is none
+	Failed    string                 `json:"failed"`    // why the last evaluation failed; empty on success
+	Silent    string                 `json:"silent"`    // why no notifications are sent; empty if they are
+	Receivers []engine.ReceiverState `json:"receivers"` // the configured receivers
+	Firing    []AlarmLine            `json:"firing"`    // firing alerts, newest first
+	Pending   []AlarmLine            `json:"pending"`   // alerts pending for at least a quarter of the rule's hold time
+	Resolved  []AlarmLine            `json:"resolved"`  // up to 200 alerts from the last 30 days, newest first
+	Rules     []AlarmRule            `json:"rules"`     // the rules that the cluster evaluates
+	Mutes     []engine.Mute          `json:"mutes"`     // the active mutes
+}
+
+// AlarmLine is an alert in a list.
+type AlarmLine struct {
+	Alarm    engine.Alarm `json:"alarm"`    // the alert, without its evidence and history
+	Title    string       `json:"title"`    // title of the rule
+	Severity string       `json:"severity"` // critical, major or warning
+	Text     string       `json:"text"`     // one-sentence summary
+}
+
+// AlarmRule is an alert rule with its effective settings and statistics.
+type AlarmRule struct {
+	ID        string  `json:"id"`          // rule ID
+	Alert     string  `json:"alert"`       // alert name in Prometheus
+	Title     string  `json:"title"`       // short name of the problem
+	Severity  string  `json:"severity"`    // critical, major or warning
+	Meaning   string  `json:"meaning"`     // usual causes and consequences
+	FirstStep string  `json:"firstStep"`   // what to check first
+	Unit      string  `json:"unit"`        // unit of the threshold; empty if the rule has none
+	Below     bool    `json:"below"`       // whether the rule fires below the threshold instead of above
+	Threshold float64 `json:"threshold"`   // value at which the rule fires
+	Hold      int64   `json:"holdMillis"`  // how long the condition must last before firing, in ms
+	Off       bool    `json:"off"`         // whether the rule is disabled
+	Firing    int     `json:"firing"`      // number of firing alerts
+	Pending   int     `json:"pending"`     // number of pending alerts
+	Omitted   int     `json:"omitted"`     // number of alerts dropped because there were too many
+	LastFired int64   `json:"lastFiredAt"` // when it last fired, Unix ms; 0 if not in the retained history
+	Fired     int     `json:"fired"`       // number of times it fired in the retained history
+}
+
+// Incident is one alert in full detail.
+type Incident struct {
+	Now       int64        `json:"now"`       // the node's current time, Unix ms
+	Alarm     engine.Alarm `json:"alarm"`     // the alert, with its evidence and history
+	Text      string       `json:"text"`      // one-sentence summary
+	FirstStep string       `json:"firstStep"` // what to check first
+	Page      string       `json:"page"`      // console path of the affected resource
+	Rule      AlarmRule    `json:"rule"`      // the alert's rule
+	Related   []AlarmLine  `json:"related"`   // up to 20 other alerts about the same resource, newest first
+}
+
+// Localize implements catalog.Localizer.
+func (a *AlarmLine) Localize(l catalog.Locale) {
+	r, _ := rules.Find(a.Alarm.Rule)
+	a.Title, a.Text = r.Title(l), a.Alarm.Summary(l)
+}
+
+// Localize implements catalog.Localizer.
+func (a *AlarmRule) Localize(l catalog.Locale) {
+	r, _ := rules.Find(a.ID)
+	a.Title, a.Meaning, a.FirstStep = r.Title(l), r.Meaning(l), r.FirstStep(l)
+}
+
+// Localize implements catalog.Localizer.
+func (i *Incident) Localize(l catalog.Locale) {
+	i.Text, i.FirstStep = i.Alarm.Summary(l), i.Alarm.FirstStep(l)
+}
+
+// AcknowledgeAlarm is a request to mark an alert as being handled.
+type AcknowledgeAlarm struct {
+	Note string `json:"note,omitempty"` // optional comment
+}
+
+// MuteAlarm is a request to suppress an alert's notifications for a while.
+type MuteAlarm struct {
+	Minutes int64  `json:"minutes"`             // duration in minutes, up to 30 days
+	Reason  string `json:"reason"`              // why the alert is muted
+	Whole   bool   `json:"wholeRule,omitempty"` // whether to mute all alerts of the same rule
+}

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"reflect"
+	"strings"
+
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const basePath = "/api/v1"
+
+const description = "The HTTP API of a Contrail node. GET requests read state. POST requests make changes, if the " +
+	"node allows them; they must have a JSON body and must not come from another origin. Times are Unix " +
+	"microseconds in fields that end in Micros, and Unix milliseconds otherwise. Time parameters accept Unix " +
+	"seconds, milliseconds or microseconds, RFC 3339, a date and time in UTC, or an age such as 2d."
+
+// object is a JSON object.
+type object = map[string]any
+
+// A builder assembles the OpenAPI document.
+type builder struct {
+	root     string                       // root of the repository
+	schemas  map[string]object            // by schema name
+	packages map[string]string            // directory of each schema's Go type, relative to root
+	comments map[string]map[string]string // results of readComments, by directory
+	err      error                        // errors from readComments
+}
+
+func newBuilder(root string) *builder {
+	return &builder{root: root, schemas: map[string]object{}, packages: map[string]string{},
+		comments: map[string]map[string]string{}}
+}
+
+func (b *builder) document() ([]byte, error) {
+	paths := map[string]object{}
+	add := func(path, method string, o object) {
+		if paths[basePath+path] == nil {
+			paths[basePath+path] = object{}
+		}
+		paths[basePath+path][strings.ToLower(method)] = o
+	}
+	var tags []object
+	for _, s := range sections {
+		tags = append(tags, object{"name": s.title})
+		for _, op := range s.operations {
+			add(op.path, op.method(), b.operation(op, s.title))
+			if op.aliasID != "" {
+				alias := b.operation(op, s.title)
+				alias["operationId"], alias["deprecated"] = op.aliasID, true
+				alias["summary"] = "Alias of " + basePath + op.path
+				add(strings.Replace(op.path, "/alerts", "/alarms", 1), op.method(), alias)
+			}
+		}
+	}
+	out, err := json.MarshalIndent(object{
+		"openapi":    "3.1.0",
+		"info":       object{"title": "Contrail console API", "version": "1", "description": description},
+		"tags":       tags,
+		"paths":      paths,
+		"components": object{"schemas": b.schemas},
+	}, "", " ")
+	return append(out, '\n'), errors.Join(b.err, err)
+}
+
+func (b *builder) operation(op operation, tag string) object {
+	content := func(mediaType string, v any) object {
+		return object{mediaType: object{"schema": b.schema(reflect.TypeOf(v))}}
+	}
+	o := object{"operationId": op.id, "summary": op.summary, "tags": []string{tag}, "responses": object{
+		"200": object{"description": "Success",
+			"content": content(cmp.Or(op.mediaType, "application/json"), op.response)},
+		"default": object{"description": "Error", "content": content("application/problem+json", api.Problem{})},
+	}}
+	var params []object
+	for _, p := range op.params {
+		param := object{"name": p.name, "in": "query", "description": p.description, "schema": object{"type": "string"}}
+		if op.inPath(p) {
+			param["in"], param["required"] = "path", true
+		}
+		params = append(params, param)
+	}
+	if params != nil {
+		o["parameters"] = params
+	}
+	if op.request != nil {
+		o["requestBody"] = object{"required": true, "content": content("application/json", op.request)}
+	}
+	return o
+}
+
+// schema returns the schema of t. For a struct, it adds a named schema to the document and returns a reference to it.
+func (b *builder) schema(t reflect.Type) object {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return object{"anyOf": []object{b.schema(t.Elem()), {"type": "null"}}}
+	case reflect.Slice:
+		return object{"type": "array", "items": b.schema(t.Elem())}
+	case reflect.Map:
+		return object{"type": "object", "additionalProperties": b.schema(t.Elem())}
+	case reflect.Struct:
+		b.addStruct(t)
+		return object{"$ref": "#/components/schemas/" + schemaName(t)}
+	case reflect.String:
+		return object{"type": "string"}
+	case reflect.Bool:
+		return object{"type": "boolean"}
+	case reflect.Float32, reflect.Float64:
+		return object{"type": "number"}
+	}
+	return object{"type": "integer"}
+}
+
+func (b *builder) addStruct(t reflect.Type) {
+	name := schemaName(t)
+	if b.schemas[name] != nil {
+		return
+	}
+	// Register the schema before visiting its fields, so that recursive types terminate.
+	properties, required := map[string]object{}, []string{}
+	schema := object{"type": "object", "properties": properties}
+	dir := strings.TrimPrefix(t.PkgPath(), module)
+	b.schemas[name], b.packages[name] = schema, dir
+	comments := b.commentsIn(dir)
+	describe(schema, withAPIName(comments[t.Name()], t.Name(), name))
+	for i := range t.NumField() {
+		field := t.Field(i)
+		key, options, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if key == "-" || !field.IsExported() {
+			continue
+		}
+		properties[key] = b.schema(field.Type)
+		describe(properties[key], withAPIName(comments[t.Name()+"."+field.Name], field.Name, key))
+		if options != "omitempty" {
+			required = append(required, key)
+		}
+	}
+	schema["required"] = required
+}
+
+func (b *builder) commentsIn(dir string) map[string]string {
+	comments, ok := b.comments[dir]
+	if !ok {
+		var err error
+		comments, err = readComments(filepath.Join(b.root, dir))
+		b.comments[dir], b.err = comments, errors.Join(b.err, err)
+	}
+	return comments
+}
+
+func describe(schema object, text string) {
+	if text != "" {
+		schema["description"] = text
+	}
+}
+
+// schemaPrefixes keeps the schema names of these packages from colliding with types of the same name elsewhere.
+var schemaPrefixes = map[string]string{
+	"tracing/trail":        "Trail",
+	"diagnostics/groups":   "Group",
+	"diagnostics/findings": "Diagnosis",
+	"diagnostics/review":   "Past",
+	"diagnostics/traffic":  "Flow",
+}
+
+func schemaName(t reflect.Type) string {
+	return schemaPrefixes[strings.TrimPrefix(t.PkgPath(), module)] + t.Name()
+}
