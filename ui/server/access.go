@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"net/http"
 
 	"github.com/labstack/echo/v4"
@@ -8,62 +9,73 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Access is who may do what. What it refuses has a method ResponseCode, RocketMQ's code.
+// Access manages users and their policies. An error with a ResponseCode method is a rejection with
+// that RocketMQ code.
 type Access interface {
 	Access() api.Access
-	// May says whether a user may do something with a resource (Topic:orders) from an address.
+	// May reports whether a user may perform an action on a resource, such as Topic:orders, from an
+	// address.
 	May(user, resource, action, from string) (api.AccessRight, error)
 	ChangeAccess(by, user string, c api.AccessChange) (api.AccessChanged, error)
 }
 
-func (s *Server) access(c echo.Context) error {
-	if s.o.Access == nil {
-		return s.json(c, api.Access{Mode: "off"})
-	}
-	return s.json(c, s.o.Access.Access())
+// accessService serves users and their policies.
+type accessService struct {
+	access         Access // may be nil
+	signInRequired bool
+	gate           *actionGate
 }
 
-func (s *Server) accessRight(c echo.Context) error {
-	if s.o.Access == nil {
-		return s.json(c, api.AccessRight{Allowed: true, Why: "access control is off"})
+func (s *accessService) listUsers(c echo.Context) error {
+	if s.access == nil {
+		return writeJSON(c, api.Access{Mode: "off"})
 	}
-	r, err := s.o.Access.May(c.QueryParam("user"), c.QueryParam("resource"), c.QueryParam("action"),
+	return writeJSON(c, s.access.Access())
+}
+
+func (s *accessService) accessRight(c echo.Context) error {
+	if s.access == nil {
+		return writeJSON(c, api.AccessRight{Allowed: true, Why: "access control is off"})
+	}
+	r, err := s.access.May(c.QueryParam("user"), c.QueryParam("resource"), c.QueryParam("action"),
 		c.QueryParam("from"))
 	if err != nil {
-		return badParam("the question", c.QueryString(), err.Error())
+		return &problem{Status: http.StatusBadRequest, Title: "invalid query",
+			Detail: fmt.Sprintf("query %q: %v", clip(c.QueryString()), err), Next: "correct the query"}
 	}
-	return s.json(c, r)
+	return writeJSON(c, r)
 }
 
-// changeAccess is for super users: who administers the cluster could give himself everything.
-func (s *Server) changeAccess(c echo.Context) error {
+// changeAccess is restricted to super users, because other administrators could otherwise grant
+// themselves everything.
+func (s *accessService) changeAccess(c echo.Context) error {
 	var b api.AccessChange
-	if err := s.changeBody(c, &b); err != nil {
+	if err := s.gate.readChange(c, &b); err != nil {
 		return err
 	}
 	user, err := pathParam(c, "user")
 	if err != nil {
 		return err
 	}
-	if s.o.Access == nil {
+	if s.access == nil {
 		return &problem{Status: http.StatusConflict, Title: "access control is off", Detail: "there are no users",
-			Next: "see access.mode"}
+			Next: "set access.mode to enable it"}
 	}
-	if s.o.People == nil {
+	if !s.signInRequired {
 		return &problem{
-			Status: http.StatusConflict, Title: "users are not changed here yet",
-			Detail: "this page has no sign-in until access.mode is enforce; a user created before that would keep its rights",
-			Next:   "use contrail user, as a super user",
+			Status: http.StatusConflict, Title: "users cannot be changed in the console yet",
+			Detail: "the console requires no sign-in until access.mode is enforce, so anyone could create a user and keep its rights",
+			Next:   "run contrail user as a super user",
 		}
 	}
-	if p := personOf(c.Request()); p != nil && !p.Super {
-		return &problem{Status: http.StatusForbidden, Title: "only super users change users", Detail: "user " + p.Name,
-			Next: "ask one of them"}
+	if p := userOf(c.Request()); p != nil && !p.Super {
+		return &problem{Status: http.StatusForbidden, Title: "only super users can change users", Detail: "user " + p.Name,
+			Next: "ask a super user to make the change"}
 	}
-	done, err := s.o.Access.ChangeAccess(by(c), user, b)
-	s.acted(c, "access "+b.Act, err, "user", user, "resource", b.Resource)
+	done, err := s.access.ChangeAccess(actor(c), user, b)
+	s.gate.audit(c, "access "+b.Act, err, "user", user, "resource", b.Resource)
 	if err != nil {
-		return s.changed(c, nil, err)
+		return respondChanged(c, nil, err)
 	}
-	return s.json(c, done)
+	return writeJSON(c, done)
 }

@@ -19,25 +19,25 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of the display: a body may be compressed a thousandfold.
+// Limits on displayed bodies. A compressed body can expand a thousandfold.
 const (
-	bodyBytesMax = 4 << 20
-	hexBytesMax  = 4 << 10
+	maxBodyBytes = 4 << 20
+	maxHexBytes  = 4 << 10
 )
 
-// messageBody shows a body. It reads the log: no offset moves by it.
-func (s *Server) messageBody(c echo.Context) error {
-	v, err := s.wanted(c)
+// messageBody returns a message's body and properties for display.
+func (s *messageService) messageBody(c echo.Context) error {
+	v, err := s.readableMessage(c)
 	if err != nil {
 		return err
 	}
-	return s.json(c, show(v))
+	return writeJSON(c, displayBody(v))
 }
 
 // messageRaw returns the body as it is stored, or decompressed with plain=1. It is always a download, so that a
 // producer's bytes are never rendered as a page of this origin.
-func (s *Server) messageRaw(c echo.Context) error {
-	v, err := s.wanted(c)
+func (s *messageService) messageRaw(c echo.Context) error {
+	v, err := s.readableMessage(c)
 	if err != nil {
 		return err
 	}
@@ -63,16 +63,16 @@ func (s *Server) messageRaw(c echo.Context) error {
 	return err
 }
 
-// wanted is the stored message that a request names.
-func (s *Server) wanted(c echo.Context) (message.View, error) {
-	v, err := s.found(c)
+// readableMessage returns the stored message that the request names, if the user may read it.
+func (s *messageService) readableMessage(c echo.Context) (message.View, error) {
+	v, err := s.requestedMessage(c)
 	if err == nil {
-		err = s.mayRead(c.Request(), v.Destination())
+		err = s.perms.mayRead(c.Request(), v.Destination())
 	}
 	return v, err
 }
 
-func (s *Server) found(c echo.Context) (message.View, error) {
+func (s *messageService) requestedMessage(c echo.Context) (message.View, error) {
 	id, err := messageID(c)
 	if err != nil {
 		return nil, err
@@ -85,28 +85,28 @@ func (s *Server) found(c echo.Context) (message.View, error) {
 	ctx, cancel := context.WithTimeout(c.Request().Context(), requestTimeout)
 	defer cancel()
 	if position >= 0 {
-		if v, ok := s.at(ctx, id, position); ok {
+		if v, ok := s.store.at(ctx, id, position); ok {
 			return v, nil
 		}
 		return nil, gone(id, &trail.Life{})
 	}
-	if v, ok := s.stored(ctx, id, nil); ok { // most are found without the trail
+	if v, ok := s.store.stored(ctx, id, nil); ok { // most messages can be found without the trail
 		return v, nil
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 	life := s.recorded(ctx, id)
-	if v, ok := s.stored(ctx, id, life.Messages); ok {
+	if v, ok := s.store.stored(ctx, id, life.Messages); ok {
 		return v, nil
 	}
 	return nil, gone(id, &life)
 }
 
-// show makes a body readable.
-func show(v message.View) api.Body {
+// displayBody decompresses and classifies a message's body.
+func displayBody(v message.View) api.Body {
 	b := api.Body{StoredBytes: v.BodySize(), Properties: map[string]string{}}
 	for name, value := range message.PropertyMap(v.Properties()) {
 		b.Properties[strings.ToValidUTF8(name, "?")] = strings.ToValidUTF8(value, "?")
@@ -116,34 +116,34 @@ func show(v message.View) api.Body {
 	}
 	slices.Sort(b.Own)
 	var f message.Inflater
-	plain, cut, err := f.Plain(v, bodyBytesMax)
-	b.Compression, b.Truncated = v.Compression(), cut
+	plain, truncated, err := f.Plain(v, maxBodyBytes)
+	b.Compression, b.Truncated = v.Compression(), truncated
 	if err != nil {
 		b.Error = clip(err.Error())
 	}
 	b.Bytes = len(plain)
-	b.Hex = hex.EncodeToString(plain[:min(len(plain), hexBytesMax)])
+	b.Hex = hex.EncodeToString(plain[:min(len(plain), maxHexBytes)])
 	b.Kind, b.Text = kindOf(plain, b.Truncated)
 	return b
 }
 
-// kindOf says how a body can be shown.
-func kindOf(plain []byte, cut bool) (kind, text string) {
-	if cut { // perhaps inside a letter
+// kindOf classifies a body as json, text or binary, and returns it as a string unless it is binary.
+func kindOf(plain []byte, truncated bool) (kind, text string) {
+	if truncated { // truncation may have split a UTF-8 sequence
 		for n := 0; n < utf8.UTFMax && len(plain) > 0 && !utf8.Valid(plain[max(0, len(plain)-utf8.UTFMax):]); n++ {
 			plain = plain[:len(plain)-1]
 		}
 	}
 	switch {
-	case !readable(plain):
+	case !isText(plain):
 		return "binary", ""
-	case !cut && len(plain) > 0 && json.Valid(plain):
+	case !truncated && len(plain) > 0 && json.Valid(plain):
 		return "json", string(plain)
 	}
 	return "text", string(plain)
 }
 
-func readable(b []byte) bool {
+func isText(b []byte) bool {
 	if !utf8.Valid(b) {
 		return false
 	}

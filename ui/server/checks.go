@@ -14,116 +14,130 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Reports keeps the reports of group checks, a bounded number of them.
+// Reports stores a bounded number of consumer group check reports.
 type Reports interface {
-	// Keep stores a report; the oldest ones go. It gives the report's ID.
+	// Keep stores a report, evicting the oldest if necessary, and returns its ID.
 	Keep(r *groups.Report) (id string, err error)
-	// OfGroup gives a group's reports, newest first.
+	// OfGroup returns a group's reports, newest first.
 	OfGroup(group string) ([]groups.Report, error)
 	Delete(group, id string) error
 }
 
-// ErrNoReport is what Reports answer where there is none.
+// ErrNoReport is returned by Reports.Delete if the report does not exist.
 var ErrNoReport = errors.New("no such report")
 
-// A check looks at the newest checkSpan, and asks members for so long at most.
+// Limits of a group check. It covers the last checkSpan, and waits up to checkTimeout for consumers
+// to respond.
 const (
-	checkSpan      = 15 * time.Minute
-	checkPatience  = 15 * time.Second
-	checkAsksMax   = 50
-	checkAtOnce    = 8
-	lookAgainAfter = time.Second // at threads that wait for a lock
+	checkSpan           = 15 * time.Minute
+	checkTimeout        = 15 * time.Second
+	maxCheckedConsumers = 50
+	checkConcurrency    = 8
+	recheckDelay        = time.Second // between two stack dumps of blocked threads
 )
 
-// checkNow answers what a check says without asking members, and keeps nothing.
-func (s diagnosis) checkNow(c echo.Context) error {
-	g, err := s.groupParam(c)
-	if err != nil {
-		return err
-	}
-	r, err := s.check(c, g, nil, s.noChanges())
-	if err != nil {
-		return err
-	}
-	return s.json(c, r)
+// checkService runs consumer group checks and serves their reports.
+type checkService struct {
+	broker  Broker
+	reports Reports // may be nil
+	gate    *actionGate
+	groups  *groupService
+	perms   *permissions
+	poller  *consumerPoller
+	slots   *querySlots
 }
 
-// checkGroup asks the members, too, and keeps the report.
-func (s diagnosis) checkGroup(c echo.Context) error {
-	if err := s.actBody(c, &api.None{}); err != nil {
-		return err
-	}
-	g, err := s.groupParam(c)
+// checkNow checks a group without querying its consumers or saving the report.
+func (s *checkService) checkNow(c echo.Context) error {
+	g, err := groupParam(c, s.broker)
 	if err != nil {
 		return err
 	}
-	asked := s.askAll(c.Request().Context(), g.Name, g.Members)
-	if now, ok := s.o.Broker.InspectGroup(g.Name); ok { // clocks are compared to the newest pulls
+	r, err := s.check(c, g, nil, s.gate.readOnlyReason())
+	if err != nil {
+		return err
+	}
+	return writeJSON(c, r)
+}
+
+// checkGroup checks a group, including the state of its consumers, and saves the report.
+func (s *checkService) checkGroup(c echo.Context) error {
+	if err := s.gate.readAction(c, &api.None{}); err != nil {
+		return err
+	}
+	g, err := groupParam(c, s.broker)
+	if err != nil {
+		return err
+	}
+	results := s.queryConsumers(c.Request().Context(), g.Name, g.Members)
+	if now, ok := s.broker.InspectGroup(g.Name); ok { // refresh, because clocks are compared with the latest pulls
 		g = now
 	}
-	told(asked, &g)
-	r, err := s.check(c, g, asked, "")
-	if err == nil && s.o.Reports != nil {
-		r.ID, err = s.o.Reports.Keep(&r)
+	annotateResults(results, &g)
+	r, err := s.check(c, g, results, "")
+	if err == nil && s.reports != nil {
+		r.ID, err = s.reports.Keep(&r)
 	}
-	s.acted(c, "check group", err, "group", g.Name, "problems", r.Problems)
+	s.gate.audit(c, "check group", err, "group", g.Name, "problems", r.Problems)
 	if err != nil {
 		return err
 	}
-	return s.json(c, r)
+	return writeJSON(c, r)
 }
 
-func (s diagnosis) groupParam(c echo.Context) (g inspect.Group, err error) {
+// groupParam returns the consumer group that the path names.
+func groupParam(c echo.Context, b Broker) (g inspect.Group, err error) {
 	name, err := pathParam(c, "group")
 	if err != nil {
 		return g, err
 	}
-	g, ok := s.o.Broker.InspectGroup(name)
+	g, ok := b.InspectGroup(name)
 	if !ok {
-		return g, notFound("this broker has no such consumer group", name)
+		return g, notFound("no such consumer group", name)
 	}
 	return g, nil
 }
 
-func (s diagnosis) check(c echo.Context, g inspect.Group, asked map[string]groups.Asked,
-	notAsked string) (r groups.Report, err error) {
-	ctx, done, err := s.ask(c, requestTimeout)
+func (s *checkService) check(c echo.Context, g inspect.Group, results map[string]groups.Asked,
+	skipReason string) (r groups.Report, err error) {
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return r, err
 	}
 	defer done()
 	now := time.Now()
-	l := s.lookAt(ctx, g, now.Add(-checkSpan).UnixMicro(), now.UnixMicro())
-	l.Asked, l.NotAsked = asked, notAsked
+	l := s.groups.groupSnapshot(ctx, g, now.Add(-checkSpan).UnixMicro(), now.UnixMicro())
+	l.Asked, l.NotAsked = results, skipReason
 	r = groups.Check(l)
-	r.By = by(c)
+	r.By = actor(c)
 	return r, nil
 }
 
-// askAll asks members for their state with the stacks of their threads. Who has not answered in time is told as such.
-func (s diagnosis) askAll(ctx context.Context, group string, members []inspect.Member) map[string]groups.Asked {
-	ctx, cancel := context.WithTimeout(ctx, checkPatience)
+// queryConsumers requests the state and stack traces of up to maxCheckedConsumers consumers. Those
+// that do not respond in time are marked as failed.
+func (s *checkService) queryConsumers(ctx context.Context, group string, members []inspect.Member) map[string]groups.Asked {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	type answer struct {
 		id  string
 		one groups.Asked
 	}
-	answers, out, waiting := make(chan answer, checkAsksMax), map[string]groups.Asked{}, 0
-	places := make(chan struct{}, checkAtOnce)
+	answers, out, waiting := make(chan answer, maxCheckedConsumers), map[string]groups.Asked{}, 0
+	slots := make(chan struct{}, checkConcurrency)
 	for i := range members {
 		m := &members[i]
 		id := m.ClientID
-		if _, asked := out[id]; asked || waiting == checkAsksMax {
+		if _, results := out[id]; results || waiting == maxCheckedConsumers {
 			continue
 		}
 		out[id] = groups.Asked{AtMillis: time.Now().UnixMilli(),
-			Failed: "it did not answer within " + checkPatience.String()}
+			Failed: "it did not respond within " + checkTimeout.String()}
 		waiting++
 		go func() {
 			select {
-			case places <- struct{}{}:
-				answers <- answer{id, s.askWithStacks(ctx, group, m)}
-				<-places
+			case slots <- struct{}{}:
+				answers <- answer{id, s.queryWithStacks(ctx, group, m)}
+				<-slots
 			case <-ctx.Done():
 			}
 		}()
@@ -139,9 +153,10 @@ func (s diagnosis) askAll(ctx context.Context, group string, members []inspect.M
 	return out
 }
 
-// askWithStacks looks twice where threads wait for a lock: only those that still do hang.
-func (s diagnosis) askWithStacks(ctx context.Context, group string, m *inspect.Member) groups.Asked {
-	first := s.askMember(group, m, true)
+// queryWithStacks queries a consumer's stack traces. If threads are waiting for a lock it queries
+// again, and reports only those that are still blocked.
+func (s *checkService) queryWithStacks(ctx context.Context, group string, m *inspect.Member) groups.Asked {
+	first := s.poller.queryConsumer(group, m, true)
 	if len(first.Blocked) == 0 {
 		return first
 	}
@@ -149,37 +164,38 @@ func (s diagnosis) askWithStacks(ctx context.Context, group string, m *inspect.M
 	case <-ctx.Done():
 		first.Blocked = nil
 		return first
-	case <-time.After(lookAgainAfter):
+	case <-time.After(recheckDelay):
 	}
-	second := s.askMember(group, m, true)
+	second := s.poller.queryConsumer(group, m, true)
 	first.Blocked = groups.StillBlocked(first.Blocked, second.Blocked)
 	return first
 }
 
-// told compares the members' clocks to the broker's, and says who left meanwhile.
-func told(asked map[string]groups.Asked, g *inspect.Group) {
-	here := map[string]bool{}
+// annotateResults adds each consumer's clock offset, and marks the consumers that have disconnected
+// since they were queried.
+func annotateResults(results map[string]groups.Asked, g *inspect.Group) {
+	connected := map[string]bool{}
 	for i := range g.Members {
-		here[g.Members[i].ClientID] = true
+		connected[g.Members[i].ClientID] = true
 	}
-	for id, a := range asked {
-		if !here[id] {
-			a.Failed = "it left while it was asked"
+	for id, a := range results {
+		if !connected[id] {
+			a.Failed = "it disconnected during the check"
 		}
 		a.ClockMicros, a.ClockKnown = groups.ClockOf(g, id, a.Pulls)
-		asked[id] = a
+		results[id] = a
 	}
 }
 
-// checks lists a group's reports, without their members.
-func (s diagnosis) checks(c echo.Context) error {
+// checks lists a group's reports without their details.
+func (s *checkService) checks(c echo.Context) error {
 	name, err := pathParam(c, "group")
 	if err != nil {
 		return err
 	}
 	out := api.GroupChecks{}
-	if s.o.Reports != nil {
-		out.Reports, err = s.o.Reports.OfGroup(name)
+	if s.reports != nil {
+		out.Reports, err = s.reports.OfGroup(name)
 	}
 	for i := range out.Reports {
 		r := &out.Reports[i]
@@ -188,11 +204,12 @@ func (s diagnosis) checks(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-// checkReport gives one report, compared to the one before it, or to the one that with names.
-func (s diagnosis) checkReport(c echo.Context) error {
+// checkReport returns a report and its differences from the one named by the with parameter, or
+// from the previous one.
+func (s *checkService) checkReport(c echo.Context) error {
 	r, all, err := s.findReport(c)
 	if err != nil {
 		return err
@@ -210,24 +227,24 @@ func (s diagnosis) checkReport(c echo.Context) error {
 			break
 		}
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-func (s diagnosis) findReport(c echo.Context) (*groups.Report, []groups.Report, error) {
+func (s *checkService) findReport(c echo.Context) (*groups.Report, []groups.Report, error) {
 	name, err := pathParam(c, "group")
 	if err != nil {
 		return nil, nil, err
 	}
 	id, err := pathParam(c, "id")
 	if err == nil { // a report can name the key of a message that blocks a queue
-		err = s.mayRead(c.Request(), []byte(message.RetryPrefix+name))
+		err = s.perms.mayRead(c.Request(), []byte(message.RetryPrefix+name))
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	var all []groups.Report
-	if s.o.Reports != nil {
-		all, err = s.o.Reports.OfGroup(name)
+	if s.reports != nil {
+		all, err = s.reports.OfGroup(name)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -237,25 +254,25 @@ func (s diagnosis) findReport(c echo.Context) (*groups.Report, []groups.Report, 
 			return &all[i], all, nil
 		}
 	}
-	return nil, nil, notFound("there is no such report on this node, or it was deleted", id)
+	return nil, nil, notFound("no such report on this node", id)
 }
 
-func (s diagnosis) deleteReport(c echo.Context) error {
-	if err := s.actBody(c, &api.None{}); err != nil {
+func (s *checkService) deleteReport(c echo.Context) error {
+	if err := s.gate.readAction(c, &api.None{}); err != nil {
 		return err
 	}
 	r, _, err := s.findReport(c)
 	if err != nil {
 		return err
 	}
-	err = s.o.Reports.Delete(r.Group, r.ID)
-	s.acted(c, "delete report", err, "group", r.Group, "report", r.ID)
+	err = s.reports.Delete(r.Group, r.ID)
+	s.gate.audit(c, "delete report", err, "group", r.Group, "report", r.ID)
 	if errors.Is(err, ErrNoReport) {
-		return &problem{Status: http.StatusNotFound, Title: "there is no such report", Detail: r.ID,
+		return &problem{Status: http.StatusNotFound, Title: "no such report", Detail: r.ID,
 			Next: "it may have been deleted just now"}
 	}
 	if err != nil {
 		return err
 	}
-	return s.json(c, api.None{})
+	return writeJSON(c, api.None{})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// fakeReports keeps them in memory, newest first.
+// fakeReports stores reports in memory, newest first.
 type fakeReports struct{ all []groups.Report }
 
 func (f *fakeReports) Keep(r *groups.Report) (string, error) {
@@ -45,26 +45,26 @@ func itemOf(r *groups.Report, code string) *groups.Item {
 	return &groups.Item{}
 }
 
-func TestAGroupIsChecked(t *testing.T) {
-	op := &fakeOperator{answer: []byte("{\"jstack\":\"ConsumeMessageThread_1  TID: 41 STATE: BLOCKED\nConsumeMessageThread_1  shop.Ledger.book(Ledger.java:41)\n\"}")}
+func TestGroupCheck(t *testing.T) {
+	op := &fakeOperator{response: []byte("{\"jstack\":\"ConsumeMessageThread_1  TID: 41 STATE: BLOCKED\nConsumeMessageThread_1  shop.Ledger.book(Ledger.java:41)\n\"}")}
 	kept := &fakeReports{}
 	k := newConsole(t, func(o *Options) {
-		newActing(op)(o)
+		withOperator(op)(o)
 		o.Trail, o.Reports = &workTrail{fakeTrail: &fakeTrail{}}, kept
 	})
 	g := k.broker.groups["billing"]
 	g.Members, g.ConsumeEnable, g.Consistent = []inspect.Member{{ClientID: "j", Language: "JAVA"}}, true, true
 	k.broker.groups["billing"] = g
-	r := answer[groups.Report](t, post(k, "/groups/billing/checks", `{}`))
+	r := decode[groups.Report](t, post(k, "/groups/billing/checks", `{}`))
 	if i := itemOf(&r, groups.ItemThreads); i.Verdict != groups.Problem || !strings.Contains(i.Found.Text, "j") {
 		t.Errorf("%+v", i)
 	}
 	if len(r.Members) != 1 || !r.Members[0].Deadlock || !strings.Contains(r.Members[0].Threads, "Ledger.book") {
 		t.Errorf("%+v", r.Members)
 	}
-	op.answer = []byte(`{}`)
-	second := answer[groups.Report](t, post(k, "/groups/billing/checks", `{}`))
-	one := answer[api.GroupCheck](t, k.get(t, "/api/v1/groups/billing/checks/"+second.ID))
+	op.response = []byte(`{}`)
+	second := decode[groups.Report](t, post(k, "/groups/billing/checks", `{}`))
+	one := decode[api.GroupCheck](t, k.get(t, "/api/v1/groups/billing/checks/"+second.ID))
 	if one.With == "" || len(one.Changes) != 1 || one.Changes[0].Code != groups.ItemThreads {
 		t.Errorf("compared to %q: %+v", one.With, one.Changes)
 	}
@@ -73,7 +73,7 @@ func TestAGroupIsChecked(t *testing.T) {
 		t.Errorf("%d %v", w.Code, err)
 	}
 	w = k.get(t, "/api/v1/groups/billing/checks/"+r.ID+"/export?format=json")
-	if same := answer[groups.Report](t, w); same.ID != r.ID {
+	if same := decode[groups.Report](t, w); same.ID != r.ID {
 		t.Errorf("%+v", same)
 	}
 	wantProblem(t, k.get(t, "/api/v1/groups/billing/checks/"+r.ID+"/export?format=pdf"), http.StatusBadRequest, "xlsx")
@@ -83,22 +83,22 @@ func TestAGroupIsChecked(t *testing.T) {
 	wantProblem(t, k.get(t, "/api/v1/groups/billing/checks/"+r.ID), http.StatusNotFound, "no such report")
 }
 
-// A member that leaves while it is asked is told as such, not as one that hangs.
-func TestAMemberThatLeavesMeanwhile(t *testing.T) {
+// A consumer that disconnects during the check is not reported as hung.
+func TestConsumerLeavesDuringCheck(t *testing.T) {
 	asked := map[string]groups.Asked{"gone": {Failed: "consumer not online"}, "here": {}}
-	told(asked, &inspect.Group{Members: []inspect.Member{{ClientID: "here"}}})
-	if asked["gone"].Failed != "it left while it was asked" || asked["here"].Failed != "" {
+	annotateResults(asked, &inspect.Group{Members: []inspect.Member{{ClientID: "here"}}})
+	if asked["gone"].Failed != "it disconnected during the check" || asked["here"].Failed != "" {
 		t.Errorf("%+v", asked)
 	}
 }
 
-func TestAReadOnlyConsoleChecksWithoutAsking(t *testing.T) {
+func TestReadOnlyGroupCheck(t *testing.T) {
 	op := &fakeOperator{}
-	k := newConsole(t, func(o *Options) { newActing(op)(o); o.NoChanges = "console.actions is false" })
+	k := newConsole(t, func(o *Options) { withOperator(op)(o); o.NoChanges = "console.actions is false" })
 	wantProblem(t, post(k, "/groups/billing/checks", `{}`), http.StatusForbidden, "console.actions")
-	r := answer[groups.Report](t, k.get(t, "/api/v1/groups/billing/check"))
+	r := decode[groups.Report](t, k.get(t, "/api/v1/groups/billing/check"))
 	i := itemOf(&r, groups.ItemThreads)
-	if i.Verdict != groups.Unknown || !strings.Contains(i.Found.Text, "console.actions") || len(op.did) != 0 {
-		t.Errorf("%+v, asked %q", i, op.did)
+	if i.Verdict != groups.Unknown || !strings.Contains(i.Found.Text, "console.actions") || len(op.calls) != 0 {
+		t.Errorf("%+v, calls %q", i, op.calls)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"mime"
 	"net/http"
 	"strconv"
@@ -16,7 +15,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Cluster changes the cluster. What it refuses has a method ResponseCode, RocketMQ's code.
+// Cluster reads and changes the cluster topology. An error with a ResponseCode method is a
+// rejection with that RocketMQ code.
 type Cluster interface {
 	Cluster() inspect.Cluster
 	// As returns a Cluster whose changes are recorded under a user's name.
@@ -24,165 +24,157 @@ type Cluster interface {
 	Change(c inspect.ClusterChange) error
 	MoveLeader(group string, member uint64) error
 	ChangeMembers(group string, add, remove uint64) error
-	// ChangeQueues gives the broker groups in which it was done, also with an error.
+	// ChangeQueues sets a topic's number of queues. It returns the broker groups that were changed,
+	// even after an error.
 	ChangeQueues(topic string, q api.QueuesChange) ([]string, error)
 }
 
-const changeBytesMax = 256 << 10 // of a change's body: a thousand queues to be reset
+const maxRequestBytes = 256 << 10 // enough to reset the offsets of 1000 queues
 
-func (s *Server) cluster(c echo.Context) error {
-	if s.o.Cluster == nil {
-		return s.json(c, inspect.Cluster{Groups: s.o.Broker.InspectNode().Groups})
-	}
-	return s.json(c, s.o.Cluster.Cluster())
+// clusterService serves the cluster topology and changes to it.
+type clusterService struct {
+	broker  Broker
+	cluster Cluster // may be nil
+	gate    *actionGate
 }
 
-// changes are the endpoints that change something.
-func (s *Server) changes(v1 *echo.Group) {
-	all := map[string]echo.HandlerFunc{
-		"/cluster/groups": s.addGroup, "/cluster/groups/:group/leader": s.moveLeader,
-		"/cluster/groups/:group/members": s.changeMembers,
-		"/cluster/nodes/:node/drain":     s.drain, "/cluster/nodes/:node/undrain": s.undrain,
-		"/topics/:topic/queues": s.changeQueues,
+func (s *clusterService) getCluster(c echo.Context) error {
+	if s.cluster == nil {
+		return writeJSON(c, inspect.Cluster{Groups: s.broker.InspectNode().Groups})
 	}
-	maps.Copy(all, s.acts())
-	all["/session"], all["/session/end"] = s.beginSession, s.endSession
-	all["/access/users/:user"] = s.changeAccess
-	for path, h := range all {
-		s.posts = append(s.posts, "/api/v1"+path)
-		v1.POST(path, s.told(s.unlessDenied(path, h)))
-	}
+	return writeJSON(c, s.cluster.Cluster())
 }
 
-// changeBody reads what a change asks for.
-func (s *Server) changeBody(c echo.Context, into any) error {
-	if why := s.noChanges(); why != "" {
-		return changesNothing(why)
+// readChange checks that the console is not read-only and decodes the request body.
+func (s *actionGate) readChange(c echo.Context, into any) error {
+	if reason := s.readOnlyReason(); reason != "" {
+		return readOnlyError(reason)
 	}
-	return jsonBody(c, changeBytesMax, into)
+	return jsonBody(c, maxRequestBytes, into)
 }
 
-// jsonBody reads a body. A page of another origin cannot send this media type without asking first, which nobody
-// allows.
+// jsonBody decodes a JSON request body. Requiring the JSON media type also blocks cross-site
+// requests, because browsers send it only after a CORS preflight, which this server never grants.
 func jsonBody(c echo.Context, limit int64, into any) error {
 	media, _, err := mime.ParseMediaType(c.Request().Header.Get("Content-Type"))
 	if err != nil || media != "application/json" {
-		return &problem{Status: http.StatusUnsupportedMediaType, Title: "the body is no JSON",
-			Detail: fmt.Sprintf("Content-Type %q; possible: application/json",
-				clip(c.Request().Header.Get("Content-Type"))), Next: "send JSON"}
+		return &problem{Status: http.StatusUnsupportedMediaType, Title: "the request body is not JSON",
+			Detail: fmt.Sprintf("Content-Type %q: expected application/json",
+				clip(c.Request().Header.Get("Content-Type"))), Next: "set Content-Type to application/json"}
 	}
 	d := json.NewDecoder(http.MaxBytesReader(c.Response(), c.Request().Body, limit))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil && !errors.Is(err, io.EOF) {
-		return &problem{Status: http.StatusBadRequest, Title: "the body cannot be read",
-			Detail: fmt.Sprintf("%s; at most %d bytes are possible", clip(err.Error()), limit),
-			Next:   "correct the body"}
+		return &problem{Status: http.StatusBadRequest, Title: "cannot parse the request body",
+			Detail: fmt.Sprintf("%s (the size limit is %d bytes)", clip(err.Error()), limit),
+			Next:   "correct the request body"}
 	}
 	return nil
 }
 
-func changesNothing(why string) error {
-	return &problem{Status: http.StatusForbidden, Title: "this console changes nothing", Detail: why,
-		Next: "use the command line, or see console.actions and console.allowChanges"}
+func readOnlyError(reason string) error {
+	return &problem{Status: http.StatusForbidden, Title: "this console is read-only", Detail: reason,
+		Next: "use the command line, or check console.actions and console.allowChanges"}
 }
 
-// clusterBody is changeBody for what changes the cluster.
-func (s *Server) clusterBody(c echo.Context, into any) error {
-	if s.o.Cluster == nil && s.o.NoChanges == "" {
-		return changesNothing("it has no broker to change")
+// readClusterChange is like readChange for topology changes, which it also logs.
+func (s *actionGate) readClusterChange(c echo.Context, into any) error {
+	if !s.hasCluster && s.noChanges == "" {
+		return readOnlyError("this console is not connected to a broker")
 	}
-	err := s.changeBody(c, into)
+	err := s.readChange(c, into)
 	if err == nil {
-		s.o.Log.Info("console: a change of the cluster is asked for", "id", idOf(c.Request()),
-			"path", clip(c.Request().URL.Path), "by", by(c))
+		s.log.Info("console: cluster change requested", "id", idOf(c.Request()),
+			"path", clip(c.Request().URL.Path), "by", actor(c))
 	}
 	return err
 }
 
-// changed answers a change.
-func (s *Server) changed(c echo.Context, groups []string, err error) error {
-	var refused interface{ ResponseCode() int }
+// respondChanged responds with the broker groups that a change affected, or converts its error to a
+// problem.
+func respondChanged(c echo.Context, groups []string, err error) error {
+	var rejected interface{ ResponseCode() int }
 	switch {
 	case err == nil:
-		return s.json(c, api.Changed{Groups: groups})
-	case errors.As(err, &refused):
+		return writeJSON(c, api.Changed{Groups: groups})
+	case errors.As(err, &rejected):
 		status := http.StatusConflict
-		if refused.ResponseCode() == responseInvalid {
+		if rejected.ResponseCode() == responseInvalid {
 			status = http.StatusBadRequest
 		}
-		return &problem{Status: status, Title: "not changed", Detail: clip(err.Error()),
-			Next: "correct it, or try again"}
+		return &problem{Status: status, Title: "the change was rejected", Detail: clip(err.Error()),
+			Next: "correct the request, or try again"}
 	}
-	return &problem{Status: http.StatusBadGateway, Title: "the outcome is not known", Detail: clip(err.Error()),
-		Next: "try again: what is done already is not done twice", Cause: err}
+	return &problem{Status: http.StatusBadGateway, Title: "the outcome is unknown", Detail: clip(err.Error()),
+		Next: "try again; completed steps are not repeated", Cause: err}
 }
 
 const responseInvalid = 29 // ResponseCode.INVALID_PARAMETER
 
-func (s *Server) addGroup(c echo.Context) error {
+func (s *clusterService) addGroup(c echo.Context) error {
 	var b api.GroupAdd
-	if err := s.clusterBody(c, &b); err != nil {
+	if err := s.gate.readClusterChange(c, &b); err != nil {
 		return err
 	}
-	return s.changed(c, []string{b.Name},
-		s.o.Cluster.As(by(c)).Change(inspect.ClusterChange{Kind: inspect.AddGroup, Group: b.Name, Nodes: b.Nodes,
+	return respondChanged(c, []string{b.Name},
+		s.cluster.As(actor(c)).Change(inspect.ClusterChange{Kind: inspect.AddGroup, Group: b.Name, Nodes: b.Nodes,
 			Addrs: b.Addresses}))
 }
 
-func (s *Server) moveLeader(c echo.Context) error {
+func (s *clusterService) moveLeader(c echo.Context) error {
 	var b api.LeaderMove
-	if err := s.clusterBody(c, &b); err != nil {
+	if err := s.gate.readClusterChange(c, &b); err != nil {
 		return err
 	}
 	group, err := pathParam(c, "group")
 	if err != nil {
 		return err
 	}
-	return s.changed(c, []string{group}, s.o.Cluster.As(by(c)).MoveLeader(group, b.Member))
+	return respondChanged(c, []string{group}, s.cluster.As(actor(c)).MoveLeader(group, b.Member))
 }
 
-func (s *Server) changeMembers(c echo.Context) error {
+func (s *clusterService) changeMembers(c echo.Context) error {
 	var b api.MembersChange
-	if err := s.clusterBody(c, &b); err != nil {
+	if err := s.gate.readClusterChange(c, &b); err != nil {
 		return err
 	}
 	group, err := pathParam(c, "group")
 	if err != nil {
 		return err
 	}
-	return s.changed(c, []string{group}, s.o.Cluster.As(by(c)).ChangeMembers(group, b.Add, b.Remove))
+	return respondChanged(c, []string{group}, s.cluster.As(actor(c)).ChangeMembers(group, b.Add, b.Remove))
 }
 
-func (s *Server) drain(c echo.Context) error {
+func (s *clusterService) drain(c echo.Context) error {
 	var b api.Drain
-	if err := s.clusterBody(c, &b); err != nil {
+	if err := s.gate.readClusterChange(c, &b); err != nil {
 		return err
 	}
-	return s.ofNode(c, inspect.ClusterChange{Kind: inspect.DrainOf, By: b.ReplaceBy})
+	return s.changeNode(c, inspect.ClusterChange{Kind: inspect.DrainOf, By: b.ReplaceBy})
 }
 
-func (s *Server) undrain(c echo.Context) error {
-	if err := s.clusterBody(c, &struct{}{}); err != nil {
+func (s *clusterService) undrain(c echo.Context) error {
+	if err := s.gate.readClusterChange(c, &struct{}{}); err != nil {
 		return err
 	}
-	return s.ofNode(c, inspect.ClusterChange{Kind: inspect.Undrain})
+	return s.changeNode(c, inspect.ClusterChange{Kind: inspect.Undrain})
 }
 
-func (s *Server) ofNode(c echo.Context, change inspect.ClusterChange) error {
+func (s *clusterService) changeNode(c echo.Context, change inspect.ClusterChange) error {
 	text, err := pathParam(c, "node")
 	if err != nil {
 		return err
 	}
 	change.Node, err = strconv.ParseUint(text, 10, 64)
 	if err != nil || change.Node == 0 {
-		return badParam("node", text, "a node's id, from 1 on")
+		return badParam("node", text, "a node ID of 1 or greater")
 	}
-	return s.changed(c, nil, s.o.Cluster.As(by(c)).Change(change))
+	return respondChanged(c, nil, s.cluster.As(actor(c)).Change(change))
 }
 
-func (s *Server) changeQueues(c echo.Context) error {
+func (s *clusterService) changeQueues(c echo.Context) error {
 	var b api.QueuesChange
-	if err := s.clusterBody(c, &b); err != nil {
+	if err := s.gate.readClusterChange(c, &b); err != nil {
 		return err
 	}
 	topic, err := pathParam(c, "topic")
@@ -191,8 +183,8 @@ func (s *Server) changeQueues(c echo.Context) error {
 	}
 	if b.Read < 0 || b.Write < 0 || b.Read == 0 && b.Write == 0 {
 		return badParam("readQueues, writeQueues", fmt.Sprintf("%d, %d", b.Read, b.Write),
-			"numbers from 1 on; 0 leaves one as it is")
+			"at least one positive count; 0 leaves a count unchanged")
 	}
-	groups, err := s.o.Cluster.As(by(c)).ChangeQueues(topic, b)
-	return s.changed(c, groups, err)
+	groups, err := s.cluster.As(actor(c)).ChangeQueues(topic, b)
+	return respondChanged(c, groups, err)
 }

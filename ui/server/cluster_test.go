@@ -12,30 +12,30 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// recorded is a Cluster that remembers what it was told.
-type recorded struct {
+// fakeCluster records the changes that it receives.
+type fakeCluster struct {
 	calls []any
 	err   error
 }
 
-func (r *recorded) told(v any) error {
+func (r *fakeCluster) record(v any) error {
 	r.calls = append(r.calls, v)
 	return r.err
 }
 
-func (r *recorded) Cluster() inspect.Cluster                 { return inspect.Cluster{Node: 1} }
-func (r *recorded) Change(c inspect.ClusterChange) error     { return r.told(c) }
-func (r *recorded) MoveLeader(g string, member uint64) error { return r.told([]any{g, member}) }
-func (r *recorded) ChangeMembers(g string, add, remove uint64) error {
-	return r.told([]any{g, add, remove})
+func (r *fakeCluster) Cluster() inspect.Cluster                 { return inspect.Cluster{Node: 1} }
+func (r *fakeCluster) Change(c inspect.ClusterChange) error     { return r.record(c) }
+func (r *fakeCluster) MoveLeader(g string, member uint64) error { return r.record([]any{g, member}) }
+func (r *fakeCluster) ChangeMembers(g string, add, remove uint64) error {
+	return r.record([]any{g, add, remove})
 }
-func (r *recorded) ChangeQueues(topic string, q api.QueuesChange) ([]string, error) {
-	return []string{"broker-a"}, r.told([]any{topic, q})
+func (r *fakeCluster) ChangeQueues(topic string, q api.QueuesChange) ([]string, error) {
+	return []string{"broker-a"}, r.record([]any{topic, q})
 }
 
 type invalid struct{}
 
-func (invalid) Error() string     { return "node 9 is not in the cluster; possible are [1 2 3]" }
+func (invalid) Error() string     { return "node 9 is not in the cluster, whose nodes are [1 2 3]" }
 func (invalid) ResponseCode() int { return responseInvalid }
 
 func post(c *console, path, body string, header ...string) *httptest.ResponseRecorder {
@@ -49,8 +49,8 @@ func post(c *console, path, body string, header ...string) *httptest.ResponseRec
 	return w
 }
 
-func TestChanges(t *testing.T) {
-	rec := &recorded{}
+func TestClusterChanges(t *testing.T) {
+	rec := &fakeCluster{}
 	c := newConsole(t, func(o *Options) { o.Cluster = rec })
 	for _, x := range []struct {
 		path, body string
@@ -69,14 +69,14 @@ func TestChanges(t *testing.T) {
 		rec.calls = nil
 		if w := post(c, x.path, x.body); w.Code != http.StatusOK || len(rec.calls) != 1 ||
 			!reflect.DeepEqual(rec.calls[0], x.want) {
-			t.Errorf("%s: %d %s, told %+v", x.path, w.Code, w.Body, rec.calls)
+			t.Errorf("%s: %d %s, calls %+v", x.path, w.Code, w.Body, rec.calls)
 		}
 	}
 }
 
-// What is refused must not reach the cluster: a page of another origin, a form, and a console that anybody may reach.
-func TestChangesAreRefused(t *testing.T) {
-	rec := &recorded{}
+// Cross-origin requests, forms and requests to a read-only console never reach the cluster.
+func TestRejectedClusterChanges(t *testing.T) {
+	rec := &fakeCluster{}
 	c := newConsole(t, func(o *Options) { o.Cluster = rec })
 	open := newConsole(t, func(o *Options) { o.Cluster, o.NoChanges = rec, "it listens on 0.0.0.0:8080" })
 	for name, x := range map[string]struct {
@@ -91,9 +91,9 @@ func TestChangesAreRefused(t *testing.T) {
 		"reachable": {post(open, "/cluster/nodes/2/drain", `{}`), 403, "0.0.0.0:8080"},
 		"unknown":   {post(c, "/cluster/nodes/2/drain", `{"by":1}`), 400, `unknown field \"by\"`},
 		"node":      {post(c, "/cluster/nodes/two/drain", `{}`), 400, `\"two\"`},
-		"long": {post(c, "/cluster/nodes/2/drain", `{"replaceBy": `+strings.Repeat(" ", changeBytesMax)+`1}`),
+		"long": {post(c, "/cluster/nodes/2/drain", `{"replaceBy": `+strings.Repeat(" ", maxRequestBytes)+`1}`),
 			400, "262144"},
-		"queues":    {post(c, "/topics/orders/queues", `{}`), 400, "from 1 on"},
+		"queues":    {post(c, "/topics/orders/queues", `{}`), 400, "at least one positive count"},
 		"elsewhere": {post(c, "/topics", `{}`), 405, ""},
 	} {
 		if x.w.Code != x.code || !strings.Contains(x.w.Body.String(), x.says) {
@@ -101,11 +101,11 @@ func TestChangesAreRefused(t *testing.T) {
 		}
 	}
 	if len(rec.calls) > 0 {
-		t.Errorf("the cluster was told %+v", rec.calls)
+		t.Errorf("the cluster received %+v", rec.calls)
 	}
 	rec.err = invalid{}
 	if w := post(c, "/cluster/nodes/9/drain", `{}`); w.Code != 400 || !strings.Contains(w.Body.String(), "[1 2 3]") {
-		t.Errorf("refused by the cluster: %d %s", w.Code, w.Body)
+		t.Errorf("rejected by the cluster: %d %s", w.Code, w.Body)
 	}
 	rec.err = errors.New("connection reset")
 	if w := post(c, "/cluster/nodes/2/drain", `{}`); w.Code != http.StatusBadGateway {
@@ -113,4 +113,4 @@ func TestChangesAreRefused(t *testing.T) {
 	}
 }
 
-func (r *recorded) As(string) Cluster { return r }
+func (r *fakeCluster) As(string) Cluster { return r }

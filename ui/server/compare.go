@@ -18,17 +18,17 @@ import (
 const (
 	againstRest    = "rest"
 	againstEarlier = "earlier"
-	timeParts      = 24 // of a comparison's time
+	timeBuckets    = 24 // number of time buckets in a comparison's range
 )
 
-// comparison is what is asked: which messages are looked at, and which of them are chosen.
+// comparison describes which messages to sample, and which of them to select.
 type comparison struct {
 	trail.SampleQuery
 	compare.Choice
 }
 
-// compared reads what both the comparison and the heat map take.
-func (p *params) compared(now time.Time) comparison {
+// comparison parses the parameters that comparisons and heat maps share.
+func (p *params) comparison(now time.Time) comparison {
 	q := comparison{SampleQuery: trail.SampleQuery{Topic: p.text("topic"), Group: p.text("group")}}
 	q.FromMicros, q.ToMicros = p.span(now)
 	q.Metric = p.text("metric")
@@ -36,13 +36,13 @@ func (p *params) compared(now time.Time) comparison {
 		q.Metric = compare.MetricTotal
 	}
 	if !slices.Contains(compare.Metrics, q.Metric) {
-		p.fail(badParam("metric", q.Metric, strings.Join(compare.Metrics, ", ")))
+		p.fail(badParam("metric", q.Metric, oneOf(compare.Metrics...)))
 	}
 	return q
 }
 
-// chosen reads which messages are meant.
-func (p *params) chosen(q *comparison) {
+// selection parses the parameters that select messages.
+func (p *params) selection(q *comparison) {
 	q.Set = p.text("set")
 	if q.Set == "" {
 		q.Set = compare.SetRetried
@@ -52,91 +52,82 @@ func (p *params) chosen(q *comparison) {
 	q.From, q.To = p.time("boxFrom", q.FromMicros), p.time("boxTo", q.ToMicros)
 	switch {
 	case !slices.Contains(compare.Sets, q.Set):
-		p.fail(badParam("set", q.Set, strings.Join(compare.Sets, ", ")))
+		p.fail(badParam("set", q.Set, oneOf(compare.Sets...)))
 	case q.Most > 0 && q.Most <= q.Least:
-		p.fail(badParam("most", strconv.FormatInt(q.Most, 10), "µs, more than least"))
+		p.fail(badParam("most", strconv.FormatInt(q.Most, 10), "a duration greater than least"))
 	case q.Set == compare.SetMatching && q.Tag+q.Key+q.ProducerGroup+q.Client == "":
-		p.fail(badParam("set", q.Set, "it needs tag, key, producerGroup or client"))
+		p.fail(badParam("set", q.Set, "tag, key, producerGroup or client to be set as well"))
 	}
 }
 
-// earlier is the time to compare with; by default as long as the one asked for, right before it.
-func (p *params) earlier(q *comparison) (comparison, bool) {
+// baseline parses the earlier range to compare with, and reports whether one was requested. By
+// default it has the same length as the main range and ends where that starts.
+func (p *params) baseline(q *comparison) (comparison, bool) {
 	against := p.text("against")
 	e := *q
 	e.ToMicros = p.time("againstTo", q.FromMicros)
 	e.FromMicros = p.time("againstFrom", e.ToMicros-(q.ToMicros-q.FromMicros))
 	switch {
 	case against != "" && against != againstRest && against != againstEarlier:
-		p.fail(badParam("against", against, againstRest+", "+againstEarlier))
+		p.fail(badParam("against", against, oneOf(againstRest, againstEarlier)))
 	case q.Set == compare.SetAll && against != againstEarlier:
-		p.fail(badParam("against", against, againstEarlier+"; all messages have no rest"))
+		p.fail(badParam("against", against, againstEarlier+", because set=all leaves no other messages"))
 	case e.FromMicros >= e.ToMicros:
-		p.fail(badParam("againstFrom", strconv.FormatInt(e.FromMicros, 10), "µs since 1970 before againstTo"))
+		p.fail(badParam("againstFrom", strconv.FormatInt(e.FromMicros, 10), "a time before againstTo"))
 	}
 	return e, against == againstEarlier
 }
 
-// comparingMax are the comparisons at a time: each holds its messages in memory.
-const comparingMax = 2
-
-// asksMuch waits for a place, as long as the request may last.
-func (s diagnosis) asksMuch(ctx context.Context) (done func(), err error) {
-	select {
-	case s.comparing <- struct{}{}:
-		return func() { <-s.comparing }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+// sampleService serves the analyses that are based on a sample of messages: comparisons, heat maps and the traffic map.
+type sampleService struct {
+	trail trail.Reader
+	perms *permissions
+	slots *querySlots
+	store *messageStore
 }
 
-// compare answers what chosen messages have in common.
-func (s diagnosis) compare(c echo.Context) error {
+// compare finds the attributes that distinguish the selected messages from the baseline.
+func (s *sampleService) compare(c echo.Context) error {
 	p := paramsOf(c)
-	q := p.compared(time.Now())
-	p.chosen(&q)
-	before, isEarlier := p.earlier(&q)
-	p.fail(s.mayReadNamed(c, q.Topic))
+	q := p.comparison(time.Now())
+	p.selection(&q)
+	before, isEarlier := p.baseline(&q)
+	p.fail(s.perms.mayReadNamed(c, q.Topic))
 	if p.err != nil {
 		return p.err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquireHeavy(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	free, err := s.asksMuch(ctx)
-	if err != nil {
-		return err
-	}
-	defer free()
 	out := api.Comparison{Set: q.Set, Outcome: compare.TooFew, Answer: trail.NotRecorded, Reason: noTrailText}
-	out.Coverage = s.o.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)
-	reader, ok := s.o.Trail.(trail.Samples)
+	out.Coverage = s.trail.Coverage(ctx, q.FromMicros, q.ToMicros)
+	reader, ok := s.trail.(trail.Samples)
 	if !ok {
-		return s.json(c, out)
+		return writeJSON(c, out)
 	}
 	chosen, others := sides(ctx, reader, &q, &out)
 	if isEarlier && out.Answer == trail.Found {
-		others = sameBefore(ctx, reader, &before, &out)
+		others = earlierBaseline(ctx, reader, &before, &out)
 	}
 	if out.Answer != trail.Found {
-		return s.json(c, out)
+		return writeJSON(c, out)
 	}
 	out.ChosenFound, out.OthersFound = uint64(len(chosen)), uint64(len(others))
 	chosen, others = compare.Draw(chosen), compare.Draw(others)
-	width := max(time.Minute.Microseconds(), (q.ToMicros-q.FromMicros)/timeParts)
+	width := max(time.Minute.Microseconds(), (q.ToMicros-q.FromMicros)/timeBuckets)
 	if isEarlier || q.Set == compare.SetDead || q.Set == compare.SetRetried || q.Set == compare.SetBox {
-		width = 0 // the sides have other times
+		width = 0 // the two sides cover different times, so time is not compared
 	}
-	without := givenBy(&q)
+	without := selectionAttributes(&q)
 	facts := [][]compare.Fact{factsOf(chosen, width, without), factsOf(others, width, without)}
 	out.Properties = s.readProperties(c, facts, chosen, others)
-	tell(&out, &q, compare.Rank(facts[0], facts[1]))
-	return s.json(c, out)
+	addFindings(&out, &q, compare.Rank(facts[0], facts[1]))
+	return writeJSON(c, out)
 }
 
-// sides are the messages to compare; out says what they rest on.
+// sides returns the selected messages and the others, and records the result of the sampling in out.
 func sides(ctx context.Context, reader trail.Samples, q *comparison, out *api.Comparison) (chosen,
 	others []compare.Consumed) {
 	stored := sampleOf(ctx, reader, q.SampleQuery)
@@ -152,9 +143,9 @@ func sides(ctx context.Context, reader trail.Samples, q *comparison, out *api.Co
 		}
 		return chosen, others
 	}
-	asked := q.SampleQuery
-	asked.Copies = q.Set
-	copies := sampleOf(ctx, reader, asked)
+	query := q.SampleQuery
+	query.Copies = q.Set
+	copies := sampleOf(ctx, reader, query)
 	if stored.Answer != trail.Failed && copies.Answer != trail.Nothing {
 		out.Answer, out.Reason = copies.Answer, copies.Reason
 	}
@@ -162,11 +153,12 @@ func sides(ctx context.Context, reader trail.Samples, q *comparison, out *api.Co
 	return chosen, withoutCopies(compare.Join(stored.Messages, &stored), chosen)
 }
 
-// boxed looks at the box's own time: of the whole time only moments are looked at, which may lie beside it.
+// boxed returns the messages in a heat map selection. It samples the selected time separately,
+// because the sample of the whole range may have skipped it.
 func boxed(ctx context.Context, reader trail.Samples, q *comparison) []compare.Consumed {
-	asked := q.SampleQuery
-	asked.FromMicros, asked.ToMicros = max(q.From, q.FromMicros), min(q.To, q.ToMicros)
-	stored := sampleOf(ctx, reader, asked)
+	query := q.SampleQuery
+	query.FromMicros, query.ToMicros = max(q.From, q.FromMicros), min(q.To, q.ToMicros)
+	stored := sampleOf(ctx, reader, query)
 	all := compare.Join(stored.Messages, &stored)
 	if q.PerMessage() {
 		all = compare.ByMessage(stored.Messages)
@@ -175,7 +167,7 @@ func boxed(ctx context.Context, reader trail.Samples, q *comparison) []compare.C
 	return chosen
 }
 
-// withoutCopies are the messages that a group was handed and consumed at once.
+// withoutCopies returns the messages that were delivered and neither failed nor appear in copies.
 func withoutCopies(all, copies []compare.Consumed) (others []compare.Consumed) {
 	known := map[[2]string]bool{}
 	for i := range copies {
@@ -190,8 +182,8 @@ func withoutCopies(all, copies []compare.Consumed) (others []compare.Consumed) {
 	return others
 }
 
-// sameBefore are the messages of the same set at an earlier time. What is late now was late then.
-func sameBefore(ctx context.Context, reader trail.Samples, q *comparison, out *api.Comparison) []compare.Consumed {
+// earlierBaseline returns the same selection from an earlier range, using the same latency threshold.
+func earlierBaseline(ctx context.Context, reader trail.Samples, q *comparison, out *api.Comparison) []compare.Consumed {
 	if q.Least == 0 && q.Most == 0 {
 		q.Least = out.LeastMicros
 	}
@@ -199,7 +191,7 @@ func sameBefore(ctx context.Context, reader trail.Samples, q *comparison, out *a
 	chosen, _ := sides(ctx, reader, q, &old)
 	out.Earlier = &old.Looked
 	if old.Answer != trail.Found {
-		out.Answer, out.Reason = old.Answer, strings.TrimSuffix("the earlier time: "+old.Reason, ": ")
+		out.Answer, out.Reason = old.Answer, strings.TrimSuffix("earlier range: "+old.Reason, ": ")
 	}
 	return chosen
 }
@@ -228,10 +220,11 @@ func factsOf(all []compare.Consumed, width int64, without []string) []compare.Fa
 	return compare.Without(facts, without...)
 }
 
-// givenBy are the attributes by which the messages were chosen.
-func givenBy(q *comparison) (names []string) {
+// selectionAttributes returns the attributes by which the messages were selected, which would
+// trivially differ.
+func selectionAttributes(q *comparison) (names []string) {
 	if q.Set == compare.SetDead || q.Set == compare.SetRetried {
-		names = append(names, compare.Attempts, compare.Type) // the others are first copies
+		names = append(names, compare.Attempts, compare.Type) // the baseline has only original messages
 	}
 	if q.Set != compare.SetMatching {
 		return names
@@ -245,7 +238,7 @@ func givenBy(q *comparison) (names []string) {
 	return names
 }
 
-func tell(out *api.Comparison, q *comparison, a compare.Answer) {
+func addFindings(out *api.Comparison, q *comparison, a compare.Answer) {
 	out.Outcome, out.ChosenCompared, out.OthersCompared = a.Outcome, a.Chosen, a.Others
 	for _, f := range a.Findings {
 		out.Findings = append(out.Findings, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),
@@ -254,13 +247,14 @@ func tell(out *api.Comparison, q *comparison, a compare.Answer) {
 	out.Localize(catalog.Locale{})
 }
 
-// searched are the attributes that a search filters by, with its parameters.
+// searchedBy maps attributes to the search parameters that filter by them.
 var searchedBy = map[string]string{
 	compare.Topic: "topic", compare.Tag: "tag", compare.Key: "key", compare.ProducerGroup: "producerGroup",
 	compare.Producer: "client", compare.ProducerHost: "client", compare.Group: "group",
 }
 
-// searchFor are the parameters that find messages with a value; nil: there are none.
+// searchFor returns the search parameters that find messages with a finding's value, or nil if
+// there are none.
 func searchFor(q *comparison, f *compare.Finding) map[string]string {
 	name := searchedBy[f.Attribute]
 	if name == "" || f.Value == "" || strings.HasSuffix(f.Value, "…") {
@@ -280,10 +274,10 @@ func searchFor(q *comparison, f *compare.Finding) map[string]string {
 	return found
 }
 
-// heatMap answers when how long something took.
-func (s diagnosis) heatMap(c echo.Context) error {
+// heatMap counts messages by store time and latency.
+func (s *sampleService) heatMap(c echo.Context) error {
 	p := paramsOf(c)
-	q := p.compared(time.Now())
+	q := p.comparison(time.Now())
 	if p.err != nil {
 		return p.err
 	}
@@ -291,21 +285,16 @@ func (s diagnosis) heatMap(c echo.Context) error {
 	h := compare.HeatMap{Answer: trail.NotRecorded, Reason: noTrailText, Metric: q.Metric,
 		Coverage: trail.Uncovered(trail.GapOff, noTrailText)}
 	h.Divide(&trail.Sample{}, q.FromMicros, q.ToMicros)
-	reader, ok := s.o.Trail.(trail.Samples)
+	reader, ok := s.trail.(trail.Samples)
 	if !ok {
-		return s.json(c, h)
+		return writeJSON(c, h)
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquireHeavy(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	free, err := s.asksMuch(ctx)
-	if err != nil {
-		return err
-	}
-	defer free()
-	h.Coverage = s.o.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)
+	h.Coverage = s.trail.Coverage(ctx, q.FromMicros, q.ToMicros)
 	got := wholeSample(ctx, reader, q.SampleQuery)
 	h.Answer, h.Reason, h.Looked = got.Answer, got.Reason, got.Looked
 	all := compare.Join(got.Messages, &got)
@@ -314,5 +303,5 @@ func (s diagnosis) heatMap(c echo.Context) error {
 	}
 	h.Divide(&got, q.FromMicros, q.ToMicros)
 	h.Heat(all)
-	return s.json(c, h)
+	return writeJSON(c, h)
 }

@@ -12,24 +12,25 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// sampledTrail draws what it was given, and keeps what it was asked.
+// sampledTrail returns fixed samples and records its queries.
 type sampledTrail struct {
 	*fakeTrail
-	stored []trail.Sample // one after the other, the last again and again
-	copies trail.Sample
-	asked  []trail.SampleQuery
+	stored  []trail.Sample // returned in order; the last one repeats
+	copies  trail.Sample
+	samples []trail.SampleQuery
 }
 
 func (f *sampledTrail) Sample(_ context.Context, q trail.SampleQuery) (trail.Sample, error) {
 	if q.Copies != "" {
 		return f.copies, nil
 	}
-	f.asked = append(f.asked, q)
-	return f.stored[min(len(f.asked), len(f.stored))-1], nil
+	f.samples = append(f.samples, q)
+	return f.stored[min(len(f.samples), len(f.stored))-1], nil
 }
 
-// drawn are n messages, which group billing consumed at once; those of the log stand at positions from at on.
-func drawn(n int, at int64, tag string) trail.Sample {
+// consumedSample returns n messages that were delivered to the group billing, at log positions
+// starting from at.
+func consumedSample(n int, at int64, tag string) trail.Sample {
 	s := trail.Sample{Answer: trail.Found, Looked: trail.Looked{Stored: 9000, Moments: 1}}
 	for i := range n {
 		s.Messages = append(s.Messages, trail.Message{ID: fmt.Sprint("ID", at+int64(i)), Topic: "orders", Tag: tag,
@@ -40,9 +41,9 @@ func drawn(n int, at int64, tag string) trail.Sample {
 	return s
 }
 
-// letters are n dead letters of billing.
-func letters(n int, at int64, tag string) trail.Sample {
-	s := drawn(n, at, tag)
+// deadLetterSample returns n dead letters of the group billing.
+func deadLetterSample(n int, at int64, tag string) trail.Sample {
+	s := consumedSample(n, at, tag)
 	s.Deliveries = nil
 	for i := range s.Messages {
 		s.Messages[i].Topic, s.Messages[i].OriginTopic = "%DLQ%billing", "orders"
@@ -56,13 +57,13 @@ func comparing(t *testing.T, copies trail.Sample, stored ...trail.Sample) (*cons
 	return newConsole(t, func(o *Options) { o.Trail = f }), f
 }
 
-func TestAComparisonTellsWhatTheChosenShare(t *testing.T) {
-	c, f := comparing(t, letters(60, 1000, "refund"), drawn(60, 5000, "paid"))
+func TestCompare(t *testing.T) {
+	c, f := comparing(t, deadLetterSample(60, 1000, "refund"), consumedSample(60, 5000, "paid"))
 	for i := range int64(60) {
 		c.broker.store(1000+i, i, 0, nil, "UNIQ_KEY", fmt.Sprint("ID", 1000+i), "region", "eu")
 		c.broker.store(5000+i, i, 0, nil, "UNIQ_KEY", fmt.Sprint("ID", 5000+i))
 	}
-	got := answer[api.Comparison](t, c.get(t, "/api/v1/compare?set=dead&group=billing&from=10&to=20"))
+	got := decode[api.Comparison](t, c.get(t, "/api/v1/compare?set=dead&group=billing&from=10&to=20"))
 	want := `100% of the dead letters have "eu" in the property "region"; 0% of the others.`
 	if got.Outcome != compare.Different || got.Text != want || got.ChosenCompared != 60 || got.OthersFound != 60 ||
 		got.Properties != (api.CompareReadFrom{Read: 120, Of: 120}) {
@@ -77,16 +78,16 @@ func TestAComparisonTellsWhatTheChosenShare(t *testing.T) {
 	if fmt.Sprint(tag.Search) != "map[from:10 state:dead tag:refund to:20]" || len(tag.Finding.Examples) != 5 {
 		t.Errorf("%+v", tag)
 	}
-	if q := f.asked[0]; q.Group != "billing" || q.FromMicros != 10 || q.ToMicros != 20 {
-		t.Errorf("asked %+v", q)
+	if q := f.samples[0]; q.Group != "billing" || q.FromMicros != 10 || q.ToMicros != 20 {
+		t.Errorf("query %+v", q)
 	}
 }
 
-func TestAComparisonWithAnEarlierTime(t *testing.T) {
-	c, f := comparing(t, trail.Sample{}, drawn(70, 1000, "refund"), drawn(80, 7000, "paid"))
-	got := answer[api.Comparison](t, c.get(t, "/api/v1/compare?set=all&against=earlier&from=100&to=160"))
-	if len(f.asked) != 2 || f.asked[1].FromMicros != 40 || f.asked[1].ToMicros != 100 {
-		t.Errorf("asked %+v", f.asked)
+func TestCompareWithEarlierRange(t *testing.T) {
+	c, f := comparing(t, trail.Sample{}, consumedSample(70, 1000, "refund"), consumedSample(80, 7000, "paid"))
+	got := decode[api.Comparison](t, c.get(t, "/api/v1/compare?set=all&against=earlier&from=100&to=160"))
+	if len(f.samples) != 2 || f.samples[1].FromMicros != 40 || f.samples[1].ToMicros != 100 {
+		t.Errorf("queries %+v", f.samples)
 	}
 	if got.Outcome != compare.Different || got.Findings[0].Finding.Value != "refund" || got.Earlier == nil ||
 		got.OthersFound != 80 || got.Properties.Why == "" {
@@ -94,38 +95,38 @@ func TestAComparisonWithAnEarlierTime(t *testing.T) {
 	}
 }
 
-func TestAComparisonWithoutEvidenceSaysSo(t *testing.T) {
-	c, _ := comparing(t, letters(7, 1000, "refund"), drawn(7, 5000, "paid"))
-	got := answer[api.Comparison](t, c.get(t, "/api/v1/compare?set=retried"))
+func TestCompareWithoutData(t *testing.T) {
+	c, _ := comparing(t, deadLetterSample(7, 1000, "refund"), consumedSample(7, 5000, "paid"))
+	got := decode[api.Comparison](t, c.get(t, "/api/v1/compare?set=retried"))
 	if got.Outcome != compare.TooFew || len(got.Findings) != 0 || !strings.Contains(got.Text, "longer time range") {
 		t.Errorf("%+v", got)
 	}
 	c, _ = comparing(t, trail.Sample{Answer: trail.NotRecorded, Reason: "rows are gone"}, trail.Sample{})
-	got = answer[api.Comparison](t, c.get(t, "/api/v1/compare?set=retried"))
+	got = decode[api.Comparison](t, c.get(t, "/api/v1/compare?set=retried"))
 	if got.Answer != trail.NotRecorded || got.Reason != "rows are gone" || got.Text != "" {
 		t.Errorf("%+v", got)
 	}
 	without := newConsole(t, func(o *Options) { o.Trail = nil })
-	got = answer[api.Comparison](t, without.get(t, "/api/v1/compare?set=dead"))
+	got = decode[api.Comparison](t, without.get(t, "/api/v1/compare?set=dead"))
 	if got.Answer != trail.NotRecorded || got.Reason != noTrailText {
 		t.Errorf("%+v", got)
 	}
-	if h := answer[compare.HeatMap](t, without.get(t, "/api/v1/heatmap")); h.Answer != trail.NotRecorded {
+	if h := decode[compare.HeatMap](t, without.get(t, "/api/v1/heatmap")); h.Answer != trail.NotRecorded {
 		t.Errorf("%+v", h)
 	}
 }
 
-func TestAComparisonRefusesWhatItCannotTake(t *testing.T) {
-	c, _ := comparing(t, trail.Sample{}, drawn(60, 5000, "paid"))
+func TestCompareInvalidParameters(t *testing.T) {
+	c, _ := comparing(t, trail.Sample{}, consumedSample(60, 5000, "paid"))
 	for query, part := range map[string]string{
-		"set=strange": "possible: all, dead", "set=all": "no rest", "set=matching": "it needs tag",
-		"set=late&least=10&most=5": "more than least", "set=late&least=-1": "not negative",
+		"set=strange": "expected one of all, dead", "set=all": "leaves no other messages", "set=matching": "expected tag, key, producerGroup or client",
+		"set=late&least=10&most=5": "greater than least", "set=late&least=-1": "non-negative",
 		"set=dead&against=tomorrow": "rest, earlier", "set=box&metric=height": "wait, hold", "set=dead&from=9&to=3": "before",
 		"set=matching&tag=" + url.QueryEscape(strings.Repeat("ü", 600)): "512 bytes",
 	} {
 		wantProblem(t, c.get(t, "/api/v1/compare?"+query), 400, part)
 	}
-	if h := answer[compare.HeatMap](t, c.get(t, "/api/v1/heatmap?metric=hold")); h.Metric != compare.MetricHold ||
+	if h := decode[compare.HeatMap](t, c.get(t, "/api/v1/heatmap?metric=hold")); h.Metric != compare.MetricHold ||
 		h.Unknown != 60 || h.Columns != compare.HeatColumns {
 		t.Errorf("%+v", h)
 	}

@@ -16,17 +16,26 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of what clients say of themselves.
+// Limits on client responses.
 const (
-	clientBytesMax = 8 << 20 // of an answer
-	stackBytesMax  = 1 << 20 // that are shown
-	remarkBytesMax = 16 << 10
+	maxClientResponseBytes = 8 << 20 // size of a whole response
+	maxStackBytes          = 1 << 20 // stack traces beyond this are truncated
+	maxRemarkBytes         = 16 << 10
 )
 
-// verifyMessage hands one message to one client. It is processed once more there; no place of the group is changed.
-func (s *Server) verifyMessage(c echo.Context) error {
+// consumerService serves requests that are forwarded to a single consumer.
+type consumerService struct {
+	broker   Broker
+	operator Operator // may be nil
+	gate     *actionGate
+	perms    *permissions
+}
+
+// verifyMessage has one client consume a message directly. The client really processes it, but no
+// offset changes.
+func (s *consumerService) verifyMessage(c echo.Context) error {
 	var b api.VerifyMessage
-	if err := s.actBody(c, &b); err != nil {
+	if err := s.gate.readAction(c, &b); err != nil {
 		return err
 	}
 	id, err := pathParam(c, "id")
@@ -34,8 +43,8 @@ func (s *Server) verifyMessage(c echo.Context) error {
 		err = errors.Join(required("consumerGroup", b.Group), required("clientId", b.Client),
 			required("topic", b.Topic))
 	}
-	if brokers := s.brokerGroups(); err == nil && !slices.Contains(brokers, b.Broker) {
-		err = badParam("broker", b.Broker, strings.Join(brokers, ", "))
+	if brokers := brokerGroups(s.broker); err == nil && !slices.Contains(brokers, b.Broker) {
+		err = badParam("broker", b.Broker, oneOf(brokers...))
 	}
 	if err == nil {
 		err = s.mayVerify(c, id, &b)
@@ -43,41 +52,42 @@ func (s *Server) verifyMessage(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	answer, err := s.o.Operator.As(by(c)).ConsumeDirectly(id, &b)
-	s.acted(c, "verify message", err, "message", id, "group", b.Group, "client", b.Client)
+	response, err := s.operator.As(actor(c)).ConsumeDirectly(id, &b)
+	s.gate.audit(c, "verify message", err, "message", id, "group", b.Group, "client", b.Client)
 	if err != nil {
-		return s.changed(c, nil, err)
+		return respondChanged(c, nil, err)
 	}
-	out, err := verified(answer)
+	out, err := parseConsumeResult(response)
 	if err != nil {
 		return err
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-// mayVerify checks the group that gets a message, and every topic that the message may come from. The broker looks an
-// offset message ID up by its position, whichever topic the request names.
-func (s *Server) mayVerify(c echo.Context, id string, b *api.VerifyMessage) error {
-	if err := s.mayChange(c, People.MayChangeGroup, b.Group); err != nil {
+// mayVerify checks the user's permissions for the consumer group and for every topic that the
+// message may be in. The broker looks up an offset message ID by its position, regardless of the
+// topic in the request.
+func (s *consumerService) mayVerify(c echo.Context, id string, b *api.VerifyMessage) error {
+	if err := s.perms.mayChange(c, People.MayChangeGroup, b.Group); err != nil {
 		return err
 	}
-	if _, position, err := message.ParseOffsetID(id); err == nil && personOf(c.Request()) != nil {
-		for _, raw := range s.o.Broker.MessagesAt(c.Request().Context(), position) {
-			if err := s.mayRead(c.Request(), message.View(raw).Destination()); err != nil {
+	if _, position, err := message.ParseOffsetID(id); err == nil && userOf(c.Request()) != nil {
+		for _, raw := range s.broker.MessagesAt(c.Request().Context(), position) {
+			if err := s.perms.mayRead(c.Request(), message.View(raw).Destination()); err != nil {
 				return err
 			}
 		}
 	}
-	return s.mayRead(c.Request(), []byte(b.Topic))
+	return s.perms.mayRead(c.Request(), []byte(b.Topic))
 }
 
-// consumeResults are org.apache.rocketmq.remoting.protocol.body.CMResult in its order: Java's clients write the name,
-// Go's the number.
+// consumeResults lists the values of org.apache.rocketmq.remoting.protocol.body.CMResult in order.
+// Java clients send the name, and Go clients the index.
 var consumeResults = []string{"CR_SUCCESS", "CR_LATER", "CR_ROLLBACK", "CR_COMMIT", "CR_THROW_EXCEPTION",
 	"CR_RETURN_NULL"}
 
-// verified reads a ConsumeMessageDirectlyResult.
-func verified(answer []byte) (api.Verified, error) {
+// parseConsumeResult decodes a ConsumeMessageDirectlyResult.
+func parseConsumeResult(response []byte) (api.Verified, error) {
 	var r struct {
 		Result     json.RawMessage `json:"consumeResult"`
 		Remark     string          `json:"remark"`
@@ -85,7 +95,7 @@ func verified(answer []byte) (api.Verified, error) {
 		AutoCommit bool            `json:"autoCommit"`
 		Millis     int64           `json:"spentTimeMills"`
 	}
-	if err := readClient(answer, &r); err != nil {
+	if err := decodeClientJSON(response, &r); err != nil {
 		return api.Verified{}, err
 	}
 	out := api.Verified{Result: clip(strings.Trim(string(r.Result), `"`)), Remark: r.Remark, Order: r.Order,
@@ -93,24 +103,25 @@ func verified(answer []byte) (api.Verified, error) {
 	if n, err := strconv.Atoi(out.Result); err == nil && n >= 0 && n < len(consumeResults) {
 		out.Result = consumeResults[n]
 	}
-	if len(out.Remark) > remarkBytesMax {
-		out.Remark = strings.ToValidUTF8(out.Remark[:remarkBytesMax], "") + "…"
+	if len(out.Remark) > maxRemarkBytes {
+		out.Remark = strings.ToValidUTF8(out.Remark[:maxRemarkBytes], "") + "…"
 	}
 	return out, nil
 }
 
-// How often a client that answers nothing is asked, and how long after.
-const emptyTries = 8
+// emptyRetries and emptyWait control how a client that returns an empty response is retried.
+const emptyRetries = 8
 
 var emptyWait = 2 * time.Second
 
-// runningInfo asks until the client can tell. Go's divides by the time between two looks at its counters, ten seconds
-// apart, and has had one when it began to read a topic a moment ago: NaN is no JSON, and its answer is empty.
-func (s *Server) runningInfo(ctx context.Context, b *api.AskRunning) (answer []byte, err error) {
-	for range emptyTries {
-		answer, err = s.o.Operator.RunningInfo(b)
-		if err != nil || len(answer) > 0 {
-			return answer, err
+// runningInfo requests a client's state, retrying while the response is empty. The Go client
+// computes rates from two samples taken ten seconds apart. Until it has both, the rates are NaN,
+// its JSON encoding fails, and it sends an empty response.
+func (s *consumerService) runningInfo(ctx context.Context, b *api.AskRunning) (response []byte, err error) {
+	for range emptyRetries {
+		response, err = s.operator.RunningInfo(b)
+		if err != nil || len(response) > 0 {
+			return response, err
 		}
 		select {
 		case <-ctx.Done():
@@ -121,41 +132,41 @@ func (s *Server) runningInfo(ctx context.Context, b *api.AskRunning) (answer []b
 	return nil, nil
 }
 
-// clientRunning asks a client for its state.
-func (s *Server) clientRunning(c echo.Context) error {
+// clientRunning returns a client's runtime state.
+func (s *consumerService) clientRunning(c echo.Context) error {
 	var b api.AskRunning
-	if err := s.actBody(c, &b); err != nil {
+	if err := s.gate.readAction(c, &b); err != nil {
 		return err
 	}
 	if err := errors.Join(required("consumerGroup", b.Group), required("clientId", b.Client)); err != nil {
 		return err
 	}
-	if err := s.mayChange(c, People.MayChangeGroup, b.Group); err != nil {
+	if err := s.perms.mayChange(c, People.MayChangeGroup, b.Group); err != nil {
 		return err
 	}
-	answer, err := s.runningInfo(c.Request().Context(), &b)
-	s.acted(c, "ask client", err, "group", b.Group, "client", b.Client, "stacks", b.Stacks)
+	response, err := s.runningInfo(c.Request().Context(), &b)
+	s.gate.audit(c, "ask client", err, "group", b.Group, "client", b.Client, "stacks", b.Stacks)
 	if err != nil {
-		return s.changed(c, nil, err)
+		return respondChanged(c, nil, err)
 	}
-	if len(answer) == 0 {
-		return &problem{Status: http.StatusServiceUnavailable, Title: "the client cannot tell yet",
-			Detail: "its answer is empty, as that of Go's client 2.1.2 soon after it began to read a topic",
-			Next:   "ask again in ten seconds"}
+	if len(response) == 0 {
+		return &problem{Status: http.StatusServiceUnavailable, Title: "the client has no statistics yet",
+			Detail: "its response is empty; Go client 2.1.2 does this shortly after it starts consuming a topic",
+			Next:   "try again in ten seconds"}
 	}
-	out, err := running(answer)
+	out, err := parseRunningInfo(response)
 	if err != nil {
 		return err
 	}
 	if s.languageOf(b.Group, b.Client) == "GO" {
-		untimed(&out)
+		clearProcessingTimes(&out)
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-// languageOf is a member's; "": it is not known.
-func (s *Server) languageOf(group, client string) string {
-	g, _ := s.o.Broker.InspectGroup(group)
+// languageOf returns a consumer's client language, or "" if it is unknown.
+func (s *consumerService) languageOf(group, client string) string {
+	g, _ := s.broker.InspectGroup(group)
 	for i := range g.Members {
 		if g.Members[i].ClientID == client {
 			return g.Members[i].Language
@@ -164,30 +175,31 @@ func (s *Server) languageOf(group, client string) string {
 	return ""
 }
 
-// untimed leaves out how long consuming takes: Go's client 2.1 writes there how long a pull took.
-func untimed(r *api.Running) {
+// clearProcessingTimes removes the processing times, because Go client 2.1 reports its pull latency
+// in that field.
+func clearProcessingTimes(r *api.Running) {
 	for i := range r.Topics {
 		r.Topics[i].ConsumeRT, r.Topics[i].Untimed = 0, true
 	}
 }
 
-// readClient reads what a client answered.
-func readClient(answer []byte, into any) error {
-	err := errors.New("it is longer than the limit of " + itoa(clientBytesMax) + " bytes: " + itoa(len(answer)))
-	if len(answer) <= clientBytesMax {
-		err = json.Unmarshal(answer, into)
+// decodeClientJSON decodes a client's response, enforcing the size limit.
+func decodeClientJSON(response []byte, into any) error {
+	err := errors.New("the response exceeds the limit of " + itoa(maxClientResponseBytes) + " bytes: got " + itoa(len(response)))
+	if len(response) <= maxClientResponseBytes {
+		err = json.Unmarshal(response, into)
 	}
 	if err != nil {
-		return unreadable(err)
+		return badClientResponse(err)
 	}
 	return nil
 }
 
-func unreadable(err error) error {
+func badClientResponse(err error) error {
 	var p *problem
 	if errors.As(err, &p) {
 		return p
 	}
-	return &problem{Status: http.StatusBadGateway, Title: "the client's answer cannot be read",
-		Detail: clip(err.Error()), Next: "ask another client", Cause: err}
+	return &problem{Status: http.StatusBadGateway, Title: "cannot parse the client's response",
+		Detail: clip(err.Error()), Next: "try another client", Cause: err}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// growingBroker has one group, whose backlog is larger each time that it is read.
+// growingBroker has one group, whose backlog grows each time it is read.
 type growingBroker struct {
 	Broker
 	lag atomic.Int64
@@ -24,10 +24,10 @@ func (b *growingBroker) InspectGroups() []inspect.Group {
 	return []inspect.Group{g, {Name: "TOOLS_CONSUMER", System: true, LagMessages: 1000}}
 }
 
-func TestFindingsAndTheirSnapshotHaveOneBacklog(t *testing.T) {
+func TestSnapshotMatchesFindings(t *testing.T) {
 	k := newConsole(t, func(o *Options) { o.Broker = &growingBroker{Broker: o.Broker} })
 	for _, query := range []string{"snapshot=1", "snapshot=1&group=billing"} {
-		got := answer[api.Findings](t, k.get(t, "/api/v1/findings?"+query))
+		got := decode[api.Findings](t, k.get(t, "/api/v1/findings?"+query))
 		if len(got.Active) != 1 || got.Snapshot == nil || len(got.Snapshot.Groups) != 1 {
 			t.Fatalf("%s: %+v", query, got)
 		}
@@ -39,7 +39,7 @@ func TestFindingsAndTheirSnapshotHaveOneBacklog(t *testing.T) {
 	}
 }
 
-func TestTheIncomingRateExcludesSystemTopics(t *testing.T) {
+func TestIncomingRateExcludesSystemTopics(t *testing.T) {
 	p := between(counters{atMillis: 1000}, counters{atMillis: 2000,
 		Flow: inspect.Flow{MessagesIn: 40, BytesIn: 4000, SystemMessagesIn: 27, SystemBytesIn: 2700}})
 	if p.In != 13 || p.SystemIn != 27 || p.BytesIn != 1300 {

@@ -8,17 +8,19 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// addOmitted records that this node does not have the current state of the broker groups without a replica here.
-func (s *Server) addOmitted(c *trail.Coverage) {
-	if s.o.Omitted == nil {
+// addOmitted adds a gap for each broker group without a local replica, whose current state this
+// node does not know.
+func addOmitted(omitted func() []string, c *trail.Coverage) {
+	if omitted == nil {
 		return
 	}
-	for _, name := range s.o.Omitted() {
+	for _, name := range omitted() {
 		c.Add(trail.Gap{Code: trail.GapOmitted, Broker: name, Source: trail.SourceState})
 	}
 }
 
-// addUnrecorded records that the trail lacks a message that the log has, and so may lack everything else about it.
+// addUnrecorded adds a gap for a message that is in the log but not in the trail, since its other
+// records may be missing too.
 func addUnrecorded(l *trail.Life, m *trail.Message) {
 	gap := trail.Gap{Code: trail.GapUnrecorded, Broker: m.Broker}
 	if time.Since(time.UnixMicro(m.AppendedMicros)) < trail.UsualLag {

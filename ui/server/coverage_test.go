@@ -13,19 +13,19 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-func TestExplainClaimsNothingWithoutTheTrail(t *testing.T) {
+func TestExplainWithoutTrail(t *testing.T) {
 	c := newConsole(t, func(o *Options) { o.Trail = nil })
 	for query, want := range map[string]string{
 		"k1":              "whether any message was stored is unknown, because no trail is kept",
 		"k1&kind=message": "Whether a message has the ID k1 is unknown, because no trail is kept",
 	} {
-		if e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what="+query)); !strings.Contains(e.Title, want) {
+		if e := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what="+query)); !strings.Contains(e.Title, want) {
 			t.Errorf("%s: %s", query, e.Text)
 		}
 	}
 }
 
-func TestAMessageFromTheLogBelongsToItsOwnBrokerGroup(t *testing.T) {
+func TestBrokerGroupOfLoggedMessage(t *testing.T) {
 	c := newConsole(t, nil)
 	c.trail.err = errors.New("connection refused")
 	c.broker.node.Groups, c.broker.storedIn = []inspect.BrokerGroup{{Name: "broker-a"}, {Name: "broker-b"}}, "broker-b"
@@ -34,27 +34,27 @@ func TestAMessageFromTheLogBelongsToItsOwnBrokerGroup(t *testing.T) {
 		{Broker: "broker-b", Topic: "orders", Max: 9, Committed: 2}}
 	c.broker.groups["billing"] = g
 	c.broker.store(1000, 5, 0, []byte("x"), "UNIQ_KEY", "ID1")
-	l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if v := l.Verdicts[0]; l.Stored.Broker != "broker-b" || v.Where.Broker != "broker-b" || v.Ahead != 3 {
 		t.Errorf("stored in %s: %+v", l.Stored.Broker, v)
 	}
 }
 
-func TestAnOmittedBrokerGroupHasNoCurrentVerdicts(t *testing.T) {
+func TestOmittedBrokerGroupVerdicts(t *testing.T) {
 	c := newConsole(t, func(o *Options) { o.Omitted = func() []string { return []string{"broker-d"} } })
 	c.trail.life = lifeWith(trail.Message{ID: "ID1", Broker: "broker-d", Topic: "orders", QueueID: 1})
-	l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if v := l.Verdicts[0]; v.State != verdict.Unknown || v.Because != trail.GapOmitted || len(l.Gaps) != 1 {
 		t.Errorf("%+v, gaps %+v", v, l.Gaps)
 	}
 	c.trail.life.Messages[0].Topic = "elsewhere"
-	if e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what=ID1")); !strings.Contains(e.Text,
+	if e := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what=ID1")); !strings.Contains(e.Text,
 		"Which groups read elsewhere is unknown, because this node has no replica of broker-d.") {
 		t.Error(e.Text)
 	}
 }
 
-func TestBodiesOfOldRowsAreComparedInTheLog(t *testing.T) {
+func TestMissingChecksumsAreReadFromLog(t *testing.T) {
 	for second, want := range map[string]int{"paid": 1, "void": 0} {
 		c := newConsole(t, nil)
 		var rows []trail.Message
@@ -67,14 +67,14 @@ func TestBodiesOfOldRowsAreComparedInTheLog(t *testing.T) {
 		c.trail.search = func(trail.Query) (trail.Matches, error) {
 			return trail.Matches{Answer: trail.Found, Messages: rows}, nil
 		}
-		j := answer[api.KeyJourney](t, c.get(t, "/api/v1/keys/k"))
+		j := decode[api.KeyJourney](t, c.get(t, "/api/v1/keys/k"))
 		if len(j.Notes) != want || want == 1 && j.Notes[0].Code != "sent-twice" {
 			t.Errorf("second body %q: %+v", second, j.Notes)
 		}
 	}
 }
 
-func TestObstaclesThatTheGroupDoesNotShow(t *testing.T) {
+func TestRejectedPullAndLiteVerdicts(t *testing.T) {
 	c := newConsole(t, nil)
 	g := c.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "c1"}}
@@ -82,36 +82,36 @@ func TestObstaclesThatTheGroupDoesNotShow(t *testing.T) {
 	c.trail.refusals = []trail.Happening{{AtMicros: time.Now().UnixMicro(), Topic: "orders", Group: "billing",
 		Text: "no permission"}}
 	c.trail.life = lifeWith(trail.Message{ID: "ID1", Topic: "orders", QueueOffset: 2})
-	v := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")).Verdicts[0]
+	v := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")).Verdicts[0]
 	if v.Because != "requests-rejected" || !strings.HasSuffix(v.Text, "for orders: no permission") || v.Next == "" {
 		t.Errorf("rejected pulls: %+v", v)
 	}
 	c.trail.life.Messages[0].QueueID = message.LiteQueues
 	c.broker.liteQueues = map[string]inspect.GroupQueue{"billing": {Topic: "orders", QueueID: message.LiteQueues,
 		Max: 3, Committed: -1, Blocked: inspect.LiteUnsubscribed}}
-	v = answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")).Verdicts[0]
+	v = decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")).Verdicts[0]
 	if v.Because != inspect.LiteUnsubscribed || v.Ahead != 2 {
 		t.Errorf("lite topic: %+v", v)
 	}
 }
 
-func TestEveryQueryOfARangeStatesItsCoverage(t *testing.T) {
+func TestRangeQueriesReportCoverage(t *testing.T) {
 	type result struct {
 		Answer   trail.Answer
 		Coverage trail.Coverage
 	}
 	c := newConsole(t, nil)
-	if r := answer[result](t, c.get(t, "/api/v1/changes")); r.Answer != trail.Nothing ||
+	if r := decode[result](t, c.get(t, "/api/v1/changes")); r.Answer != trail.Nothing ||
 		!r.Coverage.Complete().Holds() {
 		t.Errorf("without a gap: %+v", r)
 	}
 	c.trail.gaps = []trail.Gap{{Code: trail.GapLost, Reason: "lost"}}
 	for _, path := range []string{"changes", "find?what=abc", "happenings", "rates", "compare", "heatmap", "map"} {
-		if r := answer[result](t, c.get(t, "/api/v1/"+path)); r.Answer == trail.Nothing || len(r.Coverage.Gaps) != 1 {
+		if r := decode[result](t, c.get(t, "/api/v1/"+path)); r.Answer == trail.Nothing || len(r.Coverage.Gaps) != 1 {
 			t.Errorf("%s: %+v", path, r)
 		}
 	}
-	if r := answer[result](t, c.get(t, "/api/v1/overview")); r.Answer != trail.NotRecorded {
+	if r := decode[result](t, c.get(t, "/api/v1/overview")); r.Answer != trail.NotRecorded {
 		t.Errorf("the overview's events: %q", r.Answer)
 	}
 }

@@ -17,48 +17,50 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of dead letters.
+// Limits on dead-letter requests.
 const (
-	letterChunk   = 200  // read of a broker group at a time
-	letterScanMax = 5000 // looked at for one answer
-	// of a request with a letter's new body, which may be in base64: the broker's own limit is at most 15 MiB
-	changedBytesMax = 21 << 20
-	resendMax       = 100              // of one request: the page asks again for more, and shows how far it is
-	resendPatience  = 15 * time.Second // after which no further letter of a request is tried
+	letterChunk   = 200  // dead letters per read from a broker group
+	maxLetterScan = 5000 // dead letters examined per request
+	// maxEditBytes fits the broker's largest possible message (15 MiB) in base64.
+	maxEditBytes  = 21 << 20
+	maxResend     = 100              // per request; the console sends several requests for more
+	resendTimeout = 15 * time.Second // dead letters not reached by then are skipped
 )
 
 const responseGroupMissing = 26 // ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST
 
-// letterFilter says which letters are meant; what is empty says nothing.
+// letterFilter selects dead letters. Empty fields match everything.
 type letterFilter struct {
 	topic, tag, key, id, state, reason string
-	attempts                           int64 // 0: any
-	from, to                           int64 // µs, when it died
+	attempts                           int64 // 0 matches any number
+	from, to                           int64 // range of dead-lettering times, Unix µs
 }
 
-// States of a letter.
+// Values of letterFilter.state.
 const (
-	letterOpen   = "open" // nobody resent it
+	letterOpen   = "open" // not resent
 	letterResent = "resent"
 )
 
-// letterReasons are why letters died; the last one takes those that do not say it.
+// letterReasons lists the reasons for dead-lettering. The last matches dead letters without a
+// recorded reason.
 var letterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadGivenUp, reasonUnknown}
 
 const reasonUnknown = "unknown"
 
-func (p *params) letters() letterFilter {
+func (p *params) letterFilter() letterFilter {
 	f := letterFilter{topic: p.text("topic"), tag: p.text("tag"), key: p.text("key"), id: p.id(),
 		state: p.text("state"), reason: p.text("reason"), attempts: p.number("attempts", 0), from: p.time("from", 0),
 		to: p.time("to", math.MaxInt64)}
 	switch {
 	case f.state != "" && f.state != letterOpen && f.state != letterResent:
-		p.fail(badParam("state", f.state, letterOpen+", "+letterResent))
+		p.fail(badParam("state", f.state, oneOf(letterOpen, letterResent)))
 	case f.reason != "" && !slices.Contains(letterReasons, f.reason):
-		p.fail(badParam("reason", f.reason, strings.Join(letterReasons, ", ")))
+		p.fail(badParam("reason", f.reason, oneOf(letterReasons...)))
 	case f.from >= f.to:
 		p.fail(reversedRange(f.from, f.to))
 	}
@@ -76,30 +78,31 @@ func (f *letterFilter) match(d *inspect.DeadLetter) bool {
 		at >= f.from && at < f.to
 }
 
-// letterWalk goes through a group's dead letters of all broker groups, those that died last first.
+// letterWalk iterates over a consumer group's dead letters in all broker groups, newest first.
 type letterWalk struct {
-	ask   func(broker string, from int64, limit int) (inspect.DeadLetterList, error)
+	list  func(broker string, from int64, limit int) (inspect.DeadLetterList, error)
 	heads []letterHead
 	total int64
-	// deletesAt is when retention takes the oldest letter, ms; 0: not foreseeable, or there is none.
+	// deletesAt is when retention will delete the oldest dead letter, in Unix ms, or 0 if that is unknown.
 	deletesAt int64
 }
 
-// letterHead is how far the walk is in one broker group.
+// letterHead is the position of a letterWalk in one broker group.
 type letterHead struct {
 	broker        string
-	first, before int64                // offsets that are still to be read
-	rows          []inspect.DeadLetter // that were read, ascending: the last is next
+	first, before int64                // the offsets [first, before) have not been read yet
+	rows          []inspect.DeadLetter // read but not yet returned, in ascending order
 }
 
-// newLetterWalk begins at the newest letters, or before the offsets that an earlier walk ended at.
+// newLetterWalk starts at the newest dead letters, or below the offsets in before if it continues
+// an earlier walk.
 func newLetterWalk(l Letters, group string, brokers []string, before map[string]int64) (*letterWalk, error) {
-	w := &letterWalk{ask: func(broker string, from int64, limit int) (inspect.DeadLetterList, error) {
+	w := &letterWalk{list: func(broker string, from int64, limit int) (inspect.DeadLetterList, error) {
 		return l.DeadLetters(broker, group, from, limit)
 	}}
 	known := false
 	for _, b := range brokers {
-		list, err := w.ask(b, 0, 0)
+		list, err := w.list(b, 0, 0)
 		if responseCode(err) == responseGroupMissing {
 			continue
 		}
@@ -118,12 +121,12 @@ func newLetterWalk(l Letters, group string, brokers []string, before map[string]
 		w.heads = append(w.heads, h)
 	}
 	if !known {
-		return nil, notFound("no broker group has this consumer group", group)
+		return nil, notFound("no such consumer group", group)
 	}
 	return w, nil
 }
 
-// next is the letter that died last among those that were not walked; false: there is none.
+// next returns the newest remaining dead letter, or false if there are no more.
 func (w *letterWalk) next() (inspect.DeadLetter, bool, error) {
 	newest := -1
 	for i := range w.heads {
@@ -149,7 +152,7 @@ func (h *letterHead) last() *inspect.DeadLetter { return &h.rows[len(h.rows)-1] 
 func (w *letterWalk) fill(h *letterHead) error {
 	for len(h.rows) == 0 && h.before > h.first {
 		from := max(h.first, h.before-letterChunk)
-		list, err := w.ask(h.broker, from, int(h.before-from))
+		list, err := w.list(h.broker, from, int(h.before-from))
 		if err != nil {
 			return err
 		}
@@ -159,7 +162,7 @@ func (w *letterWalk) fill(h *letterHead) error {
 	return nil
 }
 
-// cursor is where another walk can go on.
+// cursor returns the position from which a later walk can continue, or "" at the end.
 func (w *letterWalk) cursor() string {
 	var parts []string
 	more := false
@@ -187,17 +190,29 @@ func parseCursor(text string) (map[string]int64, error) {
 		at := strings.LastIndexByte(part, ':')
 		n, err := strconv.ParseInt(part[at+1:], 10, 64)
 		if at < 0 || err != nil || n < 0 {
-			return nil, badParam("before", text, "the next of an earlier answer")
+			return nil, badParam("before", text, "the value of next in an earlier response")
 		}
 		before[part[:at]] = n
 	}
 	return before, nil
 }
 
-// deadLetters lists what matches, newest first.
-func (s *Server) deadLetters(c echo.Context) error {
+// deadLetterService lists, clusters, exports and resends dead letters.
+type deadLetterService struct {
+	broker   Broker
+	omitted  func() []string // may be nil
+	operator Operator        // may be nil
+	trail    trail.Reader
+	gate     *actionGate
+	perms    *permissions
+	slots    *querySlots
+	store    *messageStore
+}
+
+// deadLetters returns a page of matching dead letters, newest first.
+func (s *deadLetterService) deadLetters(c echo.Context) error {
 	p := paramsOf(c)
-	f, limit := p.letters(), p.limit()
+	f, limit := p.letterFilter(), p.limit()
 	before, err := parseCursor(p.text("before"))
 	if err != nil {
 		p.fail(err)
@@ -207,7 +222,7 @@ func (s *Server) deadLetters(c echo.Context) error {
 		return err
 	}
 	out := api.DeadLetters{Total: w.total, DeletesAt: w.deletesAt}
-	for len(out.Letters) < limit && out.Scanned < letterScanMax && c.Request().Context().Err() == nil {
+	for len(out.Letters) < limit && out.Scanned < maxLetterScan && c.Request().Context().Err() == nil {
 		d, ok, err := w.next()
 		if err != nil {
 			return lettersFailed(err)
@@ -221,26 +236,26 @@ func (s *Server) deadLetters(c echo.Context) error {
 		}
 	}
 	out.Next = w.cursor()
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-func (s *Server) walkLetters(c echo.Context, p *params, before map[string]int64) (group string, w *letterWalk,
+func (s *deadLetterService) walkLetters(c echo.Context, p *params, before map[string]int64) (group string, w *letterWalk,
 	err error) {
 	group, err = pathParam(c, "group")
 	if err == nil {
 		err = p.err
 	}
 	if err == nil {
-		err = s.mayRead(c.Request(), []byte(message.DeadPrefix+group))
+		err = s.perms.mayRead(c.Request(), []byte(message.DeadPrefix+group))
 	}
 	if err != nil {
 		return group, nil, err
 	}
-	o, err := s.operator()
+	o, err := requireOperator(s.operator)
 	if err != nil {
 		return group, nil, err
 	}
-	w, err = newLetterWalk(o, group, s.brokerGroups(), before)
+	w, err = newLetterWalk(o, group, brokerGroups(s.broker), before)
 	if err != nil {
 		return group, nil, lettersFailed(err)
 	}
@@ -252,19 +267,19 @@ func lettersFailed(err error) error {
 	if errors.As(err, &p) {
 		return p
 	}
-	return &problem{Status: 502, Title: "the dead letters cannot be read", Detail: clip(err.Error()), Next: "try again",
+	return &problem{Status: 502, Title: "cannot read the dead letters", Detail: clip(err.Error()), Next: "try again",
 		Cause: err}
 }
 
-// resendLetters gives letters to their group again, one after the other, and tells each outcome.
-func (s *Server) resendLetters(c echo.Context) error {
+// resendLetters redelivers dead letters one by one and reports the outcome of each.
+func (s *deadLetterService) resendLetters(c echo.Context) error {
 	var b api.ResendLetters
-	if err := s.actBody(c, &b); err != nil {
+	if err := s.gate.readAction(c, &b); err != nil {
 		return err
 	}
 	group, err := pathParam(c, "group")
 	if err == nil {
-		err = some("letters", len(b.Letters), resendMax)
+		err = checkCount("letters", len(b.Letters), maxResend)
 	}
 	if err == nil {
 		err = s.checkLetters(b.Letters)
@@ -272,42 +287,42 @@ func (s *Server) resendLetters(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.Request().Context(), resendPatience)
+	ctx, cancel := context.WithTimeout(c.Request().Context(), resendTimeout)
 	defer cancel()
 	out := api.ResentLetters{}
 	done := 0
 	for _, l := range b.Letters {
 		r := api.ResentLetter{Broker: l.Broker, Offset: l.Offset, Outcome: api.LetterNotTried,
-			Why: fmt.Sprintf("the request took more than %v", resendPatience)}
+			Why: fmt.Sprintf("the request timed out after %v", resendTimeout)}
 		if ctx.Err() == nil {
-			r = resent(l, s.o.Operator, group, nil, b.Again, by(c))
+			r = resendOne(l, s.operator, group, nil, b.Again, actor(c))
 		}
 		if r.Outcome == "resent" {
 			done++
 		}
 		out.Outcomes = append(out.Outcomes, r)
 	}
-	s.acted(c, "resend dead letters", nil, "group", group, "asked", len(b.Letters), "resent", done, "again", b.Again)
-	return s.json(c, out)
+	s.gate.audit(c, "resend dead letters", nil, "group", group, "asked", len(b.Letters), "resent", done, "again", b.Again)
+	return writeJSON(c, out)
 }
 
-func (s *Server) checkLetters(letters []api.LetterRef) error {
-	brokers := s.brokerGroups()
+func (s *deadLetterService) checkLetters(letters []api.LetterRef) error {
+	brokers := brokerGroups(s.broker)
 	for _, l := range letters {
 		if !slices.Contains(brokers, l.Broker) {
-			return badParam("broker", l.Broker, strings.Join(brokers, ", "))
+			return badParam("broker", l.Broker, oneOf(brokers...))
 		}
 		if l.Offset < 0 {
-			return badParam("offset", strconv.FormatInt(l.Offset, 10), "numbers from 0 on")
+			return badParam("offset", strconv.FormatInt(l.Offset, 10), "0 or greater")
 		}
 	}
 	return nil
 }
 
-// resendChanged gives one letter to its group again with another body, tag, keys or properties.
-func (s *Server) resendChanged(c echo.Context) error {
+// resendChanged redelivers a copy of a dead letter with a different body, tag, keys or properties.
+func (s *deadLetterService) resendChanged(c echo.Context) error {
 	var b api.ResendChanged
-	err := s.actBodyUpTo(c, changedBytesMax, &b)
+	err := s.gate.readLargeAction(c, maxEditBytes, &b)
 	if err != nil {
 		return err
 	}
@@ -330,34 +345,35 @@ func (s *Server) resendChanged(c echo.Context) error {
 		case "base64":
 			change.Body, err = base64.StdEncoding.DecodeString(*b.Body)
 			if err != nil {
-				return badParam("body", *b.Body, "base64, as bodyEncoding says")
+				return badParam("body", *b.Body, "valid base64, because bodyEncoding is base64")
 			}
 		default:
-			return badParam("bodyEncoding", b.Encoding, "text, base64")
+			return badParam("bodyEncoding", b.Encoding, "one of text, base64")
 		}
 	}
-	r := resent(l, s.o.Operator, group, change, b.Again, by(c))
-	s.acted(c, "resend a changed dead letter", nil, "group", group, "broker", b.Broker, "offset", b.Offset, "outcome",
+	r := resendOne(l, s.operator, group, change, b.Again, actor(c))
+	s.gate.audit(c, "resend a changed dead letter", nil, "group", group, "broker", b.Broker, "offset", b.Offset, "outcome",
 		r.Outcome, "again", b.Again)
-	return s.json(c, r)
+	return writeJSON(c, r)
 }
 
-// mayEdit requires Pub on a dead letter's original topic, because the group takes the changed copy for a message of it.
-func (s *Server) mayEdit(c echo.Context, group string, l api.LetterRef) error {
-	if personOf(c.Request()) == nil {
+// mayEdit requires Pub on a dead letter's original topic, because consumers see the edited copy as
+// a message of that topic.
+func (s *deadLetterService) mayEdit(c echo.Context, group string, l api.LetterRef) error {
+	if userOf(c.Request()) == nil {
 		return nil
 	}
-	list, err := s.o.Operator.DeadLetters(l.Broker, group, l.Offset, 1)
+	list, err := s.operator.DeadLetters(l.Broker, group, l.Offset, 1)
 	if err != nil {
 		return lettersFailed(err)
 	}
 	if len(list.Letters) == 0 { // the leader may have one that this node has not applied yet
-		return notFound("this node has no such dead letter", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
+		return notFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
 	}
-	return s.maySend(c.Request(), list.Letters[0].Topic)
+	return s.perms.maySend(c.Request(), list.Letters[0].Topic)
 }
 
-func resent(l api.LetterRef, to Letters, group string, change *inspect.LetterChange, again bool,
+func resendOne(l api.LetterRef, to Letters, group string, change *inspect.LetterChange, again bool,
 	by string) api.ResentLetter {
 	r, err := to.Resend(group, l, change, again, by)
 	out := api.ResentLetter{Broker: l.Broker, Offset: l.Offset, Outcome: r.Outcome, At: r.At, Topic: r.Topic,

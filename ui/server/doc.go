@@ -1,22 +1,23 @@
-// Package server is the console's HTTP side: the API of ui/api and the built page. It reads the broker's state through
-// Broker and the trail through trail.Reader; what an operator may do it does through Operator, and what changes the
-// cluster through Cluster.
+// Package server serves the console: the HTTP API defined in ui/api, the web application, metrics
+// and health checks.
 //
-// Words: a problem is an error's answer (RFC 9457); its id is also in the log. A slice is a part of a search's time
-// range. A tick is one second of the broker's counters; a point of the series is five of them.
+// Handlers read the broker's state through [Broker] and the trail through trail.Reader. They act on
+// messages, consumer groups and clients through [Operator], and change the cluster through [Cluster].
 //
-// An act is a POST that does something with messages, groups or clients; its outcome is told per letter or queue.
+// [Server] checks each request (guard.go) and routes it (routes.go). Each group of endpoints is implemented by a service
+// that holds only the dependencies it needs. The services share a few helpers: permissions for access checks,
+// actionGate for changes, and querySlots to limit concurrent trail queries.
 //
-// Invariants: only a POST of the listed paths acts, with JSON, from no other origin, where the configuration allows it;
-// each is in the log. Every answer of the trail keeps its four values (found, nothing, failed, not recorded): a store
-// that is away is an answer, not an error. What users' messages hold is never sent as a document a browser would run:
-// bodies are JSON strings, or an attachment. Every parameter, answer, wait and number of readers has a limit. Other
-// hosts' names are refused (a page of an attacker whose name resolves to this address could read everything here).
+// A trail query ends in one of four answers: found, nothing, failed or not recorded. Most endpoints
+// return these as data, so an unreachable trail is not an HTTP error. HTTP errors are RFC 9457
+// problems, whose ID also appears in the log.
 //
-// Goroutines: New starts one, the sampler; Close ends it and all live streams. The rest are net/http's.
+// Only POST requests to registered routes change anything. They must have a JSON body, come from
+// the same origin and be allowed by the configuration, and they are logged. Message content is
+// returned only as a JSON string or as a download, so a browser never runs it. Requests for unknown
+// host names are rejected, to prevent DNS rebinding. Parameters, responses, waits and concurrent
+// requests are all bounded.
 //
-// Files: server.go (options, routes), guard.go (what is around each request), problem.go, params.go, state.go,
-// messages.go, stream.go, life.go, stored.go (messages in the log), body.go, series.go, live.go, static.go, write.go,
-// cluster.go; acts.go (what may be done, and who does it), deadletters.go, export.go, resets.go, waiting.go (scheduled,
-// transactions), consumers.go, running.go (what a client says of itself), alarms.go.
+// [New] starts a goroutine that samples the broker's counters. Close stops it, along with
+// background queries and live streams.
 package server

@@ -23,24 +23,35 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Kinds of explanations.
+// Values of api.Explanation.Kind.
 const (
-	ofMessage = "message"
-	ofKey     = "key"
-	ofGroup   = "group"
-	ofNothing = "nothing"
+	kindMessage = "message"
+	kindKey     = "key"
+	kindGroup   = "group"
+	kindNothing = "nothing"
 )
 
-// explain tells in words what the page of a message, a key or a consumer group says.
-func (s diagnosis) explain(c echo.Context) error {
+// explainService serves plain-text explanations, which it assembles from the results of other services.
+type explainService struct {
+	broker   Broker
+	engine   Alarms // may be nil
+	changes  *changeService
+	groups   *groupService
+	keys     *keyService
+	messages *messageService
+	slots    *querySlots
+}
+
+// explain describes a message, a key or a consumer group in plain text.
+func (s *explainService) explain(c echo.Context) error {
 	p := paramsOf(c)
-	what := p.longText("what", keyBytesMax)
+	what := p.longText("what", maxKeyBytes)
 	kind := p.text("kind")
 	if p.err == nil && what == "" {
 		p.fail(badParam("what", what, "a message ID, a key or a consumer group"))
 	}
-	if p.err == nil && kind != "" && kind != ofMessage && kind != ofKey && kind != ofGroup {
-		p.fail(badParam("kind", kind, ofMessage+", "+ofKey+" or "+ofGroup))
+	if p.err == nil && kind != "" && kind != kindMessage && kind != kindKey && kind != kindGroup {
+		p.fail(badParam("kind", kind, kindMessage+", "+kindKey+" or "+kindGroup))
 	}
 	if p.err != nil {
 		return p.err
@@ -49,7 +60,7 @@ func (s diagnosis) explain(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
@@ -58,45 +69,46 @@ func (s diagnosis) explain(c echo.Context) error {
 	x.What, x.locale.Chinese = what, locale.Chinese
 	x.find(ctx, kind)
 	x.write()
-	return s.json(c, x.Explanation)
+	return writeJSON(c, x.Explanation)
 }
 
-// baseOf is how the console was called, for links that work elsewhere.
+// baseOf returns the console's base URL as the client used it, for absolute links.
 func baseOf(c echo.Context) string { return c.Scheme() + "://" + c.Request().Host }
 
-// explanation is one in the making.
+// explanation builds an api.Explanation.
 type explanation struct {
 	api.Explanation
-	s      diagnosis
+	s      *explainService
 	base   string
 	teller verdict.Teller
 	locale catalog.Locale // always in UTC, because the text is meant for tickets
 }
 
-// find asks for what people mean most surely first: a group's name and a message's ID are exact, any text may be a key.
+// find resolves the subject. Exact matches come first, a group name and then a message ID, because
+// any text could be a key.
 func (x *explanation) find(ctx context.Context, kind string) {
-	if kind == "" || kind == ofGroup {
-		if g, ok := x.s.o.Broker.InspectGroup(x.What); ok {
+	if kind == "" || kind == kindGroup {
+		if g, ok := x.s.broker.InspectGroup(x.What); ok {
 			x.group(ctx, g)
 			return
 		}
 	}
 	var byID *trail.Life
-	if kind == "" || kind == ofMessage {
-		life := x.s.lifeOf(ctx, parse.ID(x.What))
+	if kind == "" || kind == kindMessage {
+		life := x.s.messages.lifecycle(ctx, parse.ID(x.What))
 		if len(life.Life.Messages) > 0 {
 			x.message(&life)
 			return
 		}
 		if life.Life.Reason == messageHidden {
-			x.Kind, x.Title = ofNothing, x.text("hidden", "what", clip(x.What))
+			x.Kind, x.Title = kindNothing, x.text("hidden", "what", clip(x.What))
 			return
 		}
 		byID = &life.Life
 	}
-	if kind == "" || kind == ofKey {
+	if kind == "" || kind == kindKey {
 		now := time.Now()
-		j := x.s.journeyOf(ctx, x.What, now.Add(-journeyRange).UnixMicro(), now.UnixMicro())
+		j := x.s.keys.journeyOf(ctx, x.What, now.Add(-journeyRange).UnixMicro(), now.UnixMicro())
 		if len(j.Stops) > 0 || j.Answer != trail.Nothing {
 			x.key(ctx, &j)
 			return
@@ -105,7 +117,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 	x.notFound(ctx, kind, byID)
 }
 
-// add adds a sentence; page is a path of the console.
+// add appends a statement. page is an optional console path.
 func (x *explanation) add(text, page string, evidence ...string) {
 	if evidence == nil {
 		evidence = []string{}
@@ -116,7 +128,8 @@ func (x *explanation) add(text, page string, evidence ...string) {
 	x.Parts = append(x.Parts, api.Explanatory{Text: text, Evidence: evidence, Page: page})
 }
 
-// printable writes control characters out, so that what users named cannot begin a line or move a terminal's cursor.
+// printable escapes control characters, so that user-chosen names cannot start a new line or
+// control a terminal.
 func printable(s string) string {
 	if strings.IndexFunc(s, unicode.IsControl) < 0 {
 		return s
@@ -125,7 +138,7 @@ func printable(s string) string {
 	return quoted[1 : len(quoted)-1]
 }
 
-// write makes the whole text.
+// write renders the title and the statements as Text.
 func (x *explanation) write() {
 	if x.Parts == nil {
 		x.Parts = []api.Explanatory{}
@@ -156,35 +169,36 @@ func (x *explanation) groupText(code string, pairs ...any) string {
 	return groups.Section.Text(x.locale, "explain-"+code, catalog.Values(pairs...))
 }
 
-// group lists a group's alerts and findings, the other problems that the check finds, its speed and recent changes.
+// group explains a consumer group: its alerts and findings, other problems from the group check,
+// its throughput and recent changes.
 func (x *explanation) group(ctx context.Context, g inspect.Group) {
 	now, page := time.Now(), "/groups/"+escape(g.Name)
 	title := "title"
 	if g.OldestWaiting > 0 {
 		title = "title-oldest"
 	}
-	x.Kind, x.Page = ofGroup, x.base+page
+	x.Kind, x.Page = kindGroup, x.base+page
 	x.Title = x.groupText(title, "group", g.Name, "members", len(g.ClientIDs()), "lag", g.LagMessages,
 		"time", now.Sub(time.UnixMilli(g.OldestWaiting)))
-	x.alarms(g.Name)
-	l := x.s.lookAt(ctx, g, now.Add(-explainedRange).UnixMicro(), now.UnixMicro())
+	x.alerts(g.Name)
+	l := x.s.groups.groupSnapshot(ctx, g, now.Add(-explainedRange).UnixMicro(), now.UnixMicro())
 	for _, f := range l.Diagnosis.Findings {
 		f.Localize(x.locale)
 		x.finding(f.Title, &f)
 	}
 
-	said := map[string]bool{"": true}
+	seen := map[string]bool{"": true}
 	// once returns a sentence's text, or "" if it quotes a finding or was already used.
 	once := func(s groups.Sentence) string {
 		s.Localize(x.locale)
-		if s.Finding != "" || said[s.Text] {
+		if s.Finding != "" || seen[s.Text] {
 			return ""
 		}
-		said[s.Text] = true
+		seen[s.Text] = true
 		return s.Text
 	}
 	for _, it := range groups.Check(l).Items {
-		if it.Verdict != groups.Problem || it.Finding != "" || it.Code == groups.ItemBacklog { // the title has its size
+		if it.Verdict != groups.Problem || it.Finding != "" || it.Code == groups.ItemBacklog { // the title already states the backlog
 			continue
 		}
 		found := once(it.Found)
@@ -194,7 +208,7 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 		}
 		x.add(found, it.Page, lines...)
 	}
-	work := x.s.workOf(ctx, l)
+	work := x.s.groups.workOf(ctx, l)
 	rest := slices.Concat([]groups.Sentence{work.Members.Answer, work.Help.Answer}, work.Members.Notes, work.Help.Notes)
 	for _, s := range rest {
 		if s.RestatesOffline() {
@@ -230,14 +244,14 @@ func tabbed(page, tab string) string {
 	return page + "?tab=" + tab
 }
 
-// changes are the newest ones about a group, and since when its messages flow differently.
+// changes adds the recent events that concern a group, and the times at which its message flow changed.
 func (x *explanation) changes(ctx context.Context, group string, now time.Time) {
-	about, err := x.s.scope("", group)
+	about, err := x.s.changes.scopeOf("", group)
 	if err != nil {
-		return // it was deleted meanwhile
+		return // the group has just been deleted
 	}
 	var w api.WhatChanged
-	err = x.s.findChanges(ctx, &w, about, now.Add(-changedRange).UnixMicro(), now.UnixMicro(), changesTold)
+	err = x.s.changes.findChanges(ctx, &w, about, now.Add(-changedRange).UnixMicro(), now.UnixMicro(), maxExplainedChanges)
 	if err != nil {
 		x.add(x.groupText("changes-unknown", "reason", clip(trail.Why(err))), "")
 		return
@@ -258,27 +272,27 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 	}
 }
 
-// Changes that an explanation tells.
+// Range and maximum number of the changes in an explanation.
 const (
-	changedRange = time.Hour
-	changesTold  = 8
+	changedRange        = time.Hour
+	maxExplainedChanges = 8
 )
 
-// explainedRange is how far an explanation of a group looks back.
+// explainedRange is the period that the explanation of a group covers.
 const explainedRange = 15 * time.Minute
 
-// alarms tells those that fire for a group.
-func (x *explanation) alarms(group string) {
-	if x.s.o.Alarms == nil {
+// alerts adds the firing alerts of a group.
+func (x *explanation) alerts(group string) {
+	if x.s.engine == nil {
 		return
 	}
-	v := x.s.o.Alarms.View()
+	v := x.s.engine.View()
 	for i := range v.Alarms {
 		a := &v.Alarms[i]
 		if a.State != engine.Firing || a.Labels["consumer_group"] != group {
 			continue
 		}
-		line := alarmLine(a)
+		line := alertLine(a)
 		line.Localize(x.locale)
 		x.add(x.groupText("alert", "at", a.Since*1000, "title", line.Title), "/alarms/"+escape(a.ID), line.Text)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-func TestAKeyShowsTheFindingsOfItsTopicsAndGroups(t *testing.T) {
+func TestKeyFindings(t *testing.T) {
 	stopped := func(topic string) findings.Finding {
 		return findings.Finding{Code: findings.TrafficStopped, Severity: findings.Warning, Topics: []string{topic},
 			Values: catalog.Values("topic", topic, "scope", "scope-topic")}
@@ -36,27 +36,27 @@ func TestAKeyShowsTheFindingsOfItsTopicsAndGroups(t *testing.T) {
 		return trail.Matches{Answer: trail.Found, Messages: []trail.Message{{ID: "ID1", Topic: "orders"}}}, nil
 	}
 	want := []string{"billing: no consumer has completed a message for 1 min.", "orders: traffic stopped."}
-	got := answer[api.KeyJourney](t, k.get(t, "/api/v1/keys/k1")).Findings.Active
+	got := decode[api.KeyJourney](t, k.get(t, "/api/v1/keys/k1")).Findings.Active
 	if len(got) != 2 || got[0].Title != want[0] || got[1].Title != want[1] {
 		t.Errorf("got %+v", got)
 	}
-	text := answer[api.Explanation](t, k.get(t, "/api/v1/explain?what=k1")).Text
+	text := decode[api.Explanation](t, k.get(t, "/api/v1/explain?what=k1")).Text
 	if !strings.Contains(text, want[0]) || !strings.Contains(text, want[1]) || strings.Contains(text, "mail") {
 		t.Errorf("the explanation is:\n%s", text)
 	}
-	if none := answer[api.KeyJourney](t, k.get(t, "/api/v1/keys/k2")).Findings.Active; len(none) > 0 {
+	if none := decode[api.KeyJourney](t, k.get(t, "/api/v1/keys/k2")).Findings.Active; len(none) > 0 {
 		t.Errorf("a key without messages has findings: %+v", none)
 	}
 }
 
-func TestAnOfflineGroupIsExplainedOnce(t *testing.T) {
+func TestOfflineGroupExplainedOnce(t *testing.T) {
 	for _, offline := range []time.Duration{0, time.Hour} { // before and after the finding
 		k, now := newConsole(t, nil), time.Now()
 		k.broker.groups["billing"] = inspect.Group{Name: "billing", ConsumeEnable: true, Consistent: true,
 			LagMessages: 20,
 			LastSeen:    now.Add(-offline).UnixMilli(), OldestWaiting: now.UnixMilli()}
 		for language, phrases := range map[string][]string{"en": {"online", "Start the"}, "zh": {"消费者在线", "建议："}} {
-			text := answer[api.Explanation](t, k.get(t, "/api/v1/explain?what=billing", api.LanguageHeader,
+			text := decode[api.Explanation](t, k.get(t, "/api/v1/explain?what=billing", api.LanguageHeader,
 				language)).Text
 			for _, phrase := range phrases {
 				if n := strings.Count(text, phrase); n != 1 {
@@ -67,7 +67,7 @@ func TestAnOfflineGroupIsExplainedOnce(t *testing.T) {
 	}
 }
 
-func TestAPastRangeQuotesTheFindingsOfThatTime(t *testing.T) {
+func TestPastRangeFindings(t *testing.T) {
 	ago := func(minutes int64) int64 { return time.Now().UnixMicro() - minutes*time.Minute.Microseconds() }
 	report := &findings.Report{Coverage: findings.Coverage{ToMicros: ago(0), Complete: true},
 		Ended: []findings.Finding{{Code: findings.ConsumerSlow, Severity: findings.Major, Groups: []string{"billing"},
@@ -76,7 +76,7 @@ func TestAPastRangeQuotesTheFindingsOfThatTime(t *testing.T) {
 	for minutes, want := range map[[2]int64]string{{35, 20}: findings.ConsumerSlow, {25, 20}: "", {60, 45}: "",
 		{60, 0}: ""} {
 		path := fmt.Sprintf("/api/v1/groups/billing/work?from=%d&to=%d", ago(minutes[0]), ago(minutes[1]))
-		w := answer[api.GroupWork](t, k.get(t, path))
+		w := decode[api.GroupWork](t, k.get(t, path))
 		if w.Members.Answer.Finding != want || w.Current != (minutes[1] == 0) || !w.Current &&
 			w.Help.Answer.Code != "help-past" {
 			t.Errorf("%v minutes ago: %+v, %+v", minutes, w.Members.Answer, w.Help.Answer)

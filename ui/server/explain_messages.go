@@ -18,14 +18,14 @@ func (x *explanation) text(code string, pairs ...any) string {
 	return verdict.Section.Text(x.locale, "explain."+code, catalog.Values(pairs...))
 }
 
-// textWithGap renders a sentence that names the reason why a proof does not hold.
+// textWithGap renders a sentence that names the gap in the trail because of which p does not hold.
 func (x *explanation) textWithGap(code string, p trail.Proof, pairs ...any) string {
 	values := catalog.Values(pairs...)
 	maps.Copy(values, verdict.GapValues(p.Gap()))
 	return verdict.Section.Text(x.locale, "explain."+code, values)
 }
 
-// optional returns the key of a part of a sentence, or "" if its value is empty.
+// optional returns the catalog key of an optional clause, or "" if the clause's value is empty.
 func optional(code, value string) string {
 	if value == "" {
 		return ""
@@ -33,13 +33,14 @@ func optional(code, value string) string {
 	return "explain." + code
 }
 
-// notFound explains that nothing has the name. life is the result of the search for a message ID, if there was one.
+// notFound explains that nothing matches the name. life is the result of the message ID lookup, if
+// one was made.
 func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Life) {
-	code := map[string]string{ofGroup: "no-such-group", ofMessage: "no-such-message", ofKey: "no-such-key"}[kind]
-	if _, ok := x.s.o.Broker.InspectTopic(x.What); ok {
+	code := map[string]string{kindGroup: "no-such-group", kindMessage: "no-such-message", kindKey: "no-such-key"}[kind]
+	if _, ok := x.s.broker.InspectTopic(x.What); ok {
 		code = cmp.Or(code, "topic")
 	}
-	x.Kind, x.Title = ofNothing, x.text(cmp.Or(code, "nothing"), "what", clip(x.What))
+	x.Kind, x.Title = kindNothing, x.text(cmp.Or(code, "nothing"), "what", clip(x.What))
 	if life != nil {
 		if p := life.Coverage.Complete(); !p.Holds() {
 			x.Title = x.textWithGap("message-unknown", p, "what", clip(x.What))
@@ -49,7 +50,7 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 			}
 		}
 	}
-	if kind != ofGroup && !readsAll(ctx) {
+	if kind != kindGroup && !readsAll(ctx) {
 		x.add(x.text("restricted"), "")
 	}
 	x.similar(ctx)
@@ -57,10 +58,10 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 
 // similar lists keys that contain the name.
 func (x *explanation) similar(ctx context.Context) {
-	if len(x.What) < findMin || len(x.What) > textBytesMax {
+	if len(x.What) < minFindLength || len(x.What) > maxTextBytes {
 		return
 	}
-	for _, k := range x.s.partsOf(ctx, x.What).Keys {
+	for _, k := range x.s.keys.findPartial(ctx, x.What).Keys {
 		x.add(x.text("similar", "key", clip(k.Key), "how", "explain.key-"+k.How, "topic", k.Topic, "at", k.AtMicros,
 			"error", k.Text, "withError", optional("error", k.Text)), "/keys/"+escape(k.Key))
 	}
@@ -69,7 +70,7 @@ func (x *explanation) similar(ctx context.Context) {
 func (x *explanation) message(l *api.MessageLife) {
 	m := &l.Life.Messages[0]
 	keys := clip(strings.Join(m.Keys, " "))
-	x.Kind, x.Page = ofMessage, x.base+"/messages/"+escape(m.ID)
+	x.Kind, x.Page = kindMessage, x.base+"/messages/"+escape(m.ID)
 	x.Title = x.text("message", "id", m.ID, "topic", m.UserTopic(), "at", m.AppendedMicros,
 		"tag", m.Tag, "withTag", optional("tag", m.Tag), "keys", keys, "withKeys", optional("keys", keys),
 		"sender", m.ProducerClient, "withSender", optional("sender", m.ProducerClient))
@@ -104,12 +105,12 @@ func (x *explanation) verdict(v *verdict.Verdict) {
 		e.Localize(x.locale)
 		lines = append(lines, x.timed(e.AtMicros, e.Text))
 	}
-	sentence, details := x.fate(v)
+	sentence, details := x.verdictText(v)
 	x.add(sentence, "/groups/"+escape(v.Group), append(lines, details...)...)
 }
 
-// fate returns a verdict's sentence, and a line for each repeated delivery and for the next step.
-func (x *explanation) fate(v *verdict.Verdict) (sentence string, details []string) {
+// verdictText returns a verdict's sentence, and a line for each repeated delivery and for the next step.
+func (x *explanation) verdictText(v *verdict.Verdict) (sentence string, details []string) {
 	v.Localize(x.locale)
 	for _, r := range v.Repeats {
 		r.Localize(x.locale)
@@ -129,7 +130,7 @@ func (x *explanation) timed(micros int64, text string) string {
 }
 
 func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
-	x.Kind, x.Page = ofKey, x.base+"/keys/"+escape(j.Key)
+	x.Kind, x.Page = kindKey, x.base+"/keys/"+escape(j.Key)
 	j.Summary.Localize(x.locale)
 	x.Title = x.text("key", "key", clip(j.Key), "since", j.FromMicros, "summary", j.Summary.Text)
 	for _, n := range j.Notes {
@@ -158,7 +159,7 @@ func (x *explanation) stop(s *journey.Stop) {
 		if v.State == verdict.NotSubscribed {
 			continue
 		}
-		sentence, details := x.fate(&v)
+		sentence, details := x.verdictText(&v)
 		lines = append(lines, sentence)
 		for _, d := range details {
 			lines = append(lines, "  "+d)

@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// What a page says can be had in words: of a group, a message or a key, whichever the text is.
+// The explain endpoint detects whether its argument is a group, a message or a key.
 func TestExplanations(t *testing.T) {
 	c := newConsole(t, nil)
 	m := trail.Message{ID: "ID1", Topic: "orders", Keys: []string{"k1"}, AppendedMicros: 5_000_000,
@@ -45,38 +45,39 @@ func TestExplanations(t *testing.T) {
 		"none":    {"nothing", "Nothing is called none", ""},
 		"orders":  {"nothing", "orders is a topic.", ""},
 	} {
-		e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what="+what))
+		e := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what="+what))
 		if e.Kind != want.kind || !strings.Contains(e.Text, want.text) || !strings.HasSuffix(e.Page, want.page) {
 			t.Errorf("%s: %s, %s:\n%s", what, e.Kind, e.Page, e.Text)
 		}
 	}
-	e := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what=billing&kind=key"))
+	e := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what=billing&kind=key"))
 	if e.Kind != "nothing" || e.Title != "No key of the last 24 hours is called billing." {
-		t.Errorf("asked for as a key: %+v", e)
+		t.Errorf("with kind=key: %+v", e)
 	}
-	for _, wrong := range []string{"", "?what=x&kind=topic", "?what=" + strings.Repeat("x", keyBytesMax+1)} {
+	for _, wrong := range []string{"", "?what=x&kind=topic", "?what=" + strings.Repeat("x", maxKeyBytes+1)} {
 		wantProblem(t, c.get(t, "/api/v1/explain"+wrong), http.StatusBadRequest)
 	}
 }
 
-// A key may be as long as a message's properties let it be.
-func TestAJourneyOfALongKey(t *testing.T) {
+// A key can be as long as a message's properties allow.
+func TestLongKeyJourney(t *testing.T) {
 	c := newConsole(t, nil)
 	key := strings.Repeat("ключ/", 1200)
 	c.trail.search = func(q trail.Query) (trail.Matches, error) {
 		if q.Key != key {
-			t.Errorf("%d bytes were asked for", len(q.Key))
+			t.Errorf("the query's key has %d bytes", len(q.Key))
 		}
-		return trail.Matches{Answer: trail.Failed, Reason: "the store is away"}, nil
+		return trail.Matches{Answer: trail.Failed, Reason: "the store is unreachable"}, nil
 	}
-	j := answer[api.KeyJourney](t, c.get(t, "/api/v1/keys/"+url.PathEscape(key)))
-	if j.Key != key || j.Answer != trail.Failed || j.Reason != "the store is away" || len(j.Stops) != 0 {
+	j := decode[api.KeyJourney](t, c.get(t, "/api/v1/keys/"+url.PathEscape(key)))
+	if j.Key != key || j.Answer != trail.Failed || j.Reason != "the store is unreachable" || len(j.Stops) != 0 {
 		t.Errorf("%s %s %d", j.Answer, j.Reason, len(j.Stops))
 	}
 }
 
-// Clients with a trace of their own send it as messages that have the same key: nobody sent those.
-func TestAJourneyLeavesOutWhatClientsTrace(t *testing.T) {
+// Client-side tracing sends messages with the same key to a system topic. They are not part of the
+// key's journey.
+func TestJourneyOmitsClientTraces(t *testing.T) {
 	c := newConsole(t, nil)
 	c.broker.topics = map[string]inspect.Topic{"orders": {Name: "orders"},
 		"RMQ_SYS_TRACE_TOPIC": {Name: "RMQ_SYS_TRACE_TOPIC", System: true}}
@@ -84,25 +85,25 @@ func TestAJourneyLeavesOutWhatClientsTrace(t *testing.T) {
 	c.trail.search = func(trail.Query) (trail.Matches, error) {
 		return trail.Matches{Answer: trail.Found, Messages: slices.Clone(found)}, nil
 	}
-	j := answer[api.KeyJourney](t, c.get(t, "/api/v1/keys/k"))
+	j := decode[api.KeyJourney](t, c.get(t, "/api/v1/keys/k"))
 	if len(j.Stops) != 1 || j.Stops[0].ID != "A" || j.Answer != trail.Found {
 		t.Errorf("%+v", j)
 	}
 	found = found[1:]
-	j = answer[api.KeyJourney](t, c.get(t, "/api/v1/keys/k"))
+	j = decode[api.KeyJourney](t, c.get(t, "/api/v1/keys/k"))
 	if len(j.Stops) != 0 || j.Answer != trail.Nothing {
 		t.Errorf("only a trace: %+v", j)
 	}
 }
 
-// findingTrail knows one refused key.
+// findingTrail has one key, of a rejected message.
 type findingTrail struct {
 	*fakeTrail
-	asked []trail.FindQuery
+	finds []trail.FindQuery
 }
 
 func (f *findingTrail) Find(_ context.Context, q trail.FindQuery) (trail.Parts, error) {
-	f.asked = append(f.asked, q)
+	f.finds = append(f.finds, q)
 	if f.err != nil || !strings.Contains("order-8841", q.Text) {
 		return trail.Parts{}, f.err
 	}
@@ -110,28 +111,28 @@ func (f *findingTrail) Find(_ context.Context, q trail.FindQuery) (trail.Parts, 
 		AtMicros: 1e6, Text: "too large"}}}, nil
 }
 
-// Who remembers only a part of a key is told which keys have it.
-func TestPartsOfAKeyAreFound(t *testing.T) {
+// A partial key finds the keys that contain it.
+func TestFindPartialKey(t *testing.T) {
 	f := &findingTrail{}
 	c := newConsole(t, func(o *Options) { f.fakeTrail, o.Trail = o.Trail.(*fakeTrail), f })
-	got := answer[api.Found](t, c.get(t, "/api/v1/find?what=8841"))
+	got := decode[api.Found](t, c.get(t, "/api/v1/find?what=8841"))
 	if got.Answer != trail.Found || len(got.Keys) != 1 || got.Keys[0].Key != "order-8841" ||
-		f.asked[0].ToMicros-f.asked[0].FromMicros != 24*3600e6 {
-		t.Errorf("%+v, asked %+v", got, f.asked)
+		f.finds[0].ToMicros-f.finds[0].FromMicros != 24*3600e6 {
+		t.Errorf("%+v, queries %+v", got, f.finds)
 	}
-	if none := answer[api.Found](t, c.get(t, "/api/v1/find?what=9999")); none.Answer != trail.Nothing {
+	if none := decode[api.Found](t, c.get(t, "/api/v1/find?what=9999")); none.Answer != trail.Nothing {
 		t.Errorf("%+v", none)
 	}
 	wantProblem(t, c.get(t, "/api/v1/find?what=88"), 400, "at least 3")
 	c.trail.search = func(trail.Query) (trail.Matches, error) { return trail.Matches{Answer: trail.Nothing}, nil }
-	x := answer[api.Explanation](t, c.get(t, "/api/v1/explain?what=8841"))
+	x := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what=8841"))
 	if x.Kind != "nothing" || len(x.Parts) != 1 || !strings.HasPrefix(x.Parts[0].Text,
 		"Key order-8841 contains it: rejected in orders at ") ||
 		!strings.HasSuffix(x.Parts[0].Text, ", too large") {
 		t.Errorf("%+v", x)
 	}
 	f.err = errors.New("connection refused")
-	if failed := answer[api.Found](t, c.get(t, "/api/v1/find?what=8841")); failed.Answer != trail.Failed {
+	if failed := decode[api.Found](t, c.get(t, "/api/v1/find?what=8841")); failed.Answer != trail.Failed {
 		t.Errorf("%+v", failed)
 	}
 }

@@ -18,43 +18,43 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of an export. One that ends at them says so in its last line.
+// Limits of an export. An export that reaches one reports that in its last record.
 const (
-	exportMax      = 100_000   // letters
-	exportBytesMax = 256 << 20 // of what is written
-	exportFlush    = 500       // letters between two flushes
+	maxExportLetters = 100_000   // dead letters
+	maxExportBytes   = 256 << 20 // size of the file
+	exportFlush      = 500       // dead letters between flushes
 )
 
-// exportFormats are the forms of a file.
+// exportFormats lists the supported file formats.
 var exportFormats = []string{"csv", "json", "jsonl", "xlsx"}
 
-// exportLetters answers with a group's dead letters as a file, letter by letter as they are read.
-func (s *Server) exportLetters(c echo.Context) error {
+// exportLetters streams a group's dead letters as a file.
+func (s *deadLetterService) exportLetters(c echo.Context) error {
 	p := paramsOf(c)
-	f, format := p.letters(), p.text("format")
-	bodies, stories := p.text("bodies") == "1" || format == "json", p.text("stories") == "1"
+	f, format := p.letterFilter(), p.text("format")
+	bodies, lifecycles := p.text("bodies") == "1" || format == "json", p.text("stories") == "1"
 	switch {
 	case !slices.Contains(exportFormats, format):
-		p.fail(badParam("format", format, strings.Join(exportFormats, ", ")))
-	case stories && format != "jsonl":
-		p.fail(badParam("stories", "1", "with format jsonl"))
+		p.fail(badParam("format", format, oneOf(exportFormats...)))
+	case lifecycles && format != "jsonl":
+		p.fail(badParam("stories", "1", "format to be jsonl"))
 	}
 	_, w, err := s.walkLetters(c, p, nil)
 	if err != nil {
 		return err
 	}
 	startDownload(c, "dead-letters."+format)
-	e := &export{walk: w, filter: f, out: bufio.NewWriter(c.Response()), max: exportMax, bytesMax: exportBytesMax}
-	if groups := s.omitted(); groups != "" {
+	e := &export{walk: w, filter: f, out: bufio.NewWriter(c.Response()), max: maxExportLetters, maxBytes: maxExportBytes}
+	if groups := omittedGroups(s.omitted); groups != "" {
 		e.omits = "this node holds no replica of " + groups + "; export from a node that does"
 	}
 	if bodies {
-		e.body = func(ctx context.Context, d *inspect.DeadLetter) message.View { return s.letterBody(ctx, d) }
+		e.body = func(ctx context.Context, d *inspect.DeadLetter) message.View { return s.store.letterBody(ctx, d) }
 	}
-	if stories {
-		e.story = s.letterStory
+	if lifecycles {
+		e.lifecycle = s.letterLifecycle
 	}
-	e.form(format)
+	e.setFormat(format)
 	flush := e.flush
 	e.flush = func() error {
 		_ = http.NewResponseController(c.Response()).SetWriteDeadline(time.Now().Add(writeTimeout))
@@ -67,7 +67,7 @@ func (s *Server) exportLetters(c echo.Context) error {
 	return err
 }
 
-// startDownload sends the headers of a file that is streamed. The caller sets api.TruncatedTrailer at the end.
+// startDownload sends the headers of a streamed file. The caller sets api.TruncatedTrailer at the end.
 func startDownload(c echo.Context, name string) {
 	h := c.Response().Header()
 	h.Set("Content-Type", "application/octet-stream")
@@ -78,9 +78,9 @@ func startDownload(c echo.Context, name string) {
 	c.Response().WriteHeader(http.StatusOK)
 }
 
-// letterBody finds a letter's bytes; nil: retention took them.
-func (s *Server) letterBody(ctx context.Context, d *inspect.DeadLetter) message.View {
-	for _, raw := range s.o.Broker.MessagesAt(ctx, d.Position) {
+// letterBody returns a dead letter's stored message, or nil if retention has deleted it.
+func (s *messageStore) letterBody(ctx context.Context, d *inspect.DeadLetter) message.View {
+	for _, raw := range s.broker.MessagesAt(ctx, d.Position) {
 		if v, err := message.Parse(raw); err == nil && v.QueueOffset() == d.Offset &&
 			strings.HasSuffix(string(v.Topic()), "%"+d.Group) {
 			return v
@@ -89,30 +89,30 @@ func (s *Server) letterBody(ctx context.Context, d *inspect.DeadLetter) message.
 	return nil
 }
 
-// export writes letters in a form.
+// export writes dead letters in one file format.
 type export struct {
 	walk      *letterWalk
 	filter    letterFilter
 	out       *bufio.Writer
 	flush     func() error
-	body      func(context.Context, *inspect.DeadLetter) message.View // nil: bodies are not wanted
-	story     func(context.Context, *inspect.DeadLetter) any          // nil: stories are not wanted
+	body      func(context.Context, *inspect.DeadLetter) message.View // nil unless bodies were requested
+	lifecycle func(context.Context, *inspect.DeadLetter) any          // nil unless lifecycles were requested
 	max       int
-	bytesMax  int64
+	maxBytes  int64
 	written   int64
 	omits     string // why the file is incomplete even if it reaches the last dead letter
 	truncated string // why the file ends early; empty if it is complete
 
 	begin func() error
 	write func(l *exported) error
-	end   func(text string) error // says why it ends before the last letter; "": it does not
+	end   func(text string) error // text is the reason for truncation, or "" if the file is complete
 }
 
-// exported is a letter with what was asked for besides.
+// exported is a dead letter with the optional data that was requested.
 type exported struct {
 	*inspect.DeadLetter
-	stored message.View // nil: not asked for, or retention took it
-	story  any
+	stored    message.View // nil if not requested or no longer stored
+	lifecycle any
 }
 
 func (e *export) run(ctx context.Context) error {
@@ -122,23 +122,23 @@ func (e *export) run(ctx context.Context) error {
 	for n := 0; ; {
 		d, ok, err := e.walk.next()
 		if err != nil {
-			return e.cut(fmt.Sprintf("%d letters are written; reading the next one failed: %s", n, clip(err.Error())))
+			return e.finish(fmt.Sprintf("truncated after %d dead letters: cannot read the next one: %s", n, clip(err.Error())))
 		}
 		if !ok {
-			return e.cut(e.omits)
+			return e.finish(e.omits)
 		}
 		if !e.filter.match(&d) {
 			continue
 		}
-		if why := e.over(ctx, n); why != "" {
-			return e.cut(why)
+		if reason := e.limitReached(ctx, n); reason != "" {
+			return e.finish(reason)
 		}
 		l := exported{DeadLetter: &d}
 		if e.body != nil {
 			l.stored = e.body(ctx, &d)
 		}
-		if e.story != nil {
-			l.story = e.story(ctx, &d)
+		if e.lifecycle != nil {
+			l.lifecycle = e.lifecycle(ctx, &d)
 		}
 		if err := e.write(&l); err != nil {
 			return err
@@ -152,24 +152,24 @@ func (e *export) run(ctx context.Context) error {
 	}
 }
 
-// over says which limit the next letter would pass; "": none.
-func (e *export) over(ctx context.Context, n int) string {
+// limitReached returns the reason why the export must stop after n dead letters, or "" if it can continue.
+func (e *export) limitReached(ctx context.Context, n int) string {
 	switch {
 	case n >= e.max:
-		return fmt.Sprintf("truncated after %d letters, which is the limit; %d are kept", n, e.walk.total)
-	case e.written >= e.bytesMax:
-		return fmt.Sprintf("truncated after %d letters: the file has reached its limit of %d bytes", n, e.bytesMax)
+		return fmt.Sprintf("truncated at the limit of %d dead letters; %d are stored", n, e.walk.total)
+	case e.written >= e.maxBytes:
+		return fmt.Sprintf("truncated after %d dead letters: the file reached its limit of %d bytes", n, e.maxBytes)
 	case errors.Is(context.Cause(ctx), errSignedOut):
-		return fmt.Sprintf("truncated after %d letters: %v", n, errSignedOut)
+		return fmt.Sprintf("truncated after %d dead letters: %v", n, errSignedOut)
 	case ctx.Err() != nil:
-		return fmt.Sprintf("truncated after %d letters: it took longer than %v", n, streamTimeout)
+		return fmt.Sprintf("truncated after %d dead letters: the export timed out after %v", n, streamTimeout)
 	}
 	return ""
 }
 
-func (e *export) cut(why string) error {
-	e.truncated = why
-	if err := e.end(why); err != nil {
+func (e *export) finish(reason string) error {
+	e.truncated = reason
+	if err := e.end(reason); err != nil {
 		return err
 	}
 	return e.flush()

@@ -16,11 +16,11 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// The form of the vendor's export: tools that read it find each of its 14 fields.
-func TestExportsAsTheVendorDoes(t *testing.T) {
+// The json format has the 14 fields of Huawei Cloud's export.
+func TestExportHuaweiFormat(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(2, "broker-a")}
-	c := newConsole(t, newActing(o))
-	raw := formed("%DLQ%billing", 0, []byte("né"), []string{"region", "eu"})
+	c := newConsole(t, withOperator(o))
+	raw := newMessage("%DLQ%billing", 0, []byte("né"), []string{"region", "eu"})
 	message.Place(raw, 0, 1, 1001, 1_700_000_000_005)
 	c.broker.stored[1001] = raw
 	var all []map[string]any
@@ -47,10 +47,10 @@ func TestExportsAsTheVendorDoes(t *testing.T) {
 	}
 }
 
-func TestExportsAsASpreadsheet(t *testing.T) {
+func TestExportXLSX(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(3, "broker-a")}
 	o.letters["broker-a"][2].Keys = "=1+1"
-	w := newConsole(t, newActing(o)).get(t, "/api/v1/dead-letters/billing/export?format=xlsx")
+	w := newConsole(t, withOperator(o)).get(t, "/api/v1/dead-letters/billing/export?format=xlsx")
 	z, err := zip.NewReader(bytes.NewReader(w.Body.Bytes()), int64(w.Body.Len()))
 	if err != nil {
 		t.Fatal(err)
@@ -66,9 +66,9 @@ func TestExportsAsASpreadsheet(t *testing.T) {
 	}
 }
 
-func TestLettersAreExportedWithTheirStories(t *testing.T) {
+func TestExportLifecycles(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(1, "broker-a")}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	c.trail.life = trail.Life{Answer: trail.Found, TraceID: "4711"}
 	got := c.get(t, "/api/v1/dead-letters/billing/export?format=jsonl&stories=1").Body.String()
 	if !strings.Contains(got, `"traceId":"4711"`) || strings.Contains(got, `"body"`) {
@@ -77,7 +77,7 @@ func TestLettersAreExportedWithTheirStories(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing/export?format=csv&stories=1"), 400, "jsonl")
 }
 
-func TestExportsReturnTheBodyThatWasSentOrSayWhatChanged(t *testing.T) {
+func TestExportBodies(t *testing.T) {
 	binary, long := strings.Repeat("\x08\x96\x01", 2000), strings.Repeat("订单", 1<<20)
 	pack := func(open func(io.Writer) io.WriteCloser, text string) string {
 		var b bytes.Buffer
@@ -100,8 +100,8 @@ func TestExportsReturnTheBodyThatWasSentOrSayWhatChanged(t *testing.T) {
 		"line ends":    {0, "a\nb\rc\r\n", "csv", "\"a\nb\rc\r\n\"", ""},
 		"like formula": {0, "-5", "csv", "'-5", "an apostrophe was added"},
 	} {
-		con := newConsole(t, newActing(&fakeOperator{letters: lettersOf(1, "broker-a")}))
-		raw := formed("%DLQ%billing", c.sysFlag, []byte(c.stored), nil)
+		con := newConsole(t, withOperator(&fakeOperator{letters: lettersOf(1, "broker-a")}))
+		raw := newMessage("%DLQ%billing", c.sysFlag, []byte(c.stored), nil)
 		message.Place(raw, 0, 0, 1000, 1_700_000_000_005)
 		con.broker.stored[1000] = raw
 		got := con.get(t, "/api/v1/dead-letters/billing/export?bodies=1&format="+c.format).Body.String()
@@ -111,9 +111,9 @@ func TestExportsReturnTheBodyThatWasSentOrSayWhatChanged(t *testing.T) {
 	}
 }
 
-func TestANodeWithoutAReplicaSaysWhatItOmits(t *testing.T) {
+func TestOmittedBrokerGroups(t *testing.T) {
 	c := newConsole(t, func(o *Options) {
-		newActing(&fakeOperator{letters: lettersOf(1, "broker-a")})(o)
+		withOperator(&fakeOperator{letters: lettersOf(1, "broker-a")})(o)
 		o.Omitted = func() []string { return []string{"broker-d"} }
 	})
 	if got := c.get(t, "/api/v1/topics").Header().Get(api.OmittedHeader); got != "broker-d" {

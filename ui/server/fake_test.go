@@ -123,7 +123,7 @@ func (b *fakeBroker) Find(_ context.Context, topic, key string, unique bool) (fo
 	return found, nil
 }
 
-// Read gives the stored messages of queue 0.
+// Read returns the stored messages of a queue.
 func (b *fakeBroker) Read(broker, topic string, queue int32, from int64, most int) (all []message.View, err error) {
 	if b.storedIn != "" && broker != b.storedIn {
 		return nil, nil
@@ -140,20 +140,20 @@ func (b *fakeBroker) Read(broker, topic string, queue int32, from int64, most in
 
 // store puts a message into the log.
 func (b *fakeBroker) store(position, queueOffset int64, sysFlag int32, body []byte, properties ...string) message.View {
-	v := formed("orders", sysFlag, body, properties)
+	v := newMessage("orders", sysFlag, body, properties)
 	message.Place(v, 0, queueOffset, position, 1_700_000_000_005)
 	b.stored[position] = v
 	return v
 }
 
-// storedIn is a message as a topic holds it.
+// storedIn returns a stored message of the given topic.
 func storedIn(topic string, properties ...string) message.View {
-	v := formed(topic, 0, nil, properties)
+	v := newMessage(topic, 0, nil, properties)
 	message.Place(v, 0, 0, 1000, 1_700_000_000_005)
 	return v
 }
 
-func formed(topic string, sysFlag int32, body []byte, properties []string) message.View {
+func newMessage(topic string, sysFlag int32, body []byte, properties []string) message.View {
 	var run []byte
 	for i := 0; i+1 < len(properties); i += 2 {
 		run = message.AppendProperty(run, properties[i], properties[i+1])
@@ -168,9 +168,9 @@ func formed(topic string, sysFlag int32, body []byte, properties []string) messa
 	return v
 }
 
-// fakeTrail answers with what it was given, and keeps what it was asked.
+// fakeTrail returns fixed results and records its queries.
 type fakeTrail struct {
-	lifeOf  func(id string) trail.Life // nil: life of all
+	lifeOf  func(id string) trail.Life // if nil, life is returned for every ID
 	mu      sync.Mutex
 	queries []trail.Query
 	ids     []string
@@ -180,7 +180,7 @@ type fakeTrail struct {
 	status  trail.Status
 	gaps    []trail.Gap
 
-	happenings, refusals []trail.Happening // newest first; equal refusals are one among refusals
+	happenings, refusals []trail.Happening // newest first; refusals holds the deduplicated rejections
 
 	leaders    []trail.Leadership
 	leadersErr error
@@ -289,7 +289,7 @@ func (l *lockedWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-// get asks the console.
+// get serves a GET request. header holds name and value pairs.
 func (c *console) get(t *testing.T, path string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, path, nil)
@@ -305,7 +305,7 @@ func (c *console) get(t *testing.T, path string, header ...string) *httptest.Res
 	return w
 }
 
-func answer[T any](t *testing.T, w *httptest.ResponseRecorder) T {
+func decode[T any](t *testing.T, w *httptest.ResponseRecorder) T {
 	t.Helper()
 	var v T
 	if w.Code != http.StatusOK {
@@ -329,7 +329,7 @@ func wantProblem(t *testing.T, w *httptest.ResponseRecorder, status int, parts .
 	}
 	for _, part := range parts {
 		if !strings.Contains(p.Title+" "+p.Detail+" "+p.Next, part) {
-			t.Errorf("%+v does not say %q", p, part)
+			t.Errorf("%+v does not contain %q", p, part)
 		}
 	}
 }

@@ -14,26 +14,32 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-const findingsMax = 100
+const maxFindings = 100
+
+// findingService serves the findings of live diagnosis.
+type findingService struct {
+	broker Broker
+	latest func() *findings.Report // may be nil
+}
 
 // listFindings serves findings from memory, so it is quick even if the trail is slow or down.
-func (s diagnosis) listFindings(c echo.Context) error {
+func (s *findingService) listFindings(c echo.Context) error {
 	p, now := paramsOf(c), time.Now()
 	from, to := p.span(now)
 	group, topic, snapshot := p.text("group"), p.text("topic"), p.number("snapshot", 0) != 0
 	if p.err != nil {
 		return p.err
 	}
-	if _, ok := s.o.Broker.InspectTopic(topic); topic != "" && !ok {
-		return notFound("this broker has no such topic", topic)
+	if _, ok := s.broker.InspectTopic(topic); topic != "" && !ok {
+		return notFound("no such topic", topic)
 	}
 	var groups []inspect.Group
 	if group == "" {
-		groups = s.o.Broker.InspectGroups()
-	} else if g, ok := s.o.Broker.InspectGroup(group); ok {
+		groups = s.broker.InspectGroups()
+	} else if g, ok := s.broker.InspectGroup(group); ok {
 		groups = append(groups, g)
 	} else {
-		return notFound("this broker has no such consumer group", group)
+		return notFound("no such consumer group", group)
 	}
 	out := s.findingsOf(groups, group, topic, now)
 	if snapshot {
@@ -44,15 +50,15 @@ func (s diagnosis) listFindings(c echo.Context) error {
 			out.Ended = append(out.Ended, f)
 		}
 	}
-	if n := len(out.Ended); n > findingsMax {
-		out.Ended, out.EndedOmitted = out.Ended[:findingsMax], n-findingsMax
+	if n := len(out.Ended); n > maxFindings {
+		out.Ended, out.EndedOmitted = out.Ended[:maxFindings], n-maxFindings
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-func (s *Server) report() *findings.Report {
-	if s.o.Findings != nil {
-		if r := s.o.Findings(); r != nil {
+func (s *findingService) report() *findings.Report {
+	if s.latest != nil {
+		if r := s.latest(); r != nil {
 			return r
 		}
 	}
@@ -60,21 +66,21 @@ func (s *Server) report() *findings.Report {
 }
 
 // findingsOf returns the active findings. An empty group or topic does not filter.
-func (s *Server) findingsOf(groups []inspect.Group, group, topic string, now time.Time) api.Findings {
+func (s *findingService) findingsOf(groups []inspect.Group, group, topic string, now time.Time) api.Findings {
 	return s.findingsWhere(groups, group, topic, now,
 		func(f *findings.Finding) bool { return concerns(f, group, topic) })
 }
 
 // findingsWhere returns the active findings that match, with the summary of the named group and the coverage of the
 // named topic.
-func (s *Server) findingsWhere(groups []inspect.Group, group, topic string, now time.Time,
+func (s *findingService) findingsWhere(groups []inspect.Group, group, topic string, now time.Time,
 	match func(*findings.Finding) bool) api.Findings {
 	r := s.report()
 	out := api.Findings{Coverage: r.CoverageOf(topic)}
 	out.Active = slices.DeleteFunc(r.Current(groups, now.UnixMicro()),
 		func(f findings.Finding) bool { return !match(&f) })
-	if n := len(out.Active); n > findingsMax {
-		out.Active, out.Omitted = out.Active[:findingsMax], n-findingsMax
+	if n := len(out.Active); n > maxFindings {
+		out.Active, out.Omitted = out.Active[:maxFindings], n-maxFindings
 	}
 	outdated := out.Coverage.MarkIfOutdated(out.Active, now)
 	if summary, ok := r.Groups[group]; ok && !outdated {
@@ -86,13 +92,14 @@ func (s *Server) findingsWhere(groups []inspect.Group, group, topic string, now 
 	return out
 }
 
-// oddMembers returns the overview's list of consumers that are hung, slow or failing, for the groups with a backlog.
-func (s *Server) oddMembers(worst []inspect.Group) (all []api.OddMember) {
+// outlierConsumers returns the overview's list of hung, slow or failing consumers, with one entry
+// per group.
+func (s *findingService) outlierConsumers(worst []inspect.Group) (all []api.OddMember) {
 	r := s.report()
 	for _, f := range findings.Confirm(r.Active, worst) {
 		listed := slices.ContainsFunc(all, func(o api.OddMember) bool { return slices.Contains(f.Groups, o.Group) })
-		if says, ok := groups.Blame(&f); ok && !listed {
-			all = append(all, api.OddMember{Group: f.Groups[0], At: r.Coverage.ToMicros / 1000, Says: says})
+		if sentence, ok := groups.Blame(&f); ok && !listed {
+			all = append(all, api.OddMember{Group: f.Groups[0], At: r.Coverage.ToMicros / 1000, Says: sentence})
 		}
 	}
 	return all
@@ -103,13 +110,13 @@ func concerns(f *findings.Finding, group, topic string) bool {
 }
 
 // linkMessage points a finding's next step at the message that it is about, if the log still has that message.
-func (s *Server) linkMessage(f *findings.Finding) {
+func (s *findingService) linkMessage(f *findings.Finding) {
 	if f.Next.Code != findings.OpenMessage {
 		return
 	}
 	queue, _ := strconv.ParseInt(f.Values["queue"], 10, 32)
 	offset, _ := strconv.ParseInt(f.Values["offset"], 10, 64)
-	read, err := s.o.Broker.Read(f.Values["broker"], f.Values["topic"], int32(queue), offset, 1)
+	read, err := s.broker.Read(f.Values["broker"], f.Values["topic"], int32(queue), offset, 1)
 	if err == nil && len(read) == 1 && read[0].QueueOffset() == offset {
 		f.Next.Page = "/messages/" + string(message.AppendOffsetID(nil, read[0].StoreHost(), read[0].Position()))
 	}

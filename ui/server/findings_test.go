@@ -24,7 +24,7 @@ func withHungConsumer(t *testing.T, analyzed time.Time) *console {
 	return newConsole(t, func(o *Options) { o.Findings = func() *findings.Report { return report } })
 }
 
-func TestEveryPageShowsTheSameFinding(t *testing.T) {
+func TestFindingIsConsistentAcrossEndpoints(t *testing.T) {
 	const title = "billing: b has completed no message for 10 min."
 	k := withHungConsumer(t, time.Now())
 	for _, path := range []string{"/findings", "/findings?group=billing", "/findings?topic=orders",
@@ -34,10 +34,10 @@ func TestEveryPageShowsTheSameFinding(t *testing.T) {
 		}
 	}
 	k.broker.topics["other"] = inspect.Topic{Name: "other"}
-	if other := answer[api.Findings](t, k.get(t, "/api/v1/findings?topic=other")); len(other.Active) > 0 {
+	if other := decode[api.Findings](t, k.get(t, "/api/v1/findings?topic=other")); len(other.Active) > 0 {
 		t.Errorf("another topic has findings: %+v", other.Active)
 	}
-	o := answer[api.Overview](t, k.get(t, "/api/v1/overview"))
+	o := decode[api.Overview](t, k.get(t, "/api/v1/overview"))
 	if len(o.Odd) != 1 || o.Odd[0].Group != "billing" || o.Odd[0].Says.Code != "member-hung" ||
 		o.Odd[0].Says.Tab != "members" || o.Odd[0].Says.Text != title || o.Odd[0].Says.Values["time"] != "10 min" {
 		t.Errorf("oddMembers: %+v", o.Odd)
@@ -49,7 +49,7 @@ func TestEveryPageShowsTheSameFinding(t *testing.T) {
 	}
 }
 
-func TestFindingsAreRenderedInTheRequestedLanguage(t *testing.T) {
+func TestFindingsAreLocalized(t *testing.T) {
 	k := withHungConsumer(t, time.Now())
 	for language, want := range map[string]string{"zh-CN": "10 分钟没有处理完任何消息", "fr": "en or zh", "": "10 min"} {
 		if body := k.get(t, "/api/v1/findings", api.LanguageHeader, language).Body.String(); !strings.Contains(body,
@@ -59,13 +59,13 @@ func TestFindingsAreRenderedInTheRequestedLanguage(t *testing.T) {
 	}
 }
 
-func TestOldOrMissingAnalysisIsNotComplete(t *testing.T) {
-	old := answer[api.Findings](t, withHungConsumer(t, time.Now().Add(-time.Minute)).get(t, "/api/v1/findings"))
+func TestStaleAnalysisIsIncomplete(t *testing.T) {
+	old := decode[api.Findings](t, withHungConsumer(t, time.Now().Add(-time.Minute)).get(t, "/api/v1/findings"))
 	i := slices.IndexFunc(old.Active, func(f findings.Finding) bool { return f.Code == findings.ConsumerHung })
 	if old.Coverage.Complete || old.Coverage.Code != "coverage-stale" || i < 0 || !old.Active[i].Stale {
 		t.Errorf("%+v", old)
 	}
-	if none := answer[api.Findings](t, newConsole(t, nil).get(t, "/api/v1/findings")); none.Coverage.Complete {
+	if none := decode[api.Findings](t, newConsole(t, nil).get(t, "/api/v1/findings")); none.Coverage.Complete {
 		t.Errorf("%+v", none)
 	}
 }

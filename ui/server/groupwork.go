@@ -16,24 +16,35 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// The history of a group's queues has this many steps, or fewer if there are many queues.
+// Resolution of a group's queue history. Ranges up to finerSpan have workStepsFine steps and longer
+// ones workSteps, reduced if necessary to keep steps times queues below maxWorkRows.
 const (
-	workSteps     = 120
-	workStepsFine = 240
-	workStepsMin  = 12
-	workRows      = 60_000
-	workStepMin   = 5 * time.Second
-	finerSpan     = time.Hour
-	topicsSince   = 31 * 24 * time.Hour // in which it is looked for when a topic was made or deleted
+	workSteps       = 120
+	workStepsFine   = 240
+	minWorkSteps    = 12
+	maxWorkRows     = 60_000
+	minWorkStep     = 5 * time.Second
+	finerSpan       = time.Hour
+	topicEventRange = 31 * 24 * time.Hour // how far back to look for a topic's creation or deletion
 )
 
-// Retention is a Broker that knows when a message that was stored at a time (ms) will be deleted; 0: not foreseeable.
+// Retention is optionally implemented by a Broker. DeletesAt returns when retention will delete a
+// message that was stored at the given time, or 0 if that cannot be predicted. Both are in Unix ms.
 type Retention interface {
 	DeletesAt(storedMillis int64) int64
 }
 
+// groupService serves the measurements of consumer groups.
+type groupService struct {
+	broker   Broker
+	trail    trail.Reader
+	findings *findingService
+	poller   *consumerPoller
+	slots    *querySlots
+}
+
 // groupWork serves the measurements of a group over a range.
-func (s diagnosis) groupWork(c echo.Context) error {
+func (s *groupService) groupWork(c echo.Context) error {
 	name, err := pathParam(c, "group")
 	if err != nil {
 		return err
@@ -43,23 +54,23 @@ func (s diagnosis) groupWork(c echo.Context) error {
 	if p.err != nil {
 		return p.err
 	}
-	g, ok := s.o.Broker.InspectGroup(name)
+	g, ok := s.broker.InspectGroup(name)
 	if !ok {
-		return notFound("this broker has no such consumer group", name)
+		return notFound("no such consumer group", name)
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	l := s.lookAt(ctx, g, from, to)
-	l.Asked = s.members.known(&g)
-	s.askMembers(&g)
-	return s.json(c, s.workOf(ctx, l))
+	l := s.groupSnapshot(ctx, g, from, to)
+	l.Asked = s.poller.cache.recent(&g)
+	s.poller.pollConsumers(&g)
+	return writeJSON(c, s.workOf(ctx, l))
 }
 
 // workOf builds the response from a snapshot of a group.
-func (s diagnosis) workOf(ctx context.Context, l *groups.Look) api.GroupWork {
+func (s *groupService) workOf(ctx context.Context, l *groups.Look) api.GroupWork {
 	out := api.GroupWork{Group: l.Group.Name, FromMicros: l.FromMicros, ToMicros: l.ToMicros, StepMicros: l.StepMicros,
 		Slice: l.Work.SliceMicros, Counted: l.Work.WorkMicros, Holes: l.Work.Holes, Answer: trail.Found,
 		Reason: l.NoTrail, Current: l.Current()}
@@ -80,8 +91,8 @@ func (s diagnosis) workOf(ctx context.Context, l *groups.Look) api.GroupWork {
 	return out
 }
 
-// lookAt gathers what broker and trail know of a group in a time span, in µs.
-func (s diagnosis) lookAt(ctx context.Context, g inspect.Group, from, to int64) *groups.Look {
+// groupSnapshot collects the broker's and the trail's data about a group for a range in Unix µs.
+func (s *groupService) groupSnapshot(ctx context.Context, g inspect.Group, from, to int64) *groups.Look {
 	now := time.Now()
 	g.Queues = redacted(ctx, g.Queues)
 	l := &groups.Look{Group: g, FromMicros: from, ToMicros: min(to, now.UnixMicro()), NowMicros: now.UnixMicro()}
@@ -89,21 +100,21 @@ func (s diagnosis) lookAt(ctx context.Context, g inspect.Group, from, to int64) 
 	if to-from <= finerSpan.Microseconds() {
 		steps = workStepsFine
 	}
-	steps = min(steps, max(workStepsMin, workRows/max(1, int64(len(g.Queues)))))
-	l.StepMicros = max(workStepMin.Microseconds(), (to-from+steps-1)/steps)
-	if r, ok := s.o.Broker.(Retention); ok && g.OldestWaiting > 0 {
+	steps = min(steps, max(minWorkSteps, maxWorkRows/max(1, int64(len(g.Queues)))))
+	l.StepMicros = max(minWorkStep.Microseconds(), (to-from+steps-1)/steps)
+	if r, ok := s.broker.(Retention); ok && g.OldestWaiting > 0 {
 		l.DeletesAt = r.DeletesAt(g.OldestWaiting)
 	}
 	l.Diagnosis = redacted(ctx, s.diagnose(l, now))
 	l.Priorities = s.priorities(&g)
-	l.Silent = s.silentTopics(ctx, &g, now)
-	reader, ok := s.o.Trail.(trail.Groups)
+	l.Silent = s.emptyTopics(ctx, &g, now)
+	reader, ok := s.trail.(trail.Groups)
 	if !ok {
 		l.NoTrail, l.TrailOff = noTrailText, true
 		return l
 	}
 	var err error
-	l.Work, err = reader.GroupWork(ctx, trail.GroupQuery{Group: g.Name, Topics: readBy(&g), FromMicros: from,
+	l.Work, err = reader.GroupWork(ctx, trail.GroupQuery{Group: g.Name, Topics: queueTopics(&g), FromMicros: from,
 		ToMicros: l.ToMicros, StepMicros: l.StepMicros})
 	l.StepMicros = max(l.StepMicros, l.Work.StepMicros)
 	switch {
@@ -116,31 +127,31 @@ func (s diagnosis) lookAt(ctx context.Context, g inspect.Group, from, to int64) 
 }
 
 // diagnose returns the group's active findings or, for a range in the past, those that overlap it.
-func (s diagnosis) diagnose(l *groups.Look, now time.Time) groups.Diagnosis {
+func (s *groupService) diagnose(l *groups.Look, now time.Time) groups.Diagnosis {
 	scope := []inspect.Group{l.Group}
-	found := s.findingsOf(scope, l.Group.Name, "", now)
+	found := s.findings.findingsOf(scope, l.Group.Name, "", now)
 	if l.Current() {
 		return groups.Diagnosis{Findings: found.Active, Summary: found.Group, Coverage: found.Coverage}
 	}
-	all := append(found.Active, findings.Confirm(s.report().Ended, scope)...)
+	all := append(found.Active, findings.Confirm(s.findings.report().Ended, scope)...)
 	return groups.Diagnosis{Findings: slices.DeleteFunc(all, func(f findings.Finding) bool {
 		return !concerns(&f, l.Group.Name, "") || f.SinceMicros == 0 || f.SinceMicros >= l.ToMicros ||
 			f.UntilMicros != 0 && f.UntilMicros <= l.FromMicros
 	})}
 }
 
-// silentTopics are those that a group subscribes to and that are empty or missing. Most groups have none, and cost no
-// question to the trail.
-func (s diagnosis) silentTopics(ctx context.Context, g *inspect.Group, now time.Time) []groups.Topic {
+// emptyTopics returns the group's subscribed topics that are empty or missing. It queries the trail
+// only if there are any.
+func (s *groupService) emptyTopics(ctx context.Context, g *inspect.Group, now time.Time) []groups.Topic {
 	silent := slices.ContainsFunc(g.Subscriptions, func(v inspect.Subscription) bool {
-		t, ok := s.o.Broker.InspectTopic(v.Topic)
+		t, ok := s.broker.InspectTopic(v.Topic)
 		return !strings.HasPrefix(v.Topic, trail.RetryPrefix) && (!ok || t.Messages == 0)
 	})
 	if !silent {
 		return nil
 	}
-	topics := groups.SilentTopics(g, s.o.Broker.InspectTopics())
-	reader, ok := s.o.Trail.(trail.TopicEvents)
+	topics := groups.SilentTopics(g, s.broker.InspectTopics())
+	reader, ok := s.trail.(trail.TopicEvents)
 	if !ok || len(topics) == 0 {
 		return topics
 	}
@@ -148,19 +159,20 @@ func (s diagnosis) silentTopics(ctx context.Context, g *inspect.Group, now time.
 	for i := range topics {
 		names = append(names, topics[i].Name)
 	}
-	events, err := reader.TopicEvents(ctx, names, now.Add(-topicsSince).UnixMicro())
-	if err == nil { // else it is not told since when
+	events, err := reader.TopicEvents(ctx, names, now.Add(-topicEventRange).UnixMicro())
+	if err == nil { // on error, the topics are reported without dates
 		groups.Dated(topics, events)
 	}
 	return topics
 }
 
-// readBy are the topics in which a group has queues, those with a backlog first: only so many are asked for.
-func readBy(g *inspect.Group) (topics []string) {
+// queueTopics returns the topics in which a group has queues. Those with a backlog come first,
+// because the query covers a limited number.
+func queueTopics(g *inspect.Group) (topics []string) {
 	seen := map[string]bool{}
-	for _, waits := range []bool{true, false} {
+	for _, withBacklog := range []bool{true, false} {
 		for i := range g.Queues {
-			if q := &g.Queues[i]; !seen[q.Topic] && (q.Lag > 0 || !waits) {
+			if q := &g.Queues[i]; !seen[q.Topic] && (q.Lag > 0 || !withBacklog) {
 				seen[q.Topic] = true
 				topics = append(topics, q.Topic)
 			}
@@ -170,9 +182,9 @@ func readBy(g *inspect.Group) (topics []string) {
 }
 
 // hotKey returns the most frequent key in the queue that a hot-queue finding names.
-func (s diagnosis) hotKey(ctx context.Context, l *groups.Look) groups.HotKey {
+func (s *groupService) hotKey(ctx context.Context, l *groups.Look) groups.HotKey {
 	q, hot := l.HotQueue()
-	reader, ok := s.o.Trail.(trail.Groups)
+	reader, ok := s.trail.(trail.Groups)
 	if !hot || !ok || !canRead(ctx, q.Topic) {
 		return groups.HotKey{}
 	}
@@ -183,5 +195,5 @@ func (s diagnosis) hotKey(ctx context.Context, l *groups.Look) groups.HotKey {
 	return groups.HotKey{Key: clip(key), Share: share}
 }
 
-// hotKeySpan is how much of the newest messages is searched for the key that most have.
+// hotKeySpan is the period, at the end of the range, that is searched for the most frequent key.
 const hotKeySpan = 5 * time.Minute

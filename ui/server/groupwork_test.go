@@ -12,18 +12,18 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// workTrail is a trail that knows what groups did.
+// workTrail is a fakeTrail that also returns consumer group measurements.
 type workTrail struct {
 	*fakeTrail
-	work  trail.GroupWork
-	err   error
-	asked []trail.GroupQuery
+	work        trail.GroupWork
+	err         error
+	workQueries []trail.GroupQuery
 }
 
 func (w *workTrail) GroupWork(_ context.Context, q trail.GroupQuery) (trail.GroupWork, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.asked = append(w.asked, q)
+	w.workQueries = append(w.workQueries, q)
 	return w.work, w.err
 }
 
@@ -31,7 +31,7 @@ func (w *workTrail) HottestKey(context.Context, trail.QueueRef, int64, int64) (s
 	return "order-7", 0.9, nil
 }
 
-func TestAGroupsWorkIsTold(t *testing.T) {
+func TestGroupWork(t *testing.T) {
 	now := time.Now().UnixMicro()
 	taken := trail.GroupWork{WorkMicros: now - 60_000_000,
 		Members: []trail.MemberWork{{Client: "c1", Protocol: "grpc", Taken: 60}}}
@@ -50,17 +50,17 @@ func TestAGroupsWorkIsTold(t *testing.T) {
 		median int64
 		owners string
 	}{
-		{"a member that works", taken, nil, trail.Found, 20_000, "owners-shared"},
-		{"no member took anything", trail.GroupWork{}, nil, trail.Nothing, 0, "owners-steady"},
+		{"active consumer", taken, nil, trail.Found, 20_000, "owners-shared"},
+		{"no deliveries", trail.GroupWork{}, nil, trail.Nothing, 0, "owners-steady"},
 		{"the store is down", trail.GroupWork{}, errors.New("connection refused"), trail.Failed, 0, "owners-untold"},
-		{"no trail is kept", trail.GroupWork{}, errNoTrail, trail.NotRecorded, 0, "owners-trail-off"},
+		{"trail disabled", trail.GroupWork{}, errNoTrail, trail.NotRecorded, 0, "owners-trail-off"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := newConsole(t, func(o *Options) { o.Trail = &workTrail{&fakeTrail{}, c.work, c.err, nil} })
 			g := k.broker.groups["billing"]
 			g.Members = []inspect.Member{{ClientID: "c1", Language: "JAVA"}}
 			k.broker.groups["billing"] = g
-			w := answer[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
+			w := decode[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
 			if w.Answer != c.answer || w.Members.List[0].Held.Median != c.median || w.Owners.Answer.Code != c.owners ||
 				w.Members.Answer.Code != "members-no-signals" || c.err != nil && w.Reason == "" {
 				t.Errorf("%s %s %+v %+v", w.Answer, w.Reason, w.Members, w.Owners.Answer)
@@ -69,21 +69,21 @@ func TestAGroupsWorkIsTold(t *testing.T) {
 	}
 }
 
-func TestWorkOfAGroupThatIsNotThere(t *testing.T) {
+func TestGroupWorkNotFound(t *testing.T) {
 	k := newConsole(t, nil)
 	wantProblem(t, k.get(t, "/api/v1/groups/nobody/work"), 404, "nobody")
 }
 
-// Java's members are asked while the page is open; the answer that comes is in the next one.
-func TestMembersAreAskedForTheirTimes(t *testing.T) {
-	op := &fakeOperator{answer: []byte(`{"properties":{"PROP_THREADPOOL_CORE_SIZE":"20"},"statusTable":{` +
+// Java consumers are polled in the background, and a later response includes the result.
+func TestConsumerPolling(t *testing.T) {
+	op := &fakeOperator{response: []byte(`{"properties":{"PROP_THREADPOOL_CORE_SIZE":"20"},"statusTable":{` +
 		`"orders":{"consumeRT":3000,"consumeOKTPS":2,"pullRT":7},"%RETRY%billing":{"consumeRT":0}}}`)}
 	k := newConsole(t, func(o *Options) { o.Operator, o.Trail = op, &workTrail{fakeTrail: &fakeTrail{}} })
 	g := k.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "j", Language: "JAVA"}, {ClientID: "g", Language: "GO"}}
 	k.broker.groups["billing"] = g
 	for until := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
-		w := answer[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
+		w := decode[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
 		if m := w.Members.List[1]; m.ClientID == "j" && m.Processing.Median == 3_000_000 && m.Threads == 20 {
 			break
 		}
@@ -93,15 +93,15 @@ func TestMembersAreAskedForTheirTimes(t *testing.T) {
 	}
 	op.mu.Lock()
 	defer op.mu.Unlock()
-	if len(op.did) != 1 {
-		t.Errorf("asked %q", op.did)
+	if len(op.calls) != 1 {
+		t.Errorf("calls %q", op.calls)
 	}
 }
 
-// Go's client writes how long a pull took where Java's writes how long consuming takes.
+// The Go client reports its pull latency as the processing time, so that value is dropped.
 func TestGoClientsAreNotTimed(t *testing.T) {
-	op := &fakeOperator{answer: []byte(`{"statusTable":{"orders":{"consumeRT":7,"consumeOKTPS":2}}}`)}
-	k := newConsole(t, newActing(op))
+	op := &fakeOperator{response: []byte(`{"statusTable":{"orders":{"consumeRT":7,"consumeOKTPS":2}}}`)}
+	k := newConsole(t, withOperator(op))
 	g := k.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "j", Language: "JAVA"}, {ClientID: "g", Language: "GO"}}
 	k.broker.groups["billing"] = g
@@ -109,7 +109,7 @@ func TestGoClientsAreNotTimed(t *testing.T) {
 		"j": {Topic: "orders", ConsumeRT: 7, OKTPS: 2},
 		"g": {Topic: "orders", OKTPS: 2, Untimed: true},
 	} {
-		r := answer[api.Running](t,
+		r := decode[api.Running](t,
 			post(k, "/clients/running", `{"consumerGroup":"billing","clientId":"`+client+`"}`))
 		if len(r.Topics) != 1 || r.Topics[0] != want {
 			t.Errorf("%s: %+v", client, r.Topics)
@@ -117,7 +117,7 @@ func TestGoClientsAreNotTimed(t *testing.T) {
 	}
 }
 
-// topicsTrail knows when a topic was made.
+// topicsTrail returns the creation event of one topic.
 type topicsTrail struct {
 	*workTrail
 	named []string
@@ -129,26 +129,27 @@ func (f *topicsTrail) TopicEvents(_ context.Context, topics []string, _ int64) (
 		AtMicros: time.Now().Add(-2*time.Hour - 9*time.Second).UnixMicro()}}, nil
 }
 
-// A group that reads an empty topic is told so, with the one that was probably meant; others ask the trail nothing.
-func TestAGroupIsToldOfItsEmptyTopic(t *testing.T) {
+// A group that subscribes to an empty topic gets a note that suggests a similarly named one. Other
+// groups cause no query for topic events.
+func TestEmptyTopicNote(t *testing.T) {
 	events := &topicsTrail{workTrail: &workTrail{fakeTrail: &fakeTrail{}}}
 	k := newConsole(t, func(o *Options) { o.Trail = events })
 	k.get(t, "/api/v1/groups/billing/work")
 	if len(events.named) > 0 {
-		t.Errorf("asked for %q", events.named)
+		t.Errorf("queried the events of %q", events.named)
 	}
 	k.broker.topics["stock_levels"] = inspect.Topic{Name: "stock_levels"}
 	k.broker.topics["stock-levels"] = inspect.Topic{Name: "stock-levels", Messages: 7}
 	g := k.broker.groups["billing"]
 	g.Subscriptions = append(g.Subscriptions, inspect.Subscription{Topic: "stock_levels", Type: "TAG", Expression: "*"})
 	k.broker.groups["billing"] = g
-	var told []string
-	for _, n := range answer[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work")).Help.Notes {
-		told = append(told, n.Text)
+	var notes []string
+	for _, n := range decode[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work")).Help.Notes {
+		notes = append(notes, n.Text)
 	}
 	want := "stock_levels is empty. It was created 2 h ago." +
 		" stock-levels has almost the same name as stock_levels, and holds 7 messages."
-	if got := strings.Join(told, " "); got != want {
+	if got := strings.Join(notes, " "); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

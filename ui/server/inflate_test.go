@@ -9,18 +9,17 @@ import (
 	"testing"
 )
 
-// Attack list 10: a body that inflates hundredfold and more stops at the limit, with a notice, and costs no more memory
-// than that.
-func TestBodiesThatInflate(t *testing.T) {
+// A decompression bomb is truncated at the limit, is marked as truncated, and uses bounded memory.
+func TestDecompressionLimit(t *testing.T) {
 	c := newConsole(t, nil)
 	for kind, flag := range flags {
-		stored := squeeze(t, kind, bytes.Repeat([]byte("é"), 64<<20/2))
+		stored := compress(t, kind, bytes.Repeat([]byte("é"), 64<<20/2))
 		c.broker.store(1000, 0, flag, stored, "UNIQ_KEY", "ID1")
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		b := show(c.broker.stored[1000])
+		b := displayBody(c.broker.stored[1000])
 		runtime.ReadMemStats(&after)
-		if !b.Truncated || b.Bytes != bodyBytesMax || b.Kind != "text" || !strings.HasPrefix(b.Text, "éé") {
+		if !b.Truncated || b.Bytes != maxBodyBytes || b.Kind != "text" || !strings.HasPrefix(b.Text, "éé") {
 			t.Errorf("%s: truncated %v, %d bytes, %s %s", kind, b.Truncated, b.Bytes, b.Kind, b.Error)
 		}
 		if used := after.TotalAlloc - before.TotalAlloc; used > 64<<20 {

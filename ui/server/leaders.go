@@ -9,16 +9,18 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// leadersMax bounds the leaderships in a life, the oldest are kept: they are those of its storing.
-const leadersMax = 100
+// maxLeaders limits the leaders listed in a lifecycle. The oldest are kept, because they cover the
+// time when the message was stored.
+const maxLeaders = 100
 
-// tellLeaders puts in who led the message's broker group within its life, when that was not one member all the time.
-func (s *Server) tellLeaders(ctx context.Context, out *api.MessageLife) {
-	reader, ok := s.o.Trail.(trail.Leaders)
+// addLeaders lists the leaders of the message's broker group during its lifecycle, unless a single
+// replica led throughout.
+func (s *messageService) addLeaders(ctx context.Context, out *api.MessageLife) {
+	reader, ok := s.trail.(trail.Leaders)
 	if !ok || out.Life.Answer == trail.Failed {
 		return
 	}
-	from, to := window(out)
+	from, to := lifecycleRange(out)
 	all, err := reader.Leaders(ctx, out.Life.Messages[0].Broker, from, to)
 	if err != nil {
 		out.LeadersReason = clip(err.Error())
@@ -31,13 +33,13 @@ func (s *Server) tellLeaders(ctx context.Context, out *api.MessageLife) {
 		}
 	}
 	if len(list) > 1 || len(list) == 1 && list[0].ToMicros > 0 && list[0].ToMicros < to {
-		out.Leaders = list[:min(len(list), leadersMax)]
+		out.Leaders = list[:min(len(list), maxLeaders)]
 	}
 }
 
-// window is the time of a life, in µs: until the last that is recorded of it, or until now when something is still to
-// come.
-func window(l *api.MessageLife) (from, to int64) {
+// lifecycleRange returns the time range of a lifecycle in Unix µs. It ends at the last record, or
+// now if the message is still in progress.
+func lifecycleRange(l *api.MessageLife) (from, to int64) {
 	for i := range l.Life.Messages {
 		m := &l.Life.Messages[i]
 		if from == 0 {
@@ -58,15 +60,15 @@ func window(l *api.MessageLife) (from, to int64) {
 		to = max(to, l.Life.Steps[i].AtMicros+l.Life.Steps[i].DurationMicros)
 	}
 	for i := range l.Verdicts {
-		if toCome(l.Verdicts[i].State) {
+		if inProgress(l.Verdicts[i].State) {
 			to = max(to, l.Now*time.Millisecond.Microseconds())
 		}
 	}
 	return from, to
 }
 
-// toCome says that a message in this state is not done with.
-func toCome(s verdict.State) bool {
+// inProgress reports whether a message in this state is still awaiting delivery or acknowledgment.
+func inProgress(s verdict.State) bool {
 	switch s {
 	case verdict.Scheduled, verdict.Waiting, verdict.Offline, verdict.Delivered, verdict.Retrying:
 		return true

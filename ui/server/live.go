@@ -15,20 +15,21 @@ import (
 
 // Limits of live streams.
 const (
-	sampleEvery    = time.Second
-	subscribersMax = 64
-	liveMax        = time.Hour // browsers come again by themselves
+	sampleEvery       = time.Second
+	maxSubscribers    = 64
+	maxStreamDuration = time.Hour // browsers reconnect automatically
 )
 
-// live samples the broker once a second and hands each tick to all who listen. Who does not keep up misses ticks, never
-// holds up others.
+// live samples the broker once a second and broadcasts each tick. A slow subscriber misses ticks
+// and never blocks the others.
 type live struct {
+	closed <-chan struct{} // closed when the server shuts down
 	broker Broker
 	flow   func() inspect.Flow
 	trail  trail.Reader
 	series series
-	lag    int64 // the sampler's: asking all groups every second for nobody would be waste
-	lagAge int   // samples since
+	lag    int64 // cached, because computing it for all groups is costly; owned by the sampler
+	lagAge int   // samples since lag was computed
 
 	mu struct {
 		sync.Mutex
@@ -37,8 +38,8 @@ type live struct {
 	}
 }
 
-func newLive(b Broker, flow func() inspect.Flow, t trail.Reader) *live {
-	l := &live{broker: b, flow: flow, trail: t}
+func newLive(b Broker, flow func() inspect.Flow, t trail.Reader, closed <-chan struct{}) *live {
+	l := &live{broker: b, flow: flow, trail: t, closed: closed}
 	l.mu.listeners = map[chan []byte]bool{}
 	return l
 }
@@ -71,10 +72,10 @@ func (l *live) sample(nowMillis int64) {
 	if err != nil {
 		return
 	}
-	l.tell(append(append([]byte("event: tick\ndata: "), body...), "\n\n"...))
+	l.broadcast(append(append([]byte("event: tick\ndata: "), body...), "\n\n"...))
 }
 
-// lagOf is the backlog of all users' groups.
+// lagOf returns the total backlog of all non-system groups.
 func lagOf(groups []inspect.Group) (lag int64) {
 	for i := range groups {
 		if !groups[i].System {
@@ -90,8 +91,8 @@ func (l *live) watched() bool {
 	return len(l.mu.listeners) > 0
 }
 
-// tell hands a tick to all listeners; a tick that was not taken yet gives way to it.
-func (l *live) tell(tick []byte) {
+// broadcast sends a tick to all subscribers, replacing any tick that they have not read yet.
+func (l *live) broadcast(tick []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.last = tick
@@ -104,11 +105,12 @@ func (l *live) tell(tick []byte) {
 	}
 }
 
-// listen gives a channel of ticks, with the newest in it; ok is false when all places are taken.
+// listen returns a channel of ticks that starts with the latest one. ok is false if there are too
+// many subscribers.
 func (l *live) listen() (c chan []byte, stop func(), ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.mu.listeners) >= subscribersMax {
+	if len(l.mu.listeners) >= maxSubscribers {
 		return nil, nil, false
 	}
 	c = make(chan []byte, 1)
@@ -123,13 +125,13 @@ func (l *live) listen() (c chan []byte, stop func(), ok bool) {
 	}, true
 }
 
-// liveStream sends ticks as server-sent events.
-func (s *Server) liveStream(c echo.Context) error {
-	ticks, stop, ok := s.live.listen()
+// stream sends ticks as server-sent events.
+func (l *live) stream(c echo.Context) error {
+	ticks, stop, ok := l.listen()
 	if !ok {
-		return &problem{Status: http.StatusServiceUnavailable, Title: "too many live pages",
-			Detail: "all " + itoa(subscribersMax) + " places are taken",
-			Next:   "close one, or look at the overview without live numbers"}
+		return &problem{Status: http.StatusServiceUnavailable, Title: "too many live streams",
+			Detail: "the limit of " + itoa(maxSubscribers) + " has been reached",
+			Next:   "close some console tabs"}
 	}
 	defer stop()
 	h := c.Response().Header()
@@ -138,7 +140,7 @@ func (s *Server) liveStream(c echo.Context) error {
 	h.Set("X-Accel-Buffering", "no")
 	c.Response().WriteHeader(http.StatusOK)
 	control := http.NewResponseController(c.Response())
-	end := time.NewTimer(liveMax)
+	end := time.NewTimer(maxStreamDuration)
 	defer end.Stop()
 	if c.Request().Method == http.MethodHead {
 		return nil
@@ -155,7 +157,7 @@ func (s *Server) liveStream(c echo.Context) error {
 		case next = <-ticks:
 		case <-end.C:
 			return nil
-		case <-s.ended.Done():
+		case <-l.closed:
 			return nil
 		case <-c.Request().Context().Done():
 			return nil

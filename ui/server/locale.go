@@ -12,8 +12,9 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// localeOf returns the locale that a request names in api.LanguageHeader and api.ZoneHeader. Accept-Language is
-// ignored, because HTTP libraries set it by themselves and existing scripts expect English.
+// localeOf returns the locale that a request selects with api.LanguageHeader and api.ZoneHeader.
+// Accept-Language is ignored, because HTTP libraries set it automatically and existing scripts
+// expect English.
 func localeOf(c echo.Context) (catalog.Locale, error) {
 	h := c.Request().Header
 	l, err := catalog.ParseLanguage(h.Get(api.LanguageHeader))

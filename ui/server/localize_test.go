@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-func TestEventsAndChangesAreRenderedInTheRequestedLanguage(t *testing.T) {
+func TestEventsAreLocalized(t *testing.T) {
 	c, at := newConsole(t, nil), time.Now().Add(-time.Minute).UnixMicro()
 	c.trail.happenings = []trail.Happening{
 		{AtMicros: at + 2, Kind: "alarm", Text: "Sends fail", Detail: map[string]string{"rule": "sends-fail"}},
@@ -19,8 +19,8 @@ func TestEventsAndChangesAreRenderedInTheRequestedLanguage(t *testing.T) {
 		"zh": {"发送失败", "消费者离开：已注销", "from a later version", "b-1 离开"},
 		"":   {"Sends fail", "a consumer left: it unregistered", "from a later version", "b-1 left"},
 	} {
-		events := answer[api.Overview](t, c.get(t, "/api/v1/overview", api.LanguageHeader, language)).Happenings
-		changed := answer[api.WhatChanged](t, c.get(t, "/api/v1/changes", api.LanguageHeader, language)).Changes
+		events := decode[api.Overview](t, c.get(t, "/api/v1/overview", api.LanguageHeader, language)).Happenings
+		changed := decode[api.WhatChanged](t, c.get(t, "/api/v1/changes", api.LanguageHeader, language)).Changes
 		if len(events) != 3 || len(changed) != 3 {
 			t.Fatalf("events %+v, changes %+v", events, changed)
 		}

@@ -20,7 +20,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-func squeeze(t *testing.T, kind string, plain []byte) []byte {
+func compress(t *testing.T, kind string, plain []byte) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	var w io.WriteCloser
@@ -48,11 +48,11 @@ func squeeze(t *testing.T, kind string, plain []byte) []byte {
 var flags = map[string]int32{"zlib": message.FlagCompressed | 0x300, "lz4": message.FlagCompressed | 0x100,
 	"zstd": message.FlagCompressed | 0x200}
 
-func TestBodiesAreShown(t *testing.T) {
+func TestMessageBody(t *testing.T) {
 	c := newConsole(t, nil)
 	body := func(flag int32, stored []byte) api.Body {
 		c.broker.store(1000, 0, flag, stored, "UNIQ_KEY", "ID1", "TAGS", "T\xff")
-		return answer[api.Body](t, c.get(t, "/api/v1/messages/ID1/body"))
+		return decode[api.Body](t, c.get(t, "/api/v1/messages/ID1/body"))
 	}
 	for name, want := range map[string]struct{ kind, text string }{
 		`{"a": [1, 2]}`: {"json", `{"a": [1, 2]}`}, "plain, é\n": {"text", "plain, é\n"}, "": {"text", ""},
@@ -65,7 +65,7 @@ func TestBodiesAreShown(t *testing.T) {
 		}
 	}
 	for kind, flag := range flags {
-		stored := squeeze(t, kind, []byte(`{"a":"é"}`))
+		stored := compress(t, kind, []byte(`{"a":"é"}`))
 		if b := body(flag, stored); b.Kind != "json" || b.Compression != kind || b.StoredBytes != len(stored) ||
 			b.Text != `{"a":"é"}` || b.Error != "" {
 			t.Errorf("%s: %+v", kind, b)
@@ -77,7 +77,7 @@ func TestBodiesAreShown(t *testing.T) {
 			t.Errorf("cut %s: %+v", kind, b)
 		}
 	}
-	if b := body(message.FlagCompressed, squeeze(t, "zlib", []byte("old"))); b.Text != "old" ||
+	if b := body(message.FlagCompressed, compress(t, "zlib", []byte("old"))); b.Text != "old" ||
 		b.Compression != "zlib" {
 		t.Errorf("%+v", b)
 	}
@@ -87,41 +87,42 @@ func lifeWith(messages ...trail.Message) trail.Life {
 	return trail.Life{Answer: trail.Found, Messages: messages}
 }
 
-// A life is what the trail recorded, with the groups' verdicts and what should be there by now.
-func TestLifeOfARecordedMessage(t *testing.T) {
+// A lifecycle has the trail's records, a verdict for each group, and the numbers of expected and
+// recorded steps.
+func TestLifecycle(t *testing.T) {
 	c := newConsole(t, nil)
 	v := c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "ID1")
 	m := fromLog(v, c.broker.node)
 	m.AckedMicros, m.ReceivedMicros = m.AppendedMicros+200, m.AppendedMicros-100
 	c.trail.life = lifeWith(m)
-	l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Rebuilt || l.Stored == nil || l.Stored.Position != 1000 || len(l.Verdicts) != 1 ||
 		l.Verdicts[0].State != verdict.Unknown {
 		t.Fatalf("%+v", l)
 	}
 	c.trail.life.Deliveries = []trail.Delivery{{Topic: "orders", QueueID: 0, From: 0, To: 3,
 		Group: "billing", Client: "c1", Messages: 3}}
-	l = answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l = decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Verdicts[0].State != verdict.Unknown || l.Verdicts[0].Because != "passed-unsettled" {
-		t.Errorf("a delivery, passed by the offset, whose acknowledgement is not recorded: %+v", l)
+		t.Errorf("the offset passed a delivery that has no recorded ack: %+v", l)
 	}
 	c.trail.life.Settlements = []trail.Settlement{{Topic: "orders", QueueID: 0, From: 0, To: 1,
 		Group: "billing", Outcome: "acknowledged", Client: "c1"}}
-	l = answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l = decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Verdicts[0].State != verdict.Consumed || l.Expected != 4 || l.Recorded != 4 || len(l.Records) < 3 {
 		t.Errorf("%+v", l)
 	}
 }
 
-// What the trail does not know is told from the log, and marked. What the log does not hold any more is told by the
-// trail.
-func TestLifeFromTheLogAlone(t *testing.T) {
+// A message that the trail lacks is rebuilt from the log and marked. One that the log has deleted
+// comes from the trail.
+func TestLifecycleFromLog(t *testing.T) {
 	c := newConsole(t, nil)
 	v := c.broker.store(1000, 2, message.FlagTxCommit, []byte("x"), "UNIQ_KEY", "ID1", "KEYS", "a b", "TAGS", "t",
 		"PGROUP", "p", "traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	for _, id := range []string{"ID1", offsetID(v)} {
 		for _, c.trail.err = range []error{nil, errors.New("away")} {
-			l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/"+id))
+			l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/"+id))
 			m := l.Life.Messages[0]
 			if !l.Rebuilt || m.ID != "ID1" || m.Type != "transaction" || len(m.Keys) != 2 || m.Tag != "t" ||
 				m.ProducerGroup != "p" || m.QueueOffset != 2 || l.Life.TraceID != "4bf92f3577b34da6a3ce929d0e0e4736" ||
@@ -143,45 +144,45 @@ func TestLifeFromTheLogAlone(t *testing.T) {
 	c.trail.err = nil
 	c.trail.life = lifeWith(fromLog(v, c.broker.node))
 	delete(c.broker.stored, 1000)
-	l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Stored != nil || l.Rebuilt || len(l.Life.Messages) != 1 {
 		t.Errorf("%+v", l)
 	}
 	wantProblem(t, c.get(t, "/api/v1/messages/ID1/body"), 410, "retention")
 	c.trail.life = trail.Life{Answer: trail.Nothing}
-	l = answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l = decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Life.Answer != trail.Nothing || len(l.Life.Messages) != 0 || l.Verdicts == nil {
 		t.Errorf("%+v", l)
 	}
 }
 
-// A place in the log that holds another message is not this one.
-func TestAPositionMustBeTheMessages(t *testing.T) {
+// A log position that holds a different message does not match.
+func TestPositionMustMatchID(t *testing.T) {
 	c := newConsole(t, nil)
 	c.broker.store(1000, 0, 0, []byte("x"), "UNIQ_KEY", "OTHER")
 	wantProblem(t, c.get(t, "/api/v1/messages/ID1/body?position=1000"), 404)
 	c.trail.life = lifeWith(trail.Message{ID: "ID1", Topic: "orders", Position: 1000})
-	if l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")); l.Stored != nil {
+	if l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")); l.Stored != nil {
 		t.Errorf("%+v", l.Stored)
 	}
-	if b := answer[api.Body](t, c.get(t, "/api/v1/messages/OTHER/body?position=1000")); b.Text != "x" {
+	if b := decode[api.Body](t, c.get(t, "/api/v1/messages/OTHER/body?position=1000")); b.Text != "x" {
 		t.Errorf("%+v", b)
 	}
 	id := "a/b %RETRY%é"
 	c.broker.store(2000, 0, 0, []byte("y"), "UNIQ_KEY", id)
-	if b := answer[api.Body](t, c.get(t, "/api/v1/messages/"+url.PathEscape(id)+"/body")); b.Text != "y" {
+	if b := decode[api.Body](t, c.get(t, "/api/v1/messages/"+url.PathEscape(id)+"/body")); b.Text != "y" {
 		t.Errorf("%+v", b)
 	}
 }
 
-// One story of all copies: what waits is judged for the groups of the topic that it waits for, a retry for its own
-// group.
-func TestLifeOfAScheduledMessage(t *testing.T) {
+// A lifecycle covers all copies. A scheduled copy gets verdicts for its destination's groups, and a
+// dead letter for its own group.
+func TestScheduledLifecycle(t *testing.T) {
 	c := newConsole(t, nil)
 	parked := trail.Message{ID: "ID1", Topic: trail.WheelTopic, Position: 10, AppendedMicros: 1000, AckedMicros: 1200,
 		Timing: trail.TimingParked, RealTopic: "orders", DueMicros: 4_000_000_000_000_000}
 	c.trail.life = lifeWith(parked)
-	l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if len(l.Verdicts) != 1 || l.Verdicts[0].State != verdict.Scheduled ||
 		l.Verdicts[0].DueMicros != parked.DueMicros || l.Expected != 2 || l.Recorded != 2 {
 		t.Fatalf("%+v", l)
@@ -194,7 +195,7 @@ func TestLifeOfAScheduledMessage(t *testing.T) {
 	dead := trail.Message{ID: "ID1", Topic: "%DLQ%shipping", Position: 30, AppendedMicros: 5000, ReconsumeTimes: 1,
 		OriginTopic: "orders"}
 	c.trail.life = lifeWith(parked, fired, dead)
-	l = answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
+	l = decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if len(l.Verdicts) != 2 || l.Verdicts[0].Group != "shipping" || l.Verdicts[0].State != verdict.Dead ||
 		l.Verdicts[1].State != verdict.Unknown && l.Verdicts[1].State != verdict.Waiting {
 		t.Errorf("%+v", l.Verdicts)
@@ -208,8 +209,8 @@ func TestLifeOfAScheduledMessage(t *testing.T) {
 	}
 }
 
-// What the log alone holds of a copy says the same as the trail's row.
-func TestCopiesFromTheLogAlone(t *testing.T) {
+// fromLog derives the same fields from a stored copy as the trail does.
+func TestFromLog(t *testing.T) {
 	c := newConsole(t, nil)
 	for _, k := range []struct {
 		topic, timing, origin, kind string
@@ -237,28 +238,28 @@ func TestCopiesFromTheLogAlone(t *testing.T) {
 	}
 }
 
-func TestMessagesAreFoundByTheirTrace(t *testing.T) {
+func TestSearchByTrace(t *testing.T) {
 	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
 	c := newConsole(t, func(o *Options) { o.TraceURL = "https://jaeger.example/trace/{traceId}?x={traceId}" })
-	answer[trail.Matches](t, c.get(t, "/api/v1/messages?trace="+strings.ToUpper(id)))
+	decode[trail.Matches](t, c.get(t, "/api/v1/messages?trace="+strings.ToUpper(id)))
 	if q := c.trail.queries; len(q) != 1 || q[0].Trace != id {
 		t.Errorf("%+v", q)
 	}
 	wantProblem(t, c.get(t, "/api/v1/messages?trace=order-1"), 400, "order-1", "32 hex digits")
-	// a derived ID is in no tool
+	// A trace ID that Contrail derived itself does not exist in the tracing tool, so it gets no link.
 	for traceIn, want := range map[string]string{id: "https://jaeger.example/trace/" + id + "?x=" + id, "": ""} {
 		c.trail.life = lifeWith(trail.Message{ID: "ID1", Topic: "orders", TraceIn: traceIn})
 		c.trail.life.TraceID = id
-		if l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")); l.TraceURL != want {
+		if l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")); l.TraceURL != want {
 			t.Errorf("%q, want %q", l.TraceURL, want)
 		}
 	}
 }
 
-func TestAStateIsOneOfThoseThereAre(t *testing.T) {
+func TestSearchByState(t *testing.T) {
 	c := newConsole(t, nil)
 	for _, state := range trail.States {
-		answer[trail.Matches](t, c.get(t, "/api/v1/messages?state="+state))
+		decode[trail.Matches](t, c.get(t, "/api/v1/messages?state="+state))
 	}
 	if q := c.trail.queries; len(q) != len(trail.States) || q[0].State != trail.StateScheduled {
 		t.Errorf("%+v", q)
@@ -266,23 +267,23 @@ func TestAStateIsOneOfThoseThereAre(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/messages?state=lost"), 400, "lost", "scheduled, fired, cancelled")
 }
 
-func TestWhatIsScheduledIsAsked(t *testing.T) {
+func TestSearchScheduled(t *testing.T) {
 	c := newConsole(t, nil)
 	c.trail.search = func(q trail.Query) (trail.Matches, error) {
 		return trail.Matches{Answer: trail.Found, Messages: []trail.Message{{ID: "A"}}}, nil
 	}
-	if m := answer[trail.Matches](t, c.get(t, "/api/v1/scheduled?topic=orders&key=k&limit=5")); len(m.Messages) != 1 {
+	if m := decode[trail.Matches](t, c.get(t, "/api/v1/scheduled?topic=orders&key=k&limit=5")); len(m.Messages) != 1 {
 		t.Errorf("%+v", m)
 	}
 	if q := c.trail.queries[0]; q.Topic != "orders" || q.Key != "k" || q.Limit != 5 {
 		t.Errorf("%+v", q)
 	}
 	c.trail.search, c.trail.err = nil, errors.New("away")
-	if m := answer[trail.Matches](t, c.get(t, "/api/v1/scheduled")); m.Answer != trail.Failed || m.Reason != "away" {
+	if m := decode[trail.Matches](t, c.get(t, "/api/v1/scheduled")); m.Answer != trail.Failed || m.Reason != "away" {
 		t.Errorf("%+v", m)
 	}
 	none := newConsole(t, func(o *Options) { o.Trail = nil })
-	if m := answer[trail.Matches](t, none.get(t, "/api/v1/scheduled")); m.Answer != trail.NotRecorded {
+	if m := decode[trail.Matches](t, none.get(t, "/api/v1/scheduled")); m.Answer != trail.NotRecorded {
 		t.Errorf("%+v", m)
 	}
 }

@@ -13,37 +13,37 @@ import (
 )
 
 const (
-	minute       = int64(time.Minute / time.Microsecond)
-	onsetPoints  = 120             // of the first look
-	onsetContext = time.Hour       // at least: of a shorter range nobody could say what is usual
-	closePoints  = 2               // points of the look before, on each side, that are looked at closely
-	closeStep    = 5 * time.Second // consumers commit every five
-	closeMax     = 20_000_000      // messages that are counted one by one
-	youngFor     = 20 * time.Minute
-	leadPoints   = 4 // before the range, so that what begins with it has a moment
+	minute            = int64(time.Minute / time.Microsecond)
+	onsetPoints       = 120             // points in the first, coarse query
+	onsetContext      = time.Hour       // minimum range, needed to establish the usual level
+	refinePoints      = 2               // coarse steps on each side of an onset that are queried again
+	finestStep        = 5 * time.Second // consumers commit every five seconds
+	maxRefineMessages = 20_000_000      // maximum messages to count at the finest step
+	recentTraffic     = 20 * time.Minute
+	leadPoints        = 4 // points before the range, to detect an onset at its very start
 )
 
-// onsets finds since when the series of a page are not as they were: first by minutes or more, then, around the
-// moment, by seconds.
-type onsets struct {
-	reader         trail.Changes // nil: the trail cannot tell
-	about          scope
-	from, to, step int64           // whole steps
-	until          int64           // what is later is not counted yet
-	read           map[int64]flows // by first point and step, of close looks
-	live           bool            // the series end now
+// onsetFinder finds the times at which the message flow series changed their level. It starts with
+// steps of a minute or more, and then refines each onset down to a few seconds.
+type onsetFinder struct {
+	reader         trail.Changes // nil if the trail does not support these queries
+	scope          scope
+	from, to, step int64           // from and to are multiples of step
+	until          int64           // the trail has no data after this time
+	cache          map[int64]flows // cache of refinement queries, keyed by start plus step
+	live           bool            // the range ends at the present
 	resets         []changes.Change
 }
 
-// flows are counts and durations by series.
+// flows holds the points of each series, by name.
 type flows map[string]changes.Points
 
-func newOnsets(s *Server, a scope, from, to int64) *onsets {
-	l := &onsets{about: a, read: map[int64]flows{}}
-	l.reader, _ = s.o.Trail.(trail.Changes)
+func newOnsetFinder(t trail.Reader, a scope, from, to int64) *onsetFinder {
+	l := &onsetFinder{scope: a, cache: map[int64]flows{}}
+	l.reader, _ = t.(trail.Changes)
 	l.live = time.Now().UnixMicro()-to < minute
-	if shipped := s.o.Trail.Status().ShippedToMicros; shipped > 0 {
-		to = min(to, shipped) // else it would look as if the messages ended
+	if shipped := t.Status().ShippedToMicros; shipped > 0 {
+		to = min(to, shipped) // otherwise the trail's lag would look like a drop in traffic
 	}
 	from = min(from, to-onsetContext.Microseconds())
 	l.step = max(1, (to-from)/minute/onsetPoints) * minute
@@ -51,29 +51,29 @@ func newOnsets(s *Server, a scope, from, to int64) *onsets {
 	return l
 }
 
-func (l *onsets) find(ctx context.Context, all []changes.Change) ([]api.SeriesOnset, error) {
+func (l *onsetFinder) find(ctx context.Context, all []changes.Change) ([]api.SeriesOnset, error) {
 	if l.reader == nil {
 		return nil, nil
 	}
 	for i := range all {
-		if all[i].Kind == trail.AboutReset && all[i].Group == l.about.group {
+		if all[i].Kind == trail.AboutReset && all[i].Group == l.scope.group {
 			l.resets = append(l.resets, all[i])
 		}
 	}
 	f, err := l.flows(ctx, l.from, l.to, l.step)
-	if began := f.began(); err == nil && l.young(f, began) {
-		f, err = l.flows(ctx, began-leadPoints*closeStep.Microseconds(), l.until, closeStep.Microseconds())
+	if began := f.began(); err == nil && l.isRecent(f, began) {
+		f, err = l.flows(ctx, began-leadPoints*finestStep.Microseconds(), l.until, finestStep.Microseconds())
 	}
 	if err != nil {
 		return nil, err
 	}
 	var out []api.SeriesOnset
 	for _, name := range []string{"store", "deliver", "ack", "backlog", "storeP99", "processP99"} {
-		if name == "backlog" && l.about.group == "" {
+		if name == "backlog" && l.scope.group == "" {
 			continue
 		}
 		o := l.onsetOf(name, f)
-		o, err = l.closer(ctx, name, o, f)
+		o, err = l.refine(ctx, name, o, f)
 		if err != nil {
 			return nil, err
 		}
@@ -87,8 +87,8 @@ func (l *onsets) find(ctx context.Context, all []changes.Change) ([]api.SeriesOn
 	return out, nil
 }
 
-// onsetOf is a series' onset, with rates a second.
-func (l *onsets) onsetOf(name string, f flows) changes.Onset {
+// onsetOf finds the onset of one series. Counts are converted to rates per second.
+func (l *onsetFinder) onsetOf(name string, f flows) changes.Onset {
 	var o changes.Onset
 	switch name {
 	case "backlog":
@@ -104,8 +104,9 @@ func (l *onsets) onsetOf(name string, f flows) changes.Onset {
 	return o
 }
 
-// backlog counts messages that a reset skipped, or gave again, as well.
-func (l *onsets) backlog(f flows) changes.Onset {
+// backlog finds the onset of backlog growth, allowing for messages that offset resets skipped or
+// redelivered.
+func (l *onsetFinder) backlog(f flows) changes.Onset {
 	in, out := f["store"], f["ack"]
 	in.Values, out.Values = slices.Clone(in.Values), slices.Clone(out.Values)
 	for i := range l.resets {
@@ -119,31 +120,31 @@ func (l *onsets) backlog(f flows) changes.Onset {
 	}
 	last := float64(changes.Unknown)
 	if end := in.FromMicros + int64(len(in.Values))*in.StepMicros; l.live && end > l.until-in.StepMicros {
-		last = l.about.lag
+		last = l.scope.lag
 	}
 	return changes.Backlog(in, out, last)
 }
 
-// closer looks around an onset with shorter steps; what is not clear there stays as it was.
-func (l *onsets) closer(ctx context.Context, name string, o changes.Onset, f flows) (changes.Onset, error) {
-	for o.Why == changes.Clear && o.WithinMicros > closeStep.Microseconds() && name != "processP99" {
+// refine narrows down an onset with shorter steps. It keeps the coarser result if the finer one is unclear.
+func (l *onsetFinder) refine(ctx context.Context, name string, o changes.Onset, f flows) (changes.Onset, error) {
+	for o.Why == changes.Clear && o.WithinMicros > finestStep.Microseconds() && name != "processP99" {
 		step := minute
 		if o.WithinMicros == minute {
-			step = closeStep.Microseconds()
+			step = finestStep.Microseconds()
 		}
-		reach := max(closePoints*o.WithinMicros, 4*minute)
+		reach := max(refinePoints*o.WithinMicros, 4*minute)
 		from, to := o.AtMicros-reach, min(o.AtMicros+reach, l.to)
-		if step < minute && messagesIn(f["store"], from, to)+messagesIn(f["deliver"], from, to) > closeMax {
+		if step < minute && messagesIn(f["store"], from, to)+messagesIn(f["deliver"], from, to) > maxRefineMessages {
 			return o, nil
 		}
-		near, ok := l.read[from+step]
+		near, ok := l.cache[from+step]
 		if !ok {
 			var err error
 			near, err = l.flows(ctx, from, to, step)
 			if err != nil {
 				return o, err
 			}
-			l.read[from+step] = near
+			l.cache[from+step] = near
 		}
 		finer := l.onsetOf(name, near)
 		if finer.Why != changes.Clear || finer.AtMicros < o.AtMicros-o.WithinMicros ||
@@ -155,13 +156,13 @@ func (l *onsets) closer(ctx context.Context, name string, o changes.Onset, f flo
 	return o, nil
 }
 
-// young says that all is so new that minutes would be too few to say what is usual.
-func (l *onsets) young(f flows, began int64) bool {
-	return began < l.to && l.to-began < youngFor.Microseconds() &&
-		messagesIn(f["store"], began, l.to)+messagesIn(f["deliver"], began, l.to) < closeMax
+// isRecent reports whether traffic started so recently that one-minute steps would give too few points.
+func (l *onsetFinder) isRecent(f flows, began int64) bool {
+	return began < l.to && l.to-began < recentTraffic.Microseconds() &&
+		messagesIn(f["store"], began, l.to)+messagesIn(f["deliver"], began, l.to) < maxRefineMessages
 }
 
-// began is when the first message came, or went; the end of all when none did.
+// began returns the time of the first point with any traffic, or math.MaxInt64 if there is none.
 func (f flows) began() int64 {
 	began := int64(math.MaxInt64)
 	for _, name := range []string{"store", "deliver", "ack"} {
@@ -173,7 +174,7 @@ func (f flows) began() int64 {
 	return began
 }
 
-// messagesIn are the messages of a series within a time.
+// messagesIn sums the points of a series that overlap a time range.
 func messagesIn(p changes.Points, from, to int64) (n float64) {
 	for i, v := range p.Values {
 		if at := p.FromMicros + int64(i)*p.StepMicros; at+p.StepMicros > from && at < to {
@@ -183,10 +184,10 @@ func messagesIn(p changes.Points, from, to int64) (n float64) {
 	return n
 }
 
-// flows reads all series; steps without a message count 0.
-func (l *onsets) flows(ctx context.Context, from, to, step int64) (flows, error) {
+// flows queries all series. Steps without messages are 0.
+func (l *onsetFinder) flows(ctx context.Context, from, to, step int64) (flows, error) {
 	from, to = from-from%step, to-to%step
-	rates, err := l.reader.Flow(ctx, trail.FlowQuery{Topics: l.about.topics, Group: l.about.group, FromMicros: from,
+	rates, err := l.reader.Flow(ctx, trail.FlowQuery{Topics: l.scope.topics, Group: l.scope.group, FromMicros: from,
 		ToMicros: to, StepMicros: step})
 	if err != nil {
 		return nil, err

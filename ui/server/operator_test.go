@@ -9,38 +9,38 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// fakeOperator holds dead letters of two broker groups, and remembers what it was told to do.
+// fakeOperator serves fixed data and records the calls that it receives.
 type fakeOperator struct {
-	mu      sync.Mutex
-	letters map[string][]inspect.DeadLetter // by broker group, ascending
-	first   int64                           // offset that retention left
-	reads   int
-	did     []string
-	err     error
-	answer  []byte
-	halves  []inspect.Transaction
-	due     []inspect.Scheduled
-	deletes map[string]int64      // when retention takes the oldest, by broker group
-	change  *inspect.LetterChange // of the last resend
-	outcome string
+	mu       sync.Mutex
+	letters  map[string][]inspect.DeadLetter // by broker group, ascending
+	first    int64                           // first offset that retention has kept
+	reads    int
+	calls    []string
+	err      error
+	response []byte
+	halves   []inspect.Transaction
+	due      []inspect.Scheduled
+	deletes  map[string]int64      // when retention deletes the oldest dead letter, by broker group
+	change   *inspect.LetterChange // from the last resend
+	outcome  string
 }
 
-type refusal struct {
+type rejection struct {
 	code int
 	text string
 }
 
-func (r refusal) Error() string     { return r.text }
-func (r refusal) ResponseCode() int { return r.code }
+func (r rejection) Error() string     { return r.text }
+func (r rejection) ResponseCode() int { return r.code }
 
-func (f *fakeOperator) note(format string, args ...any) error {
+func (f *fakeOperator) record(format string, args ...any) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.did = append(f.did, fmt.Sprintf(format, args...))
+	f.calls = append(f.calls, fmt.Sprintf(format, args...))
 	return f.err
 }
 
-// lettersOf makes n letters of each broker group, one a second, in turn.
+// lettersOf returns n dead letters for each broker group, interleaved one second apart.
 func lettersOf(n int, brokers ...string) map[string][]inspect.DeadLetter {
 	out := map[string][]inspect.DeadLetter{}
 	for i := range n * len(brokers) {
@@ -60,7 +60,7 @@ func (f *fakeOperator) DeadLetters(broker, group string, from int64, limit int) 
 	f.reads++
 	all, ok := f.letters[broker]
 	if !ok || group != "billing" {
-		return inspect.DeadLetterList{}, refusal{responseGroupMissing, "no such group"}
+		return inspect.DeadLetterList{}, rejection{responseGroupMissing, "no such group"}
 	}
 	list := inspect.DeadLetterList{First: f.first, End: int64(len(all)), DeletesAt: f.deletes[broker]}
 	for at := max(from, f.first); at < list.End && len(list.Letters) < limit; at++ {
@@ -72,12 +72,12 @@ func (f *fakeOperator) DeadLetters(broker, group string, from int64, limit int) 
 func (f *fakeOperator) Resend(group string, l api.LetterRef, change *inspect.LetterChange, again bool,
 	by string) (inspect.Resent, error) {
 	f.change = change
-	err := f.note("resend %s %s/%d %t %s", group, l.Broker, l.Offset, again, by)
+	err := f.record("resend %s %s/%d %t %s", group, l.Broker, l.Offset, again, by)
 	if l.Offset == 7 {
 		err = errors.New("connection reset")
 	}
 	if l.Offset == 8 {
-		err = refusal{17, "topic[%RETRY%billing] not exist"}
+		err = rejection{17, "topic[%RETRY%billing] not exist"}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,21 +93,21 @@ func (f *fakeOperator) Resend(group string, l api.LetterRef, change *inspect.Let
 }
 
 func (f *fakeOperator) PlanReset(group, topic string, queue int32, millis, offset int64) ([]api.ResetPlace, error) {
-	err := f.note("plan %s %s %d %d %d", group, topic, queue, millis, offset)
+	err := f.record("plan %s %s %d %d %d", group, topic, queue, millis, offset)
 	return []api.ResetPlace{{Broker: "broker-a", Topic: topic, Committed: 5, To: 2, Again: 3},
 		{Broker: "broker-b", Topic: topic, To: 9}}, err
 }
 
 func (f *fakeOperator) Reset(group string, to api.ResetTo) error {
-	err := f.note("reset %s %s/%s/%d %d", group, to.Broker, to.Topic, to.QueueID, to.Offset)
+	err := f.record("reset %s %s/%s/%d %d", group, to.Broker, to.Topic, to.QueueID, to.Offset)
 	if to.Offset == 7 {
-		return refusal{1, "Target offset 7 not in consume queue range [8-9]"}
+		return rejection{1, "Target offset 7 not in consume queue range [8-9]"}
 	}
 	return err
 }
 
 func (f *fakeOperator) CloneOffsets(from, to, topic string) ([]string, error) {
-	return []string{"broker-a"}, f.note("clone %s %s %s", from, to, topic)
+	return []string{"broker-a"}, f.record("clone %s %s %s", from, to, topic)
 }
 
 func (f *fakeOperator) Scheduled(limit int) (inspect.ScheduledList, error) {
@@ -115,12 +115,12 @@ func (f *fakeOperator) Scheduled(limit int) (inspect.ScheduledList, error) {
 }
 
 func (f *fakeOperator) Cancel(topic, handle string) (api.Cancelled, error) {
-	return api.Cancelled{Outcome: f.outcome}, f.note("cancel %s %s", topic, handle)
+	return api.Cancelled{Outcome: f.outcome}, f.record("cancel %s %s", topic, handle)
 }
 
 func (f *fakeOperator) Send(topic string, m *api.SendMessage) (api.SentMessage, error) {
 	return api.SentMessage{ID: "NEW1", Broker: "broker-a", QueueOffset: 4},
-		f.note("send %s %q %s %s %d", topic, m.Body, m.Keys, m.Tag, m.DelayMillis)
+		f.record("send %s %q %s %s %d", topic, m.Body, m.Keys, m.Tag, m.DelayMillis)
 }
 
 func (f *fakeOperator) Transactions(group string, limit int) (list inspect.TransactionList) {
@@ -134,19 +134,19 @@ func (f *fakeOperator) Transactions(group string, limit int) (list inspect.Trans
 }
 
 func (f *fakeOperator) Decide(d *api.DecideTransaction) error {
-	return f.note("%s %s %d %d", d.Decision, d.Broker, d.Offset, d.Position)
+	return f.record("%s %s %d %d", d.Decision, d.Broker, d.Offset, d.Position)
 }
 
 func (f *fakeOperator) ConsumeDirectly(id string, v *api.VerifyMessage) ([]byte, error) {
-	return f.answer, f.note("verify %s %s %s %s %s", id, v.Group, v.Client, v.Broker, v.Topic)
+	return f.response, f.record("verify %s %s %s %s %s", id, v.Group, v.Client, v.Broker, v.Topic)
 }
 
 func (f *fakeOperator) RunningInfo(a *api.AskRunning) ([]byte, error) {
-	return f.answer, f.note("running %s %s %t", a.Group, a.Client, a.Stacks)
+	return f.response, f.record("running %s %s %t", a.Group, a.Client, a.Stacks)
 }
 
-// newActing is a console that acts, with two broker groups.
-func newActing(o *fakeOperator) func(*Options) {
+// withOperator configures a console with an Operator and two broker groups.
+func withOperator(o *fakeOperator) func(*Options) {
 	return func(to *Options) {
 		to.Operator = o
 		b := to.Broker.(*fakeBroker)

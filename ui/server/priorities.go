@@ -10,10 +10,10 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// tellOvertaken puts in which priorities a message of a topic with priorities waited for. What the trail does not
-// answer is left out: the verdicts do not hang on it.
-func (s *Server) tellOvertaken(ctx context.Context, out *api.MessageLife) {
-	reader, ok := s.o.Trail.(trail.Priorities)
+// addOvertaken adds, for a message of a priority topic, the priorities that were delivered while it
+// waited. Trail errors are ignored, because the verdicts are correct without this.
+func (s *messageService) addOvertaken(ctx context.Context, out *api.MessageLife) {
+	reader, ok := s.trail.(trail.Priorities)
 	if !ok || out.Life.Answer == trail.Failed {
 		return
 	}
@@ -23,7 +23,7 @@ func (s *Server) tellOvertaken(ctx context.Context, out *api.MessageLife) {
 		if !waited {
 			continue
 		}
-		t, known := s.o.Broker.InspectTopic(w.Topic)
+		t, known := s.broker.InspectTopic(w.Topic)
 		if !known || t.Priorities == "" {
 			continue
 		}
@@ -36,8 +36,8 @@ func (s *Server) tellOvertaken(ctx context.Context, out *api.MessageLife) {
 	}
 }
 
-// priorities are the topics with priorities in which messages wait for a group, with their order.
-func (s diagnosis) priorities(g *inspect.Group) map[string]string {
+// priorities returns the delivery order of each priority topic in which the group has undelivered messages.
+func (s *groupService) priorities(g *inspect.Group) map[string]string {
 	var all map[string]string
 	for i := range g.Queues {
 		q := &g.Queues[i]
@@ -48,7 +48,7 @@ func (s diagnosis) priorities(g *inspect.Group) map[string]string {
 		if _, seen := all[name]; seen {
 			continue
 		}
-		if t, ok := s.o.Broker.InspectTopic(name); ok && t.Priorities != "" {
+		if t, ok := s.broker.InspectTopic(name); ok && t.Priorities != "" {
 			if all == nil {
 				all = map[string]string{}
 			}

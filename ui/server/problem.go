@@ -6,13 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// problem is an error with its answer. Cause is for the log only.
+// problem is an error that carries its HTTP response. Cause goes only to the log.
 type problem struct {
 	Status              int
 	Title, Detail, Next string
@@ -27,23 +28,27 @@ func notFound(title, value string) *problem {
 		Next: "check the name"}
 }
 
-func badParam(name, value, possible string) *problem {
-	return &problem{Status: http.StatusBadRequest, Title: name + " is not valid",
-		Detail: fmt.Sprintf("%s %q; possible: %s", name, clip(value), possible), Next: "correct " + name}
+// oneOf describes a list of valid values for badParam.
+func oneOf(values ...string) string { return "one of " + strings.Join(values, ", ") }
+
+// badParam returns the error for an invalid value. expected describes the valid ones.
+func badParam(name, value, expected string) *problem {
+	return &problem{Status: http.StatusBadRequest, Title: "invalid " + name,
+		Detail: fmt.Sprintf("%s %q: expected %s", name, clip(value), expected), Next: "correct " + name}
 }
 
-// failed is echo's way to an error's answer.
-func (s *Server) failed(err error, c echo.Context) {
+// handleError is echo's error handler.
+func (s *Server) handleError(err error, c echo.Context) {
 	if c.Response().Committed {
-		s.o.Log.Warn("console: an answer broke off", "id", idOf(c.Request()), "path", clip(c.Request().URL.Path),
+		s.o.Log.Warn("console: response interrupted", "id", idOf(c.Request()), "path", clip(c.Request().URL.Path),
 			"err", clip(err.Error()))
 		return
 	}
-	s.refuse(c.Response(), c.Request(), err)
+	s.writeProblem(c.Response(), c.Request(), err)
 }
 
-// refuse answers with a problem.
-func (s *Server) refuse(w http.ResponseWriter, r *http.Request, err error) {
+// writeProblem logs err and responds with it as a problem.
+func (s *Server) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := problemOf(err)
 	level := s.o.Log.Debug
 	if p.Status >= 500 {
@@ -75,7 +80,7 @@ func causeText(err error) string {
 	return clip(err.Error())
 }
 
-// problemOf gives every error an answer. What is not foreseen is told with its number only.
+// problemOf converts any error to a problem. An unexpected error reveals no details to the client.
 func problemOf(err error) *problem {
 	var p *problem
 	var h *echo.HTTPError
@@ -83,12 +88,12 @@ func problemOf(err error) *problem {
 	case errors.As(err, &p):
 		return p
 	case errors.Is(err, context.DeadlineExceeded):
-		return &problem{Status: http.StatusGatewayTimeout, Title: "it took too long",
-			Detail: fmt.Sprintf("no answer within %v", requestTimeout), Next: "ask for a shorter time or less",
+		return &problem{Status: http.StatusGatewayTimeout, Title: "the request timed out",
+			Detail: fmt.Sprintf("no result within %v", requestTimeout), Next: "use a shorter time range or a lower limit",
 			Cause: err}
 	case errors.As(err, &h):
-		return &problem{Status: h.Code, Title: http.StatusText(h.Code), Next: "check the address", Cause: err}
+		return &problem{Status: h.Code, Title: http.StatusText(h.Code), Next: "check the URL", Cause: err}
 	}
-	return &problem{Status: http.StatusInternalServerError, Title: "the console failed",
-		Detail: "the log has the cause under this request's number", Next: "try again", Cause: err}
+	return &problem{Status: http.StatusInternalServerError, Title: "internal error",
+		Detail: "the node's log has the cause under this request ID", Next: "try again", Cause: err}
 }

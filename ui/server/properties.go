@@ -12,16 +12,16 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of the look into the log for properties: each message is a read.
+// Limits on reading user properties, which takes one log read per message.
 const (
-	propertiesOf       = 500 // messages of a side
-	propertiesPatience = 700 * time.Millisecond
+	maxPropertyReads  = 500 // messages on each side of a comparison
+	propertiesTimeout = 700 * time.Millisecond
 )
 
-// readProperties adds what the log says of messages' own properties. The trail does not have them.
-func (s diagnosis) readProperties(c echo.Context, facts [][]compare.Fact,
+// readProperties adds the messages' user properties, which the trail does not store, from the log.
+func (s *sampleService) readProperties(c echo.Context, facts [][]compare.Fact,
 	sides ...[]compare.Consumed) api.CompareReadFrom {
-	ctx, cancel := context.WithTimeout(c.Request().Context(), propertiesPatience)
+	ctx, cancel := context.WithTimeout(c.Request().Context(), propertiesTimeout)
 	defer cancel()
 	out := api.CompareReadFrom{}
 	read := make([]map[int]map[string]string, len(sides))
@@ -29,17 +29,17 @@ func (s diagnosis) readProperties(c echo.Context, facts [][]compare.Fact,
 	for n, side := range sides {
 		out.Of += len(side)
 		read[n] = map[int]map[string]string{}
-		for i := range side[:min(len(side), propertiesOf)] {
+		for i := range side[:min(len(side), maxPropertyReads)] {
 			m := &side[i].Message
-			may, known := forbidden[m.Destination()]
+			denied, known := forbidden[m.Destination()]
 			if !known {
-				may = s.mayRead(c.Request(), []byte(m.Destination())) != nil
-				forbidden[m.Destination()] = may
+				denied = s.perms.mayRead(c.Request(), []byte(m.Destination())) != nil
+				forbidden[m.Destination()] = denied
 			}
-			if may || ctx.Err() != nil {
+			if denied || ctx.Err() != nil {
 				continue
 			}
-			if v, ok := s.at(ctx, m.ID, m.Position); ok {
+			if v, ok := s.store.at(ctx, m.ID, m.Position); ok {
 				read[n][i] = message.PropertyMap(v.Properties())
 				out.Read++
 			}
@@ -50,17 +50,17 @@ func (s diagnosis) readProperties(c echo.Context, facts [][]compare.Fact,
 	return out
 }
 
-func whyNotRead(r *api.CompareReadFrom, late bool, forbidden map[string]bool) string {
-	for topic, is := range forbidden {
-		if is {
+func whyNotRead(r *api.CompareReadFrom, timedOut bool, forbidden map[string]bool) string {
+	for topic, denied := range forbidden {
+		if denied {
 			return fmt.Sprintf("you may not read messages of topic %q", clip(topic))
 		}
 	}
 	switch {
 	case r.Read == r.Of:
 		return ""
-	case late:
-		return fmt.Sprintf("reading them took longer than %v", propertiesPatience)
+	case timedOut:
+		return fmt.Sprintf("reading them took longer than %v", propertiesTimeout)
 	}
-	return fmt.Sprintf("%d of each side are read at most, and only what this node's log still has", propertiesOf)
+	return fmt.Sprintf("at most %d messages per side are read, and only those still in this node's log", maxPropertyReads)
 }

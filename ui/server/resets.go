@@ -16,31 +16,39 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of a reset.
+// Limits of an offset reset.
 const (
-	resetQueuesMax = 1000             // of one request
-	resetPatience  = 15 * time.Second // after which no further queue of a request is moved
+	maxResetQueues = 1000             // per request
+	resetTimeout   = 15 * time.Second // queues not reached by then are skipped
 )
 
-// Outcomes of a queue.
+// Values of api.ResetOutcome.Outcome.
 const (
 	queueMoved    = "moved"
-	queueRefused  = "refused"
-	queueUnknown  = "unknown" // the answer was lost: it may have been moved
+	queueRejected = "refused"
+	queueUnknown  = "unknown" // the response was lost, so the reset may have been applied
 	queueNotTried = "not-tried"
 )
 
-// planReset says what would be done, queue by queue.
-func (s *Server) planReset(c echo.Context) error {
+// resetService serves offset resets.
+type resetService struct {
+	broker   Broker
+	operator Operator // may be nil
+	gate     *actionGate
+	perms    *permissions
+}
+
+// planReset previews the effect of a reset on each queue.
+func (s *resetService) planReset(c echo.Context) error {
 	var w api.ResetWish
-	if err := s.actBody(c, &w); err != nil {
+	if err := s.gate.readAction(c, &w); err != nil {
 		return err
 	}
-	g, err := s.groupOf(c)
+	g, err := groupParam(c, s.broker)
 	if err != nil {
 		return err
 	}
-	millis, offset, err := target(&w)
+	millis, offset, err := resetTarget(&w)
 	if err != nil {
 		return err
 	}
@@ -54,41 +62,30 @@ func (s *Server) planReset(c echo.Context) error {
 		queue = *w.QueueID
 	}
 	for _, topic := range topics {
-		places, err := s.o.Operator.PlanReset(g.Name, topic, queue, millis, offset)
+		slots, err := s.operator.PlanReset(g.Name, topic, queue, millis, offset)
 		if err != nil {
-			return s.changed(c, nil, err)
+			return respondChanged(c, nil, err)
 		}
-		if slices.ContainsFunc(places, func(p api.ResetPlace) bool { return p.QueueID == inspect.AllLite }) {
+		if slices.ContainsFunc(slots, func(p api.ResetPlace) bool { return p.QueueID == inspect.AllLite }) {
 			return &problem{Status: http.StatusConflict, Title: "the console cannot reset lite topics",
 				Detail: "topic " + clip(topic) + " is of type LITE",
 				Next:   fmt.Sprintf("run contrail group reset-offset %s --topic %s --to TIME", g.Name, topic)}
 		}
 		out.Queues = append(out.Queues,
-			slices.DeleteFunc(places, func(p api.ResetPlace) bool { return w.Broker != "" && p.Broker != w.Broker })...)
+			slices.DeleteFunc(slots, func(p api.ResetPlace) bool { return w.Broker != "" && p.Broker != w.Broker })...)
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-func (s *Server) groupOf(c echo.Context) (inspect.Group, error) {
-	name, err := pathParam(c, "group")
-	if err != nil {
-		return inspect.Group{}, err
-	}
-	g, ok := s.o.Broker.InspectGroup(name)
-	if !ok {
-		return g, notFound("this broker has no such consumer group", name)
-	}
-	return g, nil
-}
-
-// target is a wish in the terms of a reset: a store time, the queues' end (-1), or an offset (else -1).
-func target(w *api.ResetWish) (millis, offset int64, err error) {
-	if len(w.Topic) > textBytesMax || len(w.Broker) > textBytesMax {
+// resetTarget validates a reset request and converts it to the millis and offset arguments of
+// Resets.PlanReset.
+func resetTarget(w *api.ResetWish) (millis, offset int64, err error) {
+	if len(w.Topic) > maxTextBytes || len(w.Broker) > maxTextBytes {
 		return 0, 0, badParam("topic, brokerGroup", w.Topic+", "+w.Broker,
-			fmt.Sprintf("up to %d bytes each", textBytesMax))
+			fmt.Sprintf("at most %d bytes each", maxTextBytes))
 	}
 	if w.QueueID != nil && (*w.QueueID < 0 || w.Topic == "") {
-		return 0, 0, badParam("queueId", strconv.Itoa(int(*w.QueueID)), "numbers from 0 on, with topic")
+		return 0, 0, badParam("queueId", strconv.Itoa(int(*w.QueueID)), "0 or greater, together with topic")
 	}
 	switch w.To {
 	case "earliest":
@@ -97,20 +94,20 @@ func target(w *api.ResetWish) (millis, offset int64, err error) {
 		return -1, -1, nil
 	case "time":
 		if w.Millis <= 0 {
-			return 0, 0, badParam("storedMillis", strconv.FormatInt(w.Millis, 10), "ms since 1970")
+			return 0, 0, badParam("storedMillis", strconv.FormatInt(w.Millis, 10), "a positive time in Unix ms")
 		}
 		return w.Millis, -1, nil
 	case "offset":
 		if w.Offset < 0 || w.Topic == "" || w.Broker == "" || w.QueueID == nil {
 			return 0, 0, badParam("offset", strconv.FormatInt(w.Offset, 10),
-				"numbers from 0 on, with topic, brokerGroup and queueId: each queue has offsets of its own")
+				"0 or greater, together with topic, brokerGroup and queueId")
 		}
 		return -1, w.Offset, nil
 	}
-	return 0, 0, badParam("to", w.To, "earliest, latest, time, offset")
+	return 0, 0, badParam("to", w.To, "one of earliest, latest, time, offset")
 }
 
-// topicsOf are the topics that a group reads. Its retries stay where they are.
+// topicsOf returns the topics that a group reads, except its retry topics.
 func topicsOf(g *inspect.Group) (topics []string) {
 	for _, q := range g.Queues {
 		if !strings.HasPrefix(q.Topic, trail.RetryPrefix) {
@@ -121,92 +118,92 @@ func topicsOf(g *inspect.Group) (topics []string) {
 	return slices.Compact(topics)
 }
 
-// resetOffsets moves queue by queue to the offsets that a plan showed: what is done is what was seen.
-func (s *Server) resetOffsets(c echo.Context) error {
+// resetOffsets sets each queue to an explicit offset, so that exactly the previewed plan is applied.
+func (s *resetService) resetOffsets(c echo.Context) error {
 	var b api.ResetOffsets
-	if err := s.actBody(c, &b); err != nil {
+	if err := s.gate.readAction(c, &b); err != nil {
 		return err
 	}
-	g, err := s.groupOf(c)
+	g, err := groupParam(c, s.broker)
 	if err == nil {
-		err = some("queues", len(b.Queues), resetQueuesMax)
+		err = checkCount("queues", len(b.Queues), maxResetQueues)
 	}
 	if err == nil {
-		err = s.checkPlaces(b.Queues)
+		err = s.checkResetQueues(b.Queues)
 	}
 	for i := 0; err == nil && i < len(b.Queues); i++ {
-		err = s.mayChange(c, People.MayChangeTopic, b.Queues[i].Topic)
+		err = s.perms.mayChange(c, People.MayChangeTopic, b.Queues[i].Topic)
 	}
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.Request().Context(), resetPatience)
+	ctx, cancel := context.WithTimeout(c.Request().Context(), resetTimeout)
 	defer cancel()
 	out, moved := api.ResetOutcomes{}, 0
 	for _, q := range b.Queues {
 		r := api.ResetOutcome{Broker: q.Broker, Topic: q.Topic, QueueID: q.QueueID, Offset: q.Offset,
 			Outcome: queueMoved}
 		if ctx.Err() != nil {
-			r.Outcome, r.Why = queueNotTried, fmt.Sprintf("the request took more than %v", resetPatience)
-		} else if err := s.o.Operator.As(by(c)).Reset(g.Name, q); err != nil {
+			r.Outcome, r.Why = queueNotTried, fmt.Sprintf("the request timed out after %v", resetTimeout)
+		} else if err := s.operator.As(actor(c)).Reset(g.Name, q); err != nil {
 			r.Outcome, r.Why = queueUnknown, clip(err.Error())
 			if responseCode(err) != 0 {
-				r.Outcome = queueRefused
+				r.Outcome = queueRejected
 			}
 		} else {
 			moved++
 		}
 		out.Outcomes = append(out.Outcomes, r)
 	}
-	s.acted(c, "reset offsets", nil, "group", g.Name, "asked", len(b.Queues), "moved", moved)
-	return s.json(c, out)
+	s.gate.audit(c, "reset offsets", nil, "group", g.Name, "asked", len(b.Queues), "moved", moved)
+	return writeJSON(c, out)
 }
 
-func (s *Server) checkPlaces(queues []api.ResetTo) error {
-	brokers := s.brokerGroups()
+func (s *resetService) checkResetQueues(queues []api.ResetTo) error {
+	brokers := brokerGroups(s.broker)
 	for _, q := range queues {
 		switch {
 		case !slices.Contains(brokers, q.Broker):
-			return badParam("brokerGroup", q.Broker, strings.Join(brokers, ", "))
-		case q.Topic == "" || len(q.Topic) > textBytesMax:
+			return badParam("brokerGroup", q.Broker, oneOf(brokers...))
+		case q.Topic == "" || len(q.Topic) > maxTextBytes:
 			return required("topic", q.Topic)
 		case q.QueueID < 0 || q.Offset < 0:
-			return badParam("queueId, offset", fmt.Sprintf("%d, %d", q.QueueID, q.Offset), "numbers from 0 on")
+			return badParam("queueId, offset", fmt.Sprintf("%d, %d", q.QueueID, q.Offset), "0 or greater")
 		}
 	}
 	return nil
 }
 
-// cloneOffsets gives a group another one's places. Consumers that are online go on where they are and commit over it,
-// so that must be meant.
-func (s *Server) cloneOffsets(c echo.Context) error {
+// cloneOffsets copies another group's offsets. Online consumers would overwrite them with their
+// next commit, so an online group requires force.
+func (s *resetService) cloneOffsets(c echo.Context) error {
 	var b api.CloneOffsets
-	if err := s.actBody(c, &b); err != nil {
+	if err := s.gate.readAction(c, &b); err != nil {
 		return err
 	}
-	g, err := s.groupOf(c)
+	g, err := groupParam(c, s.broker)
 	if err == nil {
 		err = required("from", b.From)
 	}
 	if err != nil {
 		return err
 	}
-	source, ok := s.o.Broker.InspectGroup(b.From)
+	source, ok := s.broker.InspectGroup(b.From)
 	if !ok || b.From == g.Name {
-		return badParam("from", b.From, "another consumer group that exists")
+		return badParam("from", b.From, "another existing consumer group")
 	}
 	for _, topic := range topicsOf(&source) {
-		if err := s.mayChange(c, People.MayChangeTopic, topic); err != nil && (b.Topic == "" || b.Topic == topic) {
+		if err := s.perms.mayChange(c, People.MayChangeTopic, topic); err != nil && (b.Topic == "" || b.Topic == topic) {
 			return err
 		}
 	}
 	if g.Online && !b.Force {
 		return &problem{Status: http.StatusConflict, Title: "the group is online",
-			Detail: fmt.Sprintf("%d members of %s would commit their own places over it", len(g.ClientIDs()),
-				clip(g.Name)),
-			Next: "stop them, or send force"}
+			Detail: fmt.Sprintf("%s may overwrite the copied offsets (online consumers: %d)", clip(g.Name),
+				len(g.ClientIDs())),
+			Next: "stop the consumers, or set force"}
 	}
-	done, err := s.o.Operator.As(by(c)).CloneOffsets(b.From, g.Name, b.Topic)
-	s.acted(c, "clone offsets", err, "group", g.Name, "from", b.From, "topic", b.Topic)
-	return s.changed(c, done, err)
+	done, err := s.operator.As(actor(c)).CloneOffsets(b.From, g.Name, b.Topic)
+	s.gate.audit(c, "clone offsets", err, "group", g.Name, "from", b.From, "topic", b.Topic)
+	return respondChanged(c, done, err)
 }

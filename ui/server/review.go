@@ -15,14 +15,22 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// A review responds within the 60 seconds that proxies usually wait. At these limits it returns what it has, with a
-// note.
+// A review must respond within the 60-second timeout that is common in proxies. At these limits it
+// returns a partial result with a note.
 const (
 	reviewReplay  = 30 * time.Second
 	reviewTimeout = 50 * time.Second
 )
 
-func (s diagnosis) review(c echo.Context) error {
+// reviewService serves reviews of past time ranges.
+type reviewService struct {
+	broker  Broker
+	omitted func() []string // may be nil
+	trail   trail.Reader
+	slots   *querySlots
+}
+
+func (s *reviewService) review(c echo.Context) error {
 	return s.withReview(c, paramsOf(c), reviewTimeout, func(ctx context.Context, r *review.Review) error {
 		var out api.Review
 		listed := map[string]int{}
@@ -37,46 +45,41 @@ func (s diagnosis) review(c echo.Context) error {
 			return err
 		}
 		out.Review = *r
-		return s.json(c, out)
+		return writeJSON(c, out)
 	})
 }
 
 // withReview runs the review that the parameters describe, and passes it to respond.
-func (s diagnosis) withReview(c echo.Context, p *params, timeout time.Duration,
+func (s *reviewService) withReview(c echo.Context, p *params, timeout time.Duration,
 	respond func(context.Context, *review.Review) error) error {
 	q, err := s.reviewQuery(p)
 	if err != nil {
 		return err
 	}
-	history, ok := s.o.Trail.(trail.History)
+	history, ok := s.trail.(trail.History)
 	if !ok {
 		return &problem{Status: http.StatusServiceUnavailable, Title: "a review needs the trail", Detail: noTrailText,
-			Next: "turn it on with trail.engine; contrail findings lists recent problems without it"}
+			Next: "enable it with trail.engine, or run contrail findings for recent problems"}
 	}
 	_ = http.NewResponseController(c.Response()).SetWriteDeadline(time.Now().Add(timeout + writeTimeout))
-	ctx, done, err := s.ask(c, timeout)
+	ctx, done, err := s.slots.acquireHeavy(c, timeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	free, err := s.asksMuch(ctx)
-	if err != nil {
-		return err
-	}
-	defer free()
 	r, err := review.Run(ctx, history, q)
 	if err != nil {
-		return &problem{Status: http.StatusServiceUnavailable, Title: "the trail could not be read",
+		return &problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
 			Detail: clip(err.Error()), Next: "check the trail with contrail status, or choose a shorter range"}
 	}
 	return respond(ctx, r)
 }
 
-func (s diagnosis) reviewQuery(p *params) (review.Query, error) {
+func (s *reviewService) reviewQuery(p *params) (review.Query, error) {
 	q := review.Query{Group: p.text("group"), Topic: p.text("topic"), Late: review.DefaultLate, Now: time.Now(),
-		ReplayFor: reviewReplay, Topics: s.o.Broker.InspectTopics(), Groups: s.o.Broker.InspectGroups()}
-	if s.o.Omitted != nil {
-		q.Omitted = s.o.Omitted()
+		ReplayFor: reviewReplay, Topics: s.broker.InspectTopics(), Groups: s.broker.InspectGroups()}
+	if s.omitted != nil {
+		q.Omitted = s.omitted()
 	}
 	q.FromMicros, q.ToMicros = p.span(q.Now)
 	if late := p.text("late"); late != "" {
@@ -91,13 +94,13 @@ func (s diagnosis) reviewQuery(p *params) (review.Query, error) {
 	}
 	// A misspelled name would otherwise look like a range without problems.
 	if q.Group != "" && !slices.ContainsFunc(q.Groups, func(g inspect.Group) bool { return g.Name == q.Group }) {
-		return q, notFound("this broker has no such consumer group", q.Group)
+		return q, notFound("no such consumer group", q.Group)
 	}
 	if q.Topic != "" && !slices.ContainsFunc(q.Topics, func(t inspect.Topic) bool { return t.Name == q.Topic }) {
-		return q, notFound("this broker has no such topic", q.Topic)
+		return q, notFound("no such topic", q.Topic)
 	}
 	if err := q.Validate(); err != nil {
-		return q, &problem{Status: http.StatusBadRequest, Title: "this review is not possible", Detail: err.Error(),
+		return q, &problem{Status: http.StatusBadRequest, Title: "invalid review request", Detail: err.Error(),
 			Next: "change from, to or late"}
 	}
 	return q, nil

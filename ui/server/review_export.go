@@ -18,8 +18,8 @@ import (
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
-// reviewExportMax is the most messages in one export. It is below the rows of a spreadsheet.
-const reviewExportMax = 1_000_000
+// maxReviewExport is the maximum number of messages in one export. It fits into one spreadsheet.
+const maxReviewExport = 1_000_000
 
 var reviewColumns = []string{"effect", "group", "topic", "keys", "tag", "id", "at", "times", "waitedMillis", "pending"}
 
@@ -31,10 +31,10 @@ type reviewFile interface {
 	end(notes []string) error
 }
 
-var errExportFull = fmt.Errorf("the export reached its limit of %d messages", reviewExportMax)
+var errExportFull = fmt.Errorf("the export reached its limit of %d messages", maxReviewExport)
 
 // exportReview streams every affected message of a past range.
-func (s diagnosis) exportReview(c echo.Context) error {
+func (s *reviewService) exportReview(c echo.Context) error {
 	p, out := paramsOf(c), bufio.NewWriter(c.Response())
 	var file reviewFile
 	format := p.text("format")
@@ -46,7 +46,7 @@ func (s diagnosis) exportReview(c echo.Context) error {
 	case "xlsx":
 		file = reviewSheets{xlsx.New(out)}
 	default:
-		p.fail(badParam("format", format, "csv, jsonl, xlsx"))
+		p.fail(badParam("format", format, "one of csv, jsonl, xlsx"))
 	}
 	return s.withReview(c, p, streamTimeout, func(ctx context.Context, r *review.Review) error {
 		startDownload(c, "review."+format)
@@ -58,7 +58,7 @@ func (s diagnosis) exportReview(c echo.Context) error {
 		}
 		written := 0
 		err := r.Affected(ctx, func(m *review.Message) error {
-			if written == reviewExportMax {
+			if written == maxReviewExport {
 				return errExportFull
 			}
 			written++
@@ -81,7 +81,7 @@ func (s diagnosis) exportReview(c echo.Context) error {
 	})
 }
 
-// firstOf returns the first note and the number of the others, because a trailer must be short.
+// firstOf returns the first note and the total number of notes, because a trailer must be short.
 func firstOf(notes []string) string {
 	if len(notes) == 1 {
 		return notes[0]
@@ -99,10 +99,10 @@ func (f reviewCSV) begin(*review.Review) error {
 func (f reviewCSV) message(m *review.Message) error {
 	waited, pending := "", ""
 	if m.Effect == review.Late {
-		waited, pending = whole(m.WaitedMicros/1000), fmt.Sprint(m.Pending)
+		waited, pending = formatInt(m.WaitedMicros/1000), fmt.Sprint(m.Pending)
 	}
 	return writeCSV(f.w, []string{m.Effect, m.Group, m.Topic, strings.Join(m.Keys, " "), m.Tag, m.ID,
-		iso(m.AtMicros / 1000), whole(m.Times), waited, pending})
+		iso(m.AtMicros / 1000), formatInt(m.Times), waited, pending})
 }
 
 func (f reviewCSV) end(notes []string) error {
@@ -138,7 +138,7 @@ func (f reviewSheets) begin(r *review.Review) error {
 		for _, e := range p.Evidence {
 			evidence = append(evidence, e.Text)
 		}
-		err = f.Row(string(p.Severity), p.Code, clockOf(p.SinceMicros/1000), clockOf(p.UntilMicros/1000),
+		err = f.Row(string(p.Severity), p.Code, timeOf(p.SinceMicros/1000), timeOf(p.UntilMicros/1000),
 			strings.Join(p.Groups, " "), strings.Join(p.Topics, " "), p.Title, strings.Join(evidence, " "), p.Next.Text)
 	}
 	if err != nil {

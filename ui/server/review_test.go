@@ -43,9 +43,9 @@ func reviewConsole(t *testing.T) (*console, *pastTrail) {
 	return newConsole(t, func(o *Options) { o.Trail = past }), past
 }
 
-func TestAReviewCountsAllMessagesAndItsExportListsThem(t *testing.T) {
+func TestReviewAndExport(t *testing.T) {
 	c, past := reviewConsole(t)
-	r := answer[api.Review](t, c.get(t, "/api/v1/review"))
+	r := decode[api.Review](t, c.get(t, "/api/v1/review"))
 	if len(r.Messages) != api.ReviewMessages || r.Review.Impact[0].DeadLettered != 300 || !r.Review.Complete {
 		t.Errorf("%d messages of %+v", len(r.Messages), r.Review)
 	}
@@ -63,13 +63,13 @@ func TestAReviewCountsAllMessagesAndItsExportListsThem(t *testing.T) {
 			t.Errorf("%s does not report the gap", format)
 		}
 	}
-	r = answer[api.Review](t, c.get(t, "/api/v1/review", api.LanguageHeader, "zh"))
+	r = decode[api.Review](t, c.get(t, "/api/v1/review", api.LanguageHeader, "zh"))
 	if r.Review.Complete || !strings.Contains(r.Review.Notes[0].Text, "有一段缺失") {
 		t.Errorf("%+v", r.Review)
 	}
 }
 
-func TestAReviewHidesKeysOfUnreadableTopics(t *testing.T) {
+func TestReviewRedactsKeys(t *testing.T) {
 	c, _ := reviewConsole(t)
 	for _, path := range []string{"/api/v1/review", "/api/v1/review/export?format=jsonl"} {
 		ctx := context.WithValue(t.Context(), readableKey{}, func(topic string) bool { return topic != "orders" })
@@ -82,7 +82,7 @@ func TestAReviewHidesKeysOfUnreadableTopics(t *testing.T) {
 	}
 }
 
-func TestAReviewThatIsNotPossibleSaysWhy(t *testing.T) {
+func TestReviewErrors(t *testing.T) {
 	c, past := reviewConsole(t)
 	wantProblem(t, c.get(t, "/api/v1/review?from=2d"), 400, "48h", "24h")
 	wantProblem(t, c.get(t, "/api/v1/review?late=soon"), 400, "soon", "30s")

@@ -7,31 +7,32 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// The series: points of pointSamples samples, of the last 15 minutes.
+// A series covers 15 minutes, with one point for every pointSamples one-second samples.
 const (
 	pointSamples = 5
-	pointsMax    = 15 * 60 / pointSamples
+	maxPoints    = 15 * 60 / pointSamples
 )
 
-// counters is what is sampled.
+// counters is one sample of the broker's counters.
 type counters struct {
 	atMillis int64
 	inspect.Flow
 	lag int64
 }
 
-// series turns counters into rates. It keeps the last samples of the running point and a ring of points.
+// series converts samples to rates, and keeps the recent points in a ring buffer.
 type series struct {
 	mu struct {
 		sync.Mutex
-		last, begin counters // the last sample; the one at which the running point begins
-		samples     int      // in the running point
+		last, begin counters // the latest sample, and the first of the current point
+		samples     int      // samples in the current point
 		ring        []api.Point
-		next        int // place in the ring of the next point
+		next        int // ring index of the next point
 	}
 }
 
-// add takes a sample and gives the rates since the one before; ok is false for the first.
+// add records a sample and returns the rates since the previous one. ok is false for the first
+// sample and after the clock has gone back.
 func (s *series) add(c counters) (p api.Point, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,18 +46,18 @@ func (s *series) add(c counters) (p api.Point, ok bool) {
 	m.samples++
 	if m.samples == pointSamples {
 		point := between(m.begin, c)
-		if len(m.ring) < pointsMax {
+		if len(m.ring) < maxPoints {
 			m.ring = append(m.ring, point)
 		} else {
 			m.ring[m.next] = point
 		}
-		m.next = (m.next + 1) % pointsMax
+		m.next = (m.next + 1) % maxPoints
 		m.samples, m.begin = 0, c
 	}
 	return p, true
 }
 
-// between gives the rates from a to b.
+// between returns the rates between two samples.
 func between(a, b counters) api.Point {
 	seconds := float64(b.atMillis-a.atMillis) / 1000
 	rate := func(from, to int64) float64 { return max(0, float64(to-from)/seconds) }
@@ -70,12 +71,12 @@ func between(a, b counters) api.Point {
 	}
 }
 
-// points are the points of the ring, oldest first.
+// points returns the stored points, oldest first.
 func (s *series) points() []api.Point {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := make([]api.Point, 0, len(s.mu.ring))
-	if len(s.mu.ring) == pointsMax {
+	if len(s.mu.ring) == maxPoints {
 		out = append(out, s.mu.ring[s.mu.next:]...)
 		return append(out, s.mu.ring[:s.mu.next]...)
 	}

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"net"
 	"net/http"
 	"net/http/pprof"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -24,91 +22,86 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Broker is what the console asks of the broker in this process.
+// Broker provides read access to the broker in this process.
 type Broker interface {
 	InspectNode() inspect.Node
 	InspectTopics() []inspect.Topic
 	InspectTopic(name string) (inspect.Topic, bool)
-	// InspectLite gives the queues of a lite topic: one of each broker group that has it.
+	// InspectLite returns the queues of a lite topic, one for each broker group that has it.
 	InspectLite(parent, name string) []inspect.Queue
 	// InspectLiteQueue returns a consumer group's position in one lite topic, which InspectGroup omits.
 	InspectLiteQueue(broker, group, parent string, queueID int32) (inspect.GroupQueue, bool)
 	InspectGroups() []inspect.Group
 	InspectGroup(name string) (inspect.Group, bool)
 	InspectClients() []inspect.Client
-	// InspectClient gives one client with its settings; addr "": of several with the id, the one that was heard last.
+	// InspectClient returns a client with its settings. If addr is "" and several connections share
+	// the ID, it returns the most recently active one.
 	InspectClient(id, addr string) (inspect.ClientDetail, bool)
-	// MessagesAt gives the stored bytes of the messages at a log position, one of each broker group that has one there.
+	// MessagesAt returns the raw message at a log position from each broker group that has one there.
 	MessagesAt(ctx context.Context, position int64) [][]byte
-	// Find gives stored messages by key; unique: by UNIQ_KEY only.
+	// Find returns the raw messages with a key. If unique is set, it matches only UNIQ_KEY.
 	Find(ctx context.Context, topic, key string, unique bool) ([][]byte, error)
-	// Read gives stored messages of a queue from an offset on, at most so many.
+	// Read returns up to most messages of a queue, starting at an offset.
 	Read(broker, topic string, queue int32, from int64, most int) ([]message.View, error)
 }
 
-// Options configure a Server.
+// Options configures a Server. Only Broker is required.
 type Options struct {
 	Broker   Broker
-	Flow     func() inspect.Flow   // what all nodes took in and handed out; nil: Broker's own
-	Cluster  Cluster               // nil: the cluster cannot be changed
-	Operator Operator              // nil: nothing can be done with messages and groups
-	Trail    trail.Reader          // nil: no trail is kept
-	Alarms   Alarms                // nil: nothing is looked for
-	Post     func(trail.Happening) // keeps an event that somebody posted; nil: it cannot be kept
-	Reports  Reports               // nil: reports of group checks are not kept
-	People   People                // nil: whoever reaches it may use it
-	Access   Access                // nil: access control is off
-	Static   fs.FS                 // the built page; nil: the API alone
-	Metrics  http.Handler          // nil: no /metrics
-	// Findings returns the newest result of live diagnosis, or nil. It may be nil itself.
+	Flow     func() inspect.Flow   // cluster-wide traffic counters; defaults to Broker's
+	Cluster  Cluster               // if nil, the topology cannot be changed
+	Operator Operator              // if nil, there are no actions on messages and groups
+	Trail    trail.Reader          // nil if the trail is disabled
+	Alarms   Alarms                // nil if alerting is disabled
+	Post     func(trail.Happening) // records a posted event; if nil, posting fails
+	Reports  Reports               // if nil, check reports are not saved
+	People   People                // if nil, no sign-in is required
+	Access   Access                // nil if access control is off
+	Static   fs.FS                 // the built web application; if nil, only the API is served
+	Metrics  http.Handler          // if nil, /metrics is not served
+	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.
 	Findings func() *findings.Report
-	// Omitted returns the broker groups of which this node holds no replica. It may be nil.
+	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
 	// LocalMetrics serves /metrics to this machine without sign-in.
 	LocalMetrics bool
-	// names by which browsers may call this, besides addresses, localhost and the machine's own; "*": any
+	// Hosts lists the accepted host names in addition to IP addresses, localhost and the machine's
+	// name. "*" accepts any name.
 	Hosts []string
-	// of a tracing tool's page of one trace, with TracePlaceholder where its ID goes; "": none
+	// TraceURL is the optional URL of a trace in an external tracing tool, with TracePlaceholder in
+	// place of its ID.
 	TraceURL string
-	// NoChanges says why nothing may be changed through this console; "": it may.
+	// NoChanges makes the console read-only if it is not empty. Users see it as the reason.
 	NoChanges string
 	Log       *slog.Logger
 	Version   string
 
-	// Served is told of each answer of the API, after it; route is the template, not what was asked for. nil: nobody is
-	// told.
+	// Served, if set, is called after each API response. route is the route's template, not the
+	// requested path.
 	Served func(began time.Time, method, route string, status int)
 }
 
 // TracePlaceholder stands for the trace ID in Options.TraceURL.
 const TracePlaceholder = "{traceId}"
 
-// Server is the console. It is an http.Handler; HTTPServer makes the server with the right time-outs around it.
+// Server is the console's http.Handler. Serve it with [HTTPServer] to get suitable timeouts.
 type Server struct {
-	o         Options
-	hosts     map[string]bool
-	handler   http.Handler
-	static    *static
-	sessions  sessions
-	posts     []string // paths of what can be changed, as templates
-	live      *live
-	lately    lately
-	members   memberAnswers
-	asking    chan struct{} // requests to the trail under way
-	serving   chan struct{} // requests under way
-	comparing chan struct{} // comparisons under way
-	ended     context.Context
-	end       context.CancelFunc
-	wait      sync.WaitGroup
+	o          Options
+	hosts      map[string]bool // accepted host names
+	handler    http.Handler
+	static     *static
+	postRoutes []string      // templates of the POST routes
+	serving    chan struct{} // semaphore for requests in progress
+	auth       *authenticator
+	slots      *querySlots
+	live       *live
+	tasks      *taskGroup
 }
 
-// Requests at a time: askingMax to the trail (a store of two cores is busy with fewer), servingMax of all kinds.
-const (
-	askingMax  = 16
-	servingMax = 256
-)
+// maxRequests limits the requests in progress.
+const maxRequests = 256
 
-// New returns the console and starts its sampler.
+// New returns a Server and starts its sampler.
 func New(o Options) (*Server, error) {
 	s, err := newServer(o)
 	if err != nil {
@@ -118,11 +111,11 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
-func (s *Server) startSampler() { s.wait.Go(func() { s.live.run(s.ended) }) }
+func (s *Server) startSampler() { s.tasks.start(s.live.run) }
 
 func newServer(o Options) (*Server, error) {
 	if o.Broker == nil {
-		return nil, errors.New("console: no broker")
+		return nil, errors.New("console: Options.Broker is required")
 	}
 	if o.Trail == nil {
 		o.Trail = noTrail{}
@@ -130,9 +123,9 @@ func newServer(o Options) (*Server, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{o: o, hosts: hostNames(o.Hosts), asking: make(chan struct{}, askingMax),
-		serving: make(chan struct{}, servingMax), comparing: make(chan struct{}, comparingMax)}
-	s.ended, s.end = context.WithCancel(context.Background())
+	s := &Server{o: o, hosts: hostNames(o.Hosts), serving: make(chan struct{}, maxRequests), tasks: newTaskGroup()}
+	s.auth = &authenticator{users: o.People, localMetrics: o.LocalMetrics, log: o.Log}
+	s.slots = newQuerySlots(s.tasks.ctx)
 	if o.Flow == nil {
 		o.Flow = func() inspect.Flow {
 			n := o.Broker.InspectNode()
@@ -140,7 +133,7 @@ func newServer(o Options) (*Server, error) {
 				BytesOut: n.BytesOut}
 		}
 	}
-	s.live = newLive(o.Broker, o.Flow, o.Trail)
+	s.live = newLive(o.Broker, o.Flow, o.Trail, s.tasks.ctx.Done())
 	if o.Static != nil {
 		var err error
 		s.static, err = newStatic(o.Static)
@@ -152,91 +145,51 @@ func newServer(o Options) (*Server, error) {
 	return s, nil
 }
 
-// Close ends the sampler and all streams. Call it before the http.Server's Shutdown, which waits for streams.
+// Close stops the sampler and ends all streams. Call it before http.Server.Shutdown, which would
+// wait for the streams.
 func (s *Server) Close() error {
-	s.members.mu.Lock()
-	s.end()
-	s.members.mu.Unlock()
-	s.wait.Wait()
+	s.tasks.close()
 	return nil
 }
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.ServeHTTP(w, r) }
 
-// HTTPServer is a server for h with time-outs that a slow or silent client meets. Answers have their own deadlines,
-// because streams last longer.
+// HTTPServer returns a server for h with timeouts for slow and idle clients. It has no write
+// timeout, because handlers set their own deadlines and streams need longer ones.
 func HTTPServer(h http.Handler) *http.Server {
 	return &http.Server{
 		Handler: h, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
-		MaxHeaderBytes: 64 << 10, // a key in a path may be long
+		MaxHeaderBytes: 64 << 10, // a message key in the path may be long
 	}
 }
 
-// omitted lists the broker groups whose topics, backlog and dead letters this node does not see.
-func (s *Server) omitted() string {
-	if s.o.Omitted == nil {
+// omittedGroups returns the comma-separated broker groups that have no replica on this node. omitted may be nil.
+func omittedGroups(omitted func() []string) string {
+	if omitted == nil {
 		return ""
 	}
-	return strings.Join(s.o.Omitted(), ", ")
+	return strings.Join(omitted(), ", ")
 }
 
-// namingOmitted adds api.OmittedHeader to the responses of h.
-func (s *Server) namingOmitted(h echo.HandlerFunc) echo.HandlerFunc {
+// withOmittedHeader adds api.OmittedHeader to the responses of h.
+func (s *Server) withOmittedHeader(h echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		if groups := s.omitted(); groups != "" {
+		if groups := omittedGroups(s.o.Omitted); groups != "" {
 			c.Response().Header().Set(api.OmittedHeader, groups)
 		}
 		return h(c)
 	}
 }
 
-func (s *Server) routes() http.Handler {
-	e := echo.New()
-	e.HTTPErrorHandler = s.failed
-	v1 := e.Group("/api/v1")
-	reads := map[string]echo.HandlerFunc{
-		"/overview": s.overview, "/node": s.node, "/trail": s.trailStatus, "/topics": s.topics,
-		"/topics/:topic": s.topic, "/topics/:topic/tail": s.topicTail,
-		"/groups": s.groups, "/groups/:group": s.group, "/clients": s.clients, "/clients/:client": s.client,
-		"/cluster": s.cluster, "/messages": s.messages, "/messages/stream": s.messagesStream,
-		"/messages/:id": s.message, "/messages/:id/body": s.messageBody, "/messages/:id/raw": s.messageRaw,
-		"/scheduled": s.scheduled, "/scheduled/next": s.scheduledNext, "/transactions": s.transactions,
-		"/dead-letters/:group":        s.deadLetters,
-		"/dead-letters/:group/export": s.exportLetters, "/actions": s.actions, "/session": s.session,
-		"/access": s.access, "/access/right": s.accessRight, "/alarms": s.alarms, "/alarms/:id": s.alarm,
-		"/happenings": s.happenings, "/rates": s.rates, "/live": s.liveStream, "/openapi.json": s.document,
-	}
-	maps.Copy(reads, diagnosis{s}.reads())
-	for path, h := range reads {
-		h = s.told(s.namingOmitted(h))
-		v1.GET(path, h)
-		v1.HEAD(path, h)
-	}
-	s.changes(v1)
-	e.GET("/healthz", s.healthz)
-	e.GET("/readyz", s.readyz)
-	e.GET("/metrics", func(c echo.Context) error {
-		if s.o.Metrics == nil {
-			// not the page: a scraper would try to read it
-			return notFound("no metrics are served", c.Request().URL.Path)
-		}
-		s.o.Metrics.ServeHTTP(c.Response(), c.Request())
-		return nil
-	})
-	s.debug(e)
-	e.Any("/api/*", func(c echo.Context) error { return notFound("no such endpoint", c.Request().URL.Path) })
-	e.Any("/*", s.page)
-	return e
-}
-
-// told tells how a request was answered. An error is answered here already, because only then its status is known.
-func (s *Server) told(h echo.HandlerFunc) echo.HandlerFunc {
+// observed reports each response of h to Options.Served. It handles errors itself, because the
+// status is known only afterward.
+func (s *Server) observed(h echo.HandlerFunc) echo.HandlerFunc {
 	if s.o.Served == nil {
 		return h
 	}
 	return func(c echo.Context) error {
-		began, status := time.Now(), http.StatusInternalServerError // what a panic is answered with
+		began, status := time.Now(), http.StatusInternalServerError // the status if h panics
 		defer func() { s.o.Served(began, c.Request().Method, c.Path(), status) }()
 		if err := h(c); err != nil {
 			c.Error(err)
@@ -246,37 +199,38 @@ func (s *Server) told(h echo.HandlerFunc) echo.HandlerFunc {
 	}
 }
 
-// debug serves profiles, which show what is in memory, to this machine only, and not at all with access control.
+// debug registers the pprof endpoints. Profiles can reveal memory contents, so they are served only
+// to local clients, and never if sign-in is required.
 func (s *Server) debug(e *echo.Echo) {
-	here := func(h http.HandlerFunc) echo.HandlerFunc {
+	localOnly := func(h http.HandlerFunc) echo.HandlerFunc {
 		return func(c echo.Context) error {
-			if s.o.People != nil || !fromHere(c.Request()) {
+			if s.o.People != nil || !isLocal(c.Request()) {
 				return notFound("no such page", c.Request().URL.Path)
 			}
 			h(c.Response(), c.Request())
 			return nil
 		}
 	}
-	e.GET("/debug/pprof/*", here(pprof.Index))
-	e.GET("/debug/pprof/profile", here(pprof.Profile))
-	e.GET("/debug/pprof/trace", here(pprof.Trace))
-	e.GET("/debug/pprof/symbol", here(pprof.Symbol))
+	e.GET("/debug/pprof/*", localOnly(pprof.Index))
+	e.GET("/debug/pprof/profile", localOnly(pprof.Profile))
+	e.GET("/debug/pprof/trace", localOnly(pprof.Trace))
+	e.GET("/debug/pprof/symbol", localOnly(pprof.Symbol))
 }
 
-func (s *Server) document(c echo.Context) error {
-	return s.blob(c, "application/json", api.Document)
+func document(c echo.Context) error {
+	return writeBody(c, "application/json", api.Document)
 }
 
-// healthz says that the process answers; readyz that the broker serves. The trail is not part of it: the broker works
-// without.
-func (s *Server) healthz(c echo.Context) error { return c.String(http.StatusOK, "ok\n") }
+// healthz reports that the process is alive, and readyz that the broker can serve clients. Neither
+// depends on the trail, because the broker works without it.
+func healthz(c echo.Context) error { return c.String(http.StatusOK, "ok\n") }
 
 func (s *Server) readyz(c echo.Context) error {
 	n := s.o.Broker.InspectNode()
 	if n.Stopped != "" {
 		return c.String(http.StatusServiceUnavailable, "the broker stopped: "+n.Stopped+"\n")
 	}
-	for _, g := range n.Groups { // a follower serves, too: it hands on what only the leader can do
+	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
 		if g.Elsewhere { // restarting this node would neither help that group nor harm it
 			continue
 		}
@@ -289,19 +243,20 @@ func (s *Server) readyz(c echo.Context) error {
 		}
 	}
 	if len(n.Groups) > 0 && !slices.ContainsFunc(n.Groups, func(g inspect.BrokerGroup) bool { return g.Leader != 0 }) {
-		return c.String(http.StatusServiceUnavailable, "this node reaches no leader\n")
+		return c.String(http.StatusServiceUnavailable, "this node cannot reach any leader\n")
 	}
 	return c.String(http.StatusOK, "ready\n")
 }
 
-// caughtUp says that this node's member of a group has what the leader has: another node may be restarted.
+// caughtUp reports whether this node's replica is in sync with the leader, so that it is safe to
+// restart another node.
 func caughtUp(g *inspect.BrokerGroup) bool {
 	return g.Leads || slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool {
 		return m.ID == g.Member && m.InStep()
 	})
 }
 
-// hostNames are the names by which this console may be called.
+// hostNames returns the set of accepted host names.
 func hostNames(more []string) map[string]bool {
 	names := map[string]bool{"localhost": true}
 	if own, err := os.Hostname(); err == nil {
@@ -325,7 +280,7 @@ func hostName(text string) string {
 	return strings.ToLower(strings.TrimSuffix(text, "."))
 }
 
-// noTrail answers where no trail is kept.
+// noTrail is the trail.Reader that is used if the trail is disabled.
 type noTrail struct{}
 
 const noTrailText = "no trail is kept (trail.engine: off)"

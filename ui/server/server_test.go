@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// conforms checks a value against a schema of the API's document.
+// conforms checks a value against a schema of the OpenAPI document.
 func conforms(schemas map[string]any, schema map[string]any, v any, at string) error {
 	if ref, ok := schema["$ref"].(string); ok {
 		return conforms(schemas, schemas[strings.TrimPrefix(ref, "#/components/schemas/")].(map[string]any), v, at)
@@ -34,7 +34,7 @@ func conforms(schemas map[string]any, schema map[string]any, v any, at string) e
 		}
 		return conforms(schemas, either[0].(map[string]any), v, at)
 	}
-	bad := fmt.Errorf("%s: %T is no %v", at, v, schema["type"])
+	bad := fmt.Errorf("%s: got %T, want %v", at, v, schema["type"])
 	switch schema["type"] {
 	case "object":
 		m, ok := v.(map[string]any)
@@ -87,8 +87,9 @@ func conforms(schemas map[string]any, schema map[string]any, v any, at string) e
 	return nil
 }
 
-// Every endpoint of the document answers, in the shape that it says, lists being lists even when nothing is in them.
-func TestAnswersAreAsTheDocumentSays(t *testing.T) {
+// Every GET endpoint in the OpenAPI document responds according to its schema. Empty lists must not
+// be null.
+func TestResponsesMatchOpenAPI(t *testing.T) {
 	var doc struct {
 		Paths      map[string]map[string]map[string]any `json:"paths"`
 		Components struct {
@@ -100,12 +101,12 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 	}
 	reports := &fakeReports{all: []groups.Report{{ID: "ID1", Group: "billing"}}}
 	empty := newConsole(t, func(o *Options) { o.Trail, o.Reports = nil, reports })
-	acting := newActing(&fakeOperator{letters: lettersOf(2, "broker-a"),
+	acting := withOperator(&fakeOperator{letters: lettersOf(2, "broker-a"),
 		halves: []inspect.Transaction{{Topic: "orders"}}, due: []inspect.Scheduled{{Topic: "orders"}}})
 	full := newConsole(t, func(o *Options) {
 		acting(o)
 		o.Trail, o.Reports = &pastTrail{fakeTrail: o.Trail.(*fakeTrail)}, reports
-		o.Alarms = &fakeAlarms{view: engine.View{Alarms: []engine.Alarm{anAlarm("ID1", "group-offline", engine.Firing,
+		o.Alarms = &fakeAlerts{view: engine.View{Alarms: []engine.Alarm{newAlert("ID1", "group-offline", engine.Firing,
 			"billing")}}}
 	})
 	v := full.broker.store(1000, 0, 0, []byte(`{"a":1}`), "UNIQ_KEY", "ID1", "KEYS", "k1 k2")
@@ -124,13 +125,13 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 		"{client}", url.PathEscape("10.0.0.7@1#x/y%z"), "{key}", "k1")
 	for path, operations := range doc.Paths {
 		if operations["get"] == nil {
-			continue // TestChanges
+			continue // POSTs have their own tests
 		}
 		content := operations["get"]["responses"].(map[string]any)["200"].(map[string]any)["content"].(map[string]any)
 		for media, c := range content {
 			schema := c.(map[string]any)["schema"].(map[string]any)
 			if media == "text/event-stream" {
-				continue // TestLiveTicks
+				continue // covered by TestLiveTicks
 			}
 			for name, console := range map[string]*console{"empty": empty, "full": full} {
 				w := console.get(t, replace.Replace(path)+formats[path])
@@ -183,7 +184,7 @@ func TestProblemsNameValueAndLimit(t *testing.T) {
 		"/api/v1/messages?key=%zz":                       {400, []string{"query"}},
 		"/api/v1/messages?x=" + strings.Repeat(long, 80): {414, []string{"48002", "45056"}},
 		"/api/v1/messages/" + strings.Repeat(long, 80):   {414, []string{"40960"}},
-		"/api/v1/messages/none/body":                     {404, []string{`none`, "log does not hold"}},
+		"/api/v1/messages/none/body":                     {404, []string{`none`, "not in the broker's log"}},
 		"/api/v1/messages/none/body?position=x":          {400, []string{"position", "x"}},
 		"/api/v1/happenings?limit=-4":                    {400, []string{"limit", "-4"}},
 		"/api/v1/rates?step=x":                           {400, []string{"step", "x"}},
@@ -199,20 +200,20 @@ func TestProblemsNameValueAndLimit(t *testing.T) {
 	if w := served.get(t, "/metrics", "Host", "contrail:8080"); w.Code != 200 || w.Body.String() != "up 1" {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	c.trail.err = errors.New("the store is away")
-	wantProblem(t, c.get(t, "/api/v1/happenings"), 503, "store is away")
-	if m := answer[trail.Matches](t, c.get(t, "/api/v1/messages")); m.Answer != trail.Failed ||
-		m.Reason != "the store is away" {
+	c.trail.err = errors.New("the store is unreachable")
+	wantProblem(t, c.get(t, "/api/v1/happenings"), 503, "store is unreachable")
+	if m := decode[trail.Matches](t, c.get(t, "/api/v1/messages")); m.Answer != trail.Failed ||
+		m.Reason != "the store is unreachable" {
 		t.Errorf("%+v", m)
 	}
-	if o := answer[api.Overview](t, c.get(t, "/api/v1/overview")); o.Answer != trail.Failed || o.Lag != 2 ||
+	if o := decode[api.Overview](t, c.get(t, "/api/v1/overview")); o.Answer != trail.Failed || o.Lag != 2 ||
 		o.Topics != 1 || len(o.Worst) != 1 {
 		t.Errorf("%+v", o)
 	}
 }
 
-// Only reading is offered, whoever asks.
-func TestOnlyReading(t *testing.T) {
+// A path without a POST route accepts only GET and HEAD.
+func TestUnsupportedMethods(t *testing.T) {
 	c := newConsole(t, nil)
 	for _, method := range []string{"POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE", "X"} {
 		r := httptest.NewRequest(method, "/api/v1/topics", nil)
@@ -226,8 +227,8 @@ func TestOnlyReading(t *testing.T) {
 	}
 }
 
-// A name that is not ours is a page of somebody else that resolves to us.
-func TestForeignNamesAreRefused(t *testing.T) {
+// Unknown host names are rejected, to prevent DNS rebinding.
+func TestHostCheck(t *testing.T) {
 	c := newConsole(t, func(o *Options) { o.Hosts = []string{"Console.example.com"} })
 	for host, status := range map[string]int{
 		"localhost": 200, "LOCALHOST:8080": 200, "127.0.0.1:8080": 200, "[::1]:8080": 200, "::1": 200, "192.0.2.7": 200,
@@ -250,8 +251,8 @@ func TestForeignNamesAreRefused(t *testing.T) {
 	}
 }
 
-// Attack list 40: what producers send is never a page.
-func TestHostileTextsStayTexts(t *testing.T) {
+// Message content is never served as HTML.
+func TestMessageContentIsNotHTML(t *testing.T) {
 	c := newConsole(t, nil)
 	evil := `<script>alert(1)</script><svg onload=x> javascript:alert(1)`
 	v := c.broker.store(1000, 0, 0, []byte("<html>"+evil), "UNIQ_KEY", evil, "TAGS", evil)
@@ -285,16 +286,16 @@ func TestHostileTextsStayTexts(t *testing.T) {
 	}
 }
 
-// Attack list 46: an id that names another host is looked up here only.
+// An offset message ID that names another host is looked up only locally.
 func TestForeignOffsetIDsAreNotFound(t *testing.T) {
 	c := newConsole(t, nil)
 	v := c.broker.store(1000, 0, 0, []byte("x"))
 	own := offsetID(v)
-	if l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/"+strings.ToLower(own))); l.Stored == nil {
-		t.Fatal("the own one is not found")
+	if l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/"+strings.ToLower(own))); l.Stored == nil {
+		t.Fatal("the local message was not found")
 	}
 	foreign := "0A000005" + own[8:]
-	l := answer[api.MessageLife](t, c.get(t, "/api/v1/messages/"+foreign))
+	l := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/"+foreign))
 	if l.Stored != nil || len(l.Life.Messages) != 0 {
 		t.Errorf("%+v", l)
 	}
@@ -302,7 +303,7 @@ func TestForeignOffsetIDsAreNotFound(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/messages/"+foreign+"/body?position=1000"), 404)
 }
 
-// Attack list 47: texts of a search reach the trail as values, within limits.
+// Search parameters reach the trail as values and within limits, and concurrent requests are bounded.
 func TestSearchesAreBounded(t *testing.T) {
 	c := newConsole(t, nil)
 	evil := "' OR 1=1; DROP TABLE messages -- (a+)+$"
@@ -310,22 +311,22 @@ func TestSearchesAreBounded(t *testing.T) {
 		url.QueryEscape(evil)); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
-	if q := c.trail.queries[0]; q.Topic != evil || q.Limit != limitMax || q.FromMicros != 1000000 ||
+	if q := c.trail.queries[0]; q.Topic != evil || q.Limit != maxLimit || q.FromMicros != 1000000 ||
 		q.ToMicros != 2000000 {
 		t.Errorf("%+v", q)
 	}
 	if w := c.get(t, "/api/v1/messages?limit=0"); w.Code != 200 || c.trail.queries[1].Limit != 1 ||
-		c.trail.queries[1].ToMicros-c.trail.queries[1].FromMicros != rangeDefault.Microseconds() {
+		c.trail.queries[1].ToMicros-c.trail.queries[1].FromMicros != defaultRange.Microseconds() {
 		t.Errorf("%+v", c.trail.queries[1])
 	}
-	for range askingMax {
-		c.asking <- struct{}{}
+	for range maxQueries {
+		c.slots.all <- struct{}{}
 	}
-	for range servingMax {
+	for range maxRequests {
 		c.serving <- struct{}{}
 	}
 	wantProblem(t, c.get(t, "/api/v1/topics"), 503, "256")
-	for range servingMax {
+	for range maxRequests {
 		<-c.serving
 	}
 	w := c.get(t, "/api/v1/messages")
@@ -335,21 +336,21 @@ func TestSearchesAreBounded(t *testing.T) {
 	}
 }
 
-// Attack list 48: what a client wrote cannot forge a line of the log, nor fill it.
+// User input can neither forge a log line nor flood the log.
 func TestLogsAreSafe(t *testing.T) {
 	c := newConsole(t, nil)
 	c.get(t, "/api/v1/topics/"+url.PathEscape("x\r\nlevel=ERROR msg=forged \x1b[31m"+strings.Repeat("y", 450)))
 	text := c.log.String()
 	if strings.Contains(text, "\r") || strings.Contains(text, "\x1b") || strings.Contains(text, "\nlevel=ERROR") ||
-		strings.Contains(text, strings.Repeat("y", loggedMax+1)) {
+		strings.Contains(text, strings.Repeat("y", maxLoggedBytes+1)) {
 		t.Errorf("%q", text)
 	}
 }
 
-// Attack list 49: profiles are for this machine; a failure shows its number and nothing else.
-func TestNothingInternalIsShown(t *testing.T) {
+// Profiles are served only locally, and an internal error reveals only its request ID.
+func TestInternalsAreHidden(t *testing.T) {
 	c := newConsole(t, nil)
-	ask := func(remote string, header ...string) int {
+	status := func(remote string, header ...string) int {
 		r := httptest.NewRequest(http.MethodGet, "/debug/pprof/goroutine?debug=1", nil)
 		r.Host, r.RemoteAddr = "localhost", remote
 		for i := 0; i+1 < len(header); i += 2 {
@@ -359,12 +360,12 @@ func TestNothingInternalIsShown(t *testing.T) {
 		c.ServeHTTP(w, r)
 		return w.Code
 	}
-	if got := []int{ask("192.0.2.1:5"), ask("127.0.0.1:5", "X-Forwarded-For", "192.0.2.1"),
-		ask("[::1]:5", "Forwarded", "for=192.0.2.1")}; !slices.Equal(got, []int{404, 404, 404}) {
+	if got := []int{status("192.0.2.1:5"), status("127.0.0.1:5", "X-Forwarded-For", "192.0.2.1"),
+		status("[::1]:5", "Forwarded", "for=192.0.2.1")}; !slices.Equal(got, []int{404, 404, 404}) {
 		t.Errorf("%v", got)
 	}
-	if got := ask("127.0.0.1:5"); got != 200 {
-		t.Errorf("from here: %d", got)
+	if got := status("127.0.0.1:5"); got != 200 {
+		t.Errorf("local request: status %d", got)
 	}
 	c.broker.panics = true
 	w := c.get(t, "/api/v1/topics")
@@ -378,31 +379,31 @@ func TestNothingInternalIsShown(t *testing.T) {
 	}
 }
 
-// Each answer of the API is told with its route's template; what is no API is not.
-func TestAnswersAreTold(t *testing.T) {
-	var told []string
+// Options.Served gets the route template of each API response, and is not called for other paths.
+func TestServedCallback(t *testing.T) {
+	var served []string
 	c := newConsole(t, func(o *Options) {
 		o.Served = func(began time.Time, method, route string, status int) {
 			if since := time.Since(began); since < 0 || since > time.Minute {
 				t.Errorf("%s took %v", route, since)
 			}
-			told = append(told, fmt.Sprint(method, " ", route, " ", status))
+			served = append(served, fmt.Sprint(method, " ", route, " ", status))
 		}
 	})
 	for _, path := range []string{"/api/v1/node", "/api/v1/topics/orders", "/api/v1/topics/secret-name",
 		"/api/v1/messages?limit=many", "/api/v1/none", "/healthz", "/"} {
 		c.get(t, path)
 	}
-	c.Server.o.Broker = nil // a handler that panics
-	if w := c.get(t, "/api/v1/node"); w.Code != http.StatusInternalServerError {
-		t.Errorf("a panic is answered with %d", w.Code)
+	c.broker.panics = true
+	if w := c.get(t, "/api/v1/topics"); w.Code != http.StatusInternalServerError {
+		t.Errorf("status after a panic: %d", w.Code)
 	}
 	want := []string{
 		"GET /api/v1/node 200", "GET /api/v1/topics/:topic 200", "GET /api/v1/topics/:topic 404",
-		"GET /api/v1/messages 400", "GET /api/v1/node 500",
+		"GET /api/v1/messages 400", "GET /api/v1/topics 500",
 	}
-	if !slices.Equal(told, want) {
-		t.Errorf("%q, want %q", told, want)
+	if !slices.Equal(served, want) {
+		t.Errorf("%q, want %q", served, want)
 	}
 }
 
@@ -417,7 +418,7 @@ func TestReadiness(t *testing.T) {
 			[]inspect.BrokerGroup{{Name: "broker-a", Member: 1, Leader: leader}}
 		c.broker.mu.Unlock()
 		if w := c.get(t, "/readyz"); w.Code != want {
-			t.Errorf("member %d leads: %d %s", leader, w.Code, w.Body)
+			t.Errorf("leader %d: %d %s", leader, w.Code, w.Body)
 		}
 	}
 	for lag, want := range map[int64]int{0: 200, 1_000_000: 503, -1: 503} {
@@ -468,12 +469,12 @@ func TestPageIsServed(t *testing.T) {
 		t.Errorf("%d bytes", w.Body.Len())
 	}
 	if _, err := New(Options{}); err == nil {
-		t.Error("a console without a broker")
+		t.Error("New accepted a nil Broker")
 	}
 }
 
-// Large answers are compressed for who can read that.
-func TestAnswersAreCompressed(t *testing.T) {
+// Large responses are compressed if the client accepts gzip.
+func TestCompression(t *testing.T) {
 	c := newConsole(t, nil)
 	for i := range 100 {
 		name := fmt.Sprint("topic-", i)
@@ -482,5 +483,23 @@ func TestAnswersAreCompressed(t *testing.T) {
 	w := c.get(t, "/api/v1/topics", "Accept-Encoding", "gzip")
 	if w.Header().Get("Content-Encoding") != "gzip" || w.Body.Len() > 4000 {
 		t.Errorf("%v, %d bytes", w.Header(), w.Body.Len())
+	}
+}
+
+// The POST routes are exactly those in the OpenAPI document.
+func TestPostRoutesMatchOpenAPI(t *testing.T) {
+	var doc struct{ Paths map[string]map[string]any }
+	if err := json.Unmarshal(api.Document, &doc); err != nil {
+		t.Fatal(err)
+	}
+	var want []string
+	for path, operations := range doc.Paths {
+		if operations["post"] != nil {
+			want = append(want, strings.NewReplacer("{", ":", "}", "").Replace(path))
+		}
+	}
+	slices.Sort(want)
+	if got := slices.Sorted(slices.Values(newConsole(t, nil).postRoutes)); !slices.Equal(got, want) {
+		t.Errorf("POST routes are %q, want %q", got, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -16,169 +17,181 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Person is who uses the console.
+// User is an authenticated user of the console.
 type Person struct {
 	Name      string
 	MayChange bool
-	Super     bool // may change users
-	// Mark is another one when the person's secret is: a session that began with the old one is over.
+	Super     bool // may manage users
+	// Mark changes whenever the user's secret does, which invalidates existing sessions.
 	Mark string
 }
 
-// People are those who may use the console: who is a user of the cluster and may look at it.
+// People authenticates console users and checks their permissions.
 type People interface {
-	// SignIn refuses a name with a wrong secret, and a person, whom it gives then, who may not look.
+	// SignIn verifies a name and secret. If they are correct but the user may not view the cluster,
+	// it returns both the user and an error.
 	SignIn(name, secret string, from netip.Addr) (Person, error)
-	// Person is a person as of now; false: it may not look any more.
+	// Person returns a user's current state, or false if the user may no longer view the cluster.
 	Person(name string, from netip.Addr) (Person, bool)
-	// MayRead refuses who may not read what is in a topic's messages. A retry topic and dead letters are their group's.
+	// MayRead returns an error unless the user may read a topic's messages. Retry and dead-letter
+	// topics use the permissions of their consumer group.
 	MayRead(name string, topic []byte, from netip.Addr) error
-	// MaySend refuses who may not send to a topic.
+	// MaySend returns an error unless the user may send to a topic.
 	MaySend(name string, topic []byte, from netip.Addr) error
-	// Update on the cluster allows every change in the console, unless a policy denies it for the resource. These
-	// methods return an error if one does: for a topic's settings and offsets, for a consumer group, and for canceling
-	// or deciding a topic's messages.
+	// The Update permission on the cluster allows every change in the console, unless a policy
+	// denies it for the resource. These methods return an error if one does: for a topic's settings
+	// and offsets, for a consumer group, and for canceling or deciding a topic's messages.
 	MayChangeTopic(name, topic string, from netip.Addr) error
 	MayChangeGroup(name, group string, from netip.Addr) error
 	MayChangeMessages(name, topic string, from netip.Addr) error
 }
 
-// Limits of sessions (OWASP ASVS 5.0, V7).
+// Session limits (OWASP ASVS 5.0, V7).
 const (
-	sessionIdle  = 30 * time.Minute
-	sessionWhole = 12 * time.Hour
-	sessionsMax  = 10_000
-	triesMax     = 10  // wrong secrets of one user from one address within triesFor
-	triesOfAddr  = 100 // and of all users: many people may come through one proxy
-	triesFor     = time.Minute
-	sessionName  = "contrail-session"
+	sessionIdle     = 30 * time.Minute
+	sessionLifetime = 12 * time.Hour
+	maxSessions     = 10_000
+	maxUserFailures = 10  // failed sign-ins per user and address within failureWindow
+	maxAddrFailures = 100 // per address for all users, who may share a proxy
+	failureWindow   = time.Minute
+	sessionCookie   = "contrail-session"
 )
 
-// sessions are kept in memory: who was signed in before a restart signs in again.
+// sessions holds the active sessions and the counts of failed sign-ins. They are in memory, so a
+// restart signs everyone out.
 type sessions struct {
-	mu    sync.Mutex
-	by    map[string]*session // by the cookie's value
-	tries map[triedBy]*tried
+	mu       sync.Mutex
+	byToken  map[string]*session // by cookie value
+	failures map[failureKey]*failureCount
 }
 
-type triedBy struct {
+type failureKey struct {
 	addr netip.Addr
-	user string // "": all
+	user string // "" counts all users
 }
 
 type session struct {
-	who         Person
+	user        Person
 	began, seen time.Time
 }
 
-type tried struct {
+type failureCount struct {
 	n     int
 	since time.Time
 }
 
-func (k *session) over(now time.Time) bool {
-	return now.Sub(k.seen) > sessionIdle || now.Sub(k.began) > sessionWhole
+func (k *session) expired(now time.Time) bool {
+	return now.Sub(k.seen) > sessionIdle || now.Sub(k.began) > sessionLifetime
 }
 
-// begin gives a new session's token.
-func (s *sessions) begin(now time.Time, who Person) string {
+// begin creates a session and returns its token.
+func (s *sessions) begin(now time.Time, user Person) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.by) >= sessionsMax {
-		for token, k := range s.by {
-			if k.over(now) || len(s.by) >= sessionsMax { // the others sign in again
-				delete(s.by, token)
+	if len(s.byToken) >= maxSessions {
+		for token, k := range s.byToken {
+			if k.expired(now) || len(s.byToken) >= maxSessions { // if still full, evict an arbitrary session
+				delete(s.byToken, token)
 			}
 		}
 	}
-	if s.by == nil {
-		s.by = map[string]*session{}
+	if s.byToken == nil {
+		s.byToken = map[string]*session{}
 	}
 	token := rand.Text()
-	s.by[token] = &session{who, now, now}
+	s.byToken[token] = &session{user, now, now}
 	return token
 }
 
 func (s *sessions) find(now time.Time, token string) (Person, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := s.by[token]
+	k := s.byToken[token]
 	if k == nil {
 		return Person{}, false
 	}
-	if k.over(now) {
-		delete(s.by, token)
+	if k.expired(now) {
+		delete(s.byToken, token)
 		return Person{}, false
 	}
 	k.seen = now
-	return k.who, true
+	return k.user, true
 }
 
 func (s *sessions) end(token string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.by, token)
+	delete(s.byToken, token)
 }
 
-// mayTry says whether an address may try another secret of a user.
-func (s *sessions) mayTry(now time.Time, by triedBy) bool {
+// mayTry reports whether another sign-in attempt is allowed for this address and user.
+func (s *sessions) mayTry(now time.Time, key failureKey) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.wrongs(now, by) < triesMax && s.wrongs(now, triedBy{addr: by.addr}) < triesOfAddr
+	return s.recentFailures(now, key) < maxUserFailures && s.recentFailures(now, failureKey{addr: key.addr}) < maxAddrFailures
 }
 
-func (s *sessions) wrongs(now time.Time, by triedBy) int {
-	if t := s.tries[by]; t != nil && now.Sub(t.since) <= triesFor {
+func (s *sessions) recentFailures(now time.Time, key failureKey) int {
+	if t := s.failures[key]; t != nil && now.Sub(t.since) <= failureWindow {
 		return t.n
 	}
 	return 0
 }
 
-func (s *sessions) wrong(now time.Time, by triedBy) {
+func (s *sessions) addFailure(now time.Time, key failureKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, k := range []triedBy{by, {addr: by.addr}} {
-		if s.tries == nil || len(s.tries) >= sessionsMax {
-			s.tries = map[triedBy]*tried{}
+	for _, k := range []failureKey{key, {addr: key.addr}} {
+		if s.failures == nil || len(s.failures) >= maxSessions {
+			s.failures = map[failureKey]*failureCount{}
 		}
-		if s.wrongs(now, k) == 0 {
-			s.tries[k] = &tried{since: now}
+		if s.recentFailures(now, k) == 0 {
+			s.failures[k] = &failureCount{since: now}
 		}
-		s.tries[k].n++
+		s.failures[k].n++
 	}
 }
 
-// addrOf is where a request comes from: of a proxy's clients, the proxy.
+// addrOf returns the peer address of a request, which is the proxy's address if there is one.
 func addrOf(r *http.Request) netip.Addr {
-	a, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero address is in no policy's networks
+	a, _ := netip.ParseAddrPort(r.RemoteAddr) // on error, the zero address matches no network in a policy
 	return a.Addr().Unmap()
 }
 
-type personKey struct{}
+type userKey struct{}
 
-// personOf is who asks; nil: the console has no access control.
-func personOf(r *http.Request) *Person {
-	p, _ := r.Context().Value(personKey{}).(*Person)
+// userOf returns the request's authenticated user, or nil if sign-in is not required.
+func userOf(r *http.Request) *Person {
+	p, _ := r.Context().Value(userKey{}).(*Person)
 	return p
 }
 
-// identified finds out who asks, and refuses who may not.
-func (s *Server) identified(r *http.Request) (*http.Request, error) {
-	if s.o.People == nil || s.forEverybody(r) {
+// authenticator identifies the user of each request and serves the session endpoints.
+type authenticator struct {
+	localMetrics bool
+	log          *slog.Logger
+	users        People // may be nil
+	sessions     sessions
+}
+
+// authenticate returns r with its user in the context. It rejects unauthenticated requests, and
+// POSTs from read-only users.
+func (s *authenticator) authenticate(r *http.Request) (*http.Request, error) {
+	if s.users == nil || s.isPublic(r) {
 		return r, nil
 	}
-	who, err := s.who(r)
+	user, err := s.identify(r)
 	if err != nil {
 		return r, err
 	}
-	if r.Method == http.MethodPost && !who.MayChange {
-		return r, &problem{Status: http.StatusForbidden, Title: "you may look, and change nothing",
-			Detail: "user " + who.Name, Next: "ask for Update on the cluster (contrail user allow)"}
+	if r.Method == http.MethodPost && !user.MayChange {
+		return r, &problem{Status: http.StatusForbidden, Title: "you have read-only access",
+			Detail: "user " + user.Name, Next: "ask for the Update permission on the cluster (contrail user allow)"}
 	}
-	ctx, from := context.WithValue(r.Context(), personKey{}, &who), addrOf(r)
-	if !who.Super {
+	ctx, from := context.WithValue(r.Context(), userKey{}, &user), addrOf(r)
+	if !user.Super {
 		ctx = context.WithValue(ctx, readableKey{},
-			func(topic string) bool { return s.o.People.MayRead(who.Name, []byte(topic), from) == nil })
+			func(topic string) bool { return s.users.MayRead(user.Name, []byte(topic), from) == nil })
 	}
 	return r.WithContext(ctx), nil
 }
@@ -190,9 +203,9 @@ var errSignedOut = errors.New("the user was disabled, or its secret or rights ch
 
 // whileAllowed returns r with a context that ends when its user loses access, so that streams and exports end too. The
 // caller must call stop.
-func (s *Server) whileAllowed(r *http.Request) (_ *http.Request, stop func()) {
-	who := personOf(r)
-	if who == nil {
+func (s *authenticator) whileAllowed(r *http.Request) (_ *http.Request, stop func()) {
+	user := userOf(r)
+	if user == nil {
 		return r, func() {}
 	}
 	ctx, cancel := context.WithCancelCause(r.Context())
@@ -204,7 +217,7 @@ func (s *Server) whileAllowed(r *http.Request) (_ *http.Request, stop func()) {
 			case <-ctx.Done():
 				return
 			case <-tick.C:
-				if now, ok := s.o.People.Person(who.Name, addrOf(r)); !ok || now.Mark != who.Mark {
+				if now, ok := s.users.Person(user.Name, addrOf(r)); !ok || now.Mark != user.Mark {
 					cancel(errSignedOut)
 				}
 			}
@@ -215,14 +228,14 @@ func (s *Server) whileAllowed(r *http.Request) (_ *http.Request, stop func()) {
 
 const sessionPath = "/api/v1/session"
 
-// forEverybody reports whether r needs no sign-in: the static page, the session endpoints and the health checks. With
-// LocalMetrics, so does a local request for /metrics.
-func (s *Server) forEverybody(r *http.Request) bool {
+// isPublic reports whether r needs no sign-in: the static files, the session endpoints and the
+// health checks. With LocalMetrics, neither does a local request for /metrics.
+func (s *authenticator) isPublic(r *http.Request) bool {
 	switch p := r.URL.Path; {
 	case p == sessionPath, p == sessionPath+"/end", p == "/healthz", p == "/readyz":
 		return true
 	case p == "/metrics":
-		return s.o.LocalMetrics && fromHere(r)
+		return s.localMetrics && isLocal(r)
 	case strings.HasPrefix(p, "/debug/"):
 		return false
 	default:
@@ -230,11 +243,11 @@ func (s *Server) forEverybody(r *http.Request) bool {
 	}
 }
 
-// who asks: by a session, or by name and secret with each request, as tools do.
-func (s *Server) who(r *http.Request) (Person, error) {
-	if c, err := r.Cookie(sessionName); err == nil {
+// identify returns the user of a request, from its session cookie or its HTTP Basic credentials.
+func (s *authenticator) identify(r *http.Request) (Person, error) {
+	if c, err := r.Cookie(sessionCookie); err == nil {
 		if then, ok := s.sessions.find(time.Now(), c.Value); ok {
-			if now, ok := s.o.People.Person(then.Name, addrOf(r)); ok && now.Mark == then.Mark {
+			if now, ok := s.users.Person(then.Name, addrOf(r)); ok && now.Mark == then.Mark {
 				return now, nil
 			}
 			s.sessions.end(c.Value)
@@ -243,76 +256,76 @@ func (s *Server) who(r *http.Request) (Person, error) {
 	if name, secret, ok := r.BasicAuth(); ok {
 		return s.signIn(r, name, secret)
 	}
-	return Person{}, &problem{Status: http.StatusUnauthorized, Title: "sign in first",
-		Detail: "this cluster has access control on",
-		Next:   "sign in on the page, or send a user's name and secret (HTTP Basic)"}
+	return Person{}, &problem{Status: http.StatusUnauthorized, Title: "authentication required",
+		Detail: "access control is enabled on this cluster",
+		Next:   "sign in to the console, or send a user name and secret with HTTP Basic authentication"}
 }
 
-func (s *Server) signIn(r *http.Request, name, secret string) (Person, error) {
+func (s *authenticator) signIn(r *http.Request, name, secret string) (Person, error) {
 	addr := addrOf(r)
-	by := triedBy{addr, clip(name)}
-	if !s.sessions.mayTry(time.Now(), by) {
+	key := failureKey{addr, clip(name)}
+	if !s.sessions.mayTry(time.Now(), key) {
 		return Person{}, &problem{
-			Status: http.StatusTooManyRequests, Title: "too many wrong secrets", Next: "wait a minute",
-			Detail: fmt.Sprintf("%d of a user, or %d of all, within a minute from %v", triesMax, triesOfAddr, addr),
+			Status: http.StatusTooManyRequests, Title: "too many failed sign-in attempts", Next: "wait a minute",
+			Detail: fmt.Sprintf("the limit is %d per user and %d in total per minute from %v", maxUserFailures, maxAddrFailures, addr),
 		}
 	}
-	who, err := s.o.People.SignIn(name, secret, addr)
-	if err != nil && who.Name != "" {
-		return Person{}, &problem{Status: http.StatusForbidden, Title: "you may not look at this cluster",
-			Detail: clip(err.Error()), Next: "ask for Get on the cluster (contrail user allow)"}
+	user, err := s.users.SignIn(name, secret, addr)
+	if err != nil && user.Name != "" {
+		return Person{}, &problem{Status: http.StatusForbidden, Title: "you may not view this cluster",
+			Detail: clip(err.Error()), Next: "ask for the Get permission on the cluster (contrail user allow)"}
 	}
 	if err != nil {
-		s.sessions.wrong(time.Now(), by)
-		s.o.Log.Warn("console: not signed in", "id", idOf(r), "user", clip(name), "address", addr,
+		s.sessions.addFailure(time.Now(), key)
+		s.log.Warn("console: sign-in failed", "id", idOf(r), "user", clip(name), "address", addr,
 			"err", clip(err.Error()))
-		return Person{}, &problem{Status: http.StatusUnauthorized, Title: "not signed in", Detail: clip(err.Error()),
-			Next: "look at name and secret"}
+		return Person{}, &problem{Status: http.StatusUnauthorized, Title: "sign-in failed", Detail: clip(err.Error()),
+			Next: "check the user name and secret"}
 	}
-	return who, nil
+	return user, nil
 }
 
-// session tells who is signed in.
-func (s *Server) session(c echo.Context) error {
-	if s.o.People == nil {
-		return s.json(c, api.Session{})
+// session returns the signed-in user.
+func (s *authenticator) session(c echo.Context) error {
+	if s.users == nil {
+		return writeJSON(c, api.Session{})
 	}
-	who, err := s.who(c.Request())
+	user, err := s.identify(c.Request())
 	if err != nil {
-		return s.json(c, api.Session{Needed: true})
+		return writeJSON(c, api.Session{Needed: true})
 	}
-	return s.json(c, api.Session{Needed: true, Name: who.Name, MayChange: who.MayChange})
+	return writeJSON(c, api.Session{Needed: true, Name: user.Name, MayChange: user.MayChange})
 }
 
-func (s *Server) beginSession(c echo.Context) error {
+func (s *authenticator) beginSession(c echo.Context) error {
 	var b api.SignIn
-	if err := jsonBody(c, changeBytesMax, &b); err != nil {
+	if err := jsonBody(c, maxRequestBytes, &b); err != nil {
 		return err
 	}
-	if s.o.People == nil {
-		return s.json(c, api.Session{})
+	if s.users == nil {
+		return writeJSON(c, api.Session{})
 	}
-	who, err := s.signIn(c.Request(), b.Name, b.Secret)
+	user, err := s.signIn(c.Request(), b.Name, b.Secret)
 	if err != nil {
 		return err
 	}
-	s.setCookie(c, s.sessions.begin(time.Now(), who), int(sessionWhole.Seconds()))
-	s.o.Log.Info("console: signed in", "id", idOf(c.Request()), "user", who.Name, "address", c.Request().RemoteAddr)
-	return s.json(c, api.Session{Needed: true, Name: who.Name, MayChange: who.MayChange})
+	setCookie(c, s.sessions.begin(time.Now(), user), int(sessionLifetime.Seconds()))
+	s.log.Info("console: signed in", "id", idOf(c.Request()), "user", user.Name, "address", c.Request().RemoteAddr)
+	return writeJSON(c, api.Session{Needed: true, Name: user.Name, MayChange: user.MayChange})
 }
 
-func (s *Server) endSession(c echo.Context) error {
-	if k, err := c.Cookie(sessionName); err == nil {
+func (s *authenticator) endSession(c echo.Context) error {
+	if k, err := c.Cookie(sessionCookie); err == nil {
 		s.sessions.end(k.Value)
 	}
-	s.setCookie(c, "", -1)
-	return s.json(c, api.Session{Needed: s.o.People != nil})
+	setCookie(c, "", -1)
+	return writeJSON(c, api.Session{Needed: s.users != nil})
 }
 
-func (s *Server) setCookie(c echo.Context, value string, seconds int) {
+func setCookie(c echo.Context, value string, seconds int) {
 	r := c.Request()
 	c.SetCookie(&http.Cookie{
-		Name: sessionName, Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: sessionCookie, Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https",
 	})
 }

@@ -14,59 +14,59 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// people are users by name; the secret is the name twice.
-type people struct {
+// fakeUsers holds users by name. Each user's secret is its name repeated twice.
+type fakeUsers struct {
 	mu sync.Mutex
 	by map[string]Person
 }
 
-func (p *people) SignIn(name, secret string, from netip.Addr) (Person, error) {
-	who, ok := p.Person(name, from)
+func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (Person, error) {
+	user, ok := p.Person(name, from)
 	if !ok || secret != name+name {
 		return Person{}, errors.New("no user has this name and secret")
 	}
-	if who.Mark == "blind" {
-		return who, errors.New("no policy allows Get")
+	if user.Mark == "blind" {
+		return user, errors.New("no policy allows Get")
 	}
-	return who, nil
+	return user, nil
 }
 
-func (p *people) Person(name string, _ netip.Addr) (Person, bool) {
+func (p *fakeUsers) Person(name string, _ netip.Addr) (Person, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	who, ok := p.by[name]
-	return who, ok
+	user, ok := p.by[name]
+	return user, ok
 }
 
-// MayRead: ann reads no messages.
-func (p *people) MayRead(name string, _ []byte, _ netip.Addr) error {
+// MayRead denies ann all topics.
+func (p *fakeUsers) MayRead(name string, _ []byte, _ netip.Addr) error {
 	if name == "ann" {
 		return errors.New("no policy allows it")
 	}
 	return nil
 }
 
-// MaySend: bob sends nothing.
-func (p *people) MaySend(name string, _ []byte, _ netip.Addr) error {
+// MaySend denies bob all topics.
+func (p *fakeUsers) MaySend(name string, _ []byte, _ netip.Addr) error {
 	if name == "bob" {
 		return errors.New("no policy allows Pub")
 	}
 	return nil
 }
 
-func (p *people) set(who Person) {
+func (p *fakeUsers) set(user Person) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.by[who.Name] = who
+	p.by[user.Name] = user
 }
 
-func peopled(t *testing.T) (*console, *people, *recorded) {
-	rec := &recorded{}
-	p := &people{by: map[string]Person{"root": {"root", true, true, "1"}, "ann": {"ann", false, false, "1"}}}
+func withUsers(t *testing.T) (*console, *fakeUsers, *fakeCluster) {
+	rec := &fakeCluster{}
+	p := &fakeUsers{by: map[string]Person{"root": {"root", true, true, "1"}, "ann": {"ann", false, false, "1"}}}
 	return newConsole(t, func(o *Options) { o.People, o.Cluster = p, rec }), p, rec
 }
 
-func ask(c *console, method, path string, change ...func(*http.Request)) *httptest.ResponseRecorder {
+func request(c *console, method, path string, change ...func(*http.Request)) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, "http://127.0.0.1:8080"+path, strings.NewReader("{}"))
 	r.Header.Set("Content-Type", "application/json")
 	for _, f := range change {
@@ -77,7 +77,7 @@ func ask(c *console, method, path string, change ...func(*http.Request)) *httpte
 	return w
 }
 
-// signedIn gives the session of a person.
+// signedIn signs a user in and returns a function that adds the session cookie to a request.
 func signedIn(t *testing.T, c *console, name string) func(*http.Request) {
 	t.Helper()
 	w := post(c, "/session", `{"name":"`+name+`","secret":"`+name+name+`"}`)
@@ -89,58 +89,58 @@ func signedIn(t *testing.T, c *console, name string) func(*http.Request) {
 	return func(r *http.Request) { r.AddCookie(cookies[0]) }
 }
 
-// TestNothingIsShownToStrangers: of the API and the metrics; the page itself holds nothing.
-func TestNothingIsShownToStrangers(t *testing.T) {
-	c, _, rec := peopled(t)
+// The API and the metrics require sign-in. The static files contain no data, so they do not.
+func TestSignInRequired(t *testing.T) {
+	c, _, rec := withUsers(t)
 	for _, path := range []string{"/api/v1/overview", "/api/v1/messages", "/api/v1/live", "/api/v1/openapi.json",
 		"/api/v1/groups/billing", "/metrics", "/debug/pprof/heap", "/api/nothing"} {
-		if w := ask(c, http.MethodGet, path); w.Code != http.StatusUnauthorized {
+		if w := request(c, http.MethodGet, path); w.Code != http.StatusUnauthorized {
 			t.Errorf("%s: %d", path, w.Code)
 		}
 	}
-	if w := ask(c, http.MethodPost, "/api/v1/cluster/nodes/2/drain"); w.Code != http.StatusUnauthorized ||
+	if w := request(c, http.MethodPost, "/api/v1/cluster/nodes/2/drain"); w.Code != http.StatusUnauthorized ||
 		len(rec.calls) > 0 {
-		t.Errorf("%d, told %v", w.Code, rec.calls)
+		t.Errorf("%d, calls %v", w.Code, rec.calls)
 	}
 	for _, path := range []string{"/", "/groups", "/healthz", sessionPath} {
-		if w := ask(c, http.MethodGet, path); w.Code == http.StatusUnauthorized {
+		if w := request(c, http.MethodGet, path); w.Code == http.StatusUnauthorized {
 			t.Errorf("%s: %d", path, w.Code)
 		}
 	}
-	if s := answer[api.Session](t, ask(c, http.MethodGet, sessionPath)); s != (api.Session{Needed: true}) {
+	if s := decode[api.Session](t, request(c, http.MethodGet, sessionPath)); s != (api.Session{Needed: true}) {
 		t.Errorf("%+v", s)
 	}
 }
 
-// TestWhoMayLookMayNotAct, and acts are in the log under the person's name.
-func TestWhoMayLookMayNotAct(t *testing.T) {
-	c, _, rec := peopled(t)
+// A read-only user can read but cannot make changes.
+func TestReadOnlyUser(t *testing.T) {
+	c, _, rec := withUsers(t)
 	ann, root := signedIn(t, c, "ann"), signedIn(t, c, "root")
-	if w := ask(c, http.MethodGet, "/api/v1/overview", ann); w.Code != http.StatusOK {
+	if w := request(c, http.MethodGet, "/api/v1/overview", ann); w.Code != http.StatusOK {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	if w := ask(c, http.MethodPost, "/api/v1/cluster/nodes/2/drain", ann); w.Code != http.StatusForbidden ||
+	if w := request(c, http.MethodPost, "/api/v1/cluster/nodes/2/drain", ann); w.Code != http.StatusForbidden ||
 		len(rec.calls) > 0 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	if w := ask(c, http.MethodPost, "/api/v1/cluster/nodes/2/drain", root); w.Code != http.StatusOK ||
+	if w := request(c, http.MethodPost, "/api/v1/cluster/nodes/2/drain", root); w.Code != http.StatusOK ||
 		len(rec.calls) != 1 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	if answer[api.Actions](t, ask(c, http.MethodGet, "/api/v1/actions", ann)).Allowed {
-		t.Error("it is offered what is refused")
+	if decode[api.Actions](t, request(c, http.MethodGet, "/api/v1/actions", ann)).Allowed {
+		t.Error("actions are offered to a read-only user")
 	}
 	basic := func(r *http.Request) { r.SetBasicAuth("root", "rootroot") }
-	if w := ask(c, http.MethodGet, "/api/v1/overview", basic); w.Code != http.StatusOK {
-		t.Errorf("with each request: %d %s", w.Code, w.Body)
+	if w := request(c, http.MethodGet, "/api/v1/overview", basic); w.Code != http.StatusOK {
+		t.Errorf("with Basic authentication: %d %s", w.Code, w.Body)
 	}
 }
 
-// TestSessionsEnd: by signing out, with the user, with another secret, and by time.
+// A session ends on sign-out, on a change of secret, with the user's deletion, and when it expires.
 func TestSessionsEnd(t *testing.T) {
-	c, p, _ := peopled(t)
+	c, p, _ := withUsers(t)
 	for name, end := range map[string]func(func(*http.Request)){
-		"signed out":        func(as func(*http.Request)) { ask(c, http.MethodPost, sessionPath+"/end", as) },
+		"signed out":        func(as func(*http.Request)) { request(c, http.MethodPost, sessionPath+"/end", as) },
 		"another secret":    func(func(*http.Request)) { p.set(Person{"ann", false, false, "2"}) },
 		"the user is gone":  func(func(*http.Request)) { p.mu.Lock(); delete(p.by, "ann"); p.mu.Unlock() },
 		"another's session": func(as func(*http.Request)) {},
@@ -148,10 +148,10 @@ func TestSessionsEnd(t *testing.T) {
 		p.set(Person{"ann", false, false, "1"})
 		as := signedIn(t, c, "ann")
 		if name == "another's session" {
-			as = func(r *http.Request) { r.AddCookie(&http.Cookie{Name: sessionName, Value: "guessed"}) }
+			as = func(r *http.Request) { r.AddCookie(&http.Cookie{Name: sessionCookie, Value: "guessed"}) }
 		}
 		end(as)
-		if w := ask(c, http.MethodGet, "/api/v1/overview", as); w.Code != http.StatusUnauthorized {
+		if w := request(c, http.MethodGet, "/api/v1/overview", as); w.Code != http.StatusUnauthorized {
 			t.Errorf("%s: %d", name, w.Code)
 		}
 	}
@@ -159,28 +159,28 @@ func TestSessionsEnd(t *testing.T) {
 	began := time.Now()
 	token := s.begin(began, Person{Name: "ann"})
 	if _, ok := s.find(began.Add(sessionIdle-time.Second), token); !ok {
-		t.Error("it ended too soon")
+		t.Error("the session expired too early")
 	}
 	if _, ok := s.find(began.Add(2*sessionIdle), token); ok {
-		t.Error("it lasts without a request")
+		t.Error("an idle session did not expire")
 	}
 	token = s.begin(began, Person{Name: "ann"})
 	at := began
-	for ; at.Sub(began) <= sessionWhole; at = at.Add(sessionIdle / 2) {
+	for ; at.Sub(began) <= sessionLifetime; at = at.Add(sessionIdle / 2) {
 		s.find(at, token)
 	}
 	if _, ok := s.find(at, token); ok {
-		t.Error("it lasts for ever")
+		t.Error("an active session outlived its maximum lifetime")
 	}
 }
 
-// TestSecretsCannotBeTriedForLong, and a right one is not told from a wrong one then.
-func TestSecretsCannotBeTriedForLong(t *testing.T) {
-	c, _, _ := peopled(t)
-	for i := range triesMax + 1 {
+// After too many failures, even the correct secret is rejected.
+func TestSignInRateLimit(t *testing.T) {
+	c, _, _ := withUsers(t)
+	for i := range maxUserFailures + 1 {
 		w := post(c, "/session", `{"name":"root","secret":"wrong"}`)
 		if want := map[bool]int{false: http.StatusUnauthorized,
-			true: http.StatusTooManyRequests}[i >= triesMax]; w.Code != want {
+			true: http.StatusTooManyRequests}[i >= maxUserFailures]; w.Code != want {
 			t.Errorf("try %d: %d", i, w.Code)
 		}
 	}
@@ -189,14 +189,14 @@ func TestSecretsCannotBeTriedForLong(t *testing.T) {
 	}
 }
 
-// TestWhoMayLookReadsNoMessages that no policy lets him read: bodies are the topics' users'.
-func TestWhoMayLookReadsNoMessages(t *testing.T) {
-	c, _, _ := peopled(t)
+// Permission to view the cluster does not include message bodies.
+func TestBodiesRequireReadPermission(t *testing.T) {
+	c, _, _ := withUsers(t)
 	c.broker.store(1000, 0, 0, []byte("a secret"), "UNIQ_KEY", "ID1")
 	for _, name := range []string{"ann", "root"} {
 		as := signedIn(t, c, name)
 		for _, what := range []string{"/body", "/raw"} {
-			w := ask(c, http.MethodGet, "/api/v1/messages/ID1"+what, as)
+			w := request(c, http.MethodGet, "/api/v1/messages/ID1"+what, as)
 			if shown := strings.Contains(w.Body.String(), "a secret"); shown != (name == "root") {
 				t.Errorf("%s for %s: %d %s", what, name, w.Code, w.Body)
 			}
@@ -204,9 +204,9 @@ func TestWhoMayLookReadsNoMessages(t *testing.T) {
 	}
 }
 
-// TestUsersAreNotChangedBeforeAnybodySignsIn.
-func TestUsersAreNotChangedBeforeAnybodySignsIn(t *testing.T) {
-	c := newConsole(t, func(o *Options) { o.Access, o.Cluster = noAccess{}, &recorded{} })
+// Users cannot be changed through a console that requires no sign-in.
+func TestUserChangesRequireSignIn(t *testing.T) {
+	c := newConsole(t, func(o *Options) { o.Access, o.Cluster = noAccess{}, &fakeCluster{} })
 	wantProblem(t, post(c, "/access/users/eve", `{"act":"create","super":true}`), http.StatusConflict, "contrail user")
 }
 
@@ -215,34 +215,34 @@ type (
 	noAccess  struct{ anyAccess }
 )
 
-// TestWhoMayNotLookIsToldSo: it is no wrong secret, and counts as none.
-func TestWhoMayNotLookIsToldSo(t *testing.T) {
-	c, p, _ := peopled(t)
+// A missing Get permission is reported as such, and does not count as a failed sign-in.
+func TestSignInWithoutGetPermission(t *testing.T) {
+	c, p, _ := withUsers(t)
 	p.set(Person{Name: "bob", Mark: "blind"})
-	for range triesMax + 1 {
+	for range maxUserFailures + 1 {
 		wantProblem(t, post(c, "/session", `{"name":"bob","secret":"bobbob"}`), http.StatusForbidden, "Get")
 	}
 }
 
-func (p *people) MayChangeTopic(string, string, netip.Addr) error    { return nil }
-func (p *people) MayChangeGroup(string, string, netip.Addr) error    { return nil }
-func (p *people) MayChangeMessages(string, string, netip.Addr) error { return nil }
+func (p *fakeUsers) MayChangeTopic(string, string, netip.Addr) error    { return nil }
+func (p *fakeUsers) MayChangeGroup(string, string, netip.Addr) error    { return nil }
+func (p *fakeUsers) MayChangeMessages(string, string, netip.Addr) error { return nil }
 
 func TestLocalRequestsWithoutSignIn(t *testing.T) {
 	local := func(r *http.Request) { r.RemoteAddr = "127.0.0.1:4000" }
-	p := &people{by: map[string]Person{}}
+	p := &fakeUsers{by: map[string]Person{}}
 	metrics := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	open := newConsole(t, func(o *Options) { o.People, o.Metrics, o.LocalMetrics = p, metrics, true })
 	closed := newConsole(t, func(o *Options) { o.People, o.Metrics = p, metrics })
-	if w := ask(open, http.MethodGet, "/metrics", local); w.Code != http.StatusOK {
+	if w := request(open, http.MethodGet, "/metrics", local); w.Code != http.StatusOK {
 		t.Errorf("a local scrape got %d", w.Code)
 	}
 	for name, w := range map[string]*httptest.ResponseRecorder{
-		"pprof":               ask(open, http.MethodGet, "/debug/pprof/heap", local),
-		"localMetrics is off": ask(closed, http.MethodGet, "/metrics", local),
-		"nginx with no header": ask(open, http.MethodGet, "/metrics", local,
+		"pprof":               request(open, http.MethodGet, "/debug/pprof/heap", local),
+		"localMetrics is off": request(closed, http.MethodGet, "/metrics", local),
+		"nginx with no header": request(open, http.MethodGet, "/metrics", local,
 			func(r *http.Request) { r.ProtoMinor = 0 }),
-		"X-Real-IP": ask(open, http.MethodGet, "/metrics", local,
+		"X-Real-IP": request(open, http.MethodGet, "/metrics", local,
 			func(r *http.Request) { r.Header.Set("X-Real-IP", "192.0.2.1") }),
 	} {
 		if w.Code != http.StatusUnauthorized {
@@ -252,7 +252,7 @@ func TestLocalRequestsWithoutSignIn(t *testing.T) {
 }
 
 func TestLiveStreamEndsWhenItsUserLosesAccess(t *testing.T) {
-	c, p, _ := peopled(t)
+	c, p, _ := withUsers(t)
 	server := httptest.NewServer(c)
 	defer server.Close()
 	r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+"/api/v1/live", nil)

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -16,54 +15,61 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Sizes of the overview's lists.
+// Limits on the overview's lists.
 const (
-	worstMax      = 10
-	unreadMax     = 10
-	happenedMax   = 50
-	happenedSince = 24 * time.Hour
+	maxWorst           = 10
+	maxUnread          = 10
+	maxOverviewEvents  = 50
+	overviewEventRange = 24 * time.Hour
 )
 
-func (s *Server) node(c echo.Context) error        { return s.json(c, s.o.Broker.InspectNode()) }
-func (s *Server) trailStatus(c echo.Context) error { return s.json(c, s.o.Trail.Status()) }
-
-func (s *Server) topics(c echo.Context) error {
-	return s.json(c, api.Topics{Topics: s.o.Broker.InspectTopics()})
+// stateService serves the broker's current state, and the trail's events and rates.
+type stateService struct {
+	broker Broker
+	trail  trail.Reader
+	slots  *querySlots
 }
 
-func (s *Server) topic(c echo.Context) error {
+func (s *stateService) node(c echo.Context) error        { return writeJSON(c, s.broker.InspectNode()) }
+func (s *stateService) trailStatus(c echo.Context) error { return writeJSON(c, s.trail.Status()) }
+
+func (s *stateService) topics(c echo.Context) error {
+	return writeJSON(c, api.Topics{Topics: s.broker.InspectTopics()})
+}
+
+func (s *stateService) topic(c echo.Context) error {
 	name, err := pathParam(c, "topic")
 	if err != nil {
 		return err
 	}
-	t, ok := s.o.Broker.InspectTopic(name)
+	t, ok := s.broker.InspectTopic(name)
 	if !ok {
-		return notFound("this broker has no such topic", name)
+		return notFound("no such topic", name)
 	}
-	return s.json(c, t)
+	return writeJSON(c, t)
 }
 
-func (s *Server) groups(c echo.Context) error {
-	return s.json(c, api.Groups{Groups: s.o.Broker.InspectGroups()})
+func (s *stateService) groups(c echo.Context) error {
+	return writeJSON(c, api.Groups{Groups: s.broker.InspectGroups()})
 }
 
-func (s *Server) group(c echo.Context) error {
+func (s *stateService) group(c echo.Context) error {
 	name, err := pathParam(c, "group")
 	if err != nil {
 		return err
 	}
-	g, ok := s.o.Broker.InspectGroup(name)
+	g, ok := s.broker.InspectGroup(name)
 	if !ok {
-		return notFound("this broker has no such consumer group", name)
+		return notFound("no such consumer group", name)
 	}
-	return s.json(c, g)
+	return writeJSON(c, g)
 }
 
-func (s *Server) clients(c echo.Context) error {
-	return s.json(c, api.Clients{Clients: s.o.Broker.InspectClients()})
+func (s *stateService) clients(c echo.Context) error {
+	return writeJSON(c, api.Clients{Clients: s.broker.InspectClients()})
 }
 
-func (s *Server) client(c echo.Context) error {
+func (s *stateService) client(c echo.Context) error {
 	id, err := pathParam(c, "client")
 	if err != nil {
 		return err
@@ -73,20 +79,32 @@ func (s *Server) client(c echo.Context) error {
 	if p.err != nil {
 		return p.err
 	}
-	d, ok := s.o.Broker.InspectClient(id, addr)
+	d, ok := s.broker.InspectClient(id, addr)
 	if !ok {
 		return notFound("no such client is connected to this node", id)
 	}
-	return s.json(c, d)
+	return writeJSON(c, d)
 }
 
-func (s *Server) overview(c echo.Context) error {
-	b := s.o.Broker
+// overviewService serves the console's first page.
+type overviewService struct {
+	broker   Broker
+	cluster  Cluster // may be nil
+	trail    trail.Reader
+	alerts   *alertService
+	events   *eventCache
+	findings *findingService
+	series   *series
+	slots    *querySlots
+}
+
+func (s *overviewService) overview(c echo.Context) error {
+	b := s.broker
 	topics, groups := b.InspectTopics(), b.InspectGroups()
-	o := api.Overview{Node: b.InspectNode(), Trail: s.o.Trail.Status(), Clients: len(b.InspectClients()),
-		Series: s.live.series.points()}
-	if s.o.Cluster != nil {
-		cluster := s.o.Cluster.Cluster()
+	o := api.Overview{Node: b.InspectNode(), Trail: s.trail.Status(), Clients: len(b.InspectClients()),
+		Series: s.series.points()}
+	if s.cluster != nil {
+		cluster := s.cluster.Cluster()
 		o.Changes, o.Nodes = cluster.Changes, cluster.Nodes
 	}
 	o.Topics, o.Unread, o.UnreadTopics = unread(topics)
@@ -96,16 +114,16 @@ func (s *Server) overview(c echo.Context) error {
 		}
 	}
 	o.Lag, o.Worst = lagOf(groups), worst(groups)
-	o.Odd = s.oddMembers(o.Worst)
-	o.Firing, o.Alarms = s.firing()
-	ctx, done, err := s.ask(c, requestTimeout)
+	o.Odd = s.findings.outlierConsumers(o.Worst)
+	o.Firing, o.Alarms = s.alerts.firingAlerts()
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	var proof trail.Proof
 	if err == nil {
-		o.Happenings, proof, err = s.happenedLately(ctx, time.Now())
+		o.Happenings, proof, err = s.events.recent(ctx, time.Now())
 		done()
 	}
 	o.Answer, o.Reason = answerOf(len(o.Happenings), proof, err)
-	return s.json(c, o)
+	return writeJSON(c, o)
 }
 
 // snapshotOf returns the backlog of a single requested group, or that of all groups as the overview lists it.
@@ -116,7 +134,8 @@ func snapshotOf(groups []inspect.Group, single bool) *api.Snapshot {
 	return &api.Snapshot{Lag: lagOf(groups), Groups: worst(groups)}
 }
 
-// answerOf classifies a query that returned n rows. No rows mean "nothing" only if the proof holds.
+// answerOf classifies a query that returned n rows. An empty result means "nothing" only if proof
+// shows that the trail is complete.
 func answerOf(n int, proof trail.Proof, err error) (trail.Answer, string) {
 	switch {
 	case errors.Is(err, errNoTrail):
@@ -129,8 +148,8 @@ func answerOf(n int, proof trail.Proof, err error) (trail.Answer, string) {
 	return trail.Found, ""
 }
 
-// unread counts the users' topics and names those with messages that no group reads, those with most first. What a
-// group is to have again, and what is dead, waits for nobody else.
+// unread returns the number of non-system topics, the names of the largest ones that have messages but no
+// consumer group, and the total number of those. Retry and dead-letter topics never count as unread.
 func unread(topics []inspect.Topic) (count int, names []string, all int) {
 	var found []inspect.Topic
 	for _, t := range topics {
@@ -146,14 +165,14 @@ func unread(topics []inspect.Topic) (count int, names []string, all int) {
 	slices.SortFunc(found, func(a, b inspect.Topic) int {
 		return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(a.Name, b.Name))
 	})
-	for _, t := range found[:min(len(found), unreadMax)] {
+	for _, t := range found[:min(len(found), maxUnread)] {
 		names = append(names, t.Name)
 	}
 	return count, names, len(found)
 }
 
-// worst are the groups with lag, that with the most first: those with the most messages, and those whose messages wait
-// longest, because a group may stand still with one.
+// worst returns the groups with the largest backlogs, plus those with the oldest, because a group
+// can be stuck on a single message. The result is sorted by backlog, largest first.
 func worst(groups []inspect.Group) []inspect.Group {
 	var found []inspect.Group
 	for _, g := range groups {
@@ -165,73 +184,59 @@ func worst(groups []inspect.Group) []inspect.Group {
 		return cmp.Or(cmp.Compare(b.LagMessages, a.LagMessages), cmp.Compare(a.Name, b.Name))
 	}
 	slices.SortFunc(found, most)
-	if len(found) <= worstMax {
+	if len(found) <= maxWorst {
 		return found
 	}
-	slices.SortStableFunc(found[worstMax:],
+	slices.SortStableFunc(found[maxWorst:],
 		func(a, b inspect.Group) int { return cmp.Compare(a.OldestWaiting, b.OldestWaiting) })
-	found = found[:min(len(found), 2*worstMax)]
+	found = found[:min(len(found), 2*maxWorst)]
 	slices.SortFunc(found, most)
 	return found
 }
 
-func (s *Server) happenings(c echo.Context) error {
+func (s *stateService) listEvents(c echo.Context) error {
 	p := paramsOf(c)
 	from, to := p.span(time.Now())
 	limit := p.limit()
 	if p.err != nil {
 		return p.err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	found, err := s.o.Trail.Happenings(ctx, from, to, limit)
+	found, err := s.trail.Happenings(ctx, from, to, limit)
 	if err != nil {
 		return trailFailed(err)
 	}
-	return s.json(c, api.Happenings{Happenings: found, Coverage: s.o.Trail.Coverage(ctx, from, to)})
+	return writeJSON(c, api.Happenings{Happenings: found, Coverage: s.trail.Coverage(ctx, from, to)})
 }
 
-func (s *Server) rates(c echo.Context) error {
+func (s *stateService) rates(c echo.Context) error {
 	p := paramsOf(c)
 	from, to := p.span(time.Now())
-	finest := max(time.Second.Microseconds(), (to-from+ratesPointMax-1)/ratesPointMax)
-	// clamped: never more points than a chart has pixels
+	finest := max(time.Second.Microseconds(), (to-from+maxRatePoints-1)/maxRatePoints)
+	// Limit the number of points to about the width of a chart in pixels.
 	step := max(p.duration("step", max(time.Minute.Microseconds(), (to-from)/60)), finest)
 	topic, group := p.text("topic"), p.text("group")
 	if p.err != nil {
 		return p.err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	found, err := s.o.Trail.Rates(ctx, from, to, step, topic, group)
+	found, err := s.trail.Rates(ctx, from, to, step, topic, group)
 	if err != nil {
 		return trailFailed(err)
 	}
-	return s.json(c, api.Rates{Rates: found, Coverage: s.o.Trail.Coverage(ctx, from, to)})
+	return writeJSON(c, api.Rates{Rates: found, Coverage: s.trail.Coverage(ctx, from, to)})
 }
 
-// trailFailed is the answer where the API has no place for a four-valued one.
+// trailFailed converts a trail error to a problem, for responses that have no answer field.
 func trailFailed(err error) error {
-	return &problem{Status: http.StatusServiceUnavailable, Title: "the trail does not answer",
-		Detail: clip(trail.Why(err)), Next: "see the trail's state; the broker itself is not concerned", Cause: err}
-}
-
-// ask takes a place among the requests to the trail. done gives it back.
-func (s *Server) ask(c echo.Context, timeout time.Duration) (ctx context.Context, done func(), err error) {
-	select {
-	case s.asking <- struct{}{}:
-	default:
-		return nil, nil, &problem{Status: http.StatusServiceUnavailable,
-			Title:  "too many questions to the trail at a time",
-			Detail: "all " + itoa(askingMax) + " places are taken", Next: "try again in a moment"}
-	}
-	ctx, cancel := context.WithTimeout(c.Request().Context(), timeout)
-	stop := context.AfterFunc(s.ended, cancel)
-	return ctx, func() { stop(); cancel(); <-s.asking }, nil
+	return &problem{Status: http.StatusServiceUnavailable, Title: "the trail is unavailable",
+		Detail: clip(trail.Why(err)), Next: "check the trail's status; message delivery is not affected", Cause: err}
 }

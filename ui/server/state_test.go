@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-func TestUnreadAreTopicsThatSomebodyShouldRead(t *testing.T) {
+func TestUnreadTopics(t *testing.T) {
 	count, names, all := unread([]inspect.Topic{
 		{Name: "audit", Messages: 3}, {Name: "orders", Messages: 9, Groups: []string{"billing"}}, {Name: "empty"},
 		{Name: "clicks", Messages: 7},
@@ -21,8 +21,9 @@ func TestUnreadAreTopicsThatSomebodyShouldRead(t *testing.T) {
 	}
 }
 
-// A client is found by its id, whatever is in it, and of several connections by its address.
-func TestClientsAreShownWithTheirSettings(t *testing.T) {
+// A client is found by its ID, which may contain any character, and by its address if several
+// connections share the ID.
+func TestClientDetail(t *testing.T) {
 	c := newConsole(t, nil)
 	id := "10.0.0.7@1#x/y%z"
 	want := inspect.ClientDetail{
@@ -37,11 +38,11 @@ func TestClientsAreShownWithTheirSettings(t *testing.T) {
 		},
 	}
 	c.broker.clients = append(c.broker.clients, want)
-	if got := answer[inspect.ClientDetail](t,
+	if got := decode[inspect.ClientDetail](t,
 		c.get(t, "/api/v1/clients/"+url.PathEscape(id)+"?addr=10.0.0.8:1")); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
-	if got := answer[inspect.ClientDetail](t, c.get(t, "/api/v1/clients/"+url.PathEscape(id))); got.Settings != nil ||
+	if got := decode[inspect.ClientDetail](t, c.get(t, "/api/v1/clients/"+url.PathEscape(id))); got.Settings != nil ||
 		got.Consumes[0].Model != "CLUSTERING" {
 		t.Errorf("%+v", got)
 	}

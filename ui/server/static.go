@@ -16,14 +16,14 @@ import (
 	"github.com/labstack/echo/v4"
 )
 
-// Limits of the page's files: they are kept in memory, compressed too.
+// The web application's files are held in memory, both plain and compressed.
 const (
-	staticBytesMax = 64 << 20
+	maxStaticBytes = 64 << 20
 	indexName      = "index.html"
-	assets         = "assets/" // whose names hold a hash of what is in them
+	assets         = "assets/" // files here have a content hash in their names
 )
 
-// static is the built page.
+// static serves the built web application.
 type static struct{ files map[string]*file }
 
 type file struct {
@@ -42,8 +42,8 @@ func newStatic(from fs.FS) (*static, error) {
 			return err
 		}
 		total += len(data)
-		if total > staticBytesMax {
-			return fmt.Errorf("the page's files are larger than %d bytes", staticBytesMax)
+		if total > maxStaticBytes {
+			return fmt.Errorf("the web application exceeds the limit of %d bytes", maxStaticBytes)
 		}
 		s.files[name], err = newFile(name, data)
 		return err
@@ -52,7 +52,7 @@ func newStatic(from fs.FS) (*static, error) {
 		return nil, fmt.Errorf("console: %w", err)
 	}
 	if s.files[indexName] == nil {
-		return nil, fmt.Errorf("console: the page has no %s", indexName)
+		return nil, fmt.Errorf("console: the web application has no %s", indexName)
 	}
 	return s, nil
 }
@@ -83,7 +83,7 @@ func newFile(name string, data []byte) (*file, error) {
 	return f, err
 }
 
-// page serves a file of the page, or index.html for an address that the page itself understands.
+// page serves a static file, or index.html for any other path so that the application can route it.
 func (s *Server) page(c echo.Context) error {
 	name := strings.TrimPrefix(path.Clean("/"+c.Request().URL.Path), "/")
 	if s.static == nil {
@@ -93,7 +93,7 @@ func (s *Server) page(c echo.Context) error {
 	switch {
 	case f != nil:
 	case strings.HasPrefix(name, assets):
-		return notFound("no such file", name) // a page for a script would only confuse
+		return notFound("no such file", name) // serving HTML in place of a script would hide the error
 	default:
 		f = s.static.files[indexName]
 	}

@@ -14,16 +14,22 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of the look for a message whose topic nobody told: an index answers each topic at once, but there may be many.
+// Limits on searching for a message whose topic is unknown. Each index lookup is fast, but there
+// may be many topics.
 const (
-	guessedTopicsMax = 500
+	maxGuessedTopics = 500
 	guessTimeout     = 2 * time.Second
 )
 
-// stored looks for a message in the broker's log: at the places that the trail knows, at the one that an offset message
-// id names, and by its UNIQ_KEY. It connects nowhere: an id that names another broker's address is not found here.
-func (s *Server) stored(ctx context.Context, id string, copies []trail.Message) (message.View, bool) {
-	for i := range copies { // the first is the one that was sent, later ones are retries
+// messageStore finds messages in the broker's log.
+type messageStore struct {
+	broker Broker
+}
+
+// stored finds a message in the local logs: at the positions that the trail recorded, at the position in an
+// offset message ID, or by its UNIQ_KEY. It never contacts the host in an offset message ID.
+func (s *messageStore) stored(ctx context.Context, id string, copies []trail.Message) (message.View, bool) {
+	for i := range copies { // the original comes first, then the retries
 		if v, ok := s.at(ctx, cmp.Or(copies[i].OffsetID, id), copies[i].Position); ok {
 			return v, true
 		}
@@ -34,38 +40,42 @@ func (s *Server) stored(ctx context.Context, id string, copies []trail.Message) 
 	return s.byKey(ctx, id, copies)
 }
 
-// ownPosition is the log position in an offset message id of a broker group that has a member here.
-func (s *Server) ownPosition(id string) (int64, bool) {
+// ownPosition returns the log position in an offset message ID, if the ID belongs to a broker group
+// known to this node.
+func (s *messageStore) ownPosition(id string) (int64, bool) {
 	host, position, err := message.ParseOffsetID(id)
-	n := s.o.Broker.InspectNode()
-	return position, err == nil && own(&n, host.String())
+	n := s.broker.InspectNode()
+	return position, err == nil && isOwnHost(&n, host.String())
 }
 
-// own says whether a message that has the address as its store host is in a log that this process has.
-func own(n *inspect.Node, addr string) bool { return addr == n.StoreHost || brokerAt(n, addr) != "" }
+// isOwnHost reports whether addr is the store host of a broker group known to this node.
+func isOwnHost(n *inspect.Node, addr string) bool {
+	return addr == n.StoreHost || brokerAt(n, addr) != ""
+}
 
-// foreign is the broker that an offset message id names, when it is another one. A client's own id (UNIQ_KEY) has the
-// same form with a process id where the upper half of a port would be, which is 0 in an offset message id.
-func foreign(id string, n *inspect.Node) (string, bool) {
+// foreignHost returns the broker address in an offset message ID if it belongs to another broker. A
+// UNIQ_KEY has the same format, but has a process ID where an offset message ID has the upper half
+// of the port, which is 0.
+func foreignHost(id string, n *inspect.Node) (string, bool) {
 	host, _, err := message.ParseOffsetID(id)
 	const portAt4 = 8
-	if err != nil || len(id) == 32 && id[portAt4:portAt4+4] != "0000" || host.Port() == 0 || own(n, host.String()) {
+	if err != nil || len(id) == 32 && id[portAt4:portAt4+4] != "0000" || host.Port() == 0 || isOwnHost(n, host.String()) {
 		return "", false
 	}
 	return host.String(), true
 }
 
-// at reads the message at a position and checks that it is the one.
-func (s *Server) at(ctx context.Context, id string, position int64) (message.View, bool) {
-	for _, raw := range s.o.Broker.MessagesAt(ctx, position) {
-		if v, err := message.Parse(raw); err == nil && is(v, id) {
+// at returns the message at a log position, if it has the given ID.
+func (s *messageStore) at(ctx context.Context, id string, position int64) (message.View, bool) {
+	for _, raw := range s.broker.MessagesAt(ctx, position) {
+		if v, err := message.Parse(raw); err == nil && hasID(v, id) {
 			return v, true
 		}
 	}
 	return nil, false
 }
 
-func is(v message.View, id string) bool {
+func hasID(v message.View, id string) bool {
 	return parse.SameID(id, uniqueKey(v)) || strings.EqualFold(offsetID(v), id)
 }
 
@@ -77,13 +87,13 @@ func offsetID(v message.View) string {
 	return string(message.AppendOffsetID(nil, v.StoreHost(), v.Position()))
 }
 
-// byKey asks the indexes of the topics that it may be in.
-func (s *Server) byKey(ctx context.Context, id string, copies []trail.Message) (message.View, bool) {
+// byKey looks a message ID up in the key index of each topic that it may be in.
+func (s *messageStore) byKey(ctx context.Context, id string, copies []trail.Message) (message.View, bool) {
 	ctx, cancel := context.WithTimeout(ctx, guessTimeout)
 	defer cancel()
 	for _, topic := range s.guessTopics(copies) {
 		for _, spelling := range parse.Spellings(id) {
-			found, err := s.o.Broker.Find(ctx, topic, spelling, true)
+			found, err := s.broker.Find(ctx, topic, spelling, true)
 			if ctx.Err() != nil {
 				return nil, false
 			}
@@ -100,7 +110,7 @@ func (s *Server) byKey(ctx context.Context, id string, copies []trail.Message) (
 	return nil, false
 }
 
-func (s *Server) guessTopics(copies []trail.Message) []string {
+func (s *messageStore) guessTopics(copies []trail.Message) []string {
 	var names []string
 	for i := range copies {
 		names = append(names, copies[i].Topic)
@@ -108,11 +118,11 @@ func (s *Server) guessTopics(copies []trail.Message) []string {
 	if len(names) > 0 {
 		return names
 	}
-	for _, t := range s.o.Broker.InspectTopics() {
+	for _, t := range s.broker.InspectTopics() {
 		if t.MessagesIn > 0 || t.Messages > 0 {
 			names = append(names, t.Name)
 		}
-		if len(names) == guessedTopicsMax {
+		if len(names) == maxGuessedTopics {
 			break
 		}
 	}
@@ -121,9 +131,9 @@ func (s *Server) guessTopics(copies []trail.Message) []string {
 
 // brokerOf returns the broker group whose log has v. The store host in v does not determine that, because the replica
 // that stored it may have moved or been removed.
-func (s *Server) brokerOf(v message.View, n *inspect.Node) string {
+func (s *messageStore) brokerOf(v message.View, n *inspect.Node) string {
 	for _, g := range n.Groups {
-		found, err := s.o.Broker.Read(g.Name, string(v.Topic()), v.QueueID(), v.QueueOffset(), 1)
+		found, err := s.broker.Read(g.Name, string(v.Topic()), v.QueueID(), v.QueueOffset(), 1)
 		if err == nil && len(found) == 1 && offsetID(found[0]) == offsetID(v) {
 			return g.Name
 		}
@@ -131,8 +141,9 @@ func (s *Server) brokerOf(v message.View, n *inspect.Node) string {
 	return brokerAt(n, v.StoreHost().String())
 }
 
-// addBodySums reads the checksums that rows of earlier versions lack from the log, if there are bodies to compare.
-func (s *Server) addBodySums(ctx context.Context, copies []trail.Message) {
+// addBodySums fills in the body checksums that rows from earlier versions lack. It reads them from
+// the log, and only for messages of equal size, which might be duplicates.
+func (s *messageStore) addBodySums(ctx context.Context, copies []trail.Message) {
 	ctx, cancel := context.WithTimeout(ctx, guessTimeout)
 	defer cancel()
 	sizes := map[uint32]int{}
@@ -152,8 +163,8 @@ func (s *Server) addBodySums(ctx context.Context, copies []trail.Message) {
 	}
 }
 
-// fromLog tells a stored message as a row of the trail, as far as its bytes say: who sent it from which client, and
-// when it was synced and acknowledged, is not in them.
+// fromLog converts a stored message to a trail row. The producer's client ID and the times of the
+// fsync and the response are not stored, so they stay empty.
 func fromLog(v message.View, n inspect.Node) trail.Message {
 	m := trail.Message{
 		ID: uniqueKey(v), OffsetID: offsetID(v), Topic: string(v.Topic()), Type: "normal", QueueID: v.QueueID(),
@@ -176,13 +187,13 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 			break
 		}
 		run = rest
-		property(&m, string(name), string(value))
+		applyProperty(&m, string(name), string(value))
 		carried.Take(name, value)
 	}
-	if lite := string(message.Property(v.Properties(), message.PropLiteTopic)); lite != "" { // as the trail has it
+	if lite := string(message.Property(v.Properties(), message.PropLiteTopic)); lite != "" { // the trail indexes lite topics as keys
 		m.Keys = append(m.Keys, "lite:"+lite)
 	}
-	timing(&m)
+	setTiming(&m)
 	if c, ok := carried.Context(); ok {
 		m.TraceIn, m.TraceFlags = c.TraceID.String(), c.Flags
 		if c.HasParent {
@@ -192,9 +203,10 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 	return m
 }
 
-// timing says what a copy has to do with the timer, as far as its own bytes say: that a message in its real topic was
-// fired, and not sent on by somebody, is told by the command beside it only.
-func timing(m *trail.Message) {
+// setTiming infers whether a copy is waiting for the timer or was written by it, and clears the
+// fields that do not apply. This is a best guess: only the log entry, not the message,
+// distinguishes a timer's copy from one that a client forwarded.
+func setTiming(m *trail.Message) {
 	if m.ID == "" {
 		m.ID = m.OriginID
 	}
@@ -219,11 +231,11 @@ func timing(m *trail.Message) {
 		m.OriginTopic = ""
 	}
 	if m.OriginTopic != "" && m.Type == "delay" {
-		m.Type = "normal" // a retry waits by a delay level
+		m.Type = "normal" // a retry has a delay level but is not a delayed message
 	}
 }
 
-func property(m *trail.Message, name, value string) {
+func applyProperty(m *trail.Message, name, value string) {
 	switch name {
 	case message.PropTags:
 		m.Tag = value

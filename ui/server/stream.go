@@ -11,19 +11,20 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// streamBuckets is in how many parts a search's range is counted; slices are runs of them.
+// streamBuckets is the number of histogram buckets in a streamed search. Each slice of the search
+// covers whole buckets.
 const streamBuckets = 60
 
-// messagesStream answers a search line by line, newest slices first: what is likely wanted is there at once, and a long
-// range shows how far it is.
-func (s *Server) messagesStream(c echo.Context) error {
+// messagesStream runs a search in time slices, newest first, and streams the results as JSON lines.
+// Recent messages appear immediately, and a long search shows its progress.
+func (s *searchService) messagesStream(c echo.Context) error {
 	p := paramsOf(c)
 	q := p.query(time.Now())
-	p.fail(s.mayReadNamed(c, q.Topic))
+	p.fail(s.perms.mayReadNamed(c, q.Topic))
 	if p.err != nil {
 		return p.err
 	}
-	ctx, done, err := s.ask(c, streamTimeout)
+	ctx, done, err := s.slots.acquire(c, streamTimeout)
 	if err != nil {
 		return err
 	}
@@ -31,7 +32,7 @@ func (s *Server) messagesStream(c echo.Context) error {
 	h := c.Response().Header()
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // proxies: pass lines on as they come
+	h.Set("X-Accel-Buffering", "no") // disable buffering in nginx
 	c.Response().WriteHeader(http.StatusOK)
 	send := func(line api.Progress) error {
 		body, err := marshalLine(line)
@@ -45,10 +46,10 @@ func (s *Server) messagesStream(c echo.Context) error {
 		}
 		return control.Flush()
 	}
-	return newSearch(q).run(ctx, visibleTrail{s.o.Trail}, send)
+	return newSearch(q).run(ctx, visibleTrail{s.trail}, send)
 }
 
-// marshalLine leaves lists that a line does not have away.
+// marshalLine encodes the one field of line that is set, followed by a newline.
 func marshalLine(line api.Progress) ([]byte, error) {
 	var b []byte
 	var err error
@@ -69,10 +70,10 @@ func marshalLine(line api.Progress) ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-// search is a search in slices.
+// search is the state of a streamed search.
 type search struct {
 	q     trail.Query
-	width int64 // of a bucket
+	width int64 // length of a bucket in µs
 	done  trail.Matches
 	found int
 }
@@ -89,7 +90,7 @@ func newSearch(q trail.Query) *search {
 	return s
 }
 
-// run asks slice after slice and sends what it finds; the last line sums up.
+// run searches slices of doubling length and sends the matches. The last line has the totals.
 func (s *search) run(ctx context.Context, reader trail.Reader, send func(api.Progress) error) error {
 	began := time.Now()
 	to := s.q.ToMicros
@@ -111,8 +112,8 @@ func (s *search) run(ctx context.Context, reader trail.Reader, send func(api.Pro
 	return send(api.Progress{Done: &s.done})
 }
 
-// sliceFrom is where a slice of n buckets that ends at to begins: on the border of a bucket. What an index finds at
-// once is not sliced.
+// sliceFrom returns the start of the slice of n buckets that ends at to. Searches by ID or key use
+// an index, so they get a single slice.
 func (s *search) sliceFrom(to, n int64) int64 {
 	if s.q.ID != "" || s.q.Key != "" {
 		return s.q.FromMicros
@@ -121,7 +122,7 @@ func (s *search) sliceFrom(to, n int64) int64 {
 	return max(s.q.FromMicros, s.q.FromMicros+(bucket-n+1)*s.width)
 }
 
-// slice asks one slice; more is false when the search is over.
+// slice searches one slice. more is false if the search should stop.
 func (s *search) slice(ctx context.Context, reader trail.Reader, from, to int64,
 	send func(api.Progress) error) (more bool, err error) {
 	q := s.q
@@ -156,7 +157,7 @@ func (s *search) slice(ctx context.Context, reader trail.Reader, from, to int64,
 	return true, send(api.Progress{ToMicros: from})
 }
 
-// add sums up what a slice cost and counted.
+// add adds a slice's cost and histogram to the totals.
 func (s *search) add(m *trail.Matches) {
 	s.done.RowsRead += m.RowsRead
 	s.done.BytesRead += m.BytesRead
@@ -167,8 +168,8 @@ func (s *search) add(m *trail.Matches) {
 	}
 }
 
-// count asks the rest of the range for its histogram alone: the picture covers the whole range although the list is
-// full.
+// count queries the rest of the range for its histogram only, so that the chart is complete even if
+// the list is full.
 func (s *search) count(ctx context.Context, reader trail.Reader, to int64) {
 	q := s.q
 	q.ToMicros, q.Limit = to, 1

@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// rowsAt is a trail with one message at each time.
+// rowsAt returns a search function over one message at each of the given times.
 func rowsAt(times []int64) func(trail.Query) (trail.Matches, error) {
 	return func(q trail.Query) (trail.Matches, error) {
 		m := trail.Matches{Answer: trail.Nothing, RowsRead: 10}
@@ -49,8 +49,8 @@ func stream(t *testing.T, c *console, path string) (lines []api.Progress) {
 	return lines
 }
 
-// Newest first; every slice is one line or more; the parts are the whole; the last line sums up.
-func TestStreamGoesBackInSlices(t *testing.T) {
+// A streamed search returns every message once, newest first, followed by the totals.
+func TestStreamSlices(t *testing.T) {
 	c := newConsole(t, nil)
 	var times []int64
 	for at := int64(1_000_000); at < 2_000_000; at += 7_919 {
@@ -77,7 +77,7 @@ func TestStreamGoesBackInSlices(t *testing.T) {
 	}
 	for i, at := range got {
 		if at != times[len(times)-1-i] {
-			t.Fatalf("place %d has %d", i, at)
+			t.Fatalf("message %d has time %d", i, at)
 		}
 	}
 	var counted uint64
@@ -94,7 +94,7 @@ func TestStreamGoesBackInSlices(t *testing.T) {
 	}
 }
 
-// A full list ends the search, with the cursor to go on by; the picture covers the whole range all the same.
+// A search that reaches its limit returns a cursor, and its histogram still covers the whole range.
 func TestStreamEndsAtTheLimit(t *testing.T) {
 	c := newConsole(t, nil)
 	var times []int64
@@ -112,7 +112,7 @@ func TestStreamEndsAtTheLimit(t *testing.T) {
 	for _, b := range done.Histogram {
 		counted += b.Count
 	}
-	// the slice that filled the list is counted once
+	// The slice that reached the limit is counted once.
 	if n != 5 || done.Next != "1950000" || done.Answer != trail.Found || counted < 98 {
 		t.Errorf("%d messages, %+v, %d counted", n, done, counted)
 	}
@@ -124,9 +124,9 @@ func TestStreamEndsAtTheLimit(t *testing.T) {
 	}
 }
 
-func TestStreamKeepsTheAnswersValues(t *testing.T) {
+func TestStreamAnswers(t *testing.T) {
 	c := newConsole(t, nil)
-	ask := func(search func(trail.Query) (trail.Matches, error)) *trail.Matches {
+	run := func(search func(trail.Query) (trail.Matches, error)) *trail.Matches {
 		c.trail.search, c.trail.queries = search, nil
 		lines := stream(t, c, "/api/v1/messages/stream?from=1000000&to=2000000")
 		return lines[len(lines)-1].Done
@@ -134,17 +134,17 @@ func TestStreamKeepsTheAnswersValues(t *testing.T) {
 	fixed := func(a trail.Answer, reason string, err error) func(trail.Query) (trail.Matches, error) {
 		return func(trail.Query) (trail.Matches, error) { return trail.Matches{Answer: a, Reason: reason}, err }
 	}
-	if d := ask(fixed(trail.Nothing, "", nil)); d.Answer != trail.Nothing {
+	if d := run(fixed(trail.Nothing, "", nil)); d.Answer != trail.Nothing {
 		t.Errorf("%+v", d)
 	}
-	if d := ask(fixed(trail.NotRecorded, "expired", nil)); d.Answer != trail.NotRecorded || d.Reason != "expired" {
+	if d := run(fixed(trail.NotRecorded, "expired", nil)); d.Answer != trail.NotRecorded || d.Reason != "expired" {
 		t.Errorf("%+v", d)
 	}
-	if d := ask(fixed(trail.Failed, "away", nil)); d.Answer != trail.Failed || d.Reason != "away" ||
+	if d := run(fixed(trail.Failed, "away", nil)); d.Answer != trail.Failed || d.Reason != "away" ||
 		len(c.trail.queries) != 1 {
 		t.Errorf("%+v", d)
 	}
-	if d := ask(fixed("", "", errors.New("broken"))); d.Answer != trail.Failed || d.Reason != "broken" {
+	if d := run(fixed("", "", errors.New("broken"))); d.Answer != trail.Failed || d.Reason != "broken" {
 		t.Errorf("%+v", d)
 	}
 	c.trail.search, c.trail.queries = fixed(trail.Nothing, "", nil), nil
@@ -165,7 +165,7 @@ func TestSeries(t *testing.T) {
 		}
 	}
 	points := s.points()
-	if len(points) != pointsMax || points[len(points)-1].At != 1000+2000*1000 {
+	if len(points) != maxPoints || points[len(points)-1].At != 1000+2000*1000 {
 		t.Fatalf("%d points, the last at %d", len(points), points[len(points)-1].At)
 	}
 	for i := 1; i < len(points); i++ {
@@ -179,7 +179,7 @@ func TestSeries(t *testing.T) {
 	if p, ok := s.add(counters{atMillis: 1005, Flow: inspect.Flow{MessagesIn: 3}}); !ok || p.In != 3 {
 		t.Errorf("%+v", p)
 	}
-	// a counter that went back
+	// A counter that decreased gives a rate of 0.
 	if p, _ := s.add(counters{atMillis: 2005, Flow: inspect.Flow{MessagesIn: 1}}); p.In != 0 {
 		t.Errorf("%+v", p)
 	}
@@ -223,15 +223,16 @@ func TestLiveTicks(t *testing.T) {
 	}
 }
 
-// The places are counted, given back, and a listener that does not take its ticks holds up nobody.
+// The number of subscribers is limited, slots are released, and a subscriber that does not read
+// blocks no one.
 func TestLiveHasLimits(t *testing.T) {
 	c := newConsole(t, nil)
 	var stops []func()
 	var first chan []byte
-	for range subscribersMax {
+	for range maxSubscribers {
 		ticks, stop, ok := c.live.listen()
 		if !ok {
-			t.Fatal("refused below the limit")
+			t.Fatal("rejected below the limit")
 		}
 		if first == nil {
 			first = ticks
@@ -240,14 +241,14 @@ func TestLiveHasLimits(t *testing.T) {
 	}
 	wantProblem(t, c.get(t, "/api/v1/live"), 503, "64")
 	for i := range 10 {
-		c.live.tell([]byte{byte(i)})
+		c.live.broadcast([]byte{byte(i)})
 	}
 	if tick := <-first; tick[0] == 0 {
 		t.Errorf("an old tick: %v", tick)
 	}
 	stops[0]()
 	if _, stop, ok := c.live.listen(); !ok {
-		t.Error("a place that was given back is not free")
+		t.Error("a released slot cannot be reused")
 	} else {
 		stop()
 	}

@@ -16,38 +16,47 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of looking at what a topic gets, and of a test message.
+// Limits on tailing a topic and on test messages.
 const (
-	tailFirst     = 20       // messages without after
-	firstReads    = 2000     // to find them
-	tailTextBytes = 400      // of a body
-	afterBytesMax = 40 << 10 // an offset of each queue
-	delayMaxDays  = 366
+	tailFirst      = 20       // messages returned if after is not set
+	firstReads     = 2000     // messages read in total to find those
+	tailTextBytes  = 400      // length of a body preview
+	maxCursorBytes = 40 << 10 // the cursor has an offset for every queue
+	maxDelayDays   = 366
 )
 
-// topicTail gives what was stored since the last question. A page asks once a second; of a busy topic it gets a part.
-func (s *Server) topicTail(c echo.Context) error {
+// topicService serves topic tails and test messages.
+type topicService struct {
+	broker   Broker
+	operator Operator // may be nil
+	gate     *actionGate
+	perms    *permissions
+}
+
+// topicTail returns the messages stored since the previous request. The console polls it every
+// second. For a busy topic it returns a sample.
+func (s *topicService) topicTail(c echo.Context) error {
 	name, err := pathParam(c, "topic")
 	if err != nil {
 		return err
 	}
 	p := paramsOf(c)
-	after, limit, lite := p.longText("after", afterBytesMax), p.limit(), p.text("lite")
+	after, limit, lite := p.longText("after", maxCursorBytes), p.limit(), p.text("lite")
 	if p.err != nil {
 		return p.err
 	}
-	t, ok := s.o.Broker.InspectTopic(name)
+	t, ok := s.broker.InspectTopic(name)
 	if !ok {
-		return notFound("this broker has no such topic", name)
+		return notFound("no such topic", name)
 	}
-	if err := s.mayRead(c.Request(), []byte(name)); err != nil {
+	if err := s.perms.mayRead(c.Request(), []byte(name)); err != nil {
 		return err
 	}
-	if t.Attributes["message.type"] == "LITE" { // its own queues hold nothing
+	if t.Attributes["message.type"] == "LITE" { // its messages are in its lite topics
 		if lite == "" {
 			return badParam("lite", "", "the name of one of the topic's lite topics")
 		}
-		t.Queues = s.o.Broker.InspectLite(name, lite)
+		t.Queues = s.broker.InspectLite(name, lite)
 	}
 	out, from, err := tailFrom(&t, after)
 	if err != nil {
@@ -60,9 +69,9 @@ func (s *Server) topicTail(c echo.Context) error {
 	brokers := map[*byte]string{}
 	for i, n := range shares(t.Queues, from, int64(limit)) {
 		q := &t.Queues[i]
-		views, err := s.o.Broker.Read(q.Broker, name, q.ID, q.Max-n, int(n))
+		views, err := s.broker.Read(q.Broker, name, q.ID, q.Max-n, int(n))
 		if err != nil {
-			return &problem{Status: http.StatusServiceUnavailable, Title: "the messages cannot be read",
+			return &problem{Status: http.StatusServiceUnavailable, Title: "cannot read the messages",
 				Detail: clip(err.Error()), Next: "try again"}
 		}
 		for _, v := range views {
@@ -72,16 +81,17 @@ func (s *Server) topicTail(c echo.Context) error {
 	}
 	slices.SortStableFunc(all, func(a, b message.View) int {
 		return cmp.Or(cmp.Compare(a.StoreTime(), b.StoreTime()), cmp.Compare(a.BornTime(), b.BornTime()),
-			cmp.Compare(uniqueKey(a), uniqueKey(b))) // one batch of the log has its messages by queue
+			cmp.Compare(uniqueKey(a), uniqueKey(b))) // within one log entry, messages are grouped by queue
 	})
 	for _, v := range all[max(0, len(all)-limit):] {
-		out.Messages = append(out.Messages, tailed(v, brokers[&v[0]]))
+		out.Messages = append(out.Messages, tailLine(v, brokers[&v[0]]))
 	}
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-// tailFrom reads the offsets that after has of each queue; none: it was not given, or queues were added since then. A
-// lite topic that expired and came again has another queue, which begins anew.
+// tailFrom parses the cursor after into an offset for each queue, and sets Next and Stored in out.
+// from is nil if there is no cursor or the number of queues has changed. A lite topic that expired
+// and was recreated has a new queue ID, and starts from the beginning.
 func tailFrom(t *inspect.Topic, after string) (out api.TopicTail, from []int64, err error) {
 	slices.SortFunc(t.Queues, func(a, b inspect.Queue) int {
 		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.ID, b.ID))
@@ -106,7 +116,7 @@ func tailFrom(t *inspect.Topic, after string) (out api.TopicTail, from []int64, 
 		}
 		n, err := strconv.ParseInt(offset, 10, 64)
 		if err != nil || n < 0 {
-			return out, nil, badParam("after", clip(after), "what next of an answer says")
+			return out, nil, badParam("after", clip(after), "the value of next in an earlier response")
 		}
 		if lite && i < len(t.Queues) && id != strconv.Itoa(int(t.Queues[i].ID)) {
 			n = 0
@@ -123,8 +133,8 @@ func tailFrom(t *inspect.Topic, after string) (out api.TopicTail, from []int64, 
 	return out, from, nil
 }
 
-// shares is how many messages are read from each queue's end: all that are new, or of too many a part that is as large
-// as the queue's part of them.
+// shares returns how many messages to read from the end of each queue. If there are more new
+// messages than limit, each queue gets a proportional share.
 func shares(queues []inspect.Queue, from []int64, limit int64) map[int]int64 {
 	fresh, all := map[int]int64{}, int64(0)
 	for i, q := range queues {
@@ -144,7 +154,7 @@ func shares(queues []inspect.Queue, from []int64, limit int64) map[int]int64 {
 	return fresh
 }
 
-func tailed(v message.View, broker string) api.TailedLine {
+func tailLine(v message.View, broker string) api.TailedLine {
 	run := v.Properties()
 	l := api.TailedLine{ID: uniqueKey(v), Broker: broker, QueueID: v.QueueID(), QueueOffset: v.QueueOffset(),
 		StoredAt: v.StoreTime(), Bytes: v.BodySize(), Kind: "binary",
@@ -156,19 +166,19 @@ func tailed(v message.View, broker string) api.TailedLine {
 	}
 	var f message.Inflater
 	plain, cut, err := f.Plain(v, tailTextBytes)
-	for n := 0; cut && n < utf8.UTFMax && !utf8.Valid(plain); n++ { // perhaps inside a letter
+	for n := 0; cut && n < utf8.UTFMax && !utf8.Valid(plain); n++ { // truncation may have split a UTF-8 sequence
 		plain = plain[:len(plain)-1]
 	}
-	if err == nil && readable(plain) {
+	if err == nil && isText(plain) {
 		l.Kind, l.Text = "text", string(plain)
 	}
 	return l
 }
 
 // sendMessage sends a test message.
-func (s *Server) sendMessage(c echo.Context) error {
+func (s *topicService) sendMessage(c echo.Context) error {
 	var b api.SendMessage
-	if err := s.actBody(c, &b); err != nil {
+	if err := s.gate.readAction(c, &b); err != nil {
 		return err
 	}
 	name, err := pathParam(c, "topic")
@@ -178,23 +188,23 @@ func (s *Server) sendMessage(c echo.Context) error {
 	if b.Body == "" {
 		return badParam("body", "", "at least 1 byte")
 	}
-	if most := int64(delayMaxDays * 24 * 3600 * 1000); b.DelayMillis < 0 || b.DelayMillis > most {
+	if most := int64(maxDelayDays * 24 * 3600 * 1000); b.DelayMillis < 0 || b.DelayMillis > most {
 		return badParam("delayMillis", strconv.FormatInt(b.DelayMillis, 10), fmt.Sprintf("0 to %d", most))
 	}
-	if t, ok := s.o.Broker.InspectTopic(name); !ok || t.System {
-		return notFound("there is no such topic to send to", name)
+	if t, ok := s.broker.InspectTopic(name); !ok || t.System {
+		return notFound("no such topic, or it is a system topic", name)
 	}
-	if err := s.maySend(c.Request(), name); err != nil {
+	if err := s.perms.maySend(c.Request(), name); err != nil {
 		return err
 	}
-	sent, err := s.o.Operator.Send(name, &b)
-	s.acted(c, "send message", err, "topic", name, "message", sent.ID, "bytes", len(b.Body))
+	sent, err := s.operator.Send(name, &b)
+	s.gate.audit(c, "send message", err, "topic", name, "message", sent.ID, "bytes", len(b.Body))
 	switch {
 	case err == nil:
-		return s.json(c, sent)
+		return writeJSON(c, sent)
 	case responseCode(err) != 0:
-		return &problem{Status: http.StatusConflict, Title: "not sent", Detail: clip(err.Error()), Next: "correct it"}
+		return &problem{Status: http.StatusConflict, Title: "the message was rejected", Detail: clip(err.Error()), Next: "correct the message"}
 	}
-	return &problem{Status: http.StatusBadGateway, Title: "not known whether it is stored", Detail: clip(err.Error()),
-		Next: "look for it among the topic's messages before you send it again", Cause: err}
+	return &problem{Status: http.StatusBadGateway, Title: "the message may or may not have been stored", Detail: clip(err.Error()),
+		Next: "search the topic for it before you send it again", Cause: err}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Each answer has what came since the last one, in order, and counts what it does not list.
+// Each response lists the new messages in order, and counts those that it omits.
 func TestTopicTail(t *testing.T) {
 	c := newConsole(t, nil)
 	put := func(from, to int64) {
@@ -23,12 +23,12 @@ func TestTopicTail(t *testing.T) {
 		c.broker.topics["orders"] = inspect.Topic{Name: "orders", Queues: []inspect.Queue{{Broker: "broker-a",
 			Max: to}}}
 	}
-	ask := func(query string) api.TopicTail {
+	tail := func(query string) api.TopicTail {
 		t.Helper()
-		return answer[api.TopicTail](t, c.get(t, "/api/v1/topics/orders/tail"+query))
+		return decode[api.TopicTail](t, c.get(t, "/api/v1/topics/orders/tail"+query))
 	}
 	put(0, 30)
-	first := ask("")
+	first := tail("")
 	if len(first.Messages) != tailFirst || first.Stored != 0 || first.Messages[0].ID != "ID10" ||
 		first.Messages[tailFirst-1].ID != "ID29" {
 		t.Fatalf("%+v", first)
@@ -37,18 +37,18 @@ func TestTopicTail(t *testing.T) {
 		m.Broker != "broker-a" || m.Bytes != 7 {
 		t.Errorf("%+v", m)
 	}
-	if none := ask("?after=" + first.Next); len(none.Messages) != 0 || none.Stored != 0 {
+	if none := tail("?after=" + first.Next); len(none.Messages) != 0 || none.Stored != 0 {
 		t.Errorf("%+v", none)
 	}
 	put(30, 45)
-	next := ask("?limit=10&after=" + first.Next)
+	next := tail("?limit=10&after=" + first.Next)
 	if len(next.Messages) != 10 || next.Stored != 15 || next.Messages[0].ID != "ID35" || next.Messages[9].ID != "ID44" {
 		t.Errorf("%+v", next)
 	}
 	c.broker.store(145, 45, 0, []byte("\x00\x01"))
 	c.broker.store(146, 46, 0, []byte(strings.Repeat("ü", tailTextBytes)))
 	c.broker.topics["orders"] = inspect.Topic{Name: "orders", Queues: []inspect.Queue{{Broker: "broker-a", Max: 47}}}
-	last := ask("?after=" + next.Next)
+	last := tail("?after=" + next.Next)
 	if len(last.Messages) != 2 || last.Messages[0].Kind != "binary" || last.Messages[0].Text != "" ||
 		last.Messages[1].Text != strings.Repeat("ü", tailTextBytes/2) || len(last.Messages[0].ID) != 32 {
 		t.Errorf("%+v", last)
@@ -57,23 +57,23 @@ func TestTopicTail(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/topics/none/tail"), 404, "none")
 }
 
-// Of a topic of type LITE a lite topic is asked for by its name. One that expired and came again begins anew.
-func TestTailOfALiteTopic(t *testing.T) {
+// Tailing a LITE topic requires the name of a lite topic. A recreated lite topic starts from the beginning.
+func TestTailLiteTopic(t *testing.T) {
 	c := newConsole(t, nil)
 	c.broker.topics["chats"] = inspect.Topic{Name: "chats", Attributes: map[string]string{"message.type": "LITE"},
 		Queues: []inspect.Queue{{Broker: "broker-a"}}}
 	put := func(id int32, from, to int64) {
 		for i := from; i < to; i++ {
-			v := formed("chats", 0, []byte("x"), []string{"UNIQ_KEY", fmt.Sprint("ID", id, "-", i)})
+			v := newMessage("chats", 0, []byte("x"), []string{"UNIQ_KEY", fmt.Sprint("ID", id, "-", i)})
 			message.Place(v, id, i, int64(id)*100+i, 1_700_000_000_005)
 			c.broker.stored[int64(id)*100+i] = v
 		}
 		c.broker.lites = map[string][]inspect.Queue{"chats/anna": {{Broker: "broker-a", ID: id, Max: to}}}
 	}
 	next := ""
-	ask := func(want ...string) {
+	tail := func(want ...string) {
 		t.Helper()
-		got := answer[api.TopicTail](t, c.get(t, "/api/v1/topics/chats/tail?lite=anna&after="+next))
+		got := decode[api.TopicTail](t, c.get(t, "/api/v1/topics/chats/tail?lite=anna&after="+next))
 		next = got.Next
 		var ids []string
 		for _, m := range got.Messages {
@@ -83,19 +83,19 @@ func TestTailOfALiteTopic(t *testing.T) {
 			t.Errorf("%v, expected %v", ids, want)
 		}
 	}
-	ask()
+	tail()
 	put(message.LiteQueues, 0, 2)
-	ask("ID1048576-0", "ID1048576-1")
-	ask()
+	tail("ID1048576-0", "ID1048576-1")
+	tail()
 	put(message.LiteQueues, 2, 3)
-	ask("ID1048576-2")
+	tail("ID1048576-2")
 	put(message.LiteQueues+1, 0, 1)
-	ask("ID1048577-0")
+	tail("ID1048577-0")
 	wantProblem(t, c.get(t, "/api/v1/topics/chats/tail"), 400, "lite")
 	wantProblem(t, c.get(t, "/api/v1/topics/chats/tail?lite=anna&after=1-"), 400, "after")
 }
 
-// Of too many messages each queue shows a part that is as large as its own.
+// If there are too many new messages, each queue gets a proportional share.
 func TestSharesOfQueues(t *testing.T) {
 	queues := []inspect.Queue{{Max: 1000}, {ID: 1, Max: 3000}, {ID: 2, Max: 50}}
 	got := shares(queues, []int64{0, 0, 50}, 200)
@@ -107,21 +107,21 @@ func TestSharesOfQueues(t *testing.T) {
 	}
 }
 
-// A test message is sent once, and an unknown outcome is told as one.
-func TestSendingATestMessage(t *testing.T) {
+// A test message is sent once, and an unknown outcome is reported as such.
+func TestSendMessage(t *testing.T) {
 	o := &fakeOperator{}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	body := `{"body":"hello","keys":"k1","tag":"paid","delayMillis":30000}`
-	if s := answer[api.SentMessage](t, post(c, "/topics/orders/send", body)); s.ID != "NEW1" || s.QueueOffset != 4 ||
-		len(o.did) != 1 || o.did[0] != `send orders "hello" k1 paid 30000` {
-		t.Errorf("%+v, told %q", s, o.did)
+	if s := decode[api.SentMessage](t, post(c, "/topics/orders/send", body)); s.ID != "NEW1" || s.QueueOffset != 4 ||
+		len(o.calls) != 1 || o.calls[0] != `send orders "hello" k1 paid 30000` {
+		t.Errorf("%+v, calls %q", s, o.calls)
 	}
 	if !strings.Contains(c.log.String(), "send message") {
-		t.Error("the log has nothing")
+		t.Error("the send was not logged")
 	}
-	o.err = refusal{13, "msg body length limit 4194304B"}
+	o.err = rejection{13, "msg body length limit 4194304B"}
 	wantProblem(t, post(c, "/topics/orders/send", body), 409, "4194304")
 	o.err = errors.New("connection reset")
-	wantProblem(t, post(c, "/topics/orders/send", body), 502, "not known whether it is stored")
+	wantProblem(t, post(c, "/topics/orders/send", body), 502, "may or may not have been stored")
 	wantProblem(t, post(c, "/topics/ordres/send", body), 404, "ordres")
 }

@@ -23,31 +23,31 @@ func (f *mappedTrail) Traffic(_ context.Context, from, _ int64) (trail.Traffic, 
 	return f.traffic, f.err
 }
 
-func TestTheMap(t *testing.T) {
-	f := &mappedTrail{sampledTrail: &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{drawn(60, 1000,
+func TestTrafficMap(t *testing.T) {
+	f := &mappedTrail{sampledTrail: &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{consumedSample(60, 1000,
 		"paid")}}}
 	f.traffic = trail.Traffic{FromMicros: 12, Taken: []trail.ClientCount{{Topic: "orders", Group: "billing",
 		Client: "c1", Count: 60}}}
 	c := newConsole(t, func(o *Options) { o.Trail = f })
-	got := answer[api.TrafficMap](t, c.get(t, "/api/v1/map?from=10&to=20000012"))
+	got := decode[api.TrafficMap](t, c.get(t, "/api/v1/map?from=10&to=20000012"))
 	if got.Answer != trail.Found || got.FromMicros != 12 || got.AskedMicros != 10 || len(got.Map.Lines) != 1 ||
 		got.Map.Lines[0].PerSecond != 3 ||
-		got.Map.Lines[0].Proof != traffic.Recorded || got.Looked.Stored != 9000 || f.asked[0].FromMicros != 12 {
-		t.Errorf("%+v, asked %+v", got, f.asked)
+		got.Map.Lines[0].Proof != traffic.Recorded || got.Looked.Stored != 9000 || f.samples[0].FromMicros != 12 {
+		t.Errorf("%+v, queries %+v", got, f.samples)
 	}
 	f.traffic, f.stored = trail.Traffic{}, []trail.Sample{{Answer: trail.Nothing}}
-	got = answer[api.TrafficMap](t, c.get(t, "/api/v1/map"))
+	got = decode[api.TrafficMap](t, c.get(t, "/api/v1/map"))
 	if got.Answer != trail.Nothing || got.Map.Lines == nil {
 		t.Errorf("%+v", got)
 	}
 	f.err = errors.New("memory limit")
-	got = answer[api.TrafficMap](t, c.get(t, "/api/v1/map"))
+	got = decode[api.TrafficMap](t, c.get(t, "/api/v1/map"))
 	if got.Answer != trail.Failed ||
 		got.Reason != "memory limit" {
 		t.Errorf("%+v", got)
 	}
 	without := newConsole(t, func(o *Options) { o.Trail = nil })
-	got = answer[api.TrafficMap](t, without.get(t, "/api/v1/map"))
+	got = decode[api.TrafficMap](t, without.get(t, "/api/v1/map"))
 	if got.Answer != trail.NotRecorded {
 		t.Errorf("%+v", got)
 	}

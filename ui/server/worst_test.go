@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-func TestAGroupThatStandsStillWithOneMessageIsAmongTheWorst(t *testing.T) {
+func TestWorstIncludesOldestBacklog(t *testing.T) {
 	var groups []inspect.Group
 	for i := range 100 {
 		groups = append(groups,
@@ -15,7 +15,7 @@ func TestAGroupThatStandsStillWithOneMessageIsAmongTheWorst(t *testing.T) {
 	}
 	groups = append(groups, inspect.Group{Name: "still", LagMessages: 1, OldestWaiting: 3}, inspect.Group{Name: "idle"})
 	got := worst(groups)
-	if len(got) != 2*worstMax || got[0].Name != "busy99" || got[len(got)-1].Name != "still" {
+	if len(got) != 2*maxWorst || got[0].Name != "busy99" || got[len(got)-1].Name != "still" {
 		t.Errorf("%d groups, from %s to %s", len(got), got[0].Name, got[len(got)-1].Name)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
-// form chooses how letters are written.
-func (e *export) form(format string) {
+// setFormat selects the file format.
+func (e *export) setFormat(format string) {
 	e.flush = e.out.Flush
 	switch format {
 	case "csv":
@@ -24,17 +24,17 @@ func (e *export) form(format string) {
 	case "xlsx":
 		e.xlsx()
 	case "json":
-		e.vendor()
+		e.huaweiJSON()
 	default:
 		e.lines()
 	}
 }
 
-// lines are a JSON object each.
+// lines sets up the JSON Lines format.
 func (e *export) lines() {
 	e.begin = func() error { return nil }
 	e.write = func(l *exported) error {
-		if e.body == nil && e.story == nil {
+		if e.body == nil && e.lifecycle == nil {
 			return e.line(l.DeadLetter, "\n")
 		}
 		whole := struct {
@@ -43,7 +43,7 @@ func (e *export) lines() {
 			Encoding string  `json:"bodyEncoding,omitempty"`
 			Note     string  `json:"bodyNote,omitempty"`
 			Story    any     `json:"story,omitempty"`
-		}{DeadLetter: l.DeadLetter, Story: l.story}
+		}{DeadLetter: l.DeadLetter, Story: l.lifecycle}
 		if e.body != nil {
 			b := bodyOf(l.stored)
 			whole.Body, whole.Encoding, whole.Note = &b.text, b.encoding, b.note
@@ -68,8 +68,8 @@ func (e *export) line(v any, end string) error {
 	return err
 }
 
-// vendorMessage has the fields of Huawei Cloud's export and message query.
-type vendorMessage struct {
+// huaweiMessage has the fields of Huawei Cloud's message export and query.
+type huaweiMessage struct {
 	ID          string           `json:"msg_id"`
 	Instance    string           `json:"instance_id"` // the broker group
 	Topic       string           `json:"topic"`
@@ -79,24 +79,25 @@ type vendorMessage struct {
 	Body        string           `json:"body"`
 	BodyCRC     uint32           `json:"body_crc"`
 	StoreSize   int              `json:"store_size"`
-	Properties  []vendorProperty `json:"property_list"`
+	Properties  []huaweiProperty `json:"property_list"`
 	BornHost    string           `json:"born_host"`
 	StoreHost   string           `json:"store_host"`
 	QueueID     int32            `json:"queue_id"`
 	QueueOffset int64            `json:"queue_offset"`
 
-	// These two are ours. They appear only when Body is not simply the text that was sent.
+	// These two fields are Contrail's additions. They appear only if Body is not exactly the text
+	// that was sent.
 	BodyEncoding string `json:"body_encoding,omitempty"`
 	BodyNote     string `json:"body_note,omitempty"`
 }
 
-type vendorProperty struct {
+type huaweiProperty struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 }
 
-// vendor is one JSON array, as Huawei Cloud exports dead letters.
-func (e *export) vendor() {
+// huaweiJSON sets up the format of Huawei Cloud's dead-letter export, a single JSON array.
+func (e *export) huaweiJSON() {
 	before := "[\n"
 	part := func(v any) error {
 		_, err := e.out.WriteString(before)
@@ -107,14 +108,14 @@ func (e *export) vendor() {
 		return e.line(v, "")
 	}
 	e.begin = func() error { return nil }
-	e.write = func(l *exported) error { return part(vendorOf(l)) }
+	e.write = func(l *exported) error { return part(huaweiMessageOf(l)) }
 	e.end = func(text string) error {
 		if text != "" {
 			if err := part(map[string]string{"truncated": text}); err != nil {
 				return err
 			}
 		}
-		if before == "[\n" { // there was none
+		if before == "[\n" { // nothing was written
 			_, _ = e.out.WriteString("[")
 		}
 		_, err := e.out.WriteString("\n]\n")
@@ -122,13 +123,13 @@ func (e *export) vendor() {
 	}
 }
 
-func vendorOf(l *exported) vendorMessage {
+func huaweiMessageOf(l *exported) huaweiMessage {
 	id := l.UniqKey
 	if id == "" {
 		id = l.Origin
 	}
-	m := vendorMessage{ID: id, Instance: l.Broker, Topic: message.DeadPrefix + l.Group, Stored: l.Stored, Born: l.Born,
-		Again: l.Attempts, QueueOffset: l.Offset, Properties: []vendorProperty{}}
+	m := huaweiMessage{ID: id, Instance: l.Broker, Topic: message.DeadPrefix + l.Group, Stored: l.Stored, Born: l.Born,
+		Again: l.Attempts, QueueOffset: l.Offset, Properties: []huaweiProperty{}}
 	v, b := l.stored, bodyOf(l.stored)
 	m.Body, m.BodyNote = b.text, b.note
 	if b.encoding != "text" {
@@ -145,7 +146,7 @@ func vendorOf(l *exported) vendorMessage {
 			return m
 		}
 		run = rest
-		m.Properties = append(m.Properties, vendorProperty{strings.ToValidUTF8(string(name), "?"),
+		m.Properties = append(m.Properties, huaweiProperty{strings.ToValidUTF8(string(name), "?"),
 			strings.ToValidUTF8(string(value), "?")})
 	}
 }
@@ -163,7 +164,7 @@ func bodyOf(v message.View) exportedBody {
 		return exportedBody{note: "no longer stored"}
 	}
 	body, note := new(message.Inflater).Whole(v)
-	if note == "" && readable(body) {
+	if note == "" && isText(body) {
 		return exportedBody{text: string(body), encoding: "text"}
 	}
 	return exportedBody{base64.StdEncoding.EncodeToString(body), "base64", note}
@@ -185,7 +186,8 @@ func (e *export) columns() []string {
 // csvStart makes Excel read a file as UTF-8 rather than in the system's legacy code page.
 const csvStart = "\ufeff"
 
-// writeCSV writes one row, and changes cells. encoding/csv is not used because it rewrites the line ends inside cells.
+// writeCSV writes one row, modifying cells in place. encoding/csv is not used because it rewrites
+// line endings inside cells.
 func writeCSV(w io.Writer, cells []string) error {
 	for i, cell := range cells {
 		cells[i] = safeCell(cell)
@@ -198,7 +200,7 @@ func writeCSV(w io.Writer, cells []string) error {
 }
 
 func (e *export) csv() {
-	w := counted{e.out, &e.written}
+	w := countingWriter{e.out, &e.written}
 	row := func(cells []string) error { return writeCSV(w, cells) }
 	e.begin = func() error {
 		if _, err := io.WriteString(w, csvStart); err != nil {
@@ -207,8 +209,8 @@ func (e *export) csv() {
 		return row(e.columns())
 	}
 	e.write = func(d *exported) error {
-		cells := []string{d.Broker, d.Group, whole(d.Offset), d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags,
-			whole(int64(d.Attempts)), iso(d.Stored), iso(d.Born), whole(d.Position), whole(int64(d.Bytes)),
+		cells := []string{d.Broker, d.Group, formatInt(d.Offset), d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags,
+			formatInt(int64(d.Attempts)), iso(d.Stored), iso(d.Born), formatInt(d.Position), formatInt(int64(d.Bytes)),
 			iso(d.Resent)}
 		if e.body == nil {
 			return row(append(cells, d.Reason))
@@ -228,11 +230,11 @@ func (e *export) csv() {
 }
 
 func (e *export) xlsx() {
-	w := xlsx.New(counted{e.out, &e.written})
+	w := xlsx.New(countingWriter{e.out, &e.written})
 	e.begin = func() error { return w.Sheet("Dead letters", e.columns()...) }
 	e.write = func(d *exported) error {
 		cells := []any{d.Broker, d.Group, d.Offset, d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags, d.Attempts,
-			clockOf(d.Stored), clockOf(d.Born), d.Position, d.Bytes, clockOf(d.Resent)}
+			timeOf(d.Stored), timeOf(d.Born), d.Position, d.Bytes, timeOf(d.Resent)}
 		if e.body == nil {
 			return w.Row(append(cells, d.Reason)...)
 		}
@@ -252,17 +254,17 @@ func (e *export) xlsx() {
 	}
 }
 
-// clockOf is a time for a spreadsheet; ms, 0: none.
-func clockOf(millis int64) time.Time {
+// timeOf converts Unix ms to a time, and 0 to the zero time.
+func timeOf(millis int64) time.Time {
 	if millis <= 0 {
 		return time.Time{}
 	}
 	return time.UnixMilli(millis)
 }
 
-func whole(n int64) string { return strconv.FormatInt(n, 10) }
+func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
 
-// iso is a time that spreadsheets and people read; "" for none.
+// iso formats Unix ms in ISO 8601, and 0 as "".
 func iso(millis int64) string {
 	if millis <= 0 {
 		return ""
@@ -270,7 +272,7 @@ func iso(millis int64) string {
 	return time.UnixMilli(millis).UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// safeCell keeps a spreadsheet from running what a producer wrote.
+// safeCell prefixes an apostrophe to text that a spreadsheet would run as a formula.
 func safeCell(text string) string {
 	if text != "" && strings.ContainsRune("=+-@\t\r", rune(text[0])) {
 		return "'" + text
@@ -278,13 +280,13 @@ func safeCell(text string) string {
 	return text
 }
 
-// letterStory is all that the trail has of a letter's message.
-func (s *Server) letterStory(ctx context.Context, d *inspect.DeadLetter) any {
+// letterLifecycle returns the trail's records of a dead letter's message.
+func (s *deadLetterService) letterLifecycle(ctx context.Context, d *inspect.DeadLetter) any {
 	id := d.UniqKey
 	if id == "" {
 		id = d.Origin
 	}
-	l, err := s.o.Trail.Life(ctx, id)
+	l, err := s.trail.Life(ctx, id)
 	if err != nil {
 		return map[string]string{"answer": "failed", "reason": clip(err.Error())}
 	}
@@ -292,13 +294,13 @@ func (s *Server) letterStory(ctx context.Context, d *inspect.DeadLetter) any {
 	return l
 }
 
-// counted counts what is written.
-type counted struct {
+// countingWriter adds the number of bytes written to *n.
+type countingWriter struct {
 	w *bufio.Writer
 	n *int64
 }
 
-func (c counted) Write(p []byte) (int, error) {
+func (c countingWriter) Write(p []byte) (int, error) {
 	n, err := c.w.Write(p)
 	*c.n += int64(n)
 	return n, err

@@ -16,34 +16,46 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// verdictGroupsMax bounds the groups that a message is judged for.
-const verdictGroupsMax = 200
+// maxVerdictGroups limits the consumer groups for which a message gets a verdict.
+const maxVerdictGroups = 200
 
-// message answers with a message's life: what the trail recorded, and what the broker's own log and groups know now.
-func (s *Server) message(c echo.Context) error {
+// messageService serves the lifecycle and the body of a message.
+type messageService struct {
+	broker   Broker
+	omitted  func() []string // may be nil
+	traceURL string
+	trail    trail.Reader
+	perms    *permissions
+	slots    *querySlots
+	store    *messageStore
+}
+
+// message returns a message's lifecycle, which combines the trail's records with the current state
+// of the log and the consumer groups.
+func (s *messageService) message(c echo.Context) error {
 	id, err := messageID(c)
 	if err != nil {
 		return err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	life := s.lifeOf(ctx, id)
+	life := s.lifecycle(ctx, id)
 	if life.Life.Reason == messageHidden {
 		return mayNotRead(messageHidden)
 	}
-	return s.json(c, life)
+	return writeJSON(c, life)
 }
 
-func (s *Server) lifeOf(ctx context.Context, id string) api.MessageLife {
-	node := s.o.Broker.InspectNode()
+func (s *messageService) lifecycle(ctx context.Context, id string) api.MessageLife {
+	node := s.broker.InspectNode()
 	out := api.MessageLife{Life: s.recorded(ctx, id), Now: time.Now().UnixMilli()}
-	if v, ok := s.stored(ctx, id, out.Life.Messages); ok {
+	if v, ok := s.store.stored(ctx, id, out.Life.Messages); ok {
 		m := fromLog(v, node)
 		if m.Broker == "" {
-			m.Broker = s.brokerOf(v, &node)
+			m.Broker = s.store.brokerOf(v, &node)
 		}
 		if canSee(ctx, &m) {
 			out.Stored = &m
@@ -55,46 +67,48 @@ func (s *Server) lifeOf(ctx context.Context, id string) api.MessageLife {
 	if hideCopies(ctx, &out.Life) {
 		return api.MessageLife{Life: out.Life, Now: out.Now}
 	}
-	s.addOmitted(&out.Life.Coverage)
+	addOmitted(s.omitted, &out.Life.Coverage)
 	if len(out.Life.Messages) == 0 {
-		if host, ok := foreign(id, &node); ok && out.Life.Answer != trail.Failed {
+		if host, ok := foreignHost(id, &node); ok && out.Life.Answer != trail.Failed {
 			out.Life.Answer = trail.NotRecorded
-			out.Life.Reason = "it is an offset message id of broker " + host + "; this one is " + node.StoreHost +
-				": ask that broker's console"
+			out.Life.Reason = "this offset message ID belongs to broker " + host + ", not to " + node.StoreHost +
+				"; use that broker's console"
 		}
 		return out
 	}
-	s.addBodySums(ctx, out.Life.Messages)
+	s.store.addBodySums(ctx, out.Life.Messages)
 	out.Verdicts = verdict.Of(out.Life.Messages[0], out.Life, s.groupsOf(&out.Life), out.Now)
 	out.Sends, out.Gaps = verdict.Sends(&out.Life), gapsOf(&out.Life)
 	out.Lineage = verdict.Lineage(&out.Life, out.Now)
 	s.addRejections(ctx, &out)
 	verdict.PlaceSteps(&out.Life, out.Sends)
 	verdict.TellSkipped(&out.Life)
-	slices.Reverse(out.Life.Happenings) // they are told oldest first
-	out.Life.Happenings = worthTelling(out.Life.Happenings, happenedRead)
+	slices.Reverse(out.Life.Happenings) // notableEvents expects newest first
+	out.Life.Happenings = notableEvents(out.Life.Happenings, maxEventsRead)
 	slices.Reverse(out.Life.Happenings)
-	s.tellOvertaken(ctx, &out)
+	s.addOvertaken(ctx, &out)
 	out.Clock = verdict.ClockOf(&out.Life)
 	out.Expected, out.Recorded = steps(&out)
 	out.Records = api.Records(&out.Life, node.StoreHost)
 	if out.Life.Messages[0].TraceIn != "" {
-		out.TraceURL = strings.ReplaceAll(s.o.TraceURL, TracePlaceholder, out.Life.TraceID)
+		out.TraceURL = strings.ReplaceAll(s.traceURL, TracePlaceholder, out.Life.TraceID)
 	}
-	s.tellLeaders(ctx, &out)
+	s.addLeaders(ctx, &out)
 	return out
 }
 
-// recorded asks the trail; that it fails is an answer.
-func (s *Server) recorded(ctx context.Context, id string) trail.Life {
-	life, err := s.o.Trail.Life(ctx, id)
+// recorded returns the trail's records of a message. A query error becomes a result with the answer
+// trail.Failed.
+func (s *messageService) recorded(ctx context.Context, id string) trail.Life {
+	life, err := s.trail.Life(ctx, id)
 	if err != nil {
 		return trail.FailedLife(clip(err.Error()))
 	}
 	return life
 }
 
-// rebuild makes a life of what the log alone says. The trail's answer stays: it says why it has nothing.
+// rebuild fills in a lifecycle from the log alone. If the trail reported a failure or a gap, that
+// answer is kept.
 func rebuild(out *api.MessageLife, m trail.Message) {
 	out.Rebuilt = true
 	out.Life.Messages = []trail.Message{m}
@@ -102,16 +116,16 @@ func rebuild(out *api.MessageLife, m trail.Message) {
 	addUnrecorded(&out.Life, &m)
 	if out.Life.Answer == trail.Nothing || out.Life.Answer == "" {
 		out.Life.Answer, out.Life.Reason = trail.NotRecorded,
-			"the trail has no row of this message; the time when it was stored is from the broker's log"
+			"the trail has no record of this message; its store time comes from the broker's log"
 	}
 }
 
-// groupsOf are the groups that have to do with a message, with their queues.
-func (s *Server) groupsOf(life *trail.Life) []inspect.Group {
+// groupsOf returns the consumer groups that subscribe to or have handled a message, with their queues.
+func (s *messageService) groupsOf(life *trail.Life) []inspect.Group {
 	var names []string
 	for i := range life.Messages {
 		m := &life.Messages[i]
-		if t, ok := s.o.Broker.InspectTopic(m.Destination()); ok {
+		if t, ok := s.broker.InspectTopic(m.Destination()); ok {
 			names = append(names, t.Groups...)
 		}
 		if owner := m.Owner(); owner != "" {
@@ -127,14 +141,14 @@ func (s *Server) groupsOf(life *trail.Life) []inspect.Group {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	var groups []inspect.Group
-	for _, name := range names[:min(len(names), verdictGroupsMax)] {
-		g, ok := s.o.Broker.InspectGroup(name)
+	for _, name := range names[:min(len(names), maxVerdictGroups)] {
+		g, ok := s.broker.InspectGroup(name)
 		if !ok {
-			g = inspect.Group{Name: name} // it was deleted, but what it did is recorded
+			g = inspect.Group{Name: name} // deleted, but the trail still has its records
 		}
 		for i := range life.Messages {
 			if m := &life.Messages[i]; message.IsLite(m.QueueID) {
-				if q, ok := s.o.Broker.InspectLiteQueue(m.Broker, name, m.Topic, m.QueueID); ok {
+				if q, ok := s.broker.InspectLiteQueue(m.Broker, name, m.Topic, m.QueueID); ok {
 					g.Queues = append(slices.Clip(g.Queues), q)
 				}
 			}
@@ -149,23 +163,24 @@ func (s *Server) groupsOf(life *trail.Life) []inspect.Group {
 const rejectionAge = time.Minute
 
 // addRejections adds the rejected requests that explain why a group does not read the message's queue.
-func (s *Server) addRejections(ctx context.Context, out *api.MessageLife) {
+func (s *messageService) addRejections(ctx context.Context, out *api.MessageLife) {
 	now := time.UnixMilli(out.Now)
 	for i := range out.Verdicts {
 		v := &out.Verdicts[i]
 		if !v.Unrequested() {
 			continue
 		}
-		found, err := s.o.Trail.Refusals(ctx, now.Add(-rejectionAge).UnixMicro(), now.UnixMicro(), 1, v.Where.Topic,
+		found, err := s.trail.Refusals(ctx, now.Add(-rejectionAge).UnixMicro(), now.UnixMicro(), 1, v.Where.Topic,
 			v.Group)
-		if err == nil && len(found) > 0 { // the verdict is true without it
+		if err == nil && len(found) > 0 { // the verdict is still correct without it
 			v.Rejected(&found[0])
 		}
 	}
 }
 
-// steps counts what should be recorded of a message by now and what is: its storing and its answer to the producer, and
-// per group the delivery and the acknowledgement that its state implies.
+// steps counts the records that the trail should have by now, and those that it has. It expects one
+// for storing the message, one for the response to the producer, and for each group the delivery
+// and settlement that its verdict implies.
 func steps(l *api.MessageLife) (expected, recorded int) {
 	expected = 2
 	if !l.Rebuilt {
@@ -190,7 +205,7 @@ func steps(l *api.MessageLife) (expected, recorded int) {
 	return expected, recorded
 }
 
-// implied says which records a state implies.
+// implied reports which records a verdict's state implies.
 func implied(s verdict.State) (delivery, settlement bool) {
 	switch s {
 	case verdict.Consumed:
@@ -203,34 +218,36 @@ func implied(s verdict.State) (delivery, settlement bool) {
 	return false, false
 }
 
-// recordedOf says what is recorded of the copy that decides for a group.
+// recordedOf returns 1 or 0 for whether a delivery and a settlement are recorded for the copy that
+// a verdict is about.
 func recordedOf(life *trail.Life, v *verdict.Verdict) (delivered, settled int) {
 	for i := range life.Deliveries {
 		if d := &life.Deliveries[i]; d.Group == v.Group &&
-			holds(&v.Where, d.Broker, d.Topic, d.QueueID, d.From, d.To) {
+			inRange(&v.Where, d.Broker, d.Topic, d.QueueID, d.From, d.To) {
 			delivered = 1
 		}
 	}
 	for i := range life.Settlements {
 		if c := &life.Settlements[i]; c.Group == v.Group &&
-			holds(&v.Where, c.Broker, c.Topic, c.QueueID, c.From, c.To) {
+			inRange(&v.Where, c.Broker, c.Topic, c.QueueID, c.From, c.To) {
 			settled = 1
 		}
 	}
 	return delivered, settled
 }
 
-func holds(at *verdict.Place, broker, topic string, queue int32, from, to int64) bool {
+func inRange(at *verdict.Place, broker, topic string, queue int32, from, to int64) bool {
 	m := trail.Message{Broker: at.Broker, Topic: at.Topic, QueueID: at.QueueID, QueueOffset: at.QueueOffset}
 	return m.In(broker, topic, queue, from, to)
 }
 
-// gone is the answer when a body is asked of a message that the log does not hold (any more).
+// gone returns the error for a message that is not in the log: 410 if the trail shows that it once
+// was, and 404 otherwise.
 func gone(id string, life *trail.Life) error {
-	p := &problem{Status: http.StatusNotFound, Title: "the broker's log does not hold this message",
-		Detail: "id \"" + clip(id) + "\"", Next: "check the id"}
+	p := &problem{Status: http.StatusNotFound, Title: "the message is not in the broker's log",
+		Detail: "ID \"" + clip(id) + "\"", Next: "check the ID"}
 	if len(life.Messages) > 0 {
-		p.Status, p.Next = http.StatusGone, "its trail is kept; the log's retention removed its body"
+		p.Status, p.Next = http.StatusGone, "retention has deleted the body, but the lifecycle is still available"
 	}
 	return p
 }

@@ -11,22 +11,29 @@ import (
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// scheduled answers with what waits until it is due, next due first.
-func (s *Server) scheduled(c echo.Context) error {
+// searchService serves message searches.
+type searchService struct {
+	trail trail.Reader
+	perms *permissions
+	slots *querySlots
+}
+
+// scheduled searches the trail for pending scheduled messages, earliest delivery time first.
+func (s *searchService) scheduled(c echo.Context) error {
 	p := paramsOf(c)
 	q := trail.Query{Topic: p.text("topic"), ID: p.id(), Key: p.text("key"), Tag: p.text("tag"), Limit: p.limit()}
-	p.fail(s.mayReadNamed(c, q.Topic))
+	p.fail(s.perms.mayReadNamed(c, q.Topic))
 	if p.err != nil {
 		return p.err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	schedule, ok := s.o.Trail.(trail.Schedule)
+	schedule, ok := s.trail.(trail.Schedule)
 	if !ok {
-		return s.json(c, trail.Matches{Answer: trail.NotRecorded, Reason: noTrailText,
+		return writeJSON(c, trail.Matches{Answer: trail.NotRecorded, Reason: noTrailText,
 			Coverage: trail.Uncovered(trail.GapOff, noTrailText)})
 	}
 	m, err := schedule.Scheduled(ctx, q)
@@ -34,24 +41,24 @@ func (s *Server) scheduled(c echo.Context) error {
 		m = trail.FailedMatches(clip(err.Error()))
 	}
 	hideMatches(ctx, &q, &m)
-	return s.json(c, m)
+	return writeJSON(c, m)
 }
 
-func (s *Server) messages(c echo.Context) error {
+func (s *searchService) searchMessages(c echo.Context) error {
 	p := paramsOf(c)
 	q := p.query(time.Now())
-	p.fail(s.mayReadNamed(c, q.Topic))
+	p.fail(s.perms.mayReadNamed(c, q.Topic))
 	if p.err != nil {
 		return p.err
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	m, err := visibleTrail{s.o.Trail}.Search(ctx, q)
+	m, err := visibleTrail{s.trail}.Search(ctx, q)
 	if err != nil {
 		m = trail.FailedMatches(clip(err.Error()))
 	}
-	return s.json(c, m)
+	return writeJSON(c, m)
 }

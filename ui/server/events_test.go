@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// One member that restarts every 20 s pushed everything else off the first page.
-func TestWhatIsWorthTellingOnTheFirstPage(t *testing.T) {
+// A consumer that restarts every 20 s must not crowd other events out of the overview.
+func TestNotableEvents(t *testing.T) {
 	joined := func(at int64, group, client string) trail.Happening {
 		return trail.Happening{AtMicros: at * 1e6, Kind: "rebalance", Group: group, Client: client,
 			Text: "a consumer joined", Count: 1}
@@ -23,7 +23,7 @@ func TestWhatIsWorthTellingOnTheFirstPage(t *testing.T) {
 	all = append(all, joined(900, "audit", "one"), joined(890, "audit", "two"),
 		trail.Happening{AtMicros: 880e6, Kind: "topic", Text: "older", Count: 1})
 	var got []string
-	for _, h := range worthTelling(all, 3) {
+	for _, h := range notableEvents(all, 3) {
 		got = append(got, fmt.Sprintf("%d %s %s%s %s×%d %s", h.AtMicros/1e6, h.Kind, h.Text, h.Group, h.Client, h.Count,
 			h.Detail[detailEvery]))
 	}
@@ -34,14 +34,14 @@ func TestWhatIsWorthTellingOnTheFirstPage(t *testing.T) {
 	}
 }
 
-func TestOneCauseOfManyAlarmsIsToldOnce(t *testing.T) {
-	alarm := func(at int64, kind, id, group string) trail.Happening {
+func TestSimultaneousAlertsAreMerged(t *testing.T) {
+	alert := func(at int64, kind, id, group string) trail.Happening {
 		return trail.Happening{AtMicros: at * 1e6, Kind: kind, Group: group, Text: "offline", Count: 1,
 			Detail: map[string]string{"alarm": id, "rule": "group-offline"}}
 	}
-	got := worthTelling([]trail.Happening{
-		alarm(500, "alarm-over", "a", "billing"), alarm(110, "alarm", "a", "billing"),
-		alarm(109, "alarm", "b", "audit"), alarm(20, "alarm", "c", "shop"),
+	got := notableEvents([]trail.Happening{
+		alert(500, "alarm-over", "a", "billing"), alert(110, "alarm", "a", "billing"),
+		alert(109, "alarm", "b", "audit"), alert(20, "alarm", "c", "shop"),
 	}, 9)
 	if len(got) != 3 || got[0].Group != "billing" || got[0].Detail["alarm"] != "a" || got[1].Count != 2 ||
 		got[1].Group != "" || got[1].Detail["alarm"] != "" || got[1].Detail["rule"] == "" || got[2].Group != "shop" {
@@ -49,29 +49,29 @@ func TestOneCauseOfManyAlarmsIsToldOnce(t *testing.T) {
 	}
 }
 
-// A node's death was not among what happened, because one client's mistakes had pushed it out.
-func TestRefusalsPushNothingOut(t *testing.T) {
+// One client's rejected requests must not crowd other events out of the overview.
+func TestRejectionsHaveOwnLimit(t *testing.T) {
 	now := time.Now().UnixMicro()
 	refusal := func(i int) trail.Happening {
 		return trail.Happening{AtMicros: now - int64(i), Kind: trail.KindRefusal, Text: fmt.Sprint("no message ", i),
 			Count: 1}
 	}
 	c := newConsole(t, nil)
-	for i := range 2 * happenedRead {
+	for i := range 2 * maxEventsRead {
 		c.trail.happenings = append(c.trail.happenings, refusal(i))
 	}
-	for i := range happenedMax {
+	for i := range maxOverviewEvents {
 		c.trail.happenings = append(c.trail.happenings,
 			trail.Happening{AtMicros: now - 1e6 - int64(i), Kind: "reset", Topic: fmt.Sprint("t", i), Count: 1})
 	}
-	for i := range 2 * refusalsMax {
+	for i := range 2 * maxOverviewRejections {
 		c.trail.refusals = append(c.trail.refusals, refusal(i))
 	}
 	kinds := map[string]int{}
-	for _, h := range answer[api.Overview](t, c.get(t, "/api/v1/overview")).Happenings {
+	for _, h := range decode[api.Overview](t, c.get(t, "/api/v1/overview")).Happenings {
 		kinds[h.Kind]++
 	}
-	if kinds["reset"] != happenedMax || kinds[trail.KindRefusal] != refusalsMax {
-		t.Errorf("told are %v", kinds)
+	if kinds["reset"] != maxOverviewEvents || kinds[trail.KindRefusal] != maxOverviewRejections {
+		t.Errorf("events by kind: %v", kinds)
 	}
 }

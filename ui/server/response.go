@@ -12,12 +12,13 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// gzipFrom is the size from which an answer is worth compressing.
-const gzipFrom = 4 << 10
+// minGzipBytes is the size from which a response is compressed.
+const minGzipBytes = 4 << 10
 
-// json writes v as the response. Nil slices become empty lists, as the OpenAPI document requires. Keys and tags that
-// the user may not read are removed, and text is rendered in the requested locale.
-func (s *Server) json(c echo.Context, v any) error {
+// writeJSON writes v as the response. Nil slices become empty lists, as the OpenAPI document
+// requires. Keys and tags that the user may not read are removed, and text is rendered in the
+// requested locale.
+func writeJSON(c echo.Context, v any) error {
 	locale, err := localeOf(c)
 	if err != nil {
 		return err
@@ -34,19 +35,19 @@ func (s *Server) json(c echo.Context, v any) error {
 	if err != nil {
 		return err
 	}
-	return s.blob(c, "application/json", body)
+	return writeBody(c, "application/json", body)
 }
 
 func marshal(v any) ([]byte, error) {
 	return json.Marshal(filled(reflect.ValueOf(v), nil).Interface())
 }
 
-func (s *Server) blob(c echo.Context, mediaType string, body []byte) error {
+func writeBody(c echo.Context, mediaType string, body []byte) error {
 	h := c.Response().Header()
 	h.Set("Content-Type", mediaType)
 	h.Set("Cache-Control", "no-store")
 	h.Set("Vary", "Accept-Encoding")
-	if len(body) < gzipFrom || !acceptsGzip(c.Request()) {
+	if len(body) < minGzipBytes || !acceptsGzip(c.Request()) {
 		c.Response().WriteHeader(http.StatusOK)
 		_, err := c.Response().Write(body)
 		return err
@@ -73,8 +74,8 @@ func acceptsGzip(r *http.Request) bool {
 	return false
 }
 
-// filled gives a copy of v in which nil slices and maps are empty ones. It copies, because the broker's memory may be
-// in it. If visit is not nil, it is called with a pointer to each struct of the copy.
+// filled returns a copy of v with nil slices and maps replaced by empty ones. It copies because v may share
+// memory with the broker. If visit is not nil, it is called with a pointer to each struct in the copy.
 func filled(v reflect.Value, visit func(any)) reflect.Value {
 	switch v.Kind() {
 	case reflect.Pointer:

@@ -13,8 +13,8 @@ import (
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
-// exportReport answers with a report as a file.
-func (s diagnosis) exportReport(c echo.Context) error {
+// exportReport returns a check report as a file.
+func (s *checkService) exportReport(c echo.Context) error {
 	r, _, err := s.findReport(c)
 	if err != nil {
 		return err
@@ -22,7 +22,7 @@ func (s diagnosis) exportReport(c echo.Context) error {
 	p := paramsOf(c)
 	format := p.text("format")
 	if format != "xlsx" && format != "json" {
-		p.fail(badParam("format", format, "xlsx, json"))
+		p.fail(badParam("format", format, "xlsx or json"))
 	}
 	if p.err != nil {
 		return p.err
@@ -40,7 +40,7 @@ func (s diagnosis) exportReport(c echo.Context) error {
 	return reportSheets(xlsx.New(c.Response()), r)
 }
 
-// reportSheets writes what was found, the members, and what they subscribe to.
+// reportSheets writes a report as three sheets: check results, consumers and subscriptions.
 func reportSheets(w *xlsx.Writer, r *groups.Report) error {
 	if err := w.Sheet("Check", "group", "at", "item", "verdict", "number", "found", "do first"); err != nil {
 		return err

@@ -27,11 +27,11 @@ func (*slowEvents) Refusals(context.Context, int64, int64, int, string, string) 
 	return nil, nil
 }
 
-func TestOverviewDoesNotWaitForASlowTrail(t *testing.T) {
+func TestOverviewWithSlowTrail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := &slowEvents{}
-		s := &Server{o: Options{Trail: slow}, ended: t.Context()}
-		defer s.wait.Wait()
+		s := &eventCache{trail: slow, tasks: newTaskGroup()}
+		defer s.tasks.close()
 		for _, step := range []struct {
 			name        string
 			after, took time.Duration
@@ -39,15 +39,15 @@ func TestOverviewDoesNotWaitForASlowTrail(t *testing.T) {
 			err         error
 			queries     int64
 		}{
-			{"no result yet", 0, happenedWait, 0, errHappenedSlow, 1},
-			{"the query is still running", time.Second, 0, 0, errHappenedSlow, 1},
+			{"no result yet", 0, eventWait, 0, errEventsSlow, 1},
+			{"the query is still running", time.Second, 0, 0, errEventsSlow, 1},
 			{"it finished in the background", 4 * time.Second, 0, 1, nil, 1},
-			{"a recent result stands in", happenedFor, happenedWait, 1, nil, 2},
-			{"an old result is marked", time.Minute, happenedWait, 1, errHappenedSlow, 3},
+			{"a recent result stands in", eventTTL, eventWait, 1, nil, 2},
+			{"an old result is marked", time.Minute, eventWait, 1, errEventsSlow, 3},
 		} {
 			time.Sleep(step.after)
 			began := time.Now()
-			all, _, err := s.happenedLately(t.Context(), began)
+			all, _, err := s.recent(t.Context(), began)
 			if len(all) != step.events || !errors.Is(err, step.err) || time.Since(began) != step.took ||
 				slow.queries.Load() != step.queries {
 				t.Errorf("%s: %d events and error %v after %v and %d queries", step.name, len(all), err,

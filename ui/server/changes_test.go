@@ -12,21 +12,21 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// flowingTrail is a trail with a group that stopped at a moment, and with events.
+// flowingTrail has fixed events, and a group that stopped consuming at a given time.
 type flowingTrail struct {
 	*fakeTrail
-	events  []trail.Repeated
-	stopped int64 // µs
-	asked   []trail.ChangesQuery
-	flows   []trail.FlowQuery
+	events        []trail.Repeated
+	stopped       int64 // µs
+	changeQueries []trail.ChangesQuery
+	flows         []trail.FlowQuery
 }
 
 func (f *flowingTrail) Changes(_ context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
-	f.asked = append(f.asked, q)
+	f.changeQueries = append(f.changeQueries, q)
 	return f.events, f.err
 }
 
-// Flow: ten messages a second come in, and are acknowledged until the group stopped.
+// Flow returns ten incoming messages per second, which are acknowledged until the group stops.
 func (f *flowingTrail) Flow(_ context.Context, q trail.FlowQuery) (all []trail.Rate, err error) {
 	f.flows = append(f.flows, q)
 	for at := q.FromMicros; at < q.ToMicros; at += q.StepMicros {
@@ -38,7 +38,7 @@ func (f *flowingTrail) Flow(_ context.Context, q trail.FlowQuery) (all []trail.R
 	return all, f.err
 }
 
-func TestWhatChangedWhenItBegan(t *testing.T) {
+func TestChangesAndOnsets(t *testing.T) {
 	now := time.Now().UnixMicro()
 	stopped := (now/1e6 - 20*60) * 1e6
 	h := func(before int64, kind, client, text string) trail.Repeated {
@@ -54,14 +54,14 @@ func TestWhatChangedWhenItBegan(t *testing.T) {
 		f.fakeTrail, o.Trail = o.Trail.(*fakeTrail), f
 		o.Broker.(*fakeBroker).groups["billing"].Queues[0].Lag = 12_000
 	})
-	got := answer[api.WhatChanged](t, c.get(t, fmt.Sprintf("/api/v1/changes?group=billing&from=%d", now-3600e6)))
+	got := decode[api.WhatChanged](t, c.get(t, fmt.Sprintf("/api/v1/changes?group=billing&from=%d", now-3600e6)))
 	if len(got.Changes) != 3 || got.Changes[1].Kind != "joined" || got.Answer != trail.Found {
 		t.Errorf("changes: %+v", got.Changes)
 	}
-	if q := f.asked[0]; fmt.Sprint(q.Topics, q.Groups) != "[orders] [billing]" {
-		t.Errorf("asked for %+v", q)
+	if q := f.changeQueries[0]; fmt.Sprint(q.Topics, q.Groups) != "[orders] [billing]" {
+		t.Errorf("query %+v", q)
 	}
-	var told []string
+	var lines []string
 	for _, s := range got.Series {
 		line := s.Series + " " + s.Onset.Why
 		if s.Onset.Why == "" {
@@ -70,27 +70,27 @@ func TestWhatChangedWhenItBegan(t *testing.T) {
 		for _, b := range s.Beside {
 			line += " " + b.Client
 		}
-		told = append(told, line)
+		lines = append(lines, line)
 	}
 	want := "store steady|deliver 0 10 0 billing-3@7|ack 0 10 0 billing-3@7|backlog 0 0 10 billing-3@7|storeP99 steady|processP99 short"
-	if strings.Join(told, "|") != want {
-		t.Errorf("got  %s\nwant %s", strings.Join(told, "|"), want)
+	if strings.Join(lines, "|") != want {
+		t.Errorf("got  %s\nwant %s", strings.Join(lines, "|"), want)
 	}
 	if len(f.flows) > 3 {
-		t.Errorf("%d questions to the trail: %+v", len(f.flows), f.flows)
+		t.Errorf("%d trail queries: %+v", len(f.flows), f.flows)
 	}
 }
 
-// A group that is behind since its topic's first message has a chart that begins at 0: it says when that was.
-func TestABacklogThatBeganWithTheMessages(t *testing.T) {
+// If a group has lagged since its topic's first message, the onset is the time of that message.
+func TestOnsetAtFirstMessage(t *testing.T) {
 	now := time.Now().UnixMicro()
-	began := (now/60e6 - 5) * 60e6 // the minute begins with the first message
+	began := (now/60e6 - 5) * 60e6 // the first message is at the start of a minute
 	f := &youngTrail{began: began}
 	c := newConsole(t, func(o *Options) {
 		f.fakeTrail, o.Trail = o.Trail.(*fakeTrail), f
 		o.Broker.(*fakeBroker).groups["billing"].Queues[0].Lag = (now - began) / 1e5
 	})
-	got := answer[api.WhatChanged](t, c.get(t, fmt.Sprintf("/api/v1/changes?group=billing&from=%d", now-900e6)))
+	got := decode[api.WhatChanged](t, c.get(t, fmt.Sprintf("/api/v1/changes?group=billing&from=%d", now-900e6)))
 	for _, s := range got.Series {
 		if s.Series == "backlog" && (s.Onset.Why != "" || max(s.Onset.AtMicros-began, began-s.Onset.AtMicros) > 5e6) {
 			t.Errorf("%+v, want since %d", s.Onset, began)
@@ -101,7 +101,7 @@ func TestABacklogThatBeganWithTheMessages(t *testing.T) {
 	}
 }
 
-// youngTrail is of a topic that began lately, and whose group acknowledges nothing.
+// youngTrail has a topic that recently started receiving messages, and a group that acknowledges none.
 type youngTrail struct {
 	*fakeTrail
 	began int64
@@ -120,8 +120,8 @@ func (f *youngTrail) Flow(_ context.Context, q trail.FlowQuery) (all []trail.Rat
 	return all, nil
 }
 
-// Who asks a topic's page why a message did not arrive finds that it was refused.
-func TestRefusedSendsAreAmongATopicsChanges(t *testing.T) {
+// A topic's changes include its rejected sends.
+func TestChangesIncludeRejections(t *testing.T) {
 	now := time.Now().UnixMicro()
 	c := newConsole(t, nil)
 	refusal := func(topic string, at int64) trail.Happening {
@@ -132,17 +132,17 @@ func TestRefusedSendsAreAmongATopicsChanges(t *testing.T) {
 	c.trail.happenings = []trail.Happening{{AtMicros: now - 30e6, Kind: "topic", Topic: "orders",
 		Text: "topic changed"},
 		{AtMicros: now - 90e6, Kind: "topic", Topic: "orders", Text: "topic created"}}
-	got := answer[api.WhatChanged](t, c.get(t, "/api/v1/changes?topic=orders"))
-	var told []string
+	got := decode[api.WhatChanged](t, c.get(t, "/api/v1/changes?topic=orders"))
+	var lines []string
 	for _, x := range got.Changes {
-		told = append(told, fmt.Sprint(x.Text, " ", (now-x.AtMicros)/1e6, " ", x.Count))
+		lines = append(lines, fmt.Sprint(x.Text, " ", (now-x.AtMicros)/1e6, " ", x.Count))
 	}
-	if want := "topic changed 30 1|too large 69 3|topic created 90 1"; strings.Join(told, "|") != want {
-		t.Errorf("%s, want %s", strings.Join(told, "|"), want)
+	if want := "topic changed 30 1|too large 69 3|topic created 90 1"; strings.Join(lines, "|") != want {
+		t.Errorf("%s, want %s", strings.Join(lines, "|"), want)
 	}
 }
 
-func TestWhatIsAskedOfChanges(t *testing.T) {
+func TestChangesParameters(t *testing.T) {
 	c := newConsole(t, nil)
 	for path, want := range map[string]struct {
 		status int
@@ -155,15 +155,15 @@ func TestWhatIsAskedOfChanges(t *testing.T) {
 	} {
 		w := c.get(t, "/api/v1/changes"+path)
 		if want.status == http.StatusOK {
-			answer[api.WhatChanged](t, w)
+			decode[api.WhatChanged](t, w)
 			continue
 		}
 		wantProblem(t, w, want.status, want.part)
 	}
 }
 
-// A deploy is posted by a tool: it is an event with its own time, and what cannot be one is refused.
-func TestAPostedChange(t *testing.T) {
+// A posted change becomes an event with the given time, and invalid ones are rejected.
+func TestPostChange(t *testing.T) {
 	var kept []trail.Happening
 	c := newConsole(t, func(o *Options) {
 		o.Operator, o.Post = &fakeOperator{}, func(h trail.Happening) { kept = append(kept, h) }
@@ -188,6 +188,6 @@ func TestAPostedChange(t *testing.T) {
 		}
 	}
 	if len(kept) != 1 {
-		t.Errorf("%d are kept", len(kept))
+		t.Errorf("%d events recorded, want 1", len(kept))
 	}
 }

@@ -13,8 +13,8 @@ import (
 // deniedConsole has two users who may make changes: root may read all messages, and ann none.
 func deniedConsole(t *testing.T, o *fakeOperator) *console {
 	return newConsole(t, func(to *Options) {
-		newActing(o)(to)
-		to.People = &people{by: map[string]Person{"root": {"root", true, true, "1"}, "ann": {"ann", true, false, "1"}}}
+		withOperator(o)(to)
+		to.People = &fakeUsers{by: map[string]Person{"root": {"root", true, true, "1"}, "ann": {"ann", true, false, "1"}}}
 	})
 }
 
@@ -22,7 +22,7 @@ func basicAuth(name string) []string {
 	return []string{"Authorization", "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+name+name))}
 }
 
-func TestKeysAndTagsNeedTheRightToReadTheTopic(t *testing.T) {
+func TestKeysRequireReadPermission(t *testing.T) {
 	const secret = "CLASSIFIED"
 	c := deniedConsole(t, &fakeOperator{letters: map[string][]inspect.DeadLetter{
 		"broker-a": {{Broker: "broker-a", Group: "billing", Topic: "orders", Keys: secret, Tags: secret}}}})
@@ -45,13 +45,13 @@ func TestKeysAndTagsNeedTheRightToReadTheTopic(t *testing.T) {
 	}
 }
 
-func TestVerifyNeedsTheRightToReadTheTopic(t *testing.T) {
-	o := &fakeOperator{answer: []byte(`{"consumeResult":"CR_SUCCESS"}`)}
+func TestVerifyRequiresReadPermission(t *testing.T) {
+	o := &fakeOperator{response: []byte(`{"consumeResult":"CR_SUCCESS"}`)}
 	c := deniedConsole(t, o)
 	const body = `{"consumerGroup":"billing","clientId":"c1","broker":"broker-a","topic":"orders"}`
 	w := post(c, "/messages/ID1/verify", body, basicAuth("ann")...)
-	if w.Code != http.StatusForbidden || len(o.did) > 0 {
-		t.Errorf("without the right: status %d, and the broker was sent %q", w.Code, o.did)
+	if w.Code != http.StatusForbidden || len(o.calls) > 0 {
+		t.Errorf("without the right: status %d, and the broker was sent %q", w.Code, o.calls)
 	}
 	if w := post(c, "/messages/ID1/verify", body, basicAuth("root")...); w.Code != http.StatusOK {
 		t.Errorf("with the right: status %d: %s", w.Code, w.Body)

@@ -11,11 +11,12 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Two bugs made these letters: refunds fail, and so does whatever is paid in francs, which only the log knows.
-func TestLettersArePartedByWhatTheyShare(t *testing.T) {
+// These dead letters have two causes: the tag refund, and the currency CHF, which is a property
+// that only the log has.
+func TestDeadLetterClusters(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(300, "broker-a")}
-	f := &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{drawn(200, 5000, "paid")}}
-	c := newConsole(t, func(p *Options) { newActing(o)(p); p.Trail = f })
+	f := &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{consumedSample(200, 5000, "paid")}}
+	c := newConsole(t, func(p *Options) { withOperator(o)(p); p.Trail = f })
 	for i := range o.letters["broker-a"] {
 		d := &o.letters["broker-a"][i]
 		d.Tags, d.Topic, d.Keys = "paid", "orders", ""
@@ -23,14 +24,14 @@ func TestLettersArePartedByWhatTheyShare(t *testing.T) {
 		if i%3 > 0 {
 			d.Tags, currency = "refund", "EUR"
 		}
-		raw := formed("%DLQ%billing", 0, nil, []string{"currency", currency})
+		raw := newMessage("%DLQ%billing", 0, nil, []string{"currency", currency})
 		place(c, raw, d.Offset, d.Position)
 	}
 	o.letters["broker-a"][299].Resent = 17
 	for i := range int64(200) {
 		c.broker.store(5000+i, i, 0, nil, "UNIQ_KEY", fmt.Sprint("ID", 5000+i), "currency", "EUR")
 	}
-	got := answer[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
+	got := decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
 	if len(got.Clusters) != 2 || got.Total != 300 || got.Compared != 200 || got.Reason != "" {
 		t.Fatalf("%+v", got)
 	}
@@ -46,10 +47,10 @@ func TestLettersArePartedByWhatTheyShare(t *testing.T) {
 	}
 }
 
-func TestLettersWithoutATrailArePartedByTopicAndTag(t *testing.T) {
+func TestDeadLetterClustersWithoutTrail(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(60, "broker-a", "broker-b")}
-	c := newConsole(t, func(p *Options) { newActing(o)(p); p.Trail = nil })
-	got := answer[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
+	c := newConsole(t, func(p *Options) { withOperator(o)(p); p.Trail = nil })
+	got := decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
 	sum := 0
 	for _, x := range got.Clusters {
 		sum += x.Letters
@@ -58,12 +59,12 @@ func TestLettersWithoutATrailArePartedByTopicAndTag(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	o.letters["broker-a"], o.letters["broker-b"] = o.letters["broker-a"][:2], nil
-	few := answer[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
+	few := decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters"))
 	if len(few.Clusters) != 1 || !strings.Contains(few.Clusters[0].Text, "not known") {
 		t.Errorf("%+v", few)
 	}
 	o.letters = lettersOf(60, "broker-a", "broker-b")
-	none := answer[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters?key=none"))
+	none := decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters?key=none"))
 	if len(none.Clusters) != 0 || none.Read != 120 {
 		t.Errorf("%+v", none)
 	}
@@ -74,7 +75,7 @@ func place(c *console, v message.View, offset, position int64) {
 	c.broker.stored[position] = v
 }
 
-func TestIncompleteComparisonDoesNotClaimThatLettersShareNothing(t *testing.T) {
+func TestIncompleteClusterText(t *testing.T) {
 	for reason, want := range map[string]string{"": "Nothing was found", "timeout": "not known"} {
 		got := api.LetterClusters{Compared: 200, Reason: reason, Clusters: make([]api.LetterCluster, 1)}
 		got.Localize(catalog.Locale{})

@@ -29,20 +29,20 @@ func offsetsOf(letters []inspect.DeadLetter) (out []string) {
 	return out
 }
 
-// Letters of all broker groups are one list, newest first, in parts.
-func TestDeadLettersAreListed(t *testing.T) {
+// Dead letters of all broker groups form one paginated list, newest first.
+func TestListDeadLetters(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(3, "broker-a", "broker-b"),
 		deletes: map[string]int64{"broker-a": 1_700_000_200_000, "broker-b": 1_700_000_100_000}}
-	c := newConsole(t, newActing(o))
-	list := answer[api.DeadLetters](t, c.get(t, "/api/v1/dead-letters/billing?limit=4"))
+	c := newConsole(t, withOperator(o))
+	list := decode[api.DeadLetters](t, c.get(t, "/api/v1/dead-letters/billing?limit=4"))
 	if got := offsetsOf(list.Letters); list.Total != 6 ||
 		!reflect.DeepEqual(got, []string{"b/2", "a/2", "b/1", "a/1"}) || list.Next == "" ||
 		list.DeletesAt != 1_700_000_100_000 {
 		t.Fatalf("%v of %d, then %q", got, list.Total, list.Next)
 	}
-	list = answer[api.DeadLetters](t, c.get(t, "/api/v1/dead-letters/billing?before="+list.Next))
+	list = decode[api.DeadLetters](t, c.get(t, "/api/v1/dead-letters/billing?before="+list.Next))
 	if got := offsetsOf(list.Letters); !reflect.DeepEqual(got, []string{"b/0", "a/0"}) || list.Next != "" {
-		t.Fatalf("the rest: %v, then %q", got, list.Next)
+		t.Fatalf("second page: %v, then %q", got, list.Next)
 	}
 	o.letters["broker-a"][1].Resent = 1
 	o.letters["broker-a"][0].Reason, o.letters["broker-b"][0].Reason = message.DeadTimeout, message.DeadFailed
@@ -52,7 +52,7 @@ func TestDeadLettersAreListed(t *testing.T) {
 		"id=ID4": {"a/2"}, "from=1700000004000000": {"b/2", "a/2"}, "to=1700000001000000": {"a/0"},
 		"tag=none": nil,
 	} {
-		list := answer[api.DeadLetters](t, c.get(t, "/api/v1/dead-letters/billing?"+query))
+		list := decode[api.DeadLetters](t, c.get(t, "/api/v1/dead-letters/billing?"+query))
 		if got := offsetsOf(list.Letters); !reflect.DeepEqual(got, want) || list.Scanned != 6 {
 			t.Errorf("%s: %v of %d", query, got, list.Scanned)
 		}
@@ -62,11 +62,11 @@ func TestDeadLettersAreListed(t *testing.T) {
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing?reason=odd"), 400, "odd",
 		"failed, timeout, given-up, unknown")
 	wantProblem(t, c.get(t, "/api/v1/dead-letters/billing?before=x"), 400, "before", "x")
-	wantProblem(t, newConsole(t, nil).get(t, "/api/v1/dead-letters/billing"), 503, "no broker")
+	wantProblem(t, newConsole(t, nil).get(t, "/api/v1/dead-letters/billing"), 503, "not connected to a broker")
 }
 
-// However letters are spread and retention cuts, parts of any size give each letter once, newest first.
-func TestLetterPartsAreTheWhole(t *testing.T) {
+// For any distribution, retention and page size, pagination returns each dead letter once, newest first.
+func TestDeadLetterPagination(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := []string{"broker-a", "broker-b", "broker-c"}
 		o := &fakeOperator{letters: lettersOf(rapid.IntRange(0, 450).Draw(t, "letters"), names...)}
@@ -116,12 +116,13 @@ func TestLetterPartsAreTheWhole(t *testing.T) {
 	})
 }
 
-// Each letter has its outcome; one that was resent before is left alone unless it is meant.
-func TestDeadLettersAreResent(t *testing.T) {
+// Each dead letter gets its own outcome. One that was already resent is skipped unless the request
+// sets again.
+func TestResendDeadLetters(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(9, "broker-a")}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	ask := `{"letters":[{"broker":"broker-a","offset":1},{"broker":"broker-a","offset":1},{"broker":"broker-a","offset":7},{"broker":"broker-a","offset":8},{"broker":"broker-a","offset":99}]}`
-	got := answer[api.ResentLetters](t, post(c, "/dead-letters/billing/resend", ask))
+	got := decode[api.ResentLetters](t, post(c, "/dead-letters/billing/resend", ask))
 	var outcomes []string
 	for _, r := range got.Outcomes {
 		outcomes = append(outcomes, r.Outcome)
@@ -133,37 +134,36 @@ func TestDeadLettersAreResent(t *testing.T) {
 		got.Outcomes[3].Why != "topic[%RETRY%billing] not exist" {
 		t.Errorf("%+v", got.Outcomes)
 	}
-	again := answer[api.ResentLetters](t,
+	again := decode[api.ResentLetters](t,
 		post(c, "/dead-letters/billing/resend", `{"letters":[{"broker":"broker-a","offset":1}],"again":true}`))
 	if again.Outcomes[0].Outcome != "resent" ||
-		o.did[len(o.did)-1] != "resend billing broker-a/1 true console, 192.0.2.1" {
-		t.Errorf("%+v, told %q", again, o.did)
+		o.calls[len(o.calls)-1] != "resend billing broker-a/1 true console, 192.0.2.1" {
+		t.Errorf("%+v, calls %q", again, o.calls)
 	}
 	if !strings.Contains(c.log.String(), "act=\"resend dead letters\"") ||
 		!strings.Contains(c.log.String(), "by=\"console, 192.0.2.1\"") {
-		t.Errorf("the log does not say who resent: %s", c.log)
+		t.Errorf("the log does not name the user: %s", c.log)
 	}
 }
 
-// What is previewed is what is done: the plan's offsets are sent back, and each queue has its outcome.
-// A letter's copy differs in what is named, to the byte; what is absent stays.
-func TestALetterIsResentChanged(t *testing.T) {
+// An edited copy differs in exactly the fields that the request sets.
+func TestResendEditedDeadLetter(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(1, "broker-a")}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	const path = "/dead-letters/billing/resend-changed"
 	for body, want := range map[string]string{
 		`"body":"né\r\n","tags":""`:                       "né\r\n",
 		`"body":"/wA=","bodyEncoding":"base64","tags":""`: "\xff\x00",
 		`"tags":""`: "",
 	} {
-		r := answer[api.ResentLetter](t, post(c, path, `{"broker":"broker-a","offset":0,"again":true,`+body+`}`))
+		r := decode[api.ResentLetter](t, post(c, path, `{"broker":"broker-a","offset":0,"again":true,`+body+`}`))
 		if x := o.change; r.Outcome != "resent" || x == nil || string(x.Body) != want || x.NewBody != (want != "") ||
 			x.Tags == nil || x.Keys != nil {
 			t.Errorf("%s: %+v as %+v", body, r, x)
 		}
 	}
 	long := `{"broker":"broker-a","offset":0,"again":true,"body":"` + strings.Repeat("x", 4<<20) + `"}`
-	if r := answer[api.ResentLetter](t, post(c, path, long)); r.Outcome != "resent" || len(o.change.Body) != 4<<20 {
+	if r := decode[api.ResentLetter](t, post(c, path, long)); r.Outcome != "resent" || len(o.change.Body) != 4<<20 {
 		t.Errorf("4 MiB: %+v", r)
 	}
 	wantProblem(t, post(c, path, `{"broker":"none","offset":0}`), 400, "none", "broker-a")
@@ -171,9 +171,9 @@ func TestALetterIsResentChanged(t *testing.T) {
 	wantProblem(t, post(c, path, `{"broker":"broker-a","body":"x","bodyEncoding":"hex"}`), 400, "hex", "text, base64")
 }
 
-func TestOffsetsAreReset(t *testing.T) {
+func TestResetOffsets(t *testing.T) {
 	o := &fakeOperator{}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	for name, x := range map[string]struct {
 		body string
 		did  []string
@@ -186,32 +186,32 @@ func TestOffsetsAreReset(t *testing.T) {
 		"offset": {`{"to":"offset","topic":"orders","queueId":3,"offset":12,"brokerGroup":"broker-b"}`,
 			[]string{"plan audit orders 3 -1 12"}, 1},
 	} {
-		o.did = nil
-		plan := answer[api.ResetPlan](t, post(c, "/groups/audit/offsets/plan", x.body))
-		if !reflect.DeepEqual(o.did, x.did) || len(plan.Queues) != x.n || plan.Online {
-			t.Errorf("%s: %+v, told %q", name, plan, o.did)
+		o.calls = nil
+		plan := decode[api.ResetPlan](t, post(c, "/groups/audit/offsets/plan", x.body))
+		if !reflect.DeepEqual(o.calls, x.did) || len(plan.Queues) != x.n || plan.Online {
+			t.Errorf("%s: %+v, calls %q", name, plan, o.calls)
 		}
 	}
-	o.did = nil
-	got := answer[api.ResetOutcomes](t,
+	o.calls = nil
+	got := decode[api.ResetOutcomes](t,
 		post(c, "/groups/audit/offsets/reset",
 			`{"queues":[{"brokerGroup":"broker-a","topic":"orders","queueId":0,"offset":2},{"brokerGroup":"broker-a","topic":"orders","queueId":1,"offset":7}]}`))
 	if len(got.Outcomes) != 2 || got.Outcomes[0].Outcome != "moved" || got.Outcomes[1].Outcome != "refused" ||
-		!strings.Contains(got.Outcomes[1].Why, "[8-9]") || o.did[0] != "reset audit broker-a/orders/0 2" {
-		t.Errorf("%+v, told %q", got, o.did)
+		!strings.Contains(got.Outcomes[1].Why, "[8-9]") || o.calls[0] != "reset audit broker-a/orders/0 2" {
+		t.Errorf("%+v, calls %q", got, o.calls)
 	}
 }
 
-func TestOffsetsAreCloned(t *testing.T) {
+func TestCloneOffsets(t *testing.T) {
 	o := &fakeOperator{}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	if w := post(c, "/groups/audit/offsets/clone", `{"from":"billing","topic":"orders"}`); w.Code != 200 ||
-		o.did[0] != "clone billing audit orders" {
-		t.Errorf("%d %s, told %q", w.Code, w.Body, o.did)
+		o.calls[0] != "clone billing audit orders" {
+		t.Errorf("%d %s, calls %q", w.Code, w.Body, o.calls)
 	}
-	wantProblem(t, post(c, "/groups/billing/offsets/clone", `{"from":"audit"}`), 409, "1 members", "force")
+	wantProblem(t, post(c, "/groups/billing/offsets/clone", `{"from":"audit"}`), 409, "online consumers: 1", "force")
 	if w := post(c, "/groups/billing/offsets/clone", `{"from":"audit","force":true}`); w.Code != 200 {
-		t.Errorf("meant: %d %s", w.Code, w.Body)
+		t.Errorf("with force: %d %s", w.Code, w.Body)
 	}
 }
 
@@ -221,81 +221,81 @@ func TestTransactionsAndScheduled(t *testing.T) {
 			{Group: "h", Topic: "orders", Keys: "k3", UniqKey: "B"}},
 		due: []inspect.Scheduled{{UniqKey: "A"}, {UniqKey: "B"}}, outcome: "too-late",
 	}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	for query, want := range map[string]int{"": 2, "?limit=1": 1, "?producerGroup=h": 1, "?key=k2": 1, "?id=B": 1,
 		"?topic=none": 0} {
-		if l := answer[inspect.TransactionList](t, c.get(t, "/api/v1/transactions"+query)); len(l.Halves) != want ||
+		if l := decode[inspect.TransactionList](t, c.get(t, "/api/v1/transactions"+query)); len(l.Halves) != want ||
 			l.Open != 2 {
 			t.Errorf("%s: %+v", query, l)
 		}
 	}
 	if w := post(c, "/transactions/decide",
-		`{"broker":"broker-b","halfOffset":3,"position":99,"decision":"rollback","reason":"the producer is gone"}`); w.Code != 200 || o.did[0] != "rollback broker-b 3 99" {
-		t.Errorf("%d %s, told %q", w.Code, w.Body, o.did)
+		`{"broker":"broker-b","halfOffset":3,"position":99,"decision":"rollback","reason":"the producer is gone"}`); w.Code != 200 || o.calls[0] != "rollback broker-b 3 99" {
+		t.Errorf("%d %s, calls %q", w.Code, w.Body, o.calls)
 	}
 	if !strings.Contains(c.log.String(), "the producer is gone") {
 		t.Error("the log has no reason")
 	}
-	if l := answer[inspect.ScheduledList](t, c.get(t, "/api/v1/scheduled/next?limit=1")); l.Pending != 2 ||
+	if l := decode[inspect.ScheduledList](t, c.get(t, "/api/v1/scheduled/next?limit=1")); l.Pending != 2 ||
 		len(l.Messages) != 1 {
 		t.Errorf("%+v", l)
 	}
-	if a := answer[api.Cancelled](t,
+	if a := decode[api.Cancelled](t,
 		post(c, "/scheduled/cancel", `{"topic":"orders","recallHandle":"abc"}`)); a.Outcome != "too-late" {
 		t.Errorf("%+v", a)
 	}
-	o.err = refusal{604, "it was committed by its producer"}
+	o.err = rejection{604, "it was committed by its producer"}
 	wantProblem(t, post(c, "/transactions/decide",
 		`{"broker":"broker-b","halfOffset":3,"position":99,"decision":"commit"}`), 409, "committed by its producer")
 	o.err = errors.New("connection reset")
-	wantProblem(t, post(c, "/scheduled/cancel", `{"topic":"orders","recallHandle":"abc"}`), 502, "not known")
+	wantProblem(t, post(c, "/scheduled/cancel", `{"topic":"orders","recallHandle":"abc"}`), 502, "outcome is unknown")
 }
 
-func TestClientsAreAsked(t *testing.T) {
-	o := &fakeOperator{answer: []byte(`{"autoCommit":true,"consumeResult":"CR_THROW_EXCEPTION","order":false,"remark":"java.lang.IllegalStateException","spentTimeMills":12}`)}
-	c := newConsole(t, newActing(o))
-	v := answer[api.Verified](t,
+func TestClientQueries(t *testing.T) {
+	o := &fakeOperator{response: []byte(`{"autoCommit":true,"consumeResult":"CR_THROW_EXCEPTION","order":false,"remark":"java.lang.IllegalStateException","spentTimeMills":12}`)}
+	c := newConsole(t, withOperator(o))
+	v := decode[api.Verified](t,
 		post(c, "/messages/ID1/verify",
 			`{"consumerGroup":"billing","clientId":"c1","broker":"broker-a","topic":"orders"}`))
-	if v.Result != "CR_THROW_EXCEPTION" || v.Millis != 12 || o.did[0] != "verify ID1 billing c1 broker-a orders" {
-		t.Errorf("%+v, told %q", v, o.did)
+	if v.Result != "CR_THROW_EXCEPTION" || v.Millis != 12 || o.calls[0] != "verify ID1 billing c1 broker-a orders" {
+		t.Errorf("%+v, calls %q", v, o.calls)
 	}
-	o.answer = []byte(`{"jstack":"TID: 1 STATE: WAITING","mqTable":{{"brokerName":"broker-a","queueId":2,"topic":"orders"}:{"cachedMsgCount":4,"commitOffset":17,"locked":true},{"brokerName":"broker-a","queueId":1,"topic":"orders"}:{"commitOffset":9}},"properties":{"PROP_CLIENT_VERSION":"V5_3_2","n":8},"statusTable":{"orders":{"consumeOKTPS":1.5,"consumeFailedMsgs":3}},"subscriptionSet":[{"topic":"orders"},{"topic":"b"}]}`)
-	r := answer[api.Running](t,
+	o.response = []byte(`{"jstack":"TID: 1 STATE: WAITING","mqTable":{{"brokerName":"broker-a","queueId":2,"topic":"orders"}:{"cachedMsgCount":4,"commitOffset":17,"locked":true},{"brokerName":"broker-a","queueId":1,"topic":"orders"}:{"commitOffset":9}},"properties":{"PROP_CLIENT_VERSION":"V5_3_2","n":8},"statusTable":{"orders":{"consumeOKTPS":1.5,"consumeFailedMsgs":3}},"subscriptionSet":[{"topic":"orders"},{"topic":"b"}]}`)
+	r := decode[api.Running](t,
 		post(c, "/clients/running", `{"consumerGroup":"billing","clientId":"c1","jstackEnable":true}`))
 	if len(r.Queues) != 2 || r.Queues[0].QueueID != 1 || r.Queues[1].Committed != 17 || !r.Queues[1].Locked ||
 		r.Topics[0].OKTPS != 1.5 || r.Properties["n"] != "8" || r.Stacks != "TID: 1 STATE: WAITING" {
 		t.Errorf("%+v", r)
 	}
-	o.answer = []byte("{\"mqTable\":{}, \"jstack\":\"goroutine 1 [running]:\n\tmain.go:7\" }") // as Go's client has it
-	if r := answer[api.Running](t,
+	o.response = []byte("{\"mqTable\":{}, \"jstack\":\"goroutine 1 [running]:\n\tmain.go:7\" }") // the Go client does not escape newlines
+	if r := decode[api.Running](t,
 		post(c, "/clients/running",
 			`{"consumerGroup":"billing","clientId":"c1"}`)); r.Stacks != "goroutine 1 [running]:\n\tmain.go:7" {
 		t.Errorf("%q", r.Stacks)
 	}
 	for number, name := range map[string]string{`1`: "CR_LATER", `"CR_COMMIT"`: "CR_COMMIT", `5`: "CR_RETURN_NULL",
 		`17`: "17", `null`: "null"} {
-		if v, err := verified([]byte(`{"consumeResult":` + number + `}`)); err != nil || v.Result != name {
+		if v, err := parseConsumeResult([]byte(`{"consumeResult":` + number + `}`)); err != nil || v.Result != name {
 			t.Errorf("%s is %+v: %v", number, v, err)
 		}
 	}
 	for _, bad := range []string{`{"mqTable":{{"a":1`, `nonsense`} {
-		o.answer = []byte(bad)
+		o.response = []byte(bad)
 		wantProblem(t, post(c, "/clients/running", `{"consumerGroup":"billing","clientId":"c1"}`), 502,
-			"cannot be read")
+			"cannot parse the client's response")
 	}
 	emptyWait = time.Millisecond
-	o.answer = nil // a client of Go that has just started
-	wantProblem(t, post(c, "/clients/running", `{"consumerGroup":"billing","clientId":"c1"}`), 503, "cannot tell yet")
+	o.response = nil // a Go client that has just started
+	wantProblem(t, post(c, "/clients/running", `{"consumerGroup":"billing","clientId":"c1"}`), 503, "no statistics yet")
 }
 
-// What is refused must not reach a broker: other origins, forms, bad values, a console that is read-only.
-func TestActsAreRefused(t *testing.T) {
+// Cross-origin requests, forms, invalid values and requests to a read-only console never reach the broker.
+func TestRejectedActions(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(1, "broker-a")}
-	c := newConsole(t, newActing(o))
-	closed := newConsole(t, func(to *Options) { newActing(o)(to); to.NoChanges = "console.actions is false" })
-	many := strings.Repeat(`{"broker":"broker-a","offset":0},`, resendMax) + `{"broker":"broker-a","offset":0}`
-	queues := strings.Repeat(`{"brokerGroup":"broker-a","topic":"t","queueId":0,"offset":0},`, resetQueuesMax) +
+	c := newConsole(t, withOperator(o))
+	closed := newConsole(t, func(to *Options) { withOperator(o)(to); to.NoChanges = "console.actions is false" })
+	many := strings.Repeat(`{"broker":"broker-a","offset":0},`, maxResend) + `{"broker":"broker-a","offset":0}`
+	queues := strings.Repeat(`{"brokerGroup":"broker-a","topic":"t","queueId":0,"offset":0},`, maxResetQueues) +
 		`{"brokerGroup":"broker-a","topic":"t","queueId":0,"offset":0}`
 	paths := map[string]string{
 		"/dead-letters/billing/resend":  `{"letters":[{"broker":"broker-a","offset":0}]}`,
@@ -310,9 +310,9 @@ func TestActsAreRefused(t *testing.T) {
 	}
 	for path, body := range paths {
 		for name, w := range map[string]int{
-			"other site":   post(c, path, body, "Origin", "http://evil.example").Code,
-			"as the fetch": post(c, path, body, "Sec-Fetch-Site", "cross-site").Code,
-			"read-only":    post(closed, path, body).Code,
+			"other site":       post(c, path, body, "Origin", "http://evil.example").Code,
+			"cross-site fetch": post(c, path, body, "Sec-Fetch-Site", "cross-site").Code,
+			"read-only":        post(closed, path, body).Code,
 		} {
 			if w != http.StatusForbidden {
 				t.Errorf("%s %s: %d", name, path, w)
@@ -325,16 +325,16 @@ func TestActsAreRefused(t *testing.T) {
 			t.Errorf("GET %s: %d", path, w.Code)
 		}
 	}
-	long := strings.Repeat("x", textBytesMax+1)
+	long := strings.Repeat("x", maxTextBytes+1)
 	for _, x := range []struct{ path, body, says string }{
 		{"/dead-letters/billing/resend", `{"letters":[]}`, "1 to 100"},
 		{"/dead-letters/billing/resend", `{"letters":[` + many + `]}`, "101"},
 		{"/dead-letters/billing/resend", `{"letters":[{"broker":"x","offset":0}]}`, "broker-a, broker-b"},
-		{"/dead-letters/billing/resend", `{"letters":[{"broker":"broker-a","offset":-1}]}`, "from 0 on"},
+		{"/dead-letters/billing/resend", `{"letters":[{"broker":"broker-a","offset":-1}]}`, "0 or greater"},
 		{"/groups/billing/offsets/plan", `{"to":"tomorrow"}`, "earliest, latest, time, offset"},
 		{"/groups/billing/offsets/plan", `{"to":"time","storedMillis":-4}`, "-4"},
 		{"/groups/billing/offsets/plan", `{"to":"offset","offset":4,"topic":"t"}`, "queueId"},
-		{"/groups/billing/offsets/plan", `{"to":"latest","queueId":3}`, "with topic"},
+		{"/groups/billing/offsets/plan", `{"to":"latest","queueId":3}`, "together with topic"},
 		{"/groups/billing/offsets/reset", `{"queues":[` + queues + `]}`, "1001"},
 		{"/groups/billing/offsets/reset", `{"queues":[{"brokerGroup":"broker-a","topic":"t","queueId":-1}]}`, "-1, 0"},
 		{"/groups/billing/offsets/reset", `{"queues":[{"brokerGroup":"broker-a","topic":"` + long + `","queueId":1}]}`,
@@ -343,7 +343,7 @@ func TestActsAreRefused(t *testing.T) {
 		{"/groups/audit/offsets/clone", `{"from":"audit"}`, "another"},
 		{"/transactions/decide", `{"broker":"broker-a","decision":"maybe"}`, "commit, rollback"},
 		{"/transactions/decide", `{"broker":"broker-a","decision":"commit","reason":"` + long + `"}`, "513"},
-		{"/scheduled/cancel", `{"topic":"t","recallHandle":"` + strings.Repeat("x", handleBytesMax+1) + `"}`, "2049"},
+		{"/scheduled/cancel", `{"topic":"t","recallHandle":"` + strings.Repeat("x", maxHandleBytes+1) + `"}`, "2049"},
 		{"/messages/A/verify", `{"consumerGroup":"g","broker":"broker-a","topic":"t"}`, "clientId"},
 		{"/clients/running", `{"consumerGroup":"","clientId":"c"}`, "consumerGroup"},
 		{"/topics/orders/send", `{"body":""}`, "at least 1 byte"},
@@ -353,18 +353,18 @@ func TestActsAreRefused(t *testing.T) {
 		wantProblem(t, post(c, x.path, x.body), http.StatusBadRequest, x.says)
 	}
 	wantProblem(t, post(c, "/groups/none/offsets/plan", `{"to":"latest"}`), 404, "none")
-	if len(o.did) > 0 {
-		t.Errorf("the broker was told %q", o.did)
+	if len(o.calls) > 0 {
+		t.Errorf("the broker received %q", o.calls)
 	}
-	if a := answer[api.Actions](t, closed.get(t, "/api/v1/actions")); a.Allowed || a.Why != "console.actions is false" {
+	if a := decode[api.Actions](t, closed.get(t, "/api/v1/actions")); a.Allowed || a.Why != "console.actions is false" {
 		t.Errorf("%+v", a)
 	}
-	if a := answer[api.Actions](t, c.get(t, "/api/v1/actions")); !a.Allowed {
+	if a := decode[api.Actions](t, c.get(t, "/api/v1/actions")); !a.Allowed {
 		t.Errorf("%+v", a)
 	}
 }
 
-// A spreadsheet must run nothing of what a producer wrote.
+// A spreadsheet must not run message content as a formula.
 func TestExportsAsCSV(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(8, "broker-a")}
 	hostile := []string{`=1+1`, `+1`, `-1`, `@SUM(A1)`, "\tx", "\rx", "a\"b,c\r\nd", "plain"}
@@ -372,7 +372,7 @@ func TestExportsAsCSV(t *testing.T) {
 		o.letters["broker-a"][7-i].Keys = hostile[i]
 		o.letters["broker-a"][7-i].Reason = message.DeadFailed
 	}
-	c := newConsole(t, newActing(o))
+	c := newConsole(t, withOperator(o))
 	w := c.get(t, "/api/v1/dead-letters/billing/export?format=csv")
 	if !strings.HasPrefix(w.Header().Get("Content-Disposition"), "attachment") ||
 		w.Header().Get("X-Content-Type-Options") != "nosniff" {
@@ -387,7 +387,7 @@ func TestExportsAsCSV(t *testing.T) {
 		t.Fatalf("%v %q", err, rows)
 	}
 	for i, want := range []string{`'=1+1`, `'+1`, `'-1`, `'@SUM(A1)`, "'\tx", "'\rx", "a\"b,c\nd", "plain"} {
-		if got := rows[i+1][6]; got != want { // encoding/csv reads a line's end as \n
+		if got := rows[i+1][6]; got != want { // encoding/csv converts \r\n to \n
 			t.Errorf("%q became %q", want, got)
 		}
 	}
@@ -396,8 +396,8 @@ func TestExportsAsCSV(t *testing.T) {
 
 func TestExportsAsLines(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(2, "broker-a")}
-	c := newConsole(t, newActing(o))
-	raw := formed("%DLQ%billing", 0, []byte("\xff\x00"), nil)
+	c := newConsole(t, withOperator(o))
+	raw := newMessage("%DLQ%billing", 0, []byte("\xff\x00"), nil)
 	message.Place(raw, 0, 1, 1001, 1_700_000_000_005)
 	c.broker.stored[1001] = raw
 	w := c.get(t, "/api/v1/dead-letters/billing/export?format=jsonl&bodies=1")
@@ -415,19 +415,19 @@ func TestExportsAsLines(t *testing.T) {
 	}
 }
 
-// An export that reaches a limit says so in its last line.
-func TestExportIsCut(t *testing.T) {
+// An export that reaches a limit reports it in its last line.
+func TestExportTruncation(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(600, "broker-a")}
 	for name, x := range map[string]struct {
 		change func(*export)
 		says   string
 		lines  int
 	}{
-		"letters": {func(e *export) { e.max = 501 }, "truncated after 501 letters, which is the limit; 600 are kept",
+		"letters": {func(e *export) { e.max = 501 }, "truncated at the limit of 501 dead letters; 600 are stored",
 			502},
-		"bytes": {func(e *export) { e.bytesMax = 1 }, "limit of 1 bytes", 2},
+		"bytes": {func(e *export) { e.maxBytes = 1 }, "limit of 1 bytes", 2},
 		"broker": {func(*export) { o.err = errors.New("index is damaged") },
-			"0 letters are written; reading the next one failed: index is damaged", 1},
+			"truncated after 0 dead letters: cannot read the next one: index is damaged", 1},
 	} {
 		o.err = nil
 		walk, err := newLetterWalk(o, "billing", []string{"broker-a"}, nil)
@@ -435,9 +435,9 @@ func TestExportIsCut(t *testing.T) {
 			t.Fatal(err)
 		}
 		var b bytes.Buffer
-		e := &export{walk: walk, filter: letterFilter{to: 1 << 62}, out: bufio.NewWriter(&b), max: exportMax,
-			bytesMax: exportBytesMax}
-		e.form("jsonl")
+		e := &export{walk: walk, filter: letterFilter{to: 1 << 62}, out: bufio.NewWriter(&b), max: maxExportLetters,
+			maxBytes: maxExportBytes}
+		e.setFormat("jsonl")
 		x.change(e)
 		if err := e.run(context.Background()); err != nil {
 			t.Fatal(err)
@@ -449,15 +449,15 @@ func TestExportIsCut(t *testing.T) {
 	}
 }
 
-// FuzzRunning: nothing that a client says breaks the console, and JSON stays what it is.
+// FuzzRunning checks that no client response causes a panic, and that valid JSON passes through unchanged.
 func FuzzRunning(f *testing.F) {
 	for _, seed := range []string{`{}`, `{"mqTable":{{"topic":"a\"}"}:{}}}`, `{"a":[{"b":{}},{"c":[{}]}]}`, `{{{`,
 		`{"a":"\`, `{"x":{"y":1},{"z":1}:2}`, "{\"a\" : {\n {\"k\":1} : 2 }}"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		out, err := running(b)
-		if err == nil && len(out.Stacks) > 3*stackBytesMax {
+		out, err := parseRunningInfo(b)
+		if err == nil && len(out.Stacks) > 3*maxStackBytes {
 			t.Errorf("%d bytes of stacks", len(out.Stacks))
 		}
 		if json.Valid(b) {

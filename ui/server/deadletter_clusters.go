@@ -15,28 +15,28 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of clusters.
+// Limits of dead-letter clustering.
 const (
-	clusteredMax     = 20_000          // letters, the newest
-	lettersPatience  = 5 * time.Second // for reading the letters, and again for their properties
-	letterExamples   = 3
-	othersProperties = 1000
-	baselineTime     = 24 * time.Hour // of other messages, before the last letter died
+	maxClusteredLetters   = 20_000          // newest dead letters examined
+	letterReadTimeout     = 5 * time.Second // for reading the dead letters, and again for their properties
+	letterExamples        = 3
+	maxBaselineProperties = 1000
+	baselineTime          = 24 * time.Hour // minimum range of the baseline, ending at the newest dead letter
 )
 
-// clusterLetters parts a group's dead letters by what they have in common that consumed messages have not.
-func (s diagnosis) clusterLetters(c echo.Context) error {
+// clusterLetters groups dead letters by the attributes that they share and that consumed messages lack.
+func (s *deadLetterService) clusterLetters(c echo.Context) error {
 	p := paramsOf(c)
-	f := p.letters()
+	f := p.letterFilter()
 	group, w, err := s.walkLetters(c, p, nil)
 	if err != nil {
 		return err
 	}
 	out := api.LetterClusters{Total: w.total}
-	late, cancel := context.WithTimeout(c.Request().Context(), lettersPatience)
+	scanCtx, cancel := context.WithTimeout(c.Request().Context(), letterReadTimeout)
 	defer cancel()
 	var letters []inspect.DeadLetter
-	for out.Read < clusteredMax && late.Err() == nil {
+	for out.Read < maxClusteredLetters && scanCtx.Err() == nil {
 		d, ok, err := w.next()
 		if err != nil {
 			return lettersFailed(err)
@@ -51,30 +51,25 @@ func (s diagnosis) clusterLetters(c echo.Context) error {
 	}
 	out.Matching = int64(len(letters))
 	if len(letters) == 0 {
-		return s.json(c, out)
+		return writeJSON(c, out)
 	}
-	ctx, done, err := s.ask(c, requestTimeout)
+	ctx, done, err := s.slots.acquireHeavy(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	free, err := s.asksMuch(ctx)
-	if err != nil {
-		return err
-	}
-	defer free()
-	known, consumed, reason := s.consumedBy(ctx, group, letters)
+	known, consumed, reason := s.sampleLetters(ctx, group, letters)
 	facts, others := letterFacts(letters, known, consumed)
-	reading, stop := context.WithTimeout(c.Request().Context(), lettersPatience)
+	readCtx, stop := context.WithTimeout(c.Request().Context(), letterReadTimeout)
 	defer stop()
-	s.propertiesOfLetters(reading, letters, facts, others, consumed)
-	if reading.Err() != nil && reason == "" {
-		reason = fmt.Sprintf("not all message properties could be read within %v", lettersPatience)
+	s.propertiesOfLetters(readCtx, letters, facts, others, consumed)
+	if readCtx.Err() != nil && reason == "" {
+		reason = fmt.Sprintf("not all message properties could be read within %v", letterReadTimeout)
 	}
 	out.Compared, out.Reason = len(others), reason
 	if len(others) < compare.MessagesMin {
 		if out.Reason == "" {
-			out.Reason = fmt.Sprintf("only %d consumed messages can be compared with", len(others))
+			out.Reason = fmt.Sprintf("only %d consumed messages are available for comparison", len(others))
 		}
 		others, out.Compared = nil, 0
 	}
@@ -82,13 +77,14 @@ func (s diagnosis) clusterLetters(c echo.Context) error {
 		out.Clusters = append(out.Clusters, clusterOf(letters, &part, group))
 	}
 	out.Localize(catalog.Locale{})
-	return s.json(c, out)
+	return writeJSON(c, out)
 }
 
-// consumedBy gives what the trail knows of letters, and others that the group consumed.
-func (s diagnosis) consumedBy(ctx context.Context, group string, letters []inspect.DeadLetter) (known,
+// sampleLetters returns the trail's records of the dead letters, and a baseline of messages that
+// the group consumed.
+func (s *deadLetterService) sampleLetters(ctx context.Context, group string, letters []inspect.DeadLetter) (known,
 	others []compare.Consumed, reason string) {
-	reader, ok := s.o.Trail.(trail.Samples)
+	reader, ok := s.trail.(trail.Samples)
 	if !ok {
 		return nil, nil, noTrailText
 	}
@@ -101,7 +97,8 @@ func (s diagnosis) consumedBy(ctx context.Context, group string, letters []inspe
 	return known, compare.Draw(others), out.Reason
 }
 
-// letterFacts joins what the broker and the trail know of letters.
+// letterFacts returns the attributes of the dead letters and of the baseline. It uses the trail's
+// record of a dead letter if there is one, and the broker's otherwise.
 func letterFacts(letters []inspect.DeadLetter, known, consumed []compare.Consumed) (facts, others []compare.Fact) {
 	traced := map[string]*compare.Consumed{}
 	for i := range known {
@@ -109,10 +106,10 @@ func letterFacts(letters []inspect.DeadLetter, known, consumed []compare.Consume
 	}
 	for i := range letters {
 		d := &letters[i]
-		m, ok := traced[letterStoryID(d)]
+		m, ok := traced[letterMessageID(d)]
 		if !ok {
 			m = &compare.Consumed{Group: d.Group, Message: trail.Message{
-				ID: letterStoryID(d), Topic: message.DeadPrefix + d.Group, OriginTopic: d.Topic, Tag: d.Tags,
+				ID: letterMessageID(d), Topic: message.DeadPrefix + d.Group, OriginTopic: d.Topic, Tag: d.Tags,
 				Broker: d.Broker, BodyBytes: uint32(d.Bytes), ReconsumeTimes: d.Attempts}}
 			for key := range message.Keys(d.Keys) {
 				m.Message.Keys = append(m.Message.Keys, key)
@@ -124,22 +121,23 @@ func letterFacts(letters []inspect.DeadLetter, known, consumed []compare.Consume
 	return compare.Without(facts, without...), factsOf(consumed, 0, without)
 }
 
-func letterStoryID(d *inspect.DeadLetter) string {
+func letterMessageID(d *inspect.DeadLetter) string {
 	if d.UniqKey != "" {
 		return d.UniqKey
 	}
 	return d.Origin
 }
 
-// propertiesOfLetters reads the properties of the letters, and of some others, from the log.
-func (s diagnosis) propertiesOfLetters(ctx context.Context, letters []inspect.DeadLetter, facts, others []compare.Fact,
+// propertiesOfLetters adds the user properties of the dead letters, and of part of the baseline,
+// from the log.
+func (s *deadLetterService) propertiesOfLetters(ctx context.Context, letters []inspect.DeadLetter, facts, others []compare.Fact,
 	consumed []compare.Consumed) {
 	read := []map[int]map[string]string{{}, {}}
-	for i := range consumed[:min(len(consumed), othersProperties)] {
+	for i := range consumed[:min(len(consumed), maxBaselineProperties)] {
 		if ctx.Err() != nil {
 			break
 		}
-		if v, ok := s.at(ctx, consumed[i].ID, consumed[i].Position); ok {
+		if v, ok := s.store.at(ctx, consumed[i].ID, consumed[i].Position); ok {
 			read[1][i] = message.PropertyMap(v.Properties())
 		}
 	}
@@ -147,7 +145,7 @@ func (s diagnosis) propertiesOfLetters(ctx context.Context, letters []inspect.De
 		if ctx.Err() != nil {
 			break
 		}
-		if v := s.letterBody(ctx, &letters[i]); v != nil {
+		if v := s.store.letterBody(ctx, &letters[i]); v != nil {
 			read[0][i] = message.PropertyMap(v.Properties())
 		}
 	}

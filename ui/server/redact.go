@@ -31,7 +31,8 @@ func canRead(ctx context.Context, topic string) bool {
 	return !ok || readable(topic)
 }
 
-// readsAll reports whether the user may read every topic, which is the condition for reading the timer's topic.
+// readsAll reports whether the user may read every topic. It tests the timer's topic, which
+// requires exactly that.
 func readsAll(ctx context.Context) bool { return canRead(ctx, trail.WheelTopic) }
 
 // canSee reports whether the user may read a copy's topic, or the topic that it is a retry or dead letter of.
@@ -80,15 +81,15 @@ func hideMatches(ctx context.Context, q *trail.Query, m *trail.Matches) {
 // visibleTrail is a trail whose searches return only what the user may see.
 type visibleTrail struct{ trail.Reader }
 
-// hiddenPagesMax bounds the extra pages that one search reads to make up for hidden messages.
-const hiddenPagesMax = 10
+// maxExtraPages limits the extra pages that one search reads to make up for hidden messages.
+const maxExtraPages = 10
 
 // Search implements trail.Reader.
 func (t visibleTrail) Search(ctx context.Context, q trail.Query) (trail.Matches, error) {
 	all, err := t.Reader.Search(ctx, q)
 	found := len(all.Messages)
 	all.Messages = visible(ctx, all.Messages)
-	for n := 0; err == nil && n < hiddenPagesMax && all.Next != "" && len(all.Messages) < found; n++ {
+	for n := 0; err == nil && n < maxExtraPages && all.Next != "" && len(all.Messages) < found; n++ {
 		var page trail.Matches
 		q.Before = all.Next
 		page, err = t.Reader.Search(ctx, withLimit(q, found-len(all.Messages)))
@@ -96,7 +97,7 @@ func (t visibleTrail) Search(ctx context.Context, q trail.Query) (trail.Matches,
 			return page, err
 		}
 		all.Messages, all.Next = append(all.Messages, visible(ctx, page.Messages)...), page.Next
-		all.Coverage = page.Coverage // it has the same range, and is truncated only if the last page is
+		all.Coverage = page.Coverage // same range; truncated only if the last page is
 	}
 	hideMatches(ctx, &q, &all)
 	return all, err

@@ -34,17 +34,17 @@ type runningInfo struct {
 	Stacks string `json:"jstack"`
 }
 
-// running reads a client's state. What clients write is not quite JSON.
-func running(answer []byte) (out api.Running, err error) {
-	if len(answer) <= clientBytesMax {
-		answer, err = plainJSON(answer)
+// parseRunningInfo decodes a client's ConsumerRunningInfo, which is not quite valid JSON.
+func parseRunningInfo(response []byte) (out api.Running, err error) {
+	if len(response) <= maxClientResponseBytes {
+		response, err = plainJSON(response)
 	}
 	var r runningInfo
 	if err == nil {
-		err = readClient(answer, &r)
+		err = decodeClientJSON(response, &r)
 	}
 	if err != nil {
-		return out, unreadable(err)
+		return out, badClientResponse(err)
 	}
 	out = api.Running{Properties: map[string]string{}, Stacks: strings.ToValidUTF8(r.Stacks, "?")}
 	for name, v := range r.Properties {
@@ -74,8 +74,8 @@ func running(answer []byte) (out api.Running, err error) {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.QueueID, b.QueueID))
 	})
 	slices.SortFunc(out.Topics, func(a, b api.RunningTopic) int { return cmp.Compare(a.Topic, b.Topic) })
-	if len(out.Stacks) > stackBytesMax {
-		out.Stacks, out.Truncated = strings.ToValidUTF8(out.Stacks[:stackBytesMax], ""), true
+	if len(out.Stacks) > maxStackBytes {
+		out.Stacks, out.Truncated = strings.ToValidUTF8(out.Stacks[:maxStackBytes], ""), true
 	}
 	return out, nil
 }
@@ -88,17 +88,18 @@ func textOf(v any) string {
 	return string(b)
 }
 
-// plainJSON makes JSON of what RocketMQ's clients write. A map's key may be an object, {{"a":1}:2}: it becomes a text
-// that holds it. A text of Go's client may have lines: their ends are escaped. Everything else stays as it is.
+// plainJSON converts the output of RocketMQ clients to valid JSON. An object used as a map key, as
+// in {{"a":1}:2}, becomes a string. Control characters in strings, which the Go client does not
+// escape, are escaped. Everything else is unchanged.
 func plainJSON(b []byte) ([]byte, error) {
 	out := make([]byte, 0, len(b)+len(b)/8)
-	var open []byte // brackets
-	key := false    // is expected next
+	var open []byte // stack of open brackets
+	key := false    // a map key is expected next
 	for i := 0; i < len(b); {
 		end := i + 1
 		switch c := b[i]; {
 		case c == '"':
-			end = textEnd(b, i)
+			end = stringEnd(b, i)
 			key = false
 		case c == '{' && key:
 			end = i + objectEnd(b[i:])
@@ -111,10 +112,10 @@ func plainJSON(b []byte) ([]byte, error) {
 			key = len(open) > 0 && open[len(open)-1] == '{'
 		}
 		if end <= i {
-			return nil, fmt.Errorf("what begins at byte %d does not end", i)
+			return nil, fmt.Errorf("unterminated string or object at byte %d", i)
 		}
 		if part := b[i:end]; part[0] == '{' && len(part) > 1 {
-			text, _ := json.Marshal(string(part)) // a string always can be
+			text, _ := json.Marshal(string(part)) // cannot fail for a string
 			out = append(out, text...)
 		} else {
 			out = appendPlain(out, part)
@@ -124,7 +125,7 @@ func plainJSON(b []byte) ([]byte, error) {
 	return out, nil
 }
 
-// appendPlain adds a part of JSON; control characters of a text are escaped.
+// appendPlain appends a JSON token, escaping control characters if it is a string.
 func appendPlain(out, part []byte) []byte {
 	if part[0] != '"' {
 		return append(out, part...)
@@ -139,8 +140,8 @@ func appendPlain(out, part []byte) []byte {
 	return out
 }
 
-// textEnd is behind the text that begins at i; -1: it does not end.
-func textEnd(b []byte, i int) int {
+// stringEnd returns the index after the string that starts at i, or -1 if it is unterminated.
+func stringEnd(b []byte, i int) int {
 	for j := i + 1; j < len(b); j++ {
 		switch b[j] {
 		case '\\':
@@ -152,13 +153,13 @@ func textEnd(b []byte, i int) int {
 	return -1
 }
 
-// objectEnd is behind the object that b begins with; 0: it does not end.
+// objectEnd returns the index after the object at the start of b, or 0 if it is unterminated.
 func objectEnd(b []byte) int {
 	depth := 0
 	for i := 0; i < len(b); i++ {
 		switch b[i] {
 		case '"':
-			end := textEnd(b, i)
+			end := stringEnd(b, i)
 			if end < 0 {
 				return 0
 			}

@@ -1,0 +1,137 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// fakeAlerts serves a fixed view and records actions.
+type fakeAlerts struct {
+	view engine.View
+	acts []engine.Act
+	err  error
+}
+
+func (f *fakeAlerts) View() *engine.View { return &f.view }
+
+func (f *fakeAlerts) Do(_ context.Context, act *engine.Act) error {
+	f.acts = append(f.acts, *act)
+	return f.err
+}
+
+func newAlert(id, rule string, state engine.State, group string) engine.Alarm {
+	return engine.Alarm{
+		ID: id, Rule: rule, State: state, Labels: map[string]string{"consumer_group": group}, Value: 7, Fired: 1000,
+		Seen:    time.Minute.Milliseconds(),
+		Frozen:  &engine.Frozen{Examples: []engine.Example{{ID: "7F00"}}},
+		History: []engine.Moment{{At: 1000, Kind: engine.MomentFired}},
+	}
+}
+
+func withAlerts(t *testing.T) (*console, *fakeAlerts) {
+	f := &fakeAlerts{view: engine.View{At: time.UnixMilli(5000), Speaker: "node-1", Alarms: []engine.Alarm{
+		newAlert("w", "many-retries", engine.Firing, "audit"), newAlert("c", "group-offline", engine.Firing, "billing"),
+		newAlert("p", "group-late", engine.Pending, "billing"),
+		newAlert("r", "group-offline", engine.Resolved, "billing"),
+	}}}
+	for _, s := range engine.Defaults() {
+		f.view.Rules = append(f.view.Rules, engine.RuleState{Setting: s})
+	}
+	return newConsole(t, func(o *Options) { o.Alarms, o.Operator = f, &fakeOperator{} }), f
+}
+
+func TestListAlerts(t *testing.T) {
+	c, f := withAlerts(t)
+	got := decode[api.Alarms](t, c.get(t, "/api/v1/alerts"))
+	if len(got.Firing) != 2 || len(got.Pending) != 1 || len(got.Resolved) != 1 || got.Silent == "" ||
+		len(got.Rules) != len(engine.Checks()) {
+		t.Errorf("%+v", got)
+	}
+	if l := got.Firing[1]; l.Severity != "critical" ||
+		l.Text != "No consumer of billing is connected, and its backlog is 7 messages (threshold 0)" ||
+		l.Alarm.Frozen != nil {
+		t.Errorf("%+v", l)
+	}
+	f.view.Alarms[2].Seen = 10_000
+	if got := decode[api.Alarms](t, c.get(t, "/api/v1/alerts")); len(got.Pending) != 0 {
+		t.Errorf("an alert that has been pending for only 10 s is listed: %+v", got.Pending)
+	}
+	f.view.Receivers = []engine.ReceiverState{{Name: "pager"}}
+	if got := decode[api.Alarms](t, c.get(t, "/api/v1/alerts")); got.Silent != "" {
+		t.Errorf("marked silent despite a receiver: %s", got.Silent)
+	}
+	o := decode[api.Overview](t, c.get(t, "/api/v1/overview"))
+	if o.Firing != 2 || o.Alarms[0].Alarm.ID != "c" {
+		t.Errorf("overview alerts: %+v", o.Alarms)
+	}
+	if got := decode[api.Alarms](t, newConsole(t, nil).get(t, "/api/v1/alerts")); got.Silent == "" {
+		t.Error("the response does not say that alerting is disabled")
+	}
+}
+
+func TestGetAlert(t *testing.T) {
+	c, _ := withAlerts(t)
+	got := decode[api.Incident](t, c.get(t, "/api/v1/alerts/c"))
+	if got.Alarm.Frozen.Examples[0].ID != "7F00" || got.Page != "/groups/billing" || got.Rule.FirstStep == "" ||
+		len(got.Related) != 2 {
+		t.Errorf("%+v", got)
+	}
+	wantProblem(t, c.get(t, "/api/v1/alerts/none"), 404, "none")
+}
+
+func TestAlertActions(t *testing.T) {
+	c, f := withAlerts(t)
+	for _, x := range []struct{ path, body, want string }{
+		{"acknowledge", `{"note":"investigating"}`, "acknowledge investigating 0s false"},
+		{"mute", `{"minutes":90,"reason":"planned","wholeRule":true}`, "mute planned 1h30m0s true"},
+		{"unmute", `{}`, "unmute  0s false"},
+	} {
+		f.acts = nil
+		decode[api.Incident](t, post(c, "/alerts/c/"+x.path, x.body))
+		if a := f.acts[0]; fmt.Sprint(a.Do, " ", a.Text, " ", a.For, " ", a.Whole) != x.want || a.ID != "c" ||
+			a.By == "" {
+			t.Errorf("%s: %+v", x.path, a)
+		}
+	}
+	f.acts = nil
+	wantProblem(t, post(c, "/alerts/c/mute", `{"minutes":0,"reason":"x"}`), 400, "minutes", "43200")
+	wantProblem(t, post(c, "/alerts/c/mute", `{"minutes":5}`), 400, "reason")
+	wantProblem(t, post(c, "/alerts/c/mute", `{"url":"http://169.254.169.254"}`), 400, "url")
+	if len(f.acts) != 0 {
+		t.Errorf("rejected actions were applied: %+v", f.acts)
+	}
+	for err, status := range map[error]int{engine.ErrNoAlarm: 404, engine.ErrNotFiring: 409,
+		context.DeadlineExceeded: 503} {
+		f.err = err
+		wantProblem(t, post(c, "/alerts/c/acknowledge", `{}`), status)
+	}
+	f.acts = nil
+	closed := newConsole(t, func(o *Options) { o.Alarms, o.NoChanges = f, "console.actions is false" })
+	wantProblem(t, post(closed, "/alerts/c/acknowledge", `{}`), 403, "console.actions")
+	if w := post(c, "/alerts/c/acknowledge", `{}`, "Sec-Fetch-Site", "cross-site"); w.Code != 403 || len(f.acts) != 0 {
+		t.Errorf("another origin: %d, %+v", w.Code, f.acts)
+	}
+}
+
+func TestAlarmsPathsAreAliases(t *testing.T) {
+	c, f := withAlerts(t)
+	if got := decode[api.Alarms](t, c.get(t, "/api/v1/alarms")); len(got.Firing) != 2 {
+		t.Errorf("%d firing alerts, want 2", len(got.Firing))
+	}
+	if got := decode[api.Incident](t, c.get(t, "/api/v1/alarms/c")); got.Alarm.ID != "c" {
+		t.Errorf("got alert %q, want c", got.Alarm.ID)
+	}
+	bodies := map[string]string{"acknowledge": `{}`, "mute": `{"minutes":1,"reason":"x"}`, "unmute": `{}`}
+	for action, body := range bodies {
+		f.acts = nil
+		decode[api.Incident](t, post(c, "/alarms/c/"+action, body))
+		if len(f.acts) != 1 || f.acts[0].Do != action {
+			t.Errorf("%s applied %+v", action, f.acts)
+		}
+	}
+}

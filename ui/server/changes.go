@@ -1,0 +1,147 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const (
+	maxScopeNames   = 200 // topics or groups in one query
+	maxChangesRange = 31 * 24 * time.Hour
+	// maxListedRejections limits the distinct rejections in a response. Repeats count as one.
+	maxListedRejections = 20
+)
+
+// changeService serves the events that may have changed message flow, and records posted ones.
+type changeService struct {
+	broker Broker
+	post   func(trail.Happening) // may be nil
+	trail  trail.Reader
+	gate   *actionGate
+	slots  *querySlots
+}
+
+// whatChanged lists the events in a range, and the times at which the message flow changed.
+func (s *changeService) whatChanged(c echo.Context) error {
+	now := time.Now()
+	p := paramsOf(c)
+	from, to := p.span(now)
+	limit, topic, group := p.limit(), p.text("topic"), p.text("group")
+	if p.err == nil && to-from > maxChangesRange.Microseconds() {
+		p.fail(badParam("from", fmt.Sprint(from),
+			fmt.Sprintf("a range of at most %d days", int(maxChangesRange.Hours()/24))))
+	}
+	if p.err != nil {
+		return p.err
+	}
+	about, err := s.scopeOf(topic, group)
+	if err != nil {
+		return err
+	}
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	out := api.WhatChanged{Now: now.UnixMilli()}
+	err = s.findChanges(ctx, &out, about, from, min(to, now.UnixMicro()), limit)
+	out.Coverage = s.trail.Coverage(ctx, from, to)
+	out.Answer, out.Reason = answerOf(len(out.Changes), out.Coverage.Complete(), err)
+	return writeJSON(c, out)
+}
+
+// scope is the set of topics and consumer groups that a query covers.
+type scope struct {
+	topics, groups []string // nil means all
+	topic          string   // the requested topic, or ""
+	group          string   // the requested group, or ""
+	lag            float64  // the group's current backlog in these topics
+}
+
+func (s *changeService) scopeOf(topic, group string) (a scope, err error) {
+	if topic != "" {
+		t, ok := s.broker.InspectTopic(topic)
+		if !ok {
+			return a, notFound("no such topic", topic)
+		}
+		a.topic = topic
+		a.topics, a.groups = []string{topic}, t.Groups[:min(len(t.Groups), maxScopeNames)]
+	}
+	if group != "" {
+		g, ok := s.broker.InspectGroup(group)
+		if !ok {
+			return a, notFound("no such consumer group", group)
+		}
+		a.groups, a.group = []string{group}, group
+		if topic == "" {
+			a.topics = consumedBy(&g)
+		}
+		for i := range g.Queues {
+			if q := &g.Queues[i]; slices.Contains(a.topics, q.Topic) {
+				a.lag += float64(q.Lag)
+			}
+		}
+	}
+	if topic != "" && a.groups == nil {
+		a.groups = []string{}
+	}
+	return a, nil
+}
+
+// consumedBy returns the topics that a group subscribes to or, if it has no subscriptions, those in
+// which it has offsets.
+func consumedBy(g *inspect.Group) []string {
+	topics, seen := []string{}, map[string]bool{}
+	add := func(name string) {
+		if !seen[name] && len(topics) < maxScopeNames && !strings.HasPrefix(name, trail.RetryPrefix) {
+			seen[name] = true
+			topics = append(topics, name)
+		}
+	}
+	for _, v := range g.Subscriptions {
+		add(v.Topic)
+	}
+	if len(topics) == 0 {
+		for _, q := range g.Queues {
+			add(q.Topic)
+		}
+	}
+	return topics
+}
+
+// findChanges fills in out. It also reads events from before the range, because a problem may have
+// started there.
+func (s *changeService) findChanges(ctx context.Context, out *api.WhatChanged, a scope, from, to int64, limit int) error {
+	rejected, err := s.trail.Refusals(ctx, from, to, maxListedRejections, a.topic, a.group)
+	if err != nil {
+		return err
+	}
+	l := newOnsetFinder(s.trail, a, from, to) // must follow a query, which brings the trail up to date
+	events, err := queryEvents(ctx, s.trail, trail.ChangesQuery{FromMicros: l.from - minute, ToMicros: to, Topics: a.topics,
+		Groups: a.groups})
+	if err != nil {
+		return err
+	}
+	all := changes.Fold(events)
+	for _, c := range changes.WithRefusals(all, redacted(ctx, rejected)) {
+		switch {
+		case c.ToMicros < from:
+		case len(out.Changes) == limit:
+			out.Omitted++
+		default:
+			out.Changes = append(out.Changes, c)
+		}
+	}
+	out.Series, err = l.find(ctx, all)
+	return err
+}

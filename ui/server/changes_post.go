@@ -1,0 +1,64 @@
+package server
+
+import (
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// Limits on the time of a posted change.
+const (
+	maxPostedAge  = 7 * 24 * time.Hour
+	maxPostedSkew = time.Minute // allows for clock skew
+)
+
+// postChange records an external event, such as a deployment, in the trail.
+func (s *changeService) postChange(c echo.Context) error {
+	var b api.PostChange
+	if err := s.gate.readAction(c, &b); err != nil {
+		return err
+	}
+	if s.post == nil {
+		return &problem{Status: http.StatusServiceUnavailable, Title: "cannot record the change",
+			Detail: noTrailText, Next: "enable the trail with trail.engine"}
+	}
+	h, err := s.postedEvent(&b, time.Now())
+	if err != nil {
+		return err
+	}
+	h.Detail = map[string]string{trail.DetailCode: trail.ChangePosted, "by": actor(c)}
+	s.post(h)
+	s.gate.audit(c, "post change", nil, "text", b.Text, "topic", b.Topic, "group", b.Group)
+	return writeJSON(c, changes.Fold(asRepeated([]trail.Happening{h}))[0])
+}
+
+// postedEvent validates a posted change and converts it to an event. Unknown names are rejected,
+// because no page would show such an event.
+func (s *changeService) postedEvent(b *api.PostChange, now time.Time) (h trail.Happening, err error) {
+	if err := required("text", b.Text); err != nil {
+		return h, err
+	}
+	if _, ok := s.broker.InspectTopic(b.Topic); b.Topic != "" && !ok {
+		return h, notFound("no such topic", b.Topic)
+	}
+	if _, ok := s.broker.InspectGroup(b.Group); b.Group != "" && !ok {
+		return h, notFound("no such consumer group", b.Group)
+	}
+	at := now
+	if b.Time != 0 {
+		at = time.UnixMilli(b.Time)
+	}
+	if at.Before(now.Add(-maxPostedAge)) || at.After(now.Add(maxPostedSkew)) {
+		return h, badParam("time", fmt.Sprint(b.Time),
+			fmt.Sprintf("Unix ms from %d days ago until now (%d)", int(maxPostedAge.Hours()/24),
+				now.UnixMilli()))
+	}
+	return trail.Happening{AtMicros: min(at.UnixMicro(), now.UnixMicro()), Kind: trail.KindDeploy, Topic: b.Topic,
+		Group: b.Group, Text: b.Text, Count: 1}, nil
+}

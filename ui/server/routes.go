@@ -1,0 +1,169 @@
+package server
+
+import "github.com/labstack/echo/v4"
+
+const apiPrefix = "/api/v1"
+
+// routes returns the router for all paths that the console serves.
+func (s *Server) routes() *echo.Echo {
+	e := echo.New()
+	e.HTTPErrorHandler = s.handleError
+	perms := &permissions{users: s.o.People}
+	gets, posts := s.apiHandlers(perms)
+	v1 := e.Group(apiPrefix)
+	for path, h := range gets {
+		h = s.observed(s.withOmittedHeader(h))
+		v1.GET(path, h)
+		v1.HEAD(path, h)
+	}
+	for path, h := range posts {
+		s.postRoutes = append(s.postRoutes, apiPrefix+path)
+		v1.POST(path, s.observed(perms.unlessDenied(path, h)))
+	}
+	e.GET("/healthz", healthz)
+	e.GET("/readyz", s.readyz)
+	e.GET("/metrics", s.metrics)
+	s.debug(e)
+	e.Any("/api/*", func(c echo.Context) error { return notFound("no such endpoint", c.Request().URL.Path) })
+	e.Any("/*", s.page)
+	return e
+}
+
+// apiHandlers creates the services and returns their GET and POST handlers, keyed by path below apiPrefix.
+func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.HandlerFunc) {
+	o := s.o
+	gate := &actionGate{
+		hasCluster: o.Cluster != nil, hasOperator: o.Operator != nil, log: o.Log, noChanges: o.NoChanges,
+	}
+	store := &messageStore{broker: o.Broker}
+	poller := &consumerPoller{operator: o.Operator, gate: gate, tasks: s.tasks}
+	access := &accessService{access: o.Access, signInRequired: o.People != nil, gate: gate}
+	alerts := &alertService{engine: o.Alarms, gate: gate}
+	cluster := &clusterService{broker: o.Broker, cluster: o.Cluster, gate: gate}
+	consumers := &consumerService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
+	resets := &resetService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
+	scheduled := &scheduledService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
+	topics := &topicService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
+	search := &searchService{trail: o.Trail, perms: perms, slots: s.slots}
+	messages := &messageService{
+		broker: o.Broker, omitted: o.Omitted, traceURL: o.TraceURL, trail: o.Trail, perms: perms, slots: s.slots,
+		store: store,
+	}
+	letters := &deadLetterService{
+		broker: o.Broker, omitted: o.Omitted, operator: o.Operator, trail: o.Trail, gate: gate, perms: perms,
+		slots: s.slots, store: store,
+	}
+	findings := &findingService{broker: o.Broker, latest: o.Findings}
+	groups := &groupService{broker: o.Broker, trail: o.Trail, findings: findings, poller: poller, slots: s.slots}
+	checks := &checkService{
+		broker: o.Broker, reports: o.Reports, gate: gate, groups: groups, perms: perms, poller: poller,
+		slots: s.slots,
+	}
+	changes := &changeService{broker: o.Broker, post: o.Post, trail: o.Trail, gate: gate, slots: s.slots}
+	samples := &sampleService{trail: o.Trail, perms: perms, slots: s.slots, store: store}
+	reviews := &reviewService{broker: o.Broker, omitted: o.Omitted, trail: o.Trail, slots: s.slots}
+	keys := &keyService{
+		broker: o.Broker, omitted: o.Omitted, trail: o.Trail, findings: findings, messages: messages,
+		slots: s.slots, store: store,
+	}
+	explain := &explainService{
+		broker: o.Broker, engine: o.Alarms, changes: changes, groups: groups, keys: keys, messages: messages,
+		slots: s.slots,
+	}
+	state := &stateService{broker: o.Broker, trail: o.Trail, slots: s.slots}
+	overview := &overviewService{
+		broker: o.Broker, cluster: o.Cluster, trail: o.Trail, alerts: alerts,
+		events: &eventCache{trail: o.Trail, tasks: s.tasks}, findings: findings, series: &s.live.series,
+		slots: s.slots,
+	}
+
+	gets = map[string]echo.HandlerFunc{
+		"/overview":                        overview.overview,
+		"/node":                            state.node,
+		"/trail":                           state.trailStatus,
+		"/live":                            s.live.stream,
+		"/openapi.json":                    document,
+		"/cluster":                         cluster.getCluster,
+		"/topics":                          state.topics,
+		"/topics/:topic":                   state.topic,
+		"/topics/:topic/tail":              topics.topicTail,
+		"/groups":                          state.groups,
+		"/groups/:group":                   state.group,
+		"/groups/:group/work":              groups.groupWork,
+		"/groups/:group/check":             checks.checkNow,
+		"/groups/:group/checks":            checks.checks,
+		"/groups/:group/checks/:id":        checks.checkReport,
+		"/groups/:group/checks/:id/export": checks.exportReport,
+		"/clients":                         state.clients,
+		"/clients/:client":                 state.client,
+		"/messages":                        search.searchMessages,
+		"/messages/stream":                 search.messagesStream,
+		"/messages/:id":                    messages.message,
+		"/messages/:id/body":               messages.messageBody,
+		"/messages/:id/raw":                messages.messageRaw,
+		"/keys/:key":                       keys.keyJourney,
+		"/find":                            keys.find,
+		"/scheduled":                       search.scheduled,
+		"/scheduled/next":                  scheduled.scheduledNext,
+		"/transactions":                    scheduled.transactions,
+		"/dead-letters/:group":             letters.deadLetters,
+		"/dead-letters/:group/clusters":    letters.clusterLetters,
+		"/dead-letters/:group/export":      letters.exportLetters,
+		"/findings":                        findings.listFindings,
+		"/explain":                         explain.explain,
+		"/review":                          reviews.review,
+		"/review/export":                   reviews.exportReview,
+		"/changes":                         changes.whatChanged,
+		"/happenings":                      state.listEvents,
+		"/rates":                           state.rates,
+		"/compare":                         samples.compare,
+		"/heatmap":                         samples.heatMap,
+		"/map":                             samples.trafficMap,
+		"/session":                         s.auth.session,
+		"/actions":                         gate.actions,
+		"/access":                          access.listUsers,
+		"/access/right":                    access.accessRight,
+	}
+	posts = map[string]echo.HandlerFunc{
+		"/cluster/groups":                     cluster.addGroup,
+		"/cluster/groups/:group/leader":       cluster.moveLeader,
+		"/cluster/groups/:group/members":      cluster.changeMembers,
+		"/cluster/nodes/:node/drain":          cluster.drain,
+		"/cluster/nodes/:node/undrain":        cluster.undrain,
+		"/topics/:topic/queues":               cluster.changeQueues,
+		"/topics/:topic/send":                 topics.sendMessage,
+		"/groups/:group/offsets/plan":         resets.planReset,
+		"/groups/:group/offsets/reset":        resets.resetOffsets,
+		"/groups/:group/offsets/clone":        resets.cloneOffsets,
+		"/groups/:group/checks":               checks.checkGroup,
+		"/groups/:group/checks/:id/delete":    checks.deleteReport,
+		"/clients/running":                    consumers.clientRunning,
+		"/messages/:id/verify":                consumers.verifyMessage,
+		"/scheduled/cancel":                   scheduled.cancelScheduled,
+		"/transactions/decide":                scheduled.decideTransaction,
+		"/dead-letters/:group/resend":         letters.resendLetters,
+		"/dead-letters/:group/resend-changed": letters.resendChanged,
+		"/changes":                            changes.postChange,
+		"/session":                            s.auth.beginSession,
+		"/session/end":                        s.auth.endSession,
+		"/access/users/:user":                 access.changeAccess,
+	}
+	// /alarms is the former name of /alerts, and remains as an alias.
+	for _, base := range []string{"/alerts", "/alarms"} {
+		gets[base] = alerts.listAlerts
+		gets[base+"/:id"] = alerts.getAlert
+		posts[base+"/:id/acknowledge"] = alerts.acknowledgeAlert
+		posts[base+"/:id/mute"] = alerts.muteAlert
+		posts[base+"/:id/unmute"] = alerts.unmuteAlert
+	}
+	return gets, posts
+}
+
+func (s *Server) metrics(c echo.Context) error {
+	if s.o.Metrics == nil {
+		// Do not fall back to the web application, which a scraper would try to parse.
+		return notFound("metrics are disabled", c.Request().URL.Path)
+	}
+	s.o.Metrics.ServeHTTP(c.Response(), c.Request())
+	return nil
+}
