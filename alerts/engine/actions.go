@@ -23,20 +23,20 @@ func (m *Mute) matches(a *Alarm) bool {
 }
 
 // MaxMuteDuration is the longest duration of a mute.
-const MuteLongest = 30 * 24 * time.Hour
+const MaxMuteDuration = 30 * 24 * time.Hour
 
 // Errors returned by [Book.Act]. Nodes of different versions exchange and compare their text (see [ParseError]), so it
 // must not change. The console shows its own messages for them.
 var (
-	ErrNoAlarm   = errors.New("there is no such alarm")
+	ErrNoAlert   = errors.New("there is no such alarm")
 	ErrNotFiring = errors.New("the alarm does not fire any more")
 	ErrMutesFull = fmt.Errorf("%d things are muted, which is the limit", MaxMutes)
 )
 
 // ParseError converts an error message from another node back to one of the errors above, or to a
 // new error if none matches.
-func Refusal(text string) error {
-	for _, err := range []error{ErrNoAlarm, ErrNotFiring, ErrMutesFull} {
+func ParseError(text string) error {
+	for _, err := range []error{ErrNoAlert, ErrNotFiring, ErrMutesFull} {
 		if err.Error() == text {
 			return err
 		}
@@ -45,7 +45,7 @@ func Refusal(text string) error {
 }
 
 // Action is a user's action on an alert, or a handover of alerts from another node.
-type Act struct {
+type Action struct {
 	ID    string        `json:"id"`
 	Do    string        `json:"do"` // one of the Do constants
 	By    string        `json:"by"`
@@ -65,7 +65,7 @@ const (
 )
 
 // Act applies an action.
-func (b *Book) Act(now time.Time, act *Act) error {
+func (b *Book) Act(now time.Time, act *Action) error {
 	if act.Do == DoHandOver {
 		for _, a := range act.Alarms {
 			b.adopt(a, now.UnixMilli())
@@ -74,7 +74,7 @@ func (b *Book) Act(now time.Time, act *Act) error {
 	}
 	a, at := b.find(act.ID), now.UnixMilli()
 	if a == nil {
-		return ErrNoAlarm
+		return ErrNoAlert
 	}
 	switch act.Do {
 	case DoAcknowledge:
@@ -95,9 +95,9 @@ func (b *Book) Act(now time.Time, act *Act) error {
 	return nil
 }
 
-func (b *Book) mute(a *Alarm, at int64, act *Act) error {
-	if act.For <= 0 || act.For > MuteLongest {
-		return fmt.Errorf("invalid mute duration %v: must be positive and at most %v", act.For, MuteLongest)
+func (b *Book) mute(a *Alarm, at int64, act *Action) error {
+	if act.For <= 0 || act.For > MaxMuteDuration {
+		return fmt.Errorf("invalid mute duration %v: must be positive and at most %v", act.For, MaxMuteDuration)
 	}
 	m := Mute{Rule: a.Rule, Labels: a.Labels, From: at, Until: at + act.For.Milliseconds(), By: act.By,
 		Reason: act.Text}

@@ -41,7 +41,7 @@ type evaluation struct {
 
 // PrometheusOnly lists the rules that the engine does not evaluate. They need an outside observer,
 // days of history, or history from before the current coordinator took over.
-var Elsewhere = []string{
+var PrometheusOnly = []string{
 	"cluster-down", "node-restarts", "leaders-change", "send-objective-burns", "send-objective-leaks", "topic-quiet",
 	"metrics-cut",
 }
@@ -80,7 +80,7 @@ func Defaults() []Setting {
 }
 
 // Evaluate applies the enabled rules to a snapshot. Pass the same trends with each successive snapshot.
-func Find(s *Snapshot, trends *Trends, settings []Setting) []Result {
+func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 	trends.begin(s.At)
 	l := &evaluation{s, trends}
 	var out []Result
@@ -89,7 +89,7 @@ func Find(s *Snapshot, trends *Trends, settings []Setting) []Result {
 		if !ok || set.Off {
 			continue
 		}
-		if s.Blind && !c.leaderless {
+		if s.Leaderless && !c.leaderless {
 			out = append(out, Result{Rule: set.Rule, Unknown: true})
 			continue
 		}

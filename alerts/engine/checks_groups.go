@@ -289,7 +289,7 @@ func oldHalfMessage(l *evaluation, limit float64) []Finding {
 	}
 	return []Finding{{Labels: map[string]string{}, Value: age, evidence: func() Frozen {
 		f := Frozen{Facts: []Fact{{Name: "open", Value: float64(l.Halves.Open), Unit: UnitCount}}}
-		for _, h := range l.Halves.Halves[:min(len(l.Halves.Halves), ExamplesMax)] {
+		for _, h := range l.Halves.Halves[:min(len(l.Halves.Halves), MaxExamples)] {
 			f.Examples = append(f.Examples,
 				Example{ID: h.UniqKey, Topic: h.Topic, Keys: h.Keys, Broker: h.Broker, Offset: h.Offset,
 					Stored: h.Stored})
@@ -321,7 +321,7 @@ func scheduledLate(l *evaluation, limit float64) []Finding {
 	}
 	return []Finding{{Labels: map[string]string{}, Value: late, evidence: func() Frozen {
 		f := Frozen{Facts: []Fact{{Name: "pending", Value: float64(l.Scheduled.Pending), Unit: UnitCount}}}
-		for _, m := range l.Scheduled.Messages[:min(len(l.Scheduled.Messages), ExamplesMax)] {
+		for _, m := range l.Scheduled.Messages[:min(len(l.Scheduled.Messages), MaxExamples)] {
 			f.Examples = append(f.Examples, exampleDue(&m))
 		}
 		return f

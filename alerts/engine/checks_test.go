@@ -263,7 +263,7 @@ func findings(rule string, seconds int, change func(*Snapshot, int)) []Finding {
 	for at := 0; at <= seconds; at += int(evalInterval.Seconds()) {
 		s := healthy(at)
 		change(s, at)
-		last = Find(s, trends, settings)
+		last = Evaluate(s, trends, settings)
 	}
 	i := slices.IndexFunc(last, func(r Result) bool { return r.Rule == rule })
 	return last[i].Findings
@@ -271,7 +271,7 @@ func findings(rule string, seconds int, change func(*Snapshot, int)) []Finding {
 
 // engineRules returns the rules that the engine evaluates.
 func engineRules() []rules.Rule {
-	return slices.DeleteFunc(rules.All(), func(r rules.Rule) bool { return slices.Contains(Elsewhere, r.ID) })
+	return slices.DeleteFunc(rules.All(), func(r rules.Rule) bool { return slices.Contains(PrometheusOnly, r.ID) })
 }
 
 func TestRules(t *testing.T) {
@@ -308,8 +308,8 @@ func TestUnknownLagIsOutOfSync(t *testing.T) {
 
 // Each check's threshold must also appear in the rule's PromQL expression.
 func TestThresholdsMatchPromQL(t *testing.T) {
-	if len(Checks()) != len(engineRules()) || len(engineRules())+len(Elsewhere) != len(rules.All()) {
-		t.Errorf("%d checks for %d rules; %d rules are Prometheus-only", len(Checks()), len(engineRules()), len(Elsewhere))
+	if len(Checks()) != len(engineRules()) || len(engineRules())+len(PrometheusOnly) != len(rules.All()) {
+		t.Errorf("%d checks for %d rules; %d rules are Prometheus-only", len(Checks()), len(engineRules()), len(PrometheusOnly))
 	}
 	bound := regexp.MustCompile(`([<>]|==) ([\d.]+)(?: \* ([\d.]+))?`)
 	for _, r := range engineRules() {
@@ -405,8 +405,8 @@ func TestHealthyClusterHasNoFindings(t *testing.T) {
 // consumer groups.
 func TestLeaderlessEvaluation(t *testing.T) {
 	s := healthy(0)
-	s.Blind, s.Brokers[0].Leader, s.Groups[0].Online = true, 0, false
-	for _, r := range Find(s, NewTrends(), Defaults()) {
+	s.Leaderless, s.Brokers[0].Leader, s.Groups[0].Online = true, 0, false
+	for _, r := range Evaluate(s, NewTrends(), Defaults()) {
 		switch r.Rule {
 		case "group-offline", "dead-letters", "member-out-of-sync":
 			if !r.Unknown {
@@ -427,7 +427,7 @@ func TestPartialDataDoesNotResolve(t *testing.T) {
 		now += 200
 		s := healthy(now)
 		s.Partial, s.Groups[0].Online = partial, !offline
-		return b.Step(s.At, Find(s, trends, Defaults()))
+		return b.Step(s.At, Evaluate(s, trends, Defaults()))
 	}
 	evaluate(false, true)
 	if fired, _ := evaluate(false, true); len(fired) != 1 {
@@ -448,7 +448,7 @@ func TestRestartKeepsWindowedAlert(t *testing.T) {
 	evaluate := func(seconds int, total int64) (fired, resolved []*Alarm) {
 		s := healthy(seconds)
 		s.Halves.GivenUp = total
-		return b.Step(s.At, Find(s, trends, Defaults()))
+		return b.Step(s.At, Evaluate(s, trends, Defaults()))
 	}
 	evaluate(0, 5)
 	if fired, _ := evaluate(10, 6); len(fired) != 1 {

@@ -63,8 +63,8 @@ type Example struct {
 const (
 	maxFrozenQueues    = 20
 	maxFrozenConsumers = 20
-	ExamplesMax        = 10
-	HappenedMax        = 20
+	MaxExamples        = 10
+	MaxEvents          = 20
 )
 
 // freezeGroup returns a function that captures a consumer group's state, with its most lagging queues.
@@ -78,7 +78,7 @@ func (s *Snapshot) freezeGroup(g *Group) func() Frozen {
 		kept.Members = kept.Members[:min(len(kept.Members), maxFrozenConsumers)]
 		f := Frozen{Group: &kept, QueuesMore: more, Sharing: sharing(g)}
 		for _, q := range g.Queues { // the message that blocks an ordered queue is known without the trail
-			if h := q.Head; h != nil && h.UniqKey != "" && len(f.Examples) < ExamplesMax {
+			if h := q.Head; h != nil && h.UniqKey != "" && len(f.Examples) < MaxExamples {
 				f.Examples = append(f.Examples,
 					Example{ID: h.UniqKey, Topic: q.Topic, Keys: h.Keys, Broker: q.Broker, QueueID: q.QueueID,
 						Offset: h.Offset, Stored: h.Since})

@@ -30,7 +30,7 @@ func (b *Book) ahead(other *savedState) (out []*Alarm) {
 				more = more || State(notified) == Firing // other may just have expired a resolved alert
 			}
 		}
-		if more && len(out) < OwedMax {
+		if more && len(out) < MaxBatch {
 			out = append(out, a)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 // Limits and intervals of notifications.
 const (
-	OwedMax             = 100            // alerts in one notification
+	MaxBatch            = 100            // alerts in one notification
 	resolvedRetryPeriod = 24 * time.Hour // how long a resolution is retried
 	// A standing receiver is sent the firing alerts at this interval, and resolved ones for this long.
 	repeatInterval    = time.Minute
@@ -56,10 +56,10 @@ func (b *Book) isUnsent(a *Alarm, receiver string, at int64) bool {
 }
 
 // Unsent returns up to MaxBatch alerts whose current state the receiver has not accepted yet, oldest first.
-func (b *Book) Owed(receiver string, now time.Time) (unsent []Alarm) {
+func (b *Book) Unsent(receiver string, now time.Time) (unsent []Alarm) {
 	b.queueNotifications()
 	for _, a := range slices.Backward(b.all()) {
-		if len(unsent) < OwedMax && b.isUnsent(a, receiver, now.UnixMilli()) {
+		if len(unsent) < MaxBatch && b.isUnsent(a, receiver, now.UnixMilli()) {
 			unsent = append(unsent, *a)
 		}
 	}
@@ -83,7 +83,7 @@ func (b *Book) Standing(receiver string, now time.Time) (all []Alarm) {
 
 // MarkSent records that a receiver accepted the alerts in the given states. Any later state change
 // remains unsent.
-func (b *Book) Tell(receiver string, sent []Alarm, now time.Time) {
+func (b *Book) MarkSent(receiver string, sent []Alarm, now time.Time) {
 	for i := range sent {
 		a := b.find(sent[i].ID)
 		if a == nil || a.Told[receiver] == string(sent[i].State) {

@@ -15,7 +15,7 @@ import (
 const savedVersion = 1
 
 // MaxStateBytes is the maximum size of the encoded alert state, on disk or from another node.
-const SavedMax = 32 << 20
+const MaxStateBytes = 32 << 20
 
 // savedState is the JSON form of a Book, used both on disk and between nodes.
 type savedState struct {
@@ -78,7 +78,7 @@ func (b *Book) write(disk vfs.FS, name string) error {
 
 // read loads the Book from a file. A missing file is not an error.
 func (b *Book) read(disk vfs.FS, name string, now time.Time) error {
-	body, err := vfs.ReadFile(disk, name, SavedMax)
+	body, err := vfs.ReadFile(disk, name, MaxStateBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -16,17 +16,17 @@ import (
 type Source interface {
 	// Coordinator returns the name of the alert coordinator, or "" if none is known, and whether it
 	// is this node.
-	Speaks() (coordinator string, isSelf bool)
+	Coordinator() (coordinator string, isSelf bool)
 	// Snapshot collects the current state of the cluster.
-	Look(ctx context.Context) (*Snapshot, error)
+	Snapshot(ctx context.Context) (*Snapshot, error)
 	// AddEvidence adds the evidence that needs extra queries, such as example messages and recent
 	// events, to f.
-	Prove(ctx context.Context, a *Alarm, f *Frozen)
+	AddEvidence(ctx context.Context, a *Alarm, f *Frozen)
 	// Copy returns the result of Runner.Copy on the coordinator. If act is not nil, the coordinator
 	// applies it first.
-	Copy(ctx context.Context, act *Act) ([]byte, error)
+	Copy(ctx context.Context, act *Action) ([]byte, error)
 	// RecordEvent is called when an alert fires or resolves.
-	Happened(a *Alarm)
+	RecordEvent(a *Alarm)
 }
 
 // Receiver is a destination for alert notifications. Send is never called concurrently.
@@ -79,7 +79,7 @@ type Runner struct {
 }
 
 type actionRequest struct {
-	act    *Act
+	act    *Action
 	result chan error
 }
 
@@ -146,7 +146,7 @@ func (r *Runner) run() {
 
 // tick evaluates the rules once or, on a follower, copies the coordinator's state.
 func (r *Runner) tick(now time.Time) {
-	coordinator, isSelf := r.o.Source.Speaks()
+	coordinator, isSelf := r.o.Source.Coordinator()
 	if !isSelf {
 		r.follow(now, coordinator, nil)
 		return
@@ -157,7 +157,7 @@ func (r *Runner) tick(now time.Time) {
 	v := View{At: now, Speaker: coordinator}
 	ctx, cancel := context.WithTimeout(r.ctx, snapshotTimeout)
 	defer cancel()
-	s, err := r.o.Source.Look(ctx)
+	s, err := r.o.Source.Snapshot(ctx)
 	if err != nil {
 		if r.ctx.Err() != nil {
 			return
@@ -167,12 +167,12 @@ func (r *Runner) tick(now time.Time) {
 		r.publish(v)
 		return
 	}
-	fired, resolved := r.book.Step(now, Find(s, r.trends, r.o.Settings))
+	fired, resolved := r.book.Step(now, Evaluate(s, r.trends, r.o.Settings))
 	r.captureEvidence(fired, now)
 	r.persist()
 	for _, a := range append(fired, resolved...) {
 		r.o.Log.Info("alert state changed", "rule", a.Rule, "state", a.State, "labels", a.Labels, "id", a.ID, "value", a.Value)
-		r.o.Source.Happened(a)
+		r.o.Source.RecordEvent(a)
 	}
 	r.publish(v)
 	r.send(now)
@@ -188,7 +188,7 @@ func (r *Runner) captureEvidence(fired []*Alarm, now time.Time) {
 			f = *a.Frozen
 		}
 		f.At = now.UnixMilli()
-		r.o.Source.Prove(ctx, a, &f)
+		r.o.Source.AddEvidence(ctx, a, &f)
 		a.Frozen = &f
 	}
 }
@@ -219,7 +219,7 @@ type sharedState struct {
 // follow replaces this node's alert state with the coordinator's, after forwarding act if it is not
 // nil. If this node has sent notifications that the coordinator does not know of, it hands those
 // alerts over first.
-func (r *Runner) follow(now time.Time, coordinator string, act *Act) error {
+func (r *Runner) follow(now time.Time, coordinator string, act *Action) error {
 	r.wasCoordinator = false
 	if coordinator == "" {
 		v := *r.view.Load()
@@ -235,7 +235,7 @@ func (r *Runner) follow(now time.Time, coordinator string, act *Act) error {
 		err = json.Unmarshal(body, &c)
 	}
 	if unknown := r.book.ahead(&c.Book); err == nil && act == nil && len(unknown) > 0 {
-		return r.follow(now, coordinator, &Act{Do: DoHandOver, Alarms: unknown})
+		return r.follow(now, coordinator, &Action{Do: DoHandOver, Alarms: unknown})
 	}
 	before := r.book.fingerprint()
 	if err == nil {
@@ -294,7 +294,7 @@ func (r *Runner) Copy() ([]byte, error) {
 }
 
 // Do applies an action, forwarding it to the coordinator if necessary.
-func (r *Runner) Do(ctx context.Context, act *Act) error {
+func (r *Runner) Do(ctx context.Context, act *Action) error {
 	a := actionRequest{act, make(chan error, 1)}
 	select {
 	case r.actions <- a:
@@ -313,8 +313,8 @@ func (r *Runner) Do(ctx context.Context, act *Act) error {
 	}
 }
 
-func (r *Runner) do(act *Act) error {
-	coordinator, isSelf := r.o.Source.Speaks()
+func (r *Runner) do(act *Action) error {
+	coordinator, isSelf := r.o.Source.Coordinator()
 	if !isSelf {
 		return r.follow(time.Now(), coordinator, act)
 	}

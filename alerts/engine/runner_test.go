@@ -34,13 +34,13 @@ func newFixture() *fixture { return &fixture{coordinator: "node-1", own: true, b
 
 func (w *fixture) set(f func()) { w.mu.Lock(); defer w.mu.Unlock(); f() }
 
-func (w *fixture) Speaks() (string, bool) {
+func (w *fixture) Coordinator() (string, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.coordinator, w.own
 }
 
-func (w *fixture) Look(context.Context) (*Snapshot, error) {
+func (w *fixture) Snapshot(context.Context) (*Snapshot, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := healthy(0)
@@ -49,11 +49,11 @@ func (w *fixture) Look(context.Context) (*Snapshot, error) {
 	return s, w.err
 }
 
-func (w *fixture) Prove(_ context.Context, a *Alarm, f *Frozen) {
+func (w *fixture) AddEvidence(_ context.Context, a *Alarm, f *Frozen) {
 	f.Examples = []Example{{ID: "of " + a.Rule}}
 }
 
-func (w *fixture) Copy(ctx context.Context, act *Act) ([]byte, error) {
+func (w *fixture) Copy(ctx context.Context, act *Action) ([]byte, error) {
 	if w.peer == nil {
 		return nil, errors.New("node-2 is unreachable")
 	}
@@ -65,7 +65,7 @@ func (w *fixture) Copy(ctx context.Context, act *Act) ([]byte, error) {
 	return w.peer.Copy()
 }
 
-func (w *fixture) Happened(a *Alarm) {
+func (w *fixture) RecordEvent(a *Alarm) {
 	w.set(func() { w.events = append(w.events, fmt.Sprint(a.Rule, " ", a.State)) })
 }
 
@@ -178,13 +178,13 @@ func TestCoordinatorFailover(t *testing.T) {
 		if len(v.Alarms) != 1 || v.Alarms[0].State != Firing || v.Speaker != "node-1" || v.Failed != "" {
 			t.Fatalf("%+v", v)
 		}
-		if err := second.Do(t.Context(), &Act{ID: v.Alarms[0].ID, Do: DoAcknowledge, By: "ada"}); err != nil {
+		if err := second.Do(t.Context(), &Action{ID: v.Alarms[0].ID, Do: DoAcknowledge, By: "ada"}); err != nil {
 			t.Fatal(err)
 		}
 		if a := first.View().Alarms[0]; a.Acknowledged == nil || second.View().Alarms[0].Acknowledged == nil {
 			t.Errorf("not acknowledged on both nodes: %+v", a)
 		}
-		if err := second.Do(t.Context(), &Act{ID: "none", Do: DoAcknowledge}); !errors.Is(err, ErrNoAlarm) {
+		if err := second.Do(t.Context(), &Action{ID: "none", Do: DoAcknowledge}); !errors.Is(err, ErrNoAlert) {
 			t.Errorf("%v", err)
 		}
 		first.Close()

@@ -76,16 +76,16 @@ func TestNewCoordinatorIgnoresOldTotals(t *testing.T) {
 func TestDeadLetterAlertAcrossFailover(t *testing.T) {
 	b, s := NewBook(Defaults(), 0, nil), healthy(0)
 	s.Groups[0].Dead = []inspect.Dead{{Total: 1, Recent: 1}}
-	if fired, _ := b.Step(s.At, Find(s, NewTrends(), Defaults())); len(fired) != 1 {
+	if fired, _ := b.Step(s.At, Evaluate(s, NewTrends(), Defaults())); len(fired) != 1 {
 		t.Fatalf("%d alerts fired, want 1", len(fired))
 	}
 	s = healthy(600)
 	s.Groups[0].Dead = []inspect.Dead{{Total: 1}} // from a node of an older version
-	if _, resolved := b.Step(s.At, Find(s, NewTrends(), Defaults())); len(resolved) != 0 {
+	if _, resolved := b.Step(s.At, Evaluate(s, NewTrends(), Defaults())); len(resolved) != 0 {
 		t.Error("it ended without evidence")
 	}
 	s = healthy(901)
-	if _, resolved := b.Step(s.At, Find(s, NewTrends(), Defaults())); len(resolved) != 1 {
+	if _, resolved := b.Step(s.At, Evaluate(s, NewTrends(), Defaults())); len(resolved) != 1 {
 		t.Error("it is still firing")
 	}
 }

@@ -13,7 +13,7 @@ type Snapshot struct {
 	At time.Time
 	// Leaderless is set if the meta group has no leader. Only the rules about nodes and missing
 	// leaders can be evaluated then.
-	Blind bool
+	Leaderless bool
 	// Partial is set if the leaders of some broker groups have not reported recently, so problems
 	// may be missed.
 	Partial bool

@@ -68,8 +68,8 @@ func (p *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "acknowledge", "mute", "unmute":
 		return p.applyAction(t, d, args[0])
 	case "notify":
-		owed := p.book.Owed(args[0], p.now)
-		p.book.Tell(args[0], owed, p.now)
+		owed := p.book.Unsent(args[0], p.now)
+		p.book.MarkSent(args[0], owed, p.now)
 		return lines(owed)
 	case "standing":
 		return lines(p.book.Standing(args[0], p.now))
@@ -147,7 +147,7 @@ func (p *script) after(t *testing.T, text string) string {
 }
 
 func (p *script) applyAction(t *testing.T, d *datadriven.TestData, subject string) string {
-	act := Act{Do: d.Cmd, By: "ada", Text: "investigating"}
+	act := Action{Do: d.Cmd, By: "ada", Text: "investigating"}
 	for _, a := range p.book.all() {
 		if name(a) == subject {
 			act.ID = a.ID

@@ -84,7 +84,7 @@ func (r *Runner) send(now time.Time) {
 		if w.busy || now.Before(w.next) {
 			continue
 		}
-		alerts := r.book.Owed(w.receiver.Name(), now)
+		alerts := r.book.Unsent(w.receiver.Name(), now)
 		if w.receiver.Standing() && (len(alerts) > 0 || now.Sub(w.lastRepeat) >= repeatInterval) {
 			alerts = r.book.Standing(w.receiver.Name(), now)
 			w.lastRepeat = now
@@ -102,7 +102,7 @@ func (r *Runner) send(now time.Time) {
 func (r *Runner) handleResult(s sendResult) {
 	r.recordResult(s)
 	r.publish(*r.view.Load())
-	if _, isSelf := r.o.Source.Speaks(); isSelf && s.err == nil {
+	if _, isSelf := r.o.Source.Coordinator(); isSelf && s.err == nil {
 		r.send(time.Now())
 	}
 }
@@ -112,7 +112,7 @@ func (r *Runner) recordResult(s sendResult) {
 	w.busy = false
 	if s.err == nil {
 		w.state = ReceiverState{Name: w.state.Name, Kind: w.state.Kind, Sent: s.at.UnixMilli()}
-		r.book.Tell(w.state.Name, s.alerts, s.at)
+		r.book.MarkSent(w.state.Name, s.alerts, s.at)
 		r.persist()
 		return
 	}

@@ -9,4 +9,4 @@ var serverErrorPattern = regexp.MustCompile("^(?:" + strings.TrimSuffix(strings.
 	")$")
 
 // IsServerError reports whether a send with this response_code label counts as failed.
-func Refused(code string) bool { return serverErrorPattern.MatchString(code) }
+func IsServerError(code string) bool { return serverErrorPattern.MatchString(code) }

@@ -103,7 +103,7 @@ func testRevivalsAreCounted(t *testing.T) {
 	if out.Leases != 1 || out.Acks != 1 || out.Revived != 2 {
 		t.Errorf("%+v", out)
 	}
-	if o := s.Inspect.Over(time.Now().UnixMilli()); o != (inspect.Over{}) {
+	if o := s.Inspect.Over(time.Now().UnixMilli()); o != (inspect.ExpiredLeases{}) {
 		t.Errorf("all is revived: %+v", o)
 	}
 }

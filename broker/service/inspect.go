@@ -186,7 +186,7 @@ func (s *Inspect) Soon(now int64) (soon inspect.Soon, err error) {
 }
 
 // Over is what is to be revived.
-func (s *Inspect) Over(now int64) (o inspect.Over) {
+func (s *Inspect) Over(now int64) (o inspect.ExpiredLeases) {
 	o.Leases, o.Since = s.store.Deliveries.Over(now)
 	return o
 }

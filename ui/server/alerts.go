@@ -17,9 +17,9 @@ import (
 )
 
 // Alerts provides the state of the built-in alert engine. engine.Runner implements it.
-type Alarms interface {
+type Alerts interface {
 	View() *engine.View
-	Do(ctx context.Context, act *engine.Act) error
+	Do(ctx context.Context, act *engine.Action) error
 }
 
 // Limits on lists of alerts.
@@ -30,7 +30,7 @@ const (
 
 // alertService serves alerts and the actions on them.
 type alertService struct {
-	engine Alarms // may be nil
+	engine Alerts // may be nil
 	gate   *actionGate
 }
 
@@ -154,7 +154,7 @@ func (s *alertService) acknowledgeAlert(c echo.Context) error {
 	if len(b.Note) > maxTextBytes {
 		return badParam("note", b.Note, fmt.Sprintf("at most %d bytes, got %d", maxTextBytes, len(b.Note)))
 	}
-	return s.applyAction(c, &engine.Act{Do: engine.DoAcknowledge, Text: b.Note})
+	return s.applyAction(c, &engine.Action{Do: engine.DoAcknowledge, Text: b.Note})
 }
 
 func (s *alertService) muteAlert(c echo.Context) error {
@@ -165,10 +165,10 @@ func (s *alertService) muteAlert(c echo.Context) error {
 	if err := required("reason", b.Reason); err != nil {
 		return err
 	}
-	if most := int64(engine.MuteLongest.Minutes()); b.Minutes < 1 || b.Minutes > most {
+	if most := int64(engine.MaxMuteDuration.Minutes()); b.Minutes < 1 || b.Minutes > most {
 		return badParam("minutes", fmt.Sprint(b.Minutes), fmt.Sprintf("1 to %d", most))
 	}
-	return s.applyAction(c, &engine.Act{Do: engine.DoMute, Text: b.Reason, For: time.Duration(b.Minutes) * time.Minute,
+	return s.applyAction(c, &engine.Action{Do: engine.DoMute, Text: b.Reason, For: time.Duration(b.Minutes) * time.Minute,
 		Whole: b.Whole})
 }
 
@@ -176,11 +176,11 @@ func (s *alertService) unmuteAlert(c echo.Context) error {
 	if err := s.gate.readAction(c, &api.None{}); err != nil {
 		return err
 	}
-	return s.applyAction(c, &engine.Act{Do: engine.DoUnmute})
+	return s.applyAction(c, &engine.Action{Do: engine.DoUnmute})
 }
 
 // applyAction applies an action on the alert coordinator and responds with the updated alert.
-func (s *alertService) applyAction(c echo.Context, act *engine.Act) error {
+func (s *alertService) applyAction(c echo.Context, act *engine.Action) error {
 	id, err := pathParam(c, "id")
 	if err != nil {
 		return err
@@ -194,7 +194,7 @@ func (s *alertService) applyAction(c echo.Context, act *engine.Act) error {
 	err = s.engine.Do(ctx, act)
 	s.gate.audit(c, act.Do+" alert", err, "alarm", id, "text", act.Text)
 	switch {
-	case errors.Is(err, engine.ErrNoAlarm):
+	case errors.Is(err, engine.ErrNoAlert):
 		return notFound("no such alert", id)
 	case errors.Is(err, engine.ErrNotFiring):
 		return &problem{Status: http.StatusConflict, Title: "the action is not possible for this alert",

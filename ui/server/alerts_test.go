@@ -13,13 +13,13 @@ import (
 // fakeAlerts serves a fixed view and records actions.
 type fakeAlerts struct {
 	view engine.View
-	acts []engine.Act
+	acts []engine.Action
 	err  error
 }
 
 func (f *fakeAlerts) View() *engine.View { return &f.view }
 
-func (f *fakeAlerts) Do(_ context.Context, act *engine.Act) error {
+func (f *fakeAlerts) Do(_ context.Context, act *engine.Action) error {
 	f.acts = append(f.acts, *act)
 	return f.err
 }
@@ -105,7 +105,7 @@ func TestAlertActions(t *testing.T) {
 	if len(f.acts) != 0 {
 		t.Errorf("rejected actions were applied: %+v", f.acts)
 	}
-	for err, status := range map[error]int{engine.ErrNoAlarm: 404, engine.ErrNotFiring: 409,
+	for err, status := range map[error]int{engine.ErrNoAlert: 404, engine.ErrNotFiring: 409,
 		context.DeadlineExceeded: 503} {
 		f.err = err
 		wantProblem(t, post(c, "/alerts/c/acknowledge", `{}`), status)

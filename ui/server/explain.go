@@ -34,7 +34,7 @@ const (
 // explainService serves plain-text explanations, which it assembles from the results of other services.
 type explainService struct {
 	broker   Broker
-	engine   Alarms // may be nil
+	engine   Alerts // may be nil
 	changes  *changeService
 	groups   *groupService
 	keys     *keyService

@@ -52,7 +52,7 @@ type Options struct {
 	Cluster  Cluster               // if nil, the topology cannot be changed
 	Operator Operator              // if nil, there are no actions on messages and groups
 	Trail    trail.Reader          // nil if the trail is disabled
-	Alarms   Alarms                // nil if alerting is disabled
+	Alarms   Alerts                // nil if alerting is disabled
 	Post     func(trail.Happening) // records a posted event; if nil, posting fails
 	Reports  Reports               // if nil, check reports are not saved
 	People   People                // if nil, no sign-in is required

@@ -18,7 +18,7 @@ import (
 )
 
 // User is an authenticated user of the console.
-type Person struct {
+type User struct {
 	Name      string
 	MayChange bool
 	Super     bool // may manage users
@@ -30,9 +30,9 @@ type Person struct {
 type People interface {
 	// SignIn verifies a name and secret. If they are correct but the user may not view the cluster,
 	// it returns both the user and an error.
-	SignIn(name, secret string, from netip.Addr) (Person, error)
+	SignIn(name, secret string, from netip.Addr) (User, error)
 	// Person returns a user's current state, or false if the user may no longer view the cluster.
-	Person(name string, from netip.Addr) (Person, bool)
+	Person(name string, from netip.Addr) (User, bool)
 	// MayRead returns an error unless the user may read a topic's messages. Retry and dead-letter
 	// topics use the permissions of their consumer group.
 	MayRead(name string, topic []byte, from netip.Addr) error
@@ -71,7 +71,7 @@ type failureKey struct {
 }
 
 type session struct {
-	user        Person
+	user        User
 	began, seen time.Time
 }
 
@@ -85,7 +85,7 @@ func (k *session) expired(now time.Time) bool {
 }
 
 // begin creates a session and returns its token.
-func (s *sessions) begin(now time.Time, user Person) string {
+func (s *sessions) begin(now time.Time, user User) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.byToken) >= maxSessions {
@@ -103,16 +103,16 @@ func (s *sessions) begin(now time.Time, user Person) string {
 	return token
 }
 
-func (s *sessions) find(now time.Time, token string) (Person, bool) {
+func (s *sessions) find(now time.Time, token string) (User, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := s.byToken[token]
 	if k == nil {
-		return Person{}, false
+		return User{}, false
 	}
 	if k.expired(now) {
 		delete(s.byToken, token)
-		return Person{}, false
+		return User{}, false
 	}
 	k.seen = now
 	return k.user, true
@@ -161,8 +161,8 @@ func addrOf(r *http.Request) netip.Addr {
 type userKey struct{}
 
 // userOf returns the request's authenticated user, or nil if sign-in is not required.
-func userOf(r *http.Request) *Person {
-	p, _ := r.Context().Value(userKey{}).(*Person)
+func userOf(r *http.Request) *User {
+	p, _ := r.Context().Value(userKey{}).(*User)
 	return p
 }
 
@@ -244,7 +244,7 @@ func (s *authenticator) isPublic(r *http.Request) bool {
 }
 
 // identify returns the user of a request, from its session cookie or its HTTP Basic credentials.
-func (s *authenticator) identify(r *http.Request) (Person, error) {
+func (s *authenticator) identify(r *http.Request) (User, error) {
 	if c, err := r.Cookie(sessionCookie); err == nil {
 		if then, ok := s.sessions.find(time.Now(), c.Value); ok {
 			if now, ok := s.users.Person(then.Name, addrOf(r)); ok && now.Mark == then.Mark {
@@ -256,30 +256,30 @@ func (s *authenticator) identify(r *http.Request) (Person, error) {
 	if name, secret, ok := r.BasicAuth(); ok {
 		return s.signIn(r, name, secret)
 	}
-	return Person{}, &problem{Status: http.StatusUnauthorized, Title: "authentication required",
+	return User{}, &problem{Status: http.StatusUnauthorized, Title: "authentication required",
 		Detail: "access control is enabled on this cluster",
 		Next:   "sign in to the console, or send a user name and secret with HTTP Basic authentication"}
 }
 
-func (s *authenticator) signIn(r *http.Request, name, secret string) (Person, error) {
+func (s *authenticator) signIn(r *http.Request, name, secret string) (User, error) {
 	addr := addrOf(r)
 	key := failureKey{addr, clip(name)}
 	if !s.sessions.mayTry(time.Now(), key) {
-		return Person{}, &problem{
+		return User{}, &problem{
 			Status: http.StatusTooManyRequests, Title: "too many failed sign-in attempts", Next: "wait a minute",
 			Detail: fmt.Sprintf("the limit is %d per user and %d in total per minute from %v", maxUserFailures, maxAddrFailures, addr),
 		}
 	}
 	user, err := s.users.SignIn(name, secret, addr)
 	if err != nil && user.Name != "" {
-		return Person{}, &problem{Status: http.StatusForbidden, Title: "you may not view this cluster",
+		return User{}, &problem{Status: http.StatusForbidden, Title: "you may not view this cluster",
 			Detail: clip(err.Error()), Next: "ask for the Get permission on the cluster (contrail user allow)"}
 	}
 	if err != nil {
 		s.sessions.addFailure(time.Now(), key)
 		s.log.Warn("console: sign-in failed", "id", idOf(r), "user", clip(name), "address", addr,
 			"err", clip(err.Error()))
-		return Person{}, &problem{Status: http.StatusUnauthorized, Title: "sign-in failed", Detail: clip(err.Error()),
+		return User{}, &problem{Status: http.StatusUnauthorized, Title: "sign-in failed", Detail: clip(err.Error()),
 			Next: "check the user name and secret"}
 	}
 	return user, nil

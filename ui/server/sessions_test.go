@@ -17,13 +17,13 @@ import (
 // fakeUsers holds users by name. Each user's secret is its name repeated twice.
 type fakeUsers struct {
 	mu sync.Mutex
-	by map[string]Person
+	by map[string]User
 }
 
-func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (Person, error) {
+func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (User, error) {
 	user, ok := p.Person(name, from)
 	if !ok || secret != name+name {
-		return Person{}, errors.New("no user has this name and secret")
+		return User{}, errors.New("no user has this name and secret")
 	}
 	if user.Mark == "blind" {
 		return user, errors.New("no policy allows Get")
@@ -31,7 +31,7 @@ func (p *fakeUsers) SignIn(name, secret string, from netip.Addr) (Person, error)
 	return user, nil
 }
 
-func (p *fakeUsers) Person(name string, _ netip.Addr) (Person, bool) {
+func (p *fakeUsers) Person(name string, _ netip.Addr) (User, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	user, ok := p.by[name]
@@ -54,7 +54,7 @@ func (p *fakeUsers) MaySend(name string, _ []byte, _ netip.Addr) error {
 	return nil
 }
 
-func (p *fakeUsers) set(user Person) {
+func (p *fakeUsers) set(user User) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.by[user.Name] = user
@@ -62,7 +62,7 @@ func (p *fakeUsers) set(user Person) {
 
 func withUsers(t *testing.T) (*console, *fakeUsers, *fakeCluster) {
 	rec := &fakeCluster{}
-	p := &fakeUsers{by: map[string]Person{"root": {"root", true, true, "1"}, "ann": {"ann", false, false, "1"}}}
+	p := &fakeUsers{by: map[string]User{"root": {"root", true, true, "1"}, "ann": {"ann", false, false, "1"}}}
 	return newConsole(t, func(o *Options) { o.People, o.Cluster = p, rec }), p, rec
 }
 
@@ -141,11 +141,11 @@ func TestSessionsEnd(t *testing.T) {
 	c, p, _ := withUsers(t)
 	for name, end := range map[string]func(func(*http.Request)){
 		"signed out":        func(as func(*http.Request)) { request(c, http.MethodPost, sessionPath+"/end", as) },
-		"another secret":    func(func(*http.Request)) { p.set(Person{"ann", false, false, "2"}) },
+		"another secret":    func(func(*http.Request)) { p.set(User{"ann", false, false, "2"}) },
 		"the user is gone":  func(func(*http.Request)) { p.mu.Lock(); delete(p.by, "ann"); p.mu.Unlock() },
 		"another's session": func(as func(*http.Request)) {},
 	} {
-		p.set(Person{"ann", false, false, "1"})
+		p.set(User{"ann", false, false, "1"})
 		as := signedIn(t, c, "ann")
 		if name == "another's session" {
 			as = func(r *http.Request) { r.AddCookie(&http.Cookie{Name: sessionCookie, Value: "guessed"}) }
@@ -157,14 +157,14 @@ func TestSessionsEnd(t *testing.T) {
 	}
 	var s sessions
 	began := time.Now()
-	token := s.begin(began, Person{Name: "ann"})
+	token := s.begin(began, User{Name: "ann"})
 	if _, ok := s.find(began.Add(sessionIdle-time.Second), token); !ok {
 		t.Error("the session expired too early")
 	}
 	if _, ok := s.find(began.Add(2*sessionIdle), token); ok {
 		t.Error("an idle session did not expire")
 	}
-	token = s.begin(began, Person{Name: "ann"})
+	token = s.begin(began, User{Name: "ann"})
 	at := began
 	for ; at.Sub(began) <= sessionLifetime; at = at.Add(sessionIdle / 2) {
 		s.find(at, token)
@@ -218,7 +218,7 @@ type (
 // A missing Get permission is reported as such, and does not count as a failed sign-in.
 func TestSignInWithoutGetPermission(t *testing.T) {
 	c, p, _ := withUsers(t)
-	p.set(Person{Name: "bob", Mark: "blind"})
+	p.set(User{Name: "bob", Mark: "blind"})
 	for range maxUserFailures + 1 {
 		wantProblem(t, post(c, "/session", `{"name":"bob","secret":"bobbob"}`), http.StatusForbidden, "Get")
 	}
@@ -230,7 +230,7 @@ func (p *fakeUsers) MayChangeMessages(string, string, netip.Addr) error { return
 
 func TestLocalRequestsWithoutSignIn(t *testing.T) {
 	local := func(r *http.Request) { r.RemoteAddr = "127.0.0.1:4000" }
-	p := &fakeUsers{by: map[string]Person{}}
+	p := &fakeUsers{by: map[string]User{}}
 	metrics := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	open := newConsole(t, func(o *Options) { o.People, o.Metrics, o.LocalMetrics = p, metrics, true })
 	closed := newConsole(t, func(o *Options) { o.People, o.Metrics = p, metrics })
@@ -262,7 +262,7 @@ func TestLiveStreamEndsWhenItsUserLosesAccess(t *testing.T) {
 		t.Fatal(response, err)
 	}
 	defer response.Body.Close()
-	p.set(Person{Name: "ann", Mark: "another secret"})
+	p.set(User{Name: "ann", Mark: "another secret"})
 	if _, err := io.ReadAll(response.Body); err != nil {
 		t.Errorf("the stream did not end: %v", err)
 	}

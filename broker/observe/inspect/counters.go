@@ -123,7 +123,7 @@ var SoonBounds = [...]int64{5, 60, 300, 900, 3600, 14400, 28800, 86400}
 type Soon [len(SoonBounds)]int64
 
 // ExpiredLeases describes the expired leases of popped messages that have not been revived yet.
-type Over struct {
+type ExpiredLeases struct {
 	Leases int64
 	Since  int64 // when the oldest one expired; 0 if there is none
 }

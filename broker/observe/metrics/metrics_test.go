@@ -117,7 +117,7 @@ func example() Options {
 			return Waiting{Scheduled: inspect.ScheduledList{Pending: 3, Scheduled: 9, Fired: 5, Cancelled: 1},
 				Transactions: inspect.TransactionList{Open: 2, Begun: 7, Committed: 4, RolledBack: 1, Checks: 6},
 				NextDue:      11_000, OldestHalf: 2_500, Soon: &inspect.Soon{0, 1, 0, 0, 2},
-				Over: inspect.Over{Leases: 7, Since: 9_000}, Histograms: inspect.Histograms{Delays: one("orders", ""),
+				Over: inspect.ExpiredLeases{Leases: 7, Since: 9_000}, Histograms: inspect.Histograms{Delays: one("orders", ""),
 					Commits: one("orders", ""), Topics: one("success", "false"), Groups: one("failure", "")}}
 		},
 		Latency: latency, Version: "v1", Revision: "abc",

@@ -54,9 +54,9 @@ type Trail struct {
 type Waiting struct {
 	Scheduled    inspect.ScheduledList
 	Transactions inspect.TransactionList
-	NextDue      int64         // earliest delivery time in the groups that this node leads, Unix ms; 0 if none
-	OldestHalf   int64         // store time of the oldest open half message, Unix ms; 0 if none
-	Soon         *inspect.Soon // scheduled messages by delivery time; nil if unknown
-	Over         inspect.Over  // expired leases in the groups that this node leads
+	NextDue      int64                 // earliest delivery time in the groups that this node leads, Unix ms; 0 if none
+	OldestHalf   int64                 // store time of the oldest open half message, Unix ms; 0 if none
+	Soon         *inspect.Soon         // scheduled messages by delivery time; nil if unknown
+	Over         inspect.ExpiredLeases // expired leases in the groups that this node leads
 	Histograms   inspect.Histograms
 }

@@ -58,10 +58,10 @@ type Users struct {
 
 // SignIn and Person implement server.People: who may see the cluster (Get) may look, who may administer it (Update) may
 // act.
-func (u *Users) SignIn(name, secret string, from netip.Addr) (server.Person, error) {
+func (u *Users) SignIn(name, secret string, from netip.Addr) (server.User, error) {
 	a, refusal := u.Guard.Check(name, secret)
 	if refusal != nil {
-		return server.Person{}, refusal
+		return server.User{}, refusal
 	}
 	p, ok := u.person(a, from)
 	if !ok {
@@ -71,10 +71,10 @@ func (u *Users) SignIn(name, secret string, from netip.Addr) (server.Person, err
 	return p, nil
 }
 
-func (u *Users) Person(name string, from netip.Addr) (server.Person, bool) {
+func (u *Users) Person(name string, from netip.Addr) (server.User, bool) {
 	a, ok := u.Guard.Account(name)
 	if !ok {
-		return server.Person{}, false
+		return server.User{}, false
 	}
 	return u.person(a, from)
 }
@@ -127,11 +127,11 @@ func (u *Users) may(name string, topic []byte, what access.Action, from netip.Ad
 	return nil
 }
 
-func (u *Users) person(a *access.Account, from netip.Addr) (p server.Person, ok bool) {
+func (u *Users) person(a *access.Account, from netip.Addr) (p server.User, ok bool) {
 	may := func(what access.Action) bool {
 		return a.May(&access.Need{Kind: access.Cluster, Name: []byte(u.Conf.Cluster), Actions: what}, from) == nil
 	}
-	return server.Person{Name: a.Name, MayChange: may(access.Update), Super: a.Super, Mark: a.Mark()}, may(access.Get)
+	return server.User{Name: a.Name, MayChange: may(access.Update), Super: a.Super, Mark: a.Mark()}, may(access.Get)
 }
 
 // Rules and the like implement remoting.Users.

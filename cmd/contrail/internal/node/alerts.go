@@ -77,17 +77,17 @@ func (n *node) startAlarms() error {
 }
 
 // consoleAlarms returns the console's view of the alerts, or nil if alerting is off.
-func (n *node) consoleAlarms() server.Alarms {
+func (n *node) consoleAlarms() server.Alerts {
 	if a := n.alarms.Load(); a != nil {
 		return a.runner.Load()
 	}
 	return nil
 }
 
-// Speaks implements engine.Source. The alert coordinator is the leader of the meta group. If that
+// Coordinator implements engine.Source. The alert coordinator is the leader of the meta group. If that
 // group stays leaderless, the reachable node with the lowest ID takes over, so that the outage is
 // still reported.
-func (a *alarms) Speaks() (speaker string, own bool) {
+func (a *alarms) Coordinator() (speaker string, own bool) {
 	n := a.n
 	if n.members == nil || n.home().svc.Leads() {
 		a.unled = time.Time{}
@@ -114,10 +114,10 @@ func (a *alarms) Speaks() (speaker string, own bool) {
 	return "", false
 }
 
-// Look implements engine.Source.
-func (a *alarms) Look(context.Context) (*engine.Snapshot, error) {
+// Snapshot implements engine.Source.
+func (a *alarms) Snapshot(context.Context) (*engine.Snapshot, error) {
 	n := a.n
-	s := &engine.Snapshot{At: time.Now(), Blind: n.members != nil && !n.home().svc.Leads(),
+	s := &engine.Snapshot{At: time.Now(), Leaderless: n.members != nil && !n.home().svc.Leads(),
 		Coordinator: n.conf.Node, Brokers: a.broker.InspectNode().Groups}
 	own := a.facts()
 	s.Nodes = append(a.others(s.Brokers), own)
@@ -139,9 +139,9 @@ func (a *alarms) Look(context.Context) (*engine.Snapshot, error) {
 			s.Groups[i].IdleSince = max(s.Groups[i].IdleSince, s.Nodes[j].Active[s.Groups[i].Name])
 		}
 	}
-	s.Halves = a.broker.InspectTransactions("", engine.ExamplesMax)
+	s.Halves = a.broker.InspectTransactions("", engine.MaxExamples)
 	var err error
-	s.Scheduled, err = a.broker.InspectScheduled(engine.ExamplesMax)
+	s.Scheduled, err = a.broker.InspectScheduled(engine.MaxExamples)
 	if err != nil {
 		return nil, fmt.Errorf("scheduled messages: %w", err)
 	}
@@ -188,7 +188,7 @@ func (a *alarms) facts() engine.Node {
 	f := engine.Node{Name: n.conf.Node, At: time.Now(), DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		Stopped: in.Stopped, StoreFailure: in.StoreFailure, ClockJump: in.ClockJump,
 		Files: openFiles(), Backups: n.backups.get()}
-	f.Sends.All, f.Sends.Failed, f.Sends.Slow = n.latency.Sends(rules.Refused)
+	f.Sends.All, f.Sends.Failed, f.Sends.Slow = n.latency.Sends(rules.IsServerError)
 	front := n.frontNumbers()
 	f.Closed = front.Refused + front.OverBudget + front.Stalled
 	for _, l := range front.Limits() {
@@ -265,13 +265,13 @@ func active(all []inspect.GroupLag, now time.Time) map[string]int64 {
 // toldAlarms is the request that each node periodically sends to the alert coordinator. It includes
 // the node's report once per alarmsEvery.
 type toldAlarms struct {
-	Node *engine.Node `json:"node,omitempty"`
-	Act  *engine.Act  `json:"act,omitempty"`
+	Node *engine.Node   `json:"node,omitempty"`
+	Act  *engine.Action `json:"act,omitempty"`
 }
 
 // Copy implements engine.Source.
-func (a *alarms) Copy(_ context.Context, act *engine.Act) ([]byte, error) {
-	speaker, _ := a.Speaks()
+func (a *alarms) Copy(_ context.Context, act *engine.Action) ([]byte, error) {
+	speaker, _ := a.Coordinator()
 	i := slices.IndexFunc(a.n.conf.Replication.Nodes,
 		func(p config.ReplicationNode) bool { return a.n.conf.Replication.NodeName(p.ID) == speaker })
 	if i < 0 {
@@ -293,7 +293,7 @@ func (a *alarms) Copy(_ context.Context, act *engine.Act) ([]byte, error) {
 		return nil, fmt.Errorf("the alert coordinator, %s, is not responding: %w", speaker, err)
 	}
 	if f.Code != 0 {
-		return nil, engine.Refusal(string(f.Remark))
+		return nil, engine.ParseError(string(f.Remark))
 	}
 	if t.Node != nil {
 		a.sent = t.Node.At
@@ -344,8 +344,8 @@ func (a *alarms) tells(one *engine.Node) bool {
 	return true
 }
 
-// Happened implements engine.Source. It records an event when an alert fires or resolves.
-func (a *alarms) Happened(x *engine.Alarm) {
+// RecordEvent implements engine.Source. It records an event when an alert fires or resolves.
+func (a *alarms) RecordEvent(x *engine.Alarm) {
 	r, _ := rules.Find(x.Rule)
 	code := journal.AlertFired
 	if x.State == engine.Resolved {

@@ -18,9 +18,9 @@ const (
 	examplesAsked  = 500
 )
 
-// Prove implements engine.Source. It collects example messages and recent events when an alert
+// AddEvidence implements engine.Source. It collects example messages and recent events when an alert
 // fires, because retention may delete them later.
-func (a *alarms) Prove(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
+func (a *alarms) AddEvidence(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	a.countQueues(f)
 	f.HappeningsSince = time.UnixMilli(f.At).Add(-happenedBefore).UnixMilli()
 	if x.Rule == "dead-letters" || x.Rule == "many-dead-letters" || x.Rule == "dead-letters-expire" {
@@ -61,10 +61,10 @@ func (a *alarms) deadExamples(group string, oldest bool) (all []engine.Example) 
 	for _, b := range a.broker.brokers() {
 		list, refused := b.svc.DeadLetters.List(group, 0, 1)
 		if refused == nil && !oldest {
-			list, refused = b.svc.DeadLetters.List(group, max(list.First, list.End-engine.ExamplesMax),
-				engine.ExamplesMax)
+			list, refused = b.svc.DeadLetters.List(group, max(list.First, list.End-engine.MaxExamples),
+				engine.MaxExamples)
 		} else if refused == nil {
-			list, refused = b.svc.DeadLetters.List(group, 0, engine.ExamplesMax)
+			list, refused = b.svc.DeadLetters.List(group, 0, engine.MaxExamples)
 		}
 		if refused != nil {
 			continue
@@ -78,7 +78,7 @@ func (a *alarms) deadExamples(group string, oldest bool) (all []engine.Example) 
 	if oldest {
 		slices.Reverse(all)
 	}
-	return all[:min(len(all), engine.ExamplesMax)]
+	return all[:min(len(all), engine.MaxExamples)]
 }
 
 // unreadExamples adds the group's oldest unacknowledged messages to f, if the trail has them.
@@ -109,7 +109,7 @@ func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
 		}
 	}
 	slices.SortStableFunc(f.Examples, func(x, y engine.Example) int { return int(min(1, max(-1, x.Stored-y.Stored))) })
-	f.Examples = f.Examples[:min(len(f.Examples), engine.ExamplesMax)]
+	f.Examples = f.Examples[:min(len(f.Examples), engine.MaxExamples)]
 	if len(f.Examples) == 0 && f.ExamplesReason == "" {
 		f.ExamplesReason = "the trail has none of them yet"
 	}
@@ -134,7 +134,7 @@ func (a *alarms) before(ctx context.Context, x *engine.Alarm, f *engine.Frozen) 
 	for _, h := range all {
 		about := group != "" && h.Group == group || topic != "" && h.Topic == topic || h.Group == "" && h.Topic == "" &&
 			h.Client == "" && h.Kind != "alarm" && h.Kind != "alarm-over"
-		if about && len(f.Happenings) < engine.HappenedMax {
+		if about && len(f.Happenings) < engine.MaxEvents {
 			f.Happenings = append(f.Happenings, h)
 		}
 	}
