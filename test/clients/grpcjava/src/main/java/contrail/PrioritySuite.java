@@ -14,11 +14,14 @@ import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageBuilder;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 
 /**
- * Messages with priorities by the unmodified Java client: PrioritySuite ENDPOINT TOPIC GROUP. The topic has the type PRIORITY and 8 queues. It sends, then consumes:
- * of the messages that come for the first time none may have a higher priority than one before it. When half of them are consumed it says so and goes on with a line
- * from standard input; brokers may fail meanwhile. Clients before 5.1.1 have no setPriority, and this source is compiled for them, too.
+ * Tests priority messages with the unmodified Java client. Usage: PrioritySuite ENDPOINT TOPIC GROUP. The topic must have the type PRIORITY and 8 queues.
+ *
+ * The suite sends messages, then checks that first deliveries arrive in descending priority. Halfway through it prints "half" and waits for a line on standard
+ * input, so that the test can kill a broker. A call on a broken connection throws StatusRuntimeException, which the client does not wrap in ClientException.
+ * setPriority is called by reflection because this file is also compiled against clients before 5.1.1.
  */
 public final class PrioritySuite {
     private static final int MESSAGES = 400;
@@ -77,7 +80,7 @@ public final class PrioritySuite {
                 try {
                     c.ack(m);
                     want.remove(body);
-                } catch (ClientException e) {
+                } catch (ClientException | StatusRuntimeException e) {
                     System.out.println("ack: " + e.getMessage());
                 }
             }
@@ -92,7 +95,7 @@ public final class PrioritySuite {
     private static List<MessageView> received(SimpleConsumer c) {
         try {
             return c.receive(16, Duration.ofSeconds(10));
-        } catch (ClientException e) {
+        } catch (ClientException | StatusRuntimeException e) {
             System.out.println("receive: " + e.getMessage());
             return new ArrayList<>();
         }

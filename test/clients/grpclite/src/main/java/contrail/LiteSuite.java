@@ -21,6 +21,7 @@ import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.LitePushConsumer;
 import org.apache.rocketmq.client.apis.consumer.OffsetOption;
 import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 
 /**
  * The unmodified Java client's LitePushConsumer: LiteSuite ENDPOINT PREFIX [failover]. Topic PREFIXlite of type LITE must exist, and group PREFIXg-lite that is
@@ -160,7 +161,7 @@ public final class LiteSuite {
                 say(producer, topic, name, Integer.toString(n));
                 n++;
                 acked.incrementAndGet();
-            } catch (ClientException e) {
+            } catch (ClientException | StatusRuntimeException e) {
                 failed.incrementAndGet();
             }
             Thread.sleep(100);
