@@ -2,47 +2,50 @@ package trail
 
 import "context"
 
-// KindDeploy is the kind of events that somebody posted: a deploy, or whatever else people did.
+// KindDeploy is the kind of the events that users post to mark a deployment or another manual change.
 const KindDeploy = "deploy"
 
-// ChangesQuery finds events that may have changed how messages flow. Nil lists do not filter; with them, events that
-// name no topic, or no group, are found as well.
+// ChangesQuery selects events that may have changed the flow of messages. A nil list does not
+// filter. A filter on topics also matches events that name no topic, and likewise for groups.
 type ChangesQuery struct {
 	FromMicros, ToMicros int64
 	Topics, Groups       []string
 }
 
-// Limits of the answers.
+// Limits on the result of [Changes.Changes].
 const (
-	ChangesMax   = 5000 // rows of Changes
-	ChangesAlike = 200  // of which as many are alike, the newest ones
+	ChangesMax   = 5000 // rows in total
+	ChangesAlike = 200  // rows per set of similar events; the newest are kept
 )
 
-// Repeated is one event; though each port and each node tells it, it is there once.
+// Repeated is an event with the number of similar events. An event that several ports or nodes
+// recorded counts once.
 type Repeated struct {
 	Happening
-	Times       uint64 // events like this one in the range of the query, this one included
-	SinceMicros int64  // the first of them
+	Times       uint64 // similar events in the query's range, including this one
+	SinceMicros int64  // time of the first of them
 }
 
-// FlowQuery counts messages. Topics nil: of all; Group "": all groups.
+// FlowQuery selects the messages to count. Nil Topics means all topics, and an empty Group means
+// all groups.
 type FlowQuery struct {
 	Topics                           []string
 	Group                            string
 	FromMicros, ToMicros, StepMicros int64
 }
 
-// Changes tells what changed, and how messages flowed meanwhile.
+// Changes reports what changed in a time range and how messages flowed during it.
 type Changes interface {
-	// Changes gives events newest first; connections and refusals are none.
+	// Changes returns events, newest first. It omits connection events and rejected requests.
 	Changes(ctx context.Context, q ChangesQuery) ([]Repeated, error)
-	// Flow counts what was stored, delivered and acknowledged in each step of time, with latencies where they are
-	// known. Steps below a minute are counted message by message: ask for minutes, not for days.
+	// Flow counts the messages stored, delivered and acknowledged in each time step, with latencies
+	// where they are known. Steps shorter than a minute cannot use the rollup and scan individual
+	// rows, so use them only for short ranges.
 	Flow(ctx context.Context, q FlowQuery) ([]Rate, error)
 }
 
-// TopicEvents tells when topics were made, changed and deleted.
+// TopicEvents reports when topics were created, changed and deleted.
 type TopicEvents interface {
-	// TopicEvents gives such events of some topics, newest first.
+	// TopicEvents returns those events for the given topics, newest first.
 	TopicEvents(ctx context.Context, topics []string, fromMicros int64) ([]Happening, error)
 }

@@ -1,20 +1,20 @@
 package trail
 
-// SenderClock compares a sender's clock with the broker's, by the messages that it sent around one.
+// SenderClock compares a producer's clock with the broker's, using the messages that the producer
+// sent at about the same time as a given message.
 type SenderClock struct {
-	// LeastMicros is the least time from "made", by the sender's clock, to "received", by the broker's. No message
-	// arrives before it is made: a clock that is ahead gives a negative one. One that is behind gives its offset, as
-	// long as some message did not wait at the sender.
+	// Smallest difference between a message's receive time (broker's clock) and its creation time (producer's clock),
+	// in microseconds. It is negative if the producer's clock is ahead. If that clock is behind, it approximates the
+	// offset, provided that at least one message was sent without delay.
 	LeastMicros int64  `json:"leastMicros"`
-	Messages    uint64 `json:"messages"`   // that were compared; 0: nothing was asked, the times are plausible
-	SpanMicros  int64  `json:"spanMicros"` // time between the first and the last of them
+	Messages    uint64 `json:"messages"`   // number of messages compared; 0 if the times were plausible
+	SpanMicros  int64  `json:"spanMicros"` // time between the first and the last of those messages
 }
 
-// ClockDoubtMicros is how long a message takes at most from its sender to the broker before the sender's clock is
-// doubted.
+// ClockDoubtMicros is the longest plausible time for a message to travel from its producer to the broker.
 const ClockDoubtMicros = 2_000_000
 
-// DoubtsClock says that the times of a message need the sender's clock to be looked at.
+// HasSuspectClock reports whether the message's timestamps suggest that the producer's clock is wrong.
 func (m *Message) DoubtsClock() bool {
 	if m.BornMicros <= 0 || m.ReceivedMicros <= 0 {
 		return false

@@ -7,8 +7,9 @@ import (
 	"unsafe"
 )
 
-// A clone has the row's values and none of its memory, whatever fields a row gets.
-func TestAClonesTextsAreItsOwn(t *testing.T) {
+// A clone equals the original and shares no memory with it. Reflection makes the test cover fields
+// that are added later.
+func TestCloneIsDeep(t *testing.T) {
 	var m StoredMessage
 	var d StoredDelivery
 	var s StoredSettlement
@@ -27,14 +28,14 @@ func TestAClonesTextsAreItsOwn(t *testing.T) {
 		fill(reflect.ValueOf(c.row).Elem())
 		got := c.clone()
 		if !reflect.DeepEqual(got, c.row) {
-			t.Errorf("%+v is no copy of %+v", got, c.row)
+			t.Errorf("clone %+v differs from the original %+v", got, c.row)
 		}
 		name := reflect.TypeOf(c.row).Elem().Name()
-		shared(t, name, reflect.ValueOf(c.row).Elem(), reflect.ValueOf(got).Elem())
+		checkNotShared(t, name, reflect.ValueOf(c.row).Elem(), reflect.ValueOf(got).Elem())
 	}
 }
 
-// fill gives every field a value.
+// fill sets every field to a non-zero value.
 func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.String:
@@ -54,12 +55,12 @@ func fill(v reflect.Value) {
 	case reflect.Map:
 		v.Set(reflect.ValueOf(map[string]string{"a": "b"}))
 	default:
-		panic("a row has a field of a kind that this test does not know: " + v.Kind().String())
+		panic("unsupported field kind: " + v.Kind().String())
 	}
 }
 
-// shared finds texts and lists that stand at the same place in both.
-func shared(t *testing.T, at string, a, b reflect.Value) {
+// checkNotShared fails the test if a and b share the memory of any string, slice or map.
+func checkNotShared(t *testing.T, at string, a, b reflect.Value) {
 	t.Helper()
 	switch a.Kind() {
 	case reflect.String:
@@ -68,14 +69,14 @@ func shared(t *testing.T, at string, a, b reflect.Value) {
 		}
 	case reflect.Struct:
 		for i := range a.NumField() {
-			shared(t, at+"."+a.Type().Field(i).Name, a.Field(i), b.Field(i))
+			checkNotShared(t, at+"."+a.Type().Field(i).Name, a.Field(i), b.Field(i))
 		}
 	case reflect.Slice:
 		if a.Pointer() == b.Pointer() {
 			t.Errorf("%s is not copied", at)
 		}
 		for i := range a.Len() {
-			shared(t, at+"[]", a.Index(i), b.Index(i))
+			checkNotShared(t, at+"[]", a.Index(i), b.Index(i))
 		}
 	case reflect.Map:
 		if a.Pointer() == b.Pointer() {

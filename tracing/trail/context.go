@@ -7,39 +7,39 @@ import (
 	"strings"
 )
 
-// Carrier names the convention by which a message brought its trace context; "" when it brought none.
+// Carrier names the propagation format of a message's trace context. It is empty if the message has none.
 type Carrier string
 
-// Carriers, in the order in which they are asked.
+// Carriers, in order of precedence.
 const (
 	CarrierW3C    Carrier = "traceparent"
-	CarrierGRPC   Carrier = "TRACE_CONTEXT" // W3C's form in RocketMQ's own property
+	CarrierGRPC   Carrier = "TRACE_CONTEXT" // W3C format in RocketMQ's own property
 	CarrierB3     Carrier = "b3"
 	CarrierB3Many Carrier = "X-B3"
 	CarrierJaeger Carrier = "uber-trace-id"
 	CarrierSW8    Carrier = "sw8"
 )
 
-// Context is a message's incoming trace context. It is read, never rewritten.
+// Context is a message's incoming trace context. The broker reads it but never modifies it.
 type Context struct {
 	Carrier   Carrier
 	TraceID   TraceID
-	ParentID  SpanID // zero: the carrier has none (sw8's parent is no 64-bit number)
+	ParentID  SpanID // zero for sw8, whose parent is not a 64-bit number
 	HasParent bool
-	Flags     uint8  // W3C's: 1 sampled
-	Raw       []byte // sw8's own trace id; points into what was parsed
+	Flags     uint8  // W3C trace flags; 1 means sampled
+	Raw       []byte // original trace ID of an sw8 context
 }
 
-// Carried collects the properties that may hold a context while somebody walks over all properties of a message.
-// The zero value is empty. Values are not copied.
+// ContextProperties collects the properties that may hold a trace context while the caller iterates
+// over a message's properties. The zero value is ready to use. Values are not copied.
 type Carried struct {
 	traceparent, traceContext, b3, jaeger, sw8 []byte
 	b3Trace, b3Span, b3Sampled, b3Flags        []byte
 	any                                        bool
 }
 
-// carriers are the properties that may hold a context. Their names come from HTTP headers, whose letter case is
-// nobody's to rely on: each propagator writes another one.
+// carriers lists the properties that may hold a trace context. Names are matched case-insensitively,
+// because they come from HTTP headers and propagators capitalize them differently.
 var carriers = [...]struct {
 	name string
 	of   func(*Carried) *[]byte
@@ -55,7 +55,7 @@ var carriers = [...]struct {
 	{"sw8", func(c *Carried) *[]byte { return &c.sw8 }},
 }
 
-// Take keeps the value when the property may hold a context.
+// Add retains the value if the property may hold a trace context.
 func (c *Carried) Take(name, value []byte) {
 	for i := range carriers {
 		k := &carriers[i]
@@ -66,7 +66,7 @@ func (c *Carried) Take(name, value []byte) {
 	}
 }
 
-// Context is the first valid context in the order of the carriers.
+// Context returns the first valid trace context in the carriers' order of precedence.
 func (c *Carried) Context() (Context, bool) {
 	if !c.any {
 		return Context{}, false
@@ -82,7 +82,7 @@ func (c *Carried) Context() (Context, bool) {
 	if x, ok := parseB3(c.b3); ok {
 		return x, true
 	}
-	if x, ok := c.manyB3(); ok {
+	if x, ok := c.parseB3Multi(); ok {
 		return x, true
 	}
 	if x, ok := parseJaeger(c.jaeger); ok {
@@ -91,7 +91,7 @@ func (c *Carried) Context() (Context, bool) {
 	return parseSW8(c.sw8)
 }
 
-// parseW3C reads version-traceid-parentid-flags (https://www.w3.org/TR/trace-context/).
+// parseW3C parses version-traceid-parentid-flags (https://www.w3.org/TR/trace-context/).
 func parseW3C(b []byte) (x Context, ok bool) {
 	const size = 55
 	if len(b) < size || b[2] != '-' || b[35] != '-' || b[52] != '-' || !lowerHex(b[:2]) || !lowerHex(b[3:35]) ||
@@ -119,7 +119,7 @@ func lowerHex(b []byte) bool {
 	return true
 }
 
-// parseB3 reads traceid-spanid[-sampled[-parent]]; a lone sampling decision names no trace.
+// parseB3 parses traceid-spanid[-sampled[-parent]]. It rejects a value that holds only a sampling decision.
 func parseB3(b []byte) (x Context, ok bool) {
 	trace, rest, _ := bytes.Cut(b, []byte("-"))
 	span, rest, _ := bytes.Cut(rest, []byte("-"))
@@ -132,7 +132,7 @@ func parseB3(b []byte) (x Context, ok bool) {
 	return x, ok
 }
 
-func (c *Carried) manyB3() (x Context, ok bool) {
+func (c *Carried) parseB3Multi() (x Context, ok bool) {
 	x, ok = b3(c.b3Trace, c.b3Span)
 	x.Carrier = CarrierB3Many
 	if s := string(c.b3Sampled); s == "1" || s == "true" || string(c.b3Flags) == "1" {
@@ -165,7 +165,8 @@ func paddedHex(dst, b []byte) bool {
 	return err == nil
 }
 
-// parseJaeger reads traceid:spanid:parent:flags, all hex without leading zeros; HTTP carriers escape the colons.
+// parseJaeger parses traceid:spanid:parent:flags. The fields are hex and may omit leading zeros,
+// and the colons may be URL-escaped.
 func parseJaeger(b []byte) (x Context, ok bool) {
 	separator := []byte(":")
 	if !bytes.Contains(b, separator) {
@@ -188,14 +189,15 @@ func parseJaeger(b []byte) (x Context, ok bool) {
 	return x, x.TraceID != TraceID{} && x.ParentID != SpanID{}
 }
 
-const sw8TraceIDMax = 256 // bytes, decoded
+const maxSW8TraceID = 256 // in bytes, after base64 decoding
 
-// parseSW8 reads sample-b64(traceId)-…: SkyWalking's trace id is a text, its hash becomes the 128 bits.
+// parseSW8 parses SkyWalking's sample-base64(traceId)-... format. Its trace ID is a string, so the
+// string's 128-bit hash is used instead.
 func parseSW8(b []byte) (x Context, ok bool) {
 	sample, rest, ok := bytes.Cut(b, []byte("-"))
 	encoded, _, more := bytes.Cut(rest, []byte("-"))
 	if !ok || !more || len(sample) != 1 || (sample[0] != '0' && sample[0] != '1') || len(encoded) == 0 ||
-		len(encoded) > sw8TraceIDMax*4/3 {
+		len(encoded) > maxSW8TraceID*4/3 {
 		return x, false
 	}
 	raw, err := base64.StdEncoding.AppendDecode(nil, encoded)

@@ -6,53 +6,56 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Timings of a stored copy: what it waits for, or came of.
+// Values of Message.Timing, which describes the role of a stored copy in scheduled or transactional
+// delivery.
 const (
-	TimingParked = "parked" // it waits in a parking topic until it is due
-	// as parked: the broker stored it again in its parking topic before retention would have removed the copy before
+	TimingParked = "parked" // waits in a parking topic until it is due
+	// parked again by the broker, before retention could delete the previous parked copy
 	TimingRolled = "rolled"
-	TimingFired  = "fired" // the broker stored it again in its real topic, because it was due
+	TimingFired  = "fired" // stored in its real topic because it became due
 
-	TimingHalf      = "half"      // it waits in the half topic for what its producer decides
-	TimingDiscarded = "discarded" // a half message that nobody decided, moved to the topic of such
+	TimingHalf      = "half"      // waits in the half topic for the producer to commit or roll back
+	TimingDiscarded = "discarded" // an undecided half message that was moved to DiscardTopic
 )
 
-// Parking topics: of delay levels, and of every other due time.
+// Parking topics. ScheduleTopic holds messages with a delay level, and WheelTopic those with any
+// other due time.
 const (
 	ScheduleTopic = "SCHEDULE_TOPIC_XXXX"
 	WheelTopic    = "rmq_sys_wheel_timer"
 )
 
-// Topics of transactions.
+// Internal topics for transactional messages.
 const (
 	HalfTopic    = "RMQ_SYS_TRANS_HALF_TOPIC"
 	DiscardTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
 )
 
-// Parks says whether messages of a topic wait there until they are due.
+// IsParkingTopic reports whether the topic holds messages until they are due.
 func Parks(topic string) bool { return topic == ScheduleTopic || topic == WheelTopic }
 
-// Prefixes of the topics that belong to a group.
+// Prefixes of a consumer group's retry and dead-letter topics.
 const (
 	RetryPrefix = "%RETRY%"
 	DeadPrefix  = "%DLQ%"
 )
 
-// Parked says that a copy waits, or waited, in a parking topic.
+// Parked reports whether the copy was stored in a parking topic.
 func (m *Message) Parked() bool { return m.Timing == TimingParked || m.Timing == TimingRolled }
 
-// Hidden says that a copy stands in a topic of the broker's, and no group is handed it there.
+// Hidden reports whether the copy is in an internal topic that consumers do not read.
 func (m *Message) Hidden() bool {
 	return m.Parked() || m.Timing == TimingHalf || m.Timing == TimingDiscarded
 }
 
-// Committed says that a copy was made of a half message by its commit; retries and dead letters of such a one keep the
-// mark.
+// Committed reports whether the copy was created by committing a half message. Retries and dead
+// letters of such a copy keep the commit flag, but are excluded.
 func (m *Message) Committed() bool {
 	return m.SysFlag&message.FlagTxMask == message.FlagTxCommit && m.Owner() == ""
 }
 
-// Destination is the topic that a copy is in, or waits for.
+// Destination returns the topic that the copy is in or, for a hidden copy, the topic that it is
+// destined for.
 func (m *Message) Destination() string {
 	if m.Hidden() {
 		return m.RealTopic
@@ -60,8 +63,8 @@ func (m *Message) Destination() string {
 	return m.Topic
 }
 
-// UserTopic is the topic that people know the message by: where it was sent, or what the group consumed that it is a
-// retry or a dead letter of.
+// UserTopic returns the topic by which users know the message. For a retry or dead letter, that is
+// the topic from which the group consumed it.
 func (m *Message) UserTopic() string {
 	if m.OriginTopic != "" {
 		return m.OriginTopic
@@ -69,7 +72,7 @@ func (m *Message) UserTopic() string {
 	return m.Destination()
 }
 
-// Owner is the group whose retry or dead letter a copy is; "" for others.
+// Owner returns the consumer group that a retry or dead letter belongs to, or "" for other copies.
 func (m *Message) Owner() string {
 	if m.PopGroup != "" {
 		return m.PopGroup
@@ -84,14 +87,16 @@ func (m *Message) Owner() string {
 	return ""
 }
 
-// PropOriginGroup is the group that popped what is retried, RocketMQ's name.
+// PropOriginGroup is RocketMQ's property for the consumer group that popped a retried message.
 const PropOriginGroup = "ORIGIN_GROUP"
 
-const typeLite = "lite" // of messages of lite topics
+const typeLite = "lite" // Message.Type of messages in lite topics
 
-// TakePopGroup keeps PopGroup, as the property said it, for a copy that stands in a pop retry topic,
-// %RETRY%group+topic or %RETRY%group_topic, and what the group consumed. Others may have the property: what was a
-// retry and was sent on. A dead letter that was resent to its lite topic is the group's, too.
+// ResolvePopGroup validates PopGroup, which the caller set from the ORIGIN_GROUP property. If the
+// copy is in that group's pop retry topic (%RETRY%group+topic or %RETRY%group_topic), it fills in
+// OriginTopic. Otherwise it clears PopGroup, because the property survives when a consumer forwards
+// a retry to another topic. The exception is a dead letter that was resent to its lite topic, which
+// still belongs to the group.
 func (m *Message) TakePopGroup() {
 	if m.PopGroup == "" || m.Type == typeLite && m.ResentFrom != "" && m.UserTopic() == m.Topic {
 		return
@@ -107,7 +112,7 @@ func (m *Message) TakePopGroup() {
 	}
 }
 
-// TransactionTiming is the timing of a copy in a topic of transactions; "" for others.
+// TransactionTiming returns the timing of a copy in HalfTopic or DiscardTopic, and "" for other copies.
 func (m *Message) TransactionTiming() string {
 	switch {
 	case m.RealTopic == "":
@@ -125,10 +130,10 @@ func (m *Message) In(broker, topic string, queue int32, from, to int64) bool {
 		(broker == m.Broker || broker == "" || m.Broker == "")
 }
 
-// Dead says that a copy is a dead letter.
+// Dead reports whether the copy is a dead letter.
 func (m *Message) Dead() bool { return strings.HasPrefix(m.Topic, DeadPrefix) }
 
-// LateMicros is how long after its due time a fired copy was stored; 0 for others.
+// LateMicros returns how long after its due time a fired copy was stored. It returns 0 for other copies.
 func (m *Message) LateMicros() int64 {
 	if m.Timing != TimingFired {
 		return 0
@@ -136,8 +141,9 @@ func (m *Message) LateMicros() int64 {
 	return max(0, m.AppendedMicros-m.DueMicros)
 }
 
-// NotFor says that a range of a queue holds copies of the message, and only such as are another group's: dead letters
-// that were resent to a lite topic, which the group passes over.
+// NotFor reports whether a range of a queue holds copies of the message and all of them belong to
+// other groups. That happens when another group's dead letter is resent to a lite topic: the given
+// group skips it.
 func (l *Life) NotFor(group, broker, topic string, queue int32, from, to int64) bool {
 	others := false
 	for i := range l.Messages {

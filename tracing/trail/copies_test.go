@@ -2,7 +2,7 @@ package trail
 
 import "testing"
 
-// What a group did with a copy that was resent to another one is not told of the message; all else is.
+// NotFor is true only for ranges whose copies were all resent to another group.
 func TestNotFor(t *testing.T) {
 	l := Life{Messages: []Message{
 		{Broker: "b", Topic: "chats", QueueID: 7, QueueOffset: 1, Type: typeLite},

@@ -32,21 +32,21 @@ const (
 
 // A Gap is a part of a query's range for which evidence may be missing.
 type Gap struct {
-	Code       string `json:"code"`
-	Broker     string `json:"broker"` // empty for all broker groups
-	Source     string `json:"source"` // log, notes or state; empty for both log and notes
-	FromMicros int64  `json:"fromMicros"`
-	ToMicros   int64  `json:"toMicros"` // 0 if the gap has not ended
-	Reason     string `json:"reason"`   // details in English; may be empty
+	Code       string `json:"code"`       // why evidence may be missing, such as hole or not-yet
+	Broker     string `json:"broker"`     // empty for all broker groups
+	Source     string `json:"source"`     // log, notes or state; empty for both log and notes
+	FromMicros int64  `json:"fromMicros"` // start of the gap, in Unix microseconds
+	ToMicros   int64  `json:"toMicros"`   // end of the gap, in Unix microseconds; 0 if it has not ended
+	Reason     string `json:"reason"`     // details in English; may be empty
 }
 
 // Coverage describes the evidence behind a query result: it is complete for the time range and the broker groups,
 // except in the gaps. The zero value covers nothing.
 type Coverage struct {
-	FromMicros int64    `json:"fromMicros"`
-	ToMicros   int64    `json:"toMicros"`
-	Brokers    []string `json:"brokers"` // empty for all broker groups
-	Gaps       []Gap    `json:"gaps"`
+	FromMicros int64    `json:"fromMicros"` // start of the range, in Unix microseconds
+	ToMicros   int64    `json:"toMicros"`   // end of the range, in Unix microseconds
+	Brokers    []string `json:"brokers"`    // broker groups covered; empty for all
+	Gaps       []Gap    `json:"gaps"`       // parts of the range for which evidence may be missing
 }
 
 // Uncovered returns the coverage of a query that returned no usable records.
@@ -54,7 +54,7 @@ func Uncovered(code, reason string) Coverage {
 	return Coverage{ToMicros: time.Now().UnixMicro(), Gaps: []Gap{{Code: code, Reason: reason}}}
 }
 
-// FailedLife returns the result of a lifecycle query that failed.
+// FailedLifecycle returns the result of a lifecycle query that failed.
 func FailedLife(reason string) Life {
 	return Life{Answer: Failed, Reason: reason, Coverage: Uncovered(GapFailed, reason)}
 }
@@ -79,7 +79,8 @@ const (
 	// UsualLag is the longest time that a healthy cluster takes to ship a record. The trail never reaches the present
 	// moment, so a statement about the present describes a moment at most this long ago.
 	UsualLag = 10 * time.Second
-	// AnyLag suits a caller that holds a record from the end of its range, because each source is shipped in order.
+	// AnyLag tolerates any shipping delay. It is safe when the caller already has a record from the
+	// end of its range: each source is shipped in order, so all earlier records have arrived too.
 	AnyLag time.Duration = math.MaxInt64
 )
 

@@ -1,15 +1,21 @@
-// Package trail is the words of the trail: one Go type per table row, the ids derived from a message's identity, and
-// the Reader by which the console and the diagnostics ask for it. Nothing here knows ClickHouse.
+// Package trail defines the data model of the trail, Contrail's record of what happened to each
+// message. It has one Go type per table row, the trace and span IDs that are derived from a
+// message's identity, and the interfaces through which the trail is written and queried. It does
+// not depend on ClickHouse.
 //
-// Words: a step is one thing that happened to a message; a delivery is a contiguous range of a queue handed to one
-// client of one group; a settlement is a range acknowledged (or one message's ack, nack, expiry); a happening is about
-// the broker or a client. Times are µs since the epoch (Micros), durations too; the broker's clock unless a field says
-// producer's.
+// A delivery is a contiguous range of a queue that was sent to one consumer of one group. A
+// settlement is an acknowledged range, or another outcome such as a reset, a nack or an expired
+// lease. A step is anything else that happened to one message. An event concerns the broker or a
+// client rather than a message.
 //
-// A message has several stored copies: a parked one that waits until it is due, the one that is fired then, retries, a
-// dead letter.
+// Fields whose names end in Micros hold microseconds: since the Unix epoch for times, and elapsed
+// for durations. Times come from the broker's clock unless the field says otherwise.
 //
-// Identity of a message, the same for all of its copies: its UNIQ_KEY property, else, in a retry, the offset message id
-// of the first copy (ORIGIN_MESSAGE_ID), else its offset message id. Trace id: the message's own incoming context, else
-// sipHash128Reference(identity). Span id: sipHash64Keyed of one concatenated string.
+// A message can be stored several times: as a parked copy that waits for its delivery time, as the
+// copy that is fired at that time, as retries, and as a dead letter. All copies share one identity.
+// It is the UNIQ_KEY property if there is one, otherwise the offset message ID of the first copy
+// (ORIGIN_MESSAGE_ID in a retry).
+//
+// A message's trace ID comes from its incoming trace context, or else is sipHash128Reference of its
+// identity. Span IDs are computed with sipHash64Keyed; see [DeriveSpanID].
 package trail

@@ -9,7 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// DetailCode is the detail of an event that identifies what happened. Its other details are the fields of that code.
+// DetailCode is the key of the event detail that identifies what happened. The other details are
+// that code's fields.
 const DetailCode = journal.DetailCode
 
 // KindRebalance is the kind of events about the membership of a consumer group.

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestEventsOfEarlierVersionsGetCodesAndFields(t *testing.T) {
+func TestLegacyEventFields(t *testing.T) {
 	reset := map[string]string{"by": "ann", "queues": "1", "messagesAgain": "6", "messagesSkipped": "0",
 		"queuesWithoutOffset": "0"}
 	for _, c := range []struct {

@@ -2,49 +2,49 @@ package trail
 
 import "context"
 
-// How a key was found.
+// Values of FoundKey.How.
 const (
-	KeyRefused = "refused" // its message was never stored
-	KeyDead    = "dead"    // a consumer group gave its message up
-	KeyRetried = "retried" // a consumer group got its message again
+	KeyRefused = "refused" // the message was rejected and never stored
+	KeyDead    = "dead"    // the message was dead-lettered
+	KeyRetried = "retried" // the message was retried
 	KeySent    = "sent"
 )
 
-// FoundKey is a key that contains what somebody remembers of it.
+// FoundKey is a message key that contains the search text.
 type FoundKey struct {
-	Key      string `json:"key"`
-	How      string `json:"how"` // refused, dead, retried, sent
-	Topic    string `json:"topic"`
-	AtMicros int64  `json:"atMicros"` // the newest such message
-	Text     string `json:"text"`     // of a refusal: why
+	Key      string `json:"key"`      // the complete key
+	How      string `json:"how"`      // what happened to the message: refused, dead, retried or sent
+	Topic    string `json:"topic"`    // topic of the message
+	AtMicros int64  `json:"atMicros"` // time of the newest such message, in Unix microseconds
+	Text     string `json:"text"`     // reason for the rejection, if the message was rejected
 }
 
-// FoundTag is a tag with its topic.
+// FoundTag is a tag that contains the search text.
 type FoundTag struct {
-	Tag   string `json:"tag"`
-	Topic string `json:"topic"`
+	Tag   string `json:"tag"`   // the complete tag
+	Topic string `json:"topic"` // topic in which the tag was used
 }
 
-// FindQuery is a part of a key or of a tag, in any letter case.
+// FindQuery is a case-insensitive search for part of a key or tag.
 type FindQuery struct {
 	Text                 string
 	FromMicros, ToMicros int64
-	Limit                int // of each list
+	Limit                int // maximum length of each result list
 }
 
-// Parts is what a FindQuery found. Whole keys only are in an index, so a part of one is looked for where there are few:
-// among refused, retried and dead messages. Of a number it is also guessed what the key may be.
+// Parts is the result of a search for part of a key or tag. Only whole keys are indexed, so the
+// substring search is limited to rejected, retried and dead-lettered messages. If the text is a
+// number, whole keys are also guessed from the patterns of recent keys.
 type Parts struct {
-	Keys []FoundKey `json:"keys"`
-	Tags []FoundTag `json:"tags"` // that were sent within TagsMicros
-	// Guessed are keys that were looked for because other keys of these days look like them.
-	Guessed []string `json:"guessed"`
+	Keys    []FoundKey `json:"keys"`    // matching keys
+	Tags    []FoundTag `json:"tags"`    // matching tags that were used in the last hour
+	Guessed []string   `json:"guessed"` // whole keys that were tried because they resemble recent keys
 }
 
-// TagsMicros is how far back tags are looked for.
+// TagsMicros is how far back Find searches for tags.
 const TagsMicros = 3600 * 1_000_000
 
-// Finder finds what people remember in part.
+// Finder searches for partial keys and tags.
 type Finder interface {
 	Find(ctx context.Context, q FindQuery) (Parts, error)
 }

@@ -2,96 +2,98 @@ package trail
 
 import "context"
 
-// GroupQuery asks for what a consumer group did in a time span. Topics are those that it reads, its retry topic too;
-// at most GroupTopicsMax of them count.
+// GroupQuery selects a consumer group's activity in a time range. Topics lists the topics that the
+// group consumes, including its retry topic. Only the first MaxGroupTopics are used.
 type GroupQuery struct {
 	Group                string
 	Topics               []string
 	FromMicros, ToMicros int64
-	StepMicros           int64 // of the history
+	StepMicros           int64 // bucket width of the history
 }
 
-// GroupTopicsMax bounds the topics of a GroupQuery.
+// MaxGroupTopics is the maximum number of topics in a GroupQuery.
 const GroupTopicsMax = 100
 
-// Groups tells what consumer groups and their members did.
+// Groups reports the activity of consumer groups and their consumers.
 type Groups interface {
 	GroupWork(ctx context.Context, q GroupQuery) (GroupWork, error)
-	// HottestKey is the key that most messages of a queue have, and their share; "": none has one.
+	// HottestKey returns the most frequent key in a queue and the fraction of messages that have
+	// it. The key is empty if no message has one.
 	HottestKey(ctx context.Context, q QueueRef, fromMicros, toMicros int64) (key string, share float64, err error)
 }
 
-// GroupWork answers a GroupQuery.
+// GroupWork is the result of a GroupQuery.
 type GroupWork struct {
-	// Members, Deliveries, Settlements and Reported are from WorkMicros on: of a long span only its end is counted.
+	// WorkMicros is the start of the period that Members, Deliveries, Settlements and Reported
+	// cover. For a long range, that period is only the end of the range.
 	WorkMicros int64
 	Members    []MemberWork
-	// SampleMicros is from when on the single deliveries and settlements are complete.
+	// SampleMicros is the time from which Deliveries and Settlements are complete.
 	SampleMicros int64
 	Deliveries   []Delivery   // oldest first; without addresses, versions and subscriptions
 	Settlements  []Settlement // oldest first
 	Reported     []ReportedWork
-	StepMicros   int64 // of the history; may be longer than was asked for
-	// Taken, Settled and Arrived are the span's history by queue and step. Of each step only so much at its end was
-	// read; 0: all was.
+	StepMicros   int64 // bucket width of the history; may be larger than requested
+	// SliceMicros is how much of the end of each bucket was read, or 0 if buckets were read in full. It
+	// applies to Taken, Settled and Arrived, which are the history of the range by queue and bucket.
 	SliceMicros int64
 	Taken       []TakenStep
 	Settled     []SettledStep
 	Arrived     []ArrivedStep
-	Changes     []Happening // members that joined and left, oldest first
-	Stalls      []Stall     // of any node, from SampleMicros on, by their ends
-	Holes       []Shipped   // of which it is known that rows are missing in the span
+	Changes     []Happening // consumers joining and leaving, oldest first
+	Stalls      []Stall     // stalls of any node since SampleMicros, ordered by end time
+	Holes       []Shipped   // parts of the range in which rows are known to be missing
 }
 
-// MemberWork counts what one client did for a group.
+// MemberWork summarizes the activity of one consumer in a group.
 type MemberWork struct {
 	Client, Addr, Language, Version, Protocol string
-	FirstMicros, LastMicros                   int64  // deliveries
-	Deliveries                                uint64 // answers with messages
-	Taken                                     uint64 // messages
-	Again                                     uint64 // of these, retries
-	PassedOver                                uint64 // messages that its subscription did not want
-	Acknowledged                              uint64 // offsets, those passed over too
-	SentBack                                  uint64 // messages that it could not consume
+	FirstMicros, LastMicros                   int64  // times of the first and last delivery
+	Deliveries                                uint64 // responses that contained messages
+	Taken                                     uint64 // messages received
+	Again                                     uint64 // retries among the messages received
+	PassedOver                                uint64 // messages that its subscription filtered out
+	Acknowledged                              uint64 // offsets acknowledged, including filtered ones
+	SentBack                                  uint64 // messages that it failed to consume
 }
 
-// ReportedWork is what a client's own trace says of its processing.
+// ReportedWork summarizes the processing that a consumer reported in its client trace.
 type ReportedWork struct {
-	Client, Addr string // who reported, and where it says that it was
+	Client, Addr string // the reporting client, and the address that it reported
 	Messages     uint64
 	Failed       uint64
-	P50, P99     float64 // µs
+	P50, P99     float64 // processing time, in microseconds
 }
 
-// QueueRef names a queue of a topic in a broker group.
+// QueueRef identifies a queue of a topic in a broker group.
 type QueueRef struct {
-	Broker  string `json:"broker"`
-	Topic   string `json:"topic"`
-	QueueID int32  `json:"queueId"`
+	Broker  string `json:"broker"`  // name of the broker group
+	Topic   string `json:"topic"`   // name of the topic
+	QueueID int32  `json:"queueId"` // queue number within the topic and broker group
 }
 
-// TakenStep is what a client took of a queue in one step of time.
+// TakenStep describes what one consumer received from a queue in one time bucket.
 type TakenStep struct {
 	QueueRef
-	AtMicros                int64 // the step's begin
+	AtMicros                int64 // start of the bucket
 	Client                  string
 	FirstMicros, LastMicros int64
-	To                      int64 // one behind the highest offset
+	To                      int64 // highest offset received, plus one
 }
 
-// SettledStep is how a group's place in a queue moved in one step.
+// SettledStep describes how a group's offset in a queue moved in one time bucket.
 type SettledStep struct {
 	QueueRef
 	AtMicros int64
-	From, To int64 // before the first settlement (-1 unknown), and after the last
-	// Acknowledged counts offsets; resets are in From and To only.
+	From, To int64 // offset before the first settlement (-1 if unknown) and after the last
+	// Acknowledged is the number of offsets acknowledged. Resets affect only From and To.
 	Acknowledged uint64
 }
 
-// ArrivedStep is what was stored in a queue in one step.
+// ArrivedStep describes the messages stored in a queue in one time bucket.
 type ArrivedStep struct {
 	QueueRef
 	AtMicros  int64
 	From, To  int64
-	LastStore int64 // µs
+	LastStore int64 // store time of the last message, in microseconds
 }

@@ -2,10 +2,10 @@ package trail
 
 import "context"
 
-// HistoryRows is the most rows of one kind that a History returns from one call.
+// HistoryRows is the maximum number of rows of one kind that a History returns from one call.
 const HistoryRows = 50_000
 
-// A History returns the rows of a past time in bulk, so that package review can analyze it again.
+// A History returns the rows of a past time range in bulk, for package review to analyze.
 type History interface {
 	// Past returns the coverage of a time range and the leaders of each broker group since its start.
 	Past(ctx context.Context, fromMicros, toMicros int64) (Past, error)
@@ -29,19 +29,20 @@ type History interface {
 type HistoryQuery struct {
 	FromMicros, ToMicros int64
 	Group                string // limits deliveries, settlements and failures; empty for all consumer groups
-	// Failures and Repeats divide the message IDs into Parts parts and return one of them. 0 means a single part.
+	// Failures and Repeats partition the message IDs into Parts sets and return set number Part. If
+	// Parts is 0, they return everything.
 	Part, Parts int
 }
 
 // Past describes the evidence for a time range.
 type Past struct {
 	Coverage Coverage
-	// Leaders has an entry for every broker group that has shipped rows. For a single node it lists the times
-	// during which the node was running. The list is empty if nothing of the kind is recorded.
+	// Leaders has an entry for every broker group that has shipped rows. For a single node it lists
+	// the periods in which the node was running. A list is empty if no such events were recorded.
 	Leaders map[string][]Leadership
 }
 
-// A Period holds rows, each list with the oldest first. A list with HistoryRows rows may be truncated.
+// A Period holds the rows of a time range, oldest first. A list with HistoryRows rows may be truncated.
 type Period struct {
 	Tallies     []Tally
 	Deliveries  []StoredDelivery

@@ -9,19 +9,19 @@ import (
 	"github.com/dchest/siphash"
 )
 
-// TraceID is 16 bytes as they stand in a trace id's hex form.
+// TraceID is a trace ID, with its bytes in the order of its hex form.
 type TraceID [16]byte
 
-// SpanID is 8 bytes as they stand in a span id's hex form.
+// SpanID is a span ID, with its bytes in the order of its hex form.
 type SpanID [8]byte
 
-// Keys of span ids. They are part of the format: the SQL views use the same numbers.
+// SipHash keys for span IDs. They must not change: the SQL views use the same values.
 const (
 	SpanKey0 = 0x636f6e747261696c // "contrail"
 	SpanKey1 = 0x7370616e732d7631 // "spans-v1"
 )
 
-// Names of steps as span ids and the views know them.
+// Step names, as used in span IDs and in the SQL views.
 const (
 	StepStore   = "store"
 	StepDeliver = "deliver"
@@ -29,19 +29,19 @@ const (
 	StepSend    = "send"
 	StepProcess = "process"
 
-	StepSchedule = "schedule" // from parked until due
-	StepFire     = "fire"     // stored again when it was due
-	StepCancel   = "cancel"   // of a parked copy
+	StepSchedule = "schedule" // waiting from being parked until due
+	StepFire     = "fire"     // stored in the real topic when due
+	StepCancel   = "cancel"   // a parked copy was canceled
 
-	StepHalf     = "half" // stored, not yet decided
+	StepHalf     = "half" // stored as an undecided half message
 	StepCommit   = "commit"
 	StepRollback = "rollback"
-	StepDiscard  = "discard" // nobody decided
-	StepCheck    = "check"   // a producer of the group is asked
+	StepDiscard  = "discard" // the transaction was never decided
+	StepCheck    = "check"   // the broker asked a producer for the transaction's state
 )
 
-// DerivedTraceID is the trace id of a message that brought no context: ClickHouse's sipHash128Reference of its
-// identity.
+// DerivedTraceID returns the trace ID of a message that has no trace context. It matches
+// ClickHouse's sipHash128Reference of the message's identity.
 func DerivedTraceID(identity string) TraceID {
 	var b [128]byte
 	return hash128(append(b[:0], identity...))
@@ -54,11 +54,11 @@ func hash128(b []byte) (t TraceID) {
 	return t
 }
 
-// ParseTraceID reads a trace ID as people have it: 32 hex digits, the 16 of B3's short form, or SkyWalking's text,
-// which stands for its hash here.
+// ParseTraceID parses a trace ID in the forms that tracing tools display: 32 hex digits, B3's 16
+// hex digits, or a SkyWalking ID, which it hashes.
 func ParseTraceID(text string) (t TraceID, ok bool) {
 	text = strings.TrimSpace(text)
-	if strings.Contains(text, ".") && len(text) <= sw8TraceIDMax {
+	if strings.Contains(text, ".") && len(text) <= maxSW8TraceID {
 		return hash128([]byte(text)), true
 	}
 	if len(text) != 16 && len(text) != 32 {
@@ -68,7 +68,9 @@ func ParseTraceID(text string) (t TraceID, ok bool) {
 	return t, err == nil && t != TraceID{}
 }
 
-// DeriveSpanID is ClickHouse's sipHash64Keyed of ONE string: with several arguments ClickHouse hashes something else.
+// DeriveSpanID returns the span ID of one step of a message. It matches ClickHouse's sipHash64Keyed
+// of a single concatenated string. The SQL must concatenate too, because ClickHouse computes a
+// different hash for multiple arguments.
 func DeriveSpanID(identity, group string, attempt uint16, step string) (s SpanID) {
 	var scratch [256]byte
 	b := append(scratch[:0], identity...)
@@ -79,7 +81,7 @@ func DeriveSpanID(identity, group string, attempt uint16, step string) (s SpanID
 	return s
 }
 
-// TraceIDOf is a message's trace id: the one it brought, else the derived one.
+// TraceIDOf returns a message's incoming trace ID, or the derived one if it has none.
 func TraceIDOf(m *Message) string {
 	if m.TraceIn != "" {
 		return m.TraceIn

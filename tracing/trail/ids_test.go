@@ -12,7 +12,7 @@ const (
 	spanHex  = "00f067aa0ba902b7"
 )
 
-// context parses properties given as name, value pairs.
+// contextOf parses the trace context from properties given as name, value pairs.
 func contextOf(pairs ...string) (Context, bool) {
 	var c Carried
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -21,7 +21,7 @@ func contextOf(pairs ...string) (Context, bool) {
 	return c.Context()
 }
 
-func TestEachCarrierIsRead(t *testing.T) {
+func TestParseCarriers(t *testing.T) {
 	w3c := "00-" + traceHex + "-" + spanHex + "-01"
 	for _, c := range []struct {
 		name    string
@@ -40,20 +40,20 @@ func TestEachCarrierIsRead(t *testing.T) {
 		{"b3 single, debug", []string{"b3", traceHex + "-" + spanHex + "-d"}, CarrierB3, traceHex, spanHex, 1},
 		{"b3 single of 64 bits is padded on the left", []string{"b3", "a3ce929d0e0e4736-" + spanHex}, CarrierB3,
 			"0000000000000000a3ce929d0e0e4736", spanHex, 0},
-		{"b3 many", []string{"X-B3-TraceId", traceHex, "X-B3-SpanId", spanHex, "X-B3-Sampled", "1"}, CarrierB3Many,
+		{"b3 multi", []string{"X-B3-TraceId", traceHex, "X-B3-SpanId", spanHex, "X-B3-Sampled", "1"}, CarrierB3Many,
 			traceHex, spanHex, 1},
 		{"jaeger", []string{"uber-trace-id", traceHex + ":f067aa0ba902b7:0:3"}, CarrierJaeger, traceHex, spanHex, 1},
 		{"jaeger, escaped", []string{"uber-trace-id", traceHex + "%3Af067aa0ba902b7%3A0%3A1"}, CarrierJaeger, traceHex,
 			spanHex, 1},
-		{"b3 many, in small letters", []string{"x-b3-traceid", traceHex, "x-b3-spanid", spanHex, "x-b3-sampled", "1"},
+		{"b3 multi, lower case", []string{"x-b3-traceid", traceHex, "x-b3-spanid", spanHex, "x-b3-sampled", "1"},
 			CarrierB3Many, traceHex, spanHex, 1},
-		{"b3 single, in capitals", []string{"B3", traceHex + "-" + spanHex + "-1"}, CarrierB3, traceHex, spanHex, 1},
-		{"W3C as a header is written", []string{"Traceparent", w3c}, CarrierW3C, traceHex, spanHex, 1},
-		{"Jaeger as a header is written", []string{"Uber-Trace-Id", traceHex + ":" + spanHex + ":0:1"}, CarrierJaeger,
+		{"b3 single, upper case", []string{"B3", traceHex + "-" + spanHex + "-1"}, CarrierB3, traceHex, spanHex, 1},
+		{"w3c, header case", []string{"Traceparent", w3c}, CarrierW3C, traceHex, spanHex, 1},
+		{"jaeger, header case", []string{"Uber-Trace-Id", traceHex + ":" + spanHex + ":0:1"}, CarrierJaeger,
 			traceHex, spanHex, 1},
-		{"the order decides", []string{"b3", strings.Repeat("1", 32) + "-" + spanHex, "traceparent", w3c}, CarrierW3C,
+		{"precedence", []string{"b3", strings.Repeat("1", 32) + "-" + spanHex, "traceparent", w3c}, CarrierW3C,
 			traceHex, spanHex, 1},
-		{"a broken one gives way to the next", []string{"traceparent", "00-zz", "TRACE_CONTEXT", w3c}, CarrierGRPC,
+		{"an invalid carrier is skipped", []string{"traceparent", "00-zz", "TRACE_CONTEXT", w3c}, CarrierGRPC,
 			traceHex, spanHex, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -66,7 +66,7 @@ func TestEachCarrierIsRead(t *testing.T) {
 	}
 }
 
-func TestSkyWalkingsTextBecomesItsHash(t *testing.T) {
+func TestParseSkyWalking(t *testing.T) {
 	// "5afd15e0.42.15885" in base64
 	x, ok := contextOf("sw8",
 		"1-NWFmZDE1ZTAuNDIuMTU4ODU=-c2VnbWVudA==-3-c2VydmljZQ==-aW5zdGFuY2U=-ZW5kcG9pbnQ=-cGVlcg==")
@@ -76,8 +76,7 @@ func TestSkyWalkingsTextBecomesItsHash(t *testing.T) {
 	}
 }
 
-// People paste a trace ID as their tool shows it.
-func TestTraceIDsAreReadAsPeopleHaveThem(t *testing.T) {
+func TestParseTraceID(t *testing.T) {
 	const sky = "5fd15e0c2b8f4b0d9f5f1c6d1f4f6a7b.44.16790000000001"
 	for text, want := range map[string]string{
 		traceHex: traceHex, strings.ToUpper(traceHex): traceHex, " " + traceHex + "\n": traceHex,
@@ -92,14 +91,14 @@ func TestTraceIDsAreReadAsPeopleHaveThem(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoContextIsNotRead(t *testing.T) {
+func TestParseInvalidContext(t *testing.T) {
 	for _, p := range [][]string{
 		{},
 		{"traceparent", "ff-" + traceHex + "-" + spanHex + "-01"},
 		{"traceparent", "00-" + strings.ToUpper(traceHex) + "-" + spanHex + "-01"},
 		{"traceparent", "00-" + strings.Repeat("0", 32) + "-" + spanHex + "-01"},
 		{"traceparent", "00-" + traceHex + "-" + strings.Repeat("0", 16) + "-01"},
-		{"traceparent", "00-" + traceHex + "-" + spanHex + "-01-more"}, // version 00 ends here
+		{"traceparent", "00-" + traceHex + "-" + spanHex + "-01-more"}, // version 00 allows no extra fields
 		{"b3", "0"},
 		{"b3", traceHex},
 		{"X-B3-TraceId", traceHex},
@@ -110,7 +109,7 @@ func TestWhatIsNoContextIsNotRead(t *testing.T) {
 		{"sw8", "2-NWFmZDE1ZTA=-x"},
 	} {
 		if x, ok := contextOf(p...); ok {
-			t.Errorf("%q gave %+v", p, x)
+			t.Errorf("%q parsed as %+v, want no context", p, x)
 		}
 	}
 }
@@ -126,12 +125,12 @@ func TestParsingContextsNeverPanics(t *testing.T) {
 		}
 		x, ok := contextOf(pairs...)
 		if ok && (x.TraceID == TraceID{} || x.Carrier == "" || (x.HasParent && x.ParentID == SpanID{})) {
-			t.Fatalf("%q gave %+v", pairs, x)
+			t.Fatalf("%q parsed as invalid context %+v", pairs, x)
 		}
 	})
 }
 
-// Ids are part of the format: rows written years ago are found by them.
+// The IDs are part of the stored format, because existing rows are looked up by them.
 func TestDerivedIDsDoNotChange(t *testing.T) {
 	if got := DerivedTraceID("7F00000100002A9F4B1C0A1B2C3D0001").String(); got != "2ce49b1756debbc37b51e4950dbe4657" {
 		t.Errorf("trace id %s", got)
@@ -142,12 +141,12 @@ func TestDerivedIDsDoNotChange(t *testing.T) {
 	}
 }
 
-func TestPartsOfASpanIDAreKeptApart(t *testing.T) {
+func TestSpanIDFieldsAreDelimited(t *testing.T) {
 	seen := map[SpanID][]string{}
 	for _, p := range [][]string{{"a", "b", "c"}, {"ab", "", "c"}, {"a", "", "bc"}, {"a", "bc", ""}, {"", "ab", "c"}} {
 		id := DeriveSpanID(p[0], p[1], 1, p[2])
 		if other, ok := seen[id]; ok {
-			t.Errorf("%q and %q have one id", p, other)
+			t.Errorf("%q and %q have the same span ID", p, other)
 		}
 		seen[id] = p
 	}

@@ -6,52 +6,54 @@ import (
 	"strconv"
 )
 
-// KindLeaderChange is the kind of the happenings that say who leads a broker group. Each member notes what it sees,
-// with these details.
+// KindLeaderChange is the kind of the events that record a change of a broker group's leader. Each
+// replica records what it observes, using these detail keys.
 const (
 	KindLeaderChange = "leader-change"
 
-	DetailBroker = "broker" // broker group's name
-	DetailTerm   = "term"   // decimal
-	DetailState  = "state"  // one of the states below, of the node that notes it
-	DetailLeader = "leader" // the node that leads as far as the noting one knows; "" or absent: nobody
+	DetailBroker = "broker" // name of the broker group
+	DetailTerm   = "term"   // raft term, in decimal
+	DetailState  = "state"  // state of the recording node; see the State constants below
+	DetailLeader = "leader" // leader known to the recording node; empty or absent if there is none
 )
 
-// States of a member.
+// States of a replica in a leader change event.
 const (
-	StateLeads   = "leads"   // it may answer as the leader from now on
-	StateStops   = "stops"   // it led in this term and does not any more
-	StateFollows = "follows" // it knows who leads
-	StateNobody  = "nobody"  // it knows of nobody who leads
+	StateLeads   = "leads"   // it now serves as the leader
+	StateStops   = "stops"   // it led in this term and has stepped down
+	StateFollows = "follows" // it follows a known leader
+	StateNobody  = "nobody"  // it knows of no leader
 )
 
-// LeaderChange makes the details of such a happening.
+// LeaderChange returns the details of a leader change event.
 func LeaderChange(broker, state, leader string, term uint64) map[string]string {
 	return map[string]string{DetailBroker: broker, DetailTerm: strconv.FormatUint(term, 10), DetailState: state,
 		DetailLeader: leader}
 }
 
-// Leadership is one member's time as the leader of a broker group: one term.
+// Leadership is the period in which one node led a broker group during one raft term.
 type Leadership struct {
-	Broker     string `json:"broker"`
-	Term       uint64 `json:"term"`
-	Node       string `json:"node"`
-	FromMicros int64  `json:"fromMicros"` // since when it could answer as the leader
-	ToMicros   int64  `json:"toMicros"`   // until when it did; 0: it leads as far as is recorded
-	// it said so itself; else it died or was cut off, and ToMicros is the last that is known of its term
+	Broker     string `json:"broker"`     // name of the broker group
+	Term       uint64 `json:"term"`       // raft term
+	Node       string `json:"node"`       // node that led
+	FromMicros int64  `json:"fromMicros"` // when it started to serve as leader, in Unix microseconds
+	ToMicros   int64  `json:"toMicros"`   // when it stopped, in Unix microseconds; 0 if no end is recorded
+	// Whether the leader recorded that it stepped down. Otherwise it crashed or was partitioned, and the end time is
+	// its last known activity.
 	Stopped   bool  `json:"stopped"`
-	GapMicros int64 `json:"gapMicros"` // from there until the next one could answer: nobody led
+	GapMicros int64 `json:"gapMicros"` // time without a leader until the next one started
 }
 
-// Leaders tells who led when.
+// Leaders reports the leadership history of broker groups.
 type Leaders interface {
-	// Leaders gives the leaderships of a broker group that overlap a time span, oldest first.
+	// Leaders returns the leaderships of a broker group that overlap a time range, oldest first.
 	Leaders(ctx context.Context, broker string, fromMicros, toMicros int64) ([]Leadership, error)
 }
 
-// Leaderships puts a broker group's leader changes, oldest first, together. last gives the time of the last message
-// that is known to have been answered in a term, 0 unknown; it is asked for terms whose leader did not say that it
-// stopped.
+// Leaderships builds a broker group's leadership history from its leader change events, which must
+// be oldest first. If a leader did not record that it stepped down, Leaderships calls last to
+// estimate when it stopped. The callback returns the time of the last message known to have been
+// acknowledged in that term, or 0 if there is none.
 func Leaderships(broker string, changes []Happening, last func(l *Leadership, next int64) int64) []Leadership {
 	list := []Leadership{}
 	stops := map[uint64]int64{}
@@ -70,7 +72,7 @@ func Leaderships(broker string, changes []Happening, last func(l *Leadership, ne
 			stops[term] = h.AtMicros
 		}
 	}
-	// Clocks of nodes differ, terms do not lie.
+	// Sort by term rather than time, because the nodes' clocks may differ.
 	slices.SortStableFunc(list, func(a, b Leadership) int { return int(min(max(int64(a.Term)-int64(b.Term), -1), 1)) })
 	for i := range list {
 		l := &list[i]
@@ -82,11 +84,11 @@ func Leaderships(broker string, changes []Happening, last func(l *Leadership, ne
 	return list
 }
 
-// end finds when a leadership ended that another one followed at next.
+// end sets the end of a leadership whose successor started at time next.
 func (l *Leadership) end(next int64, changes []Happening, last func(*Leadership, int64) int64) {
 	if !l.Stopped {
 		l.ToMicros = max(last(l, next), l.FromMicros)
-		if lost := l.lost(next, changes); lost > 0 && l.ToMicros == l.FromMicros {
+		if lost := l.lostAt(next, changes); lost > 0 && l.ToMicros == l.FromMicros {
 			l.ToMicros = lost
 		}
 	}
@@ -94,8 +96,8 @@ func (l *Leadership) end(next int64, changes []Happening, last func(*Leadership,
 	l.GapMicros = max(0, next-l.ToMicros)
 }
 
-// lost is when another member first missed the leader.
-func (l *Leadership) lost(next int64, changes []Happening) int64 {
+// lostAt returns when another replica first noticed that the leader was gone, or 0.
+func (l *Leadership) lostAt(next int64, changes []Happening) int64 {
 	for i := range changes {
 		h := &changes[i]
 		if h.Detail[DetailBroker] == l.Broker && h.Detail[DetailState] == StateNobody && h.AtMicros >= l.FromMicros &&

@@ -10,21 +10,21 @@ func change(at int64, node, state string, term uint64) Happening {
 		Detail: LeaderChange("broker-a", state, "", term)}
 }
 
-func TestWhoLedWhen(t *testing.T) {
+func TestLeaderships(t *testing.T) {
 	changes := []Happening{
 		change(100, "a", StateLeads, 2),
 		change(110, "b", StateFollows, 2),
-		change(150, "c", StateNobody, 2), // cut off for a while: no leader's end
+		change(150, "c", StateNobody, 2), // a partitioned follower does not end the leadership
 		change(160, "c", StateFollows, 2),
-		change(300, "a", StateStops, 2), // an orderly move
+		change(300, "a", StateStops, 2), // an orderly transfer
 		change(310, "b", StateLeads, 3),
 		change(500, "c", StateNobody, 3), // b died
-		change(520, "a", StateLeads, 5),  // terms without a leader are no leaderships
-		change(530, "a", StateLeads, 5),  // a record that was told twice
-		change(700, "c", StateLeads, 6),  // a slept
-		change(900, "a", StateStops, 5),  // and woke up
+		change(520, "a", StateLeads, 5),  // term 4 had no leader
+		change(530, "a", StateLeads, 5),  // a duplicate event
+		change(700, "c", StateLeads, 6),  // a was frozen
+		change(900, "a", StateStops, 5),  // a resumed
 		{AtMicros: 950, Kind: KindLeaderChange, Node: "x", Detail: LeaderChange("broker-b", StateLeads, "", 9)},
-		{AtMicros: 960, Kind: KindLeaderChange, Node: "x", Text: "of an older version"},
+		{AtMicros: 960, Kind: KindLeaderChange, Node: "x", Text: "from an older version"},
 	}
 	last := func(l *Leadership, next int64) int64 {
 		if l.Term == 3 && next == 520 {
@@ -43,7 +43,7 @@ func TestWhoLedWhen(t *testing.T) {
 	}
 	nothing := func(*Leadership, int64) int64 { return 0 }
 	if got := Leaderships("broker-a", changes, nothing); got[1].ToMicros != 500 || got[1].GapMicros != 20 {
-		t.Errorf("without a message the first who missed it says when: %+v", got[1])
+		t.Errorf("without messages, want the term to end when a follower noticed; got %+v", got[1])
 	}
 	if got := Leaderships("broker-z", changes, nothing); got == nil || len(got) != 0 {
 		t.Errorf("%+v", got)

@@ -2,19 +2,20 @@ package trail
 
 import "context"
 
-// Priorities tells what consumer groups were handed while messages of a topic with priorities waited.
+// Priorities reports what a consumer group received while a message in a priority topic was waiting.
 type Priorities interface {
-	// TakenMeanwhile counts the messages of each queue of a topic that a group was handed in a time span, by queue.
+	// TakenMeanwhile returns, for each queue of a topic, how many messages the group received in a
+	// time range.
 	TakenMeanwhile(ctx context.Context, q TakenQuery) ([]TakenOfQueue, error)
 }
 
-// TakenQuery names a group, a topic of a broker group, and a span.
+// TakenQuery selects a consumer group, a topic in a broker group, and a time range.
 type TakenQuery struct {
 	Group, Broker, Topic string
 	FromMicros, ToMicros int64
 }
 
-// TakenOfQueue is how many messages of a queue a group was handed.
+// TakenOfQueue is the number of messages that a group received from one queue.
 type TakenOfQueue struct {
 	QueueID  int32
 	Messages int64

@@ -7,78 +7,81 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Answer says how an answer is to be read: four-valued, never a guess.
+// Answer is the outcome of a query. It distinguishes an empty result from missing evidence and from
+// failure.
 type Answer string
 
-// Answers.
+// Values of Answer.
 const (
 	Found       Answer = "found"
-	Nothing     Answer = "nothing"      // asked everywhere, there is none
-	Failed      Answer = "failed"       // the store did not answer; Reason says what it said
-	NotRecorded Answer = "not-recorded" // or expired: the store cannot know; Reason says why
+	Nothing     Answer = "nothing"      // no rows match, and the evidence is complete
+	Failed      Answer = "failed"       // the query failed; Reason has the error
+	NotRecorded Answer = "not-recorded" // the rows may be missing or expired; Reason says why
 )
 
-// Query finds messages. Empty fields do not filter. Times are required.
+// Query selects messages. The time range is required. Other fields do not filter if they are empty.
 type Query struct {
-	// Topic finds what was stored in it and what waits in a parking topic for it. State, one of the states below,
-	// narrows that.
+	// Topic matches messages that are stored in the topic or are waiting in an internal topic to be
+	// delivered to it. State, one of the State constants, narrows the match.
 	Topic, ID, Key, Tag, ProducerGroup, Client, Group string
-	Trace                                             string // as TraceIDOf gives it
+	Trace                                             string // a trace ID, as returned by TraceIDOf
 	State                                             string
 	FromMicros, ToMicros                              int64
-	Limit                                             int    // at most 1000; 0: 100
-	Before                                            string // cursor: the last answer's Next
+	Limit                                             int    // at most 1000; the default is 100
+	Before                                            string // pagination cursor, from Matches.Next
 }
 
-// States of a Query. With StateRetried and StateDead its topic is also the one that the group consumed.
+// Values of Query.State. With StateRetried and StateDead, Query.Topic also matches the topic from
+// which the group consumed the message.
 const (
-	StateScheduled = "scheduled" // it waits until it is due, and is not cancelled; retries are not counted in
-	StateFired     = "fired"     // it was scheduled, and was stored in its topic when it was due
-	StateCancelled = "cancelled" // it was scheduled, and was cancelled
-	StateRetried   = "retried"   // a retry copy: in a group's retry topic, or waiting for it
+	StateScheduled = "scheduled" // not yet due and not canceled; excludes retries
+	StateFired     = "fired"     // scheduled, and stored in its topic when it became due
+	StateCancelled = "cancelled" // scheduled, then canceled
+	StateRetried   = "retried"   // in a group's retry topic, or parked on its way there
 	StateDead      = "dead"      // a dead letter
-	// a half message: open, decided or given up; those in its topic that were committed are in no such state
+	// a half message, whether open, decided or discarded; excludes the copy that a commit creates
 	StateHalf = "half"
 )
 
-// States are all of them.
+// States lists the valid values of Query.State.
 var States = []string{StateScheduled, StateFired, StateCancelled, StateRetried, StateDead, StateHalf}
 
-// Matches answers a Query, newest first.
+// Matches is the result of a message search.
 type Matches struct {
-	Answer        Answer    `json:"answer"`
-	Reason        string    `json:"reason,omitempty"`
-	Messages      []Message `json:"messages"`
-	Next          string    `json:"next,omitempty"` // cursor of the next page
-	RowsRead      uint64    `json:"rowsRead"`
-	BytesRead     uint64    `json:"bytesRead"`
-	ElapsedMicros int64     `json:"elapsedMicros"`
-	Histogram     []Bucket  `json:"histogram"`
-	Coverage      Coverage  `json:"coverage"`
+	Answer        Answer    `json:"answer"`           // found, nothing, failed or not-recorded
+	Reason        string    `json:"reason,omitempty"` // why the search failed or the evidence is missing
+	Messages      []Message `json:"messages"`         // matching messages, newest first
+	Next          string    `json:"next,omitempty"`   // cursor for the next page; absent on the last page
+	RowsRead      uint64    `json:"rowsRead"`         // rows that the store scanned
+	BytesRead     uint64    `json:"bytesRead"`        // bytes that the store scanned
+	ElapsedMicros int64     `json:"elapsedMicros"`    // duration of the search, in microseconds
+	Histogram     []Bucket  `json:"histogram"`        // number of matches over time
+	Coverage      Coverage  `json:"coverage"`         // how complete the evidence is
 }
 
-// Bucket is a count at a time.
+// Bucket is one bar of a histogram.
 type Bucket struct {
-	AtMicros int64  `json:"atMicros"`
-	Count    uint64 `json:"count"`
+	AtMicros int64  `json:"atMicros"` // start of the bucket, in Unix microseconds
+	Count    uint64 `json:"count"`    // number of messages
 }
 
-// Life is everything recorded of one message.
+// Lifecycle is everything that the trail recorded about one message.
 type Life struct {
-	Answer      Answer       `json:"answer"`
-	Reason      string       `json:"reason,omitempty"`
-	Messages    []Message    `json:"messages"` // copies of one identity, oldest first
-	Deliveries  []Delivery   `json:"deliveries"`
-	Settlements []Settlement `json:"settlements"`
-	Steps       []Step       `json:"steps"`
-	Happenings  []Happening  `json:"happenings"`  // rebalances and connects of its groups within its life
-	NotRecorded []Shipped    `json:"notRecorded"` // holes that overlap its life
-	TraceID     string       `json:"traceId"`
-	ShippedTo   int64        `json:"shippedToMicros"` // the trail is complete up to here
-	SenderClock SenderClock  `json:"senderClock"`
-	// Rewinds moved a group's offset back to a copy, or before it, between two deliveries of that copy.
+	Answer      Answer       `json:"answer"`           // found, nothing, failed or not-recorded
+	Reason      string       `json:"reason,omitempty"` // why the query failed or evidence is missing
+	Messages    []Message    `json:"messages"`         // stored copies of the message, oldest first
+	Deliveries  []Delivery   `json:"deliveries"`       // deliveries that included a copy
+	Settlements []Settlement `json:"settlements"`      // acks and other outcomes that included a copy
+	Steps       []Step       `json:"steps"`            // other steps, such as client trace reports
+	Happenings  []Happening  `json:"happenings"`       // related events, such as rebalances of its groups
+	NotRecorded []Shipped    `json:"notRecorded"`      // holes in the trail during the lifecycle
+	TraceID     string       `json:"traceId"`          // incoming trace ID, or one derived from the message ID
+	// time up to which the trail is complete, in Unix microseconds
+	ShippedTo   int64       `json:"shippedToMicros"`
+	SenderClock SenderClock `json:"senderClock"` // estimate of the producer's clock error
+	// offset changes that moved a group back to or before a copy, between two deliveries of that copy
 	Rewinds  []Settlement `json:"rewinds"`
-	Coverage Coverage     `json:"coverage"`
+	Coverage Coverage     `json:"coverage"` // how complete the evidence is
 }
 
 // AboutTopic is the kind of events about the creation, change or deletion of a topic.
@@ -87,16 +90,17 @@ const AboutTopic = journal.AboutTopic
 // DeletedUnread is the kind of events about messages that retention deleted before a group consumed them.
 const (
 	DeletedUnread = journal.DeletedUnread
-	DetailBefore  = journal.DetailBefore // of an event about lite topics
+	DetailBefore  = journal.DetailBefore // detail key in events about lite topics
 )
 
-// Reset is what a happening of this kind tells of the offsets that were moved; those of older versions tell nothing.
+// Reset describes an offset reset, as recorded in an event's details. Events from older versions
+// lack these details.
 type Reset = journal.Reset
 
-// AboutReset is their kind.
+// AboutReset is the kind of the events that record an offset reset.
 const AboutReset = journal.AboutReset
 
-// ResetOf reads what a reset's details say.
+// ResetOf returns the offset reset that an event describes, if any.
 func ResetOf(h *Happening) (Reset, bool) {
 	if h.Kind != AboutReset {
 		return Reset{}, false
@@ -104,7 +108,8 @@ func ResetOf(h *Happening) (Reset, bool) {
 	return journal.ResetOf(h.Detail)
 }
 
-// UnreadMicros is when retention deleted a copy that a group had not consumed; 0: it did not, as far as is recorded.
+// UnreadMicros returns when retention deleted a copy that the group had not consumed, or 0 if no
+// such deletion is recorded.
 func (l *Life) UnreadMicros(m *Message, group string) int64 {
 	for i := range l.Happenings {
 		h := &l.Happenings[i]
@@ -129,7 +134,7 @@ func (l *Life) UnreadMicros(m *Message, group string) int64 {
 	return 0
 }
 
-// DeletedMicros is when the topic of a copy was deleted after it was stored, with the copy; 0: it was not.
+// DeletedMicros returns when the copy was removed by the deletion of its topic, or 0 if it was not.
 func (l *Life) DeletedMicros(m *Message) int64 {
 	for i := range l.Happenings {
 		if h := &l.Happenings[i]; h.Kind == AboutTopic && h.Code() == TopicDeleted && h.Topic == m.Topic &&
@@ -140,53 +145,57 @@ func (l *Life) DeletedMicros(m *Message) int64 {
 	return 0
 }
 
-// Rate is one minute (or coarser step) of one topic or group.
+// Rate counts the messages of one topic or consumer group in one time bucket.
 type Rate struct {
-	AtMicros int64   `json:"atMicros"`
-	Topic    string  `json:"topic"`
-	Group    string  `json:"group"`
-	Step     string  `json:"step"` // store, deliver, ack
-	Count    uint64  `json:"count"`
-	Bytes    uint64  `json:"bytes"`
-	P50      float64 `json:"p50Micros"`
-	P99      float64 `json:"p99Micros"`
+	AtMicros int64   `json:"atMicros"`  // start of the bucket, in Unix microseconds
+	Topic    string  `json:"topic"`     // topic that was counted
+	Group    string  `json:"group"`     // consumer group; empty for stored messages
+	Step     string  `json:"step"`      // what was counted: store, deliver or ack
+	Count    uint64  `json:"count"`     // number of messages
+	Bytes    uint64  `json:"bytes"`     // total size of the messages
+	P50      float64 `json:"p50Micros"` // median latency of the step, in microseconds
+	P99      float64 `json:"p99Micros"` // 99th percentile latency of the step, in microseconds
 }
 
-// Status is the trail's own state.
+// Status describes the health of the trail: its store and how far shipping has progressed.
 type Status struct {
-	StoreUp         bool   `json:"storeUp"`
-	StoreText       string `json:"storeText"`       // why not, or which engine and version
-	ShippedToMicros int64  `json:"shippedToMicros"` // everything the broker recorded up to here is in the store
-	// how old what can be read is: rows that only wait until somebody reads do not count
+	StoreUp   bool   `json:"storeUp"`   // whether the store is reachable
+	StoreText string `json:"storeText"` // the store's engine and version, or why it is unavailable
+	// everything recorded up to this time is in the store, in Unix microseconds
+	ShippedToMicros int64 `json:"shippedToMicros"`
+	// How far the trail is behind the broker, in microseconds. Rows that are only being held until the next query do
+	// not count.
 	LagMicros       int64  `json:"lagMicros"`
-	LagEntries      uint64 `json:"lagEntries"`
-	RowsShipped     uint64 `json:"rowsShipped"`
-	RowsNotRecorded uint64 `json:"rowsNotRecorded"`
-	// when this process found that the machine had stopped while rows were being stored: some before that may be gone,
-	// nobody knows how many; 0: it had not
+	LagEntries      uint64 `json:"lagEntries"`      // committed log entries that have not been shipped
+	RowsShipped     uint64 `json:"rowsShipped"`     // rows written to the store
+	RowsNotRecorded uint64 `json:"rowsNotRecorded"` // rows lost before they could be written
+	// When this process found that the machine had gone down while rows were being stored, in Unix microseconds; 0 if
+	// it had not. An unknown number of earlier rows may be lost.
 	CutMicros       int64  `json:"cutMicros"`
-	LastError       string `json:"lastError"`
-	LastErrorMicros int64  `json:"lastErrorMicros"`
-	// why nothing is shipped: what was recorded cannot be read, or not kept in mind; "" while it is
-	Stopped  string `json:"stopped"`
-	ShipsLog bool   `json:"shipsLog"` // this member leads its broker group of several and ships the group's log
+	LastError       string `json:"lastError"`       // most recent shipping error; empty if none
+	LastErrorMicros int64  `json:"lastErrorMicros"` // time of that error, in Unix microseconds
+	// why shipping has stopped, such as an unreadable checkpoint; empty while it runs
+	Stopped string `json:"stopped"`
+	// whether this node leads a replicated broker group and ships its log
+	ShipsLog bool `json:"shipsLog"`
 }
 
-// Schedule tells what waits until it is due.
+// Schedule lists scheduled messages.
 type Schedule interface {
-	// Scheduled gives what is scheduled and not cancelled, next due first, at most q.Limit; the query's time and state
-	// are not asked for. What was stored longer ago than rows are kept is not in it. Buckets of the histogram are of
-	// due times.
+	// Scheduled returns up to q.Limit scheduled messages that have not been canceled, earliest due
+	// first. It ignores the query's time range and state. Messages stored before the trail's
+	// retention period are not included. The histogram counts messages by due time.
 	Scheduled(ctx context.Context, q Query) (Matches, error)
 }
 
-// Reader asks the trail.
+// Reader queries the trail.
 type Reader interface {
 	Search(ctx context.Context, q Query) (Matches, error)
-	Life(ctx context.Context, id string) (Life, error) // by UNIQ_KEY or offset message id
+	Life(ctx context.Context, id string) (Life, error) // by UNIQ_KEY or offset message ID
 	Happenings(ctx context.Context, fromMicros, toMicros int64, limit int, without ...string) ([]Happening, error)
-	// Refusals gives refused requests, newest first. Those that differ in nothing but ids, numbers and who asked are
-	// one, with the newest one's time, and DetailSince. Empty names do not filter.
+	// Refusals returns rejected requests, newest first. Rejections that differ only in IDs, numbers
+	// and client are merged into one event, which has the time of the newest and a DetailSince
+	// detail. An empty topic or group does not filter.
 	Refusals(ctx context.Context, fromMicros, toMicros int64, limit int, topic, group string) ([]Happening, error)
 	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]Rate, error)
 	// Coverage describes the evidence for a time range. A failure is reported as a gap.

@@ -1,181 +1,193 @@
 package trail
 
-// Message is one stored message (table messages).
+// Message is one stored copy of a message (a row of the messages table).
 type Message struct {
-	ID             string   `json:"id"` // UNIQ_KEY, else offset message id
-	OffsetID       string   `json:"offsetId"`
-	Topic          string   `json:"topic"`
-	Tag            string   `json:"tag"`
-	Keys           []string `json:"keys"`
-	Type           string   `json:"type"` // normal, fifo, delay, transaction
-	QueueID        int32    `json:"queueId"`
-	QueueOffset    int64    `json:"queueOffset"`
-	Position       int64    `json:"position"` // logical log position (physical offset)
-	Index          uint64   `json:"index"`    // raft index of its entry
-	Term           uint64   `json:"term"`
-	StoredBytes    uint32   `json:"storedBytes"`
-	BodyBytes      uint32   `json:"bodyBytes"`
-	BodySum        uint32   `json:"bodySum"` // CRC-32 of the stored body with its top bit set; 0 if not recorded
-	SysFlag        int32    `json:"sysFlag"`
-	ReconsumeTimes int32    `json:"reconsumeTimes"`
-	ProducerGroup  string   `json:"producerGroup"`
-	ProducerClient string   `json:"producerClient"`
-	ProducerAddr   string   `json:"producerAddr"`
-	Language       string   `json:"language"`
-	Version        string   `json:"version"`
-	Protocol       string   `json:"protocol"`
-	Broker         string   `json:"broker"` // broker group's name
-	Node           string   `json:"node"`
-	BornMicros     int64    `json:"bornMicros"`     // producer's clock
-	ReceivedMicros int64    `json:"receivedMicros"` // frame read
-	AppendedMicros int64    `json:"appendedMicros"` // entry formed (store time)
-	SyncedMicros   int64    `json:"syncedMicros"`   // on stable storage here; 0 not recorded
-	// committed, applied, answer handed to the connection; 0 not recorded
+	// message ID shared by all copies: UNIQ_KEY, or else the first copy's offset message ID
+	ID          string   `json:"id"`
+	OffsetID    string   `json:"offsetId"`    // offset message ID of this copy
+	Topic       string   `json:"topic"`       // topic in which this copy is stored
+	Tag         string   `json:"tag"`         // message tag
+	Keys        []string `json:"keys"`        // message keys
+	Type        string   `json:"type"`        // normal, fifo, delay, transaction, lite or priority
+	QueueID     int32    `json:"queueId"`     // queue number
+	QueueOffset int64    `json:"queueOffset"` // offset in the queue
+	Position    int64    `json:"position"`    // byte position in the log (RocketMQ's physical offset)
+	Index       uint64   `json:"index"`       // raft index of the log entry
+	Term        uint64   `json:"term"`        // raft term of the log entry
+	StoredBytes uint32   `json:"storedBytes"` // size in the log, including header and properties
+	BodyBytes   uint32   `json:"bodyBytes"`   // size of the stored body
+	// CRC-32 of the stored body with its top bit set; 0 if not recorded
+	BodySum        uint32 `json:"bodySum"`
+	SysFlag        int32  `json:"sysFlag"`        // RocketMQ's system flags
+	ReconsumeTimes int32  `json:"reconsumeTimes"` // number of retries so far
+	ProducerGroup  string `json:"producerGroup"`  // producer group
+	ProducerClient string `json:"producerClient"` // client ID of the producer
+	ProducerAddr   string `json:"producerAddr"`   // network address of the producer
+	Language       string `json:"language"`       // language of the producer's client library
+	Version        string `json:"version"`        // version of the producer's client library
+	Protocol       string `json:"protocol"`       // protocol that the producer used
+	Broker         string `json:"broker"`         // name of the broker group
+	Node           string `json:"node"`           // node that led the broker group
+	// when the message was created, by the producer's clock, in Unix microseconds
+	BornMicros int64 `json:"bornMicros"`
+	// when the broker read the request, in Unix microseconds; 0 if unknown
+	ReceivedMicros int64 `json:"receivedMicros"`
+	// when the log entry was created (the store time), in Unix microseconds
+	AppendedMicros int64 `json:"appendedMicros"`
+	// when the entry was durable on the leader's disk, in Unix microseconds; 0 if not recorded
+	SyncedMicros int64 `json:"syncedMicros"`
+	// when the response was passed to the producer's connection, in Unix microseconds; 0 if not recorded
 	AckedMicros int64 `json:"ackedMicros"`
-	// CommittedMicros is when a majority of the members had it, Slowest the member that had it last, or not yet, at
-	// that time. 0 not recorded.
-	CommittedMicros int64  `json:"committedMicros"`
-	Slowest         uint64 `json:"slowest"`
+	// when a majority of the replicas had the entry, in Unix microseconds; 0 if not recorded
+	CommittedMicros int64 `json:"committedMicros"`
+	// ID of the replica that was furthest behind when the entry was committed; 0 if unknown
+	Slowest uint64 `json:"slowest"`
 
-	// Timing is what a copy waits for, or came of: parked, rolled, fired, half, discarded, or "". One that waits does
-	// so for RealTopic and RealQueueID; those of the timer have the due time, DueMicros, of ms; 0 none.
+	// role in scheduled or transactional delivery: parked, rolled, fired, half, discarded or empty
 	Timing      string `json:"timing"`
-	RealTopic   string `json:"realTopic"`
-	RealQueueID int32  `json:"realQueueId"`
-	DueMicros   int64  `json:"dueMicros"`
-	// CancelledMicros is when a copy that waited was cancelled, 0: it was not. Readers fill it; it is in no row of the
-	// message.
+	RealTopic   string `json:"realTopic"`   // destination topic of a scheduled or half message
+	RealQueueID int32  `json:"realQueueId"` // destination queue of a scheduled or half message
+	// delivery time of a scheduled message, in Unix microseconds with millisecond precision; 0 if none
+	DueMicros int64 `json:"dueMicros"`
+	// when the scheduled message was canceled, in Unix microseconds; 0 if it was not
 	CancelledMicros int64 `json:"cancelledMicros"`
-	// of a retry or a dead letter: the topic that its group consumed; "" for others
+	// for a retry or dead letter, the topic from which the group consumed the message
 	OriginTopic string `json:"originTopic"`
-	// of a retry that pop made: the group; its topic's name (%RETRY%group_topic) does not say where that ends
+	// for a pop retry, the consumer group, which the name %RETRY%group_topic leaves ambiguous
 	PopGroup string `json:"popGroup"`
 
-	// of a dead letter that was given to its group again: the letter's offset message id
+	// for a resent dead letter, the offset message ID of the dead letter
 	ResentFrom string `json:"resentFrom"`
-	ResentBy   string `json:"resentBy"` // who asked for that
-	// what the copy has instead of the letter's own, as "body, tag"; "": it is as the letter
+	ResentBy   string `json:"resentBy"` // user who resent the dead letter
+	// what was edited when the dead letter was resent, such as "body, tag"; empty if nothing
 	ResentChange string `json:"resentChange"`
 
-	OriginID   string `json:"originId"` // first message of its lineage, "" when it is the first
-	TraceIn    string `json:"traceIn"`  // incoming trace id, 32 hex, or ""
-	ParentIn   string `json:"parentIn"` // incoming parent span id, 16 hex, or ""
-	TraceFlags uint8  `json:"traceFlags"`
+	OriginID   string `json:"originId"`   // ID of the original message; empty if this is the original
+	TraceIn    string `json:"traceIn"`    // incoming trace ID, 32 hex digits; empty if none
+	ParentIn   string `json:"parentIn"`   // incoming parent span ID, 16 hex digits; empty if none
+	TraceFlags uint8  `json:"traceFlags"` // W3C trace flags; 1 means sampled
 }
 
-// Delivery is one contiguous range of a queue handed to one client of one group (table deliveries).
+// Delivery is a contiguous range of a queue that was sent to one consumer (a row of the deliveries table).
 type Delivery struct {
-	// broker group's name: each has a queue of this number; "" in rows of older versions
-	Broker          string  `json:"broker"`
-	Topic           string  `json:"topic"`
-	QueueID         int32   `json:"queueId"`
-	From            int64   `json:"from"` // first queue offset
-	To              int64   `json:"to"`   // one behind the last
-	Group           string  `json:"group"`
-	Client          string  `json:"client"`
-	Addr            string  `json:"addr"`
-	Language        string  `json:"language"`
-	Version         string  `json:"version"`
-	Protocol        string  `json:"protocol"`
-	Node            string  `json:"node"`
-	RequestedMicros int64   `json:"requestedMicros"` // request read
-	SentMicros      int64   `json:"sentMicros"`      // answer handed to the connection
-	WaitedMicros    int64   `json:"waitedMicros"`    // held by long polling
-	Messages        uint32  `json:"messages"`        // sent
-	Filtered        uint32  `json:"filtered"`        // in the range, not sent: the subscription did not match
-	Skipped         []int64 `json:"skipped"`         // queue offsets in the range that were filtered out (bounded, 64)
-	Bytes           uint64  `json:"bytes"`
-	Attempt         uint16  `json:"attempt"`
-	Subscription    string  `json:"subscription"`
+	// name of the broker group; empty in rows written by older versions
+	Broker          string `json:"broker"`
+	Topic           string `json:"topic"`           // topic of the queue
+	QueueID         int32  `json:"queueId"`         // queue number
+	From            int64  `json:"from"`            // first queue offset
+	To              int64  `json:"to"`              // last queue offset plus one
+	Group           string `json:"group"`           // consumer group
+	Client          string `json:"client"`          // client ID of the consumer
+	Addr            string `json:"addr"`            // network address of the consumer
+	Language        string `json:"language"`        // language of the consumer's client library
+	Version         string `json:"version"`         // version of the consumer's client library
+	Protocol        string `json:"protocol"`        // protocol that the consumer used
+	Node            string `json:"node"`            // node that served the request
+	RequestedMicros int64  `json:"requestedMicros"` // when the broker read the request, in Unix microseconds
+	// when the response was passed to the connection, in Unix microseconds
+	SentMicros   int64   `json:"sentMicros"`
+	WaitedMicros int64   `json:"waitedMicros"` // time spent in long polling, in microseconds
+	Messages     uint32  `json:"messages"`     // number of messages sent
+	Filtered     uint32  `json:"filtered"`     // messages in the range that the subscription filtered out
+	Skipped      []int64 `json:"skipped"`      // queue offsets of up to 64 filtered messages
+	Bytes        uint64  `json:"bytes"`        // total size of the messages sent
+	Attempt      uint16  `json:"attempt"`      // delivery attempt number
+	Subscription string  `json:"subscription"` // the consumer's filter expression
 }
 
-// Settlement is an acknowledged range, or one message's ack, nack, expiry, dead letter or reset (table settlements).
+// Settlement is a consumer group's outcome for a range of a queue, such as an ack, a nack, an
+// expired lease or an offset reset (a row of the settlements table).
 type Settlement struct {
-	Broker   string `json:"broker"` // as Delivery's
-	Topic    string `json:"topic"`
-	QueueID  int32  `json:"queueId"`
-	From     int64  `json:"from"` // first offset newly settled; -1 unknown
-	To       int64  `json:"to"`   // one behind the last
-	Group    string `json:"group"`
-	Outcome  string `json:"outcome"` // acknowledged, reset, sent-back, …
-	Client   string `json:"client"`
-	Node     string `json:"node"`
-	AtMicros int64  `json:"atMicros"`
-	Position int64  `json:"position"`
+	Broker  string `json:"broker"`  // name of the broker group; empty in rows written by older versions
+	Topic   string `json:"topic"`   // topic of the queue
+	QueueID int32  `json:"queueId"` // queue number
+	From    int64  `json:"from"`    // first queue offset; -1 if unknown
+	To      int64  `json:"to"`      // last queue offset plus one
+	Group   string `json:"group"`   // consumer group
+	// acknowledged, began, reset, rewound, sent-back, invisible-changed or lease-expired
+	Outcome  string `json:"outcome"`
+	Client   string `json:"client"`   // client ID of the consumer, if known
+	Node     string `json:"node"`     // node that led the broker group
+	AtMicros int64  `json:"atMicros"` // time of the outcome, in Unix microseconds
+	Position int64  `json:"position"` // log position of the entry that recorded it
 }
 
-// Step is anything else about one message (table steps).
+// Step is something that happened to one message other than being stored, delivered or settled (a
+// row of the steps table).
 type Step struct {
-	ID             string `json:"id"`   // message
-	Name           string `json:"name"` // send, process, … as observability.md 1.2 names operations
-	Topic          string `json:"topic"`
-	Group          string `json:"group"`
-	Client         string `json:"client"`
-	Addr           string `json:"addr"`
-	AtMicros       int64  `json:"atMicros"` // start
-	DurationMicros int64  `json:"durationMicros"`
-	Attempt        uint16 `json:"attempt"`
-	Status         string `json:"status"` // Unset, Ok, Error
-	Error          string `json:"error"`
-	Source         string `json:"source"`   // broker, client
-	Detail         string `json:"detail"`   // requestId, consume status …
-	Position       int64  `json:"position"` // log position it was derived from
-	Broker         string `json:"broker"`   // broker group's name; "" in what clients report
-	// log position of the one stored copy that it is about; 0: it is about the message
+	ID             string `json:"id"`             // message ID; empty if the step identifies a copy by its position
+	Name           string `json:"name"`           // operation, such as send, process, commit, check or cancel
+	Topic          string `json:"topic"`          // topic, if known
+	Group          string `json:"group"`          // producer or consumer group
+	Client         string `json:"client"`         // client ID
+	Addr           string `json:"addr"`           // network address of the client
+	AtMicros       int64  `json:"atMicros"`       // start time, in Unix microseconds; 0 if unknown
+	DurationMicros int64  `json:"durationMicros"` // duration in microseconds; -1 if unknown
+	Attempt        uint16 `json:"attempt"`        // attempt number, from 1; 0 if unknown
+	Status         string `json:"status"`         // OpenTelemetry status: Unset, Ok or Error
+	Error          string `json:"error"`          // what went wrong, if known
+	Source         string `json:"source"`         // who recorded the step: broker or client
+	// extra information, such as a request ID or who decided a transaction
+	Detail   string `json:"detail"`
+	Position int64  `json:"position"` // log position from which the step was derived
+	Broker   string `json:"broker"`   // name of the broker group; empty in client reports
+	// log position of the copy that the step applies to; 0 if it applies to the whole message
 	Place int64 `json:"place"`
 }
 
-// KindRefusal is the kind of happenings that tell of refused requests.
+// KindRefusal is the kind of the events that record rejected requests.
 const KindRefusal = "refusal"
 
-// Happening is something about the broker or a client (table happenings).
+// Event is something that happened to the broker or a client (a row of the happenings table).
 type Happening struct {
-	AtMicros int64 `json:"atMicros"`
-	// connect, disconnect, rebalance, refusal, topic, group, leader, flush-stall, retention …
-	Kind   string            `json:"kind"`
-	Topic  string            `json:"topic"`
-	Group  string            `json:"group"`
-	Client string            `json:"client"`
-	Addr   string            `json:"addr"`
-	Node   string            `json:"node"`
-	Text   string            `json:"text"`
-	Count  uint32            `json:"count"` // how many like it are folded into this row
-	Detail map[string]string `json:"detail"`
+	AtMicros int64             `json:"atMicros"` // time of the event, in Unix microseconds
+	Kind     string            `json:"kind"`     // category, such as connect, rebalance, refusal, topic or retention
+	Topic    string            `json:"topic"`    // topic concerned, if any
+	Group    string            `json:"group"`    // group concerned, if any
+	Client   string            `json:"client"`   // ID of the client concerned, if any
+	Addr     string            `json:"addr"`     // network address of that client
+	Node     string            `json:"node"`     // node that recorded the event
+	Text     string            `json:"text"`     // description for display
+	Count    uint32            `json:"count"`    // number of similar events merged into this one
+	Detail   map[string]string `json:"detail"`   // the event's code, under the key "code", and its fields
 }
 
-// SourceLog is the Source of what was shipped of a broker group's log.
+// SourceLog is the Source of rows that are derived from a broker group's log.
 const SourceLog = "log"
 
-// Shipped is one block that the shipper wrote (table ship_log).
+// Shipped describes a block that was written to the trail, or a range that was lost before it could
+// be written (a row of the ship_log table).
 type Shipped struct {
-	AtMicros    int64  `json:"atMicros"`
-	Node        string `json:"node"`
-	Broker      string `json:"broker"` // broker group's name; "" in rows of older versions
-	Source      string `json:"source"` // log or notes
-	From        int64  `json:"from"`   // log position or the journal's sequence number
-	To          int64  `json:"to"`
-	FromMicros  int64  `json:"fromMicros"` // times that the block spans
-	ToMicros    int64  `json:"toMicros"`
-	Rows        uint64 `json:"rows"`
-	NotRecorded uint64 `json:"notRecorded"` // rows lost
+	AtMicros    int64  `json:"atMicros"`    // when this record was written, in Unix microseconds
+	Node        string `json:"node"`        // node that shipped the block
+	Broker      string `json:"broker"`      // name of the broker group; empty in rows written by older versions
+	Source      string `json:"source"`      // log, or notes for the delivery journal
+	From        int64  `json:"from"`        // start of the range: a log position or journal sequence number
+	To          int64  `json:"to"`          // end of the range, exclusive
+	FromMicros  int64  `json:"fromMicros"`  // start of the period covered, in Unix microseconds
+	ToMicros    int64  `json:"toMicros"`    // end of the period covered, in Unix microseconds
+	Rows        uint64 `json:"rows"`        // number of rows written
+	NotRecorded uint64 `json:"notRecorded"` // number of entries, messages or journal records lost
 	Reason      string `json:"reason"`      // why they were lost
-	Topic       string `json:"topic"`
+	Topic       string `json:"topic"`       // topic of the lost messages, if known
 }
 
-// Cut is one block of a broker group's log, as its members agreed on it by way of the store (table ship_cuts): whoever
-// writes the block writes these entries under one token, so that the store has them once.
+// Cut is a range of a broker group's log that is shipped as one block (a row of the ship_cuts
+// table). The replicas agree on cuts through the store, which keeps only the first proposal for
+// each sequence number. Any replica that writes the block uses the cut's deduplication token, so
+// the rows are stored once. Package ship describes the protocol.
 type Cut struct {
-	Broker       string // broker group's name
-	Group        string // tells logs of one name apart: a group formed anew has another one
-	Seq          uint64 // cuts of a log count from 1; one begins where the one before it ends
-	From, To     uint64 // first entry, and one behind the last; equal: an empty block
+	Broker       string // name of the broker group
+	Group        string // distinguishes logs with the same name; a re-created broker group has a new value
+	Seq          uint64 // sequence number, from 1; each cut starts where the previous one ends
+	From, To     uint64 // entry indexes [From, To); equal for an empty cut
 	FromPosition int64
 	ToPosition   int64
-	FromTerm     uint64 // of the entry before the first one
-	ToTerm       uint64 // of the last one
-	FromMicros   int64  // when these two entries were formed
+	FromTerm     uint64 // term of entry From-1
+	ToTerm       uint64 // term of entry To-1
+	FromMicros   int64  // FromMicros and ToMicros are the times of the same two entries.
 	ToMicros     int64
-	Node         string // who offered it
-	Mark         string // drawn for this offer: tells it from every other one
+	Node         string // node that proposed the cut
+	Mark         string // random value that identifies the proposal
 	AtMicros     int64
 }

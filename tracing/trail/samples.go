@@ -2,50 +2,53 @@ package trail
 
 import "context"
 
-// SampleQuery says which messages are looked at. Topics of the broker's own are never.
+// SampleQuery selects the messages to sample. Internal topics are always excluded.
 type SampleQuery struct {
-	Topic, Group         string // "": all
-	FromMicros, ToMicros int64  // when they were stored
-	// Copies asks for a consumer group's retries (StateRetried) or dead letters (StateDead) instead, each with what is
-	// known of its first copy.
+	Topic, Group         string // empty for all
+	FromMicros, ToMicros int64  // range of store times
+	// Copies, if set to StateRetried or StateDead, samples a consumer group's retries or dead
+	// letters instead, along with their original messages.
 	Copies string
-	// Parts is into how many parts the time is divided; a busy one is looked at for a moment only. 0: a few,
-	// and else the answer tells of each message only when what happened.
+	// Parts is the number of intervals into which the range is divided. Only a short window of a
+	// busy interval is read. If Parts is 0, a small default is used and the messages have all their
+	// attributes; otherwise they have little more than their timestamps.
 	Parts int
 }
 
-// Sample are messages with the ranges of queues that they may be in. The same question gets the same ones.
+// Sample is a set of sampled messages, with the deliveries and settlements that may include them.
+// The same query always returns the same sample.
 type Sample struct {
 	Answer   Answer
 	Reason   string
-	Messages []Message // without what a comparison has no use for
+	Messages []Message // only the fields that comparisons use are set
 	Looked   Looked
-	// What became of Messages, and of First.
+	// Deliveries and Settlements cover both Messages and First.
 	Deliveries  []Delivery
 	Settlements []Settlement
-	// First are the first copies of some of the retries or dead letters that were asked for.
+	// First holds the original messages of some of the sampled retries or dead letters.
 	First []Message
 	Parts []SamplePart
 }
 
-// SamplePart is a part of the time, of which from LookedMicros to BehindMicros was looked at.
+// SamplePart is one interval of the range. The window from LookedMicros to BehindMicros was read.
 type SamplePart struct{ FromMicros, ToMicros, LookedMicros, BehindMicros int64 }
 
-// Looked says what an answer rests on.
+// SampleInfo describes how a sample was taken.
 type Looked struct {
-	FromMicros int64   `json:"fromMicros"`
-	ToMicros   int64   `json:"toMicros"`
-	Stored     uint64  `json:"messagesStored"` // in that time, in the topics that were looked at; counted by minutes
-	Messages   uint64  `json:"messages"`       // that were looked at
-	Share      float64 `json:"share"`          // of the stored ones, about; 1: all
-	Moments    int     `json:"moments"`        // from which they are, spread evenly over the time
-	Topics     int     `json:"topics"`         // the busiest
-	TopicsOf   int     `json:"topicsOf"`
-	RowsRead   uint64  `json:"rowsRead"`
-	TookMicros int64   `json:"elapsedMicros"`
+	FromMicros int64 `json:"fromMicros"` // start of the range, in Unix microseconds
+	ToMicros   int64 `json:"toMicros"`   // end of the range, in Unix microseconds
+	// messages stored in the sampled topics during the range, counted in whole minutes
+	Stored     uint64  `json:"messagesStored"`
+	Messages   uint64  `json:"messages"`      // messages in the sample
+	Share      float64 `json:"share"`         // approximate fraction of stored messages in the sample
+	Moments    int     `json:"moments"`       // number of evenly spaced time windows that were read
+	Topics     int     `json:"topics"`        // number of topics sampled; the busiest are chosen
+	TopicsOf   int     `json:"topicsOf"`      // number of topics that had messages
+	RowsRead   uint64  `json:"rowsRead"`      // rows that the store scanned
+	TookMicros int64   `json:"elapsedMicros"` // duration of the query, in microseconds
 }
 
-// Samples draws messages, to compare them.
+// Samples takes samples of messages for comparison.
 type Samples interface {
 	Sample(ctx context.Context, q SampleQuery) (Sample, error)
 }

@@ -4,10 +4,11 @@ import (
 	"time"
 )
 
-// KindStall is the kind of the events that say that a broker group's loop could not run for a while.
+// KindStall is the kind of the events that record a stall of a broker group's loop.
 const KindStall = "held-up"
 
-// Stall is a time in which a broker group stored and answered nothing, µs.
+// Stall is a period in which a broker group stored no messages and sent no responses. Times are in
+// microseconds.
 type Stall struct{ From, To int64 }
 
 // StallOf returns the stall that an event of KindStall describes. The event is recorded when the stall ends.

@@ -2,7 +2,7 @@ package trail
 
 import "testing"
 
-func TestAStallEndsWithItsEvent(t *testing.T) {
+func TestStallOf(t *testing.T) {
 	const at = 100_000_000
 	for text, micros := range map[string]int64{
 		"the broker stalled for 607ms: a slow disk, or too little CPU":   607_000,

@@ -2,30 +2,32 @@ package trail
 
 import "context"
 
-// ClientCount is how many messages of a topic one client sent, or took for a consumer group.
+// ClientCount is the number of messages that one client sent to a topic or received from it.
 type ClientCount struct {
 	Topic  string
-	Group  string // the producers' or the consumers'; "": it has none
+	Group  string // producer or consumer group; may be empty
 	Client string
 	Addr   string
 	Count  uint64
 }
 
-// TrafficMax bounds each list of Traffic: the largest are there.
+// MaxTrafficRows limits each list in Traffic. The largest counts are kept.
 const TrafficMax = 10_000
 
-// Traffic says who sent to which topics, and who took from them. Topics of the broker's own are not in it.
+// Traffic counts the messages that clients sent to and received from each topic. It excludes
+// internal topics.
 type Traffic struct {
-	// FromMicros is from when on it was counted: of a busy time only the end is.
+	// FromMicros is the start of the period that was counted. For a busy range, that period is only
+	// the end of the range.
 	FromMicros int64
 	Sent       []ClientCount
-	Refused    []ClientCount // messages that were not stored; no group
+	Refused    []ClientCount // rejected messages; Group is empty
 	Taken      []ClientCount
-	Failed     []ClientCount // sent back, or not acknowledged in time, at their first delivery; no client
-	Dead       []ClientCount // dead letters of a group; no client
+	Failed     []ClientCount // first deliveries that were sent back or not acknowledged in time; Client is empty
+	Dead       []ClientCount // dead letters per group; Client is empty
 }
 
-// TrafficReader counts what flows between clients and topics.
+// TrafficReader counts the messages that flow between clients and topics.
 type TrafficReader interface {
 	Traffic(ctx context.Context, fromMicros, toMicros int64) (Traffic, error)
 }

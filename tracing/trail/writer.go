@@ -2,33 +2,34 @@ package trail
 
 import "context"
 
-// StoredMessage is a message row with what only the store keeps.
+// StoredMessage is a Message plus the columns that are written to the store but not returned by queries.
 type StoredMessage struct {
 	Message
-	Carrier  Carrier // by which its context came
-	RawTrace string  // the carrier's own trace id where it is no 128-bit number (sw8)
-	StoreKey string  // hex of the store host and port: the offset message id is this and the position
+	Carrier  Carrier // format of the incoming trace context
+	RawTrace string  // original trace ID, if it is not a 128-bit number (sw8)
+	StoreKey string  // store host and port in hex; the offset message ID is this followed by the position
 }
 
-// StoredDelivery is a delivery row with what only the store keeps.
+// StoredDelivery is a Delivery plus the columns that are written to the store but not returned by queries.
 type StoredDelivery struct {
 	Delivery
-	AgainTo int64 // offsets of the range below it had been handed to the group before; at most To, From when none
+	AgainTo int64 // offsets in [From, AgainTo) had been delivered to the group before
 }
 
-// StoredSettlement is a settlement row with what only the store keeps.
+// StoredSettlement is a Settlement plus the columns that are written to the store but not returned
+// by queries.
 type StoredSettlement struct {
 	Settlement
-	AgainTo int64 // as StoredDelivery's
+	AgainTo int64 // offsets in [From, AgainTo) had been settled before
 }
 
-// StoredStep is a step row with what only the store keeps.
+// StoredStep is a Step plus the columns that are written to the store but not returned by queries.
 type StoredStep struct {
 	Step
-	RecordedMicros int64 // when the broker stored the report; AtMicros is the reporter's clock, 0 unknown
+	RecordedMicros int64 // when the broker stored the step; AtMicros may come from a client's clock, or be 0
 }
 
-// Sink takes rows as they are derived. A row and its strings are valid only within the call.
+// Sink receives rows as they are derived. A row and its strings are valid only during the call.
 type Sink interface {
 	Message(*StoredMessage)
 	Delivery(*StoredDelivery)
@@ -49,22 +50,22 @@ type TallySink interface {
 type Block interface {
 	Sink
 	Rows() int
-	Bytes() int // about what the block holds in memory
+	Bytes() int // approximate memory use
 	Reset()
 }
 
-// Writer writes blocks. A token that was written before makes a write succeed without effect, so that a writer that
-// does not know whether it had succeeded may do it again.
+// Writer writes blocks to the store. Writes are idempotent: repeating a write with the same token succeeds
+// and has no effect, so a caller that does not know whether a write succeeded can retry it.
 type Writer interface {
 	NewBlock() Block
 	Write(ctx context.Context, token string, b Block) error
-	Record(ctx context.Context, token string, blocks []Shipped) error // rows of ship_log
-	Recorded(ctx context.Context, token string) (bool, error)         // whether Record was called with it
+	Record(ctx context.Context, token string, blocks []Shipped) error // writes rows to ship_log
+	Recorded(ctx context.Context, token string) (bool, error)         // reports whether Record stored the token
 
-	// LastCut gives the newest cut of a broker group's log; its Seq is 0 when there is none. A store of several servers
-	// may answer an older one.
+	// LastCut returns the newest cut of a broker group's log, or a cut with Seq 0 if there is none.
+	// A replicated store may return a stale cut.
 	LastCut(ctx context.Context, broker, group string) (Cut, error)
-	// Decide offers a cut and gives the newest one. Of all that were offered with one Seq the first is kept and the
-	// others have no effect: who gets its own back is the only one that may go on behind it.
+	// Decide proposes a cut and returns the newest one. The first proposal for each Seq wins, and later
+	// ones have no effect. The caller may continue shipping only if the returned cut has its own Mark.
 	Decide(ctx context.Context, c Cut) (Cut, error)
 }

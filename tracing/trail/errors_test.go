@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAReasonHasNoDriversAddress(t *testing.T) {
+func TestErrorText(t *testing.T) {
 	refused := &url.Error{Op: "Post", URL: "http://default@localhost:8123?a=b",
 		Err: errors.New("node 1 cannot be reached")}
 	err := fmt.Errorf("insert 3 rows into happenings: failed to query server hello: failed to query server hello info: sendQuery: %w", refused)
