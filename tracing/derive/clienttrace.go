@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Kinds of reports, as clients write them.
+// Report types, as written by RocketMQ clients.
 const (
 	reportPub            = "Pub"
 	reportSubBefore      = "SubBefore"
@@ -20,35 +20,36 @@ const (
 	recordEnd = 0x02
 )
 
-// unknown stands in a report for a number that the client did not say.
+// unknown marks a number that is missing or invalid.
 const unknown = -1
 
-// truth is a client's word on success.
-type truth int8
+// optionalBool is a boolean field that a report may omit.
+type optionalBool int8
 
 const (
-	notSaid truth = iota
+	unset optionalBool = iota
 	isTrue
 	isFalse
 )
 
-// report is one record of a client's trace. Strings are views of the body.
+// report is one record of a client trace. Its strings point into the message body.
 type report struct {
 	kind                                       string
-	millis                                     int64 // client's clock; unknown
+	millis                                     int64 // by the client's clock; may be unknown
 	group, topic, id, requestID                string
 	clientHost, offsetID, transactionID, state string
-	costMillis                                 int64 // unknown
-	retries                                    int64 // unknown
-	code                                       int64 // contextCode; unknown
-	success                                    truth
+	costMillis                                 int64 // may be unknown
+	retries                                    int64 // may be unknown
+	code                                       int64 // contextCode; may be unknown
+	success                                    optionalBool
 	fromCheck                                  bool
 }
 
-// fieldsMax bounds what is looked at; all variants have fewer.
-const fieldsMax = 24
+// maxFields limits the fields that are parsed per record. Every known format has fewer.
+const maxFields = 24
 
-// parseReports calls f for each well-formed record of a trace message's body and gives the number of others.
+// parseReports calls f for each well-formed record in a trace message's body, and returns the
+// number of malformed ones.
 func parseReports(body []byte, f func(*report)) (bad int) {
 	for len(body) > 0 {
 		var one []byte
@@ -69,17 +70,18 @@ func parseReports(body []byte, f func(*report)) (bad int) {
 }
 
 type fieldList struct {
-	f [fieldsMax][]byte
+	f [maxFields][]byte
 	n int
 }
 
 func (l *fieldList) split(b []byte) {
-	for more := true; more && l.n < fieldsMax; l.n++ {
+	for more := true; more && l.n < maxFields; l.n++ {
 		l.f[l.n], b, more = bytes.Cut(b, []byte{fieldEnd})
 	}
 }
 
-// text is a field; absent ones and the text null, which is what clients print for one, are empty.
+// text returns field i. It returns "" if the field is absent or is "null", which clients write for
+// a missing value.
 func (l *fieldList) text(i int) string {
 	if i >= l.n || string(l.f[i]) == "null" {
 		return ""
@@ -96,17 +98,17 @@ func (l *fieldList) number(i int) int64 {
 	return unknown
 }
 
-func (l *fieldList) truth(i int) truth {
+func (l *fieldList) boolean(i int) optionalBool {
 	switch l.text(i) {
 	case "true":
 		return isTrue
 	case "false":
 		return isFalse
 	}
-	return notSaid
+	return unset
 }
 
-// report reads one record; false when it is none, or names no message.
+// report parses the record. It returns false if the record is malformed or has no message ID.
 func (l *fieldList) report() (r report, ok bool) {
 	r = report{kind: l.text(0), millis: unknown, costMillis: unknown, retries: unknown, code: unknown}
 	switch r.kind {
@@ -119,7 +121,7 @@ func (l *fieldList) report() (r report, ok bool) {
 		ok = l.n >= 7
 	case reportSubAfter:
 		// 1 requestId 2 msgId 3 cost 4 success 5 keys [6 contextCode [7 timestamp 8 group]]
-		r.requestID, r.id, r.costMillis, r.success = l.text(1), l.text(2), l.number(3), l.truth(4)
+		r.requestID, r.id, r.costMillis, r.success = l.text(1), l.text(2), l.number(3), l.boolean(4)
 		r.code = l.number(6)
 		if l.n >= 9 {
 			r.millis, r.group = l.number(7), l.text(8)
@@ -128,25 +130,27 @@ func (l *fieldList) report() (r report, ok bool) {
 	case reportEndTransaction:
 		// 3 group 4 topic 5 msgId … 10 transactionId 11 state 12 fromTransactionCheck
 		r.millis, r.group, r.topic, r.id = l.number(1), l.text(3), l.text(4), l.text(5)
-		r.transactionID, r.state, r.fromCheck = l.text(10), l.text(11), l.truth(12) == isTrue
+		r.transactionID, r.state, r.fromCheck = l.text(10), l.text(11), l.boolean(12) == isTrue
 		ok = l.n >= 12
 	case reportRecall:
-		r.millis, r.group, r.topic, r.id, r.success = l.number(1), l.text(3), l.text(4), l.text(5), l.truth(6)
+		r.millis, r.group, r.topic, r.id, r.success = l.number(1), l.text(3), l.text(4), l.text(5), l.boolean(6)
 		ok = l.n >= 6
 	}
 	return r, ok && r.id != ""
 }
 
-// pub reads 12 fields (no success), 13 (12 success), 14 (12 offsetMsgId 13 success) or more (14 clientHost).
+// pub parses a Pub record, whose layout depends on the number of fields. With 12 there is no
+// success field. With 13, field 12 is success. With 14 or more, fields 12 to 14 are offsetMsgId,
+// success and clientHost.
 func (l *fieldList) pub(r *report) bool {
 	r.millis, r.group, r.topic, r.id, r.costMillis = l.number(1), l.text(3), l.text(4), l.text(5), l.number(10)
 	switch {
 	case l.n < 12:
 		return false
 	case l.n == 13:
-		r.success = l.truth(12)
+		r.success = l.boolean(12)
 	case l.n >= 14:
-		r.offsetID, r.success, r.clientHost = l.text(12), l.truth(13), l.text(14)
+		r.offsetID, r.success, r.clientHost = l.text(12), l.boolean(13), l.text(14)
 	}
 	return true
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// line joins fields to one record; a | stands for the field separator.
+// line builds one trace record from s, in which | stands for the field separator.
 func line(s string) string { return strings.ReplaceAll(s, "|", "\x01") + "\x02" }
 
 const (
@@ -27,7 +27,7 @@ const (
 	before9   = before8 + "|10.0.0.8"
 	after6    = "SubAfter|REQ1|ID1|15|true|k1"
 	after7    = after6 + "|0"
-	after7cut = after7 + "|" // 4.4 to 4.7 and the cloud end with a separator
+	after7cut = after7 + "|" // clients 4.4 to 4.7 and cloud clients add a trailing separator
 	after9    = "SubAfter|REQ1|ID1|15|false|k1|2|1700000000200|billing"
 	end13     = "EndTransaction|1700000000300|r|shop|orders|ID1|paid|k1|127.0.0.1:10911|2|TX1|COMMIT_MESSAGE|true"
 	recall7   = "Recall|1700000000400|r|shop|orders|ID1|true"
@@ -45,32 +45,32 @@ func steps(t *testing.T, d *Deriver, body []byte, sysFlag int32) []trail.StoredS
 	for i := range rows.Steps {
 		if s := &rows.Steps[i]; s.RecordedMicros != 1_700_000_001_000_000 || s.Source != sourceClient ||
 			s.Position == 0 {
-			t.Errorf("step %+v does not say when and where it was recorded", s)
+			t.Errorf("step %+v has the wrong recorded time, source or position", s)
 		}
 	}
 	return rows.Steps
 }
 
-func TestEveryFormOfReportGivesItsStep(t *testing.T) {
+func TestReportFormats(t *testing.T) {
 	host := derivetest.BornHost.String()
 	for _, c := range []struct {
 		name, report string
 		want         trail.Step
 	}{
-		{"12 fields say no success", pub12,
+		{"Pub with 12 fields has no status", pub12,
 			trail.Step{Name: "send", Attempt: 1, Addr: host, DurationMicros: 7000, Status: "Unset"}},
 		{"13", pub13, trail.Step{Name: "send", Attempt: 1, Addr: host, DurationMicros: 7000, Status: "Ok"}},
-		{"14 failed", pub14,
+		{"Pub with 14 fields, failed", pub14,
 			trail.Step{Name: "send", Attempt: 1, Addr: host, DurationMicros: 7000,
 				Status: "Error", Error: "FAILED", Detail: "OFF1"}},
-		{"15 name the host", pub15,
+		{"Pub with 15 fields has the host", pub15,
 			trail.Step{Name: "send", Attempt: 1, Addr: "10.0.0.9", DurationMicros: 7000, Status: "Ok", Detail: "OFF1"}},
-		{"begin of processing", before9,
+		{"start of processing", before9,
 			trail.Step{Name: "process", Attempt: 3, Addr: "10.0.0.8", DurationMicros: -1,
 				Status: "Unset", Detail: "REQ1", Group: "billing", AtMicros: 1_700_000_000_100_000}},
-		{"end of processing, 6 fields, nothing known of its begin", after6,
+		{"end of processing, 6 fields, start unknown", after6,
 			trail.Step{Name: "process", Addr: host, DurationMicros: 15_000, Status: "Ok", Detail: "REQ1"}},
-		{"end of processing, closed by a separator", after7cut,
+		{"end of processing, trailing separator", after7cut,
 			trail.Step{Name: "process", Addr: host, DurationMicros: 15_000, Status: "Ok", Detail: "REQ1"}},
 		{"end of processing, 9 fields", after9,
 			trail.Step{Name: "process", Addr: host, DurationMicros: 15_000,
@@ -101,7 +101,7 @@ func TestEveryFormOfReportGivesItsStep(t *testing.T) {
 	}
 }
 
-func TestAnOldClientsEndIsJoinedWithItsBegin(t *testing.T) {
+func TestSubAfterJoinsSubBefore(t *testing.T) {
 	d := New(Options{})
 	steps(t, d, []byte(line(before9)), 0)
 	d, err := Restore(Options{}, d.Save(nil))
@@ -117,26 +117,26 @@ func TestAnOldClientsEndIsJoinedWithItsBegin(t *testing.T) {
 	}
 }
 
-func TestBeginsWithoutEndAreForgottenOldestFirst(t *testing.T) {
-	var p pairs
+func TestPendingReportEviction(t *testing.T) {
+	var p pendingReports
 	name := func(i int) string { return string([]byte{byte(i >> 16), byte(i >> 8), byte(i)}) }
-	for i := range pairsMax + 10 {
+	for i := range maxPending + 10 {
 		p.put(&report{requestID: name(i), id: "x", millis: int64(i)})
 	}
-	if len(p.at) != pairsMax || len(p.ring) != pairsMax {
+	if len(p.at) != maxPending || len(p.ring) != maxPending {
 		t.Fatalf("%d kept in %d", len(p.at), len(p.ring))
 	}
 	if _, ok := p.take(name(9), "x"); ok {
-		t.Error("the tenth is still there")
+		t.Error("the tenth report was not evicted")
 	}
-	for _, i := range []int{10, pairsMax - 1, pairsMax + 9} {
+	for _, i := range []int{10, maxPending - 1, maxPending + 9} {
 		if b, ok := p.take(name(i), "x"); !ok || b.millis != int64(i) {
 			t.Errorf("%d: %v %+v", i, ok, b)
 		}
 	}
 }
 
-func TestCompressedReportsAreRead(t *testing.T) {
+func TestCompressedReports(t *testing.T) {
 	plain := []byte(strings.Repeat(line(pub14)+line(before8), 20))
 	var z, l bytes.Buffer
 	zw := zlib.NewWriter(&z)
@@ -150,7 +150,7 @@ func TestCompressedReportsAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := New(Options{})
-	for range 2 { // readers are used again
+	for range 2 { // the second round reuses the decompressors
 		for _, c := range []struct {
 			flag int32
 			body []byte
@@ -168,11 +168,11 @@ func TestCompressedReportsAreRead(t *testing.T) {
 	}
 }
 
-func TestABombIsRefused(t *testing.T) {
+func TestDecompressionLimit(t *testing.T) {
 	var z bytes.Buffer
 	w := zlib.NewWriter(&z)
-	w.Write([]byte(line(pub14))) // it begins well
-	w.Write(make([]byte, reportsMax))
+	w.Write([]byte(line(pub14))) // a valid first record
+	w.Write(make([]byte, maxReportBytes))
 	w.Close()
 	d := New(Options{})
 	if got := steps(t, d, z.Bytes(), 1); len(got) != 0 || d.counters.BadReports != 1 {
@@ -181,7 +181,7 @@ func TestABombIsRefused(t *testing.T) {
 	}
 }
 
-func TestSpoiledReportsAreCountedAndTheOthersRead(t *testing.T) {
+func TestMalformedReports(t *testing.T) {
 	body := line("Pub|1|r|g") + line(pub13) + line("Unheard|1|2") + line("SubBefore|x|r|g|q||0|k") + line(pub14)
 	var ids []string
 	if bad := parseReports([]byte(body), func(r *report) { ids = append(ids, r.offsetID) }); bad != 3 ||

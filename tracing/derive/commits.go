@@ -7,24 +7,25 @@ import (
 // Outcomes of settlements.
 const (
 	OutcomeAcknowledged = "acknowledged"
-	OutcomeReset        = "reset"   // offsets that an offset reset went over
-	OutcomeRewound      = "rewound" // the group goes back: an empty range at the offset where it goes on
-	// the group began to read the queue behind these: they were never for it
+	OutcomeReset        = "reset"   // an offset reset skipped the range
+	OutcomeRewound      = "rewound" // the group moved back; an empty range at the new offset
+	// the group started consuming after this range, so it never received it
 	OutcomeBegan = "began"
 )
 
-// committed derives a commit: what lies between the commit before and this one is acknowledged.
-// One that only tells where the group begins acknowledges nothing.
+// committed derives an offset commit, which acknowledges the range since the previous commit. A
+// commit that only records the group's starting offset acknowledges nothing.
 func (d *Deriver) committed(o *entry.Offset) error {
 	if o.Begins() {
-		return d.begins(o)
+		return d.startOffset(o)
 	}
-	return d.moved(o, OutcomeAcknowledged)
+	return d.moveOffset(o, OutcomeAcknowledged)
 }
 
-// begins derives where a group begins: what lies before is told once, as not meant for it.
-func (d *Deriver) begins(o *entry.Offset) error {
-	p := d.place(o.Topic, o.Group, o.QueueID)
+// startOffset derives a group's starting offset. The first time, it emits the preceding range with
+// OutcomeBegan.
+func (d *Deriver) startOffset(o *entry.Offset) error {
+	p := d.progress(o.Topic, o.Group, o.QueueID)
 	first := p.committed < 0 && p.acked < 0 && o.Offset > 0
 	p.committed = o.Offset
 	if first {
@@ -34,11 +35,11 @@ func (d *Deriver) begins(o *entry.Offset) error {
 	return nil
 }
 
-// reset derives an offset reset: what lies between is skipped, nobody consumed it.
-func (d *Deriver) reset(o *entry.Offset) error { return d.moved(o, OutcomeReset) }
+// reset derives an offset reset. The offsets that it skips were not consumed.
+func (d *Deriver) reset(o *entry.Offset) error { return d.moveOffset(o, OutcomeReset) }
 
-func (d *Deriver) moved(o *entry.Offset, outcome string) error {
-	p := d.place(o.Topic, o.Group, o.QueueID)
+func (d *Deriver) moveOffset(o *entry.Offset, outcome string) error {
+	p := d.progress(o.Topic, o.Group, o.QueueID)
 	if o.Offset == p.committed {
 		return nil
 	}
@@ -47,7 +48,7 @@ func (d *Deriver) moved(o *entry.Offset, outcome string) error {
 	case from > o.Offset:
 		outcome, from = OutcomeRewound, o.Offset
 	case from < 0 && outcome == OutcomeAcknowledged && p.first >= 0 && p.first <= o.Offset:
-		from = p.first // the first commit: the group began where the first delivery began
+		from = p.first // a first commit covers the range from the first delivery
 	}
 	again := from
 	if from >= 0 {

@@ -4,16 +4,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Outcomes of single messages: popped ones, and ones that were sent back.
+// Outcomes of individual messages that were popped or sent back.
 const (
-	// the consumer could not consume it: a copy is in the retry topic, or among the dead letters
+	// OutcomeSentBack means that consumption failed and the message was retried or dead-lettered.
 	OutcomeSentBack = "sent-back"
-	// another time until it comes again: gRPC consumers say so that they could not consume it
+	// OutcomeChanged means that the invisible time was changed. gRPC consumers report a failure this way.
 	OutcomeChanged = "invisible-changed"
-	OutcomeExpired = "lease-expired" // not acknowledged in time: as sent-back, or it is gone
+	OutcomeExpired = "lease-expired" // not acknowledged in time; retried, dead-lettered or dropped
 )
 
-// consumed derives what became of messages that were handed out one by one.
+// consumed derives the commands that settle individual messages.
 func (d *Deriver) consumed(k entry.Kind, body []byte) error {
 	switch k {
 	case entry.KindPopAck:
@@ -45,9 +45,9 @@ func (d *Deriver) consumed(k entry.Kind, body []byte) error {
 	return nil
 }
 
-// popAcks derives acknowledgements: those of neighbours are one row.
+// popAcks derives pop acks. Consecutive offsets are merged into one row.
 func (d *Deriver) popAcks(r *entry.PopAcks) {
-	p := d.place(r.Topic, r.Group, r.QueueID)
+	p := d.progress(r.Topic, r.Group, r.QueueID)
 	for i := 0; i < len(r.Acks); {
 		from := r.Acks[i].Offset
 		to := from + 1
@@ -55,7 +55,8 @@ func (d *Deriver) popAcks(r *entry.PopAcks) {
 			to++
 		}
 		d.settle(r.Topic, r.Group, r.Client, r.QueueID, r.AtMillis, OutcomeAcknowledged, from, to)
-		// what another ack passed may be here for the first time, which does no harm
+		// An out-of-order ack is marked as a repeat even if it is the first for its offset. That is
+		// harmless: it only changes the span ID.
 		d.settled.AgainTo = min(max(p.acked, from), to)
 		p.acked = max(p.acked, to)
 		d.out.Settlement(&d.settled)

@@ -21,7 +21,8 @@ var options = derive.Options{Broker: "broker-a", Node: "node-1"}
 var shop = entry.Producer{Ref: 7, Group: "shop", ClientID: "10.0.0.7@1", Addr: "10.0.0.7:40123", Language: "JAVA",
 	Version: "V5_5_0", Protocol: "remoting"}
 
-// derived gives the rows of records without times. As in a log's reader, a record's data is gone when it was derived.
+// derived returns the rows of records, without entry times. Like the log's reader, it invalidates
+// each record's data after use.
 func derived(t testing.TB, d *derive.Deriver, records ...entry.Record) *derivetest.Rows {
 	t.Helper()
 	rows := &derivetest.Rows{}
@@ -46,7 +47,7 @@ func commit(group string, offset int64) entry.Offset {
 	return entry.Offset{Group: group, Topic: "orders", QueueID: 2, Offset: offset, Client: "c1", AtMicros: 99}
 }
 
-func TestAMessageRowSaysWhatTheLogSays(t *testing.T) {
+func TestMessageRow(t *testing.T) {
 	l := derivetest.NewLog()
 	l.Append(1, nil, derivetest.Message{Topic: "orders", Queue: 2})
 	r := l.Append(2_000_000, []derivetest.Command{derivetest.Define(shop)}, derivetest.Message{
@@ -84,7 +85,7 @@ func TestAMessageRowSaysWhatTheLogSays(t *testing.T) {
 	}
 }
 
-func TestWhatAMessageDoesNotSayStaysEmpty(t *testing.T) {
+func TestUnknownFieldsStayEmpty(t *testing.T) {
 	l := derivetest.NewLog()
 	got := derived(t, derive.New(options),
 		l.Append(5_000, nil, derivetest.Message{Topic: "orders", Producer: 99, WaitedMicros: 1<<32 - 1})).Messages[0]
@@ -93,14 +94,14 @@ func TestWhatAMessageDoesNotSayStaysEmpty(t *testing.T) {
 	}
 	if got.ProducerGroup+got.ProducerClient+got.Language+got.TraceIn+got.ParentIn+got.OriginID != "" ||
 		got.SyncedMicros != 0 || got.AckedMicros != 0 || got.ReceivedMicros != 0 {
-		t.Errorf("something was guessed: %+v", got)
+		t.Errorf("unknown fields are not empty: %+v", got)
 	}
 	if got.ProducerAddr != derivetest.BornHost.String() {
-		t.Errorf("address %q, the message says %s", got.ProducerAddr, derivetest.BornHost)
+		t.Errorf("address %q, want the born host %s", got.ProducerAddr, derivetest.BornHost)
 	}
 }
 
-func TestTypesOfMessages(t *testing.T) {
+func TestMessageTypes(t *testing.T) {
 	for _, c := range []struct {
 		want    string
 		sysFlag int32
@@ -122,7 +123,7 @@ func TestTypesOfMessages(t *testing.T) {
 	}
 }
 
-func TestACommitSettlesFromTheCommitBefore(t *testing.T) {
+func TestCommitRange(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	got := derived(t, d, l.Append(1, []derivetest.Command{derivetest.Commit(commit("g", 10))}),
 		l.Append(2, []derivetest.Command{derivetest.Commit(commit("g", 32), commit("g", 32))}))
@@ -131,7 +132,7 @@ func TestACommitSettlesFromTheCommitBefore(t *testing.T) {
 	}
 	first, second := got.Settlements[0], got.Settlements[1]
 	if first.From != -1 || first.To != 10 || first.Outcome != derive.OutcomeAcknowledged {
-		t.Errorf("first %+v: where the group began is not known", first)
+		t.Errorf("first settlement %+v, want an acknowledged range from -1 to 10", first)
 	}
 	if second.From != 10 || second.To != 32 || second.Client != "c1" || second.AtMicros != 99 ||
 		second.Node != "node-1" {
@@ -139,7 +140,7 @@ func TestACommitSettlesFromTheCommitBefore(t *testing.T) {
 	}
 }
 
-func TestTheFirstCommitBeginsWhereTheFirstDeliveryBegan(t *testing.T) {
+func TestFirstCommitRange(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	deliver(d, "g", 4, 8)
 	got := derived(t, d, l.Append(1, []derivetest.Command{derivetest.Commit(commit("g", 8))})).Settlements[0]
@@ -148,19 +149,19 @@ func TestTheFirstCommitBeginsWhereTheFirstDeliveryBegan(t *testing.T) {
 	}
 }
 
-// A group that begins at the end of a queue has consumed nothing of what was there before.
-func TestABeginAcknowledgesNothing(t *testing.T) {
+// A group that starts at the end of a queue has not consumed the earlier messages.
+func TestStartingOffset(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	begin := commit("g", 10)
 	begin.Client = entry.BegunBy("c1")
 	rows := derived(t, d, l.Append(1, []derivetest.Command{derivetest.Commit(begin)}))
 	if got := rows.Settlements; len(got) != 1 || got[0].Outcome != derive.OutcomeBegan || got[0].To != 10 ||
 		got[0].Client != "c1" {
-		t.Errorf("settled when it began: %+v", got)
+		t.Errorf("settlements for the starting offset: %+v", got)
 	}
 	rows = derived(t, d, l.Append(2, []derivetest.Command{derivetest.Commit(begin)}))
 	if len(rows.Settlements) != 0 {
-		t.Errorf("its begin is told again: %+v", rows.Settlements)
+		t.Errorf("the starting offset was emitted twice: %+v", rows.Settlements)
 	}
 	rows = derived(t, d, l.Append(3, []derivetest.Command{derivetest.Commit(commit("g", 12))}))
 	if got := rows.Settlements; len(got) != 1 || got[0].From != 10 || got[0].To != 12 {
@@ -168,7 +169,7 @@ func TestABeginAcknowledgesNothing(t *testing.T) {
 	}
 }
 
-func TestResetsAndStepsBackAreNoAcknowledgements(t *testing.T) {
+func TestResetAndRewind(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	got := derived(t, d,
 		l.Append(1, []derivetest.Command{derivetest.Commit(commit("g", 10))}),
@@ -192,19 +193,19 @@ func TestResetsAndStepsBackAreNoAcknowledgements(t *testing.T) {
 	}
 }
 
-func TestASecondDeliveryIsToldApart(t *testing.T) {
+func TestRedelivery(t *testing.T) {
 	d := derive.New(options)
 	for i, c := range []struct{ from, to, again int64 }{{0, 4, 0}, {4, 8, 4}, {6, 12, 8}, {0, 3, 3}, {20, 24, 20}} {
 		if got := deliver(d, "g", c.from, c.to); got.AgainTo != c.again {
-			t.Errorf("%d: [%d,%d) again to %d, want %d", i, c.from, c.to, got.AgainTo, c.again)
+			t.Errorf("%d: [%d,%d) has AgainTo %d, want %d", i, c.from, c.to, got.AgainTo, c.again)
 		}
 	}
 	if got := deliver(d, "other", 0, 4); got.AgainTo != 0 {
-		t.Errorf("another group's first delivery again to %d", got.AgainTo)
+		t.Errorf("another group's first delivery has AgainTo %d, want 0", got.AgainTo)
 	}
 }
 
-func TestAJumpInAQueueIsALoss(t *testing.T) {
+func TestOffsetGapIsLoss(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	var all []entry.Record
 	for i := range 6 {
@@ -218,11 +219,11 @@ func TestAJumpInAQueueIsALoss(t *testing.T) {
 		t.Errorf("losses %+v, want %+v", got, want)
 	}
 	if got := d.TakeLosses(); got != nil {
-		t.Errorf("again: %+v", got)
+		t.Errorf("second TakeLosses returned %+v", got)
 	}
 }
 
-func TestATopicMadeAnewBeginsAtZeroWithoutLoss(t *testing.T) {
+func TestRecreatedTopicIsNotLoss(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	derived(t, d, l.Append(1, nil, derivetest.Message{Topic: "orders"}, derivetest.Message{Topic: "orders"}),
 		l.Append(2, []derivetest.Command{{Kind: entry.KindTopicDelete, Body: []byte("orders")}}),
@@ -232,16 +233,16 @@ func TestATopicMadeAnewBeginsAtZeroWithoutLoss(t *testing.T) {
 	}
 }
 
-func TestDamagedEntriesAreCountedAndLeftBehind(t *testing.T) {
+func TestDamagedEntries(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	good := l.Append(1, nil, derivetest.Message{Topic: "orders", ID: "A"}, derivetest.Message{Topic: "orders", ID: "B"})
 	cut := good
 	cut.Data = append([]byte(nil), good.Data...)
-	cut.Data[len(cut.Data)-len("UNIQ_KEY\x01B\x02")-1] = 0xFF // the length of the last message's properties
+	cut.Data[len(cut.Data)-len("UNIQ_KEY\x01B\x02")-1] = 0xFF // corrupt the length of the last message's properties
 	rows := &derivetest.Rows{}
 	for _, bad := range []entry.Record{cut, l.Raw([]byte{9, 9}), l.Raw(make([]byte, 30))} {
 		if err := d.Record(&bad, journal.EntryTimes{}, rows); err == nil {
-			t.Errorf("entry %d was derived", bad.Index)
+			t.Errorf("damaged entry %d returned no error", bad.Index)
 		}
 	}
 	if len(rows.Messages) != 1 || rows.Messages[0].ID != "A" || d.Counters().BadEntries != 3 {
@@ -252,7 +253,7 @@ func TestDamagedEntriesAreCountedAndLeftBehind(t *testing.T) {
 	}
 }
 
-func TestHappeningsKeepWhatTheNoteSays(t *testing.T) {
+func TestEventRow(t *testing.T) {
 	rows := &derivetest.Rows{}
 	derive.New(options).Journal(&journal.Record{Kind: journal.KindEvent, Event: journal.Event{
 		AtMicros: 4, Kind: "rebalance", Group: "g", Client: "c", Addr: "a", Text: "t", Count: 3,
@@ -266,7 +267,7 @@ func TestHappeningsKeepWhatTheNoteSays(t *testing.T) {
 	}
 }
 
-func TestAMessageDoesNotAllocate(t *testing.T) {
+func TestMessageDoesNotAllocate(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	m := derivetest.Message{Topic: "orders", ID: "7F00000100002A9F", Tag: "paid", Keys: "a b", Body: []byte("x"),
 		Producer:   7,
@@ -291,8 +292,9 @@ func (discard) Settlement(*trail.StoredSettlement) {}
 func (discard) Step(*trail.StoredStep)             {}
 func (discard) Happening(*trail.Happening)         {}
 
-// Whoever saves and restores at any point derives what one that never stopped derives.
-func TestStateSurvivesARestartAtAnyPoint(t *testing.T) {
+// A deriver that is saved and restored at any point produces the same rows as one that runs without
+// interruption.
+func TestSaveRestore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := derivetest.NewLog()
 		steady, restarted := derive.New(options), derive.New(options)
@@ -378,12 +380,12 @@ func FuzzRestore(f *testing.F) {
 		d, err := derive.Restore(options, state)
 		if err != nil {
 			if !errors.Is(err, derive.ErrState) {
-				t.Fatalf("error %v is no ErrState", err)
+				t.Fatalf("error %v does not wrap ErrState", err)
 			}
 			return
 		}
 		if _, err := derive.Restore(options, d.Save(nil)); err != nil {
-			t.Fatalf("what was restored cannot be saved: %v", err)
+			t.Fatalf("restored state does not round-trip: %v", err)
 		}
 	})
 }

@@ -11,123 +11,126 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Options name who derives.
+// Options configures a Deriver.
 type Options struct {
-	Broker string // broker group's name
-	Node   string // of the journal
-	// LedBy is the node that led the broker group in a term, "" when that is not known. nil: it was Node.
+	Broker string // name of the broker group
+	Node   string // node that wrote the journal
+	// LedBy returns the node that led the broker group in a term, or "" if that is unknown. If
+	// LedBy is nil, Node is used.
 	LedBy func(term uint64) string
-	// Brief is for a Deriver that reads only digests. It keeps no state for each queue or consumer group, so it knows
-	// neither where a committed range starts nor whether a delivery is a repetition.
+	// Brief is for a Deriver that reads only digests. It keeps no state per queue or consumer group, so it
+	// cannot tell where a committed range starts or whether a delivery is a redelivery.
 	Brief bool
 }
 
-// TraceTopic is where clients report their own view; the cloud style has the region behind TraceTopicCloud.
+// Topics to which clients send their traces. Cloud clients use TraceTopicCloud followed by a region.
 const (
 	TraceTopic      = "RMQ_SYS_TRACE_TOPIC"
 	TraceTopicCloud = "rmq_sys_TRACE_DATA_"
 )
 
-// Loss is messages of one queue that existed and were not seen: the log had a hole.
+// Loss counts messages of one topic that the Deriver never saw, as revealed by gaps in queue offsets.
 type Loss struct {
 	Topic                string
 	Messages             uint64
-	FromMicros, ToMicros int64 // the newest message seen of the queue before, the first one behind; 0 unknown
+	FromMicros, ToMicros int64 // times of the messages before and after the gaps; 0 if unknown
 }
 
-// Counters are what a Deriver could not read.
+// Counters counts the inputs that a Deriver could not parse.
 type Counters struct {
 	BadEntries, BadReports uint64
 }
 
-// Deriver holds what rows need and their own record does not say.
+// Deriver derives rows from log entries and journal records. It holds the state that spans records.
 type Deriver struct {
 	o         Options
 	producers map[uint32]*producer
 	topics    map[string]*topic
-	pairs     pairs
+	pending   pendingReports
 	losses    []Loss
 	counters  Counters
-	now       int64 // µs, of the newest record
+	now       int64 // time of the newest entry, in microseconds
 	term      uint64
-	leader    string // in term
+	leader    string // leader in term
 
-	// of the record at hand
-	record    *entry.Record
-	fire      entry.TimerFire // that the entry holds; To.Due 0: none
-	batch     int64           // NowMicros
-	out       trail.Sink
-	row       trail.StoredMessage
-	carried   trail.Carried
-	rolled    bool // the message says that it was parked again
-	keys      []string
-	offsetID  []byte
-	hexes     [48]byte
-	lastTopic *topic
-	lastWho   *producer
-	bornHost  netip.AddrPort
-	bornText  string
-	settled   trail.StoredSettlement
-	acks      entry.PopAcks
-	change    entry.PopChange
-	revival   entry.PopRevive
-	delivered trail.StoredDelivery
-	step      trail.StoredStep
-	happened  trail.Happening
-	lite      place // of a group in a lite topic: nothing is remembered
-	inflater  message.Inflater
+	// State for the current entry, and buffers that are reused between rows.
+	record       *entry.Record
+	fire         entry.TimerFire // the entry's fire command; To.Due is 0 if it has none
+	entryMicros  int64           // time of the entry, in microseconds
+	out          trail.Sink
+	row          trail.StoredMessage
+	traceProps   trail.Carried
+	rolled       bool // the current message has TIMER_ROLL_TIMES
+	keys         []string
+	offsetID     []byte
+	hexes        [48]byte
+	lastTopic    *topic
+	lastProducer *producer
+	bornHost     netip.AddrPort
+	bornText     string
+	settled      trail.StoredSettlement
+	acks         entry.PopAcks
+	change       entry.PopChange
+	revival      entry.PopRevive
+	delivered    trail.StoredDelivery
+	step         trail.StoredStep
+	event        trail.Happening
+	untracked    progress // scratch value for queues whose progress is not tracked
+	inflater     message.Inflater
 }
 
-// producer is what a ref means, and where it was last defined.
+// producer is the definition of a producer reference, and the log position where it last appeared.
 type producer struct {
 	entry.Producer
 	pos int64
 }
 
-// topic is what is remembered of one topic.
+// topic holds the state of one topic.
 type topic struct {
 	name    string
-	reports bool // a trace topic
+	isTrace bool // whether it is a client trace topic
 	queues  map[int32]*queue
-	groups  map[string]map[int32]*place
+	groups  map[string]map[int32]*progress
 	last    *queue
 	lastID  int32
 }
 
-// queue remembers where the messages of a queue go on.
+// queue tracks the next expected offset of a queue.
 type queue struct {
-	next   int64 // queue offset; -1 not seen yet
-	micros int64 // of the newest one
+	next   int64 // -1 until a message is seen
+	micros int64 // time of the newest message
 }
 
-// place is a group's place in a queue; -1 unknown.
-type place struct {
+// progress is a consumer group's progress in a queue. Unknown values are -1.
+type progress struct {
 	committed int64 // next offset to consume, as last committed
-	acked     int64 // one behind the highest ever committed
-	first     int64 // lowest offset handed out since the deriver knows the group
-	handed    int64 // one behind the highest handed out
+	acked     int64 // highest offset ever acknowledged, plus one
+	first     int64 // lowest offset delivered since tracking began
+	delivered int64 // highest offset delivered, plus one
 }
 
-// New is a Deriver that knows nothing.
+// New returns a Deriver with empty state.
 func New(o Options) *Deriver {
 	return &Deriver{o: o, producers: map[uint32]*producer{}, topics: map[string]*topic{}}
 }
 
-// Counters are totals since New.
+// Counters returns the totals since the Deriver was created.
 func (d *Deriver) Counters() Counters { return d.counters }
 
-// Micros is the time of the newest record, 0 before the first.
+// Micros returns the time of the newest entry, or 0 before the first.
 func (d *Deriver) Micros() int64 { return d.now }
 
-// TakeLosses gives the losses found since the last call, one per topic.
+// TakeLosses returns the losses found since the last call, one per topic.
 func (d *Deriver) TakeLosses() []Loss {
 	l := d.losses
 	d.losses = nil
 	return l
 }
 
-// Record derives one committed entry. times says when it reached its stages; the zero value is not recorded. An error
-// names what could not be read; everything before it was derived and the Deriver can go on with the next record.
+// Record derives the rows of one committed entry. The times argument holds when the entry was
+// synced, committed and acknowledged, or is zero if that was not recorded. If part of the entry
+// cannot be parsed, Record returns an error after deriving everything before that part. The Deriver
+// remains usable.
 func (d *Deriver) Record(r *entry.Record, times journal.EntryTimes, out trail.Sink) error {
 	if len(r.Data) == 0 {
 		return nil
@@ -152,14 +155,14 @@ func (d *Deriver) Record(r *entry.Record, times journal.EntryTimes, out trail.Si
 
 // commands makes r the current record and derives its commands.
 func (d *Deriver) commands(r *entry.Record, b *entry.Batch, out trail.Sink) error {
-	d.record, d.batch, d.out, d.fire = r, b.NowMicros, out, entry.TimerFire{}
+	d.record, d.entryMicros, d.out, d.fire = r, b.NowMicros, out, entry.TimerFire{}
 	d.now = max(d.now, b.NowMicros)
-	d.led(r.Term)
+	d.setLeader(r.Term)
 	return b.Commands(d.command)
 }
 
-// led finds who led in a term.
-func (d *Deriver) led(term uint64) {
+// setLeader looks up the node that led in a term.
+func (d *Deriver) setLeader(term uint64) {
 	if d.o.LedBy == nil {
 		d.leader = d.o.Node
 	} else if term != d.term || d.leader == "" {
@@ -167,7 +170,8 @@ func (d *Deriver) led(term uint64) {
 	}
 }
 
-// EntryMicros is the time at which a record's entry was formed and how many messages it holds; false for raft's own.
+// EntryMicros returns an entry's creation time and message count. It returns false for raft's own
+// entries and for entries that cannot be decoded.
 func EntryMicros(r *entry.Record) (micros int64, messages int, ok bool) {
 	b, err := entry.Decode(r.Data)
 	return b.NowMicros, b.MessageCount, err == nil && len(r.Data) > 0
@@ -200,11 +204,11 @@ func (d *Deriver) command(k entry.Kind, body []byte) error {
 	return nil
 }
 
-// Producers are forgotten when their definition lies further back than any segment is long: their next message would
-// have brought a new one.
+// Limits on the producer table. A producer is defined again in every segment that uses it, so a definition
+// that is more than producerWindow bytes back, further than any segment is long, is no longer needed.
 const (
-	producersBack = 2 << 30
-	producersMax  = 1 << 16
+	producerWindow = 2 << 30
+	maxProducers   = 1 << 16
 )
 
 func (d *Deriver) define(body []byte) error {
@@ -216,25 +220,26 @@ func (d *Deriver) define(body []byte) error {
 		known.pos = d.record.Pos
 		return nil
 	}
-	if len(d.producers) >= producersMax {
-		d.forgetProducers()
+	if len(d.producers) >= maxProducers {
+		d.evictProducers()
 	}
 	d.producers[p.Ref] = &producer{p, d.record.Pos}
-	d.lastWho = nil
+	d.lastProducer = nil
 	return nil
 }
 
-// forgetProducers makes room: definitions out of reach go, and when there are none the older half.
-func (d *Deriver) forgetProducers() {
+// evictProducers shrinks the producer table to less than half its limit. It first drops definitions
+// outside producerWindow, then keeps halving the window.
+func (d *Deriver) evictProducers() {
 	newest := d.record.Pos
-	limit := newest - producersBack
+	limit := newest - producerWindow
 	for {
 		for ref, p := range d.producers {
 			if p.pos <= limit {
 				delete(d.producers, ref)
 			}
 		}
-		if len(d.producers) < producersMax/2 || limit == newest {
+		if len(d.producers) < maxProducers/2 || limit == newest {
 			return
 		}
 		limit += (newest-limit)/2 + 1
@@ -244,17 +249,18 @@ func (d *Deriver) forgetProducers() {
 	}
 }
 
-// briefTopics limits the topic names that a Brief Deriver keeps.
-const briefTopics = 4096
+// maxBriefTopics limits the topics that a Brief Deriver keeps.
+const maxBriefTopics = 4096
 
-// topic finds what is remembered of a topic; its name is the row's, so that rows need no copy.
+// topic returns the state of a topic, creating it if needed. Rows use its name field, which avoids
+// copying the name.
 func (d *Deriver) topic(name []byte) *topic {
 	if t := d.lastTopic; t != nil && t.name == string(name) {
 		return t
 	}
 	t := d.topics[string(name)]
 	if t == nil {
-		if d.o.Brief && len(d.topics) >= briefTopics {
+		if d.o.Brief && len(d.topics) >= maxBriefTopics {
 			clear(d.topics)
 		}
 		t = d.newTopic(string(name))
@@ -265,8 +271,8 @@ func (d *Deriver) topic(name []byte) *topic {
 
 func (d *Deriver) newTopic(name string) *topic {
 	t := &topic{
-		name: name, reports: message.IsTraceTopic(name),
-		queues: map[int32]*queue{}, groups: map[string]map[int32]*place{},
+		name: name, isTrace: message.IsTraceTopic(name),
+		queues: map[int32]*queue{}, groups: map[string]map[int32]*progress{},
 	}
 	d.topics[name] = t
 	return t
@@ -285,34 +291,34 @@ func (t *topic) queue(id int32) *queue {
 	return q
 }
 
-// saw checks that a queue's offsets are dense.
-func (d *Deriver) saw(t *topic, id int32, offset int64) {
-	if message.IsLite(id) { // there may be millions
+// checkOffset records a loss if a queue's offsets are not consecutive.
+func (d *Deriver) checkOffset(t *topic, id int32, offset int64) {
+	if message.IsLite(id) { // there may be millions of lite queues, so they are not tracked
 		return
 	}
 	q := t.queue(id)
 	if q.next >= 0 && offset > q.next {
-		d.lost(t.name, uint64(offset-q.next), q.micros)
+		d.addLoss(t.name, uint64(offset-q.next), q.micros)
 	}
-	q.next, q.micros = offset+1, d.batch
+	q.next, q.micros = offset+1, d.entryMicros
 }
 
-func (d *Deriver) lost(name string, messages uint64, since int64) {
+func (d *Deriver) addLoss(name string, messages uint64, since int64) {
 	for i := range d.losses {
 		if l := &d.losses[i]; l.Topic == name {
 			l.Messages += messages
-			l.FromMicros, l.ToMicros = min(l.FromMicros, since), max(l.ToMicros, d.batch)
+			l.FromMicros, l.ToMicros = min(l.FromMicros, since), max(l.ToMicros, d.entryMicros)
 			return
 		}
 	}
-	d.losses = append(d.losses, Loss{name, messages, since, d.batch})
+	d.losses = append(d.losses, Loss{name, messages, since, d.entryMicros})
 }
 
-// place finds a group's place in a queue of a topic.
-func (d *Deriver) place(topicName, group string, id int32) *place {
+// progress returns a consumer group's progress in a queue, creating it if needed.
+func (d *Deriver) progress(topicName, group string, id int32) *progress {
 	if d.o.Brief || message.IsLite(id) { // no per-queue state, so redeliveries are not detected
-		d.lite = place{-1, -1, -1, -1}
-		return &d.lite
+		d.untracked = progress{-1, -1, -1, -1}
+		return &d.untracked
 	}
 	t := d.topics[topicName]
 	if t == nil {
@@ -320,40 +326,41 @@ func (d *Deriver) place(topicName, group string, id int32) *place {
 	}
 	g := t.groups[group]
 	if g == nil {
-		g = map[int32]*place{}
+		g = map[int32]*progress{}
 		t.groups[strings.Clone(group)] = g
 	}
 	p := g[id]
 	if p == nil {
-		p = &place{-1, -1, -1, -1}
+		p = &progress{-1, -1, -1, -1}
 		g[id] = p
 	}
 	return p
 }
 
-// Journal derives one record of the delivery journal. Entry times give no row: they are joined by Record.
+// Journal derives the row of one delivery journal record. Entry times produce no row; the caller
+// passes them to Record.
 func (d *Deriver) Journal(n *journal.Record, out trail.Sink) {
 	switch n.Kind {
 	case journal.KindDelivery:
 		d.delivery(&n.Delivery, out)
 	case journal.KindEvent:
 		h := &n.Event
-		d.happened = trail.Happening{
+		d.event = trail.Happening{
 			AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Client: h.Client, Addr: h.Addr,
 			Node: d.o.Node,
 			Text: h.Text, Count: h.Count, Detail: h.Detail,
 		}
-		out.Happening(&d.happened)
+		out.Happening(&d.event)
 	}
 }
 
 func (d *Deriver) delivery(n *journal.Delivery, out trail.Sink) {
-	p := d.place(n.Topic, n.Group, n.QueueID)
-	again := min(max(p.handed, n.From), n.To)
+	p := d.progress(n.Topic, n.Group, n.QueueID)
+	again := min(max(p.delivered, n.From), n.To)
 	if p.first < 0 || n.From < p.first {
 		p.first = n.From
 	}
-	p.handed = max(p.handed, n.To)
+	p.delivered = max(p.delivered, n.To)
 	d.delivered = trail.StoredDelivery{AgainTo: again, Delivery: trail.Delivery{
 		Broker: d.o.Broker, Topic: n.Topic, QueueID: n.QueueID, From: n.From, To: n.To, Group: n.Group,
 		Client: n.Client, Addr: n.Addr,

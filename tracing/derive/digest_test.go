@@ -52,7 +52,7 @@ func digested(t rapid.TB, digest *entry.Digest) *totals {
 	return out
 }
 
-func TestADigestCountsLikeTheWholeLog(outer *testing.T) {
+func TestDigestMatchesLog(outer *testing.T) {
 	other := shop
 	other.Ref, other.ClientID = 8, "10.0.0.8@1"
 	rapid.Check(outer, func(t *rapid.T) {
@@ -91,7 +91,7 @@ func TestADigestCountsLikeTheWholeLog(outer *testing.T) {
 	})
 }
 
-func TestADigestDoesNotGrowWithTheRate(t *testing.T) {
+func TestDigestSizeIsIndependentOfRate(t *testing.T) {
 	l := derivetest.NewLog()
 	records := []entry.Record{l.Append(1, []derivetest.Command{derivetest.Define(shop)})}
 	for range 1000 {
@@ -109,7 +109,7 @@ func TestADigestDoesNotGrowWithTheRate(t *testing.T) {
 	}
 }
 
-func TestAFullDigestReportsThatItDroppedEntries(t *testing.T) {
+func TestDigestOverflow(t *testing.T) {
 	large := derivetest.NewLog().Append(1, nil, derivetest.Message{Topic: "orders", Keys: strings.Repeat("k", 30_000)})
 	var records []entry.Record
 	for range entry.MaxDigest/30_000 + 1 {

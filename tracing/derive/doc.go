@@ -1,29 +1,22 @@
-// Package derive turns what the broker wrote down anyway into the trail's rows: records of the replicated log and
-// of the node's delivery journal go in; messages, deliveries, settlements, steps and events (rows of the table
-// happenings) come out. It is pure: no clock, goroutine, file.
+// Package derive turns the broker's own records into trail rows. Its inputs are the committed
+// entries of the replicated log and the records of the node's delivery journal. Its outputs are
+// messages, deliveries, settlements, steps and events. It does no I/O, reads no clock and starts no
+// goroutines. A Deriver is not safe for concurrent use.
 //
-// Words: a record is one committed entry; a journal record is one line of the delivery journal; a loss is a run
-// of queue offsets that is known to have existed and was not seen; a report is one record of a client's own trace
-// (RMQ_SYS_TRACE_TOPIC).
+// Some facts are not in any single record, so the Deriver keeps state to infer them. An offset
+// commit settles the range that starts at the previous commit or, for a group's first commit, at
+// the first offset delivered to the group. A delivery below the highest offset delivered so far is
+// a redelivery. A jump in a queue's offsets means that messages were lost. Save and Restore carry
+// this state across restarts, and the same log and journal always produce the same state.
 //
-// What is known without any record of its own: the range that a commit settles begins at the commit before it, and the
-// first one of a group at the first offset that was handed to the group; a delivery that goes over offsets a second
-// time is told apart from the first; a queue whose offsets jump has lost what lies between. All this is state, it
-// survives restarts through Save and Restore, and it is the same whoever derives it from the same log and journal.
+// A value that cannot be determined is -1 or empty; it is never guessed. Each row is passed to the
+// Sink once, and the row and its strings are valid only during that call. Deriving a message does
+// not allocate. A damaged message, command or client trace report is counted, and everything before
+// it in the entry is still derived.
 //
-// Invariants: what cannot be known is -1 or empty, never guessed. A row is given to the Sink exactly once per record or
-// journal record; rows and their strings are valid only within the Sink's call. A message costs no allocation. A
-// damaged message, command or report is counted, and the rest of its entry is derived as far as lengths allow.
-//
-// Goroutines: none; a Deriver belongs to one goroutine.
-//
-// A half message stands in the half topic with a real topic; what is committed carries the commit's flag. Ends and
-// checks name the half message's place.
-//
-// A copy is parked when it stands in a parking topic with a real topic and a due time; it is fired when it stands in
-// one entry with the command that fires its due time, and nobody sent it. A cancel names the place of a parked copy.
-//
-// Files: deriver.go (both kinds of records), messages.go (message rows), timing.go (the timer's commands and copies),
-// transactions.go (ends and checks), commits.go (settlements of ranges), consumed.go (those of single messages),
-// clienttrace.go (parser of reports, fuzzed), reports.go (reports to steps), state.go (Save, Restore).
+// A copy is parked if it is in a parking topic and has a real topic and a due time. It is fired if
+// it has no producer and is in the same entry as the timer command that covers its due time. A half
+// message is in the half topic and has a real topic, and its committed copy has the commit flag.
+// Cancellations, transaction decisions and transaction checks identify a copy by its log position
+// rather than by message ID.
 package derive

@@ -13,8 +13,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// trails are what the members of a simulated group derive, each from what it shows, put together by position as the
-// store does.
+// trails collects the rows that each replica of a simulated broker group derives, merged by log position.
 type trails struct {
 	t        *testing.T
 	members  map[int]*derive.Deriver
@@ -26,7 +25,7 @@ type trails struct {
 
 func (all *trails) entry(member int, r entry.Record) {
 	d := all.members[member]
-	if last := all.last[member]; d == nil || r.Index > last+1 { // as the shipper does: behind a hole nothing is known
+	if last := all.last[member]; d == nil || r.Index > last+1 { // start with empty state after a hole in the log
 		d = derive.New(derive.Options{Broker: "broker-a"})
 		all.members[member] = d
 		if last > 0 {
@@ -52,7 +51,7 @@ func (all *trails) add(member int, m trail.StoredMessage) {
 	all.repeated++
 	m.Keys, before.Keys = nil, nil
 	if !same(&before, &m) {
-		all.t.Errorf("member %d derives another row for position %d:\n%+v\n%+v", member+1, m.Position, m, before)
+		all.t.Errorf("replica %d derived a different row for position %d:\n%+v\n%+v", member+1, m.Position, m, before)
 	}
 }
 
@@ -62,9 +61,9 @@ func same(a, b *trail.StoredMessage) bool {
 		a.ProducerGroup == b.ProducerGroup && a.AppendedMicros == b.AppendedMicros && a.StoredBytes == b.StoredBytes
 }
 
-// TestTheTrailTellsExactlyWhatHappened: across failovers, power losses, replaced members and deleted topics every
-// message that the log holds is in the trail once, at its place and with its producer, and nothing else is.
-func TestTheTrailTellsExactlyWhatHappened(t *testing.T) {
+// Across failovers, power losses, replaced replicas and deleted topics, the trail has exactly the
+// messages that are in the log, each with the right position and producer.
+func TestTrailMatchesLogAcrossFailovers(t *testing.T) {
 	messages, repeated, holes, terms := 0, 0, 0, 0
 	for seed := range uint64(failoverSeeds) {
 		all := &trails{t: t, members: map[int]*derive.Deriver{}, last: map[int]uint64{},
@@ -79,7 +78,7 @@ func TestTheTrailTellsExactlyWhatHappened(t *testing.T) {
 	}
 	t.Logf("%d messages, %d derived again, %d holes, %d leaders", messages, repeated, holes, terms)
 	if messages < 250*failoverSeeds || repeated < messages || terms < 2*failoverSeeds {
-		t.Error("the runs show too little")
+		t.Error("the simulation produced too few messages, repeats or leader changes")
 	}
 }
 
@@ -97,7 +96,7 @@ func (all *trails) compare(seed uint64, truth simulation.Truth) {
 		who, _, _ := strings.Cut(want.ID, "-")
 		got := simulation.Stored{ID: m.ID, Queue: m.QueueID, Offset: m.QueueOffset, Position: m.Position}
 		if got != want || m.Topic != truth.Topic || m.ProducerGroup != who {
-			all.t.Fatalf("seed %d: the trail says %+v of %s by %q, the log %+v of %s by %q", seed, got, m.Topic,
+			all.t.Fatalf("seed %d: the trail has %+v in %s from %q, but the log has %+v in %s from %q", seed, got, m.Topic,
 				m.ProducerGroup, want, truth.Topic, who)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Types of messages.
+// Values of trail.Message.Type.
 const (
 	TypeNormal      = "normal"
 	TypeFIFO        = "fifo"
@@ -22,22 +22,25 @@ const (
 	TypePriority    = "priority"
 )
 
-// LiteKey begins the key that finds the messages of a lite topic; behind it stands the lite topic's name.
+// LiteKey is the prefix of the synthetic key that finds the messages of a lite topic. The lite
+// topic's name follows it.
 const LiteKey = "lite:"
 
-// view is b as a string without a copy: for rows, whose strings are valid only within the Sink's call.
+// view returns b as a string without copying it. This is safe for rows, whose strings are valid
+// only during the Sink call.
 func view(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// beginMessages fills what all messages of an entry share.
+// beginMessages sets the fields that all messages of an entry share.
 func (d *Deriver) beginMessages(times journal.EntryTimes) {
 	m := &d.row.Message
 	m.Index, m.Term = d.record.Index, d.record.Term
 	m.Broker, m.Node = d.o.Broker, d.leader
-	m.AppendedMicros, m.SyncedMicros, m.AckedMicros = d.batch, times.SyncedMicros, times.AckedMicros
+	m.AppendedMicros, m.SyncedMicros, m.AckedMicros = d.entryMicros, times.SyncedMicros, times.AckedMicros
 	m.CommittedMicros, m.Slowest = times.CommittedMicros, times.Slowest
 }
 
-// message derives one message row, and the steps that it reports when it belongs to a trace topic.
+// message derives one message row. For a message in a trace topic, it also derives the steps
+// reported in the body.
 func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
 	m := &d.row.Message
 	d.offsetID = message.AppendOffsetID(d.offsetID[:0], v.StoreHost(), v.Position())
@@ -45,9 +48,9 @@ func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
 	d.row.StoreKey = m.OffsetID[:len(m.OffsetID)-16]
 	t := d.describe(v, o)
 	d.context()
-	d.saw(t, m.QueueID, m.QueueOffset)
+	d.checkOffset(t, m.QueueID, m.QueueOffset)
 	d.out.Message(&d.row)
-	if t.reports {
+	if t.isTrace {
 		d.reports(v)
 	}
 	return nil
@@ -61,8 +64,8 @@ func (d *Deriver) describe(v message.View, o entry.Origin) *topic {
 	m.StoredBytes, m.BodyBytes, m.BodySum = uint32(len(v)), uint32(v.BodySize()), trail.BodySumOf(v.BodyCRC())
 	m.SysFlag, m.ReconsumeTimes, m.BornMicros = v.SysFlag(), v.ReconsumeTimes(), v.BornTime()*1000
 	m.ReceivedMicros = 0
-	if o.WaitedMicros != math.MaxUint32 { // the maximum means too long for the field, or unknown
-		m.ReceivedMicros = d.batch - int64(o.WaitedMicros)
+	if o.WaitedMicros != math.MaxUint32 { // MaxUint32 means overflow or unknown
+		m.ReceivedMicros = d.entryMicros - int64(o.WaitedMicros)
 	}
 	d.producer(o.ProducerRef, v)
 	d.properties(v)
@@ -70,14 +73,15 @@ func (d *Deriver) describe(v message.View, o entry.Origin) *topic {
 	return t
 }
 
-// producer fills who sent it. Without a definition only the address is known: the message itself holds it.
+// producer sets the producer fields. If the producer's definition is unknown, it sets only the
+// address, from the message's born host.
 func (d *Deriver) producer(ref uint32, v message.View) {
 	m := &d.row.Message
-	p := d.lastWho
+	p := d.lastProducer
 	if p == nil || p.Ref != ref {
 		p = d.producers[ref]
 		if p != nil {
-			d.lastWho = p
+			d.lastProducer = p
 		}
 	}
 	if p != nil {
@@ -92,13 +96,13 @@ func (d *Deriver) producer(ref uint32, v message.View) {
 	m.Language, m.Version, m.Protocol = "", "", ""
 }
 
-// properties fills what the message's properties say: one walk.
+// properties sets the fields that come from the message's properties, in a single pass.
 func (d *Deriver) properties(v message.View) {
 	m := &d.row.Message
 	m.ID, m.Tag, m.OriginID, m.Type = "", "", "", TypeNormal
 	m.Timing, m.RealTopic, m.RealQueueID, m.DueMicros, m.OriginTopic, d.rolled = "", "", 0, 0, "", false
 	m.ResentFrom, m.ResentBy, m.ResentChange, m.PopGroup = "", "", "", ""
-	d.keys, d.carried = d.keys[:0], trail.Carried{}
+	d.keys, d.traceProps = d.keys[:0], trail.Carried{}
 	lite := ""
 	if m.SysFlag&message.FlagTxMask != 0 {
 		m.Type = TypeTransaction
@@ -161,7 +165,7 @@ func (d *Deriver) properties(v message.View) {
 				m.Type = TypePriority
 			}
 		default:
-			d.carried.Take(name, value)
+			d.traceProps.Take(name, value)
 		}
 	}
 	if lite != "" {
@@ -177,7 +181,7 @@ func (d *Deriver) properties(v message.View) {
 }
 
 func (d *Deriver) splitKeys(value []byte) {
-	d.keys = d.keys[:0] // the last of equal properties wins, as in Java's map
+	d.keys = d.keys[:0] // if a property is repeated, the last one wins, as in Java's map
 	for len(value) > 0 {
 		var key []byte
 		key, value, _ = bytes.Cut(value, []byte{' '})
@@ -187,10 +191,10 @@ func (d *Deriver) splitKeys(value []byte) {
 	}
 }
 
-// context fills the trace context that the message brought.
+// context sets the fields of the incoming trace context.
 func (d *Deriver) context() {
 	m := &d.row.Message
-	x, ok := d.carried.Context()
+	x, ok := d.traceProps.Context()
 	if !ok {
 		m.TraceIn, m.ParentIn, m.TraceFlags, d.row.Carrier, d.row.RawTrace = "", "", 0, "", ""
 		return

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Sources and states of steps.
+// Values of Step.Source and Step.Status.
 const (
 	sourceClient = "client"
 	statusUnset  = "Unset"
@@ -15,15 +15,16 @@ const (
 	statusError  = "Error"
 )
 
-// consumeReturns are RocketMQ's ConsumeReturnType by ordinal; 0 is success.
+// consumeReturns holds the names of RocketMQ's ConsumeReturnType by ordinal. Ordinal 0 is success.
 var consumeReturns = [...]string{"", "TIME_OUT", "EXCEPTION", "RETURNNULL", "FAILED"}
 
-// reportsMax is the longest body that is looked at; clients write at most 128 000 bytes.
-const reportsMax = 4 << 20
+// maxReportBytes is the largest decompressed trace body that is parsed. Clients write at most
+// 128,000 bytes.
+const maxReportBytes = 4 << 20
 
-// reports derives the steps that a trace message reports.
+// reports derives the steps in a client trace message.
 func (d *Deriver) reports(v message.View) {
-	body, cut, err := d.inflater.Plain(v, reportsMax)
+	body, cut, err := d.inflater.Plain(v, maxReportBytes)
 	if err != nil || cut {
 		d.counters.BadReports++
 		return
@@ -33,25 +34,25 @@ func (d *Deriver) reports(v message.View) {
 
 func (d *Deriver) reported(r *report) {
 	s := &d.step
-	*s = trail.StoredStep{RecordedMicros: d.batch, Step: trail.Step{
+	*s = trail.StoredStep{RecordedMicros: d.entryMicros, Step: trail.Step{
 		ID: r.id, Topic: r.topic, Group: r.group, Client: d.row.ProducerClient, Addr: r.clientHost,
 		AtMicros:       micros(r.millis),
 		DurationMicros: unknown, Status: status(r.success), Source: sourceClient, Position: d.row.Position,
 	}}
 	if s.Addr == "" {
-		s.Addr = d.row.ProducerAddr // who reported; the report does not say where it happened
+		s.Addr = d.row.ProducerAddr // the report has no host, so use the address of the client that sent it
 	}
 	switch r.kind {
 	case reportPub:
 		s.Name, s.Attempt, s.Detail = trail.StepSend, 1, r.offsetID
-		s.DurationMicros = millisOf(r.costMillis)
+		s.DurationMicros = durationMicros(r.costMillis)
 		if r.success == isFalse {
 			s.Error = "FAILED"
 		}
 	case reportSubBefore:
-		d.began(r, s)
+		d.processStarted(r, s)
 	case reportSubAfter:
-		d.processed(r, s)
+		d.processEnded(r, s)
 	case reportEndTransaction:
 		s.Name, s.Detail = transactionStep(r.state), r.transactionID
 		if r.fromCheck {
@@ -70,18 +71,19 @@ func transactionStep(state string) string {
 	case "ROLLBACK_MESSAGE":
 		return "rollback"
 	}
-	return "end-transaction" // the client did not know yet
+	return "end-transaction" // the local transaction's state was still unknown
 }
 
-// began derives the start of a client's processing: a step without duration, until the client reports its end.
-func (d *Deriver) began(r *report, s *trail.StoredStep) {
+// processStarted derives a SubBefore report: a processing step that has no duration yet.
+func (d *Deriver) processStarted(r *report, s *trail.StoredStep) {
 	s.Name, s.Detail, s.Attempt = trail.StepProcess, r.requestID, attempt(r.retries)
-	d.pairs.put(r)
+	d.pending.put(r)
 }
 
-// processed derives a client's processing. Old clients say group, attempt and start only in the report before.
-func (d *Deriver) processed(r *report, s *trail.StoredStep) {
-	s.Name, s.Detail, s.DurationMicros = trail.StepProcess, r.requestID, millisOf(r.costMillis)
+// processEnded derives a SubAfter report. Older clients put the group, attempt and start time only
+// in the SubBefore report, so it takes them from there if it can.
+func (d *Deriver) processEnded(r *report, s *trail.StoredStep) {
+	s.Name, s.Detail, s.DurationMicros = trail.StepProcess, r.requestID, durationMicros(r.costMillis)
 	if r.code > 0 && r.code < int64(len(consumeReturns)) {
 		s.Error = consumeReturns[r.code]
 	}
@@ -89,7 +91,7 @@ func (d *Deriver) processed(r *report, s *trail.StoredStep) {
 	if r.millis >= 0 && r.costMillis >= 0 {
 		s.AtMicros = micros(r.millis - r.costMillis)
 	}
-	if b, ok := d.pairs.take(r.requestID, r.id); ok {
+	if b, ok := d.pending.take(r.requestID, r.id); ok {
 		s.Group, s.AtMicros, s.Attempt = b.group, micros(b.millis), attempt(b.retries)
 		if b.clientHost != "" {
 			s.Addr = b.clientHost
@@ -99,26 +101,26 @@ func (d *Deriver) processed(r *report, s *trail.StoredStep) {
 
 func attempt(retries int64) uint16 {
 	if retries < 0 || retries >= 0xFFFF {
-		return 0 // not known
+		return 0 // unknown
 	}
 	return uint16(retries) + 1
 }
 
 func micros(millis int64) int64 {
 	if millis < 0 || millis > 1<<52 {
-		return 0 // not known
+		return 0 // unknown
 	}
 	return millis * 1000
 }
 
-func millisOf(cost int64) int64 {
+func durationMicros(cost int64) int64 {
 	if cost < 0 || cost > 1<<40 {
 		return unknown
 	}
 	return cost * 1000
 }
 
-func status(t truth) string {
+func status(t optionalBool) string {
 	switch t {
 	case isTrue:
 		return statusOk
@@ -128,12 +130,12 @@ func status(t truth) string {
 	return statusUnset
 }
 
-// pairsMax bounds the started processings that are remembered until their end is reported; the oldest go first.
-const pairsMax = 1 << 14
+// maxPending limits the SubBefore reports that wait for their SubAfter. The oldest are evicted first.
+const maxPending = 1 << 14
 
-// begun is what a SubBefore said.
-type begun struct {
-	key        pairKey
+// pendingReport holds the fields of a SubBefore report.
+type pendingReport struct {
+	key        reportKey
 	millis     int64
 	retries    int64
 	group      string
@@ -141,32 +143,32 @@ type begun struct {
 	live       bool
 }
 
-type pairKey struct{ request, id string }
+type reportKey struct{ request, id string }
 
-// pairs is a ring of started processings.
-type pairs struct {
-	at   map[pairKey]int
-	ring []begun
+// pendingReports is a ring buffer of SubBefore reports, indexed by request ID and message ID.
+type pendingReports struct {
+	at   map[reportKey]int
+	ring []pendingReport
 	next int
 }
 
-func (p *pairs) put(r *report) {
+func (p *pendingReports) put(r *report) {
 	if r.requestID == "" {
 		return
 	}
-	p.add(begun{pairKey{strings.Clone(r.requestID), strings.Clone(r.id)}, r.millis, r.retries, strings.Clone(r.group),
+	p.add(pendingReport{reportKey{strings.Clone(r.requestID), strings.Clone(r.id)}, r.millis, r.retries, strings.Clone(r.group),
 		strings.Clone(r.clientHost), true})
 }
 
-func (p *pairs) add(b begun) {
+func (p *pendingReports) add(b pendingReport) {
 	if p.at == nil {
-		p.at = map[pairKey]int{}
+		p.at = map[reportKey]int{}
 	}
 	if i, ok := p.at[b.key]; ok {
 		p.ring[i] = b
 		return
 	}
-	if len(p.ring) < pairsMax {
+	if len(p.ring) < maxPending {
 		p.at[b.key] = len(p.ring)
 		p.ring = append(p.ring, b)
 		return
@@ -175,17 +177,17 @@ func (p *pairs) add(b begun) {
 		delete(p.at, old.key)
 	}
 	p.ring[p.next], p.at[b.key] = b, p.next
-	p.next = (p.next + 1) % pairsMax
+	p.next = (p.next + 1) % maxPending
 }
 
-func (p *pairs) take(request, id string) (begun, bool) {
-	k := pairKey{request, id}
+func (p *pendingReports) take(request, id string) (pendingReport, bool) {
+	k := reportKey{request, id}
 	i, ok := p.at[k]
 	if !ok {
-		return begun{}, false
+		return pendingReport{}, false
 	}
 	b := p.ring[i]
 	delete(p.at, k)
-	p.ring[i] = begun{}
+	p.ring[i] = pendingReport{}
 	return b, true
 }

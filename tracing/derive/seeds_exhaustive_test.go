@@ -2,5 +2,5 @@
 
 package derive_test
 
-// failoverSeeds is the number of seeds that TestTheTrailTellsExactlyWhatHappened runs.
+// failoverSeeds is the number of seeds that TestTrailMatchesLogAcrossFailovers runs.
 const failoverSeeds = 40

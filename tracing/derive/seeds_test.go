@@ -2,6 +2,6 @@
 
 package derive_test
 
-// failoverSeeds is the number of seeds that TestTheTrailTellsExactlyWhatHappened runs.
-// The exhaustive build tag raises it.
+// failoverSeeds is the number of seeds that TestTrailMatchesLogAcrossFailovers runs. The exhaustive
+// build tag raises it.
 const failoverSeeds = 10

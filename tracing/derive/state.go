@@ -6,16 +6,18 @@ import (
 	"fmt"
 )
 
-// ErrState is wrapped by all that Restore refuses.
+// ErrState is wrapped by every error that Restore returns.
 var ErrState = errors.New("derive: malformed state")
 
-// stateVersion is the first byte. FORMAT: varints and length-prefixed strings:
+// stateVersion is the first byte of the saved state. The rest consists of varints and
+// length-prefixed strings:
 //
 //	version 1 | now | producers: n, {ref, pos, six strings} | topics: n, {name, queues: n, {id, next, micros},
-//	groups: n, {name, places: n, {id, committed, acked, first, handed}}} | pairs: n, {request, id, millis, retries, group, host}
+//	groups: n, {name, progress: n, {id, committed, acked, first, delivered}}} |
+//	pending reports: n, {request, id, millis, retries, group, host}
 const stateVersion = 1
 
-// Save appends the state to dst. A Deriver that Restore made from it goes on as this one does.
+// Save appends the Deriver's state to dst. A Deriver restored from it produces the same rows as this one.
 func (d *Deriver) Save(dst []byte) []byte {
 	e := encoder{append(dst, stateVersion)}
 	e.ints(d.now, int64(len(d.producers)))
@@ -27,9 +29,9 @@ func (d *Deriver) Save(dst []byte) []byte {
 	for _, t := range d.topics {
 		e.topic(t)
 	}
-	e.ints(int64(len(d.pairs.at)))
-	for i := range d.pairs.ring { // from the oldest on
-		if b := &d.pairs.ring[(d.pairs.next+i)%len(d.pairs.ring)]; b.live {
+	e.ints(int64(len(d.pending.at)))
+	for i := range d.pending.ring { // oldest first
+		if b := &d.pending.ring[(d.pending.next+i)%len(d.pending.ring)]; b.live {
 			e.texts(b.key.request, b.key.id)
 			e.ints(b.millis, b.retries)
 			e.texts(b.group, b.clientHost)
@@ -38,11 +40,11 @@ func (d *Deriver) Save(dst []byte) []byte {
 	return e.b
 }
 
-// Restore makes a Deriver from what Save gave.
+// Restore creates a Deriver from the output of Save.
 func Restore(o Options, state []byte) (*Deriver, error) {
 	d := New(o)
 	if len(state) == 0 || state[0] != stateVersion {
-		return nil, fmt.Errorf("%w: version %v, this one knows %d", ErrState, state[:min(1, len(state))], stateVersion)
+		return nil, fmt.Errorf("%w: unsupported version %v, want %d", ErrState, state[:min(1, len(state))], stateVersion)
 	}
 	s := decoder{b: state[1:]}
 	d.now = s.int()
@@ -58,12 +60,12 @@ func Restore(o Options, state []byte) (*Deriver, error) {
 		s.topic(d.newTopic(s.text()))
 	}
 	for range s.count() {
-		b := begun{key: pairKey{s.text(), s.text()}, live: true}
+		b := pendingReport{key: reportKey{s.text(), s.text()}, live: true}
 		b.millis, b.retries, b.group, b.clientHost = s.int(), s.int(), s.text(), s.text()
-		d.pairs.add(b)
+		d.pending.add(b)
 	}
 	if s.err == nil && len(s.b) > 0 {
-		s.err = fmt.Errorf("%w: %d bytes behind its end", ErrState, len(s.b))
+		s.err = fmt.Errorf("%w: %d trailing bytes", ErrState, len(s.b))
 	}
 	if s.err != nil {
 		return nil, s.err
@@ -96,12 +98,12 @@ func (e *encoder) topic(t *topic) {
 		e.texts(name)
 		e.ints(int64(len(places)))
 		for id, p := range places {
-			e.ints(int64(id), p.committed, p.acked, p.first, p.handed)
+			e.ints(int64(id), p.committed, p.acked, p.first, p.delivered)
 		}
 	}
 }
 
-// decoder reads what encoder wrote; after the first error it gives zeros.
+// decoder reads the output of encoder. After the first error it returns zero values.
 type decoder struct {
 	b   []byte
 	err error
@@ -109,7 +111,7 @@ type decoder struct {
 
 func (d *decoder) fail(what string) {
 	if d.err == nil {
-		d.err = fmt.Errorf("%w: %s is cut, %d bytes left", ErrState, what, len(d.b))
+		d.err = fmt.Errorf("%w: %s is truncated (%d bytes left)", ErrState, what, len(d.b))
 	}
 	d.b = nil
 }
@@ -124,11 +126,11 @@ func (d *decoder) int() int64 {
 	return v
 }
 
-// count is the length of a list; each element takes at least one byte.
+// count reads the length of a list. Each element takes at least one byte, which bounds a valid length.
 func (d *decoder) count() int {
 	n := d.int()
 	if n < 0 || n > int64(len(d.b)) {
-		d.fail(fmt.Sprintf("a list of %d", n))
+		d.fail(fmt.Sprintf("a list of %d elements", n))
 		return 0
 	}
 	return int(n)
@@ -137,7 +139,7 @@ func (d *decoder) count() int {
 func (d *decoder) text() string {
 	n, width := binary.Uvarint(d.b)
 	if width <= 0 || n > uint64(len(d.b)-width) {
-		d.fail("a text")
+		d.fail("a string")
 		return ""
 	}
 	s := string(d.b[width : width+int(n)])
@@ -151,11 +153,11 @@ func (d *decoder) topic(t *topic) {
 		t.queues[id] = &queue{next: d.int(), micros: d.int()}
 	}
 	for range d.count() {
-		places := map[int32]*place{}
+		places := map[int32]*progress{}
 		t.groups[d.text()] = places
 		for range d.count() {
 			id := int32(d.int())
-			places[id] = &place{d.int(), d.int(), d.int(), d.int()}
+			places[id] = &progress{d.int(), d.int(), d.int(), d.int()}
 		}
 	}
 }

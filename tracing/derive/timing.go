@@ -9,13 +9,14 @@ import (
 
 const sourceBroker = "broker"
 
-// propRolls is how often a message was parked again, RocketMQ's name.
+// propRolls is RocketMQ's property for the number of times that a message was parked again.
 const propRolls = "TIMER_ROLL_TIMES"
 
-const dueMax = 9_999_999_999_999 // ms; the year 2286, as the timer's
+const maxDueMillis = 9_999_999_999_999 // in Unix milliseconds (the year 2286); the same limit as the timer's
 
-// timer derives a command of the timer. A fire says nothing of its own: what it fires stands in the same entry. A
-// cancel names a place, not a message: who reads the trail knows which copy was parked there.
+// timer derives a timer command. A fire command produces no row; it is kept to classify the
+// messages in the same entry. A cancel command produces a step that has the parked copy's log
+// position but no message ID, so queries match it by position.
 func (d *Deriver) timer(k entry.Kind, body []byte) error {
 	if k == entry.KindTimerFire {
 		f, err := entry.DecodeTimerFire(body)
@@ -26,24 +27,25 @@ func (d *Deriver) timer(k entry.Kind, body []byte) error {
 	if err != nil {
 		return err
 	}
-	d.step = trail.StoredStep{RecordedMicros: d.batch, Step: trail.Step{
-		Name: trail.StepCancel, Client: view(client), AtMicros: d.batch, Status: statusOk, Source: sourceBroker,
+	d.step = trail.StoredStep{RecordedMicros: d.entryMicros, Step: trail.Step{
+		Name: trail.StepCancel, Client: view(client), AtMicros: d.entryMicros, Status: statusOk, Source: sourceBroker,
 		Position: d.record.Pos, Broker: d.o.Broker, Place: place.Pos,
 	}}
 	d.out.Step(&d.step)
 	return nil
 }
 
-// timing says what a copy has to do with the timer. Retries and dead letters keep what an earlier firing left in their
-// properties: only what is parked, and what comes in one entry with the command that fires it, is called so.
+// timing classifies a copy as parked, fired, half or none of these, and clears the fields that do
+// not apply. Properties alone are not enough, because retries and dead letters inherit the timer
+// properties of earlier copies.
 func (d *Deriver) timing(o entry.Origin) {
 	m := &d.row.Message
 	m.TakePopGroup()
 	if m.OriginTopic != "" && m.Owner() == "" && !trail.Parks(m.Topic) {
-		m.OriginTopic = "" // somebody consumed a retry and sent it on with its properties
+		m.OriginTopic = "" // a consumer forwarded a retry along with its properties
 	}
 	if m.ReconsumeTimes > 0 || m.Owner() == "" || m.Dead() {
-		m.ResentFrom, m.ResentBy, m.ResentChange = "", "", "" // later retries keep the properties of what was resent
+		m.ResentFrom, m.ResentBy, m.ResentChange = "", "", "" // later retries inherit these properties from the resent copy
 	}
 	switch {
 	case trail.Parks(m.Topic) && m.RealTopic != "" && m.DueMicros > 0:
@@ -53,27 +55,27 @@ func (d *Deriver) timing(o entry.Origin) {
 		}
 	case m.TransactionTiming() != "":
 		m.Timing, m.DueMicros = m.TransactionTiming(), 0
-	case d.fires(m, o):
+	case d.isFired(m, o):
 		m.Timing = trail.TimingFired
 	default:
 		m.RealTopic, m.RealQueueID, m.DueMicros = "", 0, 0
 	}
 	if m.OriginTopic != "" && m.Type == TypeDelay {
-		m.Type = TypeNormal // a retry waits by a delay level
+		m.Type = TypeNormal // retries use a delay level but are not delayed messages
 	}
 }
 
-// fires says whether a copy was stored by the entry's fire: nobody sent it.
-func (d *Deriver) fires(m *trail.Message, o entry.Origin) bool {
+// isFired reports whether the copy was created by the entry's fire command rather than sent by a producer.
+func (d *Deriver) isFired(m *trail.Message, o entry.Origin) bool {
 	due := m.DueMicros / 1000
 	return d.fire.To.Due > 0 && o.ProducerRef == 0 && m.Topic == m.RealTopic && due >= d.fire.From.Due &&
 		due <= d.fire.To.Due
 }
 
-// dueMicros reads a due time; 0: it is none.
+// dueMicros parses a due time in milliseconds and returns it in microseconds, or 0 if it is invalid.
 func dueMicros(value []byte) int64 {
 	due, err := strconv.ParseInt(view(value), 10, 64)
-	if err != nil || due < 0 || due > dueMax {
+	if err != nil || due < 0 || due > maxDueMillis {
 		return 0
 	}
 	return due * 1000

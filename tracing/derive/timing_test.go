@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-const due = int64(1_795_000_000_000) // ms
+const due = int64(1_795_000_000_000) // Unix milliseconds
 
 func fire(from, to timer.Cursor, count int64) derivetest.Command {
 	return derivetest.Command{Kind: entry.KindTimerFire, Body: entry.AppendTimerFire(nil, from, to, count)}
@@ -22,14 +22,13 @@ func cancel(place timer.Cursor) derivetest.Command {
 	return derivetest.Command{Kind: entry.KindTimerCancel, Body: entry.AppendTimerCancel(nil, place, "shop-7")}
 }
 
-// waits are the properties of a parked message.
-func waits(topic string, queue int, more ...string) []string {
+// parkedProps returns the properties of a parked message.
+func parkedProps(topic string, queue int, more ...string) []string {
 	return append(more, "REAL_TOPIC", topic, "REAL_QID", strconv.Itoa(queue),
 		"TIMER_OUT_MS", strconv.FormatInt(due, 10))
 }
 
-// TestEachCopySaysWhatItIs: rows of the stored copies of a message, as the broker stores them.
-func TestEachCopySaysWhatItIs(t *testing.T) {
+func TestCopyTiming(t *testing.T) {
 	retry := []string{"RETRY_TOPIC", "orders", "ORIGIN_MESSAGE_ID", "7F00000100002A9F0000000000000030", "WAIT", "false",
 		"DELAY", "3"}
 	span := [2]timer.Cursor{{Due: due - 5000, Pos: 1}, {Due: due, Pos: 99}}
@@ -48,46 +47,46 @@ func TestEachCopySaysWhatItIs(t *testing.T) {
 	}{
 		{"sent", nil, derivetest.Message{Topic: "orders", Producer: 7},
 			row{kind: derive.TypeNormal, to: "orders", user: "orders"}},
-		{"delayed by a level waits", nil,
+		{"parked with a delay level", nil,
 			derivetest.Message{Topic: "SCHEDULE_TOPIC_XXXX", Queue: 2, Producer: 7,
-				Properties: waits("orders", 5, "DELAY", "3")},
+				Properties: parkedProps("orders", 5, "DELAY", "3")},
 			row{trail.TimingParked, "orders", "", derive.TypeDelay, 5, due * 1000, "orders", "orders", "", false}},
-		{"scheduled waits", nil,
+		{"parked with a delivery time", nil,
 			derivetest.Message{Topic: "rmq_sys_wheel_timer", Producer: 7,
-				Properties: waits("orders", 0, "TIMER_DELIVER_MS", "1795000000000")},
+				Properties: parkedProps("orders", 0, "TIMER_DELIVER_MS", "1795000000000")},
 			row{trail.TimingParked, "orders", "", derive.TypeDelay, 0, due * 1000, "orders", "orders", "", false}},
-		{"rolled waits on", nil,
-			derivetest.Message{Topic: "rmq_sys_wheel_timer", Properties: waits("orders", 0, "TIMER_ROLL_TIMES", "2")},
+		{"rolled", nil,
+			derivetest.Message{Topic: "rmq_sys_wheel_timer", Properties: parkedProps("orders", 0, "TIMER_ROLL_TIMES", "2")},
 			row{trail.TimingRolled, "orders", "", derive.TypeNormal, 0, due * 1000, "orders", "orders", "", false}},
 		{"fired", []derivetest.Command{fire(span[0], span[1], 1)},
 			derivetest.Message{Topic: "orders", Queue: 5,
-				Properties: waits("orders", 5, "TIMER_DELIVER_MS", "1795000000000")},
+				Properties: parkedProps("orders", 5, "TIMER_DELIVER_MS", "1795000000000")},
 			row{trail.TimingFired, "orders", "", derive.TypeDelay, 5, due * 1000, "orders", "orders", "", false}},
-		{"sent in the entry of a fire, with another's properties", []derivetest.Command{fire(span[0], span[1], 1)},
-			derivetest.Message{Topic: "orders", Producer: 7, Properties: waits("orders", 5)},
+		{"sent by a producer in the same entry as a fire command", []derivetest.Command{fire(span[0], span[1], 1)},
+			derivetest.Message{Topic: "orders", Producer: 7, Properties: parkedProps("orders", 5)},
 			row{kind: derive.TypeNormal, to: "orders", user: "orders"}},
-		{"of another fire", []derivetest.Command{fire(span[0], timer.Cursor{Due: due - 1}, 1)},
-			derivetest.Message{Topic: "orders", Properties: waits("orders", 5)},
+		{"due outside the fired range", []derivetest.Command{fire(span[0], timer.Cursor{Due: due - 1}, 1)},
+			derivetest.Message{Topic: "orders", Properties: parkedProps("orders", 5)},
 			row{kind: derive.TypeNormal, to: "orders", user: "orders"}},
-		{"a retry waits", nil,
+		{"parked retry", nil,
 			derivetest.Message{Topic: "SCHEDULE_TOPIC_XXXX", Retries: 1,
-				Properties: waits("%RETRY%billing", 0, retry...)},
+				Properties: parkedProps("%RETRY%billing", 0, retry...)},
 			row{trail.TimingParked, "%RETRY%billing", "orders", derive.TypeNormal, 0, due * 1000, "%RETRY%billing",
 				"orders", "billing", false}},
-		{"a retry is fired", []derivetest.Command{fire(span[0], span[1], 1)},
-			derivetest.Message{Topic: "%RETRY%billing", Retries: 1, Properties: waits("%RETRY%billing", 0, retry...)},
+		{"fired retry", []derivetest.Command{fire(span[0], span[1], 1)},
+			derivetest.Message{Topic: "%RETRY%billing", Retries: 1, Properties: parkedProps("%RETRY%billing", 0, retry...)},
 			row{trail.TimingFired, "%RETRY%billing", "orders", derive.TypeNormal, 0, due * 1000, "%RETRY%billing",
 				"orders", "billing", false}},
-		{"a dead letter keeps what its last firing left", nil,
+		{"dead letter with inherited timer properties", nil,
 			derivetest.Message{Topic: "%DLQ%billing", Retries: 17,
-				Properties: waits("%RETRY%billing", 0, "RETRY_TOPIC", "orders", "DELAY", "0")},
+				Properties: parkedProps("%RETRY%billing", 0, "RETRY_TOPIC", "orders", "DELAY", "0")},
 			row{kind: derive.TypeNormal,
 				origin: "orders", to: "%DLQ%billing", user: "orders", owner: "billing", dead: true}},
 		{"parked without a due time", nil,
 			derivetest.Message{Topic: "SCHEDULE_TOPIC_XXXX", Properties: []string{"REAL_TOPIC", "orders", "REAL_QID",
 				"1", "TIMER_OUT_MS", "-3"}},
 			row{kind: derive.TypeNormal, to: "SCHEDULE_TOPIC_XXXX", user: "SCHEDULE_TOPIC_XXXX"}},
-		{"a consumed retry that was sent on elsewhere", nil,
+		{"retry forwarded to another topic", nil,
 			derivetest.Message{Topic: "shipments", Producer: 7, Properties: retry[:2]},
 			row{kind: derive.TypeNormal, to: "shipments", user: "shipments"}},
 	} {
@@ -107,10 +106,10 @@ func TestEachCopySaysWhatItIs(t *testing.T) {
 	}
 }
 
-// TestACopyOfARowSaysNothingOfTheOneBefore: the row is used again.
-func TestACopyOfARowSaysNothingOfTheOneBefore(t *testing.T) {
+// The row is reused, so no field may carry over from the previous message.
+func TestRowReuse(t *testing.T) {
 	r := derivetest.NewLog().Append(1, nil,
-		derivetest.Message{Topic: "SCHEDULE_TOPIC_XXXX", Properties: waits("%RETRY%g", 3, "RETRY_TOPIC", "orders")},
+		derivetest.Message{Topic: "SCHEDULE_TOPIC_XXXX", Properties: parkedProps("%RETRY%g", 3, "RETRY_TOPIC", "orders")},
 		derivetest.Message{Topic: "orders"})
 	m := derived(t, derive.New(options), r).Messages[1]
 	if m.Timing+m.RealTopic+m.OriginTopic != "" || m.RealQueueID != 0 || m.DueMicros != 0 {
@@ -118,8 +117,8 @@ func TestACopyOfARowSaysNothingOfTheOneBefore(t *testing.T) {
 	}
 }
 
-// TestRetriesWithoutAKeyAreOneMessage: their identity is the offset id of the first copy.
-func TestRetriesWithoutAKeyAreOneMessage(t *testing.T) {
+// A retry without UNIQ_KEY is identified by the offset message ID of the first copy.
+func TestRetryIdentityWithoutUniqKey(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	first := derived(t, d, l.Append(1, nil, derivetest.Message{Topic: "orders"})).Messages[0]
 	retry := derived(t, d,
@@ -130,7 +129,7 @@ func TestRetriesWithoutAKeyAreOneMessage(t *testing.T) {
 	}
 }
 
-func TestACancelIsAStepOfAPlace(t *testing.T) {
+func TestCancelStep(t *testing.T) {
 	r := derivetest.NewLog().Append(77, []derivetest.Command{cancel(timer.Cursor{Due: due, Pos: 4711})})
 	got := derived(t, derive.New(options), r).Steps
 	want := trail.StoredStep{RecordedMicros: 77,
@@ -154,7 +153,7 @@ func TestDamagedTimerCommandsAreCounted(t *testing.T) {
 func TestTimedCopiesDoNotAllocate(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	parked := derivetest.Message{Topic: "SCHEDULE_TOPIC_XXXX", ID: "7F00000100002A9F",
-		Properties: waits("%RETRY%billing", 0, "RETRY_TOPIC", "orders", "DELAY", "3")}
+		Properties: parkedProps("%RETRY%billing", 0, "RETRY_TOPIC", "orders", "DELAY", "3")}
 	fired := parked
 	fired.Topic = "%RETRY%billing"
 	commands := []derivetest.Command{fire(timer.Cursor{}, timer.Cursor{Due: due}, 1),
@@ -170,8 +169,9 @@ func TestTimedCopiesDoNotAllocate(t *testing.T) {
 	}
 }
 
-// TestOnlyTheResentCopySaysSo: retries of it have its properties, and so has what somebody consumed and sent on.
-func TestOnlyTheResentCopySaysSo(t *testing.T) {
+// Only the resent copy has the Resent fields, although its retries and forwarded copies inherit the
+// properties.
+func TestResentFields(t *testing.T) {
 	properties := []string{"RETRY_TOPIC", "orders", "CONTRAIL_RESENT_FROM", "AAAA", "CONTRAIL_RESENT_BY", "li.wei",
 		"CONTRAIL_RESENT_CHANGE", "body"}
 	for _, c := range []struct {
@@ -189,7 +189,8 @@ func TestOnlyTheResentCopySaysSo(t *testing.T) {
 	}
 }
 
-// A dead letter that was resent to its lite topic is its group's copy; what somebody else sent there is nobody's.
+// A dead letter that is resent to its lite topic belongs to its group. A message that a producer
+// sent there has no owner.
 func TestResentCopiesInLiteTopics(t *testing.T) {
 	sent := []string{"__LITE_TOPIC", "anna", "ORIGIN_GROUP", "agents"}
 	for want, properties := range map[string][]string{"": sent, "agents": append(sent, "CONTRAIL_RESENT_FROM",
@@ -197,7 +198,7 @@ func TestResentCopiesInLiteTopics(t *testing.T) {
 		m := derived(t, derive.New(options), derivetest.NewLog().Append(1, nil,
 			derivetest.Message{Topic: "chats", Properties: properties})).Messages[0]
 		if m.Owner() != want || m.UserTopic() != "chats" || (m.ResentFrom != "") != (want != "") {
-			t.Errorf("%q is %q's: %+v", properties, m.Owner(), m)
+			t.Errorf("properties %q: got owner %q in %+v", properties, m.Owner(), m)
 		}
 	}
 }

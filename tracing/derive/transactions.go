@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Who decided a transaction, or that nobody did: details of its steps.
+// Values of Step.Detail that say what decided a transaction. They are stored in the trail.
 const (
 	byProducer  = "producer"
 	byCheck     = "check"
@@ -21,9 +21,9 @@ var decisions = map[entry.TxnDecision]string{entry.TxnCommit: trail.StepCommit, 
 var deciders = map[entry.TxnHow]string{entry.TxnByProducer: byProducer, entry.TxnByCheck: byCheck,
 	entry.TxnByLastCheck: byLastCheck, entry.TxnByAdmin: byAdmin}
 
-// ended derives the end of a transaction. Like a cancel it names the place of a copy: the half message's.
+// ended derives a transaction's decision. The step identifies the half message by its log position.
 func (d *Deriver) ended(e *entry.TxnEnd) error {
-	d.step = trail.StoredStep{RecordedMicros: d.batch, Step: trail.Step{
+	d.step = trail.StoredStep{RecordedMicros: d.entryMicros, Step: trail.Step{
 		Name: decisions[e.Decision], Client: e.Client, AtMicros: e.AtMillis * 1000, Status: statusOk,
 		Source: sourceBroker, Detail: deciders[e.How],
 		Position: d.record.Pos, Broker: d.o.Broker, Place: e.Position,
@@ -35,9 +35,9 @@ func (d *Deriver) ended(e *entry.TxnEnd) error {
 	return nil
 }
 
-// checked derives the question to a producer what became of a transaction.
+// checked derives a transaction check, in which the broker asks a producer for the transaction's state.
 func (d *Deriver) checked(c *entry.TxnCheck) error {
-	d.step = trail.StoredStep{RecordedMicros: d.batch, Step: trail.Step{
+	d.step = trail.StoredStep{RecordedMicros: d.entryMicros, Step: trail.Step{
 		Name: trail.StepCheck, Group: c.Group, Client: c.Client, AtMicros: c.AtMillis * 1000,
 		Attempt: attempt(int64(c.Times) - 1), Status: statusUnset,
 		Source: sourceBroker, Position: d.record.Pos, Broker: d.o.Broker, Place: c.Position,

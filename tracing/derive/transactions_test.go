@@ -20,8 +20,8 @@ func checked(c entry.TxnCheck) derivetest.Command {
 	return derivetest.Command{Kind: entry.KindTxnCheck, Body: entry.AppendTxnCheck(nil, &c)}
 }
 
-// TestTransactionalCopies: the half message is for its real topic, and so is what nobody decided; the committed one is
-// in it.
+// Half and discarded copies are hidden and have the real topic as their destination. The committed
+// copy is in that topic.
 func TestTransactionalCopies(t *testing.T) {
 	hidden := []string{"REAL_TOPIC", "orders", "REAL_QID", "3", "TRAN_MSG", "true", "PGROUP", "shop"}
 	type row struct {
@@ -38,13 +38,13 @@ func TestTransactionalCopies(t *testing.T) {
 			row{trail.TimingHalf, "orders", derive.TypeTransaction, "orders", "orders", 3, false, true}},
 		{"committed", derivetest.Message{Topic: "orders", SysFlag: message.FlagTxCommit},
 			row{"", "", derive.TypeTransaction, "orders", "orders", 0, true, false}},
-		{"given up", derivetest.Message{Topic: trail.DiscardTopic, Properties: hidden},
+		{"discarded", derivetest.Message{Topic: trail.DiscardTopic, Properties: hidden},
 			row{trail.TimingDiscarded, "orders", derive.TypeTransaction, "orders", "orders", 3, false, true}},
-		{"a retry of a committed one",
+		{"retry of a committed message",
 			derivetest.Message{Topic: "%RETRY%billing", Retries: 1, SysFlag: message.FlagTxCommit,
 				Properties: []string{"RETRY_TOPIC", "orders"}},
 			row{"", "", derive.TypeTransaction, "%RETRY%billing", "orders", 0, false, false}},
-		{"somebody's own message in the half topic", derivetest.Message{Topic: trail.HalfTopic},
+		{"message sent directly to the half topic", derivetest.Message{Topic: trail.HalfTopic},
 			row{"", "", derive.TypeNormal, trail.HalfTopic, trail.HalfTopic, 0, false, false}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -57,8 +57,7 @@ func TestTransactionalCopies(t *testing.T) {
 	}
 }
 
-// TestEndsAndChecksAreStepsOfAPlace: who decided, who was asked, and that nobody could be.
-func TestEndsAndChecksAreStepsOfAPlace(t *testing.T) {
+func TestTransactionSteps(t *testing.T) {
 	r := derivetest.NewLog().Append(77, []derivetest.Command{
 		checked(entry.TxnCheck{Offset: 5, Position: 4711, AtMillis: 6, Times: 2, Group: "shop", Client: "shop-7"}),
 		checked(entry.TxnCheck{Offset: 6, Position: 4800, AtMillis: 6, Times: 1, Group: "shop"}),
@@ -88,8 +87,8 @@ func TestEndsAndChecksAreStepsOfAPlace(t *testing.T) {
 	}
 }
 
-// TestWhatBecameOfSingleMessages: neighbours that were acknowledged are one row; what failed is no acknowledgement.
-func TestWhatBecameOfSingleMessages(t *testing.T) {
+// Consecutive acks are merged into one row, and failures have their own outcomes.
+func TestSingleMessageOutcomes(t *testing.T) {
 	acks := entry.PopAcks{Group: "billing", Topic: "orders", Client: "c1", QueueID: 2, AtMillis: 5,
 		Acks: []entry.PopAck{{Offset: 10}, {Offset: 11}, {Offset: 14}, {Offset: 12}}}
 	change := entry.PopChange{Group: "billing", Topic: "orders", Client: "c1", QueueID: 2,
@@ -129,8 +128,8 @@ func TestWhatBecameOfSingleMessages(t *testing.T) {
 	}
 }
 
-// TestAPopRetryIsItsGroups: its topic's name does not say where the group's ends.
-func TestAPopRetryIsItsGroups(t *testing.T) {
+// A pop retry's group comes from its property, because the topic name %RETRY%group_topic is ambiguous.
+func TestPopRetryOwner(t *testing.T) {
 	for _, c := range []struct {
 		topic, group  string
 		owner, origin string
@@ -145,12 +144,12 @@ func TestAPopRetryIsItsGroups(t *testing.T) {
 				derivetest.Message{Topic: c.topic, Retries: 1,
 					Properties: []string{"ORIGIN_GROUP", c.group}})).Messages[0]
 		if m.Owner() != c.owner || m.UserTopic() != map[bool]string{true: c.origin, false: c.topic}[c.origin != ""] {
-			t.Errorf("%s popped by %s: a copy of %q, of topic %q", c.topic, c.group, m.Owner(), m.UserTopic())
+			t.Errorf("%s popped by %s: got owner %q and topic %q", c.topic, c.group, m.Owner(), m.UserTopic())
 		}
 	}
 }
 
-func TestDamagedCommandsOfDeliveryAreCounted(t *testing.T) {
+func TestDamagedDeliveryCommands(t *testing.T) {
 	for _, k := range []entry.Kind{entry.KindTxnEnd, entry.KindTxnCheck, entry.KindPopAck, entry.KindPopChange,
 		entry.KindPopRevive, entry.KindSentBack} {
 		d, r := derive.New(options),

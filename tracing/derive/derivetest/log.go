@@ -1,7 +1,6 @@
-// Package derivetest makes logs, journals and rows for tests of the trail: a Log is a broker's log in memory whose
-// entries are formed as the broker forms them, Rows is a Sink that keeps copies.
-//
-// Goroutines: none; Log is safe for concurrent use, Rows is not.
+// Package derivetest provides fixtures for testing the trail. Log is an in-memory log whose entries
+// are encoded as the broker encodes them, and Rows is a Sink that keeps copies of its rows. Log is
+// safe for concurrent use; Rows is not.
 package derivetest
 
 import (
@@ -15,12 +14,12 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Message is one message to append; its queue offset and position are the log's to decide.
+// Message is a message to append. The Log assigns its queue offset and position.
 type Message struct {
 	Topic, ID, Tag, Keys string
 	Queue                int32
 	Body                 []byte
-	Properties           []string // name, value pairs besides ID, Tag and Keys
+	Properties           []string // name, value pairs in addition to ID, Tag and Keys
 	SysFlag              int32
 	Retries              int32
 	Producer             uint32
@@ -28,18 +27,18 @@ type Message struct {
 	WaitedMicros         uint32
 }
 
-// Log is a log in memory.
+// Log is an in-memory log.
 type Log struct {
 	mu      sync.Mutex
 	first   uint64
 	records []entry.Record
-	next    map[string]int64 // queue offsets
+	next    map[string]int64 // next offset of each queue
 	pos     int64
 	term    uint64
-	err     error // what Read answers, when set
+	err     error // if set, returned by Read
 }
 
-// StoreHost and BornHost are those of all messages.
+// StoreHost and BornHost are used for all messages.
 var (
 	StoreHost = netip.MustParseAddrPort("127.0.0.1:10911")
 	BornHost  = netip.MustParseAddrPort("10.0.0.7:40123")
@@ -47,7 +46,7 @@ var (
 
 const recordHeader = 48
 
-// NewLog is an empty log whose first entry has index 1.
+// NewLog returns an empty log whose first entry will have index 1.
 func NewLog() *Log { return &Log{first: 1, term: 1, next: map[string]int64{}} }
 
 // Command is one command of an entry.
@@ -56,15 +55,15 @@ type Command struct {
 	Body []byte
 }
 
-// Define is the command that gives a producer ref its meaning.
+// Define returns the command that defines a producer reference.
 func Define(p entry.Producer) Command {
 	return Command{entry.KindProducer, entry.AppendProducer(nil, &p)}
 }
 
-// Commit is the command that commits offsets.
+// Commit returns the command that commits offsets.
 func Commit(offsets ...entry.Offset) Command { return Command{entry.KindOffsets, encode(offsets)} }
 
-// Reset is the command that resets offsets.
+// Reset returns the command that resets offsets.
 func Reset(offsets ...entry.Offset) Command { return Command{entry.KindOffsetReset, encode(offsets)} }
 
 func encode(offsets []entry.Offset) (b []byte) {
@@ -74,7 +73,7 @@ func encode(offsets []entry.Offset) (b []byte) {
 	return b
 }
 
-// Append forms one entry and commits it.
+// Append encodes one entry and commits it.
 func (l *Log) Append(nowMicros int64, commands []Command, messages ...Message) entry.Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -113,7 +112,7 @@ func (m *Message) draft() *message.Draft {
 	}
 }
 
-// Raw appends an entry with any payload.
+// Raw appends an entry with an arbitrary payload.
 func (l *Log) Raw(payload []byte) entry.Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,8 +135,8 @@ func (l *Log) Drop(before uint64) {
 	l.records, l.first = l.records[n:], l.first+uint64(n)
 }
 
-// Truncate removes the entries behind index, as a crash may that the disk did not see them before; what comes next is
-// of the next term.
+// Truncate removes the entries after index and starts a new term. It simulates a crash that loses
+// entries that were not synced.
 func (l *Log) Truncate(index uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -157,28 +156,29 @@ func (l *Log) Truncate(index uint64) {
 	l.term++
 }
 
-// Fail makes reads answer an error; nil ends it.
+// Fail makes Read return err until Fail is called with nil.
 func (l *Log) Fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.err = err
 }
 
-// First is the oldest entry kept.
+// First returns the index of the oldest retained entry.
 func (l *Log) First() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.first
 }
 
-// Committed is the newest entry.
+// Committed returns the index of the newest entry.
 func (l *Log) Committed() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.first + uint64(len(l.records)) - 1
 }
 
-// Read gives entries from an index on, as the broker's log does: their data is valid only within the call.
+// Read calls f for the entries starting at index from. As in the broker's log, an entry's data is
+// valid only during the call.
 func (l *Log) Read(from uint64, maxBytes int, f func(entry.Record) error) (uint64, error) {
 	for read := 0; read < maxBytes; {
 		l.mu.Lock()

@@ -7,25 +7,25 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Overwritten is what stands in the place of a text after the call that it was valid in: no byte of it is UTF-8.
+// Overwritten is the byte that Overwrite fills buffers with. It never occurs in valid UTF-8.
 const Overwritten = 0xFF
 
-// Fleeting hands rows on as a deriver does: their texts stand in buffers that are overwritten after each call. A sink
-// that keeps one of them without copying it is found by what it then says.
-func Fleeting(to trail.Sink) trail.Sink { return fleeting{to} }
+// Transient returns a sink that passes rows to another sink and overwrites their strings after each
+// call, as a Deriver may. It exposes sinks that retain a string without copying it.
+func Fleeting(to trail.Sink) trail.Sink { return transient{to} }
 
-type fleeting struct{ to trail.Sink }
+type transient struct{ to trail.Sink }
 
-func (f fleeting) Message(m *trail.StoredMessage)       { lend(m.Clone(), f.to.Message) }
-func (f fleeting) Delivery(d *trail.StoredDelivery)     { lend(d.Clone(), f.to.Delivery) }
-func (f fleeting) Settlement(s *trail.StoredSettlement) { lend(s.Clone(), f.to.Settlement) }
-func (f fleeting) Step(s *trail.StoredStep)             { lend(s.Clone(), f.to.Step) }
-func (f fleeting) Happening(h *trail.Happening)         { lend(h.Clone(), f.to.Happening) }
+func (f transient) Message(m *trail.StoredMessage)       { lend(m.Clone(), f.to.Message) }
+func (f transient) Delivery(d *trail.StoredDelivery)     { lend(d.Clone(), f.to.Delivery) }
+func (f transient) Settlement(s *trail.StoredSettlement) { lend(s.Clone(), f.to.Settlement) }
+func (f transient) Step(s *trail.StoredStep)             { lend(s.Clone(), f.to.Step) }
+func (f transient) Happening(h *trail.Happening)         { lend(h.Clone(), f.to.Happening) }
 
-// lend calls f with a row of its own and overwrites the row's buffers afterwards.
+// lend moves the row's strings into temporary buffers, calls f, and then overwrites the buffers.
 func lend[T any](row *T, f func(*T)) {
 	var buffers [][]byte
-	eachText(reflect.ValueOf(row).Elem(), func(v reflect.Value) {
+	eachString(reflect.ValueOf(row).Elem(), func(v reflect.Value) {
 		b := []byte(v.String())
 		buffers = append(buffers, b)
 		v.SetString(unsafe.String(unsafe.SliceData(b), len(b)))
@@ -36,15 +36,15 @@ func lend[T any](row *T, f func(*T)) {
 	}
 }
 
-// Overwrite spoils a buffer whose time is over.
+// Overwrite fills a buffer that is no longer valid, so that any later use is noticed.
 func Overwrite(b []byte) {
 	for i := range b {
 		b[i] = Overwritten
 	}
 }
 
-// eachText calls f for every text of a row that can be set: those of its maps are the maps' own.
-func eachText(v reflect.Value, f func(reflect.Value)) {
+// eachString calls f for every non-empty string in a row, except those in maps.
+func eachString(v reflect.Value, f func(reflect.Value)) {
 	switch v.Kind() {
 	case reflect.String:
 		if v.Len() > 0 {
@@ -52,11 +52,11 @@ func eachText(v reflect.Value, f func(reflect.Value)) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			eachText(v.Field(i), f)
+			eachString(v.Field(i), f)
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			eachText(v.Index(i), f)
+			eachString(v.Index(i), f)
 		}
 	}
 }
