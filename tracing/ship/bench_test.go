@@ -13,8 +13,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/derive/derivetest"
 )
 
-// BenchmarkDeriveAndEncode is what a message costs the broker's process besides sending the block: entries of 64
-// messages of 1 KB as a remoting client sends them, every range of 32 delivered and acknowledged once.
+// BenchmarkDeriveAndEncode measures the CPU cost per message of deriving and encoding rows, excluding the
+// insert. Each entry has 64 messages of 1 KB, and there is one delivery per 32 messages.
 func BenchmarkDeriveAndEncode(b *testing.B) {
 	for name, properties := range map[string][]string{"derived": nil,
 		"traceparent": {"traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"}} {
@@ -56,14 +56,14 @@ func BenchmarkDeriveAndEncode(b *testing.B) {
 					d.Journal(&delivered, block)
 				}
 			}
-			// The machine may be busy with other things: what counts is this process's CPU.
+			// Report process CPU time too, because wall time is unreliable on a busy machine.
 			b.ReportMetric(float64(cpu(b)-before)/float64(n*each), "cpu-ns/message")
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(n*each), "ns/message")
 		})
 	}
 }
 
-// cpu is what the process has used.
+// cpu returns the CPU time that the process has used.
 func cpu(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

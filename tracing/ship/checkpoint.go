@@ -12,41 +12,43 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// boundary is a place in both sources.
+// boundary is a position between two blocks, in both the log and the journal.
 type boundary struct {
-	LogNext       uint64 `json:"logNext"`     // first entry behind it; 0: nothing read yet
-	LogPosition   int64  `json:"logPosition"` // where that entry begins
-	LogTerm       uint64 `json:"logTerm"`     // of the entry before it
-	LogMicros     int64  `json:"logMicros"`   // when the entry before it was formed
-	JournalNext   uint64 `json:"notesNext"`   // first journal record behind it
-	JournalMicros int64  `json:"notesMicros"` // of the newest journal record before it
-	TimesFrom     uint64 `json:"timesFrom"`   // journal records from here on hold times of entries behind it
+	LogNext       uint64 `json:"logNext"`     // index of the next entry; 0 if nothing has been read
+	LogPosition   int64  `json:"logPosition"` // log position of that entry
+	LogTerm       uint64 `json:"logTerm"`     // term of the previous entry
+	LogMicros     int64  `json:"logMicros"`   // time of the previous entry
+	JournalNext   uint64 `json:"notesNext"`   // sequence number of the next journal record
+	JournalMicros int64  `json:"notesMicros"` // time of the newest journal record before it
+	TimesFrom     uint64 `json:"timesFrom"`   // first journal record with times for unshipped entries
 }
 
-// checkpoint is what survives a restart besides the deriver's state.
+// checkpoint is the shipper's durable progress. The deriver's state is saved in a separate file.
 type checkpoint struct {
 	Version int `json:"version"`
-	// of the checkpoint: part of all tokens, so that a log made anew is not taken for the old one
+	// Incarnation is a random ID that is part of every token, so that a re-created log does not
+	// reuse old tokens.
 	Incarnation string   `json:"incarnation"`
 	Done        boundary `json:"done"`
-	// as Done, without what gave no rows since: where the next row of ship_log begins
+	// Logged is where the next ship_log row starts. It trails Done if the records since then
+	// produced no rows.
 	Logged      boundary  `json:"logged"`
-	Intent      *boundary `json:"intent"` // end of the block that is about to be written; nil: none
+	Intent      *boundary `json:"intent"` // end of the block being written; nil if there is none
 	Rows        uint64    `json:"rows"`
 	NotRecorded uint64    `json:"notRecorded"`
 }
 
 const (
-	checkpointName    = "ship.checkpoint"
-	checkpointVersion = 1
-	checkpointMax     = 1 << 20
-	stateMax          = 1 << 30
+	checkpointName     = "ship.checkpoint"
+	checkpointVersion  = 1
+	maxCheckpointBytes = 1 << 20
+	maxStateBytes      = 1 << 30
 )
 
-// loadCheckpoint reads the file; absent: a checkpoint before everything.
+// loadCheckpoint reads a checkpoint file. If the file does not exist, it returns an empty checkpoint.
 func loadCheckpoint(f vfs.FS, path string) (checkpoint, error) {
 	c := checkpoint{Version: checkpointVersion}
-	b, err := vfs.ReadFile(f, path, checkpointMax)
+	b, err := vfs.ReadFile(f, path, maxCheckpointBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
 	}
@@ -57,22 +59,22 @@ func loadCheckpoint(f vfs.FS, path string) (checkpoint, error) {
 		return c, fmt.Errorf("ship: checkpoint %s: %w", path, err)
 	}
 	if c.Version != checkpointVersion {
-		return c, fmt.Errorf("ship: checkpoint %s has version %d, this one knows %d", path, c.Version,
+		return c, fmt.Errorf("ship: checkpoint %s has unsupported version %d, want %d", path, c.Version,
 			checkpointVersion)
 	}
 	return c, nil
 }
 
-// Place is where shipping begins: everything before it is in the store.
+// Place is a position in the log at which shipping starts. Everything before it is already in the store.
 type Place struct {
-	Next     uint64 // entry
-	Position int64  // of it
-	Term     uint64 // of the entry before it
-	Micros   int64  // when that was formed
+	Next     uint64 // index of the next entry
+	Position int64  // log position of that entry
+	Term     uint64 // term of the previous entry
+	Micros   int64  // time of the previous entry
 }
 
-// Begin lets the shipper of a log that is new here begin at a place. The first member that ships the log of a larger
-// group goes by it, too.
+// Begin writes a checkpoint that makes the shipper of a log that is new on this node start at the given
+// position. In a replicated broker group, the position also becomes the first cut if the log has none.
 func Begin(f vfs.FS, dir string, at Place) error {
 	err := f.MkdirAll(dir)
 	if err != nil {
@@ -94,8 +96,12 @@ func (c *checkpoint) save(f vfs.FS, path string) error {
 	return nil
 }
 
-// The state file: magic 8 | next entry 8 | next journal record 8 | CRC-32C of the rest 4 | deriver's state. It may be
-// older than the checkpoint, never newer: what lies between is learned from the log and the journal again.
+// The state file has this layout, with sizes in bytes:
+//
+//	magic 8 | next entry 8 | next journal record 8 | CRC-32C of the rest 4 | deriver state
+//
+// It may be older than the checkpoint, but never newer. At startup, the records between the two are
+// replayed.
 const (
 	stateMagic  = "CTSHIP01"
 	stateHeader = 28
@@ -119,17 +125,17 @@ func (s *savedState) save(f vfs.FS, path string) error {
 	return nil
 }
 
-var errState = errors.New("ship: damaged state")
+var errState = errors.New("ship: invalid state file")
 
 func loadState(f vfs.FS, path string) (savedState, error) {
 	var s savedState
-	b, err := vfs.ReadFile(f, path, stateMax)
+	b, err := vfs.ReadFile(f, path, maxStateBytes)
 	if err != nil {
 		return s, err
 	}
 	if len(b) < stateHeader || string(b[:8]) != stateMagic ||
 		binary.LittleEndian.Uint32(b[24:]) != crc32.Checksum(b[stateHeader:], castagnoli) {
-		return s, fmt.Errorf("%w: %s of %d bytes", errState, path, len(b))
+		return s, fmt.Errorf("%w: %s (%d bytes) has a bad header or checksum", errState, path, len(b))
 	}
 	s.logNext, s.journalNext, s.deriver = binary.LittleEndian.Uint64(b[8:]), binary.LittleEndian.Uint64(b[16:]),
 		b[stateHeader:]

@@ -1,35 +1,39 @@
-// Package ship moves the trail: it tails the replicated log and the node's delivery journal from its own checkpoint,
-// derives rows, and writes them to the store in blocks. It is a consumer like any other and never stands on the way of
-// a message.
+// Package ship copies the trail into its store. A Shipper tails a broker group's log and the node's
+// delivery journal, derives rows from them, and writes the rows in blocks. It only reads what the
+// broker has already written, so a slow or unavailable store never blocks a message.
 //
-// Words: a block is the rows of a run of entries and a run of journal records; its token names both runs. The boundary
-// is where the next block begins. A hole is a run that could not be read any more: retention was faster, journal
-// records were lost. The intent is the block that is about to be written, in the checkpoint.
+// # Exactly-once shipping
 //
-// In a broker group of several members a Shipper is two parts: one ships the node's delivery journal, as ever; the
-// other ships the group's log while this member leads: that time is a leadership term. A cut is a block of the log as
-// all members agree on it by way of the store.
+// A block holds the rows of a range of log entries and a range of journal records. It is written
+// with one insert per table and then a row in ship_log, all under the same deduplication token.
+// Each table ignores a token that it has seen before, so a partly written block can be completed by
+// writing it again. That works only if the retry covers exactly the same range. The end of a block
+// must therefore be durable before its first row is written.
 //
-// Invariants: a block is written as rows, then its row of ship_log, then the checkpoint. Before it is written, the
-// checkpoint holds its exact runs, so that after a crash the same block is made again and the store knows its token:
-// nothing is missing and nothing is there twice, wherever the process dies. While the store is away the checkpoint
-// waits, nothing is read, and nothing blocks the broker's retention; what retention takes meanwhile is a hole and is
-// counted. recorded = stored + not recorded + in flight.
+// In a broker group with a single replica, the end of the block is saved in the local checkpoint,
+// as the intent. After a crash, the shipper rebuilds that block and writes it under the same token.
 //
-// A cut is decided once per number, whoever offers it; a block of the log is written only under its cut's token; a
-// member offers the next cut only when the block of its own last one is complete, and takes over by completing the
-// block of the newest one. So it does not matter who believes to lead, who sleeps and when they wake up. A follower
-// does not read the log.
+// In a replicated broker group, another node may have to complete the block, so the end is recorded
+// in the store instead, as a cut. Cuts are numbered, and the store keeps only the first proposal
+// for each number. A replica proposes cut n+1 only when the block of cut n is complete, and a new
+// leader starts by completing the newest cut. Correctness therefore does not depend on knowing who
+// the leader is: a stale leader either repeats an insert that the store ignores, or loses its next
+// proposal and stops. Each replica ships its own journal separately, using its checkpoint.
+// DESIGN.md has the details.
 //
-// Where readers ask before they read (Options.Hold), rows wait for them in a larger block: a store takes as long for a
-// few rows as for thousands. Flush has them written; the store's readers wait for it.
+// # Holes
 //
-// Memory is bounded: one block, the entry times that wait for their entries, and the deriver's state.
+// While the store is unavailable, the shipper retries the current block and reads nothing more. It
+// does not hold back log retention. Entries and journal records that are deleted before they are
+// read become a hole, which is recorded in ship_log. Everything that the broker recorded is thus
+// stored, counted as lost, or still waiting to be shipped.
 //
-// Goroutines: Run is one, and in a group of several members three while it leads; Status and Await may be called from
-// any. Await's callers wait on a channel.
+// # Batching and concurrency
 //
-// Files: shipper.go (Run, Status), gather.go (reading), times.go (entry times), write.go (writing, back-off),
-// flush.go (readers), yield.go (room for sends), checkpoint.go (both files), leadership.go (shipping the log of a group
-// of several members). DESIGN.md says why.
+// An insert costs about the same for a few rows as for thousands. If queries call Flush first,
+// Options.Hold lets rows accumulate into larger blocks. Memory use is limited to one block, the
+// pending entry times and the deriver's state.
+//
+// Run uses one goroutine, or up to three in a replicated broker group. Status, Await and Flush may
+// be called from any goroutine.
 package ship

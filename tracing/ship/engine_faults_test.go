@@ -24,7 +24,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-func counted(t testing.TB, conn driver.Conn, sql string) (n uint64) {
+func queryCount(t testing.TB, conn driver.Conn, sql string) (n uint64) {
 	t.Helper()
 	if err := conn.QueryRow(context.Background(), sql).Scan(&n); err != nil {
 		t.Fatalf("%s: %v", sql, err)
@@ -32,8 +32,8 @@ func counted(t testing.TB, conn driver.Conn, sql string) (n uint64) {
 	return n
 }
 
-// The engine dies again and again while it takes rows as fast as it can: nothing is missing, nothing is there twice.
-func TestTheEngineKilledUnderLoad(t *testing.T) {
+// The engine is killed repeatedly while it ingests at full speed. No row may be lost or duplicated.
+func TestEngineKilledUnderLoad(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	c := enginetest.Client(e)
@@ -41,7 +41,7 @@ func TestTheEngineKilledUnderLoad(t *testing.T) {
 	if err := store.Ready(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	w := newWorld(t)
+	w := newFixture(t)
 	s := w.shipper(t, func(o *Options) { o.Store, o.BlockRows, o.Linger = store, 2000, 50*time.Millisecond })
 	stop := run(s)
 	defer stop()
@@ -55,7 +55,7 @@ func TestTheEngineKilledUnderLoad(t *testing.T) {
 				w.schedule(10)
 			}
 		}
-		// Kill while blocks are on their way: some are there already, more are to come.
+		// Kill the engine when some blocks have been written and more are pending.
 		shipped := uint64(k * perKill)
 		for s.Status().RowsShipped <= shipped {
 			if err := awaitStep(s); err != nil {
@@ -77,14 +77,15 @@ func TestTheEngineKilledUnderLoad(t *testing.T) {
 		"count() FROM trail.steps WHERE name = 'cancel'":                                           uint64(turns),
 		"countIf(piece = 0) FROM trail.deliveries":                                                 uint64(turns),
 		"countIf(piece = 0) FROM trail.settlements":                                                uint64(turns),
-		// per turn a delivery, a commit, 10 parked, 9 fired, a cancel; a happening
+		// Each round has a delivery, a commit, 10 parked and 9 fired copies, and a cancel. There is
+		// one event at the end.
 		"sum(rows) FROM trail.ship_log":         uint64(w.sent + 22*turns + 1),
 		"sum(not_recorded) FROM trail.ship_log": 0,
 		"sum(count) FROM trail.rollup_minute WHERE step = 'store'": uint64(w.sent +
 			19*turns),
 		"count() FROM trail.happenings": 1,
 	} {
-		if got := counted(t, conn, "SELECT "+what); got != want {
+		if got := queryCount(t, conn, "SELECT "+what); got != want {
 			t.Errorf("%s: %d, want %d", what, got, want)
 		}
 	}
@@ -93,7 +94,7 @@ func TestTheEngineKilledUnderLoad(t *testing.T) {
 	}
 }
 
-// awaitStep waits for the shipper's next step forward.
+// awaitStep waits for the shipper's status to change.
 func awaitStep(s *Shipper) error {
 	s.mu.Lock()
 	changed := s.mu.changed
@@ -106,8 +107,8 @@ func awaitStep(s *Shipper) error {
 	}
 }
 
-// Three members over one real engine: leaders change, two lead at a time, processes die in the middle of a write, and
-// so does the engine. Every row is there once, in sums, too.
+// Three replicas ship to one real engine while leaders change, overlap and crash during writes, and
+// the engine crashes too. Every row must be stored once and counted once in the rollup.
 func TestLeadersChangeOverOneEngine(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
@@ -118,7 +119,7 @@ func TestLeadersChangeOverOneEngine(t *testing.T) {
 	c := newCluster(t, 3)
 	defer c.stop()
 	c.to, c.blockRows, c.linger = store, 500, 30*time.Millisecond
-	for _, m := range c.members {
+	for _, m := range c.replicas {
 		m.start(t)
 	}
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -126,29 +127,29 @@ func TestLeadersChangeOverOneEngine(t *testing.T) {
 	if testing.Short() {
 		turns = 12
 	}
-	for turn := range turns {
+	for pollStart := range turns {
 		c.lead(rng.IntN(3))
-		if turn%3 == 0 {
-			c.members[rng.IntN(3)].leads.Store(true)
+		if pollStart%3 == 0 {
+			c.replicas[rng.IntN(3)].leads.Store(true)
 		}
 		for range 20 {
 			c.work(10)
 			time.Sleep(time.Duration(rng.IntN(8)) * time.Millisecond)
 		}
-		m := c.members[rng.IntN(3)]
+		m := c.replicas[rng.IntN(3)]
 		m.deliver()
 		last, _ := store.LastCut(context.Background(), "broker-a", "g1")
 		for until := time.Now().Add(2 * time.Second); time.Now().Before(until); time.Sleep(
 			time.Duration(rng.IntN(50)) * time.Millisecond) {
-			if now, _ := store.LastCut(context.Background(), "broker-a", "g1"); now.Seq > last.Seq+uint64(turn%3) {
+			if now, _ := store.LastCut(context.Background(), "broker-a", "g1"); now.Seq > last.Seq+uint64(pollStart%3) {
 				break
 			}
 		}
-		if turn%2 == 0 {
+		if pollStart%2 == 0 {
 			m.kill()
 			m.start(t)
 		}
-		if turn == turns/2 {
+		if pollStart == turns/2 {
 			enginetest.Kill(t, e)
 		}
 	}
@@ -159,11 +160,11 @@ func TestLeadersChangeOverOneEngine(t *testing.T) {
 	want := c.derived(t)
 	commits := uint64(len(want.Settlements))
 	for _, s := range want.Settlements {
-		if s.From >= 0 { // where the first one began nobody knows
+		if s.From >= 0 { // the start of the first range is unknown
 			acked += s.To - s.From
 		}
 	}
-	delivered := uint64(c.members[0].delivered + c.members[1].delivered + c.members[2].delivered)
+	delivered := uint64(c.replicas[0].delivered + c.replicas[1].delivered + c.replicas[2].delivered)
 	for what, want := range map[string]uint64{
 		"count() FROM trail.messages":                                                   messages + reports,
 		"uniqExact(position) FROM trail.messages":                                       messages + reports,
@@ -176,15 +177,15 @@ func TestLeadersChangeOverOneEngine(t *testing.T) {
 		"sum(count) FROM trail.rollup_minute WHERE step = 'store' AND topic = 'orders'": messages,
 		"sum(count) FROM trail.rollup_minute WHERE step = 'ack'":                        uint64(acked),
 	} {
-		if got := counted(t, conn, "SELECT "+what); got != want {
+		if got := queryCount(t, conn, "SELECT "+what); got != want {
 			t.Errorf("%s: %d, want %d", what, got, want)
 		}
 	}
-	t.Logf("%d cuts by %d nodes", counted(t, conn, "SELECT max(seq) FROM trail.ship_cuts"),
-		counted(t, conn, "SELECT uniqExact(node) FROM trail.ship_log WHERE source = 'log'"))
+	t.Logf("%d cuts by %d nodes", queryCount(t, conn, "SELECT max(seq) FROM trail.ship_cuts"),
+		queryCount(t, conn, "SELECT uniqExact(node) FROM trail.ship_log WHERE source = 'log'"))
 }
 
-// host serves the engine to other nodes at an address, as the node that hosts it does.
+// host serves the engine to other nodes at addr.
 func host(t *testing.T, e *engine.Engine, addr string) *transport.Transport {
 	t.Helper()
 	return node(t, 1, addr, func(_ uint64, c net.Conn) { _ = e.ServeStream(context.Background(), c) })
@@ -204,9 +205,9 @@ func node(t *testing.T, id uint64, addr string, stream func(uint64, net.Conn)) *
 	return n
 }
 
-// A cluster without a ClickHouse server: the leader ships into another node's engine. That node goes away and comes
-// back, and the trail catches up.
-func TestTheTrailInAnotherNodesEngine(t *testing.T) {
+// The leader ships to an engine on another node. That node goes down and comes back, and the trail
+// catches up.
+func TestRemoteEngineOutage(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	near, conn := openStore(t, enginetest.Client(e), "trail")
@@ -225,26 +226,26 @@ func TestTheTrailInAnotherNodesEngine(t *testing.T) {
 	t.Cleanup(func() { _ = far.Close() })
 	c := newCluster(t, 2)
 	defer c.stop()
-	c.members[0].to, c.members[1].to = near, far
+	c.replicas[0].to, c.replicas[1].to = near, far
 	c.lead(1)
-	c.members[0].start(t)
-	c.members[1].start(t)
+	c.replicas[0].start(t)
+	c.replicas[1].start(t)
 	c.work(20)
-	c.members[1].deliver()
+	c.replicas[1].deliver()
 	c.await(t)
-	if err := one.Close(); err != nil { // the node is gone, and its streams with it
+	if err := one.Close(); err != nil { // this also closes its streams
 		t.Fatal(err)
 	}
 	for range 10 {
 		c.work(20)
-		c.members[1].deliver()
+		c.replicas[1].deliver()
 		time.Sleep(200 * time.Millisecond)
 	}
-	for until := time.Now().Add(enginetest.Timeout); c.members[1].shipper.Status().LastError == "" &&
+	for until := time.Now().Add(enginetest.Timeout); c.replicas[1].shipper.Status().LastError == "" &&
 		time.Now().Before(until); {
 		time.Sleep(10 * time.Millisecond)
 	}
-	if st := c.members[1].shipper.Status(); !strings.Contains(st.LastError, "stream to node 1") || st.LagEntries == 0 {
+	if st := c.replicas[1].shipper.Status(); !strings.Contains(st.LastError, "stream to node 1") || st.LagEntries == 0 {
 		t.Errorf("%+v", st)
 	}
 	host(t, e, addr)
@@ -253,11 +254,11 @@ func TestTheTrailInAnotherNodesEngine(t *testing.T) {
 		"countIf(topic = 'orders') FROM trail.messages":            uint64(c.sent),
 		"uniqExact(position) FROM trail.messages":                  uint64(c.sent) + c.log.Committed(),
 		"count() FROM trail.messages":                              uint64(c.sent) + c.log.Committed(),
-		"count() FROM trail.deliveries":                            uint64(c.members[1].delivered),
+		"count() FROM trail.deliveries":                            uint64(c.replicas[1].delivered),
 		"count() FROM trail.ship_log WHERE node NOT IN ('node-2')": 0,
 		"sum(not_recorded) FROM trail.ship_log":                    0,
 	} {
-		if got := counted(t, conn, "SELECT "+what); got != want {
+		if got := queryCount(t, conn, "SELECT "+what); got != want {
 			t.Errorf("%s: %d, want %d", what, got, want)
 		}
 	}
@@ -265,7 +266,7 @@ func TestTheTrailInAnotherNodesEngine(t *testing.T) {
 
 // schedule parks n messages, cancels the first and fires the others. Their IDs are unique if at least n messages
 // are sent between calls.
-func (w *world) schedule(n int) {
+func (w *fixture) schedule(n int) {
 	now := time.Now().UnixMicro()
 	due := now/1000 + 1
 	message := func(topic string, i int) derivetest.Message {

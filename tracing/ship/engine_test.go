@@ -16,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) { enginetest.Main(m) }
 
-// openStore is a store behind a client's options, and a connection to look into it.
+// openStore opens a store with the given client options, and a separate connection for inspecting it.
 func openStore(t testing.TB, c *ch.Options, database string) (*clickhouse.Store, driver.Conn) {
 	t.Helper()
 	o := clickhouse.Options{Addr: c.Addr[0], Database: database}
@@ -36,10 +36,10 @@ func openStore(t testing.TB, c *ch.Options, database string) (*clickhouse.Store,
 	return s, conn
 }
 
-// From send to visible, with the real engine and the real clock. The latency is only logged here;
-// TestAMessageIsVisibleSoonAfterItWasSent checks it on a fake clock.
-func TestTheWholeWay(t *testing.T) {
-	w := newWorld(t)
+// TestEndToEnd follows messages from the log to a query, using the real engine and clock. It only
+// logs the latency; TestShippingLatency checks it on a fake clock.
+func TestEndToEnd(t *testing.T) {
+	w := newFixture(t)
 	c := enginetest.Options(t)
 	store, _ := openStore(t, c, c.Auth.Database)
 	if err := store.Ready(t.Context()); err != nil {
@@ -49,7 +49,7 @@ func TestTheWholeWay(t *testing.T) {
 	store.Follow(s.Status)
 	stop := run(s)
 	defer stop()
-	await(t, s) // migrations are not part of the way
+	await(t, s) // exclude migrations from the measurement
 	best, worst := time.Hour, time.Duration(0)
 	for i := range 4 {
 		sent := time.Now()

@@ -6,30 +6,30 @@ import (
 	"time"
 )
 
-// wantedPoll is between two looks at the sources while somebody waits for rows.
-const wantedPoll = 5 * time.Millisecond
+// flushPoll is the polling interval while a Flush is waiting.
+const flushPoll = 5 * time.Millisecond
 
-// flushable is a lag that can be made good while a reader waits.
-const flushable = 3 * time.Second
+// maxFlushLag is the largest lag for which Flush waits.
+const maxFlushLag = 3 * time.Second
 
-// Flush has everything that was recorded until now written, and waits for it. Who holds rows back (Options.Hold) does
-// so only because readers call this first. It fails at once when the trail is far behind: then it is written without a
-// pause already.
+// Flush writes everything that has been recorded so far and waits until it is in the store. Queries
+// must call it first if Options.Hold is set. It fails immediately if the trail is far behind,
+// because the shipper is then already writing as fast as it can.
 func (s *Shipper) Flush(ctx context.Context) error {
 	now := time.Now().UnixMicro()
-	if lag := time.Duration(s.Status().LagMicros) * time.Microsecond; lag > flushable {
+	if lag := time.Duration(s.Status().LagMicros) * time.Microsecond; lag > maxFlushLag {
 		return fmt.Errorf("ship: the trail is %s behind", lag.Round(time.Second))
 	}
-	s.want(now)
+	s.requestFlush(now)
 	return s.Await(ctx, now)
 }
 
-// want says that somebody waits for all that was recorded until a time, µs.
-func (s *Shipper) want(micros int64) {
-	for was := s.wanted.Load(); was < micros && !s.wanted.CompareAndSwap(was, micros); was = s.wanted.Load() {
+// requestFlush asks both parts of the shipper to write everything recorded up to a time, in microseconds.
+func (s *Shipper) requestFlush(micros int64) {
+	for was := s.flushTo.Load(); was < micros && !s.flushTo.CompareAndSwap(was, micros); was = s.flushTo.Load() {
 	}
 	s.logShipping.Lock()
-	log := s.logShipping.now
+	log := s.logShipping.current
 	s.logShipping.Unlock()
 	for _, part := range []*Shipper{s, log} {
 		if part == nil {
@@ -42,35 +42,37 @@ func (s *Shipper) want(micros int64) {
 	}
 }
 
-// wants is until when somebody waits for rows. The part that ships the log goes by what the other one was asked.
-func (s *Shipper) wants() int64 {
+// flushTarget returns the latest time for which a flush was requested. The log part uses its
+// parent's value.
+func (s *Shipper) flushTarget() int64 {
 	if s.part == partLog {
-		return s.leadership.of.wanted.Load()
+		return s.leadership.parent.flushTo.Load()
 	}
-	return s.wanted.Load()
+	return s.flushTo.Load()
 }
 
-// shippedTo is up to when this part has said that everything is in the store.
+// shippedTo returns the time up to which this part has shipped everything.
 func (s *Shipper) shippedTo() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.mu.status.ShippedToMicros
 }
 
-// serves says that the block at hand is to be written for somebody who waits. It is worth it when it has all that is
-// waited for: under load there is always an entry whose times are not known yet. A store that is slow is left alone for
-// a while all the same.
-func (s *Shipper) serves(drained bool, turn time.Time) bool {
-	wanted := s.wants()
+// flushDue reports whether the current block should be written for a pending Flush. It waits until
+// the block reaches the requested time, so that one write is enough. It cannot wait for the sources
+// to be drained, because under load the newest entry is always waiting for its times. The pause
+// between writes to a slow store still applies.
+func (s *Shipper) flushDue(drained bool, pollStart time.Time) bool {
+	wanted := s.flushTarget()
 	if wanted <= s.shippedTo() || time.Since(s.wrote) < s.pace() {
 		return false
 	}
-	return s.through(drained, turn) >= wanted || time.Since(time.UnixMicro(wanted)) > s.o.Patience
+	return s.through(drained, pollStart) >= wanted || time.Since(time.UnixMicro(wanted)) > s.o.Patience
 }
 
-// holds notes what is readable as soon as somebody asks for it.
-func (s *Shipper) holds(drained bool, turn time.Time) {
+// updateHeld records the time up to which rows are either stored or ready to be written on the next Flush.
+func (s *Shipper) updateHeld(drained bool, pollStart time.Time) {
 	if s.hold() > 0 {
-		s.held.Store(s.through(drained, turn))
+		s.held.Store(s.through(drained, pollStart))
 	}
 }

@@ -15,13 +15,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Sizes of one read. The journal is read in small pieces: a block's end must fall between two reads.
+// Sizes of one read, in bytes. Journal reads are small because a block can end only between two of them.
 const (
-	logChunk   = 4 << 20
-	notesChunk = 64 << 10
+	logChunk     = 4 << 20
+	journalChunk = 64 << 10
 )
 
-// Why rows are missing.
+// Sources and reasons for holes. These values are stored in ship_log.
 const (
 	sourceLog       = trail.SourceLog
 	sourceJournal   = "notes"
@@ -32,14 +32,15 @@ const (
 
 var (
 	errFull = errors.New("ship: block is full")
-	errWait = errors.New("ship: entry waits for its times")
-	errEnd  = errors.New("ship: end of the intent")
+	errWait = errors.New("ship: entry is waiting for its times")
+	errEnd  = errors.New("ship: end of range")
 )
 
 func (s *Shipper) checkpointPath() string { return filepath.Join(s.o.Dir, checkpointName) }
 func (s *Shipper) statePath() string      { return filepath.Join(s.o.Dir, "ship.state") }
 
-// start loads checkpoint and state, and writes the block again that a crash may have left half written.
+// start loads the checkpoint and the deriver's state, and rewrites the block that a crash may have
+// left incomplete.
 func (s *Shipper) start(ctx context.Context) error {
 	if s.part == partLog {
 		return s.takeOver(ctx)
@@ -59,34 +60,36 @@ func (s *Shipper) start(ctx context.Context) error {
 		}
 	}
 	if to := s.saved.Intent; s.part == partJournal && to != nil && to.LogNext > s.saved.Done.LogNext {
-		// The group had one member when this block was begun: it holds entries, too, and ends as it began.
+		// The pending block was started when the group had a single replica, so it includes log
+		// entries. Complete it in that mode.
 		s.part = partAll
 		defer func() { s.part = partJournal }()
 	}
-	s.begin()
+	s.resetBlock()
 	if s.o.Journal != nil {
 		s.o.Journal.Flush()
 	}
-	if err := s.check(); err != nil {
+	if err := s.checkSources(); err != nil {
 		return err
 	}
-	if err := s.learn(); err != nil {
+	if err := s.restoreDeriver(); err != nil {
 		return err
 	}
-	s.tell(s.origin())
+	s.publish(s.initialShippedTo())
 	if s.saved.Intent == nil {
 		return nil
 	}
-	// What was read may be a checkpoint that only its own process saw: it must be there after a crash of the machine,
-	// too, before the store is told a token of it.
-	if err := s.persist(ctx, func(context.Context) error { return s.save() }); err != nil {
+	// The previous process may have died before the checkpoint was synced. Save it again, so that
+	// the intent survives a power failure once the store has seen its token.
+	if err := s.retry(ctx, func(context.Context) error { return s.save() }); err != nil {
 		return err
 	}
-	return s.repeat(ctx)
+	return s.redoIntent(ctx)
 }
 
-// origin is up to when everything is certainly in the store at the start; 0 when that is not known.
-func (s *Shipper) origin() int64 {
+// initialShippedTo returns the time up to which everything is known to be in the store at startup,
+// or 0 if that is unknown.
+func (s *Shipper) initialShippedTo() int64 {
 	done := &s.saved.Done
 	if done.LogMicros > 0 && s.part == partAll {
 		if s.o.Journal == nil {
@@ -95,13 +98,13 @@ func (s *Shipper) origin() int64 {
 		return max(0, min(done.LogMicros, done.JournalMicros)-1)
 	}
 	if s.logDrained() && (s.o.Journal == nil || s.at.JournalNext >= s.o.Journal.Flushed()) {
-		return time.Now().UnixMicro() - 1 // nothing was recorded yet; something may be, in the same µs
+		return time.Now().UnixMicro() - 1 // nothing to ship yet, but a record may still arrive in this microsecond
 	}
 	if s.part == partJournal {
 		return 0
 	}
 	origin, next, err := int64(0), s.at.LogNext, error(nil)
-	for err == nil && next <= s.o.Log.Committed() { // raft's own entries, which come first, have no time
+	for err == nil && next <= s.o.Log.Committed() { // skip raft's own entries, which have no time
 		next, err = s.o.Log.Read(next, logChunk, func(r entry.Record) error {
 			if m, _, ok := derive.EntryMicros(&r); ok && m > 0 {
 				origin = m - 1
@@ -113,15 +116,16 @@ func (s *Shipper) origin() int64 {
 	return origin
 }
 
-// begin starts an empty block at the boundary.
-func (s *Shipper) begin() {
+// resetBlock starts an empty block at the end of the last completed one.
+func (s *Shipper) resetBlock() {
 	s.block.Reset()
 	s.at, s.holes, s.began = s.saved.Done, nil, time.Time{}
 	s.sink.log, s.sink.journal = 0, 0
 }
 
-// check sees whether log and journal are those of the checkpoint.
-func (s *Shipper) check() error {
+// checkSources checks the checkpoint against the log and the journal, and corrects it where they no
+// longer match.
+func (s *Shipper) checkSources() error {
 	at := &s.at
 	fresh := at.LogNext == 0 && (s.part == partAll || at.JournalNext == 0)
 	if fresh && s.part == partAll {
@@ -130,7 +134,7 @@ func (s *Shipper) check() error {
 		return err
 	}
 	if s.o.Journal != nil {
-		s.checkNotes()
+		s.checkJournal()
 	}
 	s.saved.Done = *at
 	if fresh {
@@ -139,10 +143,10 @@ func (s *Shipper) check() error {
 	return nil
 }
 
-func (s *Shipper) checkNotes() {
+func (s *Shipper) checkJournal() {
 	at := &s.at
 	if flushed := s.o.Journal.Flushed(); at.JournalNext > flushed {
-		s.o.Logger.Warn("the delivery journal is not that of the checkpoint: shipping all of it",
+		s.o.Logger.Warn("the checkpoint is ahead of the delivery journal; shipping the journal from its start",
 			"checkpoint", at.JournalNext,
 			"end", flushed)
 		at.JournalNext = 0
@@ -155,8 +159,9 @@ func (s *Shipper) checkNotes() {
 	}
 }
 
-// checkTail finds entries that took the place of shipped ones: a log that acknowledges from the page cache may lose its
-// end when the machine dies, and goes on in a later term.
+// checkTail detects that shipped entries were replaced, and moves the position to the first
+// replacement. A log that acknowledges from the page cache can lose its tail in a power failure and
+// then reuse those indexes in a later term.
 func (s *Shipper) checkTail() error {
 	at := &s.at
 	if s.part == partJournal || at.LogNext <= 1 {
@@ -184,22 +189,23 @@ func (s *Shipper) checkTail() error {
 			return nil
 		})
 		if err != nil && !errors.Is(err, errEnd) {
-			return fmt.Errorf("ship: look for the log's new end: %w", err)
+			return fmt.Errorf("ship: search for replaced entries: %w", err)
 		}
 		if from == before {
 			break
 		}
 	}
-	s.o.Logger.Warn("the log's end was replaced: shipping goes on with the new entries", "checkpoint", at.LogNext,
+	s.o.Logger.Warn("the tail of the log was replaced; shipping continues with the new entries", "checkpoint", at.LogNext,
 		"term", at.LogTerm, "next", next)
 	at.LogNext, s.saved.Intent = next, nil
 	s.saved.Done = *at
 	return nil
 }
 
-// learn gives the deriver the state that it had at the boundary.
-func (s *Shipper) learn() error {
-	at, o := &s.saved.Done, s.deriving()
+// restoreDeriver rebuilds the deriver's state as of the checkpoint. If the state file is unusable,
+// it starts with empty state.
+func (s *Shipper) restoreDeriver() error {
+	at, o := &s.saved.Done, s.deriveOptions()
 	s.d = derive.New(o)
 	saved, err := loadState(s.o.FS, s.statePath())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -213,14 +219,14 @@ func (s *Shipper) learn() error {
 	}
 	gone := saved.logNext < at.LogNext && saved.logNext < s.o.Log.First()
 	if err == nil && (gone || saved.logNext > at.LogNext || saved.journalNext > at.JournalNext) {
-		err = fmt.Errorf("%w: it is of entry %d and journal record %d, the checkpoint of %d and %d, the log begins with %d",
+		err = fmt.Errorf("%w: state is at entry %d and journal record %d, checkpoint is at %d and %d, and the log starts at %d",
 			errState, saved.logNext, saved.journalNext, at.LogNext, at.JournalNext, s.o.Log.First())
 	}
 	if err == nil {
 		s.d, err = derive.Restore(o, saved.deriver)
 	}
 	if err != nil {
-		s.o.Logger.Warn("the deriver begins without what it knew: first ranges of groups and producers of old connections are not known",
+		s.o.Logger.Warn("cannot restore the shipper's state; rows may lack the producer of existing connections and the start of each group's next committed range",
 			"err", err)
 		s.d = derive.New(o)
 		return nil
@@ -228,11 +234,11 @@ func (s *Shipper) learn() error {
 	return s.replay(saved)
 }
 
-func (s *Shipper) deriving() derive.Options {
+func (s *Shipper) deriveOptions() derive.Options {
 	return derive.Options{Broker: s.o.Broker, Node: s.o.Node, LedBy: s.o.LedBy}
 }
 
-// replay derives what lies between the state and the boundary, for the state alone.
+// replay feeds the deriver the records between the saved state and the checkpoint, and discards the rows.
 func (s *Shipper) replay(saved savedState) error {
 	at := &s.saved.Done
 	if s.o.Journal != nil && saved.journalNext < at.JournalNext {
@@ -242,11 +248,11 @@ func (s *Shipper) replay(saved savedState) error {
 			if n.Seq >= at.JournalNext {
 				return errEnd
 			}
-			s.d.Journal(n, nowhere{})
+			s.d.Journal(n, discardSink{})
 			return nil
 		}, func(journal.Gap) error { return nil })
 		if err != nil && !errors.Is(err, errEnd) {
-			return fmt.Errorf("ship: read the journal again: %w", err)
+			return fmt.Errorf("ship: replay the journal: %w", err)
 		}
 	}
 	for next := saved.logNext; next < at.LogNext; {
@@ -256,8 +262,8 @@ func (s *Shipper) replay(saved savedState) error {
 			if r.Index >= at.LogNext {
 				return errEnd
 			}
-			if err := s.d.Record(&r, journal.EntryTimes{}, nowhere{}); err != nil {
-				s.o.Logger.Debug("derived again", "err", err)
+			if err := s.d.Record(&r, journal.EntryTimes{}, discardSink{}); err != nil {
+				s.o.Logger.Debug("skipping a damaged entry during replay", "err", err)
 			}
 			return nil
 		})
@@ -265,59 +271,61 @@ func (s *Shipper) replay(saved savedState) error {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("ship: read entries again: %w", err)
+			return fmt.Errorf("ship: replay the log: %w", err)
 		}
 	}
 	s.d.TakeLosses()
 	return nil
 }
 
-// repeat makes the block of the intent again and writes it with its token. When retention has taken some of its entries
-// it is asked for first; if it is not there, what is left of it goes under the same token: the store then has those
-// rows once, whether or not it had taken the block before, and the rest is a hole.
-func (s *Shipper) repeat(ctx context.Context) error {
+// redoIntent rebuilds the intent's block and writes it under its original token.
+//
+// If retention has deleted some of the block's entries, it first checks ship_log to see whether the
+// block is already complete. If not, it writes the remaining rows under the same token, so that
+// tables that already have the block ignore them, and records the deleted entries as a hole.
+func (s *Shipper) redoIntent(ctx context.Context) error {
 	to := *s.saved.Intent
 	if first := s.o.Log.First(); s.saved.Done.LogNext < first && s.saved.Done.LogNext < to.LogNext {
-		var there bool
-		err := s.persist(ctx, func(ctx context.Context) (err error) {
-			there, err = s.o.Store.Recorded(ctx, s.token(to))
+		var complete bool
+		err := s.retry(ctx, func(ctx context.Context) (err error) {
+			complete, err = s.o.Store.Recorded(ctx, s.token(to))
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		if there {
-			s.d = derive.New(s.deriving()) // what the block taught is gone
+		if complete {
+			s.d = derive.New(s.deriveOptions()) // the block cannot be replayed, so the state is stale
 			s.at = to
-			s.done(to)
+			s.finishBlock(to)
 			return nil
 		}
 	}
-	if err := s.repeatReading(to); err != nil {
+	if err := s.readIntent(to); err != nil {
 		return err
 	}
-	if err := s.told(func() error { return s.write(ctx, s.token(to)) }); err != nil {
+	if err := s.observed(func() error { return s.write(ctx, s.token(to)) }); err != nil {
 		return err
 	}
-	s.done(to)
+	s.finishBlock(to)
 	return nil
 }
 
-// repeatReading reads exactly the runs of the intent.
-func (s *Shipper) repeatReading(to boundary) error {
-	s.repeating = &to
-	defer func() { s.repeating = nil }()
-	s.beginStint()
+// readIntent reads exactly the entries and journal records of the intent.
+func (s *Shipper) readIntent(to boundary) error {
+	s.redoing = &to
+	defer func() { s.redoing = nil }()
+	s.startBurst()
 	for s.at.JournalNext < to.JournalNext || s.at.LogNext < to.LogNext {
-		before, notesBefore := s.at, s.journalAt
+		before, journalBefore := s.at, s.journalAt
 		if _, err := s.readJournal(); err != nil {
 			return err
 		}
 		if _, err := s.readLog(time.Time{}); err != nil {
 			return err
 		}
-		if s.at == before && s.journalAt == notesBefore {
-			return fmt.Errorf("ship: the intent ends at entry %d and journal record %d, but log and journal end at %d and %d",
+		if s.at == before && s.journalAt == journalBefore {
+			return fmt.Errorf("ship: the pending block ends at entry %d and journal record %d, but the log and journal end at %d and %d",
 				to.LogNext, to.JournalNext, s.at.LogNext, s.at.JournalNext)
 		}
 	}
@@ -325,15 +333,16 @@ func (s *Shipper) repeatReading(to boundary) error {
 	return nil
 }
 
-// gather reads what fits into the block. drained: nothing that was recorded before now is left to read. more: there is
-// something left that need not be waited for.
+// gather reads from both sources until the block is full or nothing more can be read. The drained
+// result reports that everything recorded before now has been read. The more result reports that
+// the block filled up, so the caller should continue without waiting.
 func (s *Shipper) gather(now time.Time) (drained, more bool, err error) {
 	if s.o.Journal != nil {
 		s.o.Journal.Flush()
 	}
-	s.beginStint()
+	s.startBurst()
 	for !s.full() {
-		notesDrained, err := s.readJournal()
+		journalDrained, err := s.readJournal()
 		if err != nil {
 			return false, false, err
 		}
@@ -343,7 +352,7 @@ func (s *Shipper) gather(now time.Time) (drained, more bool, err error) {
 		}
 		s.countLosses()
 		logDrained := s.logDrained()
-		if notesDrained && (logDrained || waits) {
+		if journalDrained && (logDrained || waits) {
 			return logDrained, false, nil
 		}
 		s.yield()
@@ -355,22 +364,22 @@ func (s *Shipper) full() bool {
 	return s.block.Rows() >= s.o.BlockRows || s.block.Bytes() >= s.o.BlockBytes
 }
 
-// started notes when the block got its first row.
-func (s *Shipper) started() {
+// markStarted records when the block became non-empty.
+func (s *Shipper) markStarted() {
 	if s.began.IsZero() && !s.empty() {
 		s.began = time.Now()
 	}
 }
 
-// journalEnd is behind the last journal record that may be read now.
+// journalEnd returns the sequence number after the last journal record that may be read now.
 func (s *Shipper) journalEnd() uint64 {
-	if s.repeating != nil {
-		return s.repeating.JournalNext
+	if s.redoing != nil {
+		return s.redoing.JournalNext
 	}
 	return s.o.Journal.Flushed()
 }
 
-// readJournal reads one piece of the journal. drained: there are no more.
+// readJournal reads one chunk of the journal and reports whether it reached the end.
 func (s *Shipper) readJournal() (drained bool, err error) {
 	if s.o.Journal == nil {
 		return true, nil
@@ -381,8 +390,8 @@ func (s *Shipper) readJournal() (drained bool, err error) {
 	if s.reader == nil {
 		s.reader = s.o.Journal.NewReader(min(s.at.TimesFrom, s.at.JournalNext))
 	}
-	s.journalAt, err = s.reader.Read(notesChunk, func(n *journal.Record) error {
-		if s.repeating != nil && n.Seq >= s.repeating.JournalNext {
+	s.journalAt, err = s.reader.Read(journalChunk, func(n *journal.Record) error {
+		if s.redoing != nil && n.Seq >= s.redoing.JournalNext {
 			return errEnd
 		}
 		s.journalRecord(n)
@@ -393,11 +402,11 @@ func (s *Shipper) readJournal() (drained bool, err error) {
 		s.reader = nil
 		return false, fmt.Errorf("ship: read the journal from %d: %w", s.at.JournalNext, err)
 	}
-	if s.repeating != nil { // the reader goes over records of other kinds by itself
-		s.journalAt = min(s.journalAt, s.repeating.JournalNext)
+	if s.redoing != nil { // the reader may have skipped past the end of the intent
+		s.journalAt = min(s.journalAt, s.redoing.JournalNext)
 	}
 	s.at.JournalNext = max(s.at.JournalNext, s.journalAt)
-	s.started()
+	s.markStarted()
 	return s.journalAt >= s.journalEnd(), nil
 }
 
@@ -405,7 +414,7 @@ func (s *Shipper) journalRecord(n *journal.Record) {
 	at := int64(0)
 	switch n.Kind {
 	case journal.KindEntryTimes:
-		if s.part != partJournal && n.Times.Index >= s.at.LogNext { // those of shipped entries would never be taken
+		if s.part != partJournal && n.Times.Index >= s.at.LogNext { // times of entries that are already shipped are not needed
 			s.times.put(n.Seq, n.Times)
 		}
 		at = max(n.Times.AppendedMicros, n.Times.AckedMicros)
@@ -415,17 +424,17 @@ func (s *Shipper) journalRecord(n *journal.Record) {
 		at = n.Event.AtMicros
 	}
 	if n.Seq < s.at.JournalNext {
-		return // read again for its times
+		return // already shipped; reread only for the entry times
 	}
 	s.at.JournalMicros = max(s.at.JournalMicros, at)
-	if s.part == partLog { // their rows are the other part's; what they teach is needed here, too
-		s.d.Journal(n, nowhere{})
+	if s.part == partLog { // the journal part ships these rows, but this deriver needs the state too
+		s.d.Journal(n, discardSink{})
 		return
 	}
 	s.d.Journal(n, &s.sink)
 }
 
-// gap counts journal records that cannot be read any more; those before the boundary were shipped.
+// gap records a hole for journal records that were lost before they were shipped.
 func (s *Shipper) gap(g journal.Gap) {
 	from := max(g.From, s.at.JournalNext)
 	if from >= g.To {
@@ -435,7 +444,7 @@ func (s *Shipper) gap(g journal.Gap) {
 		s.at.JournalNext = g.To
 		return
 	}
-	s.hole(trail.Shipped{
+	s.addHole(trail.Shipped{
 		Source: sourceJournal, From: int64(from), To: int64(g.To), FromMicros: s.at.JournalMicros,
 		ToMicros:    time.Now().UnixMicro(),
 		NotRecorded: g.To - from, Reason: reasonJournal,
@@ -443,32 +452,33 @@ func (s *Shipper) gap(g journal.Gap) {
 	s.at.JournalNext = g.To
 }
 
-func (s *Shipper) hole(h trail.Shipped) {
+func (s *Shipper) addHole(h trail.Shipped) {
 	h.AtMicros, h.Node, h.Broker = time.Now().UnixMicro(), s.o.Node, s.o.Broker
 	s.holes = append(s.holes, h)
-	s.o.Logger.Warn("part of the trail is not recorded", "source", h.Source, "from", h.From, "to", h.To,
+	s.o.Logger.Warn("records were lost before they reached the trail", "source", h.Source, "from", h.From, "to", h.To,
 		"count", h.NotRecorded, "topic", h.Topic, "reason", h.Reason)
 }
 
-// readLog reads one piece of the log. waits: the next entry waits for its times.
+// readLog reads one chunk of the log and reports whether it stopped at an entry that is waiting for
+// its times.
 func (s *Shipper) readLog(now time.Time) (waits bool, err error) {
 	if s.logDrained() {
 		return false, nil
 	}
 	next, err := s.o.Log.Read(s.at.LogNext, logChunk, func(r entry.Record) error {
 		switch {
-		case s.repeating == nil && s.full():
+		case s.redoing == nil && s.full():
 			return errFull
-		case s.repeating != nil && r.Index >= s.repeating.LogNext:
+		case s.redoing != nil && r.Index >= s.redoing.LogNext:
 			return errEnd
 		}
 		s.yield()
 		return s.record(&r, now)
 	})
-	s.started()
+	s.markStarted()
 	switch {
 	case errors.Is(err, seglog.ErrCompacted):
-		return false, s.compacted()
+		return false, s.skipCompacted()
 	case errors.Is(err, errWait):
 		return true, nil
 	case errors.Is(err, errFull), errors.Is(err, errEnd):
@@ -479,56 +489,56 @@ func (s *Shipper) readLog(now time.Time) (waits bool, err error) {
 	return false, nil
 }
 
-// logDrained says that there are no entries to be shipped here.
+// logDrained reports whether this part has no more log entries to read.
 func (s *Shipper) logDrained() bool {
 	return s.part == partJournal || s.at.LogNext > s.o.Log.Committed()
 }
 
-// record derives one entry when its times are told, or will not come.
+// record derives one entry. It returns errWait if the entry's times may still arrive in the journal.
 func (s *Shipper) record(r *entry.Record, now time.Time) error {
 	micros, messages, _ := derive.EntryMicros(r)
-	times, told := s.times.take(r.Index)
-	if !told && messages > 0 && s.o.Journal != nil {
-		young := s.repeating == nil && now.UnixMicro()-micros < s.o.Patience.Microseconds()
+	times, resolved := s.times.take(r.Index)
+	if !resolved && messages > 0 && s.o.Journal != nil {
+		young := s.redoing == nil && now.UnixMicro()-micros < s.o.Patience.Microseconds()
 		if young || s.journalAt < s.journalEnd() {
 			return errWait
 		}
 	}
 	s.sink.messages = 0
 	if err := s.d.Record(r, times, &s.sink); err != nil {
-		s.hole(trail.Shipped{
+		s.addHole(trail.Shipped{
 			Source: sourceLog, From: r.Pos, To: end(r), FromMicros: s.at.LogMicros,
 			ToMicros:    max(micros, s.at.LogMicros),
 			NotRecorded: uint64(max(1, messages-s.sink.messages)), Reason: reasonBad,
 		})
-		s.o.Logger.Warn("an entry is damaged", "err", err)
+		s.o.Logger.Warn("cannot derive rows from a damaged log entry", "err", err)
 	}
 	s.at.LogNext, s.at.LogPosition, s.at.LogTerm = r.Index+1, end(r), r.Term
 	s.at.LogMicros = max(s.at.LogMicros, micros)
 	return nil
 }
 
-// end is the position behind a record.
+// end returns the log position after a record.
 func end(r *entry.Record) int64 { return r.DataPos + int64(len(r.Data)+7)&^7 }
 
-// compacted counts the entries that retention took and goes on behind them. How many messages were in them shows when
-// their queues go on.
-func (s *Shipper) compacted() error {
+// skipCompacted records a hole for entries that retention deleted, and continues after them. The
+// number of lost messages becomes known later, from the gaps in queue offsets.
+func (s *Shipper) skipCompacted() error {
 	first := s.o.Log.First()
 	if first <= s.at.LogNext {
-		return fmt.Errorf("ship: entry %d is gone and the log begins with %d: %w", s.at.LogNext, first,
+		return fmt.Errorf("ship: entry %d is missing although the log starts at %d: %w", s.at.LogNext, first,
 			seglog.ErrCompacted)
 	}
 	var position int64
-	if s.repeating != nil && s.repeating.LogNext < first {
-		first, position = s.repeating.LogNext, s.repeating.LogPosition
+	if s.redoing != nil && s.redoing.LogNext < first {
+		first, position = s.redoing.LogNext, s.redoing.LogPosition
 	} else if _, err := s.o.Log.Read(first, 1,
 		func(r entry.Record) error { position = r.Pos; return errEnd }); !errors.Is(err, errEnd) {
-		return fmt.Errorf("ship: read entry %d, the log's first: %w", first, errors.Join(err, seglog.ErrUnavailable))
+		return fmt.Errorf("ship: read the first log entry (%d): %w", first, errors.Join(err, seglog.ErrUnavailable))
 	}
 	lost := first - s.at.LogNext
 	s.credit += lost
-	s.hole(trail.Shipped{
+	s.addHole(trail.Shipped{
 		Source: sourceLog, From: s.at.LogPosition, To: position, FromMicros: s.at.LogMicros,
 		ToMicros:    time.Now().UnixMicro(),
 		NotRecorded: lost, Reason: reasonRetention + " (entries)",
@@ -538,23 +548,23 @@ func (s *Shipper) compacted() error {
 	return nil
 }
 
-// countLosses counts messages of which the queues' offsets say that they were in a hole, by topic.
+// countLosses records a hole for each topic in which the deriver found a gap in queue offsets.
 func (s *Shipper) countLosses() {
 	for _, l := range s.d.TakeLosses() {
-		s.hole(trail.Shipped{
+		s.addHole(trail.Shipped{
 			Source: sourceLog, From: s.saved.Done.LogPosition, To: s.at.LogPosition, FromMicros: l.FromMicros,
 			ToMicros:    l.ToMicros,
 			NotRecorded: l.Messages, Reason: reasonRetention + " (messages)", Topic: l.Topic,
 		})
 	}
-	s.started()
+	s.markStarted()
 }
 
-// nowhere takes rows that were shipped before.
-type nowhere struct{}
+// discardSink drops rows. It is used when records are read only to update the deriver's state.
+type discardSink struct{}
 
-func (nowhere) Message(*trail.StoredMessage)       {}
-func (nowhere) Delivery(*trail.StoredDelivery)     {}
-func (nowhere) Settlement(*trail.StoredSettlement) {}
-func (nowhere) Step(*trail.StoredStep)             {}
-func (nowhere) Happening(*trail.Happening)         {}
+func (discardSink) Message(*trail.StoredMessage)       {}
+func (discardSink) Delivery(*trail.StoredDelivery)     {}
+func (discardSink) Settlement(*trail.StoredSettlement) {}
+func (discardSink) Step(*trail.StoredStep)             {}
+func (discardSink) Happening(*trail.Happening)         {}

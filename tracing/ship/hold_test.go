@@ -13,7 +13,7 @@ const testHold = 10 * time.Second
 
 func held(o *Options) { o.Hold = func() time.Duration { return testHold } }
 
-// flush reads the trail: what is recorded must be there within a second.
+// flush calls Flush, requires it to finish within a second, and returns how long it took.
 func flush(t *testing.T, s *Shipper) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -26,10 +26,10 @@ func flush(t *testing.T, s *Shipper) time.Duration {
 	return time.Since(began)
 }
 
-// Rows wait long while nobody reads, are there at once for who does, and do not count as late meanwhile.
-func TestRowsWaitForAReader(t *testing.T) {
+// Rows are held until a query flushes them, and held rows do not count as lag.
+func TestHoldUntilFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, held)
 		stop := run(s)
 		defer stop()
@@ -43,7 +43,7 @@ func TestRowsWaitForAReader(t *testing.T) {
 			t.Errorf("blocks %v, expected 2 of 100 rows", sizes)
 		}
 		if late > 500_000 {
-			t.Errorf("late by %d µs", late)
+			t.Errorf("lag of %d µs", late)
 		}
 		took := flush(t, s)
 		if rows, _, sizes := w.store.copy(); len(rows.Messages) != 300 || len(sizes) != 3 ||
@@ -51,7 +51,7 @@ func TestRowsWaitForAReader(t *testing.T) {
 			t.Errorf("%d rows in blocks %v after %s, expected 300 in 3", len(rows.Messages), sizes, took)
 		}
 		if took := flush(t, s); took > 100*time.Millisecond { // there is nothing to write
-			t.Errorf("%s for nothing", took)
+			t.Errorf("an empty flush took %s", took)
 		}
 		if _, _, sizes := w.store.copy(); len(sizes) != 3 {
 			t.Errorf("blocks %v", sizes)
@@ -59,10 +59,11 @@ func TestRowsWaitForAReader(t *testing.T) {
 	})
 }
 
-// Under load there is always an entry that waits for its times. Who reads gets all before it, in one block.
-func TestAReaderUnderLoadGetsOneBlock(t *testing.T) {
+// Under load, the newest entry is always waiting for its times. A flush writes everything before it
+// in one block.
+func TestFlushUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, held)
 		stop := run(s)
 		defer stop()
@@ -78,7 +79,7 @@ func TestAReaderUnderLoadGetsOneBlock(t *testing.T) {
 			rows, _, _ := w.store.copy()
 			newest := rows.Messages[len(rows.Messages)-1].AppendedMicros
 			if newest < asked-3000 || took > 100*time.Millisecond {
-				t.Errorf("the newest row is of %d µs before the question; it took %s", asked-newest, took)
+				t.Errorf("the newest row is %d µs older than the flush, which took %s", asked-newest, took)
 			}
 		}
 		if _, _, sizes := w.store.copy(); len(sizes) != 5 {
@@ -87,11 +88,11 @@ func TestAReaderUnderLoadGetsOneBlock(t *testing.T) {
 	})
 }
 
-// A store that is slow is left alone between two blocks, however many ask.
-func TestReadersDoNotOverloadASlowStore(t *testing.T) {
+// The pause between writes to a slow store applies however often Flush is called.
+func TestFlushRespectsSlowStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		w.store.ask = func(what string) error {
+		w := newFixture(t)
+		w.store.hook = func(what string) error {
 			if what == "before messages" {
 				time.Sleep(time.Second)
 			}
@@ -113,10 +114,10 @@ func TestReadersDoNotOverloadASlowStore(t *testing.T) {
 	})
 }
 
-// When readers can no longer ask, what is held is written as ever.
-func TestAnEndedHoldWritesAtOnce(t *testing.T) {
+// When Hold drops to zero, held rows are written without a flush.
+func TestHoldDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		var hold atomic.Int64
 		hold.Store(int64(testHold))
 		s := w.shipper(t, func(o *Options) { o.Hold = func() time.Duration { return time.Duration(hold.Load()) } })
@@ -125,7 +126,7 @@ func TestAnEndedHoldWritesAtOnce(t *testing.T) {
 		w.send(3)
 		time.Sleep(3 * time.Second)
 		if rows, _, _ := w.store.copy(); len(rows.Messages) != 0 {
-			t.Fatal("it is not held")
+			t.Fatal("rows were written during the hold")
 		}
 		hold.Store(0)
 		time.Sleep(200 * time.Millisecond)

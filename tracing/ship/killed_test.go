@@ -18,8 +18,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// work is what a broker does while the shipper is killed again and again.
-func (w *world) work(rng *rand.Rand, offsets *[2]int64) {
+// work performs one random broker operation.
+func (w *fixture) work(rng *rand.Rand, offsets *[2]int64) {
 	switch rng.IntN(6) {
 	case 0:
 		from := offsets[0]
@@ -41,7 +41,7 @@ func (w *world) work(rng *rand.Rand, offsets *[2]int64) {
 	}
 }
 
-// killer lets the n-th step of the store or the disk be the last one of the process, before or after its effect.
+// killer simulates a crash at the nth store or disk operation, either before or after it takes effect.
 type killer struct {
 	n    atomic.Int64
 	kill context.CancelFunc
@@ -60,7 +60,7 @@ func (k *killer) step() error {
 	return nil
 }
 
-// The process dies at every step that it takes, in turn: no row is missing, none is there twice.
+// The process crashes at each step in turn. No row may be lost or duplicated.
 func TestKilledAtEveryStep(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestKilledAtEveryStep(t *testing.T) {
 
 func killAtEveryStep(t *testing.T, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
-	w := newWorld(t)
+	w := newFixture(t)
 	var offsets [2]int64
 	small := func(o *Options) { o.BlockRows = 6 }
 	for step := int64(1); step <= 80; step++ {
@@ -85,7 +85,7 @@ func killAtEveryStep(t *testing.T, seed uint64) {
 		w.store.set(func(string) error { return k.step() })
 		s := w.shipper(t, small)
 		if seed%2 == 1 {
-			s.stateSmall = -1 // the state is old at most restarts and learned again
+			s.smallStateBytes = -1 // save the state rarely, so that most restarts replay
 		}
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(ctx) }()
@@ -93,7 +93,7 @@ func killAtEveryStep(t *testing.T, seed uint64) {
 		cancel()
 		<-ended
 		w.fault.FS, w.fault.Hook = w.disk, nil
-		if rng.IntN(2) == 0 { // the machine dies with it
+		if rng.IntN(2) == 0 { // also lose unsynced writes
 			w.disk = w.disk.Crash(rng)
 			w.fault.FS = w.disk
 		}
@@ -106,8 +106,8 @@ func killAtEveryStep(t *testing.T, seed uint64) {
 	compare(t, w)
 }
 
-// compare holds what is stored against what one deriver that was never killed gives.
-func compare(t *testing.T, w *world) {
+// compare checks the stored rows against those of a deriver that ran without interruption.
+func compare(t *testing.T, w *fixture) {
 	t.Helper()
 	got, shipped, _ := w.store.copy()
 	if h := holes(shipped); len(h) != 0 {
@@ -138,7 +138,7 @@ func compare(t *testing.T, w *world) {
 		t.Errorf("%d steps stored, %d recorded", len(got.Steps), len(want.Steps))
 	}
 	covered := int64(0)
-	for _, c := range got.Settlements { // ranges meet without gap or overlap
+	for _, c := range got.Settlements { // ranges must have no gaps or overlaps
 		if c.From >= 0 && c.From != covered {
 			t.Errorf("settlement %d..%d after %d", c.From, c.To, covered)
 		}
@@ -147,7 +147,7 @@ func compare(t *testing.T, w *world) {
 	delivered := int64(0)
 	for _, c := range got.Deliveries {
 		if c.From != delivered || c.AgainTo != c.From {
-			t.Errorf("delivery %d..%d, again to %d, after %d", c.From, c.To, c.AgainTo, delivered)
+			t.Errorf("delivery %d..%d with AgainTo %d follows offset %d", c.From, c.To, c.AgainTo, delivered)
 		}
 		delivered = c.To
 	}
@@ -164,7 +164,7 @@ func steps(all []trail.StoredStep) (positions []int64) {
 	return positions
 }
 
-// contiguous checks that ship_log's blocks of each source meet.
+// contiguous checks that each source's ship_log rows have no gaps or overlaps.
 func contiguous(t *testing.T, shipped []trail.Shipped) {
 	t.Helper()
 	next := map[string]int64{}
@@ -173,7 +173,7 @@ func contiguous(t *testing.T, shipped []trail.Shipped) {
 			continue
 		}
 		if n, ok := next[s.Source]; ok && s.From != n {
-			t.Errorf("%s: block from %d after one to %d", s.Source, s.From, n)
+			t.Errorf("%s: block starts at %d, but the previous one ended at %d", s.Source, s.From, n)
 		}
 		next[s.Source] = s.To
 	}

@@ -15,73 +15,82 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// part is what a Shipper ships. In a broker group of several members each ships its delivery journal, and the leader
-// ships the log, as two parts that know little of each other.
+// part selects the sources that a Shipper ships. In a replicated broker group, every replica runs a
+// partJournal Shipper, which starts a partLog Shipper whenever the replica is the leader.
 type part int
 
 const (
-	partAll     part = iota // the group has one member: one block holds both
-	partJournal             // the node's delivery journal, from its checkpoint
-	partLog                 // the group's log, from where the store says that it was shipped: one leadership term
+	partAll     part = iota // log and journal in the same blocks; for a single replica
+	partJournal             // the node's delivery journal, tracked by the checkpoint
+	partLog                 // the broker group's log, tracked by cuts; lasts for one leadership
 )
 
 var (
-	errOvertaken = errors.New("ship: another member ships this broker group's log")
-	errOver      = errors.New("ship: this member does not lead its broker group any more")
-	errBehind    = errors.New("ship: this member's log ends before what was shipped already")
+	errOvertaken   = errors.New("ship: another replica is shipping this broker group's log")
+	errSteppedDown = errors.New("ship: this replica is no longer the leader")
+	errBehind      = errors.New("ship: this replica's log is behind the trail")
 )
 
-// Times of a leadership term.
+// Parameters for shipping a replicated log.
 const (
-	fenceAfter  = 10 * time.Second // a cut that is older is looked at again before rows are written
-	fenceFor    = 2 * time.Minute  // within which they must be written then
-	settleCut   = time.Minute      // how often entries without rows are cut off
-	overFor     = 5 * time.Second  // how long a member that has stepped down may go on with what it writes
-	followsFor  = 30 * time.Second // a member that does not lead for so long needs no entry times
-	relearnLeap = 64               // entries; how far back is doubled until it is enough
+	// fenceAfter is how old a cut may be before it must be checked again ahead of a write.
+	fenceAfter = 10 * time.Second
+	// fenceTimeout limits each attempt to write, including that check.
+	fenceTimeout = 2 * time.Minute
+	// emptyCutInterval is the minimum time between cuts over entries that produced no rows.
+	emptyCutInterval = time.Minute
+	// stepDownGrace is how long a former leader may continue its current write.
+	stepDownGrace = 5 * time.Second
+	// followerRetention is how long a former leader keeps journal records for their entry times.
+	followerRetention = 30 * time.Second
+	// replayStep is the initial number of entries that replayStart looks back.
+	replayStep = 64
 )
 
-// How far before the first entry a new leader learns from. Producers are defined in the segment that they are used in,
-// and groups commit every few seconds.
+// A new leader rebuilds the deriver's state by replaying at least replayBytes and replayMicros of
+// the log, but stops looking further back at maxReplayBytes. That is enough because each segment
+// defines the producers that it uses, and consumer groups commit every few seconds.
 const (
-	relearnBytes  = 256 << 20
-	relearnMicros = 60 * 1e6
-	relearnMax    = 1 << 30
+	replayBytes    = 256 << 20
+	replayMicros   = 60 * 1e6
+	maxReplayBytes = 1 << 30
 )
 
-// leadership is what the part that ships the log knows besides what all parts know, for one term.
+// leadership is the additional state of a partLog Shipper.
 type leadership struct {
-	of      *Shipper  // the node's other part
-	seed    boundary  // where a log begins that was never cut
-	cut     trail.Cut // the newest one, which this member goes on from
-	decided time.Time // since when nobody was seen to have gone on from it
-	settled time.Time
-	// what was committed when this member began to lead; earlier leaders shipped that, as far as is known
-	since uint64
-	over  *atomic.Bool // this member has stepped down: what is being written is written, nothing is begun
+	parent       *Shipper  // the partJournal Shipper that started this one
+	seed         boundary  // where to start if the log has no cut yet
+	cut          trail.Cut // the newest cut, from which this replica continues
+	confirmedAt  time.Time // when cut was last confirmed to be the newest
+	lastEmptyCut time.Time
+	// since is the commit index when this replica became the leader. Lag is measured from it until
+	// the newest cut is known.
+	since       uint64
+	steppedDown *atomic.Bool // set on stepping down; the current write may finish, but no new one starts
 }
 
-// logShipping is what the part that ships the journal knows of the other one.
+// logShipping is the journal part's view of the log part.
 type logShipping struct {
 	sync.Mutex
-	now  *Shipper     // nil: this member does not ship the log
-	past trail.Status // sums of the leadership terms that are over, and the last error of one
-	hold atomic.Uint64
+	current *Shipper     // nil unless this replica is shipping the log
+	past    trail.Status // totals and last error of earlier leaderships
+	hold    atomic.Uint64
 }
 
-// keeps is the first journal record that the other part may still need.
-func (r *logShipping) keeps() uint64 { return math.MaxUint64 - r.hold.Load() }
+// retainedFrom returns the first journal record that the log part may still need.
+func (r *logShipping) retainedFrom() uint64 { return math.MaxUint64 - r.hold.Load() }
 
-// keep says which it is; math.MaxUint64: none.
-func (r *logShipping) keep(from uint64) { r.hold.Store(math.MaxUint64 - from) }
+// retainFrom sets the first journal record that the log part needs, or math.MaxUint64 for none. The
+// value is stored inverted so that the zero value retains nothing.
+func (r *logShipping) retainFrom(from uint64) { r.hold.Store(math.MaxUint64 - from) }
 
-// join adds the log's status to that of the journal. leads: the log is this member's to ship.
-func (r *logShipping) join(st *trail.Status, leads bool) {
+// mergeStatus adds the log part's status to st. The log's lag counts only if this replica leads.
+func (r *logShipping) mergeStatus(st *trail.Status, leads bool) {
 	r.Lock()
-	log, now := r.past, r.now
+	log, now := r.past, r.current
 	r.Unlock()
 	if now != nil {
-		add(&log, now.Status())
+		addStatus(&log, now.Status())
 	}
 	st.RowsShipped += log.RowsShipped
 	st.RowsNotRecorded += log.RowsNotRecorded
@@ -95,8 +104,8 @@ func (r *logShipping) join(st *trail.Status, leads bool) {
 	}
 }
 
-// add adds a leadership term to the sums.
-func add(sum *trail.Status, st trail.Status) {
+// addStatus adds the status of one leadership to the totals.
+func addStatus(sum *trail.Status, st trail.Status) {
 	sum.RowsShipped += st.RowsShipped
 	sum.RowsNotRecorded += st.RowsNotRecorded
 	sum.LagEntries, sum.LagMicros, sum.ShippedToMicros = st.LagEntries, st.LagMicros, st.ShippedToMicros
@@ -105,18 +114,18 @@ func add(sum *trail.Status, st trail.Status) {
 	}
 }
 
-// begins makes a part the one that ships the log; nil: none is.
-func (r *logShipping) begins(s *Shipper) {
+// setCurrent sets the running log part, or nil for none, and adds the previous one's status to the totals.
+func (r *logShipping) setCurrent(s *Shipper) {
 	r.Lock()
 	defer r.Unlock()
-	if r.now != nil {
-		add(&r.past, r.now.Status())
-		r.past.LagEntries, r.past.LagMicros, r.past.ShippedToMicros = 0, 0, 0 // others ship
+	if r.current != nil {
+		addStatus(&r.past, r.current.Status())
+		r.past.LagEntries, r.past.LagMicros, r.past.ShippedToMicros = 0, 0, 0 // another replica ships the log now
 	}
-	r.now = s
+	r.current = s
 }
 
-// shipWhileLeading ships the log whenever this member leads, until ctx ends.
+// shipWhileLeading ships the log whenever this replica is the leader, until ctx is done.
 func (s *Shipper) shipWhileLeading(ctx context.Context, seed boundary) {
 	led, since := time.Now(), uint64(0)
 	for ctx.Err() == nil {
@@ -127,98 +136,98 @@ func (s *Shipper) shipWhileLeading(ctx context.Context, seed boundary) {
 				since = s.o.Log.Committed()
 			}
 			if s.o.Journal != nil {
-				s.logShipping.keep(s.o.Journal.First())
+				s.logShipping.retainFrom(s.o.Journal.First())
 			}
 			s.shipTerm(ctx, seed, since)
 			led = time.Now()
 		}
-		if time.Since(led) > followsFor {
-			s.logShipping.keep(math.MaxUint64)
+		if time.Since(led) > followerRetention {
+			s.logShipping.retainFrom(math.MaxUint64)
 		}
-		_ = s.pause(ctx, s.looks())
+		_ = s.pause(ctx, s.leaderPoll())
 	}
 }
 
-// looks is how long to wait before it is asked again who leads.
-func (s *Shipper) looks() time.Duration { return ticker.Next(quietPolls * s.o.Poll) }
+// leaderPoll returns how long to wait before checking leadership again.
+func (s *Shipper) leaderPoll() time.Duration { return ticker.Next(idlePollFactor * s.o.Poll) }
 
-// shipTerm ships the log until this member does not lead any more, or something fails.
+// shipTerm ships the log until this replica steps down or an error occurs.
 func (s *Shipper) shipTerm(ctx context.Context, seed boundary, since uint64) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	log := newPart(s.o, partLog)
-	log.leadership = leadership{of: s, seed: seed, since: since, over: &atomic.Bool{}}
-	s.logShipping.begins(log)
-	defer s.logShipping.begins(nil)
-	go log.stepDown(ctx, cancel)
+	log.leadership = leadership{parent: s, seed: seed, since: since, steppedDown: &atomic.Bool{}}
+	s.logShipping.setCurrent(log)
+	defer s.logShipping.setCurrent(nil)
+	go log.watchStepDown(ctx, cancel)
 	err := log.Run(ctx)
-	if ctx.Err() != nil || log.over() {
+	if ctx.Err() != nil || log.steppedDown() {
 		return
 	}
 	log.failed(err)
-	wait := failedPause
+	wait := retryDelay
 	if errors.Is(err, errOvertaken) {
 		wait = s.o.Poll
 	}
 	_ = s.pause(ctx, wait)
 }
 
-// stepDown ends shipping when this member has stepped down. What it writes just now it may finish: the next leader
-// writes the same under the same token, and where leaders change faster than a block is written, somebody must come to
-// an end.
-func (s *Shipper) stepDown(ctx context.Context, end context.CancelFunc) {
+// watchStepDown ends shipping after this replica steps down. It lets the current write finish,
+// which is safe because the next leader uses the same token. Without this grace period, no block
+// would ever complete while leaders change faster than the store can write one.
+func (s *Shipper) watchStepDown(ctx context.Context, end context.CancelFunc) {
 	for s.o.Leads() {
-		if s.pause(ctx, s.looks()) != nil {
+		if s.pause(ctx, s.leaderPoll()) != nil {
 			return
 		}
 	}
-	s.leadership.over.Store(true)
-	_ = s.pause(ctx, overFor)
+	s.leadership.steppedDown.Store(true)
+	_ = s.pause(ctx, stepDownGrace)
 	end()
 }
 
-// over says that this member ships the log no more.
-func (s *Shipper) over() bool { return s.part == partLog && s.leadership.over.Load() }
+// steppedDown reports whether this is a log part whose replica is no longer the leader.
+func (s *Shipper) steppedDown() bool { return s.part == partLog && s.leadership.steppedDown.Load() }
 
-// takeOver goes on where the log was shipped to, by whichever member, and completes the block that it may have left
-// half written.
+// takeOver resumes from the newest cut, whichever replica made it. If that cut's block is
+// incomplete, takeOver rebuilds it from the local log and writes it under the cut's token.
 func (s *Shipper) takeOver(ctx context.Context) error {
-	there, err := s.lastCut(ctx)
+	complete, err := s.lastCut(ctx)
 	if err != nil {
 		return err
 	}
 	c := &s.leadership.cut
 	from, to := s.boundaries(c)
 	s.saved = (checkpoint{Done: from, Logged: from, Intent: &to})
-	if there {
+	if complete {
 		s.saved = checkpoint{Done: to, Logged: to}
 	}
-	if err := s.agrees(to); err != nil {
+	if err := s.checkCut(to); err != nil {
 		return err
 	}
-	s.tell(s.saved.Done.LogMicros - 1)
-	s.d = derive.New(s.deriving())
-	if err := s.replay(savedState{logNext: s.relearnFrom(&s.saved.Done),
+	s.publish(s.saved.Done.LogMicros - 1)
+	s.d = derive.New(s.deriveOptions())
+	if err := s.replay(savedState{logNext: s.replayStart(&s.saved.Done),
 		journalNext: s.saved.Done.JournalNext}); err != nil {
 		return err
 	}
 	s.o.Logger.Info("shipping the broker group's log", "from", s.saved.Done.LogNext, "cut", c.Seq, "by", c.Node,
-		"complete", there)
-	s.begin()
+		"complete", complete)
+	s.resetBlock()
 	if s.saved.Intent == nil {
 		return nil
 	}
 	if s.o.Journal != nil {
 		s.saved.Intent.JournalNext = s.o.Journal.Flushed()
 	}
-	return s.repeat(ctx)
+	return s.redoIntent(ctx)
 }
 
-// lastCut finds the newest cut; there: its block is complete. A log that was never cut gets its first one, an empty
-// one.
-func (s *Shipper) lastCut(ctx context.Context) (there bool, err error) {
-	err = s.persist(ctx, func(ctx context.Context) (err error) {
-		s.leadership.decided = time.Now()
+// lastCut loads the newest cut and reports whether its block is complete. If the log has no cut
+// yet, it proposes an empty one at the starting position.
+func (s *Shipper) lastCut(ctx context.Context) (complete bool, err error) {
+	err = s.retry(ctx, func(ctx context.Context) (err error) {
+		s.leadership.confirmedAt = time.Now()
 		s.leadership.cut, err = s.o.Store.LastCut(ctx, s.o.Broker, s.o.Group)
 		return err
 	})
@@ -232,22 +241,22 @@ func (s *Shipper) lastCut(ctx context.Context) (there bool, err error) {
 				return false, err
 			}
 		}
-		if err := s.decide(ctx, s.leadership.seed, s.leadership.seed); err != nil {
+		if err := s.proposeCut(ctx, s.leadership.seed, s.leadership.seed); err != nil {
 			return false, err
 		}
 	}
 	if c := &s.leadership.cut; c.From == c.To {
 		return true, nil
 	}
-	err = s.persist(ctx, func(ctx context.Context) (err error) {
-		there, err = s.o.Store.Recorded(ctx, cutToken(&s.leadership.cut))
+	err = s.retry(ctx, func(ctx context.Context) (err error) {
+		complete, err = s.o.Store.Recorded(ctx, cutToken(&s.leadership.cut))
 		return err
 	})
-	return there, err
+	return complete, err
 }
 
-// boundaries are where a cut's block begins and ends. Of the journal everything is read: what it teaches is not in the
-// store.
+// boundaries returns the start and end of a cut's block. A cut says nothing about the journal,
+// which is local to each node, so both boundaries point at the oldest journal record.
 func (s *Shipper) boundaries(c *trail.Cut) (from, to boundary) {
 	from = boundary{LogNext: c.From, LogPosition: c.FromPosition, LogTerm: c.FromTerm, LogMicros: c.FromMicros}
 	to = boundary{LogNext: c.To, LogPosition: c.ToPosition, LogTerm: c.ToTerm, LogMicros: c.ToMicros}
@@ -259,14 +268,15 @@ func (s *Shipper) boundaries(c *trail.Cut) (from, to boundary) {
 	return from, to
 }
 
-// agrees sees whether this member's log holds what was cut: a member that leads only as it believes may have less.
-func (s *Shipper) agrees(to boundary) error {
+// checkCut verifies that the local log contains the entries up to the end of the newest cut. A
+// stale leader's log may not.
+func (s *Shipper) checkCut(to boundary) error {
 	committed := s.o.Log.Committed()
 	if committed+1 < to.LogNext {
 		var newest entry.Record
 		_, err := s.o.Log.Read(committed, 1, func(r entry.Record) error { newest = r; return errEnd })
 		if !errors.Is(err, errEnd) || newest.Term <= to.LogTerm {
-			return fmt.Errorf("%w: entry %d of term %d is in the store, the log ends with %d of term %d", errBehind,
+			return fmt.Errorf("%w: the trail has entry %d of term %d, but the log ends at entry %d of term %d", errBehind,
 				to.LogNext-1, to.LogTerm, committed, newest.Term)
 		}
 	}
@@ -275,7 +285,7 @@ func (s *Shipper) agrees(to boundary) error {
 	if err := s.checkTail(); err != nil {
 		return err
 	}
-	if s.at.LogNext != to.LogNext { // all members lost its end, which was replaced: what is left to ship begins there
+	if s.at.LogNext != to.LogNext { // every replica lost the shipped tail; continue with the entries that replaced it
 		s.saved = checkpoint{Done: s.at, Logged: s.at}
 	} else if repeats && s.saved.Intent == nil {
 		return fmt.Errorf("%w: entry %d was replaced", errBehind, to.LogNext-1)
@@ -283,16 +293,17 @@ func (s *Shipper) agrees(to boundary) error {
 	return nil
 }
 
-// relearnFrom is the entry from which on a deriver that knows nothing learns what it must know at a boundary.
-func (s *Shipper) relearnFrom(at *boundary) uint64 {
+// replayStart returns the entry from which a new deriver must replay to have the state that it
+// needs at a boundary.
+func (s *Shipper) replayStart(at *boundary) uint64 {
 	first := s.o.Log.First()
-	for back := uint64(relearnLeap); first+back < at.LogNext; back *= 2 {
+	for back := uint64(replayStep); first+back < at.LogNext; back *= 2 {
 		from := at.LogNext - back
 		enough := false
 		_, err := s.o.Log.Read(from, 1, func(r entry.Record) error {
 			bytes := at.LogPosition - r.Pos
 			micros, _, ok := derive.EntryMicros(&r)
-			enough = bytes >= relearnMax || bytes >= relearnBytes && ok && at.LogMicros-micros >= relearnMicros
+			enough = bytes >= maxReplayBytes || bytes >= replayBytes && ok && at.LogMicros-micros >= replayMicros
 			return errEnd
 		})
 		if enough || !errors.Is(err, errEnd) {
@@ -302,8 +313,8 @@ func (s *Shipper) relearnFrom(at *boundary) uint64 {
 	return min(first, at.LogNext)
 }
 
-// decide makes the next cut. What comes back is another member's when that one was faster: then this one does not ship.
-func (s *Shipper) decide(ctx context.Context, from, to boundary) error {
+// proposeCut proposes the next cut. It returns errOvertaken if another replica's proposal won.
+func (s *Shipper) proposeCut(ctx context.Context, from, to boundary) error {
 	began, last := time.Now(), &s.leadership.cut
 	c := trail.Cut{
 		Broker: s.o.Broker, Group: s.o.Group, Seq: last.Seq + 1, From: from.LogNext, To: to.LogNext,
@@ -312,79 +323,84 @@ func (s *Shipper) decide(ctx context.Context, from, to boundary) error {
 		Mark: newIncarnation(), AtMicros: began.UnixMicro(),
 	}
 	var got trail.Cut
-	err := s.persist(ctx, func(ctx context.Context) (err error) { got, err = s.o.Store.Decide(ctx, c); return err })
+	err := s.retry(ctx, func(ctx context.Context) (err error) { got, err = s.o.Store.Decide(ctx, c); return err })
 	if err != nil {
 		return err
 	}
 	if got.Mark != c.Mark {
-		return fmt.Errorf("%w: cut %d is %s's", errOvertaken, got.Seq, got.Node)
+		return fmt.Errorf("%w: cut %d belongs to %s", errOvertaken, got.Seq, got.Node)
 	}
-	s.leadership.cut, s.leadership.decided = got, began
+	s.leadership.cut, s.leadership.confirmedAt = got, began
 	return nil
 }
 
-// cutToken names a cut's block. Its mark is in it: a log that is cut anew under its old name does not meet old tokens.
+// cutToken returns the deduplication token of a cut's block. It includes the cut's random mark, so
+// that tokens are not reused if a log's cuts start again from 1.
 func cutToken(c *trail.Cut) string {
 	return fmt.Sprintf("%s/%s/cut/%d/%s", c.Broker, c.Group, c.Seq, c.Mark)
 }
 
-// shipCut writes the block at hand when the cut that it needs is this member's.
+// shipCut proposes a cut for the current block, and writes the block if the proposal wins.
 func (s *Shipper) shipCut(ctx context.Context, to boundary) error {
-	if err := s.decide(ctx, s.saved.Done, to); err != nil {
+	if err := s.proposeCut(ctx, s.saved.Done, to); err != nil {
 		return err
 	}
 	if err := s.write(ctx, s.token(to)); err != nil {
 		return err
 	}
-	s.done(to)
+	s.finishBlock(to)
 	if s.o.Journal != nil {
-		s.leadership.of.logShipping.keep(to.TimesFrom)
+		s.leadership.parent.logShipping.retainFrom(to.TimesFrom)
 	}
 	return nil
 }
 
-// fenced sees before f whether others have gone on meanwhile. The store remembers tokens, but not for ever: a process
-// that slept for hours must not bring it a block that it has forgotten.
+// fenced wraps a write of the log part with a timeout and, unless the cut is recent, a check that
+// no newer cut exists. The store remembers only a limited number of tokens. Without the check, a
+// process that resumes after a long freeze could write a block whose token has been forgotten, and
+// duplicate its rows.
 func (s *Shipper) fenced(f func(context.Context) error) func(context.Context) error {
 	if s.part != partLog {
 		return f
 	}
 	return func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, fenceFor)
+		ctx, cancel := context.WithTimeout(ctx, fenceTimeout)
 		defer cancel()
-		if began := time.Now(); began.Sub(s.leadership.decided) > fenceAfter {
+		if began := time.Now(); began.Sub(s.leadership.confirmedAt) > fenceAfter {
 			last, err := s.o.Store.LastCut(ctx, s.o.Broker, s.o.Group)
 			if err != nil {
 				return err
 			}
 			if last.Seq > s.leadership.cut.Seq {
-				return fmt.Errorf("%w: cut %d is %s's", errOvertaken, last.Seq, last.Node)
+				return fmt.Errorf("%w: cut %d belongs to %s", errOvertaken, last.Seq, last.Node)
 			}
-			s.leadership.decided = began
+			s.leadership.confirmedAt = began
 		}
 		return f(ctx)
 	}
 }
 
-// settleLog moves the boundary over entries that gave no rows; now and then the store learns of it, so that retention
-// may take them.
-func (s *Shipper) settleLog(ctx context.Context) error {
+// advanceIdleLog moves the boundary past entries that produced no rows. It occasionally records the
+// new position as an empty cut, so that the next leader does not report a hole after retention
+// deletes those entries.
+func (s *Shipper) advanceIdleLog(ctx context.Context) error {
 	s.at.TimesFrom = s.times.oldest(s.at.LogNext, s.at.JournalNext)
 	s.saved.Done = s.at
 	if s.o.Journal != nil {
-		s.leadership.of.logShipping.keep(s.at.TimesFrom)
+		s.leadership.parent.logShipping.retainFrom(s.at.TimesFrom)
 	}
-	if s.at.LogNext == s.leadership.cut.To || time.Since(s.leadership.settled) < settleCut {
+	if s.at.LogNext == s.leadership.cut.To || time.Since(s.leadership.lastEmptyCut) < emptyCutInterval {
 		return nil
 	}
-	s.leadership.settled = time.Now()
-	return s.decide(ctx, s.at, s.at)
+	s.leadership.lastEmptyCut = time.Now()
+	return s.proposeCut(ctx, s.at, s.at)
 }
 
-// Shared makes a sink that several shippers may have as their Tee: one of each broker group of a node.
+// Shared returns a sink that is safe for concurrent use, so that the shippers of several broker
+// groups can use it as their Tee.
 func Shared(to trail.Sink) trail.Sink { return &sharedSink{to: to} }
 
-// sharedSink lets several parts use one sink.
+// sharedSink serializes calls to a sink.
 type sharedSink struct {
 	sync.Mutex
 	to trail.Sink

@@ -19,65 +19,66 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// cluster is a broker group of several members with one log, and a store.
+// cluster is a replicated broker group and a store.
 type cluster struct {
-	log     *derivetest.Log
-	store   *store
-	to      trail.Writer // the store, unless a test has another one
-	members []*member
-	sent    int
-	acked   int64
+	log      *derivetest.Log
+	store    *store
+	to       trail.Writer // where the replicas write; defaults to store
+	replicas []*replica
+	sent     int
+	acked    int64
 
 	blockRows int
 	linger    time.Duration
 }
 
-// member is one of them: all have the same entries, each has a journal of its own.
-type member struct {
+// replica is one replica of the cluster. All replicas share the log, and each has its own journal.
+type replica struct {
 	c         *cluster
 	name      string
 	journal   *journal.Log
 	disk      *vfs.Mem
 	leads     atomic.Bool
-	held      atomic.Uint64 // entries that it has not heard of yet, from the end
+	held      atomic.Uint64 // number of entries at the end of the log that it has not received
 	shipper   *Shipper
-	life      *life
+	process   *process
 	delivered int64
-	reads     atomic.Int64 // of the log
-	to        trail.Writer // nil: the cluster's
+	reads     atomic.Int64 // calls to Read
+	to        trail.Writer // if set, overrides the cluster's writer
 }
 
-// life is one process of a member.
-type life struct {
+// process is one run of a replica's process.
+type process struct {
 	dead   atomic.Bool
 	cancel context.CancelFunc
 	ended  chan error
 	mu     sync.Mutex
-	pauses map[string]time.Duration // at a step of the store
+	pauses map[string]time.Duration // how long to freeze at each store step
 	kills  map[string]bool
 }
 
-type lifeKey struct{}
+type processKey struct{}
 
 func newCluster(t testing.TB, n int) *cluster {
 	t.Helper()
 	c := &cluster{log: derivetest.NewLog(), store: newStore(), blockRows: 12}
-	c.store.askOf, c.to = c.asked, c.store
+	c.store.contextHook, c.to = c.inject, c.store
 	for i := range n {
-		m := &member{c: c, name: fmt.Sprint("node-", i+1), disk: vfs.NewMem()}
+		m := &replica{c: c, name: fmt.Sprint("node-", i+1), disk: vfs.NewMem()}
 		var err error
 		m.journal, err = journal.Open(journal.Options{FS: vfs.NewMem(), Dir: "notes", FileBytes: 4 << 10})
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.members = append(c.members, m)
+		c.replicas = append(c.replicas, m)
 	}
 	return c
 }
 
-// asked lets a process die or sleep at a step of the store. A sleeping one does not hold up the others.
-func (c *cluster) asked(ctx context.Context, what string) error {
-	l, _ := ctx.Value(lifeKey{}).(*life)
+// inject crashes or freezes the calling process at a store step. A frozen process does not block
+// the others.
+func (c *cluster) inject(ctx context.Context, what string) error {
+	l, _ := ctx.Value(processKey{}).(*process)
 	if l == nil {
 		return nil
 	}
@@ -100,12 +101,12 @@ func (c *cluster) asked(ctx context.Context, what string) error {
 	return nil
 }
 
-// Log as the member sees it.
-func (m *member) First() uint64 { return m.c.log.First() }
-func (m *member) Committed() uint64 {
+// First, Committed and Read implement Log with the replica's view of the log.
+func (m *replica) First() uint64 { return m.c.log.First() }
+func (m *replica) Committed() uint64 {
 	return max(m.c.log.Committed(), m.held.Load()) - m.held.Load()
 }
-func (m *member) Read(from uint64, n int, f func(entry.Record) error) (uint64, error) {
+func (m *replica) Read(from uint64, n int, f func(entry.Record) error) (uint64, error) {
 	m.reads.Add(1)
 	if from > m.Committed() {
 		return from, nil
@@ -113,14 +114,14 @@ func (m *member) Read(from uint64, n int, f func(entry.Record) error) (uint64, e
 	return m.c.log.Read(from, n, f)
 }
 
-// start begins a process.
-func (m *member) start(t testing.TB, kills ...string) {
+// start starts the replica's process, which crashes if it reaches one of the given store steps.
+func (m *replica) start(t testing.TB, kills ...string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	m.life = &life{cancel: cancel, ended: make(chan error, 1), pauses: map[string]time.Duration{},
+	m.process = &process{cancel: cancel, ended: make(chan error, 1), pauses: map[string]time.Duration{},
 		kills: map[string]bool{}}
 	for _, k := range kills {
-		m.life.kills[k] = true
+		m.process.kills[k] = true
 	}
 	to := m.to
 	if to == nil {
@@ -134,44 +135,45 @@ func (m *member) start(t testing.TB, kills ...string) {
 		t.Fatal(err)
 	}
 	m.shipper = s
-	l := m.life
-	go func() { l.ended <- s.Run(context.WithValue(ctx, lifeKey{}, l)) }()
+	l := m.process
+	go func() { l.ended <- s.Run(context.WithValue(ctx, processKey{}, l)) }()
 }
 
-// kill ends the process where it is.
-func (m *member) kill() {
-	if m.life == nil {
+// kill stops the process immediately.
+func (m *replica) kill() {
+	if m.process == nil {
 		return
 	}
-	m.life.dead.Store(true)
-	m.life.cancel()
-	<-m.life.ended
-	m.life = nil
+	m.process.dead.Store(true)
+	m.process.cancel()
+	<-m.process.ended
+	m.process = nil
 }
 
-func (m *member) pause(what string, d time.Duration) {
-	m.life.mu.Lock()
-	defer m.life.mu.Unlock()
-	m.life.pauses[what] = d
+func (m *replica) pause(what string, d time.Duration) {
+	m.process.mu.Lock()
+	defer m.process.mu.Unlock()
+	m.process.pauses[what] = d
 }
 
-// lead makes one member the leader.
+// lead makes replica i the only leader.
 func (c *cluster) lead(i int) {
-	for k, m := range c.members {
+	for k, m := range c.replicas {
 		m.leads.Store(k == i)
 	}
 }
 
-func (c *cluster) leader() *member {
-	for _, m := range c.members {
+func (c *cluster) leader() *replica {
+	for _, m := range c.replicas {
 		if m.leads.Load() {
 			return m
 		}
 	}
-	return c.members[0]
+	return c.replicas[0]
 }
 
-// work appends an entry of messages, a commit and a client's report, and the leader notes its times.
+// work appends an entry with n messages, a commit and a client trace report, and records its times
+// in the leader's journal.
 func (c *cluster) work(n int) {
 	var all []derivetest.Message
 	for range n {
@@ -194,14 +196,14 @@ func (c *cluster) work(n int) {
 		AckedMicros: now + 20})
 }
 
-func (m *member) deliver() {
+func (m *replica) deliver() {
 	now := time.Now().UnixMicro()
 	m.journal.AddDelivery(&journal.Delivery{Topic: "orders", Group: m.name, From: m.delivered, To: m.delivered + 1,
 		RequestedMicros: now, SentMicros: now, Messages: 1})
 	m.delivered++
 }
 
-// derived are the log's rows as one deriver gives them that was never stopped.
+// derived returns the log's rows as derived without interruption.
 func (c *cluster) derived(t testing.TB) *derivetest.Rows {
 	t.Helper()
 	rows, d := &derivetest.Rows{}, derive.New(derive.Options{Broker: "broker-a", Node: "x"})
@@ -212,7 +214,7 @@ func (c *cluster) derived(t testing.TB) *derivetest.Rows {
 	return rows
 }
 
-// check holds what is stored against the log and the journal: everything once.
+// check verifies that the store has every row of the log and the journals exactly once.
 func (c *cluster) check(t testing.TB) {
 	t.Helper()
 	got, shipped, _ := c.store.copy()
@@ -226,15 +228,15 @@ func (c *cluster) check(t testing.TB) {
 	once(t, "step", len(want.Steps), got.Steps, func(s *trail.StoredStep) int64 { return s.Position })
 	for i := range got.Settlements {
 		if s := &got.Settlements[i]; s.From != want.Settlements[i].From && s.From != 0 {
-			t.Errorf("settlement %d..%d, it began at %d", s.From, s.To, want.Settlements[i].From)
+			t.Errorf("settlement %d..%d, want it to start at %d", s.From, s.To, want.Settlements[i].From)
 		}
 	}
 	for i := range got.Messages {
 		if m := &got.Messages[i]; m.Topic == "orders" && m.ProducerGroup != "shop" {
-			t.Errorf("%s: its producer was forgotten", m.ID)
+			t.Errorf("%s has no producer", m.ID)
 		}
 	}
-	for _, m := range c.members {
+	for _, m := range c.replicas {
 		next := int64(0)
 		for _, r := range got.Deliveries {
 			if r.Group == m.name {
@@ -251,7 +253,8 @@ func (c *cluster) check(t testing.TB) {
 	c.checkLog(t, shipped, len(got.Messages)+len(got.Settlements)+len(got.Steps))
 }
 
-// checkLog holds ship_log against the rows: its blocks of the log meet, whoever wrote them.
+// checkLog verifies that the log's ship_log rows are contiguous and that their counts match the
+// stored rows.
 func (c *cluster) checkLog(t testing.TB, shipped []trail.Shipped, rows int) {
 	t.Helper()
 	var sum uint64
@@ -262,7 +265,7 @@ func (c *cluster) checkLog(t testing.TB, shipped []trail.Shipped, rows int) {
 		}
 		if s.Source == sourceLog {
 			if s.From != next {
-				t.Errorf("block from %d by %s after one to %d", s.From, s.Node, next)
+				t.Errorf("block from %d by %s, but the previous one ended at %d", s.From, s.Node, next)
 			}
 			next, sum = s.To, sum+s.Rows
 		}
@@ -280,7 +283,7 @@ func once[T any](t testing.TB, what string, want int, rows []T, position func(*T
 	}
 	for p, n := range seen {
 		if n > 1 {
-			t.Errorf("%s at %d is there %d times", what, p, n)
+			t.Errorf("%s at %d is stored %d times", what, p, n)
 		}
 	}
 	if len(seen) != want {
@@ -290,66 +293,66 @@ func once[T any](t testing.TB, what string, want int, rows []T, position func(*T
 
 func (c *cluster) await(t testing.TB) {
 	t.Helper()
-	for _, m := range c.members {
-		if m.life != nil {
+	for _, m := range c.replicas {
+		if m.process != nil {
 			await(t, m.shipper)
 		}
 	}
 }
 
 func (c *cluster) stop() {
-	for _, m := range c.members {
+	for _, m := range c.replicas {
 		m.kill()
 	}
 }
 
-// storeSteps are where a process may end within a block.
+// storeSteps lists the points during a block's write at which a process can crash.
 var storeSteps = []string{
 	"before cuts", "after cuts", "before messages", "after messages", "before settlements", "after settlements",
 	"before steps", "after steps",
 	"before ship_log", "after ship_log",
 }
 
-// startCluster is a cluster whose first member leads and all of whose members ship.
+// startCluster starts n replicas, with the first as leader.
 func startCluster(t *testing.T, n int) *cluster {
 	c := newCluster(t, n)
 	c.lead(0)
-	for _, m := range c.members {
+	for _, m := range c.replicas {
 		m.start(t)
 	}
 	return c
 }
 
-// The leader dies in the middle of a block: the next one completes it. It comes back as a follower and stays quiet,
-// then leads again.
-func TestTheNextLeaderCompletesTheBlock(t *testing.T) {
+// The leader crashes in the middle of a block, and the next leader completes it. The old leader
+// restarts as a follower, which must not touch the log's cuts, and later leads again.
+func TestNextLeaderCompletesBlock(t *testing.T) {
 	for _, at := range storeSteps {
 		t.Run(at, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := startCluster(t, 3)
 				defer c.stop()
 				c.work(3)
-				c.members[1].deliver() // a follower may have served a pull
+				c.replicas[1].deliver() // a follower may have served a pull
 				c.await(t)
-				c.members[0].life.mu.Lock()
-				c.members[0].life.kills[at] = true
-				c.members[0].life.mu.Unlock()
+				c.replicas[0].process.mu.Lock()
+				c.replicas[0].process.kills[at] = true
+				c.replicas[0].process.mu.Unlock()
 				c.work(4)
 				time.Sleep(2 * time.Second)
 				c.lead(1)
-				c.members[0].kill()
+				c.replicas[0].kill()
 				c.work(5)
 				c.await(t)
 				c.check(t)
-				c.members[0].start(t, "before cuts", "last cut") // as a follower it asks for neither
-				c.members[0].deliver()
+				c.replicas[0].start(t, "before cuts", "last cut") // a follower must reach neither step
+				c.replicas[0].deliver()
 				c.work(2)
 				c.await(t)
-				if c.members[0].life.dead.Load() || c.members[2].reads.Load() > 0 {
-					t.Error("a follower cut or read the log")
+				if c.replicas[0].process.dead.Load() || c.replicas[2].reads.Load() > 0 {
+					t.Error("a follower accessed the cuts or read the log")
 				}
-				c.members[0].kill()
-				c.members[0].start(t)
+				c.replicas[0].kill()
+				c.replicas[0].start(t)
 				c.lead(0)
 				c.work(2)
 				c.await(t)
@@ -359,9 +362,9 @@ func TestTheNextLeaderCompletesTheBlock(t *testing.T) {
 	}
 }
 
-// The leader sleeps in the middle of a block while the next one ships, and wakes up where it was, believing that it
-// leads.
-func TestALeaderThatSleptWritesNothingTwice(t *testing.T) {
+// The leader freezes in the middle of a block while its successor ships. It then resumes, still
+// believing that it leads.
+func TestFrozenLeaderWritesNoDuplicates(t *testing.T) {
 	for _, at := range storeSteps {
 		for _, nap := range []time.Duration{3 * time.Second, 3 * time.Minute} {
 			t.Run(fmt.Sprint(at, " ", nap), func(t *testing.T) {
@@ -369,19 +372,19 @@ func TestALeaderThatSleptWritesNothingTwice(t *testing.T) {
 					c := newCluster(t, 2)
 					defer c.stop()
 					c.lead(0)
-					c.members[0].start(t)
-					c.members[1].start(t)
+					c.replicas[0].start(t)
+					c.replicas[1].start(t)
 					c.work(3)
 					c.await(t)
-					c.members[0].pause(at, nap)
+					c.replicas[0].pause(at, nap)
 					c.work(4)
 					time.Sleep(time.Second)
-					c.members[1].leads.Store(true) // both believe it now
+					c.replicas[1].leads.Store(true) // both replicas now believe that they lead
 					for range 5 {
 						c.work(6)
 						time.Sleep(700 * time.Millisecond)
 					}
-					await(t, c.members[1].shipper)
+					await(t, c.replicas[1].shipper)
 					c.check(t)
 					time.Sleep(nap)
 					c.lead(1)
@@ -394,30 +397,30 @@ func TestALeaderThatSleptWritesNothingTwice(t *testing.T) {
 	}
 }
 
-// Leaders come and go at random, die, sleep, and lead two at a time.
-func TestLeadersComeAndGo(t *testing.T) {
+// Leaders change, crash, freeze and overlap at random.
+func TestRandomLeaderChanges(t *testing.T) {
 	for seed := range uint64(leadershipSeeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { comeAndGo(t, rand.New(rand.NewPCG(seed, 5))) })
+			synctest.Test(t, func(t *testing.T) { randomLeaderChanges(t, rand.New(rand.NewPCG(seed, 5))) })
 		})
 	}
 }
 
-func comeAndGo(t *testing.T, rng *rand.Rand) {
+func randomLeaderChanges(t *testing.T, rng *rand.Rand) {
 	c := newCluster(t, 3)
 	defer c.stop()
-	for _, m := range c.members {
+	for _, m := range c.replicas {
 		m.start(t)
 	}
 	c.lead(0)
 	for range 150 {
-		m := c.members[rng.IntN(3)]
+		m := c.replicas[rng.IntN(3)]
 		step := storeSteps[rng.IntN(len(storeSteps))]
 		switch rng.IntN(12) {
 		case 0:
 			c.lead(rng.IntN(3))
 		case 1:
-			m.leads.Store(true) // beside another one
+			m.leads.Store(true) // without deposing the current leader
 		case 2:
 			m.kill()
 			m.start(t)
@@ -437,7 +440,7 @@ func comeAndGo(t *testing.T, rng *rand.Rand) {
 		}
 		time.Sleep(time.Duration(rng.IntN(900)) * time.Millisecond)
 	}
-	for _, m := range c.members {
+	for _, m := range c.replicas {
 		m.held.Store(0)
 		m.kill()
 		m.start(t)
@@ -448,15 +451,15 @@ func comeAndGo(t *testing.T, rng *rand.Rand) {
 	c.check(t)
 }
 
-// A node that shipped for itself becomes a member: what it had shipped is not shipped again, and its half-written block
-// ends as it began.
-func TestAGroupOfOneGrows(t *testing.T) {
+// A single node becomes one replica of a larger group. It completes its pending block and ships
+// nothing twice.
+func TestSingleReplicaGrows(t *testing.T) {
 	for _, at := range []string{"before messages", "after messages", "after ship_log", ""} {
 		t.Run(at, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, 2)
 				defer c.stop()
-				m := c.members[0]
+				m := c.replicas[0]
 				alone, err := New(Options{Log: m, Journal: m.journal, Store: c.store, FS: m.disk,
 					Dir: "trail", Broker: "broker-a", Node: m.name})
 				if err != nil {
@@ -465,14 +468,14 @@ func TestAGroupOfOneGrows(t *testing.T) {
 				c.work(3)
 				m.deliver()
 				ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-				l := &life{cancel: cancel, kills: map[string]bool{at: true}}
-				if err := alone.Run(context.WithValue(ctx, lifeKey{}, l)); !errors.Is(err, context.Canceled) &&
+				l := &process{cancel: cancel, kills: map[string]bool{at: true}}
+				if err := alone.Run(context.WithValue(ctx, processKey{}, l)); !errors.Is(err, context.Canceled) &&
 					!errors.Is(err, context.DeadlineExceeded) {
 					t.Fatal(err)
 				}
 				c.lead(0)
 				m.start(t)
-				c.members[1].start(t)
+				c.replicas[1].start(t)
 				c.work(3)
 				c.await(t)
 				c.check(t)
@@ -486,28 +489,29 @@ func TestAGroupOfOneGrows(t *testing.T) {
 	}
 }
 
-// Retention takes a half-written block before the next leader can complete it: what is left of it is there once.
-func TestRetentionBeforeTheTakeover(t *testing.T) {
+// Retention deletes part of an incomplete block before the next leader can complete it. The
+// remaining rows are stored once.
+func TestRetentionBeforeTakeover(t *testing.T) {
 	for at, lost := range map[string]uint64{"before messages": 2, "after messages": 2, "after ship_log": 0} {
 		t.Run(at, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, 2)
 				defer c.stop()
 				c.lead(0)
-				c.members[0].start(t, at)
+				c.replicas[0].start(t, at)
 				for range 4 {
 					c.work(2)
 				}
 				time.Sleep(2 * time.Second)
-				c.members[0].kill()
+				c.replicas[0].kill()
 				c.log.Drop(3)
 				c.lead(1)
-				c.members[1].start(t)
+				c.replicas[1].start(t)
 				c.work(1)
 				c.await(t)
 				rows, shipped, _ := c.store.copy()
 				positions(t, rows)
-				holed := untold(shipped)
+				holed := lostWithoutTopic(shipped)
 				if holed != lost || at != "before messages" && len(rows.Messages) != 4*3+2 {
 					t.Errorf("%d entries in holes, %d messages", holed, len(rows.Messages))
 				}
@@ -516,24 +520,24 @@ func TestRetentionBeforeTheTakeover(t *testing.T) {
 	}
 }
 
-// The end of the log was lost by all members, which had not waited for their disks, and was replaced.
-func TestAReplacedEndIsShippedByTheNextLeader(t *testing.T) {
+// All replicas lose the unsynced tail of the log, and new entries replace it.
+func TestNextLeaderShipsReplacedTail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 2)
 		defer c.stop()
 		c.lead(0)
-		c.members[0].start(t)
+		c.replicas[0].start(t)
 		for range 5 {
 			c.work(1)
 		}
 		c.await(t)
-		c.members[0].kill()
+		c.replicas[0].kill()
 		c.log.Truncate(3)
 		for range 4 {
 			c.work(1)
 		}
 		c.lead(1)
-		c.members[1].start(t)
+		c.replicas[1].start(t)
 		c.await(t)
 		rows, _, _ := c.store.copy()
 		seen := map[string]int{}
@@ -548,12 +552,12 @@ func TestAReplacedEndIsShippedByTheNextLeader(t *testing.T) {
 	})
 }
 
-// A store that takes nothing from the begin tells nobody where to go on: the member that leads is behind all the same.
-func TestATrailOfAClusterThatNeverBeganIsBehind(t *testing.T) {
+// The leader reports lag even if the store has failed from the start, so that the newest cut is unknown.
+func TestClusterLagBeforeFirstCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
-		c.store.askOf = func(context.Context, string) error { return errors.New("no such view") }
-		for _, m := range c.members {
+		c.store.contextHook = func(context.Context, string) error { return errors.New("no such view") }
+		for _, m := range c.replicas {
 			m.start(t)
 		}
 		defer c.stop()
@@ -561,15 +565,15 @@ func TestATrailOfAClusterThatNeverBeganIsBehind(t *testing.T) {
 		time.Sleep(time.Second)
 		c.work(3)
 		time.Sleep(10 * time.Minute)
-		if st := c.members[1].shipper.Status(); !st.ShipsLog || st.LagMicros < 9*time.Minute.Microseconds() ||
+		if st := c.replicas[1].shipper.Status(); !st.ShipsLog || st.LagMicros < 9*time.Minute.Microseconds() ||
 			st.LagEntries == 0 {
 			t.Errorf("status %+v", st)
 		}
 	})
 }
 
-// While the store's host is away everything waits, and the status says why; then nothing is missing.
-func TestTheHostIsAway(t *testing.T) {
+// While the store's node is down, shipping waits and the status reports the error. Nothing is lost.
+func TestStoreNodeDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 3)
 		defer c.stop()
@@ -579,7 +583,7 @@ func TestTheHostIsAway(t *testing.T) {
 		away.Store(true)
 		c.store.set(nil)
 		c.store.mu.Lock()
-		c.store.askOf = func(context.Context, string) error {
+		c.store.contextHook = func(context.Context, string) error {
 			if away.Load() {
 				return errors.New("node 1 is away")
 			}
@@ -589,37 +593,38 @@ func TestTheHostIsAway(t *testing.T) {
 		for i := range 20 {
 			c.lead(i % 3)
 			c.work(5)
-			c.members[(i+1)%3].deliver()
+			c.replicas[(i+1)%3].deliver()
 			time.Sleep(3 * time.Second)
 		}
 		c.work(4)
-		time.Sleep(15 * time.Second)                           // until it is tried again
-		since := time.Now().Add(-45 * time.Second).UnixMicro() // who has nothing to ship has shipped all
-		for i, m := range c.members {
+		time.Sleep(15 * time.Second)                           // wait for the next retry
+		since := time.Now().Add(-45 * time.Second).UnixMicro() // a replica with nothing to ship counts as up to date
+		for i, m := range c.replicas {
 			st := m.shipper.Status()
 			if st.LastError != "node 1 is away" || st.ShippedToMicros > since || st.ShipsLog != (i == 1) {
 				t.Errorf("%s: %+v", m.name, st)
 			}
-			// one came in the moment in which it began to lead
+			// one of the two entries arrived just as it became the leader
 			if st.ShipsLog && (st.LagEntries == 0 || st.LagEntries > 2) {
-				t.Errorf("two entries came since %s leads, and it says that %d wait", m.name, st.LagEntries)
+				t.Errorf("%s reports a lag of %d entries, want 1 or 2", m.name, st.LagEntries)
 			}
 		}
 		away.Store(false)
 		c.await(t)
 		c.check(t)
-		if st := c.members[1].shipper.Status(); st.LagEntries != 0 || st.RowsShipped == 0 || st.RowsNotRecorded != 0 {
+		if st := c.replicas[1].shipper.Status(); st.LagEntries != 0 || st.RowsShipped == 0 || st.RowsNotRecorded != 0 {
 			t.Errorf("%+v", st)
 		}
 	})
 }
 
-// A member that led for long has many times of entries that are shipped: they are in nobody's way.
+// A long-time leader's journal has the times of many entries that are already shipped. They must
+// not fill the queue.
 func TestTimesOfShippedEntriesDoNotFillTheQueue(t *testing.T) {
 	c := newCluster(t, 1)
 	defer c.stop()
-	m := c.members[0]
-	for range timesMax + 5000 {
+	m := c.replicas[0]
+	for range maxPendingTimes + 5000 {
 		r := c.log.Append(1, nil)
 		m.journal.AddEntryTimes(journal.EntryTimes{Index: r.Index, AppendedMicros: 1, SyncedMicros: 2})
 	}
@@ -633,7 +638,7 @@ func TestTimesOfShippedEntriesDoNotFillTheQueue(t *testing.T) {
 	await(t, m.shipper)
 }
 
-func TestTheNodeOfARowIsWhoLed(t *testing.T) {
+func TestRowNodeIsLeader(t *testing.T) {
 	d := derive.New(derive.Options{Broker: "b", Node: "node-2",
 		LedBy: func(term uint64) string { return fmt.Sprint("node-of-", term) }})
 	log, rows := derivetest.NewLog(), &derivetest.Rows{}
@@ -643,10 +648,10 @@ func TestTheNodeOfARowIsWhoLed(t *testing.T) {
 	}
 }
 
-// spaced is a log whose entries are far apart without being large.
+// spaced is a fake log whose entries are far apart in position and time, without holding any data.
 type spaced struct {
 	first, last   uint64
-	bytes, micros int64 // between two entries
+	bytes, micros int64 // distance between two entries
 }
 
 func (l spaced) First() uint64     { return l.first }
@@ -656,26 +661,25 @@ func (l spaced) Read(from uint64, _ int, f func(entry.Record) error) (uint64, er
 	return from, f(entry.Record{Index: from, Pos: int64(from) * l.bytes, Data: b.Start(nil, int64(from)*l.micros, 0)})
 }
 
-// A new leader learns from far enough that every producer in use was defined behind it, and from no further than it
-// must.
-func TestHowFarBackANewLeaderLearns(t *testing.T) {
+// A new leader replays enough of the log to see the definition of every active producer, and no more.
+func TestReplayStart(t *testing.T) {
 	const mib, second = 1 << 20, 1_000_000
 	for _, c := range []struct {
 		log      spaced
-		min, max uint64 // entries back from the last one
+		min, max uint64 // expected number of entries replayed
 	}{
 		{spaced{1, 100_000, mib, second}, 256, 512},           // a segment or two
-		{spaced{1, 100_000, mib, second / 100}, 1024, 1024},   // fast: no further than relearnMax
-		{spaced{1, 100_000, mib / 64, second}, 16384, 32768},  // slow
-		{spaced{1, 200, mib, second}, 200, 200},               // all there is
-		{spaced{99_900, 100_000, mib, second}, 101, 101},      // all that is left
-		{spaced{99_999, 100_000, 300 * mib, second}, 2, 2},    // large ones
-		{spaced{1, 100_000, 100 * mib, 100 * second}, 64, 64}, // a leap at least
+		{spaced{1, 100_000, mib, second / 100}, 1024, 1024},   // high rate: limited by maxReplayBytes
+		{spaced{1, 100_000, mib / 64, second}, 16384, 32768},  // low rate
+		{spaced{1, 200, mib, second}, 200, 200},               // the whole log
+		{spaced{99_900, 100_000, mib, second}, 101, 101},      // everything that retention left
+		{spaced{99_999, 100_000, 300 * mib, second}, 2, 2},    // large entries
+		{spaced{1, 100_000, 100 * mib, 100 * second}, 64, 64}, // at least replayStep
 	} {
 		s := &Shipper{o: Options{Log: c.log}}
 		at := boundary{LogNext: c.log.last + 1, LogPosition: int64(c.log.last+1) * c.log.bytes,
 			LogMicros: int64(c.log.last) * c.log.micros}
-		from := s.relearnFrom(&at)
+		from := s.replayStart(&at)
 		if back := at.LogNext - from; back < c.min || back > c.max {
 			t.Errorf("%+v: %d entries back, expected %d to %d", c.log, back, c.min, c.max)
 		}

@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// A store that has many broker groups takes long for each block: it gets fewer, and each has all that came meanwhile.
-// One slow write alone changes nothing.
-func TestASlowStoreGetsFewerBlocks(t *testing.T) {
+// A consistently slow store receives fewer, larger blocks. A single slow write has no effect.
+func TestSlowStoreGetsFewerBlocks(t *testing.T) {
 	blocksIn := func(t *testing.T, takes func(nth int) time.Duration) (blocks, rows int) {
 		synctest.Test(t, func(t *testing.T) {
-			w, nth := newWorld(t), 0
-			w.store.ask = func(what string) error {
+			w, nth := newFixture(t), 0
+			w.store.hook = func(what string) error {
 				if what == "before messages" {
 					nth++
 					time.Sleep(takes(nth))

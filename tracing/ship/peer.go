@@ -15,14 +15,15 @@ import (
 // it skipped as a hole, which the replica's node then refills from the peer (ADR 18).
 type Peer struct {
 	Store trail.Writer
-	Dir   string // of the checkpoint of the peer's shipper on this node
+	Dir   string // directory with the checkpoint of the peer's shipper on this node
 }
 
 const (
 	reasonSkipped = "not copied from the other trail replica yet"
 	peerTimeout   = 5 * time.Second
-	// skipMin is the least history that is skipped. Without it, the two replicas of a new cluster could both skip.
-	skipMin = time.Minute
+	// minSkip is the shortest log history that is skipped. Without a minimum, both trail replicas
+	// of a new cluster could skip the same entries.
+	minSkip = time.Minute
 )
 
 func (s *Shipper) release(seq uint64) {
@@ -39,7 +40,7 @@ func (s *Shipper) skipJournal(ctx context.Context) error {
 	if s.o.Peer == nil || s.o.Journal == nil {
 		return nil
 	}
-	return s.persist(ctx, func(ctx context.Context) error {
+	return s.retry(ctx, func(ctx context.Context) error {
 		s.release(0)
 		peer, err := loadCheckpoint(s.o.FS, filepath.Join(s.o.Peer.Dir, checkpointName))
 		if err != nil || peer.Rows == 0 && peer.Intent == nil {
@@ -79,11 +80,11 @@ func (s *Shipper) skipLog(ctx context.Context) error {
 		}
 		return nil
 	})
-	if c.ToMicros-oldest < skipMin.Microseconds() {
+	if c.ToMicros-oldest < minSkip.Microseconds() {
 		return nil
 	}
 	_, s.leadership.seed = s.boundaries(&c)
-	return s.persist(ctx, func(ctx context.Context) error { return s.recordSkip(ctx, sourceLog, c.ToMicros) })
+	return s.retry(ctx, func(ctx context.Context) error { return s.recordSkip(ctx, sourceLog, c.ToMicros) })
 }
 
 func (s *Shipper) recordSkip(ctx context.Context, source string, toMicros int64) error {

@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// replica returns a shipper of the log's leader to a second store, whose peer is the world's store.
-func (w *world) replica(t *testing.T, to *store, release func(uint64)) *Shipper {
+// replica returns a leader's shipper that writes to a second store, with the fixture's store as its peer.
+func (w *fixture) replica(t *testing.T, to *store, release func(uint64)) *Shipper {
 	return w.shipper(t, func(o *Options) {
 		o.Store, o.Dir, o.Release, o.Peer = to, "standby", release, &Peer{Store: w.store, Dir: "trail"}
 		o.Leads = func() bool { return true }
 	})
 }
 
-// history ships two messages and two deliveries, this far apart, to the world's store.
-func (w *world) history(t *testing.T, apart time.Duration) {
+// history ships two messages and two deliveries to the fixture's store, at the given interval.
+func (w *fixture) history(t *testing.T, apart time.Duration) {
 	s := w.shipper(t, func(o *Options) { o.Leads = func() bool { return true } })
 	defer run(s)()
 	for i := range int64(2) {
@@ -29,17 +29,17 @@ func (w *world) history(t *testing.T, apart time.Duration) {
 	}
 }
 
-func TestANewReplicaStartsWhereItsPeerStands(t *testing.T) {
+func TestNewReplicaStartsAtPeer(t *testing.T) {
 	for name, c := range map[string]struct {
 		apart           time.Duration
 		messages, holes int
 	}{
-		"a long log is left to the refill": {2 * skipMin, 1, 2},
+		"a long log is left to the refill": {2 * minSkip, 1, 2},
 		"a short log is shipped":           {time.Second, 3, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, standby := newWorld(t), newStore()
+				w, standby := newFixture(t), newStore()
 				w.history(t, c.apart)
 				skipped := time.Now().Add(-5 * time.Second).UnixMicro()
 				w.send(1)
@@ -63,9 +63,9 @@ func TestANewReplicaStartsWhereItsPeerStands(t *testing.T) {
 }
 
 // A standby that never starts, as during an upgrade, must not make the journal grow.
-func TestAnUnreachableNewReplicaHoldsNoJournalRecords(t *testing.T) {
+func TestUnreachableReplicaReleasesJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, standby := newWorld(t), newStore()
+		w, standby := newFixture(t), newStore()
 		w.history(t, time.Second)
 		standby.set(func(string) error { return errors.New("unreachable") })
 		var released atomic.Uint64

@@ -2,5 +2,5 @@
 
 package ship
 
-// leadershipSeeds is the number of seeds that TestLeadersComeAndGo runs.
+// leadershipSeeds is the number of seeds that TestRandomLeaderChanges runs.
 const leadershipSeeds = 40

@@ -2,6 +2,6 @@
 
 package ship
 
-// leadershipSeeds is the number of seeds that TestLeadersComeAndGo runs.
-// The exhaustive build tag raises it.
+// leadershipSeeds is the number of seeds that TestRandomLeaderChanges runs. The exhaustive build
+// tag raises it.
 const leadershipSeeds = 10

@@ -19,8 +19,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// world is a broker's log and journal, and a store.
-type world struct {
+// fixture holds a broker's log and journal, and a store.
+type fixture struct {
 	log     *derivetest.Log
 	journal *journal.Log
 	store   *store
@@ -29,9 +29,9 @@ type world struct {
 	sent    int
 }
 
-func newWorld(t testing.TB) *world {
+func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	w := &world{log: derivetest.NewLog(), store: newStore(), disk: vfs.NewMem()}
+	w := &fixture{log: derivetest.NewLog(), store: newStore(), disk: vfs.NewMem()}
 	w.fault = &vfs.Fault{FS: w.disk}
 	var err error
 	w.journal, err = journal.Open(journal.Options{FS: vfs.NewMem(), Dir: "notes", FileBytes: 4 << 10})
@@ -41,7 +41,7 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-func (w *world) shipper(t testing.TB, change func(*Options)) *Shipper {
+func (w *fixture) shipper(t testing.TB, change func(*Options)) *Shipper {
 	t.Helper()
 	o := Options{Log: w.log, Journal: w.journal, Store: w.store, FS: w.fault,
 		Dir: "trail", Broker: "broker-a", Node: "node-1"}
@@ -55,7 +55,7 @@ func (w *world) shipper(t testing.TB, change func(*Options)) *Shipper {
 	return s
 }
 
-// run runs a shipper in the background; the returned function ends it and gives its error.
+// run runs a shipper in the background. The returned function stops it and returns its error.
 func run(s *Shipper) (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -63,7 +63,7 @@ func run(s *Shipper) (stop func() error) {
 	return func() error { cancel(); return <-ended }
 }
 
-// await waits until all that was recorded is in the store.
+// await waits until everything recorded so far is in the store.
 func await(t testing.TB, s *Shipper) {
 	t.Helper()
 	timeout := time.Minute
@@ -77,8 +77,8 @@ func await(t testing.TB, s *Shipper) {
 	}
 }
 
-// send appends an entry of n messages and, as the broker does, notes its times.
-func (w *world) send(n int, commands ...derivetest.Command) {
+// send appends an entry of n messages and records its times in the journal, as the broker does.
+func (w *fixture) send(n int, commands ...derivetest.Command) {
 	var messages []derivetest.Message
 	for range n {
 		messages = append(messages,
@@ -91,8 +91,9 @@ func (w *world) send(n int, commands ...derivetest.Command) {
 		AckedMicros: now + 20})
 }
 
-// load sends an entry each millisecond until ctx ends, and notes its times two later.
-func (w *world) load(ctx context.Context) {
+// load appends an entry every millisecond until ctx is done. It records each entry's times two
+// entries later.
+func (w *fixture) load(ctx context.Context) {
 	var last []journal.EntryTimes
 	for ctx.Err() == nil {
 		now := time.Now().UnixMicro()
@@ -108,7 +109,7 @@ func (w *world) load(ctx context.Context) {
 	}
 }
 
-func (w *world) deliver(from, to int64) {
+func (w *fixture) deliver(from, to int64) {
 	now := time.Now().UnixMicro()
 	w.journal.AddDelivery(&journal.Delivery{Topic: "orders", Group: "billing", QueueID: 0, From: from, To: to,
 		RequestedMicros: now, SentMicros: now, Messages: uint32(to - from)})
@@ -119,9 +120,9 @@ func commit(offset int64) derivetest.Command {
 		AtMicros: time.Now().UnixMicro()})
 }
 
-func TestRowsArriveWithTheTimesOfTheirEntries(t *testing.T) {
+func TestRowsHaveEntryTimes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		w.send(3)
@@ -141,7 +142,7 @@ func TestRowsArriveWithTheTimesOfTheirEntries(t *testing.T) {
 			}
 		}
 		if c := rows.Settlements[0]; c.From != 0 || c.To != 2 {
-			t.Errorf("the first commit settles from the first delivery on: %+v", c)
+			t.Errorf("the first commit does not start at the first delivery: %+v", c)
 		}
 		if len(shipped) != 2 || shipped[0].Rows != 4 || shipped[0].Source != "log" || shipped[1].Rows != 2 ||
 			shipped[1].Source != "notes" {
@@ -156,9 +157,9 @@ func TestRowsArriveWithTheTimesOfTheirEntries(t *testing.T) {
 	})
 }
 
-func TestAMessageIsVisibleSoonAfterItWasSent(t *testing.T) {
+func TestShippingLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		defer stop()
@@ -178,14 +179,14 @@ func TestAMessageIsVisibleSoonAfterItWasSent(t *testing.T) {
 			seen = max(seen, time.Duration(visible.Load()-sentAt))
 		}
 		if rows, _, _ := w.store.copy(); len(rows.Messages) != 40 || seen > 900*time.Millisecond {
-			t.Errorf("%d messages, the latest visible after %s", len(rows.Messages), seen)
+			t.Errorf("%d messages, slowest visible after %s", len(rows.Messages), seen)
 		}
 	})
 }
 
-func TestAMessageDoesNotWaitForEverForItsTimes(t *testing.T) {
+func TestEntryTimesTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		defer stop()
@@ -199,25 +200,25 @@ func TestAMessageDoesNotWaitForEverForItsTimes(t *testing.T) {
 	})
 }
 
-func TestTimesOfALaterEntrySayThatNoneWillCome(t *testing.T) {
+func TestTimesQueue(t *testing.T) {
 	var q timesQueue
 	q.put(7, journal.EntryTimes{Index: 5, SyncedMicros: 50})
-	if _, told := q.take(3); !told {
-		t.Error("entry 3 still waits")
+	if _, resolved := q.take(3); !resolved {
+		t.Error("entry 3 is still waiting for its times")
 	}
-	if got, told := q.take(5); !told || got.SyncedMicros != 50 || q.oldest(5, 99) != 7 {
-		t.Errorf("entry 5: %+v %v, oldest journal record %d", got, told, q.oldest(5, 99))
+	if got, resolved := q.take(5); !resolved || got.SyncedMicros != 50 || q.oldest(5, 99) != 7 {
+		t.Errorf("entry 5: %+v %v, oldest journal record %d", got, resolved, q.oldest(5, 99))
 	}
-	if _, told := q.take(6); told || q.oldest(6, 99) != 99 {
-		t.Errorf("entry 6 is told, oldest journal record %d", q.oldest(6, 99))
+	if _, resolved := q.take(6); resolved || q.oldest(6, 99) != 99 {
+		t.Errorf("entry 6 should still be waiting; oldest journal record %d", q.oldest(6, 99))
 	}
 }
 
-// A store that never took anything: what waits is old, and older each minute. Raft's own entries, which a log begins
-// with, have no time.
-func TestATrailThatNeverBeganIsBehind(t *testing.T) {
+// If the store has never accepted a write, lag is measured from the oldest message. Raft's own
+// entries at the start of the log have no time and must be skipped.
+func TestLagBeforeFirstWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.store.set(func(string) error { return errors.New("no such view") })
 		w.log.Raw(nil)
 		w.send(10)
@@ -231,10 +232,11 @@ func TestATrailThatNeverBeganIsBehind(t *testing.T) {
 	})
 }
 
-// While the store is away nothing is read beyond one block; then it comes in full blocks, once.
-func TestTheStoreComesBack(t *testing.T) {
+// While the store is down, the shipper reads no more than one block. Afterward it catches up in
+// full blocks, without duplicates.
+func TestStoreOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		away := errors.New("connection refused")
 		var down atomic.Bool
 		down.Store(true)
@@ -267,15 +269,15 @@ func TestTheStoreComesBack(t *testing.T) {
 			t.Errorf("%d messages, holes %+v", len(rows.Messages), holes(shipped))
 		}
 		if len(sizes) > 15 || slices.Max(sizes) > 510 {
-			t.Errorf("6000 rows came in %d blocks, which hold 500 each: %v", len(sizes), sizes)
+			t.Errorf("6000 rows arrived in %d blocks, want about 500 rows each: %v", len(sizes), sizes)
 		}
 	})
 }
 
-// recorded = stored + not recorded, while retention takes what the store did not want in time.
-func TestWhatRetentionTookIsCountedPerTopic(t *testing.T) {
+// If retention deletes entries while the store is down, every message is either stored or counted as lost.
+func TestRetentionLossesPerTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, func(o *Options) { o.BlockRows = 10 })
 		stop := run(s)
 		defer stop()
@@ -296,7 +298,7 @@ func TestWhatRetentionTookIsCountedPerTopic(t *testing.T) {
 		for _, h := range holes(shipped) {
 			if h.FromMicros == 0 || h.FromMicros > began.UnixMicro() || h.ToMicros < h.FromMicros ||
 				h.Node != "node-1" {
-				t.Errorf("hole %+v names no time", h)
+				t.Errorf("hole %+v has the wrong time range or node", h)
 			}
 			if h.Topic == "" {
 				entries += h.NotRecorded
@@ -313,9 +315,9 @@ func TestWhatRetentionTookIsCountedPerTopic(t *testing.T) {
 	})
 }
 
-func TestLostNotesAreCounted(t *testing.T) {
+func TestLostJournalRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		var err error
 		w.journal, err = journal.Open(journal.Options{FS: vfs.NewMem(), Dir: "notes", FileBytes: 1000,
 			TotalBytes: 3000})
@@ -342,9 +344,9 @@ func TestLostNotesAreCounted(t *testing.T) {
 	})
 }
 
-func TestADamagedEntryIsCountedAndTheRestGoesOn(t *testing.T) {
+func TestDamagedEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		defer stop()
@@ -359,9 +361,9 @@ func TestADamagedEntryIsCountedAndTheRestGoesOn(t *testing.T) {
 	})
 }
 
-func TestAFailingLogIsWaitedFor(t *testing.T) {
+func TestLogReadRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		defer stop()
@@ -379,9 +381,9 @@ func TestAFailingLogIsWaitedFor(t *testing.T) {
 	})
 }
 
-func TestShippedNotesMayGo(t *testing.T) {
+func TestShippedJournalIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		defer stop()
@@ -399,11 +401,10 @@ func TestShippedNotesMayGo(t *testing.T) {
 	})
 }
 
-// A block that a killed process left half written is made again, however many journal records lie before it in their
-// file.
-func TestABlockBehindManyNotesIsMadeAgain(t *testing.T) {
+// An incomplete block is rebuilt even if many other records precede it in its journal file.
+func TestRedoBlockLateInJournalFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		var err error
 		w.journal, err = journal.Open(journal.Options{FS: vfs.NewMem(), Dir: "notes"})
 		if err != nil {
@@ -411,7 +412,7 @@ func TestABlockBehindManyNotesIsMadeAgain(t *testing.T) {
 		}
 		s := w.shipper(t, nil)
 		stop := run(s)
-		const each = 10_000 // several reads
+		const each = 10_000 // enough for several reads
 		for i := range int64(each) {
 			w.deliver(i, i+1)
 		}
@@ -435,10 +436,10 @@ func TestABlockBehindManyNotesIsMadeAgain(t *testing.T) {
 	})
 }
 
-// An entry that took the place of a shipped one is shipped: a log that does not wait for the disk may lose its end.
-func TestAReplacedEndOfTheLogIsShipped(t *testing.T) {
+// A log that does not fsync can lose its tail. The entries that replace shipped ones are shipped too.
+func TestReplacedLogTail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		for range 5 {
@@ -448,7 +449,7 @@ func TestAReplacedEndOfTheLogIsShipped(t *testing.T) {
 		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
-		w.log.Truncate(3) // the machine died
+		w.log.Truncate(3) // power failure
 		for range 4 {
 			w.send(1)
 		}
@@ -471,14 +472,14 @@ func TestAReplacedEndOfTheLogIsShipped(t *testing.T) {
 
 var errKilled = errors.New("killed")
 
-// Retention takes entries of a block while the shipper that was killed over it is down.
-func TestRetentionTakesTheIntent(t *testing.T) {
+// Retention deletes entries of the pending block while the shipper is down.
+func TestRetentionDeletesIntent(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		killed string // where the process died
-		drop   uint64 // first entry that is left; the intent holds 1 to 5
-		stored int    // messages that are in the store at the end, of 7
-		lost   uint64 // counted
+		killed string // store step at which the process crashes
+		drop   uint64 // first entry that retention keeps; the block has entries 1 to 5
+		stored int    // expected messages in the store, out of 7
+		lost   uint64 // expected entries counted as lost
 	}{
 		{"it was recorded", "after ship_log", 4, 7, 0},
 		{"its rows were written", "after messages", 4, 7, 3},
@@ -488,7 +489,7 @@ func TestRetentionTakesTheIntent(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				for range 5 {
 					w.send(1)
 				}
@@ -518,7 +519,7 @@ func TestRetentionTakesTheIntent(t *testing.T) {
 				await(t, s)
 				rows, shipped, _ := w.store.copy()
 				positions(t, rows)
-				lost := untold(shipped)
+				lost := lostWithoutTopic(shipped)
 				if len(rows.Messages) != c.stored || lost != c.lost {
 					t.Errorf("%d messages stored, %d entries not recorded; want %d and %d; holes %+v",
 						len(rows.Messages), lost, c.stored, c.lost, holes(shipped))
@@ -528,9 +529,9 @@ func TestRetentionTakesTheIntent(t *testing.T) {
 	}
 }
 
-func TestADamagedStateCostsKnowledgeNotRows(t *testing.T) {
+func TestDamagedStateLosesNoRows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		w.deliver(0, 4)
@@ -552,24 +553,24 @@ func TestADamagedStateCostsKnowledgeNotRows(t *testing.T) {
 			t.Errorf("%d messages, holes %+v", len(rows.Messages), holes(shipped))
 		}
 		if c := rows.Settlements[1]; c.From != -1 || c.To != 4 {
-			t.Errorf("where the commit began is not known any more, yet %+v", c)
+			t.Errorf("got %+v, want a range from -1 to 4 because the state was lost", c)
 		}
 	})
 }
 
-func TestADamagedCheckpointStopsIt(t *testing.T) {
-	w := newWorld(t)
+func TestUnsupportedCheckpoint(t *testing.T) {
+	w := newFixture(t)
 	if err := vfs.WriteFileAtomic(w.disk, "trail/ship.checkpoint", []byte(`{"version": 9}`)); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.shipper(t, nil).Run(context.Background()); err == nil {
-		t.Error("it ran with a checkpoint of another version")
+		t.Error("Run accepted a checkpoint with an unsupported version")
 	}
 }
 
-func TestNotesMadeAnewAreShippedFromTheirBegin(t *testing.T) {
+func TestRecreatedJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.shipper(t, nil)
 		stop := run(s)
 		for i := range int64(50) {
@@ -595,9 +596,9 @@ func TestNotesMadeAnewAreShippedFromTheirBegin(t *testing.T) {
 	})
 }
 
-func TestATeeGetsEveryRow(t *testing.T) {
+func TestTee(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		tee := &derivetest.Rows{}
 		s := w.shipper(t, func(o *Options) { o.Tee = tee })
 		stop := run(s)
@@ -618,16 +619,17 @@ func TestATeeGetsEveryRow(t *testing.T) {
 	})
 }
 
-// Each block is told once, with all tries to write it; one that the stop gave up is told with its error.
-func TestBlocksAreTold(t *testing.T) {
+// Options.Shipped is called once per block with the number of attempts. For a block abandoned at
+// shutdown, it gets the error.
+func TestShippedCallback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		type block struct {
 			rows, bytes, tries int
 			took               time.Duration
 			err                error
 		}
-		var told []block
+		var reported []block
 		failures := 2
 		refuse := func(string) error {
 			failures--
@@ -639,7 +641,7 @@ func TestBlocksAreTold(t *testing.T) {
 		w.store.set(refuse)
 		s := w.shipper(t, func(o *Options) {
 			o.Shipped = func(began time.Time, rows, bytes, tries int, err error) {
-				told = append(told, block{rows, bytes, tries, time.Since(began), err})
+				reported = append(reported, block{rows, bytes, tries, time.Since(began), err})
 			}
 		})
 		stop := run(s)
@@ -651,21 +653,21 @@ func TestBlocksAreTold(t *testing.T) {
 		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
-		if len(told) != 2 {
-			t.Fatalf("%d blocks told: %+v", len(told), told)
+		if len(reported) != 2 {
+			t.Fatalf("%d blocks reported, want 2: %+v", len(reported), reported)
 		}
-		if b := told[0]; b.rows != 5 || b.bytes == 0 || b.tries != 3 || b.err != nil || b.took < 2*backoffMin/2 ||
+		if b := reported[0]; b.rows != 5 || b.bytes == 0 || b.tries != 3 || b.err != nil || b.took < 2*minBackoff/2 ||
 			b.took > time.Second {
-			t.Errorf("a block that was written at the third try: %+v", b)
+			t.Errorf("block written on the third attempt: %+v", b)
 		}
-		if b := told[1]; b.rows != 3 || b.tries < 5 || !errors.Is(b.err, context.Canceled) {
-			t.Errorf("a block that was given up: %+v", b)
+		if b := reported[1]; b.rows != 3 || b.tries < 5 || !errors.Is(b.err, context.Canceled) {
+			t.Errorf("abandoned block: %+v", b)
 		}
 	})
 }
 
-func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
+func TestInvalidOptions(t *testing.T) {
 	if _, err := New(Options{}); err == nil {
-		t.Error("no log, no store, and it was taken")
+		t.Error("New accepted empty options")
 	}
 }

@@ -17,50 +17,57 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Log is the replicated log as its readers see it.
+// Log is the read interface of the replicated log.
 type Log interface {
-	First() uint64     // oldest entry kept
-	Committed() uint64 // newest entry that may be read
-	// Read gives entries from an index on until about maxBytes were read; seglog.ErrCompacted when from is gone.
+	First() uint64     // index of the oldest retained entry
+	Committed() uint64 // index of the newest committed entry
+	// Read calls f for the entries starting at index from, until about maxBytes have been read. It
+	// returns seglog.ErrCompacted if that entry has been deleted.
 	Read(from uint64, maxBytes int, f func(entry.Record) error) (next uint64, err error)
 }
 
-// Options say what is shipped where.
+// Options configures a Shipper.
 type Options struct {
 	Log     Log
-	Journal *journal.Log // nil: none
+	Journal *journal.Log // optional
 	Store   trail.Writer
-	// gets all rows, too, perhaps more than once; nil: none. One that several shippers have must be Shared
+	// Tee, if set, also receives every row, possibly more than once. Wrap it with Shared if several
+	// shippers use it.
 	Tee    trail.Sink
 	FS     vfs.FS
-	Dir    string // of checkpoint and state
-	Broker string // broker group's name
-	Node   string // this process
+	Dir    string // directory for the checkpoint and state files
+	Broker string // name of the broker group
+	Node   string // name of this node
 
-	// Leads says whether this member leads its broker group: only then it ships the group's log. A wrong answer costs
-	// work, never a row. nil: the group has this member only, and what was shipped is known here, not in the store.
+	// Leads reports whether this replica leads its broker group. Only the leader ships the log. A
+	// stale result wastes work but never loses or duplicates a row. If Leads is nil, the group has
+	// a single replica and progress is kept in the local checkpoint instead of the store.
 	Leads func() bool
-	// tells logs of one broker name apart in one store: a group formed anew has another one
+	// Group distinguishes logs that have the same broker group name. A re-created broker group has
+	// a new value.
 	Group string
-	LedBy func(term uint64) string // the node that led in a term; "": not known. nil: this node
+	// LedBy returns the node that led in a term, or "" if that is unknown. If LedBy is nil, Node is used.
+	LedBy func(term uint64) string
 
 	// Peer is the other replica of the trail, which has a shipper of its own on this node; nil if there is none.
 	Peer *Peer
 	// Release reports that journal records before seq are no longer needed here. nil drops them from the journal.
 	Release func(seq uint64)
 
-	BlockRows  int           // a block is written when it has so many rows; 0: 200 000
-	BlockBytes int           // or so many bytes; 0: 64 MiB
-	Linger     time.Duration // or when its first row is so old; 0: 700 ms
-	// Hold is how long rows may wait instead, because whoever reads asks for them first (Flush). It may change at any
-	// time. nil, or less than Linger: nobody asks
+	// A block is written when it has BlockRows rows (default 200,000) or BlockBytes bytes (default
+	// 64 MiB), or when its first row is Linger old (default 700 ms).
+	BlockRows  int
+	BlockBytes int
+	Linger     time.Duration
+	// Hold, if set, returns how long rows may wait when that is longer than Linger. Use it only if
+	// queries call Flush first. Its result may change at any time.
 	Hold     func() time.Duration
-	Patience time.Duration // how long a message waits for its entry's times; 0: 400 ms
-	Poll     time.Duration // how often the sources are looked at; 0: 50 ms
+	Patience time.Duration // how long an entry waits for its times in the journal; default 400 ms
+	Poll     time.Duration // how often the log and journal are polled; default 50 ms
 	Logger   *slog.Logger
 
-	// Shipped is told of each block that was written, or given up with err when the shipper was stopped; tries counts
-	// all writes of it. nil: nobody is told.
+	// Shipped, if set, is called for each block that was written or abandoned. The tries argument
+	// counts the write attempts, and err says why the block was abandoned.
 	Shipped func(began time.Time, rows, bytes, tries int, err error)
 }
 
@@ -84,60 +91,60 @@ func (o Options) withDefaults() (Options, error) {
 		o.Tee = Shared(o.Tee)
 	}
 	if o.Log == nil || o.Store == nil || o.FS == nil || o.Dir == "" || o.Node == "" || o.Broker == "" {
-		return o, errors.New("ship: log, store, file system, folder, node and broker are needed")
+		return o, errors.New("ship: Log, Store, FS, Dir, Node and Broker are required")
 	}
 	return o, nil
 }
 
-// Shipper ships one node's part of the trail.
+// Shipper ships one broker group's log and delivery journal from this node to one store.
 type Shipper struct {
 	o     Options
 	part  part
-	saved checkpoint // as on disk
+	saved checkpoint // progress; written to disk by save
 	d     *derive.Deriver
 	block trail.Block
 	sink  countingSink
 
-	// the block at hand
-	at         boundary // where it ends so far
-	began      time.Time
-	tries      int              // writes of it
-	took       [2]time.Duration // the last writes that succeeded
-	wrote      time.Time        // when the last one ended
-	stint      stint
-	holes      []trail.Shipped
-	reader     *journal.Reader
-	times      timesQueue
-	credit     uint64      // entries of a hole that were counted before the messages in them were
-	journalAt  uint64      // where the reader is: before the boundary while it reads times again
-	repeating  *boundary   // end of the block that is made again after a restart
-	state      *savedState // to be written with the next checkpoint; nil: not due
-	stateDue   time.Time
-	stateSize  int
-	stateSmall int
-	settled    time.Time
-	said       time.Time // when a failure was logged last
-	quiet      int       // turns since something was found
-	dirty      bool      // the boundary moved since the checkpoint was written
+	// The current block.
+	at              boundary // its end so far
+	began           time.Time
+	tries           int              // write attempts
+	took            [2]time.Duration // durations of the last two successful writes
+	wrote           time.Time        // when the last write finished
+	burst           burst
+	holes           []trail.Shipped
+	reader          *journal.Reader
+	times           timesQueue
+	credit          uint64      // lost entries already counted, to be offset against the messages later found lost
+	journalAt       uint64      // the reader's position; behind at.JournalNext while it rereads entry times
+	redoing         *boundary   // end of the block being rebuilt after a restart or takeover
+	state           *savedState // deriver state to write with the next checkpoint, if any
+	stateDue        time.Time
+	stateSize       int
+	smallStateBytes int
+	lastIdleSave    time.Time
+	lastWarning     time.Time // when a failure was last logged
+	idlePolls       int       // consecutive polls that found nothing
+	dirty           bool      // saved has changed since it was written
 
-	wanted atomic.Int64  // µs: somebody waits for all that was recorded until then; of a log's part, see wants
-	wake   chan struct{} // has an element when somebody began to wait
-	held   atomic.Int64  // µs: what was recorded until then is in the store, or is written when somebody asks for it
+	flushTo atomic.Int64  // latest time requested by Flush, in microseconds; see flushTarget
+	wake    chan struct{} // signaled by Flush
+	held    atomic.Int64  // rows up to this time, in microseconds, are stored or only waiting for a Flush
 
-	logShipping logShipping // of the part that ships the journal: what it knows of the one that ships the log
-	leadership  leadership  // of the part that ships the log
+	logShipping logShipping // used by partJournal
+	leadership  leadership  // used by partLog
 
-	made time.Time // what nobody knows the begin of has waited since then at least
+	created time.Time // lag is measured from here until the shipped position is known
 
 	mu struct {
 		sync.Mutex
 		status  trail.Status
-		next    uint64        // entry that is to be shipped next; 0: none is
-		changed chan struct{} // closed at the next step forward
+		next    uint64        // index of the next entry to ship; 0 if this part ships none
+		changed chan struct{} // closed and replaced on every status update
 	}
 }
 
-// New prepares a shipper; nothing is read before Run.
+// New returns a Shipper. It reads nothing until Run is called.
 func New(o Options) (*Shipper, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -150,76 +157,77 @@ func New(o Options) (*Shipper, error) {
 }
 
 func newPart(o Options, p part) *Shipper {
-	s := &Shipper{o: o, part: p, block: o.Store.NewBlock(), stateSmall: stateSmall, made: time.Now(),
+	s := &Shipper{o: o, part: p, block: o.Store.NewBlock(), smallStateBytes: smallStateBytes, created: time.Now(),
 		wake: make(chan struct{}, 1)}
 	s.sink = countingSink{to: s.block, tee: o.Tee}
 	s.mu.changed = make(chan struct{})
 	return s
 }
 
-// Run ships until ctx ends, then returns its error. Another error says that the checkpoint cannot be read or kept: then
-// nothing may be shipped.
+// Run ships until ctx is done and then returns ctx's error. Any other error means that it could not
+// resume from its checkpoint, and that shipping has stopped.
 func (s *Shipper) Run(ctx context.Context) error {
-	defer s.endReader() // also when it does not start: it may be tried again and again
+	defer s.closeReader() // also if start fails, because the caller may retry many times
 	if err := s.start(ctx); err != nil {
 		return err
 	}
 	defer s.stop()
 	if s.part == partJournal {
 		ctx, cancel := context.WithCancel(ctx)
-		s.logShipping.keep(0)
+		s.logShipping.retainFrom(0)
 		var ended sync.WaitGroup
 		seed := s.saved.Done
 		ended.Go(func() { s.shipWhileLeading(ctx, seed) })
 		defer func() { cancel(); ended.Wait() }()
 	}
-	return s.turns(ctx)
+	return s.loop(ctx)
 }
 
-// turns reads and writes until ctx ends.
-func (s *Shipper) turns(ctx context.Context) error {
-	for ctx.Err() == nil && !s.over() {
-		more, err := s.turn(ctx)
+// loop reads and writes blocks until ctx is done or the replica steps down.
+func (s *Shipper) loop(ctx context.Context) error {
+	for ctx.Err() == nil && !s.steppedDown() {
+		more, err := s.poll(ctx)
 		if err != nil {
 			return err
 		}
 		if !s.empty() {
-			s.quiet = 0
+			s.idlePolls = 0
 		}
 		if !more {
-			_ = s.rest(ctx)
+			_ = s.waitForPoll(ctx)
 		}
 	}
 	return ctx.Err()
 }
 
-func (s *Shipper) endReader() {
+func (s *Shipper) closeReader() {
 	if s.reader != nil {
 		s.reader.Close()
 	}
 }
 
-// stop keeps how far it came.
+// stop saves any progress that is not in the checkpoint file yet.
 func (s *Shipper) stop() {
 	if s.saved.Intent == nil && s.dirty && s.part != partLog {
 		if err := s.save(); err != nil {
-			s.o.Logger.Warn("the last block will be made again", "err", err)
+			s.o.Logger.Warn("cannot save the checkpoint; the last block will be shipped again after a restart", "err", err)
 		}
 	}
 }
 
-// turn looks at both sources once and writes the block when it is due. more: there is more to read at once.
-func (s *Shipper) turn(ctx context.Context) (more bool, err error) {
+// poll reads both sources once and writes the block if it is due. It reports whether more can be
+// read immediately.
+func (s *Shipper) poll(ctx context.Context) (more bool, err error) {
 	now := time.Now()
 	drained, more, err := s.gather(now)
 	if err != nil {
 		s.failed(err)
-		return false, s.pause(ctx, failedPause)
+		return false, s.pause(ctx, retryDelay)
 	}
-	s.holds(drained, now)
+	s.updateHeld(drained, now)
 	switch {
 	case s.due(drained, now):
-		if err := s.told(func() error { return s.ship(ctx) }); err != nil {
+		if err := s.observed(func() error { return s.ship(ctx) }); err != nil {
 			return false, err
 		}
 		s.shipped(drained, now)
@@ -229,33 +237,36 @@ func (s *Shipper) turn(ctx context.Context) (more bool, err error) {
 	return more, nil
 }
 
-// failedPause is between two tries to read sources that fail.
-const failedPause = time.Second
+// retryDelay is the delay after a failure to read the sources or to take over the log.
+const retryDelay = time.Second
 
-// empty says that everything read so far needs no write.
+// empty reports whether the current block has no rows and no holes.
 func (s *Shipper) empty() bool { return s.block.Rows() == 0 && len(s.holes) == 0 }
 
-// heldBytes bounds the blocks that wait for a reader: there are as many as broker groups.
-const heldBytes = 32 << 20
+// maxHeldBytes is the size at which a block is written even if it could be held longer. A node has
+// one block per broker group.
+const maxHeldBytes = 32 << 20
 
-// due says whether the block at hand is to be written, in a turn that began at turn.
-func (s *Shipper) due(drained bool, turn time.Time) bool {
+// due reports whether the current block should be written. The turn argument is when the current
+// poll started.
+func (s *Shipper) due(drained bool, pollStart time.Time) bool {
 	if s.empty() {
 		return false
 	}
-	return s.full() || s.block.Bytes() >= heldBytes || time.Since(s.began) >= s.linger() || s.serves(drained, turn)
+	return s.full() || s.block.Bytes() >= maxHeldBytes || time.Since(s.began) >= s.linger() || s.flushDue(drained, pollStart)
 }
 
-// What a store takes for a block hardly depends on its rows. One that has hundreds of broker groups, or merges, gets
-// fewer and larger ones: each shipper leaves it alone for several times as long as its last two writes took at least.
+// The cost of a write hardly depends on its size, so a store that is slow, because it serves
+// hundreds of broker groups or is merging parts, should get fewer and larger blocks. A block
+// therefore lingers for lingerWrites times the faster of the last two writes, up to maxLinger.
 const (
 	lingerWrites = 4
-	lingerMax    = 10 * time.Second
+	maxLinger    = 10 * time.Second
 )
 
 func (s *Shipper) linger() time.Duration { return max(s.o.Linger, s.hold(), s.pace()) }
 
-func (s *Shipper) pace() time.Duration { return min(lingerWrites*min(s.took[0], s.took[1]), lingerMax) }
+func (s *Shipper) pace() time.Duration { return min(lingerWrites*min(s.took[0], s.took[1]), maxLinger) }
 
 func (s *Shipper) hold() time.Duration {
 	if s.o.Hold == nil {
@@ -264,7 +275,7 @@ func (s *Shipper) hold() time.Duration {
 	return s.o.Hold()
 }
 
-// Status says how far the shipping is. Store fields are the reader's to fill.
+// Status returns the progress of shipping. The caller fills in the fields that describe the store.
 func (s *Shipper) Status() trail.Status {
 	s.mu.Lock()
 	st, next := s.mu.status, s.mu.next
@@ -273,23 +284,24 @@ func (s *Shipper) Status() trail.Status {
 		st.LagEntries = committed + 1 - next
 	}
 	st.LagMicros = s.lag(&st)
-	if s.o.Leads != nil && s.leadership.of == nil {
-		s.logShipping.join(&st, s.o.Leads())
+	if s.o.Leads != nil && s.leadership.parent == nil {
+		s.logShipping.mergeStatus(&st, s.o.Leads())
 	}
 	return st
 }
 
-// lag is how long what was recorded waits, unless it waits for a reader. As long as nothing is known to be shipped, it
-// waits since this part was made.
+// lag returns how far shipping is behind, in microseconds, not counting rows that are only waiting for a
+// Flush. If the shipped position is still unknown, it measures from the creation of this part.
 func (s *Shipper) lag(st *trail.Status) int64 {
 	since := max(st.ShippedToMicros, s.held.Load())
 	if since == 0 {
-		since = s.made.UnixMicro()
+		since = s.created.UnixMicro()
 	}
 	return max(0, time.Now().UnixMicro()-since)
 }
 
-// Await returns when everything that was recorded until a time, µs, is in the store, or with ctx's error.
+// Await blocks until everything recorded up to the given time, in microseconds, is in the store, or
+// until ctx is done.
 func (s *Shipper) Await(ctx context.Context, micros int64) error {
 	for {
 		s.mu.Lock()
@@ -301,48 +313,51 @@ func (s *Shipper) Await(ctx context.Context, micros int64) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("ship: the trail is in the store up to %s: %w",
+			return fmt.Errorf("ship: the trail is complete only up to %s: %w",
 				time.UnixMicro(s.Status().ShippedToMicros).UTC().Format(time.RFC3339Nano), ctx.Err())
 		}
 	}
 }
 
-// update changes the status and wakes who waits.
+// update changes the status and wakes the callers of Await.
 func (s *Shipper) update(f func(*trail.Status)) {
 	s.mu.Lock()
 	f(&s.mu.status)
 	close(s.mu.changed)
 	s.mu.changed = make(chan struct{})
 	s.mu.Unlock()
-	if s.part == partLog { // who waits, waits there
-		s.leadership.of.update(func(*trail.Status) {})
+	if s.part == partLog { // callers of Await wait on the parent
+		s.leadership.parent.update(func(*trail.Status) {})
 	}
 }
 
-// sayEvery bounds the lines of a store that stays away.
-const sayEvery = time.Minute
+// warnInterval limits how often a persistent failure is logged.
+const warnInterval = time.Minute
 
 func (s *Shipper) failed(err error) {
 	s.held.Store(0)
 	why := trail.Why(err)
-	if now := time.Now(); now.Sub(s.said) >= sayEvery {
-		s.said = now
-		s.o.Logger.Warn("the trail waits", "err", why)
+	if now := time.Now(); now.Sub(s.lastWarning) >= warnInterval {
+		s.lastWarning = now
+		s.o.Logger.Warn("cannot ship the trail; retrying", "err", why)
 	}
 	s.update(func(st *trail.Status) { st.LastError, st.LastErrorMicros = why, time.Now().UnixMicro() })
 }
 
-// shipped tells that a block is in the store. drained: it held everything that was recorded when the turn began.
-func (s *Shipper) shipped(drained bool, turn time.Time) { s.tell(s.through(drained, turn)) }
+// shipped publishes the progress after a block was written. The drained argument says that the
+// block has everything recorded before the poll started.
+func (s *Shipper) shipped(drained bool, pollStart time.Time) {
+	s.publish(s.through(drained, pollStart))
+}
 
-// through is up to when everything is in the store when the block at hand is.
-func (s *Shipper) through(drained bool, turn time.Time) int64 {
+// through returns the time up to which the trail is complete once the current block is written.
+func (s *Shipper) through(drained bool, pollStart time.Time) int64 {
 	if drained {
-		return turn.UnixMicro() - 1 // more may have been recorded in the same µs
+		return pollStart.UnixMicro() - 1 // more may have been recorded in the same microsecond
 	}
-	through := s.at.LogMicros - 1 // as above
+	through := s.at.LogMicros - 1 // the next entry may have the same time
 	if s.part == partJournal {
-		through = turn.UnixMicro()
+		through = pollStart.UnixMicro()
 	}
 	if s.part != partLog && s.o.Journal != nil && s.at.JournalNext < s.o.Journal.Flushed() {
 		through = min(through, s.at.JournalMicros)
@@ -350,21 +365,21 @@ func (s *Shipper) through(drained bool, turn time.Time) int64 {
 	return through
 }
 
-// idle tells that there is nothing to ship, and keeps a checkpoint that lags behind.
-func (s *Shipper) idle(ctx context.Context, turn time.Time) error {
-	s.tell(turn.UnixMicro() - 1)
+// idle publishes that the shipper has caught up, and saves its position.
+func (s *Shipper) idle(ctx context.Context, pollStart time.Time) error {
+	s.publish(pollStart.UnixMicro() - 1)
 	if s.part == partLog {
-		return s.settleLog(ctx)
+		return s.advanceIdleLog(ctx)
 	}
-	if err := s.settle(); err != nil {
+	if err := s.saveIdle(); err != nil {
 		s.failed(err)
 	}
 	return nil
 }
 
-func (s *Shipper) tell(through int64) {
+func (s *Shipper) publish(through int64) {
 	next := s.saved.Done.LogNext
-	if next == 0 && s.part == partLog { // the store has not told yet where to go on
+	if next == 0 && s.part == partLog { // the newest cut is not known yet
 		next = s.leadership.since + 1
 	}
 	s.update(func(st *trail.Status) {
@@ -380,12 +395,12 @@ func newIncarnation() string {
 	return rand.Text()[:12]
 }
 
-// countingSink counts rows on their way into the block.
+// countingSink counts rows by source and passes them to the block and the tee.
 type countingSink struct {
 	to           trail.Sink
 	tee          trail.Sink
 	log, journal uint64
-	messages     int // of the record at hand
+	messages     int // messages in the current entry
 }
 
 func (c *countingSink) Message(m *trail.StoredMessage) {

@@ -11,42 +11,43 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// store is a Writer in memory with ClickHouse's rules: each table knows the tokens that it was given.
+// store is an in-memory trail.Writer that deduplicates like ClickHouse: each table remembers the
+// tokens that it has seen.
 type store struct {
 	mu      sync.Mutex
 	tokens  map[string]bool
 	rows    derivetest.Rows
 	shipped []trail.Shipped
-	sizes   []int // rows of the blocks written
+	sizes   []int // number of rows in each block written
 	cuts    map[string]trail.Cut
-	// ask is called before and after each effect; an error ends the operation there.
-	ask func(what string) error
-	// askOf is the same, and hears whose context it is.
-	askOf func(ctx context.Context, what string) error
+	// hook is called before and after each effect. If it returns an error, the operation stops there.
+	hook func(what string) error
+	// contextHook is like hook but also receives the caller's context. It takes precedence.
+	contextHook func(ctx context.Context, what string) error
 }
 
 func newStore() *store { return &store{tokens: map[string]bool{}, cuts: map[string]trail.Cut{}} }
 
-func (s *store) asked(ctx context.Context, what string) error {
-	if s.askOf != nil {
-		return s.askOf(ctx, what)
+func (s *store) callHook(ctx context.Context, what string) error {
+	if s.contextHook != nil {
+		return s.contextHook(ctx, what)
 	}
-	if s.ask == nil {
+	if s.hook == nil {
 		return nil
 	}
-	return s.ask(what)
+	return s.hook(what)
 }
 
-// once does f when the table was not given the token before.
+// once calls f unless the table has already seen the token.
 func (s *store) once(ctx context.Context, table, token string, f func()) error {
-	if err := s.asked(ctx, "before "+table); err != nil {
+	if err := s.callHook(ctx, "before "+table); err != nil {
 		return err
 	}
 	if !s.tokens[table+token] {
 		s.tokens[table+token] = true
 		f()
 	}
-	return s.asked(ctx, "after "+table)
+	return s.callHook(ctx, "after "+table)
 }
 
 func (s *store) NewBlock() trail.Block { return &derivetest.Rows{} }
@@ -87,13 +88,13 @@ func (s *store) Record(ctx context.Context, token string, rows []trail.Shipped) 
 func (s *store) Recorded(ctx context.Context, token string) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.tokens["ship_log"+token], s.asked(ctx, "recorded")
+	return s.tokens["ship_log"+token], s.callHook(ctx, "recorded")
 }
 
 func (s *store) LastCut(ctx context.Context, broker, group string) (trail.Cut, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cuts[broker+"/"+group], s.asked(ctx, "last cut")
+	return s.cuts[broker+"/"+group], s.callHook(ctx, "last cut")
 }
 
 func (s *store) Decide(ctx context.Context, c trail.Cut) (trail.Cut, error) {
@@ -107,14 +108,14 @@ func (s *store) Decide(ctx context.Context, c trail.Cut) (trail.Cut, error) {
 	return s.cuts[c.Broker+"/"+c.Group], err
 }
 
-// set changes ask.
+// set replaces the hook.
 func (s *store) set(ask func(string) error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ask = ask
+	s.hook = ask
 }
 
-// copy is what is stored now.
+// copy returns a snapshot of the stored rows, the ship_log rows and the block sizes.
 func (s *store) copy() (derivetest.Rows, []trail.Shipped, []int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,8 +124,7 @@ func (s *store) copy() (derivetest.Rows, []trail.Shipped, []int) {
 	return r, slices.Clone(s.shipped), slices.Clone(s.sizes)
 }
 
-// holes are the rows of ship_log that count something lost.
-// positions are those of the messages; none may be there twice.
+// positions returns the positions of the messages, and fails the test if any is duplicated.
 func positions(t *testing.T, rows derivetest.Rows) map[int64]bool {
 	t.Helper()
 	seen := map[int64]bool{}
@@ -137,8 +137,8 @@ func positions(t *testing.T, rows derivetest.Rows) map[int64]bool {
 	return seen
 }
 
-// untold is what was not recorded and of which no topic is known.
-func untold(shipped []trail.Shipped) (sum uint64) {
+// lostWithoutTopic sums the losses that are not attributed to a topic.
+func lostWithoutTopic(shipped []trail.Shipped) (sum uint64) {
 	for _, h := range holes(shipped) {
 		if h.Topic == "" {
 			sum += h.NotRecorded

@@ -2,37 +2,39 @@ package ship
 
 import "github.com/contrailmq/contrail/broker/storage/journal"
 
-// timesMax bounds the entry times that wait for their entries; reading the journal pauses beyond it.
-const timesMax = 1 << 16
+// maxPendingTimes limits the entry times that are waiting for their entries. At the limit, reading
+// the journal pauses.
+const maxPendingTimes = 1 << 16
 
-// timesQueue holds entry times in the order of their entries, until these come.
+// timesQueue holds entry times from the journal, in index order, until their entries are read from the log.
 type timesQueue struct {
-	waiting []noted
-	from    int    // waiting[from:] are live
-	newest  uint64 // highest index ever put
+	waiting []pendingTimes
+	from    int    // waiting[from:] is the live part
+	newest  uint64 // highest index added so far
 }
 
-type noted struct {
-	seq uint64 // of the journal record
+type pendingTimes struct {
+	seq uint64 // sequence number of the journal record
 	journal.EntryTimes
 }
 
 func (q *timesQueue) put(seq uint64, t journal.EntryTimes) {
 	if t.Index <= q.newest {
-		return // an entry that was told before: a restart reads the journal again
+		return // a duplicate, from rereading the journal
 	}
 	if q.from > 0 && len(q.waiting) == cap(q.waiting) {
 		q.waiting = q.waiting[:copy(q.waiting, q.waiting[q.from:])]
 		q.from = 0
 	}
-	q.waiting = append(q.waiting, noted{seq, t})
+	q.waiting = append(q.waiting, pendingTimes{seq, t})
 	q.newest = t.Index
 }
 
-func (q *timesQueue) full() bool { return len(q.waiting)-q.from >= timesMax }
+func (q *timesQueue) full() bool { return len(q.waiting)-q.from >= maxPendingTimes }
 
-// take gives the times of an entry. told: they are known, or it is known that they will not come.
-func (q *timesQueue) take(index uint64) (t journal.EntryTimes, told bool) {
+// take returns the times of an entry. The resolved result is true if the times were found, or if
+// they will never arrive because a later entry's times already have.
+func (q *timesQueue) take(index uint64) (t journal.EntryTimes, resolved bool) {
 	q.dropBefore(index)
 	if q.from < len(q.waiting) && q.waiting[q.from].Index == index {
 		return q.waiting[q.from].EntryTimes, true
@@ -40,7 +42,7 @@ func (q *timesQueue) take(index uint64) (t journal.EntryTimes, told bool) {
 	return journal.EntryTimes{}, q.newest >= index
 }
 
-// dropBefore forgets the times of entries before index.
+// dropBefore discards the times of the entries before index.
 func (q *timesQueue) dropBefore(index uint64) {
 	for q.from < len(q.waiting) && q.waiting[q.from].Index < index {
 		q.from++
@@ -50,8 +52,8 @@ func (q *timesQueue) dropBefore(index uint64) {
 	}
 }
 
-// oldest is the journal record from which on a restart must read for entries from index on; next is where new journal
-// records begin.
+// oldest returns the first journal record that holds times for entries at or after index, or next
+// if there is none. A restarted shipper must read the journal from there.
 func (q *timesQueue) oldest(index, next uint64) uint64 {
 	for i := q.from; i < len(q.waiting); i++ {
 		if q.waiting[i].Index >= index {

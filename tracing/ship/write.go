@@ -11,20 +11,22 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Times between two tries while the store is away.
+// Bounds of the exponential backoff between attempts to write.
 const (
-	backoffMin = 100 * time.Millisecond
-	backoffMax = 5 * time.Second
+	minBackoff = 100 * time.Millisecond
+	maxBackoff = 5 * time.Second
 )
 
-// The deriver's state is written with each block while it is small, else this often.
+// The deriver's state is saved with every block while it is at most smallStateBytes, and every
+// stateInterval otherwise.
 const (
-	stateSmall = 64 << 10
-	stateEvery = 10 * time.Second
+	smallStateBytes = 64 << 10
+	stateInterval   = 10 * time.Second
 )
 
-// token names a block by both its runs. Its end is in it: a block cut elsewhere is another one, so that the worst that
-// a mistake could do is a row told twice, not one left out.
+// token returns the deduplication token of the block that ends at to. The token includes both ends
+// of the block, so a block with a different end has a different token. A bug can then only
+// duplicate rows; it cannot make the store drop them.
 func (s *Shipper) token(to boundary) string {
 	if s.part == partLog {
 		return cutToken(&s.leadership.cut)
@@ -34,8 +36,9 @@ func (s *Shipper) token(to boundary) string {
 		to.LogPosition, from.JournalNext, to.JournalNext)
 }
 
-// ship writes the block at hand. Failures of the store and of the checkpoint's disk are waited out: what it returns is
-// ctx's error.
+// ship makes the end of the current block durable, as an intent or a cut, and then writes the
+// block. It retries failures of the store and the disk. It returns an error only if ctx is done or
+// this replica may no longer ship the log.
 func (s *Shipper) ship(ctx context.Context) error {
 	to := s.at
 	to.TimesFrom = s.times.oldest(to.LogNext, to.JournalNext)
@@ -43,30 +46,30 @@ func (s *Shipper) ship(ctx context.Context) error {
 		return s.shipCut(ctx, to)
 	}
 	s.saved.Intent = &to
-	if err := s.persist(ctx, func(context.Context) error { return s.save() }); err != nil {
+	if err := s.retry(ctx, func(context.Context) error { return s.save() }); err != nil {
 		return err
 	}
 	if err := s.write(ctx, s.token(to)); err != nil {
 		return err
 	}
-	s.done(to)
+	s.finishBlock(to)
 	return nil
 }
 
-// told calls f and tells of the block that it wrote.
-func (s *Shipper) told(f func() error) error {
+// observed calls f, which writes the current block, and reports the result to Options.Shipped.
+func (s *Shipper) observed(f func() error) error {
 	if s.o.Shipped == nil {
 		return f()
 	}
-	began, rows, bytes := time.Now(), s.block.Rows(), s.block.Bytes() // the block is empty afterwards
+	began, rows, bytes := time.Now(), s.block.Rows(), s.block.Bytes() // f resets the block
 	s.tries = 0
 	err := f()
 	s.o.Shipped(began, rows, bytes, s.tries, err)
 	return err
 }
 
-// save writes the checkpoint, then the state, which must not be newer, and lets journal records go that nobody needs
-// any more.
+// save writes the checkpoint and then the deriver's state, so that the state is never the newer of
+// the two. It then releases the journal records that are no longer needed.
 func (s *Shipper) save() error {
 	if err := s.saved.save(s.o.FS, s.checkpointPath()); err != nil {
 		return err
@@ -79,16 +82,16 @@ func (s *Shipper) save() error {
 		return err
 	}
 	if s.o.Journal != nil {
-		s.release(min(s.saved.Done.TimesFrom, s.state.journalNext, s.logShipping.keeps()))
+		s.release(min(s.saved.Done.TimesFrom, s.state.journalNext, s.logShipping.retainedFrom()))
 	}
-	s.stateDue, s.state = time.Now().Add(stateEvery), nil
+	s.stateDue, s.state = time.Now().Add(stateInterval), nil
 	return nil
 }
 
-// write writes the rows, then their row of ship_log.
+// write inserts the block's rows and then its ship_log rows, which mark the block as complete.
 func (s *Shipper) write(ctx context.Context, token string) error {
 	if s.block.Rows() > 0 {
-		if err := s.persist(ctx, s.fenced(func(ctx context.Context) error {
+		if err := s.retry(ctx, s.fenced(func(ctx context.Context) error {
 			s.tries++
 			began := time.Now()
 			err := s.o.Store.Write(ctx, token, s.block)
@@ -101,12 +104,12 @@ func (s *Shipper) write(ctx context.Context, token string) error {
 			return err
 		}
 	}
-	rows := s.account()
-	return s.persist(ctx, s.fenced(func(ctx context.Context) error { return s.o.Store.Record(ctx, token, rows) }))
+	rows := s.shipLogRows()
+	return s.retry(ctx, s.fenced(func(ctx context.Context) error { return s.o.Store.Record(ctx, token, rows) }))
 }
 
-// account is the block's rows of ship_log: one per source, then the holes.
-func (s *Shipper) account() []trail.Shipped {
+// shipLogRows returns the block's ship_log rows: one per source, followed by the holes.
+func (s *Shipper) shipLogRows() []trail.Shipped {
 	from, to := &s.saved.Logged, &s.at
 	row := trail.Shipped{AtMicros: time.Now().UnixMicro(), Node: s.o.Node, Broker: s.o.Broker}
 	var rows []trail.Shipped
@@ -124,9 +127,10 @@ func (s *Shipper) account() []trail.Shipped {
 	return append(rows, s.holes...)
 }
 
-// persist tries until it succeeds or ctx ends, with growing pauses.
-func (s *Shipper) persist(ctx context.Context, f func(context.Context) error) error {
-	for wait := backoffMin; ; wait = min(2*wait, backoffMax) {
+// retry calls f with exponential backoff until it succeeds, ctx is done, or this replica may no
+// longer ship the log.
+func (s *Shipper) retry(ctx context.Context, f func(context.Context) error) error {
+	for wait := minBackoff; ; wait = min(2*wait, maxBackoff) {
 		err := f(ctx)
 		if err == nil {
 			return nil
@@ -137,11 +141,11 @@ func (s *Shipper) persist(ctx context.Context, f func(context.Context) error) er
 		if errors.Is(err, errOvertaken) {
 			return err
 		}
-		if s.over() {
-			return errOver
+		if s.steppedDown() {
+			return errSteppedDown
 		}
 		s.failed(err)
-		s.tell(0)
+		s.publish(0)
 		if err := s.pause(ctx, wait/2+rand.N(wait)); err != nil {
 			return err
 		}
@@ -157,17 +161,17 @@ func (s *Shipper) pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// rest waits for the next moment to look at the sources. Who found nothing for a while looks less often; while somebody
-// waits for rows it looks all the time.
-func (s *Shipper) rest(ctx context.Context) error {
+// waitForPoll sleeps until the next poll. It polls less often when the shipper is idle, and every
+// flushPoll while a Flush is waiting.
+func (s *Shipper) waitForPoll(ctx context.Context) error {
 	d := s.o.Poll
-	s.quiet++
-	if s.quiet > quietTurns {
-		d *= quietPolls
+	s.idlePolls++
+	if s.idlePolls > idleAfterPolls {
+		d *= idlePollFactor
 	}
 	d = ticker.Next(d)
-	if s.wants() > s.shippedTo() {
-		d = min(d, wantedPoll)
+	if s.flushTarget() > s.shippedTo() {
+		d = min(d, flushPoll)
 	}
 	select {
 	case <-time.After(d):
@@ -178,51 +182,52 @@ func (s *Shipper) rest(ctx context.Context) error {
 }
 
 const (
-	quietTurns = 20 // turns in which nothing was found
-	quietPolls = 2
+	idleAfterPolls = 20 // after this many empty polls, the interval is multiplied by idlePollFactor
+	idlePollFactor = 2
 )
 
-// done moves the boundary behind the block. The checkpoint on disk learns of it with the next intent, or when there is
-// nothing to do: until then a crash only makes the block again.
-func (s *Shipper) done(to boundary) {
+// finishBlock advances the boundary past the block that was just written. The checkpoint file is
+// updated later, with the next intent or when the shipper is idle. A crash before then only causes
+// the block to be written again, which the store ignores.
+func (s *Shipper) finishBlock(to boundary) {
 	s.saved.Rows += uint64(s.block.Rows())
 	for i := range s.holes {
 		h := &s.holes[i]
 		n := h.NotRecorded
-		if h.Topic != "" { // the entries that they were in are counted already
+		if h.Topic != "" { // the entries that held these messages were already counted
 			paid := min(s.credit, n)
 			s.credit, n = s.credit-paid, n-paid
 		}
 		s.saved.NotRecorded += n
 	}
 	s.saved.Done, s.saved.Logged, s.saved.Intent, s.dirty = to, to, nil, true
-	s.begin()
+	s.resetBlock()
 	if s.part != partLog {
-		s.keepState()
+		s.snapshotState()
 	}
 }
 
-// keepState takes the deriver's state at the boundary when it is due.
-func (s *Shipper) keepState() {
-	if s.stateSize <= s.stateSmall || time.Now().After(s.stateDue) {
+// snapshotState captures the deriver's state for the next checkpoint, if a snapshot is due.
+func (s *Shipper) snapshotState() {
+	if s.stateSize <= s.smallStateBytes || time.Now().After(s.stateDue) {
 		s.state = &savedState{s.saved.Done.LogNext, s.saved.Done.JournalNext, s.d.Save(nil)}
 		s.stateSize = len(s.state.deriver)
 	}
 }
 
-// settleEvery bounds how far the checkpoint of an idle shipper lags behind.
-const settleEvery = time.Second
+// idleSaveInterval is the minimum time between checkpoint writes of an idle shipper.
+const idleSaveInterval = time.Second
 
-// settle moves the boundary over what gave no rows, and writes the checkpoint, when nothing is to be shipped.
-func (s *Shipper) settle() error {
+// saveIdle advances the boundary past records that produced no rows, and writes the checkpoint.
+func (s *Shipper) saveIdle() error {
 	s.at.TimesFrom = s.times.oldest(s.at.LogNext, s.at.JournalNext)
-	if s.at == s.saved.Done && !s.dirty || time.Since(s.settled) < settleEvery {
+	if s.at == s.saved.Done && !s.dirty || time.Since(s.lastIdleSave) < idleSaveInterval {
 		return nil
 	}
-	s.settled = time.Now()
+	s.lastIdleSave = time.Now()
 	if s.at != s.saved.Done {
 		s.saved.Done, s.dirty = s.at, true
-		s.keepState()
+		s.snapshotState()
 	}
 	return s.save()
 }

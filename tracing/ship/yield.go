@@ -5,34 +5,36 @@ import (
 	"time"
 )
 
-// Deriving rows takes a core from sends, longest for what came during an insert. runtime.Gosched alone does not help:
-// the scheduler resumes the shipper before it polls the network. So the shipper sleeps between short stints, as long as
-// it can afford to (ADR 14).
+// Deriving rows competes with sends for a CPU core, especially when the shipper catches up after an
+// insert. runtime.Gosched alone does not help, because the scheduler resumes the shipper before it
+// polls the network. The shipper therefore works in short bursts and sleeps between them, as long
+// as it can still keep up (ADR 14).
 const (
-	stintMin = 250 * time.Microsecond
-	yieldFor = time.Millisecond
-	// yieldGain is how many times faster than the sources grow the shipper still reads them, with its sleeps.
-	yieldGain = 3
-	// yieldLag is the lag from which the shipper does not sleep. Its readers wait for it up to flushable.
-	yieldLag = flushable / 2
+	minBurst   = 250 * time.Microsecond
+	yieldSleep = time.Millisecond
+	// minSpeedup is how many times faster than real time the shipper must read, including its sleeps.
+	minSpeedup = 3
+	// maxYieldLag is the lag at which the shipper stops sleeping. It leaves a margin below maxFlushLag.
+	maxYieldLag = maxFlushLag / 2
 )
 
-// stint is the work since the last sleep.
-type stint struct {
+// burst is the work done since the last sleep.
+type burst struct {
 	began time.Time
-	from  int64 // µs, the time of the newest record that was read before it
+	from  int64 // time of the newest record read before the burst, in microseconds
 }
 
-// earnsSleep says whether the shipper sleeps now, having read up to the record of a time, µs.
-func (w stint) earnsSleep(now time.Time, through int64) bool {
+// shouldSleep reports whether the shipper can afford to sleep, having read the records up to time
+// through, in microseconds.
+func (w burst) shouldSleep(now time.Time, through int64) bool {
 	worked := now.Sub(w.began)
 	covered := time.Duration(through-w.from) * time.Microsecond
-	return worked >= stintMin && covered >= yieldGain*(worked+yieldFor) && now.Sub(time.UnixMicro(through)) < yieldLag
+	return worked >= minBurst && covered >= minSpeedup*(worked+yieldSleep) && now.Sub(time.UnixMicro(through)) < maxYieldLag
 }
 
-func (s *Shipper) beginStint() { s.stint = stint{time.Now(), s.readThrough()} }
+func (s *Shipper) startBurst() { s.burst = burst{time.Now(), s.readThrough()} }
 
-// readThrough is the time of the newest record that was read, µs.
+// readThrough returns the time of the newest record read, in microseconds.
 func (s *Shipper) readThrough() int64 {
 	if s.part == partJournal {
 		return s.at.JournalMicros
@@ -40,12 +42,12 @@ func (s *Shipper) readThrough() int64 {
 	return s.at.LogMicros
 }
 
-// yield lets sends go first. It does not sleep while a reader waits for rows.
+// yield gives up the CPU in favor of sends. It does not sleep while a Flush is waiting.
 func (s *Shipper) yield() {
-	if !s.stint.earnsSleep(time.Now(), s.readThrough()) || s.wants() > s.shippedTo() {
+	if !s.burst.shouldSleep(time.Now(), s.readThrough()) || s.flushTarget() > s.shippedTo() {
 		runtime.Gosched()
 		return
 	}
-	time.Sleep(yieldFor)
-	s.beginStint()
+	time.Sleep(yieldSleep)
+	s.startBurst()
 }
