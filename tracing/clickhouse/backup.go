@@ -11,11 +11,11 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 )
 
-// copied are the tables that a backup holds. Rollups follow from them.
-var copied = []struct {
+// backupTables lists the tables that a backup contains. The rollup is rebuilt from them on restore.
+var backupTables = []struct {
 	name, time string
-	where      string // rows that are copied
-	// of the log, or of what a node noted: the first have a position, and a broker or none
+	where      string // condition for the rows to copy
+	// log is set if the rows are derived from the log, and so have a log position.
 	log bool
 }{
 	{"messages", "appended", "1", true}, {"settlements", "at", "1", true}, {"steps", "recorded", "1", true},
@@ -23,21 +23,21 @@ var copied = []struct {
 	{"ship_log", "at", "not_recorded > 0", false},
 }
 
-// Slice is an hour of a table.
+// Slice identifies one hour of one table.
 type Slice struct {
 	Table string `json:"table"`
-	Hour  int64  `json:"hour"` // s
+	Hour  int64  `json:"hour"` // start of the hour, in Unix seconds
 	Rows  uint64 `json:"rows"`
 }
 
 const (
-	copyTimeout = 30 * time.Minute // of one slice
+	copyTimeout = 30 * time.Minute // per slice
 	copyMemory  = 512 << 20
 )
 
-// Slices lists what there is to copy.
+// Slices lists the slices that a backup must copy.
 func (s *Store) Slices(ctx context.Context) (all []Slice, err error) {
-	for _, t := range copied {
+	for _, t := range backupTables {
 		err = s.query(ctx, func(rows driver.Rows) error {
 			one := Slice{Table: t.name}
 			err := rows.Scan(&one.Hour, &one.Rows)
@@ -52,9 +52,10 @@ func (s *Store) Slices(ctx context.Context) (all []Slice, err error) {
 	return all, nil
 }
 
-// Copy reads the rows of a slice in the Native format, in which TakeBack takes them. It lasts as long as ctx.
+// Copy streams the rows of a slice in the Native format, which Restore accepts. The reader is valid
+// until ctx is done.
 func (s *Store) Copy(ctx context.Context, of Slice) (io.ReadCloser, error) {
-	for _, t := range copied {
+	for _, t := range backupTables {
 		if t.name != of.Table {
 			continue
 		}
@@ -68,22 +69,23 @@ func (s *Store) Copy(ctx context.Context, of Slice) (io.ReadCloser, error) {
 		}
 		return r, nil
 	}
-	return nil, fmt.Errorf("trail store: there is no table %.100q to copy", of.Table)
+	return nil, fmt.Errorf("trail store: cannot back up unknown table %.100q", of.Table)
 }
 
-// formats is experimental in clickhouse-go, as inserter is.
+// formats isolates the methods that are experimental in clickhouse-go.
 type formats interface {
 	QueryFormat(ctx context.Context, format string, query string, args ...any) (io.ReadCloser, error)
 	inserter
 }
 
-// Until is where a restored trail ends: rows of later entries and notes are left out.
+// Until is the point at which a restored trail ends. Rows from later log entries and journal
+// records are dropped.
 type Until struct {
 	Micros    int64            `json:"micros"`
-	Positions map[string]int64 `json:"positions"` // broker group → behind its last entry
+	Positions map[string]int64 `json:"positions"` // end of each broker group's log, exclusive
 }
 
-// where keeps the rows before it.
+// where returns the SQL condition for the rows before that point.
 func (u *Until) where(log bool, column string) string {
 	before := fmt.Sprintf("toUnixTimestamp64Micro(%s) <= %d", column, u.Micros)
 	if !log {
@@ -98,7 +100,8 @@ func (u *Until) where(log bool, column string) string {
 
 var escaped = strings.NewReplacer(`\`, `\\`, `'`, `\'`)
 
-// TakeBack adds the rows of a slice that Copy gave. Doing it again does no harm. One caller at a time.
+// Restore inserts the rows of a slice that Copy produced. It is idempotent, but must not be called
+// concurrently.
 func (s *Store) TakeBack(ctx context.Context, of Slice, until *Until, r io.Reader) error {
 	err := s.Ready(ctx)
 	if err != nil {
@@ -106,18 +109,18 @@ func (s *Store) TakeBack(ctx context.Context, of Slice, until *Until, r io.Reade
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	for _, t := range copied {
+	for _, t := range backupTables {
 		if t.name == of.Table {
-			return s.takeBack(ctx, of, until.where(t.log, t.time), r)
+			return s.restore(ctx, of, until.where(t.log, t.time), r)
 		}
 	}
-	return fmt.Errorf("trail store: there is no table %.100q to take rows back", of.Table)
+	return fmt.Errorf("trail store: cannot restore unknown table %.100q", of.Table)
 }
 
-func (s *Store) takeBack(ctx context.Context, of Slice, where string, r io.Reader) error {
+func (s *Store) restore(ctx context.Context, of Slice, where string, r io.Reader) error {
 	err := s.insertWhere(ctx, of.Table, fmt.Sprintf("taken back/%s/%d/%d", of.Table, of.Hour, of.Rows), where, r)
 	if err != nil {
-		return fmt.Errorf("trail store: %s of %s: %w", of.Table, time.Unix(of.Hour, 0).UTC().Format(time.RFC3339), err)
+		return fmt.Errorf("trail store: restore %s for %s: %w", of.Table, time.Unix(of.Hour, 0).UTC().Format(time.RFC3339), err)
 	}
 	return nil
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// TestATrailIsTakenBack: what one database gave is in another one, up to an entry of each broker group and a time of
-// all else, once however often it is taken. The rollups have counted that and no more.
-func TestATrailIsTakenBack(t *testing.T) {
+// A restore copies rows up to the given log positions and time, exactly once even if it is
+// repeated. The rollup counts only the restored rows.
+func TestRestore(t *testing.T) {
 	from, to := openPooled(t), openPooled(t)
 	const all, kept = 3000, 1700
 	first, later := someDelivery, someDelivery
@@ -22,7 +22,7 @@ func TestATrailIsTakenBack(t *testing.T) {
 	write(t, from, "t", func(b trail.Sink) {
 		for i := range all {
 			m := testMessage(i)
-			m.AppendedMicros += int64(i) * 5e6 // over hours
+			m.AppendedMicros += int64(i) * 5e6 // spread over several hours
 			if i%3 == 0 {
 				m.Broker = "broker-b"
 			}
@@ -32,7 +32,7 @@ func TestATrailIsTakenBack(t *testing.T) {
 		b.Delivery(&later)
 		b.Settlement(&someSettlement)
 		b.Step(&someStep)
-		b.Happening(&someHappening)
+		b.Happening(&someEvent)
 	})
 	until := &Until{Micros: at + 1e8, Positions: map[string]int64{"broker-a": 1000 * kept, "broker-b": 1000 * all}}
 	list, err := from.Slices(t.Context())
@@ -79,10 +79,10 @@ func TestATrailIsTakenBack(t *testing.T) {
 	}
 	_, err = from.Copy(t.Context(), Slice{Table: "system.users"})
 	if err == nil {
-		t.Error("any table is copied")
+		t.Error("Copy accepted an unknown table")
 	}
 	err = to.TakeBack(t.Context(), Slice{Table: "ship_cuts"}, until, io.MultiReader())
 	if err == nil {
-		t.Error("any table is taken back")
+		t.Error("Restore accepted an unknown table")
 	}
 }

@@ -17,11 +17,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// fillEnv opts in to TestLargeStore: how many messages it stores.
+// fillEnv enables TestLargeStore and sets the number of messages that it stores.
 const fillEnv = "CONTRAIL_FILL"
 
-// TestLargeStore stores many messages with their deliveries and settlements and prints how long questions take. Nothing
-// is asserted but the answers: CONTRAIL_FILL=10000000 go test ./tracing/clickhouse -run LargeStore -v -timeout 30m
+// TestLargeStore stores many messages and prints query latencies. It checks the results but not the
+// timings.
+//
+//	CONTRAIL_FILL=10000000 go test ./tracing/clickhouse -run LargeStore -v -timeout 30m
 func TestLargeStore(t *testing.T) {
 	n, err := strconv.Atoi(os.Getenv(fillEnv))
 	if err != nil {
@@ -33,12 +35,12 @@ func TestLargeStore(t *testing.T) {
 	fill(t, s, n)
 	t.Logf("%d messages, %d deliveries, %d settlements stored in %s", n, n/filledRange, n/filledRange,
 		time.Since(began).Round(time.Second))
-	for _, q := range questions(s, n) {
+	for _, q := range timedQueries(s, n) {
 		var took []time.Duration
 		before := engineCPU(t)
 		for range 12 {
 			began := time.Now()
-			if err := q.ask(); err != nil {
+			if err := q.run(); err != nil {
 				t.Errorf("%s: %v", q.name, err)
 			}
 			took = append(took, time.Since(began))
@@ -52,14 +54,14 @@ func TestLargeStore(t *testing.T) {
 	sizes(t, s)
 }
 
-// question is something to ask the store.
-type question struct {
+// timedQuery is a named query whose latency is measured.
+type timedQuery struct {
 	name string
-	ask  func() error
+	run  func() error
 }
 
-// questions are asked about n filled messages.
-func questions(s *Store, n int) []question {
+// timedQueries returns the queries to run against a store filled with n messages.
+func timedQueries(s *Store, n int) []timedQuery {
 	ctx := context.Background()
 	from, to := at, at+int64(n)*1000
 	last := trail.Query{FromMicros: from, ToMicros: to}
@@ -75,7 +77,7 @@ func questions(s *Store, n int) []question {
 			return err
 		}
 	}
-	return []question{
+	return []timedQuery{
 		{"life by client's id", func() error { return lifeOf(s, filledID(next())) }},
 		{"life by offset id", func() error { return lifeOf(s, fmt.Sprintf("7F00000100002A9F%016X", next()*400)) }},
 		{"life of an id that is not there", func() error {
@@ -121,7 +123,7 @@ func questions(s *Store, n int) []question {
 	}
 }
 
-// workOf asks what the group did that got all filled messages.
+// workOf queries the activity of the group that received all the messages.
 func workOf(s *Store, from, to int64) error {
 	q := trail.GroupQuery{Group: "billing", FromMicros: from, ToMicros: to, StepMicros: (to - from) / 120}
 	for i := range filledTopics {
@@ -137,7 +139,7 @@ func workOf(s *Store, from, to int64) error {
 func sampled(s *Store, q trail.SampleQuery) func() error {
 	return func() error {
 		got, err := s.Sample(context.Background(), q)
-		if err == nil && (got.Answer != trail.Found || len(got.Messages) < lookedMax/2 || len(got.Deliveries) == 0) {
+		if err == nil && (got.Answer != trail.Found || len(got.Messages) < maxSampled/2 || len(got.Deliveries) == 0) {
 			err = fmt.Errorf("answer %s: %s, %d messages and %d deliveries of %+v", got.Answer, got.Reason,
 				len(got.Messages), len(got.Deliveries), got.Looked)
 		}
@@ -145,7 +147,7 @@ func sampled(s *Store, q trail.SampleQuery) func() error {
 	}
 }
 
-// engineCPU is what the embedded engine's process has used; 0 when the server is another one.
+// engineCPU returns the CPU time used by the embedded engine, or 0 for an external server.
 func engineCPU(t *testing.T) time.Duration {
 	if os.Getenv(enginetest.AddressEnv) != "" {
 		return 0
@@ -180,7 +182,7 @@ func spansIn(s *Store, where string, want int) error {
 	return err
 }
 
-// sizes prints what the tables take.
+// sizes logs the size of each table.
 func sizes(t *testing.T, s *Store) {
 	t.Helper()
 	lines, err := collect(context.Background(), s, func(r driver.Rows) (string, error) {
@@ -198,7 +200,7 @@ func sizes(t *testing.T, s *Store) {
 	}
 }
 
-func TestARowDoesNotAllocate(t *testing.T) {
+func TestRowDoesNotAllocate(t *testing.T) {
 	b := NewBlock()
 	m, d, c, p := testMessage(1), someDelivery, someSettlement, someStep
 	add := func() {
@@ -232,7 +234,7 @@ func BenchmarkEncode(b *testing.B) {
 	}
 }
 
-// discarder is a server that takes everything.
+// discarder is an inserter that discards its input.
 type discarder struct{}
 
 func (discarder) InsertFormat(_ context.Context, _, _ string, data io.Reader) error {
@@ -255,7 +257,7 @@ func BenchmarkBody(b *testing.B) {
 	}
 }
 
-// BenchmarkInsert writes blocks of 100 000 messages into the real engine; its process's CPU is not counted.
+// BenchmarkInsert writes blocks of 100,000 messages to the real engine.
 func BenchmarkInsert(b *testing.B) {
 	s := open(b, testOptions(b))
 	block := NewBlock()

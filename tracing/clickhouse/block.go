@@ -2,21 +2,21 @@ package clickhouse
 
 import "github.com/contrailmq/contrail/tracing/trail"
 
-// Block collects rows in the form in which they are written. It implements trail.Block.
+// Block collects rows in ClickHouse's Native format. It implements trail.Block.
 type Block struct {
 	messages    *messages
 	deliveries  *deliveries
 	settlements *settlements
 	steps       *steps
-	happenings  *happenings
+	events      *events
 	tables      [5]*table
 }
 
-// NewBlock is an empty block.
+// NewBlock returns an empty block.
 func NewBlock() *Block {
-	b := &Block{newMessages(), newDeliveries(), newSettlements(), newSteps(), newHappenings(), [5]*table{}}
+	b := &Block{newMessages(), newDeliveries(), newSettlements(), newSteps(), newEvents(), [5]*table{}}
 	b.tables = [5]*table{&b.messages.table, &b.deliveries.table, &b.settlements.table, &b.steps.table,
-		&b.happenings.table}
+		&b.events.table}
 	return b
 }
 
@@ -32,10 +32,10 @@ func (b *Block) Settlement(s *trail.StoredSettlement) { b.settlements.add(s) }
 // Step adds a row.
 func (b *Block) Step(s *trail.StoredStep) { b.steps.add(s) }
 
-// Happening adds a row.
-func (b *Block) Happening(h *trail.Happening) { b.happenings.add(h) }
+// Event adds a row.
+func (b *Block) Happening(h *trail.Happening) { b.events.add(h) }
 
-// Rows is the number of rows; a range counts once per piece.
+// Rows returns the number of rows. A range counts once for each offset bucket that it touches.
 func (b *Block) Rows() (n int) {
 	for _, t := range b.tables {
 		n += t.rows
@@ -43,7 +43,7 @@ func (b *Block) Rows() (n int) {
 	return n
 }
 
-// Bytes is about what the block holds in memory.
+// Bytes returns the approximate memory use of the block.
 func (b *Block) Bytes() (n int) {
 	for _, t := range b.tables {
 		n += t.size()
@@ -51,7 +51,7 @@ func (b *Block) Bytes() (n int) {
 	return n
 }
 
-// Reset empties the block; it keeps its memory.
+// Reset empties the block but keeps its buffers.
 func (b *Block) Reset() {
 	for _, t := range b.tables {
 		t.reset()

@@ -12,22 +12,23 @@ import (
 )
 
 const (
-	changesRead = 300_000 // newest events that are looked through
-	sameWithin  = 10      // s: ports and nodes tell one event within this time
-	// instance is a client ID without what is new after each start: 10.0.0.7@4711#88… is 10.0.0.7.
+	maxChangesScanned = 300_000 // number of recent events that are scanned
+	sameWithin        = 10      // seconds within which identical events from several ports or nodes count as one
+	// instance is the client ID without the part that changes on every restart: 10.0.0.7@4711#88
+	// becomes 10.0.0.7.
 	instance = `replaceRegexpOne(client, '@[0-9]+([#@].*)?$', '')`
 	digits   = `replaceRegexpAll(text, '[0-9]+(,[0-9]{3})*', '…')`
 )
 
-// unchanged are kinds that change nothing, or that one client makes by the thousand.
-var unchanged = []string{"connect", "disconnect", trail.KindRefusal, "verify", "dead-letter-resent"}
+// ignoredKinds lists the event kinds that change nothing, or that one client can produce by the thousand.
+var ignoredKinds = []string{"connect", "disconnect", trail.KindRefusal, "verify", "dead-letter-resent"}
 
 // Changes implements trail.Changes.
 func (s *Store) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
 	f := &filter{}
 	f.add("at >= "+microsParam("from")+" AND at < "+microsParam("to"), arg("from", q.FromMicros),
 		arg("to", q.ToMicros))
-	f.add("NOT has({unchanged:Array(String)}, kind)", arg("unchanged", unchanged))
+	f.add("NOT has({unchanged:Array(String)}, kind)", arg("unchanged", ignoredKinds))
 	f.add(fmt.Sprintf("NOT (kind = '%s' AND detail['%s'] IN ('%s', '%s'))", trail.KindLeaderChange, trail.DetailState,
 		trail.StateFollows, trail.StateNobody))
 	if q.Topics != nil {
@@ -44,7 +45,7 @@ func (s *Store) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repe
 		"FROM (SELECT min(at) AS t, kind, topic, group_name, client, text, argMin(addr, at) AS a, argMin(node, at) AS n,",
 		"max(count) AS c, argMin(detail, at) AS d, " + instance + " AS who, " + digits + " AS alike",
 		"FROM (SELECT * FROM " + s.o.Database + ".happenings WHERE " + f.where(),
-		fmt.Sprintf("ORDER BY at DESC LIMIT %d)", changesRead),
+		fmt.Sprintf("ORDER BY at DESC LIMIT %d)", maxChangesScanned),
 		"GROUP BY kind, topic, group_name, client, text, detail['alarm'], detail['offsets'],",
 		fmt.Sprintf("intDiv(toUnixTimestamp(at), %d)))", sameWithin),
 		fmt.Sprintf("WHERE newest <= %d ORDER BY t DESC LIMIT %d", trail.ChangesAlike, trail.ChangesMax),
@@ -61,28 +62,29 @@ func scanRepeated(rows driver.Rows) (r trail.Repeated, err error) {
 
 // TopicEvents implements trail.TopicEvents.
 func (s *Store) TopicEvents(ctx context.Context, topics []string, from int64) ([]trail.Happening, error) {
-	return collect(ctx, s, scanHappening,
+	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND kind = '%s' AND has({topics:Array(String)}, topic) ORDER BY at DESC LIMIT %d",
-			happeningColumns, s.o.Database, microsParam("from"), trail.AboutTopic, happeningsTop), arg("from", from),
+			eventColumns, s.o.Database, microsParam("from"), trail.AboutTopic, maxEvents), arg("from", from),
 		arg("topics", topics))
 }
 
 // Flow implements trail.Changes.
 func (s *Store) Flow(ctx context.Context, q trail.FlowQuery) ([]trail.Rate, error) {
 	if q.StepMicros < time.Minute.Microseconds() {
-		return s.closely(ctx, &q)
+		return s.flowFromRows(ctx, &q)
 	}
 	f := &filter{}
 	f.add("minute >= toDateTime(intDiv({from:Int64}, 1000000), 'UTC') AND minute < toDateTime(intDiv({to:Int64} + 999999, 1000000), 'UTC')",
 		arg("from", q.FromMicros), arg("to", q.ToMicros))
-	f.ofFlow(&q, "step = 'store' OR ")
+	f.addFlow(&q, "step = 'store' OR ")
 	sql := fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000, {step:Int64}) * {step:Int64} AS t, '', '', step, sum(count), sum(bytes), sumMap(buckets)"+
-		" FROM %s.rollup_minute WHERE %s GROUP BY t, step ORDER BY t, step LIMIT %d", s.o.Database, f.where(), rateRowsMax)
+		" FROM %s.rollup_minute WHERE %s GROUP BY t, step ORDER BY t, step LIMIT %d", s.o.Database, f.where(), maxRateRows)
 	return collect(ctx, s, scanRate, sql, append(f.args, arg("step", q.StepMicros))...)
 }
 
-// ofFlow adds the topics and the group; whatever is excepted has no group.
-func (f *filter) ofFlow(q *trail.FlowQuery, except string) {
+// addFlow adds the query's topic and group filters. The except argument is an SQL prefix, ending in
+// OR, that exempts rows from the group filter.
+func (f *filter) addFlow(q *trail.FlowQuery, except string) {
 	if q.Topics != nil {
 		f.add("has({topics:Array(String)}, topic)", arg("topics", q.Topics))
 	}
@@ -91,8 +93,8 @@ func (f *filter) ofFlow(q *trail.FlowQuery, except string) {
 	}
 }
 
-// closely counts in the rows themselves.
-func (s *Store) closely(ctx context.Context, q *trail.FlowQuery) ([]trail.Rate, error) {
+// flowFromRows counts individual rows, for steps that are too short for the rollup.
+func (s *Store) flowFromRows(ctx context.Context, q *trail.FlowQuery) ([]trail.Rate, error) {
 	var all []trail.Rate
 	for _, part := range []struct{ step, table, at, count, where, p99 string }{
 		{"store", "messages", "appended", "count()", "1",
@@ -106,16 +108,16 @@ func (s *Store) closely(ctx context.Context, q *trail.FlowQuery) ([]trail.Rate, 
 		f.add(part.at+" >= "+microsParam("from")+" AND "+part.at+" < "+microsParam("to"), arg("from", q.FromMicros),
 			arg("to", q.ToMicros))
 		if part.step == "store" {
-			f.ofFlow(&trail.FlowQuery{Topics: q.Topics}, "")
+			f.addFlow(&trail.FlowQuery{Topics: q.Topics}, "")
 		} else {
-			f.ofFlow(q, "")
+			f.addFlow(q, "")
 		}
 		rows, err := collect(ctx, s, func(rows driver.Rows) (r trail.Rate, err error) {
 			r.Step = part.step
 			err = rows.Scan(&r.AtMicros, &r.Count, &r.P99)
 			return r, err
 		}, fmt.Sprintf("SELECT intDiv(toUnixTimestamp64Micro(%s), {step:Int64}) * {step:Int64} AS t, %s, ifNotFinite(%s, 0) FROM %s.%s WHERE %s GROUP BY t ORDER BY t LIMIT %d",
-			part.at, part.count, part.p99, s.o.Database, part.table, f.where(), rateRowsMax),
+			part.at, part.count, part.p99, s.o.Database, part.table, f.where(), maxRateRows),
 			append(f.args, arg("step", q.StepMicros))...)
 		if err != nil {
 			return nil, err

@@ -12,7 +12,7 @@ import (
 
 const aSecond = 1_000_000 // µs
 
-func noted(kind, topic, group, client, text string, seconds int64, detail ...string) trail.Happening {
+func testEvent(kind, topic, group, client, text string, seconds int64, detail ...string) trail.Happening {
 	h := trail.Happening{AtMicros: at + seconds*aSecond, Kind: kind, Topic: topic, Group: group, Client: client,
 		Node: "node-1", Text: text, Count: 1, Detail: map[string]string{}}
 	for i := 0; i < len(detail); i += 2 {
@@ -21,26 +21,26 @@ func noted(kind, topic, group, client, text string, seconds int64, detail ...str
 	return h
 }
 
-// One member that starts again and again must leave room for the others, and each event is there once, however many
-// ports and nodes tell it.
-func TestChangesAreReadOnce(t *testing.T) {
+// A consumer that restarts constantly must not crowd out other events, and an event that several
+// nodes recorded is returned once.
+func TestChanges(t *testing.T) {
 	s := openPooled(t)
 	const restarts = 1000
 	write(t, s, "t", func(b trail.Sink) {
 		add := func(h trail.Happening) { b.Happening(&h) }
-		add(noted("topic", "orders", "", "", "topic created", 0))
-		add(noted("deploy", "", "", "", "prices 4.1", 1))
-		add(noted(trail.KindRefusal, "orders", "billing", "x", "no", 2))
-		add(noted("connect", "", "", "x", "GO 2", 3))
-		add(noted(trail.KindLeaderChange, "", "", "", "node-2 follows", 4, trail.DetailState, trail.StateFollows))
+		add(testEvent("topic", "orders", "", "", "topic created", 0))
+		add(testEvent("deploy", "", "", "", "prices 4.1", 1))
+		add(testEvent(trail.KindRefusal, "orders", "billing", "x", "no", 2))
+		add(testEvent("connect", "", "", "x", "GO 2", 3))
+		add(testEvent(trail.KindLeaderChange, "", "", "", "node-2 follows", 4, trail.DetailState, trail.StateFollows))
 		for i := range int64(restarts) {
 			id := fmt.Sprintf("10.0.0.7@%d#%d", 40+i, 99*i)
-			h := noted("rebalance", "", "billing", id, "a consumer joined", 100+20*i)
+			h := testEvent("rebalance", "", "billing", id, "a consumer joined", 100+20*i)
 			add(h)
 			h.AtMicros, h.Node = h.AtMicros+5000, "node-2"
 			add(h)
 		}
-		add(noted("rebalance", "", "audit", "10.0.0.7@9#9", "a consumer joined", 7000))
+		add(testEvent("rebalance", "", "audit", "10.0.0.7@9#9", "a consumer joined", 7000))
 	})
 	read := func(q trail.ChangesQuery) (others []string, flaps []trail.Repeated) {
 		t.Helper()
@@ -76,14 +76,15 @@ func TestChangesAreReadOnce(t *testing.T) {
 	}
 }
 
-// The console moves a group queue by queue: two queues with equal numbers are two resets.
-func TestResetsOfQueuesAreReadEach(t *testing.T) {
+// The console resets a group one queue at a time. Resets of two queues are separate events even if
+// their counts are equal.
+func TestResetsAreNotMerged(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range int32(3) {
 			r := trail.Reset{By: "ann", Again: 40}
 			r.Moved("broker-a", i, 50, 10)
-			h := noted(trail.AboutReset, "orders", "billing", "", "back: 40 messages will be redelivered", int64(i))
+			h := testEvent(trail.AboutReset, "orders", "billing", "", "back: 40 messages will be redelivered", int64(i))
 			h.Detail = r.Detail()
 			b.Happening(&h)
 		}
@@ -94,7 +95,7 @@ func TestResetsOfQueuesAreReadEach(t *testing.T) {
 	}
 }
 
-func TestTheFlowOfMessages(t *testing.T) {
+func TestFlow(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 120 {

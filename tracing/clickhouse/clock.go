@@ -10,10 +10,11 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// clockAround is how far before and after a message others of its sender are compared.
+// clockAround is how far before and after a message its producer's other messages are compared.
 const clockAround = 10 * time.Minute
 
-// senderClock compares the clock of the message's sender with the broker's, when the message's times give a reason.
+// senderClock estimates the clock error of a message's producer, if the message's timestamps are
+// implausible.
 func (s *Store) senderClock(ctx context.Context, m *trail.Message) (c trail.SenderClock, err error) {
 	if !m.DoubtsClock() || m.ProducerClient == "" {
 		return c, nil

@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A sender whose clock is behind is known by its other messages; another one's do not count, nor what waited.
-func TestTheClockOfASender(t *testing.T) {
+// A producer's clock error is estimated from its own messages only.
+func TestSenderClock(t *testing.T) {
 	s := openPooled(t)
 	const second = int64(1_000_000)
 	sent := func(i int, client string, age int64) *trail.StoredMessage {
@@ -25,7 +25,7 @@ func TestTheClockOfASender(t *testing.T) {
 	})
 	for id, want := range map[string]trail.SenderClock{
 		sent(2, "", 0).ID: {LeastMicros: 90 * second, Messages: 4, SpanMicros: 3 * second},
-		sent(5, "", 0).ID: {}, // its times are plausible: nothing is asked
+		sent(5, "", 0).ID: {}, // plausible times need no estimate
 	} {
 		l, err := s.Life(context.Background(), id)
 		if err != nil || l.SenderClock != want {
@@ -34,8 +34,8 @@ func TestTheClockOfASender(t *testing.T) {
 	}
 }
 
-// A message that was refused was never stored; its key finds why.
-func TestRefusedMessagesAreFoundByTheirKey(t *testing.T) {
+// A rejected message is never stored, but its key finds the rejection.
+func TestRejectedMessagesByKey(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i, keys := range []string{"order-1 order-2", "order-22", ""} {

@@ -21,15 +21,15 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// replica is a server of a made-up cluster of one: it hands statements to the tests' server, without the words that
-// need a real one.
+// replica is a fake cluster member. It forwards statements to the test server after removing the
+// clauses that need a real cluster.
 type replica struct {
 	*httptest.Server
 	mu         sync.Mutex
 	statements []string
 	readOnly   atomic.Bool
-	empty      atomic.Bool                 // it has lost the database
-	hold       func(statement string) bool // nil: answers all
+	empty      atomic.Bool                 // simulates a lost database
+	hold       func(statement string) bool // selects statements to block; may be nil
 }
 
 var clusterWords = []struct {
@@ -45,7 +45,7 @@ var clusterWords = []struct {
 		"non_replicated_deduplication_window = $1"},
 }
 
-// newReplica gives a server and the options that reach it.
+// newReplica starts a fake replica and returns the options for connecting to it.
 func newReplica(t testing.TB, o Options) (*replica, Options) {
 	t.Helper()
 	r := &replica{}
@@ -63,7 +63,7 @@ func newReplica(t testing.TB, o Options) (*replica, Options) {
 			return
 		}
 		if !q.URL.Query().Has("query") {
-			r.hear(q, string(body))
+			r.record(q, string(body))
 			if r.empty.Load() && strings.Contains(string(body), "FROM "+o.Database+".") {
 				w.Header().Set("X-ClickHouse-Exception-Code", "81")
 				http.Error(w, "Code: 81. DB::Exception: Database does not exist. (UNKNOWN_DATABASE)", 404)
@@ -82,8 +82,8 @@ func newReplica(t testing.TB, o Options) (*replica, Options) {
 	return r, o
 }
 
-// hear notes a statement, and does not answer as long as it is held.
-func (r *replica) hear(q *http.Request, statement string) {
+// record logs a statement and blocks for as long as it is held.
+func (r *replica) record(q *http.Request, statement string) {
 	r.mu.Lock()
 	r.statements = append(r.statements, statement)
 	r.mu.Unlock()
@@ -98,14 +98,14 @@ func (r *replica) holds(statement string) bool {
 	return r.hold != nil && r.hold(statement)
 }
 
-// holding says which statements are not answered from now on.
+// holding sets which statements are blocked.
 func (r *replica) holding(f func(string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.hold = f
 }
 
-func (r *replica) heard() []string {
+func (r *replica) recorded() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.statements)
@@ -113,24 +113,25 @@ func (r *replica) heard() []string {
 
 func always(string) bool { return true }
 
-// A statement for a cluster waits for each of its servers, dead ones too: a restart that changes nothing makes none.
-func TestAnUnchangedSchemaIsOnlyRead(t *testing.T) {
+// ON CLUSTER statements wait for every server, including dead ones, so a restart must not run any
+// unless the schema changed.
+func TestUnchangedSchemaRunsNoDDL(t *testing.T) {
 	r, o := newReplica(t, testOptions(t))
 	ready(t, open(t, o))
-	if !slices.ContainsFunc(r.heard(), func(sql string) bool { return strings.Contains(sql, "ON CLUSTER") }) {
-		t.Fatal("the schema was not made for a cluster")
+	if !slices.ContainsFunc(r.recorded(), func(sql string) bool { return strings.Contains(sql, "ON CLUSTER") }) {
+		t.Fatal("the schema was not created ON CLUSTER")
 	}
-	before := len(r.heard())
+	before := len(r.recorded())
 	ready(t, open(t, o))
-	for _, sql := range r.heard()[before:] {
+	for _, sql := range r.recorded()[before:] {
 		if !strings.HasPrefix(sql, "SELECT") {
 			t.Errorf("a restart runs %.120s", sql)
 		}
 	}
 }
 
-// Who searches while the schema is made waits no longer than the request allows, and does not break off what is made.
-func TestASearchEndsWithItsRequest(t *testing.T) {
+// A search during a migration honors its own deadline and does not cancel the migration.
+func TestSearchDeadlineDuringMigration(t *testing.T) {
 	r, o := newReplica(t, testOptions(t))
 	r.holding(func(sql string) bool { return strings.HasPrefix(sql, "CREATE TABLE") })
 	s := open(t, o)
@@ -144,12 +145,12 @@ func TestASearchEndsWithItsRequest(t *testing.T) {
 	ready(t, s)
 	if n := count(t, s, "SELECT count() FROM system.tables WHERE name = 'migrating' AND database = {db:String}",
 		arg("db", o.Database)); n != 0 {
-		t.Error("the lock was left")
+		t.Error("the migration lock was not released")
 	}
 }
 
-// A view is for other tools: a server that refuses it gets its trail.
-func TestARefusedViewDoesNotHoldUpTheTrail(t *testing.T) {
+// The trail works even if the server rejects the views, which only other tools use.
+func TestRejectedView(t *testing.T) {
 	o := testOptions(t)
 	s := open(t, o)
 	s.views.statements = []string{"CREATE VIEW " + o.Database + ".otel_traces AS SELECT no_such_function(1)"}
@@ -159,8 +160,8 @@ func TestARefusedViewDoesNotHoldUpTheTrail(t *testing.T) {
 	}
 }
 
-// A server that answers, and refuses the tables, is no store: its alarm is that of one that is down.
-func TestAStoreWithoutTablesIsNotUp(t *testing.T) {
+// A server that responds but cannot create the tables is reported as down.
+func TestStatusWithoutTables(t *testing.T) {
 	s := open(t, testOptions(t))
 	right := s.migrations[1].statements
 	s.migrations[1].statements = []string{"SELECT no_such_function(1)"}
@@ -171,13 +172,13 @@ func TestAStoreWithoutTablesIsNotUp(t *testing.T) {
 		t.Errorf("%+v", st)
 	}
 	s.migrations[1].statements = right
-	for !s.Status().StoreUp { // it finds out by itself that it may make them now
+	for !s.Status().StoreUp { // Status retries the migration
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
-// Of several servers one that answers is asked, also when that changes.
-func TestADeadReplicaIsLeftAlone(t *testing.T) {
+// Queries fail over to whichever replica responds.
+func TestReplicaFailover(t *testing.T) {
 	o := pooledOptions(t)
 	a, ofA := newReplica(t, o)
 	b, ofB := newReplica(t, o)
@@ -213,7 +214,7 @@ func TestWritesLeaveAReadOnlyReplica(t *testing.T) {
 	if err == nil {
 		t.Fatal("the read-only replica was not asked first")
 	}
-	for try := 0; err != nil && try <= connsIdle; try++ { // the shipper retries; each try drops a pooled connection
+	for try := 0; err != nil && try <= maxIdleConns; try++ { // the shipper retries; each try drops a pooled connection
 		err = s.Write(t.Context(), "t", block)
 	}
 	if err != nil {
@@ -222,7 +223,7 @@ func TestWritesLeaveAReadOnlyReplica(t *testing.T) {
 }
 
 // Tables created on a replica that was replaced would have a new Keeper path, and so start a second trail.
-func TestAnEmptyReplicaGetsNoTablesAndIsAvoided(t *testing.T) {
+func TestEmptyReplicaIsAvoided(t *testing.T) {
 	o := pooledOptions(t)
 	empty, both := newReplica(t, o)
 	_, survivor := newReplica(t, o)
@@ -234,13 +235,13 @@ func TestAnEmptyReplicaGetsNoTablesAndIsAvoided(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "but another replica has them") {
 		t.Fatalf("first attempt: %v", err)
 	}
-	for try := 0; err != nil && try <= connsIdle; try++ { // each try drops a pooled connection
+	for try := 0; err != nil && try <= maxIdleConns; try++ { // each try drops a pooled connection
 		err = s.Ready(t.Context())
 	}
 	if err != nil {
 		t.Error(err)
 	}
-	for _, sql := range empty.heard() {
+	for _, sql := range empty.recorded() {
 		if !strings.HasPrefix(sql, "SELECT") {
 			t.Errorf("the empty replica was sent %.120s", sql)
 		}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Keys of a dictionary widen at 256 and 65,536 words. One block serves all cases, as it does in the shipper.
-func TestEachRowKeepsItsWordWhateverTheDictionarysSize(t *testing.T) {
+// Dictionary keys widen at 256 and 65,536 entries. All cases reuse one block, as the shipper does.
+func TestDictionaryKeyWidths(t *testing.T) {
 	s := openPooled(t)
 	b := s.NewBlock()
 	for _, words := range []int{1, 255, 256, 257, 65_535, 65_536, 65_537, 2} {
@@ -26,7 +26,7 @@ func TestEachRowKeepsItsWordWhateverTheDictionarysSize(t *testing.T) {
 		right := count(t, s, "SELECT count() FROM "+s.o.Database+".messages WHERE topic = {topic:String}"+
 			" AND tag = toString(modulo(queue_offset, {words:Int64}))", arg("topic", topic), arg("words", words))
 		if right != uint64(rows) {
-			t.Errorf("%d tags: %d of %d rows have theirs", words, right, rows)
+			t.Errorf("%d tags: only %d of %d rows have the right tag", words, right, rows)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// shippingSoon is the shipping lag that a search tolerates, in microseconds.
-const shippingSoon = 3_000_000
+// toleratedLag is the shipping lag that a search tolerates, in microseconds.
+const toleratedLag = 3_000_000
 
 // shipping is what ship_log records about a time range.
 type shipping struct {
@@ -25,12 +25,12 @@ type shipping struct {
 type extent struct {
 	node, broker, source string
 	from, to             int64
-	rows                 uint64 // of ship_log
+	rows                 uint64 // number of ship_log rows
 }
 
 func (s *Store) shipping(ctx context.Context, from, to int64, topic string,
 	extents func(context.Context) ([]extent, error)) (sh shipping, err error) {
-	err = together(ctx, []func(context.Context) error{
+	err = parallel(ctx, []func(context.Context) error{
 		func(c context.Context) (err error) { sh.holes, err = s.holes(c, from, to, topic); return err },
 		func(c context.Context) (err error) { sh.extents, err = extents(c); return err },
 	})
@@ -102,8 +102,8 @@ func (s *Store) coverage(sh *shipping, from, to int64) trail.Coverage {
 		}
 		c.Add(g)
 	}
-	if len(sh.holes) == holesMax {
-		c.Add(trail.Gap{Code: trail.GapTruncated, FromMicros: sh.holes[holesMax-1].FromMicros})
+	if len(sh.holes) == maxHoles {
+		c.Add(trail.Gap{Code: trail.GapTruncated, FromMicros: sh.holes[maxHoles-1].FromMicros})
 	}
 	if oldest := now.Add(-s.o.KeepFor - time.Minute).UnixMicro(); from < oldest {
 		c.Add(trail.Gap{Code: trail.GapExpired, ToMicros: oldest,
@@ -119,7 +119,7 @@ func (s *Store) coverage(sh *shipping, from, to int64) trail.Coverage {
 	case p.Stopped != "":
 		// ShippedToMicros does not include the broker group whose shipper has stopped.
 		c.Add(trail.Gap{Code: trail.GapStopped, Reason: "the trail is not written: " + p.Stopped})
-	case p.LagMicros <= shippingSoon:
+	case p.LagMicros <= toleratedLag:
 	case p.ShippedToMicros == 0:
 		c.Add(trail.Gap{Code: trail.GapBehind, Reason: "shipping has not started yet"})
 	default:
@@ -169,8 +169,8 @@ func (s *Store) whyNothing(ctx context.Context, from, to int64, topic string) (t
 	return c.Complete().Absence()
 }
 
-// coverLife sets the coverage of a lifecycle that has at least one copy, and its NotRecorded.
-func (s *Store) coverLife(ctx context.Context, l *trail.Life) error {
+// coverLifecycle sets Coverage and NotRecorded in a lifecycle that has at least one copy.
+func (s *Store) coverLifecycle(ctx context.Context, l *trail.Life) error {
 	from, now := l.Messages[0].AppendedMicros, time.Now().UnixMicro()
 	// A loss in any topic counts, because it can hide a retry or a dead letter.
 	sh, err := s.shipping(ctx, from, now, "", s.extents)
@@ -232,23 +232,23 @@ func truncations(l *trail.Life) (gaps []trail.Gap) {
 	add := func(source string, from int64) {
 		gaps = append(gaps, trail.Gap{Code: trail.GapTruncated, Source: source, FromMicros: from})
 	}
-	if len(l.Messages) == copiesMax {
-		add(trail.SourceLog, l.Messages[copiesMax-1].AppendedMicros)
+	if len(l.Messages) == maxCopies {
+		add(trail.SourceLog, l.Messages[maxCopies-1].AppendedMicros)
 	}
-	if len(l.Settlements) == rangesMax {
-		add(trail.SourceLog, l.Settlements[rangesMax-1].AtMicros)
+	if len(l.Settlements) == maxRanges {
+		add(trail.SourceLog, l.Settlements[maxRanges-1].AtMicros)
 	}
-	if len(l.Rewinds) == rangesMax {
-		add(trail.SourceLog, l.Rewinds[rangesMax-1].AtMicros)
+	if len(l.Rewinds) == maxRanges {
+		add(trail.SourceLog, l.Rewinds[maxRanges-1].AtMicros)
 	}
-	if len(l.Steps) == stepsMax {
-		add(trail.SourceLog, l.Steps[stepsMax-1].AtMicros)
+	if len(l.Steps) == maxSteps {
+		add(trail.SourceLog, l.Steps[maxSteps-1].AtMicros)
 	}
-	if len(l.Deliveries) == rangesMax {
-		add(trail.SourceJournal, l.Deliveries[rangesMax-1].SentMicros)
+	if len(l.Deliveries) == maxRanges {
+		add(trail.SourceJournal, l.Deliveries[maxRanges-1].SentMicros)
 	}
-	if len(l.Happenings) == happeningsMax {
-		add(trail.SourceJournal, l.Happenings[happeningsMax-1].AtMicros)
+	if len(l.Happenings) == maxLifecycleEvents {
+		add(trail.SourceJournal, l.Happenings[maxLifecycleEvents-1].AtMicros)
 	}
 	return gaps
 }

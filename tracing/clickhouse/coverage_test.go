@@ -43,7 +43,7 @@ func TestJournalGaps(t *testing.T) {
 	}
 }
 
-func TestALargeShipLogIsScannedOnceButItsHolesAreCurrent(t *testing.T) {
+func TestExtentsCache(t *testing.T) {
 	s, ctx := openPooled(t), t.Context()
 	err := s.conn.Exec(ctx, fmt.Sprintf("INSERT INTO %s.ship_log (at, node, broker, source, from_position)"+
 		" SELECT now64(6), 'n1', 'b', 'log', number FROM numbers(%d)", s.o.Database, largeShipLog))

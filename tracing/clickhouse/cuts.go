@@ -19,7 +19,7 @@ var cutColumns = strings.Join([]string{
 
 // LastCut implements trail.Writer.
 func (s *Store) LastCut(ctx context.Context, broker, group string) (c trail.Cut, err error) {
-	err = s.query(own(ctx), func(rows driver.Rows) error {
+	err = s.query(forWriter(ctx), func(rows driver.Rows) error {
 		return rows.Scan(&c.Broker, &c.Group, &c.Seq, &c.From, &c.To, &c.FromPosition, &c.ToPosition, &c.FromTerm,
 			&c.ToTerm, &c.FromMicros,
 			&c.ToMicros, &c.Node, &c.Mark, &c.AtMicros)
@@ -28,22 +28,24 @@ func (s *Store) LastCut(ctx context.Context, broker, group string) (c trail.Cut,
 	return c, err
 }
 
-// Times between two looks at a cut that was taken but is not to be seen yet: replicas follow each other.
+// Polling interval and timeout for a cut that was accepted but has not reached this ClickHouse replica yet.
 const (
-	seenAgain  = 50 * time.Millisecond
-	seenWithin = 10 * time.Second
+	cutPollInterval   = 50 * time.Millisecond
+	cutVisibleTimeout = 10 * time.Second
 )
 
-// Decide implements trail.Writer. The token names the log and the number only, so the server takes one row of each
-// number. What counts is what is read back: a number that was decided long ago and is remembered no more shows as older
-// than the newest.
+// Decide implements trail.Writer. It uses insert deduplication as a compare-and-set: the token
+// contains only the log and the sequence number, so the server keeps the first row for each number
+// and ignores the rest. An insert succeeds either way, so the winner is found by reading back the
+// newest cut. If the server has forgotten a very old token, it accepts the stale row, but the
+// newest cut is unaffected.
 func (s *Store) Decide(ctx context.Context, c trail.Cut) (trail.Cut, error) {
 	t := newCuts()
 	t.add(&c)
 	if err := s.insert(ctx, fmt.Sprintf("cut/%s/%s/%d", c.Broker, c.Group, c.Seq), &t.table); err != nil {
 		return trail.Cut{}, err
 	}
-	for until := time.Now().Add(seenWithin); ; {
+	for until := time.Now().Add(cutVisibleTimeout); ; {
 		last, err := s.LastCut(ctx, c.Broker, c.Group)
 		if err != nil || last.Seq >= c.Seq {
 			return last, err
@@ -54,7 +56,7 @@ func (s *Store) Decide(ctx context.Context, c trail.Cut) (trail.Cut, error) {
 				c.Seq, c.Broker, c.Group, last.Seq)
 		}
 		select {
-		case <-time.After(seenAgain):
+		case <-time.After(cutPollInterval):
 		case <-ctx.Done():
 			return last, ctx.Err()
 		}

@@ -23,8 +23,8 @@ func testCut(seq uint64, node string) trail.Cut {
 	}
 }
 
-// Of all that offer a cut at the same time one gets its own back, and everybody gets the same.
-func TestACutIsDecidedOnce(t *testing.T) {
+// Exactly one of several concurrent proposals wins, and every proposer sees the same winner.
+func TestConcurrentCuts(t *testing.T) {
 	s := openPooled(t)
 	ctx := context.Background()
 	if c, err := s.LastCut(ctx, "broker-a", "g1"); err != nil || c.Seq != 0 {
@@ -38,8 +38,8 @@ func TestACutIsDecidedOnce(t *testing.T) {
 				var err error
 				got[i], err = s.Decide(ctx, testCut(seq, fmt.Sprint("node-", i)))
 				if errors.Is(err, context.DeadlineExceeded) {
-					// seen once: the engine did not answer an insert for a minute
-					t.Log("asked again, as the shipper does: ", err)
+					// The engine has been seen to hang on an insert for a minute.
+					t.Log("retrying, as the shipper does: ", err)
 					got[i], err = s.Decide(ctx, testCut(seq, fmt.Sprint("node-", i)))
 				}
 				if err != nil {
@@ -63,9 +63,8 @@ func TestACutIsDecidedOnce(t *testing.T) {
 	}
 }
 
-// A merge leaves the newest row, and the tokens of those that went are remembered: who comes late learns that it is
-// late.
-func TestAnOldCutHasNoEffect(t *testing.T) {
+// A merge keeps only the newest cut but remembers the older tokens, so a late proposal still loses.
+func TestStaleCut(t *testing.T) {
 	o := pooledOptions(t)
 	s := open(t, o)
 	ready(t, s)
@@ -92,16 +91,16 @@ func TestAnOldCutHasNoEffect(t *testing.T) {
 	if c, err := s.Decide(ctx,
 		trail.Cut{Broker: "broker-a", Group: "g2", Seq: 1, Mark: "x", FromMicros: at, ToMicros: at,
 			AtMicros: at}); err != nil || c.Mark != "x" {
-		t.Errorf("a log made anew: %+v %v", c, err)
+		t.Errorf("re-created log: %+v %v", c, err)
 	}
 }
 
-// A store that an older version made goes on: its rows are there, and new ones name their broker group.
-func TestAnOlderStoreIsMigrated(t *testing.T) {
+// Migrating an older store keeps its rows, and new rows have a broker group.
+func TestMigrateOlderStore(t *testing.T) {
 	o := testOptions(t)
 	old := open(t, o)
 	old.migrations, old.views.sum = slices.Clone(old.migrations[:3]), ""
-	old.migrations[2].sum = earlier[3]
+	old.migrations[2].sum = legacySums[3]
 	ctx := context.Background()
 	if err := old.Ready(ctx); err != nil {
 		t.Fatal(err)
@@ -154,8 +153,8 @@ func BenchmarkLastCut(b *testing.B) {
 	}
 }
 
-// Whether a block is complete is asked at each takeover: it must not read all of a table that keeps months.
-func TestABlockIsFoundByItsToken(t *testing.T) {
+// Every takeover calls Recorded, so it must use an index rather than scan months of ship_log.
+func TestRecordedUsesIndex(t *testing.T) {
 	o := pooledOptions(t)
 	s := open(t, o)
 	ctx := context.Background()
@@ -173,8 +172,9 @@ func TestABlockIsFoundByItsToken(t *testing.T) {
 	}
 }
 
-// A replica can take a cut and be lost before the others copy it. Its token then still rejects every offer of that
-// number. The statement in the manual must get the trail going again, without a gap or an overlap.
+// A ClickHouse replica can accept a cut and be lost before the others copy it. Its token then still
+// rejects every proposal with that number. The statement in the manual must resume shipping without
+// a gap or an overlap.
 func TestTheManualReplacesALostCut(t *testing.T) {
 	s := openPooled(t)
 	first, err := s.Decide(t.Context(), testCut(1, "node-1"))
@@ -187,7 +187,7 @@ func TestTheManualReplacesALostCut(t *testing.T) {
 	if err := s.insert(t.Context(), "cut/broker-a/g1/2", &rows.table); err != nil {
 		t.Fatal(err)
 	}
-	short, cancel := context.WithTimeout(t.Context(), 10*seenAgain)
+	short, cancel := context.WithTimeout(t.Context(), 10*cutPollInterval)
 	defer cancel()
 	if c, err := s.Decide(short, testCut(2, "node-1")); err == nil {
 		t.Fatalf("the lost cut was skipped: %+v", c)

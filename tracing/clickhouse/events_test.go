@@ -14,29 +14,29 @@ func TestLifecycleReadsEventsWithAndWithoutCodes(t *testing.T) {
 	const unread = "3 messages of queue 0, offsets 0 to 2, were deleted by retention before the group consumed them"
 	for name, events := range map[string][]trail.Happening{
 		"text only": {
-			noted(trail.KindRebalance, "", "billing", "c1", "a consumer left: it unregistered", 1),
-			noted(trail.DeletedUnread, "orders", "audit", "", unread, 5000),
-			noted(trail.AboutTopic, "orders", "", "", "topic deleted", 6000),
+			testEvent(trail.KindRebalance, "", "billing", "c1", "a consumer left: it unregistered", 1),
+			testEvent(trail.DeletedUnread, "orders", "audit", "", unread, 5000),
+			testEvent(trail.AboutTopic, "orders", "", "", "topic deleted", 6000),
 		},
 		"codes": {
-			noted(trail.KindRebalance, "", "billing", "c1", "reworded", 1, trail.DetailCode, trail.ConsumerLeft),
-			noted(trail.DeletedUnread, "orders", "audit", "", "reworded", 5000, trail.DetailCode, trail.UnreadDeleted,
+			testEvent(trail.KindRebalance, "", "billing", "c1", "reworded", 1, trail.DetailCode, trail.ConsumerLeft),
+			testEvent(trail.DeletedUnread, "orders", "audit", "", "reworded", 5000, trail.DetailCode, trail.UnreadDeleted,
 				"queue", "0", "firstOffset", "0", "lastOffset", "2"),
-			noted(trail.AboutTopic, "orders", "", "", "reworded", 6000, trail.DetailCode, trail.TopicDeleted),
+			testEvent(trail.AboutTopic, "orders", "", "", "reworded", 6000, trail.DetailCode, trail.TopicDeleted),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openPooled(t)
-			story(t, s)
+			writeLifecycles(t, s)
 			write(t, s, "events", func(b trail.Sink) {
 				for i := range events {
 					b.Happening(&events[i])
 				}
 				// Neither a posted change nor later topic events may pass for a deletion or use up the row limit.
-				posted := noted(trail.KindDeploy, "orders", "", "", "topic deleted", 900)
+				posted := testEvent(trail.KindDeploy, "orders", "", "", "topic deleted", 900)
 				b.Happening(&posted)
-				for i := range int64(happeningsMax) {
-					h := noted(trail.AboutTopic, "orders", "", "", "topic changed: queues: 8 (was 4)", 1000+i)
+				for i := range int64(maxLifecycleEvents) {
+					h := testEvent(trail.AboutTopic, "orders", "", "", "topic changed: queues: 8 (was 4)", 1000+i)
 					b.Happening(&h)
 				}
 			})
@@ -69,7 +69,7 @@ func TestChangesThatDifferOnlyInNumbersAreAlike(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i, n := range []string{"40", "1200", "1,200", "3,000,000"} {
-			h := noted("retention", "", "", "", n+" segments deleted", 100*int64(i))
+			h := testEvent("retention", "", "", "", n+" segments deleted", 100*int64(i))
 			b.Happening(&h)
 		}
 	})
@@ -82,8 +82,8 @@ func TestChangesThatDifferOnlyInNumbersAreAlike(t *testing.T) {
 func TestRejectionsWithAndWithoutCodesAreMerged(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
-		old := noted(trail.KindRefusal, "orders", "", "c", "no route", 1, "requestCode", "310")
-		coded := noted(trail.KindRefusal, "orders", "", "c", "no route", 2, "requestCode", "310", trail.DetailCode,
+		old := testEvent(trail.KindRefusal, "orders", "", "c", "no route", 1, "requestCode", "310")
+		coded := testEvent(trail.KindRefusal, "orders", "", "c", "no route", 2, "requestCode", "310", trail.DetailCode,
 			trail.RequestRejected)
 		b.Happening(&old)
 		b.Happening(&coded)

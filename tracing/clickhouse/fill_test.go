@@ -8,18 +8,18 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 )
 
-// Filled rows: n messages over 8 topics of 4 queues, 1000 a second; each range of 32 delivered to one group and
-// settled.
+// fill spreads messages over 8 topics of 4 queues, at 1000 per second. Each range of 32 is
+// delivered to one group and acknowledged.
 const (
 	filledTopics = 8
 	filledQueues = 4
 	filledRange  = 32
 )
 
-// filledID is the identity of the i-th filled message: a remoting client's, counting up.
+// filledID returns the ID of the ith message, in the format of a remoting client.
 func filledID(i int) string { return fmt.Sprintf("7F00000100002A9F4B1C0A1B%08X", i) }
 
-// fill stores n messages, their deliveries and settlements without carrying them through this process.
+// fill generates n messages with their deliveries and settlements inside the server.
 func fill(t testing.TB, s *Store, n int) {
 	t.Helper()
 	ready(t, s)

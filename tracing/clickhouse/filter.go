@@ -37,8 +37,8 @@ func (f *filter) equal(column, name, value string) {
 
 func microsParam(name string) string { return "fromUnixTimestamp64Micro({" + name + ":Int64}, 'UTC')" }
 
-// searched is the filter of a query without its time.
-func (s *Store) searched(q *trail.Query) *filter {
+// queryFilter returns the filter for a query, without its time range.
+func (s *Store) queryFilter(q *trail.Query) *filter {
 	f := &filter{}
 	inTopic(f, q)
 	s.inState(f, q.State)
@@ -63,43 +63,46 @@ func (s *Store) searched(q *trail.Query) *filter {
 	return f
 }
 
-// traceID is a message's trace ID in SQL, as the index by_trace has it.
+// traceID is the SQL expression for a message's trace ID. It must match the by_trace index exactly.
 const traceID = "lower(hex(if(empty(trace_in), sipHash128Reference(id), trace_in)))"
 
-// parking is the list of parking topics in SQL: the tables are ordered by topic.
+// parking is the SQL list of parking topics. Filtering on it uses the primary key, which starts
+// with the topic.
 var parking = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "')"
 
-// hiding is the list of topics whose copies a step may name by their place.
+// hiding is the SQL list of topics whose copies a step can identify by log position.
 var hiding = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "', '" + trail.HalfTopic + "')"
 
-// waitsFor matches what is parked for the topic of the query.
+// waitsFor matches the parked copies that are destined for the query's topic.
 var waitsFor = "(topic IN " + parking + " AND real_topic = {topic:String})"
 
-// inTopic matches a topic: what is stored there, what waits for it and, when retries or dead letters are asked for,
-// theirs that were consumed from it.
+// inTopic matches the messages that are stored in a topic or parked for it. When the query is for
+// retries or dead letters, it also matches those that were consumed from the topic.
 func inTopic(f *filter, q *trail.Query) {
 	if q.Topic == "" {
 		return
 	}
 	term := "topic = {topic:String} OR " + waitsFor
 	if q.State == trail.StateHalf {
-		term = "real_topic = {topic:String}" // the topics are the state's
+		term = "real_topic = {topic:String}" // inState restricts the stored topic
 	}
 	if q.State == trail.StateRetried || q.State == trail.StateDead {
 		term += " OR origin_topic = {topic:String}"
 	}
-	// Pop's retry topics had another name: who asks for it finds what is stored under the new one, too.
+	// Pop retry topics were renamed from group_topic to group+topic. A search for the old name also
+	// finds the new one.
 	if strings.HasPrefix(q.Topic, trail.RetryPrefix) {
 		term += " OR startsWith(topic, '" + trail.RetryPrefix + "') AND replaceOne(topic, '+', '_') = {topic:String}"
 	}
 	f.add("("+term+")", arg("topic", q.Topic))
 }
 
-// inState matches a state. What is due counts as fired: rows of what the broker fired come a moment later.
+// inState matches a trail.Query state. A message stops counting as scheduled as soon as it is due,
+// although the row of its fired copy arrives a little later.
 func (s *Store) inState(f *filter, state string) {
 	parked := "(topic IN " + parking + " AND timing IN ('" + trail.TimingParked + "', '" + trail.TimingRolled + "'))"
 	cancelled := fmt.Sprintf("id IN (SELECT id FROM %[1]s.messages WHERE topic IN %[2]s AND (broker, position) IN (SELECT broker, place FROM %[1]s.steps WHERE name = '%[3]s'))",
-		s.o.Database, parking, trail.StepCancel) // what is cancelled is its newest copy
+		s.o.Database, parking, trail.StepCancel) // a cancel names only the newest copy, so match all copies by ID
 	retry := "startsWith(real_topic, '" + trail.RetryPrefix + "')"
 	switch state {
 	case trail.StateScheduled:
@@ -119,7 +122,7 @@ func (s *Store) inState(f *filter, state string) {
 	}
 }
 
-// byID matches an identity or an offset message id; one text may be either.
+// byID matches a message ID or an offset message ID. The two cannot always be told apart.
 func byID(id string) (string, []any) {
 	term, args := idIs(id)
 	storeKey, position, ok := splitOffsetID(id)
@@ -140,7 +143,7 @@ func idIs(id string) (term string, args []any) {
 	return "id IN (" + strings.Join(names, ", ") + ")", args
 }
 
-// splitOffsetID gives an offset message id's store key and position.
+// splitOffsetID returns the store key and log position in an offset message ID.
 func splitOffsetID(id string) (storeKey string, position int64, ok bool) {
 	id = strings.ToUpper(id)
 	if _, position, err := message.ParseOffsetID(id); err == nil && position >= 0 {
@@ -149,7 +152,8 @@ func splitOffsetID(id string) (storeKey string, position int64, ok bool) {
 	return "", 0, false
 }
 
-// cursor is a place between two messages of a search: newest first, the log position and the broker break ties.
+// cursor is a position in search results. Results are ordered newest first, with ties broken by log
+// position and broker group.
 type cursor struct {
 	micros, position int64
 	broker           string
@@ -169,7 +173,7 @@ func parseCursor(s string) (c cursor, err error) {
 		c.broker = parts[2]
 	}
 	if len(parts) != 3 || err != nil {
-		return c, fmt.Errorf("cursor %q: it must be the next of an earlier answer", s)
+		return c, fmt.Errorf("invalid cursor %q: must be the \"next\" value of an earlier response", s)
 	}
 	return c, nil
 }

@@ -12,10 +12,11 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Keys are like prefix, number, suffix. What prefixes and suffixes there are is read from the newest messages.
+// To guess a key from a number, Find assumes that keys have the form prefix, number, suffix, and
+// learns the prefixes and suffixes from recent messages.
 const (
 	shapesSpan = 10 * time.Minute
-	shapesMax  = 20
+	maxShapes  = 20
 	shapeOf    = `extractGroups(key, '^([^0-9]{0,60})[0-9]+([^0-9]{0,60})$')`
 )
 
@@ -27,11 +28,11 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 	args := []any{arg("text", q.Text), arg("from", q.FromMicros), arg("to", q.ToMicros),
 		arg("tags", max(q.FromMicros, q.ToMicros-trail.TagsMicros)), arg("shapes",
 			q.ToMicros-shapesSpan.Microseconds())}
-	err = together(ctx, []func(context.Context) error{
+	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) (err error) {
 			refused, err = s.keys(ctx, "'"+trail.KeyRefused+"'", fmt.Sprintf(
 				"SELECT arrayJoin(splitByChar(' ', detail['%s'])) AS key, topic, at, text FROM %s.happenings WHERE %s AND kind = '%s'",
-				trail.DetailKeys, s.o.Database, spanned("at", "from"), trail.KindRefusal), contains, q.Limit, args)
+				trail.DetailKeys, s.o.Database, inTimeRange("at", "from"), trail.KindRefusal), contains, q.Limit, args)
 			return err
 		},
 		func(ctx context.Context) (err error) {
@@ -39,7 +40,7 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 				trail.KeyDead, trail.KeyRetried), fmt.Sprintf(
 				"SELECT arrayJoin(keys) AS key, if(origin_topic = '', m.topic, origin_topic) AS topic, m.topic AS stored, appended AS at, '' AS text FROM %s.messages AS m"+
 					" WHERE (startsWith(m.topic, '%s') OR startsWith(m.topic, '%s')) AND %s",
-				s.o.Database, trail.RetryPrefix, trail.DeadPrefix, spanned("appended", "from")), contains, q.Limit,
+				s.o.Database, trail.RetryPrefix, trail.DeadPrefix, inTimeRange("appended", "from")), contains, q.Limit,
 				args)
 			return err
 		},
@@ -48,7 +49,7 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 				err = rows.Scan(&t.Tag, &t.Topic)
 				return t, err
 			}, fmt.Sprintf("SELECT tag, topic FROM %s.messages WHERE %s AND positionCaseInsensitiveUTF8(tag, {text:String}) > 0"+
-				" GROUP BY tag, topic ORDER BY count() DESC, tag, topic LIMIT %d", s.o.Database, spanned("appended",
+				" GROUP BY tag, topic ORDER BY count() DESC, tag, topic LIMIT %d", s.o.Database, inTimeRange("appended",
 				"tags"),
 				q.Limit), args...)
 			return err
@@ -63,12 +64,12 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 			}
 			sent, err = s.keys(ctx, "'"+trail.KeySent+"'", fmt.Sprintf(
 				"SELECT arrayJoin(keys) AS key, topic, appended AS at, '' AS text FROM %s.messages WHERE hasAny(keys, {guessed:Array(String)}) AND %s",
-				s.o.Database, spanned("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
+				s.o.Database, inTimeRange("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
 				append(slices.Clone(args), arg("guessed", found.Guessed)))
 			return err
 		},
 	})
-	for _, k := range slices.Concat(refused, failed, sent) { // what went wrong with a key is told, not that it was sent
+	for _, k := range slices.Concat(refused, failed, sent) { // a failure takes precedence over "sent"
 		known := slices.ContainsFunc(found.Keys, func(f trail.FoundKey) bool { return f.Key == k.Key })
 		if !known && len(found.Keys) < q.Limit {
 			found.Keys = append(found.Keys, k)
@@ -79,7 +80,7 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 
 const contains = "positionCaseInsensitiveUTF8(key, {text:String}) > 0"
 
-// keys gives the keys of rows with a key, a topic, a time and a text, the newest first.
+// keys returns the matching keys, newest first, from a subquery with the columns key, topic, at and text.
 func (s *Store) keys(ctx context.Context, how, rows, which string, limit int, args []any) ([]trail.FoundKey, error) {
 	return collect(ctx, s, func(rows driver.Rows) (k trail.FoundKey, err error) {
 		err = rows.Scan(&k.Key, &k.How, &k.Topic, &k.AtMicros, &k.Text)
@@ -88,11 +89,11 @@ func (s *Store) keys(ctx context.Context, how, rows, which string, limit int, ar
 		how, micros("max(at)"), rows, which, limit), args...)
 }
 
-// guessKeys puts a number where other keys have theirs.
+// guessKeys builds candidate keys by inserting the search number into the patterns of recent keys.
 func (s *Store) guessKeys(ctx context.Context, args []any) ([]string, error) {
 	return collect(ctx, s, func(rows driver.Rows) (key string, err error) { return key, rows.Scan(&key) },
 		fmt.Sprintf("SELECT concat(shape[1], {text:String}, shape[2]) FROM (SELECT %s AS shape FROM"+
 			" (SELECT arrayJoin(keys) AS key FROM %s.messages WHERE %s AND NOT startsWith(topic, 'RMQ_SYS_') LIMIT 500 BY topic))"+
 			" WHERE length(shape) = 2 GROUP BY shape ORDER BY count() DESC, shape LIMIT %d", shapeOf, s.o.Database,
-			spanned("appended", "shapes"), shapesMax), args...)
+			inTimeRange("appended", "shapes"), maxShapes), args...)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// People remember the number of an order, not its key.
-func TestPartsOfKeysAndTags(t *testing.T) {
+// Users often remember an order number but not the whole key.
+func TestFindPartial(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		add := func(i int, topic, origin, tag string, keys ...string) {
@@ -24,7 +24,7 @@ func TestPartsOfKeysAndTags(t *testing.T) {
 		add(3, "%RETRY%billing", "orders", "paid", "order-8843")
 		add(4, "%DLQ%billing", "orders", "paid", "order-8843")
 		add(5, "RMQ_SYS_TRACE_TOPIC", "", "", "trace-8842")
-		h := noted(trail.KindRefusal, "orders", "", "c", "too large", 6, trail.DetailKeys, "x order-8841")
+		h := testEvent(trail.KindRefusal, "orders", "", "c", "too large", 6, trail.DetailKeys, "x order-8841")
 		b.Happening(&h)
 	})
 	for text, want := range map[string]string{

@@ -12,22 +12,23 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of what is read of one consumer group.
+// Limits on the queries for one consumer group.
 const (
-	groupWorkSpan   = time.Hour        // of which members' work is counted
-	groupSampleSpan = 15 * time.Minute // of which single deliveries are read
-	groupSampleRows = 20_000           // of deliveries, and of settlements
-	groupChangesMax = 2_000
-	groupStallsMax  = 2_000
-	groupMembersMax = 5_000
+	groupWorkSpan   = time.Hour        // period over which consumer activity is summed
+	groupSampleSpan = 15 * time.Minute // period for which individual deliveries are read
+	groupSampleRows = 20_000           // applies separately to deliveries and settlements
+	maxGroupChanges = 2_000
+	maxGroupStalls  = 2_000
+	maxGroupMembers = 5_000
 )
 
-// groupAsk is one question about a group with what its queries share.
-type groupAsk struct {
+// groupQuery holds the state shared by the SQL queries of one GroupWork call.
+type groupQuery struct {
 	s    *Store
 	q    trail.GroupQuery
 	args []any
-	// topics are the parameters that name them: the tables are ordered by topic, and a list is found in their index
+	// topics holds one parameter placeholder per topic. Unlike an array parameter, an IN list can
+	// use the primary key.
 	topics []string
 	out    trail.GroupWork
 }
@@ -36,7 +37,7 @@ type groupAsk struct {
 func (s *Store) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupWork, error) {
 	q.Topics = q.Topics[:min(len(q.Topics), trail.GroupTopicsMax)]
 	q.StepMicros = max(q.StepMicros, time.Second.Microseconds())
-	a := &groupAsk{s: s, q: q}
+	a := &groupQuery{s: s, q: q}
 	a.out.WorkMicros = max(q.FromMicros, q.ToMicros-groupWorkSpan.Microseconds())
 	a.out.SampleMicros = max(q.FromMicros, q.ToMicros-groupSampleSpan.Microseconds())
 	if len(q.Topics) == 0 {
@@ -49,28 +50,29 @@ func (s *Store) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupW
 		a.args = append(a.args, arg(name, topic))
 		a.topics = append(a.topics, "{"+name+":String}")
 	}
-	err := a.cut(ctx)
+	err := a.planBuckets(ctx)
 	if err != nil {
 		return a.out, err
 	}
 	a.args = append(a.args, arg("step", a.q.StepMicros))
-	err = together(ctx, []func(context.Context) error{a.members, a.sample, a.reported, a.taken, a.settled, a.arrived,
+	err = parallel(ctx, []func(context.Context) error{a.members, a.sample, a.reported, a.taken, a.settled, a.arrived,
 		a.changes, a.stalls, a.holes})
 	return a.out, err
 }
 
-func (a *groupAsk) inTopics() string { return "topic IN (" + strings.Join(a.topics, ", ") + ")" }
+func (a *groupQuery) inTopics() string { return "topic IN (" + strings.Join(a.topics, ", ") + ")" }
 
-func (a *groupAsk) ofGroup() string {
+func (a *groupQuery) ofGroup() string {
 	return "group_name = {group:String} AND piece = 0 AND " + a.inTopics()
 }
 
-func spanned(column, from string) string {
+func inTimeRange(column, from string) string {
 	return fmt.Sprintf("%s >= %s AND %s < %s", column, microsParam(from), column, microsParam("to"))
 }
 
-// newlySettled counts acknowledged offsets. The commit of a group that popped before goes over what was acknowledged
-// one by one: then only what is new counts. Single acknowledgements are few at a time, and come in any order.
+// newlySettled counts acknowledged offsets. When a group switches from pop to pull, its commit
+// covers offsets that were already acknowledged individually, so large ranges count only their new
+// part. Small ranges count in full, because individual acks arrive in any order.
 const newlySettled = "toUInt64(sumIf(if(to_offset - from_offset > 64, to_offset - again_to, to_offset - from_offset)," +
 	" outcome = 'acknowledged' AND from_offset >= 0))"
 
@@ -78,7 +80,7 @@ func stepOf(column string) string {
 	return fmt.Sprintf("intDiv(%s, {step:Int64}) * {step:Int64}", micros(column))
 }
 
-func (a *groupAsk) members(ctx context.Context) error {
+func (a *groupQuery) members(ctx context.Context) error {
 	all, err := collect(ctx, a.s, func(rows driver.Rows) (m trail.MemberWork, err error) {
 		err = rows.Scan(&m.Client, &m.Addr, &m.Language, &m.Version, &m.Protocol, &m.FirstMicros, &m.LastMicros,
 			&m.Deliveries, &m.Taken, &m.Again, &m.PassedOver)
@@ -87,7 +89,7 @@ func (a *groupAsk) members(ctx context.Context) error {
 		" countIf(messages > 0), toUInt64(sum(messages)), toUInt64(sumIf(messages, startsWith(topic, '%s'))), toUInt64(sum(filtered))"+
 		" FROM %s.deliveries WHERE %s AND %s GROUP BY client ORDER BY client LIMIT %d",
 		micros("min(sent)"), micros("max(sent)"), trail.RetryPrefix, a.s.o.Database, a.ofGroup(),
-		spanned("sent", "work"), groupMembersMax), a.args...)
+		inTimeRange("sent", "work"), maxGroupMembers), a.args...)
 	if err != nil {
 		return err
 	}
@@ -108,20 +110,20 @@ func (a *groupAsk) members(ctx context.Context) error {
 		return err
 	}, fmt.Sprintf("SELECT client, %s, countIf(outcome = 'sent-back')"+
 		" FROM %s.settlements WHERE %s AND %s AND client != '' GROUP BY client ORDER BY client LIMIT %d",
-		newlySettled, a.s.o.Database, a.ofGroup(), spanned("at", "work"), groupMembersMax), a.args...)
+		newlySettled, a.s.o.Database, a.ofGroup(), inTimeRange("at", "work"), maxGroupMembers), a.args...)
 	a.out.Members = all
 	return err
 }
 
-// sample reads the newest single deliveries and settlements.
-func (a *groupAsk) sample(ctx context.Context) error {
+// sample reads the newest individual deliveries and settlements.
+func (a *groupQuery) sample(ctx context.Context) error {
 	deliveries, err := collect(ctx, a.s, func(rows driver.Rows) (d trail.Delivery, err error) {
 		err = rows.Scan(&d.Broker, &d.Topic, &d.QueueID, &d.From, &d.To, &d.Client, &d.Protocol, &d.SentMicros,
 			&d.Messages)
 		return d, err
 	}, fmt.Sprintf("SELECT broker, topic, queue_id, from_offset, to_offset, client, protocol, %s, messages FROM %s.deliveries"+
 		" WHERE %s AND %s ORDER BY sent DESC LIMIT %d", micros("sent"), a.s.o.Database, a.ofGroup(),
-		spanned("sent", "sample"), groupSampleRows), a.args...)
+		inTimeRange("sent", "sample"), groupSampleRows), a.args...)
 	if err != nil {
 		return err
 	}
@@ -130,7 +132,7 @@ func (a *groupAsk) sample(ctx context.Context) error {
 		return s, err
 	}, fmt.Sprintf("SELECT broker, topic, queue_id, from_offset, to_offset, outcome, client, %s FROM %s.settlements"+
 		" WHERE %s AND %s ORDER BY at DESC LIMIT %d", micros("at"), a.s.o.Database, a.ofGroup(),
-		spanned("at", "sample"), groupSampleRows), a.args...)
+		inTimeRange("at", "sample"), groupSampleRows), a.args...)
 	if len(deliveries) == groupSampleRows {
 		a.out.SampleMicros = max(a.out.SampleMicros, deliveries[len(deliveries)-1].SentMicros)
 	}
@@ -143,8 +145,9 @@ func (a *groupAsk) sample(ctx context.Context) error {
 	return err
 }
 
-// reported is what clients with a trace of their own say. The minute sums tell at little cost whether there are any.
-func (a *groupAsk) reported(ctx context.Context) error {
+// reported summarizes the processing reported in client traces. It first checks the rollup, which
+// is cheap, to see whether there is any.
+func (a *groupQuery) reported(ctx context.Context) error {
 	var any uint64
 	err := a.s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&any) },
 		fmt.Sprintf("SELECT toUInt64(sum(count)) FROM %s.rollup_minute WHERE step = '%s' AND group_name = {group:String}"+
@@ -158,11 +161,11 @@ func (a *groupAsk) reported(ctx context.Context) error {
 		return r, err
 	}, fmt.Sprintf("SELECT client, addr, count(), countIf(status = 'Error'), quantile(0.5)(duration), quantile(0.99)(duration) FROM %s.steps"+
 		" WHERE name = '%s' AND group_name = {group:String} AND duration >= 0 AND %s GROUP BY client, addr ORDER BY client, addr LIMIT %d",
-		a.s.o.Database, trail.StepProcess, spanned("recorded", "sample"), groupMembersMax), a.args...)
+		a.s.o.Database, trail.StepProcess, inTimeRange("recorded", "sample"), maxGroupMembers), a.args...)
 	return err
 }
 
-func (a *groupAsk) taken(ctx context.Context) (err error) {
+func (a *groupQuery) taken(ctx context.Context) (err error) {
 	a.out.Taken, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.TakenStep, err error) {
 		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.Client, &t.FirstMicros, &t.LastMicros, &t.To)
 		return t, err
@@ -173,7 +176,7 @@ func (a *groupAsk) taken(ctx context.Context) (err error) {
 	return err
 }
 
-func (a *groupAsk) settled(ctx context.Context) (err error) {
+func (a *groupQuery) settled(ctx context.Context) (err error) {
 	a.out.Settled, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.SettledStep, err error) {
 		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.Acknowledged)
 		return t, err
@@ -183,7 +186,7 @@ func (a *groupAsk) settled(ctx context.Context) (err error) {
 	return err
 }
 
-func (a *groupAsk) arrived(ctx context.Context) (err error) {
+func (a *groupQuery) arrived(ctx context.Context) (err error) {
 	a.out.Arrived, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.ArrivedStep, err error) {
 		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.LastStore)
 		return t, err
@@ -193,19 +196,19 @@ func (a *groupAsk) arrived(ctx context.Context) (err error) {
 	return err
 }
 
-func (a *groupAsk) changes(ctx context.Context) error {
-	all, err := collect(ctx, a.s, scanHappening,
+func (a *groupQuery) changes(ctx context.Context) error {
+	all, err := collect(ctx, a.s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind = 'rebalance' AND group_name = {group:String} AND %s ORDER BY at DESC LIMIT %d",
-			happeningColumns, a.s.o.Database, spanned("at", "from"), groupChangesMax), a.args...)
+			eventColumns, a.s.o.Database, inTimeRange("at", "from"), maxGroupChanges), a.args...)
 	slices.Reverse(all)
 	a.out.Changes = all
 	return err
 }
 
-func (a *groupAsk) stalls(ctx context.Context) error {
-	all, err := collect(ctx, a.s, scanHappening,
+func (a *groupQuery) stalls(ctx context.Context) error {
+	all, err := collect(ctx, a.s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind = '%s' AND %s ORDER BY at DESC LIMIT %d",
-			happeningColumns, a.s.o.Database, trail.KindStall, spanned("at", "sample"), groupStallsMax), a.args...)
+			eventColumns, a.s.o.Database, trail.KindStall, inTimeRange("at", "sample"), maxGroupStalls), a.args...)
 	for i := range slices.Backward(all) {
 		if s, ok := trail.StallOf(&all[i]); ok {
 			a.out.Stalls = append(a.out.Stalls, s)
@@ -214,17 +217,17 @@ func (a *groupAsk) stalls(ctx context.Context) error {
 	return err
 }
 
-func (a *groupAsk) holes(ctx context.Context) (err error) {
+func (a *groupQuery) holes(ctx context.Context) (err error) {
 	a.out.Holes, err = a.s.lastHoles(ctx, a.q.FromMicros, a.q.ToMicros, a.q.Topics...)
 	return err
 }
 
-// HottestKey implements trail.Groups. topK counts in bounded memory, a little too much where there are many keys: the
-// winner is counted again.
+// HottestKey implements trail.Groups. topK uses bounded memory but overestimates when there are
+// many keys, so the winner is counted again exactly.
 func (s *Store) HottestKey(ctx context.Context, q trail.QueueRef, from, to int64) (key string, share float64,
 	err error) {
 	const of = "%s.messages WHERE topic = {topic:String} AND broker = {broker:String} AND queue_id = {queue:Int32} AND "
-	span := spanned("appended", "from")
+	span := inTimeRange("appended", "from")
 	sql := fmt.Sprintf("WITH (SELECT topKArray(1)(keys) FROM "+of+"%s) AS most SELECT most[1], countIf(has(keys, most[1])) / greatest(count(), 1) FROM "+
 		of+"%s", s.o.Database, span, s.o.Database, span)
 	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&key, &share) }, sql, arg("topic", q.Topic),

@@ -12,17 +12,17 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Of a long span the last minute of each step is read, and the newest one. Where minutes hold many messages the steps
-// are longer, so that an answer about a day costs little more than one about an hour.
+// For a long range, only the last minute of each bucket and the newest minutes are read. Buckets are
+// widened when there are many messages, so that a query for a day costs little more than one for an hour.
 const (
 	groupSlice     = time.Minute
-	groupSliceRows = 2_000_000 // messages that a history reads, about
-	groupStepsMin  = 24
+	groupSliceRows = 2_000_000 // approximate number of messages to read
+	minGroupSteps  = 24
 )
 
-// cut says how much of each step is read, and makes steps longer than was asked for if need be. The minute sums tell
-// how many messages there are.
-func (a *groupAsk) cut(ctx context.Context) error {
+// planBuckets decides how much of each bucket is read, and widens the buckets if the rollup shows
+// too many messages.
+func (a *groupQuery) planBuckets(ctx context.Context) error {
 	minute, span := groupSlice.Microseconds(), a.q.ToMicros-a.q.FromMicros
 	a.out.StepMicros = a.q.StepMicros
 	if a.q.StepMicros <= 2*minute {
@@ -41,19 +41,19 @@ func (a *groupAsk) cut(ctx context.Context) error {
 	return nil
 }
 
-// longerStep is a step of whole minutes, at least as long as one that was asked for, in a span that holds so many
-// messages.
+// longerStep returns the bucket width for a range with the given number of messages. The result is
+// a whole number of minutes, and at least step.
 func longerStep(step, span, messages int64) int64 {
 	minute := groupSlice.Microseconds()
 	each := int64(float64(messages) / float64(span) * float64(minute))
-	step = max(step, span/max(groupStepsMin, groupSliceRows/max(1, each)))
+	step = max(step, span/max(minGroupSteps, groupSliceRows/max(1, each)))
 	return (step + minute - 1) / minute * minute
 }
 
-// slices limits a column to what is read of each step.
-func (a *groupAsk) slices(column string) string {
+// slices returns the SQL condition that limits a time column to the part of each bucket that is read.
+func (a *groupQuery) slices(column string) string {
 	if a.out.SliceMicros == 0 {
-		return spanned(column, "from")
+		return inTimeRange(column, "from")
 	}
 	step, minute := a.q.StepMicros, a.out.SliceMicros
 	newest := (a.q.ToMicros - 1) / minute
@@ -66,5 +66,5 @@ func (a *groupAsk) slices(column string) string {
 	for _, m := range slices.Compact(minutes) {
 		of = append(of, fmt.Sprint(m*minute/time.Second.Microseconds()))
 	}
-	return fmt.Sprintf("%s AND toStartOfMinute(%s) IN (%s)", spanned(column, "from"), column, strings.Join(of, ", "))
+	return fmt.Sprintf("%s AND toStartOfMinute(%s) IN (%s)", inTimeRange(column, "from"), column, strings.Join(of, ", "))
 }

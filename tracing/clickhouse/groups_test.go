@@ -11,12 +11,12 @@ import (
 
 const second = int64(1_000_000)
 
-// groupRows are a minute of a group with two members: c1 has queue 1 and loses it to c2 after 30 s.
+// groupRows stores one minute of a group with two consumers. Queue 1 moves from c1 to c2 after 30 s.
 func groupRows(t *testing.T, s *Store) {
 	t.Helper()
 	write(t, s, "group", func(b trail.Sink) {
 		for i := range int64(60) {
-			m := testMessage(int(i)*4 + 1) // of queue 1
+			m := testMessage(int(i)*4 + 1) // in queue 1
 			m.AppendedMicros = at + i*second
 			b.Message(&m)
 			d := someDelivery
@@ -51,7 +51,7 @@ func groupRows(t *testing.T, s *Store) {
 	})
 }
 
-func TestAGroupsWork(t *testing.T) {
+func TestGroupWork(t *testing.T) {
 	s := openPooled(t)
 	groupRows(t, s)
 	var groups trail.Groups = s
@@ -101,11 +101,12 @@ func TestAGroupsWork(t *testing.T) {
 	}
 }
 
-// The newest gap decides from when a consumer group's rates count.
-func TestOfTooManyGapsAGroupsWorkHasTheNewest(t *testing.T) {
+// If there are too many holes, the newest are kept, because the last one determines from when rates
+// are valid.
+func TestGroupWorkKeepsNewestHoles(t *testing.T) {
 	s := openPooled(t)
 	var gaps []trail.Shipped
-	for i := range int64(holesMax + 20) {
+	for i := range int64(maxHoles + 20) {
 		from := at + i*second
 		gaps = append(gaps, trail.Shipped{AtMicros: from, FromMicros: from, ToMicros: from + 1, NotRecorded: 1})
 	}
@@ -114,7 +115,7 @@ func TestOfTooManyGapsAGroupsWorkHasTheNewest(t *testing.T) {
 	}
 	w, err := s.GroupWork(context.Background(), trail.GroupQuery{Group: "billing", Topics: []string{"orders"},
 		FromMicros: at, ToMicros: at + 200*second, StepMicros: 10 * second})
-	if err != nil || len(w.Holes) != holesMax {
+	if err != nil || len(w.Holes) != maxHoles {
 		t.Fatalf("%d gaps: %v", len(w.Holes), err)
 	}
 	for i, h := range w.Holes {
@@ -124,10 +125,10 @@ func TestOfTooManyGapsAGroupsWorkHasTheNewest(t *testing.T) {
 	}
 }
 
-// Of a long span the last minute of each step is read, and the newest one.
-func TestALongSpanIsReadInSlices(t *testing.T) {
+// For a long range, only the last minute of each bucket and the newest minutes are read.
+func TestGroupWorkLongRange(t *testing.T) {
 	s := openPooled(t)
-	groupRows(t, s) // within the fourth minute of a step of ten
+	groupRows(t, s) // in the fourth minute of a ten-minute bucket
 	for _, c := range []struct {
 		name string
 		to   int64
@@ -147,9 +148,8 @@ func TestALongSpanIsReadInSlices(t *testing.T) {
 	}
 }
 
-// A day with few messages is read as finely as was asked for, one with many more coarsely, but never in less than a
-// step an hour.
-func TestStepsAreLongerWhereThereIsMuch(t *testing.T) {
+// A quiet day uses the requested bucket width. A busy day uses wider buckets, up to one hour.
+func TestLongerStep(t *testing.T) {
 	day := 24 * time.Hour.Microseconds()
 	for messages, want := range map[int64]time.Duration{
 		0: 11 * time.Minute, 1_000_000: 11 * time.Minute, 100_000_000: 52 * time.Minute, 10_000_000_000: time.Hour,
@@ -160,7 +160,7 @@ func TestStepsAreLongerWhereThereIsMuch(t *testing.T) {
 	}
 }
 
-func TestAGroupThatReadsNothingDidNothing(t *testing.T) {
+func TestGroupWorkWithoutTopics(t *testing.T) {
 	s := openPooled(t)
 	w, err := s.GroupWork(context.Background(), trail.GroupQuery{Group: "billing", FromMicros: at, ToMicros: at + 1})
 	if err != nil || len(w.Members)+len(w.Taken) != 0 {
@@ -168,7 +168,7 @@ func TestAGroupThatReadsNothingDidNothing(t *testing.T) {
 	}
 }
 
-func TestTheHottestKeyOfAQueue(t *testing.T) {
+func TestHottestKey(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "keys", func(b trail.Sink) {
 		for i := range 100 {

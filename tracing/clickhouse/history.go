@@ -54,7 +54,7 @@ func (s *Store) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 func (s *Store) firstTerm(ctx context.Context, broker string, from, to int64) (term uint64, err error) {
 	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&term) },
 		fmt.Sprintf("SELECT min(term) FROM %s.messages WHERE broker = {broker:String} AND %s", s.o.Database,
-			spanned("appended", "from")), arg("broker", broker), arg("from", from), arg("to", to))
+			inTimeRange("appended", "from")), arg("broker", broker), arg("from", from), arg("to", to))
 	return term, err
 }
 
@@ -67,13 +67,13 @@ func (s *Store) Period(ctx context.Context, q trail.HistoryQuery, step int64) (p
 	args := append(historyArgs(q), arg("step", step))
 	oldest := func(columns, table, at, where string) string {
 		return fmt.Sprintf("SELECT %s FROM %s.%s WHERE %s AND %s ORDER BY %s LIMIT %d", columns, s.o.Database, table,
-			spanned(at, "from"), where, at, trail.HistoryRows)
+			inTimeRange(at, "from"), where, at, trail.HistoryRows)
 	}
 	ranges := "piece = 0"
 	if q.Group != "" {
 		ranges += " AND group_name = {group:String}"
 	}
-	err = together(ctx, []func(context.Context) error{
+	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) (err error) {
 			p.Tallies, err = collect(ctx, s, scanTally, s.talliesSQL(), args...)
 			return err
@@ -103,7 +103,7 @@ func (s *Store) Period(ctx context.Context, q trail.HistoryQuery, step int64) (p
 			kinds := fmt.Sprintf("kind IN ('%s', '%s', '%s', '%s', 'group')", trail.KindRebalance,
 				trail.KindLeaderChange,
 				trail.KindStall, trail.AboutTopic)
-			p.Events, err = collect(ctx, s, scanHappening, oldest(happeningColumns, "happenings", "at", kinds), args...)
+			p.Events, err = collect(ctx, s, scanEvent, oldest(eventColumns, "happenings", "at", kinds), args...)
 			return err
 		},
 	})
@@ -126,7 +126,7 @@ const tallyKey = "broker, topic, toInt32(least(queue_id, 1048576)), tag, produce
 func (s *Store) talliesSQL() string {
 	return fmt.Sprintf("SELECT %[1]s, %[2]s AS earliest, min(queue_offset), max(queue_offset), toInt64(count()),"+
 		" toInt64(sum(body_bytes)) FROM %[3]s.messages WHERE %[4]s GROUP BY %[5]s, %[1]s ORDER BY earliest LIMIT %[6]d",
-		tallyKey, micros("min(appended)"), s.o.Database, spanned("appended", "from"), stepOf("appended"),
+		tallyKey, micros("min(appended)"), s.o.Database, inTimeRange("appended", "from"), stepOf("appended"),
 		trail.HistoryRows)
 }
 
@@ -151,7 +151,7 @@ func (s *Store) AtOffsets(ctx context.Context, queue trail.QueueRef, ranges []tr
 	}, fmt.Sprintf("SELECT queue_offset, %s, id, keys, tag, origin_topic FROM %s.messages WHERE topic = {topic:String}"+
 		" AND queue_id = %d AND broker = {broker:String} AND %s AND (%s) ORDER BY queue_offset, appended DESC"+
 		" LIMIT 1 BY queue_offset LIMIT %d", micros("appended"), s.o.Database, queue.QueueID,
-		spanned("appended", "from"), strings.Join(terms, " OR "), trail.HistoryRows),
+		inTimeRange("appended", "from"), strings.Join(terms, " OR "), trail.HistoryRows),
 		arg("topic", queue.Topic), arg("broker", queue.Broker), arg("from", from), arg("to", to))
 }
 
@@ -169,7 +169,7 @@ func (s *Store) Delivered(ctx context.Context, queue trail.QueueRef, group strin
 }
 
 func partOf(q trail.HistoryQuery) string {
-	return fmt.Sprintf("%s AND cityHash64(id) %% %d = %d", spanned("appended", "from"), max(q.Parts, 1), q.Part)
+	return fmt.Sprintf("%s AND cityHash64(id) %% %d = %d", inTimeRange("appended", "from"), max(q.Parts, 1), q.Part)
 }
 
 // copiesColumns are the aggregates that scanCopies reads after the ID, the topic, the origin topic, the group of a pop
@@ -201,7 +201,7 @@ func (s *Store) Failures(ctx context.Context, q trail.HistoryQuery) ([]trail.Cop
 // Repeats implements trail.History. The inner query groups by a hash, which takes a fraction of the memory.
 func (s *Store) Repeats(ctx context.Context, q trail.HistoryQuery) ([]trail.Copies, error) {
 	const hash = "cityHash64(topic, id, body_sum, body_bytes)"
-	sent := fmt.Sprintf("%s.messages WHERE %s AND %s AND pop_group = ''", s.o.Database, ofUsers, partOf(q))
+	sent := fmt.Sprintf("%s.messages WHERE %s AND %s AND pop_group = ''", s.o.Database, userTopics, partOf(q))
 	return collect(ctx, s, scanCopies, fmt.Sprintf("SELECT id, topic, '', '', body_sum, %[1]s FROM %[2]s AND %[3]s IN"+
 		" (SELECT %[3]s AS h FROM %[2]s GROUP BY h HAVING count() > 1) GROUP BY topic, id, body_sum, body_bytes"+
 		" HAVING copies > 1 ORDER BY earliest LIMIT %[4]d", copiesColumns, sent, hash, trail.HistoryRows),

@@ -11,12 +11,13 @@ import (
 )
 
 const (
-	leaderChangesMax = 5000
-	// lastAnswered is how far before the next leader the last message of a term is looked for.
-	lastAnswered = 10 * time.Minute
+	maxLeaderChanges = 5000
+	// lastAckWindow is how far before the next leader's start to search for the last message of a term.
+	lastAckWindow = 10 * time.Minute
 )
 
-// Leaders implements trail.Leaders. The leader at the begin of the span is that of the last change before it.
+// Leaders implements trail.Leaders. The leader at the start of the range comes from the last change
+// before it.
 func (s *Store) Leaders(ctx context.Context, broker string, from, to int64) ([]trail.Leadership, error) {
 	before, err := s.leaderChanges(ctx, "at < "+microsParam("from")+" AND detail['"+trail.DetailState+"'] = '"+
 		trail.StateLeads+"'", "at DESC", 1, broker, from, to)
@@ -28,7 +29,7 @@ func (s *Store) Leaders(ctx context.Context, broker string, from, to int64) ([]t
 		since = before[0].AtMicros
 	}
 	changes, err := s.leaderChanges(ctx, "at >= "+microsParam("from")+" AND at <= "+microsParam("to"),
-		"at", leaderChangesMax, broker, since, to)
+		"at", maxLeaderChanges, broker, since, to)
 	if err != nil {
 		return nil, err
 	}
@@ -44,16 +45,16 @@ func (s *Store) Leaders(ctx context.Context, broker string, from, to int64) ([]t
 
 func (s *Store) leaderChanges(ctx context.Context, where, order string, limit int, broker string, from,
 	to int64) ([]trail.Happening, error) {
-	return collect(ctx, s, scanHappening,
+	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind = '%s' AND detail['%s'] = {broker:String} AND %s ORDER BY %s LIMIT %d",
-			happeningColumns, s.o.Database, trail.KindLeaderChange, trail.DetailBroker, where, order, limit),
+			eventColumns, s.o.Database, trail.KindLeaderChange, trail.DetailBroker, where, order, limit),
 		arg("broker", broker), arg("from", from), arg("to", to))
 }
 
-// lastOfTerm is when the last message of a term was answered, 0 when none is known. Of what a leader answered just
-// before it was killed nobody knows when: then it counts that the leader took it into the log.
+// lastOfTerm returns when the last message of a term was acknowledged, or 0 if there is none. A leader that
+// crashed may not have shipped its last ack times, so the append time is used for those messages.
 func (s *Store) lastOfTerm(ctx context.Context, l *trail.Leadership, next int64) (at int64, err error) {
-	after := max(l.FromMicros, next-lastAnswered.Microseconds())
+	after := max(l.FromMicros, next-lastAckWindow.Microseconds())
 	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&at) },
 		fmt.Sprintf("SELECT %s FROM %s.messages WHERE broker = {broker:String} AND term = {term:UInt64} AND appended >= %s AND appended <= %s",
 			micros("max(greatest(acked, appended))"), s.o.Database, microsParam("after"), microsParam("next")),

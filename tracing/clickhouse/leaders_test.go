@@ -8,13 +8,14 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A failover as its rows tell it: who led, the gap in which nobody did, and the message that lived through it.
-func TestAFailoverIsOneStory(t *testing.T) {
+// The trail shows a failover's leaders, the gap between them, and the events in the lifecycle of a
+// message that spans it.
+func TestFailoverHistory(t *testing.T) {
 	s := openPooled(t)
 	const second = int64(1_000_000)
 	m := testMessage(1)
 	m.Term, m.AppendedMicros, m.AckedMicros = 4, at+10*second, at+10*second+300
-	last := testMessage(2) // answered just before its leader was killed: when, the leader's notes would say
+	last := testMessage(2) // its ack time was lost with the leader's journal
 	last.Term, last.AppendedMicros, last.AckedMicros = 4, at+11*second, 0
 	write(t, s, "t", func(b trail.Sink) {
 		for _, c := range []struct {
@@ -53,7 +54,7 @@ func TestAFailoverIsOneStory(t *testing.T) {
 	if err != nil || len(l.Messages) != 1 || len(l.Deliveries) != 1 {
 		t.Fatalf("%+v %v", l, err)
 	}
-	if n := len(l.Happenings); n != 5 { // its own broker group's, and no other one's
+	if n := len(l.Happenings); n != 5 { // only the events of its own broker group
 		t.Errorf("%d happenings: %+v", n, l.Happenings)
 	}
 }

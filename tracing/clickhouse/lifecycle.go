@@ -15,22 +15,23 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of one life.
+// Limits on the lists in one lifecycle.
 const (
-	copiesMax     = 64
-	rangesMax     = 2000
-	stepsMax      = 2000
-	happeningsMax = 500
+	maxCopies          = 64
+	maxRanges          = 2000
+	maxSteps           = 2000
+	maxLifecycleEvents = 500
 )
 
-// Life implements trail.Reader: first the message's rows by the index on its id, then what lies around their offsets.
+// Lifecycle implements trail.Reader. It finds the message's copies by ID, and then the rows that
+// cover their offsets.
 func (s *Store) Life(ctx context.Context, id string) (trail.Life, error) {
 	l := trail.Life{
 		Messages: []trail.Message{}, Deliveries: []trail.Delivery{}, Settlements: []trail.Settlement{},
 		Steps:      []trail.Step{},
 		Happenings: []trail.Happening{}, NotRecorded: []trail.Shipped{}, ShippedTo: s.completeTo(ctx),
 	}
-	err := s.life(ctx, id, &l)
+	err := s.lifecycle(ctx, id, &l)
 	switch {
 	case err != nil:
 		l.Answer, l.Reason, l.Coverage = trail.Failed, reason(err), trail.Uncovered(trail.GapFailed, reason(err))
@@ -48,7 +49,7 @@ func (s *Store) Life(ctx context.Context, id string) (trail.Life, error) {
 	return l, nil
 }
 
-func (s *Store) life(ctx context.Context, id string, l *trail.Life) error {
+func (s *Store) lifecycle(ctx context.Context, id string, l *trail.Life) error {
 	var err error
 	l.Messages, err = s.copies(ctx, id)
 	if err != nil {
@@ -58,54 +59,54 @@ func (s *Store) life(ctx context.Context, id string, l *trail.Life) error {
 		id = l.Messages[0].ID
 		l.TraceID = trail.TraceIDOf(&l.Messages[0])
 	}
-	ask := []func(context.Context) error{func(c context.Context) (err error) {
+	queries := []func(context.Context) error{func(c context.Context) (err error) {
 		l.Steps,
 			err = s.steps(c, id, l.Messages)
 		return err
 	}}
 	if len(l.Messages) > 0 {
-		ask = append(ask,
+		queries = append(queries,
 			func(c context.Context) (err error) { l.Deliveries, err = s.deliveriesOf(c, l.Messages); return err },
 			func(c context.Context) (err error) { l.Settlements, err = s.settlementsOf(c, l.Messages); return err },
-			func(c context.Context) error { return s.coverLife(c, l) },
+			func(c context.Context) error { return s.coverLifecycle(c, l) },
 			func(c context.Context) (err error) {
 				l.SenderClock, err = s.senderClock(c, &l.Messages[0])
 				return err
 			})
 	}
-	if err := together(ctx, ask); err != nil {
+	if err := parallel(ctx, queries); err != nil {
 		return err
 	}
-	err = together(ctx, []func(context.Context) error{
-		func(c context.Context) (err error) { l.Happenings, err = s.happeningsOf(c, l); return err },
+	err = parallel(ctx, []func(context.Context) error{
+		func(c context.Context) (err error) { l.Happenings, err = s.eventsOf(c, l); return err },
 		func(c context.Context) (err error) { l.Rewinds, err = s.rewindsOf(c, l); return err },
 	})
 	l.Coverage.Add(truncations(l)...)
 	l.Steps = withoutStarts(l.Steps)
 	l.Deliveries = slices.DeleteFunc(l.Deliveries,
 		func(d trail.Delivery) bool {
-			return ofAnother(l, d.Topic, d.SentMicros) || l.NotFor(d.Group, d.Broker, d.Topic, d.QueueID, d.From, d.To)
+			return afterTopicDeleted(l, d.Topic, d.SentMicros) || l.NotFor(d.Group, d.Broker, d.Topic, d.QueueID, d.From, d.To)
 		})
 	l.Settlements = slices.DeleteFunc(l.Settlements,
 		func(c trail.Settlement) bool {
-			return ofAnother(l, c.Topic, c.AtMicros) || l.NotFor(c.Group, c.Broker, c.Topic, c.QueueID, c.From, c.To)
+			return afterTopicDeleted(l, c.Topic, c.AtMicros) || l.NotFor(c.Group, c.Broker, c.Topic, c.QueueID, c.From, c.To)
 		})
 	return err
 }
 
-// ofAnother says that something was about another message in the same place: the topic had been deleted with this one,
-// and made again.
-func ofAnother(l *trail.Life, topic string, at int64) bool {
+// afterTopicDeleted reports whether a row belongs to a different message at the same offset,
+// because the topic was deleted and created again before time at.
+func afterTopicDeleted(l *trail.Life, topic string, at int64) bool {
 	i := slices.IndexFunc(l.Messages, func(m trail.Message) bool { return m.Topic == topic })
 	if i < 0 {
 		return false
 	}
 	deleted := l.DeletedMicros(&l.Messages[i])
-	return deleted > 0 && at > deleted+clocksDiffer
+	return deleted > 0 && at > deleted+maxClockSkew
 }
 
-// together runs functions at the same time and waits for all; the first failure ends the others.
-func together(ctx context.Context, all []func(context.Context) error) error {
+// parallel runs the functions concurrently and waits for all of them. The first error cancels the others.
+func parallel(ctx context.Context, all []func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	errs := make([]error, len(all))
@@ -127,8 +128,9 @@ func together(ctx context.Context, all []func(context.Context) error) error {
 	return errors.Join(errs...)
 }
 
-// copies are the rows of one identity, oldest first. The time in a client's id bounds the search where it can be read;
-// when that finds no first copy, clocks may differ and everything is searched.
+// copies returns the stored copies of a message, oldest first. If the ID contains a timestamp, it
+// first searches only from that time. If that does not find the original copy, the producer's clock
+// may be wrong, so it searches everything.
 func (s *Store) copies(ctx context.Context, id string) ([]trail.Message, error) {
 	now := time.Now()
 	term, args := idIs(id)
@@ -142,18 +144,18 @@ func (s *Store) copies(ctx context.Context, id string) ([]trail.Message, error) 
 	}
 	storeKey, position, isOffsetID := splitOffsetID(id)
 	var byID, byPosition []trail.Message
-	ask := []func(context.Context) error{func(c context.Context) (err error) {
+	queries := []func(context.Context) error{func(c context.Context) (err error) {
 		byID, err = s.find(c, term, args...)
 		return err
 	}}
 	if isOffsetID {
-		ask = append(ask, func(c context.Context) (err error) {
+		queries = append(queries, func(c context.Context) (err error) {
 			byPosition, err = s.find(c, "position = {position:Int64} AND store_key = {storeKey:String}",
 				arg("position", position), arg("storeKey", storeKey))
 			return err
 		})
 	}
-	err := together(ctx, ask)
+	err := parallel(ctx, queries)
 	if err != nil || len(byID) > 0 || len(byPosition) == 0 || byPosition[0].ID == id {
 		return byID, err
 	}
@@ -163,28 +165,28 @@ func (s *Store) copies(ctx context.Context, id string) ([]trail.Message, error) 
 func (s *Store) find(ctx context.Context, where string, args ...any) ([]trail.Message, error) {
 	return collect(ctx, s, scanMessage,
 		fmt.Sprintf("SELECT %s FROM %s.messages WHERE %s ORDER BY appended, position LIMIT %d", messageColumns,
-			s.o.Database, where, copiesMax), args...)
+			s.o.Database, where, maxCopies), args...)
 }
 
-// clocksDiffer is how far the clocks of a broker group's members may be apart: one of them stored a message, another
-// one handed it out.
-const clocksDiffer = 1_000_000
+// maxClockSkew is the assumed maximum clock difference between replicas, in microseconds. One
+// replica may store a message and another deliver it.
+const maxClockSkew = 1_000_000
 
-// around is a filter for the ranges that hold any of the copies; column is when. What is older than a copy was about
-// another message: a topic that is deleted and made again begins with offset 0.
-func around(messages []trail.Message, f *filter, column string) {
+// addContaining adds a filter for the ranges that contain any of the copies. The given time column
+// excludes ranges older than the copy, which belong to an earlier topic of the same name.
+func addContaining(messages []trail.Message, f *filter, column string) {
 	var any []string
 	for i := range messages {
 		m := &messages[i]
 		if m.Hidden() {
-			continue // nobody is handed what waits
+			continue // hidden copies are never delivered
 		}
 		n := fmt.Sprint(i)
 		any = append(any, fmt.Sprintf("(broker IN ({broker%s:String}, '') AND topic = {topic%s:String} AND queue_id = {queue%s:Int32} AND bucket IN ({bucket%s:Int64}, %d) AND from_offset <= {offset%s:Int64} AND to_offset > {offset%s:Int64} AND %s >= %s)",
 			n, n, n, n, noBucket, n, n, column, microsParam("stored"+n)))
 		f.args = append(f.args, arg("broker"+n, m.Broker), arg("topic"+n, m.Topic), arg("queue"+n, m.QueueID),
 			arg("bucket"+n, m.QueueOffset/bucketSize), arg("offset"+n, m.QueueOffset),
-			arg("stored"+n, m.AppendedMicros-clocksDiffer))
+			arg("stored"+n, m.AppendedMicros-maxClockSkew))
 	}
 	if len(any) == 0 {
 		any = []string{"0"}
@@ -194,18 +196,18 @@ func around(messages []trail.Message, f *filter, column string) {
 
 func (s *Store) deliveriesOf(ctx context.Context, messages []trail.Message) ([]trail.Delivery, error) {
 	f := &filter{}
-	around(messages, f, "sent")
+	addContaining(messages, f, "sent")
 	return collect(ctx, s, scanDelivery,
 		fmt.Sprintf("SELECT %s FROM %s.deliveries WHERE %s ORDER BY sent LIMIT %d", deliveryColumns, s.o.Database,
-			f.where(), rangesMax), f.args...)
+			f.where(), maxRanges), f.args...)
 }
 
 func (s *Store) settlementsOf(ctx context.Context, messages []trail.Message) ([]trail.Settlement, error) {
 	f := &filter{}
-	around(messages, f, "at")
+	addContaining(messages, f, "at")
 	return collect(ctx, s, scanSettlement,
 		fmt.Sprintf("SELECT %s FROM %s.settlements WHERE %s ORDER BY at LIMIT %d", settlementColumns, s.o.Database,
-			f.where(), rangesMax), f.args...)
+			f.where(), maxRanges), f.args...)
 }
 
 // rewindsOf returns the offset changes that can explain why a copy was delivered to a group again. It queries only if
@@ -242,7 +244,7 @@ func (s *Store) rewindsOf(ctx context.Context, l *trail.Life) ([]trail.Settlemen
 	}
 	return collect(ctx, s, scanSettlement,
 		fmt.Sprintf("SELECT DISTINCT %s FROM %s.settlements WHERE outcome IN ('rewound', 'reset') AND (%s) ORDER BY %s LIMIT %d",
-			settlementColumns, s.o.Database, strings.Join(repeated, " OR "), micros("at"), rangesMax), f.args...)
+			settlementColumns, s.o.Database, strings.Join(repeated, " OR "), micros("at"), maxRanges), f.args...)
 }
 
 // steps returns the steps of a message ID and of its scheduled and half copies.
@@ -256,7 +258,7 @@ func (s *Store) steps(ctx context.Context, id string, copies []trail.Message) ([
 	}
 	all, err := collect(ctx, s, scanStep,
 		fmt.Sprintf("SELECT %s FROM %s.steps WHERE id IN (%s) ORDER BY at, recorded LIMIT %d", stepColumns,
-			s.o.Database, strings.Join(names, ", "), stepsMax), args...)
+			s.o.Database, strings.Join(names, ", "), maxSteps), args...)
 	if err != nil {
 		return all, err
 	}
@@ -266,7 +268,7 @@ func (s *Store) steps(ctx context.Context, id string, copies []trail.Message) ([
 	return all, nil
 }
 
-// withoutStarts removes the start of each processing whose end is recorded.
+// withoutStarts removes each start-of-processing step for which an end is recorded.
 func withoutStarts(all []trail.Step) []trail.Step {
 	ended := map[string]bool{}
 	for i := range all {
@@ -279,17 +281,17 @@ func withoutStarts(all []trail.Step) []trail.Step {
 	})
 }
 
-// happenedAround is how long before and after a life its groups' happenings may explain it.
-const happenedAround = time.Minute
+// eventMargin is how far before and after a lifecycle events are considered relevant.
+const eventMargin = time.Minute
 
 // topicDeleted is the SQL condition for the deletion of a topic. Earlier versions stored only its text.
 const topicDeleted = "kind = '" + trail.AboutTopic + "' AND (detail['" + trail.DetailCode + "'] = '" +
 	trail.TopicDeleted + "' OR text = '" + trail.LegacyTopicDeleted + "')"
 
-// happeningsOf are those of the groups that the message was handed to, and the broker's own, within its life; of topics
-// only those that it was or is meant to be in: that others are made or changed explains nothing. That the topic was
-// deleted, or by retention what a group had not consumed, comes long after.
-func (s *Store) happeningsOf(ctx context.Context, l *trail.Life) ([]trail.Happening, error) {
+// eventsOf returns the events that may explain a lifecycle: broker-wide events, and those of the
+// message's own consumer groups and topics. Topic deletions and deletions of unread messages are
+// included however much later they happened.
+func (s *Store) eventsOf(ctx context.Context, l *trail.Life) ([]trail.Happening, error) {
 	if len(l.Messages) == 0 {
 		return []trail.Happening{}, nil
 	}
@@ -311,17 +313,17 @@ func (s *Store) happeningsOf(ctx context.Context, l *trail.Life) ([]trail.Happen
 	slices.Sort(groups)
 	slices.Sort(topics)
 	groups, topics = slices.Compact(groups), slices.Compact(topics)
-	return collect(ctx, s, scanHappening,
+	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND (at <= %s AND has({groups:Array(String)}, group_name) OR %s OR kind = '%s') AND has({topics:Array(String)}, topic) AND (group_name != '' OR client = '') AND (kind != 'refusal' OR topic != '' OR group_name != '') AND (kind != '%s' OR has({brokers:Array(String)}, detail['%s'])) ORDER BY at LIMIT %d",
-			happeningColumns, s.o.Database, microsParam("from"), microsParam("to"), topicDeleted,
-			trail.DeletedUnread, trail.KindLeaderChange, trail.DetailBroker, happeningsMax),
+			eventColumns, s.o.Database, microsParam("from"), microsParam("to"), topicDeleted,
+			trail.DeletedUnread, trail.KindLeaderChange, trail.DetailBroker, maxLifecycleEvents),
 		arg("brokers", append([]string{""}, l.Coverage.Brokers...)),
-		arg("from", from-happenedAround.Microseconds()), arg("to", to+happenedAround.Microseconds()),
+		arg("from", from-eventMargin.Microseconds()), arg("to", to+eventMargin.Microseconds()),
 		arg("groups", groups), arg("topics", topics))
 }
 
-// Forms of client ids (rocketmq.md 3.1) and the slack for clocks and time zones: a remoting client counts from the
-// begin of the month where it lives.
+// Constants for decoding the time in a client's message ID. bornSlack allows for clock errors and
+// time zones, because a remoting client counts from the start of the month in its local time.
 const (
 	bornSlack    = 48 * time.Hour
 	grpcIDLength = 34
@@ -329,16 +331,17 @@ const (
 
 var grpcEpoch = time.Date(2021, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// bornAt is about when a client made an id, up to bornSlack off; false when the id does not say.
+// bornAt returns when a client created a message ID, to within bornSlack. It returns false if the
+// ID has no usable timestamp.
 func bornAt(id string, now time.Time) (time.Time, bool) {
 	raw, err := hex.DecodeString(id)
 	if err != nil {
 		return time.Time{}, false
 	}
 	switch len(id) {
-	case 32, 56: // address 4 or 16 | pid 2 | hash 4 | ms since the begin of a month 4 | counter 2
+	case 32, 56: // address 4 or 16 | pid 2 | hash 4 | ms since the start of the month 4 | counter 2
 		at := len(raw) - 6
-		if raw[at-6] == 0 && raw[at-5] == 0 { // no process has the number 0: a port, in an offset message id
+		if raw[at-6] == 0 && raw[at-5] == 0 { // a PID is never 0, so this is the port field of an offset message ID
 			return time.Time{}, false
 		}
 		since := time.Duration(binary.BigEndian.Uint32(raw[at:])) * time.Millisecond

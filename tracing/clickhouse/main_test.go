@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) { enginetest.Main(m) }
 
-// testKeepFor is long: rows of tests have round times.
+// testKeepFor is long enough that the fixed timestamps in tests never expire.
 const testKeepFor = 20_000 * 24 * time.Hour
 
 // testOptions returns the options of a store in a new database, for tests of migrations and other schema changes.
@@ -30,7 +30,7 @@ func testOptions(t testing.TB) Options {
 // CPU time than most tests do.
 func pooledOptions(t testing.TB) Options {
 	t.Helper()
-	return storeOptions(enginetest.Pooled(t, migratedBy))
+	return storeOptions(enginetest.Pooled(t, migrationsTable))
 }
 
 func storeOptions(c *clickhouse.Options) Options {
@@ -62,7 +62,7 @@ func openPooled(t testing.TB) *Store {
 	return s
 }
 
-// ready gives a store its tables and views.
+// ready creates a store's tables and views.
 func ready(t testing.TB, s *Store) {
 	t.Helper()
 	if err := s.Ready(context.Background()); err != nil {
@@ -71,7 +71,7 @@ func ready(t testing.TB, s *Store) {
 	s.work.Wait()
 }
 
-// write stores rows that f adds.
+// write stores the rows that f adds.
 func write(t testing.TB, s *Store, token string, f func(trail.Sink)) {
 	t.Helper()
 	ready(t, s)
@@ -82,7 +82,7 @@ func write(t testing.TB, s *Store, token string, f func(trail.Sink)) {
 	}
 }
 
-// count gives what a query counts.
+// count runs a query that returns a single number.
 func count(t testing.TB, s *Store, sql string, args ...any) uint64 {
 	t.Helper()
 	var n uint64

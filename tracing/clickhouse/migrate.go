@@ -10,25 +10,25 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 )
 
-// Migrations take turns by a table: CREATE TABLE without IF NOT EXISTS succeeds for one only. All statements may be run
-// twice, so a lock that a dead process left may be taken over.
+// Migrations use a table as their lock: CREATE TABLE without IF NOT EXISTS succeeds for only one
+// process. Every statement is idempotent, so it is safe to break a lock left by a dead process.
 const (
-	lockTable  = "migrating"
-	lockStale  = 2 * ddlTimeout
-	lockRetry  = 200 * time.Millisecond
-	migratedBy = "migrations"
+	lockTable       = "migrating"
+	lockStale       = 2 * ddlTimeout
+	lockRetry       = 200 * time.Millisecond
+	migrationsTable = "migrations"
 )
 
 func (s *Store) exec(ctx context.Context, format string, args ...any) error {
 	return s.conn.Exec(ctx, fmt.Sprintf(format, args...))
 }
 
-// migrate brings the tables up to date. A database that is up to date is only asked: statements for a cluster wait for
-// all of its servers.
+// migrate brings the tables up to date. It runs no DDL if they already are, because ON CLUSTER
+// statements wait for every server.
 func (s *Store) migrate(ctx context.Context) error {
 	applied, err := s.applied(ctx)
-	if unmade(err) {
-		err = s.found(ctx)
+	if isMissing(err) {
+		err = s.createDatabase(ctx)
 	}
 	if err != nil {
 		return err
@@ -41,17 +41,17 @@ func (s *Store) migrate(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.keepFor(ctx)
+	return s.updateTTL(ctx)
 }
 
-// unmade says that an error is about a database or a table that is not there.
-func unmade(err error) bool {
+// isMissing reports whether err means that a database or table does not exist.
+func isMissing(err error) bool {
 	var e *clickhouse.Exception
 	return errors.As(err, &e) && (e.Code == codeUnknownTable || e.Code == codeUnknownDatabase)
 }
 
-// found makes the database and the table that says what it has.
-func (s *Store) found(ctx context.Context) error {
+// createDatabase creates the database and its table of applied migrations.
+func (s *Store) createDatabase(ctx context.Context) error {
 	if err := s.checkNoReplicaHasTables(ctx); err != nil {
 		return err
 	}
@@ -64,13 +64,13 @@ func (s *Store) found(ctx context.Context) error {
 		return err
 	}
 	return s.exec(ctx, "CREATE TABLE IF NOT EXISTS %s.%s %s (number UInt32, name String, sum String, at DateTime)"+
-		" ENGINE = %s ORDER BY number", s.o.Database, migratedBy, onCluster(&s.o), engine)
+		" ENGINE = %s ORDER BY number", s.o.Database, migrationsTable, onCluster(&s.o), engine)
 }
 
-// applied gives the sums of the migrations that were run, by number.
+// applied returns the checksums of the applied migrations, by number.
 func (s *Store) applied(ctx context.Context) (map[int]string, error) {
 	rows, err := s.conn.Query(ctx,
-		fmt.Sprintf("SELECT number, argMax(sum, at) FROM %s.%s GROUP BY number", s.o.Database, migratedBy))
+		fmt.Sprintf("SELECT number, argMax(sum, at) FROM %s.%s GROUP BY number", s.o.Database, migrationsTable))
 	if err != nil {
 		return nil, err
 	}
@@ -87,24 +87,24 @@ func (s *Store) applied(ctx context.Context) (map[int]string, error) {
 	return sums, rows.Err()
 }
 
-// check refuses a database that another version made.
+// check rejects a database whose migrations do not match this version's.
 func (s *Store) check(applied map[int]string) error {
 	for n := range applied {
 		if n > len(s.migrations) {
-			return fmt.Errorf("database %s has migration %d, this version knows %d: it belongs to a newer version",
+			return fmt.Errorf("database %s was created by a newer version: it has migration %d, but this version has only %d",
 				s.o.Database, n, len(s.migrations))
 		}
 	}
 	for _, m := range s.migrations {
-		if sum, ok := applied[m.number]; ok && sum != m.sum && sum != earlier[m.number] {
-			return fmt.Errorf("migration %s was changed after database %s got it: %s, now %s", m.name, s.o.Database,
+		if sum, ok := applied[m.number]; ok && sum != m.sum && sum != legacySums[m.number] {
+			return fmt.Errorf("migration %s changed after it was applied to database %s: checksum was %s, is now %s", m.name, s.o.Database,
 				sum, m.sum)
 		}
 	}
 	return nil
 }
 
-// missing are the migrations that a database does not have.
+// missing returns the migrations that have not been applied.
 func (s *Store) missing(applied map[int]string) (out []migration) {
 	for _, m := range s.migrations {
 		if _, ok := applied[m.number]; !ok {
@@ -114,9 +114,9 @@ func (s *Store) missing(applied map[int]string) (out []migration) {
 	return out
 }
 
-// apply runs what is missing.
+// apply runs the missing migrations.
 func (s *Store) apply(ctx context.Context) error {
-	applied, err := s.applied(ctx) // again: somebody may have been faster
+	applied, err := s.applied(ctx) // check again, now that the lock is held
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (s *Store) apply(ctx context.Context) error {
 	return nil
 }
 
-// run runs one migration, or makes the views, and records that.
+// run runs one migration, or creates the views, and records it as applied.
 func (s *Store) run(ctx context.Context, m migration) error {
 	for _, statement := range m.statements {
 		if err := s.conn.Exec(s.ddl(ctx), statement); err != nil {
@@ -136,7 +136,7 @@ func (s *Store) run(ctx context.Context, m migration) error {
 		}
 	}
 	insert := fmt.Sprintf("INSERT INTO %s.%s SELECT {number:UInt32}, {name:String}, {sum:String}, now()", s.o.Database,
-		migratedBy)
+		migrationsTable)
 	if err := s.conn.Exec(ctx, insert, arg("number", m.number), arg("name", m.name), arg("sum", m.sum)); err != nil {
 		return fmt.Errorf("migration %s: %w", m.name, err)
 	}
@@ -144,7 +144,7 @@ func (s *Store) run(ctx context.Context, m migration) error {
 	return nil
 }
 
-// locked runs f while no other process does. In a store that is ours alone a lock is a dead process's.
+// locked runs f while holding the migration lock. It skips the lock if no other process uses the store.
 func (s *Store) locked(ctx context.Context, f func(context.Context) error) error {
 	if s.o.Alone {
 		return f(ctx)
@@ -164,7 +164,7 @@ func (s *Store) locked(ctx context.Context, f func(context.Context) error) error
 		}
 	}
 	err := f(ctx)
-	if ctx.Err() != nil { // broken off: others need not find out by the lock's age
+	if ctx.Err() != nil { // release the lock anyway, so that others need not wait for it to go stale
 		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
 		defer cancel()
 		ctx = late
@@ -176,7 +176,7 @@ func (s *Store) unlock(ctx context.Context) error {
 	return s.exec(s.ddl(ctx), "DROP TABLE IF EXISTS %s.%s %s", s.o.Database, lockTable, onCluster(&s.o))
 }
 
-// waitForLock waits a moment; it removes a lock whose holder must be dead.
+// waitForLock sleeps briefly before the next attempt to lock, or removes the lock if it is stale.
 func (s *Store) waitForLock(ctx context.Context) error {
 	var age uint64
 	row := s.conn.QueryRow(ctx,
@@ -186,19 +186,19 @@ func (s *Store) waitForLock(ctx context.Context) error {
 		return err
 	}
 	if time.Duration(age)*time.Second > lockStale {
-		s.o.Log.Warn("a dead process held the lock of the trail store's migrations", "seconds", age)
+		s.o.Log.Warn("removing a stale trail migration lock", "seconds", age)
 		return s.unlock(ctx)
 	}
 	select {
 	case <-time.After(lockRetry):
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("another process migrates database %s: %w", s.o.Database, ctx.Err())
+		return fmt.Errorf("waiting for another process to migrate database %s: %w", s.o.Database, ctx.Err())
 	}
 }
 
-// aging are the tables whose rows go by age, with the column that says it.
-var aging = []struct {
+// ttlTables lists the tables that have a TTL, and the column that it is based on.
+var ttlTables = []struct {
 	table, column string
 	long          bool
 }{
@@ -207,8 +207,8 @@ var aging = []struct {
 	{"happenings", "at", false}, {"ship_log", "at", true}, {"rollup_minute", "minute", true},
 }
 
-// keepFor gives the tables the age that the options say: it may have changed since they were made.
-func (s *Store) keepFor(ctx context.Context) error {
+// updateTTL alters the tables whose TTL differs from Options.KeepFor.
+func (s *Store) updateTTL(ctx context.Context) error {
 	rows, err := s.conn.Query(ctx, "SELECT name, engine_full FROM system.tables WHERE database = {db:String}",
 		arg("db", s.o.Database))
 	if err != nil {
@@ -226,16 +226,16 @@ func (s *Store) keepFor(ctx context.Context) error {
 	if err := rows.Err(); err != nil {
 		return err
 	}
-	for _, a := range aging {
+	for _, a := range ttlTables {
 		want := ttl(a.column, &s.o, a.long)
 		if strings.Contains(full[a.table], want+" ") {
 			continue
 		}
 		err := s.exec(s.ddl(ctx), "ALTER TABLE %s.%s %s MODIFY TTL %s", s.o.Database, a.table, onCluster(&s.o), want)
 		if err != nil {
-			return fmt.Errorf("keep rows of %s for %s: %w", a.table, s.o.KeepFor, err)
+			return fmt.Errorf("set the retention of %s to %s: %w", a.table, s.o.KeepFor, err)
 		}
-		s.o.Log.Info("trail store keeps rows for another time", "table", a.table, "ttl", want)
+		s.o.Log.Info("trail retention changed", "table", a.table, "ttl", want)
 	}
 	return nil
 }

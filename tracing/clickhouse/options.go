@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// Options say where the store is and how long it keeps rows.
+// Options configures a Store.
 type Options struct {
-	Dial  func(ctx context.Context) (net.Conn, error) // to an embedded engine's socket; nil: Addr is dialled
-	Alone bool                                        // no other process uses this store: an embedded engine
-	// host:port of the HTTP interface; of replicas with commas between
+	Dial  func(ctx context.Context) (net.Conn, error) // connects to an embedded engine; if nil, Addr is dialed
+	Alone bool                                        // set if no other process uses the store, as with an embedded engine
+	// Addr is the host:port of the HTTP interface. Separate several replicas with commas.
 	Addr string
-	// header that marks requests which the writing of rows needs: an engine whose readers wait for writers must not let
-	// them wait. "": none
+	// OwnHeader, if set, is the HTTP header that marks the writer's own requests. The embedded engine makes
+	// queries wait until writers have flushed, and must exempt these to avoid a deadlock.
 	OwnHeader string
-	Secure    bool   // HTTPS
+	Secure    bool   // use HTTPS
 	Database  string // default contrail
 	User      string // default "default"
 	Password  string
-	Cluster   string        // runs DDL ON CLUSTER and replicates the tables; "": one server
-	KeepFor   time.Duration // age at which rows go; default 7 days, at least an hour
+	Cluster   string        // if set, DDL runs ON CLUSTER and the tables are replicated
+	KeepFor   time.Duration // retention of rows; default 7 days, at least one hour
 	Log       *slog.Logger
 }
 
@@ -32,10 +32,12 @@ type Options struct {
 const (
 	defaultDatabase = "contrail"
 	defaultKeepFor  = 7 * 24 * time.Hour
-	keepForMin      = time.Hour
-	// keepForMax is "for ever". ClickHouse's dates end in 2106 and begin anew: what is kept until later goes at once.
-	keepForMax = 50 * 365 * 24 * time.Hour
-	// keepLonger is added for rollups and ship_log: charts and holes outlive the rows.
+	minKeepFor      = time.Hour
+	// maxKeepFor stands for "forever". ClickHouse's DateTime wraps around in 2106, so a later
+	// expiry would delete rows at once.
+	maxKeepFor = 50 * 365 * 24 * time.Hour
+	// keepLonger is the extra retention of the rollup and ship_log, so that charts and holes
+	// outlive the rows.
 	keepLonger = 90 * 24 * time.Hour
 )
 
@@ -50,7 +52,7 @@ func (o Options) Check() error {
 	return err
 }
 
-// withDefaults fills what was left out and names all that is wrong.
+// withDefaults fills in defaults and reports every invalid option.
 func (o Options) withDefaults() (Options, error) {
 	if o.Database == "" {
 		o.Database = defaultDatabase
@@ -65,23 +67,23 @@ func (o Options) withDefaults() (Options, error) {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.Addr == "" && o.Dial != nil {
-		o.Addr = "localhost:8123" // never looked up
+		o.Addr = "localhost:8123" // never resolved
 	}
 	var errs []error
 	if o.Addr == "" {
 		errs = append(errs, errors.New("trail store: no address"))
 	}
 	if !identifier.MatchString(o.Database) {
-		errs = append(errs, fmt.Errorf("trail store: database %q: letters, digits and _ are possible, at most 63",
+		errs = append(errs, fmt.Errorf("trail store: invalid database %q: must be at most 63 letters, digits or underscores, and not start with a digit",
 			o.Database))
 	}
 	if o.Cluster != "" && !clusterName.MatchString(o.Cluster) {
 		errs = append(errs, fmt.Errorf("trail store: cluster %q: must be at most 63 letters, digits, _, - or . characters",
 			o.Cluster))
 	}
-	if o.KeepFor < keepForMin {
-		errs = append(errs, fmt.Errorf("trail store: keepFor %s: at least %s", o.KeepFor, keepForMin))
+	if o.KeepFor < minKeepFor {
+		errs = append(errs, fmt.Errorf("trail store: invalid keepFor %s: must be at least %s", o.KeepFor, minKeepFor))
 	}
-	o.KeepFor = min(o.KeepFor, keepForMax)
+	o.KeepFor = min(o.KeepFor, maxKeepFor)
 	return o, errors.Join(errs...)
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// exporterLayout is otel_traces of the collector's ClickHouse exporter v0.161, without its aliases.
+// exporterLayout is the otel_traces schema of the OpenTelemetry Collector's ClickHouse exporter
+// v0.161, without its aliases.
 var exporterLayout = []string{
 	"Timestamp DateTime64(9)", "TraceId String", "SpanId String", "ParentSpanId String", "TraceState String",
 	"SpanName LowCardinality(String)",
@@ -27,9 +28,9 @@ var exporterLayout = []string{
 	"Links.Attributes Array(Map(LowCardinality(String), String))",
 }
 
-// story stores the lives of a few messages: with and without a context of their own, to two groups, delivered twice,
-// filtered, retried, reported by clients.
-func story(t testing.TB, s *Store) {
+// writeLifecycles stores messages with and without a trace context, and covers two groups,
+// redelivery, filtering, a retry and client reports.
+func writeLifecycles(t testing.TB, s *Store) {
 	t.Helper()
 	write(t, s, "story", func(b trail.Sink) {
 		for i := range 8 { // orders, queue 0, offsets 0 to 7
@@ -62,21 +63,21 @@ func story(t testing.TB, s *Store) {
 		c := someSettlement
 		c.QueueID, c.From, c.To, c.AtMicros = 0, 0, 6, at+50_000
 		b.Settlement(&c)
-		c.From, c.Group = -1, "audit" // where it began is not known
+		c.From, c.Group = -1, "audit" // unknown start
 		b.Settlement(&c)
 		p := someStep
 		p.ID, p.AtMicros, p.Attempt = "ID000000", at+25_000, 1
 		b.Step(&p)
 		p.Attempt, p.AtMicros, p.Status, p.Error, p.Detail = 2, at+1_200_000, "Ok", "", "REQ2"
 		b.Step(&p)
-		p.DurationMicros, p.Detail = -1, "REQ3" // began, did not end
+		p.DurationMicros, p.Detail = -1, "REQ3" // started but not finished
 		b.Step(&p)
 		p.ID, p.Name, p.Topic, p.Group, p.AtMicros, p.DurationMicros = "ID000001", "send", "orders", "shop", at, 3000
 		b.Step(&p)
 	})
 }
 
-// span is a span as a viewer sees it.
+// spanRow is a row of the otel_traces view.
 type spanRow struct {
 	ID, Parent, Name, Kind, Status string
 	Duration                       uint64
@@ -96,7 +97,7 @@ func spansOf(t testing.TB, s *Store, traceID string) []spanRow {
 	return all
 }
 
-func TestTheViewHasTheExportersLayout(t *testing.T) {
+func TestViewMatchesExporterSchema(t *testing.T) {
 	s := openPooled(t)
 	ready(t, s)
 	got, err := collect(context.Background(), s, func(r driver.Rows) (string, error) {
@@ -110,9 +111,9 @@ func TestTheViewHasTheExportersLayout(t *testing.T) {
 	}
 }
 
-func TestATraceIsATree(t *testing.T) {
+func TestSpanTree(t *testing.T) {
 	s := openPooled(t)
-	story(t, s)
+	writeLifecycles(t, s)
 	for _, c := range []struct {
 		id, trace, root string
 		names           []string
@@ -154,9 +155,9 @@ func TestATraceIsATree(t *testing.T) {
 	}
 }
 
-func TestSpansHaveTheIDsOfGo(t *testing.T) {
+func TestSpanIDsMatchGo(t *testing.T) {
 	s := openPooled(t)
-	story(t, s)
+	writeLifecycles(t, s)
 	spans := spansOf(t, s, trail.DerivedTraceID("ID000000").String())
 	find := func(name string, attribute, value string) *spanRow {
 		for i := range spans {

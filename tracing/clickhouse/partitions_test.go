@@ -11,16 +11,15 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Tables have a part for each day or month. What a block spans is not the writer's to choose: a quiet node may ship
-// years at once.
-func TestABlockOfManyMonthsIsWritten(t *testing.T) {
+// Tables are partitioned by day or month, and one block may span any number of partitions.
+func TestBlockSpanningManyPartitions(t *testing.T) {
 	s := openPooled(t)
 	const months = 150
 	rows := make([]trail.Shipped, months)
 	write(t, s, "years", func(b trail.Sink) {
 		for i := range int64(months) {
 			micros := at - i*31*24*time.Hour.Microseconds()
-			m, d, c, p, h := testMessage(int(i)), someDelivery, someSettlement, someStep, someHappening
+			m, d, c, p, h := testMessage(int(i)), someDelivery, someSettlement, someStep, someEvent
 			m.AppendedMicros, d.SentMicros, c.AtMicros, p.RecordedMicros, h.AtMicros, rows[i].AtMicros = micros, micros,
 				micros, micros, micros, micros
 			b.Message(&m)

@@ -15,15 +15,15 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// plannedByTheEngine skips a test of plans where another server is tested: older ones read more for the same answer.
-func plannedByTheEngine(t *testing.T) {
+// skipIfExternal skips a query plan test on an external server, because older versions choose other plans.
+func skipIfExternal(t *testing.T) {
 	if os.Getenv(enginetest.AddressEnv) != "" {
-		t.Skip("plans are held for the embedded engine")
+		t.Skip("query plans are checked only for the embedded engine")
 	}
 }
 
-func TestALookupThroughTheViewUsesTheIndex(t *testing.T) {
-	plannedByTheEngine(t)
+func TestViewLookupUsesIndex(t *testing.T) {
+	skipIfExternal(t)
 	s := openPooled(t)
 	fill(t, s, 200_000)
 	id := trail.DerivedTraceID(filledID(123_456)).String()
@@ -42,11 +42,11 @@ func TestALookupThroughTheViewUsesTheIndex(t *testing.T) {
 	}
 }
 
-// On any server: a search by trace reads a few granules of a large trail.
-func TestASearchByTraceUsesTheIndex(t *testing.T) {
+// On every server version, a search by trace ID reads only a few granules.
+func TestSearchByTraceUsesIndex(t *testing.T) {
 	s := openPooled(t)
 	fill(t, s, 200_000)
-	f := s.searched(&trail.Query{Trace: trail.DerivedTraceID(filledID(123_456)).String()})
+	f := s.queryFilter(&trail.Query{Trace: trail.DerivedTraceID(filledID(123_456)).String()})
 	plan, err := collect(context.Background(), s,
 		func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
 		fmt.Sprintf("EXPLAIN indexes = 1 SELECT id FROM %s.messages WHERE %s", s.o.Database, f.where()), f.args...)
@@ -59,9 +59,10 @@ func TestASearchByTraceUsesTheIndex(t *testing.T) {
 	}
 }
 
-// A search by time must not begin with all messages, nor a lookup with all deliveries: the built side is the last one.
-func TestJoinsOfTheViewBeginAtTheSmallSide(t *testing.T) {
-	plannedByTheEngine(t)
+// The join must build its hash table from the small side: deliveries for a search by time, and
+// messages for a lookup by trace. The build side comes last in the plan.
+func TestViewJoinOrder(t *testing.T) {
+	skipIfExternal(t)
 	s := openPooled(t)
 	fill(t, s, 1_000_000)
 	for _, c := range []struct{ name, where, probed, built string }{

@@ -22,9 +22,9 @@ func engineOptions(e *engine.Engine) Options {
 		Dial: func(ctx context.Context) (net.Conn, error) { return e.Dial(ctx) }}
 }
 
-// TestLostPowerTakesOnlyTheNewest: files that the engine made in the last half minute are there after lost power, and
-// empty. The engine starts all the same, has what was stored before, and takes rows again.
-func TestLostPowerTakesOnlyTheNewest(t *testing.T) {
+// After a power failure, recently created files exist but are empty. The engine must still start,
+// keep the earlier rows and accept new ones.
+func TestPowerFailure(t *testing.T) {
 	if os.Getenv(enginetest.AddressEnv) != "" {
 		t.Skip("tests the embedded engine's files, not an external server")
 	}
@@ -41,7 +41,7 @@ func TestLostPowerTakesOnlyTheNewest(t *testing.T) {
 	each(t, before, func(name string) { durable[name] = true })
 	some(s, early, late)
 	if out, err := exec.Command("cp", "-a", before+"/.", after).CombinedOutput(); err != nil {
-		t.Logf("cp: %v\n%s", err, out) // the engine removes what it merged
+		t.Logf("cp: %v\n%s", err, out) // merges may delete files during the copy
 	}
 	each(t, after, func(name string) {
 		if !durable[name] {
@@ -71,7 +71,7 @@ func each(t *testing.T, dir string, f func(name string)) {
 			name, _ := filepath.Rel(dir, path)
 			f(name)
 		}
-		return nil // gone meanwhile
+		return nil // ignore files that were deleted meanwhile
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func TestWhatAGroupTookMeanwhile(t *testing.T) {
+func TestTakenMeanwhile(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for _, c := range []struct {
@@ -22,7 +22,7 @@ func TestWhatAGroupTookMeanwhile(t *testing.T) {
 			d := someDelivery
 			d.Topic, d.Group, d.QueueID, d.Messages, d.SentMicros = c.topic, c.group, c.queue, c.messages,
 				at+c.at*second
-			d.From, d.To = 0, 2000 // it is stored in pieces
+			d.From, d.To = 0, 2000 // spans several offset buckets
 			b.Delivery(&d)
 		}
 	})

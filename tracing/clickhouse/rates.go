@@ -13,23 +13,23 @@ import (
 )
 
 const (
-	rateStepMin   = time.Minute
-	rateRowsMax   = 50_000
-	happeningsTop = 1000
-	refusalsRead  = 10_000 // newest rows that are folded: pages ask every few seconds, and 100 000 took a second
-	// alike is a refusal's text without what equal ones differ in: messages' ids, offsets and times. The code stays.
+	minRateStep  = time.Minute
+	maxRateRows  = 50_000
+	maxEvents    = 1000
+	refusalsRead = 10_000 // recent rows to merge; pages poll often, and 100,000 rows took a second
+	// alike is a rejection's text with message IDs, offsets and times masked. The response code is kept.
 	alike = `concat(extract(text, '^code [0-9]+'), replaceRegexpAll(replaceRegexpOne(text, '^code [0-9]+', ''), '\\b([0-9]+|[0-9A-Fa-f]{16,})\\b', '…'))`
 )
 
-// Happenings implements trail.Reader, newest first.
+// Events implements trail.Reader. It returns the newest events first.
 func (s *Store) Happenings(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Happening,
 	error) {
-	if limit <= 0 || limit > happeningsTop {
-		limit = happeningsTop
+	if limit <= 0 || limit > maxEvents {
+		limit = maxEvents
 	}
-	return collect(ctx, s, scanHappening,
+	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND at < %s AND NOT has({without:Array(String)}, kind) ORDER BY at DESC LIMIT %d",
-			happeningColumns, s.o.Database, microsParam("from"), microsParam("to"), limit), arg("from", from),
+			eventColumns, s.o.Database, microsParam("from"), microsParam("to"), limit), arg("from", from),
 		arg("to", to), arg("without", without))
 }
 
@@ -43,22 +43,22 @@ func (s *Store) Refusals(ctx context.Context, from, to int64, limit int, topic, 
 		return fmt.Sprintf("if(min(%[1]s) = max(%[1]s), any(%[1]s), %[2]s)", column, others)
 	}
 	newest := fmt.Sprintf("SELECT at, topic, group_name, client, addr, node, text, count, detail['requestCode'] AS code, %s AS alike,"+
-		" if(length(detail['%s'] AS all) <= %d, all, '') AS keys"+ // a cut key would find nothing
+		" if(length(detail['%s'] AS all) <= %d, all, '') AS keys"+ // a truncated key would be useless
 		" FROM %s.happenings WHERE at >= %s AND at < %s AND kind = '%s' AND %s ORDER BY at DESC LIMIT %d", alike,
-		trail.DetailKeys, keyBytes, s.o.Database,
+		trail.DetailKeys, maxKeyBytes, s.o.Database,
 		microsParam("from"), microsParam("to"), trail.KindRefusal, f.where(), refusalsRead)
-	return collect(ctx, s, scanHappening,
+	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s, '%s', topic, group_name, %s, %s, %s, %s, toUInt32(least(sum(count), %d)), map('code', '%s', 'requestCode', code, '%s', argMaxIf(keys, at, keys != ''), '%s', toString(%s))"+
 			" FROM (%s) GROUP BY topic, group_name, code, alike ORDER BY max(at) DESC LIMIT %d",
 			micros("max(at)"), trail.KindRefusal, same("client", "''"), same("addr", "''"), same("node", "''"),
 			same("text", "alike"), math.MaxUint32, trail.RequestRejected, trail.DetailKeys, trail.DetailSince,
-			micros("min(at)"), newest, min(limit, happeningsTop)), f.args...)
+			micros("min(at)"), newest, min(limit, maxEvents)), f.args...)
 }
 
-// Rates implements trail.Reader. Without topic and group it sums over all topics and over all groups; with either,
-// there is a series per topic, group and step.
+// Rates implements trail.Reader. Without a topic or group, it sums over all of them. Otherwise it
+// returns one series per topic, group and step.
 func (s *Store) Rates(ctx context.Context, from, to, step int64, topic, group string) ([]trail.Rate, error) {
-	step = max(step, rateStepMin.Microseconds())
+	step = max(step, minRateStep.Microseconds())
 	f := &filter{}
 	f.add("minute >= toDateTime(intDiv({from:Int64}, 1000000), 'UTC') AND minute < toDateTime(intDiv({to:Int64} + 999999, 1000000), 'UTC')", arg("from", from), arg("to", to))
 	f.equal("topic", "topic", topic)
@@ -69,7 +69,7 @@ func (s *Store) Rates(ctx context.Context, from, to, step int64, topic, group st
 	}
 	sql := fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000, {step:Int64}) * {step:Int64} AS t, %s, step, sum(count), sum(bytes), sumMap(buckets)"+
 		" FROM %s.rollup_minute WHERE %s GROUP BY ALL ORDER BY ALL LIMIT %d", names, s.o.Database, f.where(),
-		rateRowsMax)
+		maxRateRows)
 	return collect(ctx, s, scanRate, sql, append(f.args, arg("step", step))...)
 }
 
@@ -80,8 +80,8 @@ func scanRate(rows driver.Rows) (r trail.Rate, err error) {
 	return r, err
 }
 
-// quantile reads a histogram of buckets that grow by 2^(1/4): the middle of the bucket, at most 9 % off. 0: nothing in
-// it.
+// quantile estimates a quantile from a histogram whose buckets grow by a factor of 2^(1/4). It
+// returns the middle of a bucket, which is within about 9%, or 0 if the histogram is empty.
 func quantile(buckets map[uint8]uint64, q float64) float64 {
 	var total uint64
 	var keys []uint8

@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// searched gives the identities that a search finds.
+// searchIDs returns the message IDs that a search finds.
 func searchIDs(t *testing.T, s *Store, q trail.Query) []string {
 	t.Helper()
 	if q.FromMicros == 0 {
@@ -33,7 +33,7 @@ func searchIDs(t *testing.T, s *Store, q trail.Query) []string {
 	return ids
 }
 
-func TestEachFilterOfASearch(t *testing.T) {
+func TestSearchFilters(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 4 {
@@ -91,14 +91,14 @@ func TestEachFilterOfASearch(t *testing.T) {
 	}
 }
 
-// Pages meet: every message is on exactly one, even when many share a µs.
-func TestPagesOfASearchMeet(t *testing.T) {
+// Every message appears on exactly one page, even if many have the same timestamp.
+func TestSearchPagination(t *testing.T) {
 	s := openPooled(t)
 	const n = 2_500
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range n {
 			m := testMessage(i)
-			m.AppendedMicros = at + int64(i/100)*97_000_000 // hundreds at one time, over 40 minutes
+			m.AppendedMicros = at + int64(i/100)*97_000_000 // 100 messages per timestamp, over 40 minutes
 			b.Message(&m)
 		}
 	})
@@ -131,7 +131,7 @@ func TestPagesOfASearchMeet(t *testing.T) {
 	}
 }
 
-func TestTheHistogramCountsAllMatches(t *testing.T) {
+func TestSearchHistogram(t *testing.T) {
 	s := openPooled(t)
 	const n = 3000
 	write(t, s, "t", func(b trail.Sink) {
@@ -172,7 +172,7 @@ func TestTheHistogramCountsAllMatches(t *testing.T) {
 	}
 }
 
-func TestNothingIsToldFromNotRecorded(t *testing.T) {
+func TestNothingVersusNotRecorded(t *testing.T) {
 	o := testOptions(t)
 	o.KeepFor = 48 * time.Hour
 	s := open(t, o)
@@ -216,7 +216,7 @@ func TestNothingIsToldFromNotRecorded(t *testing.T) {
 	}
 }
 
-func TestALifeHasTheRewindBetweenTwoDeliveries(t *testing.T) {
+func TestLifecycleRewinds(t *testing.T) {
 	s := openPooled(t)
 	m, again, rewind := testMessage(1), someDelivery, someSettlement
 	again.SentMicros += 9000
@@ -233,31 +233,31 @@ func TestALifeHasTheRewindBetweenTwoDeliveries(t *testing.T) {
 	}
 }
 
-func TestAWrongQuestionIsAnError(t *testing.T) {
+func TestInvalidQuery(t *testing.T) {
 	s := openPooled(t)
 	for _, q := range []trail.Query{{FromMicros: 5, ToMicros: 5}, {FromMicros: 1, ToMicros: 2, Before: "x"},
 		{FromMicros: 1, ToMicros: 2, Before: "1-x-b"}} {
 		if _, err := s.Search(context.Background(), q); err == nil {
-			t.Errorf("%+v was answered", q)
+			t.Errorf("invalid query %+v was accepted", q)
 		}
 	}
 }
 
-func TestALifeHoldsWhatTouchesTheMessage(t *testing.T) {
+func TestLifecycleContents(t *testing.T) {
 	s := openPooled(t)
-	story(t, s)
+	writeLifecycles(t, s)
 	write(t, s, "more", func(b trail.Sink) {
-		wide := someSettlement // one commit over millions
+		wide := someSettlement // one commit of millions of offsets
 		wide.Group, wide.QueueID, wide.From, wide.To = "lazy", 0, 0, 50_000_000
 		b.Settlement(&wide)
-		past := someSettlement // of a topic of that name that was deleted before
+		past := someSettlement // belongs to a deleted topic of the same name
 		past.Group, past.QueueID, past.From, past.To, past.AtMicros = "past", 0, 0, 6,
 			past.AtMicros-10*time.Minute.Microseconds()
 		b.Settlement(&past)
 		before := someSettlement
 		before.Group, before.QueueID, before.From, before.To = "billing", 0, 0, 0
 		b.Settlement(&before)
-		h := someHappening
+		h := someEvent
 		h.Group = "stranger"
 		b.Happening(&h)
 		h.Group, h.Topic, h.Kind, h.Client = "", "another", "topic-created", ""
@@ -266,7 +266,7 @@ func TestALifeHoldsWhatTouchesTheMessage(t *testing.T) {
 		b.Happening(&h)
 		h.Topic, h.Kind = "", "flush-stall"
 		b.Happening(&h)
-		h.Kind = "refusal" // of somebody's request that named no topic
+		h.Kind = "refusal" // an unrelated request without a topic
 		b.Happening(&h)
 		h.Kind = "flush-stall"
 		h.AtMicros -= 10 * time.Minute.Microseconds()
@@ -327,12 +327,12 @@ func sameElements(a, b []string) bool {
 	return true
 }
 
-// What happened in a message's place after its topic was deleted was about another message.
-func TestALifeEndsWithItsTopic(t *testing.T) {
+// Rows at a message's offset after its topic was deleted belong to another message.
+func TestLifecycleAfterTopicDeletion(t *testing.T) {
 	s := openPooled(t)
-	story(t, s)
+	writeLifecycles(t, s)
 	write(t, s, "more", func(b trail.Sink) {
-		h := someHappening
+		h := someEvent
 		h.Group, h.Client, h.Topic, h.Kind, h.Text, h.AtMicros = "", "", "orders", trail.AboutTopic, "topic deleted",
 			at+time.Hour.Microseconds()
 		b.Happening(&h)
@@ -352,9 +352,9 @@ func TestALifeEndsWithItsTopic(t *testing.T) {
 	}
 }
 
-func TestALifeIsFoundByTheOffsetIDOfAnyCopy(t *testing.T) {
+func TestLifecycleByOffsetID(t *testing.T) {
 	s := openPooled(t)
-	story(t, s)
+	writeLifecycles(t, s)
 	for _, id := range []string{"7F00000100002A9F0000000000000000", fmt.Sprintf("7F00000100002A9F%016X", 90_000)} {
 		l, err := s.Life(context.Background(), id)
 		if err != nil || len(l.Messages) != 2 || l.Messages[0].ID != "ID000000" || l.Messages[0].Topic != "orders" {
@@ -363,7 +363,7 @@ func TestALifeIsFoundByTheOffsetIDOfAnyCopy(t *testing.T) {
 	}
 }
 
-func TestAnEndedProcessingIsToldOnce(t *testing.T) {
+func TestProcessingStepsAreMerged(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		p := someStep
@@ -379,7 +379,7 @@ func TestAnEndedProcessingIsToldOnce(t *testing.T) {
 	}
 }
 
-func TestClientIDsSayWhenTheyWereMade(t *testing.T) {
+func TestBornAt(t *testing.T) {
 	now := time.Date(2026, 11, 2, 12, 0, 0, 0, time.UTC)
 	remoting := func(ms uint32) string { return fmt.Sprintf("7F000001"+"2A9F"+"4B1C0A1B"+"%08X"+"0001", ms) }
 	day := uint32(24 * time.Hour / time.Millisecond)
@@ -407,9 +407,9 @@ func TestClientIDsSayWhenTheyWereMade(t *testing.T) {
 	}
 }
 
-func TestAnIDWhoseClockIsWrongIsFoundAllTheSame(t *testing.T) {
+func TestLifecycleWithWrongClientClock(t *testing.T) {
 	s := openPooled(t)
-	id := fmt.Sprintf("7F0000012A9F4B1C0A1B%08X0001", time.Hour.Milliseconds()) // says: this month
+	id := fmt.Sprintf("7F0000012A9F4B1C0A1B%08X0001", time.Hour.Milliseconds()) // the ID's timestamp is in this month
 	write(t, s, "t", func(b trail.Sink) {
 		m := testMessage(0)
 		m.ID, m.AppendedMicros = id, time.Now().AddDate(0, -3, 0).UnixMicro()
@@ -422,8 +422,9 @@ func TestAnIDWhoseClockIsWrongIsFoundAllTheSame(t *testing.T) {
 	}
 }
 
-// TestALifeHasWhatItsOwnBrokerGroupDid: each broker group has a queue 1 of the topic, with a message at its offset 1.
-func TestALifeHasWhatItsOwnBrokerGroupDid(t *testing.T) {
+// Every broker group has a message at the same topic, queue and offset. A lifecycle must include
+// only its own group's rows.
+func TestLifecyclePerBrokerGroup(t *testing.T) {
 	s := openPooled(t)
 	brokers := []string{"broker-a", "broker-b", "broker-c"}
 	write(t, s, "t", func(b trail.Sink) {
@@ -525,27 +526,27 @@ func TestRatesSumMinutes(t *testing.T) {
 	}
 }
 
-func TestHappeningsNewestFirst(t *testing.T) {
+func TestEventsNewestFirst(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 5 {
-			h := someHappening
+			h := someEvent
 			h.AtMicros = at + int64(i)
 			b.Happening(&h)
 		}
 	})
 	got, err := s.Happenings(context.Background(), at+1, at+4, 2)
 	if err != nil || len(got) != 2 || got[0].AtMicros != at+3 || got[1].AtMicros != at+2 ||
-		!reflect.DeepEqual(got[0].Detail, someHappening.Detail) {
+		!reflect.DeepEqual(got[0].Detail, someEvent.Detail) {
 		t.Errorf("%v %+v", err, got)
 	}
-	if got, err := s.Happenings(context.Background(), at, at+5, 9, "connect", someHappening.Kind); err != nil ||
+	if got, err := s.Happenings(context.Background(), at, at+5, 9, "connect", someEvent.Kind); err != nil ||
 		len(got) != 0 {
 		t.Errorf("%v %+v", err, got)
 	}
 }
 
-func TestEqualRefusalsAreOne(t *testing.T) {
+func TestRejectionsAreMerged(t *testing.T) {
 	s := openPooled(t)
 	refusal := func(b trail.Sink, after int64, topic, client, text string) {
 		b.Happening(&trail.Happening{AtMicros: at + after, Kind: trail.KindRefusal, Topic: topic, Client: client,
@@ -564,7 +565,7 @@ func TestEqualRefusalsAreOne(t *testing.T) {
 		b.Happening(&trail.Happening{AtMicros: at + 6, Kind: trail.KindRefusal, Topic: "orders", Client: "one",
 			Addr: "a", Node: "n", Text: "topic [a2] not exist", Count: 2,
 			Detail: map[string]string{"requestCode": "310", trail.DetailKeys: "k1 k2"}})
-		b.Happening(&someHappening)
+		b.Happening(&someEvent)
 	})
 	got, err := s.Refusals(context.Background(), at, at+100, 9, "", "")
 	if err != nil {
@@ -617,13 +618,13 @@ func TestQuantilesOfAHistogram(t *testing.T) {
 	}
 }
 
-type answering http.Header
+type fixedHeaders http.Header
 
-func (a answering) RoundTrip(*http.Request) (*http.Response, error) {
+func (a fixedHeaders) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: 200, Header: http.Header(a), Body: http.NoBody}, nil
 }
 
-func TestWhatQueriesReadAddsUp(t *testing.T) {
+func TestQueryUsage(t *testing.T) {
 	u := &usage{}
 	r, err := http.NewRequestWithContext(context.WithValue(context.Background(), usageKey{}, u), http.MethodPost,
 		"http://x", nil)
@@ -632,7 +633,7 @@ func TestWhatQueriesReadAddsUp(t *testing.T) {
 	}
 	for _, summary := range []string{`{"read_rows":"7","read_bytes":"100","written_rows":"0"}`,
 		`{"read_rows":"3","read_bytes":"1"}`, "", "{"} {
-		answer, err := transport{RoundTripper: answering{"X-Clickhouse-Summary": {summary}}}.RoundTrip(r)
+		answer, err := transport{RoundTripper: fixedHeaders{"X-Clickhouse-Summary": {summary}}}.RoundTrip(r)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,27 +8,27 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 )
 
-// making is one run that makes the schema. It serves all who ask meanwhile and outlives each of them: a search that
-// ends must not leave half a migration behind.
-type making struct {
+// schemaRun is one attempt to create or migrate the schema. Concurrent callers share it, and it
+// does not use their contexts, so a canceled search cannot leave a migration half done.
+type schemaRun struct {
 	done chan struct{} // closed when err is set
 	err  error
 }
 
-// Ready makes the schema when that is needed, and waits for it as long as ctx allows.
+// Ready creates or migrates the schema if necessary, and waits until that has finished or ctx is done.
 func (s *Store) Ready(ctx context.Context) error {
 	s.mu.Lock()
 	if s.mu.ready {
 		s.mu.Unlock()
 		return nil
 	}
-	if err := s.lasting.Err(); err != nil { // closed: nothing may begin
+	if err := s.lifetime.Err(); err != nil { // the store is closed
 		s.mu.Unlock()
 		return fmt.Errorf("trail store: %w", err)
 	}
 	m := s.mu.making
 	if m == nil {
-		m = &making{done: make(chan struct{})}
+		m = &schemaRun{done: make(chan struct{})}
 		s.mu.making = m
 		s.work.Go(func() { s.makeSchema(m) })
 	}
@@ -37,13 +37,14 @@ func (s *Store) Ready(ctx context.Context) error {
 	case <-m.done:
 		return m.err
 	case <-ctx.Done():
-		return fmt.Errorf("trail store: its tables are not ready yet: %w", ctx.Err())
+		return fmt.Errorf("trail store: the tables are not ready yet: %w", ctx.Err())
 	}
 }
 
-// makeSchema makes the tables, and then the views: they are for other tools, and the trail does not wait for them.
-func (s *Store) makeSchema(m *making) {
-	ctx, cancel := context.WithTimeout(own(s.lasting), ddlTimeout)
+// makeSchema migrates the tables, releases the waiting callers, and then updates the views, which
+// only other tools need.
+func (s *Store) makeSchema(m *schemaRun) {
+	ctx, cancel := context.WithTimeout(forWriter(s.lifetime), ddlTimeout)
 	defer cancel()
 	err := s.learnSettings(ctx)
 	if err == nil {
@@ -67,22 +68,23 @@ func (s *Store) makeSchema(m *making) {
 	}
 }
 
-// refreshViews makes the views anew when they changed. A server that refuses them gets its trail all the same.
+// refreshViews recreates the views if their definition changed. A failure is logged but does not
+// affect the trail.
 func (s *Store) refreshViews() {
-	ctx, cancel := context.WithTimeout(own(s.lasting), ddlTimeout)
+	ctx, cancel := context.WithTimeout(forWriter(s.lifetime), ddlTimeout)
 	defer cancel()
 	changed, err := s.viewsChanged(ctx)
 	if err == nil && changed {
 		err = s.locked(ctx, func(ctx context.Context) error {
-			changed, err := s.viewsChanged(ctx) // again: somebody may have been faster
+			changed, err := s.viewsChanged(ctx) // check again, now that the lock is held
 			if err != nil || !changed {
 				return err
 			}
 			return s.run(ctx, s.views)
 		})
 	}
-	if err != nil && s.lasting.Err() == nil {
-		s.o.Log.Warn("the trail store has no up-to-date view otel_traces, which only other tools need", "err", err)
+	if err != nil && s.lifetime.Err() == nil {
+		s.o.Log.Warn("cannot update the otel_traces view; only external tools are affected", "err", err)
 	}
 }
 
@@ -91,20 +93,20 @@ func (s *Store) viewsChanged(ctx context.Context) (bool, error) {
 	return applied[viewsNumber] != s.views.sum, err
 }
 
-// ddlOfCluster: a server of the cluster that does not answer gets a statement from the cluster's queue when it is back.
-// Nobody waits for it longer than this, s.
-const ddlOfCluster = 10
+// clusterDDLTimeout is how long an ON CLUSTER statement waits for an unresponsive server, in
+// seconds. That server runs the statement from the cluster's queue when it returns.
+const clusterDDLTimeout = 10
 
-// ddl is the context for statements that change the schema.
+// ddl returns a context with the settings for schema changes.
 func (s *Store) ddl(ctx context.Context) context.Context {
-	// old parts learn of another age at their next merge
+	// Existing parts pick up a new TTL at their next merge.
 	settings := clickhouse.Settings{"materialize_ttl_after_modify": 0}
 	if s.o.Cluster != "" {
-		settings["distributed_ddl_task_timeout"] = ddlOfCluster
+		settings["distributed_ddl_task_timeout"] = clusterDDLTimeout
 		settings["distributed_ddl_output_mode"] = "null_status_on_timeout"
 	}
 	return clickhouse.Context(ctx, clickhouse.WithSettings(settings))
 }
 
-// unlockTimeout bounds how long a migration that was broken off still tries to give its lock back.
+// unlockTimeout limits how long a canceled migration tries to release its lock.
 const unlockTimeout = 5 * time.Second

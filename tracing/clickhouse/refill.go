@@ -5,7 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	stdmaps "maps"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,7 +29,7 @@ func (g *Gap) Final() bool { return strings.HasPrefix(g.Token, inheritedPrefix) 
 
 // Gaps lists all gaps.
 func (s *Store) Gaps(ctx context.Context) ([]Gap, error) {
-	return collect(own(ctx), s, func(rows driver.Rows) (g Gap, err error) {
+	return collect(forWriter(ctx), s, func(rows driver.Rows) (g Gap, err error) {
 		err = rows.Scan(append(shippedFields(&g.Shipped), &g.Token)...)
 		return g, err
 	}, fmt.Sprintf("SELECT %s, block FROM %s.ship_log WHERE not_recorded > 0", shippedColumns, s.o.Database))
@@ -69,7 +69,7 @@ const (
 // of them that replica lacks too. It may be interrupted and repeated. Shippers must have written everything up to
 // RefillSlack after the gaps to both replicas; otherwise they would add rows again that were copied.
 func (s *Store) Refill(ctx context.Context, from *Store, gaps []Gap) error {
-	ctx, gaps = own(ctx), slices.Clone(gaps)
+	ctx, gaps = forWriter(ctx), slices.Clone(gaps)
 	theirs, err := from.Gaps(ctx) // before the rows, because the other replica may close a gap meanwhile
 	if err != nil {
 		return err
@@ -199,7 +199,8 @@ func (s *Store) digests(ctx context.Context, sql string) (map[int64]digest, erro
 	return all, rows.Err()
 }
 
-// refillTable works through the time a day at a time, skipping days in which the other replica has no rows.
+// refillTable compares and copies one table a day at a time, skipping days in which the other
+// replica has no rows.
 func (s *Store) refillTable(ctx context.Context, from *Store, table, column, key string, begin, end int64) error {
 	const day = 24 * 3600 * 1_000_000
 	hash := fmt.Sprintf("cityHash64(%s, %s)", column, key)
@@ -211,7 +212,7 @@ func (s *Store) refillTable(ctx context.Context, from *Store, table, column, key
 	if err != nil {
 		return err
 	}
-	for _, d := range slices.Backward(slices.Sorted(stdmaps.Keys(days))) {
+	for _, d := range slices.Backward(slices.Sorted(maps.Keys(days))) {
 		sql := grouped(refillBucket, max(begin, d), min(end, d+day), "sum("+hash+")")
 		theirs, err := from.digests(ctx, sql)
 		if err != nil {
@@ -221,7 +222,7 @@ func (s *Store) refillTable(ctx context.Context, from *Store, table, column, key
 		if err != nil {
 			return err
 		}
-		buckets := slices.Sorted(stdmaps.Keys(theirs))
+		buckets := slices.Sorted(maps.Keys(theirs))
 		for len(buckets) > 0 {
 			n, rows := 0, uint64(0)
 			for ; n < len(buckets) && rows < refillRows && theirs[buckets[n]] != ours[buckets[n]]; n++ {

@@ -58,7 +58,7 @@ func TestRefill(t *testing.T) {
 		b.Delivery(&someDelivery)
 		b.Settlement(&someSettlement)
 		b.Step(&someStep)
-		b.Happening(&someHappening)
+		b.Happening(&someEvent)
 	})
 	record(from, "all", trail.Shipped{Source: trail.SourceLog, ToMicros: end},
 		trail.Shipped{Source: trail.SourceJournal, ToMicros: end},

@@ -18,20 +18,20 @@ import (
 //go:embed sql/*.sql sql/views/*.sql
 var sqlFiles embed.FS
 
-// migration is one numbered file.
+// migration is one numbered SQL file.
 type migration struct {
 	number     int
 	name       string
-	sum        string   // of the file, not of what was rendered from it
-	statements []string // rendered
+	sum        string   // checksum of the file before rendering
+	statements []string // rendered SQL
 }
 
-// viewsNumber is the views' among the migrations that a database records: they hold no rows, so they are made anew
-// whenever they changed.
+// viewsNumber is the migration number under which the views are recorded. Views hold no data, so
+// they are simply recreated when their definition changes.
 const viewsNumber = 0
 
-// earlier are sums of migrations that were changed without a change for databases that have them.
-var earlier = map[int]string{3: "0653c5b4d9106a57"} // it made what are the views
+// legacySums holds the former checksums of migrations that were edited in a compatible way.
+var legacySums = map[int]string{3: "0653c5b4d9106a57"} // migration 3 used to create the views
 
 // views renders the views.
 func views(o *Options) (migration, error) {
@@ -49,7 +49,7 @@ func sumOf(b []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// migrations renders all files, in order.
+// migrations renders all migration files, in order.
 func migrations(o *Options) ([]migration, error) {
 	names, err := fs.Glob(sqlFiles, "sql/*.sql")
 	if err != nil {
@@ -65,7 +65,7 @@ func migrations(o *Options) ([]migration, error) {
 		digits, _, _ := strings.Cut(base, "_")
 		n, err := strconv.Atoi(digits)
 		if err != nil || n != len(all)+1 {
-			return nil, fmt.Errorf("migration %s: its number must be %d", name, len(all)+1)
+			return nil, fmt.Errorf("migration %s is out of sequence: expected number %d", name, len(all)+1)
 		}
 		statements, err := render(base, string(b), o)
 		if err != nil {
@@ -76,7 +76,8 @@ func migrations(o *Options) ([]migration, error) {
 	return all, nil
 }
 
-// render fills a file's template and splits it into statements, which end with a semicolon at the end of a line.
+// render executes a file's template and splits the result into statements. A statement ends with a
+// semicolon at the end of a line.
 func render(name, text string, o *Options) ([]string, error) {
 	t, err := template.New(name).Option("missingkey=error").Funcs(functions(o)).Parse(text)
 	if err != nil {
@@ -96,7 +97,7 @@ func render(name, text string, o *Options) ([]string, error) {
 	return statements, nil
 }
 
-// onCluster is the clause of a statement that all servers of the cluster run.
+// onCluster returns the ON CLUSTER clause, or "" for a single server.
 func onCluster(o *Options) string {
 	if o.Cluster == "" {
 		return ""
@@ -117,14 +118,15 @@ func withoutComments(s string) string {
 	return strings.Join(kept, "\n")
 }
 
-// Windows within which a block's token is remembered. A replicated table forgets by time, too: a shipper may come back
-// with an old token after an outage of days.
+// Limits on how long a table remembers deduplication tokens. Replicated tables also expire them by
+// age, which must allow for a shipper that retries after an outage of days.
 const (
 	dedupBlocks  = 10_000
 	dedupSeconds = 7 * 24 * 3600
 )
 
-// functions are the words in which one set of files differs, and the expressions that several places must agree on.
+// functions returns the template functions: clauses that differ between a single server and a
+// cluster, and expressions that several statements share.
 func functions(o *Options) template.FuncMap {
 	return template.FuncMap{
 		"engine": func(family string) string {
@@ -163,7 +165,7 @@ func functions(o *Options) template.FuncMap {
 	}
 }
 
-// window is the setting that says how many tokens a table remembers.
+// window returns the settings for how many deduplication tokens a table remembers.
 func window(o *Options) string {
 	if o.Cluster != "" {
 		return fmt.Sprintf("replicated_deduplication_window = %d, replicated_deduplication_window_seconds = %d",
@@ -172,7 +174,7 @@ func window(o *Options) string {
 	return fmt.Sprintf("non_replicated_deduplication_window = %d", dedupBlocks)
 }
 
-// ttl is the expression after which rows of a table go.
+// ttl returns a table's TTL expression.
 func ttl(column string, o *Options, long bool) string {
 	keep := o.KeepFor
 	if long {
@@ -181,50 +183,51 @@ func ttl(column string, o *Options, long bool) string {
 	return fmt.Sprintf("toDateTime(%s) + toIntervalSecond(%d)", column, int64(keep.Seconds()))
 }
 
-// startOf is a span's begin in the exporter's type: the first time, or the other one where that was not recorded. A
-// cast would keep the time zone of what it casts.
+// startOf returns the SQL for a span's start time in the exporter's type: the first column, or the
+// other if the first was not recorded. It avoids a cast, which would keep the column's time zone.
 func startOf(first, other string) string {
 	return "fromUnixTimestamp64Nano(toUnixTimestamp64Nano(if(toUnixTimestamp64Micro(" + first + ") > 0, " + first +
 		", " + other + ")))"
 }
 
-// span is trail.DeriveSpanID in SQL. One string is hashed: with several arguments ClickHouse hashes something else.
+// span returns the SQL equivalent of trail.DeriveSpanID. It hashes a single string, because
+// ClickHouse computes a different hash for multiple arguments.
 func span(id, group, attempt, step string) string {
 	return fmt.Sprintf("lower(hex(reinterpretAsFixedString(sipHash64Keyed((toUInt64(%d), toUInt64(%d)), concat(%s, char(0), %s, char(0), toString(%s), char(0), %s)))))",
 		uint64(trail.SpanKey0), uint64(trail.SpanKey1), id, group, attempt, step)
 }
 
-// owner is the group whose retry or dead letter a copy is, wherever it waits for that; "" for others.
+// owner returns the SQL equivalent of trail.Message.Owner.
 func owner(table string) string {
 	to := destination(table)
 	return fmt.Sprintf("multiIf(%[1]spop_group != '', %[1]spop_group, startsWith(%[2]s, '%%RETRY%%'), substring(%[2]s, 8), startsWith(%[2]s, '%%DLQ%%'), substring(%[2]s, 6), '')", table, to)
 }
 
-// destination is the topic that a copy is in, or waits for.
+// destination returns the SQL equivalent of trail.Message.Destination.
 func destination(table string) string {
 	return fmt.Sprintf("if(%[1]stiming IN ('parked', 'rolled', 'half', 'discarded'), %[1]sreal_topic, %[1]stopic)",
 		table)
 }
 
-// stored is the step by which a copy came to where it is: a message that was parked and fired has two copies there, and
-// so has one that was committed.
+// stored returns the SQL for the name of the step that stored a copy. The name keeps the span IDs
+// of half, fired and ordinary copies distinct.
 func stored(table string) string {
 	return "if(" + table + "timing IN ('half', 'discarded'), toString(" + table + "timing), if(" + table +
 		"timing = 'fired', 'fire', 'store'))"
 }
 
-// committed says that a copy was made of a half message.
+// committed returns the SQL equivalent of trail.Message.Committed.
 func committed(table string) string {
 	return fmt.Sprintf("(bitAnd(%[1]ssys_flag, %[2]d) = %[3]d AND %[4]s = '')", table, message.FlagTxMask,
 		message.FlagTxCommit, owner(table))
 }
 
-// attributes is a map without empty values, in the exporter's type.
+// attributes returns the SQL for an attribute map in the exporter's type, without empty values.
 func attributes(pairs string) string {
 	return "CAST(mapFilter((k, v) -> v != '', map(" + pairs + ")), 'Map(LowCardinality(String), String)')"
 }
 
-// peer is the part of attributes that says where a client is: its address, and its port where the column has one.
+// peer returns the SQL for the attributes of a client's address and, if the column has one, its port.
 func peer(column string) string {
 	const port = `'^(?:\\[.*\\]|[^:]*):([0-9]+)$'`
 	return fmt.Sprintf(`'network.peer.address', if(match(%[1]s, %[2]s), replaceRegexpOne(toString(%[1]s), '^\\[?(.*?)\\]?:[0-9]+$', '\\1'), toString(%[1]s)), `+

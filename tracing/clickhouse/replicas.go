@@ -39,7 +39,7 @@ func (s *Store) checkNoReplicaHasTables(ctx context.Context) error {
 	var replicas uint64
 	reachable := clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{"skip_unavailable_shards": 1}))
 	err := s.conn.QueryRow(reachable, fmt.Sprintf("SELECT count() FROM clusterAllReplicas('%s', system.tables)"+
-		" WHERE database = '%s' AND name = '%s'", s.o.Cluster, s.o.Database, migratedBy)).Scan(&replicas)
+		" WHERE database = '%s' AND name = '%s'", s.o.Cluster, s.o.Database, migrationsTable)).Scan(&replicas)
 	var e *clickhouse.Exception
 	if errors.As(err, &e) {
 		s.o.Log.Warn("cannot verify that no other ClickHouse replica has the trail's tables; the user needs the "+

@@ -2,5 +2,5 @@
 
 package clickhouse
 
-// cutRounds is the number of rounds that TestACutIsDecidedOnce runs.
+// cutRounds is the number of rounds that TestConcurrentCuts runs.
 const cutRounds = 20

@@ -2,5 +2,5 @@
 
 package clickhouse
 
-// cutRounds is the number of rounds that TestACutIsDecidedOnce runs. The exhaustive build tag raises it.
+// cutRounds is the number of rounds that TestConcurrentCuts runs. The exhaustive build tag raises it.
 const cutRounds = 5

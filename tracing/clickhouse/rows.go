@@ -12,7 +12,7 @@ import (
 
 func micros(column string) string { return "toUnixTimestamp64Micro(" + column + ")" }
 
-// messageColumns are what scanMessage reads.
+// messageColumns lists the columns that scanMessage reads.
 var messageColumns = strings.Join([]string{
 	"id", "offset_id", "topic", "tag", "keys", "type", "queue_id", "queue_offset", "position", "log_index", "term",
 	"stored_bytes", "body_bytes",
@@ -83,10 +83,10 @@ func scanStep(rows driver.Rows) (s trail.Step, err error) {
 	return s, err
 }
 
-var happeningColumns = strings.Join([]string{micros("at"), "kind", "topic", "group_name", "client", "addr", "node",
+var eventColumns = strings.Join([]string{micros("at"), "kind", "topic", "group_name", "client", "addr", "node",
 	"text", "count", "detail"}, ", ")
 
-func scanHappening(rows driver.Rows) (h trail.Happening, err error) {
+func scanEvent(rows driver.Rows) (h trail.Happening, err error) {
 	err = rows.Scan(&h.AtMicros, &h.Kind, &h.Topic, &h.Group, &h.Client, &h.Addr, &h.Node, &h.Text, &h.Count, &h.Detail)
 	return h, err
 }
@@ -106,7 +106,7 @@ func scanShipped(rows driver.Rows) (s trail.Shipped, err error) {
 	return s, err
 }
 
-// collect asks and scans all rows. The list is never nil.
+// collect runs a query and scans all its rows. The result is never nil.
 func collect[T any](ctx context.Context, s *Store, scan func(driver.Rows) (T, error), sql string, args ...any) ([]T,
 	error) {
 	list := []T{}

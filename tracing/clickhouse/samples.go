@@ -11,24 +11,25 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of what a sample tells of a message: a key is told up to keyBytes bytes, and up to keysMax keys. Some have
-// 10 KB.
+// A sampled message has at most maxKeys keys of at most maxKeyBytes bytes each. Real keys can be 10
+// KB long.
 const (
-	keyBytes = 200
-	keysMax  = 8
+	maxKeyBytes = 200
+	maxKeys     = 8
 )
 
-// sampledColumns are what scanSampled reads, from messages m.
+// sampledColumns lists the columns that scanSampled reads from the messages table, which is aliased as m.
 var sampledColumns = strings.Join([]string{
 	"m.id", "topic", "tag",
 	fmt.Sprintf("arrayMap(k -> if(length(k) > %[1]d, concat(substring(k, 1, %[1]d), '…'), k), arraySlice(keys, 1, %[2]d))",
-		keyBytes, keysMax),
+		maxKeyBytes, maxKeys),
 	"type", "queue_id", "queue_offset", "position", "body_bytes", "reconsume_times", "producer_group",
 	"producer_client", "producer_addr", "language", "version", "broker", micros("received"), micros("appended"),
 	micros("acked"), "timing", micros("due"), "toString(trace_in)",
 }, ", ")
 
-// timeColumns are the same for who asks only when what happened: reading the others takes most of the time.
+// timeColumns is like sampledColumns, but replaces the columns that are expensive to read with
+// constants. It is for callers that need only timestamps.
 var timeColumns = strings.Join([]string{
 	"''", "topic", "tag", "[]::Array(String)", "''", "queue_id", "queue_offset", "position", "toUInt32(0)", "toInt32(0)",
 	"''", "''", "''", "''", "''", "broker", micros("received"), micros("appended"), micros("acked"), "timing",
@@ -70,7 +71,7 @@ func (s *Store) Sample(ctx context.Context, q trail.SampleQuery) (trail.Sample, 
 
 func (s *Store) sampleStored(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
 	p, err := s.plan(ctx, q)
-	out.Looked = p.looked
+	out.Looked = p.info
 	if err != nil || len(p.slots) == 0 {
 		return err
 	}
@@ -79,7 +80,7 @@ func (s *Store) sampleStored(ctx context.Context, q *trail.SampleQuery, out *tra
 	if q.Parts > 0 {
 		columns = timeColumns
 	}
-	since := p.slots[0].LookedMicros - clocksDiffer
+	since := p.slots[0].LookedMicros - maxClockSkew
 	err = s.withRanges(ctx, columns, &p.where, q.Group, since, &out.Messages, out)
 	out.Looked.Messages = uint64(len(out.Messages))
 	if out.Looked.Messages < out.Looked.Stored {
@@ -88,8 +89,8 @@ func (s *Store) sampleStored(ctx context.Context, q *trail.SampleQuery, out *tra
 	return err
 }
 
-// withRanges reads the messages that a filter chooses, and the ranges that they may be in, at the same time. Of
-// messages whose range is left out by a limit nothing is known.
+// withRanges concurrently reads the messages that match a filter, and the deliveries and settlements that
+// may include them. If the row limit drops a range, its messages appear to have none.
 func (s *Store) withRanges(ctx context.Context, columns string, where *filter, group string, since int64,
 	messages *[]trail.Message, out *trail.Sample) error {
 	buckets := fmt.Sprintf("(topic, queue_id, bucket) IN (SELECT topic, queue_id, bucket FROM %s.messages AS m WHERE %s)",
@@ -100,11 +101,11 @@ func (s *Store) withRanges(ctx context.Context, columns string, where *filter, g
 		groups = "group_name = {handedTo:String}"
 		args = append(args, arg("handedTo", group))
 	}
-	ranges := func(of, table, at string) string { // a range is there once for each bucket that it touches
+	ranges := func(of, table, at string) string { // DISTINCT, because a range is stored once per offset bucket
 		return fmt.Sprintf("SELECT DISTINCT %s FROM %s.%s WHERE %s AND %s >= %s AND %s ORDER BY %s LIMIT %d", of,
 			s.o.Database, table, groups, at, microsText(since), buckets, micros(at), queryRows-1)
 	}
-	return together(ctx, []func(context.Context) error{
+	return parallel(ctx, []func(context.Context) error{
 		func(c context.Context) (err error) {
 			*messages, err = collect(c, s, scanSampled, fmt.Sprintf("SELECT %s FROM %s.messages AS m WHERE %s LIMIT %d",
 				columns, s.o.Database, where.where(), queryRows-1), where.args...)

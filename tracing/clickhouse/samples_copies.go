@@ -10,19 +10,21 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of retries and dead letters.
+// Limits on samples of retries and dead letters.
 const (
-	copiesDrawn = 5000
-	// firstMinutes are the minutes in which first copies are looked for: each costs a granule or two of the table.
+	maxSampledCopies = 5000
+	// firstMinutes limits the minutes that are searched for original messages. Each costs one or
+	// two granules.
 	firstMinutes = 60
 )
 
-// sampleCopies draws retries or dead letters by their places in the log, and looks for some of their first copies.
+// sampleCopies samples retries or dead letters by a hash of their log position, and finds some of
+// their original messages.
 func (s *Store) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
 	f := &filter{}
 	if q.Copies == trail.StateDead {
 		f.add("startsWith(topic, '" + trail.DeadPrefix + "')")
-	} else { // what a group did not consume at first has one such copy: the first retry, or a dead letter at once
+	} else { // a failed first delivery produces exactly one such copy: a first retry or an immediate dead letter
 		f.add("(startsWith(topic, '" + trail.RetryPrefix + "') OR startsWith(topic, '" + trail.DeadPrefix + "')" +
 			" OR topic IN " + parking + " AND startsWith(real_topic, '" + trail.RetryPrefix + "'))")
 		f.add("reconsume_times = 1 AND timing IN ('', '" + trail.TimingParked + "') AND resent_from = ''")
@@ -33,7 +35,7 @@ func (s *Store) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tra
 	f.equal("origin_topic", "origin", q.Topic)
 	f.add(fmt.Sprintf("appended >= %s AND appended < %s", microsText(q.FromMicros), microsText(q.ToMicros)))
 	drawn := fmt.Sprintf("FROM %s.messages WHERE %s ORDER BY intHash64(position), broker LIMIT %d", s.o.Database,
-		f.where(), copiesDrawn)
+		f.where(), maxSampledCopies)
 	var err error
 	out.Looked = trail.Looked{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Share: 1, Moments: 1}
 	out.Messages, err = collect(ctx, s, scanMessage, "SELECT "+messageColumns+" "+drawn, f.args...)
@@ -42,10 +44,10 @@ func (s *Store) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tra
 	if err != nil || len(out.Messages) == 0 {
 		return err
 	}
-	if len(out.Messages) == copiesDrawn {
+	if len(out.Messages) == maxSampledCopies {
 		err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&out.Looked.Stored) },
 			fmt.Sprintf("SELECT count() FROM %s.messages WHERE %s", s.o.Database, f.where()), f.args...)
-		out.Looked.Share = float64(copiesDrawn) / float64(max(out.Looked.Stored, copiesDrawn))
+		out.Looked.Share = float64(maxSampledCopies) / float64(max(out.Looked.Stored, maxSampledCopies))
 	}
 	if err != nil {
 		return err
@@ -53,8 +55,8 @@ func (s *Store) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tra
 	return s.firstCopies(ctx, q, drawn, f.args, out)
 }
 
-// firstCopies finds messages that these copies were at first. The minute in which one was born leads to it, so those of
-// a producer whose clock is off are not found; and only the minutes with the most copies are looked at.
+// firstCopies finds the original messages of the sampled copies. It searches by creation time, and
+// only in the minutes with the most copies, so it misses messages whose producer's clock is wrong.
 func (s *Store) firstCopies(ctx context.Context, q *trail.SampleQuery, drawn string, args []any,
 	out *trail.Sample) error {
 	oldest := out.Messages[0].BornMicros
@@ -67,6 +69,6 @@ func (s *Store) firstCopies(ctx context.Context, q *trail.SampleQuery, drawn str
 		drawn, firstMinutes))
 	where.add(fmt.Sprintf("m.id IN (SELECT id FROM (SELECT id %s))", drawn))
 	where.add("m.timing IN ('', '" + trail.TimingFired + "')")
-	since := max(oldest, time.Now().Add(-s.o.KeepFor).UnixMicro()) - clocksDiffer
+	since := max(oldest, time.Now().Add(-s.o.KeepFor).UnixMicro()) - maxClockSkew
 	return s.withRanges(ctx, sampledColumns, where, q.Group, since, &out.First, out)
 }

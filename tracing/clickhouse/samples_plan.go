@@ -10,19 +10,20 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// What a sample looks at, so that its time does not grow with the trail. Each moment of each topic costs a granule or
-// two of the table.
+// Limits that keep the cost of a sample independent of the trail's size. Each window of each topic
+// costs one or two granules.
 const (
-	lookedMax   = 50_000 // messages
-	momentsMax  = 8      // unless more parts of the time are asked for
-	granulesMax = 480    // moments times topics
-	countsMax   = 4_000  // sums of the stored messages that say how busy a time was
+	maxSampled     = 50_000 // messages
+	defaultWindows = 8      // default number of windows
+	maxGranules    = 480    // windows times topics
+	maxCounts      = 4_000  // buckets in the histogram used to place the windows
 )
 
-// slots divides a time into n parts. Of one with more than its share of the messages, a moment around its middle
-// message is looked at. counts are sums of width µs each, ascending.
+// slots divides a time range into n intervals. If an interval has more than most/n messages, only a
+// window around its median message is read. The counts are in ascending order, and each covers
+// width microseconds.
 func slots(counts []trail.Bucket, width, from, to int64, most float64, n int) []trail.SamplePart {
-	stored := func(until int64) (sum float64) { // before a time, as if each sum were spread evenly
+	stored := func(until int64) (sum float64) { // messages before a time, assuming an even spread within each count
 		for _, c := range counts {
 			sum += float64(c.Count) * float64(min(max(until-c.AtMicros, 0), width)) / float64(width)
 		}
@@ -52,8 +53,8 @@ func slots(counts []trail.Bucket, width, from, to int64, most float64, n int) []
 	return list
 }
 
-// inSlots is the filter for messages in these moments. The index is asked with plain ranges, and each row with a
-// lookup: comparing it with all ranges would take longer than reading it.
+// inSlots returns the SQL condition for messages in the windows. The index gets plain ranges, but each row
+// is checked by a lookup, because comparing it with every range would cost more than reading it.
 func inSlots(list []trail.SamplePart) string {
 	if len(list) == 1 {
 		return during(&list[0])
@@ -80,56 +81,56 @@ func during(s *trail.SamplePart) string {
 
 func microsText(at int64) string { return fmt.Sprintf("fromUnixTimestamp64Micro(%d, 'UTC')", at) }
 
-// ofUsers says that a topic is no one of the broker's, nor a group's own.
-const ofUsers = "NOT startsWith(topic, '%') AND NOT startsWith(lower(topic), 'rmq_sys_') AND topic NOT IN ('" +
+// userTopics is the SQL condition that excludes internal, retry and dead-letter topics.
+const userTopics = "NOT startsWith(topic, '%') AND NOT startsWith(lower(topic), 'rmq_sys_') AND topic NOT IN ('" +
 	trail.ScheduleTopic + "', '" + trail.DiscardTopic + "', 'OFFSET_MOVED_EVENT')"
 
-// plan is what of a query's messages is looked at.
+// plan describes which messages a sample reads.
 type plan struct {
-	where  filter
-	slots  []trail.SamplePart
-	looked trail.Looked
+	where filter
+	slots []trail.SamplePart
+	info  trail.Looked
 }
 
 func (s *Store) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) {
 	from := max(q.FromMicros, time.Now().Add(-s.o.KeepFor).UnixMicro())
 	to := max(q.ToMicros, from+1)
-	p := &plan{looked: trail.Looked{FromMicros: from, ToMicros: to, Share: 1}}
+	p := &plan{info: trail.Looked{FromMicros: from, ToMicros: to, Share: 1}}
 	parts := q.Parts
 	if parts == 0 {
-		parts = momentsMax
+		parts = defaultWindows
 	}
-	topics, err := s.busiest(ctx, q, p, granulesMax/parts)
+	topics, err := s.busiest(ctx, q, p, maxGranules/parts)
 	if err != nil || len(topics) == 0 {
 		return p, err
 	}
 	p.where.add("has({topics:Array(String)}, topic)", arg("topics", topics))
 	width := time.Minute.Microseconds()
-	width *= max(1, (to-from)/(width*countsMax)+1)
+	width *= max(1, (to-from)/(width*maxCounts)+1)
 	counts, err := s.storedBy(ctx, &p.where, from, to, width)
 	if err != nil {
 		return p, err
 	}
 	for _, c := range counts {
-		p.looked.Stored += c.Count
+		p.info.Stored += c.Count
 	}
 	p.slots = []trail.SamplePart{{FromMicros: from, ToMicros: to, LookedMicros: from, BehindMicros: to}}
-	if p.looked.Stored > lookedMax {
-		p.slots = slots(counts, width, from, to, lookedMax, parts)
+	if p.info.Stored > maxSampled {
+		p.slots = slots(counts, width, from, to, maxSampled, parts)
 	}
-	p.looked.Moments = len(p.slots)
+	p.info.Moments = len(p.slots)
 	p.where.add("m.timing IN ('', '" + trail.TimingFired + "')")
 	p.where.add(inSlots(p.slots))
 	return p, nil
 }
 
-// busiest are the topics that are looked at.
+// busiest returns the topics to sample, busiest first.
 func (s *Store) busiest(ctx context.Context, q *trail.SampleQuery, p *plan, most int) ([]string, error) {
-	f := &filter{args: []any{arg("from", p.looked.FromMicros), arg("to", p.looked.ToMicros)}}
+	f := &filter{args: []any{arg("from", p.info.FromMicros), arg("to", p.info.ToMicros)}}
 	f.add(minutesOf)
 	f.equal("topic", "topic", q.Topic)
 	if q.Topic == "" {
-		f.add(ofUsers)
+		f.add(userTopics)
 	}
 	if q.Group != "" {
 		f.add(fmt.Sprintf("topic IN (SELECT topic FROM %s.rollup_minute WHERE group_name = {group:String} AND step = 'deliver' AND %s)",
@@ -137,17 +138,17 @@ func (s *Store) busiest(ctx context.Context, q *trail.SampleQuery, p *plan, most
 	}
 	all, err := collect(ctx, s, scanText, fmt.Sprintf("SELECT toString(topic) FROM %s.rollup_minute WHERE step = 'store' AND %s"+
 		" GROUP BY topic ORDER BY sum(count) DESC, topic LIMIT %d", s.o.Database, f.where(), queryRows-1), f.args...)
-	p.looked.TopicsOf = len(all)
+	p.info.TopicsOf = len(all)
 	all = all[:min(len(all), most)]
-	p.looked.Topics = len(all)
+	p.info.Topics = len(all)
 	return all, err
 }
 
-// minutesOf are the minutes that a time touches.
+// minutesOf is the SQL condition for the rollup minutes that overlap a time range.
 const minutesOf = "minute >= toStartOfMinute(toDateTime(intDiv({from:Int64}, 1000000), 'UTC'))" +
 	" AND minute <= toDateTime(intDiv({to:Int64}, 1000000), 'UTC')"
 
-// storedBy counts what was stored, from the minutes' sums.
+// storedBy counts stored messages in buckets of the given width, using the rollup.
 func (s *Store) storedBy(ctx context.Context, f *filter, from, to, width int64) ([]trail.Bucket, error) {
 	sql := fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000, {width:Int64}) * {width:Int64} AS t,"+
 		" sum(count) FROM %s.rollup_minute WHERE step = 'store' AND %s AND %s GROUP BY t ORDER BY t", s.o.Database,

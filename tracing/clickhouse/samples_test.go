@@ -8,8 +8,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// fate is what happened to the i-th of 400 messages: each set has some of them, and is told by i.
-func fate(b trail.Sink, i int) {
+// addSampleRows adds the rows of the ith of 400 messages. The value of i selects what happens to
+// the message.
+func addSampleRows(b trail.Sink, i int) {
 	m := testMessage(i)
 	m.Tag = []string{"paid", "refunded"}[i%2]
 	if i == 7 {
@@ -19,14 +20,14 @@ func fate(b trail.Sink, i int) {
 	d.QueueID, d.From, d.To, d.AgainTo = m.QueueID, m.QueueOffset, m.QueueOffset+1, m.QueueOffset
 	d.Skipped, d.Filtered, d.Client = nil, 0, fmt.Sprint("c", i%4)
 	d.SentMicros = m.AppendedMicros + 2_000
-	if i%4 == 2 { // its member comes late
+	if i%4 == 2 { // delivered late
 		d.SentMicros += 20_000_000
 	}
 	if i%8 == 5 {
 		d.Skipped, d.Filtered = []int64{m.QueueOffset}, 1
 	}
 	c.QueueID, c.From, c.To, c.AtMicros = m.QueueID, m.QueueOffset, m.QueueOffset+1, d.SentMicros+5_000
-	if i%4 == 1 { // its member is slow
+	if i%4 == 1 { // acknowledged late
 		c.AtMicros += 3_000_000
 	}
 	b.Message(&m)
@@ -48,11 +49,11 @@ func fate(b trail.Sink, i int) {
 	}
 }
 
-func TestASampleHasWhatBecameOfItsMessages(t *testing.T) {
+func TestSample(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 400 {
-			fate(b, i)
+			addSampleRows(b, i)
 		}
 	})
 	q := trail.SampleQuery{Topic: "orders", Group: "billing", FromMicros: at, ToMicros: at + 120_000_000}
@@ -72,17 +73,17 @@ func TestASampleHasWhatBecameOfItsMessages(t *testing.T) {
 	}
 }
 
-// A letter leads to its first copy: who was handed that, and from where it came.
-func TestDeadLettersLeadToTheirFirstCopies(t *testing.T) {
+// A sample of dead letters includes their original messages and the deliveries of those.
+func TestSampleDeadLetters(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range 400 {
-			fate(b, i)
+			addSampleRows(b, i)
 		}
 	})
 	q := trail.SampleQuery{Topic: "orders", Group: "billing", FromMicros: at, ToMicros: at + 120_000_000,
 		Copies: trail.StateRetried}
-	// the group gave them up at once, so they are what it did not consume at first, too
+	// They were dead-lettered without a retry, so they also count as failed first deliveries.
 	if got, err := s.Sample(context.Background(), q); err != nil || len(got.Messages) != 20 {
 		t.Errorf("%v: %d retried", err, len(got.Messages))
 	}
@@ -99,7 +100,7 @@ func TestDeadLettersLeadToTheirFirstCopies(t *testing.T) {
 	}
 }
 
-func TestNothingToCompareSaysWhy(t *testing.T) {
+func TestEmptySample(t *testing.T) {
 	s := openPooled(t)
 	got, err := s.Sample(context.Background(), trail.SampleQuery{Topic: "orders", FromMicros: at,
 		ToMicros: at + 1})
@@ -108,8 +109,8 @@ func TestNothingToCompareSaysWhy(t *testing.T) {
 	}
 }
 
-// A moment of a busy part is looked at, where its messages are; quiet parts are looked at as a whole.
-func TestMomentsAreWhereTheMessagesAre(t *testing.T) {
+// In a busy interval, the window is placed where the messages are. A quiet interval is read in full.
+func TestSampleWindows(t *testing.T) {
 	const minute = int64(60_000_000)
 	counts := []trail.Bucket{{AtMicros: 0, Count: 100}, {AtMicros: minute, Count: 1_000_000},
 		{AtMicros: 7 * minute, Count: 100}}

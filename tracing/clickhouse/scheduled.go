@@ -9,25 +9,26 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Scheduled implements trail.Schedule. The histogram counts what is due, from now to the last one found.
+// Scheduled implements trail.Schedule. The histogram covers the due times from now to that of the
+// last message returned.
 func (s *Store) Scheduled(ctx context.Context, q trail.Query) (trail.Matches, error) {
 	began := time.Now()
 	q.State, q.Before = trail.StateScheduled, ""
 	q.FromMicros, q.ToMicros = began.Add(-s.o.KeepFor).UnixMicro(), began.UnixMicro()
 	if q.Limit <= 0 {
-		q.Limit = searchDefault
+		q.Limit = defaultSearchLimit
 	}
-	q.Limit = min(q.Limit, searchMax)
+	q.Limit = min(q.Limit, maxSearchLimit)
 	u := &usage{}
 	ctx = context.WithValue(ctx, usageKey{}, u)
-	f := s.searched(&q)
-	f.args = append(f.args, arg("from", q.FromMicros)) // that a filter by group asks for
+	f := s.queryFilter(&q)
+	f.args = append(f.args, arg("from", q.FromMicros)) // needed by the group filter
 	m := trail.Matches{Histogram: []trail.Bucket{}}
 	var err error
 	m.Messages, err = collect(ctx, s, scanMessage,
 		fmt.Sprintf("SELECT %s FROM %s.messages WHERE %s ORDER BY due, position LIMIT 1 BY id LIMIT %d",
 			messageColumns, s.o.Database, f.where(), q.Limit), f.args...)
-	s.judge(ctx, &q, &m, err)
+	s.setAnswer(ctx, &q, &m, err)
 	if n := len(m.Messages); n > 0 {
 		m.Histogram = dueBuckets(m.Messages, q.ToMicros, m.Messages[n-1].DueMicros)
 	}
@@ -35,10 +36,10 @@ func (s *Store) Scheduled(ctx context.Context, q trail.Query) (trail.Matches, er
 	return m, nil
 }
 
-// cancelsAtATime bounds the places that one query names: they go into its address.
-const cancelsAtATime = 100
+// cancelBatch limits the positions in one query, because parameters are sent in the URL.
+const cancelBatch = 100
 
-// markCancelled fills when those that waited were cancelled.
+// markCancelled sets CancelledMicros in the parked copies that were canceled.
 func (s *Store) markCancelled(ctx context.Context, messages []trail.Message) error {
 	waiting := map[string]*trail.Message{}
 	for i := range messages {
@@ -47,7 +48,7 @@ func (s *Store) markCancelled(ctx context.Context, messages []trail.Message) err
 			continue
 		}
 		waiting[placeID(m.Broker, m.Position)] = m
-		if len(waiting) == cancelsAtATime {
+		if len(waiting) == cancelBatch {
 			if err := s.cancelsOf(ctx, waiting); err != nil {
 				return err
 			}
@@ -78,7 +79,7 @@ func (s *Store) cancelsOf(ctx context.Context, waiting map[string]*trail.Message
 	return err
 }
 
-// dueBuckets counts messages by when they are due.
+// dueBuckets builds a histogram of due times.
 func dueBuckets(messages []trail.Message, from, to int64) []trail.Bucket {
 	width := max(1, (to-from)/histogramBuckets+1)
 	buckets := make([]trail.Bucket, histogramBuckets)

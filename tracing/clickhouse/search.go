@@ -14,26 +14,26 @@ import (
 
 // Limits of a search.
 const (
-	searchDefault    = 100
-	searchMax        = 1000
-	histogramBuckets = 60
+	defaultSearchLimit = 100
+	maxSearchLimit     = 1000
+	histogramBuckets   = 60
 )
 
-// windows are the pieces in which a search goes back in time, so that a search for the newest needs not look at all:
-// the first are short, the last one is the rest.
+// windows lists the growing time windows in which a search moves backward, so that finding the
+// newest messages does not scan the whole range. A final window covers the rest.
 var windows = []time.Duration{15 * time.Second, 2 * time.Minute, 20 * time.Minute, 4 * time.Hour}
 
 // Search implements trail.Reader.
 func (s *Store) Search(ctx context.Context, q trail.Query) (trail.Matches, error) {
 	began := time.Now()
 	if q.ToMicros <= q.FromMicros {
-		return trail.Matches{}, fmt.Errorf("search: from %d to %d µs is no time span", q.FromMicros, q.ToMicros)
+		return trail.Matches{}, fmt.Errorf("search: invalid time range: the end must be after the start (from %d to %d µs)", q.FromMicros, q.ToMicros)
 	}
 	if q.Limit <= 0 {
-		q.Limit = searchDefault
+		q.Limit = defaultSearchLimit
 	}
-	q.Limit = min(q.Limit, searchMax)
-	f := s.searched(&q)
+	q.Limit = min(q.Limit, maxSearchLimit)
+	f := s.queryFilter(&q)
 	to := q.ToMicros
 	if q.Before != "" {
 		c, err := parseCursor(q.Before)
@@ -53,16 +53,16 @@ func (s *Store) Search(ctx context.Context, q trail.Query) (trail.Matches, error
 	if err == nil && q.Before == "" {
 		m.Histogram, err = s.histogram(ctx, &q)
 	}
-	s.judge(ctx, &q, &m, err)
+	s.setAnswer(ctx, &q, &m, err)
 	m.RowsRead, m.BytesRead, m.ElapsedMicros = u.rows.Load(), u.bytes.Load(), time.Since(began).Microseconds()
 	return m, nil
 }
 
-// searchWindows goes back in time until there are enough.
+// searchWindows searches backward in time until it has q.Limit messages.
 func (s *Store) searchWindows(ctx context.Context, q *trail.Query, f *filter, to int64, m *trail.Matches) error {
 	steps := windows
 	if q.ID != "" || q.Key != "" || q.Trace != "" {
-		steps = nil // the index finds it at once, wherever it is
+		steps = nil // an index lookup is fast over any range
 	}
 	for i := 0; to > q.FromMicros; i++ {
 		from := q.FromMicros
@@ -91,8 +91,8 @@ func (s *Store) window(ctx context.Context, f *filter, from, to int64, limit int
 	return collect(ctx, s, scanMessage, sql, args...)
 }
 
-// histogram counts all matches over the whole time of the query. Whole minutes come from the rollup where it knows the
-// filter.
+// histogram counts all matches in the query's time range. It reads whole minutes from the rollup if
+// the query filters by nothing but the topic.
 func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, error) {
 	width := max(1, (q.ToMicros-q.FromMicros+histogramBuckets-1)/histogramBuckets)
 	rolled := width >= time.Minute.Microseconds() &&
@@ -106,7 +106,7 @@ func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, 
 	}
 	minute := time.Minute.Microseconds()
 	first, last := (q.FromMicros+minute-1)/minute*minute, q.ToMicros/minute*minute
-	return buckets, together(ctx, []func(context.Context) error{
+	return buckets, parallel(ctx, []func(context.Context) error{
 		func(c context.Context) error { return s.countMinutes(c, q, first, last, width, buckets) },
 		func(c context.Context) error {
 			err := s.countMessages(c, q, q.FromMicros, first, width, buckets)
@@ -119,7 +119,7 @@ func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, 
 	})
 }
 
-// countWaiting adds what waits for a topic: the rollup counts it in its parking topic.
+// countWaiting adds the copies parked for the topic, which the rollup counts under their parking topic.
 func (s *Store) countWaiting(ctx context.Context, q *trail.Query, from, to, width int64, buckets []trail.Bucket) error {
 	if q.Topic == "" {
 		return nil
@@ -129,10 +129,10 @@ func (s *Store) countWaiting(ctx context.Context, q *trail.Query, from, to, widt
 	return s.countFiltered(ctx, f, q, from, to, width, buckets)
 }
 
-// countMessages adds the messages of a time span to the buckets.
+// countMessages adds the matching messages in a time range to the buckets.
 func (s *Store) countMessages(ctx context.Context, q *trail.Query, from, to, width int64,
 	buckets []trail.Bucket) error {
-	return s.countFiltered(ctx, s.searched(q), q, from, to, width, buckets)
+	return s.countFiltered(ctx, s.queryFilter(q), q, from, to, width, buckets)
 }
 
 func (s *Store) countFiltered(ctx context.Context, f *filter, q *trail.Query, from, to, width int64,
@@ -143,7 +143,7 @@ func (s *Store) countFiltered(ctx context.Context, f *filter, q *trail.Query, fr
 		fmt.Sprintf("SELECT intDiv(toUnixTimestamp64Micro(appended) - {begin:Int64}, {width:Int64}) AS b, count() FROM %s.messages WHERE %s GROUP BY b", s.o.Database, f.where()), f.args)
 }
 
-// countMinutes adds whole minutes to the buckets in which they begin.
+// countMinutes adds each minute of the rollup to the bucket in which the minute starts.
 func (s *Store) countMinutes(ctx context.Context, q *trail.Query, from, to, width int64, buckets []trail.Bucket) error {
 	f := &filter{}
 	f.equal("topic", "topic", q.Topic)
@@ -165,8 +165,8 @@ func (s *Store) addCounts(ctx context.Context, buckets []trail.Bucket, sql strin
 	}, sql, args...)
 }
 
-// judge sets the answer and the coverage of a search.
-func (s *Store) judge(ctx context.Context, q *trail.Query, m *trail.Matches, err error) {
+// setAnswer sets the answer and the coverage of a search.
+func (s *Store) setAnswer(ctx context.Context, q *trail.Query, m *trail.Matches, err error) {
 	if err != nil {
 		*m = trail.FailedMatches(reason(err))
 		return
@@ -182,12 +182,12 @@ func (s *Store) judge(ctx context.Context, q *trail.Query, m *trail.Matches, err
 	}
 }
 
-// holes are what was not recorded in a time span: of one topic and of all. Of too many it gives the first ones.
+// holes returns the first maxHoles holes in a time range that affect the given topics.
 func (s *Store) holes(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
 	return s.holesBy(ctx, "from_time", from, to, topics)
 }
 
-// lastHoles is holes, but of too many it gives the last ones.
+// lastHoles is like holes, but returns the last maxHoles.
 func (s *Store) lastHoles(ctx context.Context, from, to int64, topics ...string) ([]trail.Shipped, error) {
 	all, err := s.holesBy(ctx, "from_time DESC", from, to, topics)
 	slices.Reverse(all)
@@ -203,7 +203,7 @@ func (s *Store) holesBy(ctx context.Context, order string, from, to int64, topic
 	}
 	return collect(ctx, s, scanShipped,
 		fmt.Sprintf("SELECT %s FROM %s.ship_log WHERE %s ORDER BY %s LIMIT %d", shippedColumns, s.o.Database,
-			f.where(), order, holesMax), f.args...)
+			f.where(), order, maxHoles), f.args...)
 }
 
-const holesMax = 100
+const maxHoles = 100

@@ -17,15 +17,16 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 )
 
-// servers are the replicas that the store may ask. The one whose last failure is the oldest is asked first.
+// servers tracks the failures of ClickHouse replicas. The replica whose last failure is oldest is
+// tried first.
 type servers struct {
 	sync.Mutex
-	failed map[string]time.Time // when one did not answer, by host:port
+	failed map[string]time.Time // time of the last failure, by host:port
 	empty  string               // the last one that reported a missing table or database
 }
 
-// dial connects to a server that answers. Each has its share of the time, so that a dead one does not use up the
-// others'.
+// dial connects to the first server that responds. It divides the timeout among the servers, so
+// that a dead one cannot use all of it.
 func (s *servers) dial(ctx context.Context, _ int, o *clickhouse.Options, dial clickhouse.Dial) (
 	r clickhouse.DialResult, err error) {
 	all := slices.Clone(o.Addr)
@@ -43,14 +44,14 @@ func (s *servers) dial(ctx context.Context, _ int, o *clickhouse.Options, dial c
 	return r, err
 }
 
-// failedSince says whether a server did not answer after a time.
+// failedSince reports whether a server has failed after time t.
 func (s *servers) failedSince(host string, t time.Time) bool {
 	s.Lock()
 	defer s.Unlock()
 	return s.failed[host].After(t)
 }
 
-func (s *servers) fails(host string) {
+func (s *servers) markFailed(host string) {
 	s.Lock()
 	defer s.Unlock()
 	s.failed[host] = time.Now()
@@ -70,37 +71,37 @@ func (s *servers) avoidEmpty() {
 	s.failed[s.empty] = time.Now()
 }
 
-// errDead is the answer of a connection whose server did not answer it, or another one meanwhile: a new connection
-// finds a server that does.
-var errDead = errors.New("the server did not answer")
+// errDead means that a connection's server failed, on this connection or another. A new connection
+// may reach a healthy server.
+var errDead = errors.New("the server did not respond")
 
-// transport carries the requests of one connection. With several servers it finds out those that do not answer; it
-// reads what a server says that a query cost.
+// transport is the HTTP transport of one driver connection. It records how much each query read
+// and, if there are several servers, detects those that stop responding.
 type transport struct {
 	http.RoundTripper
-	servers *servers // nil: there is one only, and nothing to choose
+	servers *servers // nil if there is only one server
 	header  string   // Options.OwnHeader
-	made    time.Time
+	created time.Time
 }
 
-func (t transport) RoundTrip(r *http.Request) (answer *http.Response, err error) {
-	if t.header != "" && r.Context().Value(ownKey{}) != nil {
+func (t transport) RoundTrip(r *http.Request) (resp *http.Response, err error) {
+	if t.header != "" && r.Context().Value(forWriterKey{}) != nil {
 		r = r.Clone(r.Context())
 		r.Header.Set(t.header, "1")
 	}
 	if t.servers == nil {
-		answer, err = t.RoundTripper.RoundTrip(r)
+		resp, err = t.RoundTripper.RoundTrip(r)
 	} else {
-		answer, err = t.watched(r)
+		resp, err = t.watched(r)
 	}
-	if err != nil || answer.StatusCode != http.StatusOK {
+	if err != nil || resp.StatusCode != http.StatusOK {
 		// The driver abandons a connection whose first request fails. This also closes it when it becomes idle.
 		t.CloseIdleConnections()
 	}
 	if u, ok := r.Context().Value(usageKey{}).(*usage); ok && err == nil {
-		u.add(answer.Header.Get("X-ClickHouse-Summary"))
+		u.add(resp.Header.Get("X-ClickHouse-Summary"))
 	}
-	return answer, err
+	return resp, err
 }
 
 // CloseIdleConnections is how the driver closes a connection. Without it the socket stays open, and a node soon uses up
@@ -111,20 +112,22 @@ func (t transport) CloseIdleConnections() {
 	}
 }
 
-type ownKey struct{}
+type forWriterKey struct{}
 
-// own marks what is asked not for a reader, but because the writing of rows needs it.
-func own(ctx context.Context) context.Context { return context.WithValue(ctx, ownKey{}, true) }
+// forWriter marks a context's requests as needed for writing rows; see Options.OwnHeader.
+func forWriter(ctx context.Context) context.Context {
+	return context.WithValue(ctx, forWriterKey{}, true)
+}
 
-// Times of watched. A query may take long; a server that is well answers a ping meanwhile.
+// Ping interval and timeout for watched. A healthy server responds to pings even during a slow query.
 const (
-	watchEvery  = 2 * time.Second
-	watchAnswer = 2 * time.Second
+	watchEvery   = 2 * time.Second
+	watchTimeout = 2 * time.Second
 )
 
-// watched is RoundTrip that ends when the server answers nobody any more.
+// watched is like RoundTrip, but cancels the request if the server stops responding to pings.
 func (t transport) watched(r *http.Request) (*http.Response, error) {
-	if t.servers.failedSince(r.URL.Host, t.made) {
+	if t.servers.failedSince(r.URL.Host, t.created) {
 		return nil, errDead
 	}
 	ctx, cancel := context.WithCancel(r.Context())
@@ -140,51 +143,51 @@ func (t transport) watched(r *http.Request) (*http.Response, error) {
 				continue
 			}
 			select {
-			case <-answered: // just now: its body is being read
+			case <-answered: // the response just arrived, and its body is being read
 			default:
 				cancel()
 			}
 			return
 		}
 	}()
-	answer, err := t.RoundTripper.RoundTrip(r.WithContext(ctx))
+	resp, err := t.RoundTripper.RoundTrip(r.WithContext(ctx))
 	close(answered)
 	if err != nil {
 		cancel()
 		if !errors.Is(r.Context().Err(), context.Canceled) {
-			t.servers.fails(r.URL.Host)
+			t.servers.markFailed(r.URL.Host)
 			err = fmt.Errorf("%w: %w", errDead, err)
 		}
 		return nil, err
 	}
-	switch code, _ := strconv.Atoi(answer.Header.Get("X-ClickHouse-Exception-Code")); code {
+	switch code, _ := strconv.Atoi(resp.Header.Get("X-ClickHouse-Exception-Code")); code {
 	case codeReadOnly, codeNoKeeper, codeKeeperFailed:
 		// A replica that has lost its connection to Keeper still answers pings and queries, but with stale data.
-		t.servers.fails(r.URL.Host)
+		t.servers.markFailed(r.URL.Host)
 	case codeUnknownTable, codeUnknownDatabase:
 		t.servers.lacksTable(r.URL.Host)
 	}
-	answer.Body = &body{answer.Body, cancel}
-	return answer, nil
+	resp.Body = &body{resp.Body, cancel}
+	return resp, nil
 }
 
-// ping asks a server over another connection.
+// ping reports whether the server responds on a separate connection.
 func (t transport) ping(ctx context.Context, of *url.URL) bool {
-	ctx, cancel := context.WithTimeout(ctx, watchAnswer)
+	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
 	to := url.URL{Scheme: of.Scheme, Host: of.Host, Path: "/ping"}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), nil)
 	if err != nil {
 		return false
 	}
-	answer, err := t.RoundTripper.RoundTrip(r)
+	resp, err := t.RoundTripper.RoundTrip(r)
 	if err != nil {
 		return false
 	}
-	return answer.Body.Close() == nil
+	return resp.Body.Close() == nil
 }
 
-// body ends its request's context when it was read.
+// body cancels its request's context when it is closed.
 type body struct {
 	io.ReadCloser
 	cancel context.CancelFunc
@@ -195,7 +198,7 @@ func (b *body) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// usage is what queries read; those of one context add up.
+// usage sums the rows and bytes read by the queries that share a context.
 type usage struct{ rows, bytes atomic.Uint64 }
 
 type usageKey struct{}

@@ -24,7 +24,7 @@ var (
 	}
 )
 
-// limits are the settings of one query of the console. A query that reaches one is refused by the server with an error.
+// limits returns the settings for a console query. The server fails a query that exceeds a limit.
 func (s *Store) limits() clickhouse.Settings {
 	return s.withOptional(optionalForQueries, clickhouse.Settings{
 		"max_execution_time": int(queryTimeout.Seconds()), "max_memory_usage": queryMemory,
@@ -45,7 +45,7 @@ func (s *Store) withOptional(optional, base clickhouse.Settings) clickhouse.Sett
 	return base
 }
 
-// learnSettings asks which of the optional settings the server has.
+// learnSettings checks which of the optional settings the server supports.
 func (s *Store) learnSettings(ctx context.Context) error {
 	lacks := map[string]bool{}
 	for _, optional := range []clickhouse.Settings{optionalForQueries, optionalForRestore} {

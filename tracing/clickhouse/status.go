@@ -10,13 +10,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// progress is who knows how far the shipping is.
+// progress holds the function that reports shipping progress.
 type progress struct{ of func() trail.Status }
 
-// Follow names who knows how far the shipping is: the shipper's Status.
+// Follow sets the source of shipping progress, normally the shipper's Status method.
 func (s *Store) Follow(of func() trail.Status) { s.progress.Store(&progress{of}) }
 
-// Progress is how far the shipping is; zero when nobody knows.
+// Progress returns the shipping progress, or the zero value if Follow has not been called.
 func (s *Store) Progress() trail.Status {
 	if p := s.progress.Load(); p != nil {
 		return p.of()
@@ -24,45 +24,45 @@ func (s *Store) Progress() trail.Status {
 	return trail.Status{}
 }
 
-// completeTo is up to when all is in the store, for queries that follow. Writers of an embedded engine write when
-// somebody reads, so it is read first.
+// completeTo returns the time up to which subsequent queries see all rows. With an embedded engine,
+// writers hold rows until a query arrives, so it first runs a trivial query to flush them.
 func (s *Store) completeTo(ctx context.Context) int64 {
 	if s.o.OwnHeader != "" {
-		// if it fails, so will the queries that follow
+		// If this fails, the subsequent queries will too.
 		_ = s.query(ctx, func(driver.Rows) error { return nil }, "SELECT dummy FROM system.one")
 	}
 	return s.Progress().ShippedToMicros
 }
 
-// A question that comes once a second takes an idle embedded engine 15 ms of CPU. A server that was well is asked again
-// soon only when something failed meanwhile.
+// A ping costs an idle embedded engine 15 ms of CPU. A healthy server is therefore pinged only
+// every healthyPingEvery, unless a request has failed since the last ping.
 const (
-	pingEvery   = time.Second
-	wellEvery   = 10 * time.Second
-	pingTimeout = 2 * time.Second
+	pingEvery        = time.Second
+	healthyPingEvery = 10 * time.Second
+	pingTimeout      = 2 * time.Second
 	// firstPingWait keeps the overview, which calls Status, within 2 s.
 	firstPingWait = 900 * time.Millisecond
 )
 
-// health is what the last ping said.
+// health is the result of the last ping.
 type health struct {
 	up   bool
 	text string
 	at   time.Time
-	// something failed since
+	// doubted is set if a request has failed since the ping.
 	doubted bool
 }
 
-// stale says that the server must be asked again.
+// stale reports whether it is time for another ping.
 func (h *health) stale() bool {
 	if h.up && !h.doubted {
-		return time.Since(h.at) >= wellEvery
+		return time.Since(h.at) >= healthyPingEvery
 	}
 	return time.Since(h.at) >= pingEvery
 }
 
-// Status implements trail.Reader. It asks the server at most once a second, seldom while all is well, and waits for
-// the answer only the first time.
+// Status implements trail.Reader. It pings the server in the background, at most once a second, and
+// waits only for the first ping.
 func (s *Store) Status() trail.Status {
 	st := s.Progress()
 	s.mu.Lock()
@@ -85,8 +85,8 @@ func (s *Store) Status() trail.Status {
 	if h.at.IsZero() {
 		h.text = "the store has not responded yet"
 	}
-	if h.up && unmade != "" { // a server without the trail's tables is no store
-		h.up, h.text = false, fmt.Sprintf("%s has no tables of the trail: %s", h.text, unmade)
+	if h.up && unmade != "" { // a server without the tables counts as down
+		h.up, h.text = false, fmt.Sprintf("%s is reachable, but the trail's tables are not ready: %s", h.text, unmade)
 	}
 	st.StoreUp, st.StoreText = h.up, h.text
 	return st
@@ -101,7 +101,7 @@ func (s *Store) ping() health {
 		h.up, h.text = false, reason(err)
 	} else {
 		h.text = "ClickHouse " + version
-		s.again(ctx)
+		s.retrySchema(ctx)
 	}
 	s.mu.Lock()
 	s.mu.health, s.mu.asking = h, false
@@ -109,13 +109,13 @@ func (s *Store) ping() health {
 	return h
 }
 
-// again makes the tables when that failed before: a node that has nothing to ship, and is asked nothing, would not find
-// out that it is possible now.
-func (s *Store) again(ctx context.Context) {
+// retrySchema retries a failed migration. Without it, a node with no rows to ship and no queries
+// would never recover.
+func (s *Store) retrySchema(ctx context.Context) {
 	s.mu.Lock()
 	failed := s.mu.unmade != ""
 	s.mu.Unlock()
 	if failed {
-		_ = s.Ready(ctx) // the next status tells
+		_ = s.Ready(ctx) // the next Status reports the result
 	}
 }

@@ -28,40 +28,39 @@ type Store struct {
 	progress      atomic.Pointer[progress]
 	cachedExtents atomic.Pointer[cachedExtents]
 
-	lasting context.Context // until Close
-	end     context.CancelFunc
-	work    sync.WaitGroup // makings of the schema
+	lifetime context.Context // canceled by Close
+	end      context.CancelFunc
+	work     sync.WaitGroup // running schema goroutines
 
 	mu struct {
 		sync.Mutex
-		ready  bool            // the schema is there
-		making *making         // nil: nobody makes it
-		unmade string          // why it could not be made; "": it could, or nobody tried
+		ready  bool            // the schema is up to date
+		making *schemaRun      // the running migration, if any
+		unmade string          // why the last migration failed, if it did
 		lacks  map[string]bool // optional settings that the server does not know
 		health health
-		asking bool // a ping is on its way
+		asking bool // a ping is in flight
 	}
 }
 
-// Sizes of the pool. The shipper needs one connection, the console a few.
+// Pool sizes and timeouts. A shipper needs one connection and the console a few.
 const (
-	connsMax      = 12
-	connsIdle     = 4
+	maxConns      = 12
+	maxIdleConns  = 4
 	dialTimeout   = 5 * time.Second
 	queryTimeout  = 10 * time.Second
 	insertTimeout = 60 * time.Second
 	ddlTimeout    = 2 * time.Minute
 )
 
-// Open checks the options and returns at once: the server need not be up. Migrations run at the first use that finds
-// it.
+// Open validates the options and returns without contacting the server. Migrations run on first use.
 func Open(_ context.Context, o Options) (*Store, error) {
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
 	}
 	s := &Store{o: o}
-	s.lasting, s.end = context.WithCancel(context.Background())
+	s.lifetime, s.end = context.WithCancel(context.Background())
 	s.views, err = views(&o)
 	if err != nil {
 		return nil, err
@@ -73,7 +72,7 @@ func Open(_ context.Context, o Options) (*Store, error) {
 	options := &clickhouse.Options{
 		Protocol: clickhouse.HTTP, Addr: strings.Split(o.Addr, ","),
 		Auth:         clickhouse.Auth{Database: "default", Username: o.User, Password: o.Password},
-		MaxOpenConns: connsMax, MaxIdleConns: connsIdle, DialTimeout: dialTimeout, ReadTimeout: ddlTimeout,
+		MaxOpenConns: maxConns, MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: ddlTimeout,
 	}
 	if o.Secure {
 		options.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -95,7 +94,7 @@ func Open(_ context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// Close ends what is being made and closes the connections.
+// Close cancels any running migration and closes the connections.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	s.end()
@@ -104,21 +103,21 @@ func (s *Store) Close() error {
 	return s.conn.Close()
 }
 
-// lost forgets what is known of the server when it says otherwise: an engine's data may have been replaced, a server by
-// one of another version.
-func (s *Store) lost(err error) {
+// noteFailure schedules an early ping. If the error shows that the server's data or version has
+// changed, it also makes the next request check the schema again.
+func (s *Store) noteFailure(err error) {
 	s.mu.Lock()
 	s.mu.health.doubted = true
 	s.mu.Unlock()
 	var e *clickhouse.Exception
-	if unmade(err) || errors.As(err, &e) && e.Code == codeUnknownSetting {
+	if isMissing(err) || errors.As(err, &e) && e.Code == codeUnknownSetting {
 		s.mu.Lock()
 		s.mu.ready = false
 		s.mu.Unlock()
 	}
 }
 
-// Codes of ClickHouse's errors.
+// ClickHouse error codes.
 const (
 	codeUnknownTable    = 60
 	codeTableExists     = 57
@@ -134,10 +133,10 @@ const (
 	codeKeeperFailed    = 999
 )
 
-// arg binds a parameter of a query.
+// arg binds a named query parameter.
 func arg(name string, value any) any { return clickhouse.Named(name, value) }
 
-// query asks, and calls f for each row of the answer. The answer is whole or an error is returned.
+// query runs a query and calls f for each row. It returns an error unless the result is complete.
 func (s *Store) query(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)
 	defer cancel()
@@ -146,11 +145,11 @@ func (s *Store) query(ctx context.Context, f func(driver.Rows) error, sql string
 	}
 	limited := clickhouse.Context(ctx, clickhouse.WithSettings(s.limits()))
 	rows, err := s.conn.Query(limited, sql, args...)
-	for try := 0; try <= connsIdle && errors.Is(err, errDead) && ctx.Err() == nil; try++ { // so many of its may be left
+	for try := 0; try <= maxIdleConns && errors.Is(err, errDead) && ctx.Err() == nil; try++ { // every idle connection may lead to the dead server
 		rows, err = s.conn.Query(limited, sql, args...)
 	}
 	if err != nil {
-		s.lost(err)
+		s.noteFailure(err)
 		return fmt.Errorf("trail store: %w", err)
 	}
 	defer rows.Close()
@@ -165,15 +164,15 @@ func (s *Store) query(ctx context.Context, f func(driver.Rows) error, sql string
 	return nil
 }
 
-// reason says in a sentence why a query failed.
+// reason returns a user-facing explanation of why a query failed.
 func reason(err error) string {
 	var e *clickhouse.Exception
 	if errors.As(err, &e) {
 		switch e.Code {
 		case codeTimeout:
-			return fmt.Sprintf("the store did not answer within %s: narrow the time or add a filter", queryTimeout)
+			return fmt.Sprintf("the query timed out after %s: narrow the time range or add a filter", queryTimeout)
 		case codeMemory, codeTooManyRows, codeTooManyBytes:
-			return fmt.Sprintf("the query needs more than its limit of %d MiB or %d rows: narrow the time or add a filter", queryMemory>>20, queryRows)
+			return fmt.Sprintf("the query exceeded its limit of %d MiB or %d rows: narrow the time range or add a filter", queryMemory>>20, queryRows)
 		}
 	}
 	return trail.Why(err)

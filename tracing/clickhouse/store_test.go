@@ -19,7 +19,7 @@ import (
 
 const at = int64(1_790_000_000_000_000) // µs; 2026-09-21
 
-func TestIDsAreTheSameInGoAndInTheViews(t *testing.T) {
+func TestIDsMatchSQL(t *testing.T) {
 	s := openPooled(t)
 	text := rapid.StringOfN(rapid.Rune(), 0, 60, -1)
 	var ids, groups, steps []string
@@ -32,7 +32,7 @@ func TestIDsAreTheSameInGoAndInTheViews(t *testing.T) {
 	}
 	for i := range ids {
 		for _, list := range [][]string{ids, groups, steps} {
-			list[i] = strings.Map(func(r rune) rune { // clickhouse-go drops nothing but NUL in arrays
+			list[i] = strings.Map(func(r rune) rune { // clickhouse-go drops NUL characters in arrays
 				if r == 0 {
 					return 'x'
 				}
@@ -99,12 +99,12 @@ var (
 			1000, DurationMicros: 15_000, Attempt: 1,
 		Status: "Error", Error: "TIME_OUT", Source: "client", Detail: "REQ", Position: 99,
 	}}
-	someHappening = trail.Happening{AtMicros: at + 10,
+	someEvent = trail.Happening{AtMicros: at + 10,
 		Kind: "rebalance", Topic: "orders", Group: "billing", Client: "c1", Addr: "a", Node: "node-1", Text: "t",
 		Count: 2, Detail: map[string]string{"k": "v", "": "x"}}
 )
 
-func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
+func TestRowRoundTrip(t *testing.T) {
 	s := openPooled(t)
 	empty := trail.StoredMessage{Message: trail.Message{ID: "EMPTY", Topic: "other", AppendedMicros: at,
 		Keys: []string{}, QueueOffset: -1}}
@@ -119,7 +119,7 @@ func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
 		b.Delivery(&someDelivery)
 		b.Settlement(&someSettlement)
 		b.Step(&someStep)
-		b.Happening(&someHappening)
+		b.Happening(&someEvent)
 	})
 	l, err := s.Life(context.Background(), "ID000001")
 	if err != nil {
@@ -128,7 +128,7 @@ func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
 	want := trail.Life{
 		Answer: trail.Found, Messages: []trail.Message{one.Message},
 		Deliveries: []trail.Delivery{someDelivery.Delivery}, Settlements: []trail.Settlement{someSettlement.Settlement},
-		Steps: []trail.Step{someStep.Step}, Happenings: []trail.Happening{someHappening},
+		Steps: []trail.Step{someStep.Step}, Happenings: []trail.Happening{someEvent},
 		NotRecorded: []trail.Shipped{}, TraceID: one.TraceIn,
 		Coverage: trail.Coverage{FromMicros: one.AppendedMicros, ToMicros: l.Coverage.ToMicros,
 			Brokers: []string{one.Broker}},
@@ -145,7 +145,7 @@ func TestRowsComeBackAsTheyWereWritten(t *testing.T) {
 	}
 }
 
-func TestRandomRowsComeBack(t *testing.T) {
+func TestRandomRowRoundTrip(t *testing.T) {
 	s := openPooled(t)
 	text := rapid.StringOfN(rapid.Rune(), 0, 30, -1)
 	row := rapid.Custom(func(t *rapid.T) trail.StoredMessage {
@@ -177,7 +177,7 @@ func TestRandomRowsComeBack(t *testing.T) {
 	}
 }
 
-func TestABlockIsWrittenOnceHoweverOftenItIsSent(t *testing.T) {
+func TestWriteIsIdempotent(t *testing.T) {
 	s := openPooled(t)
 	add := func(b trail.Sink) {
 		for i := range 50 {
@@ -241,11 +241,11 @@ func TestManyProcessesMigrateOnce(t *testing.T) {
 	}
 	if n := count(t, s, "SELECT count() FROM system.tables WHERE name = 'migrating' AND database = {db:String}",
 		arg("db", o.Database)); n != 0 {
-		t.Error("the lock was left")
+		t.Error("the migration lock was not released")
 	}
 }
 
-func TestViewsAreMadeAnewWhenTheyChange(t *testing.T) {
+func TestChangedViewsAreRecreated(t *testing.T) {
 	o := testOptions(t)
 	ready(t, open(t, o))
 	s := open(t, o)
@@ -257,7 +257,7 @@ func TestViewsAreMadeAnewWhenTheyChange(t *testing.T) {
 	}
 }
 
-func TestADatabaseOfAnotherVersionIsRefused(t *testing.T) {
+func TestIncompatibleDatabase(t *testing.T) {
 	for name, change := range map[string]func(*Store){
 		"changed": func(s *Store) { s.migrations[1].sum = "0000" },
 		"newer":   func(s *Store) { s.migrations = s.migrations[:2] },
@@ -287,7 +287,7 @@ func TestKeepForFollowsTheOptions(t *testing.T) {
 	}
 }
 
-func TestOneSetOfMigrationsServesACluster(t *testing.T) {
+func TestClusterMigrations(t *testing.T) {
 	o, err := Options{Addr: "x:8123", Cluster: "main", Database: "trail"}.withDefaults()
 	if err != nil {
 		t.Fatal(err)
@@ -321,16 +321,16 @@ func TestOneSetOfMigrationsServesACluster(t *testing.T) {
 	}
 }
 
-func TestOptionsNameWhatIsWrong(t *testing.T) {
+func TestInvalidOptions(t *testing.T) {
 	_, err := Open(context.Background(), Options{Database: "a.b", Cluster: "x y", KeepFor: time.Second})
 	for _, part := range []string{"no address", "a.b", "x y", "1s"} {
 		if err == nil || !strings.Contains(err.Error(), part) {
-			t.Errorf("error %v does not name %q", err, part)
+			t.Errorf("error %v does not mention %q", err, part)
 		}
 	}
 }
 
-func TestAnAbsentStoreIsFailedNotNothing(t *testing.T) {
+func TestUnreachableStore(t *testing.T) {
 	s := open(t, Options{Dial: func(context.Context) (net.Conn, error) {
 		return nil,
 			errors.New("the engine is down")
@@ -355,7 +355,7 @@ func TestAnAbsentStoreIsFailedNotNothing(t *testing.T) {
 	}
 }
 
-func TestStatusNamesTheServerAndTheShipper(t *testing.T) {
+func TestStatus(t *testing.T) {
 	s := openPooled(t)
 	s.Follow(func() trail.Status { return trail.Status{RowsShipped: 7} })
 	if st := s.Status(); !st.StoreUp || !strings.HasPrefix(st.StoreText, "ClickHouse 2") || st.RowsShipped != 7 {
@@ -363,8 +363,8 @@ func TestStatusNamesTheServerAndTheShipper(t *testing.T) {
 	}
 }
 
-// A message that is to be kept for a hundred years is there: its end lies behind that of ClickHouse's dates.
-func TestForEver(t *testing.T) {
+// A retention of a hundred years must not overflow ClickHouse's dates and delete the rows.
+func TestVeryLongRetention(t *testing.T) {
 	o := testOptions(t)
 	o.KeepFor = 876_000 * time.Hour
 	s := open(t, o)

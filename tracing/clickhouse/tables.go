@@ -39,7 +39,7 @@ func (t *table) size() (n int) {
 	return n
 }
 
-// columns is the column list of an INSERT.
+// columns returns the column list for an INSERT.
 func (t *table) columns() string {
 	names := make([]string, len(t.fields))
 	for i := range t.fields {
@@ -48,14 +48,15 @@ func (t *table) columns() string {
 	return strings.Join(names, ", ")
 }
 
-// body is the table's one block: number of columns and of rows, then per column its name, type and values.
+// body returns the table's rows as one Native block: the numbers of columns and rows, then each
+// column's name, type and values.
 func (t *table) body() net.Buffers {
 	size := 20
 	for i := range t.fields {
 		size += len(t.fields[i].name) + len(t.fields[i].kind()) + 8
 	}
 	if cap(t.head) < size {
-		t.head = make([]byte, 0, size) // must not move while parts point into it
+		t.head = make([]byte, 0, size) // must not be reallocated while parts point into it
 	}
 	h := binary.AppendUvarint(t.head[:0], uint64(len(t.fields)))
 	h = binary.AppendUvarint(h, uint64(t.rows))
@@ -71,22 +72,22 @@ func (t *table) body() net.Buffers {
 
 const timeType = "DateTime64(6, 'UTC')"
 
-func times() *numbers            { return &numbers{typ: timeType} }
-func ofType(typ string) *numbers { return &numbers{typ: typ} }
+func times() *fixedColumn            { return &fixedColumn{typ: timeType} }
+func ofType(typ string) *fixedColumn { return &fixedColumn{typ: typ} }
 
 type messages struct {
 	table
-	id, originID, raw                                                texts
-	keys                                                             lists
-	key                                                              texts
-	topic, tag, typ, group, client, addr, language, version          words
-	protocol, broker, node, carrier, storeKey                        words
-	queueID, offset, position, index, term, stored, body, sys, again *numbers
-	born, received, appended, synced, acked                          *numbers
-	traceIn, parentIn, flags, committed, slowest                     *numbers
-	timing, realTopic, originTopic, resentBy, popGroup               words
-	resentFrom, resentChange                                         texts
-	realQueue, due, bodySum                                          *numbers
+	id, originID, raw                                                stringColumn
+	keys                                                             arrayColumn
+	key                                                              stringColumn
+	topic, tag, typ, group, client, addr, language, version          dictColumn
+	protocol, broker, node, carrier, storeKey                        dictColumn
+	queueID, offset, position, index, term, stored, body, sys, again *fixedColumn
+	born, received, appended, synced, acked                          *fixedColumn
+	traceIn, parentIn, flags, committed, slowest                     *fixedColumn
+	timing, realTopic, originTopic, resentBy, popGroup               dictColumn
+	resentFrom, resentChange                                         stringColumn
+	realQueue, due, bodySum                                          *fixedColumn
 }
 
 func newMessages() *messages {
@@ -178,17 +179,18 @@ func (t *messages) add(m *trail.StoredMessage) {
 	t.bodySum.put32(m.BodySum)
 }
 
-// A range is stored in pieces, one per bucket of offsets that it touches.
+// A range of offsets is stored as one row, called a piece, for each bucket of offsets that it
+// touches. A lookup by offset then reads a single bucket.
 const (
 	bucketSize = 256
-	piecesMax  = 4096 // a longer range is one row
+	maxPieces  = 4096 // a longer range is stored as one row in noBucket
 	noBucket   = -1
 )
 
 // pieces calls f with the bucket and number of each piece of a range.
 func pieces(from, to int64, f func(bucket int64, piece uint32)) {
 	first, last := from/bucketSize, (to-1)/bucketSize
-	if from < 0 || last-first >= piecesMax {
+	if from < 0 || last-first >= maxPieces {
 		f(noBucket, 0)
 		return
 	}
@@ -199,13 +201,13 @@ func pieces(from, to int64, f func(bucket int64, piece uint32)) {
 
 type deliveries struct {
 	table
-	bucket, piece                                     *numbers
-	broker, topic, group, client, addr, language      words
-	version, protocol, node, subscription             words
-	queueID, from, to, again, requested, sent, waited *numbers
-	messages, filtered, bytes, attempt                *numbers
-	skipped                                           lists
-	skip                                              *numbers
+	bucket, piece                                     *fixedColumn
+	broker, topic, group, client, addr, language      dictColumn
+	version, protocol, node, subscription             dictColumn
+	queueID, from, to, again, requested, sent, waited *fixedColumn
+	messages, filtered, bytes, attempt                *fixedColumn
+	skipped                                           arrayColumn
+	skip                                              *fixedColumn
 }
 
 func newDeliveries() *deliveries {
@@ -267,10 +269,10 @@ func (t *deliveries) addPiece(d *trail.StoredDelivery, bucket int64, piece uint3
 
 type settlements struct {
 	table
-	bucket, piece                              *numbers
-	broker, topic, group, outcome              words
-	client, node                               words
-	queueID, from, to, again, atTime, position *numbers
+	bucket, piece                              *fixedColumn
+	broker, topic, group, outcome              dictColumn
+	client, node                               dictColumn
+	queueID, from, to, again, atTime, position *fixedColumn
 }
 
 func newSettlements() *settlements {
@@ -308,10 +310,10 @@ func (t *settlements) addPiece(s *trail.StoredSettlement, bucket int64, piece ui
 
 type steps struct {
 	table
-	id, detail                                               texts
-	name_, topic, group, client, addr, status, error, source words
-	broker                                                   words
-	atTime, recorded, duration, attempt, position, place     *numbers
+	id, detail                                               stringColumn
+	name_, topic, group, client, addr, status, error, source dictColumn
+	broker                                                   dictColumn
+	atTime, recorded, duration, attempt, position, place     *fixedColumn
 }
 
 func newSteps() *steps {
@@ -327,8 +329,8 @@ func newSteps() *steps {
 	return s
 }
 
-// placeID stands for the identity of a step that names a stored copy by its place only. No message has such an
-// identity: it holds a separator of properties.
+// placeID returns the ID stored for a step that identifies its copy by log position. It cannot
+// collide with a message ID, because it contains the separator of message properties.
 func placeID(broker string, place int64) string {
 	return "\x01" + broker + "\x01" + strconv.FormatInt(place, 10)
 }
@@ -358,16 +360,16 @@ func (t *steps) add(s *trail.StoredStep) {
 	t.position.int64(s.Position)
 }
 
-type happenings struct {
+type events struct {
 	table
-	kind_, topic, group, client, addr, node words
-	text                                    texts
-	atTime, count                           *numbers
-	detail                                  maps
+	kind_, topic, group, client, addr, node dictColumn
+	text                                    stringColumn
+	atTime, count                           *fixedColumn
+	detail                                  mapColumn
 }
 
-func newHappenings() *happenings {
-	h := &happenings{atTime: times(), count: ofType("UInt32")}
+func newEvents() *events {
+	h := &events{atTime: times(), count: ofType("UInt32")}
 	h.table = newTable("happenings", field{"at", h.atTime}, field{"kind", &h.kind_}, field{"topic", &h.topic},
 		field{"group_name", &h.group},
 		field{"client", &h.client}, field{"addr", &h.addr}, field{"node", &h.node}, field{"text", &h.text},
@@ -375,7 +377,7 @@ func newHappenings() *happenings {
 	return h
 }
 
-func (t *happenings) add(h *trail.Happening) {
+func (t *events) add(h *trail.Happening) {
 	t.rows++
 	t.atTime.int64(h.AtMicros)
 	t.kind_.put(h.Kind)
@@ -391,9 +393,9 @@ func (t *happenings) add(h *trail.Happening) {
 
 type shipped struct {
 	table
-	node, broker, source, reason, topic                       words
-	atTime, from, to, fromTime, toTime, rowCount, notRecorded *numbers
-	block                                                     texts
+	node, broker, source, reason, topic                       dictColumn
+	atTime, from, to, fromTime, toTime, rowCount, notRecorded *fixedColumn
+	block                                                     stringColumn
 }
 
 func newShipped() *shipped {
@@ -425,12 +427,12 @@ func (t *shipped) add(s *trail.Shipped, token string) {
 	t.topic.put(s.Topic)
 }
 
-// cuts is a table of single rows: the newest cut of each log.
+// cuts encodes rows of ship_cuts, in which merges keep only the newest cut of each log.
 type cuts struct {
 	table
-	broker, group, node, mark                          words
-	seq, from, to, fromTerm, toTerm                    *numbers
-	fromPosition, toPosition, fromTime, toTime, atTime *numbers
+	broker, group, node, mark                          dictColumn
+	seq, from, to, fromTerm, toTerm                    *fixedColumn
+	fromPosition, toPosition, fromTime, toTime, atTime *fixedColumn
 }
 
 func newCuts() *cuts {

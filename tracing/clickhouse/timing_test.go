@@ -13,7 +13,7 @@ const (
 	farAway = int64(4_000_000_000_000_000)
 )
 
-// copyOf is a stored copy of the i-th message.
+// copyOf returns a stored copy of the ith message.
 func copyOf(i int, topic string, position, micros int64, change func(*trail.StoredMessage)) *trail.StoredMessage {
 	m := testMessage(i)
 	m.Topic, m.QueueID, m.QueueOffset, m.Position, m.TraceIn, m.ParentIn, m.OriginID = topic, 0, position, position, "",
@@ -45,8 +45,9 @@ func again(times int32, f func(*trail.StoredMessage)) func(*trail.StoredMessage)
 	}
 }
 
-// timed stores the lives of: 0, scheduled and fired, then retried once and a dead letter; 1, scheduled for later; 2,
-// scheduled and cancelled; 3, sent; 4, sent, and its retry waits; 5, scheduled, rolled and cancelled.
+// timed stores six lifecycles. Message 0 is scheduled, fired, retried and dead-lettered; 1 is still
+// scheduled; 2 is scheduled and canceled; 3 is only sent; 4 has a parked retry; 5 is scheduled,
+// rolled and canceled.
 func timed(t testing.TB, s *Store) {
 	t.Helper()
 	write(t, s, "timed", func(b trail.Sink) {
@@ -86,7 +87,7 @@ func timed(t testing.TB, s *Store) {
 	})
 }
 
-func TestSearchFindsWhatWaitsAndWhatDied(t *testing.T) {
+func TestSearchByState(t *testing.T) {
 	s := openPooled(t)
 	timed(t, s)
 	for _, c := range []struct {
@@ -136,11 +137,11 @@ func TestSearchFindsWhatWaitsAndWhatDied(t *testing.T) {
 	}
 }
 
-func TestTheNextDueComesFirst(t *testing.T) {
+func TestScheduledOrder(t *testing.T) {
 	s := openPooled(t)
 	timed(t, s)
 	write(t, s, "more", func(b trail.Sink) {
-		for i := range 5 { // stored in one order, due in the other
+		for i := range 5 { // due in the reverse order of storing
 			b.Message(copyOf(20+i, trail.WheelTopic, int64(20_000+i), int64(10_000+i),
 				parked("orders", farAway-int64(i)*1_000_000-1)))
 		}
@@ -176,7 +177,7 @@ func TestTheNextDueComesFirst(t *testing.T) {
 	}
 }
 
-func TestALifeHasAllCopiesAndTheCancel(t *testing.T) {
+func TestScheduledLifecycle(t *testing.T) {
 	s := openPooled(t)
 	timed(t, s)
 	l, err := s.Life(context.Background(), "ID000000")
@@ -191,7 +192,7 @@ func TestALifeHasAllCopiesAndTheCancel(t *testing.T) {
 	if second.Timing != trail.TimingFired || second.LateMicros() != 4000 || l.Messages[4].UserTopic() != "orders" {
 		t.Errorf("fired: %+v", second)
 	}
-	// the other cancel is of another broker group's log
+	// The cancel at position 2000 belongs to another broker group's log.
 	for id, want := range map[string]int{"ID000002": 1, "ID000001": 0, "ID000005": 1} {
 		l, err := s.Life(context.Background(), id)
 		if err != nil || len(l.Steps) != want {
@@ -204,10 +205,10 @@ func TestALifeHasAllCopiesAndTheCancel(t *testing.T) {
 	}
 }
 
-// Hundreds that wait are asked about in parts.
-func TestEachCancelOfManyIsTold(t *testing.T) {
+// Cancellations are found even if they take several queries.
+func TestCancelBatches(t *testing.T) {
 	s := openPooled(t)
-	const n = 2*cancelsAtATime + 7
+	const n = 2*cancelBatch + 7
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range n {
 			b.Message(copyOf(i, trail.WheelTopic, int64(1000+i), int64(i), parked("orders", farAway)))

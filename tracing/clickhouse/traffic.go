@@ -10,34 +10,34 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// trafficRowsMax is about how many messages are counted, from the newest on.
-const trafficRowsMax = 20_000_000
+// maxTrafficMessages is the approximate number of messages that Traffic counts, starting with the newest.
+const maxTrafficMessages = 20_000_000
 
-// sendCodes are the request codes by which messages are sent.
+// sendCodes is the SQL list of the request codes for sending messages.
 const sendCodes = "('10', '310', '320')"
 
 // Traffic implements trail.TrafficReader.
 func (s *Store) Traffic(ctx context.Context, from, to int64) (trail.Traffic, error) {
 	out := trail.Traffic{FromMicros: from}
 	f := &filter{}
-	f.add(ofUsers)
-	counts, err := s.storedBy(ctx, f, from, to, max(1, (to-from)/countsMax/time.Minute.Microseconds()+1)*
+	f.add(userTopics)
+	counts, err := s.storedBy(ctx, f, from, to, max(1, (to-from)/maxCounts/time.Minute.Microseconds()+1)*
 		time.Minute.Microseconds())
 	if err != nil {
 		return out, err
 	}
 	for i, total := len(counts)-1, uint64(0); i > 0; i-- {
 		total += counts[i].Count
-		if total+counts[i-1].Count > trafficRowsMax {
+		if total+counts[i-1].Count > maxTrafficMessages {
 			out.FromMicros = max(from, counts[i].AtMicros)
 			break
 		}
 	}
-	users := ofUsers + " AND piece = 0"
+	users := userTopics + " AND piece = 0"
 	const none = "''"
-	all := []counted{
+	all := []trafficQuery{
 		{&out.Sent, "topic", "producer_group", "producer_client", "producer_addr", "count()", "messages", "appended",
-			ofUsers + " AND timing IN ('', '" + trail.TimingFired + "')"},
+			userTopics + " AND timing IN ('', '" + trail.TimingFired + "')"},
 		{&out.Refused, "topic", none, "client", "addr", "sum(count)", "happenings", "at",
 			"kind = '" + trail.KindRefusal + "' AND topic != '' AND detail['requestCode'] IN " + sendCodes},
 		{&out.Taken, "topic", "group_name", "client", "addr", "sum(messages)", "deliveries", "sent", users},
@@ -54,19 +54,19 @@ func (s *Store) Traffic(ctx context.Context, from, to int64) (trail.Traffic, err
 			return err
 		}
 	}
-	return out, together(ctx, asked)
+	return out, parallel(ctx, asked)
 }
 
-// counted is what is counted by topic, group and client, with the columns that say it.
-type counted struct {
+// trafficQuery holds the SQL fragments for one list of a Traffic result.
+type trafficQuery struct {
 	list                                                 *[]trail.ClientCount
 	topic, group, client, addr, count, table, at, filter string
 }
 
-func (c *counted) sql(database string) string {
+func (c *trafficQuery) sql(database string) string {
 	return fmt.Sprintf("SELECT toString(%s) AS t, toString(%s) AS g, toString(%s) AS c, toString(any(%s)), toUInt64(%s) AS n"+
 		" FROM %s.%s WHERE %s AND %s GROUP BY t, g, c HAVING n > 0 ORDER BY n DESC, t, g, c LIMIT %d",
-		c.topic, c.group, c.client, c.addr, c.count, database, c.table, spanned(c.at, "from"), c.filter,
+		c.topic, c.group, c.client, c.addr, c.count, database, c.table, inTimeRange(c.at, "from"), c.filter,
 		trail.TrafficMax)
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func TestWhatFlowsBetweenClientsAndTopics(t *testing.T) {
+func TestTraffic(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "flows", func(b trail.Sink) {
 		for i := range 3 {

@@ -15,8 +15,8 @@ func half(m *trail.StoredMessage) {
 
 func committedCopy(m *trail.StoredMessage) { m.SysFlag, m.Type = message.FlagTxCommit, "transaction" }
 
-// transacted stores the lives of: 0, checked and committed; 1, rolled back; 2, given up; 3, open; 4, committed with a
-// delay, and fired. 5 is a retry that pop made.
+// transacted stores several lifecycles. Message 0 is checked and committed; 1 is rolled back; 2 is
+// discarded; 3 is open; 4 is committed with a delay and fired; 5 and 6 are pop retries.
 func transacted(t testing.TB, s *Store) {
 	t.Helper()
 	write(t, s, "transacted", func(b trail.Sink) {
@@ -51,7 +51,7 @@ func transacted(t testing.TB, s *Store) {
 	})
 }
 
-func TestALifeHasBothCopiesOfATransaction(t *testing.T) {
+func TestTransactionLifecycle(t *testing.T) {
 	s := openPooled(t)
 	transacted(t, s)
 	for id, want := range map[string]struct {
@@ -81,8 +81,8 @@ func TestALifeHasBothCopiesOfATransaction(t *testing.T) {
 	}
 }
 
-// A half message is not told among a topic's messages: there it is what was committed. It has a state of its own.
-func TestHalfMessagesAreFoundByTheirState(t *testing.T) {
+// A search by topic finds committed copies only. Half messages are found with StateHalf.
+func TestSearchHalfMessages(t *testing.T) {
 	s := openPooled(t)
 	transacted(t, s)
 	ids := func(q trail.Query) (ids []string) {
@@ -106,7 +106,7 @@ func TestHalfMessagesAreFoundByTheirState(t *testing.T) {
 		{trail.Query{Topic: "payments", State: trail.StateHalf}, nil},
 		{trail.Query{Topic: "orders"}, []string{"ID000000", "ID000004", "ID000004"}},
 		{trail.Query{ID: "ID000003"}, []string{"ID000003"}},
-		{trail.Query{Topic: "%RETRY%billing_eu_orders"}, []string{"ID000005", "ID000006"}}, // the name before
+		{trail.Query{Topic: "%RETRY%billing_eu_orders"}, []string{"ID000005", "ID000006"}}, // the old topic name
 		{trail.Query{Topic: "%RETRY%billing_eu+orders"}, []string{"ID000006"}},
 	} {
 		if got := ids(c.query); !slices.Equal(got, c.want) {

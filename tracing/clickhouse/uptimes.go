@@ -12,9 +12,9 @@ import (
 // uptimes returns the times since from during which a single node was running. Such a node holds no elections, but
 // records its starts and stops.
 func (s *Store) uptimes(ctx context.Context, from int64) (all []trail.Leadership, err error) {
-	events, err := collect(ctx, s, scanHappening, fmt.Sprintf("SELECT %[1]s FROM %[2]s.happenings"+
+	events, err := collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %[1]s FROM %[2]s.happenings"+
 		" WHERE kind IN ('start', 'stop') AND at >= (SELECT max(at) FROM %[2]s.happenings WHERE kind = 'start' AND at < %[3]s)"+
-		" ORDER BY at LIMIT %[4]d", happeningColumns, s.o.Database, microsParam("from"), leaderChangesMax),
+		" ORDER BY at LIMIT %[4]d", eventColumns, s.o.Database, microsParam("from"), maxLeaderChanges),
 		arg("from", from))
 	if err != nil || len(events) == 0 {
 		return nil, err
@@ -50,6 +50,6 @@ func (s *Store) uptimes(ctx context.Context, from int64) (all []trail.Leadership
 func (s *Store) lastStored(ctx context.Context, from, to int64) (at int64, err error) {
 	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&at) },
 		fmt.Sprintf("SELECT %s FROM %s.messages WHERE %s", micros("max(appended)"), s.o.Database,
-			spanned("appended", "from")), arg("from", from), arg("to", to))
+			inTimeRange("appended", "from")), arg("from", from), arg("to", to))
 	return at, err
 }

@@ -19,7 +19,8 @@ import (
 
 // These tests are in the integration tier because each query of the otel_traces view takes long to plan.
 
-// A view says of a message what a receiver of OTLP is told: keys are a list, as the collector's exporter stores lists.
+// The view's attributes match those of the OTLP export. Keys are a JSON list, as the collector's
+// exporter stores lists.
 func TestSpansNameKeysAndPeersByConvention(t *testing.T) {
 	s := openPooled(t)
 	for i, c := range []struct {
@@ -50,8 +51,8 @@ func TestSpansNameKeysAndPeersByConvention(t *testing.T) {
 	}
 }
 
-// ask runs a stored query and gives its rows as text.
-func ask(t *testing.T, s *Store, file string, values map[string]any) [][]any {
+// runQueryFile runs a query from testdata and returns its rows.
+func runQueryFile(t *testing.T, s *Store, file string, values map[string]any) [][]any {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("testdata", file))
 	if err != nil {
@@ -85,28 +86,28 @@ func ask(t *testing.T, s *Store, file string, values map[string]any) [][]any {
 
 func TestQueriesOfOtherToolsRun(t *testing.T) {
 	s := openPooled(t)
-	story(t, s)
+	writeLifecycles(t, s)
 	values := map[string]any{"DB": s.o.Database, "Trace": trail.DerivedTraceID("ID000000").String(),
 		"FromMillis": at/1000 - 1000, "ToMillis": at/1000 + 60_000}
 	for file, want := range map[string]int{
 		"grafana_trace.sql": 8, "clickstack_waterfall.sql": 8,
-		// roots: the stores of all but the one that brought a parent; the retry hangs below
+		// Root spans: the store span of every message except the one with an incoming parent.
 		"grafana_search.sql": 7,
-		// deliveries, again, of the retry, acknowledged, processed, the retry
+		// Deliveries, redeliveries, the retry's delivery, acks, processing steps and the retry.
 		"clickstack_search.sql": 4 + 4 + 1 + 6 + 2 + 1,
 	} {
-		if got := ask(t, s, file, values); len(got) != want {
+		if got := runQueryFile(t, s, file, values); len(got) != want {
 			t.Errorf("%s: %d rows, want %d", file, len(got), want)
 		}
 	}
 	var total uint64
-	for _, row := range ask(t, s, "clickstack_histogram.sql", values) {
+	for _, row := range runQueryFile(t, s, "clickstack_histogram.sql", values) {
 		total += *row[0].(*uint64)
 	}
 	if all := count(t, s, fmt.Sprintf("SELECT count() FROM %s.otel_traces", s.o.Database)); total != all || total == 0 {
 		t.Errorf("the histogram counts %d of %d spans", total, all)
 	}
-	keys := *ask(t, s, "clickstack_keys.sql", values)[0][0].(*[]string)
+	keys := *runQueryFile(t, s, "clickstack_keys.sql", values)[0][0].(*[]string)
 	for _, k := range []string{"messaging.system", "messaging.message.id", "messaging.consumer.group.name",
 		"messaging.rocketmq.message.tag"} {
 		if !slices.Contains(keys, k) {
@@ -115,7 +116,7 @@ func TestQueriesOfOtherToolsRun(t *testing.T) {
 	}
 }
 
-func TestATimedLifeIsATree(t *testing.T) {
+func TestScheduledSpanTree(t *testing.T) {
 	s := openPooled(t)
 	timed(t, s)
 	for id, want := range map[string][]string{
@@ -163,7 +164,7 @@ func TestATimedLifeIsATree(t *testing.T) {
 	}
 }
 
-func TestATransactionIsATree(t *testing.T) {
+func TestTransactionSpanTree(t *testing.T) {
 	s := openPooled(t)
 	transacted(t, s)
 	for id, want := range map[string][]string{

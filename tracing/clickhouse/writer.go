@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// inserter is what is used of clickhouse-go's connection for writing; InsertFormat is experimental there.
+// inserter isolates InsertFormat, which is experimental in clickhouse-go.
 type inserter interface {
 	InsertFormat(ctx context.Context, format string, query string, data io.Reader) error
 }
@@ -21,14 +21,13 @@ type inserter interface {
 // NewBlock implements trail.Writer.
 func (s *Store) NewBlock() trail.Block { return NewBlock() }
 
-// Write writes a block's rows, one insert per table. They follow each other: an embedded engine that works on all of
-// them at once takes the processor from messages, while only the trail, when it catches up, is slower by it. A token
-// that was written before makes it succeed without effect, table by table: a write that broke off between two tables is
-// completed by doing it again.
+// Write implements trail.Writer with one insert per table. Each table deduplicates by token, so repeating
+// an interrupted write completes it. The inserts run one after another: in parallel, an embedded engine
+// would take more CPU from the broker, and running them in sequence only slows down catching up.
 func (s *Store) Write(ctx context.Context, token string, b trail.Block) error {
 	block, ok := b.(*Block)
 	if !ok {
-		return fmt.Errorf("trail store: a block of type %T is not one of NewBlock", b)
+		return fmt.Errorf("trail store: block of type %T was not created by NewBlock", b)
 	}
 	if err := s.Ready(ctx); err != nil {
 		return err
@@ -59,7 +58,7 @@ func (s *Store) Record(ctx context.Context, token string, blocks []trail.Shipped
 // Recorded implements trail.Writer.
 func (s *Store) Recorded(ctx context.Context, token string) (bool, error) {
 	var n uint64
-	err := s.query(own(ctx), func(rows driver.Rows) error { return rows.Scan(&n) },
+	err := s.query(forWriter(ctx), func(rows driver.Rows) error { return rows.Scan(&n) },
 		fmt.Sprintf("SELECT count() FROM %s.ship_log WHERE block = {block:String}", s.o.Database), arg("block", token))
 	return n > 0, err
 }
@@ -75,8 +74,8 @@ func (s *Store) insert(ctx context.Context, token string, t *table) error {
 		"deduplicate_blocks_in_dependent_materialized_views": 1, "max_execution_time": int(insertTimeout / time.Second),
 		// Compiling the rollups' expressions for each small block costs the server more than running them.
 		"compile_expressions": 0, "compile_aggregate_expressions": 0, "compile_sort_description": 0,
-		"max_partitions_per_insert_block": 0, // a node that was away, or sends little, ships months at once
-		"max_insert_block_size":           insertRowsMax, "min_insert_block_size_rows": insertRowsMax,
+		"max_partitions_per_insert_block": 0, // a block may span months after an outage or on a quiet node
+		"max_insert_block_size":           maxInsertRows, "min_insert_block_size_rows": maxInsertRows,
 		"min_insert_block_size_bytes": 0,
 	}))
 	body := t.body()
@@ -84,11 +83,12 @@ func (s *Store) insert(ctx context.Context, token string, t *table) error {
 	err := to.InsertFormat(ctx, "Native", fmt.Sprintf("INSERT INTO %s.%s (%s)", s.o.Database, t.name, t.columns()),
 		&body)
 	if err != nil {
-		s.lost(err)
+		s.noteFailure(err)
 		return fmt.Errorf("trail store: insert %d rows into %s: %w", t.rows, t.name, errors.Join(err, ctx.Err()))
 	}
 	return nil
 }
 
-// insertRowsMax keeps a block together: a token covers a whole insert, whatever the server would split it into.
-const insertRowsMax = 1 << 20
+// maxInsertRows is large enough that the server never splits a block, so that one token covers the
+// whole insert.
+const maxInsertRows = 1 << 20
