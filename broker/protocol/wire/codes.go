@@ -111,7 +111,8 @@ const (
 	TriggerLiteDispatch     = 200079
 	BatchAckMessage         = 200151
 
-	// Contrail's own, far from RocketMQ's; the binary header has two bytes for a code.
+	// Contrail's extensions. They are far from RocketMQ's codes, but still fit in the two bytes of
+	// a binary header.
 	BrokerGroupInfo     = 30100
 	BrokerGroupTransfer = 30101
 	BrokerGroupMembers  = 30102
@@ -136,10 +137,10 @@ const (
 	NodeSignals         = 30121
 )
 
-// wide are the codes that the binary header's two bytes cannot hold, by what is left of them there.
+// wide maps the low 16 bits of each code that does not fit in a binary header to the full code.
 var (
 	wide      = map[int32]int32{}
-	leastWide = int32(math.MaxInt32) // no other code is as high: most need no look
+	leastWide = int32(math.MaxInt32) // smallest key in wide; lower codes skip the lookup
 )
 
 func init() {
@@ -151,7 +152,8 @@ func init() {
 	}
 }
 
-// Widen gives the code that a client meant that sent it in the binary form.
+// Widen restores a request code that was truncated to 16 bits in a binary header. Other codes are
+// returned unchanged.
 func Widen(code int32) int32 {
 	if code < leastWide {
 		return code

@@ -1,16 +1,13 @@
-// Package wire is RocketMQ's remoting frame (org.apache.rocketmq.remoting.protocol.RemotingCommand,
-// RocketMQSerializable):
+// Package wire encodes and decodes the frames of RocketMQ's remoting protocol (RemotingCommand and
+// RocketMQSerializable in org.apache.rocketmq.remoting.protocol). A frame has this layout, with
+// big-endian integers:
 //
-//	total length 4, without itself | serialize type 1 | header length 3 | header | body          big endian
+//	length of the rest (4 bytes) | serialize type (1) | header length (3) | header | body
 //
-// Words: the header is JSON (type 0) or ROCKETMQ's binary form (type 1); its ext fields are the request's arguments. An
-// answer uses its request's type.
+// The header is JSON (type 0) or RocketMQ's binary format (type 1). Its ext fields are the
+// request's arguments. A response uses the same type as its request.
 //
-// Invariants: a decoded Frame's slices alias the bytes it was decoded from, or the frame's own scratch; both are good
-// until the next Decode. Decoding takes time linear in the input and allocates nothing once its scratch has grown.
-// Encoding appends.
-//
-// Files: frame.go (split, decode), json.go (JSON header), text.go (its strings), binary.go (binary header), encode.go
-// (answers and requests), sent.go (the usual answer to a send), version.go (version and language names), codes.go
-// (request codes). No goroutines.
+// The slices of a decoded Frame alias either the input or the Frame's scratch buffer, and are valid
+// until the next Decode. Decoding takes linear time, and does not allocate once the scratch buffer
+// has grown. Encoding functions append to a buffer.
 package wire

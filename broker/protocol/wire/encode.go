@@ -5,17 +5,18 @@ import (
 	"strconv"
 )
 
-// Version and language that answers carry: a release that every client examined accepts (rocketmq.md 1.3).
+// The version and language in outgoing frames. Every client that was examined accepts this version.
 const (
 	OwnVersion  = 513 // V5_5_0
 	ownLanguage = 9   // GO
 )
 
-// Writer appends one frame. Use: Begin, fields, End, then append the body.
+// A Writer appends one frame to a buffer. Start it with Response, Request, Oneway or Forward, add
+// fields, call End, and then append the body.
 type Writer struct {
 	buf    []byte
 	start  int
-	ext    int // place of the ext length (binary)
+	ext    int // index of the ext length in buf; binary headers only
 	typ    uint8
 	fields bool
 	opaque int32
@@ -24,37 +25,37 @@ type Writer struct {
 	code   int32
 }
 
-// Response begins the answer to request f.
+// Response starts a response to the request with the given serialize type and opaque.
 func Response(dst []byte, typ uint8, opaque, code int32, remark string) Writer {
 	return begin(dst, typ, opaque, code, FlagResponse, remark)
 }
 
-// Oneway begins a request of the server's to which no answer is expected.
+// Oneway starts a request that expects no response, with a JSON header.
 func Oneway(dst []byte, opaque, code int32) Writer {
 	return begin(dst, JSON, opaque, code, FlagOneway, "")
 }
 
-// Request begins a request.
+// Request starts a request.
 func Request(dst []byte, typ uint8, opaque, code int32) Writer {
 	return begin(dst, typ, opaque, code, 0, "")
 }
 
-// Forward begins f again, in the binary form whatever it came in, with what its client said of itself and with its
-// fields; what answers it has another number.
+// Forward starts a copy of request f with a new opaque. It keeps the client's flags, language,
+// version and fields, and always uses a binary header.
 func Forward(dst []byte, f *Frame, opaque int32) Writer {
 	w := begin(dst, Binary, opaque, f.Code, f.Flag, "")
 	own := w.buf[w.start+8:]
 	own[2] = f.languageNumber()
 	binary.BigEndian.PutUint16(own[3:], uint16(f.Version))
 	for _, field := range f.Fields {
-		if field.Value != nil { // JSON's null is a field that is not there
+		if field.Value != nil { // a JSON null means that the field is absent
 			w.Field(field.Name, field.Value)
 		}
 	}
 	return w
 }
 
-// OpaqueAt is where the number of a frame in the binary form stands, length and all.
+// OpaqueAt is the index of the opaque in a binary frame, counting the length prefix.
 const OpaqueAt = 13
 
 func begin(dst []byte, typ uint8, opaque, code, flag int32, remark string) Writer {
@@ -78,7 +79,7 @@ func begin(dst []byte, typ uint8, opaque, code, flag int32, remark string) Write
 	return w
 }
 
-// name begins a field.
+// name starts a field.
 func (w *Writer) name(name string) {
 	if w.typ == Binary {
 		w.buf = binary.BigEndian.AppendUint16(w.buf, uint16(len(name)))
@@ -96,7 +97,7 @@ func (w *Writer) name(name string) {
 	w.buf = append(w.buf, '"', ':')
 }
 
-// Field appends a field as a frame had it.
+// Field appends a field from a decoded frame.
 func (w *Writer) Field(name, value []byte) {
 	if w.typ == Binary {
 		be := binary.BigEndian
@@ -107,7 +108,7 @@ func (w *Writer) Field(name, value []byte) {
 	w.Bytes(string(name), value)
 }
 
-// Int appends a field with a number; in JSON it is a string, because clients read strings only.
+// Int appends an integer field. In JSON it is quoted, because clients only accept string values.
 func (w *Writer) Int(name string, v int64) {
 	w.name(name)
 	var digits [20]byte
@@ -122,7 +123,7 @@ func (w *Writer) Int(name string, v int64) {
 	w.buf = append(w.buf, '"')
 }
 
-// Bytes appends a field with text.
+// Bytes appends a string field whose value is a byte slice.
 func (w *Writer) Bytes(name string, v []byte) {
 	w.name(name)
 	if w.typ == Binary {
@@ -133,7 +134,7 @@ func (w *Writer) Bytes(name string, v []byte) {
 	w.buf = appendBytes(w.buf, v)
 }
 
-// String appends a field with text.
+// String appends a string field.
 func (w *Writer) String(name, v string) {
 	w.name(name)
 	if w.typ == Binary {
@@ -144,10 +145,10 @@ func (w *Writer) String(name, v string) {
 	w.buf = appendString(w.buf, v)
 }
 
-// Fixed is fields that are the same in every frame.
+// Fixed holds pre-encoded fields that are the same in many frames.
 type Fixed struct{ binary, json []byte }
 
-// Fix makes fields of names and their values.
+// Fix pre-encodes fields from alternating names and values.
 func Fix(pairs ...string) Fixed {
 	b, j := Writer{typ: Binary}, Writer{typ: JSON, fields: true}
 	for i := 0; i < len(pairs); i += 2 {
@@ -157,7 +158,7 @@ func Fix(pairs ...string) Fixed {
 	return Fixed{b.buf, j.buf}
 }
 
-// Fixed appends fields that were made before, behind others.
+// Fixed appends pre-encoded fields. At least one other field must precede them.
 func (w *Writer) Fixed(f *Fixed) {
 	if w.typ == Binary {
 		w.buf = append(w.buf, f.binary...)
@@ -166,10 +167,11 @@ func (w *Writer) Fixed(f *Fixed) {
 	}
 }
 
-// Bool appends true or false.
+// Bool appends a boolean field.
 func (w *Writer) Bool(name string, v bool) { w.String(name, strconv.FormatBool(v)) }
 
-// End closes the header; the caller appends bodyLen bytes of body behind it.
+// End finishes the header and returns the buffer. The caller must then append exactly bodyLen bytes
+// of body.
 func (w *Writer) End(bodyLen int) []byte {
 	be := binary.BigEndian
 	if w.typ == Binary {
@@ -194,7 +196,7 @@ func (w *Writer) End(bodyLen int) []byte {
 
 const jsonEnd = `,"serializeTypeCurrentRPC":"JSON","version":513}`
 
-// setLengths fills in the first eight bytes of a frame that ends with its header.
+// setLengths fills in the first eight bytes of frame, which must end where its header does.
 func setLengths(frame []byte, typ uint8, bodyLen int) {
 	n := len(frame) - 8
 	binary.BigEndian.PutUint32(frame, uint32(4+n+bodyLen))

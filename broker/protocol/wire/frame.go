@@ -7,10 +7,11 @@ import (
 	"strconv"
 )
 
-// Limits (perf-reliability.md 13.3).
+// Frame limits. Sizes are in bytes.
 const (
 	FrameMax = 16 << 20
-	// of what is written; a longer one is read, so that its request is refused and the connection stays
+	// MaxHeader limits outgoing headers. Longer incoming headers are still decoded, so that the
+	// request can be rejected without closing the connection.
 	HeaderMax = 64 << 10
 	FieldsMax = 128
 )
@@ -27,35 +28,36 @@ const (
 	FlagOneway   = 2
 )
 
-// ErrFrame is wrapped by everything that makes a connection unusable: its stream can no longer be trusted.
+// ErrFrame is wrapped by all framing errors. After such an error the byte stream cannot be trusted,
+// and the connection must be closed.
 var ErrFrame = errors.New("malformed frame")
 
-// Field is one ext field.
+// A Field is one of a header's ext fields.
 type Field struct{ Name, Value []byte }
 
-// Frame is one request or answer.
+// A Frame is a decoded request or response.
 type Frame struct {
 	Type     uint8
 	Code     int32
-	Language []byte // its name in JSON
-	Lang     uint8  // its number in the binary form
+	Language []byte // language name; JSON headers only
+	Lang     uint8  // language code; binary headers only
 	Version  int32
 	Opaque   int32
 	Flag     int32
 	Remark   []byte
 	Fields   []Field
 	Body     []byte
-	Raw      []byte // all of it, without its length
+	Raw      []byte // the whole frame, without its length prefix
 	scratch  []byte // unescaped strings
 }
 
-// Oneway says that no answer is wanted.
+// Oneway reports whether f is a request that expects no response.
 func (f *Frame) Oneway() bool { return f.Flag&FlagOneway != 0 }
 
-// Response says that this answers a request of ours.
+// Response reports whether f is a response.
 func (f *Frame) Response() bool { return f.Flag&FlagResponse != 0 }
 
-// Get is the value of an ext field, nil when it is absent.
+// Get returns the value of an ext field, or nil if it is absent.
 func (f *Frame) Get(name string) []byte {
 	for i := range f.Fields {
 		if string(f.Fields[i].Name) == name {
@@ -65,10 +67,11 @@ func (f *Frame) Get(name string) []byte {
 	return nil
 }
 
-// String is Get as a string.
+// String returns the value of an ext field as a string.
 func (f *Frame) String(name string) string { return string(f.Get(name)) }
 
-// Int is a whole number in an ext field; absent is def, anything else than a number is an error that names it.
+// Int returns the integer value of an ext field, or def if it is absent. If the value is not an
+// integer, the error names the field.
 func (f *Frame) Int(name string, def int64) (int64, error) {
 	v := f.Get(name)
 	if v == nil {
@@ -77,26 +80,27 @@ func (f *Frame) Int(name string, def int64) (int64, error) {
 	return ParseInt(name, v)
 }
 
-// ParseInt reads a decimal number without allocating.
+// ParseInt parses the decimal value v of the named field. It does not allocate for values of up to
+// 18 digits.
 func ParseInt(name string, v []byte) (int64, error) {
 	neg, n, i := false, int64(0), 0
 	if len(v) > 0 && v[0] == '-' {
 		neg, i = true, 1
 	}
 	if i == len(v) || len(v)-i > 19 {
-		return 0, fmt.Errorf("field %s: %.40q is no number", name, v)
+		return 0, fmt.Errorf("field %s: %.40q is not a number", name, v)
 	}
-	if len(v)-i > 18 { // may overflow: the slow way
+	if len(v)-i > 18 { // may overflow, so use strconv
 		n, err := strconv.ParseInt(string(v), 10, 64)
 		if err != nil {
-			return 0, fmt.Errorf("field %s: %.40q is no 64-bit number", name, v)
+			return 0, fmt.Errorf("field %s: %.40q is not a 64-bit number", name, v)
 		}
 		return n, nil
 	}
 	for ; i < len(v); i++ {
 		c := v[i] - '0'
 		if c > 9 {
-			return 0, fmt.Errorf("field %s: %.40q is no number", name, v)
+			return 0, fmt.Errorf("field %s: %.40q is not a number", name, v)
 		}
 		n = n*10 + int64(c)
 	}
@@ -106,7 +110,7 @@ func ParseInt(name string, v []byte) (int64, error) {
 	return n, nil
 }
 
-// Bool is true for the word true.
+// Bool reports whether an ext field has the value "true". It returns def if the field is absent.
 func (f *Frame) Bool(name string, def bool) bool {
 	switch v := f.Get(name); {
 	case v == nil:
@@ -116,15 +120,15 @@ func (f *Frame) Bool(name string, def bool) bool {
 	}
 }
 
-// Split gives the first frame of b without its length, and what follows; frame is nil when b holds less than one, then
-// need says how many bytes a whole one takes (0: not known yet).
+// Split returns the first frame in b, without its length prefix, and the bytes after it. If b does not hold
+// a complete frame, frame is nil and need is the frame's total size, or 0 if that is not known yet.
 func Split(b []byte) (frame, rest []byte, need int, err error) {
 	if len(b) < 4 {
 		return nil, b, 0, nil
 	}
 	n := binary.BigEndian.Uint32(b)
 	if n < 4 || n > FrameMax {
-		return nil, b, 0, fmt.Errorf("%w: length %d, from 4 to %d are possible", ErrFrame, n, FrameMax)
+		return nil, b, 0, fmt.Errorf("%w: invalid length %d: must be between 4 and %d", ErrFrame, n, FrameMax)
 	}
 	if len(b) < 4+int(n) {
 		return nil, b, 4 + int(n), nil
@@ -132,15 +136,15 @@ func Split(b []byte) (frame, rest []byte, need int, err error) {
 	return b[4 : 4+n], b[4+n:], 0, nil
 }
 
-// Decode takes a frame apart.
+// Decode parses a frame, without its length prefix, into f.
 func (f *Frame) Decode(b []byte) error {
 	if len(b) < 4 {
-		return fmt.Errorf("%w: %d bytes", ErrFrame, len(b))
+		return fmt.Errorf("%w: frame of %d bytes is too short", ErrFrame, len(b))
 	}
 	word := binary.BigEndian.Uint32(b)
 	n := int(word & 0xffffff)
 	if n > len(b)-4 {
-		return fmt.Errorf("%w: header of %d bytes in a frame of %d", ErrFrame, n, len(b))
+		return fmt.Errorf("%w: header of %d bytes does not fit in a frame of %d", ErrFrame, n, len(b))
 	}
 	fields, scratch := f.Fields[:0], f.scratch[:0]
 	*f = Frame{}
@@ -154,5 +158,5 @@ func (f *Frame) Decode(b []byte) error {
 	case Binary:
 		return f.decodeBinary(header)
 	}
-	return fmt.Errorf("%w: serialize type %d, 0 and 1 are possible", ErrFrame, f.Type)
+	return fmt.Errorf("%w: invalid serialize type %d: must be 0 or 1", ErrFrame, f.Type)
 }

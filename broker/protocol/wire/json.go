@@ -8,12 +8,14 @@ import (
 	"unicode/utf8"
 )
 
-const depthMax = 16 // nesting of members that are skipped
+const maxDepth = 16 // nesting depth of skipped values
 
-// decodeJSON reads the header object. Unknown members are skipped; an ext field may be any value, of which it is the
-// text. Clients that are written by hand send what RocketMQ's parser (fastjson2) reads besides JSON: control characters
-// in strings, single quotes, a comma before the end, comments, a whole number with a point, null for 0. So does this
-// one.
+// decodeJSON decodes a JSON header and skips unknown members. An ext field may have a value of any
+// type, and is kept as text.
+//
+// Some third-party clients rely on the leniency of RocketMQ's parser, fastjson2, so this one is
+// lenient too. It accepts control characters in strings, single quotes, trailing commas, comments,
+// integers with a decimal point, and null in place of 0.
 func (f *Frame) decodeJSON(b []byte) error {
 	p := parser{b: b, f: f}
 	err := p.object(func(name []byte) error {
@@ -39,7 +41,7 @@ func (f *Frame) decodeJSON(b []byte) error {
 		return err
 	}
 	p.space()
-	if len(bytes.TrimRight(b[p.at:], "\x00")) > 0 { // C's strings end with one
+	if len(bytes.TrimRight(b[p.at:], "\x00")) > 0 { // C clients may append a NUL terminator
 		return p.bad("end of the header")
 	}
 	return nil
@@ -65,8 +67,8 @@ func (p *parser) extFields() error {
 	})
 }
 
-// plainFields reads the ext fields that follow as long as they are written as clients do: ,"name":"value" without
-// blanks or escapes. It stops behind a value.
+// plainFields is a fast path that reads further ext fields for as long as they have the usual form,
+// ,"name":"value" with no spaces or escapes. It stops after a value.
 func (p *parser) plainFields() {
 	b, at, fields := p.b, p.at, p.f.Fields
 	for n := len(fields); n < min(cap(fields), FieldsMax) && at+2 <= len(b) && string(b[at:at+2]) == `,"`; n++ {
@@ -97,11 +99,11 @@ func (p *parser) bad(want string) error {
 
 func (p *parser) space() {
 	if p.at < len(p.b) && (p.b[p.at] <= ' ' || p.b[p.at] == '/') {
-		p.blanks()
+		p.skipSpace()
 	}
 }
 
-func (p *parser) blanks() {
+func (p *parser) skipSpace() {
 	for p.at < len(p.b) {
 		switch p.b[p.at] {
 		case ' ', '\t', '\n', '\r', '\v', '\f':
@@ -116,7 +118,7 @@ func (p *parser) blanks() {
 	}
 }
 
-// comment passes over /* */ or // to the end of its line; false: there is none.
+// comment skips a block comment or a line comment, and reports whether there was one.
 func (p *parser) comment() bool {
 	for _, c := range [...]struct{ begin, end string }{{"/*", "*/"}, {"//", "\n"}} {
 		if !bytes.HasPrefix(p.b[p.at:], []byte(c.begin)) {
@@ -149,7 +151,7 @@ func (p *parser) null() bool {
 	return false
 }
 
-// object calls member with each name, standing before its value.
+// object parses an object. For each name it calls member, which must consume the value.
 func (p *parser) object(member func(name []byte) error) error {
 	if !p.next('{') {
 		return p.bad("{")
@@ -181,7 +183,7 @@ func (p *parser) object(member func(name []byte) error) error {
 	}
 }
 
-// scalar reads a string, or the text of any other value; null gives nil.
+// scalar reads a string, or the raw text of any other value. It stores nil for null.
 func (p *parser) scalar(into *[]byte) error {
 	p.space()
 	if p.at < len(p.b) {
@@ -229,7 +231,7 @@ func (p *parser) number(into *int32) error {
 	return nil
 }
 
-// string reads a JSON string; without escapes it aliases the input.
+// string reads a JSON string. If the string has no escapes, the result aliases the input.
 func (p *parser) string() ([]byte, error) {
 	if p.at >= len(p.b) || p.b[p.at] != '"' && p.b[p.at] != '\'' {
 		return nil, p.bad("a string")
@@ -247,10 +249,11 @@ func (p *parser) string() ([]byte, error) {
 	return p.b[from:end:end], nil
 }
 
-// escaped goes on with a string whose first escape stands at p.at; the result is in the frame's scratch.
+// escaped finishes reading a string whose first escape is at p.at. The result is in the frame's
+// scratch buffer.
 func (p *parser) escaped(from int, quote byte) ([]byte, error) {
 	if cap(p.f.scratch)-len(p.f.scratch) < len(p.b)-from {
-		// A new piece: what earlier strings point to must stay.
+		// Allocate a new buffer instead of growing this one, because earlier strings still point into it.
 		p.f.scratch = make([]byte, 0, max(2*(len(p.b)-from), 4096))
 	}
 	start := len(p.f.scratch)
@@ -282,7 +285,7 @@ func (p *parser) escape(s []byte) ([]byte, error) {
 	if p.at+1 >= len(p.b) {
 		return s, p.bad("an escape")
 	}
-	if e := p.b[p.at:]; len(e) >= 6 && string(e[:5]) == `\u000` && e[5]-'0' <= 9 { // the separators of properties
+	if e := p.b[p.at:]; len(e) >= 6 && string(e[:5]) == `\u000` && e[5]-'0' <= 9 { // fast path for the property separators \u0001 and \u0002
 		p.at += 6
 		return append(s, e[5]-'0'), nil
 	}
@@ -339,10 +342,10 @@ func (p *parser) hex() (rune, bool) {
 	return r, true
 }
 
-// skip passes over any value.
+// skip skips one value of any type.
 func (p *parser) skip(depth int) error {
-	if depth > depthMax {
-		return fmt.Errorf("%w: JSON header nested deeper than %d", ErrFrame, depthMax)
+	if depth > maxDepth {
+		return fmt.Errorf("%w: JSON header nested deeper than %d", ErrFrame, maxDepth)
 	}
 	p.space()
 	if p.at >= len(p.b) {
@@ -364,7 +367,7 @@ func (p *parser) skipArray(depth int) error {
 		return nil
 	}
 	for {
-		// A scalar ends at , or }: inside an array also at ].
+		// p.scalar does not stop at ']', so skip bare array elements here.
 		p.space()
 		if p.at < len(p.b) && p.b[p.at] != '"' && p.b[p.at] != '\'' && p.b[p.at] != '{' && p.b[p.at] != '[' {
 			for p.at < len(p.b) && p.b[p.at] != ',' && p.b[p.at] != ']' {

@@ -6,9 +6,9 @@ import (
 	"errors"
 )
 
-// Unmarshal reads a body as json.Unmarshal does, and where that fails as RocketMQ's parsers do: Apache's brokers write
-// maps with numbers as bare keys, and clients that are written by hand send single quotes, control characters in
-// strings, comments, or a comma before an end.
+// Unmarshal is like json.Unmarshal, but also accepts the non-standard JSON that RocketMQ's parsers
+// do. Apache's brokers write numeric map keys without quotes, and some third-party clients send
+// single quotes, control characters in strings, comments or trailing commas.
 func Unmarshal(b []byte, into any) error {
 	err := json.Unmarshal(b, into)
 	var syntax *json.SyntaxError
@@ -21,7 +21,7 @@ func Unmarshal(b []byte, into any) error {
 	return err
 }
 
-// strict writes relaxed JSON as JSON. What it does not understand it leaves as it is.
+// strict converts relaxed JSON to standard JSON. It leaves anything that it does not understand unchanged.
 func strict(b []byte) []byte {
 	p := parser{b: b, f: new(Frame)}
 	out := make([]byte, 0, len(b)+len(b)/8)
@@ -46,7 +46,7 @@ func strict(b []byte) []byte {
 	return out
 }
 
-// bare appends a word or number; as a key it gets quotes.
+// bare copies an unquoted word or number to out, and quotes it if it is an object key.
 func (p *parser) bare(out []byte) []byte {
 	from := p.at
 	for p.at < len(p.b) && p.b[p.at] > ' ' && !bytes.ContainsRune([]byte(`{}[]:,"'`), rune(p.b[p.at])) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRelaxedBodies: what RocketMQ's parsers take besides JSON gives the same.
+// The non-standard JSON that RocketMQ accepts decodes to the same value as standard JSON.
 func TestRelaxedBodies(t *testing.T) {
 	want := map[string]any{"table": map[string]any{"0": "a:{1:2}", "1": "it's\x01"}, "list": []any{1.0, nil, true}}
 	for _, text := range []string{
@@ -23,12 +23,12 @@ func TestRelaxedBodies(t *testing.T) {
 	for _, text := range []string{``, `{`, `{"a":1`, `{"a" 1}`, `{"a":"b`, `nonsense`, "\x01", `{"a":1}}`} {
 		var got map[string]any
 		if err := Unmarshal([]byte(text), &got); err == nil {
-			t.Errorf("%q is taken as %v", text, got)
+			t.Errorf("%q was accepted as %v", text, got)
 		}
 	}
 }
 
-// FuzzRelaxed: what is JSON stays what it is, and nothing else breaks the reader.
+// strict preserves the meaning of valid JSON, and does not panic on anything else.
 func FuzzRelaxed(f *testing.F) {
 	f.Add([]byte(`{"a":[1,{"b":null},"\ud83d\ude00"],'c':{0:"x",}}`))
 	f.Fuzz(func(t *testing.T, b []byte) {

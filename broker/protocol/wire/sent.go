@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Sent is the usual answer to a send (SendMessageResponseHeader): one message was stored, and it has a UNIQ_KEY. Its
-// bytes are those that a Writer makes of the same fields, in about half the time.
+// Sent is a fast path for encoding the most common send response (SendMessageResponseHeader): one
+// stored message with a UNIQ_KEY. It produces the same bytes as a Writer in about half the time.
 type Sent struct {
 	Type          uint8
 	Opaque        int32
@@ -16,7 +16,7 @@ type Sent struct {
 	TransactionID []byte
 }
 
-// Append appends the frame, with more behind its own fields.
+// Append appends the response frame to dst, with the fields in more after its own.
 func (s *Sent) Append(dst []byte, more *Fixed) []byte {
 	start := len(dst)
 	if s.Type == Binary {
@@ -28,16 +28,16 @@ func (s *Sent) Append(dst []byte, more *Fixed) []byte {
 	return dst
 }
 
-// sentStart is a binary frame up to the value of msgId, with zeros for its number and its lengths.
+// sentStart is a template for a binary response up to the value of msgId. Its opaque and lengths are zero.
 var sentStart = func() [sentID]byte {
 	w := Response(nil, Binary, 0, 0, "")
 	w.Bytes("msgId", nil)
 	return [sentID]byte(w.buf)
 }()
 
-// Places in such a frame.
+// Indexes into a binary send response.
 const (
-	sentExt = OpaqueAt + 12                      // the ext fields' length, behind the flag and an empty remark
+	sentExt = OpaqueAt + 12                      // the ext length, after the flag and an empty remark
 	sentID  = sentExt + 4 + 2 + len("msgId") + 4 // the value of msgId
 )
 
@@ -55,7 +55,8 @@ func (s *Sent) appendBinary(b, more []byte) []byte {
 	return b
 }
 
-// appendDigits appends a number as the value of a binary field. b ends with four zeros, for its length.
+// appendDigits appends n as the value of a binary field. b must end with four zero bytes, which are
+// set to the value's length.
 func appendDigits(b []byte, n int64) []byte {
 	at := len(b)
 	b = strconv.AppendInt(b, n, 10)

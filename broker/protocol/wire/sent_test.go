@@ -19,7 +19,7 @@ func written(dst []byte, s *Sent) []byte {
 	return w.End(0)
 }
 
-func FuzzSentIsWhatAWriterMakes(f *testing.F) {
+func FuzzSentMatchesWriter(f *testing.F) {
 	f.Add(int32(0), int32(0), int64(0), []byte("k"), false)
 	f.Add(int32(-1), int32(-7), int64(1<<63-1), []byte(someID), true)
 	f.Add(int32(1<<31-1), int32(1023), int64(1000), []byte("a \"key\"\\ \x01\xff 键"), false)

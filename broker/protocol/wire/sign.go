@@ -9,15 +9,14 @@ import (
 	"slices"
 )
 
-// Names of the fields by which a request says who asks (org.apache.rocketmq.acl.common.SessionCredentials).
+// Names of the authentication fields (org.apache.rocketmq.acl.common.SessionCredentials).
 const (
 	AccessKeyField = "AccessKey"
 	SignatureField = "Signature"
 	TokenField     = "SecurityToken"
 )
 
-// Identity is as whom requests are asked. It gives the fields that say so and prove it, to be added to those of the
-// request.
+// An Identity signs requests. Sign returns the authentication fields to add to a request.
 type Identity interface {
 	Sign(code int32, fields []Field, body []byte) []Field
 }
@@ -32,9 +31,10 @@ func (c Credentials) Sign(_ int32, fields []Field, body []byte) []Field {
 	return []Field{who, {Name: []byte(SignatureField), Value: signature}}
 }
 
-// Signer signs clients' requests with one secret: Base64 of the HMAC-SHA1 over the values of all fields but the
-// signature, in the order of their names and with nothing between them, and over the body. It covers neither the
-// request's code nor a time. Not safe for concurrent use.
+// A Signer computes client signatures with one secret. A signature is the Base64-encoded HMAC-SHA1
+// of the concatenated field values, sorted by field name and excluding the signature itself,
+// followed by the body. It covers neither the request code nor a timestamp. A Signer is not safe
+// for concurrent use.
 type Signer struct {
 	mac   hash.Hash
 	order []Field
@@ -42,18 +42,18 @@ type Signer struct {
 	text  []byte
 }
 
-// NewSigner makes one.
+// NewSigner returns a Signer for the given secret.
 func NewSigner(secret []byte) *Signer {
 	return &Signer{mac: hmac.New(sha1.New, secret), text: make([]byte, base64.StdEncoding.EncodedLen(sha1.Size))}
 }
 
-// Clients up to V4_9_3 add uniqueQuery behind the signature.
+// Clients up to V4_9_3 add the uniqueQuery field after signing, so their signatures do not cover it.
 const (
 	uniqueQuery = "_UNIQUE_KEY_QUERY"
 	version493  = 399
 )
 
-// Sign gives the signature, which is good until the next call.
+// Sign returns the signature of a request. The result is valid until the next call.
 func (s *Signer) Sign(fields []Field, body []byte) []byte { return s.sign(fields, body, "") }
 
 // SignFrame returns the signature that f should carry. It returns nil if a field appears twice with different values,

@@ -2,8 +2,8 @@ package wire
 
 import "testing"
 
-// TestSignature: golden, of org.apache.rocketmq.acl.common.AclSigner; the fields' values stand in the order of their
-// names.
+// The expected signature comes from org.apache.rocketmq.acl.common.AclSigner. Field values are
+// signed in the order of their names.
 func TestSignature(t *testing.T) {
 	s := NewSigner([]byte("12345678"))
 	for range 2 {

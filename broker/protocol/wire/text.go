@@ -5,17 +5,20 @@ import (
 	"math/bits"
 )
 
-// Text of JSON is searched eight bytes at a time. Names and values are too short for bytes.IndexAny.
+// JSON text is scanned eight bytes at a time, because names and values are too short for
+// bytes.IndexAny to be efficient.
 
 const (
 	eachByte = 0x0101010101010101
 	topBits  = 0x8080808080808080
 )
 
-// below marks the bytes of a word that are less than n by their top bit. Only the lowest mark is sure.
+// below sets the top bit of each byte in word that is less than n. Only the lowest set bit is
+// reliable; higher ones may be false positives.
 func below(word, n uint64) uint64 { return (word - n*eachByte) &^ word & topBits }
 
-// plainUntil is where the first quote or backslash stands, from at on; len(b): there is none.
+// plainUntil returns the index of the first quote or backslash in b at or after at, or len(b) if
+// there is none.
 func plainUntil(b []byte, at int, quote byte) int {
 	for ; at+8 <= len(b); at += 8 {
 		word := binary.LittleEndian.Uint64(b[at : at+8])

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// Text is searched in words of eight bytes: what ends or escapes it may stand at any place of one.
-func FuzzFieldsAreWhatTheLibraryReadsAndWrites(f *testing.F) {
+// Text is scanned in 8-byte words, so the seeds place quotes and escapes at every position in a word.
+func FuzzFieldsMatchEncodingJSON(f *testing.F) {
 	for at := range 18 {
 		for _, c := range []string{`"`, `\`, "\x01", "\x02", "\x1f", "'", "键", `","x":"`, `\u0001`} {
 			text := strings.Repeat("a", at) + c + strings.Repeat("b", 17-at)
@@ -19,7 +19,7 @@ func FuzzFieldsAreWhatTheLibraryReadsAndWrites(f *testing.F) {
 	f.Add("", "", "")
 	f.Fuzz(func(t *testing.T, first, second, third string) {
 		if !utf8.ValidString(first) || !utf8.ValidString(second) || !utf8.ValidString(third) {
-			t.Skip("the library replaces what is no UTF-8")
+			t.Skip("encoding/json replaces invalid UTF-8")
 		}
 		type header struct {
 			ExtFields map[string]string `json:"extFields"`
@@ -40,7 +40,7 @@ func FuzzFieldsAreWhatTheLibraryReadsAndWrites(f *testing.F) {
 			t.Fatal(err)
 		}
 		var frame Frame
-		for range 2 { // the second time it has room for all fields
+		for range 2 { // the second pass reuses the fields' capacity, which enables the fast path
 			err = frame.Decode(jsonFrame(string(text))[4:])
 			got := map[string]string{}
 			for _, field := range frame.Fields {

@@ -10,7 +10,8 @@ import (
 var languages = []string{"JAVA", "CPP", "DOTNET", "PYTHON", "DELPHI", "ERLANG", "RUBY", "OTHER", "HTTP", "GO", "PHP",
 	"OMS", "RUST", "NODE_JS"}
 
-// LanguageName is RocketMQ's name of the client's language (org.apache.rocketmq.remoting.protocol.LanguageCode).
+// LanguageName returns RocketMQ's name for the client's language
+// (org.apache.rocketmq.remoting.protocol.LanguageCode).
 func (f *Frame) LanguageName() string {
 	if f.Type == JSON {
 		if len(f.Language) > 32 {
@@ -36,8 +37,8 @@ func (f *Frame) languageNumber() uint8 {
 	return 7 // OTHER
 }
 
-// Ordinals of the first release of each minor version (org.apache.rocketmq.common.MQVersion): releases between are two
-// apart.
+// releases holds the ordinal of the first release of each minor version
+// (org.apache.rocketmq.common.MQVersion). Patch releases are two ordinals apart.
 var releases = []struct {
 	ordinal int32
 	major   int
@@ -49,7 +50,8 @@ var releases = []struct {
 	{413, 5, 0, 0}, {433, 5, 1, 0}, {453, 5, 2, 0}, {473, 5, 3, 0}, {493, 5, 4, 0}, {513, 5, 5, 0},
 }
 
-// VersionName is RocketMQ's name of a version's ordinal, V5_5_0; snapshots have the name of their release.
+// VersionName returns RocketMQ's name for a version ordinal, such as V5_5_0. A snapshot gets the
+// name of its release.
 func VersionName(ordinal int32) string {
 	i := sort.Search(len(releases), func(i int) bool { return releases[i].ordinal > ordinal+1 }) - 1
 	if i < 0 {
@@ -59,7 +61,7 @@ func VersionName(ordinal int32) string {
 	return fmt.Sprintf("V%d_%d_%d", r.major, r.minor, r.patch+int(ordinal+1-r.ordinal)/2)
 }
 
-// VersionOrdinal is the ordinal that VersionName named; 0 for a name that it does not give.
+// VersionOrdinal is the inverse of VersionName. It returns 0 for an unknown name.
 func VersionOrdinal(name string) int32 {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(name, "V%d_%d_%d", &major, &minor, &patch); err == nil {

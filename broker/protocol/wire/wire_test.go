@@ -24,8 +24,8 @@ func decode(t *testing.T, b []byte) *Frame {
 	return f
 }
 
-// TestBothFormsComeBack: what is written is read again, in JSON and in binary, with any text in the fields.
-func TestBothFormsComeBack(t *testing.T) {
+// Frames with arbitrary field values survive a round trip, with both JSON and binary headers.
+func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		typ := rapid.SampledFrom([]uint8{JSON, Binary}).Draw(t, "type")
 		remark, value := rapid.String().Draw(t, "remark"), rapid.String().Draw(t, "value")
@@ -51,7 +51,7 @@ func TestBothFormsComeBack(t *testing.T) {
 	})
 }
 
-// TestJavaClientsHeader is a header as the Java client 4.9.8 writes it.
+// This header was written by the Java client 4.9.8.
 func TestJavaClientsHeader(t *testing.T) {
 	header := `{"code":310,"extFields":{"a":"pg","b":"orders","i":"UNIQ_KEY\u0001AC1100\u0002TAGS\u0001a\u0002","e":"3"},"flag":0,"language":"JAVA","opaque":12,"serializeTypeCurrentRPC":"JSON","version":409}`
 	b := append([]byte{0, 0, 0, byte(4 + len(header) + 2), 0, 0, 0, byte(len(header))}, header...)
@@ -116,7 +116,7 @@ func FuzzDecode(f *testing.F) {
 	}
 	full := jsonFrame(`{"remark":"old","extFields":{` + strings.Repeat(`"old":"\u0001",`, FieldsMax) + `}}`)[4:]
 	f.Fuzz(func(t *testing.T, b []byte) {
-		var fr, used Frame // a connection decodes into one frame again and again
+		var fr, used Frame // a connection reuses one Frame for every decode
 		if err := used.Decode(full); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +136,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestDecodeAndAnswerAllocateNothing(t *testing.T) {
+func TestDecodeAndEncodeAllocations(t *testing.T) {
 	for _, typ := range []uint8{JSON, Binary} {
 		w := Request(nil, typ, 1, SendMessageV2)
 		w.String("b", "orders")
@@ -158,8 +158,8 @@ func TestDecodeAndAnswerAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestForwardedFrameIsTheSame: what goes on has the client's code, flags, language, version and fields, whichever form
-// it came in.
+// A forwarded frame keeps the client's code, flags, language, version and fields, from either
+// header encoding.
 func TestForwardedFrameIsTheSame(t *testing.T) {
 	header := `{"code":310,"flag":2,"language":"CPP","opaque":5,"version":433,"extFields":{"i":"a\u0001b\"","n":7,"gone":null,"e":""}}`
 	raw := append([]byte{0, 0, 0, byte(len(header))}, header...)
@@ -188,14 +188,14 @@ func TestForwardedFrameIsTheSame(t *testing.T) {
 		got.String("more") != "x" {
 		t.Fatalf("%q", got.Fields)
 	}
-	w = Forward(nil, &got, 10) // and on, from the binary form
+	w = Forward(nil, &got, 10) // forward it again, now from a binary header
 	if err := f.Decode(w.End(0)[4:]); err != nil || f.LanguageName() != "CPP" || f.String("i") != "a\x01b\"" {
 		t.Fatalf("%v %+v", err, f)
 	}
 }
 
-// TestWhatRocketMQReads: forms of a header that Apache RocketMQ 5.5.0 takes, sent by clients that are written by hand.
-func TestWhatRocketMQReads(t *testing.T) {
+// Apache RocketMQ 5.5.0 accepts these header forms, which third-party clients send.
+func TestLenientJSONHeaders(t *testing.T) {
 	for name, header := range map[string]string{
 		"as SDKs write it":      `{"code":310,"flag":0,"extFields":{"i":"KEYS\u0001k\u0002"}}`,
 		"control characters":    "{\"code\":310,\"flag\":0,\"extFields\":{\"i\":\"KEYS\x01k\x02\"}}",
@@ -225,7 +225,7 @@ func TestWhatRocketMQReads(t *testing.T) {
 	}
 }
 
-// BenchmarkDecode reads the header of a message as clients send it.
+// BenchmarkDecode decodes a typical send header.
 func BenchmarkDecode(b *testing.B) {
 	b.Run("json", func(b *testing.B) { benchmarkDecode(b, JSON) })
 	b.Run("binary", func(b *testing.B) { benchmarkDecode(b, Binary) })
