@@ -8,7 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// Call is what an answer needs of its request after the frame is gone. The zero Call answers nobody.
+// A Call holds what is needed to respond to a request after its frame is no longer valid. Responses
+// to the zero Call are discarded.
 type Call struct {
 	Conn    *Conn
 	Code    int32
@@ -22,58 +23,58 @@ type Call struct {
 	Withhold func(code int, remark string)
 }
 
-// Field is one ext field of an answer.
+// A Field is one of a frame's header fields (extFields).
 type Field struct {
 	Name, Value string
 }
 
-// Call keeps what is needed to answer f.
+// Call returns the Call for responding to f.
 func (c *Conn) Call(f *wire.Frame) Call {
 	return Call{Conn: c, Code: f.Code, Opaque: f.Opaque, Type: f.Type, Oneway: f.Oneway(), started: time.Now()}
 }
 
-// Fail answers with a code and the reason.
+// Fail responds with an error code and a formatted remark.
 func (c *Call) Fail(code int, format string, args ...any) {
 	remark := format
 	if len(args) > 0 {
 		remark = fmt.Sprintf(format, args...)
 	}
-	c.answer(code, remark, nil, nil)
+	c.respond(code, remark, nil, nil)
 }
 
-// Refuse is Fail with fields.
-func (c *Call) Refuse(code int, reason string, fields ...Field) { c.answer(code, reason, nil, fields) }
+// Reject responds with an error code, a remark and header fields.
+func (c *Call) Refuse(code int, reason string, fields ...Field) { c.respond(code, reason, nil, fields) }
 
-// OK answers with success.
-func (c *Call) OK(body []byte, fields ...Field) { c.answer(0, "", body, fields) }
+// OK responds with success.
+func (c *Call) OK(body []byte, fields ...Field) { c.respond(0, "", body, fields) }
 
-// JSON answers with success and v as the body.
+// JSON responds with success and v as a JSON body.
 func (c *Call) JSON(v any, fields ...Field) {
 	body, err := json.Marshal(v)
 	if err != nil {
-		c.Fail(1, "the answer could not be encoded: %v", err)
+		c.Fail(1, "cannot encode response: %v", err)
 		return
 	}
 	if limit := wire.FrameMax - wire.HeaderMax; len(body) > limit {
-		c.Fail(1, "the answer has %d bytes, the limit is %d", len(body), limit)
+		c.Fail(1, "response of %d bytes exceeds the limit of %d", len(body), limit)
 		return
 	}
 	c.OK(body, fields...)
 }
 
-// Answer gives a code that is neither plain success nor a bare failure.
+// Respond sends a response with any code, remark, body and fields.
 func (c *Call) Answer(code int, remark string, body []byte, fields ...Field) {
-	c.answer(code, remark, body, fields)
+	c.respond(code, remark, body, fields)
 }
 
-// Took is how long ago the request was read.
+// Took returns the time since the Call was created.
 func (c *Call) Took() time.Duration { return time.Since(c.started) }
 
-func (c *Call) answer(code int, remark string, body []byte, fields []Field) {
+func (c *Call) respond(code int, remark string, body []byte, fields []Field) {
 	if c.Conn == nil {
 		return
 	}
-	c.Conn.s.answered(c.Code, int32(code), time.Since(c.started), false, 1)
+	c.Conn.s.recordResponses(c.Code, int32(code), time.Since(c.started), false, 1)
 	if c.Oneway {
 		return
 	}
@@ -90,17 +91,18 @@ func (c *Call) answer(code int, remark string, body []byte, fields []Field) {
 	})
 }
 
-// Answered counts a request that was answered with Reply or Delivery instead of through a Call.
+// RecordResponse reports to Options.OnResponse a response that was written with Reply or Delivery
+// rather than through a Call.
 func (c *Conn) Answered(code, response int32, took time.Duration, held bool) {
-	c.s.answered(code, response, took, held, 1)
+	c.s.recordResponses(code, response, took, held, 1)
 }
 
-// AnsweredAll is Answered for n requests that were not held.
+// RecordResponses is like RecordResponse for n requests that were not long polls.
 func (c *Conn) AnsweredAll(code, response int32, took time.Duration, n int) {
-	c.s.answered(code, response, took, false, n)
+	c.s.recordResponses(code, response, took, false, n)
 }
 
-func (s *Server) answered(code, response int32, took time.Duration, held bool, n int) {
+func (s *Server) recordResponses(code, response int32, took time.Duration, held bool, n int) {
 	if f := s.opts.Answered; f != nil {
 		f(code, response, took.Microseconds(), held, n)
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// Client asks one server, one request at a time by Do, or many by Start; it dials when it must. Not safe for concurrent
-// use.
+// A Client sends requests to one server, either one at a time with Do or pipelined with Start and
+// Next. It connects on demand. It is not safe for concurrent use.
 type Client struct {
 	Addr    string
-	Timeout time.Duration // of one request with its dialling
-	As      wire.Identity // who asks; nil: nobody in particular
-	TLS     *tls.Config   // nil: without
+	Timeout time.Duration // per request, including the time to connect
+	As      wire.Identity // signs requests; if nil, they are unsigned
+	TLS     *tls.Config   // nil for plaintext
 
 	conn   net.Conn
 	opaque int32
@@ -25,8 +25,8 @@ type Client struct {
 	buf    []byte
 }
 
-// Do sends a request and waits for its answer, which is good until the next Do. A failed connection is dialled again at
-// the next call.
+// Do sends a request and waits for the response, which is valid until the next call. After an
+// error, the next call reconnects.
 func (c *Client) Do(code int32, fields []Field, body []byte) (*wire.Frame, error) {
 	f, err := c.do(code, fields, body)
 	if err != nil {
@@ -51,8 +51,8 @@ func (c *Client) do(code int32, fields []Field, body []byte) (*wire.Frame, error
 	}
 }
 
-// Start sends a request whose answer Next gives. Answers may come in another order than their requests; their number
-// tells them apart.
+// Start sends a request without waiting for its response, which Next returns. Responses may arrive
+// out of order; match them by the returned opaque.
 func (c *Client) Start(code int32, fields []Field, body []byte) (opaque int32, err error) {
 	opaque, err = c.write(code, fields, body)
 	if err != nil {
@@ -62,8 +62,9 @@ func (c *Client) Start(code int32, fields []Field, body []byte) (opaque int32, e
 	return opaque, nil
 }
 
-// Next waits for the next answer to what Start sent, no longer than Timeout after the newest request. It is good until
-// the next call. After an error the other answers do not come either.
+// Next returns the next response to a request sent with Start. It waits until Timeout after the
+// latest request. The response is valid until the next call. After an error, all outstanding
+// responses are lost.
 func (c *Client) Next() (*wire.Frame, error) {
 	err := net.ErrClosed
 	if c.conn != nil {
@@ -74,12 +75,13 @@ func (c *Client) Next() (*wire.Frame, error) {
 	}
 	if err != nil {
 		c.Close()
-		return nil, fmt.Errorf("no answer from %s: %w", c.Addr, err)
+		return nil, fmt.Errorf("no response from %s: %w", c.Addr, err)
 	}
 	return &c.frame, nil
 }
 
-// Connect dials, if there is no connection: who wants to know whether a request was sent at all does it before.
+// Connect connects to the server unless there is already a connection. Call it first to tell a
+// failure to connect from a request whose outcome is unknown.
 func (c *Client) Connect() error {
 	if c.conn != nil {
 		return nil
@@ -109,7 +111,7 @@ func (c *Client) write(code int32, fields []Field, body []byte) (opaque int32, e
 	return c.opaque, err
 }
 
-// signed are the fields with those that say who asks.
+// signed returns fields with the client's authentication fields appended.
 func (c *Client) signed(code int32, fields []Field, body []byte) []Field {
 	if c.As == nil {
 		return fields
@@ -141,7 +143,7 @@ func (c *Client) read() error {
 	return c.frame.Decode(c.buf)
 }
 
-// Close ends the connection, if there is one.
+// Close closes the connection, if there is one.
 func (c *Client) Close() {
 	if c.conn != nil {
 		c.conn.Close()

@@ -16,29 +16,30 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Conn is one connection.
+// A Conn is one client connection.
 type Conn struct {
 	Addr netip.AddrPort
-	Data any // the handler's
+	Data any // for use by the Handler
 
 	s    *Server
 	conn net.Conn        // the socket
-	raw  syscall.RawConn // nil: answers are only written by the writer
+	raw  syscall.RawConn // for non-blocking writes; if nil, only the write goroutine writes
 
-	stream net.Conn // what is read and written: conn, or TLS over it; changed by the reader, with mu
+	stream net.Conn // conn, or TLS on top of it; the reader sets it with mu held
 
 	mu      sync.Mutex
-	cond    sync.Cond // out has something, or room, or the connection ended
+	cond    sync.Cond // signaled when out grows or drains, or the connection ends
 	out     []byte
 	spare   []byte
 	ended   bool
 	writing bool
-	stopped bool        // the reader has seen the shutdown: it holds no request, and takes none
-	corked  bool        // the reader is at work and will write what it answered itself
-	held    int         // bytes of answers that wait or are being written
-	full    atomic.Bool // so much waits that the connection is not read
+	stopped bool        // the reader has seen the shutdown and handles no more requests
+	corked  bool        // the reader is handling frames and will flush afterward
+	held    int         // bytes of responses that are pending or being written
+	full    atomic.Bool // too much output is pending, so reading must pause
 
-	// direct is the write that writeNow makes; with mu. Its function is made once, not for each answer.
+	// direct holds the arguments and result of writeNow's write, and is guarded by mu. Its function
+	// is bound once, to avoid an allocation per response.
 	direct struct {
 		write func(fd uintptr) bool
 		body  []byte
@@ -46,15 +47,16 @@ type Conn struct {
 		n     int
 	}
 
-	owed atomic.Int64 // requests that others will answer
+	inFlight atomic.Int64 // requests that will get their response asynchronously
 
-	reserved int64 // of the inbound budget
+	reserved int64 // bytes of the MaxInbound budget held by this connection
 	deadline time.Time
 }
 
-// Delivery is Reply for answers before whose write Options.BeforeWrite must have been called. It is called here, by who
-// has the answer and outside the connection's lock: others, who only reply, never wait for it. tail is empty, or the
-// end of body as it lies in a file: the socket may take it from there.
+// Delivery is like ReplyWith for a response that delivers messages. It first calls
+// Options.BeforeWrite, on the caller's goroutine and without the connection's lock, so that other
+// responses never wait for it. If tail is not empty, it locates the end of body in a file, from
+// where it can be sent without copying.
 func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte, tail vfs.Extent) bool {
 	if c.s.opts.BeforeWrite != nil {
 		c.s.opts.BeforeWrite()
@@ -62,20 +64,22 @@ func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte, tail vfs.Extent)
 	return c.reply(f, body, tail, false)
 }
 
-// Reply appends an answer: f appends whole frames to its argument. It never blocks; false: the connection is gone.
+// Reply sends a response: f appends complete frames to dst. Reply never blocks, and returns false
+// if the connection is closed.
 func (c *Conn) Reply(f func(dst []byte) []byte) bool { return c.ReplyWith(f, nil) }
 
-// ReplyWith is Reply with a last frame whose body f leaves out. A large body is written at once from where it lies,
-// also while the reader is at work: copying it costs more than a write of its own. The caller may reuse it afterwards.
+// ReplyWith is like Reply, but the body of the last frame is passed separately. A large body is
+// written immediately from the caller's buffer, even while the connection is corked, because
+// copying it costs more than an extra write. The caller may reuse body after the call.
 func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
 	return c.reply(f, body, vfs.Extent{}, false)
 }
 
-// Queue is Reply for answers that others may follow at once, so that one write takes them all. The caller must call
-// Flush soon: until then the connection's other answers may wait, too.
+// Queue is like Reply, but does not write yet, so that several responses can share one write. The
+// caller must call Flush soon, because the connection's other responses may be held up until then.
 func (c *Conn) Queue(f func(dst []byte) []byte) bool { return c.reply(f, nil, vfs.Extent{}, true) }
 
-// Flush writes the answers that wait. It never blocks.
+// Flush writes the pending responses. It never blocks.
 func (c *Conn) Flush() {
 	c.mu.Lock()
 	c.flushLocked()
@@ -97,39 +101,39 @@ func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent, qu
 	first, before := len(c.out) == 0, len(c.out)
 	c.out = f(c.out)
 	c.hold(len(c.out) - before + len(body))
-	if first && !queued && !c.writing && (!c.corked || c.raw != nil && len(body) >= apartMin) {
+	if first && !queued && !c.writing && (!c.corked || c.raw != nil && len(body) >= minZeroCopyBody) {
 		c.writeNow(body, tail)
 	} else {
 		c.out = append(c.out, body...)
 	}
 	over := len(c.out) > OutboundEnd
-	if c.tooMuch() {
+	if c.backlogged() {
 		c.full.Store(true)
 	}
 	c.ended = over
 	c.mu.Unlock()
 	if over {
 		c.s.stats.OverBudget.Add(1)
-		c.s.complain("connection closed: its answers are not read", "peer", c.Addr, "limit", OutboundEnd)
+		c.s.warn("connection closed: the client is not reading its responses", "peer", c.Addr, "limit", OutboundEnd)
 		c.End()
 	}
 	return !over
 }
 
-// hold counts bytes that wait, and with a negative number what was written. mu is held.
+// hold adds n to the count of pending output bytes; n is negative after a write. mu must be held.
 func (c *Conn) hold(n int) {
-	n = max(n, -c.held) // a connection that is gone holds nothing
+	n = max(n, -c.held) // finish may already have released everything
 	c.held += n
 	c.s.stats.Outbound.Add(int64(n))
 }
 
-// tooMuch says that the connection must not ask for more: because of what it does not read itself, or because all
-// connections together do not read and this one has its share of it. mu is held.
-func (c *Conn) tooMuch() bool {
+// backlogged reports whether reading must pause, either because this connection has too much pending
+// output, or because all connections together do and this one exceeds its share. mu must be held.
+func (c *Conn) backlogged() bool {
 	return len(c.out) > OutboundMax || c.held > outboundShare && c.s.stats.Outbound.Load() > OutboundAll
 }
 
-// cork makes answers wait until uncork, so that all that one read brought is answered with one write.
+// cork holds back responses until uncork, so that the responses to one read are sent in one write.
 func (c *Conn) cork() {
 	c.mu.Lock()
 	c.corked = true
@@ -143,17 +147,18 @@ func (c *Conn) uncork() {
 	c.mu.Unlock()
 }
 
-// writeNow writes what waits, and body behind it, without blocking, which saves waking the writer; the writer does what
-// the socket does not take. mu is held, the writer waits.
+// writeNow writes the pending output followed by body without blocking, which avoids waking the
+// write goroutine. That goroutine writes whatever the socket does not accept. mu must be held, and
+// the write goroutine must be idle.
 func (c *Conn) writeNow(body []byte, tail vfs.Extent) {
-	if c.raw == nil || len(c.out)+len(body) > directMax {
+	if c.raw == nil || len(c.out)+len(body) > maxDirectWrite {
 		c.out = append(c.out, body...)
 		c.cond.Broadcast()
 		return
 	}
 	d := &c.direct
 	d.body, d.tail, d.n = body, tail, 0
-	_ = c.raw.Write(d.write) // the writer meets the error, or waits for room
+	_ = c.raw.Write(d.write) // on failure, the write goroutine sees the same error or waits
 	n := d.n
 	d.body, d.tail = nil, vfs.Extent{}
 	c.s.stats.Writes.Add(1)
@@ -165,12 +170,12 @@ func (c *Conn) writeNow(body []byte, tail vfs.Extent) {
 		c.cond.Broadcast()
 		return
 	}
-	if cap(c.out) > keepOut {
+	if cap(c.out) > maxRetainedOut {
 		c.out = nil
 	}
 }
 
-// writeDirect is direct.write.
+// writeDirect makes one non-blocking write. It is stored in direct.write.
 func (c *Conn) writeDirect(fd uintptr) bool {
 	d := &c.direct
 	if d.tail.Len() == 0 {
@@ -185,19 +190,20 @@ func (c *Conn) writeDirect(fd uintptr) bool {
 	return true
 }
 
-// Owe counts requests that will be answered after Frame returned, so that a shutdown waits for them; who has answered
-// them takes them back with -n.
-func (c *Conn) Owe(n int) { c.owed.Add(int64(n)) }
+// AddPending counts n requests that will get their response after Frame has returned, so that
+// Shutdown waits for them. Call it with -n after responding.
+func (c *Conn) Owe(n int) { c.inFlight.Add(int64(n)) }
 
-// pending says that ending the connection may lose an answer. A reader that has not stopped may hold a request that
-// nothing counts yet.
+// pending reports whether closing the connection could lose a response. That includes the time before the
+// reader has stopped, because it may be handling a request that has not been counted yet.
 func (c *Conn) pending() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.ended && (!c.stopped || c.owed.Load() > 0 || len(c.out) > 0 || c.writing)
+	return !c.ended && (!c.stopped || c.inFlight.Load() > 0 || len(c.out) > 0 || c.writing)
 }
 
-// stopReading keeps a connection that is not read any more until Shutdown ends it, or a write fails.
+// stopReading blocks the reader, which keeps the connection open, until Shutdown closes it or a
+// write fails.
 func (c *Conn) stopReading() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -216,7 +222,7 @@ func (c *Conn) End() {
 	c.conn.Close()
 }
 
-// write sends what was answered, all that waits with one write.
+// write is the write goroutine. It sends all pending output in one write at a time.
 func (c *Conn) write() {
 	defer c.s.wg.Done()
 	for {
@@ -232,7 +238,7 @@ func (c *Conn) write() {
 		b := c.out
 		c.out, c.spare, c.writing = c.spare[:0], nil, true
 		stream := c.stream
-		c.cond.Broadcast() // a reader may wait for room
+		c.cond.Broadcast() // the reader may be waiting for out to drain
 		c.mu.Unlock()
 		if !c.send(stream, b) {
 			c.End()
@@ -240,8 +246,8 @@ func (c *Conn) write() {
 		}
 		c.mu.Lock()
 		c.hold(-len(b))
-		c.cond.Broadcast() // a reader may wait for that, too
-		if cap(b) <= keepOut {
+		c.cond.Broadcast() // the reader may be waiting for held to drop
+		if cap(b) <= maxRetainedOut {
 			c.spare = b[:0]
 		}
 		c.mu.Unlock()
@@ -256,30 +262,32 @@ func (c *Conn) send(stream net.Conn, b []byte) bool {
 	return err == nil
 }
 
-// read takes frames until the connection ends.
+// read is the read goroutine. It handles frames until the connection ends.
 func (c *Conn) read() {
 	defer c.s.wg.Done()
 	defer c.finish()
 	c.s.opts.Handler.Open(c)
 	var (
 		f     wire.Frame
-		buf   = make([]byte, firstBytes)
+		buf   = make([]byte, initialReadBytes)
 		n     int
-		since time.Time // when the unfinished frame began
+		since time.Time // when the first bytes of an incomplete frame arrived
 		begun bool
 	)
-	for c.room() {
-		if err := c.expect(since); err != nil {
+	for c.waitForOutput() {
+		if err := c.setDeadline(since); err != nil {
 			return
 		}
-		if c.s.draining.Load() { // after expect, which may undo the deadline that Shutdown sets to wake the reader
+		// Check this after setDeadline, which may overwrite the deadline that Shutdown sets to wake
+		// the reader.
+		if c.s.draining.Load() {
 			c.stopReading()
 			return
 		}
 		m, err := c.stream.Read(buf[n:])
 		if m > 0 && !begun {
 			begun = true
-			m, err = c.begin(buf, m, err)
+			m, err = c.detectTLS(buf, m, err)
 			if err != nil {
 				return
 			}
@@ -298,20 +306,20 @@ func (c *Conn) read() {
 		rest, need, err := c.frames(&f, buf[:n])
 		if err != nil {
 			c.s.stats.Malformed.Add(1)
-			c.s.complain("connection closed", "peer", c.Addr, "err", err)
+			c.s.warn("connection closed", "peer", c.Addr, "err", err)
 			return
 		}
-		unfinished := len(rest) == n && !since.IsZero() // nothing was finished: the frame's time goes on
+		unfinished := len(rest) == n && !since.IsZero() // still the same frame, so its timeout keeps running
 		switch {
 		case len(rest) == 0:
 			since = time.Time{}
 		case !unfinished:
 			since = time.Now()
 		}
-		buf, n = c.keep(buf, rest, need)
+		buf, n = c.compact(buf, rest, need)
 		if buf == nil {
 			c.s.stats.OverBudget.Add(1)
-			c.s.complain("connection closed: unfinished frames of all connections exceed the budget", "peer", c.Addr,
+			c.s.warn("connection closed: incomplete frames of all connections exceed the memory limit", "peer", c.Addr,
 				"limit", InboundMax)
 			return
 		}
@@ -321,7 +329,8 @@ func (c *Conn) read() {
 	}
 }
 
-// frames handles the whole frames of b.
+// frames handles the complete frames in b. It returns the remaining bytes, and the total size of
+// the next frame if that is known.
 func (c *Conn) frames(f *wire.Frame, b []byte) (rest []byte, need int, err error) {
 	c.cork()
 	defer c.uncork()
@@ -345,28 +354,31 @@ func (c *Conn) frames(f *wire.Frame, b []byte) (rest []byte, need int, err error
 		}
 		c.endRun(handled)
 		handled = 0
-		if !c.drained() {
+		if !c.pauseForOutput() {
 			return nil, 0, nil
 		}
 	}
 }
 
-// endRun ends a run of frames.
+// endRun counts a run of handled frames and flushes the Handler.
 func (c *Conn) endRun(frames int64) {
 	c.s.stats.Frames.Add(frames)
 	c.s.opts.Handler.Flush(c)
 }
 
-// drained waits amid the frames of one read until there is room for answers again; false: the connection has ended.
-func (c *Conn) drained() bool {
+// pauseForOutput flushes and waits, between two frames of one read, until the pending output has
+// drained. It returns false if the connection has ended.
+func (c *Conn) pauseForOutput() bool {
 	c.uncork()
-	ok := c.room()
+	ok := c.waitForOutput()
 	c.cork()
 	return ok
 }
 
-// keep moves an unfinished frame to the front. The buffer grows only as bytes arrive, and only within the budget.
-func (c *Conn) keep(buf, rest []byte, need int) ([]byte, int) {
+// compact moves rest, an incomplete frame, to the front of the buffer, and returns the buffer and
+// the length of rest. The buffer grows only as bytes arrive. The result is nil if growing it would
+// exceed MaxInbound.
+func (c *Conn) compact(buf, rest []byte, need int) ([]byte, int) {
 	if len(rest) == 0 && len(buf) > readBytes {
 		c.reserve(0)
 		return make([]byte, readBytes), 0
@@ -388,7 +400,8 @@ func (c *Conn) keep(buf, rest []byte, need int) ([]byte, int) {
 	return bigger, copy(bigger, rest)
 }
 
-// reserve sets how much of the inbound budget the connection holds.
+// reserve sets the connection's share of the MaxInbound budget to n bytes, and reports whether that
+// was possible.
 func (c *Conn) reserve(n int64) bool {
 	if c.s.stats.Inbound.Add(n-c.reserved) > InboundMax && n > c.reserved {
 		c.s.stats.Inbound.Add(c.reserved - n)
@@ -398,9 +411,9 @@ func (c *Conn) reserve(n int64) bool {
 	return true
 }
 
-// expect sets the read deadline: a started frame has FrameTimeout, a silent connection IdleTimeout. Setting it costs,
-// so it is moved only when it is more than a second off.
-func (c *Conn) expect(since time.Time) error {
+// setDeadline sets the read deadline: FrameTimeout after the start of an incomplete frame, or else
+// IdleTimeout from now. Changing a deadline is costly, so differences of less than a second are ignored.
+func (c *Conn) setDeadline(since time.Time) error {
 	want := time.Now().Add(c.s.opts.IdleTimeout)
 	if !since.IsZero() {
 		want = since.Add(c.s.opts.FrameTimeout)
@@ -415,8 +428,9 @@ func (c *Conn) expect(since time.Time) error {
 func (c *Conn) readEnded(err error, unfinished bool) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		c.s.stats.TimedOut.Add(1)
-		if unfinished { // an idle client is no news; it dials again when it has something to say
-			c.s.complain("connection closed: a frame was not finished in time", "peer", c.Addr,
+		// Idle timeouts are not logged. They are normal, and the client reconnects when it needs to.
+		if unfinished {
+			c.s.warn("connection closed: timed out waiting for the rest of a frame", "peer", c.Addr,
 				"limit", c.s.opts.FrameTimeout)
 		}
 		return
@@ -426,11 +440,11 @@ func (c *Conn) readEnded(err error, unfinished bool) {
 	}
 }
 
-// room waits while too many answers wait to be read by the peer.
-func (c *Conn) room() bool {
+// waitForOutput blocks while too much output is pending. It returns false if the connection has ended.
+func (c *Conn) waitForOutput() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.tooMuch() && !c.ended {
+	for c.backlogged() && !c.ended {
 		c.s.stats.Stalled.Add(1)
 		c.cond.Wait()
 	}
@@ -444,6 +458,6 @@ func (c *Conn) finish() {
 	c.hold(-c.held)
 	c.mu.Unlock()
 	c.reserve(0)
-	c.s.gone(c)
+	c.s.removeConn(c)
 	c.s.opts.Handler.Close(c)
 }

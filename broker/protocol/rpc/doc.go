@@ -1,12 +1,12 @@
-// Package rpc serves RocketMQ frames on a port: connections, limits, one reader and one writer goroutine each. What a
-// frame means is the Handler's.
+// Package rpc is the transport for RocketMQ's remoting protocol. It accepts connections, splits
+// their input into frames, enforces limits and writes responses. A Handler interprets the frames.
 //
-// Words: the reader hands over all complete frames of one read, then calls Flush; the writer sends everything that was
-// answered meanwhile with one write.
+// Each connection has a read goroutine and a write goroutine. The reader passes all complete frames
+// from one read to the Handler and then calls Flush. The responses that were produced in the
+// meantime are sent in one write.
 //
-// Invariants: a malformed frame, a frame that is not whole after FrameTimeout, a silent connection and a connection
-// over the byte budget are closed, counted, and logged at a bounded rate; nothing is allocated because a peer announced
-// a length. A connection whose answers are not read stops being read.
-//
-// Goroutines: one accepting, two per connection.
+// A connection is closed if it sends a malformed frame, leaves a frame incomplete for FrameTimeout, stays
+// idle for IdleTimeout, or exceeds a memory budget. These cases are counted, and all but idleness are
+// logged at a limited rate. Memory is allocated as bytes arrive, never for a length that the peer merely
+// announces. The server stops reading from a client that does not read its responses.
 package rpc

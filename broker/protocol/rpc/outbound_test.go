@@ -10,19 +10,19 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-const bigAnswer = 8 << 20
+const bigResponse = 8 << 20
 
 // zeros backs all big responses. It is never written.
-var zeros [OutboundEnd + 2*bigAnswer]byte
+var zeros [OutboundEnd + 2*bigResponse]byte
 
-// appendBig appends bigAnswer zero bytes to dst, which holds only zeros. It avoids copying: under the race detector,
-// growing buffers of this size can take longer than the server's write timeout.
+// appendBig appends bigResponse zero bytes to dst, which holds only zeros. It avoids copying: under
+// the race detector, growing buffers of this size can take longer than the server's write timeout.
 func appendBig(dst []byte) []byte {
-	n := len(dst) + bigAnswer
+	n := len(dst) + bigResponse
 	return zeros[:n:n]
 }
 
-// big answers each frame with much, and keeps the connection so that a test may answer, too.
+// big responds to each frame with bigResponse bytes, and passes each connection to the test.
 type big struct{ conns chan *Conn }
 
 func (b big) Open(c *Conn) { b.conns <- c }
@@ -48,9 +48,9 @@ func eventually(t *testing.T, what string, done func() bool) {
 	}
 }
 
-// A peer that asks and does not read holds OutboundMax and one answer, also when all its requests came with one read;
-// what is answered later than it was asked ends it at twice as much.
-func TestAnswersThatWaitAreBounded(t *testing.T) {
+// A peer that does not read its responses holds at most OutboundPause plus one response, even if all its
+// requests arrive in one read. Asynchronous responses close the connection at OutboundClose.
+func TestOutboundLimit(t *testing.T) {
 	h := big{make(chan *Conn, 1)}
 	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: h, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -66,17 +66,17 @@ func TestAnswersThatWaitAreBounded(t *testing.T) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		most = max(most, len(c.out))
-		return c.ended || c.writing && c.tooMuch() && s.Stats().Stalled.Load() > 0
+		return c.ended || c.writing && c.backlogged() && s.Stats().Stalled.Load() > 0
 	})
 	most = max(most, c.waiting())
-	if most > OutboundMax+bigAnswer || most < OutboundMax {
+	if most > OutboundMax+bigResponse || most < OutboundMax {
 		t.Errorf("%d bytes waited, the limit is %d", most, OutboundMax)
 	}
-	for range 40 { // long polls that end all at once
+	for range 40 { // simulate many long polls that complete at once
 		c.Reply(appendBig)
 		most = max(most, c.waiting())
 	}
-	if most > 2*OutboundMax+bigAnswer {
+	if most > 2*OutboundMax+bigResponse {
 		t.Errorf("%d bytes waited", most)
 	}
 	eventually(t, "the connection is closed", func() bool { return s.Stats().Conns.Load() == 0 })
@@ -85,9 +85,9 @@ func TestAnswersThatWaitAreBounded(t *testing.T) {
 	}
 }
 
-// Many peers that ask and do not read hold OutboundAll together, and a share and an answer each; when they go, nothing
-// is held.
-func TestAnswersOfAllConnectionsAreBounded(t *testing.T) {
+// Peers that do not read hold at most MaxOutboundTotal together, plus one share and one response
+// each. The memory is released when they disconnect.
+func TestTotalOutboundLimit(t *testing.T) {
 	const peers = 12
 	h := big{make(chan *Conn, peers)}
 	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: h, Log: slog.New(slog.DiscardHandler)})
@@ -112,13 +112,13 @@ func TestAnswersOfAllConnectionsAreBounded(t *testing.T) {
 		blocked := true
 		for _, c := range conns {
 			c.mu.Lock()
-			blocked = blocked && (c.ended || c.writing && c.tooMuch())
+			blocked = blocked && (c.ended || c.writing && c.backlogged())
 			c.mu.Unlock()
 		}
 		most = max(most, s.Stats().Outbound.Load())
 		return blocked && s.Stats().Stalled.Load() >= peers
 	})
-	if limit := int64(OutboundAll + peers*(outboundShare+bigAnswer)); most > limit || most < OutboundAll {
+	if limit := int64(OutboundAll + peers*(outboundShare+bigResponse)); most > limit || most < OutboundAll {
 		t.Errorf("%d bytes waited, the limit is %d", most, limit)
 	}
 	for _, peer := range deaf {
@@ -131,7 +131,7 @@ func TestAnswersOfAllConnectionsAreBounded(t *testing.T) {
 	}
 }
 
-// A connection that says little costs little: twenty thousand may be open.
+// An idle connection uses little memory, because there may be 20,000 of them.
 func TestIdleConnectionsAreSmall(t *testing.T) {
 	s, e := serve(t)
 	const conns = 90
@@ -148,17 +148,17 @@ func TestIdleConnectionsAreSmall(t *testing.T) {
 		if _, err := c.Write(frame([]byte("x"))); err != nil {
 			t.Fatal(err)
 		}
-		answer(t, c)
+		readResponse(t, c)
 	}
 	if each := (heap() - before) / conns; each > 24<<10 {
 		t.Fatalf("%d bytes for each connection", each)
 	}
 }
 
-// Small answers are written by Flush itself, large ones by the connection's writer. An answer behind them keeps its
-// place.
-func TestQueuedAnswersLeaveWithFlush(t *testing.T) {
-	for _, size := range []int{10, directMax} {
+// Flush writes small responses itself and leaves large ones to the write goroutine. Either way,
+// their order is preserved.
+func TestQueueAndFlush(t *testing.T) {
+	for _, size := range []int{10, maxDirectWrite} {
 		h := big{make(chan *Conn, 1)}
 		s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: h, Log: slog.New(slog.DiscardHandler)})
 		if err != nil {
@@ -171,7 +171,7 @@ func TestQueuedAnswersLeaveWithFlush(t *testing.T) {
 		}
 		c.Flush()
 		for i := range 3 {
-			if body := answer(t, peer).Body; !bytes.Equal(body, bytes.Repeat([]byte{byte(i)}, size)) {
+			if body := readResponse(t, peer).Body; !bytes.Equal(body, bytes.Repeat([]byte{byte(i)}, size)) {
 				t.Fatalf("answer %d of %d bytes begins with %v", i, size, body[:1])
 			}
 		}

@@ -2,7 +2,8 @@ package rpc
 
 import "time"
 
-// Repeat calls f every d on a goroutine of its own; stop ends it and waits for a call that runs.
+// Repeat calls f every d on a new goroutine. The returned stop function ends the loop and waits for
+// any running call to return.
 func Repeat(d time.Duration, f func(now time.Time)) (stop func()) {
 	quit, ended := make(chan struct{}), make(chan struct{})
 	go func() {

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// echo answers every frame with its own body.
+// echo responds to every frame with the frame's own body.
 type echo struct{ opened, closed chan struct{} }
 
 func (e echo) Open(*Conn)  { e.opened <- struct{}{} }
@@ -50,7 +50,7 @@ func frame(body []byte) []byte {
 	return append(w.End(len(body)), body...)
 }
 
-// TestFramesInAnyPieces: frames come whole however they are cut, also one of several megabytes.
+// Frames are reassembled however they are split, including one of several megabytes.
 func TestFramesInAnyPieces(t *testing.T) {
 	s, _ := serve(t)
 	c := dial(t, s)
@@ -67,14 +67,14 @@ func TestFramesInAnyPieces(t *testing.T) {
 			}
 		}()
 		for _, want := range []int{size, 6} {
-			if got := len(answer(t, c).Body); got != want {
-				t.Fatalf("answer of %d bytes, expected %d", got, want)
+			if got := len(readResponse(t, c).Body); got != want {
+				t.Fatalf("response of %d bytes, expected %d", got, want)
 			}
 		}
 	}
 }
 
-func answer(t *testing.T, c net.Conn) *wire.Frame {
+func readResponse(t *testing.T, c net.Conn) *wire.Frame {
 	t.Helper()
 	head := make([]byte, 4)
 	if _, err := io.ReadFull(c, head); err != nil {
@@ -103,14 +103,14 @@ func TestGarbageClosesOnlyItsConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := bad.Read(make([]byte, 1)); err == nil {
-			t.Fatalf("%q was answered", garbage)
+			t.Fatalf("%q got a response", garbage)
 		}
 		<-e.closed
 	}
 	if _, err := good.Write(frame([]byte("x"))); err != nil {
 		t.Fatal(err)
 	}
-	if got := string(answer(t, good).Body); got != "x" {
+	if got := string(readResponse(t, good).Body); got != "x" {
 		t.Fatal(got)
 	}
 	if n := s.Stats().Malformed.Load(); n != 4 {
@@ -118,7 +118,7 @@ func TestGarbageClosesOnlyItsConnection(t *testing.T) {
 	}
 }
 
-// TestAnnouncedLengthTakesNoMemory: memory is taken as bytes arrive, not as they are announced.
+// Memory is allocated as bytes arrive, not when a length is announced.
 func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 	s, e := serve(t)
 	for range 50 {
@@ -129,12 +129,11 @@ func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 		}
 	}
 	if n := s.Stats().Inbound.Load(); n != 0 {
-		t.Fatalf("%d bytes are reserved for what was announced only", n)
+		t.Fatalf("%d bytes are reserved for lengths that were only announced", n)
 	}
 }
 
-// TestSlowFramesAndSilenceEnd: a frame that trickles in, half a header, and a silent connection are closed at their
-// deadlines; what they hold until then is small.
+// Connections with a trickling frame, a partial header or no data are closed at their deadlines.
 func TestSlowFramesAndSilenceEnd(t *testing.T) {
 	t.Parallel()
 	e := echo{make(chan struct{}, 100), make(chan struct{}, 100)}
@@ -164,7 +163,7 @@ func TestSlowFramesAndSilenceEnd(t *testing.T) {
 		select {
 		case <-e.closed:
 		case <-time.After(15 * time.Second):
-			t.Fatal("a connection that does not get on is kept")
+			t.Fatal("a stalled connection was not closed")
 		}
 	}
 	if n := s.Stats().TimedOut.Load(); n != 3 {

@@ -19,92 +19,94 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// Limits (perf-reliability.md 13.3).
+// Timeouts and limits. Sizes are in bytes.
 const (
-	IdleTimeout   = 120 * time.Second
-	FrameTimeout  = 30 * time.Second
-	complainEvery = time.Second // of one kind
-	WriteTimeout  = 30 * time.Second
-	ConnsMax      = 20_000
-	InboundMax    = 256 << 20 // bytes of unfinished frames of all connections
-	OutboundMax   = 64 << 20  // answers of one connection that wait; then it is not read
-	OutboundEnd   = 128 << 20 // then it is ended: what it had asked for before goes on being answered
-	// answers of all connections that wait; then those that have more than their share are not read
-	OutboundAll   = 256 << 20
-	firstBytes    = 4 << 10 // of a connection's buffer until a read fills it
-	readBytes     = 64 << 10
-	keepOut       = 1 << 20
-	outboundShare = directMax // not less: only the writer wakes a reader that waits for room
-	directMax     = 1 << 20   // answers that are tried to be written without the writer
-	apartMin      = 8 << 10   // bodies that are written from where they lie
+	IdleTimeout  = 120 * time.Second
+	FrameTimeout = 30 * time.Second
+	warnInterval = time.Second // between warnings of the same kind
+	WriteTimeout = 30 * time.Second
+	ConnsMax     = 20_000
+	InboundMax   = 256 << 20 // incomplete frames, across all connections
+	OutboundMax  = 64 << 20  // pending output at which reading from a connection pauses
+	OutboundEnd  = 128 << 20 // pending output at which a connection is closed
+	// MaxOutboundTotal limits the pending output of all connections. Beyond it, reading pauses on
+	// each connection that has more than outboundShare.
+	OutboundAll      = 256 << 20
+	initialReadBytes = 4 << 10 // initial read buffer; it grows to readBytes once a read fills it
+	readBytes        = 64 << 10
+	maxRetainedOut   = 1 << 20
+	outboundShare    = maxDirectWrite // must not be less, because only the writer wakes a paused reader
+	maxDirectWrite   = 1 << 20        // largest output that is written without the write goroutine
+	minZeroCopyBody  = 8 << 10        // smallest body that is written without being copied
 )
 
-// Handler gives frames their meaning. Its methods are called by the connection's reading goroutine.
+// A Handler processes the frames of a Server's connections. Its methods are called on the
+// connection's read goroutine.
 type Handler interface {
 	Open(c *Conn)
-	// Frame handles one frame; it and its slices are gone when Frame returns.
+	// Frame handles one frame. The frame and its slices are only valid until Frame returns.
 	Frame(c *Conn, f *wire.Frame)
-	// Flush is called when all frames of one read were handled.
+	// Flush is called after all frames from one read have been handled.
 	Flush(c *Conn)
 	Close(c *Conn)
 }
 
-// Options of a server.
+// Options configures a Server.
 type Options struct {
-	Name   string // for the log
+	Name   string // prefix for log messages
 	Listen string
-	// Also is a second address of the same port; "": none. That it cannot be opened is logged, and keeps nobody from
-	// starting.
+	// Also is an optional second address to listen on. A failure to open it is only logged.
 	Also    string
 	Handler Handler
 	Log     *slog.Logger
-	// FrameTimeout and IdleTimeout are the constants when they are 0.
+	// FrameTimeout and IdleTimeout default to the constants of the same names.
 	FrameTimeout, IdleTimeout time.Duration
-	// TLS is for peers that begin with a handshake, as RocketMQ's port takes both; nil: they are refused. TLSOnly
-	// refuses the others.
+	// TLS is used for clients that start a TLS handshake; as in RocketMQ, one port accepts both TLS
+	// and plaintext. If it is nil, such clients are rejected. TLSOnly rejects plaintext clients.
 	TLS     *tls.Config
 	TLSOnly bool
-	// Nodes says that an address is another node's, which may do without TLS all the same: nodes are changed one after
-	// the other. nil: none is.
+	// Nodes, if not nil, reports whether an address belongs to another node. Nodes are exempt from
+	// TLSOnly, so that TLS can be enabled with a rolling restart.
 	Nodes func(netip.Addr) bool
-	// BeforeWrite is called before each write that carries an answer given with Delivery.
+	// BeforeWrite is called by Delivery before it writes a response.
 	BeforeWrite func()
-	// Answered is told of n requests that are alike: their code, the answers', how long each took, and whether long
-	// polling held them.
+	// OnResponse is called for n responses that have the same request code, response code and
+	// latency. held reports whether they were long polls.
 	Answered func(code, response int32, micros int64, held bool, n int)
-	// Ending is called by Shutdown when all that it waits for is answered, nothing more is read, and the connections
-	// are about to end: what is still held must be answered when it returns. nil: nothing is.
+	// OnDrained, if not nil, is called by Shutdown after reading has stopped and all pending
+	// requests have their responses. It must respond to any remaining long polls, because the
+	// connections are closed next.
 	Ending func()
 }
 
-// Stats are a server's counters.
+// Stats holds a server's counters.
 type Stats struct {
 	Conns, Accepted, Refused, Malformed, TimedOut, OverBudget     atomic.Int64
 	Frames, BytesIn, BytesOut, Writes, Inbound, Outbound, Stalled atomic.Int64
 }
 
-// Server is one port.
+// A Server serves one port.
 type Server struct {
-	opts       Options
-	listener   net.Listener
-	also       net.Listener // nil: none
-	stats      Stats
-	mu         sync.Mutex
-	conns      map[*Conn]struct{}
-	closed     bool
-	draining   atomic.Bool // nothing more is read
-	wg         sync.WaitGroup
-	complaints *limitlog.Log
+	opts     Options
+	listener net.Listener
+	also     net.Listener // listener for Options.Also, or nil
+	stats    Stats
+	mu       sync.Mutex
+	conns    map[*Conn]struct{}
+	closed   bool
+	draining atomic.Bool // set by Shutdown to stop reading
+	wg       sync.WaitGroup
+	warnings *limitlog.Log
 }
 
-// Listen opens the port and begins to serve.
+// Listen opens the port and starts serving.
 func Listen(o Options) (*Server, error) {
 	o.FrameTimeout, o.IdleTimeout = cmp.Or(o.FrameTimeout, FrameTimeout), cmp.Or(o.IdleTimeout, IdleTimeout)
 	l, err := net.Listen("tcp", o.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Name, err)
 	}
-	s := &Server{opts: o, listener: l, conns: map[*Conn]struct{}{}, complaints: limitlog.New(o.Log, o.Name+": ")}
+	s := &Server{opts: o, listener: l, conns: map[*Conn]struct{}{}, warnings: limitlog.New(o.Log, o.Name+": ")}
 	s.wg.Add(1)
 	go s.accept(l)
 	s.listenAlso()
@@ -117,7 +119,7 @@ func (s *Server) listenAlso() {
 	}
 	l, err := net.Listen("tcp", s.opts.Also)
 	if err != nil {
-		s.opts.Log.Warn(s.opts.Name+": not every address is open", "err", err)
+		s.opts.Log.Warn(s.opts.Name+": cannot listen on the secondary address", "err", err)
 		return
 	}
 	s.also = l
@@ -125,21 +127,21 @@ func (s *Server) listenAlso() {
 	go s.accept(l)
 }
 
-// closeListeners lets nobody in any more.
+// closeListeners stops accepting connections.
 func (s *Server) closeListeners() error {
 	if s.also != nil {
-		_ = s.also.Close() // the first one's error tells
+		_ = s.also.Close() // only the main listener's error is reported
 	}
 	return s.listener.Close()
 }
 
-// Addr is where the server listens.
+// Addr returns the address that the server listens on.
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
-// Stats gives the counters.
+// Stats returns the server's counters.
 func (s *Server) Stats() *Stats { return &s.stats }
 
-// Close ends all connections.
+// Close closes the listeners and all connections immediately.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	s.closed = true
@@ -152,19 +154,20 @@ func (s *Server) Close() error {
 	return err
 }
 
-// Shutdown stops accepting and reading, waits until what was asked is answered and written or ctx ends, and closes.
+// Shutdown stops accepting connections and reading requests. It waits until all pending responses
+// are written or ctx is done, and then closes the server.
 func (s *Server) Shutdown(ctx context.Context) error {
-	_ = s.closeListeners() // Close tells
+	_ = s.closeListeners() // Close below closes them again
 	s.draining.Store(true)
 	s.mu.Lock()
 	for c := range s.conns {
-		_ = c.conn.SetReadDeadline(time.Now()) // it fails where there is nothing to wake
+		_ = c.conn.SetReadDeadline(time.Now()) // wakes the reader; fails only if the connection is closed
 	}
 	s.mu.Unlock()
-	s.awaitAnswers(ctx)
+	s.awaitResponses(ctx)
 	if s.opts.Ending != nil {
 		s.opts.Ending()
-		s.awaitAnswers(ctx)
+		s.awaitResponses(ctx)
 	}
 	err := s.Close()
 	if errors.Is(err, net.ErrClosed) {
@@ -173,9 +176,12 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// awaitAnswers returns when all readers have stopped, nothing is owed and all is written, or ctx ends.
-func (s *Server) awaitAnswers(ctx context.Context) {
-	tick := time.NewTicker(time.Millisecond) // short: a client that has its answer should not ask again here
+// awaitResponses waits until all readers have stopped and all pending responses are written, or ctx
+// is done.
+func (s *Server) awaitResponses(ctx context.Context) {
+	// Poll often, so that the connection closes before a client that got its response sends another
+	// request.
+	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for !s.quiet() {
 		select {
@@ -205,8 +211,8 @@ func (s *Server) accept(l net.Listener) {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			s.complain("accept failed", "err", err)
-			time.Sleep(50 * time.Millisecond) // out of descriptors: others must end first
+			s.warn("accept failed", "err", err)
+			time.Sleep(50 * time.Millisecond) // probably out of file descriptors; wait for some to be freed
 			continue
 		}
 		s.start(nc)
@@ -237,13 +243,13 @@ func (s *Server) start(nc net.Conn) {
 	go c.write()
 }
 
-func (s *Server) gone(c *Conn) {
+func (s *Server) removeConn(c *Conn) {
 	s.mu.Lock()
 	delete(s.conns, c)
 	s.mu.Unlock()
 	s.stats.Conns.Add(-1)
 }
 
-func (s *Server) complain(msg string, args ...any) {
-	s.complaints.Warn(msg, complainEvery, msg, args...)
+func (s *Server) warn(msg string, args ...any) {
+	s.warnings.Warn(msg, warnInterval, msg, args...)
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 )
 
-// unscheduled is a connection whose reader loses the processor at one point, until resume is closed.
+// unscheduled is a connection that pauses its reader at a chosen point until resume is closed, as
+// if it had been descheduled.
 type unscheduled struct {
 	net.Conn
 	afterRead, beforeDeadline bool
@@ -33,17 +34,17 @@ func (u *unscheduled) SetReadDeadline(at time.Time) error {
 	return u.Conn.SetReadDeadline(at)
 }
 
-// noPort is the listener of a server that is handed its connections.
+// noPort is a dummy listener for a server that is given its connections directly.
 type noPort struct{ net.Listener }
 
 func (noPort) Close() error { return nil }
 
-// shutDownBeside serves u. It begins a shutdown when the reader has lost the processor, and then lets the reader go on.
-// The channel tells whether the shutdown used up its time.
+// shutDownBeside serves u, starts a shutdown while the reader is paused, and then resumes the
+// reader. The channel receives a non-nil error if the shutdown timed out.
 func shutDownBeside(u *unscheduled, before func()) <-chan error {
 	s := &Server{listener: noPort{}, conns: map[*Conn]struct{}{},
-		complaints: limitlog.New(slog.New(slog.DiscardHandler), ""),
-		opts:       Options{Handler: echo{make(chan struct{}, 1), make(chan struct{}, 1)}, IdleTimeout: IdleTimeout}}
+		warnings: limitlog.New(slog.New(slog.DiscardHandler), ""),
+		opts:     Options{Handler: echo{make(chan struct{}, 1), make(chan struct{}, 1)}, IdleTimeout: IdleTimeout}}
 	u.resume = make(chan struct{})
 	s.start(u)
 	before()
@@ -60,9 +61,9 @@ func shutDownBeside(u *unscheduled, before func()) <-chan error {
 	return over
 }
 
-// TestShutdownAnswersWhatWasJustRead: a request that was read is carried out, so its sender must get the answer. Else
-// it sends a stored message again.
-func TestShutdownAnswersWhatWasJustRead(t *testing.T) {
+// A request that was read just before shutdown is executed, so it must get its response. Otherwise
+// the client would resend a stored message.
+func TestShutdownAfterRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
 		defer client.Close()
@@ -71,22 +72,22 @@ func TestShutdownAnswersWhatWasJustRead(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		if got := string(answer(t, client).Body); got != "last" {
-			t.Errorf("the answer is %q", got)
+		if got := string(readResponse(t, client).Body); got != "last" {
+			t.Errorf("the response is %q", got)
 		}
 		if err := <-over; err != nil {
-			t.Errorf("the shutdown used up its time: %v", err)
+			t.Errorf("the shutdown timed out: %v", err)
 		}
 	})
 }
 
-// TestShutdownDoesNotWaitForAnIdleClient: the reader's own deadline must not undo the one that wakes it.
+// The reader must not overwrite the deadline with which Shutdown wakes it.
 func TestShutdownDoesNotWaitForAnIdleClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
 		defer client.Close()
 		if err := <-shutDownBeside(&unscheduled{Conn: server, beforeDeadline: true}, func() {}); err != nil {
-			t.Errorf("the shutdown used up its time: %v", err)
+			t.Errorf("the shutdown timed out: %v", err)
 		}
 	})
 }

@@ -8,18 +8,21 @@ import (
 )
 
 const (
-	handshakeTime = 10 * time.Second
-	handshakeByte = 0x16 // begins a TLS record; as the begin of a frame's length it would be 369 MB
+	handshakeTimeout = 10 * time.Second
+	// handshakeByte starts a TLS handshake. It cannot start a valid frame, whose length would then
+	// be 369 MB.
+	handshakeByte = 0x16
 )
 
 var (
-	errPlain         = errors.New("it does not begin with a TLS handshake, and TLS is enforced")
-	errNoCertificate = errors.New("it begins a TLS handshake, and this port has no TLS")
+	errPlain         = errors.New("the peer did not start a TLS handshake, but TLS is enforced")
+	errNoCertificate = errors.New("the peer started a TLS handshake, but TLS is not enabled on this port")
 )
 
-// begin looks at the first m bytes that came, with readErr. When they begin a TLS handshake it is done, and the bytes
-// of no frame are left.
-func (c *Conn) begin(buf []byte, m int, readErr error) (int, error) {
+// detectTLS examines the first m bytes of a connection, which were read with error readErr. For
+// plaintext, it returns both unchanged. If the bytes start a TLS handshake, it completes the
+// handshake and returns 0.
+func (c *Conn) detectTLS(buf []byte, m int, readErr error) (int, error) {
 	o := &c.s.opts
 	var err error
 	switch secured := buf[0] == handshakeByte; {
@@ -30,25 +33,26 @@ func (c *Conn) begin(buf []byte, m int, readErr error) (int, error) {
 	case o.TLS == nil:
 		err = errNoCertificate
 	default:
-		err = c.secure(buf[:m])
+		err = c.startTLS(buf[:m])
 		if err == nil {
 			return 0, nil
 		}
 	}
 	c.s.stats.Malformed.Add(1)
-	c.s.complain("connection closed", "peer", c.Addr, "err", err)
+	c.s.warn("connection closed", "peer", c.Addr, "err", err)
 	return 0, err
 }
 
-// secure puts TLS over the socket.
-func (c *Conn) secure(first []byte) error {
-	if err := c.conn.SetDeadline(time.Now().Add(handshakeTime)); err != nil {
+// startTLS performs the server side of a TLS handshake whose first bytes have already been read.
+func (c *Conn) startTLS(first []byte) error {
+	if err := c.conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return err
 	}
-	if c.s.draining.Load() { // the deadline above may have undone that of Shutdown
+	// The deadline above may have overwritten the one that Shutdown set.
+	if c.s.draining.Load() {
 		return net.ErrClosed
 	}
-	t := tls.Server(&begun{c.conn, first}, c.s.opts.TLS)
+	t := tls.Server(&prefixedConn{c.conn, first}, c.s.opts.TLS)
 	if err := t.Handshake(); err != nil {
 		return err
 	}
@@ -59,13 +63,13 @@ func (c *Conn) secure(first []byte) error {
 	return c.conn.SetDeadline(time.Time{})
 }
 
-// begun is a connection of which something was read already.
-type begun struct {
+// A prefixedConn replays bytes that were already read before it reads from the connection.
+type prefixedConn struct {
 	net.Conn
 	first []byte
 }
 
-func (b *begun) Read(p []byte) (int, error) {
+func (b *prefixedConn) Read(p []byte) (int, error) {
 	if len(b.first) > 0 {
 		n := copy(p, b.first)
 		b.first = b.first[n:]
@@ -74,7 +78,7 @@ func (b *begun) Read(p []byte) (int, error) {
 	return b.Conn.Read(p)
 }
 
-// Dial connects to a port; with TLS if config is not nil.
+// Dial connects to addr, using TLS if config is not nil.
 func Dial(addr string, timeout time.Duration, config *tls.Config) (net.Conn, error) {
 	d := &net.Dialer{Timeout: timeout}
 	if config == nil {

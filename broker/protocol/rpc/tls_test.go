@@ -33,8 +33,8 @@ func certificate(t *testing.T) *tls.Config {
 		MinVersion: tls.VersionTLS12}
 }
 
-// TestOnePortSpeaksBoth: with TLS or without, as a client begins; where TLS is enforced, or not there, one is told
-// apart and closed, and the port goes on.
+// One port serves TLS and plaintext. If TLS is enforced or disabled, it closes the other kind of
+// connection and keeps serving.
 func TestOnePortSpeaksBoth(t *testing.T) {
 	any := &tls.Config{InsecureSkipVerify: true}
 	config := certificate(t)
@@ -56,7 +56,7 @@ func TestOnePortSpeaksBoth(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		body := strings.Repeat("x", 300_000) // several records, and a write that the socket does not take at once
+		body := strings.Repeat("x", 300_000) // spans several TLS records, and exceeds the socket's buffer
 		for range 2 {
 			for _, how := range []struct {
 				config *tls.Config
@@ -75,7 +75,7 @@ func TestOnePortSpeaksBoth(t *testing.T) {
 	}
 }
 
-// TestStalledHandshakesEnd: a peer that begins one and says nothing more holds nobody up.
+// Stalled TLS handshakes do not block other clients.
 func TestStalledHandshakesEnd(t *testing.T) {
 	t.Parallel()
 	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: echo{make(chan struct{}, 1000),

@@ -16,10 +16,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// lender answers with as many bytes as it is asked for, which lie in memory that it uses again at once.
+// lender responds with the requested number of bytes, from a buffer that it overwrites immediately
+// afterward.
 type lender struct {
 	lent []byte
-	// tail gives the end of a body as it lies in a file; nil: none does
+	// tail, if not nil, returns a file extent that holds the end of body.
 	tail func(body []byte) vfs.Extent
 }
 
@@ -47,11 +48,11 @@ func fill(b []byte, number int32) {
 	}
 }
 
-// TestBodiesThatAreLent: answers are whole and in their order, whether a body is written from where it lies, is copied,
-// or is taken by the socket in part, and though its memory is used again.
-func TestBodiesThatAreLent(t *testing.T) { askLender(t, nil) }
+// Responses arrive intact and in order, whether a body is written in place, copied or partly
+// written, even though its buffer is reused.
+func TestZeroCopyBodies(t *testing.T) { askLender(t, nil) }
 
-// TestBodiesThatEndInAFile: likewise, when all or a part of a body lies in a file, which may be closed by then.
+// Responses also arrive intact if all or part of the body is in a file, which may have been closed.
 func TestBodiesThatEndInAFile(t *testing.T) {
 	t.Parallel()
 	var n atomic.Int32
@@ -67,24 +68,24 @@ func TestBodiesThatEndInAFile(t *testing.T) {
 	})
 }
 
-// TestATailComesFromItsFile: the file has other bytes than the body here, which shows where they were taken.
-func TestATailComesFromItsFile(t *testing.T) {
+// The file deliberately differs from the body, which shows that the tail is sent from the file.
+func TestTailIsSentFromFile(t *testing.T) {
 	tail := extentOf(t, t.TempDir(), []byte("from the file"))
 	tail.skipIfEmpty(t)
 	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler),
-		Handler: lender{make([]byte, apartMin), func([]byte) vfs.Extent { return tail.Extent }}})
+		Handler: lender{make([]byte, minZeroCopyBody), func([]byte) vfs.Extent { return tail.Extent }}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	c, w := dial(t, s), wire.Request(nil, wire.Binary, 1, wire.PullMessage)
-	if _, err := c.Write(binary.BigEndian.AppendUint32(w.End(4), apartMin)); err != nil {
+	if _, err := c.Write(binary.BigEndian.AppendUint32(w.End(4), minZeroCopyBody)); err != nil {
 		t.Fatal(err)
 	}
-	want := make([]byte, apartMin)
+	want := make([]byte, minZeroCopyBody)
 	fill(want, 1)
-	copy(want[apartMin-tail.Len():], "from the file")
-	if f := answer(t, c); !bytes.Equal(f.Body, want) {
+	copy(want[minZeroCopyBody-tail.Len():], "from the file")
+	if f := readResponse(t, c); !bytes.Equal(f.Body, want) {
 		t.Errorf("a body of %d bytes that ends with %q", len(f.Body), f.Body[max(len(f.Body)-20, 0):])
 	}
 }
@@ -96,7 +97,7 @@ type extent struct {
 
 var extentFiles atomic.Int32
 
-// extentOf puts b into a new file.
+// extentOf writes b to a new file and returns its extent.
 func extentOf(t *testing.T, dir string, b []byte) extent {
 	f, err := vfs.OS{}.Create(filepath.Join(dir, strconv.Itoa(int(extentFiles.Add(1)))))
 	if err == nil {
@@ -114,12 +115,12 @@ func extentOf(t *testing.T, dir string, b []byte) extent {
 
 func (e extent) skipIfEmpty(t *testing.T) {
 	if e.Len() == 0 {
-		t.Skip("sockets take nothing from the page cache here")
+		t.Skip("sending from the page cache is not supported here")
 	}
 }
 
 func askLender(t *testing.T, tail func([]byte) vfs.Extent) {
-	sizes := []int{0, 1, apartMin - 1, apartMin, 40_000, 40_000, 700_000, 7, directMax, 3 << 20, 40_000, 40_000}
+	sizes := []int{0, 1, minZeroCopyBody - 1, minZeroCopyBody, 40_000, 40_000, 700_000, 7, maxDirectWrite, 3 << 20, 40_000, 40_000}
 	s, err := Listen(Options{Name: "test", Listen: "127.0.0.1:0", Handler: lender{make([]byte, 3<<20), tail},
 		Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -150,9 +151,9 @@ func askLender(t *testing.T, tail func([]byte) vfs.Extent) {
 		for i, size := range sizes {
 			want := make([]byte, size)
 			fill(want, int32(i))
-			f := answer(t, slow)
+			f := readResponse(t, slow)
 			if f.Opaque != int32(i) || !bytes.Equal(f.Body, want) {
-				t.Fatalf("together %t: answer %d of %d bytes, expected answer %d of %d bytes, or others", together,
+				t.Fatalf("together %t: got response %d of %d bytes, want response %d of %d bytes with matching content", together,
 					f.Opaque, len(f.Body), i, size)
 			}
 		}
@@ -165,7 +166,7 @@ func askLender(t *testing.T, tail func([]byte) vfs.Extent) {
 	}
 }
 
-// slowly reads a little at a time, so that the socket is full now and then.
+// slowly reads in small pieces, so that the socket's buffer sometimes fills up.
 type slowly struct{ net.Conn }
 
 func (s *slowly) Read(b []byte) (int, error) {
