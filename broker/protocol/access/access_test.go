@@ -36,8 +36,8 @@ func user(name string, super bool) Change {
 	return Change{Kind: CreateUser, User: name, Super: &super, Secret: s.Seal(name, name+" secret")}
 }
 
-// TestWhoMayWhat: each line is policies, what is asked, and from where; the closest policy counts.
-func TestWhoMayWhat(t *testing.T) {
+// Each case has policies, a need and a client address. The most specific matching policy decides.
+func TestPolicyDecisions(t *testing.T) {
 	allow := func(resource string, a Action, from ...string) Policy { return Policy{resource, a, from, false} }
 	deny := func(resource string, a Action, from ...string) Policy { return Policy{resource, a, from, true} }
 	for _, c := range []struct {
@@ -75,9 +75,9 @@ func TestWhoMayWhat(t *testing.T) {
 			[]Policy{allow("Topic:*", Pub)}, OfTopic([]byte("orders"), Pub), "10.0.0.1", true},
 		{"and not where one does", []Policy{deny("Topic:orders", Pub)}, []Policy{allow("Topic:orders", Pub)},
 			OfTopic([]byte("orders"), Pub), "10.0.0.1", false},
-		{"a retry topic is its group's", []Policy{allow("Group:billing", Sub)}, nil,
+		{"a retry topic belongs to its group", []Policy{allow("Group:billing", Sub)}, nil,
 			OfTopic([]byte("%RETRY%billing"), Pub), "10.0.0.1", true},
-		{"and not to be deleted by it", []Policy{allow("Group:billing", Sub)}, nil,
+		{"Sub on the group does not allow deleting it", []Policy{allow("Group:billing", Sub)}, nil,
 			OfTopic([]byte("%RETRY%billing"), Delete), "10.0.0.1", false},
 		{"dead letters, too", []Policy{allow("Topic:*", All)}, nil, OfTopic([]byte("%DLQ%billing"), Sub),
 			"10.0.0.1", false},
@@ -98,15 +98,15 @@ func TestWhoMayWhat(t *testing.T) {
 	} {
 		g := guard(t, user("root", true), user("ann", false), Change{Kind: PutPolicies, User: "ann", Policies: c.own},
 			Change{Kind: PutPolicies, User: "ann", Defaults: true, Policies: c.defaults})
-		refusal := account(g, "ann").May(&c.need, netip.MustParseAddr(c.from))
-		if (refusal == nil) != c.may {
-			t.Errorf("%s: %v", c.what, refusal)
+		denial := account(g, "ann").May(&c.need, netip.MustParseAddr(c.from))
+		if (denial == nil) != c.may {
+			t.Errorf("%s: %v", c.what, denial)
 		}
-		if refusal != nil && !strings.Contains(refusal.Text, "ann") {
-			t.Errorf("%s: it does not say who: %s", c.what, refusal)
+		if denial != nil && !strings.Contains(denial.Text, "ann") {
+			t.Errorf("%s: the denial does not name the user: %s", c.what, denial)
 		}
-		if refusal := account(g, "root").May(&c.need, netip.MustParseAddr(c.from)); refusal != nil {
-			t.Errorf("%s: a super user: %v", c.what, refusal)
+		if denial := account(g, "root").May(&c.need, netip.MustParseAddr(c.from)); denial != nil {
+			t.Errorf("%s: a super user: %v", c.what, denial)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func account(g *Guard, name string) *Account {
 	return a
 }
 
-// signed is a frame as Apache's clients sign it.
+// signed returns a frame that is signed as Apache's clients do it.
 func signed(key, secret string, fields ...wire.Field) *wire.Frame {
 	f := &wire.Frame{Version: 513, Body: []byte("body"),
 		Fields: append(fields, wire.Field{Name: []byte(wire.AccessKeyField), Value: []byte(key)})}
@@ -125,19 +125,18 @@ func signed(key, secret string, fields ...wire.Field) *wire.Frame {
 	return f
 }
 
-// TestWhoSigned: a signature covers fields and body; of a secret that is wrong and a user that is not there the same is
-// said.
-func TestWhoSigned(t *testing.T) {
+// A signature covers the fields and the body. A wrong secret and an unknown user get the same error.
+func TestAuthenticate(t *testing.T) {
 	g := guard(t, user("root", true), user("ann", false))
 	var s Signed
-	if as, refusal := g.Who(&s,
-		signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")})); refusal != nil ||
+	if as, denial := g.Who(&s,
+		signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")})); denial != nil ||
 		as.Name != "ann" {
-		t.Fatalf("%v %v", as, refusal)
+		t.Fatalf("%v %v", as, denial)
 	}
-	// another user on the same connection
-	if as, refusal := g.Who(&s, signed("root", "root secret")); refusal != nil || !as.Super {
-		t.Fatalf("%v %v", as, refusal)
+	// Another user signs on the same connection.
+	if as, denial := g.Who(&s, signed("root", "root secret")); denial != nil || !as.Super {
+		t.Fatalf("%v %v", as, denial)
 	}
 	_, wrongSecret := g.Who(&s, signed("ann", "root secret"))
 	_, nobody := g.Who(&s, signed("bob", "root secret"))
@@ -146,37 +145,37 @@ func TestWhoSigned(t *testing.T) {
 	}
 	f := signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")})
 	f.Fields[0].Value = []byte("payments")
-	if _, refusal := g.Who(&s, f); refusal == nil {
+	if _, denial := g.Who(&s, f); denial == nil {
 		t.Error("a changed field is accepted")
 	}
 	f = signed("ann", "ann secret")
 	f.Body = []byte("another")
-	if _, refusal := g.Who(&s, f); refusal == nil {
+	if _, denial := g.Who(&s, f); denial == nil {
 		t.Error("a changed body is accepted")
 	}
 	f = signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")},
 		wire.Field{Name: []byte("topic"), Value: []byte("payments")})
-	if _, refusal := g.Who(&s, f); refusal == nil {
-		t.Error("a field that is there twice is accepted: who reads the first one sees another request")
+	if _, denial := g.Who(&s, f); denial == nil {
+		t.Error("a duplicate field with a different value is accepted")
 	}
-	if _, refusal := g.Who(&s, &wire.Frame{}); refusal != errUnsigned {
-		t.Error(refusal)
+	if _, denial := g.Who(&s, &wire.Frame{}); denial != errUnsigned {
+		t.Error(denial)
 	}
 }
 
-// TestANodesSignature covers what clients' does not: the code, names and ends of fields, and a time.
-func TestANodesSignature(t *testing.T) {
+// Unlike a client's signature, a node's covers the code, the field names and boundaries, and a timestamp.
+func TestNodeSignature(t *testing.T) {
 	g := guard(t, user("root", true))
 	ask := func(change func(*wire.Frame)) bool {
 		f := &wire.Frame{Code: 310, Version: 513, Body: []byte("body"),
 			Fields: []wire.Field{{Name: []byte("a"), Value: []byte("xy")}, {Name: []byte("b"), Value: []byte("z")}}}
 		f.Fields = append(f.Fields, g.Identity().Sign(f.Code, f.Fields, f.Body)...)
 		change(f)
-		as, refusal := g.Who(&Signed{}, f)
-		return refusal == nil && as.IsNode()
+		as, denial := g.Who(&Signed{}, f)
+		return denial == nil && as.IsNode()
 	}
 	if !ask(func(*wire.Frame) {}) {
-		t.Fatal("a node is not known")
+		t.Fatal("a valid node signature was rejected")
 	}
 	for what, change := range map[string]func(*wire.Frame){
 		"another code": func(f *wire.Frame) { f.Code = 30116 },
@@ -195,8 +194,8 @@ func TestANodesSignature(t *testing.T) {
 	}
 }
 
-// TestWhoCalls: gRPC clients sign the time, in their own time zone.
-func TestWhoCalls(t *testing.T) {
+// gRPC clients sign a timestamp in their local time zone.
+func TestAuthenticateGRPC(t *testing.T) {
 	g := guard(t, user("root", true), user("ann", false))
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
@@ -208,20 +207,20 @@ func TestWhoCalls(t *testing.T) {
 		{"20261130T120000Z", false}, {"20261202T120000Z", false}, {"yesterday", false}, {"", false},
 	} {
 		mac := hmacOf("ann secret", c.at)
-		if _, refusal := g.WhoCalls(now, "ann", mac, c.at); (refusal == nil) != c.ok {
-			t.Errorf("%s: %v", c.at, refusal)
+		if _, denial := g.WhoCalls(now, "ann", mac, c.at); (denial == nil) != c.ok {
+			t.Errorf("%s: %v", c.at, denial)
 		}
 	}
-	if _, refusal := g.WhoCalls(now, "ann", hex.EncodeToString([]byte("wrong")), "20261201T120000Z"); refusal == nil {
+	if _, denial := g.WhoCalls(now, "ann", hex.EncodeToString([]byte("wrong")), "20261201T120000Z"); denial == nil {
 		t.Error("a wrong signature is accepted")
 	}
-	if _, refusal := g.WhoCalls(now, Node, hmacOf(string(g.node.key), "20261201T120000Z"),
-		"20261201T120000Z"); refusal == nil {
+	if _, denial := g.WhoCalls(now, Node, hmacOf(string(g.node.key), "20261201T120000Z"),
+		"20261201T120000Z"); denial == nil {
 		t.Error("a client may call as a node")
 	}
 }
 
-// TestChangesCanBeRepeated: mqadmin asks every broker of a cluster for the same.
+// Changes are idempotent, because mqadmin sends each one to every broker.
 func TestChangesCanBeRepeated(t *testing.T) {
 	s, _ := NewSealer([]byte("the cluster's key"))
 	r, yes, no := Rules{}, true, false
@@ -249,8 +248,8 @@ func TestChangesCanBeRepeated(t *testing.T) {
 	}
 }
 
-// TestAllowingMoreTakesNothingAway, unlike mqadmin's way, which puts one policy in the place of another.
-func TestAllowingMoreTakesNothingAway(t *testing.T) {
+// With Add, actions are merged into an existing policy. Without it the policy is replaced, as mqadmin does.
+func TestAddPolicyMerges(t *testing.T) {
 	put := func(r Rules, add bool, p Policy) (Rules, error) {
 		p.Resource = "Topic:orders"
 		return r.Apply(&Change{Kind: PutPolicies, User: "ann", Policies: []Policy{p}, Add: add}, nil)
@@ -272,7 +271,7 @@ func TestAllowingMoreTakesNothingAway(t *testing.T) {
 	}
 }
 
-// reseal seals the same secret anew, as another broker does.
+// reseal encrypts the same secret again, as another broker would.
 func reseal(s *Sealer, c *Change) []byte {
 	if c.Secret == nil {
 		return nil
@@ -284,8 +283,8 @@ func reseal(s *Sealer, c *Change) []byte {
 	return s.Seal(c.User, string(secret))
 }
 
-// TestImpossibleChanges: each says what is wrong.
-func TestImpossibleChanges(t *testing.T) {
+// Each invalid change fails with a specific error and leaves the rules unchanged.
+func TestInvalidChanges(t *testing.T) {
 	s, _ := NewSealer([]byte("the cluster's key"))
 	r, err := Rules{}.Apply(&Change{Kind: CreateUser, User: "root", Super: new(true),
 		Secret: s.Seal("root", "root secret")}, s)
@@ -296,18 +295,18 @@ func TestImpossibleChanges(t *testing.T) {
 		change Change
 		says   string
 	}{
-		{Change{Kind: DeleteUser, User: "root"}, "last super user"},
-		{Change{Kind: UpdateUser, User: "root", Disabled: new(true)}, "last super user"},
-		{Change{Kind: UpdateUser, User: "root", Super: new(false)}, "last super user"},
-		{Change{Kind: UpdateUser, User: "bob"}, `no user "bob"`},
-		{Change{Kind: CreateUser, User: "bob"}, "no secret"},
+		{Change{Kind: DeleteUser, User: "root"}, "last enabled super user"},
+		{Change{Kind: UpdateUser, User: "root", Disabled: new(true)}, "last enabled super user"},
+		{Change{Kind: UpdateUser, User: "root", Super: new(false)}, "last enabled super user"},
+		{Change{Kind: UpdateUser, User: "bob"}, `user "bob" does not exist`},
+		{Change{Kind: CreateUser, User: "bob"}, "a secret is required"},
 		{Change{Kind: CreateUser, User: "b/ob", Secret: s.Seal("b/ob", "bob secret")}, "letters, digits"},
 		{Change{Kind: CreateUser, User: Node, Secret: s.Seal(Node, "bob secret")}, "letters, digits"},
 		{Change{Kind: CreateUser, User: "root", Secret: s.Seal("root", "another one")}, "already"},
 		{Change{Kind: PutPolicies, User: "root", Policies: []Policy{{Resource: "Queue:x", Actions: Pub}}}, `"Queue:x"`},
 		{Change{Kind: PutPolicies, User: "root", Policies: []Policy{{Resource: "Topic:a*b", Actions: Pub}}},
 			`"Topic:a*b"`},
-		{Change{Kind: PutPolicies, User: "root", Policies: []Policy{{Resource: "Topic:x"}}}, "no action"},
+		{Change{Kind: PutPolicies, User: "root", Policies: []Policy{{Resource: "Topic:x"}}}, "no valid action"},
 		{Change{Kind: PutPolicies,
 			User: "root", Policies: []Policy{{Resource: "Topic:x", Actions: Pub, From: []string{"10.0.0"}}}},
 			`"10.0.0"`},
@@ -320,28 +319,28 @@ func TestImpossibleChanges(t *testing.T) {
 	}
 }
 
-// TestSecretsAreSealed: neither the stored form nor another cluster's key shows one.
+// Secrets do not appear in the stored rules, and another cluster's key cannot decrypt them.
 func TestSecretsAreSealed(t *testing.T) {
 	g := guard(t, user("root", true))
 	if strings.Contains(string(g.Rules().Encode()), "root secret") {
-		t.Error("the secret stands in the rules")
+		t.Error("the encoded rules contain the secret")
 	}
 	other, _ := NewGuard(Enforce, []byte("another key"))
 	if failed := other.Take(g.Rules()); len(failed) != 1 || !strings.Contains(failed[0].Error(), "root") {
 		t.Errorf("%v", failed)
 	}
-	if _, refusal := other.Who(&Signed{}, signed("root", "root secret")); refusal == nil {
-		t.Error("a user whose secret cannot be read may sign")
+	if _, denial := other.Who(&Signed{}, signed("root", "root secret")); denial == nil {
+		t.Error("a user whose secret cannot be decrypted was authenticated")
 	}
 }
 
-// TestOldRulesDoNotComeBack: nodes hear of changes by several ways.
+// Older rules never replace newer ones, although a node can receive them out of order.
 func TestOldRulesDoNotComeBack(t *testing.T) {
 	g := guard(t, user("root", true), user("ann", false))
 	old := Rules{Version: 1}
 	g.Take(old)
 	if len(g.Rules().Users) != 2 {
-		t.Error("older rules took the place of newer ones")
+		t.Error("older rules replaced newer ones")
 	}
 }
 
@@ -378,7 +377,7 @@ func TestRepeatedFieldIsSignedOnce(t *testing.T) {
 	topic := wire.Field{Name: []byte("topic"), Value: []byte("orders")}
 	f := signed("ann", "ann secret", topic)
 	f.Fields = append([]wire.Field{topic}, f.Fields...)
-	if _, refusal := g.Who(&Signed{}, f); refusal != nil {
-		t.Error(refusal)
+	if _, denial := g.Who(&Signed{}, f); denial != nil {
+		t.Error(denial)
 	}
 }

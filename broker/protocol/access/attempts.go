@@ -10,18 +10,18 @@ import (
 // Limits on wrong secrets. Once one is reached, signatures from that address are not checked until the window ends.
 // Clients that have already authenticated are exempt, so one misconfigured client cannot stop its neighbors.
 const (
-	wrongPerUser    = 100 // from one address
+	wrongPerUser    = 100 // per user and address
 	wrongPerAddress = 1000
 	wrongWindow     = time.Minute
-	windowsMax      = 100_000
+	maxWindows      = 100_000
 )
 
 var errTooManyAttempts = &Refusal{unknown: true,
 	Text: "too many wrong secrets from this address; correct the secret and try again in a minute"}
 
-// attempts counts wrong secrets. The zero value is ready.
+// attempts counts failed authentication attempts. The zero value is ready to use.
 type attempts struct {
-	blockedUntil atomic.Int64 // Unix ms; after it no address is blocked, and checks take no lock
+	blockedUntil atomic.Int64 // Unix milliseconds; after this time, checks skip the lock
 
 	mu      sync.Mutex
 	windows map[attemptKey]window
@@ -48,7 +48,7 @@ func (k attemptKey) limit() int {
 func (a *attempts) add(now time.Time, from netip.Addr, user string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.windows == nil || len(a.windows) >= windowsMax {
+	if a.windows == nil || len(a.windows) >= maxWindows {
 		a.windows = map[attemptKey]window{}
 	}
 	for _, k := range []attemptKey{{from, user}, {addr: from}} {

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Kinds of a Change.
+// Values of Change.Kind.
 const (
 	CreateUser   = "create-user"
 	UpdateUser   = "update-user"
@@ -18,22 +18,23 @@ const (
 	DropPolicies = "drop-policies"
 )
 
-// Change is one change of Rules, as it goes from the node that is asked to the one that makes it. What is nil or empty
-// stays as it is.
+// A Change is one modification of Rules, in the form that is sent to the leader of the meta group.
+// Fields that are nil or empty leave the current value unchanged.
 type Change struct {
 	Kind     string   `json:"kind"`
 	User     string   `json:"user"`
-	By       string   `json:"by,omitempty"` // who wants it
+	By       string   `json:"by,omitempty"` // user or address that requested the change
 	Super    *bool    `json:"super,omitempty"`
 	Disabled *bool    `json:"disabled,omitempty"`
-	Secret   []byte   `json:"secret,omitempty"` // sealed
+	Secret   []byte   `json:"secret,omitempty"` // encrypted by Sealer
 	Defaults bool     `json:"defaults,omitempty"`
 	Policies []Policy `json:"policies,omitempty"`
-	Add      bool     `json:"add,omitempty"`      // to what policies for the same resources say, not in their place
-	Resource string   `json:"resource,omitempty"` // of DropPolicies; "": all
+	Add      bool     `json:"add,omitempty"`      // merge with existing policies instead of replacing them
+	Resource string   `json:"resource,omitempty"` // for DropPolicies; "" means all
 }
 
-// Apply makes a change. One that was made already gives the same Rules: tools ask each broker of a cluster for it.
+// Apply returns the rules with change c applied. It is idempotent, because RocketMQ's tools send
+// each change to every broker of a cluster.
 func (r Rules) Apply(c *Change, s *Sealer) (Rules, error) {
 	switch c.Kind {
 	case CreateUser:
@@ -41,9 +42,9 @@ func (r Rules) Apply(c *Change, s *Sealer) (Rules, error) {
 	case UpdateUser:
 		u, ok := r.User(c.User)
 		if !ok {
-			return r, fmt.Errorf("there is no user %.80q", c.User)
+			return r, fmt.Errorf("user %.80q does not exist", c.User)
 		}
-		return r.PutUser(c.over(u, s))
+		return r.PutUser(c.applyTo(u, s))
 	case DeleteUser:
 		return r.DropUser(c.User)
 	case PutPolicies:
@@ -51,24 +52,24 @@ func (r Rules) Apply(c *Change, s *Sealer) (Rules, error) {
 	case DropPolicies:
 		return r.DropPolicies(c.User, c.Defaults, c.Resource)
 	}
-	return r, fmt.Errorf("change %.40q of users; %s are possible", c.Kind,
+	return r, fmt.Errorf("invalid change kind %.40q: must be one of %s", c.Kind,
 		strings.Join([]string{CreateUser, UpdateUser, DeleteUser, PutPolicies, DropPolicies}, ", "))
 }
 
 func (r Rules) create(c *Change, s *Sealer) (Rules, error) {
-	old, there := r.User(c.User)
-	u := c.over(User{Name: c.User}, s)
-	if !there {
+	old, exists := r.User(c.User)
+	u := c.applyTo(User{Name: c.User}, s)
+	if !exists {
 		return r.PutUser(u)
 	}
 	if u.Super == old.Super && s.same(c.User, u.Secret, old.Secret) {
 		return r, nil
 	}
-	return r, fmt.Errorf("there is a user %s already, with another secret or type: update it", c.User)
+	return r, fmt.Errorf("user %s already exists with a different secret or type; update it instead", c.User)
 }
 
-// over is u as the change has it.
-func (c *Change) over(u User, s *Sealer) User {
+// applyTo returns u with the change's fields applied.
+func (c *Change) applyTo(u User, s *Sealer) User {
 	if c.Super != nil {
 		u.Super = *c.Super
 	}
@@ -81,7 +82,7 @@ func (c *Change) over(u User, s *Sealer) User {
 	return u
 }
 
-// same says that two sealed secrets are one.
+// same reports whether two encrypted secrets have the same plaintext.
 func (s *Sealer) same(user string, a, b []byte) bool {
 	x, err := s.Open(user, a)
 	if err != nil {

@@ -1,17 +1,17 @@
-// Package access says who may do what: users, their secrets and policies, and the decision about one request
-// (RocketMQ's ACL 2.0: org.apache.rocketmq.auth, RIP-68).
+// Package access implements authentication and authorization, following RocketMQ's ACL 2.0
+// (org.apache.rocketmq.auth, RIP-68).
 //
-// Words: a user has a name, which clients call AccessKey, and a secret; a super user may do everything. A policy allows
-// or denies actions on a resource (Topic:orders, Topic:ord*, Group:*, Cluster:*, *), perhaps for clients of some
-// addresses only. A need is one thing that a request does; all of its needs must be allowed. The node is the user as
-// which nodes of a cluster ask each other; its secret is the cluster's.
+// A user has a name, which clients call the AccessKey, and a secret. A policy allows or denies
+// actions on a resource, such as Topic:orders, Topic:ord*, Group:* or *, optionally only from
+// certain addresses. A request has one Need for each resource that it accesses, and all of them
+// must be allowed. Super users may do everything. Nodes authenticate to each other as the special
+// user Node, with a key derived from the cluster's key.
 //
-// Invariants: what no policy allows is refused. The decision is made anew for each request, and never kept for a
-// connection. Of all policies that match, the closest counts: a user's own before the default ones, a name before a
-// prefix, a longer prefix before a shorter one, and among equals the one that denies. Secrets are sealed wherever Rules
-// go, and never shown. The package does no I/O.
+// Anything that no policy allows is denied. Each request is checked on its own, and decisions are
+// never cached per connection. If several policies match, the most specific one decides: the user's
+// own policies come before its default policies, an exact name before a prefix, a longer prefix
+// before a shorter one, and a deny before an allow.
 //
-// Files: rules.go (users and policies, which are stored), policy.go (resources and actions), seal.go (secrets at rest),
-// table.go (rules made ready for decisions), guard.go (what the ports ask), attempts.go (the limit on wrong secrets).
-// No goroutines; a Guard may be used by all.
+// Secrets are encrypted wherever Rules are stored or sent, and are never displayed. The package
+// does no I/O and starts no goroutines. A Guard is safe for concurrent use.
 package access

@@ -15,45 +15,45 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// Mode is what a guard does with a request that is not allowed.
+// Mode determines what a Guard does with a request that is not allowed.
 type Mode int
 
-// Modes.
+// Access control modes.
 const (
-	Off     Mode = iota // everything is allowed, nothing is looked at
-	Observe             // it is told, and done
-	Enforce             // it is refused
+	Off     Mode = iota // requests are not checked
+	Observe             // the request is recorded, but still served
+	Enforce             // the request is rejected
 )
 
-// Observed begins what is told of a request that was done all the same.
+// Observed is the prefix for the recorded denial of a request that was served anyway, in Observe mode.
 const Observed = "would be refused with access.mode enforce: "
 
-// Guard decides for all ports of a node. A nil Guard is off.
+// A Guard makes the access decisions for all ports of a node. A nil Guard allows everything.
 type Guard struct {
 	mode   Mode
 	sealer *Sealer
 	node   nodeIdentity
 	nodeAs *Account
 	table  atomic.Pointer[Table]
-	// Fresh is called before a request is refused: rules that this node has applied already may allow it. nil: there is
-	// none.
+	// Refresh, if not nil, is called before a request is denied. It loads any newer rules that this
+	// node has applied, which may allow the request.
 	Fresh func()
-	// Changed is called when other rules hold: what is held for who lost a right must not be given to him. nil: nobody
-	// is told.
+	// OnChange, if not nil, is called when new rules take effect, so that long polls of users who
+	// have lost a permission can be ended.
 	Changed func()
-	// Refusals count requests that were not allowed: who asked was not known, or might not.
+	// Unknown and Forbidden count authentication failures and authorization failures.
 	Unknown, Forbidden atomic.Int64
 
 	attempts attempts
 
-	mu     sync.Mutex
-	recent map[recentKey]*Refused
-	told   map[recentKey]time.Time // of reasons: when the trail heard of one last
+	mu       sync.Mutex
+	recent   map[recentKey]*Refused
+	recorded map[recentKey]time.Time // when each address and reason was last recorded in the trail
 }
 
-// Refused is what one client was refused with one reason.
+// A RecentDenial counts the denials of one client address for one reason.
 type Refused struct {
-	At    time.Time // last
+	At    time.Time // time of the latest denial
 	Addr  netip.Addr
 	Text  string
 	Count int64
@@ -65,38 +65,39 @@ type recentKey struct {
 }
 
 const (
-	recentMax = 500         // clients and reasons that are remembered
-	toldEvery = time.Minute // to the trail, of one client and reason
+	maxRecent      = 500         // pairs of address and reason that are remembered
+	recordInterval = time.Minute // minimum time between trail records for one pair
 )
 
-// remember keeps a refusal for who looks after access. tell: the trail did not hear of its reason lately.
-func (g *Guard) remember(from netip.Addr, r *Refusal) (tell bool) {
+// remember adds a denial to the list that Recent returns. It reports whether the denial should also
+// be recorded in the trail, which is rate-limited per address and reason.
+func (g *Guard) remember(from netip.Addr, r *Refusal) (record bool) {
 	now := time.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	k := recentKey{from, r.Text}
-	is := g.recent[k]
-	if is == nil {
-		is = &Refused{Addr: from, Text: r.Text}
-		g.recent = put(g.recent, k, is)
+	entry := g.recent[k]
+	if entry == nil {
+		entry = &Refused{Addr: from, Text: r.Text}
+		g.recent = put(g.recent, k, entry)
 	}
-	is.At = now
-	is.Count++
+	entry.At = now
+	entry.Count++
 	k.text = cmp.Or(r.reason, r.Text)
-	tell = now.Sub(g.told[k]) >= toldEvery
-	if tell {
-		g.told = put(g.told, k, now)
+	record = now.Sub(g.recorded[k]) >= recordInterval
+	if record {
+		g.recorded = put(g.recorded, k, now)
 	}
-	return tell
+	return record
 }
 
-// put adds to a map of recentMax at most; when it is full another one goes.
+// put adds an entry to m, and evicts an arbitrary one if m already has maxRecent entries.
 func put[V any](m map[recentKey]V, k recentKey, v V) map[recentKey]V {
 	if m == nil {
 		m = map[recentKey]V{}
 	}
 	for o := range m {
-		if len(m) < recentMax {
+		if len(m) < maxRecent {
 			break
 		}
 		delete(m, o)
@@ -105,8 +106,8 @@ func put[V any](m map[recentKey]V, k recentKey, v V) map[recentKey]V {
 	return m
 }
 
-// Governed says whether there is a super user who can sign. There is none before the first one is made, and when the
-// key that seals secrets is another one.
+// HasSuperUser reports whether an enabled super user can authenticate. That is not the case before
+// the first one is created, or if the secrets were encrypted with a different cluster key.
 func (g *Guard) Governed() bool {
 	for _, a := range g.table.Load().users {
 		if a.Super && !a.disabled {
@@ -116,7 +117,7 @@ func (g *Guard) Governed() bool {
 	return false
 }
 
-// Recent are refusals of this node, the newest first.
+// Recent returns this node's recent denials, newest first.
 func (g *Guard) Recent() (all []Refused) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -127,7 +128,7 @@ func (g *Guard) Recent() (all []Refused) {
 	return all
 }
 
-// NewGuard takes the cluster's key, which is the same on all nodes.
+// NewGuard returns a Guard with no users. key is the cluster's key, which is the same on all nodes.
 func NewGuard(mode Mode, key []byte) (*Guard, error) {
 	s, err := NewSealer(key)
 	if err != nil {
@@ -139,16 +140,17 @@ func NewGuard(mode Mode, key []byte) (*Guard, error) {
 	return g, nil
 }
 
-// On says that requests are looked at.
+// On reports whether requests are checked.
 func (g *Guard) On() bool { return g != nil && g.mode != Off }
 
-// Enforces says that what is not allowed is refused.
+// Enforces reports whether requests that are not allowed are rejected.
 func (g *Guard) Enforces() bool { return g != nil && g.mode == Enforce }
 
-// Sealer encrypts secrets for Rules.
+// Sealer returns the Sealer that encrypts the secrets in Rules.
 func (g *Guard) Sealer() *Sealer { return g.sealer }
 
-// Identity is as whom this node asks others; nil: nobody asks.
+// Identity returns the identity with which this node signs requests to other nodes, or nil if
+// access control is off.
 func (g *Guard) Identity() wire.Identity {
 	if !g.On() {
 		return nil
@@ -156,10 +158,11 @@ func (g *Guard) Identity() wire.Identity {
 	return g.node
 }
 
-// Rules are those that hold.
+// Rules returns the rules that are in effect.
 func (g *Guard) Rules() Rules { return g.table.Load().rules }
 
-// Take makes rules hold, unless newer ones do. It gives who cannot sign because their secret cannot be read.
+// SetRules puts r into effect, unless the current rules are at least as new. It returns an error
+// for each user whose secret cannot be decrypted; those users cannot authenticate.
 func (g *Guard) Take(r Rules) []error {
 	t, failed := newTable(r, g.sealer)
 	for {
@@ -185,85 +188,86 @@ func (g *Guard) Replaced() <-chan struct{} {
 	return g.table.Load().replaced
 }
 
-// Decide asks whether something may be done for a client, and once more when there are newer rules. tell: the trail is
-// to hear of the refusal.
-func (g *Guard) Decide(from netip.Addr, allowed func() *Refusal) (refusal *Refusal, tell bool) {
-	refusal = allowed()
-	if refusal == nil {
+// Decide runs the access check allowed for a client, and returns its denial, or nil. Before
+// denying, it refreshes the rules and repeats the check if they have changed. record reports
+// whether the caller should record the denial in the trail.
+func (g *Guard) Decide(from netip.Addr, allowed func() *Refusal) (denial *Refusal, record bool) {
+	denial = allowed()
+	if denial == nil {
 		return nil, false
 	}
 	if old := g.table.Load(); g.Fresh != nil {
 		g.Fresh()
 		if g.table.Load() != old {
-			refusal = allowed()
+			denial = allowed()
 		}
 	}
 	switch {
-	case refusal == nil:
+	case denial == nil:
 		return nil, false
-	case refusal.unknown:
+	case denial.unknown:
 		g.Unknown.Add(1)
-		if refusal.guessed != "" && g.Enforces() {
-			g.attempts.add(time.Now(), from, refusal.guessed)
+		if denial.guessed != "" && g.Enforces() {
+			g.attempts.add(time.Now(), from, denial.guessed)
 		}
 	default:
 		g.Forbidden.Add(1)
 	}
-	return refusal, g.remember(from, refusal)
+	return denial, g.remember(from, denial)
 }
 
-// Texts of what is not known. They do not tell a wrong secret from a user that does not exist.
+// Authentication errors. No error distinguishes a wrong secret from an unknown user.
 var (
 	errUnsigned = &Refusal{unknown: true,
-		Text: "the request is not signed: this broker has access control on, give the client an access key and its secret"}
-	errNobody = &Refusal{unknown: true, Text: "no user is known here yet: the cluster is beginning, try again"}
-	errStale  = &Refusal{unknown: true,
-		Text: "the signature is older or newer than 14 hours and 15 minutes: look at the client's clock"}
+		Text: "the request is not signed: this broker has access control on; configure the client with an access key and a secret key"}
+	errNoUsers = &Refusal{unknown: true, Text: "this node has not loaded any users yet because the cluster is starting; try again"}
+	errStale   = &Refusal{unknown: true,
+		Text: "the signature's timestamp is off by more than 14 hours and 15 minutes; check the client's clock"}
 )
 
-func wrong(key []byte) *Refusal {
-	r := Refuse("check signature failed: there is no user %.80q, or it has another secret", key)
+func badSignature(key []byte) *Refusal {
+	r := Refuse("check signature failed: user %.80q does not exist or the secret is wrong", key)
 	r.unknown, r.guessed = true, string(key[:min(len(key), NameMax)])
 	return r
 }
 
-// Signed is what one connection remembers, so that it need not make the hash of its user's secret again. It belongs to
-// one goroutine.
+// Signed caches a connection's authentication state, so that the HMAC need not be set up for each
+// request. It is not safe for concurrent use.
 type Signed struct {
 	From netip.Addr // the client's address
 
 	as       *Account
 	signer   *wire.Signer
-	verified *Account // the last account whose signature was right
+	verified *Account // the last account whose signature was valid
 }
 
-// Who finds out who signed a remoting request.
+// Authenticate verifies the signature of a remoting request and returns the account that signed it.
 func (g *Guard) Who(s *Signed, f *wire.Frame) (*Account, *Refusal) {
 	key, signature := f.Get(wire.AccessKeyField), f.Get(wire.SignatureField)
 	if len(key) == 0 || len(signature) == 0 {
 		return nil, errUnsigned
 	}
 	if string(key) == Node {
-		if !g.node.signed(time.Now(), f) {
-			return nil, wrong(key)
+		if !g.node.verify(time.Now(), f) {
+			return nil, badSignature(key)
 		}
 		return g.nodeAs, nil
 	}
 	a := g.table.Load().users[string(key)]
 	if a == nil && len(g.table.Load().rules.Users) == 0 {
-		return nil, errNobody
+		return nil, errNoUsers
 	}
 	if !s.knowsSecretOf(a) && g.attempts.blocked(time.Now(), s.From, string(key)) {
 		return nil, errTooManyAttempts
 	}
 	if a == nil {
-		return nil, wrong(key)
+		return nil, badSignature(key)
 	}
 	if s.as != a {
 		s.as, s.signer = a, wire.NewSigner(a.secret)
 	}
 	if subtle.ConstantTimeCompare(s.signer.SignFrame(f), signature) != 1 {
-		return nil, wrong(key)
+		return nil, badSignature(key)
 	}
 	s.verified = a
 	return a.enabled()
@@ -275,8 +279,8 @@ func (s *Signed) knowsSecretOf(a *Account) bool {
 	return a != nil && v != nil && (v == a || v.Name == a.Name && hmac.Equal(v.secret, a.secret))
 }
 
-// Blocked returns a refusal if an address has sent too many wrong secrets for a user. Callers of WhoCalls must check it
-// for each client that has not authenticated before.
+// Blocked returns a denial if an address has sent too many wrong secrets for a user. Callers of
+// AuthenticateGRPC must check it for each client that has not authenticated before.
 func (g *Guard) Blocked(now time.Time, from netip.Addr, user string) *Refusal {
 	if g.attempts.blocked(now, from, user) {
 		return errTooManyAttempts
@@ -291,58 +295,59 @@ func (a *Account) enabled() (*Account, *Refusal) {
 	return a, nil
 }
 
-// SDKs write x-mq-date-time in their machine's own time zone, whatever the Z behind it says, some with an offset
-// instead of it.
+// SDKs write x-mq-date-time in their local time zone despite its "Z" suffix, and some append an
+// offset instead. The suffix is therefore ignored, and the tolerance covers all time zones.
 const (
-	dateTimeForm = "20060102T150405"
-	dateTimeOff  = 14*time.Hour + 15*time.Minute
+	dateTimeLayout  = "20060102T150405"
+	maxDateTimeSkew = 14*time.Hour + 15*time.Minute
 )
 
-// WhoCalls finds out who signed a gRPC call: the signature is the HMAC-SHA1 of its x-mq-date-time in hexadecimal
-// digits.
+// AuthenticateGRPC verifies the signature of a gRPC call, which is the hexadecimal HMAC-SHA1 of its
+// x-mq-date-time header, and returns the account that signed it.
 func (g *Guard) WhoCalls(now time.Time, key, signature, dateTime string) (*Account, *Refusal) {
 	if key == "" || signature == "" || dateTime == "" {
 		return nil, errUnsigned
 	}
 	a := g.table.Load().users[key]
 	if a == nil {
-		return nil, wrong([]byte(key))
+		return nil, badSignature([]byte(key))
 	}
 	mac := hmac.New(sha1.New, a.secret)
 	mac.Write([]byte(dateTime))
 	given, err := hex.DecodeString(signature)
 	if err != nil || !hmac.Equal(given, mac.Sum(nil)) {
-		return nil, wrong([]byte(key))
+		return nil, badSignature([]byte(key))
 	}
-	if at, err := time.Parse(dateTimeForm, dateTime[:min(len(dateTime), len(dateTimeForm))]); err != nil ||
-		at.Sub(now).Abs() > dateTimeOff {
+	if at, err := time.Parse(dateTimeLayout, dateTime[:min(len(dateTime), len(dateTimeLayout))]); err != nil ||
+		at.Sub(now).Abs() > maxDateTimeSkew {
 		return nil, errStale
 	}
 	return a.enabled()
 }
 
-// Account is a user that may sign now.
+// Account returns the named account, and whether it exists and is enabled.
 func (g *Guard) Account(name string) (*Account, bool) {
 	a := g.table.Load().users[name]
 	return a, a != nil && !a.disabled
 }
 
-// Mark is another one after a change of the secret, and does not tell it.
+// Fingerprint returns a value that changes when the account's secret does, without revealing the secret.
 func (a *Account) Mark() string { return hex.EncodeToString(derive(a.secret, "mark")[:8]) }
 
-// IsNode says that it is another node of the cluster that asks.
+// IsNode reports whether a is the account that the cluster's nodes use.
 func (a *Account) IsNode() bool { return a != nil && a.Name == Node }
 
-// Check is the secret of a user that signs in by hand: with its name and secret, on a page.
+// Check verifies a user name and secret that were entered directly, as on the console's sign-in page.
 func (g *Guard) Check(name, secret string) (*Account, *Refusal) {
 	a := g.table.Load().users[name]
 	given := derive([]byte(secret), "")
-	if a == nil { // it takes as long as for one that is there
+	// Do the same work as for an existing user, so that timing does not reveal which users exist.
+	if a == nil {
 		subtle.ConstantTimeCompare(given, derive(nil, ""))
-		return nil, Refuse("no user has this name and secret")
+		return nil, Refuse("incorrect user name or secret")
 	}
 	if subtle.ConstantTimeCompare(given, derive(a.secret, "")) != 1 {
-		return nil, Refuse("no user has this name and secret")
+		return nil, Refuse("incorrect user name or secret")
 	}
 	return a.enabled()
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// nodeIdentity signs what nodes ask each other. Unlike clients' signatures this one covers the request's code, the
-// names of its fields, where each ends, and when it was asked: what is seen on its way can be asked again soon after,
-// and is the very same request then.
+// nodeIdentity signs requests between nodes. Unlike a client's signature, this one also covers the
+// request code, the field names and boundaries, and a timestamp. A captured request can therefore
+// only be replayed unchanged, and only for a short time.
 type nodeIdentity struct{ key []byte }
 
-// NodeTimeField is when a node asked, ms.
+// NodeTimeField holds the time at which a node signed a request, in Unix milliseconds.
 const (
 	NodeTimeField = "_ctrlAt"
-	nodeTimeOff   = 15 * time.Minute // by which nodes' clocks may differ
+	maxNodeSkew   = 15 * time.Minute // maximum difference between the nodes' clocks
 )
 
 // Sign implements wire.Identity.
@@ -41,7 +41,8 @@ func (n nodeIdentity) signature(code int32, fields []wire.Field, body []byte) []
 	binary.LittleEndian.PutUint64(b[:], uint64(code))
 	mac.Write(b[:])
 	for _, f := range fields {
-		if f.Value != nil && string(f.Name) != wire.SignatureField { // a field without a value is not sent on
+		// Null fields are not signed, because they are dropped when a request is relayed.
+		if f.Value != nil && string(f.Name) != wire.SignatureField {
 			part(f.Name)
 			part(f.Value)
 		}
@@ -50,8 +51,8 @@ func (n nodeIdentity) signature(code int32, fields []wire.Field, body []byte) []
 	return base64.StdEncoding.AppendEncode(nil, mac.Sum(nil))
 }
 
-func (n nodeIdentity) signed(now time.Time, f *wire.Frame) bool {
+func (n nodeIdentity) verify(now time.Time, f *wire.Frame) bool {
 	at, err := f.Int(NodeTimeField, 0)
-	return err == nil && now.Sub(time.UnixMilli(at)).Abs() <= nodeTimeOff &&
+	return err == nil && now.Sub(time.UnixMilli(at)).Abs() <= maxNodeSkew &&
 		hmac.Equal(f.Get(wire.SignatureField), n.signature(f.Code, f.Fields, f.Body))
 }

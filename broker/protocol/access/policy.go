@@ -9,10 +9,10 @@ import (
 	"unicode"
 )
 
-// Kind of a resource (org.apache.rocketmq.common.resource.ResourceType).
+// Kind is the type of a resource (org.apache.rocketmq.common.resource.ResourceType).
 type Kind uint8
 
-// Kinds.
+// Resource kinds.
 const (
 	Any Kind = iota
 	Cluster
@@ -24,10 +24,10 @@ var kindNames = []string{"Any", "Cluster", "Topic", "Group"}
 
 func (k Kind) String() string { return kindNames[k] }
 
-// Action is a set of what may be done (org.apache.rocketmq.common.action.Action).
+// Action is a set of operations on a resource (org.apache.rocketmq.common.action.Action).
 type Action uint16
 
-// Actions.
+// Actions that a policy can allow or deny.
 const (
 	Pub Action = 1 << iota
 	Sub
@@ -41,7 +41,7 @@ const (
 
 var actionNames = []string{"Pub", "Sub", "Create", "Update", "Delete", "Get", "List"}
 
-// Names are RocketMQ's.
+// Names returns RocketMQ's names for the actions in a.
 func (a Action) Names() []string {
 	if a == All {
 		return []string{"All"}
@@ -57,7 +57,7 @@ func (a Action) Names() []string {
 
 func (a Action) String() string { return strings.Join(a.Names(), ",") }
 
-// ParseActions reads RocketMQ's names, in any case.
+// ParseActions parses RocketMQ's action names, ignoring case.
 func ParseActions(names []string) (a Action, err error) {
 	for _, name := range names {
 		name = strings.TrimSpace(name)
@@ -68,19 +68,19 @@ func ParseActions(names []string) (a Action, err error) {
 		case strings.EqualFold(name, "All"):
 			a = All
 		default:
-			return 0, fmt.Errorf("action %.40q: %s and All are possible", name, strings.Join(actionNames, ", "))
+			return 0, fmt.Errorf("invalid action %.40q: must be %s or All", name, strings.Join(actionNames, ", "))
 		}
 	}
 	if a == 0 {
-		return 0, fmt.Errorf("no action: %s and All are possible", strings.Join(actionNames, ", "))
+		return 0, fmt.Errorf("no action given: specify %s or All", strings.Join(actionNames, ", "))
 	}
 	return a, nil
 }
 
-// MarshalJSON gives the names.
+// MarshalJSON encodes a as a list of action names.
 func (a Action) MarshalJSON() ([]byte, error) { return json.Marshal(a.Names()) }
 
-// UnmarshalJSON reads them.
+// UnmarshalJSON decodes a list of action names.
 func (a *Action) UnmarshalJSON(b []byte) (err error) {
 	var names []string
 	err = json.Unmarshal(b, &names)
@@ -90,15 +90,15 @@ func (a *Action) UnmarshalJSON(b []byte) (err error) {
 	return err
 }
 
-// Policy allows or denies actions on a resource.
+// A Policy allows or denies actions on a resource.
 type Policy struct {
-	Resource string   `json:"resource"` // Topic:orders, Topic:ord*, Group:*, Cluster:DefaultCluster, *
+	Resource string   `json:"resource"` // such as Topic:orders, Topic:ord*, Group:*, Cluster:DefaultCluster or *
 	Actions  Action   `json:"actions"`
-	From     []string `json:"from,omitempty"` // addresses of clients, or networks such as 10.1.0.0/16; none: all
+	From     []string `json:"from,omitempty"` // client addresses or networks such as 10.1.0.0/16; empty means any
 	Deny     bool     `json:"deny,omitempty"`
 }
 
-// String tells what it says of its resource.
+// String describes the policy without its resource, as in "allow Pub from 10.1.0.0/16".
 func (p Policy) String() string {
 	text := "allow " + p.Actions.String()
 	if p.Deny {
@@ -111,15 +111,15 @@ func (p Policy) String() string {
 }
 
 const (
-	resourceMax = 300 // bytes
-	fromMax     = 100
+	maxResourceBytes = 300 // bytes
+	maxFromAddrs     = 100
 )
 
-// pattern is a resource that was taken apart.
+// A pattern is a parsed resource.
 type pattern struct {
 	kind   Kind
 	name   string
-	prefix bool // name is how it begins; with an empty one, all
+	prefix bool // name is a prefix; an empty prefix matches all names
 }
 
 func parseResource(text string) (p pattern, err error) {
@@ -128,15 +128,15 @@ func parseResource(text string) (p pattern, err error) {
 	}
 	kind, name, _ := strings.Cut(text, ":")
 	i := slices.IndexFunc(kindNames, func(known string) bool { return strings.EqualFold(known, kind) })
-	if i <= 0 || name == "" || len(text) > resourceMax || strings.Contains(name[:len(name)-1], "*") {
-		return p, fmt.Errorf("resource %.100q: Topic:, Group: or Cluster: with a name, one that ends with *, or *, and * alone are possible", text)
+	if i <= 0 || name == "" || len(text) > maxResourceBytes || strings.Contains(name[:len(name)-1], "*") {
+		return p, fmt.Errorf("invalid resource %.100q: must be *, or Topic:, Group: or Cluster: followed by a name, a prefix ending in *, or *", text)
 	}
 	p = pattern{kind: Kind(i), name: name}
 	p.name, p.prefix = strings.CutSuffix(name, "*")
 	return p, nil
 }
 
-// trimResource removes the blanks around the kind and the name of a resource.
+// trimResource removes the spaces around the kind and the name of a resource.
 func trimResource(text string) string {
 	kind, name, ok := strings.Cut(text, ":")
 	if !ok {
@@ -171,8 +171,8 @@ func (p pattern) String() string {
 	return p.kind.String() + ":" + p.name
 }
 
-// closer orders patterns of one kind, or of any, the closest first.
-func (p pattern) closer(o pattern) int {
+// compare orders patterns by specificity, with the most specific first.
+func (p pattern) compare(o pattern) int {
 	rank := func(p pattern) int {
 		switch {
 		case p.kind == Any:
@@ -185,7 +185,8 @@ func (p pattern) closer(o pattern) int {
 	return rank(p) - rank(o)
 }
 
-// covers: what has no name is covered by nothing, because nobody can tell what it is.
+// covers reports whether p matches the resource of n. A need with an empty name matches no pattern,
+// not even "*".
 func (p pattern) covers(n *Need) bool {
 	switch {
 	case len(n.Name) == 0:
@@ -200,7 +201,7 @@ func (p pattern) covers(n *Need) bool {
 	return string(n.Name) == p.name
 }
 
-// parseFrom reads an address or a network.
+// parseFrom parses an IP address or a network in CIDR notation.
 func parseFrom(text string) (netip.Prefix, error) {
 	if p, err := netip.ParsePrefix(text); err == nil {
 		return p.Masked(), nil
@@ -208,13 +209,13 @@ func parseFrom(text string) (netip.Prefix, error) {
 	a, err := netip.ParseAddr(text)
 	if err != nil {
 		return netip.Prefix{},
-			fmt.Errorf("address %.60q: one such as 10.1.2.3, and networks such as 10.1.0.0/16 are possible", text)
+			fmt.Errorf("invalid address %.60q: must be an IP address such as 10.1.2.3 or a network such as 10.1.0.0/16", text)
 	}
 	return netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen()), nil
 }
 
-// normal is the policy as it is stored, or why it is none.
-func (p Policy) normal() (Policy, error) {
+// normalize validates the policy and returns it in the form in which it is stored.
+func (p Policy) normalize() (Policy, error) {
 	r, err := parseResource(trimResource(p.Resource))
 	if err == nil {
 		err = r.checkName()
@@ -224,10 +225,10 @@ func (p Policy) normal() (Policy, error) {
 	}
 	p.Resource = r.String()
 	if p.Actions == 0 || p.Actions&^All != 0 {
-		return p, fmt.Errorf("%s: no action", p.Resource)
+		return p, fmt.Errorf("%s: no valid action given", p.Resource)
 	}
-	if len(p.From) > fromMax {
-		return p, fmt.Errorf("%s: %d addresses; up to %d are possible", p.Resource, len(p.From), fromMax)
+	if len(p.From) > maxFromAddrs {
+		return p, fmt.Errorf("%s: %d addresses exceed the limit of %d", p.Resource, len(p.From), maxFromAddrs)
 	}
 	for _, text := range p.From {
 		if _, err := parseFrom(text); err != nil {

@@ -8,51 +8,51 @@ import (
 	"strings"
 )
 
-// Limits.
+// Limits on users and policies.
 const (
-	UsersMax    = 2000
-	PoliciesMax = 500 // of a user
-	NameMax     = 64  // bytes of a user's name
-	SecretMin   = 6
-	SecretMax   = 255
-	rulesMax    = 700 << 10 // bytes: they are stored by one command
+	UsersMax      = 2000
+	PoliciesMax   = 500 // per user
+	NameMax       = 64  // bytes in a user name
+	SecretMin     = 6
+	SecretMax     = 255
+	maxRulesBytes = 700 << 10 // encoded size, in bytes; the rules must fit in one log command
 )
 
-// Node is the name as which nodes ask each other; no user has it.
+// Node is the reserved user name with which nodes authenticate to each other.
 const Node = "contrail.node"
 
-// Rules are a cluster's users and what each may do. A Rules never changes: what changes it gives another one, the very
-// same when nothing is to be changed, so that a request can be repeated.
+// Rules holds a cluster's users and their policies. It is immutable: methods that change it return a new
+// version. If a change has no effect, they return the same version, so requests can safely be repeated.
 type Rules struct {
 	Version uint64 `json:"version"`
-	Users   []User `json:"users,omitempty"` // by name
+	Users   []User `json:"users,omitempty"` // sorted by name
 }
 
-// User is who may connect.
+// A User is an identity that clients can authenticate as.
 type User struct {
 	Name     string   `json:"name"`
 	Super    bool     `json:"super,omitempty"`
 	Disabled bool     `json:"disabled,omitempty"`
-	Secret   []byte   `json:"secret"` // sealed
+	Secret   []byte   `json:"secret"` // encrypted by Sealer
 	Policies []Policy `json:"policies,omitempty"`
-	Defaults []Policy `json:"defaults,omitempty"` // count where none of Policies matches (PolicyType DEFAULT)
+	Defaults []Policy `json:"defaults,omitempty"` // apply if none of Policies matches (RocketMQ's PolicyType DEFAULT)
 }
 
-// Parse reads what Encode wrote.
+// Parse decodes the output of Encode. Empty input yields empty rules.
 func Parse(b []byte) (r Rules, err error) {
 	if len(b) == 0 {
 		return r, nil
 	}
 	err = json.Unmarshal(b, &r)
 	if err != nil {
-		return r, fmt.Errorf("users of the cluster: %w", err)
+		return r, fmt.Errorf("parse access rules: %w", err)
 	}
 	return r, nil
 }
 
-// Encode is for storing.
+// Encode returns the rules in their stored form.
 func (r Rules) Encode() []byte {
-	b, _ := json.Marshal(r) // numbers and strings: it cannot fail
+	b, _ := json.Marshal(r) // cannot fail for these types
 	return b
 }
 
@@ -60,7 +60,7 @@ func (r Rules) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(r.Users, name, func(u User, name string) int { return cmp.Compare(u.Name, name) })
 }
 
-// User finds one by its name.
+// User looks up a user by name.
 func (r Rules) User(name string) (User, bool) {
 	if i, ok := r.find(name); ok {
 		return r.Users[i], true
@@ -68,33 +68,33 @@ func (r Rules) User(name string) (User, bool) {
 	return User{}, false
 }
 
-// checkName refuses what is no name of a user.
+// checkName validates a user name.
 func checkName(name string) error {
 	bad := strings.ContainsFunc(name, func(c rune) bool {
 		return !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' ||
 			strings.ContainsRune("-_.@", c))
 	})
 	if name == "" || len(name) > NameMax || bad || name == Node {
-		return fmt.Errorf("user %.80q: 1 to %d letters, digits, -, _, . and @ are possible", name, NameMax)
+		return fmt.Errorf("invalid user name %.80q: must have 1 to %d letters, digits or the characters - _ . @, and must not be reserved", name, NameMax)
 	}
 	return nil
 }
 
-// CheckSecret refuses a secret that is too short or too long.
+// CheckSecret returns an error if the secret is too short or too long.
 func CheckSecret(secret string) error {
 	if n := len(secret); n < SecretMin || n > SecretMax {
-		return fmt.Errorf("a secret of %d bytes; from %d to %d are possible", n, SecretMin, SecretMax)
+		return fmt.Errorf("secret has %d bytes: must have %d to %d", n, SecretMin, SecretMax)
 	}
 	return nil
 }
 
-// PutUser adds a user, or changes one: its policies stay, and its secret, too, when u has none.
+// PutUser adds or updates a user. An existing user keeps its policies, and keeps its secret if u has none.
 func (r Rules) PutUser(u User) (Rules, error) {
 	if err := checkName(u.Name); err != nil {
 		return r, err
 	}
-	i, there := r.find(u.Name)
-	if there {
+	i, exists := r.find(u.Name)
+	if exists {
 		old := r.Users[i]
 		u.Policies, u.Defaults = old.Policies, old.Defaults
 		if u.Secret == nil {
@@ -103,60 +103,60 @@ func (r Rules) PutUser(u User) (Rules, error) {
 	}
 	switch {
 	case u.Secret == nil:
-		return r, fmt.Errorf("user %s: no secret", u.Name)
-	case !there && len(r.Users) >= UsersMax:
-		return r, fmt.Errorf("user %s: there are %d users, which is the limit", u.Name, UsersMax)
-	case there && !(u.Super && !u.Disabled) && r.lastSuper(u.Name):
-		return r, fmt.Errorf("user %s is the last super user that is enabled: nobody could change users any more",
+		return r, fmt.Errorf("user %s: a secret is required", u.Name)
+	case !exists && len(r.Users) >= UsersMax:
+		return r, fmt.Errorf("cannot create user %s: the limit of %d users has been reached", u.Name, UsersMax)
+	case exists && !(u.Super && !u.Disabled) && r.lastSuper(u.Name):
+		return r, fmt.Errorf("user %s is the last enabled super user and cannot be disabled or demoted",
 			u.Name)
 	}
-	return r.with(i, there, u)
+	return r.with(i, exists, u)
 }
 
-// lastSuper says that without this user there is no super user any more.
+// lastSuper reports whether the named user is the only enabled super user.
 func (r Rules) lastSuper(name string) bool {
-	is := false
+	found := false
 	for _, u := range r.Users {
 		if u.Super && !u.Disabled {
 			if u.Name != name {
 				return false
 			}
-			is = true
+			found = true
 		}
 	}
-	return is
+	return found
 }
 
-// DropUser removes a user with its policies.
+// DropUser removes a user and its policies.
 func (r Rules) DropUser(name string) (Rules, error) {
 	i, ok := r.find(name)
 	if !ok {
 		return r, nil
 	}
 	if r.lastSuper(name) {
-		return r, fmt.Errorf("user %s is the last super user that is enabled: nobody could change users any more", name)
+		return r, fmt.Errorf("user %s is the last enabled super user and cannot be deleted", name)
 	}
 	r.Version++
 	r.Users = slices.Delete(slices.Clone(r.Users), i, i+1)
 	return r, nil
 }
 
-// PutPolicies sets policies of a user, each in the place of the one that it has for the same resource; add: with the
-// actions of both, if they are alike in the rest.
+// PutPolicies adds policies to a user, replacing any existing policy for the same resource. If add is true,
+// their actions are merged instead, which requires that both have the same decision and addresses.
 func (r Rules) PutPolicies(name string, defaults bool, changed []Policy, add bool) (Rules, error) {
 	i, ok := r.find(name)
 	if !ok {
-		return r, fmt.Errorf("there is no user %.80q", name)
+		return r, fmt.Errorf("user %.80q does not exist", name)
 	}
 	u := r.Users[i]
 	list := slices.Clone(*u.list(defaults))
 	for _, p := range changed {
-		p, err := p.normal()
+		p, err := p.normalize()
 		if err != nil {
 			return r, err
 		}
 		if p.Deny && u.Super {
-			return r, fmt.Errorf("user %s is a super user, so a policy cannot deny it anything", name)
+			return r, fmt.Errorf("user %s is a super user, so deny policies do not apply to it", name)
 		}
 		k := slices.IndexFunc(list, func(o Policy) bool { return o.Resource == p.Resource })
 		switch {
@@ -164,24 +164,24 @@ func (r Rules) PutPolicies(name string, defaults bool, changed []Policy, add boo
 			list = append(list, p)
 			continue
 		case add && (list[k].Deny != p.Deny || !slices.Equal(list[k].From, p.From)):
-			return r, fmt.Errorf("user %s has another policy for %s (%s); revoke it first", name, p.Resource, list[k])
+			return r, fmt.Errorf("user %s has a conflicting policy for %s (%s); revoke it first", name, p.Resource, list[k])
 		case add:
 			p.Actions |= list[k].Actions
 		}
 		list[k] = p
 	}
 	if len(list) > PoliciesMax {
-		return r, fmt.Errorf("user %s: %d policies; up to %d are possible", name, len(list), PoliciesMax)
+		return r, fmt.Errorf("user %s: %d policies exceed the limit of %d", name, len(list), PoliciesMax)
 	}
 	*u.list(defaults) = list
 	return r.with(i, true, u)
 }
 
-// DropPolicies removes a user's policy for a resource; "": all policies.
+// DropPolicies removes a user's policy for a resource, or all of its policies if resource is "".
 func (r Rules) DropPolicies(name string, defaults bool, resource string) (Rules, error) {
 	i, ok := r.find(name)
 	if !ok {
-		return r, fmt.Errorf("there is no user %.80q", name)
+		return r, fmt.Errorf("user %.80q does not exist", name)
 	}
 	u := r.Users[i]
 	if resource == "" {
@@ -206,10 +206,11 @@ func (u *User) list(defaults bool) *[]Policy {
 	return &u.Policies
 }
 
-// with has u as user i; there: in the place of the one that is there.
-func (r Rules) with(i int, there bool, u User) (Rules, error) {
+// with returns the rules with u at index i. It replaces the user there if exists is true, and
+// inserts u otherwise.
+func (r Rules) with(i int, exists bool, u User) (Rules, error) {
 	n := Rules{Version: r.Version + 1, Users: slices.Clone(r.Users)}
-	if there {
+	if exists {
 		if equal(r.Users[i], u) {
 			return r, nil
 		}
@@ -217,8 +218,8 @@ func (r Rules) with(i int, there bool, u User) (Rules, error) {
 	} else {
 		n.Users = slices.Insert(n.Users, i, u)
 	}
-	if size := len(n.Encode()); size > rulesMax {
-		return r, fmt.Errorf("users and policies take %d bytes; up to %d are possible: policies for a prefix (Topic:orders*) take the place of many", size, rulesMax)
+	if size := len(n.Encode()); size > maxRulesBytes {
+		return r, fmt.Errorf("users and policies would take %d bytes, which exceeds the limit of %d; use prefix policies such as Topic:orders* to reduce their number", size, maxRulesBytes)
 	}
 	return n, nil
 }

@@ -10,11 +10,11 @@ import (
 	"fmt"
 )
 
-// Sealer encrypts secrets: who signs with one must have it, so a hash is not enough, and the log, its copies and the
-// answers between nodes should not show it.
+// A Sealer encrypts users' secrets, so that they are not exposed in the log, in backups, or in traffic
+// between nodes. Hashing would not work, because verifying a signature requires the secret itself.
 type Sealer struct{ aead cipher.AEAD }
 
-// NewSealer takes the cluster's key, from which it derives its own.
+// NewSealer returns a Sealer whose key is derived from the cluster's key.
 func NewSealer(key []byte) (*Sealer, error) {
 	b, err := aes.NewCipher(derive(key, "contrail users' secrets"))
 	if err != nil {
@@ -40,9 +40,9 @@ func (s *Sealer) Seal(user, secret string) []byte {
 	return s.aead.Seal(nonce, nonce, []byte(secret), []byte(user))
 }
 
-var errSealed = errors.New("its secret was sealed with another key than this cluster's: set it again")
+var errSealed = errors.New("the secret was encrypted with a different cluster key; set it again")
 
-// Open gives what Seal took.
+// Open decrypts a secret that Seal encrypted for the same user.
 func (s *Sealer) Open(user string, sealed []byte) ([]byte, error) {
 	n := s.aead.NonceSize()
 	if len(sealed) < n {

@@ -9,14 +9,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Need is one thing that a request does: one of Actions on a resource must be allowed. The name * stands for all of a
-// kind.
+// A Need is a permission that a request requires: at least one of Actions must be allowed on the
+// resource. The name "*" stands for all resources of the kind.
 type Need struct {
 	Kind    Kind
 	Name    []byte
 	Actions Action
-	// own is what a topic of retries or dead letters needs by its own name: policies that name such topics count before
-	// the group's.
+	// own is set for a retry or dead-letter topic, which is normally authorized through its group.
+	// It is the need for the topic's own name. Policies that name such topics take precedence over
+	// those for the group.
 	own *Need
 	// Traced marks a name from a client's trace record. Clients leave their namespace out of those.
 	Traced bool
@@ -29,7 +30,8 @@ func (n *Need) String() string {
 	return fmt.Sprintf("%s:%.200s", n.Kind, n.Name)
 }
 
-// OfTopic is a need of a topic; retries and dead letters are their group's, unless a policy names them.
+// OfTopic returns the need for actions on a topic. A retry or dead-letter topic is authorized
+// through its consumer group, unless a policy names the topic itself.
 func OfTopic(name []byte, a Action) Need {
 	group, owned := message.OwnerOf(name)
 	if !owned {
@@ -42,10 +44,10 @@ func OfTopic(name []byte, a Action) Need {
 	return Need{Kind: Group, Name: group, Actions: a, own: own}
 }
 
-// OfGroup is a need of a consumer group.
+// OfGroup returns the need for actions on a consumer group.
 func OfGroup(name []byte, a Action) Need { return Need{Kind: Group, Name: name, Actions: a} }
 
-// Table is Rules made ready for decisions. It never changes.
+// A Table is the compiled form of Rules that is used for decisions. It is immutable.
 type Table struct {
 	rules Rules
 	users map[string]*Account
@@ -53,13 +55,13 @@ type Table struct {
 	replaced chan struct{} // closed when newer rules take effect
 }
 
-// Account is a user that may sign.
+// An Account is a user with its decrypted secret and compiled policies.
 type Account struct {
 	Name     string
 	Super    bool
 	disabled bool
 	secret   []byte
-	policies [2][]rule // its own, the default ones; the closest first
+	policies [2][]rule // own and default policies, each sorted most specific first
 }
 
 type rule struct {
@@ -69,7 +71,8 @@ type rule struct {
 	deny    bool
 }
 
-// newTable leaves out whose secret cannot be read, and says who.
+// newTable compiles r. It omits users whose secret cannot be decrypted, and returns an error for
+// each of them.
 func newTable(r Rules, s *Sealer) (*Table, []error) {
 	t := &Table{rules: r, users: make(map[string]*Account, len(r.Users)), replaced: make(chan struct{})}
 	var failed []error
@@ -91,7 +94,7 @@ func rulesOf(policies []Policy) []rule {
 	for _, p := range policies {
 		k, err := parseResource(p.Resource)
 		if err != nil {
-			continue // it was checked when it was stored
+			continue // not expected: resources are validated before they are stored
 		}
 		r := rule{pattern: k, actions: p.Actions, deny: p.Deny}
 		for _, text := range p.From {
@@ -102,7 +105,7 @@ func rulesOf(policies []Policy) []rule {
 		out = append(out, r)
 	}
 	slices.SortStableFunc(out, func(a, b rule) int {
-		if c := a.closer(b.pattern); c != 0 {
+		if c := a.compare(b.pattern); c != 0 {
 			return c
 		}
 		return boolInt(b.deny) - boolInt(a.deny)
@@ -117,8 +120,8 @@ func boolInt(b bool) int {
 	return 0
 }
 
-// names says that a policy is about topics of retries or dead letters.
-func (r *rule) names() bool { return r.kind == Topic && strings.HasPrefix(r.name, "%") }
+// namesOwnedTopic reports whether the rule explicitly targets retry or dead-letter topics.
+func (r *rule) namesOwnedTopic() bool { return r.kind == Topic && strings.HasPrefix(r.name, "%") }
 
 func (r *rule) matches(n *Need, from netip.Addr) bool {
 	return r.covers(n) && r.applies(n.Actions, from)
@@ -129,35 +132,38 @@ func (r *rule) applies(a Action, from netip.Addr) bool {
 		(len(r.from) == 0 || slices.ContainsFunc(r.from, func(p netip.Prefix) bool { return p.Contains(from) }))
 }
 
-// everybody may do this, unless a policy denies it: clients do it by themselves, and their users would wonder why.
-var everybody = map[string]Action{"TBW102": Get, "RMQ_SYS_TRACE_TOPIC": Pub | Get}
+// allowedByDefault lists the topic actions that every user has unless a policy denies them. Clients
+// perform these implicitly, so users would not know to allow them.
+var allowedByDefault = map[string]Action{"TBW102": Get, "RMQ_SYS_TRACE_TOPIC": Pub | Get}
 
-// May says whether the user may do something from an address; nil: yes.
+// May returns nil if the account satisfies need n from the given address, and otherwise the reason
+// for the denial.
 func (a *Account) May(n *Need, from netip.Addr) *Refusal {
 	if a.Super {
 		return nil
 	}
-	r, n := a.decides(n, from)
+	r, n := a.match(n, from)
 	switch {
 	case n.readsOtherTopics() && (r == nil || r.prefix && !r.deny) && !a.readsAllTopics(n.Actions, from):
 		return Refuse("User:%s has no permission to access %s%s, which holds data of all topics: a policy must name it",
-			a.Name, n, place(from))
+			a.Name, n, fromSuffix(from))
 	case r != nil && !r.deny:
 		return nil
 	case r == nil && n.Traced && a.mayInSomeNamespace(n, from):
 		return nil
 	case r != nil:
-		return Refuse("User:%s has no permission to access %s%s, the policy for %s denies %s", a.Name, n, place(from),
+		return Refuse("User:%s has no permission to access %s%s, the policy for %s denies %s", a.Name, n, fromSuffix(from),
 			r, r.actions&n.Actions)
-	case n.Kind == Topic && everybody[string(n.Name)]&n.Actions != 0:
+	case n.Kind == Topic && allowedByDefault[string(n.Name)]&n.Actions != 0:
 		return nil
 	}
-	return Refuse("User:%s has no permission to access %s%s, no policy allows %s", a.Name, n, place(from), n.Actions)
+	return Refuse("User:%s has no permission to access %s%s, no policy allows %s", a.Name, n, fromSuffix(from), n.Actions)
 }
 
-// Denies returns a refusal only if a policy explicitly denies n. It is for actions that a right on the cluster allows.
+// Denies returns a denial only if a policy explicitly denies n. It is for actions that a
+// cluster-wide permission otherwise allows.
 func (a *Account) Denies(n *Need, from netip.Addr) *Refusal {
-	if r, _ := a.decides(n, from); r == nil || !r.deny {
+	if r, _ := a.match(n, from); r == nil || !r.deny {
 		return nil
 	}
 	return a.May(n, from)
@@ -172,7 +178,7 @@ func (n *Need) readsOtherTopics() bool {
 // readsAllTopics reports whether a policy allows the actions on all topics and none denies them on any.
 func (a *Account) readsAllTopics(actions Action, from netip.Addr) bool {
 	all := Need{Kind: Topic, Name: []byte("*"), Actions: actions}
-	if r, _ := a.decides(&all, from); r == nil || r.deny {
+	if r, _ := a.match(&all, from); r == nil || r.deny {
 		return false
 	}
 	denies := func(r rule) bool { return r.deny && r.kind == Topic && r.name != "" && r.applies(actions, from) }
@@ -192,18 +198,18 @@ func (a *Account) mayInSomeNamespace(n *Need, from netip.Addr) bool {
 	return false
 }
 
-func place(from netip.Addr) string {
+func fromSuffix(from netip.Addr) string {
 	if !from.IsValid() {
 		return ""
 	}
 	return " from " + from.String()
 }
 
-// decides is the closest policy that matches, and what it is about; nil: none does.
-func (a *Account) decides(n *Need, from netip.Addr) (*rule, *Need) {
+// match returns the most specific rule that matches n, or nil, and the need that it matched: n or n.own.
+func (a *Account) match(n *Need, from netip.Addr) (*rule, *Need) {
 	for _, rules := range a.policies {
 		for i := range rules {
-			if n.own != nil && rules[i].names() && rules[i].matches(n.own, from) {
+			if n.own != nil && rules[i].namesOwnedTopic() && rules[i].matches(n.own, from) {
 				return &rules[i], n.own
 			}
 		}
@@ -216,22 +222,22 @@ func (a *Account) decides(n *Need, from netip.Addr) (*rule, *Need) {
 	return nil, n
 }
 
-// Why is May for a person who wonders: it names the policy that decides.
+// Why is like May, but also explains an allowed request by naming the policy that allows it.
 func (a *Account) Why(n *Need, from netip.Addr) (why string, may bool) {
-	if refusal := a.May(n, from); refusal != nil {
-		return refusal.Text, false
+	if denial := a.May(n, from); denial != nil {
+		return denial.Text, false
 	}
-	r, n := a.decides(n, from)
+	r, n := a.match(n, from)
 	switch {
 	case a.Super:
-		return "a super user may do everything", true
+		return "super users are allowed everything", true
 	case r != nil:
 		return "the policy for " + r.String() + " allows " + (r.actions & n.Actions).String(), true
 	}
-	return "every user may do this", true
+	return "this is allowed for every user by default", true
 }
 
-// ParseNeed reads a question such as Topic:orders and Pub.
+// ParseNeed parses a resource such as "Topic:orders" and an action such as "Pub".
 func ParseNeed(resource, action string) (n Need, err error) {
 	p, err := parseResource(resource)
 	if err != nil {
@@ -250,20 +256,21 @@ func ParseNeed(resource, action string) (n Need, err error) {
 	return Need{Kind: p.kind, Name: []byte(p.name), Actions: n.Actions}, nil
 }
 
-// Refusal is why a request is refused; its text is for who asked.
+// A Denial explains why a request is not allowed. Its Text is returned to the client.
 type Refusal struct {
 	Text    string
-	unknown bool   // who asked
-	guessed string // the user whose secret was wrong
-	reason  string // the text without what was asked; "": all of it
+	unknown bool   // authentication failed, as opposed to authorization
+	guessed string // the user name for which a wrong secret was given
+	reason  string // Text without the suffix from About; "" if there is none
 }
 
-// About adds what was asked to a refusal of somebody unknown: who looks after access finds the program by it.
+// About returns a copy of the denial that also names the requested resources. They help an operator
+// identify an unauthenticated client.
 func (r *Refusal) About(what string) *Refusal {
 	return &Refusal{Text: r.Text + " (" + what + ")", unknown: r.unknown, guessed: r.guessed, reason: r.Text}
 }
 
-// Refuse makes one.
+// Deny returns a Denial with a formatted text.
 func Refuse(format string, args ...any) *Refusal { return &Refusal{Text: fmt.Sprintf(format, args...)} }
 
 func (r *Refusal) Error() string { return r.Text }
