@@ -24,7 +24,7 @@ import (
 
 const identity = "identity"
 
-// context is what a call's handler gets.
+// context returns the context for the handler of st.
 func (c *Conn) context(st *Stream) (context.Context, error) {
 	md, err := st.header.metadata()
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Conn) context(st *Stream) (context.Context, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	st.cancel = cancel
-	if st.over { // it was given up meanwhile
+	if st.closed { // the stream has already ended
 		cancel()
 	}
 	return ctx, nil
@@ -56,23 +56,25 @@ func (c *Conn) context(st *Stream) (context.Context, error) {
 
 type connKey struct{}
 
-// ConnOf is the connection of a handler's call; nil: ctx is not of one.
+// ConnOf returns the connection of the call that ctx belongs to, or nil if ctx is not a handler's context.
 func ConnOf(ctx context.Context) *Conn {
 	c, _ := ctx.Value(connKey{}).(*Conn)
 	return c
 }
 
-// Forever is the time of a call that has no deadline.
+// Forever is the timeout of a call that has no deadline.
 const Forever time.Duration = math.MaxInt64
 
 func (c *Conn) localAddr() net.Addr { return c.nc.LocalAddr() }
 
-// run has f answer a call in a goroutine, when there are not too many.
+// run runs f on a worker goroutine. If the connection has too many running handlers, it blocks
+// until one returns.
 func (c *Conn) run(f func()) {
 	c.mu.Lock()
-	many := c.running >= StreamsMax // calls that clients gave up go on until they notice
+	// Handlers of canceled calls keep running until they notice, so they can outnumber the open streams.
+	many := c.running >= StreamsMax
 	c.mu.Unlock()
-	if many && !c.room(func() bool { return c.running < StreamsMax }) {
+	if many && !c.pauseUntil(func() bool { return c.running < StreamsMax }) {
 		return
 	}
 	c.mu.Lock()
@@ -80,11 +82,11 @@ func (c *Conn) run(f func()) {
 	c.mu.Unlock()
 	c.s.work(func() {
 		f()
-		c.ran()
+		c.handlerDone()
 	})
 }
 
-// work runs f in a goroutine whose stack has grown already, if one is idle.
+// work runs f on an idle worker, whose stack has already grown, or else on a new one.
 func (s *Server) work(f func()) {
 	select {
 	case s.jobs <- f:
@@ -99,9 +101,10 @@ func (s *Server) work(f func()) {
 	})
 }
 
-// next waits for more work; nil: others wait already, or the server stops.
+// next waits for a worker's next job. It returns nil if there are enough idle workers or the server
+// is stopping.
 func (s *Server) next() func() {
-	if s.idle.Add(1) > idleMax {
+	if s.idle.Add(1) > maxIdleWorkers {
 		s.idle.Add(-1)
 		return nil
 	}
@@ -114,27 +117,27 @@ func (s *Server) next() func() {
 	}
 }
 
-func (c *Conn) ran() {
+func (c *Conn) handlerDone() {
 	c.mu.Lock()
 	c.running--
 	c.cond.Broadcast()
 	c.mu.Unlock()
 }
 
-// runUnary answers a call of one message; p is its own.
+// runUnary starts the handler of a unary call. It takes ownership of p, the request with its prefix.
 func (c *Conn) runUnary(st *Stream, p []byte) {
 	ctx, err := c.context(st)
 	if err != nil {
-		c.refuse(st, codes.Internal, "%v", err)
+		c.reject(st, codes.Internal, "%v", err)
 		return
 	}
 	c.run(func() { c.unary(ctx, st, p) })
 }
 
-// Again has a direct call answered by its method's handler after all. It may be called instead of Answer, by any
-// goroutine; message is the call's, and is not changed any more.
+// Fallback passes a direct call to its method's regular handler. Any goroutine may call it instead
+// of Respond. The caller must not modify message, the call's request, afterward.
 func (c *Conn) Again(st *Stream, message []byte) {
-	c.goOn(st, func() {
+	c.spawn(st, func() {
 		k, err := c.newCall(st)
 		if err != nil {
 			c.write(func() { c.close(st, &trailer{code: codes.Internal, text: err.Error()}) })
@@ -151,17 +154,18 @@ func (c *Conn) Again(st *Stream, message []byte) {
 	})
 }
 
-// Resume is like Again for a call that has already waited for spent. The handler gets only the rest of the timeout.
+// Resume is like Fallback for a call that has already used up spent of its timeout. The handler
+// gets only the remainder.
 func (c *Conn) Resume(st *Stream, message []byte, spent time.Duration) {
 	st.spent = spent
 	c.Again(st, message)
 }
 
-// Stream has a direct call answered by f, which may write for as long as the client takes to read; the call ends with
-// what f returns. It may be called instead of Answer, by any goroutine. false: the client has given the call up, and f
-// is not called.
+// Stream runs f on a goroutine to write the response of a direct call, so f may block on a slow
+// client. The call ends with f's error. Any goroutine may call Stream instead of Respond. It
+// returns false, without calling f, if the call has been canceled.
 func (c *Conn) Stream(st *Stream, f func(context.Context, Writer) error) bool {
-	return c.goOn(st, func() {
+	return c.spawn(st, func() {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		if !c.Watch(st, cancel) {
@@ -172,37 +176,38 @@ func (c *Conn) Stream(st *Stream, f func(context.Context, Writer) error) bool {
 	})
 }
 
-// goOn has f answer a direct call in a goroutine.
-func (c *Conn) goOn(st *Stream, f func()) bool {
+// spawn continues a direct call by running f on a worker goroutine. It returns false if the call has ended.
+func (c *Conn) spawn(st *Stream, f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if st.over || c.ended {
+	if st.closed || c.ended {
 		return false
 	}
 	c.running++
 	c.s.work(func() {
-		defer c.ran()
+		defer c.handlerDone()
 		f()
 	})
 	return true
 }
 
-// Run has f work on a direct call in a goroutine, when there are not too many. The connection's reader calls it.
+// Run runs f, which works on a direct call, on a worker goroutine. It blocks while the connection
+// has too many running handlers. Only the read goroutine may call it.
 func (c *Conn) Run(f func()) { c.run(f) }
 
-// Watch has gone called when a client gives a direct call up before it is answered; false: it has already. gone must
-// not block, nor use the connection.
+// Watch arranges for gone to be called if the direct call is canceled before it has a response. It
+// returns false if that has already happened. gone must not block or use the connection.
 func (c *Conn) Watch(st *Stream, gone func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if st.over || c.ended {
+	if st.closed || c.ended {
 		return false
 	}
 	st.cancel = gone
 	return true
 }
 
-// unary runs a method's handler.
+// unary runs the handler of a unary method and sends its response.
 func (c *Conn) unary(ctx context.Context, st *Stream, p []byte) {
 	decode := func(v any) error { return c.s.decode(p, st.header.encoding, v) }
 	sent := &callMetadata{c: c, st: st}
@@ -215,7 +220,7 @@ func (c *Conn) unary(ctx context.Context, st *Stream, p []byte) {
 	c.cancel(st)
 }
 
-// cancel frees what a call's context holds.
+// cancel releases the resources of the call's context.
 func (c *Conn) cancel(st *Stream) {
 	c.mu.Lock()
 	cancel := st.cancel
@@ -225,25 +230,26 @@ func (c *Conn) cancel(st *Stream) {
 	}
 }
 
-// runStream begins a call whose messages come and go while it runs.
+// runStream starts the handler of a call that receives its messages while it runs.
 func (c *Conn) runStream(st *Stream, end bool) {
 	k, err := c.newCall(st)
 	if err != nil {
-		c.refuse(st, codes.Internal, "%v", err)
+		c.reject(st, codes.Internal, "%v", err)
 		return
 	}
 	st.call = k
 	if end {
-		c.more(st, nil, true)
+		c.receive(st, nil, true)
 	}
 	c.run(k.run)
 }
 
-// runAsked answers a call of one message with a stream; p is its own.
-func (c *Conn) runAsked(st *Stream, p []byte) {
+// runServerStream starts the handler of a call with one request and a stream of responses. It takes
+// ownership of p.
+func (c *Conn) runServerStream(st *Stream, p []byte) {
 	k, err := c.newCall(st)
 	if err != nil {
-		c.refuse(st, codes.Internal, "%v", err)
+		c.reject(st, codes.Internal, "%v", err)
 		return
 	}
 	k.put(p)
@@ -253,11 +259,11 @@ func (c *Conn) runAsked(st *Stream, p []byte) {
 
 func (c *Conn) newCall(st *Stream) (*call, error) {
 	ctx, err := c.context(st)
-	return &call{callMetadata: callMetadata{c: c, st: st}, ctx: ctx, packed: st.header.encoding,
+	return &call{callMetadata: callMetadata{c: c, st: st}, ctx: ctx, compressor: st.header.encoding,
 		wake: make(chan struct{}, 1)}, err
 }
 
-// run runs a method's handler.
+// run runs the handler of a streaming method.
 func (k *call) run() {
 	c, m := k.c, k.st.method
 	defer c.cancel(k.st)
@@ -272,60 +278,61 @@ func (k *call) run() {
 	k.callMetadata.close(err)
 }
 
-// decode reads a message with its prefix.
-func (s *Server) decode(p []byte, packed string, v any) error {
+// decode unmarshals the length-prefixed message p into v.
+func (s *Server) decode(p []byte, compressor string, v any) error {
 	b := p[prefixBytes:]
 	switch {
 	case p[0] > 1:
-		return status.Errorf(codes.Internal, "a message that begins with %d: 0 and 1 are possible", p[0])
+		return status.Errorf(codes.Internal, "invalid compression flag %d: must be 0 or 1", p[0])
 	case p[0] == 1:
 		var err error
-		b, err = unpack(b, packed)
+		b, err = decompress(b, compressor)
 		if err != nil {
 			return err
 		}
 	}
 	err := s.o.Codec.Unmarshal(mem.BufferSlice{mem.SliceBuffer(b)}, v)
 	if err != nil {
-		return status.Errorf(codes.Internal, "the message is no protobuf of its type: %v", err)
+		return status.Errorf(codes.Internal, "cannot unmarshal the request: %v", err)
 	}
 	return nil
 }
 
-// unpack reads a compressed message.
-func unpack(b []byte, packed string) ([]byte, error) {
-	z := encoding.GetCompressor(packed)
-	if packed == "" || packed == identity || z == nil {
-		return nil, status.Errorf(codes.Unimplemented, "a message is compressed with %s, which this server does not read",
-			quote(packed))
+// decompress decompresses a message with the named compressor.
+func decompress(b []byte, compressor string) ([]byte, error) {
+	z := encoding.GetCompressor(compressor)
+	if compressor == "" || compressor == identity || z == nil {
+		return nil, status.Errorf(codes.Unimplemented, "unsupported message compression %s",
+			quote(compressor))
 	}
 	r, err := z.Decompress(strings.NewReader(string(b)))
 	if err == nil {
-		b, err = io.ReadAll(io.LimitReader(r, messageMax+1))
+		b, err = io.ReadAll(io.LimitReader(r, maxMessage+1))
 	}
 	if err != nil {
-		return nil, status.Errorf(codes.Internal, "the compressed message cannot be read: %v", err)
+		return nil, status.Errorf(codes.Internal, "cannot decompress the message: %v", err)
 	}
-	if len(b) > messageMax {
-		return nil, status.Errorf(codes.ResourceExhausted, "a message of more than %d bytes, which is the limit",
-			messageMax)
+	if len(b) > maxMessage {
+		return nil, status.Errorf(codes.ResourceExhausted, "decompressed message exceeds the limit of %d bytes",
+			maxMessage)
 	}
 	return b, nil
 }
 
-// send puts an answer on its way, and waits while too much of the call does.
+// send queues the response message v, and flushes it if now is true. It blocks while too much data
+// is waiting to be sent.
 func (c *Conn) send(ctx context.Context, st *Stream, fields []string, v any, now bool) error {
 	b, err := c.s.o.Codec.Marshal(v)
 	if err != nil {
-		return status.Errorf(codes.Internal, "the answer cannot be encoded: %v", err)
+		return status.Errorf(codes.Internal, "cannot marshal the response: %v", err)
 	}
 	defer b.Free()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.wait(ctx, st) {
-		return gaveUp(ctx)
+		return canceledError(ctx)
 	}
-	c.sayHeaders(st, fields)
+	c.writeHeaders(st, fields)
 	c.put(st, buffers(b).appendTo)
 	if now {
 		c.sendLocked()
@@ -333,7 +340,7 @@ func (c *Conn) send(ctx context.Context, st *Stream, fields []string, v any, now
 	return nil
 }
 
-// buffers is what the codec made of a message.
+// buffers is a message as marshaled by the codec.
 type buffers mem.BufferSlice
 
 func (b buffers) appendTo(dst []byte) []byte {
@@ -343,16 +350,17 @@ func (b buffers) appendTo(dst []byte) []byte {
 	return dst
 }
 
-func gaveUp(ctx context.Context) error {
+func canceledError(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return status.FromContextError(ctx.Err()).Err()
 	}
-	return status.Error(codes.Canceled, "the client has gone")
+	return status.Error(codes.Canceled, "the client canceled the call or disconnected")
 }
 
-// wait returns when a stream may have more; false: nobody waits for it. c.mu is held.
+// wait blocks until more data may be queued on st. It returns false if the call has ended. c.mu
+// must be held.
 func (c *Conn) wait(ctx context.Context, st *Stream) bool {
-	busy := func() bool { return !c.ended && !st.over && (len(st.queue) > queueMax || c.tooMuch()) }
+	busy := func() bool { return !c.ended && !st.closed && (len(st.queue) > maxStreamQueue || c.backlogged()) }
 	if busy() {
 		c.sendLocked()
 		stop := context.AfterFunc(ctx, func() {
@@ -365,10 +373,10 @@ func (c *Conn) wait(ctx context.Context, st *Stream) bool {
 			c.cond.Wait()
 		}
 	}
-	return !c.ended && !st.over && ctx.Err() == nil
+	return !c.ended && !st.closed && ctx.Err() == nil
 }
 
-// trailerOf is what a handler's error says.
+// trailerOf returns the trailer for a handler's error and trailing metadata.
 func trailerOf(err error, fields []string) *trailer {
 	if err == nil && fields == nil {
 		return okTrailer
@@ -387,7 +395,8 @@ func trailerOf(err error, fields []string) *trailer {
 	return t
 }
 
-// callMetadata is metadata that a handler sends: names and values. It is a grpc.ServerTransportStream.
+// callMetadata holds the metadata that a handler sends, as alternating names and values. It
+// implements grpc.ServerTransportStream.
 type callMetadata struct {
 	c       *Conn
 	st      *Stream
@@ -395,17 +404,17 @@ type callMetadata struct {
 	trailer []string
 }
 
-// close ends the answer with what the handler returned.
+// close ends the response with the handler's error.
 func (s *callMetadata) close(err error) {
 	s.c.write(func() {
 		if len(s.header) > 0 {
-			s.c.sayHeaders(s.st, s.header)
+			s.c.writeHeaders(s.st, s.header)
 		}
 		s.c.close(s.st, trailerOf(err, s.trailer))
 	})
 }
 
-var errBegun = errors.New("the answer's headers were sent already")
+var errHeadersSent = errors.New("response headers were already sent")
 
 // Method implements grpc.ServerTransportStream.
 func (s *callMetadata) Method() string { return s.st.method.path }
@@ -414,22 +423,22 @@ func (s *callMetadata) Method() string { return s.st.method.path }
 func (s *callMetadata) SetHeader(md metadata.MD) error {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
-	if s.st.begun {
-		return errBegun
+	if s.st.headersSent {
+		return errHeadersSent
 	}
 	s.header = append(s.header, fieldsOf(md)...)
 	return nil
 }
 
-// SendHeader implements them, too.
+// SendHeader implements grpc.ServerTransportStream and grpc.ServerStream.
 func (s *callMetadata) SendHeader(md metadata.MD) error {
 	err := s.SetHeader(md)
 	if err != nil {
 		return err
 	}
 	s.c.write(func() {
-		if !s.st.over {
-			s.c.sayHeaders(s.st, s.header)
+		if !s.st.closed {
+			s.c.writeHeaders(s.st, s.header)
 		}
 	})
 	return nil
@@ -441,63 +450,64 @@ func (s *callMetadata) SetTrailer(md metadata.MD) error {
 	return nil
 }
 
-// call is a stream as its handler has it: a grpc.ServerStream.
+// A call is the handler's view of a streaming call. It implements grpc.ServerStream.
 type call struct {
 	callMetadata
-	ctx    context.Context
-	packed string
+	ctx        context.Context
+	compressor string
 
 	mu       sync.Mutex
 	in       [][]byte
-	unread   int           // bytes of in
-	withheld int           // read since the last WINDOW_UPDATE, while the handler was behind
-	end      error         // that comes behind the messages; nil: they go on
-	over     bool          // the handler has returned
-	wake     chan struct{} // something came
+	unread   int           // total size of in
+	withheld int           // bytes whose WINDOW_UPDATE is delayed until the handler catches up
+	end      error         // returned after the last message; nil while more may arrive
+	returned bool          // the handler has returned
+	wake     chan struct{} // signaled when in or end changes
 }
 
-// put has one more message.
+// put queues a received message for the handler.
 func (k *call) put(p []byte) {
 	k.mu.Lock()
-	if !k.over {
+	if !k.returned {
 		k.in = append(k.in, p)
-		k.takesLocked(len(p))
+		k.addUnreadLocked(len(p))
 	}
 	k.mu.Unlock()
-	k.woken()
+	k.signal()
 }
 
-// takesLocked counts n more unread bytes, or fewer.
-func (k *call) takesLocked(n int) {
+// addUnreadLocked adds n, which may be negative, to the call's and the server's counts of buffered bytes.
+func (k *call) addUnreadLocked(n int) {
 	k.unread += n
 	k.c.s.buffered.Add(int64(n))
 }
 
-// close ends the messages: io.EOF says that the client has sent all.
+// close marks the end of the received messages. err is io.EOF if the client ended the stream normally.
 func (k *call) close(err error) {
 	k.mu.Lock()
 	k.end = err
 	k.mu.Unlock()
-	k.woken()
+	k.signal()
 }
 
-// free gives up what the handler has not read.
+// free discards the messages that the handler has not read.
 func (k *call) free() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.over, k.in = true, nil
-	k.takesLocked(-k.unread)
+	k.returned, k.in = true, nil
+	k.addUnreadLocked(-k.unread)
 }
 
-func (k *call) woken() {
+func (k *call) signal() {
 	select {
 	case k.wake <- struct{}{}:
 	default:
 	}
 }
 
-// withhold gives the part of n bytes that a WINDOW_UPDATE may tell now. over: the client has sent more than its
-// window.
+// withhold applies backpressure for n received bytes. It returns how many of them a WINDOW_UPDATE
+// may acknowledge now, which is none while the handler is behind, and whether the client has
+// exceeded its window.
 func (k *call) withhold(n int) (left int, over bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -508,7 +518,8 @@ func (k *call) withhold(n int) (left int, over bool) {
 	return 0, k.withheld > windowBytes
 }
 
-// next is the next message; nil: none has come yet.
+// next returns the next message, or nil if none has arrived, and the size of any WINDOW_UPDATE that
+// is now due.
 func (k *call) next() (p []byte, update int, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -517,7 +528,7 @@ func (k *call) next() (p []byte, update int, err error) {
 	}
 	p, k.in[0] = k.in[0], nil
 	k.in = k.in[1:]
-	k.takesLocked(-len(p))
+	k.addUnreadLocked(-len(p))
 	if k.unread < windowBytes/2 {
 		update, k.withheld = k.withheld, 0
 	}
@@ -533,18 +544,18 @@ func (k *call) RecvMsg(v any) error {
 		}
 		if update > 0 {
 			k.c.write(func() {
-				if !k.st.over {
+				if !k.st.closed {
 					k.c.out = appendWord(k.c.out, typeWindow, k.st.id, uint32(update))
 				}
 			})
 		}
 		if p != nil {
-			return k.c.s.decode(p, k.packed, v)
+			return k.c.s.decode(p, k.compressor, v)
 		}
 		select {
 		case <-k.wake:
 		case <-k.ctx.Done():
-			return gaveUp(k.ctx)
+			return canceledError(k.ctx)
 		}
 	}
 }
@@ -571,17 +582,17 @@ func fieldsOf(md metadata.MD) (fields []string) {
 	return fields
 }
 
-// Writer is what a grpc.ServerStream of this package can do besides.
+// Writer is an additional interface that this package's grpc.ServerStream implements.
 type Writer interface {
-	// SendAll sends messages that BeginMessage and EndMessage have made. They are written together with what the call
-	// sends next, which may be its end.
+	// SendAll queues messages that were framed with BeginMessage and EndMessage. They are written
+	// together with the call's next output, which may be its trailer.
 	SendAll(messages []byte) error
 }
 
-// BeginMessage appends what stands before a message.
+// BeginMessage appends a placeholder for a gRPC message prefix.
 func BeginMessage(dst []byte) []byte { return append(dst, 0, 0, 0, 0, 0) }
 
-// EndMessage tells the size of the last message of b, which began at at.
+// EndMessage fills in the length of the last message in b, whose prefix starts at index at.
 func EndMessage(b []byte, at int) {
 	binary.BigEndian.PutUint32(b[at+1:], uint32(len(b)-at-prefixBytes))
 }
@@ -591,9 +602,9 @@ func (k *call) SendAll(messages []byte) error {
 	k.c.mu.Lock()
 	defer k.c.mu.Unlock()
 	if !k.c.wait(k.ctx, k.st) {
-		return gaveUp(k.ctx)
+		return canceledError(k.ctx)
 	}
-	k.c.sayHeaders(k.st, k.header)
+	k.c.writeHeaders(k.st, k.header)
 	k.c.putAll(k.st, messages)
 	return nil
 }

@@ -13,66 +13,66 @@ import (
 	"golang.org/x/net/http2/hpack"
 )
 
-// Conn is one client's connection.
+// A Conn is one client connection.
 type Conn struct {
 	s      *Server
 	nc     net.Conn
-	raw    syscall.RawConn       // nil: only the writer writes
+	raw    syscall.RawConn       // for non-blocking writes; if nil, only the write goroutine writes
 	try    func(fd uintptr) bool // tryWrite, bound once so that a write allocates nothing
-	direct Direct                // nil: there is none
-	heard  atomic.Bool           // since the last idle check
-	open   atomic.Int32          // streams
+	direct Direct                // nil if Options.Direct is not set
+	active atomic.Bool           // whether there was activity since the last idle check
+	open   atomic.Int32          // number of open streams
 
-	// the reader's
+	// The following fields belong to the read goroutine.
 	streams   map[uint32]*Stream
 	spare     []*Stream
-	last      uint32 // the highest stream
+	last      uint32 // highest stream ID seen
 	hpack     *hpack.Decoder
-	header    header // of the block that is being read
-	block     []byte // of headers that go on in the next frame
-	blockOf   frame  // its first frame; stream 0: there is none
+	header    header // header block being decoded
+	block     []byte // partial header block, awaiting CONTINUATION frames
+	blockOf   frame  // HEADERS frame of block; stream is 0 if there is none
 	consumed  int    // bytes read since the last WINDOW_UPDATE
 	request   Request
-	pinged    time.Time // by the peer, last
-	refuseNew bool      // new calls
+	pinged    time.Time // time of the peer's last PING
+	refuseNew bool      // whether new calls are rejected
 
 	mu            sync.Mutex
-	cond          sync.Cond // less waits, a call ended, or the connection did
+	cond          sync.Cond // signaled when output drains, or a call or the connection ends
 	out           []byte
-	kept          []byte
-	writing       bool // by a goroutine of its own
-	corked        bool // the reader is at work, and will write what was answered
+	spareOut      []byte
+	writing       bool // whether the write goroutine is running
+	corked        bool // the read goroutine is handling frames and will flush afterward
 	ended         bool
-	ackWaits      bool        // out begins with a PING's ack that may wait for an answer
-	listed        bool        // in lateAcks
-	full          atomic.Bool // so much waits that the connection is not read
-	sendWindow    int         // of the connection
-	initialWindow int         // that each stream begins with
+	ackWaits      bool        // out starts with a PING ack that may be delayed
+	listed        bool        // whether the connection is in lateAcks
+	full          atomic.Bool // too much output is pending, so reading must pause
+	sendWindow    int         // connection-level flow-control window
+	initialWindow int         // initial send window of new streams
 	table         table
-	waiting       []*Stream // whose data wait for a flow-control window, in the order of their turns
-	closed        []*Stream // that have ended, for the reader to remove
-	others        []*Stream // likewise, the slice that is not in use
-	running       int       // handlers
-	idle          int       // checks in a row that found nothing read
+	waiting       []*Stream // streams blocked on flow control, in round-robin order
+	closed        []*Stream // ended streams, for the read goroutine to remove
+	spareClosed   []*Stream // spare slice that is swapped with closed
+	running       int       // number of running handlers
+	idle          int       // consecutive idle checks without activity
 	draining      draining
-	done          time.Time // when a drained connection had no calls left
+	done          time.Time // when the last call of a draining connection ended
 }
 
-// draining is a connection's state of a graceful shutdown.
+// draining is a connection's progress through a graceful shutdown.
 type draining uint8
 
 const (
 	serving    draining = iota
-	goAwaySent          // calls that were on their way are still answered
-	refusing            // new calls are refused
+	goAwaySent          // new calls may still be in transit, and are served
+	refusing            // new calls are rejected
 )
 
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{s: s, nc: nc, streams: map[uint32]*Stream{}, hpack: hpack.NewDecoder(tableBytes, nil),
-		sendWindow: windowAtOnce, initialWindow: windowAtOnce}
+		sendWindow: defaultWindow, initialWindow: defaultWindow}
 	c.cond.L = &c.mu
 	c.hpack.SetEmitFunc(c.header.add)
-	c.hpack.SetMaxStringLength(headersMax)
+	c.hpack.SetMaxStringLength(maxHeaderBytes)
 	if sc, ok := nc.(syscall.Conn); ok {
 		c.raw, _ = sc.SyscallConn()
 		c.try = c.tryWrite
@@ -83,28 +83,28 @@ func newConn(s *Server, nc net.Conn) *Conn {
 	return c
 }
 
-// RemoteAddr is the peer's address.
+// RemoteAddr returns the peer's address.
 func (c *Conn) RemoteAddr() net.Addr { return c.nc.RemoteAddr() }
 
-// read takes frames until the connection ends.
+// read reads and handles frames until the connection ends.
 func (c *Conn) read() {
 	defer c.finish()
-	c.greet()
-	buf, n, begun := make([]byte, readFirst), 0, false
+	c.sendSettings()
+	buf, n, begun := make([]byte, initialReadBytes), 0, false
 	_ = c.nc.SetReadDeadline(time.Now().Add(prefaceTimeout))
 	for {
 		m, err := c.nc.Read(buf[n:])
 		if err != nil {
 			return
 		}
-		if !c.heard.Load() {
-			c.heard.Store(true)
+		if !c.active.Load() {
+			c.active.Store(true)
 		}
 		n += m
 		filled, rest := n == len(buf), buf[:n]
 		if !begun {
 			if k := min(n, len(preface)); string(buf[:k]) != preface[:k] {
-				c.fail(connErrorf(codeProtocol, "the connection does not begin with HTTP/2's preface"))
+				c.fail(connErrorf(codeProtocol, "missing HTTP/2 connection preface"))
 				return
 			}
 			if n < len(preface) {
@@ -128,31 +128,32 @@ func (c *Conn) read() {
 	}
 }
 
-// greet sends our SETTINGS.
-func (c *Conn) greet() {
+// sendSettings sends the server's SETTINGS and enlarges the connection window.
+func (c *Conn) sendSettings() {
 	c.write(func() {
 		b := appendHead(c.out, 18, typeSettings, 0, 0)
 		b = appendSetting(b, settingStreams, StreamsMax)
 		b = appendSetting(b, settingWindow, windowBytes)
-		b = appendSetting(b, settingHeaderMax, headersMax)
-		c.out = appendWord(b, typeWindow, 0, windowBytes-windowAtOnce)
+		b = appendSetting(b, settingHeaderMax, maxHeaderBytes)
+		c.out = appendWord(b, typeWindow, 0, windowBytes-defaultWindow)
 	})
 }
 
-// fail tells the peer why the connection ends. What it still sends is read: closing before would reset the connection,
-// and the peer might never see the reason (RFC 9113, 9.1).
+// fail sends a GOAWAY frame with the error, and then discards input for a short time. Closing with unread
+// input would reset the connection, and the peer might never see the GOAWAY (RFC 9113, section 9.1).
 func (c *Conn) fail(err error) {
 	f := &connError{codeInternal, err.Error()}
 	_ = errors.As(err, &f)
-	c.s.complaints.Warn("error", tellEvery, "connection closed", "peer", c.RemoteAddr(), "err", f.text)
+	c.s.warnings.Warn("error", warnInterval, "connection closed", "peer", c.RemoteAddr(), "err", f.text)
 	c.write(func() { c.out = appendGoAway(c.out, c.last, f.code, f.text) })
-	_ = c.nc.SetReadDeadline(time.Now().Add(goAwayPatience))
+	_ = c.nc.SetReadDeadline(time.Now().Add(goAwayTimeout))
 	_, _ = io.Copy(io.Discard, c.nc)
 }
 
-const goAwayPatience = time.Second // for a peer to read that its connection ends, and to close it
+// goAwayTimeout is how long a peer has to read a GOAWAY and close the connection.
+const goAwayTimeout = time.Second
 
-// finish ends all calls of a connection that is not read any more.
+// finish closes the connection and cancels all of its calls once reading has stopped.
 func (c *Conn) finish() {
 	c.end()
 	for _, st := range c.streams {
@@ -161,7 +162,7 @@ func (c *Conn) finish() {
 	}
 }
 
-// Ended says that the connection is closed.
+// Ended reports whether the connection is closed.
 func (c *Conn) Ended() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -185,17 +186,18 @@ func (c *Conn) endLocked() {
 		_ = c.nc.Close()
 		return
 	}
-	c.s.all.Go(func() { _ = c.nc.Close() }) // TLS says good-bye first, for which it may wait for 5 s
+	// Closing a TLS connection sends an alert, which can block for 5 s.
+	c.s.all.Go(func() { _ = c.nc.Close() })
 }
 
 // drop cancels a call.
 func (c *Conn) drop(st *Stream) {
 	c.mu.Lock()
-	c.overLocked(st)
+	c.closeLocked(st)
 	c.mu.Unlock()
 }
 
-// frames handles the whole frames of b, and gives what is left.
+// frames handles the complete frames in b and returns the remaining bytes.
 func (c *Conn) frames(b []byte) (rest []byte, err error) {
 	c.cork()
 	defer c.uncork()
@@ -206,13 +208,13 @@ func (c *Conn) frames(b []byte) (rest []byte, err error) {
 			c.flush()
 			return b, err
 		}
-		err = c.take(&f)
+		err = c.handle(&f)
 		if err != nil {
 			c.flush()
 			return nil, err
 		}
 		b = after
-		if c.full.Load() && !c.room(func() bool { return !c.tooMuch() }) {
+		if c.full.Load() && !c.pauseUntil(func() bool { return !c.backlogged() }) {
 			return nil, nil
 		}
 	}
@@ -230,8 +232,9 @@ func (c *Conn) flush() {
 	}
 }
 
-// room flushes, and waits until ok; false: the connection has ended.
-func (c *Conn) room(ok func() bool) bool {
+// pauseUntil flushes pending work and blocks the read goroutine until ok returns true. It returns
+// false if the connection ends first.
+func (c *Conn) pauseUntil(ok func() bool) bool {
 	c.flush()
 	c.uncork()
 	defer c.cork()
@@ -244,10 +247,10 @@ func (c *Conn) room(ok func() bool) bool {
 	return !c.ended
 }
 
-// take handles a frame.
-func (c *Conn) take(f *frame) error {
+// handle dispatches one frame.
+func (c *Conn) handle(f *frame) error {
 	if c.blockOf.stream != 0 && (f.kind != typeContinuation || f.stream != c.blockOf.stream) {
-		return connErrorf(codeProtocol, "a frame of type %d amid the headers of stream %d", f.kind, c.blockOf.stream)
+		return connErrorf(codeProtocol, "unexpected frame of type %d in the header block of stream %d", f.kind, c.blockOf.stream)
 	}
 	switch f.kind {
 	case typeData:
@@ -265,18 +268,18 @@ func (c *Conn) take(f *frame) error {
 	case typeWindow:
 		return c.window(f)
 	case typePush:
-		return connErrorf(codeProtocol, "a client cannot push")
+		return connErrorf(codeProtocol, "clients must not send PUSH_PROMISE")
 	}
-	return nil // GOAWAY: the peer leaves; PRIORITY, and types that later versions have
+	return nil // GOAWAY, PRIORITY and unknown frame types are ignored
 }
 
-// settings are the peer's.
+// settings handles a SETTINGS frame.
 func (c *Conn) settings(f *frame) error {
 	if f.stream != 0 {
-		return connErrorf(codeProtocol, "SETTINGS on stream %d", f.stream)
+		return connErrorf(codeProtocol, "unexpected SETTINGS on stream %d", f.stream)
 	}
 	if len(f.payload)%6 != 0 || f.has(flagAck) && len(f.payload) > 0 {
-		return connErrorf(codeFrameSize, "SETTINGS of %d bytes", len(f.payload))
+		return connErrorf(codeFrameSize, "invalid SETTINGS length of %d bytes", len(f.payload))
 	}
 	if f.has(flagAck) {
 		return nil
@@ -290,7 +293,7 @@ func (c *Conn) settings(f *frame) error {
 		}
 	}
 	c.out = appendHead(c.out, 0, typeSettings, flagAck, 0)
-	c.grew()
+	c.checkBacklog()
 	c.sendWaiting()
 	return nil
 }
@@ -301,14 +304,15 @@ func (c *Conn) setLocked(id uint16, value uint32) error {
 		c.table.limit(value)
 	case settingFrame:
 		if value < frameBytes || value >= 1<<24 {
-			return connErrorf(codeProtocol, "frames of %d bytes: from %d to %d are possible", value, frameBytes,
+			return connErrorf(codeProtocol, "invalid SETTINGS_MAX_FRAME_SIZE %d: must be between %d and %d", value, frameBytes,
 				1<<24-1)
 		}
 	case settingWindow:
-		if value > windowMax {
-			return connErrorf(codeFlow, "a window of %d bytes, the limit is %d", value, windowMax)
+		if value > maxWindow {
+			return connErrorf(codeFlow, "initial window size of %d bytes exceeds the limit of %d", value, maxWindow)
 		}
-		for _, st := range c.streams { // data that was sent counts: a window may fall below zero
+		// Data that was already sent still counts, so a window can become negative.
+		for _, st := range c.streams {
 			st.sendWindow += int(value) - c.initialWindow
 		}
 		c.initialWindow = int(value)
@@ -316,21 +320,21 @@ func (c *Conn) setLocked(id uint16, value uint32) error {
 	return nil
 }
 
-// window is the peer's WINDOW_UPDATE.
+// window handles a WINDOW_UPDATE frame.
 func (c *Conn) window(f *frame) error {
 	if len(f.payload) != 4 {
-		return connErrorf(codeFrameSize, "a WINDOW_UPDATE of %d bytes", len(f.payload))
+		return connErrorf(codeFrameSize, "invalid WINDOW_UPDATE length of %d bytes", len(f.payload))
 	}
-	n, why := int(binary.BigEndian.Uint32(f.payload)&windowMax), codeFlow
+	n, errCode := int(binary.BigEndian.Uint32(f.payload)&maxWindow), codeFlow
 	if n == 0 {
-		why = codeProtocol
+		errCode = codeProtocol
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if f.stream == 0 {
 		c.sendWindow += n
-		if n == 0 || c.sendWindow > windowMax {
-			return connErrorf(why, "a WINDOW_UPDATE by %d makes %d, up to %d are possible", n, c.sendWindow, windowMax)
+		if n == 0 || c.sendWindow > maxWindow {
+			return connErrorf(errCode, "invalid WINDOW_UPDATE of %d, for a window of %d: the increment must be positive and the window at most %d", n, c.sendWindow, maxWindow)
 		}
 		c.sendWaiting()
 		return nil
@@ -338,28 +342,28 @@ func (c *Conn) window(f *frame) error {
 	st := c.streams[f.stream]
 	if st == nil {
 		if f.stream > c.last {
-			return connErrorf(codeProtocol, "a WINDOW_UPDATE of stream %d, which nobody opened", f.stream)
+			return connErrorf(codeProtocol, "WINDOW_UPDATE for idle stream %d", f.stream)
 		}
 		return nil
 	}
 	st.sendWindow += n
-	if n == 0 || st.sendWindow > windowMax {
-		c.resetLocked(st, why)
+	if n == 0 || st.sendWindow > maxWindow {
+		c.resetLocked(st, errCode)
 		return nil
 	}
-	if st.waits {
+	if st.blocked {
 		c.sendWaiting()
 	}
 	return nil
 }
 
-// reset ends a call that the client cancelled.
+// reset handles an RST_STREAM frame by canceling the call.
 func (c *Conn) reset(f *frame) error {
 	if len(f.payload) != 4 {
-		return connErrorf(codeFrameSize, "an RST_STREAM of %d bytes", len(f.payload))
+		return connErrorf(codeFrameSize, "invalid RST_STREAM length of %d bytes", len(f.payload))
 	}
 	if f.stream == 0 || f.stream > c.last {
-		return connErrorf(codeProtocol, "an RST_STREAM of stream %d, which nobody opened", f.stream)
+		return connErrorf(codeProtocol, "RST_STREAM for idle stream %d", f.stream)
 	}
 	if st := c.streams[f.stream]; st != nil {
 		c.drop(st)
@@ -367,19 +371,21 @@ func (c *Conn) reset(f *frame) error {
 	return nil
 }
 
-// checkIdle asks a silent peer whether it is there, and closes the connection of one that does not answer.
+// checkIdle frees an idle connection's buffers. It eventually sends a PING, and closes the
+// connection if the peer does not respond.
 func (c *Conn) checkIdle() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.heard.Swap(false) {
+	if c.active.Swap(false) {
 		c.idle = 0
 		return
 	}
 	c.idle++
-	if len(c.out) == 0 { // a port may have 20,000 connections, with a megabyte each
+	// Idle buffers add up: there can be 20,000 connections with a megabyte each.
+	if len(c.out) == 0 {
 		c.out = nil
 	}
-	c.kept = nil
+	c.spareOut = nil
 	switch {
 	case c.idle >= deadChecks:
 		c.endLocked()
@@ -391,18 +397,19 @@ func (c *Conn) checkIdle() {
 
 const drainPing = "draining"
 
-// drain tells the peer to connect to another node. Calls that are on their way are answered: when the answer to the
-// PING is there, the peer has read that it should send no more.
+// drain starts a graceful shutdown with a GOAWAY and a PING. Calls that are in transit are still served.
+// Once the PING's ack arrives, the peer has seen the GOAWAY, and further calls can be rejected.
 func (c *Conn) drain() {
 	c.write(func() {
 		c.draining = goAwaySent
-		c.out = appendGoAway(c.out, windowMax, codeNone, "this node stops")
+		c.out = appendGoAway(c.out, maxWindow, codeNone, "this node is shutting down")
 		c.out = append(appendHead(c.out, 8, typePing, 0, 0), drainPing...)
 	})
 }
 
-// endIfDone ends a connection that was drained and has no calls left, if the client does not do it. It is given time:
-// when something that it sent is not read yet, closing takes away answers that are on their way.
+// endIfDone closes a drained connection that has no calls left, if the client has not closed it
+// within goAwayTimeout. The delay matters because closing a socket with unread input resets it,
+// which discards responses in transit.
 func (c *Conn) endIfDone(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -412,7 +419,7 @@ func (c *Conn) endIfDone(now time.Time) {
 	if c.done.IsZero() {
 		c.done = now
 	}
-	if now.Sub(c.done) >= goAwayPatience {
+	if now.Sub(c.done) >= goAwayTimeout {
 		c.endLocked()
 	}
 }

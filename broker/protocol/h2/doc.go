@@ -1,24 +1,23 @@
-// Package h2 is a gRPC server on HTTP/2 frames (RFC 9113). Services register with it as with grpc-go's server; hot
-// calls can be answered without a goroutine of their own.
+// Package h2 is a gRPC server that works directly on HTTP/2 frames (RFC 9113). Services register with it as
+// they do with grpc-go's server, but frequent calls can be served without a goroutine per call.
 //
-// Words: a Conn is a client's connection, a Stream one call on it. The connection's reader offers each unary call to
-// its Direct handler first. A direct call is answered by the goroutine that has the result. Other calls run as in
-// grpc-go: a goroutine each, with a context, metadata and the peer's address.
+// A Conn is a client connection, and a Stream is one call on it. The connection's read goroutine
+// first offers each single-message request to a Direct handler. The response to such a direct call
+// is written by whichever goroutine produces the result. All other calls run as in grpc-go, on
+// their own goroutine, with a context that carries the metadata and the peer's address.
 //
-// Invariants:
-//   - All answers that are ready when a read has been handled are sent with one write. Only the ack of a frequent
-//     PING may wait for the next answer, for 10 ms at most.
-//   - No answer waits for another stream's flow-control window.
-//   - An announced length allocates nothing; memory grows only as bytes arrive.
-//   - Unsent answers, unfinished messages, headers and calls have limits. Beyond them the server stops reading the
-//     connection, or refuses the call with a text that names the limit.
-//   - A handler's context ends with its stream, whatever ended it.
-//   - An error of one stream ends that stream. Any other error ends the connection, with a GOAWAY that names it.
+// The server guarantees the following:
 //
-// Goroutines: a reader for each connection, a writer while the socket takes less than there is (and for TLS), one for
-// each call that is not direct, and one that checks idle connections.
+//   - All responses that are ready after one read are sent in one write. Only the ack of a frequent
+//     PING may be delayed, by up to 10 ms, to share a write with the next response.
+//   - No response waits for another stream's flow-control window.
+//   - Memory is allocated as bytes arrive, never for a length that the peer merely announces.
+//   - Unsent responses, partial messages, headers and concurrent calls are limited. At a limit, the server
+//     stops reading from the connection, or rejects the call with an error that names the limit.
+//   - A handler's context is canceled when its stream ends, for any reason.
+//   - A stream error ends only that stream. Any other error closes the connection with a GOAWAY
+//     frame that describes it.
 //
-// Files: frame.go (frames as bytes), server.go (services, connections, shutdown), conn.go (reader), header.go (request
-// headers), stream.go (incoming messages), write.go (answers and flow control), ping.go, call.go (handlers as in
-// grpc-go).
+// Each connection has a read goroutine. It has a write goroutine only while the socket's buffer is
+// full, or for each write if it uses TLS. One more goroutine checks for idle connections.
 package h2

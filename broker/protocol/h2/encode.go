@@ -6,34 +6,34 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// table is the peer's HPACK table of our headers. The usual headers enter it with the first answer; each is one byte
-// from then on.
+// table tracks the peer's HPACK dynamic table for the server's response headers. The first response
+// adds the common headers to it, and after that each takes one byte.
 type table struct {
-	kind, ok bool // it has content-type, and grpc-status: 0
-	off      bool // the peer's table is too small, so that it is not used
-	resize   bool // the next headers say so
+	kind, ok bool // whether it has content-type, and grpc-status: 0
+	off      bool // the peer's table is too small to use
+	resize   bool // the next header block must start with a table size update
 }
 
 const tableBytes = 4096
 
-// limit takes the peer's SETTINGS_HEADER_TABLE_SIZE.
+// limit applies the peer's SETTINGS_HEADER_TABLE_SIZE.
 func (t *table) limit(n uint32) {
 	if n < tableBytes && !t.off {
 		*t = table{off: true, resize: true}
 	}
 }
 
-// Representations of header fields (RFC 7541, 6).
+// Header field representations (RFC 7541, section 6).
 const (
 	indexed       = 0x80
 	status200     = indexed | 8
 	firstDynamic  = 62        // index of the newest entry
-	indexedKind   = 0x40 | 31 // a content-type that enters the table
-	indexedName   = 0x40      // a field with a new name that enters it
-	literalName   = 0x00      // one that does not
-	literalStatus = 0x08      // a :status that does not
-	emptyTable    = 0x20      // from now on the table has no entries
-	stringPrefix  = 0x7F      // a string's length begins with 7 bits
+	indexedKind   = 0x40 | 31 // literal content-type, added to the table
+	indexedName   = 0x40      // literal with a new name, added to the table
+	literalName   = 0x00      // literal with a new name, not added to the table
+	literalStatus = 0x08      // literal :status, not added to the table
+	emptyTable    = 0x20      // table size update to 0
+	stringPrefix  = 0x7F      // a string's length has a 7-bit prefix
 
 	statusField  = "grpc-status"
 	messageField = "grpc-message"
@@ -48,13 +48,13 @@ func (t *table) appendStart(dst []byte) []byte {
 	return dst
 }
 
-func (t *table) appendKind(dst []byte) []byte {
+func (t *table) appendContentType(dst []byte) []byte {
 	switch {
 	case t.off:
-		return appendField(dst, "content-type", grpcKind)
+		return appendField(dst, "content-type", grpcContentType)
 	case !t.kind:
 		t.kind = true
-		return appendString(append(dst, indexedKind), grpcKind)
+		return appendString(append(dst, indexedKind), grpcContentType)
 	case t.ok:
 		return append(dst, indexed|(firstDynamic+1))
 	}
@@ -88,7 +88,7 @@ func appendString(dst []byte, s string) []byte {
 	return append(append(dst, byte(n)), s...)
 }
 
-// trailer ends a call.
+// A trailer is the final status of a call.
 type trailer struct {
 	code    codes.Code
 	text    string
@@ -96,10 +96,10 @@ type trailer struct {
 	fields  []string
 }
 
-// Java's clients take headers of up to 8 KiB, with 32 bytes for each field.
+// Limits on trailers. Java clients accept up to 8 KiB of headers, counting 32 bytes of overhead per field.
 const (
-	textMax    = 3 << 10 // bytes of a status text, as the header has it
-	detailsMax = 4 << 10
+	maxStatusText    = 3 << 10 // bytes of the percent-encoded status message
+	maxStatusDetails = 4 << 10
 )
 
 var okTrailer = &trailer{}
@@ -109,9 +109,9 @@ func (t *trailer) append(dst []byte, k *table) []byte {
 		dst = k.appendOK(dst)
 	} else {
 		dst = appendField(dst, statusField, strconv.Itoa(int(t.code)))
-		dst = appendField(dst, messageField, percent(t.text, textMax))
+		dst = appendField(dst, messageField, percentEncode(t.text, maxStatusText))
 	}
-	if t.details != "" && len(t.details) <= detailsMax {
+	if t.details != "" && len(t.details) <= maxStatusDetails {
 		dst = appendField(dst, detailsField, t.details)
 	}
 	for i := 0; i+1 < len(t.fields); i += 2 {
@@ -125,7 +125,8 @@ func setSize(out []byte, at int) {
 	out[at], out[at+1], out[at+2] = byte(n>>16), byte(n>>8), byte(n)
 }
 
-// endHeaders completes the HEADERS frame that begins at at. A longer block goes on in CONTINUATION frames.
+// endHeaders completes the HEADERS frame that starts at index at, and splits it into CONTINUATION
+// frames if it is too long.
 func endHeaders(out []byte, at int, stream uint32) []byte {
 	if len(out)-at-headBytes <= frameBytes {
 		setSize(out, at)

@@ -29,7 +29,7 @@ func (r *raw) begin(stream uint32, method string) {
 	r.must(r.WriteHeaders(http2.HeadersFrameParam{StreamID: stream, BlockFragment: r.heads(method), EndHeaders: true}))
 }
 
-// pinged returns when the server has handled all that was sent before.
+// pinged waits until the server has handled everything that was sent before.
 func (r *raw) pinged() {
 	r.t.Helper()
 	r.must(r.WritePing(false, [8]byte{1}))
@@ -39,26 +39,26 @@ func (r *raw) pinged() {
 	})
 }
 
-const patience = time.Minute
+const testTimeout = time.Minute
 
 func within[T any](t *testing.T, what string, c <-chan T) (v T) {
 	t.Helper()
 	select {
 	case v = <-c:
-	case <-time.After(patience):
-		t.Fatalf("%s: nothing within %v", what, patience)
+	case <-time.After(testTimeout):
+		t.Fatalf("%s: nothing within %v", what, testTimeout)
 	}
 	return v
 }
 
-// TestEndedStreams: whatever ends a stream ends its handler, too.
+// However a stream ends, its handler ends too.
 func TestEndedStreams(t *testing.T) {
 	s := serve(t)
 	for name, c := range map[string]struct {
 		send func(r *raw)
-		says string        // the answer's status
-		why  codes.Code    // that the handler ended with
-		code http2.ErrCode // of the reset
+		says string        // expected grpc-status
+		why  codes.Code    // expected code of the handler's error
+		code http2.ErrCode // expected RST_STREAM code
 	}{
 		"a message that is too large": {func(r *raw) { r.must(r.WriteData(1, false, []byte{0, 0xFF, 0, 0, 0})) }, "8",
 			codes.ResourceExhausted, http2.ErrCodeNo},
@@ -69,7 +69,7 @@ func TestEndedStreams(t *testing.T) {
 			http2.ErrCodeFlowControl},
 		"a reset": {func(r *raw) {
 			r.must(r.WriteRSTStream(1, http2.ErrCodeCancel))
-			r.got[1] = &answer{reset: http2.ErrCodeCancel, resets: 1}
+			r.got[1] = &response{reset: http2.ErrCodeCancel, resets: 1}
 		}, "", codes.Canceled, http2.ErrCodeCancel},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,10 +86,10 @@ func TestEndedStreams(t *testing.T) {
 	}
 }
 
-// TestDataBehindTheEnd: a call is made once, whatever a client sends behind its end.
-func TestDataBehindTheEnd(t *testing.T) {
+// Frames after END_STREAM do not start the call a second time.
+func TestDataAfterEndStream(t *testing.T) {
 	s := serve(t)
-	ask := prefixed(t, &testgrpc.SimpleRequest{FillUsername: true}) // it waits for the client
+	ask := prefixed(t, &testgrpc.SimpleRequest{FillUsername: true}) // makes the handler block until the call is canceled
 	for name, send := range map[string]func(r *raw){
 		"data": func(r *raw) { r.must(r.WriteData(1, true, ask)) },
 		"headers": func(r *raw) {
@@ -115,7 +115,7 @@ func TestDataBehindTheEnd(t *testing.T) {
 	}
 }
 
-// TestUnreadMessages: messages that a handler does not take count, until it ends.
+// Unread messages count toward the buffer limit until their handler ends.
 func TestUnreadMessages(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
@@ -127,7 +127,7 @@ func TestUnreadMessages(t *testing.T) {
 		r.must(r.WriteData(1, false, ask))
 	}
 	r.pinged()
-	const taken = queueMax/size + 3 // until its answers fill the queue
+	const taken = maxStreamQueue/size + 3 // read before its responses fill the queue
 	if n := s.buffered.Load(); n < (count-taken)*size || n > count*int64(len(ask)) {
 		t.Errorf("%d bytes are counted of %d messages", n, count)
 	}
@@ -139,7 +139,7 @@ func TestUnreadMessages(t *testing.T) {
 	}
 }
 
-// TestNoPreface: a client that speaks something else within TLS, say, is told, also when it goes on sending.
+// A client that does not speak HTTP/2 gets a GOAWAY, even if it keeps sending.
 func TestNoPreface(t *testing.T) {
 	s := serve(t)
 	conn, err := net.Dial("tcp", s.addr)
@@ -147,10 +147,10 @@ func TestNoPreface(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(testTimeout))
 	_, err = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: here\r\n\r\n"+strings.Repeat("0", 4<<20))
 	if err != nil {
-		t.Errorf("it was cut off before it could read why: %v", err)
+		t.Errorf("the connection was closed before the client could read the GOAWAY: %v", err)
 	}
 	f := http2.NewFramer(io.Discard, conn)
 	for {
@@ -167,7 +167,7 @@ func TestNoPreface(t *testing.T) {
 	}
 }
 
-// TestLongStatus: a status that would be longer than Java's clients take headers for is cut between two characters.
+// A status message that exceeds the Java client's header limit is truncated at a character boundary.
 func TestLongStatus(t *testing.T) {
 	s := serve(t)
 	const javaMax = 8192
@@ -180,8 +180,8 @@ func TestLongStatus(t *testing.T) {
 	}
 }
 
-// slow is a connection that takes its time to close, as TLS does, and tells how much it was given at a time, and how
-// long it is read.
+// slow is a connection whose Close blocks, as with TLS. It records its largest write and its read
+// deadlines.
 type slow struct {
 	net.Conn
 	closing   chan struct{}
@@ -206,7 +206,7 @@ func (c *slow) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// TestSlowClose: who answers is not held up by a connection that closes.
+// A blocking Close does not block responders.
 func TestSlowClose(t *testing.T) {
 	s := serve(t)
 	here, there := net.Pipe()
@@ -227,7 +227,7 @@ func TestSlowClose(t *testing.T) {
 	_ = here.Close()
 }
 
-// TestLargeWrites: a peer has its time for each part of what waits, not for all of it.
+// Large output is written in chunks, each with its own deadline.
 func TestLargeWrites(t *testing.T) {
 	s := serve(t)
 	here, there := net.Pipe()
@@ -254,7 +254,7 @@ func (c *Conn) hasEnded() bool {
 	return c.ended
 }
 
-// conn is the connection, once the server has it.
+// conn waits for the server to have a connection, and returns it.
 func (s *served) conn() (found *Conn) {
 	for found == nil {
 		s.each(func(c *Conn) { found = c })
@@ -263,7 +263,7 @@ func (s *served) conn() (found *Conn) {
 	return found
 }
 
-// TestDrained: a connection without calls is left to the client to close, for a while.
+// A drained connection without calls is closed only after the client has had time to close it.
 func TestDrained(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t)
@@ -277,7 +277,7 @@ func TestDrained(t *testing.T) {
 	}
 	r.pinged()
 	c.drain()
-	goAway(windowMax)
+	goAway(maxWindow)
 	var data [8]byte
 	copy(data[:], drainPing)
 	r.must(r.WritePing(true, data))
@@ -288,7 +288,7 @@ func TestDrained(t *testing.T) {
 	r.ended(1).ok(t, 5)
 	r.begin(3, "UnaryCall")
 	if a := r.ended(3); a.reset != http2.ErrCodeRefusedStream {
-		t.Errorf("a call behind the GOAWAY: %v, reset with %v", a.fields, a.reset)
+		t.Errorf("a call after the GOAWAY: %v, reset with %v", a.fields, a.reset)
 	}
 	c.rests()
 	c.endIfDone(now)
@@ -297,13 +297,13 @@ func TestDrained(t *testing.T) {
 		t.Error("it was closed at once")
 	}
 	c.rests()
-	c.endIfDone(now.Add(goAwayPatience))
+	c.endIfDone(now.Add(goAwayTimeout))
 	if !c.hasEnded() {
 		t.Error("it was not closed")
 	}
 }
 
-// rests returns when no handler runs and nothing is written.
+// rests waits until no handler is running and no write is in progress.
 func (c *Conn) rests() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -312,7 +312,7 @@ func (c *Conn) rests() {
 	}
 }
 
-// TestIdleMemory: a connection that is silent keeps none of the memory that its answers took.
+// An idle connection releases its output buffers.
 func TestIdleMemory(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 1 << 20})
@@ -326,12 +326,12 @@ func TestIdleMemory(t *testing.T) {
 	c.checkIdle()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if n := cap(c.out) + cap(c.kept); n != 0 {
+	if n := cap(c.out) + cap(c.spareOut); n != 0 {
 		t.Errorf("it keeps %d bytes", n)
 	}
 }
 
-// TestSilentClients: one that says nothing behind its TLS handshake is not waited for as long as one that is idle.
+// A client that sends no preface times out sooner than an idle one.
 func TestSilentClients(t *testing.T) {
 	s := serve(t)
 	here, there := net.Pipe()
@@ -351,8 +351,9 @@ func TestSilentClients(t *testing.T) {
 	_ = here.Close()
 }
 
-// TestLessCredit: a window that the client makes smaller than what was sent is below zero until it gives more.
-func TestLessCredit(t *testing.T) {
+// Shrinking the initial window can make a stream's window negative. Sending resumes once it is
+// positive again.
+func TestNegativeWindow(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 500})
 	r.begin(1, "UnaryCall")
@@ -374,7 +375,7 @@ func TestLessCredit(t *testing.T) {
 	r.ended(1).ok(t, 1000)
 }
 
-// TestCancelledCalls: each call gets its own answer, whatever becomes of its neighbours on the connection.
+// Each call gets its own response, even if other calls on the connection are canceled.
 func TestCancelledCalls(t *testing.T) {
 	s := serve(t)
 	c := s.dial(t)
@@ -385,7 +386,7 @@ func TestCancelledCalls(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(i), 2))
 			for k := range testenv.Size(25, 50, 100) {
 				body := bytes.Repeat(fmt.Appendf(nil, "%d/%d ", i, k), 1+r.IntN(5000))
-				ctx, cancel := context.WithTimeout(context.Background(), patience)
+				ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 				if r.IntN(2) == 0 {
 					time.AfterFunc(time.Duration(r.IntN(1_000_000)), cancel)
 				}
@@ -410,10 +411,10 @@ func TestCancelledCalls(t *testing.T) {
 	}
 }
 
-// TestHeadersWithoutMessages: what a handler says of its answer arrives, also when it sends no message.
+// A handler's response headers arrive even if it sends no message.
 func TestHeadersWithoutMessages(t *testing.T) {
 	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(context.Background(), echoHeader, "x"),
-		patience)
+		testTimeout)
 	defer cancel()
 	g, err := serve(t).dial(t).FullDuplexCall(ctx)
 	if err != nil {
@@ -430,11 +431,11 @@ func TestHeadersWithoutMessages(t *testing.T) {
 	}
 }
 
-// TestAgain: a direct call that its handler answers after all is like one that it answered at once.
-func TestAgain(t *testing.T) {
+// A direct call that falls back to its regular handler behaves like any other call.
+func TestFallback(t *testing.T) {
 	s := serve(t)
 	c := s.dial(t)
-	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(context.Background(), again, "1"), patience)
+	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(context.Background(), again, "1"), testTimeout)
 	defer cancel()
 	a, err := c.UnaryCall(ctx, &testgrpc.SimpleRequest{ResponseSize: 70_000})
 	if n := len(a.GetPayload().GetBody()); err != nil || n != 70_000 {
@@ -447,7 +448,7 @@ func TestAgain(t *testing.T) {
 	}
 	went := make(chan error, 1)
 	go func() {
-		_, err := c.UnaryCall(ctx, &testgrpc.SimpleRequest{FillUsername: true}) // until the client gives up
+		_, err := c.UnaryCall(ctx, &testgrpc.SimpleRequest{FillUsername: true}) // blocks until canceled
 		went <- err
 	}()
 	eventually(t, "its handler runs", func() bool {
@@ -467,9 +468,9 @@ func TestAgain(t *testing.T) {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%s: not within %v", what, patience)
+			t.Fatalf("%s: not within %v", what, testTimeout)
 		}
 	}
 }

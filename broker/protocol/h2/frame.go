@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Types of frames, and their flags (RFC 9113, 6).
+// Frame types and flags (RFC 9113, section 6).
 const (
 	typeData         = 0
 	typeHeaders      = 1
@@ -25,7 +25,7 @@ const (
 	flagPriority   = 0x20
 )
 
-// Settings (6.5.2).
+// Setting identifiers (RFC 9113, section 6.5.2).
 const (
 	settingTable     = 1
 	settingStreams   = 3
@@ -35,14 +35,14 @@ const (
 )
 
 const (
-	headBytes    = 9
-	frameBytes   = 16_384 // of a frame's payload, each way
-	windowAtOnce = 65_535 // a window before SETTINGS change it
-	windowMax    = 1<<31 - 1
-	preface      = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+	headBytes     = 9
+	frameBytes    = 16_384 // maximum frame payload, in both directions
+	defaultWindow = 65_535 // initial window size before any SETTINGS
+	maxWindow     = 1<<31 - 1
+	preface       = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 )
 
-// code says why a stream or a connection ends (7).
+// code is an HTTP/2 error code (RFC 9113, section 7).
 type code uint32
 
 const (
@@ -58,7 +58,7 @@ const (
 	codeCalm        code = 11
 )
 
-// connError ends a connection.
+// A connError is an error that closes the connection.
 type connError struct {
 	code code
 	text string
@@ -71,7 +71,7 @@ func connErrorf(c code, format string, args ...any) error {
 	return &connError{c, fmt.Sprintf(format, args...)}
 }
 
-// frame is one that was read.
+// frame is a received frame.
 type frame struct {
 	kind    uint8
 	flags   uint8
@@ -81,36 +81,36 @@ type frame struct {
 
 func (f *frame) has(flag uint8) bool { return f.flags&flag != 0 }
 
-// split takes the first frame off b; false: it is not whole yet.
+// split parses the first frame in b into f. It returns false if the frame is incomplete.
 func split(b []byte, f *frame) (rest []byte, ok bool, err error) {
 	if len(b) < headBytes {
 		return b, false, nil
 	}
 	n := int(b[0])<<16 | int(b[1])<<8 | int(b[2])
 	if n > frameBytes {
-		return b, false, connErrorf(codeFrameSize, "a frame of %d bytes, the limit is %d", n, frameBytes)
+		return b, false, connErrorf(codeFrameSize, "frame of %d bytes exceeds the limit of %d", n, frameBytes)
 	}
 	if len(b) < headBytes+n {
 		return b, false, nil
 	}
-	f.kind, f.flags, f.stream = b[3], b[4], binary.BigEndian.Uint32(b[5:])&windowMax
+	f.kind, f.flags, f.stream = b[3], b[4], binary.BigEndian.Uint32(b[5:])&maxWindow
 	f.payload = b[headBytes : headBytes+n]
 	return b[headBytes+n:], true, nil
 }
 
-// unpad takes padding off a payload.
+// unpad removes the padding from the payload.
 func (f *frame) unpad() error {
 	if !f.has(flagPadded) {
 		return nil
 	}
 	if len(f.payload) == 0 || int(f.payload[0]) >= len(f.payload) {
-		return connErrorf(codeProtocol, "a frame with more padding than it has bytes")
+		return connErrorf(codeProtocol, "frame padding exceeds the payload length")
 	}
 	f.payload = f.payload[1 : len(f.payload)-int(f.payload[0])]
 	return nil
 }
 
-// appendHead begins a frame with n bytes of payload.
+// appendHead appends the header of a frame with n bytes of payload.
 func appendHead(dst []byte, n int, kind, flags uint8, stream uint32) []byte {
 	return append(dst, byte(n>>16), byte(n>>8), byte(n), kind, flags, byte(stream>>24), byte(stream>>16),
 		byte(stream>>8), byte(stream))

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// raw is a client that speaks frames.
+// raw is a client that writes HTTP/2 frames directly.
 type raw struct {
 	t testing.TB
 	*http2.Framer
@@ -26,11 +26,11 @@ type raw struct {
 	block bytes.Buffer
 	enc   *hpack.Encoder
 	dec   *hpack.Decoder
-	got   map[uint32]*answer
+	got   map[uint32]*response
 }
 
-// answer is what came for a stream.
-type answer struct {
+// response is what was received on a stream.
+type response struct {
 	fields map[string]string
 	data   []byte
 	ended  bool
@@ -46,7 +46,7 @@ func (s *served) raw(t *testing.T, settings ...http2.Setting) *raw {
 	}
 	t.Cleanup(func() { _ = conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
-	r := &raw{t: t, conn: conn, Framer: http2.NewFramer(conn, conn), got: map[uint32]*answer{}}
+	r := &raw{t: t, conn: conn, Framer: http2.NewFramer(conn, conn), got: map[uint32]*response{}}
 	r.enc, r.dec = hpack.NewEncoder(&r.block), hpack.NewDecoder(4096, nil)
 	r.AllowIllegalWrites = true
 	_, _ = io.WriteString(conn, http2.ClientPreface)
@@ -61,7 +61,7 @@ func (r *raw) must(err error) {
 	}
 }
 
-// heads is a block of headers of a call.
+// heads returns the encoded header block of a call.
 func (r *raw) heads(method string, more ...string) []byte {
 	r.block.Reset()
 	all := append([]string{":method", "POST", ":scheme", "http", ":path", "/grpc.testing.TestService/" + method,
@@ -80,7 +80,7 @@ func prefixed(t testing.TB, m proto.Message) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(b))), b...)
 }
 
-// next reads until f is content.
+// next reads frames until f returns true.
 func (r *raw) next(what string, f func(http2.Frame) bool) {
 	r.t.Helper()
 	for {
@@ -95,7 +95,7 @@ func (r *raw) next(what string, f func(http2.Frame) bool) {
 	}
 }
 
-// until reads until ok, which may be so already.
+// until reads frames until ok returns true, which it may already do.
 func (r *raw) until(what string, ok func() bool) {
 	r.t.Helper()
 	if !ok() {
@@ -106,7 +106,7 @@ func (r *raw) until(what string, ok func() bool) {
 func (r *raw) take(f http2.Frame) {
 	a := r.got[f.Header().StreamID]
 	if a == nil {
-		a = &answer{fields: map[string]string{}}
+		a = &response{fields: map[string]string{}}
 		r.got[f.Header().StreamID] = a
 	}
 	switch f := f.(type) {
@@ -125,8 +125,8 @@ func (r *raw) take(f http2.Frame) {
 	}
 }
 
-// ended waits for the end of a stream's answer.
-func (r *raw) ended(stream uint32) *answer {
+// ended waits for a stream's response to end.
+func (r *raw) ended(stream uint32) *response {
 	r.t.Helper()
 	r.until("an answer", func() bool {
 		return r.got[stream] != nil && (r.got[stream].ended || r.got[stream].resets > 0)
@@ -134,7 +134,7 @@ func (r *raw) ended(stream uint32) *answer {
 	return r.got[stream]
 }
 
-func (a *answer) ok(t *testing.T, bytes int) {
+func (a *response) ok(t *testing.T, bytes int) {
 	t.Helper()
 	m := &testgrpc.SimpleResponse{}
 	if a.fields["grpc-status"] != "0" || a.fields[":status"] != "200" ||
@@ -146,7 +146,7 @@ func (a *answer) ok(t *testing.T, bytes int) {
 	}
 }
 
-// TestFramesInEveryShape: a call is the same however its frames are cut, padded and mixed with others.
+// A call works however its frames are split, padded and interleaved.
 func TestFramesInEveryShape(t *testing.T) {
 	s := serve(t)
 	ask := prefixed(t, &testgrpc.SimpleRequest{ResponseSize: 70_000, Payload: payload(100)})
@@ -176,7 +176,7 @@ func TestFramesInEveryShape(t *testing.T) {
 			r.must(r.WriteRawFrame(0x77, 0xFF, stream, []byte("a frame that nobody knows")))
 			r.must(r.WriteData(stream, true, nil))
 		},
-		"headers behind its data": func(heads []byte) {
+		"trailers after the data": func(heads []byte) {
 			r.must(r.WriteHeaders(http2.HeadersFrameParam{StreamID: stream, BlockFragment: heads, EndHeaders: true}))
 			r.must(r.WriteData(stream, false, ask))
 			r.block.Reset()
@@ -194,8 +194,8 @@ func TestFramesInEveryShape(t *testing.T) {
 	}
 }
 
-// TestCredit: an answer goes out as the client gives credit, to the byte, and one that gets none holds nobody else up.
-func TestCredit(t *testing.T) {
+// A response respects flow control to the byte, and a blocked stream does not delay others.
+func TestFlowControl(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 10})
 	for stream := uint32(1); stream <= 3; stream += 2 {
@@ -222,7 +222,7 @@ func TestCredit(t *testing.T) {
 	r.ended(1).ok(t, 1000)
 }
 
-// TestSmallTables: a client that remembers no headers, or says so later, reads the answers all the same.
+// Responses stay decodable if the client shrinks its HPACK table, even after it has been used.
 func TestSmallTables(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t)
@@ -241,8 +241,8 @@ func TestSmallTables(t *testing.T) {
 	}
 }
 
-// TestMistakes: what is wrong with a call is its answer, what is wrong with a connection ends it with a reason.
-func TestMistakes(t *testing.T) {
+// Stream errors fail the call, and connection errors end the connection with a GOAWAY that explains them.
+func TestProtocolErrors(t *testing.T) {
 	s := serve(t)
 	ask := prefixed(t, &testgrpc.SimpleRequest{})
 	start := func(r *raw, heads []byte) {
@@ -256,50 +256,50 @@ func TestMistakes(t *testing.T) {
 			"12 unknown method Nothing for service grpc.testing.TestService"},
 		"GET":          {func(r *raw) { start(r, r.heads("UnaryCall", ":method", "GET")) }, "405"},
 		"another type": {func(r *raw) { start(r, r.heads("UnaryCall", "content-type", "text/plain")) }, "415"},
-		"a timeout that is none": {func(r *raw) {
+		"invalid timeout": {func(r *raw) {
 			start(r, r.heads("UnaryCall", "grpc-timeout", "5 minutes"))
 			r.must(r.WriteData(1, true, ask))
 		}, `13 malformed grpc-timeout "5 minutes"`},
-		"base64 that is none": {func(r *raw) {
+		"invalid base64": {func(r *raw) {
 			start(r, r.heads("UnaryCall", "x-bin", "*"))
 			r.must(r.WriteData(1, true, ask))
-		}, `13 header "x-bin" is no base64`},
+		}, `13 header "x-bin" is not valid base64`},
 		"long headers": {func(r *raw) {
 			start(r, r.heads("UnaryCall", "x-a", strings.Repeat("0", 9000), "x-b", strings.Repeat("0", 9000)))
-		}, "the limit is 16384"},
+		}, "exceed the limit of 16384"},
 		"an end amid a message": {func(r *raw) {
 			start(r, r.heads("UnaryCall"))
 			r.must(r.WriteData(1, true, []byte{0,
 				0, 0, 0, 9, 1}))
 		},
-			"13 the call ends amid its message"},
+			"13 the stream ended in the middle of a message"},
 		"two messages": {func(r *raw) {
 			start(r, r.heads("UnaryCall"))
 			r.must(r.WriteData(1, true, append(bytes.Clone(ask), ask...)))
 		},
-			"13 more than one message"},
+			"13 received more than one message"},
 		"a huge message": {func(r *raw) {
 			start(r, r.heads("UnaryCall"))
 			r.must(r.WriteData(1, false, []byte{0, 0xFF,
 				0, 0, 0}))
 		},
-			"8 a message of 4278190080 bytes, the limit is 16777216"},
-		"an unknown packing": {func(r *raw) {
+			"8 message of 4278190080 bytes exceeds the limit of 16777216"},
+		"unknown compression": {func(r *raw) {
 			start(r, r.heads("UnaryCall", "grpc-encoding", "lzw"))
 			r.must(r.WriteData(1, true, append([]byte{1}, ask[1:]...)))
-		}, `12 a message is compressed with "lzw"`},
-		"data of nobody": {func(r *raw) { r.must(r.WriteData(7, true, ask)) },
-			"GOAWAY PROTOCOL_ERROR data of stream 7"},
+		}, `12 unsupported message compression "lzw"`},
+		"data on an idle stream": {func(r *raw) { r.must(r.WriteData(7, true, ask)) },
+			"GOAWAY PROTOCOL_ERROR DATA for idle stream 7"},
 		"an even stream": {func(r *raw) {
 			r.must(r.WriteHeaders(http2.HeadersFrameParam{StreamID: 2, BlockFragment: r.heads("UnaryCall"),
 				EndHeaders: true}))
-		}, "GOAWAY PROTOCOL_ERROR headers of stream 2"},
-		"headers that are none": {func(r *raw) { start(r, []byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}) },
+		}, "GOAWAY PROTOCOL_ERROR HEADERS on stream 2"},
+		"invalid HPACK": {func(r *raw) { start(r, []byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}) },
 			"GOAWAY COMPRESSION_ERROR"},
 		"a large frame": {func(r *raw) {
 			r.must(r.WriteRawFrame(http2.FrameData, 0, 1, make([]byte,
 				20_000)))
-		}, "GOAWAY FRAME_SIZE_ERROR a frame of 20000 bytes, the limit is 16384"},
+		}, "GOAWAY FRAME_SIZE_ERROR frame of 20000 bytes exceeds the limit of 16384"},
 		"a push": {func(r *raw) {
 			r.must(r.WriteRawFrame(http2.FramePushPromise, 0, 1, make([]byte,
 				8)))
@@ -308,8 +308,8 @@ func TestMistakes(t *testing.T) {
 			r.must(r.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: r.heads("UnaryCall")}))
 			r.must(r.WritePing(false, [8]byte{}))
 		}, "GOAWAY PROTOCOL_ERROR"},
-		"a window of nothing": {func(r *raw) { r.must(r.WriteWindowUpdate(0, 0)) }, "GOAWAY PROTOCOL_ERROR"},
-		"too large a window":  {func(r *raw) { r.must(r.WriteWindowUpdate(0, 1<<31-1)) }, "GOAWAY FLOW_CONTROL_ERROR"},
+		"zero window update": {func(r *raw) { r.must(r.WriteWindowUpdate(0, 0)) }, "GOAWAY PROTOCOL_ERROR"},
+		"too large a window": {func(r *raw) { r.must(r.WriteWindowUpdate(0, 1<<31-1)) }, "GOAWAY FLOW_CONTROL_ERROR"},
 		"a ping on a stream": {func(r *raw) { r.must(r.WriteRawFrame(http2.FramePing, 0, 1, make([]byte, 8))) },
 			"GOAWAY PROTOCOL_ERROR"},
 		"a short ping": {func(r *raw) { r.must(r.WriteRawFrame(http2.FramePing, 0, 0, make([]byte, 7))) },
@@ -334,13 +334,13 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// TestUnreadStream: a handler that does not read gets no more than the window, and who sends more is cut off.
+// A client that exceeds the window of a handler that is not reading gets its stream reset.
 func TestUnreadStream(t *testing.T) {
 	s := serve(t)
 	r := s.raw(t, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
 	r.must(r.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: r.heads("FullDuplexCall"),
 		EndHeaders: true}))
-	// its answers find no credit, so that it stops reading what comes
+	// The handler's responses are blocked by flow control, so it stops reading.
 	ask := prefixed(t, &testgrpc.StreamingOutputCallRequest{Payload: payload(10_000),
 		ResponseParameters: []*testgrpc.ResponseParameters{{Size: 10_000}}})
 	go func() {
@@ -359,7 +359,7 @@ func TestUnreadStream(t *testing.T) {
 	}
 }
 
-// FuzzFrames: whatever comes, the server answers or hangs up, and its next client is served.
+// For any input, the server shuts down cleanly and releases all buffered bytes.
 func FuzzFrames(f *testing.F) {
 	var seed bytes.Buffer
 	fr := http2.NewFramer(&seed, nil)

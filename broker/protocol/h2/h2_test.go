@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/encoding"
-	_ "google.golang.org/grpc/encoding/gzip" // clients may pack what they send
+	_ "google.golang.org/grpc/encoding/gzip" // clients may compress their requests
 	_ "google.golang.org/grpc/encoding/proto"
 	testgrpc "google.golang.org/grpc/interop/grpc_testing"
 	"google.golang.org/grpc/metadata"
@@ -30,21 +30,21 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-// service is the one that gRPC's conformance tests call.
+// service implements the service that gRPC's interop tests call.
 type service struct {
 	testgrpc.UnimplementedTestServiceServer
-	ended   chan error   // of calls that wait for their client
+	ended   chan error   // context errors of calls that block until canceled
 	waiting atomic.Int32 // number of such calls that have started
 }
 
 const echoHeader, echoTrailer = "x-grpc-test-echo-initial", "x-grpc-test-echo-trailing-bin"
 
-// EmptyCall implements testgrpc.TestServiceServer, as all that follows.
+// EmptyCall implements testgrpc.TestServiceServer.
 func (*service) EmptyCall(context.Context, *testgrpc.Empty) (*testgrpc.Empty, error) {
 	return &testgrpc.Empty{}, nil
 }
 
-// UnaryCall answers as many bytes as are asked for, or the status.
+// UnaryCall responds with the requested status or number of bytes.
 func (s *service) UnaryCall(ctx context.Context, r *testgrpc.SimpleRequest) (*testgrpc.SimpleResponse, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	if v := md[echoHeader]; len(v) > 0 {
@@ -56,7 +56,8 @@ func (s *service) UnaryCall(ctx context.Context, r *testgrpc.SimpleRequest) (*te
 	if st := r.GetResponseStatus(); st.GetCode() != 0 {
 		return nil, status.Error(codes.Code(st.GetCode()), st.GetMessage())
 	}
-	if r.GetFillUsername() { // here it means: wait for the client
+	// These tests use FillUsername to mean "block until canceled".
+	if r.GetFillUsername() {
 		s.waiting.Add(1)
 		<-ctx.Done()
 		s.ended <- ctx.Err()
@@ -65,12 +66,12 @@ func (s *service) UnaryCall(ctx context.Context, r *testgrpc.SimpleRequest) (*te
 	return &testgrpc.SimpleResponse{Payload: payload(r.GetResponseSize())}, nil
 }
 
-// payload has n bytes, as far as that is a size: fuzzing asks for any.
+// payload returns a payload of n bytes. It clamps n, because the fuzzer passes arbitrary values.
 func payload(n int32) *testgrpc.Payload {
-	return &testgrpc.Payload{Body: make([]byte, min(max(n, 0), messageMax))}
+	return &testgrpc.Payload{Body: make([]byte, min(max(n, 0), maxMessage))}
 }
 
-// StreamingOutputCall sends all that is asked for together.
+// StreamingOutputCall sends all requested responses with one SendAll.
 func (*service) StreamingOutputCall(r *testgrpc.StreamingOutputCallRequest,
 	g grpc.ServerStreamingServer[testgrpc.StreamingOutputCallResponse]) error {
 	all, err := together(r)
@@ -81,7 +82,7 @@ func (*service) StreamingOutputCall(r *testgrpc.StreamingOutputCallRequest,
 		testgrpc.StreamingOutputCallResponse]).ServerStream.(Writer).SendAll(all)
 }
 
-// together is all answers to r.
+// together returns all responses to r, framed for SendAll.
 func together(r *testgrpc.StreamingOutputCallRequest) (all []byte, err error) {
 	for _, p := range r.GetResponseParameters() {
 		b, err := proto.Marshal(&testgrpc.StreamingOutputCallResponse{Payload: payload(p.GetSize())})
@@ -95,7 +96,7 @@ func together(r *testgrpc.StreamingOutputCallRequest) (all []byte, err error) {
 	return all, nil
 }
 
-// StreamingInputCall counts bytes.
+// StreamingInputCall responds with the total size of the payloads.
 func (*service) StreamingInputCall(
 	g grpc.ClientStreamingServer[testgrpc.StreamingInputCallRequest, testgrpc.StreamingInputCallResponse]) error {
 	sum := 0
@@ -111,7 +112,7 @@ func (*service) StreamingInputCall(
 	}
 }
 
-// FullDuplexCall answers each request.
+// FullDuplexCall responds to each request.
 func (s *service) FullDuplexCall(
 	g grpc.BidiStreamingServer[testgrpc.StreamingOutputCallRequest, testgrpc.StreamingOutputCallResponse]) error {
 	md, _ := metadata.FromIncomingContext(g.Context())
@@ -140,7 +141,7 @@ func (s *service) FullDuplexCall(
 	}
 }
 
-// echo answers unary calls of a path directly, from another goroutine, with a payload that is the request.
+// echo is a Direct handler that responds from another goroutine, with the request as the payload.
 type echo struct {
 	c      *Conn
 	calls  []*Stream
@@ -149,7 +150,7 @@ type echo struct {
 
 const (
 	echoed = "/grpc.testing.TestService/CacheableUnaryCall"
-	again  = "x-again" // has a direct call answered by its handler after all
+	again  = "x-again" // makes a direct call fall back to its regular handler
 
 	streamed = "/grpc.testing.TestService/StreamingOutputCall"
 	directly = "x-directly"
@@ -174,7 +175,7 @@ func (e *echo) Call(r *Request) bool {
 	return true
 }
 
-// stream answers a call that has the header "x-directly", at once or for as long as the client takes to read.
+// stream serves a call that has the "x-directly" header, with either RespondAll or Stream.
 func (e *echo) stream(r *Request) bool {
 	for _, f := range r.Fields() {
 		if f.Name != directly {
@@ -222,7 +223,7 @@ func (e *echo) Flush() {
 	go e.c.Reply(func() {
 		for i, st := range calls {
 			e.c.Answer(st, func(dst []byte) []byte {
-				dst = protowire.AppendTag(dst, 1, protowire.BytesType) // a payload's
+				dst = protowire.AppendTag(dst, 1, protowire.BytesType) // the payload field
 				dst = protowire.AppendVarint(dst, uint64(protowire.SizeTag(2)+protowire.SizeBytes(len(bodies[i]))))
 				return protowire.AppendBytes(protowire.AppendTag(dst, 2, protowire.BytesType), bodies[i])
 			})
@@ -234,11 +235,11 @@ type served struct {
 	*Server
 	*service
 	addr string
-	over chan error // what handlers of streams ended with
-	stop func(patience time.Duration)
+	over chan error // errors returned by stream handlers
+	stop func(timeout time.Duration)
 }
 
-// opaque has connections whose sockets the server does not reach, like those of TLS.
+// opaque is a listener whose connections hide their sockets, as TLS connections do.
 type opaque struct{ net.Listener }
 
 // Accept implements net.Listener.
@@ -268,10 +269,10 @@ func serveOn(t testing.TB, wrap func(net.Listener) net.Listener) *served {
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = s.Serve(wrap(l)) })
 	var once sync.Once
-	s.stop = func(patience time.Duration) {
+	s.stop = func(timeout time.Duration) {
 		once.Do(func() {
 			_ = l.Close()
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
+			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
 			s.Shutdown(ctx)
 			serving.Wait()
@@ -292,7 +293,7 @@ func (s *served) dial(t testing.TB, o ...grpc.DialOption) testgrpc.TestServiceCl
 	return testgrpc.NewTestServiceClient(conn)
 }
 
-// TestManyCalls: calls of all kinds and sizes at the same time, over one connection, each get their own answers.
+// Concurrent calls of all kinds and sizes on one connection each get their own responses.
 func TestManyCalls(t *testing.T) {
 	s, likeTLS := serve(t), serveOn(t, func(l net.Listener) net.Listener { return opaque{l} })
 	for name, k := range map[string]struct {
@@ -323,7 +324,7 @@ func TestManyCalls(t *testing.T) {
 	}
 }
 
-// oneCall is a direct one, a normal one or a stream, with messages of any size.
+// oneCall makes a random call: direct, regular or streaming, with a random message size.
 func oneCall(c testgrpc.TestServiceClient, r *rand.Rand) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -391,9 +392,8 @@ func oneCall(c testgrpc.TestServiceClient, r *rand.Rand) error {
 	return nil
 }
 
-// TestGivenUpCalls: a handler learns that its client gave the call up, that its time is over, and that the connection
-// ended.
-func TestGivenUpCalls(t *testing.T) {
+// A handler's context ends when the client cancels, the deadline passes, or the connection closes.
+func TestHandlerCancellation(t *testing.T) {
 	wait := &testgrpc.SimpleRequest{FillUsername: true}
 	// call starts a call on a new connection and returns once its handler is running.
 	call := func(ctx context.Context) (*served, *grpc.ClientConn, <-chan error) {
@@ -425,7 +425,7 @@ func TestGivenUpCalls(t *testing.T) {
 	// On a busy machine a short deadline can pass before the handler starts, so retry with longer ones.
 	s = serve(t)
 	c := s.dial(t)
-	for timeout := 50 * time.Millisecond; s.service.waiting.Load() == 0 && timeout < patience; timeout *= 2 {
+	for timeout := 50 * time.Millisecond; s.service.waiting.Load() == 0 && timeout < testTimeout; timeout *= 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		_, err := c.UnaryCall(ctx, wait)
 		cancel()
@@ -444,9 +444,8 @@ func TestGivenUpCalls(t *testing.T) {
 	}
 }
 
-// TestShutdownAnswers: a client that calls all the time over a server's end gets each answer, or learns that nothing
-// was done.
-func TestShutdownAnswers(t *testing.T) {
+// During shutdown, each call either gets its response or fails with UNAVAILABLE.
+func TestGracefulShutdown(t *testing.T) {
 	s := serve(t)
 	c := s.dial(t)
 	var calls sync.WaitGroup
@@ -472,14 +471,14 @@ func TestShutdownAnswers(t *testing.T) {
 		<-began
 	}
 	went := time.Now()
-	s.stop(patience)
-	if took := time.Since(went); took >= patience {
-		t.Errorf("connections were there for %v", took)
+	s.stop(testTimeout)
+	if took := time.Since(went); took >= testTimeout {
+		t.Errorf("shutdown took %v", took)
 	}
 	calls.Wait()
 }
 
-// TestPeer: a handler sees who calls.
+// A handler's context has the peer's address.
 func TestPeer(t *testing.T) {
 	seen := make(chan net.Addr, 1)
 	s := New(Options{Codec: encoding.GetCodecV2("proto"), Log: slog.New(slog.DiscardHandler),

@@ -12,15 +12,15 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// header is what a call says of itself.
+// header holds the request headers of a call.
 type header struct {
-	fields   []hpack.HeaderField
-	bytes    int // as RFC 9113, 6.5.2 counts them
-	path     string
-	post     bool
-	kind     string // content type
-	encoding string
-	timeout  string
+	fields      []hpack.HeaderField
+	bytes       int // total size, as defined in RFC 9113, section 6.5.2
+	path        string
+	post        bool
+	contentType string
+	encoding    string
+	timeout     string
 }
 
 func (h *header) reset() {
@@ -30,7 +30,7 @@ func (h *header) reset() {
 
 func (h *header) add(f hpack.HeaderField) {
 	h.bytes += int(f.Size())
-	if h.bytes > headersMax {
+	if h.bytes > maxHeaderBytes {
 		return
 	}
 	switch f.Name {
@@ -39,7 +39,7 @@ func (h *header) add(f hpack.HeaderField) {
 	case ":method":
 		h.post = f.Value == "POST"
 	case "content-type":
-		h.kind = f.Value
+		h.contentType = f.Value
 	case "grpc-encoding":
 		h.encoding = f.Value
 	case "grpc-timeout":
@@ -48,15 +48,16 @@ func (h *header) add(f hpack.HeaderField) {
 	h.fields = append(h.fields, f)
 }
 
-const grpcKind = "application/grpc"
+const grpcContentType = "application/grpc"
 
-// isGRPC says that the content type is gRPC's: it may name a codec behind a plus sign, or parameters.
+// isGRPC reports whether the content type is application/grpc, optionally followed by "+codec" or
+// by parameters.
 func (h *header) isGRPC() bool {
-	rest, ok := strings.CutPrefix(strings.ToLower(h.kind), grpcKind)
+	rest, ok := strings.CutPrefix(strings.ToLower(h.contentType), grpcContentType)
 	return ok && (rest == "" || rest[0] == '+' || rest[0] == ';')
 }
 
-// metadata are the fields that are the application's, as grpc-go gives them.
+// metadata returns the application-level headers, filtered and decoded as grpc-go does.
 func (h *header) metadata() (metadata.MD, error) {
 	md := make(metadata.MD, len(h.fields))
 	values := make([]string, len(h.fields))
@@ -75,7 +76,7 @@ func (h *header) metadata() (metadata.MD, error) {
 		if strings.HasSuffix(f.Name, "-bin") {
 			b, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(value, "="))
 			if err != nil {
-				return nil, fmt.Errorf("header %s is no base64: %w", quote(f.Name), err)
+				return nil, fmt.Errorf("header %s is not valid base64: %w", quote(f.Name), err)
 			}
 			value = string(b)
 		}
@@ -94,16 +95,16 @@ var timeoutUnits = map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S':
 
 const timeoutDigits = 8
 
-// parseTimeout reads up to 8 digits and a unit.
+// parseTimeout parses a grpc-timeout value: up to 8 digits followed by a unit.
 func parseTimeout(text string) (time.Duration, error) {
 	n := len(text) - 1
 	if n < 1 || n > timeoutDigits {
-		return 0, fmt.Errorf("malformed grpc-timeout %s: 1 to 8 digits and a unit are possible", quote(text))
+		return 0, fmt.Errorf("malformed grpc-timeout %s: must be 1 to 8 digits and a unit", quote(text))
 	}
 	unit, ok := timeoutUnits[text[n]]
 	v, err := strconv.ParseUint(text[:n], 10, 63)
 	if !ok || err != nil {
-		return 0, fmt.Errorf("malformed grpc-timeout %s: 1 to 8 digits and one of HMSmun are possible", quote(text))
+		return 0, fmt.Errorf("malformed grpc-timeout %s: must be 1 to 8 digits and one of the units HMSmun", quote(text))
 	}
 	if v > uint64(math.MaxInt64/unit) {
 		return math.MaxInt64, nil
@@ -111,27 +112,27 @@ func parseTimeout(text string) (time.Duration, error) {
 	return time.Duration(v) * unit, nil
 }
 
-const quoteMax = 100
+const maxQuoted = 100
 
-// quote is text of a peer as an error shows it.
-func quote(text string) string { return strconv.Quote(text[:min(len(text), quoteMax)]) }
+// quote truncates and quotes text from the peer for use in an error message.
+func quote(text string) string { return strconv.Quote(text[:min(len(text), maxQuoted)]) }
 
-// percent is a status message as the trailer has it: printable ASCII without the per cent sign stays. It is cut behind
-// the last whole character that fits into most bytes.
-func percent(text string, most int) string {
+// percentEncode encodes a status message for the grpc-message trailer. Printable ASCII other than
+// '%' is unchanged. The result is truncated at a character boundary to at most limit bytes.
+func percentEncode(text string, limit int) string {
 	const digits = "0123456789ABCDEF"
 	plain := func(r rune) bool { return ' ' <= r && r <= '~' && r != '%' }
-	if len(text) <= most && !strings.ContainsFunc(text, func(r rune) bool { return !plain(r) }) {
+	if len(text) <= limit && !strings.ContainsFunc(text, func(r rune) bool { return !plain(r) }) {
 		return text
 	}
-	b := make([]byte, 0, most)
+	b := make([]byte, 0, limit)
 	for _, r := range text {
-		if plain(r) && len(b) < most {
+		if plain(r) && len(b) < limit {
 			b = append(b, byte(r))
 			continue
 		}
-		utf := string(r) // U+FFFD for what is none
-		if len(b)+len("%00")*len(utf) > most {
+		utf := string(r) // U+FFFD for invalid UTF-8
+		if len(b)+len("%00")*len(utf) > limit {
 			break
 		}
 		for _, c := range []byte(utf) {

@@ -5,30 +5,32 @@ import (
 	"time"
 )
 
-// A client of grpc-go estimates its link with a PING for nearly each answer that it gets. The ack of such a PING leaves
-// with the next answer, which saves a write. A PING that follows no other closely, like a keep-alive or any over a long
-// distance, is answered at once.
+// grpc-go clients send a PING for almost every response they receive, to estimate the bandwidth of
+// the link. The ack of such a PING is sent with the next response, which saves a write. A PING that
+// does not closely follow another, such as a keep-alive or any PING on a high-latency link, is
+// acknowledged immediately.
 
-// ackPatience is how closely a PING must follow the one before for its ack to wait, and the longest wait.
-const ackPatience = 10 * time.Millisecond
+// ackDelay is the longest delay of a PING ack. An ack is only delayed if its PING arrived within
+// ackDelay of the previous one.
+const ackDelay = 10 * time.Millisecond
 
-const pingBytes = 8 // of the payload
+const pingBytes = 8 // payload length
 
 func (c *Conn) ping(f *frame) error {
 	if f.stream != 0 {
-		return connErrorf(codeProtocol, "a PING on stream %d", f.stream)
+		return connErrorf(codeProtocol, "unexpected PING on stream %d", f.stream)
 	}
 	if len(f.payload) != pingBytes {
-		return connErrorf(codeFrameSize, "a PING of %d bytes", len(f.payload))
+		return connErrorf(codeFrameSize, "invalid PING length of %d bytes", len(f.payload))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !f.has(flagAck) {
 		now := time.Now()
-		c.ackWaits = len(c.out) == 0 && now.Sub(c.pinged) < c.s.late.patience
+		c.ackWaits = len(c.out) == 0 && now.Sub(c.pinged) < c.s.late.delay
 		c.pinged = now
 		c.out = append(appendHead(c.out, pingBytes, typePing, flagAck, 0), f.payload...)
-		c.grew()
+		c.checkBacklog()
 		return nil
 	}
 	if c.draining == goAwaySent && string(f.payload) == drainPing {
@@ -38,7 +40,8 @@ func (c *Conn) ping(f *frame) error {
 	return nil
 }
 
-// holdAck says that nothing is to be sent but a PING's ack that may wait, and has it sent in time. c.mu is held.
+// holdAck reports whether the only pending output is a PING ack that may be delayed. If so, it
+// schedules the ack to be sent later. c.mu must be held.
 func (c *Conn) holdAck() bool {
 	if !c.ackWaits || len(c.out) != headBytes+pingBytes {
 		return false
@@ -50,9 +53,9 @@ func (c *Conn) holdAck() bool {
 	return true
 }
 
-// lateAcks are the connections in which the ack of a PING may still wait. One timer serves them all.
+// lateAcks lists the connections that may have a delayed PING ack. They share one timer.
 type lateAcks struct {
-	patience time.Duration
+	delay time.Duration
 
 	mu    sync.Mutex
 	conns []*Conn
@@ -63,7 +66,7 @@ func (l *lateAcks) add(c *Conn) {
 	defer l.mu.Unlock()
 	l.conns = append(l.conns, c)
 	if len(l.conns) == 1 {
-		time.AfterFunc(l.patience, l.send)
+		time.AfterFunc(l.delay, l.send)
 	}
 }
 

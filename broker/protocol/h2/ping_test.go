@@ -8,14 +8,15 @@ import (
 	testgrpc "google.golang.org/grpc/interop/grpc_testing"
 )
 
-// patient is a client of a server whose acks of frequent PINGs wait for so long.
-func patient(t *testing.T, patience time.Duration) (*served, *raw) {
+// dialWithAckDelay returns a server that delays the acks of frequent PINGs by the given time, and a
+// client for it.
+func dialWithAckDelay(t *testing.T, timeout time.Duration) (*served, *raw) {
 	s := serve(t)
-	s.mu.Lock() // the server takes it before it reads a connection
-	s.late.patience = patience
+	s.mu.Lock() // orders this write before the server's reads
+	s.late.delay = timeout
 	s.mu.Unlock()
 	r := s.raw(t)
-	r.pinged() // the first one is answered at once
+	r.pinged() // the first PING is acknowledged immediately
 	c := s.conn()
 	c.mu.Lock()
 	c.pinged = time.Now().Add(time.Hour) // the next one counts as frequent, however slow the machine is
@@ -23,7 +24,7 @@ func patient(t *testing.T, patience time.Duration) (*served, *raw) {
 	return s, r
 }
 
-// holdsAck says that the ack of a PING waits.
+// holdsAck reports whether a PING ack is being delayed.
 func (c *Conn) holdsAck() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -35,32 +36,32 @@ func isAck(f http2.Frame) bool {
 	return ok && p.IsAck()
 }
 
-func TestTheAckOfAFrequentPingLeavesWithTheNextAnswer(t *testing.T) {
-	s, r := patient(t, time.Hour)
+func TestPingAckSharesWrite(t *testing.T) {
+	s, r := dialWithAckDelay(t, time.Hour)
 	r.must(r.WritePing(false, [8]byte{2}))
 	eventually(t, "the ack waits", s.conn().holdsAck)
 	r.begin(1, "UnaryCall")
 	r.must(r.WriteData(1, true, prefixed(t, &testgrpc.SimpleRequest{ResponseSize: 10})))
 	r.next("the ack", isAck)
 	if r.got[1] != nil {
-		t.Error("the answer came before the ack")
+		t.Error("the response came before the ack")
 	}
 	r.ended(1).ok(t, 10)
 }
 
-func TestAnAckThatWaitsLeavesWithoutAnAnswerToo(t *testing.T) {
-	s, r := patient(t, 20*time.Millisecond)
-	for range 3 { // the timer is set again
+func TestDelayedPingAckTimer(t *testing.T) {
+	s, r := dialWithAckDelay(t, 20*time.Millisecond)
+	for range 3 { // the timer must be restarted each time
 		c := s.conn()
 		c.mu.Lock()
-		c.pinged = time.Now().Add(time.Hour) // however slow this machine is, the next one follows closely
+		c.pinged = time.Now().Add(time.Hour) // the next PING counts as frequent, however slow the machine is
 		c.mu.Unlock()
 		r.pinged()
 	}
 }
 
 func TestOnlyOneAckWaits(t *testing.T) {
-	s, r := patient(t, time.Hour)
+	s, r := dialWithAckDelay(t, time.Hour)
 	r.must(r.WritePing(false, [8]byte{2}))
 	eventually(t, "the ack waits", s.conn().holdsAck)
 	r.pinged()

@@ -16,69 +16,70 @@ import (
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 )
 
-// Limits of the port.
+// Server limits. Sizes are in bytes.
 const (
-	StreamsMax     = 2000           // calls under way of one connection
-	headersMax     = 16 << 10       // bytes of what a call says of itself
-	blockMax       = 3 * headersMax // of it as it comes
-	windowBytes    = 1 << 20        // that a client may send without a WINDOW_UPDATE, of a call and in all
-	messageMax     = 16 << 20       // bytes of a request: a batch of messages and their properties
-	bufferedMax    = 512 << 20
-	queueMax       = 64 << 10 // bytes of a stream that wait for a flow-control window before its handler waits, too
-	outMax         = 16 << 20 // bytes that wait for a peer that does not read; then nothing more is read of it
-	outEnd         = 64 << 20 // then it is ended: what it had asked for goes on being answered
-	outKept        = 1 << 20
-	outPiece       = 256 << 10 // that a peer must read within writeTimeout
-	readFirst      = 4 << 10   // of a connection's buffer until a read fills it
-	readBytes      = 64 << 10
-	writeTimeout   = 30 * time.Second
-	prefaceTimeout = 10 * time.Second
-	idleCheckEvery = 10 * time.Second
-	idleChecks     = 12 // in a row that find nothing read, before a PING
-	deadChecks     = 14
-	idleMax        = 64 // goroutines that wait for the next call
-	tellEvery      = 5 * time.Second
+	StreamsMax        = 2000               // concurrent calls per connection
+	maxHeaderBytes    = 16 << 10           // decoded headers of one call
+	maxHeaderBlock    = 3 * maxHeaderBytes // encoded header block of one call
+	windowBytes       = 1 << 20            // receive window, per stream and per connection
+	maxMessage        = 16 << 20           // one request message
+	maxBuffered       = 512 << 20
+	maxStreamQueue    = 64 << 10 // a stream's data blocked on flow control before its handler blocks
+	outPauseBytes     = 16 << 20 // unsent output at which the server stops reading from the connection
+	outCloseBytes     = 64 << 20 // unsent output at which it closes the connection
+	maxRetainedOut    = 1 << 20
+	writeChunk        = 256 << 10 // output that a peer must read within writeTimeout
+	initialReadBytes  = 4 << 10   // initial read buffer; it grows to readBytes once a read fills it
+	readBytes         = 64 << 10
+	writeTimeout      = 30 * time.Second
+	prefaceTimeout    = 10 * time.Second
+	idleCheckInterval = 10 * time.Second
+	idleChecks        = 12 // consecutive idle checks before a PING
+	deadChecks        = 14
+	maxIdleWorkers    = 64 // idle worker goroutines
+	warnInterval      = 5 * time.Second
 )
 
-// Direct answers hot calls of one connection. Its methods are called by the connection's reading goroutine.
+// Direct serves the frequent calls of one connection without a goroutine per call. Its methods are
+// called on the connection's read goroutine.
 type Direct interface {
-	// Call is offered each call of one message. False: it is for the method's handler. r is gone when Call returns, but
-	// for its Stream.
+	// Call is offered each uncompressed single-message request. It returns false to pass the call
+	// to the method's regular handler. Only r.Stream remains valid after Call returns.
 	Call(r *Request) bool
-	// Flush is called when all frames of one read were handled.
+	// Flush is called after all frames from one read have been handled.
 	Flush()
 }
 
-// Options of a Server.
+// Options configures a Server.
 type Options struct {
 	Codec  encoding.CodecV2
 	Unary  grpc.UnaryServerInterceptor
 	Stream grpc.StreamServerInterceptor
-	// Direct makes what answers hot calls of a connection; nil: nothing does.
+	// Direct, if not nil, returns the Direct handler for a new connection.
 	Direct func(*Conn) Direct
 	Log    *slog.Logger
 }
 
-// Server serves gRPC. It is a grpc.ServiceRegistrar; all services are registered before Serve.
+// A Server serves gRPC. It implements grpc.ServiceRegistrar; register all services before calling Serve.
 type Server struct {
 	o        Options
 	methods  map[string]*method // by path
 	info     map[string]grpc.ServiceInfo
-	buffered atomic.Int64 // bytes of messages that are not whole, or that nobody has taken yet
+	buffered atomic.Int64 // bytes of received messages that are incomplete or unread
 
 	mu    sync.Mutex
 	conns map[*Conn]struct{}
 	ended bool
-	all   sync.WaitGroup // conns and their calls
+	all   sync.WaitGroup // goroutines of connections and calls
 	stop  chan struct{}
 	jobs  chan func()
-	idle  atomic.Int32 // goroutines that wait for a job
+	idle  atomic.Int32 // number of idle workers
 	late  lateAcks
 
-	complaints *limitlog.Log
+	warnings *limitlog.Log
 }
 
-// method is one that can be called: either unary or stream is set.
+// A method is a registered RPC method. Exactly one of unary and stream is set.
 type method struct {
 	path   string
 	impl   any
@@ -86,12 +87,12 @@ type method struct {
 	stream *grpc.StreamDesc
 }
 
-// New makes a server without services.
+// New returns a server with no services.
 func New(o Options) *Server {
 	return &Server{o: o, methods: map[string]*method{}, info: map[string]grpc.ServiceInfo{},
 		conns: map[*Conn]struct{}{}, stop: make(chan struct{}), jobs: make(chan func()),
-		late:       lateAcks{patience: ackPatience},
-		complaints: limitlog.New(o.Log, "gRPC: ")}
+		late:     lateAcks{delay: ackDelay},
+		warnings: limitlog.New(o.Log, "gRPC: ")}
 }
 
 // RegisterService implements grpc.ServiceRegistrar.
@@ -113,10 +114,10 @@ func (s *Server) RegisterService(d *grpc.ServiceDesc, impl any) {
 	s.info[d.ServiceName] = i
 }
 
-// GetServiceInfo is what reflection tells.
+// GetServiceInfo returns the registered services, for server reflection.
 func (s *Server) GetServiceInfo() map[string]grpc.ServiceInfo { return s.info }
 
-// missing says what is wrong with a path that no method has.
+// missing returns the error text for a path that matches no method.
 func (s *Server) missing(path string) string {
 	service, name, ok := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	if !ok {
@@ -128,7 +129,7 @@ func (s *Server) missing(path string) string {
 	return "unknown service " + service
 }
 
-// Serve takes connections until l is closed.
+// Serve accepts connections until l is closed.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
 	if !s.ended {
@@ -173,9 +174,9 @@ func (s *Server) each(f func(*Conn)) (n int) {
 	return len(s.conns)
 }
 
-// checkIdle checks all connections now and then.
+// checkIdle periodically checks all connections for inactivity, until the server stops.
 func (s *Server) checkIdle() {
-	t := time.NewTicker(idleCheckEvery)
+	t := time.NewTicker(idleCheckInterval)
 	defer t.Stop()
 	for {
 		select {
@@ -187,17 +188,17 @@ func (s *Server) checkIdle() {
 	}
 }
 
-const drainLook = 5 * time.Millisecond
+const drainPollInterval = 5 * time.Millisecond
 
-// Shutdown tells clients to connect to another node, waits for the calls under way until ctx ends, and ends all
-// connections. The listener is closed before.
+// Shutdown sends GOAWAY to all clients, waits until their calls complete or ctx is done, and closes
+// all connections. The caller must close the listener first.
 func (s *Server) Shutdown(ctx context.Context) {
 	close(s.stop)
 	s.mu.Lock()
 	s.ended = true
 	s.mu.Unlock()
 	s.each((*Conn).drain)
-	t := time.NewTicker(drainLook)
+	t := time.NewTicker(drainPollInterval)
 	defer t.Stop()
 	for s.each(func(c *Conn) { c.endIfDone(time.Now()) }) > 0 && ctx.Err() == nil {
 		select {

@@ -11,33 +11,33 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Stream is one call's frames. To a Direct it is where the call is answered.
+// A Stream is the HTTP/2 stream of one call. A Direct handler uses it to address its response.
 type Stream struct {
 	id     uint32
 	method *method
-	// the reader's
+	// The following fields belong to the read goroutine.
 	header   header
-	in       []byte // messages that are not whole
+	in       []byte // incomplete message data
 	consumed int    // bytes read since the last WINDOW_UPDATE
-	call     *call  // that takes messages as they come; nil: it has one message
-	// refused: what still comes is not looked at
-	refused bool
+	call     *call  // receives messages as they arrive; nil if the call has a single request
+	// rejected is set once the call has failed. Further input is ignored.
+	rejected bool
 
 	spent time.Duration // part of the timeout that was used up before Resume
 
-	// under the connection's lock
-	cancel     context.CancelFunc // of a call that has a context; nil: it has none
-	sendWindow int                // of the stream
-	queue      []byte             // data that wait for a flow-control window
-	waits      bool               // it is among those that do
-	begun      bool               // headers were sent
-	whole      bool               // the client has sent all; the reader sets it
-	over       bool               // all was sent, or the client gave up
-	done       bool               // all was sent: nobody else has it at hand
-	trailer    *trailer           // that follows the queue
+	// The following fields are guarded by Conn.mu.
+	cancel      context.CancelFunc // called when the stream ends; may be nil
+	sendWindow  int                // stream-level flow-control window
+	queue       []byte             // data blocked on flow control
+	blocked     bool               // whether the stream is in Conn.waiting
+	headersSent bool               // whether response headers were sent
+	halfClosed  bool               // the client has ended its side; set by the read goroutine
+	closed      bool               // the stream has completed or was canceled
+	done        bool               // the response was sent in full, so the Stream can be reused
+	trailer     *trailer           // to be sent once queue is empty
 }
 
-// Request is a call that is offered to a Direct.
+// A Request is a call that is offered to a Direct handler.
 type Request struct {
 	Path    string
 	Message []byte
@@ -45,10 +45,11 @@ type Request struct {
 	header  *header
 }
 
-// Fields are its headers.
+// Fields returns the request headers.
 func (r *Request) Fields() []hpack.HeaderField { return r.header.fields }
 
-// Timeout is how long the client waits for the answer, Forever when it does not say; false: it cannot be read.
+// Timeout returns the call's grpc-timeout, or Forever if it has none. It returns false if the value
+// is malformed.
 func (r *Request) Timeout() (time.Duration, bool) {
 	if r.header.timeout == "" {
 		return Forever, true
@@ -57,7 +58,7 @@ func (r *Request) Timeout() (time.Duration, bool) {
 	return d, err == nil
 }
 
-// headers begins a call.
+// headers handles a HEADERS frame.
 func (c *Conn) headers(f *frame) error {
 	err := f.unpad()
 	if err != nil {
@@ -65,12 +66,12 @@ func (c *Conn) headers(f *frame) error {
 	}
 	if f.has(flagPriority) {
 		if len(f.payload) < 5 {
-			return connErrorf(codeFrameSize, "HEADERS with a priority in %d bytes", len(f.payload))
+			return connErrorf(codeFrameSize, "HEADERS payload of %d bytes is too short for its priority field", len(f.payload))
 		}
 		f.payload = f.payload[5:]
 	}
 	if f.stream%2 == 0 {
-		return connErrorf(codeProtocol, "headers of stream %d, which is no client's", f.stream)
+		return connErrorf(codeProtocol, "HEADERS on stream %d: client stream IDs must be odd", f.stream)
 	}
 	if f.has(flagEndHeaders) {
 		return c.headersRead(f, f.payload)
@@ -80,13 +81,14 @@ func (c *Conn) headers(f *frame) error {
 	return nil
 }
 
-// continued adds to a block of headers, which may be somewhat longer than what it says.
+// continued handles a CONTINUATION frame. The size limit is generous, because an encoded header
+// block can be longer than the decoded headers.
 func (c *Conn) continued(f *frame) error {
 	if c.blockOf.stream == 0 {
-		return connErrorf(codeProtocol, "a CONTINUATION without HEADERS")
+		return connErrorf(codeProtocol, "CONTINUATION without preceding HEADERS")
 	}
-	if n := len(c.block) + len(f.payload); n > blockMax || len(f.payload) == 0 {
-		return connErrorf(codeCalm, "headers in %d bytes or in empty frames, the limit is %d", n, headersMax)
+	if n := len(c.block) + len(f.payload); n > maxHeaderBlock || len(f.payload) == 0 {
+		return connErrorf(codeCalm, "header block of %d bytes is too large or has an empty CONTINUATION; the header limit is %d", n, maxHeaderBytes)
 	}
 	c.block = append(c.block, f.payload...)
 	if !f.has(flagEndHeaders) {
@@ -101,7 +103,7 @@ func (c *Conn) continued(f *frame) error {
 	return err
 }
 
-// headersRead has all that a call says of itself.
+// headersRead decodes a complete header block, and starts a call if it opens a new stream.
 func (c *Conn) headersRead(f *frame, block []byte) error {
 	c.header.reset()
 	_, err := c.hpack.Write(block)
@@ -109,24 +111,25 @@ func (c *Conn) headersRead(f *frame, block []byte) error {
 		err = c.hpack.Close()
 	}
 	if err != nil {
-		return connErrorf(codeCompression, "headers that cannot be read: %v", err)
+		return connErrorf(codeCompression, "cannot decode headers: %v", err)
 	}
-	if st := c.streams[f.stream]; st != nil { // gRPC has no use for what a client says behind its messages
+	// These are request trailers. gRPC does not use them, so they only end the stream.
+	if st := c.streams[f.stream]; st != nil {
 		if !f.has(flagEndStream) {
-			return connErrorf(codeProtocol, "second headers of stream %d that do not end it", f.stream)
+			return connErrorf(codeProtocol, "trailers on stream %d do not have END_STREAM set", f.stream)
 		}
-		if st.whole {
+		if st.halfClosed {
 			c.resetStream(st, codeClosed)
 			return nil
 		}
-		c.more(st, nil, true)
+		c.receive(st, nil, true)
 		return nil
 	}
 	if f.stream <= c.last {
-		if f.has(flagEndStream) { // of a call that was answered already
+		if f.has(flagEndStream) { // trailers of a call that has already completed
 			return nil
 		}
-		return connErrorf(codeProtocol, "headers of stream %d behind those of %d", f.stream, c.last)
+		return connErrorf(codeProtocol, "HEADERS for stream %d after stream %d was opened", f.stream, c.last)
 	}
 	c.last = f.stream
 	c.begin(f)
@@ -137,30 +140,31 @@ func (c *Conn) begin(f *frame) {
 	st := c.newStream(f.stream)
 	st.header, c.header = c.header, st.header
 	h, end := &st.header, f.has(flagEndStream)
-	st.whole = end
-	if c.open.Add(1) > StreamsMax || c.refuseNew { // the client may call again, elsewhere
+	st.halfClosed = end
+	// REFUSED_STREAM tells the client that it can safely retry.
+	if c.open.Add(1) > StreamsMax || c.refuseNew {
 		c.resetStream(st, codeRefused)
 		return
 	}
 	switch {
-	case h.bytes > headersMax:
-		c.refuse(st, codes.ResourceExhausted, "headers of %d bytes, the limit is %d", h.bytes, headersMax)
+	case h.bytes > maxHeaderBytes:
+		c.reject(st, codes.ResourceExhausted, "headers of %d bytes exceed the limit of %d", h.bytes, maxHeaderBytes)
 		return
 	case !h.post:
-		c.refuseHTTP(st, "405", "gRPC's calls are POST")
+		c.rejectHTTP(st, "405", "gRPC requests must use POST")
 		return
 	case !h.isGRPC():
-		c.refuseHTTP(st, "415", "invalid gRPC request content-type "+quote(h.kind))
+		c.rejectHTTP(st, "415", "invalid gRPC request content-type "+quote(h.contentType))
 		return
 	}
 	st.method = c.s.methods[h.path]
 	switch {
 	case st.method == nil:
-		c.refuse(st, codes.Unimplemented, "%s", c.s.missing(h.path))
+		c.reject(st, codes.Unimplemented, "%s", c.s.missing(h.path))
 	case st.method.stream != nil && (st.method.stream.ClientStreams || end):
 		c.runStream(st, end)
 	case end:
-		c.refuse(st, codes.Internal, "a call without a message")
+		c.reject(st, codes.Internal, "the request has no message")
 	}
 }
 
@@ -187,46 +191,47 @@ func (c *Conn) forget(over []*Stream) {
 		}
 		delete(c.streams, st.id)
 		c.s.buffered.Add(-int64(len(st.in)))
-		if st.done && st.cancel == nil && len(c.spare) < spareMax && cap(st.in) <= frameBytes {
+		if st.done && st.cancel == nil && len(c.spare) < maxSpareStreams && cap(st.in) <= frameBytes {
 			c.spare = append(c.spare, st)
 		}
 	}
 }
 
-const spareMax = 256 // streams that are kept for the next calls
+const maxSpareStreams = 256 // Streams kept for reuse, per connection
 
-// data takes a part of a call's messages.
+// data handles a DATA frame.
 func (c *Conn) data(f *frame) error {
 	n := len(f.payload)
 	c.consumed += n
 	if c.consumed > windowBytes {
-		return connErrorf(codeFlow, "%d bytes beyond WINDOW_UPDATEs, the window is %d", c.consumed, windowBytes)
+		return connErrorf(codeFlow, "flow control violation: %d unacknowledged bytes exceed the window of %d", c.consumed, windowBytes)
 	}
 	st := c.streams[f.stream]
 	if st == nil {
 		if f.stream == 0 || f.stream > c.last {
-			return connErrorf(codeProtocol, "data of stream %d, which nobody opened", f.stream)
+			return connErrorf(codeProtocol, "DATA for idle stream %d", f.stream)
 		}
-		return nil // it was answered already
+		return nil // the call has already completed
 	}
 	err := f.unpad()
 	if err != nil {
 		return err
 	}
-	if st.whole { // the call is being answered, and must not be made again
+	// The client has already ended the stream. More data must not start the call a second time.
+	if st.halfClosed {
 		c.resetStream(st, codeClosed)
 		return nil
 	}
 	end := f.has(flagEndStream)
-	if !end && !st.refused {
-		c.takes(st, n)
+	if !end && !st.rejected {
+		c.consume(st, n)
 	}
-	c.more(st, f.payload, end)
+	c.receive(st, f.payload, end)
 	return nil
 }
 
-// takes counts bytes read of a stream, and sends its WINDOW_UPDATE when half the window is used.
-func (c *Conn) takes(st *Stream, n int) {
+// consume counts n bytes received on a stream, and sends a WINDOW_UPDATE once half of the window is used.
+func (c *Conn) consume(st *Stream, n int) {
 	st.consumed += n
 	over := false
 	if st.call != nil {
@@ -241,32 +246,32 @@ func (c *Conn) takes(st *Stream, n int) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !st.over {
+	if !st.closed {
 		c.out = appendWord(c.out, typeWindow, st.id, uint32(st.consumed))
 	}
 	st.consumed = 0
 }
 
-const prefixBytes = 5 // of a message: whether it is compressed, and its length
+const prefixBytes = 5 // gRPC message prefix: a compression flag and the length
 
-// more has a part of a stream's messages, or its end.
-func (c *Conn) more(st *Stream, p []byte, end bool) {
-	if st.refused {
+// receive handles request data p on a stream. end reports whether the client has ended the stream.
+func (c *Conn) receive(st *Stream, p []byte, end bool) {
+	if st.rejected {
 		return
 	}
 	switch {
 	case end && st.call == nil:
-		st.whole = true // nobody else has it yet
+		st.halfClosed = true // no lock needed: no other goroutine has the stream yet
 	case end:
 		c.mu.Lock()
-		st.whole = true
+		st.halfClosed = true
 		c.mu.Unlock()
 	}
 	if len(st.in) > 0 || !end && len(p) > 0 {
-		if c.s.buffered.Add(int64(len(p))) > bufferedMax {
+		if c.s.buffered.Add(int64(len(p))) > maxBuffered {
 			c.s.buffered.Add(-int64(len(p)))
-			c.wrong(st, codes.ResourceExhausted, "unfinished messages of all calls have more than %d bytes",
-				bufferedMax)
+			c.abort(st, codes.ResourceExhausted, "incomplete messages of all calls exceed the limit of %d bytes",
+				maxBuffered)
 			return
 		}
 		st.in = append(st.in, p...)
@@ -278,29 +283,30 @@ func (c *Conn) more(st *Stream, p []byte, end bool) {
 	}
 	n, known := sizeOf(p)
 	switch {
-	case n > messageMax:
+	case n > maxMessage:
 		c.tooLarge(st, n)
 	case known && len(p) > prefixBytes+n:
-		c.refuse(st, codes.Internal, "more than one message where there can be one")
+		c.reject(st, codes.Internal, "received more than one message for a single-message call")
 	case !end:
 	case !known || len(p) < prefixBytes+n:
-		c.refuse(st, codes.Internal, "the call ends amid its message")
+		c.reject(st, codes.Internal, "the stream ended in the middle of a message")
 	default:
-		c.called(st, p)
+		c.dispatch(st, p)
 	}
 }
 
 func (c *Conn) tooLarge(st *Stream, n int) {
-	c.wrong(st, codes.ResourceExhausted, "a message of %d bytes, the limit is %d", n, messageMax)
+	c.abort(st, codes.ResourceExhausted, "message of %d bytes exceeds the limit of %d", n, maxMessage)
 }
 
-// wrong refuses the rest of what a client sends. A handler that runs already learns it from its next read.
-func (c *Conn) wrong(st *Stream, k codes.Code, format string, args ...any) {
+// abort fails a call because of invalid input, and ignores further input. A running handler gets
+// the error from its next read.
+func (c *Conn) abort(st *Stream, k codes.Code, format string, args ...any) {
 	if st.call == nil {
-		c.refuse(st, k, format, args...)
+		c.reject(st, k, format, args...)
 		return
 	}
-	st.refused = true
+	st.rejected = true
 	st.call.close(status.Errorf(k, format, args...))
 }
 
@@ -311,12 +317,12 @@ func sizeOf(p []byte) (n int, known bool) {
 	return int(binary.BigEndian.Uint32(p[1:])), true
 }
 
-// feed gives a call the messages of p that are whole; the rest stays.
+// feed passes the complete messages in p to a streaming call, and buffers the remainder.
 func (c *Conn) feed(st *Stream, p []byte, end bool) {
 	from := p
 	for {
 		n, known := sizeOf(p)
-		if n > messageMax {
+		if n > maxMessage {
 			c.tooLarge(st, n)
 			return
 		}
@@ -328,21 +334,22 @@ func (c *Conn) feed(st *Stream, p []byte, end bool) {
 	}
 	if len(st.in) > 0 && len(p) < len(from) {
 		c.s.buffered.Add(int64(len(p) - len(from)))
-		if cap(st.in) > frameBytes { // a stream may last, and have no other large message
+		// Release a large buffer, because the stream may be long-lived.
+		if cap(st.in) > frameBytes {
 			st.in = nil
 		}
 		st.in = append(st.in[:0], p...)
 	}
 	switch {
 	case end && len(p) > 0:
-		c.wrong(st, codes.Internal, "the call ends amid a message")
+		c.abort(st, codes.Internal, "the stream ended in the middle of a message")
 	case end:
 		st.call.close(io.EOF)
 	}
 }
 
-// called has the one message of a call.
-func (c *Conn) called(st *Stream, p []byte) {
+// dispatch starts a single-message call whose request p is complete. It tries the Direct handler first.
+func (c *Conn) dispatch(st *Stream, p []byte) {
 	if p[0] == 0 && c.direct != nil && c.initialWindow >= frameBytes {
 		c.request = Request{st.method.path, p[prefixBytes:], st, &st.header}
 		if c.direct.Call(&c.request) {
@@ -351,7 +358,7 @@ func (c *Conn) called(st *Stream, p []byte) {
 	}
 	p = append([]byte(nil), p...)
 	if st.method.stream != nil {
-		c.runAsked(st, p)
+		c.runServerStream(st, p)
 		return
 	}
 	c.runUnary(st, p)

@@ -9,53 +9,58 @@ import (
 	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
-// Reply has f answer direct calls with Answer, and sends what it did together. It never blocks.
+// Reply calls f, which may call Respond for several direct calls, and sends all of the responses in
+// one write. It never blocks.
 func (c *Conn) Reply(f func()) { c.write(f) }
 
-// Answer answers a direct call; encode appends the message. It is called within Reply, once for each call.
+// Respond completes a direct call with the message that encode appends. It must be called from
+// within Reply, once per call.
 func (c *Conn) Answer(st *Stream, encode func(dst []byte) []byte) {
-	if st.over {
+	if st.closed {
 		return
 	}
-	c.sayHeaders(st, nil)
+	c.writeHeaders(st, nil)
 	c.put(st, encode)
 	c.close(st, okTrailer)
 }
 
-// AnswerAll answers a direct call with messages that BeginMessage and EndMessage have made. It never blocks: what the
-// client does not take yet waits in memory. false: the client has given the call up.
+// RespondAll completes a direct call with messages that were framed with BeginMessage and
+// EndMessage. It never blocks, and buffers whatever the client cannot accept yet. It returns false
+// if the call has been canceled.
 func (c *Conn) AnswerAll(st *Stream, messages []byte) (answered bool) {
 	c.write(func() {
-		if st.over {
+		if st.closed {
 			return
 		}
 		answered, st.cancel = true, nil
-		c.sayHeaders(st, nil)
+		c.writeHeaders(st, nil)
 		c.putAll(st, messages)
 		c.close(st, okTrailer)
 	})
 	return answered
 }
 
-// Crowded says that so much waits for the client that answers had better be streamed.
+// Congested reports whether so much output is pending that further responses should use Stream,
+// which can block.
 func (c *Conn) Crowded() bool { return c.full.Load() }
 
-// sayHeaders begins an answer. c.mu is held.
-func (c *Conn) sayHeaders(st *Stream, fields []string) {
-	if st.begun || st.over {
+// writeHeaders appends the response headers, unless they were already sent. c.mu must be held.
+func (c *Conn) writeHeaders(st *Stream, fields []string) {
+	if st.headersSent || st.closed {
 		return
 	}
-	st.begun = true
+	st.headersSent = true
 	at := len(c.out)
 	c.out = appendHead(c.out, 0, typeHeaders, flagEndHeaders, st.id)
-	c.out = c.table.appendKind(append(c.table.appendStart(c.out), status200))
+	c.out = c.table.appendContentType(append(c.table.appendStart(c.out), status200))
 	for i := 0; i+1 < len(fields); i += 2 {
 		c.out = appendField(c.out, fields[i], fields[i+1])
 	}
 	c.out = endHeaders(c.out, at, st.id)
 }
 
-// put appends a message: at once when the windows are large enough. c.mu is held.
+// put appends a message to the output, or queues it on the stream if it does not fit in one frame
+// or the flow-control windows. c.mu must be held.
 func (c *Conn) put(st *Stream, encode func(dst []byte) []byte) {
 	at := len(c.out)
 	c.out = BeginMessage(appendHead(c.out, 0, typeData, 0, st.id))
@@ -74,7 +79,8 @@ func (c *Conn) put(st *Stream, encode func(dst []byte) []byte) {
 	c.sendWaiting()
 }
 
-// putAll appends messages as they are, in frames that are as large as possible. c.mu is held.
+// putAll appends framed messages to the output in frames that are as large as possible, and queues
+// what flow control does not allow. c.mu must be held.
 func (c *Conn) putAll(st *Stream, messages []byte) {
 	for len(st.queue) == 0 && len(messages) > 0 {
 		n := c.sendFrame(st, messages)
@@ -89,10 +95,11 @@ func (c *Conn) putAll(st *Stream, messages []byte) {
 	}
 }
 
-// sendFrame appends one frame of a stream's data, and gives how much of them it has: 0 when a window is full.
+// sendFrame appends one DATA frame with a prefix of data, and returns the length of that prefix. It
+// returns 0 if a flow-control window is exhausted.
 func (c *Conn) sendFrame(st *Stream, data []byte) int {
 	n := min(len(data), c.sendWindow, st.sendWindow, frameBytes)
-	if n <= 0 { // a window may be below zero
+	if n <= 0 { // a window can be negative
 		return 0
 	}
 	c.out = append(appendHead(c.out, n, typeData, 0, st.id), data[:n]...)
@@ -102,15 +109,15 @@ func (c *Conn) sendFrame(st *Stream, data []byte) int {
 }
 
 func (c *Conn) await(st *Stream) {
-	if !st.waits {
-		st.waits = true
+	if !st.blocked {
+		st.blocked = true
 		c.waiting = append(c.waiting, st)
 	}
 }
 
-// close ends an answer behind its data that still wait. c.mu is held.
+// close ends a response with trailer t, after any queued data. c.mu must be held.
 func (c *Conn) close(st *Stream, t *trailer) {
-	if st.over {
+	if st.closed {
 		return
 	}
 	st.trailer = t
@@ -122,24 +129,24 @@ func (c *Conn) close(st *Stream, t *trailer) {
 func (c *Conn) closeNow(st *Stream) {
 	at := len(c.out)
 	c.out = c.table.appendStart(appendHead(c.out, 0, typeHeaders, flagEndHeaders|flagEndStream, st.id))
-	if !st.begun {
-		c.out = c.table.appendKind(append(c.out, status200))
+	if !st.headersSent {
+		c.out = c.table.appendContentType(append(c.out, status200))
 	}
 	c.out = st.trailer.append(c.out, &c.table)
 	c.out = endHeaders(c.out, at, st.id)
-	if !st.whole { // the client need not go on
+	if !st.halfClosed { // tell the client to stop sending
 		c.out = appendWord(c.out, typeReset, st.id, uint32(codeNone))
 	}
 	st.done = true
-	c.overLocked(st)
+	c.closeLocked(st)
 }
 
-// overLocked is the end of a stream, for whatever reason. Its handler, if it still runs, learns it from its context.
-func (c *Conn) overLocked(st *Stream) {
-	if st.over {
+// closeLocked marks a stream as closed, for any reason, and cancels its handler's context.
+func (c *Conn) closeLocked(st *Stream) {
+	if st.closed {
 		return
 	}
-	st.over, st.queue = true, nil
+	st.closed, st.queue = true, nil
 	if st.cancel != nil {
 		st.cancel()
 	}
@@ -148,70 +155,70 @@ func (c *Conn) overLocked(st *Stream) {
 	c.cond.Broadcast()
 }
 
-// sendWaiting sends data that waited, as far as the windows allow: a frame of each stream in turn.
+// sendWaiting sends queued data as far as flow control allows, one frame per stream in turn.
 func (c *Conn) sendWaiting() {
-	for sent := true; sent && !c.tooMuch(); {
+	for sent := true; sent && !c.backlogged(); {
 		sent = false
 		left := c.waiting[:0]
 		for _, st := range c.waiting {
-			if !st.over {
+			if !st.closed {
 				n := c.sendFrame(st, st.queue)
 				st.queue = st.queue[n:]
 				sent = sent || n > 0
 			}
-			if len(st.queue) > 0 && !st.over {
+			if len(st.queue) > 0 && !st.closed {
 				left = append(left, st)
 				continue
 			}
-			st.waits, st.queue = false, nil
+			st.blocked, st.queue = false, nil
 			c.cond.Broadcast()
-			if st.trailer != nil && !st.over {
+			if st.trailer != nil && !st.closed {
 				c.closeNow(st)
 			}
 		}
 		clear(c.waiting[len(left):])
 		c.waiting = left
 	}
-	c.grew()
+	c.checkBacklog()
 }
 
-// refuse answers a call that does not begin.
-func (c *Conn) refuse(st *Stream, k codes.Code, format string, args ...any) {
-	st.refused = true
+// reject fails a call whose handler has not started.
+func (c *Conn) reject(st *Stream, k codes.Code, format string, args ...any) {
+	st.rejected = true
 	c.write(func() { c.close(st, &trailer{code: k, text: fmt.Sprintf(format, args...)}) })
 }
 
-// refuseHTTP answers who does not speak gRPC, in HTTP's words, too.
-func (c *Conn) refuseHTTP(st *Stream, status, text string) {
-	st.refused = true
+// rejectHTTP rejects a request that is not gRPC, with both an HTTP status and a gRPC status.
+func (c *Conn) rejectHTTP(st *Stream, status, text string) {
+	st.rejected = true
 	c.write(func() {
 		at := len(c.out)
 		c.out = c.table.appendStart(appendHead(c.out, 0, typeHeaders, flagEndHeaders|flagEndStream, st.id))
-		c.out = c.table.appendKind(appendString(append(c.out, literalStatus), status))
+		c.out = c.table.appendContentType(appendString(append(c.out, literalStatus), status))
 		c.out = (&trailer{code: codes.Internal, text: text}).append(c.out, &c.table)
 		setSize(c.out, at)
-		if !st.whole {
+		if !st.halfClosed {
 			c.out = appendWord(c.out, typeReset, st.id, uint32(codeNone))
 		}
-		c.overLocked(st)
+		c.closeLocked(st)
 	})
 }
 
-// resetStream ends a stream with what is wrong with it. The reader calls it.
-func (c *Conn) resetStream(st *Stream, why code) {
-	st.refused = true
-	c.write(func() { c.resetLocked(st, why) })
+// resetStream ends a stream with an RST_STREAM frame. Only the read goroutine may call it.
+func (c *Conn) resetStream(st *Stream, errCode code) {
+	st.rejected = true
+	c.write(func() { c.resetLocked(st, errCode) })
 }
 
-func (c *Conn) resetLocked(st *Stream, why code) {
-	if st.over {
+func (c *Conn) resetLocked(st *Stream, errCode code) {
+	if st.closed {
 		return
 	}
-	c.out = appendWord(c.out, typeReset, st.id, uint32(why))
-	c.overLocked(st)
+	c.out = appendWord(c.out, typeReset, st.id, uint32(errCode))
+	c.closeLocked(st)
 }
 
-// write has f append frames, and sends them.
+// write calls f with c.mu held to append frames, and then sends them.
 func (c *Conn) write(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -222,21 +229,22 @@ func (c *Conn) write(f func()) {
 	c.sendLocked()
 }
 
-// grew looks whether the peer reads what it asks for. c.mu is held.
-func (c *Conn) grew() {
-	if c.tooMuch() {
+// checkBacklog makes the read goroutine pause if too much output is pending. c.mu must be held.
+func (c *Conn) checkBacklog() {
+	if c.backlogged() {
 		c.full.Store(true)
 	}
 }
 
-func (c *Conn) tooMuch() bool { return len(c.out) > outMax }
+func (c *Conn) backlogged() bool { return len(c.out) > outPauseBytes }
 
-// sendLocked writes what waits without blocking; what the socket does not take is left to a goroutine that may block.
+// sendLocked writes the pending output without blocking, and starts the write goroutine for
+// whatever the socket does not accept.
 func (c *Conn) sendLocked() {
-	c.grew()
-	if len(c.out) > outEnd && !c.ended {
-		c.s.complaints.Warn("unread", tellEvery, "connection closed: its answers are not read", "peer", c.RemoteAddr(),
-			"limit", outEnd)
+	c.checkBacklog()
+	if len(c.out) > outCloseBytes && !c.ended {
+		c.s.warnings.Warn("unread", warnInterval, "connection closed: the client is not reading its responses", "peer", c.RemoteAddr(),
+			"limit", outCloseBytes)
 		c.endLocked()
 	}
 	if len(c.out) == 0 || c.corked || c.writing || c.ended {
@@ -250,30 +258,30 @@ func (c *Conn) sendLocked() {
 	c.s.work(c.writeRest)
 }
 
-// writeNow writes without blocking; false: something is left.
+// writeNow writes without blocking, and reports whether all output was written.
 func (c *Conn) writeNow() bool {
-	_ = c.raw.Write(c.try) // writeRest meets the error, or waits for room
+	_ = c.raw.Write(c.try) // on failure, writeRest sees the same error or waits
 	if len(c.out) > 0 {
 		return false
 	}
-	if cap(c.out) > outKept {
+	if cap(c.out) > maxRetainedOut {
 		c.out = nil
-		c.cond.Broadcast() // perhaps somebody waits because so much waited
+		c.cond.Broadcast() // wake goroutines that are waiting for the backlog to clear
 	}
-	if len(c.waiting) > 0 { // perhaps because so much waited
+	if len(c.waiting) > 0 { // these streams may have been held back by the backlog
 		c.sendWaiting()
 	}
 	return len(c.out) == 0
 }
 
-// tryWrite is Conn.try.
+// tryWrite makes one non-blocking write. It is stored in Conn.try.
 func (c *Conn) tryWrite(fd uintptr) bool {
 	n := socket.TryWrite(fd, c.out)
 	c.out = c.out[:copy(c.out, c.out[n:])]
 	return true
 }
 
-// writeRest writes until nothing waits.
+// writeRest is the write goroutine. It runs until all output is written.
 func (c *Conn) writeRest() {
 	for {
 		c.mu.Lock()
@@ -287,42 +295,44 @@ func (c *Conn) writeRest() {
 			c.mu.Unlock()
 			return
 		}
-		c.out, c.kept = c.kept[:0], nil
+		c.out, c.spareOut = c.spareOut[:0], nil
 		c.cond.Broadcast()
 		c.mu.Unlock()
-		err := c.writePieces(b)
+		err := c.writeChunks(b)
 		if err != nil {
 			c.end()
 		}
 		c.mu.Lock()
-		if cap(b) <= outKept {
-			c.kept = b[:0]
+		if cap(b) <= maxRetainedOut {
+			c.spareOut = b[:0]
 		}
 		c.mu.Unlock()
 	}
 }
 
-// writePieces gives the peer its time for each piece.
-func (c *Conn) writePieces(b []byte) error {
+// writeChunks writes b in chunks, each with its own deadline.
+func (c *Conn) writeChunks(b []byte) error {
 	for len(b) > 0 {
-		n := min(len(b), outPiece)
+		n := min(len(b), writeChunk)
 		_ = c.nc.SetWriteDeadline(time.Now().Add(writeTimeout))
 		_, err := c.nc.Write(b[:n])
 		if err != nil {
 			return err
 		}
 		b = b[n:]
-		c.heard.Store(true) // who takes so much is there, also while it is not read
+		// A peer that accepts data is alive, even while reading from it is paused.
+		c.active.Store(true)
 	}
 	return nil
 }
 
-// cork makes answers wait until uncork, so that all that one read brought is answered with one write.
+// cork holds back output until uncork, so that the responses to one read are sent in one write. It
+// also removes streams that have ended.
 func (c *Conn) cork() {
 	c.mu.Lock()
 	c.corked = true
 	over := c.closed
-	c.closed, c.others = c.others[:0], over
+	c.closed, c.spareClosed = c.spareClosed[:0], over
 	c.mu.Unlock()
 	c.forget(over)
 }

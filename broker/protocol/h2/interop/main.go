@@ -1,5 +1,5 @@
-// Command interop runs gRPC's own conformance tests against a server: -address host:port. It is a module of its own, as
-// they need much that the product does not.
+// Command interop runs gRPC's interoperability tests against the server given by -address. It is a
+// separate module, because the tests have many dependencies that Contrail does not need.
 package main
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 func main() {
-	address := flag.String("address", "", "of the server")
+	address := flag.String("address", "", "host:port of the server")
 	flag.Parse()
 	conn, err := grpc.NewClient(*address, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -51,7 +51,7 @@ func main() {
 		}},
 		{"unimplemented method", func() { interop.DoUnimplementedMethod(ctx, conn) }},
 	} {
-		t.run() // it ends the program when it fails
+		t.run() // exits the program on failure
 		fmt.Println("ok", t.name)
 	}
 }
