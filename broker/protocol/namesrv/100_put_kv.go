@@ -5,7 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// putKV: PUT_KV_CONFIG. Header: namespace*, key*, value*. Answers 0; 1 over the limits of KVMax and KVBytesMax.
+// putKV handles PUT_KV_CONFIG, which stores a value by namespace and key. It fails if MaxKVEntries
+// or MaxKVBytes would be exceeded.
 func (s *Server) putKV(c *rpc.Call, f *wire.Frame) {
 	if err := s.table.PutKV(f.String("namespace"), f.String("key"), f.String("value")); err != nil {
 		c.Fail(codeError, "%v", err)

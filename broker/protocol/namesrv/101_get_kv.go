@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// getKV: GET_KV_CONFIG. Header: namespace*, key*. Answers 0 with header value; 22 when there is none.
+// getKV handles GET_KV_CONFIG, which returns a value by namespace and key, or QUERY_NOT_FOUND.
 func (s *Server) getKV(c *rpc.Call, f *wire.Frame) {
 	v, ok := s.table.KV(f.String("namespace"), f.String("key"))
 	if !ok {

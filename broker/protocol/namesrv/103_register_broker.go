@@ -16,22 +16,25 @@ type Registration struct {
 	} `json:"topicConfigSerializeWrapper"`
 }
 
-const notAccepted = "this name server takes no brokers of other processes (nameServer.acceptBrokers)"
+const notAccepted = "this name server does not accept registrations from other processes (nameServer.acceptBrokers)"
 
-// TermField is the ext field that our brokers add to code 103: the term in which they lead or follow.
+// TermField is the header field in which Contrail brokers send their raft term. Apache RocketMQ
+// brokers omit it.
 const TermField = "_term"
 
-// registerBroker: REGISTER_BROKER. Header: brokerName*, brokerAddr*, clusterName*, brokerId* (0 leads), compressed,
-// _term (Apache's brokers have none). Body: Registration, all of the broker's topics, which count when they are the
-// leader's. Answers 0 with masterAddr; 16 where brokers of other processes are not accepted; 1 for what it cannot read,
-// and for a leader whose term is over.
+// registerBroker handles REGISTER_BROKER. A brokerId of 0 registers the leader. The body is a
+// Registration with all of the broker's topics; a follower's topics are used only if the group has
+// none yet. The response's masterAddr is the leader's address.
+//
+// The request fails with NO_PERMISSION unless Options.AcceptBrokers is set, and with SYSTEM_ERROR
+// for a leader with a stale term.
 func (s *Server) registerBroker(c *rpc.Call, f *wire.Frame) {
 	if !s.opts.AcceptBrokers {
 		c.Fail(codeNoPermission, notAccepted)
 		return
 	}
 	if f.Bool("compressed", false) {
-		c.Fail(codeError, "a compressed registration is not supported")
+		c.Fail(codeError, "compressed registrations are not supported")
 		return
 	}
 	m, err := memberOf(f)
@@ -40,7 +43,7 @@ func (s *Server) registerBroker(c *rpc.Call, f *wire.Frame) {
 		err = wire.Unmarshal(f.Body, &r)
 	}
 	if err != nil {
-		c.Fail(codeError, "registration not readable: %v", err)
+		c.Fail(codeError, "cannot parse registration: %v", err)
 		return
 	}
 	topics := make([]catalog.Topic, 0, len(r.Topics.Table))
@@ -55,7 +58,7 @@ func (s *Server) registerBroker(c *rpc.Call, f *wire.Frame) {
 	c.OK(nil, rpc.Field{Name: "haServerAddr"}, rpc.Field{Name: "masterAddr", Value: s.table.Leader(m.Broker)})
 }
 
-// memberOf reads the header that codes 103 and 322 share.
+// memberOf parses the header that REGISTER_BROKER and QUERY_DATA_VERSION share.
 func memberOf(f *wire.Frame) (Member, error) {
 	id, err := f.Int("brokerId", 0)
 	term, e := f.Int(TermField, 0)

@@ -5,11 +5,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// unregisterBroker: UNREGISTER_BROKER. Header: brokerName*, brokerAddr*, clusterName*, brokerId*. The other members of
-// the broker group stay. Answers 0; 16 where brokers of other processes are not accepted.
+// unregisterBroker handles UNREGISTER_BROKER, which removes one replica of a broker group. It
+// requires Options.AcceptBrokers.
 func (s *Server) unregisterBroker(c *rpc.Call, f *wire.Frame) {
 	if !s.opts.AcceptBrokers {
-		c.Fail(codeNoPermission, "this name server takes no brokers of other processes (nameServer.acceptBrokers)")
+		c.Fail(codeNoPermission, "this name server does not accept registrations from other processes (nameServer.acceptBrokers)")
 		return
 	}
 	id, err := f.Int("brokerId", 0)

@@ -5,8 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// route: GET_ROUTEINFO_BY_TOPIC. Header: topic*, acceptStandardJsonOnly. Answers 0 with body Route, always in standard
-// JSON, which every client reads; 17 when no broker serves the topic.
+// route handles GET_ROUTEINFO_BY_TOPIC. The response body is a Route, always in standard JSON because every
+// client accepts that. The request fails with TOPIC_NOT_EXIST if no broker serves the topic.
 func (s *Server) route(c *rpc.Call, f *wire.Frame) {
 	topic := f.String("topic")
 	b, err := s.table.RouteBody(topic)

@@ -5,5 +5,5 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// cluster: GET_BROKER_CLUSTER_INFO. Answers 0 with body ClusterInfo.
+// cluster handles GET_BROKER_CLUSTER_INFO. The response body is a ClusterInfo.
 func (s *Server) cluster(c *rpc.Call, _ *wire.Frame) { c.JSON(s.table.Cluster()) }

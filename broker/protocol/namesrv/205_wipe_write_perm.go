@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// wipeWritePerm: WIPE_WRITE_PERM_OF_BROKER. Header: brokerName*. Routes of the broker lose write permission until 327.
-// Answers 0 with wipeTopicCount; 1 for an unknown broker.
+// wipeWritePerm handles WIPE_WRITE_PERM_OF_BROKER, which removes write permission from all routes
+// of a broker group until addWritePerm restores it. The response has the number of affected topics.
 func (s *Server) wipeWritePerm(c *rpc.Call, f *wire.Frame) {
 	s.writePerm(c, f.String("brokerName"), false, "wipeTopicCount")
 }

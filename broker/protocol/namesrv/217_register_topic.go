@@ -6,9 +6,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// registerTopic: REGISTER_TOPIC_IN_NAMESRV. Header: topic*, brokerAddr and _term (as in 103; Apache's brokers have
-// none). Body: Route with the broker's queues; none removes the topic. A broker sends it between its full
-// registrations, so that a new topic is known at once. Answers 0; 16 as in 103; 1 when the term is over.
+// registerTopic handles REGISTER_TOPIC_IN_NAMESRV, which brokers send between full registrations so
+// that a topic change is visible immediately. The body is a Route with the broker's queue counts;
+// counts of zero remove the topic. Like registerBroker, it requires Options.AcceptBrokers and
+// rejects a stale term.
 func (s *Server) registerTopic(c *rpc.Call, f *wire.Frame) {
 	if !s.opts.AcceptBrokers {
 		c.Fail(codeNoPermission, notAccepted)
@@ -16,7 +17,7 @@ func (s *Server) registerTopic(c *rpc.Call, f *wire.Frame) {
 	}
 	var r Route
 	if err := wire.Unmarshal(f.Body, &r); err != nil {
-		c.Fail(codeError, "route not readable: %v", err)
+		c.Fail(codeError, "cannot parse route: %v", err)
 		return
 	}
 	term, err := f.Int(TermField, 0)

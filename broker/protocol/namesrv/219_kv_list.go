@@ -5,7 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// kvList: GET_KVLIST_BY_NAMESPACE. Header: namespace*. Answers 0 with body {"table":{key:value}}; 22 when it is empty.
+// kvList handles GET_KVLIST_BY_NAMESPACE, which returns all keys and values of a namespace, or
+// QUERY_NOT_FOUND if it is empty.
 func (s *Server) kvList(c *rpc.Call, f *wire.Frame) {
 	table := s.table.Namespace(f.String("namespace"))
 	if len(table) == 0 {

@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// topicsByCluster: GET_TOPICS_BY_CLUSTER. Header: cluster*. Answers 0 with body TopicList.
+// topicsByCluster handles GET_TOPICS_BY_CLUSTER. The response body is a TopicList.
 func (s *Server) topicsByCluster(c *rpc.Call, f *wire.Frame) {
 	cluster := f.String("cluster")
 	if cluster == "" {

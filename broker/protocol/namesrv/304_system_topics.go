@@ -5,8 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// systemTopics: GET_SYSTEM_TOPIC_LIST_FROM_NS. Answers 0 with body TopicList: the names of clusters and brokers, and
-// one broker's address.
+// systemTopics handles GET_SYSTEM_TOPIC_LIST_FROM_NS. The response body is a TopicList with the
+// names of all clusters and broker groups, and the address of one broker.
 func (s *Server) systemTopics(c *rpc.Call, _ *wire.Frame) {
 	names, addr := s.table.Names()
 	c.JSON(TopicList{Topics: names, BrokerAddr: addr})

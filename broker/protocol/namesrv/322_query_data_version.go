@@ -8,18 +8,20 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// DataVersion is RocketMQ's: equal ones stand for equal topics.
+// DataVersion is RocketMQ's version stamp for a broker's topics. Equal versions mean equal topics.
 type DataVersion struct {
 	Counter int64 `json:"counter"`
 	State   int64 `json:"stateVersion"`
 	Millis  int64 `json:"timestamp"`
 }
 
-// PlacedField in an answer to code 322 says that the member is registered by it, under the id that it told.
+// PlacedField is a Contrail extension to the QUERY_DATA_VERSION response. If it is true, the query
+// has also registered the replica under the ID in the request.
 const PlacedField = "_placed"
 
-// queryDataVersion: QUERY_DATA_VERSION. Header as in 103. Body: DataVersion of the broker's topics. Answers 0 with
-// changed, and _placed to our brokers; without a change the broker need not tell its topics. 16 and 1 as in 103.
+// queryDataVersion handles QUERY_DATA_VERSION, with which a broker checks whether it needs to send
+// its topics. The header and the errors are those of registerBroker, and the body is a DataVersion.
+// If the response field changed is false, the name server already has the topics.
 func (s *Server) queryDataVersion(c *rpc.Call, f *wire.Frame) {
 	if !s.opts.AcceptBrokers {
 		c.Fail(codeNoPermission, notAccepted)
@@ -30,7 +32,7 @@ func (s *Server) queryDataVersion(c *rpc.Call, f *wire.Frame) {
 		err = wire.Unmarshal(f.Body, &m.Topics)
 	}
 	if err != nil {
-		c.Fail(codeError, "version of topics not readable: %v", err)
+		c.Fail(codeError, "cannot parse data version: %v", err)
 		return
 	}
 	known, err := s.table.Known(time.Now().UnixMilli(), m, c.Conn)

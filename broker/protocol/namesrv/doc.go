@@ -1,18 +1,14 @@
-// Package namesrv is RocketMQ's name server: which brokers there are, which topics they serve, and the route answers
-// that clients read (org.apache.rocketmq.namesrv.routeinfo.RouteInfoManager).
+// Package namesrv implements RocketMQ's name server, which tracks the brokers and their topics and
+// serves routes to clients (org.apache.rocketmq.namesrv.routeinfo.RouteInfoManager). A route lists
+// a topic's queues and the addresses of the replicas that serve them. The name server also has a
+// small key-value store. Each request code has a file named after its number.
 //
-// Words: a registration is a broker member with all its topics; a route is a topic's queues and the members that serve
-// them; KV configuration is text by namespace and key.
+// Each address has one ID within its broker group. The leader is the address that registered as ID
+// 0 with the highest term. A replica is removed from all routes when its connection closes, or
+// after ExpireAfterMillis without a registration. While no leader is registered, routes list a
+// follower as ID 0 too, because followers relay requests; this does not apply to Apache RocketMQ
+// brokers. A registered topic is visible to the very next route request.
 //
-// Invariants: an address has one id in its broker group, and one address leads: the one of the newest term that
-// registered as id 0. A member that was not heard of for ExpireAfter, or whose connection closed, is in no route. While
-// nobody is registered as the leader, routes have the followers: consumers read from any of them
-// (MQClientInstance.findBrokerAddressInSubscribe), producers pass the group by (topicRouteData2TopicPublishInfo). A
-// topic that was registered is in the route answer of the next request. Everything is in memory and bounded; brokers
-// say it again every 30 s.
-//
-// Goroutines: one that expires silent members; Table is safe for concurrent use and takes now. Requests are handled by
-// the connections' reading goroutines.
-//
-// Files: table.go (state), server.go (port and dispatch), one file per request numbered by its code.
+// All state is in memory and bounded, and brokers register again every 30 s. Requests are handled
+// on the connections' read goroutines, and one goroutine expires silent replicas.
 package namesrv

@@ -17,7 +17,7 @@ func member(id int64, addr string, term uint64) Member {
 	return Member{Cluster: "c", Broker: "broker-a", ID: id, Addr: addr, Term: term}
 }
 
-// addrs is what a route answers, or nil.
+// addrs returns the addresses in a topic's route, or nil if it has none.
 func addrs(n *Table, topic string) map[string]string {
 	b, err := n.RouteBody(topic)
 	if b == nil || err != nil {
@@ -51,7 +51,7 @@ func TestLeadershipMovesInTheRoutes(t *testing.T) {
 	register(t, n, member(3, "three", 1))
 	same(t, addrs(n, "orders"), map[string]string{"0": "one", "2": "two", "3": "three"})
 	if addrs(n, "late") != nil {
-		t.Fatal("a follower's topics count although the leader told its own")
+		t.Fatal("a follower's topics were used although the leader registered its own")
 	}
 	register(t, n, member(0, "two", 2), "orders", "new")
 	same(t, addrs(n, "new"), map[string]string{"0": "two", "3": "three"})
@@ -62,9 +62,9 @@ func TestLeadershipMovesInTheRoutes(t *testing.T) {
 	}
 }
 
-// While nobody led, routes had followers only. Go's producers found "route info not found" until they asked again, 25 s
-// after the next leader was there.
-func TestAnotherMemberStandsInForTheLeader(t *testing.T) {
+// While there is no leader, routes list a follower as ID 0. Otherwise Go producers would fail with
+// "route info not found" until their next route refresh.
+func TestRouteWithoutLeader(t *testing.T) {
 	n := NewTable()
 	register(t, n, member(0, "one", 1), "orders")
 	register(t, n, member(2, "two", 1))
@@ -72,7 +72,7 @@ func TestAnotherMemberStandsInForTheLeader(t *testing.T) {
 	n.Disconnected("one")
 	same(t, addrs(n, "orders"), map[string]string{"0": "two", "2": "two", "3": "three"})
 	if b := n.Cluster().Brokers["broker-a"].Addrs; b["0"] != "" || n.Leader("broker-a") != "" {
-		t.Errorf("who administers the cluster is told of a leader: %v", b)
+		t.Errorf("the cluster info lists a leader: %v", b)
 	}
 	register(t, n, member(0, "three", 2), "orders")
 	same(t, addrs(n, "orders"), map[string]string{"0": "three", "2": "two"})
@@ -87,7 +87,7 @@ func TestStaleLeaderIsNotRegistered(t *testing.T) {
 	register(t, n, member(0, "one", 1), "orders")
 	register(t, n, member(0, "two", 2), "orders")
 	err := n.Register(1, member(0, "one", 1), topics("old"), "one")
-	if err == nil || !strings.Contains(err.Error(), "term 1 is over") {
+	if err == nil || !strings.Contains(err.Error(), "term 1 is stale") {
 		t.Fatalf("stale registration: %v", err)
 	}
 	same(t, addrs(n, "orders"), map[string]string{"0": "two"})
@@ -96,22 +96,21 @@ func TestStaleLeaderIsNotRegistered(t *testing.T) {
 	}
 	n.Unregister(member(0, "two", 2))
 	register(t, n, member(3, "three", 2), "orders")
-	register(t, n, member(0, "apache", 0), "orders") // tells no term
+	register(t, n, member(0, "apache", 0), "orders") // Apache's brokers send no term
 	same(t, addrs(n, "orders"), map[string]string{"0": "apache", "3": "three"})
 }
 
-// A leader that was voted out told its topics one by one (code 217), and the name servers took them for the next
-// leader's.
-func TestAStaleLeaderChangesNoTopic(t *testing.T) {
+// Incremental topic updates from a deposed leader are rejected.
+func TestStaleLeaderTopicUpdate(t *testing.T) {
 	n := NewTable()
 	register(t, n, member(0, "one", 1), "orders")
 	register(t, n, member(0, "two", 2), "orders")
 	if err := n.Topics(member(0, "one", 1), topics("late")); err == nil ||
-		!strings.Contains(err.Error(), "term 1 is over") {
-		t.Errorf("a topic of a term that is over: %v", err)
+		!strings.Contains(err.Error(), "term 1 is stale") {
+		t.Errorf("topic update with a stale term: %v", err)
 	}
 	if addrs(n, "late") != nil {
-		t.Error("it has a route")
+		t.Error("the stale leader's topic has a route")
 	}
 	for _, m := range []Member{member(0, "two", 2), member(0, "apache", 0)} {
 		if err := n.Topics(m, topics("new")); err != nil || addrs(n, "new") == nil {
@@ -120,7 +119,7 @@ func TestAStaleLeaderChangesNoTopic(t *testing.T) {
 	}
 }
 
-func TestOneMemberGoesTheOthersStay(t *testing.T) {
+func TestRemoveOneReplica(t *testing.T) {
 	for name, gone := range map[string]func(*Table){
 		"closed":     func(n *Table) { n.Disconnected("one") },
 		"unregister": func(n *Table) { n.Unregister(member(0, "one", 1)) },
@@ -143,7 +142,7 @@ func TestOneMemberGoesTheOthersStay(t *testing.T) {
 	}
 	n := NewTable()
 	register(t, n, member(0, "two", 2), "orders")
-	n.Unregister(member(0, "one", 1)) // it led before
+	n.Unregister(member(0, "one", 1)) // the former leader
 	same(t, addrs(n, "orders"), map[string]string{"0": "two"})
 }
 
@@ -164,24 +163,23 @@ func TestTermsComeWithRegistrations(t *testing.T) {
 		return []string{"clusterName", "c", "brokerName", "broker-x", "brokerAddr", addr, "brokerId", id, TermField,
 			term}
 	}
-	if code, text, _ := ask(t, c, wire.RegisterBroker, registration, fields("two", "0", "7")...); code != 0 {
+	if code, text, _ := doRequest(t, c, wire.RegisterBroker, registration, fields("two", "0", "7")...); code != 0 {
 		t.Fatal(code, text)
 	}
-	if code, text, _ := ask(t, c, wire.RegisterBroker, registration, fields("one", "0", "6")...); code != 1 ||
-		!strings.Contains(text, "term 6 is over") {
+	if code, text, _ := doRequest(t, c, wire.RegisterBroker, registration, fields("one", "0", "6")...); code != 1 ||
+		!strings.Contains(text, "term 6 is stale") {
 		t.Fatal(code, text)
 	}
-	if code, _, _ := ask(t, c, wire.RegisterBroker, registration, fields("one", "1", "7")...); code != 0 {
+	if code, _, _ := doRequest(t, c, wire.RegisterBroker, registration, fields("one", "1", "7")...); code != 0 {
 		t.Fatal(code)
 	}
-	_, _, body := ask(t, c, wire.RouteInfo, "", "topic", "orders")
+	_, _, body := doRequest(t, c, wire.RouteInfo, "", "topic", "orders")
 	if !strings.Contains(string(body), `"brokerAddrs":{"0":"two","1":"one"}`) {
 		t.Fatalf("%s", body)
 	}
 }
 
-// A member that is silent for too long loses its connection with its registration: it dials again when it is still
-// there.
+// An expired replica's connection is closed, so that it reconnects if it is still alive.
 func TestSilentMembersConnectionIsClosed(t *testing.T) {
 	s, err := Start(Options{Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler), AcceptBrokers: true})
 	if err != nil {
@@ -194,7 +192,7 @@ func TestSilentMembersConnectionIsClosed(t *testing.T) {
 	}()
 	c := &rpc.Client{Addr: s.Addr().String(), Timeout: 10 * time.Second}
 	defer c.Close()
-	ask(t, c, wire.RegisterBroker, registration, "clusterName", "c", "brokerName", "b", "brokerAddr", "x", "brokerId",
+	doRequest(t, c, wire.RegisterBroker, registration, "clusterName", "c", "brokerName", "b", "brokerAddr", "x", "brokerId",
 		"0")
 	s.expire(time.Now().Add(ExpireAfterMillis * time.Millisecond))
 	if _, err := c.Do(wire.ClusterInfo, nil, nil); err == nil {
@@ -202,9 +200,9 @@ func TestSilentMembersConnectionIsClosed(t *testing.T) {
 	}
 }
 
-// Nine hundred members of three hundred broker groups told a thousand topics each, every 30 s. The name server did not
-// get through them within their time-outs, and routes lacked members for good.
-func TestTopicsThatAreKnownNeedNotBeTold(t *testing.T) {
+// A replica need not send topics that the name server already has. Without that, a large cluster's
+// periodic registrations would overload the name server.
+func TestKnownTopicVersion(t *testing.T) {
 	n := NewTable()
 	one, two := member(0, "one", 1), member(2, "two", 1)
 	one.Topics, two.Topics = DataVersion{Counter: 7}, DataVersion{Counter: 7}
@@ -215,18 +213,18 @@ func TestTopicsThatAreKnownNeedNotBeTold(t *testing.T) {
 			t.Fatalf("%+v: known %t, %v", m, got, err)
 		}
 	}
-	known(two, false) // a name server that knows no topics wants them of anybody
+	known(two, false) // with no topics yet, even a follower must send them
 	register(t, n, one, "orders")
 	known(two, true)
 	same(t, addrs(n, "orders"), map[string]string{"0": "one", "2": "two"})
 	two.ID, two.Term = 0, 2
-	known(two, true) // another leader has the same topics
+	known(two, true) // the new leader has the same topics
 	same(t, addrs(n, "orders"), map[string]string{"0": "two"})
 	one.ID = 1
 	known(one, true)
 	same(t, addrs(n, "orders"), map[string]string{"0": "two", "1": "one"})
 	if _, err := n.Known(1, member(0, "one", 1), "one"); err != nil {
-		t.Error(err) // its version is no other's: it will be refused when it registers
+		t.Error(err) // the stale term is only rejected when it registers
 	}
 	n.DropTopic("orders")
 	known(two, false)
@@ -235,16 +233,16 @@ func TestTopicsThatAreKnownNeedNotBeTold(t *testing.T) {
 	if err := n.Topics(two, topics("newer")); err != nil {
 		t.Fatal(err)
 	}
-	known(two, false) // it has one that the version does not stand for
+	known(two, false) // the incremental update invalidated the version
 
 	apache := NewTable()
 	slave := Member{Cluster: "c", Broker: "b", ID: 1, Addr: "slave", Topics: DataVersion{1, 2, 3}}
 	register(t, apache, slave, "orders")
 	if ok, err := apache.Known(1, slave, "slave"); !ok || err != nil {
-		t.Errorf("a broker of Apache's is not known: %v", err)
+		t.Errorf("an Apache broker is not known: %v", err)
 	}
 	slave.Topics.Counter++
 	if ok, _ := apache.Known(1, slave, "slave"); ok {
-		t.Error("changed topics are taken for known")
+		t.Error("changed topics were reported as known")
 	}
 }

@@ -35,7 +35,7 @@ func TestRoutesFollowRegistrations(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := n.Route("old"); ok {
-		t.Fatal("a topic that the broker has no more is still routed")
+		t.Fatal("a topic that the broker no longer has is still routed")
 	}
 	_ = n.Topics(Member{Broker: "broker-a"}, topics("now"))
 	if _, ok := n.Route("now"); !ok {
@@ -96,7 +96,7 @@ func TestLimits(t *testing.T) {
 		t.Fatal("KV entries have no limit")
 	}
 	if err := n.PutKV("n", string(rune(1000)), "changed"); err != nil {
-		t.Fatalf("an entry that is there cannot be changed: %v", err)
+		t.Fatalf("an existing entry cannot be changed: %v", err)
 	}
 }
 
@@ -116,7 +116,7 @@ func serve(t *testing.T, accept bool) *rpc.Client {
 	return c
 }
 
-func ask(t *testing.T, c *rpc.Client, code int32, body string, fields ...string) (int32, string, []byte) {
+func doRequest(t *testing.T, c *rpc.Client, code int32, body string, fields ...string) (int32, string, []byte) {
 	t.Helper()
 	var fs []rpc.Field
 	for i := 0; i < len(fields); i += 2 {
@@ -134,32 +134,32 @@ const registration = `{"topicConfigSerializeWrapper":{"topicConfigTable":{"order
 func TestBrokersOfOtherProcesses(t *testing.T) {
 	member := []string{"clusterName", "c", "brokerName", "broker-x", "brokerAddr", "10.0.0.9:10911", "brokerId", "0"}
 	closed := serve(t, false)
-	if code, text, _ := ask(t, closed, wire.RegisterBroker, registration, member...); code != 16 ||
+	if code, text, _ := doRequest(t, closed, wire.RegisterBroker, registration, member...); code != 16 ||
 		!strings.Contains(text, "acceptBrokers") {
-		t.Fatalf("a stranger registered: %d %s", code, text)
+		t.Fatalf("a remote broker registered without AcceptBrokers: %d %s", code, text)
 	}
-	if code, _, _ := ask(t, closed, wire.RouteInfo, "", "topic", "orders"); code != 17 {
-		t.Fatalf("route of a stranger: %d", code)
+	if code, _, _ := doRequest(t, closed, wire.RouteInfo, "", "topic", "orders"); code != 17 {
+		t.Fatalf("route of a rejected broker: %d", code)
 	}
 	open := serve(t, true)
-	if code, text, _ := ask(t, open, wire.RegisterBroker, registration, member...); code != 0 {
+	if code, text, _ := doRequest(t, open, wire.RegisterBroker, registration, member...); code != 0 {
 		t.Fatalf("register: %d %s", code, text)
 	}
-	code, _, body := ask(t, open, wire.RouteInfo, "", "topic", "orders")
+	code, _, body := doRequest(t, open, wire.RouteInfo, "", "topic", "orders")
 	want := `{"brokerDatas":[{"brokerAddrs":{"0":"10.0.0.9:10911"},"brokerName":"broker-x","cluster":"c","enableActingMaster":false}],"filterServerTable":{},"queueDatas":[{"brokerName":"broker-x","perm":6,"readQueueNums":4,"topicSysFlag":0,"writeQueueNums":4}]}`
 	if code != 0 || string(body) != want {
 		t.Fatalf("route: %d %s", code, body)
 	}
-	if code, _, _ := ask(t, open, wire.RegisterTopic,
+	if code, _, _ := doRequest(t, open, wire.RegisterTopic,
 		`{"queueDatas":[{"brokerName":"broker-x","perm":6,"readQueueNums":1,"writeQueueNums":1}]}`, "topic",
 		"late"); code != 0 {
 		t.Fatal(code)
 	}
-	if code, _, _ := ask(t, open, wire.RouteInfo, "", "topic", "late"); code != 0 {
-		t.Fatal("a topic told by 217 has no route")
+	if code, _, _ := doRequest(t, open, wire.RouteInfo, "", "topic", "late"); code != 0 {
+		t.Fatal("a topic from REGISTER_TOPIC_IN_NAMESRV has no route")
 	}
 	for _, bad := range []string{"", "{", `{"topicConfigSerializeWrapper":5}`} {
-		if code, _, _ := ask(t, open, wire.RegisterBroker, bad, member...); code != 1 {
+		if code, _, _ := doRequest(t, open, wire.RegisterBroker, bad, member...); code != 1 {
 			t.Errorf("registration %q: code %d", bad, code)
 		}
 	}
@@ -167,21 +167,21 @@ func TestBrokersOfOtherProcesses(t *testing.T) {
 
 func TestKVAndLists(t *testing.T) {
 	c := serve(t, true)
-	ask(t, c, wire.PutKV, "", "namespace", "ORDER_TOPIC_CONFIG", "key", "orders", "value", "broker-a:8")
-	if code, _, body := ask(t, c, wire.KVList, "", "namespace", "ORDER_TOPIC_CONFIG"); code != 0 ||
+	doRequest(t, c, wire.PutKV, "", "namespace", "ORDER_TOPIC_CONFIG", "key", "orders", "value", "broker-a:8")
+	if code, _, body := doRequest(t, c, wire.KVList, "", "namespace", "ORDER_TOPIC_CONFIG"); code != 0 ||
 		string(body) != `{"table":{"orders":"broker-a:8"}}` {
 		t.Fatalf("%d %s", code, body)
 	}
-	ask(t, c, wire.DeleteKV, "", "namespace", "ORDER_TOPIC_CONFIG", "key", "orders")
-	if code, _, _ := ask(t, c, wire.GetKV, "", "namespace", "ORDER_TOPIC_CONFIG", "key", "orders"); code != 22 {
+	doRequest(t, c, wire.DeleteKV, "", "namespace", "ORDER_TOPIC_CONFIG", "key", "orders")
+	if code, _, _ := doRequest(t, c, wire.GetKV, "", "namespace", "ORDER_TOPIC_CONFIG", "key", "orders"); code != 22 {
 		t.Fatal(code)
 	}
 	for _, code := range []int32{wire.ClusterInfo, wire.AllTopics, wire.TopicsByCluster, wire.SystemTopicsNameServer} {
-		if got, _, body := ask(t, c, code, "", "cluster", "c"); got != 0 || !json.Valid(body) {
+		if got, _, body := doRequest(t, c, code, "", "cluster", "c"); got != 0 || !json.Valid(body) {
 			t.Errorf("code %d: %d %s", code, got, body)
 		}
 	}
-	if code, text, _ := ask(t, c, 310, ""); code != 3 || !strings.Contains(text, "310") {
+	if code, text, _ := doRequest(t, c, 310, ""); code != 3 || !strings.Contains(text, "310") {
 		t.Fatalf("%d %s", code, text)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// BenchmarkRegister is the regular registration of a broker with a thousand topics, from its bytes.
+// BenchmarkRegister measures decoding and applying the registration of a broker with 1,000 topics.
 func BenchmarkRegister(b *testing.B) {
 	var r Registration
 	r.Topics.Table = map[string]catalog.Topic{}

@@ -6,16 +6,16 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// request is one code that a name server serves.
+// A request describes how one request code is served.
 type request struct {
 	do    func(*Server, *rpc.Call, *wire.Frame)
-	needs access.Need // without actions: only a super user or a node may ask
+	needs access.Need // if it has no actions, only super users and nodes are allowed
 }
 
 func ofCluster(a access.Action) access.Need { return access.Need{Kind: access.Cluster, Actions: a} }
 func ofTopic(a access.Action) access.Need   { return access.Need{Kind: access.Topic, Actions: a} }
 
-// requests are all codes. Routes are given to everybody (admitted).
+// requests is the dispatch table, by request code. Route requests need no permission; see authorize.
 var requests map[int32]*request
 
 func init() {

@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// Response codes that the name server gives.
+// Response codes that the name server uses.
 const (
 	codeError        = 1
 	codeNotSupported = 3
@@ -23,34 +23,34 @@ const (
 	codeNotFound     = 22
 )
 
-// Options of a name server.
+// Options configures a Server.
 type Options struct {
 	Listen string
 	Log    *slog.Logger
-	// AcceptBrokers lets brokers of other processes register. Without a guard nothing proves who they are, so it is for
-	// name servers that run apart from their broker, in a network where only brokers and clients are.
+	// AcceptBrokers allows brokers in other processes to register. Without a Guard they are not
+	// authenticated, so enable it only on a trusted network.
 	AcceptBrokers bool
-	// TLS, TLSOnly and Nodes are rpc.Options'.
+	// TLS, TLSOnly and Nodes are passed to rpc.Options.
 	TLS     *tls.Config
 	TLSOnly bool
 	Nodes   func(netip.Addr) bool
-	// Guard decides who may ask what; nil: everybody everything.
+	// Guard authenticates and authorizes requests. If it is nil, everything is allowed.
 	Guard    *access.Guard
-	Cluster  string // for it
+	Cluster  string // cluster name for permission checks
 	Answered func(code, response int32, micros int64, held bool, n int)
 }
 
-// Server is a name server on a port.
+// A Server is a name server that listens on a port.
 type Server struct {
 	opts  Options
 	table *Table
 	rpc   *rpc.Server
-	stop  func() // expiring
+	stop  func() // stops the expiry of silent replicas
 }
 
-const expireEvery = 5 * time.Second
+const expireInterval = 5 * time.Second
 
-// Start opens the port.
+// Start opens the port and serves requests until Shutdown.
 func Start(o Options) (*Server, error) {
 	s := &Server{opts: o, table: NewTable()}
 	var err error
@@ -59,12 +59,12 @@ func Start(o Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.stop = rpc.Repeat(expireEvery, s.expire)
+	s.stop = rpc.Repeat(expireInterval, s.expire)
 	return s, nil
 }
 
-// expire closes the connections of members that were silent for too long, as Apache's does: who is still there dials
-// again.
+// expire removes replicas that have been silent for too long, and closes their connections as
+// RocketMQ does. A broker that is still alive reconnects.
 func (s *Server) expire(now time.Time) {
 	for _, owner := range s.table.Expire(now.UnixMilli()) {
 		if c, ok := owner.(*rpc.Conn); ok {
@@ -73,44 +73,44 @@ func (s *Server) expire(now time.Time) {
 	}
 }
 
-// Addr is where it listens.
+// Addr returns the address that the server listens on.
 func (s *Server) Addr() net.Addr { return s.rpc.Addr() }
 
-// Stats are the port's counters.
+// Stats returns the port's counters.
 func (s *Server) Stats() *rpc.Stats { return s.rpc.Stats() }
 
-// Shutdown answers what was asked and closes.
+// Shutdown responds to the requests in flight and closes the port.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.stop()
 	return s.rpc.Shutdown(ctx)
 }
 
-// Register takes the broker of this process; it stays until Unregister.
+// Register registers a broker that runs in this process. It does not expire, and stays until Unregister.
 func (s *Server) Register(m Member, topics []catalog.Topic) error {
 	return s.table.Register(time.Now().UnixMilli(), m, topics, nil)
 }
 
-// Topics takes changed topics of a registered broker.
+// Topics applies changes to the topics of a registered broker.
 func (s *Server) Topics(m Member, changed []catalog.Topic) error { return s.table.Topics(m, changed) }
 
-// Unregister removes a member.
+// Unregister removes a replica.
 func (s *Server) Unregister(m Member) { s.table.Unregister(m) }
 
-// Open, Frame, Flush and Close implement rpc.Handler.
+// Open implements rpc.Handler.
 func (s *Server) Open(c *rpc.Conn) { c.Data = &access.Signed{From: c.Addr.Addr()} }
 
 func (s *Server) Flush(*rpc.Conn) {}
 
-// Close forgets what the connection registered.
+// Close implements rpc.Handler. It removes the replicas that registered over the connection.
 func (s *Server) Close(c *rpc.Conn) { s.table.Disconnected(c) }
 
-// Frame answers one request.
+// Frame implements rpc.Handler. It serves one request.
 func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
 	if f.Response() {
 		return
 	}
 	call := c.Call(f)
-	if !s.admitted(c, &call, f) {
+	if !s.authorize(c, &call, f) {
 		return
 	}
 	r := requests[f.Code]

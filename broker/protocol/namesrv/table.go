@@ -11,70 +11,73 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// Limits and times.
+// Limits and timeouts.
 const (
 	ExpireAfterMillis = 120_000
 	BrokersMax        = 1000
-	MembersMax        = 100     // of one broker group
-	TopicsMax         = 200_000 // of one broker group
-	KVMax             = 10_000  // entries of all namespaces
+	MembersMax        = 100     // per broker group
+	TopicsMax         = 200_000 // per broker group
+	KVMax             = 10_000  // across all namespaces
 	KVBytesMax        = 64 << 10
 )
 
-// Member is one registered broker process: RocketMQ's broker name and id (0 leads).
+// A Member is a registered replica of a broker group, identified by RocketMQ's broker name and
+// broker ID. The leader has ID 0.
 type Member struct {
 	Cluster, Broker string
 	ID              int64
 	Addr            string
-	Term            uint64 // of the group's consensus; 0: not told, as by Apache's brokers
+	Term            uint64 // raft term; 0 for Apache RocketMQ brokers
 	Topics          DataVersion
 }
 
-// brokerGroup is the members of one broker name with its topics.
+// brokerGroup holds the replicas and topics that are registered under one broker name.
 type brokerGroup struct {
 	cluster string
 	addrs   map[int64]*registered
 	topics  map[string]catalog.Topic
-	version DataVersion // of topics; zero: they were changed since, or it was not told
-	masked  bool        // write permission was wiped (code 205)
-	term    uint64      // newest in which a member registered as the leader
-	elects  bool        // its members elect their leader, and hand on to him what only he can do: Apache's do neither
+	version DataVersion // version of topics; zero if unknown or changed since
+	masked  bool        // write permission was removed with wipeWritePerm
+	term    uint64      // highest term in which a leader has registered
+	elects  bool        // a Contrail group, whose followers relay to an elected leader
 }
 
 type registered struct {
-	addr  string
-	owner any // connection that registered it; nil in process
-	beat  int64
-	told  DataVersion // of its topics
+	addr     string
+	owner    any // connection that registered it; nil for a broker in this process
+	lastSeen int64
+	version  DataVersion // version of the topics that it last reported
 }
 
-// Table is the name server's state.
+// A Table is the name server's state. It is safe for concurrent use. Methods take the current time
+// in Unix milliseconds as an argument.
 type Table struct {
 	mu      sync.RWMutex
 	groups  map[string]*brokerGroup
 	byTopic map[string][]string // broker names, sorted
 	kv      map[string]map[string]string
 	kvCount int
-	changes uint64 // of what routes say
-	bodies  bodies
+	changes uint64 // incremented whenever a route may have changed
+	routes  routeCache
 }
 
-// NewTable is empty.
+// NewTable returns an empty table.
 func NewTable() *Table {
 	return &Table{groups: map[string]*brokerGroup{}, byTopic: map[string][]string{}, kv: map[string]map[string]string{}}
 }
 
-// Register takes a member and the whole of its topics; owner is who may take it back by closing.
+// Register registers a replica with its complete list of topics. owner identifies its connection
+// for Disconnected, and is nil for a broker in this process.
 func (t *Table) Register(now int64, m Member, topics []catalog.Topic, owner any) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(topics) > TopicsMax {
-		return fmt.Errorf("broker %s not registered: it has %d topics, the limit is %d", m.Broker, len(topics),
+		return fmt.Errorf("cannot register broker %s: its %d topics exceed the limit of %d", m.Broker, len(topics),
 			TopicsMax)
 	}
 	g := t.groups[m.Broker]
 	if g == nil && len(t.groups) >= BrokersMax {
-		return fmt.Errorf("broker %s not registered: there are %d broker names, which is the limit", m.Broker,
+		return fmt.Errorf("cannot register broker %s: the limit of %d broker names has been reached", m.Broker,
 			BrokersMax)
 	}
 	if g == nil {
@@ -85,7 +88,7 @@ func (t *Table) Register(now int64, m Member, topics []catalog.Topic, owner any)
 	}
 	t.groups[m.Broker] = g
 	if m.ID != 0 && len(g.topics) > 0 {
-		return nil // the leader tells the topics
+		return nil // only the leader can replace the group's topics
 	}
 	if m.Topics != (DataVersion{}) && m.Topics == g.version {
 		return nil
@@ -105,8 +108,9 @@ func (t *Table) Register(now int64, m Member, topics []catalog.Topic, owner any)
 	return nil
 }
 
-// Known says whether a member's topics are known, by their version. One of ours is then registered by it, and a
-// follower needs to tell no topics where there are its leader's. Apache's brokers are only kept from expiring.
+// Known reports whether the table already has the replica's topics, judging by their version. A Contrail
+// follower counts as known whenever the group has topics. A Contrail replica that is known is also
+// registered under its current ID; for an Apache RocketMQ broker, the call only postpones expiry.
 func (t *Table) Known(now int64, m Member, owner any) (bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -123,8 +127,8 @@ func (t *Table) Known(now int64, m Member, owner any) (bool, error) {
 	}
 	for _, r := range g.addrs {
 		if r.addr == m.Addr {
-			r.beat = now
-			return r.told == m.Topics, nil
+			r.lastSeen = now
+			return r.version == m.Topics, nil
 		}
 	}
 	return false, nil
@@ -137,16 +141,16 @@ func (t *Table) placeLocked(g *brokerGroup, m Member, r *registered) error {
 	return g.place(m, r)
 }
 
-// place puts a member where it belongs. An address has one id; who registers as the leader takes the place of the
-// leader before it, which is in no route until it has registered as a follower. A leader of an older term was voted out
-// and does not know it yet.
+// place registers a replica under its ID, and removes any other ID of the same address. A new
+// leader replaces the previous one, which is absent from routes until it registers as a follower. A
+// leader with an older term has been deposed without knowing it, and is rejected.
 func (g *brokerGroup) place(m Member, r *registered) error {
 	if m.ID == 0 && m.Term > 0 && m.Term < g.term {
-		return fmt.Errorf("broker %s at %s not registered as the leader: its term %d is over, another one leads since term %d",
+		return fmt.Errorf("cannot register broker %s at %s as the leader: its term %d is stale, the current term is %d",
 			m.Broker, m.Addr, m.Term, g.term)
 	}
 	if g.addrs[m.ID] == nil && len(g.addrs) >= MembersMax {
-		return fmt.Errorf("broker %s at %s not registered: the group has %d members, which is the limit", m.Broker,
+		return fmt.Errorf("cannot register broker %s at %s: the group has reached the limit of %d replicas", m.Broker,
 			m.Addr, MembersMax)
 	}
 	for id, old := range g.addrs {
@@ -161,7 +165,7 @@ func (g *brokerGroup) place(m Member, r *registered) error {
 	return nil
 }
 
-// Leader is the address that is registered as a broker group's leader; empty: none is.
+// Leader returns the address of a broker group's registered leader, or "" if there is none.
 func (t *Table) Leader(broker string) string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -171,8 +175,8 @@ func (t *Table) Leader(broker string) string {
 	return ""
 }
 
-// Topics takes changes of a registered broker's topics; one without queues is removed. Of m the broker and the term
-// count: who tells an older term than the leader's was voted out, and may not know it yet.
+// Topics applies changes to a registered broker group's topics. A topic with no queues is removed.
+// The changes are rejected if m's term is older than the leader's, because m has then been deposed.
 func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -181,7 +185,7 @@ func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 		return nil
 	}
 	if m.Term > 0 && m.Term < g.term {
-		return fmt.Errorf("topics of broker %s not taken from %s: its term %d is over, another one leads since term %d",
+		return fmt.Errorf("cannot update the topics of broker %s from %s: its term %d is stale, the current term is %d",
 			m.Broker, m.Addr, m.Term, g.term)
 	}
 	g.version = DataVersion{}
@@ -213,7 +217,7 @@ func (t *Table) dropLocked(broker string, g *brokerGroup, topic string) {
 	}
 }
 
-// DropTopic removes a topic of all brokers (code 216).
+// DropTopic removes a topic from all broker groups.
 func (t *Table) DropTopic(topic string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -225,24 +229,24 @@ func (t *Table) DropTopic(topic string) {
 	delete(t.byTopic, topic)
 }
 
-// Unregister removes a member by its address, because its id may be another one's by now; without an address, by its
-// id.
+// Unregister removes a replica. It matches by address, because the ID may have passed to another
+// replica, and uses the ID only if m has no address.
 func (t *Table) Unregister(m Member) {
 	t.remove(func(name string, id int64, r *registered) bool {
 		return name == m.Broker && (r.addr == m.Addr || m.Addr == "" && id == m.ID)
 	})
 }
 
-// Disconnected removes what a connection registered.
+// Disconnected removes the replicas that were registered with the given owner.
 func (t *Table) Disconnected(owner any) {
 	t.remove(func(_ string, _ int64, r *registered) bool { return r.owner == owner })
 }
 
-// Expire removes members that were silent for too long, and gives the owners that it took something from. Members of
-// this process do not expire: they end with it.
+// Expire removes the replicas that have been silent for too long, and returns their owners.
+// Replicas in this process never expire.
 func (t *Table) Expire(now int64) (owners []any) {
 	t.remove(func(_ string, _ int64, r *registered) bool {
-		if r.owner == nil || now-r.beat < ExpireAfterMillis {
+		if r.owner == nil || now-r.lastSeen < ExpireAfterMillis {
 			return false
 		}
 		owners = append(owners, r.owner)
@@ -251,12 +255,12 @@ func (t *Table) Expire(now int64) (owners []any) {
 	return owners
 }
 
-func (t *Table) remove(goes func(broker string, id int64, r *registered) bool) {
+func (t *Table) remove(match func(broker string, id int64, r *registered) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for name, g := range t.groups {
 		for id, r := range g.addrs {
-			if goes(name, id, r) {
+			if match(name, id, r) {
 				delete(g.addrs, id)
 				t.changes++
 			}
@@ -271,8 +275,8 @@ func (t *Table) remove(goes func(broker string, id int64, r *registered) bool) {
 	}
 }
 
-// WritePerm takes write permission from all topics of a broker, or gives it back (codes 205, 327); n is how many it
-// has.
+// WritePerm removes or restores write permission in all routes of a broker group. It returns the
+// number of the group's topics, or false if the group is not registered.
 func (t *Table) WritePerm(broker string, allowed bool) (n int, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -285,7 +289,7 @@ func (t *Table) WritePerm(broker string, allowed bool) (n int, ok bool) {
 	return len(g.topics), true
 }
 
-// QueueData and the like are the wire's shapes (org.apache.rocketmq.remoting.protocol.route).
+// These types are the JSON bodies of the protocol (org.apache.rocketmq.remoting.protocol.route).
 type (
 	QueueData struct {
 		Broker      string `json:"brokerName"`
@@ -295,7 +299,7 @@ type (
 		WriteQueues int32  `json:"writeQueueNums"`
 	}
 	BrokerData struct {
-		Addrs        map[string]string `json:"brokerAddrs"` // keys are ids; quoted, which every client reads
+		Addrs        map[string]string `json:"brokerAddrs"` // by broker ID, as a quoted key, which every client accepts
 		Broker       string            `json:"brokerName"`
 		Cluster      string            `json:"cluster"`
 		ActingMaster bool              `json:"enableActingMaster"`
@@ -312,7 +316,7 @@ type (
 	}
 )
 
-// Route is a topic's queues and brokers; not ok when nobody serves it.
+// Route returns a topic's queues and brokers, or false if no broker serves it.
 func (t *Table) Route(topic string) (Route, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -325,15 +329,15 @@ func (t *Table) Route(topic string) (Route, bool) {
 			c.Perm &^= catalog.PermWrite
 		}
 		r.Queues = append(r.Queues, QueueData{name, c.Perm, c.ReadQueues, c.SysFlag, c.WriteQueues})
-		r.Brokers = append(r.Brokers, g.routed(name))
+		r.Brokers = append(r.Brokers, g.routeData(name))
 	}
 	return r, len(names) > 0
 }
 
-// routed is data for clients. While nobody leads another member stands in the leader's place: it hands on what it is
-// asked as soon as there is one, whereas producers that find no leader in a route send nothing until they look again,
-// after 30 s.
-func (g *brokerGroup) routed(name string) BrokerData {
+// routeData returns the group's entry for a route. While there is no leader, a follower is also
+// listed as ID 0, because it relays requests as soon as a leader is elected. A producer that found
+// no leader in the route would stop sending to the group until its next refresh, 30 s later.
+func (g *brokerGroup) routeData(name string) BrokerData {
 	d := g.data(name)
 	if g.addrs[0] == nil && g.elects {
 		d.Addrs["0"] = g.addrs[slices.Min(slices.Collect(maps.Keys(g.addrs)))].addr
@@ -349,7 +353,7 @@ func (g *brokerGroup) data(name string) BrokerData {
 	return d
 }
 
-// Cluster lists all brokers.
+// Cluster returns all broker groups and the clusters that they belong to.
 func (t *Table) Cluster() ClusterInfo {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -364,7 +368,7 @@ func (t *Table) Cluster() ClusterInfo {
 	return c
 }
 
-// AllTopics lists topics by name: of one cluster, or of all when it is empty.
+// AllTopics returns the sorted topic names of a cluster, or of all clusters if cluster is "".
 func (t *Table) AllTopics(cluster string) []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -378,7 +382,7 @@ func (t *Table) AllTopics(cluster string) []string {
 	return out
 }
 
-// Names lists clusters, brokers and one broker's address, as code 304 answers.
+// Names returns the sorted names of all clusters and broker groups, and the address of an arbitrary leader.
 func (t *Table) Names() (names []string, addr string) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -401,11 +405,11 @@ func (t *Table) PutKV(namespace, key, value string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n := len(namespace) + len(key) + len(value); n > KVBytesMax {
-		return fmt.Errorf("KV entry of %d bytes, the limit is %d", n, KVBytesMax)
+		return fmt.Errorf("KV entry of %d bytes exceeds the limit of %d", n, KVBytesMax)
 	}
 	if _, old := t.kv[namespace][key]; !old {
 		if t.kvCount >= KVMax {
-			return fmt.Errorf("there are %d KV entries, which is the limit", KVMax)
+			return fmt.Errorf("the limit of %d KV entries has been reached", KVMax)
 		}
 		t.kvCount++
 	}
@@ -413,11 +417,11 @@ func (t *Table) PutKV(namespace, key, value string) error {
 		t.kv[namespace] = map[string]string{}
 	}
 	t.kv[namespace][key] = value
-	t.changes++ // the order of queues is there
+	t.changes++ // routes include the ORDER_TOPIC_CONFIG namespace
 	return nil
 }
 
-// KV finds a value.
+// KV looks up a value.
 func (t *Table) KV(namespace, key string) (string, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -439,7 +443,7 @@ func (t *Table) DeleteKV(namespace, key string) {
 	}
 }
 
-// Namespace copies all values of a namespace.
+// Namespace returns a copy of all keys and values in a namespace.
 func (t *Table) Namespace(namespace string) map[string]string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
