@@ -1,11 +1,11 @@
-// Package registrar keeps a broker known to its name servers: every 30 s, with all topics if it has others,
-// and within a second when one was restarted; changed topics at once, so that one is in the route answers when its
-// creation is answered; and at once under another id, when the broker began or ceased to lead its group.
+// Package registrar keeps a broker registered with its name servers, which may be in this process
+// (Local) or elsewhere (Remote).
 //
-// Words: a NameServer is one of them, in this process (package namesrv) or at an address (Remote).
+// It registers every 30 s, and sends the full topic list if it has changed. It detects a restarted
+// name server within about a second. Topic changes are sent immediately, so that a new topic has a
+// route by the time its creation is acknowledged. Leadership changes are also sent immediately.
 //
-// Invariants: a name server that is away does not hold up the broker for longer than its request time-out, and is told
-// everything when it is back. What is told last is what holds: one goroutine for each name server registers.
-//
-// Goroutines: one for each name server; Changed and SetID may be called from anywhere.
+// An unreachable name server delays the broker by at most a second, and gets a full registration
+// when it returns. Each name server has its own goroutine, so updates reach it in order. Changed
+// and SetID may be called from any goroutine.
 package registrar

@@ -15,33 +15,34 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// NameServer is told of a broker.
+// A NameServer receives a broker's registrations.
 type NameServer interface {
 	Register(m namesrv.Member, topics []catalog.Topic) error
 	Changed(m namesrv.Member, topics []catalog.Topic) error
 	Unregister(m namesrv.Member) error
-	// Knows says whether the broker is in its routes under its id: a name server that was restarted knows nobody.
+	// Knows reports whether the name server's routes list the replica under its current ID. They do
+	// not after the name server has restarted.
 	Knows(m namesrv.Member) bool
 	String() string
 }
 
 const (
-	every   = 30 * time.Second // registers all topics
-	look    = time.Second      // asks whether it is known
-	timeout = 3 * time.Second
-	slowest = 8 << 10 // bytes a second that a name server reads of a registration at least, when all come at once
-	// patience is how long a broker that starts, changes a topic or stops waits for name servers: one that cannot be
-	// reached must not hold up what the others know already.
-	patience = time.Second
+	registerInterval = 30 * time.Second // between full registrations
+	checkInterval    = time.Second      // between checks that the name server still knows the broker
+	timeout          = 3 * time.Second
+	minReadRate      = 8 << 10 // assumed lowest rate, in bytes per second, at which a busy name server reads
+	// maxWait is how long a broker waits for the name servers when it starts, changes a topic or
+	// stops. An unreachable one must not delay it for longer.
+	maxWait = time.Second
 )
 
-// Topics is what the broker has of topics now.
+// Topics provides the broker's current topics.
 type Topics interface {
 	Topics() []catalog.Topic
 	Topic(name string) (catalog.Topic, bool)
 }
 
-// Registrar tells all name servers of one broker.
+// A Registrar keeps one broker registered with all of its name servers.
 type Registrar struct {
 	mu       sync.Mutex
 	member   namesrv.Member
@@ -52,36 +53,36 @@ type Registrar struct {
 	ended    sync.WaitGroup
 }
 
-// Start registers with all name servers and keeps doing so.
+// Start registers with all name servers, and keeps the registrations current until Close.
 func Start(m namesrv.Member, servers []NameServer, topics Topics, log *slog.Logger) *Registrar {
 	r := &Registrar{member: m, topics: topics, log: log, stop: make(chan struct{})}
 	var first []<-chan struct{}
 	for _, server := range servers {
-		s := &session{server: server, of: r, wake: make(chan struct{}, 1)}
-		s.known.Store(true) // that the first try fails is logged
+		s := &session{server: server, registrar: r, wake: make(chan struct{}, 1)}
+		s.known.Store(true) // so that a failure of the first attempt is logged
 		r.sessions = append(r.sessions, s)
-		first = append(first, s.ask(everything))
+		first = append(first, s.enqueue(everything))
 		r.ended.Go(s.run)
 	}
 	await(first)
 	return r
 }
 
-// await returns when all are closed, but not later than after patience.
+// await waits until all channels are closed, or for maxWait.
 func await(all []<-chan struct{}) {
-	enough := time.NewTimer(patience)
-	defer enough.Stop()
+	timer := time.NewTimer(maxWait)
+	defer timer.Stop()
 	for _, done := range all {
 		select {
 		case <-done:
-		case <-enough.C:
+		case <-timer.C:
 			return
 		}
 	}
 }
 
-// SetID says under which id the broker is to be known from now on (0: it leads its group), and in which term. All name
-// servers are told at once, without the caller waiting for it.
+// SetID sets the broker's ID, which is 0 for the leader, and its raft term. If either has changed,
+// it registers with all name servers in the background.
 func (r *Registrar) SetID(id int64, term uint64) {
 	r.mu.Lock()
 	changed := r.member.ID != id || r.member.Term != term
@@ -91,54 +92,56 @@ func (r *Registrar) SetID(id int64, term uint64) {
 		return
 	}
 	for _, s := range r.sessions {
-		s.ask(everything)
+		s.enqueue(everything)
 	}
 }
 
-func (r *Registrar) now() namesrv.Member {
+func (r *Registrar) currentMember() namesrv.Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.member
 }
 
-// Changed tells all name servers what the named topics are now, and returns when they know. One that did not answer
-// last time is not waited for: it is told everything when it is back.
+// Changed sends the current state of the named topics to all name servers, and waits up to maxWait
+// for them. It does not wait for a name server whose last update failed; that one gets a full
+// registration when it returns.
 func (r *Registrar) Changed(names ...string) {
-	var told []<-chan struct{}
+	var pending []<-chan struct{}
 	for _, s := range r.sessions {
-		known, done := s.known.Load(), s.ask(names...)
+		known, done := s.known.Load(), s.enqueue(names...)
 		if known {
-			told = append(told, done)
+			pending = append(pending, done)
 		}
 	}
-	await(told)
+	await(pending)
 }
 
-// Close takes the broker out of the routes. What is being said to a name server that does not answer ends by itself.
+// Close unregisters the broker from all name servers. Requests to an unresponsive name server are
+// left to time out in the background.
 func (r *Registrar) Close() {
 	close(r.stop)
 	ended := make(chan struct{})
 	go func() { r.ended.Wait(); close(ended) }()
 	select {
 	case <-ended:
-	case <-time.After(patience):
+	case <-time.After(maxWait):
 	}
 	var gone []<-chan struct{}
 	for _, s := range r.sessions {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			_ = s.server.Unregister(r.now()) // it would expire by itself
+			_ = s.server.Unregister(r.currentMember()) // on failure, the registration expires
 		}()
 		gone = append(gone, done)
 	}
 	await(gone)
 }
 
-// Local is the name server of this process.
+// Local is a NameServer in this process.
 type Local struct{ Server *namesrv.Server }
 
-// Register and the like implement NameServer.
+// Register implements NameServer.
 func (l Local) Register(m namesrv.Member, topics []catalog.Topic) error {
 	return l.Server.Register(m, topics)
 }
@@ -149,14 +152,14 @@ func (l Local) Unregister(m namesrv.Member) error { l.Server.Unregister(m); retu
 func (l Local) Knows(namesrv.Member) bool         { return true }
 func (l Local) String() string                    { return "in process" }
 
-// Remote is a name server at an address.
+// Remote is a NameServer that is reached over the network.
 type Remote struct {
-	mu     sync.Mutex
-	client rpc.Client
-	told   namesrv.Member // as it was registered last, with all its topics
+	mu         sync.Mutex
+	client     rpc.Client
+	registered namesrv.Member // last successful full registration
 }
 
-// NewRemote is the name server that a client asks, which nobody else uses.
+// NewRemote returns a NameServer that sends its requests with client, which must not be used elsewhere.
 func NewRemote(client rpc.Client) *Remote {
 	client.Timeout = timeout
 	return &Remote{client: client}
@@ -164,7 +167,7 @@ func NewRemote(client rpc.Client) *Remote {
 
 func (r *Remote) String() string { return r.client.Addr }
 
-func (r *Remote) do(code int32, fields []rpc.Field, body any, answer *[]byte) error {
+func (r *Remote) do(code int32, fields []rpc.Field, body any, resp *[]byte) error {
 	var b []byte
 	if body != nil {
 		var err error
@@ -175,28 +178,29 @@ func (r *Remote) do(code int32, fields []rpc.Field, body any, answer *[]byte) er
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.doLocked(code, fields, b, answer)
+	return r.doLocked(code, fields, b, resp)
 }
 
-// tell sends a large body, which a name server with many brokers may take long to read.
-func (r *Remote) tell(code int32, fields []rpc.Field, b []byte) error {
+// doLarge sends a request with a large body. It extends the timeout, because a name server with
+// many brokers may be slow to read it.
+func (r *Remote) doLarge(code int32, fields []rpc.Field, b []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.client.Timeout = min(timeout+time.Duration(len(b)/slowest)*time.Second, every)
+	r.client.Timeout = min(timeout+time.Duration(len(b)/minReadRate)*time.Second, registerInterval)
 	defer func() { r.client.Timeout = timeout }()
 	return r.doLocked(code, fields, b, nil)
 }
 
-func (r *Remote) doLocked(code int32, fields []rpc.Field, b []byte, answer *[]byte) error {
+func (r *Remote) doLocked(code int32, fields []rpc.Field, b []byte, resp *[]byte) error {
 	f, err := r.client.Do(code, fields, b)
 	if err != nil {
 		return err
 	}
 	if f.Code != 0 {
-		return fmt.Errorf("name server %s answered code %d: %s", r.client.Addr, f.Code, f.Remark)
+		return fmt.Errorf("name server %s responded with code %d: %s", r.client.Addr, f.Code, f.Remark)
 	}
-	if answer != nil {
-		*answer = append((*answer)[:0], f.Body...)
+	if resp != nil {
+		*resp = append((*resp)[:0], f.Body...)
 	}
 	return nil
 }
@@ -209,31 +213,32 @@ func memberFields(m namesrv.Member) []rpc.Field {
 	}
 }
 
-// Register asks with code 322 whether the topics are known as they are, and else tells them all with code 103.
+// Register first checks with QUERY_DATA_VERSION whether the name server already has the topics. If
+// not, it sends them all with REGISTER_BROKER.
 func (r *Remote) Register(m namesrv.Member, topics []catalog.Topic) error {
 	body, err := registration(topics)
 	if err != nil {
 		return err
 	}
 	m.Topics = body.Topics.Version
-	if r.awaitsLeader(m) {
+	if r.registerByVersion(m) {
 		return nil
 	}
 	b, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
-	err = r.tell(wire.RegisterBroker, withTerm(memberFields(m), m), b)
+	err = r.doLarge(wire.RegisterBroker, withTerm(memberFields(m), m), b)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.told = m
+	r.registered = m
 	if err != nil {
-		r.told = namesrv.Member{}
+		r.registered = namesrv.Member{}
 	}
 	return err
 }
 
-// registration has a version that is the same for the same topics, and never the zero value.
+// registration builds the body of REGISTER_BROKER. Its version is a hash of the topics, and is never zero.
 func registration(topics []catalog.Topic) (*namesrv.Registration, error) {
 	r := new(namesrv.Registration)
 	r.Topics.Table = make(map[string]catalog.Topic, len(topics))
@@ -247,28 +252,30 @@ func registration(topics []catalog.Topic) (*namesrv.Registration, error) {
 
 var crcTable = crc64.MakeTable(crc64.ECMA)
 
-// awaitsLeader says whether a member is registered without telling its topics. A follower gives its leader a moment to
-// tell them: when a name server comes back, all brokers are there at once.
-func (r *Remote) awaitsLeader(m namesrv.Member) bool {
-	known, ours := r.knows(m)
-	for range leaderLooks {
+// registerByVersion reports whether the replica is registered without having to send its topics. A
+// follower retries briefly, to give its leader time to send them. That reduces the load on a
+// restarted name server, which all brokers contact at once.
+func (r *Remote) registerByVersion(m namesrv.Member) bool {
+	known, ours := r.queryVersion(m)
+	for range followerRetries {
 		if known || !ours || m.ID == 0 || m.Term == 0 {
 			break
 		}
-		time.Sleep(leaderLook)
-		known, ours = r.knows(m)
+		time.Sleep(followerRetryInterval)
+		known, ours = r.queryVersion(m)
 	}
 	return known
 }
 
 const (
-	leaderLook  = 200 * time.Millisecond
-	leaderLooks = 5
+	followerRetryInterval = 200 * time.Millisecond
+	followerRetries       = 5
 )
 
-// knows says that the name server has the member under its id, with its topics. Apache's compares the topics alone, and
-// the first release of ours does not know the question.
-func (r *Remote) knows(m namesrv.Member) (known, ours bool) {
+// queryVersion reports whether the name server has the replica under its current ID and with its
+// current topics, and whether the server supports PlacedField. Apache's name server compares only
+// the topics, and Contrail's first release does not support the query.
+func (r *Remote) queryVersion(m namesrv.Member) (known, ours bool) {
 	b, err := json.Marshal(m.Topics)
 	if err != nil {
 		return false, false
@@ -280,7 +287,7 @@ func (r *Remote) knows(m namesrv.Member) (known, ours bool) {
 		return false, false
 	}
 	placed := f.Get(namesrv.PlacedField)
-	return !f.Bool("changed", true) && (string(placed) == "true" || r.told == m), placed != nil
+	return !f.Bool("changed", true) && (string(placed) == "true" || r.registered == m), placed != nil
 }
 
 func withTerm(fields []rpc.Field, m namesrv.Member) []rpc.Field {
@@ -290,7 +297,7 @@ func withTerm(fields []rpc.Field, m namesrv.Member) []rpc.Field {
 	return append(fields, rpc.Field{Name: namesrv.TermField, Value: strconv.FormatUint(m.Term, 10)})
 }
 
-// Knows asks for the route of the topic that has the broker's name.
+// Knows implements NameServer by requesting the route of the topic that is named after the broker.
 func (r *Remote) Knows(m namesrv.Member) bool {
 	var body []byte
 	fields := []rpc.Field{{Name: "topic", Value: m.Broker}, {Name: "acceptStandardJsonOnly", Value: "true"}}
@@ -304,7 +311,7 @@ func (r *Remote) Knows(m namesrv.Member) bool {
 		} `json:"brokerDatas"`
 	}
 	if wire.Unmarshal(body, &route) != nil {
-		return true // an old name server of Apache's: its maps with numbers as keys are no JSON
+		return true // an old Apache name server, whose response is not standard JSON
 	}
 	for _, b := range route.Brokers {
 		if b.Broker == m.Broker && b.Addrs[strconv.FormatInt(m.ID, 10)] == m.Addr {
@@ -314,7 +321,7 @@ func (r *Remote) Knows(m namesrv.Member) bool {
 	return false
 }
 
-// Changed sends code 217 for each topic.
+// Changed implements NameServer by sending REGISTER_TOPIC_IN_NAMESRV for each topic.
 func (r *Remote) Changed(m namesrv.Member, topics []catalog.Topic) error {
 	for _, t := range topics {
 		route := namesrv.Route{Queues: []namesrv.QueueData{{
@@ -328,7 +335,7 @@ func (r *Remote) Changed(m namesrv.Member, topics []catalog.Topic) error {
 	return nil
 }
 
-// Unregister sends code 104.
+// Unregister implements NameServer by sending UNREGISTER_BROKER.
 func (r *Remote) Unregister(m namesrv.Member) error {
 	return r.do(wire.UnregisterBroker, memberFields(m), nil, nil)
 }

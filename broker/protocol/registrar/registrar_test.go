@@ -19,7 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// broker is the topics that a broker has.
+// broker implements Topics.
 type broker struct{ sync.Map }
 
 func topicsOf(topics ...catalog.Topic) *broker {
@@ -60,11 +60,11 @@ func stop(s *namesrv.Server) {
 	_ = s.Shutdown(ctx)
 }
 
-// routed asks a name server until it has a route, or for as long as patience lasts.
-func routed(addr, topic string, patience time.Duration) bool {
+// routed polls a name server for a topic's route, and reports whether it appeared within the timeout.
+func routed(addr, topic string, timeout time.Duration) bool {
 	c := rpc.Client{Addr: addr, Timeout: time.Minute}
 	defer c.Close()
-	for end := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(timeout); ; time.Sleep(20 * time.Millisecond) {
 		if f, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: topic}}, nil); err == nil && f.Code == 0 {
 			return true
 		}
@@ -74,8 +74,8 @@ func routed(addr, topic string, patience time.Duration) bool {
 	}
 }
 
-// TestRestartedNameServerKnowsItsRoutesSoon: a broker registers, tells changes at once, and registers again by itself
-// with a name server that came back with nothing.
+// A broker registers at startup, sends topic changes immediately, and registers again with a
+// restarted name server.
 func TestRestartedNameServerKnowsItsRoutesSoon(t *testing.T) {
 	t.Parallel()
 	s := nameServer(t, "127.0.0.1:0")
@@ -95,13 +95,13 @@ func TestRestartedNameServerKnowsItsRoutesSoon(t *testing.T) {
 	stop(s)
 	s = nameServer(t, addr)
 	defer stop(s)
-	if !routed(addr, "orders", every/2) {
+	if !routed(addr, "orders", registerInterval/2) {
 		t.Fatal("a restarted name server does not learn of the broker")
 	}
 }
 
-// TestAwayNameServerDoesNotHoldUp: nobody listens there; the broker starts all the same.
-func TestAwayNameServerDoesNotHoldUp(t *testing.T) {
+// An unreachable name server does not prevent the broker from starting.
+func TestUnreachableNameServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -137,8 +137,8 @@ func TestSetIDDoesNotWaitForNameServers(t *testing.T) {
 	})
 }
 
-// TestChangeOfLeaderIsToldAtOnce checks that routes follow SetID long before the next periodic registration.
-func TestChangeOfLeaderIsToldAtOnce(t *testing.T) {
+// Routes follow SetID long before the next periodic registration.
+func TestSetIDUpdatesRoutes(t *testing.T) {
 	s := nameServer(t, "127.0.0.1:0")
 	defer stop(s)
 	addr := s.Addr().String()
@@ -153,7 +153,7 @@ func TestChangeOfLeaderIsToldAtOnce(t *testing.T) {
 	one.SetID(1, 2)
 	two.SetID(0, 2)
 	inRoute(t, addr, `"brokerAddrs":{"0":"two","1":"one"}`)
-	one.SetID(0, 1) // it has not heard of the other
+	one.SetID(0, 1) // a stale claim to leadership
 	two.SetID(0, 3)
 	inRoute(t, addr, `"brokerAddrs":{"0":"two"`)
 	one.Close()
@@ -165,7 +165,7 @@ func inRoute(t *testing.T, addr, want string) {
 	c := rpc.Client{Addr: addr, Timeout: time.Minute}
 	defer c.Close()
 	var got string
-	for end := time.Now().Add(every / 2); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(registerInterval / 2); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		f, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "broker-a"}}, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -178,8 +178,8 @@ func inRoute(t *testing.T, addr, want string) {
 	t.Fatalf("route %s, expected %s", got, want)
 }
 
-// TestNameServerThatForgotOneMember: it still has the group, but not this member; it learns of it within a second or
-// so.
+// A name server that has the group but has lost one replica learns of it again before the next
+// periodic registration.
 func TestNameServerThatForgotOneMember(t *testing.T) {
 	t.Parallel()
 	s := nameServer(t, "127.0.0.1:0")
@@ -194,8 +194,7 @@ func TestNameServerThatForgotOneMember(t *testing.T) {
 	inRoute(t, s.Addr().String(), `"brokerAddrs":{"0":"one","2":"two"}`)
 }
 
-// TestSilentNameServerDoesNotHoldUp: a name server that accepts and never answers, as behind a cut network, is not
-// waited for: its request is still open when the broker has started.
+// Start does not wait for a name server that accepts connections but never responds.
 func TestSilentNameServerDoesNotHoldUp(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
@@ -217,7 +216,7 @@ func TestSilentNameServerDoesNotHoldUp(t *testing.T) {
 	}
 	defer c.Close()
 	if !routed(good.Addr().String(), "orders", 0) {
-		t.Error("Start returned before a name server that answers knew the broker")
+		t.Error("Start returned before the responsive name server knew the broker")
 	}
 	got := make([]byte, 1<<16)
 	for {
@@ -231,8 +230,8 @@ func TestSilentNameServerDoesNotHoldUp(t *testing.T) {
 	}
 }
 
-// TestSilentNameServerDoesNotHoldUpChanges: twenty topics are made at once while one name server accepts and never
-// answers. The other name server knows each of them when its change returns.
+// While one name server never responds, the other still knows each of twenty concurrent topic
+// changes when Changed returns.
 func TestSilentNameServerDoesNotHoldUpChanges(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
@@ -255,15 +254,15 @@ func TestSilentNameServerDoesNotHoldUpChanges(t *testing.T) {
 			topics.put(catalog.NewTopic(name, 4))
 			r.Changed(name)
 			if !routed(good.Addr().String(), name, 0) {
-				t.Errorf("%s was made before the name server that answers knew it", name)
+				t.Errorf("Changed(%s) returned before the responsive name server knew the topic", name)
 			}
 		})
 	}
 	all.Wait()
 }
 
-// What a name server knows is not told again, and it expires no more than if it were.
-func TestUnchangedTopicsAreToldOnce(t *testing.T) {
+// After a registration, the name server reports the topics as known until they change.
+func TestRegisterByVersion(t *testing.T) {
 	s := nameServer(t, "127.0.0.1:0")
 	defer stop(s)
 	m := namesrv.Member{Cluster: "c", Broker: "broker-a", Addr: "one", Term: 1}
@@ -276,7 +275,7 @@ func TestUnchangedTopicsAreToldOnce(t *testing.T) {
 		}
 		m := m
 		m.Topics = body.Topics.Version
-		known, ours := r.knows(m)
+		known, ours := r.queryVersion(m)
 		if !ours {
 			t.Error("our name server is not recognized")
 		}
@@ -287,15 +286,15 @@ func TestUnchangedTopicsAreToldOnce(t *testing.T) {
 	}
 	for range 2 {
 		if err := r.Register(m, topics); err != nil || !known() {
-			t.Fatalf("registered, and not known: %v", err)
+			t.Fatalf("not known after registering: %v", err)
 		}
 	}
 	topics[0].ReadQueues = 8
 	if known() {
-		t.Error("a changed topic is taken for known")
+		t.Error("a changed topic was reported as known")
 	}
 	if err := r.Register(m, topics); err != nil || !known() {
-		t.Errorf("the change was not told: %v", err)
+		t.Errorf("the change was not registered: %v", err)
 	}
 	inRoute(t, s.Addr().String(), `"readQueueNums":8`)
 }

@@ -8,24 +8,25 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// everything is asked for in place of a topic's name: the broker's id and all of its topics.
+// everything is used in place of a topic name to request a full registration.
 const everything = ""
 
-// session keeps one name server informed. Only its goroutine speaks to the server, so that what is told last is what
-// holds.
+// A session keeps one name server up to date. A single goroutine sends all updates, so they arrive
+// in order.
 type session struct {
-	server NameServer
-	of     *Registrar
-	wake   chan struct{}
-	known  atomic.Bool // the server took what it was told last
+	server    NameServer
+	registrar *Registrar
+	wake      chan struct{}
+	known     atomic.Bool // whether the last update succeeded
 
 	mu      sync.Mutex
-	changed map[string]bool // names of topics that are to be told, or everything
-	done    chan struct{}   // closed when they were
+	changed map[string]bool // topics to send, or everything
+	done    chan struct{}   // closed once changed has been sent
 }
 
-// ask has the server told of topics; the channel is closed when that was done or has failed.
-func (s *session) ask(names ...string) <-chan struct{} {
+// enqueue schedules an update of the named topics. The returned channel is closed when the update
+// has succeeded or failed.
+func (s *session) enqueue(names ...string) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.changed == nil {
@@ -50,13 +51,13 @@ func (s *session) take() (changed map[string]bool, done chan struct{}) {
 }
 
 func (s *session) run() {
-	tick := time.NewTicker(look)
+	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
-	var last time.Time // of a registration
+	var last time.Time // time of the last full registration
 	for {
 		select {
 		case now := <-tick.C:
-			if s.known.Load() && now.Sub(last) < every && s.server.Knows(s.of.now()) {
+			if s.known.Load() && now.Sub(last) < registerInterval && s.server.Knows(s.registrar.currentMember()) {
 				continue
 			}
 			s.register()
@@ -70,41 +71,42 @@ func (s *session) run() {
 				s.register()
 				last = time.Now()
 			} else {
-				s.tell(changed)
+				s.sendChanges(changed)
 			}
 			close(done)
-		case <-s.of.stop:
+		case <-s.registrar.stop:
 			return
 		}
 	}
 }
 
-// register tells everything. That it does not work is logged once until it does.
+// register sends a full registration. It logs only the first of consecutive failures, and the recovery.
 func (s *session) register() {
 	before := s.known.Load()
-	err := s.server.Register(s.of.now(), s.of.topics.Topics())
+	err := s.server.Register(s.registrar.currentMember(), s.registrar.topics.Topics())
 	s.known.Store(err == nil)
 	switch {
 	case err != nil && before:
-		s.of.log.Warn("not registered; it is tried again", "nameServer", s.server.String(), "err", err)
+		s.registrar.log.Warn("cannot register with the name server; will retry", "nameServer", s.server.String(), "err", err)
 	case err == nil && !before:
-		s.of.log.Info("registered", "nameServer", s.server.String())
+		s.registrar.log.Info("registered", "nameServer", s.server.String())
 	}
 }
 
-// tell says what the named topics are now; one that is gone has no queues and no permission.
-func (s *session) tell(names map[string]bool) {
+// sendChanges sends the current state of the named topics. A deleted topic is sent with no queues
+// and no permissions.
+func (s *session) sendChanges(names map[string]bool) {
 	topics := make([]catalog.Topic, 0, len(names))
 	for name := range names {
-		t, ok := s.of.topics.Topic(name)
+		t, ok := s.registrar.topics.Topic(name)
 		if !ok {
 			t = catalog.Topic{Name: name}
 		}
 		topics = append(topics, t)
 	}
-	if err := s.server.Changed(s.of.now(), topics); err != nil {
+	if err := s.server.Changed(s.registrar.currentMember(), topics); err != nil {
 		s.known.Store(false)
-		s.of.log.Warn("change of topics not told; it comes with the next registration", "nameServer", s.server.String(),
+		s.registrar.log.Warn("cannot send topic changes to the name server; the next registration will include them", "nameServer", s.server.String(),
 			"err", err)
 	}
 }
