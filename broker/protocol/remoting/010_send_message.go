@@ -2,10 +2,15 @@ package remoting
 
 import "github.com/contrailmq/contrail/broker/protocol/wire"
 
-// sendMessage: SEND_MESSAGE. Header (SendMessageRequestHeader): producerGroup*, topic*, defaultTopic*,
-// defaultTopicQueueNums*, queueId*, sysFlag*, bornTimestamp*, flag*, properties, reconsumeTimes, unitMode, batch,
-// maxReconsumeTimes. Body: the message's body. Answers 0 with msgId, queueId, queueOffset, transactionId, MSG_REGION,
-// TRACE_ON after the message is stored; 1, 2, 13, 14, 16, 17, 29.
+// sendMessage handles SEND_MESSAGE. The header is a SendMessageRequestHeader and the body is the
+// message body.
+//
+// It parses the header and calls conn.send (send.go), which adds the message to the connection's batch. The
+// response is written only after the batch's raft entry is committed and applied. With the default log.ack
+// setting, the message is then durable: it has been fsynced on a majority of the replicas.
+//
+// A successful response has the fields msgId, queueId, queueOffset, transactionId, MSG_REGION and
+// TRACE_ON. Errors include SYSTEM_BUSY, MESSAGE_ILLEGAL, SERVICE_NOT_AVAILABLE and TOPIC_NOT_EXIST.
 func (c *conn) sendMessage(f *wire.Frame) {
 	h := &c.header
 	*h = emptyHeader

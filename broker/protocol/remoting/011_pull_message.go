@@ -2,9 +2,13 @@ package remoting
 
 import "github.com/contrailmq/contrail/broker/protocol/wire"
 
-// pullMessage: PULL_MESSAGE. Header (PullMessageRequestHeader): consumerGroup*, topic*, queueId*, queueOffset*,
-// maxMsgNums*, sysFlag* (1 commit offset, 2 may be held, 4 subscription given), commitOffset*, suspendTimeoutMillis*,
-// subscription, subVersion*, expressionType, maxMsgBytes. Answers 0 with messages in their stored form, 19 nothing
-// there, 20 nothing that matches, 21 the offset is outside, each with suggestWhichBrokerId, nextBeginOffset, minOffset,
-// maxOffset; 1, 16, 17, 23-26, 29.
+// pullMessage handles PULL_MESSAGE. The header is a PullMessageRequestHeader (see parsePull). The
+// bits of its sysFlag are 1 to commit an offset, 2 to allow long polling, and 4 if the request
+// carries its own subscription.
+//
+// On success, the body holds the messages in their stored format. The code is PULL_NOT_FOUND if
+// there are no new messages, PULL_RETRY_IMMEDIATELY if none matched the filter, and
+// PULL_OFFSET_MOVED if the offset is out of range. All four responses have the fields
+// suggestWhichBrokerId, nextBeginOffset, minOffset and maxOffset. An unknown topic or group and a
+// bad subscription are errors.
 func (c *conn) pullMessage(f *wire.Frame) { c.pull(f) }

@@ -10,10 +10,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-const queryPatience = 5 * time.Second
+const queryTimeout = 5 * time.Second
 
-// queryMessage: QUERY_MESSAGE. Header: topic*, key*, maxNum*, beginTimestamp*, endTimestamp* (ms), _UNIQUE_KEY_QUERY.
-// Answers 0 with stored messages, indexLastUpdateTimestamp and indexLastUpdatePhyoffset; 22 when there is none; 1.
+// queryMessage handles QUERY_MESSAGE, which finds up to maxNum messages of a topic by key, between two
+// timestamps in milliseconds. If _UNIQUE_KEY_QUERY is set, the key is a message ID. The response body holds
+// the messages in their stored format; the code is QUERY_NOT_FOUND if there are none.
 func queryMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	q := service.QueryRequest{
@@ -24,11 +25,11 @@ func queryMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 	if q.Unique {
 		q.MaxMessages = 0
 	}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), queryPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), queryTimeout)
 	defer cancel()
 	body, millis, position, err := c.s.svc.Query(ctx, q)
 	fields := []rpc.Field{

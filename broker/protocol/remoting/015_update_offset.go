@@ -9,22 +9,25 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// updateOffset: UPDATE_CONSUMER_OFFSET, usually one-way. Header: consumerGroup*, topic*, queueId*, commitOffset*.
-// Answers 0 when the offset is stored, or ignored because the group's place was reset and the group does not know yet;
-// 17, 29.
+// updateOffset handles UPDATE_CONSUMER_OFFSET, which commits a group's offset in a queue. Clients
+// usually send it one-way. Otherwise the response is written once the offset is stored. If the
+// group's offset was reset and the consumer has not seen that yet, the commit is ignored and the
+// request still succeeds.
 func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	o := entry.Offset{
 		Group: f.String("consumerGroup"), Topic: f.String("topic"), QueueID: a.int32("queueId", -1),
 		Offset: a.int("commitOffset", -1),
-		Client: c.who.Identity().ClientID, AtMicros: c.now(),
+		Client: c.origin.Identity().ClientID, AtMicros: c.now(),
 	}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
-	if o.Offset == -1 { // the Go client says so of queues that it consumed nothing of: nothing to keep, nobody to tell
-		call.Fail(service.CodeInvalidParameter, "offset -1 of group [%s] in %s queue %d: must be from 0", o.Group,
+	// The Go client commits -1 for queues from which it has consumed nothing. That is normal, so
+	// the rejection is not recorded.
+	if o.Offset == -1 {
+		call.Fail(service.CodeInvalidParameter, "invalid offset -1 for group [%s] in %s queue %d: must not be negative", o.Group,
 			o.Topic, o.QueueID)
 		return
 	}
@@ -39,26 +42,27 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.s.svc.Offsets.Commit(o, nil)
 		return
 	}
-	k, who, relayed, frame := *call, c.who, c.relayed, c.copyOf(f)
+	k, origin, relayed, frame := *call, c.origin, c.relayed, c.copyForRelay(f)
 	c.rpc.Owe(1)
 	c.s.svc.Offsets.Commit(o, func(err *service.Error) {
 		switch {
 		case err == nil:
 			k.OK(nil)
 		case err.NotLed() && relayed:
-			c.notLed(&k)
+			c.rejectNotLeader(&k)
 		case err.NotLed() && frame != nil:
-			c.again(frame)
+			c.relayRaw(frame)
 		default:
 			fail(&k, err)
-			c.refused(who, int(k.Code), o.Topic, o.Group, err)
+			c.recordRejection(origin, int(k.Code), o.Topic, o.Group, err)
 		}
 		c.rpc.Owe(-1)
 	})
 }
 
-// copyOf is a frame that is needed after its handler returned; nil in a group of one, where it is not.
-func (c *conn) copyOf(f *wire.Frame) []byte {
+// copyForRelay copies the raw frame so that it can be relayed after its handler has returned. It
+// returns nil if the broker group has a single replica, where nothing is ever relayed.
+func (c *conn) copyForRelay(f *wire.Frame) []byte {
 	if c.s.relay == nil {
 		return nil
 	}

@@ -13,17 +13,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-const changePatience = 10 * time.Second
+const changeTimeout = 10 * time.Second
 
-// updateTopic: UPDATE_AND_CREATE_TOPIC. Header: topic*, defaultTopic*, readQueueNums*, writeQueueNums*, perm*,
-// topicFilterType*, topicSysFlag, order*, attributes ("+k=v" sets, "-k" removes, joined by commas), _ctrlChecked (ours:
-// refuse what would leave messages unread). Answers 0 when the name servers know the topic; 1, 16, 29.
+// updateTopic handles UPDATE_AND_CREATE_TOPIC. The attributes field is a comma-separated list in
+// which "+k=v" sets an attribute and "-k" removes one. The field _ctrlChecked is a Contrail
+// extension: it rejects changes that would leave messages unreadable. The response is written once
+// the name servers know about the topic.
 func updateTopic(c *conn, call *rpc.Call, f *wire.Frame) {
-	began := time.Now()
+	start := time.Now()
 	err := c.changeTopic(f)
-	c.s.svc.Admin.TopicMade(began, f.String("topic"), err)
+	c.s.svc.Admin.TopicMade(start, f.String("topic"), err)
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	t, _ := c.s.svc.Admin.Topic(f.String("topic"))
@@ -35,7 +36,7 @@ func (c *conn) changeTopic(f *wire.Frame) *service.Error {
 	t := catalog.NewTopic(f.String("topic"), 0)
 	t.ReadQueues, t.WriteQueues = a.int32("readQueueNums", 16), a.int32("writeQueueNums", 16)
 	t.Perm, t.SysFlag, t.Order = a.int32("perm", 6), a.int32("topicSysFlag", 0), f.Bool("order", false)
-	err := a.refusal()
+	err := a.parseError()
 	if err == nil && c.s.svc.IsSystemTopic(t.Name) {
 		err = service.Refuse(service.CodeInvalidParameter, "the topic[%s] is conflict with system topic.", t.Name)
 	}
@@ -54,8 +55,8 @@ func (c *conn) changeTopic(f *wire.Frame) *service.Error {
 	return c.s.svc.Admin.PutTopic(ctx, t)
 }
 
-// attributes are what RocketMQ knows of a topic, with the values that are possible; nil: any. Only message.type means
-// anything here: the others are kept for who asks.
+// attributes maps RocketMQ's topic attributes to their valid values, or to nil if any value is accepted.
+// Attributes that Contrail does not implement are stored anyway, so that tools can read them back.
 var attributes = map[string][]string{
 	"message.type":   {"UNSPECIFIED", "NORMAL", "FIFO", "DELAY", "TRANSACTION", "MIXED", "LITE", "PRIORITY"},
 	"queue.type":     {"BatchCQ", "SimpleCQ"},
@@ -65,7 +66,7 @@ var attributes = map[string][]string{
 	"lite.topic.expiration": nil,
 }
 
-// changeAttributes applies "+k=v,-k" to a copy of what a topic has.
+// changeAttributes applies a list of changes such as "+k=v,-k" to a copy of old.
 func changeAttributes(old map[string]string, text string) (map[string]string, *service.Error) {
 	out := maps.Clone(old)
 	for part := range strings.SplitSeq(text, ",") {
@@ -81,21 +82,22 @@ func changeAttributes(old map[string]string, text string) (map[string]string, *s
 	return out, nil
 }
 
-// changeAttribute sets one that begins with a plus sign, or with none, and removes one that begins with a minus sign.
+// changeAttribute removes the attribute if name starts with "-". Otherwise it validates and sets
+// it; a leading "+" is optional.
 func changeAttribute(to *map[string]string, name, value string) *service.Error {
 	if gone, ok := strings.CutPrefix(name, "-"); ok {
 		delete(*to, gone)
 		return nil
 	}
 	name = strings.TrimPrefix(name, "+")
-	possible, known := attributes[name]
+	valid, known := attributes[name]
 	switch {
 	case !known:
-		return service.Refuse(service.CodeInvalidParameter, "unsupported key: %.100q; possible are %s", name,
+		return service.Refuse(service.CodeInvalidParameter, "unsupported key: %.100q; valid keys are %s", name,
 			strings.Join(slices.Sorted(maps.Keys(attributes)), ", "))
-	case value == "" || possible != nil && !slices.Contains(possible, value):
-		return service.Refuse(service.CodeInvalidParameter, "attribute %s: %.100q; possible are %s", name, value,
-			cmp.Or(strings.Join(possible, ", "), "a number"))
+	case value == "" || valid != nil && !slices.Contains(valid, value):
+		return service.Refuse(service.CodeInvalidParameter, "attribute %s: invalid value %.100q; expected %s", name, value,
+			cmp.Or(strings.Join(valid, ", "), "a number"))
 	}
 	if *to == nil {
 		*to = map[string]string{}

@@ -11,18 +11,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// updateTopicList: UPDATE_AND_CREATE_TOPIC_LIST. Body {"topicConfigList":[TopicConfig]}; attributes are named as in
-// UPDATE_AND_CREATE_TOPIC, +k; what one does not say is RocketMQ's default. Answers as that does. All are looked at
-// before the first is changed.
+// updateTopicList handles UPDATE_AND_CREATE_TOPIC_LIST, the batch form of updateTopic. The body is
+// {"topicConfigList":[TopicConfig]}, and omitted settings get RocketMQ's defaults. The names and
+// attributes of all topics are checked before any topic is changed.
 func updateTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
-	began := time.Now()
+	start := time.Now()
 	name, err := c.changeTopics(f)
-	c.s.svc.Admin.TopicMade(began, name, err)
+	c.s.svc.Admin.TopicMade(start, name, err)
 	c.done(call, err)
 }
 
-// changeTopics changes all, or says which one cannot be.
-func (c *conn) changeTopics(f *wire.Frame) (name string, refused *service.Error) {
+// changeTopics creates or updates the listed topics. It stops at the first error and returns the
+// name of the topic that caused it.
+func (c *conn) changeTopics(f *wire.Frame) (name string, rejection *service.Error) {
 	var body struct {
 		Topics []json.RawMessage `json:"topicConfigList"`
 	}
@@ -35,7 +36,7 @@ func (c *conn) changeTopics(f *wire.Frame) (name string, refused *service.Error)
 		}
 	}
 	if err != nil {
-		return "", service.Refuse(service.CodeSystemError, "the topics' settings are not readable: %v", err)
+		return "", service.Refuse(service.CodeSystemError, "cannot parse topic settings: %v", err)
 	}
 	for i := range topics {
 		t := &topics[i]
@@ -47,16 +48,16 @@ func (c *conn) changeTopics(f *wire.Frame) (name string, refused *service.Error)
 		wanted := t.Attributes
 		t.Attributes = maps.Clone(old.Attributes)
 		for name, value := range wanted {
-			if refused := changeAttribute(&t.Attributes, name, value); refused != nil {
-				return t.Name, refused
+			if rejection := changeAttribute(&t.Attributes, name, value); rejection != nil {
+				return t.Name, rejection
 			}
 		}
 	}
 	ctx, cancel := c.changeContext(f)
 	defer cancel()
 	for _, t := range topics {
-		if refused := c.s.svc.Admin.PutTopic(ctx, t); refused != nil {
-			return t.Name, refused
+		if rejection := c.s.svc.Admin.PutTopic(ctx, t); rejection != nil {
+			return t.Name, rejection
 		}
 	}
 	return "", nil

@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// allTopicConfig: GET_ALL_TOPIC_CONFIG. Answers 0 with body TopicConfigAndMappingSerializeWrapper, all topics in one
-// page.
+// allTopicConfig handles GET_ALL_TOPIC_CONFIG. The response body is a
+// TopicConfigAndMappingSerializeWrapper with all topics on one page.
 func allTopicConfig(c *conn, call *rpc.Call, _ *wire.Frame) {
 	table := map[string]catalog.Topic{}
 	for _, t := range c.s.svc.Admin.Topics() {

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// settingsHere are settings of RocketMQ's brokers with the one that does the same here.
-var settingsHere = map[string]string{
+// equivalentSettings maps RocketMQ broker settings to the corresponding Contrail settings.
+var equivalentSettings = map[string]string{
 	"messageDelayLevel": "timers.delayLevels", "maxMessageSize": "log.maxMessageBytes",
 	"fileReservedTime": "log.keepFor", "transactionTimeOut": "transactions.timeout",
 	"transactionCheckInterval": "transactions.checkInterval", "transactionCheckMax": "transactions.checksMax",
@@ -24,27 +24,28 @@ var settingsHere = map[string]string{
 	"popFromRetryProbabilityForPriority": "priorities.retriesFirst",
 }
 
-// SettingHere names the setting that does here what one of RocketMQ's brokers does there; "": there is none.
-func SettingHere(theirs string) string { return settingsHere[theirs] }
+// EquivalentSetting returns the Contrail setting that corresponds to a RocketMQ broker setting, or
+// "" if there is none.
+func SettingHere(name string) string { return equivalentSettings[name] }
 
-// updateBrokerConfig: UPDATE_BROKER_CONFIG. Body key=value lines. Answers 1 always: no setting changes while a node
-// runs. The text names the place of each in the configuration file.
+// updateBrokerConfig handles UPDATE_BROKER_CONFIG, whose body has key=value lines. It always fails, because
+// settings cannot change while a node is running. The error names the Contrail setting for each key.
 func updateBrokerConfig(c *conn, call *rpc.Call, f *wire.Frame) {
-	var places []string
+	var hints []string
 	for line := range strings.Lines(string(f.Body)) {
 		name, _, ok := strings.Cut(strings.TrimSpace(line), "=")
 		name = strings.TrimSpace(name)
 		if !ok || name == "" || name[0] == '#' {
 			continue
 		}
-		place := SettingHere(name)
-		if place == "" {
-			place = "no such setting"
+		setting := SettingHere(name)
+		if setting == "" {
+			setting = "not supported"
 		}
-		places = append(places, name+" is "+place)
+		hints = append(hints, name+" is "+setting)
 	}
-	slices.Sort(places)
-	c.refuse(call, service.Refuse(service.CodeSystemError,
-		"settings are in the node's configuration file and change with its next start: %.2000s",
-		strings.Join(places, "; ")))
+	slices.Sort(hints)
+	c.reject(call, service.Refuse(service.CodeSystemError,
+		"settings cannot be changed at run time; edit the node's configuration file and restart it: %.2000s",
+		strings.Join(hints, "; ")))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// brokerConfig: GET_BROKER_CONFIG. Answers 0 with body "key=value\n" lines under RocketMQ's names: what tools ask for,
-// and no path of this machine.
+// brokerConfig handles GET_BROKER_CONFIG. The response body has key=value lines with RocketMQ's
+// setting names. It includes the settings that tools read, and deliberately no file system paths.
 func brokerConfig(c *conn, call *rpc.Call, _ *wire.Frame) {
 	n := c.s.svc.Inspect.Node()
 	flush := "SYNC_FLUSH"
@@ -35,7 +35,7 @@ func brokerConfig(c *conn, call *rpc.Call, _ *wire.Frame) {
 	call.OK([]byte(body), rpc.Field{Name: "version", Value: "{\"counter\":0,\"stateVersion\":0,\"timestamp\":0}"})
 }
 
-// levels has the form of messageDelayLevel: 1s 5s 1m 2h.
+// levels formats delay levels like RocketMQ's messageDelayLevel setting: "1s 5s 1m 2h".
 func levels(all []time.Duration) string {
 	words := make([]string, len(all))
 	for i, d := range all {

@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// runtimeInfo: GET_BROKER_RUNTIME_INFO. Answers 0 with body KVTable {"table":{…}}. Apache's tools fail on a numeric key
-// that is missing, so every key of rocketmq.md 9.3 is there; what does not exist here (send queues, page cache locks)
-// is 0.
+// runtimeInfo handles GET_BROKER_RUNTIME_INFO. The response body is a KVTable. RocketMQ's tools
+// fail if a numeric key is missing, so keys with no Contrail equivalent, such as thread pool queue
+// sizes, are reported as 0.
 func runtimeInfo(c *conn, call *rpc.Call, _ *wire.Frame) {
 	n := c.s.svc.Inspect.Node()
 	t := map[string]string{}
@@ -62,8 +62,8 @@ func (c *conn) runtimeNode(t map[string]string, n *inspect.Node) {
 	t["earliestMessageTimeStamp"] = strconv.FormatInt(c.s.svc.Inspect.EarliestMessage(), 10)
 }
 
-// gib has a blank before its unit: rocketmq-exporter reads number and unit apart, and drops all metrics of the broker
-// without it.
+// gib formats a byte count in GiB. The space before the unit is required: rocketmq-exporter splits
+// on it, and drops all of the broker's metrics if it is missing.
 func gib(n int64) string { return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30)) }
 
 func (c *conn) runtimeRates(t map[string]string, n *inspect.Node) {
@@ -101,7 +101,8 @@ func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
 func millis(d time.Duration) string { return strconv.FormatFloat(float64(d)/1e6, 'f', 2, 64) }
 
-// distribution has the form of StoreStatsService.getPutMessageDistributeTimeStringInfo.
+// distribution formats a latency histogram like RocketMQ's
+// StoreStatsService.getPutMessageDistributeTimeStringInfo.
 func distribution(times *stats.Times) string {
 	parts := make([]string, len(putBuckets))
 	for i, b := range putBuckets {
@@ -125,7 +126,7 @@ var putBuckets = [...]struct {
 	{"10s~", 10 * time.Second, 0},
 }
 
-// rates prints per-second rates of 10 s, 60 s and 600 s.
+// rates formats the per-second rates over the last 10, 60 and 600 seconds.
 func rates(r [3]float64) string { return fmt.Sprintf("%.2f %.2f %.2f", r[0], r[1], r[2]) }
 
 func portOf(hostPort string) string {

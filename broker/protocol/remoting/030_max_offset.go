@@ -6,19 +6,18 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// maxOffset: GET_MAX_OFFSET. Header: topic*, queueId*. Answers 0 with offset, the next one that the queue will give;
-// 17, 29.
+// maxOffset handles GET_MAX_OFFSET, which returns the offset that the queue's next message will get.
 func maxOffset(c *conn, call *rpc.Call, f *wire.Frame) {
-	c.queueNumber(call, f, "offset", c.s.svc.Offsets.Max)
+	c.respondQueueInt(call, f, "offset", c.s.svc.Offsets.Max)
 }
 
-func (c *conn) queueNumber(call *rpc.Call, f *wire.Frame, name string, of func(string, int32) (int64, *service.Error)) {
+func (c *conn) respondQueueInt(call *rpc.Call, f *wire.Frame, name string, lookup func(string, int32) (int64, *service.Error)) {
 	a := args{f: f}
 	queueID := a.int32("queueId", -1)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
-	n, err := of(f.String("topic"), queueID)
-	c.number(call, name, n, err)
+	n, err := lookup(f.String("topic"), queueID)
+	c.respondInt(call, name, n, err)
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// minOffset: GET_MIN_OFFSET. Header: topic*, queueId*. Answers 0 with offset, the first one kept; 17, 29.
+// minOffset handles GET_MIN_OFFSET, which returns the offset of the oldest message that the queue retains.
 func minOffset(c *conn, call *rpc.Call, f *wire.Frame) {
-	c.queueNumber(call, f, "offset", c.s.svc.Offsets.Min)
+	c.respondQueueInt(call, f, "offset", c.s.svc.Offsets.Min)
 }

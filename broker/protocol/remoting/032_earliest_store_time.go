@@ -5,8 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// earliestStoreTime: GET_EARLIEST_MSG_STORETIME. Header: topic*, queueId*. Answers 0 with timestamp (ms; -1: no
-// message); 17, 29.
+// earliestStoreTime handles GET_EARLIEST_MSG_STORETIME, which returns the store time of the queue's
+// oldest message in milliseconds, or -1 if the queue is empty.
 func earliestStoreTime(c *conn, call *rpc.Call, f *wire.Frame) {
-	c.queueNumber(call, f, "timestamp", c.s.svc.Offsets.EarliestStoreTime)
+	c.respondQueueInt(call, f, "timestamp", c.s.svc.Offsets.EarliestStoreTime)
 }

@@ -6,21 +6,22 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// viewMessage: VIEW_MESSAGE_BY_ID. Header: topic, offset* (physical; the address in an offset message id is never
-// dialled). Answers 0 with the stored message; 1 when there is none.
+// viewMessage handles VIEW_MESSAGE_BY_ID, which returns the stored message at a physical log
+// offset, or SYSTEM_ERROR if there is none. The broker never connects to the address that is
+// embedded in an offset message ID.
 func viewMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	position := a.int("offset", -1)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	body, err := c.s.svc.ViewByPosition(f.String("topic"), position)
-	if may := c.topicRight(reads); err == nil && may != nil {
+	if may := c.topicChecker(reads); err == nil && may != nil {
 		err = may(message.View(body).Destination())
 	}
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	call.OK(body)

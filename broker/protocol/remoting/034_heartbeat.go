@@ -11,62 +11,64 @@ import (
 )
 
 const (
-	broadcasting = "BROADCASTING"
-	heartbeatMax = 1 << 20 // bytes
-	consumersMax = 1000    // groups of one heartbeat: each may have to be made
+	broadcasting      = "BROADCASTING"
+	maxHeartbeatBytes = 1 << 20 // bytes
+	// maxHeartbeatGroups limits the consumer groups in one heartbeat, because each may have to be created.
+	maxHeartbeatGroups = 1000
 )
 
-// heartbeat: HEART_BEAT. Body: HeartbeatData. Registers the connection in its producer and consumer groups; a new
-// consumer group is made, with its retry topic, where that is allowed and by the leader. Answers 0 with IS_SUB_CHANGE;
-// 1, 26. Fingerprint-only heartbeats (version 2) are not offered, so clients send whole ones.
+// heartbeat handles HEART_BEAT, whose body is a HeartbeatData. It registers the connection in its
+// producer and consumer groups. The leader also creates missing consumer groups and their retry
+// topics, if auto-creation is enabled. The broker does not advertise version 2 heartbeats, which
+// carry only a fingerprint, so clients always send full ones.
 func heartbeat(c *conn, call *rpc.Call, f *wire.Frame) {
 	var hb group.Heartbeat
-	c.beats()
-	if n := len(f.Body); n > heartbeatMax {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "heartbeat of %d bytes, the limit is %d", n,
-			heartbeatMax))
+	c.markHeartbeat()
+	if n := len(f.Body); n > maxHeartbeatBytes {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "heartbeat of %d bytes exceeds the limit of %d", n,
+			maxHeartbeatBytes))
 		return
 	}
 	if err := wire.Unmarshal(f.Body, &hb); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "heartbeat not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse heartbeat: %v", err))
 		return
 	}
-	if n := len(hb.ClientID); n == 0 || n > clientIDMax {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "clientID of %d bytes: from 1 to %d are possible", n,
-			clientIDMax))
+	if n := len(hb.ClientID); n == 0 || n > maxClientIDBytes {
+		c.reject(call, service.Refuse(service.CodeSystemError, "clientID has %d bytes: must have 1 to %d", n,
+			maxClientIDBytes))
 		return
 	}
-	if n := len(hb.Consumers); n > consumersMax {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter,
-			"heartbeat with %d consumer groups, the limit is %d", n, consumersMax))
+	if n := len(hb.Consumers); n > maxHeartbeatGroups {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+			"heartbeat with %d consumer groups exceeds the limit of %d", n, maxHeartbeatGroups))
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), changePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 	defer cancel()
 	for i := range hb.Consumers {
-		if err := c.consumerGroup(ctx, &hb.Consumers[i]); err != nil && !err.NotLed() {
-			c.refuse(call, err)
+		if err := c.ensureConsumerGroup(ctx, &hb.Consumers[i]); err != nil && !err.NotLed() {
+			c.reject(call, err)
 			return
 		}
 	}
 	for i := range hb.Consumers {
 		c.resume(hb.Consumers[i].Group, hb.ClientID)
 	}
-	changed, tell := c.s.clients.Beat(time.Now().UnixMilli(), c, c.identify(hb.ClientID), &hb)
+	changed, notifyOthers := c.s.clients.Beat(time.Now().UnixMilli(), c, c.identify(hb.ClientID), &hb)
 	value := "false"
 	if changed {
 		value = "true"
 	}
 	call.OK(nil, rpc.Field{Name: "IS_SUPPORT_HEART_BEAT_V2", Value: "false"},
 		rpc.Field{Name: "IS_SUB_CHANGE", Value: value})
-	c.beats()
-	tell()
+	c.markHeartbeat()
+	notifyOthers()
 }
 
-// consumerGroup makes what a group needs before its first member is in. A member that does not lead makes nothing:
-// consumers send their heartbeats to all members, and so to the leader.
-func (c *conn) consumerGroup(ctx context.Context, d *group.ConsumerData) *service.Error {
-	if !c.s.leads() {
+// ensureConsumerGroup creates the group and its retry topic if they do not exist. It does nothing
+// on a follower: consumers send heartbeats to all replicas, so the leader gets one too.
+func (c *conn) ensureConsumerGroup(ctx context.Context, d *group.ConsumerData) *service.Error {
+	if !c.s.isLeader() {
 		return nil
 	}
 	g, err := c.s.svc.Admin.EnsureGroup(ctx, d.Group)

@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// unregister: UNREGISTER_CLIENT. Header: clientID*, producerGroup, consumerGroup. Takes the connection out of the
-// groups and tells the others. Answers 0.
+// unregister handles UNREGISTER_CLIENT. It removes the connection from the named producer and
+// consumer groups and notifies the remaining consumers.
 func unregister(c *conn, call *rpc.Call, f *wire.Frame) {
 	c.s.clients.Unregister(time.Now().UnixMilli(), c, f.String("clientID"), f.String("producerGroup"),
 		f.String("consumerGroup"))

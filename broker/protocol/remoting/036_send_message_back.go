@@ -11,24 +11,27 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// sendMessageBack: CONSUMER_SEND_MSG_BACK. Header (ConsumerSendMsgBackRequestHeader): offset* physical offset of the
-// message, group*, delayLevel* 0 lets the broker choose, below 0 is to the dead letters, originMsgId, originTopic,
-// unitMode, maxReconsumeTimes. Answers 0 when the copy is stored, also when it was before or the group keeps no
-// retries; 1 when there is no message at the offset; 26 when there is no such group. The Go client gets no error
-// responses: see newCall.
+// sendMessageBack handles CONSUMER_SEND_MSG_BACK, with which a consumer asks for a failed message
+// to be retried. The offset field is the message's physical offset. A delayLevel of 0 lets the
+// broker choose the delay, and a negative one dead-letters the message.
+//
+// The request succeeds once the retry copy is stored. It also succeeds if the copy already exists
+// or the group has retries disabled. It fails with SYSTEM_ERROR if there is no message at the
+// offset, and with SUBSCRIPTION_GROUP_NOT_EXIST for an unknown group. Error responses are withheld
+// from the Go client; see newCall.
 func sendMessageBack(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	b := service.Back{
 		Group: f.String("group"), Position: a.int("offset", -1), DelayLevel: a.int32("delayLevel", 0),
 		MaxReconsumeTimes: a.int32("maxReconsumeTimes", -1),
-		ReceivedMicros:    c.now(), May: c.topicRight(access.Sub),
+		ReceivedMicros:    c.now(), May: c.topicChecker(access.Sub),
 	}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
-	l := c.later(call, f, "", b.Group)
-	c.s.svc.SendBack(l.who, &b, l.done)
+	l := c.deferCall(call, f, "", b.Group)
+	c.s.svc.SendBack(l.origin, &b, l.done)
 }
 
 const (
@@ -39,16 +42,16 @@ const (
 	sendBackWarnInterval = 10 * time.Second // per response code
 )
 
-// newCall returns the Call for responding to f. Every path that can reject a send-back must use it. It may be called
-// from any goroutine.
+// newCall returns the Call for responding to f. Every path that can reject a send-back must use it.
+// It may be called from any goroutine.
 //
-// The Go client takes any response to a send-back for success and commits past the message
-// (pushConsumer.sendMessageBack in rocketmq-client-go 2.1.2), so an error response would lose the retry. If it gets no
-// response within 3 s, it keeps the message, does not commit past it, and consumes it again 5 s later. Errors are
-// therefore withheld from that client. This includes permanent errors, such as a message that retention has deleted:
-// the client then holds the only copy.
+// The Go client treats any response to a send-back as success and commits past the message
+// (pushConsumer.sendMessageBack in rocketmq-client-go 2.1.2), so an error response would lose the retry. If
+// it gets no response within 3 s, it keeps the message, does not commit past it, and consumes it again 5 s
+// later. Errors are therefore withheld from that client. This includes permanent errors, such as a message
+// that retention has deleted: the client then holds the only copy.
 //
-// A relayed request always gets a response. The member that the client is connected to withholds it.
+// A relayed request always gets a response; the replica that the client is connected to withholds it.
 func (c *conn) newCall(f *wire.Frame) rpc.Call {
 	call := c.rpc.Call(f)
 	if f.Code != wire.SendMessageBack || f.Version != goClientVersion || f.LanguageName() != "GO" ||

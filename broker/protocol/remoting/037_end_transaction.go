@@ -12,49 +12,53 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// endTransaction: END_TRANSACTION. Header (EndTransactionRequestHeader): producerGroup*, tranStateTableOffset* the half
-// message's offset in its queue, commitLogOffset* its position, commitOrRollback* 8 commit, 12 rollback, 0 not known
-// yet, fromTransactionCheck, msgId, transactionId, bname. Clients send it one-way. Answers 0 also when the same was
-// decided before; 1 when there is no such half message or it is another group's; 604 when it was decided otherwise, or
-// later than the producer's own time before the first check.
+// endTransaction handles END_TRANSACTION, which clients send one-way. tranStateTableOffset is the
+// half message's queue offset and commitLogOffset is its log position. commitOrRollback is 8 to
+// commit, 12 to roll back, or 0 if the outcome is not known yet.
+//
+// Repeating a decision succeeds. The request fails with SYSTEM_ERROR if the half message does not
+// exist or belongs to another group. It fails with ILLEGAL_OPERATION if it contradicts an earlier
+// decision, or if it arrives after the check immunity time that the producer set.
 func endTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	e := service.EndTxn{
-		Client: c.who, Group: f.String("producerGroup"), Offset: a.int("tranStateTableOffset", -1),
+		Client: c.origin, Group: f.String("producerGroup"), Offset: a.int("tranStateTableOffset", -1),
 		Position:  a.int("commitLogOffset", -1),
 		Decision:  a.int32("commitOrRollback", -1),
-		FromCheck: f.String("fromTransactionCheck") == "true", May: c.topicRight(access.Pub),
+		FromCheck: f.String("fromTransactionCheck") == "true", May: c.topicChecker(access.Pub),
 	}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	c.s.clients.Transacts(c, e.Group)
-	k, who := *call, c.who
+	k, origin := *call, c.origin
 	c.rpc.Owe(1)
 	c.s.svc.Transactions.End(&e, func(err *service.Error) {
 		if err == nil {
 			k.OK(nil)
 		} else {
 			fail(&k, err)
-			c.refused(who, int(k.Code), "", e.Group, err)
+			c.recordRejection(origin, int(k.Code), "", e.Group, err)
 		}
 		c.rpc.Owe(-1)
 	})
 }
 
-// Producer implements service.Asker. A sender that is connected to another member is asked through that one.
+// Producer implements service.Asker. It finds a producer that can respond to a transaction check.
+// If the original sender is connected to another replica, the check is routed through that replica.
 func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Check), sent, ok bool) {
 	if _, here := s.clients.Called(of.ClientID); !here && of.ClientID != "" {
-		if to, there := s.farClient(of.ClientID); there {
-			return of.ClientID, func(k *service.Check) { s.checkFar(to, k) }, true, true
+		if to, there := s.findRemote(of.ClientID); there {
+			return of.ClientID, func(k *service.Check) { s.checkRemote(to, k) }, true, true
 		}
 	}
 	m, sent, ok := s.clients.Answerer(time.Now().UnixMilli(), of)
 	if !ok {
 		return "", nil, false, false
 	}
-	to, ok := m.Conn.(service.Checker) // a client of this front, or of another one
+	// The connection may be a remoting or a gRPC client.
+	to, ok := m.Conn.(service.Checker)
 	if !ok {
 		return "", nil, false, false
 	}
@@ -64,12 +68,12 @@ func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Che
 	}, sent, true
 }
 
-// Check sends CHECK_TRANSACTION_STATE (39), one-way. Header (CheckTransactionStateRequestHeader): tranStateTableOffset,
-// commitLogOffset, msgId and transactionId (the UNIQ_KEY), offsetMsgId; body: the message in its real topic. The
-// producer answers with 37.
+// Check sends a one-way CHECK_TRANSACTION_STATE request to the producer, which replies with
+// END_TRANSACTION. The body is the half message with its real topic restored.
 func (c *conn) Check(k *service.Check) {
-	if !c.mayHearOf(message.View(k.Message).Topic()) {
-		return // another member of the group is asked next time
+	if !c.mayReceiveCheck(message.View(k.Message).Topic()) {
+		// The next check goes to another producer of the group.
+		return
 	}
 	c.rpc.Reply(func(dst []byte) []byte {
 		w := wire.Oneway(dst, pushedOpaque, wire.CheckTransaction)
@@ -90,13 +94,15 @@ func checkFields(k *service.Check) []rpc.Field {
 	}
 }
 
-// checkFar asks through another member. That one answers only when it does not have the client any more: then others
-// are asked next time.
-func (s *Server) checkFar(to far, k *service.Check) {
-	to.ask(wire.CheckTransaction, checkFields(k), k.Message, clientMax, func(r *reply, err *service.Error) {
-		late := r != nil && r.code == service.CodeConsumeTimeout || err != nil && err.Code == service.CodeConsumeTimeout
-		if !late {
-			s.far.drop(to)
+// checkRemote sends a transaction check through the replica that the producer is connected to.
+// Producers do not respond to checks directly, so a timeout is the normal outcome. Any other
+// outcome means that the client is no longer reachable there; it is then forgotten, and the next
+// check goes to another producer.
+func (s *Server) checkRemote(to remoteClient, k *service.Check) {
+	to.request(wire.CheckTransaction, checkFields(k), k.Message, clientTimeout, func(r *reply, err *service.Error) {
+		timedOut := r != nil && r.code == service.CodeConsumeTimeout || err != nil && err.Code == service.CodeConsumeTimeout
+		if !timedOut {
+			s.remote.drop(to)
 		}
 	})
 }

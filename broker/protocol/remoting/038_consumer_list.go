@@ -5,13 +5,13 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// consumerList: GET_CONSUMER_LIST_BY_GROUP. Header: consumerGroup*. Answers 0 with body {"consumerIdList":[…]}, sorted,
-// so that all members allocate alike; 1 when nobody is there, and to a client that is to give its queues up
-// (resume.go).
+// consumerList handles GET_CONSUMER_LIST_BY_GROUP. The client IDs are sorted so that all consumers
+// compute the same queue assignment. The request fails if the group has no consumers, or if this
+// client is being forced to release its queues (see resume.go).
 func consumerList(c *conn, call *rpc.Call, f *wire.Frame) {
 	name := f.String("consumerGroup")
 	ids := c.s.clients.ConsumerIDs(name)
-	if len(ids) == 0 || c.givesUp(name) {
+	if len(ids) == 0 || c.withholdsList(name) {
 		call.Fail(1, "no consumer for this group, %s", name)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/locks"
 )
 
-// lockRequest is the body of codes 41 and 42.
+// lockRequest is the body of LOCK_BATCH_MQ and UNLOCK_BATCH_MQ.
 type lockRequest struct {
 	Group    string        `json:"consumerGroup"`
 	ClientID string        `json:"clientId"`
@@ -18,45 +18,45 @@ type lockRequest struct {
 }
 
 const (
-	lockQueuesMax = 10_000
-	lockNameMax   = 255 // bytes of each name, which a lock keeps
-	lockPatience  = 3 * time.Second
+	maxLockQueues = 10_000
+	maxNameBytes  = 255 // bytes per name; names are stored with the lock
+	lockTimeout   = 3 * time.Second
 )
 
 func (c *conn) lockRequest(call *rpc.Call, f *wire.Frame) (r lockRequest, ok bool) {
 	if err := wire.Unmarshal(f.Body, &r); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "lock request not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse lock request: %v", err))
 		return r, false
 	}
-	if len(r.Queues) > lockQueuesMax {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "%d queues in one request, the limit is %d",
-			len(r.Queues), lockQueuesMax))
+	if len(r.Queues) > maxLockQueues {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "lock request with %d queues exceeds the limit of %d",
+			len(r.Queues), maxLockQueues))
 		return r, false
 	}
 	longest := max(len(r.Group), len(r.ClientID))
 	for _, q := range r.Queues {
 		longest = max(longest, len(q.Topic), len(q.Broker))
 	}
-	if longest > lockNameMax {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter,
-			"a name of %d bytes in a lock request, the limit is %d", longest, lockNameMax))
+	if longest > maxNameBytes {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+			"name of %d bytes in a lock request exceeds the limit of %d", longest, maxNameBytes))
 		return r, false
 	}
 	return r, true
 }
 
-// lockBatch: LOCK_BATCH_MQ. Body: lockRequest. The client holds a queue for 60 s. Answers 0 with body
-// {"lockOKMQSet":[…]}: the queues that it holds now.
+// lockBatch handles LOCK_BATCH_MQ, which locks queues for a client for 60 seconds. The response
+// lists the requested queues that the client now holds.
 func lockBatch(c *conn, call *rpc.Call, f *wire.Frame) {
 	r, ok := c.lockRequest(call, f)
 	if !ok {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lockPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), lockTimeout)
 	defer cancel()
 	held, err := c.s.svc.LockQueues(ctx, r.Group, r.ClientID, r.Queues)
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	call.JSON(map[string]any{"lockOKMQSet": held})

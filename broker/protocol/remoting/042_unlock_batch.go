@@ -7,13 +7,13 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// unlockBatch: UNLOCK_BATCH_MQ, usually one-way. Body: lockRequest. Answers 0.
+// unlockBatch handles UNLOCK_BATCH_MQ, which releases queue locks. Clients usually send it one-way.
 func unlockBatch(c *conn, call *rpc.Call, f *wire.Frame) {
 	r, ok := c.lockRequest(call, f)
 	if !ok {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lockPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), lockTimeout)
 	defer cancel()
 	c.done(call, c.s.svc.UnlockQueues(ctx, r.Group, r.ClientID, r.Queues))
 }

@@ -6,9 +6,10 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// checkClientConfig: CHECK_CLIENT_CONFIG, asked at start for subscriptions that are no tags. Body: {clientId, group,
-// subscriptionData}. Answers 0; 1 for an expression type that is neither TAG nor SQL92; 23 for a wrong expression, with
-// its place.
+// checkClientConfig handles CHECK_CLIENT_CONFIG, which consumers send at startup to validate
+// subscriptions that do not filter by tag. It fails with SYSTEM_ERROR if the expression type is
+// neither TAG nor SQL92, and with SUBSCRIPTION_PARSE_FAILED and the position of the error if the
+// expression is invalid.
 func checkClientConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 	var r struct {
 		Subscription struct {
@@ -17,7 +18,7 @@ func checkClientConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 		} `json:"subscriptionData"`
 	}
 	if err := wire.Unmarshal(f.Body, &r); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "request not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse request: %v", err))
 		return
 	}
 	c.done(call, c.s.svc.CheckSubscription(r.Subscription.Type, r.Subscription.Expression))

@@ -8,20 +8,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// popMessage: POP_MESSAGE (3442 in the binary form). Header (PopMessageRequestHeader): consumerGroup*, topic*, queueId*
-// (-1: any), maxMsgNums* (at most 32), invisibleTime* ms, pollTime* ms, bornTime* ms by the client's clock, initMode*
-// (0 from the first message, 1 from the last), expType, exp, order, attemptId. Answers 0 with messages in their stored
-// form, those of the retry topic with their own topic and POP_CK; 209 too many wait; 210 nothing came in time; each
-// with popTime, invisibleTime, reviveQid, restNum and, where messages are, startOffsetInfo, msgOffsetInfo,
-// orderCountInfo; 1, 2, 14, 16, 17, 23, 26, 29.
+// popMessage handles POP_MESSAGE (truncated to 3442 in binary headers), which leases up to 32
+// messages to the consumer for invisibleTime milliseconds. A queueId of -1 means any queue.
+// initMode is 0 to start a new group at the first message, or 1 to start at the end. bornTime is by
+// the client's clock.
+//
+// On success, the body holds the messages in their stored format. Messages from the retry topic
+// carry their original topic and a POP_CK property. The code is POLLING_TIMEOUT if no message
+// arrived within pollTime milliseconds, and POLLING_FULL if too many pops are already waiting.
 func popMessage(c *conn, call *rpc.Call, f *wire.Frame) {
-	req := &pop.Request{Client: c.who, ReceivedMicros: c.now()}
+	req := &pop.Request{Client: c.origin, ReceivedMicros: c.now()}
 	if err := c.parsePop(req, f); err != nil {
-		c.refuseOf(call, req.Topic, req.Group, err)
+		c.rejectFor(call, req.Topic, req.Group, err)
 		return
 	}
-	l := c.later(call, f, req.Topic, req.Group)
-	c.s.svc.Pop.Receive(req, func(r *pop.Result) { l.popped(r) })
+	l := c.deferCall(call, f, req.Topic, req.Group)
+	c.s.svc.Pop.Receive(req, func(r *pop.Result) { l.respondPop(r) })
 }
 
 func (c *conn) parsePop(req *pop.Request, f *wire.Frame) *service.Error {
@@ -60,16 +62,16 @@ func (c *conn) parsePop(req *pop.Request, f *wire.Frame) *service.Error {
 	if err != nil {
 		return service.Refuse(service.CodeSystemError, "%v", err)
 	}
-	if n := len(req.Attempt); n > attemptMax {
-		return service.Refuse(service.CodeInvalidParameter, "attemptId of %d bytes, the limit is %d", n, attemptMax)
+	if n := len(req.Attempt); n > maxAttemptIDBytes {
+		return service.Refuse(service.CodeInvalidParameter, "attemptId of %d bytes exceeds the limit of %d", n, maxAttemptIDBytes)
 	}
 	return nil
 }
 
-const attemptMax = 255
+const maxAttemptIDBytes = 255
 
-// popped answers.
-func (l *later) popped(r *pop.Result) {
+// respondPop writes the response to a pop and releases r.
+func (l *deferredCall) respondPop(r *pop.Result) {
 	if r.Refused != nil {
 		l.fail(r.Refused)
 		return
@@ -96,5 +98,5 @@ func (l *later) popped(r *pop.Result) {
 	}
 	l.c.rpc.Answered(l.call.Code, int32(r.Code), l.call.Took(), r.WaitedMicros > 0)
 	r.Release()
-	l.owe(-1)
+	l.addPending(-1)
 }

@@ -9,17 +9,23 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// ackMessage: ACK_MESSAGE (3443 in the binary form). Header (AckMessageRequestHeader): consumerGroup*, topic* (the
-// retry topic of a message that came from there), queueId*, extraInfo* the message's handle, offset*. Answers 0 when it
-// is recorded, also when it was before or the message's time was over and it is somewhere else; 13 when the handle is
-// none that was given; 208 when nothing was popped at the offset; 17.
+// ackMessage handles ACK_MESSAGE (truncated to 3443 in binary headers). The extraInfo field is the
+// handle from the pop. For a retried message, topic is the retry topic.
+//
+// The ack goes to pop.Service.Ack (broker/service/pop), which batches the acks of each queue into one raft
+// proposal. The response is written only after that entry is committed and applied. With the default
+// log.ack setting, the ack is then durable: it has been fsynced on a majority of the replicas.
+//
+// The request also succeeds if the message was already acknowledged, or if its lease expired and it
+// has moved to the retry topic. It fails with MESSAGE_ILLEGAL for an invalid handle, and with
+// NO_MESSAGE if nothing was popped at the offset.
 func ackMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 	r, err := c.parseAck(f)
 	if err != nil {
-		c.refuseOf(call, r.Topic, r.Group, err)
+		c.rejectFor(call, r.Topic, r.Group, err)
 		return
 	}
-	l := c.later(call, f, r.Topic, r.Group)
+	l := c.deferCall(call, f, r.Topic, r.Group)
 	r.Flush = c.flushAcks
 	c.s.svc.Pop.Ack(&r, func(err *service.Error) {
 		if err != nil {
@@ -30,20 +36,20 @@ func ackMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 	})
 }
 
-// acked is acks that are recorded and not answered yet: what one record of the log has of a connection is answered with
-// one write.
-type acked struct {
+// committedAcks collects a connection's acks that are committed but have no response yet, so that
+// all acks in one log entry are answered with a single write.
+type committedAcks struct {
 	mu    sync.Mutex
-	calls []*later
+	calls []*deferredCall
 }
 
-func (a *acked) add(l *later) {
+func (a *committedAcks) add(l *deferredCall) {
 	a.mu.Lock()
 	a.calls = append(a.calls, l)
 	a.mu.Unlock()
 }
 
-// flushAcks answers what was recorded.
+// flushAcks writes the responses to the connection's committed acks.
 func (c *conn) flushAcks() {
 	c.acked.mu.Lock()
 	calls := c.acked.calls
@@ -63,24 +69,24 @@ func (c *conn) flushAcks() {
 	})
 	for _, l := range calls {
 		c.rpc.Answered(l.call.Code, service.CodeSuccess, l.call.Took(), false)
-		l.owe(-1)
+		l.addPending(-1)
 	}
 }
 
-func (c *conn) parseAck(f *wire.Frame) (r pop.AckRequest, refused *service.Error) {
+func (c *conn) parseAck(f *wire.Frame) (r pop.AckRequest, rejection *service.Error) {
 	a := args{f: f}
 	r = pop.AckRequest{
-		Client: c.who, Group: c.name(f.Get("consumerGroup")), Topic: c.name(f.Get("topic")),
+		Client: c.origin, Group: c.name(f.Get("consumerGroup")), Topic: c.name(f.Get("topic")),
 		QueueID: a.int32("queueId", -1), Offset: a.int("offset", -1),
 		Handle: f.String("extraInfo"),
 	}
-	for _, name := range ackFieldsNeeded {
+	for _, name := range requiredAckFields {
 		if f.Get(name) == nil {
-			return r, service.Refuse(service.CodeSystemError, "the field %s is missing", name)
+			return r, service.Refuse(service.CodeSystemError, "missing required field %s", name)
 		}
 	}
-	return r, a.refusal()
+	return r, a.parseError()
 }
 
-// ackFieldsNeeded are those without which nobody knows what is acknowledged.
-var ackFieldsNeeded = []string{"consumerGroup", "topic", "queueId", "extraInfo", "offset"}
+// requiredAckFields are the header fields that identify the acknowledged message.
+var requiredAckFields = []string{"consumerGroup", "topic", "queueId", "extraInfo", "offset"}

@@ -10,25 +10,29 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// changeInvisibleTime: CHANGE_MESSAGE_INVISIBLETIME (3445 in the binary form). Header
-// (ChangeInvisibleTimeRequestHeader): as ACK_MESSAGE, and invisibleTime* ms from now on. Answers 0 with popTime,
-// invisibleTime and reviveQid, of which the client makes the message's new handle (an ordered message keeps its old
-// one: invisibleTime is then counted from its pop); 208 also when the message is not in flight any more by this handle;
-// 13, 17, 29. Deviates: RocketMQ answers 0 and delivers such a message once more (ChangeInvisibleTimeProcessor).
+// changeInvisibleTime handles CHANGE_MESSAGE_INVISIBLETIME (truncated to 3445 in binary headers). The
+// header is that of an ack, plus invisibleTime, the new lease duration in milliseconds from now.
+//
+// The client builds a new handle from the response's popTime, invisibleTime and reviveQid. An
+// ordered message keeps its original popTime, and the returned invisibleTime counts from then.
+//
+// If the message is no longer in flight under this handle, the request fails with NO_MESSAGE.
+// RocketMQ instead reports success and delivers the message again (ChangeInvisibleTimeProcessor).
 func changeInvisibleTime(c *conn, call *rpc.Call, f *wire.Frame) {
 	r, err := c.parseAck(f)
 	a := args{f: f}
 	req := &pop.ChangeRequest{AckRequest: r, InvisibleMillis: a.int("invisibleTime", 0)}
 	if err == nil {
-		err = a.refusal()
+		err = a.parseError()
 	}
 	if err != nil {
-		c.refuseOf(call, r.Topic, r.Group, err)
+		c.rejectFor(call, r.Topic, r.Group, err)
 		return
 	}
-	l := c.later(call, f, r.Topic, r.Group)
-	// a consumer does it only with what failed; a proxy, which is no member, also to have more time
-	if _, member := c.s.clients.Member(r.Group, l.who.Identity().ClientID); member {
+	l := c.deferCall(call, f, r.Topic, r.Group)
+	// A consumer only changes the invisible time of a message that it failed to process. A proxy,
+	// which is not registered in the group, also does so to extend a lease.
+	if _, member := c.s.clients.Member(r.Group, l.origin.Identity().ClientID); member {
 		req.Ending = message.DeadFailed
 	}
 	c.s.svc.Pop.ChangeInvisible(req, func(n pop.Changed, err *service.Error) {
@@ -36,11 +40,11 @@ func changeInvisibleTime(c *conn, call *rpc.Call, f *wire.Frame) {
 			l.fail(err)
 			return
 		}
-		l.ok(nil, number("popTime", n.PopMillis), number("invisibleTime", n.InvisibleMillis),
-			number("reviveQid", int64(n.Revive)))
+		l.ok(nil, intField("popTime", n.PopMillis), intField("invisibleTime", n.InvisibleMillis),
+			intField("reviveQid", int64(n.Revive)))
 	})
 }
 
-func number(name string, n int64) rpc.Field {
+func intField(name string, n int64) rpc.Field {
 	return rpc.Field{Name: name, Value: strconv.FormatInt(n, 10)}
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// What mqadmin asks of lite topics (org.apache.rocketmq.broker.processor.LiteManagerProcessor): codes 200074 to 200079.
+// This file serves mqadmin's lite topic requests, codes 200074 to 200079
+// (org.apache.rocketmq.broker.processor.LiteManagerProcessor).
 
-const liteListMax = 10_000
+const maxLiteList = 10_000
 
-// brokerLiteInfo: GET_BROKER_LITE_INFO. No header. Answers 0 with body GetBrokerLiteInfoResponseBody.
+// brokerLiteInfo handles GET_BROKER_LITE_INFO. The response body is a
+// GetBrokerLiteInfoResponseBody.
 func brokerLiteInfo(c *conn, call *rpc.Call, _ *wire.Frame) {
 	n := c.s.svc.Lite.Counts()
 	body := struct {
@@ -44,7 +46,7 @@ func brokerLiteInfo(c *conn, call *rpc.Call, _ *wire.Frame) {
 	call.JSON(body)
 }
 
-// expirationOf is in minutes; -1: lite topics stay.
+// expirationOf returns the expiration time of t's lite topics in minutes, or -1 if they never expire.
 func expirationOf(t *catalog.Topic) int {
 	n, err := strconv.Atoi(t.Attributes[catalog.LiteExpiration])
 	if err != nil {
@@ -53,11 +55,12 @@ func expirationOf(t *catalog.Topic) int {
 	return n
 }
 
-// parentTopicInfo: GET_PARENT_TOPIC_INFO. Header: topic*. Answers 0 with body GetParentTopicInfoResponseBody; 17, 29.
+// parentTopicInfo handles GET_PARENT_TOPIC_INFO. The response body is a
+// GetParentTopicInfoResponseBody.
 func parentTopicInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 	t, err := c.s.svc.Lite.Parent(f.String("topic"))
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	table := c.s.svc.Shard().Lite()
@@ -81,12 +84,11 @@ type clientGroup struct {
 	Group  string `json:"group"`
 }
 
-// liteTopicInfo: GET_LITE_TOPIC_INFO. Header: parentTopic*, liteTopic*. Answers 0 with body
-// GetLiteTopicInfoResponseBody; 17, 29.
+// liteTopicInfo handles GET_LITE_TOPIC_INFO. The response body is a GetLiteTopicInfoResponseBody.
 func liteTopicInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 	t, err := c.s.svc.Lite.Parent(f.String("parentTopic"))
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	name := f.String("liteTopic")
@@ -109,7 +111,7 @@ func liteTopicInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 	call.JSON(body)
 }
 
-// boundGroup finds a group that subscribes to lite topics.
+// boundGroup looks up a consumer group, which must be bound to a parent topic of lite topics.
 func (c *conn) boundGroup(name string) (lite.Group, *service.Error) {
 	g, ok := c.s.svc.Admin.Group(name)
 	if !ok {
@@ -122,12 +124,12 @@ func (c *conn) boundGroup(name string) (lite.Group, *service.Error) {
 	return of, nil
 }
 
-// liteClientInfo: GET_LITE_CLIENT_INFO. Header: parentTopic*, group*, clientId*, maxCount (1000). Answers 0 with body
-// GetLiteClientInfoResponseBody; 17, 26, 29.
+// liteClientInfo handles GET_LITE_CLIENT_INFO, which lists up to maxCount (default 1000) of the
+// lite topics that a client subscribes to. The response body is a GetLiteClientInfoResponseBody.
 func liteClientInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	limit := a.int32("maxCount", 1000)
-	err := a.refusal()
+	err := a.parseError()
 	parent, group, client := f.String("parentTopic"), f.String("group"), f.String("clientId")
 	if err == nil {
 		_, err = c.s.svc.Lite.Parent(parent)
@@ -140,10 +142,10 @@ func liteClientInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 		err = service.Refuse(service.CodeInvalidParameter, "Subscription [%s]-[%s] not match.", group, parent)
 	}
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
-	names, count, seen := c.s.svc.Lite.Subscriptions(group, client, int(min(max(limit, 0), liteListMax)))
+	names, count, seen := c.s.svc.Lite.Subscriptions(group, client, int(min(max(limit, 0), maxLiteList)))
 	call.JSON(struct {
 		Parent   string   `json:"parentTopic"`
 		Group    string   `json:"group"`
@@ -169,19 +171,20 @@ func lagsOf(list []lite.Lag) []liteLag {
 	return all
 }
 
-// liteGroupInfo: GET_LITE_GROUP_INFO. Header: group*, liteTopic, topK. Answers 0 with body
-// GetLiteGroupInfoResponseBody: of one lite topic, or of all with those that lag most; 26, 29.
+// liteGroupInfo handles GET_LITE_GROUP_INFO, which returns a group's lag in one lite topic. If no
+// liteTopic is given, it returns the total lag and the topK lite topics that lag the most. The
+// response body is a GetLiteGroupInfoResponseBody.
 func liteGroupInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	top := a.int32("topK", 20)
-	err := a.refusal()
+	err := a.parseError()
 	group, name := f.String("group"), f.String("liteTopic")
 	var of lite.Group
 	if err == nil {
 		of, err = c.boundGroup(group)
 	}
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	body := struct {
@@ -195,7 +198,7 @@ func liteGroupInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 		Oldest []liteLag      `json:"lagTimestampTopK,omitempty"`
 	}{Group: group, Parent: of.Parent, Name: name, Since: -1, Total: -1}
 	if name == "" {
-		all := c.s.svc.Lite.Lags(group, of.Parent, int(min(max(top, 0), liteListMax)))
+		all := c.s.svc.Lite.Lags(group, of.Parent, int(min(max(top, 0), maxLiteList)))
 		body.Total, body.Most, body.Oldest = all.Messages, lagsOf(all.Most), lagsOf(all.Oldest)
 		if all.SinceMillis > 0 {
 			body.Since = all.SinceMillis
@@ -207,8 +210,8 @@ func liteGroupInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 	call.JSON(body)
 }
 
-// triggerLiteDispatch: TRIGGER_LITE_DISPATCH. Header: group*, clientId. The group's clients, or one of them, look again
-// for messages. Answers 0; 26, 29.
+// triggerLiteDispatch handles TRIGGER_LITE_DISPATCH, which makes the broker check again for
+// messages to deliver to the given client, or to all clients of the group.
 func triggerLiteDispatch(c *conn, call *rpc.Call, f *wire.Frame) {
 	_, err := c.boundGroup(f.String("group"))
 	if err == nil {

@@ -7,27 +7,30 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// batchLeases is how many leases one request may name.
-const batchLeases = 4096
+// maxBatchAckLeases is the maximum number of leases in one batch ack.
+const maxBatchAckLeases = 4096
 
-// batchAck: BATCH_ACK_MESSAGE (3543 in the binary form). Body (BatchAckMessageRequestBody):
-// {"brokerName":…,"acks":[{"c":group,"t":topic, "r":type,"so":start,"q":queue,"rq":revive queue,"pt":pop
-// time,"it":invisible time,"b":Base64 of bits, bit n is the message at start+n}]}. Answers 0 when all that can be is
-// acknowledged; 208 and 13 when nothing can be. Deviates: RocketMQ answers 0 also then.
+// batchAck handles BATCH_ACK_MESSAGE (truncated to 3543 in binary headers). The body is a
+// BatchAckMessageRequestBody. Each element (pop.BatchAck) identifies a lease and has a Base64
+// bitmap in which bit n acknowledges the message at the start offset plus n.
+//
+// As in ackMessage, the response is written once the acks are committed. Invalid acks are skipped.
+// If all are invalid, the request fails with NO_MESSAGE or MESSAGE_ILLEGAL, whereas RocketMQ
+// reports success.
 func batchAck(c *conn, call *rpc.Call, f *wire.Frame) {
 	var body struct {
 		Broker string         `json:"brokerName"`
 		Acks   []pop.BatchAck `json:"acks"`
 	}
 	if err := wire.Unmarshal(f.Body, &body); err != nil && len(f.Body) > 0 {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "batch ack not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse batch ack: %v", err))
 		return
 	}
-	if n := len(body.Acks); n > batchLeases {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "a batch ack of %d leases, the limit is %d", n,
-			batchLeases))
+	if n := len(body.Acks); n > maxBatchAckLeases {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "batch ack of %d leases exceeds the limit of %d", n,
+			maxBatchAckLeases))
 		return
 	}
-	l := c.later(call, f, "", "")
-	c.s.svc.Pop.BatchAck(l.who, body.Acks, l.done)
+	l := c.deferCall(call, f, "", "")
+	c.s.svc.Pop.BatchAck(l.origin, body.Acks, l.done)
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// updateGroup: UPDATE_AND_CREATE_SUBSCRIPTIONGROUP. Body: SubscriptionGroupConfig; what it does not say is RocketMQ's
-// default, but for its attributes: "+k" sets one, "-k" removes it, the others stay. Answers 0; 1, 29.
+// updateGroup handles UPDATE_AND_CREATE_SUBSCRIPTIONGROUP. The body is a SubscriptionGroupConfig,
+// and omitted settings get RocketMQ's defaults. Attributes are merged instead: "+k" sets one, "-k"
+// removes one, and the others are unchanged.
 func updateGroup(c *conn, call *rpc.Call, f *wire.Frame) {
-	began, g := time.Now(), catalog.NewGroup("")
+	start, g := time.Now(), catalog.NewGroup("")
 	if err := wire.Unmarshal(f.Body, &g); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "group settings not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse group settings: %v", err))
 		return
 	}
 	ctx, cancel := c.changeContext(f)
 	defer cancel()
 	err := c.putGroup(ctx, g)
-	c.s.svc.Admin.GroupMade(began, err)
+	c.s.svc.Admin.GroupMade(start, err)
 	c.done(call, err)
 }

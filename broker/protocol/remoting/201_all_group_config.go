@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// allGroupConfig: GET_ALL_SUBSCRIPTIONGROUP_CONFIG. Answers 0 with body SubscriptionGroupWrapper, all groups in one
-// page.
+// allGroupConfig handles GET_ALL_SUBSCRIPTIONGROUP_CONFIG. The response body is a
+// SubscriptionGroupWrapper with all groups on one page.
 func allGroupConfig(c *conn, call *rpc.Call, _ *wire.Frame) {
 	table := map[string]catalog.Group{}
 	for _, g := range c.s.svc.Admin.Groups() {

@@ -14,12 +14,12 @@ type topicOffset struct {
 	Min        int64 `json:"minOffset"`
 }
 
-// topicStats: GET_TOPIC_STATS_INFO. Header: topic*. Answers 0 with body TopicStatsTable, every queue also when it is
-// empty; 17.
+// topicStats handles GET_TOPIC_STATS_INFO. The response body is a TopicStatsTable that includes
+// empty queues.
 func topicStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	t, ok := c.s.svc.Inspect.Topic(f.String("topic"))
 	if !ok {
-		c.refuse(call, service.Refuse(service.CodeTopicNotExist, "topic[%s] not exist", f.String("topic")))
+		c.reject(call, service.Refuse(service.CodeTopicNotExist, "topic[%s] not exist", f.String("topic")))
 		return
 	}
 	table := byQueue[topicOffset]{}
@@ -27,14 +27,15 @@ func topicStats(c *conn, call *rpc.Call, f *wire.Frame) {
 		table[queueKey{c.s.opts.Broker, q.ID, t.Name}] = topicOffset{q.LastStored, q.Max, q.Min}
 	}
 	d, _ := c.s.svc.Inspect.Stats().Over(service.StatTopicPut, t.Name)
-	table.answer(call, `"topicPutTps":`+strconv.FormatFloat(d.Minute.PerSecond(), 'f', 2, 64))
+	table.respondOffsetTable(call, `"topicPutTps":`+strconv.FormatFloat(d.Minute.PerSecond(), 'f', 2, 64))
 }
 
-// answer sends {"offsetTable":{…},more}.
-func (m byQueue[V]) answer(call *rpc.Call, more string) {
+// respondOffsetTable responds with a JSON object that has m as "offsetTable", followed by the
+// already encoded fields in more.
+func (m byQueue[V]) respondOffsetTable(call *rpc.Call, more string) {
 	body, err := m.append([]byte(`{"offsetTable":`))
 	if err != nil {
-		call.Fail(service.CodeSystemError, "the answer could not be encoded: %v", err)
+		call.Fail(service.CodeSystemError, "cannot encode response: %v", err)
 		return
 	}
 	body = append(append(append(body, ','), more...), '}')

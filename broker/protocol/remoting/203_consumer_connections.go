@@ -30,13 +30,13 @@ type subscriptionData struct {
 	Topic       string   `json:"topic"`
 }
 
-// consumerConnections: GET_CONSUMER_CONNECTION_LIST. Header: consumerGroup*. Answers 0 with body ConsumerConnection;
-// 206 when nobody is online.
+// consumerConnections handles GET_CONSUMER_CONNECTION_LIST. The response body is a
+// ConsumerConnection. The request fails with CONSUMER_NOT_ONLINE if the group has no consumers.
 func consumerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 	name := f.String("consumerGroup")
 	g, ok := c.s.clients.Group(name)
 	if !ok || len(g.Members) == 0 {
-		c.refuse(call, service.Refuse(service.CodeConsumerNotOnline, "the consumer group[%s] not online", name))
+		c.reject(call, service.Refuse(service.CodeConsumerNotOnline, "the consumer group[%s] not online", name))
 		return
 	}
 	conns := []connection{}
@@ -45,7 +45,7 @@ func consumerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	table := map[string]subscriptionData{}
 	for _, s := range g.Subscriptions {
-		table[s.Topic] = subscribed(s)
+		table[s.Topic] = toSubscriptionData(s)
 	}
 	call.JSON(map[string]any{
 		"connectionSet": conns, "consumeFromWhere": c.s.clients.FromWhere(name), "consumeType": g.ConsumeType,
@@ -54,9 +54,10 @@ func consumerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 	})
 }
 
-// subscribed has the tags of an expression and their hashes beside it: tools read them to tell what a group does not
-// want (org.apache.rocketmq.remoting.protocol.filter.FilterAPI).
-func subscribed(s inspect.Subscription) subscriptionData {
+// toSubscriptionData converts s, and fills in the tags of a tag expression and their hashes. Tools
+// use those to tell which messages a group filters out
+// (org.apache.rocketmq.remoting.protocol.filter.FilterAPI).
+func toSubscriptionData(s inspect.Subscription) subscriptionData {
 	d := subscriptionData{Codes: []int32{}, Tags: []string{}, Type: s.Type, Expression: s.Expression,
 		Version: s.Version, Topic: s.Topic}
 	if e := strings.TrimSpace(s.Expression); s.Type != "" && s.Type != "TAG" || e == "*" {

@@ -6,8 +6,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// producerConnections: GET_PRODUCER_CONNECTION_LIST. Header: producerGroup*. Answers 0 with body {"connectionSet":[…]};
-// 1 when nobody is there.
+// producerConnections handles GET_PRODUCER_CONNECTION_LIST, which lists the connections of a
+// producer group. It fails if there are none.
 func producerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 	name := f.String("producerGroup")
 	conns := []connection{}
@@ -15,7 +15,7 @@ func producerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 		conns = append(conns, connection{p.Addr, p.ClientID, p.Language, wire.VersionOrdinal(p.Version)})
 	}
 	if len(conns) == 0 {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "the producer group[%s] not exist", name))
+		c.reject(call, service.Refuse(service.CodeSystemError, "the producer group[%s] not exist", name))
 		return
 	}
 	call.JSON(map[string]any{"connectionSet": conns})

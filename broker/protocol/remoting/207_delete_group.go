@@ -5,8 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// deleteGroup: DELETE_SUBSCRIPTIONGROUP. Header: groupName*, cleanOffset. Removes the group with its offsets. Answers
-// 0, also when there was none.
+// deleteGroup handles DELETE_SUBSCRIPTIONGROUP. It always deletes the group's offsets too, whatever
+// cleanOffset says. Deleting a group that does not exist succeeds.
 func deleteGroup(c *conn, call *rpc.Call, f *wire.Frame) {
 	ctx, cancel := c.changeContext(f)
 	defer cancel()

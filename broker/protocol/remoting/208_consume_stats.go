@@ -18,13 +18,13 @@ type consumeOffset struct {
 	Pull          int64 `json:"pullOffset"`
 }
 
-// consumeStats: GET_CONSUME_STATS. Header: consumerGroup*, topic, topicList (joined by ;). Answers 0 with body
-// ConsumeStats: the group's place in each queue; 17 for an unknown topic.
+// consumeStats handles GET_CONSUME_STATS, which returns a group's offsets in each queue as a ConsumeStats.
+// The optional fields topic and topicList (separated by semicolons) restrict the result.
 func consumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	topic := f.String("topic")
 	if topic != "" {
 		if _, ok := c.s.svc.Admin.Topic(topic); !ok {
-			c.refuse(call, service.Refuse(service.CodeTopicNotExist, "topic[%s] not exist", topic))
+			c.reject(call, service.Refuse(service.CodeTopicNotExist, "topic[%s] not exist", topic))
 			return
 		}
 	}
@@ -42,10 +42,11 @@ func consumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 		table[queueKey{c.s.opts.Broker, q.QueueID, q.Topic}] = consumeOffsetOf(&q)
 	}
 	perSecond := c.s.svc.Inspect.GroupGetsPerSecond(g.Name, topics)
-	table.answer(call, `"consumeTps":`+strconv.FormatFloat(perSecond, 'f', 2, 64))
+	table.respondOffsetTable(call, `"consumeTps":`+strconv.FormatFloat(perSecond, 'f', 2, 64))
 }
 
-// consumeOffsetOf tells a group's place: tools count what waits, and what is in flight, as differences.
+// consumeOffsetOf converts a group's progress in a queue to offsets. Tools subtract these offsets
+// to get the lag and the number of in-flight messages, so they are derived from those counts.
 func consumeOffsetOf(q *inspect.GroupQueue) consumeOffset {
 	consumed := q.Max - q.Lag
 	if q.Unsubscribed {

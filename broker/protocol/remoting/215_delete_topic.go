@@ -5,8 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// deleteTopic: DELETE_TOPIC_IN_BROKER. Header: topic*. Removes the topic with its messages and the groups' offsets in
-// it. Answers 0, also when there was none; 16 for the broker's own topics; 29.
+// deleteTopic handles DELETE_TOPIC_IN_BROKER. It deletes the topic, its messages and all consumer offsets
+// in it. Deleting a topic that does not exist succeeds; deleting a system topic fails with NO_PERMISSION.
 func deleteTopic(c *conn, call *rpc.Call, f *wire.Frame) {
 	ctx, cancel := c.changeContext(f)
 	defer cancel()

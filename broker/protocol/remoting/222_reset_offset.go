@@ -6,14 +6,15 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// resetOffset: INVOKE_BROKER_TO_RESET_OFFSET. Header: group*, topic*, timestamp* (ms; negative: the end), queueId
-// (default -1: all), offset (of one queue), isForce (has no meaning here), _ctrlPlan (ours: only say what would be
-// done). Answers 0 with body {"offsetTable":{{queue}:offset}} when the new offsets are stored, or with the plan as a
-// JSON list; 1, 17, 26, 29.
+// resetOffset handles INVOKE_BROKER_TO_RESET_OFFSET. It moves a group to a timestamp in milliseconds
+// (negative for the end) or, for a single queue, to an offset. queueId defaults to -1, which means all
+// queues, and isForce is ignored. The response lists the new offsets once they are stored. The Contrail
+// extension _ctrlPlan requests a dry run, whose response is the plan as a JSON list.
 //
-// As RocketMQ with useServerSideResetOffset, its default: the next pull of each queue is answered with 21, so no client
-// is sent a 220, and groups that are offline are moved, too. Checked against AdminBrokerProcessor.resetOffsetInner;
-// deviates: an offset one behind the queue's end is taken as the end.
+// The behavior follows AdminBrokerProcessor.resetOffsetInner with RocketMQ's default of
+// useServerSideResetOffset: the next pull of each queue gets PULL_OFFSET_MOVED, clients are not
+// sent RESET_CONSUMER_CLIENT_OFFSET, and offline groups can be reset too. Unlike in RocketMQ, an
+// offset one past the end of the queue is clamped to the end.
 func resetOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	q := service.ResetRequest{
@@ -21,40 +22,40 @@ func resetOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		Offset: a.int("offset", -1), Millis: a.int("timestamp", -1),
 		By: c.actor(f),
 	}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	if f.Bool("_ctrlPlan", false) {
-		places, err := c.s.svc.Offsets.PlanReset(q)
-		c.planned(call, places, err)
+		plan, err := c.s.svc.Offsets.PlanReset(q)
+		c.respondPlan(call, plan, err)
 		return
 	}
-	places, err := c.s.svc.Offsets.Reset(q)
+	plan, err := c.s.svc.Offsets.Reset(q)
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	table := byQueue[int64]{}
-	for _, p := range places {
+	for _, p := range plan {
 		table[queueKey{c.s.opts.Broker, p.QueueID, q.Topic}] = p.To
 	}
-	table.alone(call, "offsetTable")
+	table.respondAs(call, "offsetTable")
 }
 
-func (c *conn) planned(call *rpc.Call, places []service.ResetPlace, err *service.Error) {
+func (c *conn) respondPlan(call *rpc.Call, plan []service.ResetPlace, err *service.Error) {
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
-	call.JSON(places)
+	call.JSON(plan)
 }
 
-// alone sends {"name":{…}}.
-func (m byQueue[V]) alone(call *rpc.Call, name string) {
+// respondAs responds with a JSON object that has m as its only field.
+func (m byQueue[V]) respondAs(call *rpc.Call, name string) {
 	body, err := m.append([]byte(`{"` + name + `":`))
 	if err != nil {
-		call.Fail(service.CodeSystemError, "the answer could not be encoded: %v", err)
+		call.Fail(service.CodeSystemError, "cannot encode response: %v", err)
 		return
 	}
 	call.OK(append(body, '}'))

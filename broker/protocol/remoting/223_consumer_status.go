@@ -12,18 +12,18 @@ import (
 	"github.com/contrailmq/contrail/broker/service/group"
 )
 
-// statusClients is how many clients of a group are asked for one answer.
-const statusClients = 1000
+// maxStatusClients is the maximum number of clients that one consumerStatus request queries.
+const maxStatusClients = 1000
 
-// consumerStatus: INVOKE_BROKER_TO_GET_CONSUMER_STATUS. Header: topic*, group*, clientAddr (a client's id; empty: all).
-// Asks the clients with 221 and answers 0 with body
-// {"consumerTable":{clientId:{{queue}:offset}},"messageQueueTable":{}}, without those that do not answer in time; 1
-// when nobody is online. Checked against Broker2Client.getConsumeStatus, which asks one client after the other.
+// consumerStatus handles INVOKE_BROKER_TO_GET_CONSUMER_STATUS. It asks the group's clients for
+// their offsets in a topic and merges the responses, leaving out clients that time out. Despite its
+// name, clientAddr is a client ID; if it is empty, all clients are queried. Unlike RocketMQ's
+// Broker2Client.getConsumeStatus, it queries the clients concurrently.
 func consumerStatus(c *conn, call *rpc.Call, f *wire.Frame) {
 	name, wanted := f.String("group"), f.String("clientAddr")
 	members := c.s.clients.Members(name)
 	if len(members) == 0 {
-		c.offline(call, f, service.Refuse(service.CodeSystemError,
+		c.relayOrReject(call, f, service.Refuse(service.CodeSystemError,
 			"No Any Consumer online in the consumer group: [%.255s]", name))
 		return
 	}
@@ -32,37 +32,37 @@ func consumerStatus(c *conn, call *rpc.Call, f *wire.Frame) {
 		call.OK(noStatus)
 		return
 	}
-	if len(members) > statusClients {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter,
-			"%d clients are in group [%.255s], at most %d are asked: name one", len(members), name, statusClients))
+	if len(members) > maxStatusClients {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+			"%d clients of group [%.255s] exceed the limit of %d per request: specify a client ID", len(members), name, maxStatusClients))
 		return
 	}
 	g := &statuses{conn: c, call: *call, left: len(members), tables: make([][]byte, len(members)), members: members}
 	fields := []rpc.Field{{Name: "topic", Value: f.String("topic")}, {Name: "group", Value: name}}
 	c.rpc.Owe(1)
 	for i, m := range members {
-		if to, ok := askableOf(m.Conn); ok {
-			to.ask(wire.ClientConsumerStatus, fields, nil, statusMax, func(r *reply, _ *service.Error) { g.got(i, r) })
+		if to, ok := asRequestTarget(m.Conn); ok {
+			to.request(wire.ClientConsumerStatus, fields, nil, statusTimeout, func(r *reply, _ *service.Error) { g.collect(i, r) })
 		} else {
-			g.got(i, nil)
+			g.collect(i, nil)
 		}
 	}
 }
 
-// noStatus is the answer about a client that is not in the group.
+// noStatus is the response body if the requested client is not in the group.
 var noStatus = []byte(`{"consumerTable":{},"messageQueueTable":{}}`)
 
-// statuses gathers what a group's clients answer.
+// statuses collects the clients' responses to one consumerStatus request.
 type statuses struct {
 	conn    *conn
 	call    rpc.Call
 	members []group.Member
 	mu      sync.Mutex
 	left    int
-	tables  [][]byte // of each member; nil: it did not answer
+	tables  [][]byte // parallel to members; nil if the client did not respond
 }
 
-func (g *statuses) got(i int, r *reply) {
+func (g *statuses) collect(i int, r *reply) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if r != nil && r.code == service.CodeSuccess {
@@ -89,8 +89,8 @@ func (g *statuses) got(i int, r *reply) {
 	g.conn.rpc.Owe(-1)
 }
 
-// queueTable cuts the map out of a GetConsumerStatusBody. Its keys are objects, so it is no standard JSON; it is handed
-// on as it is.
+// queueTable extracts the messageQueueTable from a GetConsumerStatusBody. The table's keys are
+// objects, which is not valid JSON, so it is copied without being parsed.
 func queueTable(body []byte) []byte {
 	const name = `"messageQueueTable":`
 	at := bytes.Index(body, []byte(name))
@@ -104,16 +104,17 @@ func queueTable(body []byte) []byte {
 	return nil
 }
 
-// objectEnd is where the object at the beginning of b ends; 0: it does not.
+// objectEnd returns the index just past the JSON object at the start of b, or 0 if the object is
+// not closed.
 func objectEnd(b []byte) int {
-	depth, text := 0, false
+	depth, inString := 0, false
 	for i := 0; i < len(b); i++ {
 		switch {
-		case text && b[i] == '\\':
+		case inString && b[i] == '\\':
 			i++
 		case b[i] == '"':
-			text = !text
-		case text:
+			inString = !inString
+		case inString:
 		case b[i] == '{':
 			depth++
 		case b[i] == '}':

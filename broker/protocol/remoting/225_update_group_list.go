@@ -10,10 +10,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// updateGroupList: UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST. Body {"groupConfigList":[SubscriptionGroupConfig]}; what
-// one does not say is RocketMQ's default. Answers as UPDATE_AND_CREATE_SUBSCRIPTIONGROUP does.
+// updateGroupList handles UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, the batch form of updateGroup.
+// It stops at the first error.
 func updateGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
-	began := time.Now()
+	start := time.Now()
 	var body struct {
 		Groups []json.RawMessage `json:"groupConfigList"`
 	}
@@ -26,15 +26,15 @@ func updateGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
 		}
 	}
 	if err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "the groups' settings are not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse group settings: %v", err))
 		return
 	}
 	ctx, cancel := c.changeContext(f)
 	defer cancel()
-	var refused *service.Error
-	for i := 0; i < len(groups) && refused == nil; i++ {
-		refused = c.putGroup(ctx, groups[i])
+	var rejection *service.Error
+	for i := 0; i < len(groups) && rejection == nil; i++ {
+		rejection = c.putGroup(ctx, groups[i])
 	}
-	c.s.svc.Admin.GroupMade(began, refused)
-	c.done(call, refused)
+	c.s.svc.Admin.GroupMade(start, rejection)
+	c.done(call, rejection)
 }

@@ -11,32 +11,33 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// Users keeps users and policies for the whole cluster.
+// Users stores the cluster's users and access policies.
 type Users interface {
 	Rules() access.Rules
 	Seal(user, secret string) []byte
-	// ChangeRules returns when a majority has the change, and this node goes by it.
+	// ChangeRules makes a change, and returns once it is committed and in effect on this node.
 	ChangeRules(c *access.Change) *service.Error
-	// MakeChange is ChangeRules of who leads the broker group that keeps them; 14: this node does not.
+	// MakeChange is the part of ChangeRules that runs on the leader of the meta group, which stores
+	// the rules. On other nodes it fails with SERVICE_NOT_AVAILABLE.
 	MakeChange(ctx context.Context, c *access.Change) *service.Error
 }
 
-// userInfo is RocketMQ's UserInfo. A secret goes in, and never out.
+// userInfo is RocketMQ's UserInfo. Secret is accepted in requests but never included in responses.
 type userInfo struct {
 	Name   string `json:"username"`
 	Secret string `json:"password,omitempty"`
-	Type   string `json:"userType,omitempty"`   // Super, Normal
-	Status string `json:"userStatus,omitempty"` // enable, disable
+	Type   string `json:"userType,omitempty"`   // "Super" or "Normal"
+	Status string `json:"userStatus,omitempty"` // "enable" or "disable"
 }
 
-// createUser: AUTH_CREATE_USER. Header: username*. Body: userInfo. Answers 0, also when there is the very same user;
-// 29. Of a super user.
+// createUser handles AUTH_CREATE_USER, whose body is a userInfo. It also succeeds if an identical
+// user exists. Only super users may call it.
 func createUser(c *conn, call *rpc.Call, f *wire.Frame) { c.putUser(call, f, access.CreateUser) }
 
 func (c *conn) putUser(call *rpc.Call, f *wire.Frame, kind string) {
 	var u userInfo
 	if err := wire.Unmarshal(f.Body, &u); err != nil {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "user not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse user: %v", err))
 		return
 	}
 	change := &access.Change{Kind: kind, User: f.String("username")}
@@ -49,13 +50,14 @@ func (c *conn) putUser(call *rpc.Call, f *wire.Frame, kind string) {
 		err = access.CheckSecret(u.Secret)
 	}
 	if err != nil {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "%v", err))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "%v", err))
 		return
 	}
 	c.changeRules(call, change, u.Secret)
 }
 
-// oneOf reads a word that is one of two; nil: none was given.
+// oneOf parses a field with two valid values, no and yes, as a boolean, ignoring case. It returns
+// nil if the field is empty.
 func oneOf(field, word, no, yes string) (*bool, error) {
 	is := strings.EqualFold(word, yes)
 	switch {
@@ -64,30 +66,31 @@ func oneOf(field, word, no, yes string) (*bool, error) {
 	case is, strings.EqualFold(word, no):
 		return &is, nil
 	}
-	return nil, service.Refuse(service.CodeInvalidParameter, "%s %.40q: %s and %s are possible", field, word, no, yes)
+	return nil, service.Refuse(service.CodeInvalidParameter, "invalid %s %.40q: must be %s or %s", field, word, no, yes)
 }
 
-var noUsers = service.Refuse(service.CodeNotSupported, "access control is off (access.mode)")
+var errAccessOff = service.Refuse(service.CodeNotSupported, "access control is off (access.mode)")
 
-// changeRules answers when a majority has the change; it may wait for other nodes.
+// changeRules makes a change and responds once it is committed. That may involve other nodes, so it
+// runs on its own goroutine.
 func (c *conn) changeRules(call *rpc.Call, change *access.Change, secret string) {
 	users := c.s.opts.Users
 	if users == nil {
-		c.refuse(call, noUsers)
+		c.reject(call, errAccessOff)
 		return
 	}
 	if c.user != nil {
 		change.By = c.user.Name
 	}
-	change.By = cmp.Or(change.By, c.who.AddrText())
+	change.By = cmp.Or(change.By, c.origin.AddrText())
 	if secret != "" {
 		change.Secret = users.Seal(change.User, secret)
 	}
-	c.apart(call, func(answer *rpc.Call) {
+	c.runAsync(call, func(resp *rpc.Call) {
 		if err := users.ChangeRules(change); err != nil {
-			fail(answer, err)
+			fail(resp, err)
 			return
 		}
-		answer.OK(nil)
+		resp.OK(nil)
 	})
 }

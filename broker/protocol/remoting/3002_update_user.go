@@ -6,6 +6,6 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// updateUser: AUTH_UPDATE_USER. Header: username*. Body: userInfo, of which what is empty stays as it is. Answers 0;
-// 29, also for the last super user that would be none any more. Of a super user.
+// updateUser handles AUTH_UPDATE_USER. The body is a userInfo whose empty fields are left
+// unchanged. The last super user cannot be demoted or disabled. Only super users may call it.
 func updateUser(c *conn, call *rpc.Call, f *wire.Frame) { c.putUser(call, f, access.UpdateUser) }

@@ -6,8 +6,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// deleteUser: AUTH_DELETE_USER. Header: username*. Its policies go with it. Answers 0, also when there is no such user;
-// 29 for the last super user. Of a super user.
+// deleteUser handles AUTH_DELETE_USER, which deletes a user and its policies. Deleting a user that
+// does not exist succeeds; deleting the last super user fails. Only super users may call it.
 func deleteUser(c *conn, call *rpc.Call, f *wire.Frame) {
 	c.changeRules(call, &access.Change{Kind: access.DeleteUser, User: f.String("username")}, "")
 }

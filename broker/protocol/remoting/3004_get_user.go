@@ -6,11 +6,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// getUser: AUTH_GET_USER. Header: username*. Answers 0 with body userInfo, without one when there is no such user.
-// Deviates: no secret.
+// getUser handles AUTH_GET_USER. The response body is a userInfo, or empty if the user does not
+// exist. Unlike RocketMQ, it never returns the secret.
 func getUser(c *conn, call *rpc.Call, f *wire.Frame) {
 	if c.s.opts.Users == nil {
-		c.refuse(call, noUsers)
+		c.reject(call, errAccessOff)
 		return
 	}
 	if u, ok := c.s.opts.Users.Rules().User(f.String("username")); ok {

@@ -7,9 +7,12 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// listUsers: AUTH_LIST_USER. Header: filter (a part of the name). Answers 0 with body [userInfo]. Deviates: no secrets.
+// listUsers handles AUTH_LIST_USER, which lists the users whose name contains filter. Unlike
+// RocketMQ, it never returns secrets.
 func listUsers(c *conn, call *rpc.Call, f *wire.Frame) {
-	if c.s.opts.Users == nil { // access control is off, and RocketMQ's dashboard has a page of them all the same
+	// RocketMQ's dashboard lists users even if access control is off, so return an empty list
+	// instead of an error.
+	if c.s.opts.Users == nil {
 		call.JSON([]any{})
 		return
 	}

@@ -11,12 +11,12 @@ import (
 
 // aclInfo is RocketMQ's AclInfo.
 type aclInfo struct {
-	Subject  string       `json:"subject"` // User:name
+	Subject  string       `json:"subject"` // of the form User:<name>
 	Policies []policyInfo `json:"policies"`
 }
 
 type policyInfo struct {
-	Type    string      `json:"policyType"` // Custom, Default
+	Type    string      `json:"policyType"` // "Custom" or "Default"
 	Entries []entryInfo `json:"entries"`
 }
 
@@ -24,38 +24,39 @@ type entryInfo struct {
 	Resource string   `json:"resource"`
 	Actions  []string `json:"actions"`
 	From     []string `json:"sourceIps"`
-	Decision string   `json:"decision"` // Allow, Deny
+	Decision string   `json:"decision"` // "Allow" or "Deny"
 }
 
-const ofUser = "User:"
+const userPrefix = "User:"
 
-// createACL: AUTH_CREATE_ACL. Header: subject* (User:name); Contrail's own: add (true: a policy adds to the one for the
-// same resource; it takes its place otherwise). Body: aclInfo. Answers 0; 29. Of a super user.
+// createACL handles AUTH_CREATE_ACL, whose body is an aclInfo. A policy replaces the user's
+// existing policy for the same resource, unless the Contrail extension field add is true, in which
+// case the two are merged. Only super users may call it.
 func createACL(c *conn, call *rpc.Call, f *wire.Frame) {
 	var info aclInfo
 	if err := wire.Unmarshal(f.Body, &info); err != nil {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "policies not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse policies: %v", err))
 		return
 	}
 	user, err := userOf(f.String("subject"))
 	if err == nil && len(info.Policies) != 1 {
-		err = service.Refuse(service.CodeInvalidParameter, "%d policy types in one request; one is possible",
+		err = service.Refuse(service.CodeInvalidParameter, "request has %d policy types: must have exactly one",
 			len(info.Policies))
 	}
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	change := &access.Change{Kind: access.PutPolicies, User: user,
 		Defaults: strings.EqualFold(info.Policies[0].Type, "Default"), Add: f.String("add") == "true"}
 	for _, e := range info.Policies[0].Entries {
 		actions, bad := access.ParseActions(e.Actions)
-		deny, worse := oneOf("decision", e.Decision, "Allow", "Deny")
+		deny, decisionErr := oneOf("decision", e.Decision, "Allow", "Deny")
 		if bad == nil {
-			bad = worse
+			bad = decisionErr
 		}
 		if bad != nil {
-			c.refuse(call, service.Refuse(service.CodeInvalidParameter, "%s: %v", e.Resource, bad))
+			c.reject(call, service.Refuse(service.CodeInvalidParameter, "%s: %v", e.Resource, bad))
 			return
 		}
 		change.Policies = append(change.Policies,
@@ -65,9 +66,9 @@ func createACL(c *conn, call *rpc.Call, f *wire.Frame) {
 }
 
 func userOf(subject string) (string, *service.Error) {
-	name, ok := strings.CutPrefix(subject, ofUser)
+	name, ok := strings.CutPrefix(subject, userPrefix)
 	if !ok {
-		return "", service.Refuse(service.CodeInvalidParameter, "subject %.80q: User:name is possible", subject)
+		return "", service.Refuse(service.CodeInvalidParameter, "invalid subject %.80q: must have the form User:name", subject)
 	}
 	return name, nil
 }

@@ -5,5 +5,5 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// updateACL: AUTH_UPDATE_ACL. As 3006, in RocketMQ, too.
+// updateACL handles AUTH_UPDATE_ACL, which is the same as AUTH_CREATE_ACL, as it is in RocketMQ.
 func updateACL(c *conn, call *rpc.Call, f *wire.Frame) { createACL(c, call, f) }

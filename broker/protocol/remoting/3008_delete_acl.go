@@ -8,12 +8,13 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// deleteACL: AUTH_DELETE_ACL. Header: subject* (User:name), policyType (default Custom), resource (none: all policies
-// of the user). Answers 0, also when there is no such policy; 29. Of a super user.
+// deleteACL handles AUTH_DELETE_ACL. It deletes the user's policy for a resource, or all of the
+// user's policies if no resource is given. policyType defaults to Custom. Deleting a policy that
+// does not exist succeeds. Only super users may call it.
 func deleteACL(c *conn, call *rpc.Call, f *wire.Frame) {
 	user, err := userOf(f.String("subject"))
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	c.changeRules(call, &access.Change{Kind: access.DropPolicies, User: user,

@@ -6,16 +6,15 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// getACL: AUTH_GET_ACL. Header: subject* (User:name). Answers 0 with body aclInfo, without one when the user has no
-// policies; 29.
+// getACL handles AUTH_GET_ACL. The response body is an aclInfo, or empty if the user has no policies.
 func getACL(c *conn, call *rpc.Call, f *wire.Frame) {
 	if c.s.opts.Users == nil {
-		c.refuse(call, noUsers)
+		c.reject(call, errAccessOff)
 		return
 	}
 	name, err := userOf(f.String("subject"))
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	u, _ := c.s.opts.Users.Rules().User(name)
@@ -26,9 +25,9 @@ func getACL(c *conn, call *rpc.Call, f *wire.Frame) {
 	call.OK(nil)
 }
 
-// aclOf are a user's policies for resources that have filter in their names.
+// aclOf returns u's policies whose resource contains filter.
 func aclOf(u *access.User, filter string) aclInfo {
-	info := aclInfo{Subject: ofUser + u.Name}
+	info := aclInfo{Subject: userPrefix + u.Name}
 	for _, t := range []struct {
 		name string
 		list []access.Policy

@@ -6,19 +6,21 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// brokerGroupMembers: Contrail's own. Header: add, remove (ids of members; 0 or absent: none). A new member first
-// learns everything, then votes; with both, one takes the other's place in one step (raft's joint consensus). Answers 0
-// when the change has begun: it goes on at the leader and tells its progress as happenings; 29 when it makes no sense,
-// 2 when another change is under way.
+// brokerGroupMembers handles a Contrail extension that adds a replica, removes one, or both. The fields add
+// and remove are replica IDs, or 0 for none. A new replica catches up as a learner before it votes. If both
+// are given, the replicas are swapped in one step, using raft's joint consensus.
+//
+// The request succeeds when the change has started; the leader reports its progress as events. It
+// fails with SYSTEM_BUSY if another change is in progress.
 func brokerGroupMembers(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	add, remove := a.int("add", 0), a.int("remove", 0)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	if err := c.s.svc.Members.Change(uint64(add), uint64(remove)); err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	c.audit(c.userName(f), "", journal.ReplicaChangeRequested, "broker", c.s.opts.Broker, "add", add, "remove", remove)

@@ -7,24 +7,25 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// Cluster is what a port knows of the cluster beyond its broker group.
+// Cluster gives a broker port access to node-wide and cluster-wide state.
 type Cluster interface {
 	Cluster() inspect.Cluster
-	// Flow is what this node took and handed out, and its version.
+	// Flow returns this node's version and its incoming and outgoing traffic.
 	Flow() inspect.NodeFlow
-	// ClusterChange takes an inspect.ClusterChange; it may wait for a majority.
+	// ClusterChange applies a JSON-encoded inspect.ClusterChange. It may block until the change is
+	// committed.
 	ClusterChange(body []byte) ([]byte, *service.Error)
-	// BackupEnded hears how a backup of the cluster ended.
+	// BackupEnded records the outcome of a cluster backup.
 	BackupEnded(inspect.Backups) error
 }
 
-var noCluster = service.Refuse(service.CodeNotSupported, "this port knows nothing of a cluster")
+var errNoCluster = service.Refuse(service.CodeNotSupported, "cluster requests are not available on this port")
 
-// clusterInfo: Contrail's own. No header. Answers 0 with body inspect.Cluster: nodes, broker groups with their members'
-// addresses, and changes under way, as this node sees them. It is answered where it is asked.
+// clusterInfo handles a Contrail extension that returns an inspect.Cluster: the nodes, the broker groups
+// with their replicas' addresses, and the changes in progress, as this node sees them. It is never relayed.
 func clusterInfo(c *conn, call *rpc.Call, _ *wire.Frame) {
 	if c.s.opts.Whole == nil {
-		c.refuse(call, noCluster)
+		c.reject(call, errNoCluster)
 		return
 	}
 	call.JSON(c.s.opts.Whole.Cluster())

@@ -10,41 +10,46 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// clusterChange: Contrail's own. No header; body inspect.ClusterChange. Answers 0 when a majority has the change: the
-// nodes then do what it says, and repeating it does nothing more. 29 names what is not possible; 14 when nobody leads
-// the group that keeps the plan; 2 when changesMax are being made.
+// clusterChange handles a Contrail extension that changes the cluster topology. The body is an
+// inspect.ClusterChange. The response is written once the change is committed, and the nodes then
+// carry it out. Repeating a change has no effect.
+//
+// The request fails with SERVICE_NOT_AVAILABLE if the meta group has no leader, and with
+// SYSTEM_BUSY if maxAsyncCalls requests are already in progress.
 func clusterChange(c *conn, call *rpc.Call, f *wire.Frame) {
 	if c.s.opts.Whole == nil {
-		c.refuse(call, noCluster)
+		c.reject(call, errNoCluster)
 		return
 	}
-	owed, user := bytes.Clone(f.Body), c.userName(f)
-	c.apart(call, func(answer *rpc.Call) {
-		body, err := c.s.opts.Whole.ClusterChange(owed)
+	change, user := bytes.Clone(f.Body), c.userName(f)
+	c.runAsync(call, func(resp *rpc.Call) {
+		body, err := c.s.opts.Whole.ClusterChange(change)
 		if err != nil {
-			fail(answer, err)
+			fail(resp, err)
 			return
 		}
-		c.audit(user, "", journal.ClusterChangeRequested, "change", inspect.Cut(string(owed), auditBodyMax))
-		answer.OK(body)
+		c.audit(user, "", journal.ClusterChangeRequested, "change", inspect.Cut(string(change), maxAuditBody))
+		resp.OK(body)
 	})
 }
 
-const auditBodyMax = 500 // bytes
+const maxAuditBody = 500 // bytes
 
-// apart answers from a goroutine of its own: who changes the cluster asks other nodes, perhaps this one.
-func (c *conn) apart(call *rpc.Call, do func(answer *rpc.Call)) {
+// runAsync runs do on a new goroutine, or rejects the request if too many are running. It is for
+// handlers that send requests to other nodes, or possibly to this one, and so must not block the
+// read goroutine.
+func (c *conn) runAsync(call *rpc.Call, do func(resp *rpc.Call)) {
 	select {
-	case c.s.changes <- struct{}{}:
+	case c.s.asyncSlots <- struct{}{}:
 	default:
-		c.refuse(call, service.Refuse(service.CodeSystemBusy,
-			"%d changes of the cluster are being made, which is the limit; try again", changesMax))
+		c.reject(call, service.Refuse(service.CodeSystemBusy,
+			"too many cluster changes in progress (the limit is %d); try again", maxAsyncCalls))
 		return
 	}
-	answer := *call
+	resp := *call
 	c.rpc.Owe(1)
 	go func() {
-		defer func() { <-c.s.changes; c.rpc.Owe(-1) }()
-		do(&answer)
+		defer func() { <-c.s.asyncSlots; c.rpc.Owe(-1) }()
+		do(&resp)
 	}()
 }

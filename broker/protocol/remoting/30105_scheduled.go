@@ -6,18 +6,20 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-const waitingList = 100 // of a list, unless the request says how many
+// defaultListLimit is the length of a list if the request has no limit field.
+const defaultListLimit = 100
 
-// scheduled: Contrail's own. Header: limit (default 100, at most 1000). Answers 0 with body inspect.ScheduledList: the
-// scheduled messages of this broker group that are due next, and counts.
+// scheduled handles a Contrail extension that returns an inspect.ScheduledList: counts, and the
+// scheduled messages of this broker group that are due next. The limit field defaults to 100 and
+// may be up to 1000.
 func scheduled(c *conn, call *rpc.Call, f *wire.Frame) {
-	limit, ok := c.waitingLimit(call, f)
+	limit, ok := c.listLimit(call, f)
 	if !ok {
 		return
 	}
 	list, err := c.s.svc.Schedule.List(limit)
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	for i := range list.Messages {
@@ -28,16 +30,16 @@ func scheduled(c *conn, call *rpc.Call, f *wire.Frame) {
 	call.JSON(list)
 }
 
-func (c *conn) waitingLimit(call *rpc.Call, f *wire.Frame) (int, bool) {
+func (c *conn) listLimit(call *rpc.Call, f *wire.Frame) (int, bool) {
 	a := args{f: f}
-	limit := a.int32("limit", waitingList)
-	err := a.refusal()
+	limit := a.int32("limit", defaultListLimit)
+	err := a.parseError()
 	if err == nil && (limit < 0 || limit > service.WaitingMax) {
-		err = service.Refuse(service.CodeInvalidParameter, "limit %d; from 0 to %d are possible", limit,
+		err = service.Refuse(service.CodeInvalidParameter, "invalid limit %d: must be between 0 and %d", limit,
 			service.WaitingMax)
 	}
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 	}
 	return int(limit), err == nil
 }

@@ -5,10 +5,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// transactions: Contrail's own. Header: producerGroup (none: all), limit (default 100, at most 1000). Answers 0 with
-// body inspect.TransactionList: the oldest half messages of this broker group that are undecided, and counts.
+// transactions handles a Contrail extension that returns an inspect.TransactionList: counts, and
+// the oldest undecided half messages of this broker group. The optional producerGroup field filters
+// them. The limit field defaults to 100 and may be up to 1000.
 func transactions(c *conn, call *rpc.Call, f *wire.Frame) {
-	limit, ok := c.waitingLimit(call, f)
+	limit, ok := c.listLimit(call, f)
 	if !ok {
 		return
 	}

@@ -11,15 +11,16 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// decideTransaction: Contrail's own: an operator's word on a half message whose producers are gone. Header:
-// halfOffset*, position*, decision* commit or rollback. Answers 0 when it is done or was decided the same before; 1 and
-// 604 as 37.
+// decideTransaction handles a Contrail extension with which an operator commits or rolls back a
+// half message whose producers are gone. The fields halfOffset and position identify the message,
+// and decision is "commit" or "rollback". Repeating a decision succeeds. The errors are those of
+// endTransaction.
 func decideTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	offset, position, decision := a.int("halfOffset", -1), a.int("position", -1), f.String("decision")
-	err := a.refusal()
+	err := a.parseError()
 	if err == nil && decision != "commit" && decision != "rollback" {
-		err = service.Refuse(service.CodeInvalidParameter, "decision %.20q; possible are commit and rollback", decision)
+		err = service.Refuse(service.CodeInvalidParameter, "invalid decision %.20q: must be commit or rollback", decision)
 	}
 	var topic []byte
 	if half, missing := c.s.svc.ViewByPosition("", position); err == nil && missing == nil {
@@ -27,12 +28,12 @@ func decideTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 		err = c.checkNotDenied(topic, access.Pub|access.Update)
 	}
 	if err == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), recallPatience)
+		ctx, cancel := context.WithTimeout(context.Background(), recallTimeout)
 		defer cancel()
 		err = c.s.svc.Transactions.Decide(ctx, offset, position, decision == "commit")
 	}
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	c.audit(c.userName(f), string(topic), journal.DecisionRequested, "decision", decision, "offset", offset)

@@ -5,23 +5,23 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// deadLetters: Contrail's own. Header: consumerGroup*, offset to begin at (default the first), limit (default 100, at
-// most 1000). Answers 0 with body inspect.DeadLetterList: the group's dead letters of this broker group, oldest first;
-// 26 when there is no such group.
+// deadLetters handles a Contrail extension that returns an inspect.DeadLetterList: a consumer
+// group's dead letters in this broker group, oldest first, starting at the optional offset. The
+// limit field defaults to 100 and may be up to 1000.
 func deadLetters(c *conn, call *rpc.Call, f *wire.Frame) {
-	limit, ok := c.waitingLimit(call, f)
+	limit, ok := c.listLimit(call, f)
 	if !ok {
 		return
 	}
 	a := args{f: f}
 	from := a.int("offset", 0)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	list, err := c.s.svc.DeadLetters.List(f.String("consumerGroup"), from, limit)
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	call.JSON(list)

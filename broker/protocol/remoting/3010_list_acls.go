@@ -8,15 +8,18 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// listACLs: AUTH_LIST_ACL. Header: subjectFilter, resourceFilter (parts of the names). Answers 0 with body [aclInfo].
+// listACLs handles AUTH_LIST_ACL. The fields subjectFilter and resourceFilter are substrings to
+// match. The response body is a list of aclInfo.
 func listACLs(c *conn, call *rpc.Call, f *wire.Frame) {
-	if c.s.opts.Users == nil { // access control is off, and RocketMQ's dashboard has a page of them all the same
+	// RocketMQ's dashboard lists policies even if access control is off, so return an empty list
+	// instead of an error.
+	if c.s.opts.Users == nil {
 		call.JSON([]any{})
 		return
 	}
 	list, subject, resource := []aclInfo{}, f.String("subjectFilter"), f.String("resourceFilter")
 	for _, u := range c.s.opts.Users.Rules().Users {
-		if !strings.Contains(ofUser+u.Name, subject) {
+		if !strings.Contains(userPrefix+u.Name, subject) {
 			continue
 		}
 		if info := aclOf(&u, resource); len(info.Policies) > 0 {

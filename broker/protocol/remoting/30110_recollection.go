@@ -8,16 +8,18 @@ import (
 	"github.com/contrailmq/contrail/broker/service/group"
 )
 
-// recollection: Contrail's own. No header. Answers 0 with body group.Recollection: the consumers that are connected to
-// this member, for another one that has just started; 1 when they are too many for a frame.
+// recollection handles a Contrail extension with which a replica that has just started fetches the
+// consumers that are connected to this one. The response body is a group.Recollection. The request
+// fails if the list does not fit in a frame.
 func recollection(c *conn, call *rpc.Call, _ *wire.Frame) {
 	call.JSON(c.s.Recollect())
 }
 
-// Recollect is who is connected, to be remembered by a member that starts.
+// Recollect returns a snapshot of the connected consumers, with which a starting replica can seed
+// its registry.
 func (s *Server) Recollect() *group.Recollection {
 	now := time.Now()
 	r := s.clients.Recollect(now.UnixMilli())
-	r.Complete = now.Sub(s.began).Milliseconds() >= group.HeardMillis
+	r.Complete = now.Sub(s.startedAt).Milliseconds() >= group.HeardMillis
 	return r
 }

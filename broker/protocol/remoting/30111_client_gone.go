@@ -6,23 +6,24 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// clientGone: Contrail's own, one-way, from the member that relayed a client's requests to the leader. No header but
-// the relay's. That client's connection ended: the leader holds nothing for it any more. Without this it would hand
-// messages to nobody, tell the trail that the client has them, and lease what a pop got.
+// relayedClientGone handles a one-way Contrail extension with which a follower tells the leader that a
+// client has disconnected. The leader cancels that client's waiting pulls and pops. Otherwise it would
+// lease messages to a client that is gone, and record them in the trail as delivered.
 func relayedClientGone(c *conn, call *rpc.Call, f *wire.Frame) {
 	from := string(f.Get(fromField))
-	if k := c.guests[from]; k != nil {
+	if k := c.relayedClients[from]; k != nil {
 		c.s.svc.CancelPulls(k)
-		delete(c.guests, from)
-		if !c.hosts(k.Identity().ClientID) { // it may have come again over the same connection of the relay
-			c.s.far.gone(c, map[string]*service.Client{from: k})
+		delete(c.relayedClients, from)
+		// The client may already have reconnected through the same relay connection.
+		if !c.relaysFor(k.Identity().ClientID) {
+			c.s.remote.dropAll(c, map[string]*service.Client{from: k})
 		}
 	}
 	call.OK(nil)
 }
 
-func (c *conn) hosts(clientID string) bool {
-	for _, k := range c.guests {
+func (c *conn) relaysFor(clientID string) bool {
+	for _, k := range c.relayedClients {
 		if k.Identity().ClientID == clientID {
 			return true
 		}
@@ -30,17 +31,19 @@ func (c *conn) hosts(clientID string) bool {
 	return false
 }
 
-// tellGone drops what the leader may hold for this connection, which has ended, and tells the leader.
-func (c *conn) tellGone() {
-	if !c.waits.Load() {
+// notifyLeaderOfClose is called when the connection has closed. It drops the connection's relayed
+// pulls and pops and tells the leader to cancel them.
+func (c *conn) notifyLeaderOfClose() {
+	if !c.relayedPoll.Load() {
 		return
 	}
 	c.s.relay.forget(c)
-	if _, known := c.s.relay.leader(); !known || c.s.leads() {
+	if _, known := c.s.relay.leader(); !known || c.s.isLeader() {
 		return
 	}
 	w, f := wire.Oneway(nil, 0, wire.ClientGone), &wire.Frame{}
-	if f.Decode(w.End(0)[4:]) == nil { // it was encoded just now
+	// Decoding cannot fail, because the frame was just encoded.
+	if f.Decode(w.End(0)[4:]) == nil {
 		c.relay(f)
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// inspectGroup: Contrail's own. Header: consumerGroup*. Answers 0 with body inspect.Group; 26 when there is none. The
-// leader answers: it alone knows who asked for messages last.
+// inspectGroup handles a Contrail extension that returns an inspect.Group for a consumer group. It
+// runs on the leader, because only the leader knows which consumers last requested messages.
 func inspectGroup(c *conn, call *rpc.Call, f *wire.Frame) {
 	name := f.String("consumerGroup")
 	g, ok := c.s.svc.Inspect.Group(name)
 	if !ok {
-		c.refuse(call, service.Refuse(service.CodeSubscriptionGroupMissing, "subscription group not exist, %.255s",
+		c.reject(call, service.Refuse(service.CodeSubscriptionGroupMissing, "subscription group not exist, %.255s",
 			name))
 		return
 	}

@@ -5,11 +5,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// nodeFlow: Contrail's own. No header. Answers 0 with body inspect.NodeFlow: what this node took and handed out as a
-// leader, and its version. It is answered where it is asked.
+// nodeFlow handles a Contrail extension that returns an inspect.NodeFlow: this node's version, and
+// the traffic it has served as a leader. It is never relayed.
 func nodeFlow(c *conn, call *rpc.Call, _ *wire.Frame) {
 	if c.s.opts.Whole == nil {
-		c.refuse(call, noCluster)
+		c.reject(call, errNoCluster)
 		return
 	}
 	call.JSON(c.s.opts.Whole.Flow())

@@ -5,11 +5,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// rules: Contrail's own, between nodes. No header. Answers 0 with body access.Rules: users, their sealed secrets and
-// policies as this node goes by them.
+// rules handles a request between nodes. The response is this node's current access.Rules: the
+// users, their encrypted secrets and their policies.
 func rules(c *conn, call *rpc.Call, _ *wire.Frame) {
 	if c.s.opts.Users == nil {
-		c.refuse(call, noUsers)
+		c.reject(call, errAccessOff)
 		return
 	}
 	call.OK(c.s.opts.Users.Rules().Encode())

@@ -9,25 +9,26 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// storeRules: Contrail's own, between nodes. Body: access.Change. Answers 0 with the version of the rules when a
-// majority has them; 14 when this node does not lead the broker group that keeps them, 29 names what is not possible.
+// storeRules handles a request between nodes, whose body is an access.Change. Once the change is
+// committed, it responds with the new version of the rules. It fails with SERVICE_NOT_AVAILABLE if
+// this node does not lead the meta group.
 func storeRules(c *conn, call *rpc.Call, f *wire.Frame) {
 	change, users := &access.Change{}, c.s.opts.Users
 	if users == nil {
-		c.refuse(call, noUsers)
+		c.reject(call, errAccessOff)
 		return
 	}
 	if err := wire.Unmarshal(f.Body, change); err != nil {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "change of users not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse access change: %v", err))
 		return
 	}
-	c.apart(call, func(answer *rpc.Call) {
-		ctx, cancel := context.WithTimeout(context.Background(), changePatience)
+	c.runAsync(call, func(resp *rpc.Call) {
+		ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 		defer cancel()
 		if err := users.MakeChange(ctx, change); err != nil {
-			fail(answer, err)
+			fail(resp, err)
 			return
 		}
-		answer.JSON(users.Rules().Version)
+		resp.JSON(users.Rules().Version)
 	})
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// inspectTopics: Contrail's own. Header: topic. Answers 0 with body []inspect.Topic: all topics of this broker group
-// without their queues, or the named one with them; none when it does not exist.
+// inspectTopics handles a Contrail extension that returns a list of inspect.Topic. Without a topic
+// field, it lists all topics of this broker group without their queues. With one, it returns that
+// topic with its queues, or an empty list if it does not exist.
 func inspectTopics(c *conn, call *rpc.Call, f *wire.Frame) {
 	list := []inspect.Topic{}
 	if name := f.String("topic"); name == "" {

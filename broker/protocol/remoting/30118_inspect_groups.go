@@ -6,8 +6,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// inspectGroups: Contrail's own. Answers 0 with body []inspect.Group: all consumer groups of this broker group, without
-// their queues.
+// inspectGroups handles a Contrail extension that returns an inspect.Group, without queues, for
+// each consumer group of this broker group.
 func inspectGroups(c *conn, call *rpc.Call, _ *wire.Frame) {
 	call.JSON(append([]inspect.Group{}, c.s.svc.Inspect.Groups()...))
 }

@@ -10,13 +10,16 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// resendChanged: Contrail's own. Header: as RESEND_DEAD_LETTER, and change*, JSON of inspect.LetterChange; the body is
-// the copy's, if change says that it has another one. Answers as RESEND_DEAD_LETTER; 13 when the change is not
-// possible. A request of its own: an older broker would resend the letter as it is.
+// resendChanged is like resendDeadLetter, but resends an edited copy. The change field is a
+// JSON-encoded inspect.LetterChange, and the request body is the new message body if the change
+// replaces it. An invalid edit fails with MESSAGE_ILLEGAL.
+//
+// It has its own request code because an older broker would ignore the change field and resend the
+// dead letter unmodified.
 func resendChanged(c *conn, call *rpc.Call, f *wire.Frame) {
 	change := &inspect.LetterChange{}
 	if err := json.Unmarshal(f.Get("change"), change); err != nil {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "change is not readable: %.200s", err))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse field \"change\": %.200s", err))
 		return
 	}
 	if change.NewBody {

@@ -16,38 +16,43 @@ import (
 )
 
 const (
-	copyPiece    = 4 << 20 // about: entries come as a whole
-	copyPatience = 5 * time.Second
+	// backupChunkBytes is the maximum amount of log data in one response. Entries are read whole,
+	// so a larger entry takes several requests.
+	backupChunkBytes   = 4 << 20
+	backupStateTimeout = 5 * time.Second
 )
 
-// copyForBackup: Contrail's own. It is answered by the member that is asked, so that backups need not burden the
-// leader; only super users may ask, because all messages and the users are in a backup. Header: what*, and by it
+// copyForBackup handles a Contrail extension that reads data for a backup. It is never relayed, so
+// that backups can read from a follower. Only super users may call it, because a backup contains
+// all messages and users. The "what" field selects the operation:
 //
-//   - state: entry (default 0). Answers 0 with body backup.Holding once this member has applied the entry; a leader
-//     answers with everything that was acknowledged before the call.
-//   - entries: from*, to*, offset (default 0). Answers with bytes of a portable segment that begins with entry from and
-//     ends with entry to or before, and its size in the field size.
-//   - checkpoint: entry*, offset*, length*. Answers with bytes of a checkpoint that state named.
-//   - letters: segment*, sum*, offset*, length*. Answers with bytes of a file of dead letters that state named.
-//   - trail: answers with body backup.TrailState of this node.
-//   - trail-slices: answers with body []backup.TrailSlice.
-//   - trail-rows: table*, hour*, rows*, reader*, offset (default 0). Answers with what follows in a slice; nothing:
-//     that was all.
-//   - ended: age*, error (default ""). The backup that began age ms ago is whole, or failed for a reason.
+//   - state returns a backup.Holding once this replica has applied the given entry. On the leader,
+//     it covers everything that was acknowledged before the request.
+//   - entries returns bytes, starting at offset, of a portable segment that begins with entry "from" and
+//     ends no later than entry "to". The response field size is the segment's total size.
+//   - checkpoint returns length bytes at offset of the checkpoint that state listed for entry.
+//   - letters returns length bytes at offset of the dead-letter file that state listed with segment
+//     and sum.
+//   - trail returns this node's backup.TrailState.
+//   - trail-slices returns a list of backup.TrailSlice.
+//   - trail-rows returns the next bytes, at offset, of the slice identified by table, hour and
+//     rows, for the given reader. An empty body marks the end.
+//   - ended records that the backup that started age milliseconds ago has succeeded, or has failed
+//     if error is set.
 //
-// 22: retention took it, or it is not held any more.
+// The request fails with QUERY_NOT_FOUND if the data has been deleted in the meantime.
 func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	copies, what := c.s.svc.Shard().Copies(), f.String("what")
 	from, to, at, length := a.int("from", 0), a.int("to", 0), a.int("offset", 0), a.int("length", 0)
 	entry, segment, sum := a.int("entry", 0), a.int("segment", 0), a.int("sum", 0)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
-	if at < 0 || length < 0 || length > copyPiece {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter,
-			"offset %d, length %d; a length up to %d is possible", at, length, copyPiece))
+	if at < 0 || length < 0 || length > backupChunkBytes {
+		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+			"invalid offset %d or length %d: neither may be negative, and the maximum length is %d", at, length, backupChunkBytes))
 		return
 	}
 	b, size := make([]byte, length), int64(0)
@@ -63,49 +68,49 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.backupEnded(call, f)
 		return
 	case "entries":
-		b, err = copies.Entries(uint64(from), uint64(to), copyPiece)
+		b, err = copies.Entries(uint64(from), uint64(to), backupChunkBytes)
 		size = int64(len(b))
-		b = b[min(at, size):min(at+copyPiece, size)]
+		b = b[min(at, size):min(at+backupChunkBytes, size)]
 	case "checkpoint":
 		err = copies.Checkpoint(uint64(entry), b, at)
 	case "letters":
 		err = copies.Letters(shard.HeldLetters{Segment: uint64(segment), Sum: uint32(sum)}, b, at)
 	default:
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter,
-			"what: %q; possible are state, entries, checkpoint, letters, trail, trail-slices, trail-rows, ended", what))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+			"invalid field what=%q: must be state, entries, checkpoint, letters, trail, trail-slices, trail-rows or ended", what))
 		return
 	}
 	if err != nil {
-		c.refuse(call, notCopied(err))
+		c.reject(call, backupError(err))
 		return
 	}
 	call.OK(b, rpc.Field{Name: "size", Value: strconv.FormatInt(size, 10)})
 }
 
-const backupWhyMax = 1000 // bytes of the reason
+const maxBackupErrorBytes = 1000 // bytes
 
 func (c *conn) backupEnded(call *rpc.Call, f *wire.Frame) {
 	if c.s.opts.Whole == nil {
-		c.refuse(call, noCluster)
+		c.reject(call, errNoCluster)
 		return
 	}
 	a := args{f: f}
 	age := a.int("age", -1)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	now := time.Now().UnixMilli()
 	if age < 0 || age > now {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "age: %d; a number of ms from 0 on is possible",
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "invalid age %d: must be the number of milliseconds since the backup started",
 			age))
 		return
 	}
-	told := inspect.Backups{Succeeded: now - age}
+	outcome := inspect.Backups{Succeeded: now - age}
 	if why := f.String("error"); why != "" {
-		told = inspect.Backups{Failed: now - age, Why: inspect.Cut(why, backupWhyMax)}
+		outcome = inspect.Backups{Failed: now - age, Why: inspect.Cut(why, maxBackupErrorBytes)}
 	}
-	err := c.s.opts.Whole.BackupEnded(told)
+	err := c.s.opts.Whole.BackupEnded(outcome)
 	if err != nil {
 		call.Fail(service.CodeSystemError, "%v", err)
 		return
@@ -115,7 +120,7 @@ func (c *conn) backupEnded(call *rpc.Call, f *wire.Frame) {
 
 func (c *conn) copyState(call *rpc.Call, entry uint64) {
 	s := c.s.svc.Shard()
-	ctx, cancel := context.WithTimeout(context.Background(), copyPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), backupStateTimeout)
 	defer cancel()
 	err := s.Wait(ctx, entry)
 	if err == nil && s.Leads() {
@@ -126,21 +131,22 @@ func (c *conn) copyState(call *rpc.Call, entry uint64) {
 		h.Holding, err = s.Copies().Holding()
 	}
 	if err != nil {
-		c.refuse(call, notCopied(err))
+		c.reject(call, backupError(err))
 		return
 	}
 	call.JSON(h)
 }
 
-// TrailCopies gives a backup the trail.
+// TrailCopies provides read access to the trail for backups.
 type TrailCopies interface {
 	TrailState() backup.TrailState
 	TrailSlices(context.Context) ([]backup.TrailSlice, error)
-	// TrailRows reads on in a slice. A reader that was silent for a while gives shard.ErrNotHeld.
+	// TrailRows returns the next chunk of a slice, at offset off. It returns shard.ErrNotHeld if
+	// the reader has been idle for too long.
 	TrailRows(reader string, of backup.TrailSlice, off int64) ([]byte, error)
 }
 
-const listPatience = 20 * time.Second
+const trailListTimeout = 20 * time.Second
 
 func (c *conn) copyTrail(call *rpc.Call, f *wire.Frame, what string, at int64) {
 	trail := c.s.opts.Trail
@@ -152,12 +158,12 @@ func (c *conn) copyTrail(call *rpc.Call, f *wire.Frame, what string, at int64) {
 		call.JSON(trail.TrailState())
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), listPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), trailListTimeout)
 	defer cancel()
 	if what == "trail-slices" {
 		list, err := trail.TrailSlices(ctx)
 		if err != nil {
-			c.refuse(call, notCopied(err))
+			c.reject(call, backupError(err))
 			return
 		}
 		call.JSON(list)
@@ -165,19 +171,19 @@ func (c *conn) copyTrail(call *rpc.Call, f *wire.Frame, what string, at int64) {
 	}
 	a := args{f: f}
 	of := backup.TrailSlice{Table: f.String("table"), Hour: a.int("hour", 0), Rows: uint64(a.int("rows", 0))}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	b, err := trail.TrailRows(f.String("reader"), of, at)
 	if err != nil {
-		c.refuse(call, notCopied(err))
+		c.reject(call, backupError(err))
 		return
 	}
 	call.OK(b)
 }
 
-func notCopied(err error) *service.Error {
+func backupError(err error) *service.Error {
 	code := service.CodeSystemError
 	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrNotHeld) {
 		code = service.CodeQueryNotFound

@@ -11,16 +11,17 @@ import (
 // diagnostic signals for it. The request is never relayed.
 func nodeSignals(c *conn, call *rpc.Call, f *wire.Frame) {
 	if c.s.opts.Signals == nil {
-		c.refuse(call, noCluster)
+		c.reject(call, errNoCluster)
 		return
 	}
 	bucket := bytes.Clone(f.Body)
-	c.apart(call, func(answer *rpc.Call) { // it waits until the bucket has ended
+	// Signals blocks until the time bucket has ended.
+	c.runAsync(call, func(resp *rpc.Call) {
 		body, err := c.s.opts.Signals(bucket)
 		if err != nil {
-			fail(answer, err)
+			fail(resp, err)
 			return
 		}
-		answer.OK(body)
+		resp.OK(body)
 	})
 }

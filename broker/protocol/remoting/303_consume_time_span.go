@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// timeSpan is RocketMQ's QueueTimeSpan; times are ms.
+// timeSpan is RocketMQ's QueueTimeSpan. Times are in milliseconds.
 type timeSpan struct {
 	Queue   queueKey `json:"messageQueue"`
 	Min     int64    `json:"minTimeStamp"`
@@ -14,14 +14,15 @@ type timeSpan struct {
 	Delay   int64    `json:"delayTime"`
 }
 
-// consumeTimeSpan: QUERY_CONSUME_TIME_SPAN. Header: topic*, group*. Answers 0 with body {"consumeTimeSpanSet":[…]}:
-// when each queue's oldest and newest message, and the last one that the group consumed, were stored, and how old the
-// next one is; -1 where there is no message; 17. Checked against AdminBrokerProcessor.queryConsumeTimeSpan.
+// consumeTimeSpan handles QUERY_CONSUME_TIME_SPAN, like RocketMQ's
+// AdminBrokerProcessor.queryConsumeTimeSpan. For each queue, it returns the store times of the
+// oldest, the newest and the last consumed message, and the age of the next message to consume. A
+// time is -1 if there is no such message.
 func consumeTimeSpan(c *conn, call *rpc.Call, f *wire.Frame) {
 	topic := f.String("topic")
 	spans, err := c.s.svc.Offsets.TimeSpans(f.String("group"), topic)
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	out := make([]timeSpan, 0, len(spans))

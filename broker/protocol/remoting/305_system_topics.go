@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// systemTopics: GET_SYSTEM_TOPIC_LIST_FROM_BROKER. Answers 0 with body {"topicList":[…]}.
+// systemTopics handles GET_SYSTEM_TOPIC_LIST_FROM_BROKER, which lists the system topics.
 func systemTopics(c *conn, call *rpc.Call, _ *wire.Frame) {
 	list := []string{}
 	for _, t := range c.s.svc.Admin.Topics() {

@@ -5,6 +5,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// nothingToClean: CLEAN_EXPIRED_CONSUMEQUEUE, CLEAN_UNUSED_TOPIC and DELETE_EXPIRED_COMMITLOG. Answers 0: retention
-// takes messages, queues and what pointed at them together, by itself, and deleted topics leave nothing.
+// nothingToClean handles CLEAN_EXPIRED_CONSUMEQUEUE, CLEAN_UNUSED_TOPIC and
+// DELETE_EXPIRED_COMMITLOG, which all succeed without doing anything. Retention deletes messages
+// together with their index entries, and deleting a topic leaves nothing behind.
 func nothingToClean(_ *conn, call *rpc.Call, _ *wire.Frame) { call.OK(nil) }

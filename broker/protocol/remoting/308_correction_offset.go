@@ -7,10 +7,10 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// correctionOffset: QUERY_CORRECTION_OFFSET. Header: topic*, compareGroup*, filterGroups (joined by commas). Answers 0
-// with body {"correctionOffsets":{queueId:offset}}: the least that any group but the filtered ones has committed; where
-// the compared group has less than that, the largest number. Checked against
-// AdminBrokerProcessor.queryCorrectionOffset; deviates: RocketMQ deletes the filtered groups' offsets on the way.
+// correctionOffset handles QUERY_CORRECTION_OFFSET. For each queue of a topic, it returns the lowest offset
+// committed by any group that is not in filterGroups, or math.MaxInt64 if compareGroup's offset is lower
+// still. Unlike RocketMQ's AdminBrokerProcessor.queryCorrectionOffset, it does not delete the filtered
+// groups' offsets as a side effect.
 func correctionOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	var without []string
 	if list := f.String("filterGroups"); list != "" {

@@ -11,25 +11,28 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// consumeDirectly: CONSUME_MESSAGE_DIRECTLY. Header: consumerGroup*, clientId*, msgId* (an offset message id; ours: or
-// UNIQ_KEY with topic), topic, brokerName. Hands one stored message to that client, which consumes it outside its
-// queues; nothing of the group's place is changed. Answers as the client does (body ConsumeMessageDirectlyResult); 1
-// when the client is not online or the message not there, 207 when it does not answer in time. Checked against
-// AdminBrokerProcessor.consumeMessageDirectly.
+// consumeDirectly handles CONSUME_MESSAGE_DIRECTLY, like RocketMQ's
+// AdminBrokerProcessor.consumeMessageDirectly. It sends one stored message to the named client and
+// returns that client's ConsumeMessageDirectlyResult. The group's offsets do not change. msgId is
+// an offset message ID or, as a Contrail extension, a UNIQ_KEY in the given topic.
+//
+// The request fails with SYSTEM_ERROR if the client is offline or the message does not exist, and
+// with CONSUME_MSG_TIMEOUT if the client does not respond in time.
 func consumeDirectly(c *conn, call *rpc.Call, f *wire.Frame) {
 	to, ok := c.consumerOf(call, f)
 	if !ok {
 		return
 	}
 	topic, id := f.String("topic"), f.String("msgId")
-	body, err := c.s.messageOf(topic, id)
+	body, err := c.s.findMessage(topic, id)
 	if err != nil {
-		c.offline(call, f, err) // the leader may have what this member has not applied yet
+		// The leader may have a message that this replica has not applied yet.
+		c.relayOrReject(call, f, err)
 		return
 	}
-	if may := c.topicRight(reads); may != nil {
+	if may := c.topicChecker(reads); may != nil {
 		if err := may(message.View(body).Destination()); err != nil {
-			c.refuse(call, err)
+			c.reject(call, err)
 			return
 		}
 	}
@@ -43,18 +46,18 @@ func consumeDirectly(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	c.s.svc.Record(journal.NewEvent(journal.MessageVerified, "id", id, "client", f.String("clientId"),
 		"by", c.actor(f)).About(topic, name))
-	c.handTo(to, call, f, body, more...)
+	c.forwardToClient(to, call, f, body, more...)
 }
 
-// messageOf finds a message by its offset message id, or by UNIQ_KEY in a topic: both are hexadecimal and may be as
-// long.
-func (s *Server) messageOf(topic, id string) ([]byte, *service.Error) {
+// findMessage looks up id as an offset message ID, and then as a UNIQ_KEY in topic. It has to try
+// both, because both are hexadecimal and can have the same length.
+func (s *Server) findMessage(topic, id string) ([]byte, *service.Error) {
 	if _, position, err := message.ParseOffsetID(id); err == nil {
 		if body, err := s.svc.ViewByPosition("", position); err == nil {
 			return body, nil
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), queryPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), queryTimeout)
 	defer cancel()
 	body, _, _, err := s.svc.Query(ctx, service.QueryRequest{Topic: topic, Key: id, Unique: true, MaxMessages: 1})
 	if err != nil {
@@ -62,7 +65,7 @@ func (s *Server) messageOf(topic, id string) ([]byte, *service.Error) {
 	}
 	v, e := message.Parse(body)
 	if e != nil {
-		return nil, &service.Error{Code: service.CodeSystemError, Text: "the message is not readable", Cause: e}
+		return nil, &service.Error{Code: service.CodeSystemError, Text: "cannot parse the stored message", Cause: e}
 	}
 	return v, nil
 }

@@ -7,12 +7,13 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// emptyHeader is what fields mean that are not there.
+// emptyHeader holds the defaults for fields that a send request omits.
 var emptyHeader = service.SendHeader{QueueID: -1, MaxReconsumeTimes: -1}
 
-// sendMessageV2: SEND_MESSAGE_V2. Header (SendMessageRequestHeaderV2), one letter each: a producerGroup*, b topic*,
-// c defaultTopic*, d defaultTopicQueueNums*, e queueId*, f sysFlag*, g bornTimestamp*, h flag*, i properties,
-// j reconsumeTimes, k unitMode, l maxReconsumeTimes, m batch, n broker name. Else as 10.
+// sendMessageV2 handles SEND_MESSAGE_V2, which is SEND_MESSAGE with one-letter field names
+// (SendMessageRequestHeaderV2; see parseV2). As in sendMessage, conn.send adds the message to the
+// connection's batch, and the response is written only after the batch's raft entry is committed:
+// by default, fsynced on a majority of the replicas.
 func (c *conn) sendMessageV2(f *wire.Frame) { c.send(f, c.parseV2(f)) }
 
 func (c *conn) parseV2(f *wire.Frame) (err error) {
@@ -65,14 +66,15 @@ func int64Into(into *int64, name string, v []byte, err *error) {
 }
 
 func int32Into(into *int32, name string, v []byte, err *error) {
-	if len(v) == 1 && v[0]-'0' <= 9 { // most are
+	// Fast path: most values are a single digit.
+	if len(v) == 1 && v[0]-'0' <= 9 {
 		*into = int32(v[0] - '0')
 		return
 	}
 	var n int64
 	int64Into(&n, name, v, err)
 	if n != int64(int32(n)) && *err == nil {
-		*err = fmt.Errorf("field %s: %d does not fit into 32 bits", name, n)
+		*err = fmt.Errorf("field %s: %d does not fit in 32 bits", name, n)
 	}
 	*into = int32(n)
 }

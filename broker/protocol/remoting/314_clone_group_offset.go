@@ -6,9 +6,10 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// cloneGroupOffset: CLONE_GROUP_OFFSET. Header: srcGroup*, destGroup*, topic (empty: all of the source's), offline.
-// Gives the destination the source's offsets. Unless offline, topics are left out that the source, being online, does
-// not subscribe to. Answers 0; 1, 29. Checked against AdminBrokerProcessor.cloneGroupOffset.
+// cloneGroupOffset handles CLONE_GROUP_OFFSET, like RocketMQ's
+// AdminBrokerProcessor.cloneGroupOffset. It copies srcGroup's offsets to destGroup, for one topic
+// or for all. If the source group is online and the offline field is not set, topics that it does
+// not subscribe to are skipped.
 func cloneGroupOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	from := f.String("srcGroup")
 	wanted := func(string) bool { return true }
@@ -24,7 +25,7 @@ func cloneGroupOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 			continue
 		}
 		if err := c.checkNotDenied([]byte(q.Topic), access.Update); err != nil {
-			c.refuse(call, err)
+			c.reject(call, err)
 			return
 		}
 	}

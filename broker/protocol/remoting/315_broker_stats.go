@@ -7,21 +7,22 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// statsItem is BrokerStatsItem: a window's sum, its rate per second, and how much one message is on average.
+// statsItem is RocketMQ's BrokerStatsItem: the average per message, the sum and the rate over a
+// time window.
 type statsItem struct {
 	Average   float64 `json:"avgpt"`
 	Sum       int64   `json:"sum"`
 	PerSecond float64 `json:"tps"`
 }
 
-// brokerStats: VIEW_BROKER_STATS_DATA. Header: statsName*, statsKey*. Answers 0 with body BrokerStatsData; 1 for what
-// was never counted, by this member or at all.
+// brokerStats handles VIEW_BROKER_STATS_DATA. The response body is a BrokerStatsData. The request
+// fails if this replica has no such statistic.
 func brokerStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	name, key := f.String("statsName"), f.String("statsKey")
 	counted := c.s.svc.Inspect.Stats()
 	d, ok := counted.Over(name, key)
 	if !ok {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "The stats <%s> <%s> not exist", name, key))
+		c.reject(call, service.Refuse(service.CodeSystemError, "The stats <%s> <%s> not exist", name, key))
 		return
 	}
 	messages := d

@@ -10,14 +10,14 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// brokerConsumeStats: GET_BROKER_CONSUME_STATS. Header: isOrder* (only topics that are marked so). Answers 0 with body
-// ConsumeStatsList: of each group, the stats of its topics one by one.
+// brokerConsumeStats handles GET_BROKER_CONSUME_STATS. The response body is a ConsumeStatsList,
+// with one ConsumeStats per group and topic. If isOrder is true, only ordered topics are included.
 func brokerConsumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	ordered := map[string]bool{}
 	for _, t := range c.s.svc.Admin.Topics() {
 		ordered[t.Name] = t.Order
 	}
-	waiting, inFlight := int64(0), int64(0)
+	lag, inFlight := int64(0), int64(0)
 	body := fmt.Appendf(nil, `{"brokerAddr":%q,"consumeStatsList":[`, c.s.svc.Inspect.Node().StoreHost)
 	for n, entry := range c.s.svc.Admin.Groups() {
 		g, _ := c.s.svc.Inspect.Group(entry.Name)
@@ -30,7 +30,7 @@ func brokerConsumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 				topics = append(topics, q.Topic)
 			}
 			byTopic[q.Topic] = append(byTopic[q.Topic], q)
-			waiting, inFlight = waiting+q.Lag, inFlight+q.InFlight
+			lag, inFlight = lag+q.Lag, inFlight+q.InFlight
 		}
 		name, err := json.Marshal(g.Name)
 		if n > 0 {
@@ -46,15 +46,15 @@ func brokerConsumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 			}
 		}
 		if err != nil {
-			call.Fail(service.CodeSystemError, "the answer could not be encoded: %v", err)
+			call.Fail(service.CodeSystemError, "cannot encode response: %v", err)
 			return
 		}
 		body = append(body, "]}"...)
 	}
-	call.OK(fmt.Appendf(body, `],"totalDiff":%d,"totalInflightDiff":%d}`, waiting, inFlight))
+	call.OK(fmt.Appendf(body, `],"totalDiff":%d,"totalInflightDiff":%d}`, lag, inFlight))
 }
 
-// appendConsumeStats appends ConsumeStats of one topic.
+// appendConsumeStats appends a group's ConsumeStats for one topic to dst.
 func (c *conn) appendConsumeStats(dst []byte, group, topic string, queues []inspect.GroupQueue) ([]byte, error) {
 	table := byQueue[consumeOffset]{}
 	for i := range queues {

@@ -2,9 +2,12 @@ package remoting
 
 import "github.com/contrailmq/contrail/broker/protocol/wire"
 
-// sendBatch: SEND_BATCH_MESSAGE. Header: as 310 with m = true. Body: RocketMQ's batch of messages of one topic, which
-// come to lie in one queue, one after the other. Answers 0 with msgId (all offset message ids, joined by commas) and
-// the first queueOffset; else as 10. A batch of which one message is refused is not stored at all.
+// sendBatch handles SEND_BATCH_MESSAGE. The header is that of sendMessageV2, and the body holds
+// several messages of one topic, which are stored consecutively in one queue. If any message is
+// rejected, none is stored.
+//
+// As in sendMessage, the response is written only after the raft entry is committed. It has the
+// comma-separated offset message IDs in msgId and the first message's offset in queueOffset.
 func (c *conn) sendBatch(f *wire.Frame) {
 	err := c.parseV2(f)
 	c.header.Batch = true

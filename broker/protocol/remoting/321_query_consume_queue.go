@@ -6,8 +6,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// queueEntriesMax bounds the entries of one answer; tools ask for ten.
-const queueEntriesMax = 1000
+// maxQueueEntries limits the entries in one response. Tools normally request ten.
+const maxQueueEntries = 1000
 
 // queueEntry is RocketMQ's ConsumeQueueData.
 type queueEntry struct {
@@ -17,20 +17,20 @@ type queueEntry struct {
 	Eval     bool  `json:"eval"`
 }
 
-// queryConsumeQueue: QUERY_CONSUME_QUEUE. Header: topic*, queueId*, index*, count*, consumerGroup. Answers 0 with body
-// QueryConsumeQueueResponseBody: where messages of a queue stand in the log, from an offset on. Of a group it tells
-// what it subscribes to; 1 when there is no such queue.
+// queryConsumeQueue handles QUERY_CONSUME_QUEUE, which returns the log positions of up to count
+// messages of a queue, starting at offset index. If ensureConsumerGroup is given, the response also has
+// that group's subscription to the topic.
 func queryConsumeQueue(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	topic, group, queueID := f.String("topic"), f.String("consumerGroup"), a.int32("queueId", 0)
 	from, count := a.int("index", 0), a.int32("count", 10)
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
-	rows, first, end, ok := c.s.svc.Inspect.QueueRows(topic, queueID, from, int(min(max(count, 0), queueEntriesMax)))
+	rows, first, end, ok := c.s.svc.Inspect.QueueRows(topic, queueID, from, int(min(max(count, 0), maxQueueEntries)))
 	if !ok {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "%d@%s is not exist!", queueID, topic))
+		c.reject(call, service.Refuse(service.CodeSystemError, "%d@%s is not exist!", queueID, topic))
 		return
 	}
 	entries := make([]queueEntry, len(rows))

@@ -13,19 +13,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Properties of requests and replies (org.apache.rocketmq.common.message.MessageConst).
+// Message properties for request-reply (org.apache.rocketmq.common.message.MessageConst).
 const (
 	propReplyTo  = "REPLY_TO_CLIENT"
 	propPushTime = "PUSH_REPLY_TIME"
 )
 
-// sendReply: SEND_REPLY_MESSAGE. Header and body as 10: the answer to a request message, whose REPLY_TO_CLIENT names
-// the client that waits. Pushes it to that client (326) and stores it, both at once. Answers 0 as 10 does when the
-// client took it; 1, with a text that says why, when it did not, though it is stored all the same; 16, 17.
+// sendReply handles SEND_REPLY_MESSAGE, which has the same header and body as SEND_MESSAGE. The
+// message is the reply to a request message, and its REPLY_TO_CLIENT property names the waiting
+// client. The broker pushes the reply to that client and stores it concurrently; RocketMQ's
+// ReplyMessageProcessor pushes first. The request succeeds if the client accepted the push. If not,
+// it fails with the reason, but the reply is still stored.
 //
-// The client is found by the id of its heartbeats, or by the REPLY_TO_CLIENT that its connection has sent with a
-// request (conn.go): Go's producers tell their id up to 31 s after their start. Checked against ReplyMessageProcessor,
-// which stores after the push.
+// The client is found by the ID in its heartbeats, or by the REPLY_TO_CLIENT property of a request
+// message that it sent (see conn.introduce). The latter is needed because a Go producer can take 31
+// s to send its first heartbeat.
 func sendReply(c *conn, call *rpc.Call, f *wire.Frame) {
 	h := &c.header
 	a := args{f: f}
@@ -36,32 +38,32 @@ func sendReply(c *conn, call *rpc.Call, f *wire.Frame) {
 		SysFlag:  a.int32("sysFlag", 0),
 		BornTime: a.int("bornTimestamp", 0), Flag: a.int32("flag", 0), ReconsumeTimes: a.int32("reconsumeTimes", 0),
 	}
-	if err := a.refusal(); err != nil {
-		c.refuse(call, err)
+	if err := a.parseError(); err != nil {
+		c.reject(call, err)
 		return
 	}
 	c.replyTo(call, f)
 }
 
-// replyTo brings the reply in c.header to who waits for it.
+// replyTo stores the reply described by c.header and pushes it to the waiting client.
 func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 	h := &c.header
 	t, ok := c.s.svc.Admin.Topic(string(h.Topic))
 	switch {
 	case !ok:
-		c.refuse(call, service.Refuse(service.CodeTopicNotExist, "topic[%.127s] not exist", h.Topic))
+		c.reject(call, service.Refuse(service.CodeTopicNotExist, "topic[%.127s] not exist", h.Topic))
 		return
 	case t.Perm&catalog.PermWrite == 0:
-		c.refuse(call, service.Refuse(service.CodeNoPermission,
+		c.reject(call, service.Refuse(service.CodeNoPermission,
 			"the topic[%s] sending message is forbidden: its permission is %d", t.Name, t.Perm))
 		return
 	}
 	h.ReceivedMicros = c.now()
 	c.guardOtherTopics(h)
-	r := &replying{conn: c, who: c.who, call: *call, left: 2}
-	p := c.s.svc.Batch(c.who)
+	r := &pendingReply{conn: c, origin: c.origin, call: *call, left: 2}
+	p := c.s.svc.Batch(c.origin)
 	p.Add(h, f.Body, service.Token{Request: f.Code})
-	fields := pushFields(h, c.who.AddrText(), p.Results[0].StoreHost.String())
+	fields := pushFields(h, c.origin.AddrText(), p.Results[0].StoreHost.String())
 	body, id := bytes.Clone(f.Body), string(message.Property(h.Properties, propReplyTo))
 	c.rpc.Owe(1)
 	p.Submit(r.stored)
@@ -74,7 +76,7 @@ func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 		r.pushed("push reply message fail, channel of <" + id + "> not found.")
 		return
 	}
-	to.ask(wire.PushReply, fields, body, replyMax, func(got *reply, err *service.Error) {
+	to.request(wire.PushReply, fields, body, replyTimeout, func(got *reply, err *service.Error) {
 		switch {
 		case err != nil:
 			r.pushed("push reply message to " + id + " fail: " + err.Text)
@@ -86,20 +88,21 @@ func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 	})
 }
 
-// replying waits until a reply is stored and pushed.
-type replying struct {
-	conn *conn
-	who  *service.Client
-	call rpc.Call
-	mu   sync.Mutex
-	left int
-	why  string // it was not pushed
-	sent []rpc.Field
+// pendingReply tracks a reply message until both storing and pushing it have finished.
+type pendingReply struct {
+	conn    *conn
+	origin  *service.Client
+	call    rpc.Call
+	mu      sync.Mutex
+	left    int
+	pushErr string // why the push failed, or ""
+	sent    []rpc.Field
 }
 
-// stored is called by the shard's goroutine. That a reply is not stored is no reason to send it again when it has been
-// taken.
-func (r *replying) stored(p *service.Batch) {
+// stored is called on the shard's goroutine when the attempt to store the reply has finished. A
+// storage error does not fail the request: if the client has received the reply, the sender must
+// not send it again.
+func (r *pendingReply) stored(p *service.Batch) {
 	s := &p.Results[0]
 	id, queueID, offset := "0", s.QueueID, int64(0)
 	if s.Code == service.CodeSuccess {
@@ -112,33 +115,34 @@ func (r *replying) stored(p *service.Batch) {
 		{Name: "queueOffset", Value: strconv.FormatInt(offset, 10)},
 		{Name: "MSG_REGION", Value: "DefaultRegion"}, {Name: "TRACE_ON", Value: "true"},
 	}
-	r.doneLocked()
+	r.finishAndUnlock()
 }
 
-func (r *replying) pushed(why string) {
+func (r *pendingReply) pushed(why string) {
 	r.mu.Lock()
-	r.why = why
-	r.doneLocked()
+	r.pushErr = why
+	r.finishAndUnlock()
 }
 
-// doneLocked gives the lock back; the second call answers.
-func (r *replying) doneLocked() {
+// finishAndUnlock marks one of the two steps as finished and unlocks r.mu. After the second step,
+// it writes the response.
+func (r *pendingReply) finishAndUnlock() {
 	r.left--
 	last := r.left == 0
 	r.mu.Unlock()
 	if !last {
 		return
 	}
-	if r.why == "" {
+	if r.pushErr == "" {
 		r.call.OK(nil, r.sent...)
 	} else {
-		r.call.Fail(service.CodeSystemError, "%s", r.why)
-		r.conn.refused(r.who, int(r.call.Code), "", "", service.Refuse(service.CodeSystemError, "%s", r.why))
+		r.call.Fail(service.CodeSystemError, "%s", r.pushErr)
+		r.conn.recordRejection(r.origin, int(r.call.Code), "", "", service.Refuse(service.CodeSystemError, "%s", r.pushErr))
 	}
 	r.conn.rpc.Owe(-1)
 }
 
-// pushFields is the header of 326, PUSH_REPLY_MESSAGE_TO_CLIENT (ReplyMessageRequestHeader).
+// pushFields returns the header of PUSH_REPLY_MESSAGE_TO_CLIENT (ReplyMessageRequestHeader).
 func pushFields(h *service.SendHeader, born, store string) []rpc.Field {
 	now := strconv.FormatInt(time.Now().UnixMilli(), 10)
 	number := func(name string, n int64) rpc.Field { return rpc.Field{Name: name, Value: strconv.FormatInt(n, 10)} }

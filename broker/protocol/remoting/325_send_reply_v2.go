@@ -6,10 +6,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// sendReplyV2: SEND_REPLY_MESSAGE_V2. Header as 310, else as 324.
+// sendReplyV2 handles SEND_REPLY_MESSAGE_V2, which is sendReply with the one-letter field names of
+// sendMessageV2.
 func sendReplyV2(c *conn, call *rpc.Call, f *wire.Frame) {
 	if err := c.parseV2(f); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "%v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "%v", err))
 		return
 	}
 	c.replyTo(call, f)

@@ -13,8 +13,8 @@ type producerInfo struct {
 	LastUpdate int64  `json:"lastUpdateTimestamp"`
 }
 
-// allProducers: GET_ALL_PRODUCER_INFO. Answers 0 with body ProducerTableInfo: the producers that are connected to this
-// member, by group.
+// allProducers handles GET_ALL_PRODUCER_INFO. The response body is a ProducerTableInfo with the
+// producers that are connected to this replica, by group.
 func allProducers(c *conn, call *rpc.Call, _ *wire.Frame) {
 	groups := map[string][]producerInfo{}
 	for _, p := range c.s.clients.Clients() {

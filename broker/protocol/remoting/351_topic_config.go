@@ -6,12 +6,12 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// topicConfig: GET_TOPIC_CONFIG. Header: topic*. Answers 0 with body TopicConfigAndQueueMapping (there are no static
-// topics); 17.
+// topicConfig handles GET_TOPIC_CONFIG. The response body is a TopicConfigAndQueueMapping without a
+// mapping, because Contrail has no static topics.
 func topicConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 	t, ok := c.s.svc.Admin.Topic(f.String("topic"))
 	if !ok {
-		// who looks makes no mistake
+		// Tools use this request to check whether a topic exists, so a miss is not recorded as a rejection.
 		call.Fail(service.CodeTopicNotExist, "No topic in this broker. topic: %s", f.String("topic"))
 		return
 	}

@@ -6,11 +6,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// groupConfig: GET_SUBSCRIPTIONGROUP_CONFIG. Header: group*. Answers 0 with body SubscriptionGroupConfig; 26.
+// groupConfig handles GET_SUBSCRIPTIONGROUP_CONFIG. The response body is a SubscriptionGroupConfig.
 func groupConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 	g, ok := c.s.svc.Admin.Group(f.String("group"))
 	if !ok {
-		// who looks makes no mistake
+		// Tools use this request to check whether a group exists, so a miss is not recorded as a rejection.
 		call.Fail(service.CodeSubscriptionGroupMissing, "No group in this broker. group: %s", f.String("group"))
 		return
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// assignmentQuery is QueryAssignmentRequestBody.
+// assignmentQuery is RocketMQ's QueryAssignmentRequestBody.
 type assignmentQuery struct {
 	Topic    string `json:"topic"`
 	Group    string `json:"consumerGroup"`
@@ -21,46 +21,46 @@ type assignmentQuery struct {
 	Model    string `json:"messageModel"`
 }
 
-// assignment is MessageQueueAssignment.
+// assignment is RocketMQ's MessageQueueAssignment.
 type assignment struct {
 	Queue service.QueueKey `json:"messageQueue"`
 	Mode  string           `json:"mode"`
 }
 
-// queryAssignment: QUERY_ASSIGNMENT. Body: assignmentQuery. Answers 0 with body
-// {"messageQueueAssignments":[{"messageQueue":…,"mode":"PULL" or "POP"}]}: what the client is to ask, of all brokers
-// that serve the topic, and how; without the list when it cannot be told: the client then keeps what it has. Any member
-// of the broker group answers it: consumers send heartbeats to all.
+// queryAssignment handles QUERY_ASSIGNMENT. It returns the queues that the client should consume,
+// across all brokers that serve the topic, and whether to pull or pop them. If no assignment can be
+// computed, the list is omitted and the client keeps its current one. Any replica can respond,
+// because consumers send heartbeats to all of them.
 func queryAssignment(c *conn, call *rpc.Call, f *wire.Frame) {
 	var q assignmentQuery
 	if err := wire.Unmarshal(f.Body, &q); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "assignment query not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse assignment query: %v", err))
 		return
 	}
 	select {
-	case c.s.routes <- struct{}{}:
+	case c.s.routeSlots <- struct{}{}:
 	default:
-		c.refuse(call, service.Refuse(service.CodeSystemBusy,
-			"%d questions about assignments are being answered, which is the limit, try again", routesMax))
+		c.reject(call, service.Refuse(service.CodeSystemBusy,
+			"too many assignment queries in progress (the limit is %d); try again", maxRouteLookups))
 		return
 	}
-	l := c.later(call, f, q.Topic, q.Group)
+	l := c.deferCall(call, f, q.Topic, q.Group)
 	go func() {
-		defer func() { <-c.s.routes }()
-		answer := map[string]any{}
+		defer func() { <-c.s.routeSlots }()
+		resp := map[string]any{}
 		if a := c.s.assign(&q); a != nil {
-			answer["messageQueueAssignments"] = a
+			resp["messageQueueAssignments"] = a
 		}
-		body, err := json.Marshal(answer)
+		body, err := json.Marshal(resp)
 		if err != nil {
-			l.fail(service.Refuse(service.CodeSystemError, "assignments not encodable: %v", err))
+			l.fail(service.Refuse(service.CodeSystemError, "cannot encode assignments: %v", err))
 			return
 		}
 		l.ok(body)
 	}()
 }
 
-// assign gives what a client is to ask; nil: it cannot be told.
+// assign returns the client's queue assignment, or nil if it cannot be computed.
 func (s *Server) assign(q *assignmentQuery) []assignment {
 	m, queues := s.svc.Admin.RequestModeOf(q.Topic, q.Group), s.queuesOf(q.Topic)
 	if q.Model != broadcasting {
@@ -81,10 +81,10 @@ func (s *Server) assign(q *assignmentQuery) []assignment {
 	return out
 }
 
-const routePatience = time.Second
+const routeTimeout = time.Second
 
-// queuesOf lists the readable queues of a topic by broker and number, as a name server knows them; when none answers,
-// this broker's.
+// queuesOf returns the topic's readable queues according to the name servers, sorted by broker and
+// queue ID. If no name server responds, it returns this broker's queues.
 func (s *Server) queuesOf(topic string) (out []service.QueueKey) {
 	data, ok := s.route(topic)
 	if t, here := s.svc.Admin.Topic(topic); !ok && here {
@@ -101,17 +101,17 @@ func (s *Server) queuesOf(topic string) (out []service.QueueKey) {
 	return out
 }
 
-// queueData is what a route says of one broker.
+// queueData is one broker's entry in a topic route.
 type queueData struct {
 	Broker     string `json:"brokerName"`
 	Perm       int32  `json:"perm"`
 	ReadQueues int32  `json:"readQueueNums"`
 }
 
-// route asks the name servers, one after the other.
+// route fetches the topic's route, trying each name server in turn. It returns false if none responded.
 func (s *Server) route(topic string) ([]queueData, bool) {
 	for _, addr := range s.svc.NameServers() {
-		c := rpc.Client{Addr: addr, Timeout: routePatience, As: s.opts.Guard.Identity(), TLS: s.opts.Peers}
+		c := rpc.Client{Addr: addr, Timeout: routeTimeout, As: s.opts.Guard.Identity(), TLS: s.opts.Peers}
 		f, err := c.Do(wire.RouteInfo,
 			[]rpc.Field{{Name: "topic", Value: topic}, {Name: "acceptStandardJsonOnly", Value: "true"}}, nil)
 		var r struct {

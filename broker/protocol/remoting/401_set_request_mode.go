@@ -6,13 +6,13 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// setRequestMode: SET_MESSAGE_REQUEST_MODE. Body (SetMessageRequestModeRequestBody):
-// {"topic":…,"consumerGroup":…,"mode":"PULL" or "POP", "popShareQueueNum":n}. Answers 0, and makes a group that there
-// is not where that is allowed; 16 for a retry topic, 17, 26, 29.
+// setRequestMode handles SET_MESSAGE_REQUEST_MODE, which sets whether a group pulls or pops a
+// topic. The body is a SetMessageRequestModeRequestBody. A missing group is created if
+// auto-creation is enabled. The mode of a retry topic cannot be set.
 func setRequestMode(c *conn, call *rpc.Call, f *wire.Frame) {
 	m := service.RequestMode{Mode: service.ModePull}
 	if err := wire.Unmarshal(f.Body, &m); err != nil {
-		c.refuse(call, service.Refuse(service.CodeSystemError, "request mode not readable: %v", err))
+		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse request mode: %v", err))
 		return
 	}
 	ctx, cancel := c.changeContext(f)

@@ -5,8 +5,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// allRequestModes: GET_ALL_MESSAGE_REQUEST_MODE. Answers 0 with body (MessageRequestModeSerializeWrapper)
-// {"messageRequestModeMap":{topic: {group:mode as in 401}}}: what was set.
+// allRequestModes handles GET_ALL_MESSAGE_REQUEST_MODE, which returns the modes set with
+// setRequestMode, by topic and group (MessageRequestModeSerializeWrapper).
 func allRequestModes(c *conn, call *rpc.Call, _ *wire.Frame) {
 	call.JSON(map[string]any{"messageRequestModeMap": c.s.svc.Admin.RequestModes()})
 }

@@ -16,12 +16,12 @@ type deleteTopicListBody struct {
 func deleteTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
 	var body deleteTopicListBody
 	if err := wire.Unmarshal(f.Body, &body); err != nil || len(body.Names) == 0 {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "the body must have a non-empty topicList"))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "the body must have a non-empty topicList"))
 		return
 	}
 	for _, name := range body.Names {
 		if c.s.svc.IsSystemTopic(name) {
-			c.refuse(call, service.Refuse(service.CodeInvalidParameter, "The topic[%s] is conflict with system topic.",
+			c.reject(call, service.Refuse(service.CodeInvalidParameter, "The topic[%s] is conflict with system topic.",
 				name))
 			return
 		}
@@ -31,7 +31,7 @@ func deleteTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
 		err := c.s.svc.Admin.DeleteTopic(ctx, name)
 		cancel()
 		if err != nil {
-			c.refuse(call, err)
+			c.reject(call, err)
 			return
 		}
 	}

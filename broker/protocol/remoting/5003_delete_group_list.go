@@ -16,7 +16,7 @@ type deleteGroupListBody struct {
 func deleteGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
 	var body deleteGroupListBody
 	if err := wire.Unmarshal(f.Body, &body); err != nil || len(body.Names) == 0 {
-		c.refuse(call, service.Refuse(service.CodeInvalidParameter, "the body must have a non-empty groupNameList"))
+		c.reject(call, service.Refuse(service.CodeInvalidParameter, "the body must have a non-empty groupNameList"))
 		return
 	}
 	for _, name := range body.Names {
@@ -24,7 +24,7 @@ func deleteGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
 		err := c.s.svc.Admin.DeleteGroup(ctx, name)
 		cancel()
 		if err != nil {
-			c.refuse(call, err)
+			c.reject(call, err)
 			return
 		}
 	}

@@ -10,22 +10,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// userName returns the name to record for a change, or "" if there is none. It is the authenticated user. The field
-// "by" counts only when there is none: access control is off, or a node's console has signed the request for its own
-// user.
+// userName returns the user to record as the author of a change, or "" if there is none. Normally
+// that is the authenticated user. The request's "by" field is trusted only without one: when access
+// control is off, or when a node has signed the request on behalf of a console user.
 func (c *conn) userName(f *wire.Frame) string {
 	if c.user != nil {
 		return c.user.Name
 	}
-	return inspect.Cut(f.String("by"), lockNameMax)
+	return inspect.Cut(f.String("by"), maxNameBytes)
 }
 
 // actor returns the user's name, or else the client's address.
-func (c *conn) actor(f *wire.Frame) string { return cmp.Or(c.userName(f), c.who.AddrText()) }
+func (c *conn) actor(f *wire.Frame) string { return cmp.Or(c.userName(f), c.origin.AddrText()) }
 
 // changeContext returns the context for a change to topics or groups. Its events name the actor.
 func (c *conn) changeContext(f *wire.Frame) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(service.WithActor(context.Background(), c.actor(f)), changePatience)
+	return context.WithTimeout(service.WithActor(context.Background(), c.actor(f)), changeTimeout)
 }
 
 // audit records which user made a change whose own event does not name one.

@@ -9,19 +9,19 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-type toldOfBackups struct {
+type backupRecorder struct {
 	slowCluster
-	told []inspect.Backups
+	outcomes []inspect.Backups
 }
 
-func (c *toldOfBackups) BackupEnded(b inspect.Backups) error {
-	c.told = append(c.told, b)
+func (c *backupRecorder) BackupEnded(b inspect.Backups) error {
+	c.outcomes = append(c.outcomes, b)
 	return nil
 }
 
-func TestHowABackupEnded(t *testing.T) {
-	b, whole := start(t), &toldOfBackups{}
-	b.front.opts.Whole = whole
+func TestBackupEnded(t *testing.T) {
+	b, recorder := start(t), &backupRecorder{}
+	b.server.opts.Whole = recorder
 	c := b.client()
 	for _, age := range []string{"", "-1", "soon", "9000000000000000000"} {
 		fields := []string{"what", "ended", "age", age}
@@ -32,16 +32,16 @@ func TestHowABackupEnded(t *testing.T) {
 	before := time.Now().UnixMilli()
 	c.ok(wire.Backup, "", "what", "ended", "age", "5000")
 	c.ok(wire.Backup, "", "what", "ended", "age", "2000", "error", strings.Repeat("no space ", 1000))
-	if len(whole.told) != 2 {
-		t.Fatalf("told %+v", whole.told)
+	if len(recorder.outcomes) != 2 {
+		t.Fatalf("recorded %+v", recorder.outcomes)
 	}
-	good, bad := whole.told[0], whole.told[1]
+	good, bad := recorder.outcomes[0], recorder.outcomes[1]
 	if good.Failed != 0 || good.Why != "" || good.Succeeded < before-5000 ||
 		good.Succeeded > time.Now().UnixMilli()-5000 {
-		t.Errorf("a whole one: %+v", good)
+		t.Errorf("successful backup: %+v", good)
 	}
 	if bad.Succeeded != 0 || bad.Failed < before-2000 || !strings.HasPrefix(bad.Why, "no space") ||
-		len(bad.Why) > backupWhyMax+10 {
-		t.Errorf("one that failed: %+v", bad)
+		len(bad.Why) > maxBackupErrorBytes+10 {
+		t.Errorf("failed backup: %+v", bad)
 	}
 }

@@ -10,35 +10,35 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// slowCluster makes changes when it is let.
-type slowCluster struct{ let chan struct{} }
+// slowCluster blocks each change until release is closed.
+type slowCluster struct{ release chan struct{} }
 
 func (s slowCluster) Cluster() inspect.Cluster          { return inspect.Cluster{} }
 func (s slowCluster) Flow() inspect.NodeFlow            { return inspect.NodeFlow{} }
 func (s slowCluster) BackupEnded(inspect.Backups) error { return nil }
 func (s slowCluster) ClusterChange(body []byte) ([]byte, *service.Error) {
-	<-s.let
+	<-s.release
 	return body, nil
 }
 
-func TestChangesOfTheClusterAreBounded(t *testing.T) {
+func TestClusterChangeLimit(t *testing.T) {
 	b, slow := start(t), slowCluster{make(chan struct{})}
-	b.front.opts.Whole = slow
+	b.server.opts.Whole = slow
 	var waiting sync.WaitGroup
-	for range changesMax {
+	for range maxAsyncCalls {
 		c := b.client()
 		waiting.Go(func() { c.ok(wire.BrokerClusterChange, "{}") })
 	}
-	for end := time.Now().Add(10 * time.Second); len(b.front.changes) < changesMax; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(10 * time.Second); len(b.server.asyncSlots) < maxAsyncCalls; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%d changes wait", len(b.front.changes))
+			t.Fatalf("only %d changes are in progress", len(b.server.asyncSlots))
 		}
 	}
 	c := b.client()
 	if a := c.do(wire.BrokerClusterChange, "{}"); a.Code != service.CodeSystemBusy {
-		t.Errorf("one more: code %d %s", a.Code, a.Remark)
+		t.Errorf("change beyond the limit: code %d %s", a.Code, a.Remark)
 	}
-	close(slow.let)
+	close(slow.release)
 	waiting.Wait()
 	c.ok(wire.BrokerClusterChange, "{}")
 }

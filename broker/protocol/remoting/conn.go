@@ -15,51 +15,54 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// conn is one client's connection. Its fields belong to the reading goroutine.
+// conn is the state of one client connection. Fields that are not themselves synchronized belong to
+// the read goroutine.
 type conn struct {
-	s        *Server
-	rpc      *rpc.Conn
-	flush    func() // rpc.Flush, bound once
-	client   *service.Client
-	who      *service.Client            // asks what the frame asks: client, or a guest
-	relayed  bool                       // the frame came through another member
-	guests   map[string]*service.Client // clients of other members by address, whose requests come over this connection
-	lane     int                        // of the relay
-	waits    atomic.Bool                // it had something relayed that the leader may hold
-	frame    *wire.Frame                // that a handler of a call has at hand
-	kept     *kept                      // the frames of batch; nil in a group of one
-	batch    *service.Batch
-	last     *request                       // of the last frame, which the next one mostly is like
-	lastCode int32                          // its code
-	header   service.SendHeader             // scratch
-	readAt   int64                          // µs, of the frames being handled; 0: not asked for yet
-	asks     asks                           // what its client was asked
-	acked    acked                          // acks to be answered together
-	notices  sync.Map                       // groups of whose change the client is told in a moment
-	signed   access.Signed                  // who signed what the frames ask
-	user     *access.Account                // who asks what the frame asks; nil: nobody looks, or a node does
-	needs    needs                          // scratch
-	account  atomic.Pointer[access.Account] // who signed last
-	// busyUntil is when the client's last heartbeat is over, µs.
+	s              *Server
+	rpc            *rpc.Conn
+	flush          func() // rpc.Flush, bound once to avoid an allocation per batch
+	client         *service.Client
+	origin         *service.Client            // sender of the current request: client, or one of relayedClients
+	relayed        bool                       // whether another replica relayed the current request
+	relayedClients map[string]*service.Client // if the peer is a replica: its clients, by address
+	lane           int                        // index of the relay connection for this client's requests
+	relayedPoll    atomic.Bool                // whether a pull or pop was ever relayed for this client
+	frame          *wire.Frame                // request being handled, while a request.do handler runs
+	batchFrames    *savedFrames               // raw frames of batch; nil with a single replica
+	batch          *service.Batch
+	last           *request                       // cached dispatch entry; consecutive requests usually share a code
+	lastCode       int32                          // request code of last
+	header         service.SendHeader             // scratch space for parsing sends
+	readAt         int64                          // Unix microseconds of the current read; set lazily by now
+	outbound       outboundRequests               // requests to this client that await a response
+	acked          committedAcks                  // committed acks whose responses have not been written
+	notices        sync.Map                       // groups with a delayed Notify pending
+	signed         access.Signed                  // cached result of the last signature check
+	user           *access.Account                // user of the current request; nil for nodes or with access control off
+	needs          needs                          // scratch space for permission checks
+	account        atomic.Pointer[access.Account] // last authenticated user
+	// busyUntil is when the client is assumed to have finished its round of heartbeats, in Unix
+	// microseconds.
 	busyUntil atomic.Int64
-	resumed   time.Time         // when it was made to give its queues up; see resume
-	names     map[string]string // names of groups, topics and subscriptions met, so that pulls need not copy them
+	resumed   time.Time         // when the client was forced to release its queues; see resume
+	names     map[string]string // interned group names, topic names and filter expressions
 }
 
 const (
-	namesMax     = 1000 // strings kept by one connection
-	nameKeep     = 512  // bytes of a string that is kept
-	batchBytes   = 512 << 10
-	clientIDMax  = 255
-	pushedOpaque = 0
+	maxInterned      = 1000 // interned strings per connection
+	maxInternedBytes = 512  // longer strings are not interned
+	maxBatchBytes    = 512 << 10
+	maxClientIDBytes = 255
+	pushedOpaque     = 0
 )
 
-// introduce takes language and version from the first frame, and the client's id from a request message: a reply must
-// find the client before its first heartbeat, which may come 31 s after its start.
+// introduce records the client's language and version from its first frame. It also takes the
+// client ID from a request message, because a reply must be able to find the client before its
+// first heartbeat, which can take 31 s.
 func (c *conn) introduce(f *wire.Frame) {
 	id := c.client.Identity()
-	if id.ClientID == "" && c.guests == nil && (f.Code == wire.SendMessage || f.Code == wire.SendMessageV2) {
-		c.callsItself(f)
+	if id.ClientID == "" && c.relayedClients == nil && (f.Code == wire.SendMessage || f.Code == wire.SendMessageV2) {
+		c.learnClientID(f)
 		id = c.client.Identity()
 	}
 	if id.Language != "" {
@@ -69,17 +72,18 @@ func (c *conn) introduce(f *wire.Frame) {
 	c.client.SetIdentity(id)
 }
 
-// callsItself reads REPLY_TO_CLIENT of a message that a client sends itself.
-func (c *conn) callsItself(f *wire.Frame) {
-	run := f.Get("i")
+// learnClientID takes the client's ID from the REPLY_TO_CLIENT property of a message that it sends,
+// unless the message was relayed.
+func (c *conn) learnClientID(f *wire.Frame) {
+	props := f.Get("i")
 	if f.Code == wire.SendMessage {
-		run = f.Get("properties")
+		props = f.Get("properties")
 	}
-	if !bytes.Contains(run, replyToName) || f.Get(relayedField) != nil {
+	if !bytes.Contains(props, replyToName) || f.Get(relayedField) != nil {
 		return
 	}
-	name := message.Property(run, propReplyTo)
-	if n := len(name); n == 0 || n > clientIDMax || !c.s.clients.Call(c, string(name)) {
+	name := message.Property(props, propReplyTo)
+	if n := len(name); n == 0 || n > maxClientIDBytes || !c.s.clients.Call(c, string(name)) {
 		return
 	}
 	id := c.client.Identity()
@@ -89,7 +93,7 @@ func (c *conn) callsItself(f *wire.Frame) {
 
 var replyToName = []byte(propReplyTo + "\x01")
 
-// identify takes what a heartbeat says.
+// identify records the client ID from a heartbeat and returns the client's identity.
 func (c *conn) identify(clientID string) group.Identity {
 	id := c.client.Identity()
 	id.ClientID = clientID
@@ -99,16 +103,19 @@ func (c *conn) identify(clientID string) group.Identity {
 	}
 }
 
-// heartbeatFor is how long a client may be busy with a heartbeat that was answered here: it goes to one broker after
-// the other.
-const heartbeatFor = 200 * time.Millisecond
+// heartbeatRound is how long a client is assumed to stay busy with a heartbeat after this broker
+// has responded. Clients send each heartbeat to all brokers in turn.
+const heartbeatRound = 200 * time.Millisecond
 
-// beats notes that the client's heartbeat is under way.
-func (c *conn) beats() { c.busyUntil.Store(time.Now().Add(heartbeatFor).UnixMicro()) }
+// markHeartbeat records that the client is in the middle of a round of heartbeats.
+func (c *conn) markHeartbeat() { c.busyUntil.Store(time.Now().Add(heartbeatRound).UnixMicro()) }
 
-// Notify tells the client that a group's members changed (code 40), when its heartbeat is over. A client that takes
-// other queues then counts its subscriptions' versions up, and tells them by another heartbeat, but not while one is
-// under way: its pulls by SQL92 would be refused (25) until the next one, after 30 s.
+// Notify sends NOTIFY_CONSUMER_IDS_CHANGED to tell the client that a group's membership has changed.
+//
+// The notification is delayed while the client is sending heartbeats. A client that rebalances
+// increments its subscription versions and announces them with a new heartbeat, but skips that
+// heartbeat if one is already in progress. Its SQL92 pulls would then fail with
+// SUBSCRIPTION_NOT_LATEST until the next regular heartbeat, 30 s later.
 func (c *conn) Notify(name string) {
 	wait := c.busyUntil.Load() - time.Now().UnixMicro()
 	if wait <= 0 {
@@ -138,15 +145,15 @@ func (c *conn) now() int64 {
 	return c.readAt
 }
 
-// name gives b as a string without copying it each time.
+// name returns b as an interned string, to avoid an allocation per request.
 func (c *conn) name(b []byte) string {
 	if s, ok := c.names[string(b)]; ok {
 		return s
 	}
-	if len(b) > nameKeep {
+	if len(b) > maxInternedBytes {
 		return string(b)
 	}
-	if len(c.names) >= namesMax {
+	if len(c.names) >= maxInterned {
 		clear(c.names)
 	}
 	s := string(b)
@@ -154,16 +161,17 @@ func (c *conn) name(b []byte) string {
 	return s
 }
 
-// refuse answers with an error, and tells the trail. What the leader may still do goes to the leader.
-func (c *conn) refuse(call *rpc.Call, err *service.Error) {
+// reject responds with err and records the rejection in the trail. If the request failed only
+// because this replica lost leadership, it is relayed to the new leader instead.
+func (c *conn) reject(call *rpc.Call, err *service.Error) {
 	if err.NotLed() && c.s.relay != nil && c.frame != nil && leaderOnly(call.Code) {
-		c.voted(call, c.frame)
+		c.leadershipLost(call, c.frame)
 		return
 	}
-	c.refuseOf(call, "", "", err)
+	c.rejectFor(call, "", "", err)
 }
 
-// fail answers with an error and its reason.
+// fail responds with err, including its machine-readable reason if it has one.
 func fail(call *rpc.Call, err *service.Error) {
 	if err.Reason == "" {
 		call.Refuse(err.Code, err.Text)
@@ -172,14 +180,15 @@ func fail(call *rpc.Call, err *service.Error) {
 	call.Refuse(err.Code, err.Text, rpc.Field{Name: service.ReasonField, Value: err.Reason})
 }
 
-func (c *conn) refuseOf(call *rpc.Call, topic, group string, err *service.Error) {
+func (c *conn) rejectFor(call *rpc.Call, topic, group string, err *service.Error) {
 	fail(call, err)
-	c.refused(c.who, int(call.Code), topic, group, err)
+	c.recordRejection(c.origin, int(call.Code), topic, group, err)
 }
 
-// refused keeps refusals that tell of a client's mistake or of overload; that there is nothing to give is none. What
-// was relayed is kept by the member that the client is connected to.
-func (c *conn) refused(client *service.Client, request int, topic, group string, err *service.Error) {
+// recordRejection reports a rejected request to Options.OnReject. It skips codes that only mean
+// that there is nothing to return. It also skips relayed requests, which are recorded by the
+// replica that the client is connected to.
+func (c *conn) recordRejection(client *service.Client, request int, topic, group string, err *service.Error) {
 	switch err.Code {
 	case service.CodeQueryNotFound, service.CodePullNotFound, service.CodePullRetryImmediately,
 		service.CodePullOffsetMoved:
@@ -191,8 +200,9 @@ func (c *conn) refused(client *service.Client, request int, topic, group string,
 	}
 }
 
-// refusedSend keeps a refused message with what finds it.
-func (c *conn) refusedSend(r *service.Result) {
+// recordRejectedSend reports a rejected message to Options.OnReject, with its topic and keys so
+// that users can search for it.
+func (c *conn) recordRejectedSend(r *service.Result) {
 	f := c.s.opts.Refused
 	if f == nil {
 		return
@@ -202,16 +212,16 @@ func (c *conn) refusedSend(r *service.Result) {
 		Topic: r.Topic, Keys: r.Keys, Text: err.Error()})
 }
 
-// done answers an operation that gives nothing but success.
+// done responds with err, or with an empty success if err is nil.
 func (c *conn) done(call *rpc.Call, err *service.Error) {
 	if err != nil {
-		c.refuse(call, err)
+		c.reject(call, err)
 		return
 	}
 	call.OK(nil)
 }
 
-// args reads the ext fields of a request, remembering the first one that is not a number.
+// args parses a request's numeric header fields and remembers the first error.
 type args struct {
 	f   *wire.Frame
 	err error
@@ -225,16 +235,16 @@ func (a *args) int(name string, def int64) int64 {
 	return n
 }
 
-// int32 also refuses what does not fit.
+// int32 is like int, but also fails if the value does not fit in 32 bits.
 func (a *args) int32(name string, def int32) int32 {
 	n := a.int(name, int64(def))
 	if n != int64(int32(n)) && a.err == nil {
-		a.err = service.Refuse(service.CodeSystemError, "field %s: %d does not fit into 32 bits", name, n)
+		a.err = service.Refuse(service.CodeSystemError, "field %s: %d does not fit in 32 bits", name, n)
 	}
 	return int32(n)
 }
 
-func (a *args) refusal() *service.Error {
+func (a *args) parseError() *service.Error {
 	if a.err == nil {
 		return nil
 	}

@@ -1,22 +1,20 @@
-// Package remoting is the broker's front for RocketMQ's remoting protocol: it reads requests, calls the service, and
-// writes answers; it decides nothing (rocketmq.md 2, 6, 11).
+// Package remoting serves RocketMQ's remoting protocol on the broker port. It decodes requests,
+// calls package service, and encodes responses; all broker logic lives in the service.
 //
-// Words: a conn is one client's connection; its batch is the messages of the frames that one read brought, which are
-// sealed and answered together. A call is one request that is answered by the reading goroutine. An ask is a request of
-// ours to a client.
+// Each request code has a file named after its number, and requests.go holds the dispatch table. A
+// handler's comment lists the request's header fields and its specific error codes. In addition,
+// any request can fail with SYSTEM_ERROR, INVALID_PARAMETER or NO_PERMISSION, and an unknown code
+// gets REQUEST_CODE_NOT_SUPPORTED.
 //
-// Invariants: an answer has the form (JSON or binary header) of its request; every request that is not one-way is
-// answered once. A code that is not in the table is answered with REQUEST_CODE_NOT_SUPPORTED. Nothing here allocates
-// per message of a send or a pull.
+// A request that is not one-way gets exactly one response (see newCall for the one exception), in the same
+// header encoding, JSON or binary. Sends that arrive in the same socket read form one batch, which is
+// stored and acknowledged as a unit. The send and pull paths do not allocate per message.
 //
-// A member of a larger broker group answers as the leader only while it leads; else it hands on what only the leader
-// may answer (relay.go says what, how, and with which limits).
+// In a broker group with several replicas, a follower relays leader-only requests to the leader;
+// see relay.go.
 //
-// Goroutines: handlers run in the connection's reading goroutine; the shard's goroutine calls back for sends, poll
-// workers for held pulls, another connection's reading goroutine or a timer for asks. One goroutine expires silent
-// clients. The relay has one, and two for each connection to the leader.
-//
-// Files: server.go (port, dispatch), conn.go (one connection), send.go, pull.go and later.go (shared by their codes),
-// json.go (JSON that only RocketMQ has), ask.go (what clients are asked), relay.go (what goes to the leader),
-// relay_pool.go (what waits for one), relay_link.go (a connection to it), one file per request numbered by its code.
+// Handlers run on the connection's read goroutine. Callbacks run elsewhere: on the shard's
+// goroutine for sends, on poll workers for long-polling pulls, and on another connection's read
+// goroutine or a timer for requests that the broker sends to clients. One goroutine expires idle
+// clients. The relay has one goroutine, plus two per connection to the leader.
 package remoting

@@ -14,14 +14,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/priority"
 )
 
-// groupAttribute is what an attribute of a consumer group may be: one of some words, a number from least to most, or
-// anything when there is neither.
+// groupAttribute describes the valid values of a consumer group attribute: one of words, a number
+// from least to most, or any non-empty string if neither is set.
 type groupAttribute struct {
 	words       []string
 	least, most int64
 }
 
-// groupAttributes are RocketMQ's (org.apache.rocketmq.common.SubscriptionGroupAttributes).
+// groupAttributes lists RocketMQ's group attributes
+// (org.apache.rocketmq.common.SubscriptionGroupAttributes).
 var groupAttributes = map[string]groupAttribute{
 	priority.FactorAttribute:            {least: 0, most: 100},
 	"lite.bind.topic":                   {},
@@ -33,29 +34,29 @@ var groupAttributes = map[string]groupAttribute{
 	"lite.sub.wildcard":                 {},
 }
 
-func (a *groupAttribute) refuse(name, value string) *service.Error {
-	possible := "some text"
+func (a *groupAttribute) validate(name, value string) *service.Error {
+	expected := "a non-empty string"
 	n, err := strconv.ParseInt(value, 10, 64)
 	switch {
 	case a.words != nil && slices.Contains(a.words, value), a.words == nil && a.most == 0 && value != "",
 		a.most != 0 && err == nil && a.least <= n && n <= a.most:
 		return nil
 	case a.words != nil:
-		possible = strings.Join(a.words, ", ")
+		expected = strings.Join(a.words, ", ")
 	case a.most == math.MaxInt64:
-		possible = fmt.Sprintf("numbers from %d on", a.least)
+		expected = fmt.Sprintf("a number of at least %d", a.least)
 	case a.most != 0:
-		possible = fmt.Sprintf("numbers from %d to %d", a.least, a.most)
+		expected = fmt.Sprintf("a number from %d to %d", a.least, a.most)
 	}
-	return service.Refuse(service.CodeInvalidParameter, "attribute %s: %.100q; possible are %s", name, value, possible)
+	return service.Refuse(service.CodeInvalidParameter, "attribute %s: invalid value %.100q; expected %s", name, value, expected)
 }
 
-// changeGroupAttributes applies what a request says of a group's attributes to those that it has: "+k" or "k" sets one,
-// "-k" removes it. What the group had before is not looked at.
-func changeGroupAttributes(old, said map[string]string) (map[string]string, *service.Error) {
+// changeGroupAttributes applies changes to a copy of old. The key "+k" or "k" sets attribute k, and
+// "-k" removes it. Values that do not change are not validated.
+func changeGroupAttributes(old, changes map[string]string) (map[string]string, *service.Error) {
 	out := maps.Clone(old)
-	for _, key := range slices.Sorted(maps.Keys(said)) {
-		value := said[key]
+	for _, key := range slices.Sorted(maps.Keys(changes)) {
+		value := changes[key]
 		if gone, ok := strings.CutPrefix(key, "-"); ok {
 			delete(out, gone)
 			continue
@@ -66,10 +67,10 @@ func changeGroupAttributes(old, said map[string]string) (map[string]string, *ser
 		}
 		a, known := groupAttributes[name]
 		if !known {
-			return nil, service.Refuse(service.CodeInvalidParameter, "unsupported key: %.100q; possible are %s", name,
+			return nil, service.Refuse(service.CodeInvalidParameter, "unsupported key: %.100q; valid keys are %s", name,
 				strings.Join(slices.Sorted(maps.Keys(groupAttributes)), ", "))
 		}
-		if err := a.refuse(name, value); err != nil {
+		if err := a.validate(name, value); err != nil {
 			return nil, err
 		}
 		if out == nil {
@@ -80,7 +81,7 @@ func changeGroupAttributes(old, said map[string]string) (map[string]string, *ser
 	return out, nil
 }
 
-// putGroup makes or changes a consumer group as a tool says.
+// putGroup creates or updates a consumer group, merging its attributes with the existing ones.
 func (c *conn) putGroup(ctx context.Context, g catalog.Group) *service.Error {
 	old, _ := c.s.svc.Admin.Group(g.Name)
 	var err *service.Error

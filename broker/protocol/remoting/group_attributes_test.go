@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// A group's attributes are set and removed one by one, as mqadmin updateSubGroup -a does.
-func TestAttributesOfGroups(t *testing.T) {
+// A group's attributes are set and removed individually, as mqadmin updateSubGroup -a does.
+func TestGroupAttributes(t *testing.T) {
 	c := start(t).client()
 	for _, row := range []struct {
 		said string
@@ -29,20 +29,20 @@ func TestAttributesOfGroups(t *testing.T) {
 			t.Errorf("after %s: %v %v", row.said, g.Attributes, err)
 		}
 	}
-	for said, want := range map[string]string{
-		`{"+priority.factor":"101"}`:  `priority.factor: "101"; possible are numbers from 0 to 100`,
-		`{"+priority.factor":"high"}`: "numbers from 0 to 100", `{"+lite.sub.model":"shared"}`: "Shared, Exclusive",
-		`{"+lite.sub.client.quota":"-2"}`: "numbers from -1 on", `{"+lite.bind.topic":""}`: "some text",
-		`{"+color":"red"}`: `unsupported key: "color"; possible are lite.bind.topic`,
+	for changes, want := range map[string]string{
+		`{"+priority.factor":"101"}`:  `priority.factor: invalid value "101"; expected a number from 0 to 100`,
+		`{"+priority.factor":"high"}`: "a number from 0 to 100", `{"+lite.sub.model":"shared"}`: "Shared, Exclusive",
+		`{"+lite.sub.client.quota":"-2"}`: "a number of at least -1", `{"+lite.bind.topic":""}`: "a non-empty string",
+		`{"+color":"red"}`: `unsupported key: "color"; valid keys are lite.bind.topic`,
 	} {
-		f := c.do(wire.UpdateGroup, `{"groupName":"g","attributes":`+said+`}`)
+		f := c.do(wire.UpdateGroup, `{"groupName":"g","attributes":`+changes+`}`)
 		if f.Code != 29 || !strings.Contains(string(f.Remark), want) {
-			t.Errorf("%s: %d %s", said, f.Code, f.Remark)
+			t.Errorf("%s: %d %s", changes, f.Code, f.Remark)
 		}
 	}
 }
 
-// Clients of remoting that set the property are served as those of gRPC are: they hear in which queue a message is.
+// The priority property of a remoting send selects the queue, as it does for gRPC.
 func TestRemotingClientsSendPriorities(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.UpdateTopic, "", "topic", "alarms", "readQueueNums", "4", "writeQueueNums", "4", "attributes",
@@ -55,8 +55,8 @@ func TestRemotingClientsSendPriorities(t *testing.T) {
 	}
 }
 
-// RocketMQ's dashboard has pages of users and policies also where access control is off.
-func TestListsOfUsersWithoutAccessControl(t *testing.T) {
+// RocketMQ's dashboard lists users and policies even if access control is off.
+func TestListUsersWithAccessOff(t *testing.T) {
 	c := start(t).client()
 	for _, code := range []int32{wire.ListUsers, wire.ListACLs} {
 		if got := string(c.ok(code, "").Body); got != "[]" {

@@ -12,39 +12,41 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// admitted says whether f may be done; if not it is answered with 16 and why. Each request is looked at, whatever the
-// connection asked before. What was relayed is checked by the member that the client is connected to, and signed by
-// that member, which says for which user it asks.
-func (c *conn) admitted(f *wire.Frame) bool {
+// authorize reports whether request f may proceed. If not, it responds with NO_PERMISSION and the
+// reason. Every request is checked on its own; a connection has no login state.
+//
+// A relayed request is checked by the replica that the client is connected to. That replica signs
+// it again with the node key and adds the user's name.
+func (c *conn) authorize(f *wire.Frame) bool {
 	c.user = nil
 	g := c.s.opts.Guard
 	if !g.On() {
 		return true
 	}
-	refusal, tell := g.Decide(c.rpc.Addr.Addr(), func() *access.Refusal { return c.allowed(g, f) })
-	if refusal == nil {
+	denial, record := g.Decide(c.rpc.Addr.Addr(), func() *access.Refusal { return c.checkAccess(g, f) })
+	if denial == nil {
 		return true
 	}
-	refuses, text := g.Enforces() || refusedAlways(f.Code), refusal.Text
-	if refuses {
+	enforce, text := g.Enforces() || alwaysEnforced(f.Code), denial.Text
+	if enforce {
 		call := c.newCall(f)
 		call.Fail(service.CodeNoPermission, "%s", text)
 	} else {
 		text = access.Observed + text
 	}
-	if tell {
-		c.refused(c.client, int(f.Code), "", "", service.Refuse(service.CodeNoPermission, "%s", text))
+	if record {
+		c.recordRejection(c.client, int(f.Code), "", "", service.Refuse(service.CodeNoPermission, "%s", text))
 	}
-	return !refuses
+	return !enforce
 }
 
-// userField is for whom a node asks.
+// userField names the user on whose behalf a node sends a request.
 const userField = "_ctrlUser"
 
-func (c *conn) allowed(g *access.Guard, f *wire.Frame) *access.Refusal {
-	as, refusal := g.Who(&c.signed, f)
-	if refusal != nil {
-		return refusal.About(c.wanted(f))
+func (c *conn) checkAccess(g *access.Guard, f *wire.Frame) *access.Refusal {
+	as, denial := g.Who(&c.signed, f)
+	if denial != nil {
+		return denial.About(c.describeResources(f))
 	}
 	if as.IsNode() {
 		name := f.String(userField)
@@ -52,7 +54,8 @@ func (c *conn) allowed(g *access.Guard, f *wire.Frame) *access.Refusal {
 			return nil
 		}
 		user, ok := g.Account(name)
-		if !ok { // without an account, topicRight would allow everything
+		// Reject the request: with c.user unset, topicChecker would allow everything.
+		if !ok {
 			return access.Refuse("User:%.80s does not exist or is disabled", name)
 		}
 		c.user = user
@@ -60,20 +63,20 @@ func (c *conn) allowed(g *access.Guard, f *wire.Frame) *access.Refusal {
 	}
 	c.user = as
 	c.account.Store(as)
-	c.needed(f, false)
-	refusal = c.needs.refusal(as, f)
-	for i := 0; refusal == nil && i < len(c.needs.list); i++ {
-		refusal = as.May(&c.needs.list[i], c.rpc.Addr.Addr())
+	c.computeNeeds(f, false)
+	denial = c.needs.check(as, f)
+	for i := 0; denial == nil && i < len(c.needs.list); i++ {
+		denial = as.May(&c.needs.list[i], c.rpc.Addr.Addr())
 	}
-	for i := 0; refusal == nil && i < len(c.needs.notDenied); i++ {
-		refusal = as.Denies(&c.needs.notDenied[i], c.rpc.Addr.Addr())
+	for i := 0; denial == nil && i < len(c.needs.notDenied); i++ {
+		denial = as.Denies(&c.needs.notDenied[i], c.rpc.Addr.Addr())
 	}
-	return refusal
+	return denial
 }
 
-// needed finds out what a request needs.
-func (c *conn) needed(f *wire.Frame, stranger bool) {
-	c.needs = needs{list: c.needs.list[:0], cluster: c.s.opts.Cluster, stranger: stranger}
+// computeNeeds sets c.needs to the permissions that request f requires.
+func (c *conn) computeNeeds(f *wire.Frame, anonymous bool) {
+	c.needs = needs{list: c.needs.list[:0], cluster: c.s.opts.Cluster, anonymous: anonymous}
 	if r := requests[f.Code]; r != nil {
 		r.needs(&c.needs, f)
 		return
@@ -82,17 +85,17 @@ func (c *conn) needed(f *wire.Frame, stranger bool) {
 }
 
 const (
-	wantedBody = 64 << 10 // bytes of a stranger's body that are read to tell what he wants
-	wantedMax  = 3        // resources that are told
+	maxDescribedBody      = 64 << 10 // largest body of an unauthenticated request that is parsed, in bytes
+	maxDescribedResources = 3        // resources named in the rejection
 )
 
-// wanted names what a stranger's request is about.
-func (c *conn) wanted(f *wire.Frame) string {
-	if len(f.Body) <= wantedBody {
-		c.needed(f, true)
+// describeResources names the resources of an unauthenticated request, for the error message.
+func (c *conn) describeResources(f *wire.Frame) string {
+	if len(f.Body) <= maxDescribedBody {
+		c.computeNeeds(f, true)
 	}
 	var names []string
-	for i := range c.needs.list[:min(len(c.needs.list), wantedMax)] {
+	for i := range c.needs.list[:min(len(c.needs.list), maxDescribedResources)] {
 		names = append(names, c.needs.list[i].String())
 	}
 	if len(names) == 0 {
@@ -101,45 +104,48 @@ func (c *conn) wanted(f *wire.Frame) string {
 	return strings.Join(names, ", ")
 }
 
-// refusal is of what no policy can allow.
-func (n *needs) refusal(as *access.Account, f *wire.Frame) *access.Refusal {
+// check applies the restrictions that no policy can override.
+func (n *needs) check(as *access.Account, f *wire.Frame) *access.Refusal {
 	switch {
 	case n.node:
-		return access.Refuse("request %d is between nodes of a cluster", f.Code)
+		return access.Refuse("request %d may only be sent by nodes of the cluster", f.Code)
 	case n.super && !as.Super:
-		return access.Refuse("User:%s is no super user, which request %d needs", as.Name, f.Code)
-	case n.unreadable != nil:
-		return access.Refuse("what request %d asks for is not readable: %v", f.Code, n.unreadable)
-	case slices.ContainsFunc(f.Fields, func(k wire.Field) bool { return nodesWord(k.Name) }):
+		return access.Refuse("User:%s is not a super user, which request %d requires", as.Name, f.Code)
+	case n.parseErr != nil:
+		return access.Refuse("cannot determine the resources of request %d: %v", f.Code, n.parseErr)
+	case slices.ContainsFunc(f.Fields, func(k wire.Field) bool { return isNodeField(k.Name) }):
 		return access.Refuse("the request has a field that only nodes of a cluster may send")
 	}
 	return nil
 }
 
-// topicRight checks a topic that only who does the request finds out. nil: nobody looks.
-func (c *conn) topicRight(a access.Action) func(topic []byte) *service.Error {
+// topicChecker returns a function that checks the user's permission for action a on a topic. It is
+// for requests whose topic is known only after the message has been looked up. It returns nil if no
+// check is needed.
+func (c *conn) topicChecker(a access.Action) func(topic []byte) *service.Error {
 	user := c.user
 	if !c.s.opts.Guard.Enforces() || user == nil {
 		return nil
 	}
-	from, _ := netip.ParseAddrPort(c.who.AddrText())
+	from, _ := netip.ParseAddrPort(c.origin.AddrText())
 	return func(topic []byte) *service.Error {
 		need := access.OfTopic(topic, a)
-		if refusal := user.May(&need, from.Addr()); refusal != nil {
-			return service.Refuse(service.CodeNoPermission, "%s", refusal.Text)
+		if denial := user.May(&need, from.Addr()); denial != nil {
+			return service.Refuse(service.CodeNoPermission, "%s", denial.Text)
 		}
 		return nil
 	}
 }
 
-// guardOtherTopics has a send checked against the other topics that its properties name. The console sends as the node,
-// whose rights are not its user's, so it may name none.
+// guardOtherTopics sets h.MaySend, which authorizes any other topics that the message's properties
+// refer to. The console sends with the node's identity rather than its user's, so its messages may
+// not refer to other topics at all.
 func (c *conn) guardOtherTopics(h *service.SendHeader) {
 	switch {
 	case !c.s.opts.Guard.Enforces() || bytes.IndexByte(h.Properties, '+') < 0:
 		h.MaySend = nil
 	case c.user != nil:
-		h.MaySend = c.topicRight(access.Pub)
+		h.MaySend = c.topicChecker(access.Pub)
 	default:
 		h.MaySend = func(topic []byte) *service.Error {
 			return service.Refuse(service.CodeNoPermission, "a test message cannot cancel a message of topic %.127s",
@@ -150,25 +156,27 @@ func (c *conn) guardOtherTopics(h *service.SendHeader) {
 
 // canRead reports whether the request's user may see the keys and tags of a topic's messages.
 func (c *conn) canRead(topic string) bool {
-	may := c.topicRight(reads)
+	may := c.topicChecker(reads)
 	return may == nil || may([]byte(topic)) == nil
 }
 
-// checkNotDenied rejects an action that a right on the cluster allows, if a policy denies it for the topic.
+// checkNotDenied returns an error if a policy explicitly denies action a on the topic. It is for
+// requests that are authorized by a cluster-wide permission.
 func (c *conn) checkNotDenied(topic []byte, a access.Action) *service.Error {
 	if !c.s.opts.Guard.Enforces() || c.user == nil {
 		return nil
 	}
 	need := access.OfTopic(topic, a)
-	if refusal := c.user.Denies(&need, c.who.Addr.Addr()); refusal != nil {
-		return service.Refuse(service.CodeNoPermission, "%s", refusal.Text)
+	if denial := c.user.Denies(&need, c.origin.Addr.Addr()); denial != nil {
+		return service.Refuse(service.CodeNoPermission, "%s", denial.Text)
 	}
 	return nil
 }
 
-// mayHearOf says whether a producer may be asked about a message of a topic: the question holds the message, and who
-// joins a producer group proves nothing.
-func (c *conn) mayHearOf(topic []byte) bool {
+// mayReceiveCheck reports whether this producer may be sent a transaction check for a message of
+// the topic. The check contains the message, and anyone can join a producer group, so it requires
+// permission to publish to the topic.
+func (c *conn) mayReceiveCheck(topic []byte) bool {
 	g, as := c.s.opts.Guard, c.account.Load()
 	if !g.Enforces() {
 		return true
@@ -181,7 +189,8 @@ func (c *conn) mayHearOf(topic []byte) bool {
 	return ok && now.May(&need, c.rpc.Addr.Addr()) == nil
 }
 
-// countersigned is f as this node asks it, for a client whose signature was checked.
+// countersigned returns a copy of f for relaying, in which the client's already verified signature
+// is replaced by this node's.
 func (c *conn) countersigned(f *wire.Frame) *wire.Frame {
 	as := c.s.opts.Guard.Identity()
 	if as == nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// attacked is a broker with a topic salaries that its user shop, who has the topic orders and the group billing, may
-// neither read nor write.
-func attacked(t *testing.T) (b *broker, root, shop *client) {
+// restrictedBroker starts a broker whose user shop may only access the topic orders and the group
+// billing. The tests try to reach the topic salaries as that user.
+func restrictedBroker(t *testing.T) (b *broker, root, shop *client) {
 	b = guarded(t, access.Enforce)
 	root = b.as("root", rootSecret)
 	root.allow("shop", "shop's secret", "Pub,Sub,Get", "Topic:orders", "Group:billing")
@@ -24,41 +24,41 @@ func attacked(t *testing.T) (b *broker, root, shop *client) {
 	return b, root, b.as("shop", "shop's secret")
 }
 
-func (c *client) refused(what string, code int32, body string, fields ...string) {
+func (c *client) mustReject(what string, code int32, body string, fields ...string) {
 	c.t.Helper()
 	if f := c.do(code, body, fields...); f.Code == service.CodeSuccess || strings.Contains(string(f.Body), "secret") {
-		c.t.Errorf("%s: answered with %d %s %q", what, f.Code, f.Remark, f.Body)
+		c.t.Errorf("%s: got %d %s %q, want a rejection", what, f.Code, f.Remark, f.Body)
 	}
 }
 
-// TestAFieldCannotHideAnother: the check would read one of two fields of a name, and the handler the other.
-func TestAFieldCannotHideAnother(t *testing.T) {
-	_, _, shop := attacked(t)
-	shop.refused("a topic twice", wire.SendMessageV2,
+// A duplicate field must not let the access check read one value and the handler another.
+func TestDuplicateFieldsRejected(t *testing.T) {
+	_, _, shop := restrictedBroker(t)
+	shop.mustReject("a topic twice", wire.SendMessageV2,
 		"forged", append([]string{"b", "orders"}, sendFields("salaries")...)...)
-	shop.refused("a topic twice", wire.PullMessage,
+	shop.mustReject("a topic twice", wire.PullMessage,
 		"", append([]string{"topic", "orders"}, pullFields("billing", "salaries", 0)...)...)
-	shop.refused("a body that only the check cannot read", wire.SetRequestMode,
+	shop.mustReject("a body that the check cannot parse but the handler can", wire.SetRequestMode,
 		`{"topic":"salaries","consumerGroup":"audit","mode":"POP","popShareQueueNum":0,"clientId":5}`)
 }
 
-// TestAReplyGoesToReplies, not into any topic.
-func TestAReplyGoesToReplies(t *testing.T) {
-	_, _, shop := attacked(t)
-	shop.refused("a reply", wire.SendReply, "forged", "producerGroup", "x", "topic", "salaries", "defaultTopic",
+// A reply cannot be used to write to an arbitrary topic.
+func TestReplyTopicAuthorization(t *testing.T) {
+	_, _, shop := restrictedBroker(t)
+	shop.mustReject("a reply", wire.SendReply, "forged", "producerGroup", "x", "topic", "salaries", "defaultTopic",
 		"TBW102", "defaultTopicQueueNums", "4", "queueId", "0", "sysFlag", "0",
 		"bornTimestamp", "1", "flag", "0", "properties", "")
 }
 
-// TestAPositionIsNoRight: a stored message that is named by where it lies has the topic that it has, whatever the
-// request says.
-func TestAPositionIsNoRight(t *testing.T) {
-	_, root, shop := attacked(t)
+// A message that is addressed by its log position is authorized by its actual topic, not by the
+// topic in the request.
+func TestAccessByPosition(t *testing.T) {
+	_, root, shop := restrictedBroker(t)
 	position := positionOf(t, root.ok(wire.SendMessageV2, "a secret", sendFields("salaries")...).String("msgId"))
-	shop.refused("viewed", wire.ViewMessage, "", "offset", position)
-	shop.refused("viewed under another topic", wire.ViewMessage, "", "offset", position, "topic", "orders")
-	shop.refused("sent back", wire.SendMessageBack, "", "offset", position, "group", "billing", "delayLevel", "-1")
-	shop.refused("sent back as another topic's", wire.SendMessageBack, "", "offset", position, "group", "billing",
+	shop.mustReject("viewed", wire.ViewMessage, "", "offset", position)
+	shop.mustReject("viewed under another topic", wire.ViewMessage, "", "offset", position, "topic", "orders")
+	shop.mustReject("sent back", wire.SendMessageBack, "", "offset", position, "group", "billing", "delayLevel", "-1")
+	shop.mustReject("sent back as another topic's", wire.SendMessageBack, "", "offset", position, "group", "billing",
 		"delayLevel", "0", "originTopic", "orders")
 
 	own := positionOf(t, root.ok(wire.SendMessageV2, "an order", sendFields("orders")...).String("msgId"))
@@ -66,30 +66,30 @@ func TestAPositionIsNoRight(t *testing.T) {
 	shop.ok(wire.SendMessageBack, "", "offset", own, "group", "billing", "delayLevel", "0")
 }
 
-// TestATransactionIsItsTopics: who may not write to the topic cannot end it, nor is he asked about it, whatever group
-// he says he is of.
-func TestATransactionIsItsTopics(t *testing.T) {
-	b, root, shop := attacked(t)
+// A user who may not publish to a topic can neither end its transactions nor receive their checks,
+// whatever producer group it claims.
+func TestTransactionAuthorization(t *testing.T) {
+	b, root, shop := restrictedBroker(t)
 	half := root.ok(wire.SendMessageV2,
 		"half", sendFields("salaries", "a", "payroll", "f", "4", "i",
 			"UNIQ_KEY\x01IDT\x02TRAN_MSG\x01true\x02PGROUP\x01payroll\x02")...)
 	end := []string{"producerGroup", "payroll", "tranStateTableOffset", half.String("queueOffset"),
 		"commitLogOffset", positionOf(t, half.String("msgId")), "commitOrRollback", "12",
 		"fromTransactionCheck", "false", "msgId", "IDT", "transactionId", "IDT"}
-	shop.refused("rolled back", wire.EndTransaction, "", end...)
+	shop.mustReject("rolled back", wire.EndTransaction, "", end...)
 	root.ok(wire.EndTransaction, "", end...)
 
-	c := &conn{s: b.front, rpc: &rpc.Conn{}}
-	as, _ := b.front.opts.Guard.Account("shop")
+	c := &conn{s: b.server, rpc: &rpc.Conn{}}
+	as, _ := b.server.opts.Guard.Account("shop")
 	c.account.Store(as)
-	if c.mayHearOf([]byte("salaries")) || !c.mayHearOf([]byte("orders")) {
-		t.Error("a producer is asked about another topic than those it may write to")
+	if c.mayReceiveCheck([]byte("salaries")) || !c.mayReceiveCheck([]byte("orders")) {
+		t.Error("transaction checks are not limited to the topics that the producer may publish to")
 	}
 }
 
-// TestAHeldPullEndsWithTheRight to it.
-func TestAHeldPullEndsWithTheRight(t *testing.T) {
-	b, root, shop := attacked(t)
+// A waiting pull ends when its user is deleted.
+func TestLongPollEndsOnRevocation(t *testing.T) {
+	b, root, shop := restrictedBroker(t)
 	got := make(chan *wire.Frame, 1)
 	go func() {
 		got <- shop.do(wire.PullMessage,
@@ -105,13 +105,13 @@ func TestAHeldPullEndsWithTheRight(t *testing.T) {
 			t.Errorf("%d %s", f.Code, f.Body)
 		}
 	case <-time.After(10 * time.Second):
-		t.Error("it is held on, and would get what comes next")
+		t.Error("the pull is still waiting, and would receive the next message")
 	}
 }
 
-// TestANodesRequestIsOnlyItself: what a node signed for a client, seen on its way, is no other request.
-func TestANodesRequestIsOnlyItself(t *testing.T) {
-	b, _, _ := attacked(t)
+// A request that a node signed cannot be replayed with a different request code.
+func TestNodeSignatureCoversCode(t *testing.T) {
+	b, _, _ := restrictedBroker(t)
 	yes := true
 	body, _ := json.Marshal(access.Change{Kind: access.UpdateUser, User: "shop", Super: &yes})
 	f := &wire.Frame{Code: wire.SendMessageV2, Version: 500, Body: body}
@@ -119,9 +119,9 @@ func TestANodesRequestIsOnlyItself(t *testing.T) {
 		f.Fields = append(f.Fields, wire.Field{Name: []byte(s[i]), Value: []byte(s[i+1])})
 	}
 	var fields []string
-	for _, k := range (&conn{s: b.front}).countersigned(f).Fields {
+	for _, k := range (&conn{s: b.server}).countersigned(f).Fields {
 		fields = append(fields, string(k.Name), string(k.Value))
 	}
-	b.client().refused("under another code", wire.ChangeRules, string(body), fields...)
+	b.client().mustReject("under another code", wire.ChangeRules, string(body), fields...)
 	b.client().ok(wire.SendMessageV2, string(body), fields...)
 }

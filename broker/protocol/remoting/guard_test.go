@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// testUsers keeps rules without a log.
+// testUsers implements Users in memory.
 type testUsers struct{ *access.Guard }
 
 func (u testUsers) Seal(user, secret string) []byte { return u.Sealer().Seal(user, secret) }
@@ -41,9 +41,9 @@ func guarded(t *testing.T, mode access.Mode) *broker {
 		t.Fatal(err)
 	}
 	u := testUsers{g}
-	if refused := u.ChangeRules(&access.Change{Kind: access.CreateUser, User: "root", Super: new(true),
-		Secret: u.Seal("root", rootSecret)}); refused != nil {
-		t.Fatal(refused)
+	if rejection := u.ChangeRules(&access.Change{Kind: access.CreateUser, User: "root", Super: new(true),
+		Secret: u.Seal("root", rootSecret)}); rejection != nil {
+		t.Fatal(rejection)
 	}
 	b := start(t, func(o *Options) { o.Guard, o.Users = g, u })
 	g.Changed = b.svc.ReleasePolls
@@ -56,7 +56,7 @@ func (b *broker) as(name, secret string) *client {
 	return c
 }
 
-// allow makes a user, and lets it do something, as mqadmin does.
+// allow creates a user and grants it actions on resources, as mqadmin would.
 func (c *client) allow(name, secret string, actions string, resources ...string) {
 	c.t.Helper()
 	c.ok(wire.CreateUser, fmt.Sprintf(`{"username":%q,"password":%q,"userType":"Normal"}`, name, secret),
@@ -69,39 +69,37 @@ func (c *client) allow(name, secret string, actions string, resources ...string)
 	c.ok(wire.CreateACL, string(body), "subject", "User:"+name)
 }
 
-// allCodes are all that the port answers.
+// allCodes returns all request codes that the port serves.
 func allCodes() []int32 {
 	return slices.Collect(maps.Keys(requests))
 }
 
-// TestEachRequestIsWhole: what a code needs, who may answer it and what does it stand in one line, so that none is
-// forgotten.
-func TestEachRequestIsWhole(t *testing.T) {
+// Every entry in the dispatch table has a permission, a servedBy value and exactly one handler.
+func TestDispatchTableIsComplete(t *testing.T) {
 	for code, r := range requests {
 		switch {
 		case r.needs == nil:
 			t.Errorf("request %d has no permission", code)
-		case r.by != leader && r.by != anyMember:
-			t.Errorf("request %d: who may answer it is not said", code)
+		case r.by != leader && r.by != anyReplica:
+			t.Errorf("request %d has no servedBy value", code)
 		case (r.do == nil) == (r.message == nil):
 			t.Errorf("request %d has no handler, or two", code)
-		case r.held && r.by != leader:
-			t.Errorf("request %d is held by the leader, which is not asked", code)
+		case r.longPoll && r.by != leader:
+			t.Errorf("request %d is a long poll, but is not served by the leader", code)
 		}
 	}
 }
 
-// TestNothingWithoutASignature: no request of any code is done for who does not sign, or signs wrongly; what nobody
-// knows is refused, too.
-func TestNothingWithoutASignature(t *testing.T) {
+// Every request code, known or not, is rejected if it is unsigned or has a wrong signature.
+func TestUnsignedRequestsRejected(t *testing.T) {
 	b := guarded(t, access.Enforce)
 	before := len(b.svc.Admin.Topics())
-	for who, c := range map[string]*client{"nobody": b.client(), "a wrong secret": b.as("root", "another"),
-		"a stranger": b.as("bob", rootSecret), "the node's name": b.as(access.Node, "x")} {
+	for origin, c := range map[string]*client{"nobody": b.client(), "a wrong secret": b.as("root", "another"),
+		"an unknown user": b.as("bob", rootSecret), "the node's name": b.as(access.Node, "x")} {
 		for _, code := range append(allCodes(), 9999, 47) {
 			if f := c.do(code, "{}", sendFields("new", "topic", "new", "consumerGroup", "new", "username",
 				"root")...); f.Code != service.CodeNoPermission || len(f.Body) > 0 {
-				t.Errorf("%s: request %d is answered with %d %s", who, code, f.Code, f.Remark)
+				t.Errorf("%s: request %d got %d %s", origin, code, f.Code, f.Remark)
 			}
 		}
 	}
@@ -110,8 +108,8 @@ func TestNothingWithoutASignature(t *testing.T) {
 	}
 }
 
-// TestAClientDoesWhatItMay, and nothing that administers.
-func TestAClientDoesWhatItMay(t *testing.T) {
+// A user can do what its policies allow, and nothing administrative.
+func TestPoliciesEnforced(t *testing.T) {
 	b := guarded(t, access.Enforce)
 	root := b.as("root", rootSecret)
 	root.allow("shop", "shop's secret", "Pub", "Topic:orders")
@@ -123,7 +121,7 @@ func TestAClientDoesWhatItMay(t *testing.T) {
 		`{"clientID":"c1","consumerDataSet":[{"groupName":"billing","consumeType":"CONSUME_PASSIVELY","messageModel":"CLUSTERING","consumeFromWhere":"CONSUME_FROM_LAST_OFFSET","subscriptionDataSet":[{"topic":"orders","subString":"*"},{"topic":"%RETRY%billing","subString":"*"}]}]}`)
 	if f := billing.ok(wire.PullMessage, "", pullFields("billing", "orders", 0)...); !strings.Contains(string(f.Body),
 		"hello") {
-		t.Error("the message did not come")
+		t.Error("the message was not delivered")
 	}
 	billing.ok(wire.MaxOffset, "", "topic", "orders", "queueId", "0")
 
@@ -142,14 +140,14 @@ func TestAClientDoesWhatItMay(t *testing.T) {
 		{billing, wire.Heartbeat,
 			`{"clientID":"c1","consumerDataSet":[{"groupName":"billing","subscriptionDataSet":[{"topic":"payments","subString":"*"}]}]}`,
 			nil, "Topic:payments"},
-		{shop, wire.CreateUser, `{"password":"secret"}`, []string{"username", "eve"}, "no super user"},
-		{shop, wire.Rules, "", nil, "between nodes"},
-		{b.as("root", rootSecret), wire.Rules, "", nil, "between nodes"},
+		{shop, wire.CreateUser, `{"password":"secret"}`, []string{"username", "eve"}, "not a super user"},
+		{shop, wire.Rules, "", nil, "may only be sent by nodes"},
+		{b.as("root", rootSecret), wire.Rules, "", nil, "may only be sent by nodes"},
 		{shop, wire.SendMessageV2, "x", sendFields("orders", fromField, "10.0.0.9:1"), "only nodes"},
 	} {
 		if f := c.who.do(c.code, c.body, c.fields...); f.Code != service.CodeNoPermission ||
 			!strings.Contains(string(f.Remark), c.says) {
-			t.Errorf("request %d of %s is answered with %d %s, expected one that says %q", c.code,
+			t.Errorf("request %d by %s got %d %s, want a remark containing %q", c.code,
 				c.who.c.As.(wire.Credentials).AccessKey, f.Code, f.Remark, c.says)
 		}
 	}
@@ -164,43 +162,44 @@ func TestAClientDoesWhatItMay(t *testing.T) {
 			if f := c.do(code, `{"groupName":"billing"}`, "topic", "orders", "group", "billing", "consumerGroup",
 				"billing", "srcGroup", "billing", "destGroup", "billing", "groupName",
 				"billing"); f.Code != service.CodeNoPermission {
-				t.Errorf("request %d of %s is answered with %d %s", code, c.c.As.(wire.Credentials).AccessKey, f.Code,
+				t.Errorf("request %d by %s got %d %s", code, c.c.As.(wire.Credentials).AccessKey, f.Code,
 					f.Remark)
 			}
 		}
 	}
 }
 
-// TestObserveRefusesNothing, and tells what would be.
-func TestObserveRefusesNothing(t *testing.T) {
+// Observe mode serves an unauthorized request, and records that it would have been rejected.
+func TestObserveMode(t *testing.T) {
 	b := guarded(t, access.Observe)
 	b.client().ok(wire.SendMessageV2, "hello", sendFields("orders")...)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.refused) != 1 || !strings.Contains(b.refused[0], "would be refused") {
-		t.Errorf("%v", b.refused)
+	if len(b.rejections) != 1 || !strings.Contains(b.rejections[0], "would be refused") {
+		t.Errorf("%v", b.rejections)
 	}
 }
 
-// TestObserveMakesNoUsers: who could make a super user now would have it when the cluster enforces.
-func TestObserveMakesNoUsers(t *testing.T) {
+// User management is enforced even in observe mode. Otherwise anyone could create a super user that
+// stays valid once access control is enforced.
+func TestObserveModeProtectsUsers(t *testing.T) {
 	b := guarded(t, access.Observe)
 	for code, body := range map[int32]string{wire.CreateUser: `{"password":"long enough","userType":"Super"}`,
 		wire.UpdateUser: `{"password":"long enough"}`, wire.DeleteUser: "", wire.CreateACL: "{}"} {
 		if f := b.client().do(code, body, "username", "root", "subject",
 			"User:root"); f.Code != service.CodeNoPermission {
-			t.Errorf("request %d is answered with %d %s", code, f.Code, f.Remark)
+			t.Errorf("request %d got %d %s", code, f.Code, f.Remark)
 		}
 	}
 	b.as("root", rootSecret).allow("shop", "shop's secret", "Pub", "Topic:orders")
 }
 
-// TestUsersAndPoliciesAsApacheAsksForThem.
-func TestUsersAndPoliciesAsApacheAsksForThem(t *testing.T) {
+// Users and policies can be managed with RocketMQ's requests.
+func TestUserAndACLRequests(t *testing.T) {
 	b := guarded(t, access.Enforce)
 	root := b.as("root", rootSecret)
 	root.allow("shop", "shop's secret", "Pub,Sub", "Topic:ord*")
-	root.allow("shop", "shop's secret", "Pub,Sub", "Topic:ord*") // again, of another broker
+	root.allow("shop", "shop's secret", "Pub,Sub", "Topic:ord*") // mqadmin repeats the change for each broker
 	for code, want := range map[int32]string{
 		wire.GetUser:   `{"username":"shop","userType":"Normal","userStatus":"enable"}`,
 		wire.ListUsers: `[{"username":"shop","userType":"Normal","userStatus":"enable"}]`,
@@ -222,10 +221,10 @@ func TestUsersAndPoliciesAsApacheAsksForThem(t *testing.T) {
 		t.Errorf("%s", f.Body)
 	}
 	root.ok(wire.DeleteUser, "", "username", "shop")
-	for body, says := range map[string]string{`{"password":"short"}`: "5 bytes",
-		`{"password":"long enough","userType":"King"}`: "King", `x`: "not readable"} {
+	for body, wantText := range map[string]string{`{"password":"short"}`: "5 bytes",
+		`{"password":"long enough","userType":"King"}`: "King", `x`: "cannot parse user"} {
 		if f := root.do(wire.CreateUser, body, "username", "bob"); f.Code != service.CodeInvalidParameter ||
-			!strings.Contains(string(f.Remark), says) {
+			!strings.Contains(string(f.Remark), wantText) {
 			t.Errorf("%s: %d %s", body, f.Code, f.Remark)
 		}
 	}

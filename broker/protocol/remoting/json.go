@@ -13,11 +13,11 @@ type queueKey struct {
 	Topic   string `json:"topic"`
 }
 
-// byQueue is a map with queues as keys. Apache's tools read and write it as no standard JSON:
-// {{"brokerName":…}:value,…}.
+// byQueue is a map keyed by queue. RocketMQ's tools encode such maps with objects as keys, which is
+// not valid JSON: {{"brokerName":…}:value,…}.
 type byQueue[V any] map[queueKey]V
 
-// append appends the map's form; rows are in order, so that answers can be compared.
+// append appends the encoded map to dst. Entries are sorted, so that the output is deterministic.
 func (m byQueue[V]) append(dst []byte) ([]byte, error) {
 	keys := make([]queueKey, 0, len(m))
 	for k := range m {
@@ -47,7 +47,8 @@ func (m byQueue[V]) append(dst []byte) ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
-// dataVersion is what lists of settings carry; nobody compares it here.
+// dataVersion is the version stamp that RocketMQ's tools expect in configuration lists. Contrail
+// always sends zeros.
 type dataVersion struct {
 	StateVersion int64 `json:"stateVersion"`
 	Timestamp    int64 `json:"timestamp"`

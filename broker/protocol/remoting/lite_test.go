@@ -13,8 +13,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// answer reads a body as RocketMQ's tools do.
-func (c *client) answer(into any, code int32, fields ...string) {
+// decode sends a request and unmarshals the response body into into.
+func (c *client) decode(into any, code int32, fields ...string) {
 	c.t.Helper()
 	f := c.do(code, "", fields...)
 	if f.Code != 0 {
@@ -25,15 +25,15 @@ func (c *client) answer(into any, code int32, fields ...string) {
 	}
 }
 
-func (c *client) say(name, body string) *wire.Frame {
+func (c *client) sendLite(name, body string) *wire.Frame {
 	c.t.Helper()
 	return c.do(wire.SendMessageV2, body, "a", "pg", "b", "chats", "c", "TBW102", "d", "4", "e", "0", "f", "0", "g",
 		"1",
 		"h", "0", "i", string(message.AppendProperty(nil, message.PropLiteTopic, name)))
 }
 
-// What mqadmin's commands for lite topics ask is answered truly.
-func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
+// The requests behind mqadmin's lite topic commands return correct data.
+func TestLiteAdminRequests(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	if f := c.do(wire.UpdateTopic, "", "topic", "chats", "defaultTopic", "TBW102", "readQueueNums", "4",
@@ -44,9 +44,9 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 	if f := c.do(wire.UpdateGroup, `{"groupName":"agents","attributes":{"lite.bind.topic":"chats"}}`); f.Code != 0 {
 		t.Fatal(f.Remark)
 	}
-	began := time.Now().UnixMilli()
+	start := time.Now().UnixMilli()
 	for i, name := range []string{"anna", "ben", "anna", "anna"} {
-		if f := c.say(name, fmt.Sprint("m", i)); f.Code != 0 {
+		if f := c.sendLite(name, fmt.Sprint("m", i)); f.Code != 0 {
 			t.Fatal(f.Remark)
 		}
 	}
@@ -61,7 +61,7 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 		TopicMeta                            map[string]int
 		GroupMeta                            map[string][]string
 	}
-	c.answer(&all, wire.BrokerLiteInfo)
+	c.decode(&all, wire.BrokerLiteInfo)
 	if got := fmt.Sprint(all); got != "{2 2 map[chats:30] map[chats:[agents]]}" {
 		t.Errorf("getBrokerLiteInfo: %s", got)
 	}
@@ -69,7 +69,7 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 		TTL, LiteTopicCount int
 		Groups              []string
 	}
-	c.answer(&parent, wire.ParentTopicInfo, "topic", "chats")
+	c.decode(&parent, wire.ParentTopicInfo, "topic", "chats")
 	if got := fmt.Sprint(parent); got != "{30 2 [agents]}" {
 		t.Errorf("getParentTopicInfo: %s", got)
 	}
@@ -77,8 +77,8 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 		Subscriber  []struct{ ClientID, Group string }
 		TopicOffset struct{ MinOffset, MaxOffset, LastUpdateTimestamp int64 }
 	}
-	c.answer(&one, wire.LiteTopicInfo, "parentTopic", "chats", "liteTopic", "anna")
-	if o := one.TopicOffset; o.MinOffset != 0 || o.MaxOffset != 3 || o.LastUpdateTimestamp < began ||
+	c.decode(&one, wire.LiteTopicInfo, "parentTopic", "chats", "liteTopic", "anna")
+	if o := one.TopicOffset; o.MinOffset != 0 || o.MaxOffset != 3 || o.LastUpdateTimestamp < start ||
 		fmt.Sprint(one.Subscriber) != "[{c1 agents}]" {
 		t.Errorf("getLiteTopicInfo: %+v", one)
 	}
@@ -87,8 +87,8 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 		LiteTopicSet   []string
 		LastAccessTime int64
 	}
-	c.answer(&client, wire.LiteClientInfo, "parentTopic", "chats", "group", "agents", "clientId", "c1", "maxCount", "1")
-	if client.LiteTopicCount != 2 || len(client.LiteTopicSet) != 1 || client.LastAccessTime < began {
+	c.decode(&client, wire.LiteClientInfo, "parentTopic", "chats", "group", "agents", "clientId", "c1", "maxCount", "1")
+	if client.LiteTopicCount != 2 || len(client.LiteTopicSet) != 1 || client.LastAccessTime < start {
 		t.Errorf("getLiteClientInfo: %+v", client)
 	}
 	var lag struct {
@@ -98,14 +98,14 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 			LagCount  int64
 		}
 	}
-	c.answer(&lag, wire.LiteGroupInfo, "group", "agents", "topK", "1")
-	if lag.TotalLagCount != 3 || lag.EarliestUnconsumedTimestamp < began ||
+	c.decode(&lag, wire.LiteGroupInfo, "group", "agents", "topK", "1")
+	if lag.TotalLagCount != 3 || lag.EarliestUnconsumedTimestamp < start ||
 		fmt.Sprint(lag.LagCountTopK) != "[{anna 3}]" {
 		t.Errorf("getLiteGroupInfo: %+v", lag)
 	}
 	lag.LagCountTopK = nil
-	c.answer(&lag, wire.LiteGroupInfo, "group", "agents", "liteTopic", "ben", "topK", "1")
-	if lag.TotalLagCount != 0 || lag.LagCountTopK != nil { // nobody of the group subscribes to it
+	c.decode(&lag, wire.LiteGroupInfo, "group", "agents", "liteTopic", "ben", "topK", "1")
+	if lag.TotalLagCount != 0 || lag.LagCountTopK != nil { // no client of the group subscribes to it
 		t.Errorf("getLiteGroupInfo of ben: %+v", lag)
 	}
 	if f := c.do(wire.TriggerLiteDispatch, "", "group", "agents"); f.Code != 0 {
@@ -130,8 +130,9 @@ func TestLiteTopicsAsToolsAskForThem(t *testing.T) {
 	}
 }
 
-// Clients of the older protocol send to lite topics by the property, and get the reason when they cannot.
-func TestLiteMessagesOfOlderClients(t *testing.T) {
+// Remoting clients can send to a lite topic by setting its property, and get a clear error if it is
+// missing or invalid.
+func TestLiteSendOverRemoting(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	if f := c.do(wire.UpdateTopic, "", "topic", "chats", "defaultTopic", "TBW102", "readQueueNums", "4",
@@ -140,11 +141,11 @@ func TestLiteMessagesOfOlderClients(t *testing.T) {
 		t.Fatal(f.Remark)
 	}
 	for name, text := range map[string]string{"": "takes only messages with a lite topic", "a b": "alphanumeric"} {
-		if f := c.say(name, "x"); f.Code != service.CodeMessageIllegal || !strings.Contains(string(f.Remark), text) {
+		if f := c.sendLite(name, "x"); f.Code != service.CodeMessageIllegal || !strings.Contains(string(f.Remark), text) {
 			t.Errorf("%q: code %d %s", name, f.Code, f.Remark)
 		}
 	}
-	if f := c.say("anna", "x"); f.Code != 0 {
+	if f := c.sendLite("anna", "x"); f.Code != 0 {
 		t.Error(f.Remark)
 	}
 }

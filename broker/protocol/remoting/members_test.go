@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// info asks a member about its broker group.
-func (m *oneOfThree) info(t *testing.T) (g inspect.BrokerGroup) {
+// info returns the replica's view of its broker group.
+func (m *testReplica) info(t *testing.T) (g inspect.BrokerGroup) {
 	t.Helper()
 	a := m.client().ok(wire.BrokerGroupInfo, "")
 	if err := json.Unmarshal(a.Body, &g); err != nil {
@@ -29,25 +29,25 @@ func voters(g inspect.BrokerGroup) (ids []uint64) {
 	return ids
 }
 
-// TestAnyMemberIsAskedToMoveTheLeader: the request goes to the leader, wherever it is sent.
-func TestAnyMemberIsAskedToMoveTheLeader(t *testing.T) {
+// A leadership transfer can be requested from any replica, which relays it to the leader.
+func TestTransferViaFollower(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l, to := g.follow(), g.followers()[0]
 	id := strconv.FormatUint(to.id, 10)
 	g.followers()[1].client().ok(wire.BrokerGroupTransfer, "", "member", id)
-	g.await("the member to lead", func() bool { return g.leader() == to })
+	g.await("the target replica to become leader", func() bool { return g.leader() == to })
 	if got := to.info(t); !got.Leads || got.Leader != to.id {
 		t.Fatalf("%+v", got)
 	}
 	a := l.client().do(wire.BrokerGroupTransfer, "", "member", "9")
 	if a.Code != service.CodeInvalidParameter {
-		t.Fatalf("a member that does not exist shall lead: code %d %s", a.Code, a.Remark)
+		t.Fatalf("transfer to a replica that does not exist: code %d %s", a.Code, a.Remark)
 	}
 }
 
-// TestMemberIsRemovedUnderLoad: messages are stored all the while, and the rest of the group goes on without it.
-func TestMemberIsRemovedUnderLoad(t *testing.T) {
+// Sends keep succeeding while a replica is removed, and afterward.
+func TestRemoveReplicaUnderLoad(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l, gone := g.follow(), g.followers()[0]
@@ -64,16 +64,16 @@ func TestMemberIsRemovedUnderLoad(t *testing.T) {
 		t.Errorf("the leader was removed: code %d %s", a.Code, a.Remark)
 	}
 	c.ok(wire.BrokerGroupMembers, "", "remove", strconv.FormatUint(gone.id, 10))
-	g.await("the member to be gone", func() bool {
+	g.await("the replica to be removed", func() bool {
 		c.ok(wire.SendMessageV2, "meanwhile", sendFields("orders")...)
 		return !slices.Contains(voters(l.info(t)), gone.id)
 	})
-	gone.end()
+	gone.crash()
 	c.ok(wire.SendMessageV2, "after", sendFields("orders")...)
 }
 
-// TestANewLeaderCanBeMovedAtOnce: it has not looked at its members yet, which is no reason to say that they lag.
-func TestANewLeaderCanBeMovedAtOnce(t *testing.T) {
+// A new leader has no progress data for its followers yet. That must not be mistaken for lag.
+func TestTransferRightAfterElection(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	from := g.leader()
@@ -87,12 +87,12 @@ func TestANewLeaderCanBeMovedAtOnce(t *testing.T) {
 	}
 }
 
-func TestTheLeaderDoesNotMoveToAMemberThatIsDown(t *testing.T) {
+func TestTransferToStoppedReplica(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l, gone := g.leader(), g.followers()[0]
-	gone.end()
-	g.await("the leader to miss it", func() bool {
+	gone.crash()
+	g.await("the leader to notice the stopped replica", func() bool {
 		st := l.svc.Shard().Status()
 		p, ok := st.Peer(gone.id)
 		return ok && !p.Active

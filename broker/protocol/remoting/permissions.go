@@ -11,23 +11,26 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// needs are what a request does, as far as its fields tell. It belongs to one connection and is used again.
+// needs lists the permissions that a request requires, as far as its header and body show. Each
+// connection reuses one.
 type needs struct {
 	list []access.Need
-	// notDenied are resources that the request touches by a right on the cluster. An explicit deny still counts.
+	// notDenied lists resources that the request accesses through a cluster-wide permission. They
+	// need no permission of their own, but an explicit deny still applies.
 	notDenied []access.Need
 	cluster   string
-	node      bool // only another node may ask
-	super     bool // only a super user may
+	node      bool // only other nodes may send the request
+	super     bool // only super users may send the request
 
-	stranger   bool  // the sender is not authenticated, so a body is not worth decompressing
-	unreadable error // the body, which says what is asked
+	anonymous bool  // the sender is not authenticated, so do not decompress the body
+	parseErr  error // set if the body, which names the resources, cannot be parsed
 }
 
-// body reads the part of a body that says what is needed, with the names that the request's handler reads.
+// body decodes the request body and reports whether that succeeded. The JSON field names of into
+// must match those that the request's handler reads.
 func (n *needs) body(f *wire.Frame, into any) bool {
-	n.unreadable = wire.Unmarshal(f.Body, into)
-	return n.unreadable == nil
+	n.parseErr = wire.Unmarshal(f.Body, into)
+	return n.parseErr == nil
 }
 
 const all = "*"
@@ -43,11 +46,11 @@ func (n *needs) topics(a access.Action, names ...string) {
 	}
 }
 
-// permission says what a request needs.
+// A permission function adds the permissions that request f requires to n.
 type permission func(n *needs, f *wire.Frame)
 
-// Those who read or write a topic may ask about it, too: consumers ask for a topic's ends when they begin. RocketMQ
-// wants Get for that.
+// Permission to consume or produce also allows metadata queries about a topic, because clients
+// query its offsets when they start. RocketMQ requires Get for those queries.
 const (
 	reads = access.Sub | access.Get
 	uses  = access.Pub | access.Sub | access.Get
@@ -75,40 +78,42 @@ func ofAllGroups(n *needs, _ *wire.Frame) { n.group([]byte(all), access.List|acc
 func nodeOnly(n *needs, _ *wire.Frame)    { n.node = true }
 func superOnly(n *needs, _ *wire.Frame)   { n.super = true }
 
-// anybody is who has signed: what is asked gives nothing away, or whose it is shows only when it is done (topicRight).
-func anybody(*needs, *wire.Frame) {}
+// anyUser allows every authenticated user. Either the request reveals nothing, or its handler
+// checks the topic once it is known (see topicChecker).
+func anyUser(*needs, *wire.Frame) {}
 
-// Limits of a trace message that is checked.
+// Limits for authorizing a trace message.
 const (
-	traceBodyMax     = 4 << 20 // bytes, decompressed
-	traceSubjectsMax = 10_000
+	maxTraceBody     = 4 << 20 // bytes after decompression
+	maxTraceSubjects = 10_000
 )
 
 func (n *needs) replyTopic() string { return n.cluster + "_REPLY_TOPIC" }
 
-// sendNeeds takes the names of a send's fields. Every user may send trace records, but only about its own topics and
-// groups, because the records become part of the trail.
+// sendNeeds returns the permission function for a send request with the given field names. Every
+// user may send trace records, but only about its own topics and groups, because the records become
+// part of the trail.
 func sendNeeds(topicField, sysFlagField, batchField string) permission {
 	return func(n *needs, f *wire.Frame) {
 		topic := f.Get(topicField)
 		n.topic(topic, access.Pub)
-		if !message.IsTraceTopic(topic) || n.stranger {
+		if !message.IsTraceTopic(topic) || n.anonymous {
 			return
 		}
 		n.super = f.Code == wire.SendBatch || f.String(batchField) == "true" // no client sends trace batches
-		sysFlag, _ := f.Int(sysFlagField, 0)                                 // the handler rejects a malformed one
-		body, cut, err := new(message.Inflater).PlainBody(f.Body, int32(sysFlag), traceBodyMax)
+		sysFlag, _ := f.Int(sysFlagField, 0)                                 // the handler rejects a malformed value
+		body, cut, err := new(message.Inflater).PlainBody(f.Body, int32(sysFlag), maxTraceBody)
 		if cut {
-			err = fmt.Errorf("the trace records exceed %d bytes", traceBodyMax)
+			err = fmt.Errorf("the trace records exceed %d bytes", maxTraceBody)
 		}
-		n.unreadable = err
+		n.parseErr = err
 		seen := map[message.TraceSubject]bool{}
 		for s := range message.TraceSubjects(body) {
 			if seen[s] || !s.IsGroup && s.Name == n.replyTopic() {
 				continue
 			}
-			if len(seen) == traceSubjectsMax {
-				n.unreadable = fmt.Errorf("the trace records name more than %d topics and groups", traceSubjectsMax)
+			if len(seen) == maxTraceSubjects {
+				n.parseErr = fmt.Errorf("the trace records name more than %d topics and groups", maxTraceSubjects)
 				return
 			}
 			seen[s] = true
@@ -122,24 +127,27 @@ func sendNeeds(topicField, sysFlagField, batchField string) permission {
 	}
 }
 
-// verifyNeeds covers handing a message to one consumer. The handler checks the message's topic.
+// verifyNeeds is the permission function for CONSUME_MESSAGE_DIRECTLY. The handler checks the
+// message's topic.
 func verifyNeeds(n *needs, f *wire.Frame) {
 	n.ofCluster(access.Update)
 	n.notDenied = append(n.notDenied, access.OfGroup(f.Get("consumerGroup"), access.Update))
 }
 
-// replyNeeds: replies go through a topic of the cluster's own; the request message says who may have one.
+// replyNeeds returns the permission function for a reply message. Any user may send to the
+// cluster's reply topic; other topics require permission to publish.
 func replyNeeds(field string) permission {
 	return func(n *needs, f *wire.Frame) {
 		if topic := f.Get(field); string(topic) != n.replyTopic() {
 			n.topic(topic, access.Pub)
-			n.super = message.IsTraceTopic(topic) // its records would go unchecked
+			n.super = message.IsTraceTopic(topic) // a reply would bypass the checks on trace records
 		}
 	}
 }
 
-// clusterChangeNeeds: some kinds of changes are what nodes tell each other, and who says that a change was relayed is
-// not asked again.
+// clusterChangeNeeds is the permission function for cluster changes. Some kinds of change are
+// internal to nodes. A change that is marked as relayed is not authorized again, so it must come
+// from a node too.
 func clusterChangeNeeds(n *needs, f *wire.Frame) {
 	var c inspect.ClusterChange
 	n.ofCluster(access.Update)
@@ -161,8 +169,8 @@ func cloneNeeds(n *needs, f *wire.Frame) {
 
 func heartbeatNeeds(n *needs, f *wire.Frame) {
 	var hb group.Heartbeat
-	if len(f.Body) > heartbeatMax || !n.body(f, &hb) {
-		return // the handler refuses what is too long
+	if len(f.Body) > maxHeartbeatBytes || !n.body(f, &hb) {
+		return // the handler rejects oversized heartbeats
 	}
 	for _, c := range hb.Consumers {
 		n.group([]byte(c.Group), access.Sub)
@@ -249,8 +257,9 @@ func batchAckNeeds(n *needs, f *wire.Frame) {
 	}
 }
 
-// nodesWord begins the fields that only nodes may send, because they say who asks.
-func nodesWord(name []byte) bool {
+// isNodeField reports whether only nodes may send the header field. The broker trusts these fields
+// to identify the original client and user.
+func isNodeField(name []byte) bool {
 	switch string(name) {
 	case relayedField, fromField, clientField, toField, notLedField, userField, access.NodeTimeField:
 		return true

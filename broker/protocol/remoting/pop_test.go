@@ -30,7 +30,8 @@ func popFields(change ...string) []string {
 	}, change)
 }
 
-// handleOf is what a client makes of an answer with messages of queue 0 (ExtraInfoUtil.buildExtraInfo).
+// handleOf builds the handle of a message in queue 0 from a pop response, as clients do
+// (ExtraInfoUtil.buildExtraInfo).
 func handleOf(t *testing.T, f *wire.Frame, offset int64) string {
 	t.Helper()
 	start, ok := strings.CutPrefix(f.String("startOffsetInfo"), "0 0 ")
@@ -46,7 +47,7 @@ func ackFields(handle string, offset int64, change ...string) []string {
 		"offset": strconv.FormatInt(offset, 10)}, change)
 }
 
-// Each request of pop is answered with what clients read.
+// Each pop-related request returns the fields that clients read.
 func TestPopRequests(t *testing.T) {
 	b := start(t)
 	c := b.client()
@@ -94,17 +95,17 @@ func TestPopRequests(t *testing.T) {
 		fields  []string
 		code    int32
 	}{
-		"nothing there":    {wire.PopMessage, popFields(), 210},
-		"too late":         {wire.PopMessage, popFields("bornTime", "1", "pollTime", "10"), 210},
-		"33 messages":      {wire.PopMessage, popFields("maxMsgNums", "33"), 29},
-		"words":            {wire.PopMessage, popFields("invisibleTime", "long"), 1},
-		"no topic":         {wire.PopMessage, popFields("topic", "none"), 17},
-		"expression":       {wire.PopMessage, popFields("expType", "SQL92", "exp", "a >"), 23},
-		"no handle":        {wire.AckMessage, ackFields("", 0), 13},
-		"behind the queue": {wire.AckMessage, ackFields(handle, 77), 208},
-		"old handle":       {wire.ChangeInvisibleTime, ackFields(handle, 0, "invisibleTime", "1000"), 208},
-		"no queue":         {wire.AckMessage, ackFields(handle, 0, "queueId", "9"), 13},
-		"no topic to ack":  {wire.AckMessage, ackFields(handle, 0, "topic", "none"), 17},
+		"no messages":               {wire.PopMessage, popFields(), 210},
+		"too late":                  {wire.PopMessage, popFields("bornTime", "1", "pollTime", "10"), 210},
+		"33 messages":               {wire.PopMessage, popFields("maxMsgNums", "33"), 29},
+		"words":                     {wire.PopMessage, popFields("invisibleTime", "long"), 1},
+		"no topic":                  {wire.PopMessage, popFields("topic", "none"), 17},
+		"expression":                {wire.PopMessage, popFields("expType", "SQL92", "exp", "a >"), 23},
+		"no handle":                 {wire.AckMessage, ackFields("", 0), 13},
+		"past the end of the queue": {wire.AckMessage, ackFields(handle, 77), 208},
+		"old handle":                {wire.ChangeInvisibleTime, ackFields(handle, 0, "invisibleTime", "1000"), 208},
+		"no queue":                  {wire.AckMessage, ackFields(handle, 0, "queueId", "9"), 13},
+		"no topic to ack":           {wire.AckMessage, ackFields(handle, 0, "topic", "none"), 17},
 		"no offset": {wire.AckMessage,
 			[]string{"consumerGroup", "g", "topic", "orders", "queueId", "0", "extraInfo", handle}, 1},
 		"notify no topic": {wire.Notification, popFields("topic", "none"), 17},
@@ -112,7 +113,7 @@ func TestPopRequests(t *testing.T) {
 		if a := c.do(w.request, "", w.fields...); a.Code != w.code {
 			t.Errorf("%s: code %d %s, expected %d", name, a.Code, a.Remark, w.code)
 		} else if w.code == 210 && (a.String("popTime") == "" || a.String("restNum") == "") {
-			t.Errorf("%s: the answer lacks fields that clients demand: %v", name, a.Fields)
+			t.Errorf("%s: the response lacks fields that clients require: %v", name, a.Fields)
 		}
 	}
 	for body, code := range map[string]int32{"": 208, "{": 1, `{"acks":[]}`: 208,
@@ -123,37 +124,37 @@ func TestPopRequests(t *testing.T) {
 	}
 }
 
-// The binary form cuts the codes to two bytes; a client that is gone is not waited for.
-func TestPopInTheBinaryForm(t *testing.T) {
+// Pops work with the truncated codes of binary headers, and a waiting pop ends when its client disconnects.
+func TestPopWithBinaryHeader(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	c.ok(wire.SendMessageV2, "m0", sendFields("orders")...)
-	p := startProgram(t, b.front.Addr().String(), says(nil))
+	p := startFakeClient(t, b.server.Addr().String(), respondWith(nil))
 	r := raw{t, p.c}
-	r.ask(wire.Binary, 1, wire.PopMessage, "", popFields()...)
-	f := <-p.answers
+	r.send(wire.Binary, 1, wire.PopMessage, "", popFields()...)
+	f := <-p.responses
 	if f.Type != wire.Binary || f.Code != 0 || len(views(t, f.Body)) != 1 {
 		t.Fatalf("popped: code %d %s", f.Code, f.Remark)
 	}
-	r.ask(wire.Binary, 2, wire.AckMessage, "", ackFields(handleOf(t, f, 0), 0)...)
-	f = <-p.answers
+	r.send(wire.Binary, 2, wire.AckMessage, "", ackFields(handleOf(t, f, 0), 0)...)
+	f = <-p.responses
 	if f.Code != 0 {
 		t.Fatalf("acknowledged: code %d %s", f.Code, f.Remark)
 	}
-	r.ask(wire.Binary, 3, wire.PopMessage, "", popFields("pollTime", "60000")...)
-	p.do(wire.PollingInfo, "", popFields()...) // what came before it is held
+	r.send(wire.Binary, 3, wire.PopMessage, "", popFields("pollTime", "60000")...)
+	p.do(wire.PollingInfo, "", popFields()...) // once this returns, the pop has been handled
 	if n := b.svc.Pop.Held(); n != 1 {
 		t.Fatalf("%d pops are held", n)
 	}
 	p.c.Close()
 	for end := time.Now().Add(10 * time.Second); b.svc.Pop.Held() > 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("the pop of a closed connection is held")
+			t.Fatal("the pop of a closed connection is still waiting")
 		}
 	}
 }
 
-// A group's request mode says what its clients are assigned.
+// A group's request mode determines its clients' assignments.
 func TestRequestModesAndAssignments(t *testing.T) {
 	b := start(t)
 	c := b.client()
@@ -192,8 +193,7 @@ func TestRequestModesAndAssignments(t *testing.T) {
 	}
 }
 
-// In a group of three a follower hands everything to the leader, and a change of leader keeps what is in flight and
-// what is done.
+// Followers relay pops and acks to the leader, and leases and acks survive a leader change.
 func TestPopThroughFollowersAndFailover(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
@@ -212,7 +212,7 @@ func TestPopThroughFollowersAndFailover(t *testing.T) {
 	if len(views(t, short.Body)) != 1 {
 		t.Fatalf("popped %d", len(views(t, short.Body)))
 	}
-	leader.end()
+	leader.crash()
 	g.follow()
 	c = g.followers()[0].client()
 	c.ok(wire.AckMessage, "", ackFields(handles[1], 1)...)
@@ -221,7 +221,7 @@ func TestPopThroughFollowersAndFailover(t *testing.T) {
 		t.Errorf("the group's offset is %s", at)
 	}
 	var back *wire.Frame
-	for back == nil { // what was popped for a short time comes again, and nothing else does
+	for back == nil { // only the message with the short lease is redelivered
 		if f := c.do(wire.PopMessage, "", popFields("pollTime", "10000")...); f.Code == 0 {
 			back = f
 		} else if f.Code != 210 {
@@ -230,7 +230,7 @@ func TestPopThroughFollowersAndFailover(t *testing.T) {
 	}
 	v := views(t, back.Body)
 	if len(v) != 1 || string(v[0].Body()) != "m3" || v[0].ReconsumeTimes() != 1 {
-		t.Fatalf("came again: %d, %q", len(v), v[0].Body())
+		t.Fatalf("redelivered: %d, %q", len(v), v[0].Body())
 	}
 	c.ok(wire.ChangeInvisibleTime, "", ackFields(handles[2], 2, "invisibleTime", "90000")...)
 	for _, m := range g.alive() {
@@ -244,7 +244,7 @@ func TestPopThroughFollowersAndFailover(t *testing.T) {
 	}
 }
 
-// A message sent back through a follower twice has one copy.
+// Sending a message back twice through a follower creates only one copy.
 func TestSentBackThroughAFollower(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
@@ -261,9 +261,9 @@ func TestSentBackThroughAFollower(t *testing.T) {
 	}
 }
 
-// A tool counts what waits, and what is in flight, as differences of offsets
+// Tools compute the lag and the in-flight count as differences between offsets
 // (org.apache.rocketmq.tools.command.consumer.ConsumerProgressSubCommand).
-func TestAToolCountsWhatWaits(t *testing.T) {
+func TestConsumeStatsWithLeases(t *testing.T) {
 	c := start(t).client()
 	for i := range 3 {
 		c.ok(wire.SendMessageV2, fmt.Sprint("m", i), sendFields("orders")...)
@@ -272,6 +272,6 @@ func TestAToolCountsWhatWaits(t *testing.T) {
 	body := string(c.ok(wire.ConsumeStats, "", "consumerGroup", "g", "topic", "orders").Body)
 	if !strings.Contains(body, `"brokerOffset":3,"consumerOffset":0,"lastTimestamp"`) ||
 		!strings.Contains(body, `"pullOffset":2`) {
-		t.Errorf("of 3 messages 2 are in flight: %s", body)
+		t.Errorf("want 2 of 3 messages in flight: %s", body)
 	}
 }

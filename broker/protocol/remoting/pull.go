@@ -9,22 +9,22 @@ import (
 )
 
 func (c *conn) pull(f *wire.Frame) {
-	req := &service.PullRequest{Client: c.who, ReceivedMicros: c.now()}
+	req := &service.PullRequest{Client: c.origin, ReceivedMicros: c.now()}
 	err := c.parsePull(req, f)
 	if err == nil {
-		err = c.subscription(req)
+		err = c.resolveSubscription(req)
 	}
 	if err != nil {
 		call := c.rpc.Call(f)
-		c.refuseOf(&call, req.Topic, req.Group, err)
+		c.rejectFor(&call, req.Topic, req.Group, err)
 		return
 	}
 	c.submit()
 	code, opaque, typ := f.Code, f.Opaque, f.Type
-	c.s.svc.Pull(req, func(r *service.PullResult) { c.pulled(req, r, code, opaque, typ) })
+	c.s.svc.Pull(req, func(r *service.PullResult) { c.respondPull(req, r, code, opaque, typ) })
 }
 
-// parsePull reads PullMessageRequestHeader.
+// parsePull parses a PullMessageRequestHeader into req.
 func (c *conn) parsePull(req *service.PullRequest, f *wire.Frame) *service.Error {
 	var err error
 	for i := range f.Fields {
@@ -62,15 +62,18 @@ func (c *conn) parsePull(req *service.PullRequest, f *wire.Frame) *service.Error
 	return nil
 }
 
-// subscription takes the group's registered one when the request brings none (rocketmq.md 6.2: 24, 25, 27). There is no
-// 28: what is compiled is always the newest that is registered.
+// resolveSubscription fills in the group's registered subscription if the pull does not carry its
+// own. It never returns RocketMQ's FILTER_DATA_NOT_LATEST, because the compiled filter always
+// matches the latest registration.
 //
-// A client counts its subscription's version up whenever its queues change, and tells it by a heartbeat, which it
-// leaves out when another one is under way: the next one comes after 30 s. RocketMQ refuses its pulls until then (25),
-// and a consumer that just started stands still. Here it gets all messages meanwhile when it subscribes by tags, by
-// which Java's client chooses again itself (PullAPIWrapper.processPullResult); by SQL92 it does not. Go's tells version
-// 0 when it subscribes by tags.
-func (c *conn) subscription(req *service.PullRequest) *service.Error {
+// A client increments its subscription version whenever its queues change, and announces the new
+// version in a heartbeat. It skips that heartbeat if another is in progress, and the next one comes
+// 30 s later. Until then, RocketMQ rejects the client's pulls with SUBSCRIPTION_NOT_LATEST, which
+// stalls a consumer that has just started. For tag subscriptions, Contrail instead returns all
+// messages, and relies on the Java client to filter by tag again
+// (PullAPIWrapper.processPullResult). That is not possible for SQL92. The Go client is not
+// affected, because it sends version 0 with tag subscriptions.
+func (c *conn) resolveSubscription(req *service.PullRequest) *service.Error {
 	if req.SysFlag&service.PullSubscription != 0 {
 		return nil
 	}
@@ -107,15 +110,15 @@ func (c *conn) subscription(req *service.PullRequest) *service.Error {
 	return nil
 }
 
-// pulled answers; it may be called by a poll worker.
-func (c *conn) pulled(req *service.PullRequest, r *service.PullResult, code, opaque int32, typ uint8) {
-	ends := c.s.ending.Load()
-	// after an error clients wait for 3 s; after messages or "nothing new" they would ask at once, and nobody would
-	// read it
-	if ends {
+// respondPull writes the response to a pull and releases r. It may run on a poll worker.
+func (c *conn) respondPull(req *service.PullRequest, r *service.PullResult, code, opaque int32, typ uint8) {
+	stopping := c.s.stopping.Load()
+	// During shutdown, respond with an error, which makes the client back off for 3 s. After any
+	// other response it would pull again at once, and that request would never be read.
+	if stopping {
 		r.Release()
 		r = &service.PullResult{
-			Code: service.CodeServiceNotAvailable, Remark: "service not available now: this broker stops, ask again",
+			Code: service.CodeServiceNotAvailable, Remark: "service not available now: the broker is shutting down, try again",
 			NextBegin: req.Offset, MinOffset: r.MinOffset, MaxOffset: r.MaxOffset, WaitedMicros: r.WaitedMicros,
 		}
 	}
@@ -127,15 +130,16 @@ func (c *conn) pulled(req *service.PullRequest, r *service.PullResult, code, opa
 		w.Int("maxOffset", r.MaxOffset)
 		return w.End(len(r.Body))
 	}
-	if r.Messages > 0 || r.Code == service.CodePullRetryImmediately { // both are noted
+	// Both outcomes have a record in the delivery journal, which must be written before the response.
+	if r.Messages > 0 || r.Code == service.CodePullRetryImmediately {
 		c.rpc.Delivery(write, r.Body, r.Tail)
 	} else {
 		c.rpc.ReplyWith(write, r.Body)
 	}
 	took := time.Duration(time.Now().UnixMicro()-req.ReceivedMicros) * time.Microsecond
 	c.rpc.Answered(code, int32(r.Code), took, r.WaitedMicros > 0)
-	if r.Code != service.CodeSuccess && !ends {
-		c.refused(req.Client, int(code), req.Topic, req.Group, &service.Error{Code: r.Code, Text: r.Remark})
+	if r.Code != service.CodeSuccess && !stopping {
+		c.recordRejection(req.Client, int(code), req.Topic, req.Group, &service.Error{Code: r.Code, Text: r.Remark})
 	}
 	r.Release()
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// A dead letter says why it is one, on each way on which Java's consumers give messages up.
-func TestLettersSayWhyTheyDied(t *testing.T) {
+// A dead letter records its reason, for each way in which Java consumers dead-letter a message.
+func TestDeadLetterReasons(t *testing.T) {
 	b := start(t)
 	sender := b.client()
 	sender.ok(wire.SendMessageV2, "m", sendFields("orders")...)
@@ -21,7 +21,8 @@ func TestLettersSayWhyTheyDied(t *testing.T) {
 				level, "originTopic", "orders", "maxReconsumeTimes", "0")
 		}
 	}
-	// DefaultMQPushConsumerImpl.sendMessageBack, when code 36 failed; ConsumeMessageOrderlyService.sendMessageBack
+	// This is what DefaultMQPushConsumerImpl.sendMessageBack does if CONSUMER_SEND_MSG_BACK fails,
+	// and what ConsumeMessageOrderlyService.sendMessageBack always does.
 	sendsItself := func(c *client, group string) {
 		c.ok(wire.SendMessageV2, "m", sendFields("%RETRY%"+group, "j", "1", "l", "0", "i",
 			"UNIQ_KEY\x01ID1\x02RETRY_TOPIC\x01orders\x02CONTRAIL_DEAD_REASON\x01timeout\x02")...)
@@ -47,7 +48,7 @@ func TestLettersSayWhyTheyDied(t *testing.T) {
 			sendsItself(c, group)
 		}, message.DeadGivenUp},
 		"pops-and-says-nothing": {func(c *client, group string) { pops(c, group) }, message.DeadTimeout},
-		// ConsumeMessagePopConcurrentlyService.changePopInvisibleTime
+		// This mimics ConsumeMessagePopConcurrentlyService.changePopInvisibleTime.
 		"pops-and-fails": {func(c *client, group string) {
 			c.ok(wire.Heartbeat, heartbeatBody("one", group, "orders"))
 			changes(c, group)
@@ -67,7 +68,7 @@ func TestLettersSayWhyTheyDied(t *testing.T) {
 					continue
 				}
 				if got := l.Letters[0].Reason; len(l.Letters) > 1 || got != w.want {
-					t.Errorf("%d letters, died of %q, expected %q", len(l.Letters), got, w.want)
+					t.Errorf("%d dead letters with reason %q, want one with %q", len(l.Letters), got, w.want)
 				}
 				return
 			}

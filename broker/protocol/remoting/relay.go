@@ -10,55 +10,51 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// The relay. A member that does not lead its broker group hands its clients' requests to the leader's remoting port and
-// brings the answers back. Clients refresh their routes only every 30 s: without it, each change of leader would fail
-// what they ask until then.
+// The relay forwards requests from a follower to the leader's remoting port and passes the
+// responses back. Clients refresh their routes only every 30 s, so without the relay their requests
+// would fail for up to that long after each leader change.
 //
-// What is relayed: all that reads or changes what the group stores (leader, in requests.go). The header goes in the
-// binary form, and comes back in the form in which the client asked; fields, flags, language, version and body are the
-// client's. Three fields are added, which the leader reads and never stores:
+// Requests that read or change replicated state are relayed; requests.go marks them "by: leader".
+// The header travels in the binary encoding, and the response is converted back to the client's
+// encoding. The relay adds three fields, which the leader reads but never stores:
 //
-//	_ctrlRelayed  the broker group; a request that has it is not relayed again, and one for another group is refused
-//	_ctrlFrom     the client's address, which the message keeps as its born host and the trail shows
-//	_ctrlClient   the client's id, from its heartbeats to this member
+//	_ctrlRelayed  the broker group; such a request is not relayed again, and other groups reject it
+//	_ctrlFrom     the client's address, for the message's born host and the trail
+//	_ctrlClient   the client's ID, from its heartbeats to this replica
 //
-// The other way, the leader asks a client through the member to which it is connected, with the client's id in _ctrlTo
-// (ask.go).
+// In the other direction, the leader reaches a client through the follower that it is connected to,
+// with the client's ID in _ctrlTo (see client_requests.go).
 //
-// What is answered here (anyMember): heartbeats, unregistering and the list of a group's consumers (34, 35, 38:
-// consumers send heartbeats to all members, so that each knows who is there; a member that does not lead makes no group
-// for one), the check of an expression (46), what a consumer is to ask (400), what is asked of a client that is
-// connected to this member (223, 307, 309: it goes to the leader when there is none), and what tools ask about this
-// process (26, 28, 203, 204, 315, 328, 30100, 30103, 30104, 30110, 30113, 30114, 30120, 30121). Unknown codes are
-// refused here.
+// Requests marked "by: anyReplica" are served locally. They concern this process or group
+// membership, which every replica knows because consumers send heartbeats to all of them. Requests
+// that are addressed to a client are relayed only if that client is not connected here. Unknown
+// codes are rejected locally.
 //
-// Order: what one client connection asks goes over one connection to the leader (there are lanes of them) in the order
-// in which it was asked. What is slow may take the leader long; it goes over a connection of its own, so that messages
-// do not wait behind it.
+// There are several connections (lanes) to the leader. Each client connection uses one lane, which
+// preserves the order of its requests. Slow administrative requests use a separate lane, so that
+// they do not delay messages.
 //
-// Answers are definite:
-//   - The leader's own.
+// A relayed request ends in one of four ways:
 //
-// - Nothing was done (nobody leads, the leader cannot be reached, or it says that it does not lead, marked
-// _ctrlNotLed): it is
+//   - The leader responds.
+//   - The request certainly had no effect: there is no leader, it is unreachable, or it responds
+//     with _ctrlNotLed. The relay retries for leaderWait and then responds with
+//     SERVICE_NOT_AVAILABLE, which makes producers try another broker group.
+//   - The outcome is unknown: the connection broke after the request was written, or the response
+//     timed out. The relay responds with SYSTEM_ERROR and service.OutcomeUnknown. Producers then
+//     retry, which may store a message twice.
+//   - Too many requests are in flight. The relay responds with SYSTEM_BUSY.
 //
-//	tried again for leaderPatience, then SERVICE_NOT_AVAILABLE (14), which sends producers to another broker group.
+// Pulls do not fail in these ways. They are served from this replica's applied state instead, which
+// holds only committed messages, and do not commit an offset.
 //
-// - The outcome is not known (the connection broke after the request was written, or no answer came in time):
-// SYSTEM_ERROR (1)
+// When a client with a relayed pull or pop disconnects, the leader is notified (see
+// relayedClientGone). A response that is already in transit is dropped. As with any broken
+// connection, the leader's journal then records a delivery that never arrived, and popped messages
+// are redelivered when their lease expires.
 //
-//	  with service.OutcomeUnknown. Producers send again after it, which may store a message twice.
-//	- Too much is under way: SYSTEM_BUSY (2).
-//
-// A pull that cannot be relayed, or whose answer cannot come any more, is answered from what this member has applied:
-// messages that are committed, without storing an offset.
-//
-// When a client goes away whose pull or pop the leader may hold, it is told so (30111). An answer that is on its way
-// then is dropped here: the leader's note of it tells of a delivery that did not arrive, as it does when a connection
-// breaks, and what a pop leased comes again when its invisible time is over.
-//
-// Limits: linkRequests and linkBytes of one connection to the leader, waitingMax and waitingBytes of what waits for a
-// leader.
+// Memory is bounded by maxLinkRequests and maxLinkBytes per lane, and by maxWaiting and
+// maxWaitingBytes for requests that are waiting for a leader.
 const (
 	relayedField = "_ctrlRelayed"
 	fromField    = "_ctrlFrom"
@@ -67,39 +63,41 @@ const (
 )
 
 const (
-	lanes          = 4
-	leaderPatience = 500 * time.Millisecond
-	sendPatience   = 5 * time.Second // Java's producers wait 3 s
-	askPatience    = changePatience + 5*time.Second
-	pullMargin     = 5 * time.Second // beyond the time for which the leader may hold a pull
-	holdMax        = 120 * time.Second
-	awayMillis     = 1000 // for which a pull is held here while the leader cannot be asked
-	guestsMax      = 4096 // clients of other members, of one connection
+	lanes             = 4
+	leaderWait        = 500 * time.Millisecond
+	relaySendTimeout  = 5 * time.Second // longer than the Java producer's 3 s timeout
+	relayTimeout      = changeTimeout + 5*time.Second
+	pullMargin        = 5 * time.Second // added to the time that the leader may hold a pull
+	maxHold           = 120 * time.Second
+	localPollMillis   = 1000 // longest local long poll while the leader is unreachable
+	maxRelayedClients = 4096 // clients tracked per relay connection
 )
 
-const toolLane = lanes
+const slowLane = lanes
 
-// errand is a request on its way to the leader.
-type errand struct {
-	conn     *conn
-	lane     int
-	call     rpc.Call
-	frame    []byte               // as it is sent, with its length
-	pull     *service.PullRequest // of a pull
-	hold     time.Duration        // for which the leader may hold a pop
-	until    time.Time            // when it is not tried again any more
-	deadline time.Time            // when its answer is not waited for any more; the link's
-	asked    time.Time            // when it was handed to the link
-	written  bool                 // to the leader, perhaps in part
+// A relayedCall is a request that is being relayed to the leader.
+type relayedCall struct {
+	conn       *conn
+	lane       int
+	call       rpc.Call
+	frame      []byte               // encoded request, including the length prefix
+	pull       *service.PullRequest // nil unless the request is a pull
+	hold       time.Duration        // how long the leader may hold a pop or notification
+	retryUntil time.Time            // no retries after this time
+	deadline   time.Time            // when the response times out; set by the link
+	queuedAt   time.Time            // when the request was queued on the link
+	written    bool                 // whether any part of it may have reached the leader
 }
 
-// handOver relays f when only the leader may answer it and this member is not it; false: f is for this member.
-func (c *conn) handOver(f *wire.Frame) bool {
-	c.who = c.client
+// maybeRelay relays f if only the leader can serve it and this replica is a follower. It reports
+// whether f has been relayed or rejected; if not, the caller must handle it. It also sets c.origin
+// and c.relayed for f.
+func (c *conn) maybeRelay(f *wire.Frame) bool {
+	c.origin = c.client
 	mark := f.Get(relayedField)
 	c.relayed = mark != nil
 	if c.relayed {
-		c.who = c.guest(f)
+		c.origin = c.relayedClient(f)
 	}
 	if !leaderOnly(f.Code) {
 		return false
@@ -107,41 +105,44 @@ func (c *conn) handOver(f *wire.Frame) bool {
 	if c.relayed && string(mark) != c.s.opts.Broker {
 		call := c.rpc.Call(f)
 		call.Fail(service.CodeServiceNotAvailable,
-			"a request for the broker group %.127s was relayed to a member of %s", mark, c.s.opts.Broker)
+			"a request for broker group %.127s was relayed to a replica of %s", mark, c.s.opts.Broker)
 		return true
 	}
-	if c.s.leads() {
+	if c.s.isLeader() {
 		return false
 	}
-	c.submit() // what was sent before goes before
+	c.submit() // keep earlier sends ahead of this request
 	if c.relayed {
 		call := c.rpc.Call(f)
-		c.notLed(&call)
+		c.rejectNotLeader(&call)
 		return true
 	}
 	c.relay(f)
 	return true
 }
 
-// notLed refuses a relayed request, so that the member that relayed it knows that nothing was done.
-func (c *conn) notLed(call *rpc.Call) {
+// rejectNotLeader rejects a relayed request with a marker that tells the relaying replica that the
+// request had no effect and can be retried.
+func (c *conn) rejectNotLeader(call *rpc.Call) {
 	call.Answer(service.CodeServiceNotAvailable, c.s.relay.noLeader(), nil, rpc.Field{Name: notLedField, Value: "true"})
 }
 
-// voted hands on a request that this member began to handle as the leader, and was voted out before it was done.
-func (c *conn) voted(call *rpc.Call, f *wire.Frame) {
+// leadershipLost passes on a request that this replica could not complete because it lost
+// leadership. A request that was already relayed goes back to its sender.
+func (c *conn) leadershipLost(call *rpc.Call, f *wire.Frame) {
 	if c.relayed {
-		c.notLed(call)
+		c.rejectNotLeader(call)
 		return
 	}
 	c.relay(f)
 }
 
-// again relays what this member was asked as the leader and could not do, because it was voted out meanwhile. raw is
-// the frame. It may be called from any goroutine, but not for pulls.
-func (c *conn) again(raw []byte) {
+// relayRaw relays the saved frame of a request that this replica could not complete because it lost
+// leadership. It may be called from any goroutine, but not for pulls.
+func (c *conn) relayRaw(raw []byte) {
 	f := &wire.Frame{}
-	if f.Decode(raw) == nil { // it was decoded before
+	// Decoding cannot fail, because the frame was decoded before.
+	if f.Decode(raw) == nil {
 		if f.Type == wire.Binary {
 			f.Code = wire.Widen(f.Code)
 		}
@@ -151,41 +152,44 @@ func (c *conn) again(raw []byte) {
 
 // relay sends f to the leader.
 func (c *conn) relay(f *wire.Frame) {
-	e := &errand{conn: c, lane: c.lane, call: c.newCall(f), until: time.Now().Add(leaderPatience)}
+	e := &relayedCall{conn: c, lane: c.lane, call: c.newCall(f), retryUntil: time.Now().Add(leaderWait)}
 	if requests[f.Code].slow {
-		e.lane = toolLane
+		e.lane = slowLane
 	}
 	if f.Code == wire.PullMessage || f.Code == wire.LitePull {
 		e.pull = &service.PullRequest{Client: c.client, ReceivedMicros: time.Now().UnixMicro()}
 		if err := c.parsePull(e.pull, f); err != nil {
-			e.refused(err)
+			e.reject(err)
 			return
 		}
 	}
-	if e.pull != nil || requests[f.Code].held {
-		c.waits.Store(true)
+	if e.pull != nil || requests[f.Code].longPoll {
+		c.relayedPoll.Store(true)
 	}
-	if requests[f.Code].held {
-		millis, _ := f.Int("pollTime", 0) // what is no number is refused by the leader
-		e.hold = min(max(0, time.Duration(millis)), time.Duration(holdMax.Milliseconds())) * time.Millisecond
+	if requests[f.Code].longPoll {
+		millis, _ := f.Int("pollTime", 0) // the leader rejects a malformed value
+		e.hold = min(max(0, time.Duration(millis)), time.Duration(maxHold.Milliseconds())) * time.Millisecond
 	}
-	var refused *service.Error
-	e.frame, refused = c.marked(f)
-	if refused != nil {
-		e.refused(refused)
+	var rejection *service.Error
+	e.frame, rejection = c.encodeRelayed(f)
+	if rejection != nil {
+		e.reject(rejection)
 		return
 	}
-	if e.owed() {
+	if e.blocksShutdown() {
 		c.rpc.Owe(1)
 	}
 	c.s.relay.submit(e)
 }
 
-// owed says that a shutdown waits for the answer. It does not wait for pulls and pops, which may be held for long.
-func (e *errand) owed() bool { return e.pull == nil && !holds(e.call.Code) && !e.call.Oneway }
+// blocksShutdown reports whether a graceful shutdown waits for the response. It does not wait for
+// long polls or one-way requests.
+func (e *relayedCall) blocksShutdown() bool {
+	return e.pull == nil && !isLongPoll(e.call.Code) && !e.call.Oneway
+}
 
-// marked is f as the leader gets it.
-func (c *conn) marked(f *wire.Frame) ([]byte, *service.Error) {
+// encodeRelayed encodes f for the leader, with the relay's fields added.
+func (c *conn) encodeRelayed(f *wire.Frame) ([]byte, *service.Error) {
 	own := *f
 	own.Fields = append(slices.Clip(f.Fields), wire.Field{Name: []byte(relayedField), Value: []byte(c.s.opts.Broker)},
 		wire.Field{Name: []byte(fromField), Value: []byte(c.client.AddrText())})
@@ -196,28 +200,28 @@ func (c *conn) marked(f *wire.Frame) ([]byte, *service.Error) {
 	head := w.End(len(f.Body))
 	if header, all := len(head)-8, len(head)+len(f.Body)-4; header > wire.HeaderMax || all > wire.FrameMax {
 		return nil, service.Refuse(service.CodeMessageIllegal,
-			"the message is illegal: header of %d bytes in a frame of %d, too much to relay: the limits are %d and %d",
+			"the message is illegal: too large to relay (header %d bytes, frame %d bytes; the limits are %d and %d)",
 			header, all, wire.HeaderMax, wire.FrameMax)
 	}
 	return append(head, f.Body...), nil
 }
 
-// patience is how long the answer of the leader is waited for.
-func (e *errand) patience() time.Duration {
+// timeout returns how long to wait for the leader's response.
+func (e *relayedCall) timeout() time.Duration {
 	switch e.call.Code {
 	case wire.SendMessage, wire.SendMessageV2, wire.SendBatch:
-		return sendPatience
+		return relaySendTimeout
 	case wire.PullMessage, wire.LitePull:
 		if e.pull.SysFlag&service.PullSuspend == 0 {
 			return pullMargin
 		}
-		return pullMargin + min(max(0, time.Duration(e.pull.SuspendMillis)*time.Millisecond), holdMax)
+		return pullMargin + min(max(0, time.Duration(e.pull.SuspendMillis)*time.Millisecond), maxHold)
 	}
-	return askPatience + e.hold
+	return relayTimeout + e.hold
 }
 
-// answered brings the leader's answer to the client.
-func (e *errand) answered(f *wire.Frame) {
+// respond passes the leader's response f to the client.
+func (e *relayedCall) respond(f *wire.Frame) {
 	c := e.conn
 	switch {
 	case e.call.Oneway:
@@ -234,96 +238,99 @@ func (e *errand) answered(f *wire.Frame) {
 	}
 	c.rpc.Answered(e.call.Code, f.Code, e.call.Took(), e.pull != nil)
 	if f.Code != service.CodeSuccess {
-		e.noted(&service.Error{Code: int(f.Code), Text: string(f.Remark)})
+		e.recordRejection(&service.Error{Code: int(f.Code), Text: string(f.Remark)})
 	}
-	e.over()
+	e.finish()
 }
 
-// failed answers in the leader's place.
-func (e *errand) failed(err *service.Error) {
+// fail responds with err when there is no response from the leader.
+func (e *relayedCall) fail(err *service.Error) {
 	e.conn.s.relay.stats.Failed.Add(1)
-	e.refused(err)
-	e.over()
+	e.reject(err)
+	e.finish()
 }
 
-func (e *errand) refused(err *service.Error) {
+func (e *relayedCall) reject(err *service.Error) {
 	fail(&e.call, err)
-	e.noted(err)
+	e.recordRejection(err)
 }
 
-func (e *errand) over() {
-	if e.owed() {
+func (e *relayedCall) finish() {
+	if e.blocksShutdown() {
 		e.conn.rpc.Owe(-1)
 	}
 }
 
-func (e *errand) noted(err *service.Error) {
+func (e *relayedCall) recordRejection(err *service.Error) {
 	if e.call.Code == wire.ClientGone {
-		return // the client did not ask it
+		return // the relay sent this request, not the client
 	}
 	topic, group := "", ""
 	if e.pull != nil {
 		topic, group = e.pull.Topic, e.pull.Group
 	}
-	e.conn.refused(e.conn.client, int(e.call.Code), topic, group, err)
+	e.conn.recordRejection(e.conn.client, int(e.call.Code), topic, group, err)
 }
 
-// here answers a pull from what this member has applied.
-func (e *errand) here() {
+// pullLocally serves a pull from this replica's applied state.
+func (e *relayedCall) pullLocally() {
 	c := e.conn
 	if c.client.Gone() {
 		return
 	}
-	if err := c.subscription(e.pull); err != nil {
-		e.refused(err)
+	if err := c.resolveSubscription(e.pull); err != nil {
+		e.reject(err)
 		return
 	}
 	c.s.relay.stats.PullsHere.Add(1)
 	e.pull.Follower = true
-	if _, known := c.s.relay.leader(); known { // and cannot be asked: who is answered at once asks again at once
-		e.pull.LeaderAway, e.pull.SuspendMillis = true, min(e.pull.SuspendMillis, awayMillis)
+	// There is a leader, but it is not serving this pull. Hold the pull briefly: an immediate
+	// response would make the client poll in a tight loop.
+	if _, known := c.s.relay.leader(); known {
+		e.pull.LeaderAway, e.pull.SuspendMillis = true, min(e.pull.SuspendMillis, localPollMillis)
 	}
-	c.s.svc.Pull(e.pull, func(r *service.PullResult) { c.pulled(e.pull, r, e.call.Code, e.call.Opaque, e.call.Type) })
+	c.s.svc.Pull(e.pull, func(r *service.PullResult) { c.respondPull(e.pull, r, e.call.Code, e.call.Opaque, e.call.Type) })
 }
 
-// guest is the client of another member whose request was relayed to this one.
-func (c *conn) guest(f *wire.Frame) *service.Client {
+// relayedClient returns the original client of a request that another replica has relayed to this one.
+func (c *conn) relayedClient(f *wire.Frame) *service.Client {
 	from := f.Get(fromField)
-	k := c.guests[string(from)]
+	k := c.relayedClients[string(from)]
 	if k == nil {
 		addr, err := netip.ParseAddrPort(string(from))
 		if err != nil {
 			return c.client
 		}
-		if len(c.guests) >= guestsMax {
-			c.s.far.gone(c, c.guests)
-			clear(c.guests) // what they wait for is answered all the same
+		if len(c.relayedClients) >= maxRelayedClients {
+			c.s.remote.dropAll(c, c.relayedClients)
+			clear(c.relayedClients) // their pending requests still get responses
 		}
-		if c.guests == nil {
-			c.guests = map[string]*service.Client{}
+		if c.relayedClients == nil {
+			c.relayedClients = map[string]*service.Client{}
 		}
 		k = service.NewClient(addr, "remoting")
-		c.guests[string(from)] = k
+		c.relayedClients[string(from)] = k
 	}
 	id := k.Identity()
 	if id.Language == "" {
 		id.Language, id.Version = f.LanguageName(), wire.VersionName(f.Version)
 	}
 	if name := f.Get(clientField); id.ClientID != string(name) {
-		id.ClientID = string(name[:min(len(name), clientIDMax)])
-		c.s.far.put(id.ClientID, c)
+		id.ClientID = string(name[:min(len(name), maxClientIDBytes)])
+		c.s.remote.put(id.ClientID, c)
 	}
 	k.SetIdentity(id)
 	return k
 }
 
-// guestsGone ends what guests wait for, because the connection is gone over which it would be answered.
-func (c *conn) guestsGone() {
-	c.s.far.gone(c, c.guests)
-	for _, k := range c.guests {
+// dropRelayedClients cancels the long polls of all clients that were relayed over this connection,
+// which has closed.
+func (c *conn) dropRelayedClients() {
+	c.s.remote.dropAll(c, c.relayedClients)
+	for _, k := range c.relayedClients {
 		c.s.svc.CancelPulls(k)
 	}
 }
 
-// leads says whether this member answers for its broker group.
-func (s *Server) leads() bool { return s.relay == nil || s.relay.leads() }
+// isLeader reports whether this replica leads its broker group.
+func (s *Server) isLeader() bool { return s.relay == nil || s.relay.leads() }

@@ -17,79 +17,80 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// Limits of one connection to the leader.
+// Limits for one connection to the leader.
 const (
-	linkRequests = 16_384   // not answered; most are pulls that the leader holds
-	linkBytes    = 32 << 20 // of requests not answered
-	dialPatience = time.Second
-	writeTime    = 10 * time.Second
-	linkRead     = 64 << 10
+	maxLinkRequests = 16_384   // unanswered requests, most of them long-polling pulls
+	maxLinkBytes    = 32 << 20 // total size of unanswered requests
+	dialTimeout     = time.Second
+	writeTimeout    = 10 * time.Second
+	linkReadBuffer  = 64 << 10
 )
 
-// link is one connection to the leader. One goroutine dials and writes, one reads.
+// A link is one connection to the leader. One goroutine dials and then writes, and another reads.
 type link struct {
 	r    *relay
 	addr string
 
-	mu     sync.Mutex
-	cond   sync.Cond // queue has something, or the link ended
-	queue  []*errand // to be written; without conn: answers to the leader
-	asked  map[int32]*errand
-	number int32
-	bytes  int // of queue and asked
-	heard  time.Time
-	conn   net.Conn
-	ended  bool
+	mu           sync.Mutex
+	cond         sync.Cond      // signaled when queue grows or the link ends
+	queue        []*relayedCall // not yet written; entries with a nil conn are responses to the leader
+	pending      map[int32]*relayedCall
+	lastOpaque   int32
+	bytes        int // total size of the frames in queue and pending
+	lastResponse time.Time
+	conn         net.Conn
+	ended        bool
 }
 
 func newLink(r *relay, addr string) *link {
-	l := &link{r: r, addr: addr, asked: map[int32]*errand{}}
+	l := &link{r: r, addr: addr, pending: map[int32]*relayedCall{}}
 	l.cond.L = &l.mu
 	return l
 }
 
-// take hands e over. It gives false when the link has ended, and then has not kept e.
-func (l *link) take(e *errand) bool {
+// enqueue queues e for sending, or fails it if the link is full. It returns false, without taking
+// e, if the link has ended.
+func (l *link) enqueue(e *relayedCall) bool {
 	now := time.Now()
 	l.mu.Lock()
 	if l.ended {
 		l.mu.Unlock()
 		return false
 	}
-	if len(l.asked)+len(l.queue) >= linkRequests || l.bytes > 0 && l.bytes+len(e.frame) > linkBytes {
+	if len(l.pending)+len(l.queue) >= maxLinkRequests || l.bytes > 0 && l.bytes+len(e.frame) > maxLinkBytes {
 		l.mu.Unlock()
-		e.busy(linkRequests, linkBytes)
+		e.busy(maxLinkRequests, maxLinkBytes)
 		return true
 	}
-	l.number++
-	binary.BigEndian.PutUint32(e.frame[wire.OpaqueAt:], uint32(l.number))
-	e.asked, e.deadline, e.written = now, now.Add(e.patience()), false
+	l.lastOpaque++
+	binary.BigEndian.PutUint32(e.frame[wire.OpaqueAt:], uint32(l.lastOpaque))
+	e.queuedAt, e.deadline, e.written = now, now.Add(e.timeout()), false
 	l.queue, l.bytes = append(l.queue, e), l.bytes+len(e.frame)
 	if !e.call.Oneway {
-		l.asked[l.number] = e
+		l.pending[l.lastOpaque] = e
 	}
 	l.cond.Signal()
 	l.mu.Unlock()
 	return true
 }
 
-func (e *errand) busy(requests, bytes int) {
+func (e *relayedCall) busy(requests, bytes int) {
 	if e.pull != nil {
-		e.here()
+		e.pullLocally()
 		return
 	}
-	e.failed(service.Refuse(service.CodeSystemBusy,
-		"[TOO MANY REQUESTS ARE RELAYED] the limits are %d requests and %d bytes that wait for the leader, try again",
+	e.fail(service.Refuse(service.CodeSystemBusy,
+		"[TOO MANY REQUESTS ARE RELAYED] too many requests are waiting for the leader (the limits are %d requests and %d bytes), try again",
 		requests, bytes))
 }
 
-// run lives as long as the link.
+// run dials the leader and serves the link until it ends.
 func (l *link) run() {
 	defer l.r.running.Done()
-	conn, err := rpc.Dial(l.addr, dialPatience, l.r.tls)
+	conn, err := rpc.Dial(l.addr, dialTimeout, l.r.tls)
 	if err == nil {
 		l.mu.Lock()
-		l.conn, l.heard = conn, time.Now()
+		l.conn, l.lastResponse = conn, time.Now()
 		l.mu.Unlock()
 		read := make(chan error, 1)
 		go func() {
@@ -104,22 +105,22 @@ func (l *link) run() {
 		}
 	}
 	l.end()
-	l.r.lost(l, err)
+	l.r.linkEnded(l, err)
 }
 
-// end makes both goroutines end.
+// end closes the link, which stops both of its goroutines.
 func (l *link) end() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.endLocked()
 }
 
-// endIdle ends the link unless something is asked over it, or is being written: a one-way request is in neither list
-// then.
+// endIdle closes the link if it has no requests in flight. It also checks l.bytes, because a
+// one-way request that is being written is in neither queue nor pending.
 func (l *link) endIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.asked)+len(l.queue) == 0 && l.bytes == 0 {
+	if len(l.pending)+len(l.queue) == 0 && l.bytes == 0 {
 		l.endLocked()
 	}
 }
@@ -135,13 +136,14 @@ func (l *link) endLocked() {
 		socket = t.NetConn()
 	}
 	if tcp, ok := socket.(*net.TCPConn); ok {
-		// what the network still holds was given up: it must not be done minutes later, after newer requests
+		// Discard unsent data. Those requests have already been failed, and must not reach the
+		// leader minutes later, after newer ones.
 		_ = tcp.SetLinger(0)
 	}
 	l.conn.Close()
 }
 
-// write sends what is in the queue, all with one call.
+// write sends queued frames until the link ends, using one vectored write for everything in the queue.
 func (l *link) write(conn net.Conn) error {
 	var frames net.Buffers
 	for {
@@ -165,8 +167,8 @@ func (l *link) write(conn net.Conn) error {
 		clear(l.queue)
 		l.queue = l.queue[:0]
 		l.mu.Unlock()
-		_ = conn.SetWriteDeadline(time.Now().Add(writeTime))
-		rest := frames // WriteTo moves it
+		_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+		rest := frames // WriteTo consumes its receiver
 		if _, err := rest.WriteTo(conn); err != nil {
 			return err
 		}
@@ -176,9 +178,9 @@ func (l *link) write(conn net.Conn) error {
 	}
 }
 
-// read takes answers until the connection ends.
+// read handles frames from the leader until the connection ends.
 func (l *link) read(conn net.Conn) error {
-	in := bufio.NewReaderSize(conn, linkRead)
+	in := bufio.NewReaderSize(conn, linkReadBuffer)
 	var f wire.Frame
 	var buf []byte
 	for {
@@ -188,10 +190,10 @@ func (l *link) read(conn net.Conn) error {
 		}
 		n := int(binary.BigEndian.Uint32(head[:]))
 		if n < 4 || n > wire.FrameMax {
-			return fmt.Errorf("an answer of %d bytes", n)
+			return fmt.Errorf("invalid response length of %d bytes", n)
 		}
-		if cap(buf) < n || cap(buf) > 4*linkRead && n < linkRead {
-			buf = make([]byte, max(n, linkRead))
+		if cap(buf) < n || cap(buf) > 4*linkReadBuffer && n < linkReadBuffer {
+			buf = make([]byte, max(n, linkReadBuffer))
 		}
 		if _, err := io.ReadFull(in, buf[:n]); err != nil {
 			return err
@@ -200,103 +202,108 @@ func (l *link) read(conn net.Conn) error {
 			return err
 		}
 		if !f.Response() {
-			l.leaderAsks(&f)
+			l.forwardToClient(&f)
 			continue
 		}
-		if e := l.answered(f.Opaque); e != nil {
-			l.r.answered(e, &f)
+		if e := l.takePending(f.Opaque); e != nil {
+			l.r.handleResponse(e, &f)
 		}
 	}
 }
 
-// answered gives the request that is answered; nil when nobody waits for it any more.
-func (l *link) answered(number int32) *errand {
+// takePending removes and returns the request with the given opaque, or returns nil if it is no
+// longer pending.
+func (l *link) takePending(opaque int32) *relayedCall {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.heard = time.Now()
-	e := l.asked[number]
+	l.lastResponse = time.Now()
+	e := l.pending[opaque]
 	if e != nil {
-		delete(l.asked, number)
+		delete(l.pending, opaque)
 		l.bytes -= len(e.frame)
 	}
 	return e
 }
 
-// leaderAsks hands a request of the leader's to the client that it names, and brings the answer back.
-func (l *link) leaderAsks(f *wire.Frame) {
-	number := f.Opaque
-	var to askable
+// forwardToClient sends a request from the leader to the client that it names, and passes the
+// response back.
+func (l *link) forwardToClient(f *wire.Frame) {
+	opaque := f.Opaque
+	var to requestTarget
 	k, ok := l.r.client(f.String(toField))
 	if ok {
-		to, ok = askableOf(k)
+		to, ok = asRequestTarget(k)
 	}
 	if !ok {
-		l.tell(number, &reply{code: service.CodeSystemError,
-			remark: "the client is not connected to this member any more"})
+		l.respond(opaque, &reply{code: service.CodeSystemError,
+			remark: "the client is no longer connected to this replica"})
 		return
 	}
-	to.ask(f.Code, ownFields(f, nil), bytes.Clone(f.Body), clientMax, func(r *reply, err *service.Error) {
+	to.request(f.Code, clientFields(f, nil), bytes.Clone(f.Body), clientTimeout, func(r *reply, err *service.Error) {
 		if err != nil {
 			r = &reply{code: int32(err.Code), remark: err.Text}
 		}
-		l.tell(number, r)
+		l.respond(opaque, r)
 	})
 }
 
-// tell answers a request of the leader's. What finds no room is not sent: the leader gives up by itself.
-func (l *link) tell(number int32, r *reply) {
-	w := wire.Response(nil, wire.Binary, number, r.code, r.remark)
+// respond queues a response to a request from the leader. If the link is full, the response is
+// dropped and the leader's request times out.
+func (l *link) respond(opaque int32, r *reply) {
+	w := wire.Response(nil, wire.Binary, opaque, r.code, r.remark)
 	for _, f := range r.fields {
 		w.String(f.Name, f.Value)
 	}
 	frame := append(w.End(len(r.body)), r.body...)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ended || l.bytes+len(frame) > linkBytes {
+	if l.ended || l.bytes+len(frame) > maxLinkBytes {
 		return
 	}
-	l.queue, l.bytes = append(l.queue, &errand{call: rpc.Call{Oneway: true}, frame: frame}), l.bytes+len(frame)
+	l.queue, l.bytes = append(l.queue, &relayedCall{call: rpc.Call{Oneway: true}, frame: frame}), l.bytes+len(frame)
 	l.cond.Signal()
 }
 
-// overdue takes out what waited too long; stale, also pulls, which may be asked elsewhere. silent: nothing came since
-// the oldest of them was asked.
-func (l *link) overdue(now time.Time, stale bool) (late []*errand, silent bool) {
+// overdue removes and returns the written requests that have timed out. If stale is true, the link no
+// longer points to the leader, and all written pulls are returned as well. The silent result reports
+// whether a request timed out without any response arriving on the link since it was queued.
+func (l *link) overdue(now time.Time, stale bool) (late []*relayedCall, silent bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for number, e := range l.asked {
+	for opaque, e := range l.pending {
 		if e.written && (now.After(e.deadline) || stale && e.pull != nil) {
 			late = append(late, e)
-			silent = silent || e.asked.After(l.heard) && now.After(e.deadline)
-			delete(l.asked, number)
+			silent = silent || e.queuedAt.After(l.lastResponse) && now.After(e.deadline)
+			delete(l.pending, opaque)
 			l.bytes -= len(e.frame)
 		}
 	}
 	return late, silent
 }
 
-// forget: a pull or a pop of c is answered to nobody.
+// forget drops c's pending long polls, so that their responses are discarded.
 func (l *link) forget(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for number, e := range l.asked {
-		if e.conn == c && (e.pull != nil || holds(e.call.Code)) {
-			delete(l.asked, number)
+	for opaque, e := range l.pending {
+		if e.conn == c && (e.pull != nil || isLongPoll(e.call.Code)) {
+			delete(l.pending, opaque)
 			l.bytes -= len(e.frame)
 		}
 	}
 }
 
-// left is what an ended link has not brought an answer to.
-func (l *link) left() (unsent, unknown []*errand) {
+// drain returns the unanswered requests of a link that has ended: those that were never written,
+// and those whose outcome is unknown.
+func (l *link) drain() (unsent, unknown []*relayedCall) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	unsent = slices.DeleteFunc(l.queue, func(e *errand) bool { return e.conn == nil })
-	for _, e := range l.asked {
+	unsent = slices.DeleteFunc(l.queue, func(e *relayedCall) bool { return e.conn == nil })
+	for _, e := range l.pending {
 		if e.written {
 			unknown = append(unknown, e)
 		}
 	}
-	l.queue, l.asked = nil, nil
+	l.queue, l.pending = nil, nil
 	return unsent, unknown
 }

@@ -6,26 +6,25 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 )
 
-// A link to who does not lead any more ends when nothing is under way over it: no request, and none that is being
-// written and has no answer.
+// endIdle closes a link only if it has no request queued or being written.
 func TestOnlyIdleLinksEnd(t *testing.T) {
-	oneway := &errand{call: rpc.Call{Oneway: true}, frame: make([]byte, 64)}
+	oneway := &relayedCall{call: rpc.Call{Oneway: true}, frame: make([]byte, 64)}
 	l := newLink(nil, "")
-	if !l.take(oneway) {
-		t.Fatal("it was not taken")
+	if !l.enqueue(oneway) {
+		t.Fatal("the request was not queued")
 	}
 	l.endIdle()
 	if l.ended {
-		t.Error("it ended with a request in its queue")
+		t.Error("the link ended with a request in its queue")
 	}
-	l.queue = nil // it is being written
+	l.queue = nil // simulate that the request is being written
 	l.endIdle()
 	if l.ended {
-		t.Error("it ended while a request was written")
+		t.Error("the link ended while a request was being written")
 	}
 	l.bytes = 0
 	l.endIdle()
 	if !l.ended {
-		t.Error("it did not end")
+		t.Error("the idle link did not end")
 	}
 }

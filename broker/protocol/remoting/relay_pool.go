@@ -14,53 +14,53 @@ import (
 	"github.com/contrailmq/contrail/broker/service/group"
 )
 
-// Limits of what waits for a leader.
+// Limits and intervals for requests that are waiting for a leader.
 const (
-	waitingMax   = 4096
-	waitingBytes = 32 << 20
-	tryEvery     = 20 * time.Millisecond
-	sweepEvery   = 500 * time.Millisecond
-	tellEvery    = 5 * time.Second // while a leader cannot be reached
+	maxWaiting      = 4096
+	maxWaitingBytes = 32 << 20
+	retryInterval   = 20 * time.Millisecond
+	sweepInterval   = 500 * time.Millisecond
+	lostLogInterval = 5 * time.Second // between warnings while the leader is unreachable
 )
 
-// RelayStats count what a member did for its clients while it did not lead.
+// RelayStats counts the leader-only requests that a replica received as a follower.
 type RelayStats struct {
-	Relayed   atomic.Int64 // answered by the leader
-	Failed    atomic.Int64 // not answered by the leader
-	PullsHere atomic.Int64 // answered from this member's own state
+	Relayed   atomic.Int64 // requests that the leader responded to
+	Failed    atomic.Int64 // requests that failed without a response from the leader
+	PullsHere atomic.Int64 // pulls served from this replica's own state
 }
 
-// relay is all links to leaders, and what waits for a leader.
+// relay manages the links to current and former leaders, and the requests that are waiting for a leader.
 type relay struct {
 	group  string
 	leader func() (addr string, ok bool)
-	leads  func() bool                        // this member does
-	client func(id string) (group.Conn, bool) // that is connected to this member
+	leads  func() bool                        // reports whether this replica is the leader
+	client func(id string) (group.Conn, bool) // looks up a client that is connected to this replica
 	stats  RelayStats
 
-	complaints *limitlog.Log
-	tls        *tls.Config // for the leader's port; nil: without
+	warnings *limitlog.Log
+	tls      *tls.Config // for connections to the leader; nil for plaintext
 
-	mu      sync.Mutex
-	links   map[place]*link
-	waiting []*errand
-	bytes   int  // of waiting
-	trying  bool // waiting is being handed over
-	closed  bool
-	kick    chan struct{}
-	stop    chan struct{}
-	running sync.WaitGroup
+	mu       sync.Mutex
+	links    map[linkKey]*link
+	waiting  []*relayedCall
+	bytes    int  // total size of the frames in waiting
+	retrying bool // whether retryWaiting is running
+	closed   bool
+	kick     chan struct{}
+	stop     chan struct{}
+	running  sync.WaitGroup
 }
 
-type place struct {
+type linkKey struct {
 	addr string
 	lane int
 }
 
 func newRelay(o Options, leads func() bool, client func(id string) (group.Conn, bool)) *relay {
 	r := &relay{
-		group: o.Broker, leader: o.Leader, leads: leads, client: client, complaints: limitlog.New(o.Log, ""),
-		tls: o.Peers, links: map[place]*link{}, kick: make(chan struct{}, 1), stop: make(chan struct{}),
+		group: o.Broker, leader: o.Leader, leads: leads, client: client, warnings: limitlog.New(o.Log, ""),
+		tls: o.Peers, links: map[linkKey]*link{}, kick: make(chan struct{}, 1), stop: make(chan struct{}),
 	}
 	r.running.Add(1)
 	go r.run()
@@ -72,27 +72,28 @@ func (r *relay) noLeader() string {
 		r.group)
 }
 
-// submit sends e to the leader, or keeps it until there is one.
-func (r *relay) submit(e *errand) {
+// submit sends e to the leader, or queues it until there is one.
+func (r *relay) submit(e *relayedCall) {
 	addr, ok := r.leader()
 	if !ok {
-		r.undone(e)
+		r.retryLater(e)
 		return
 	}
 	r.mu.Lock()
-	if (r.trying || len(r.waiting) > 0) && e.pull == nil { // what was asked before goes before
+	// Preserve order: queue behind the requests that are already waiting.
+	if (r.retrying || len(r.waiting) > 0) && e.pull == nil {
 		r.mu.Unlock()
-		r.undone(e)
+		r.retryLater(e)
 		return
 	}
-	l := r.linkLocked(place{addr, e.lane})
+	l := r.linkLocked(linkKey{addr, e.lane})
 	r.mu.Unlock()
-	if l == nil || !l.take(e) {
-		r.undone(e)
+	if l == nil || !l.enqueue(e) {
+		r.retryLater(e)
 	}
 }
 
-func (r *relay) linkLocked(at place) *link {
+func (r *relay) linkLocked(at linkKey) *link {
 	l := r.links[at]
 	if l == nil && !r.closed {
 		l = newLink(r, at.addr)
@@ -103,21 +104,22 @@ func (r *relay) linkLocked(at place) *link {
 	return l
 }
 
-// undone takes back what the leader has not done: a pull is answered here, all else waits for a while.
-func (r *relay) undone(e *errand) {
+// retryLater handles a request that the leader has certainly not executed. A pull is served locally. Any
+// other request is queued for a retry, or fails if it has waited too long or the queue is full.
+func (r *relay) retryLater(e *relayedCall) {
 	if e.pull != nil {
-		e.here()
+		e.pullLocally()
 		return
 	}
 	r.mu.Lock()
-	keep := !r.closed && time.Now().Before(e.until) && len(r.waiting) < waitingMax &&
-		(r.bytes == 0 || r.bytes+len(e.frame) <= waitingBytes)
+	keep := !r.closed && time.Now().Before(e.retryUntil) && len(r.waiting) < maxWaiting &&
+		(r.bytes == 0 || r.bytes+len(e.frame) <= maxWaitingBytes)
 	if keep {
 		r.waiting, r.bytes = append(r.waiting, e), r.bytes+len(e.frame)
 	}
 	r.mu.Unlock()
 	if !keep {
-		e.failed(service.Refuse(service.CodeServiceNotAvailable, "%s", r.noLeader()))
+		e.fail(service.Refuse(service.CodeServiceNotAvailable, "%s", r.noLeader()))
 		return
 	}
 	select {
@@ -126,7 +128,7 @@ func (r *relay) undone(e *errand) {
 	}
 }
 
-// forget drops what a connection that has ended waits for, and the leader may hold.
+// forget drops the pending long polls of a client connection that has closed.
 func (r *relay) forget(c *conn) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -135,28 +137,29 @@ func (r *relay) forget(c *conn) {
 	}
 }
 
-// unknown answers what the leader may have done or not.
-func (r *relay) unknown(e *errand, why string) {
+// failUnknown handles a request that the leader may or may not have executed. A pull is served
+// locally, and any other request fails.
+func (r *relay) failUnknown(e *relayedCall, why string) {
 	if e.pull != nil {
-		e.here()
+		e.pullLocally()
 		return
 	}
-	e.failed(service.Refuse(service.CodeSystemError,
-		"%s %s of the broker group %s: it may be done or not, and who sends a message again may store it twice",
+	e.fail(service.Refuse(service.CodeSystemError,
+		"%s %s of broker group %s: the request may or may not have taken effect, and resending a message may store it twice",
 		service.OutcomeUnknown, why, r.group))
 }
 
-func (r *relay) answered(e *errand, f *wire.Frame) {
+func (r *relay) handleResponse(e *relayedCall, f *wire.Frame) {
 	if f.Get(notLedField) != nil {
-		r.undone(e)
+		r.retryLater(e)
 		return
 	}
 	r.stats.Relayed.Add(1)
-	e.answered(f)
+	e.respond(f)
 }
 
-// lost is called by a link when it ended.
-func (r *relay) lost(l *link, err error) {
+// linkEnded removes a link that has ended, and retries or fails its requests.
+func (r *relay) linkEnded(l *link, err error) {
 	r.mu.Lock()
 	for at, other := range r.links {
 		if other == l {
@@ -165,44 +168,45 @@ func (r *relay) lost(l *link, err error) {
 	}
 	closed := r.closed
 	r.mu.Unlock()
-	unsent, unknown := l.left()
+	unsent, unknown := l.drain()
 	if err != nil && !closed && len(unsent)+len(unknown) > 0 {
-		r.tell(l, len(unsent), len(unknown), err)
+		r.logLost(l, len(unsent), len(unknown), err)
 	}
 	for _, e := range unknown {
-		r.unknown(e, "the connection broke to the leader")
+		r.failUnknown(e, "lost the connection to the leader")
 	}
 	for _, e := range unsent {
-		r.undone(e)
+		r.retryLater(e)
 	}
 }
 
-// tell logs a lost connection. Until the members know that their leader is dead it is dialled every few milliseconds:
-// one line says so; what a client is not told the outcome of is told each time.
-func (r *relay) tell(l *link, unsent, unknown int, err error) {
-	every := tellEvery
+// logLost logs a lost connection. Until the replicas notice that the leader is dead, the relay
+// redials it every few milliseconds, so the warning is rate-limited. It is always logged if the
+// outcome of some request is unknown.
+func (r *relay) logLost(l *link, unsent, unknown int, err error) {
+	every := lostLogInterval
 	if unknown > 0 {
 		every = 0
 	}
-	r.complaints.Warn("lost", every, "connection to the leader lost", "broker", r.group, "leader", l.addr,
+	r.warnings.Warn("lost", every, "connection to the leader lost", "broker", r.group, "leader", l.addr,
 		"unsent", unsent, "unanswered", unknown, "err", err)
 }
 
-// run tries again what waits for a leader, and looks after the links.
+// run retries waiting requests and periodically sweeps the links.
 func (r *relay) run() {
 	defer r.running.Done()
-	sweep := time.NewTicker(sweepEvery)
+	sweep := time.NewTicker(sweepInterval)
 	defer sweep.Stop()
 	var again <-chan time.Time
 	for {
 		select {
 		case <-r.kick:
 			if again == nil {
-				again = time.After(tryEvery)
+				again = time.After(retryInterval)
 			}
 		case <-again:
 			again = nil
-			r.tryAgain()
+			r.retryWaiting()
 		case now := <-sweep.C:
 			r.sweep(now)
 		case <-r.stop:
@@ -211,29 +215,30 @@ func (r *relay) run() {
 	}
 }
 
-func (r *relay) tryAgain() {
+func (r *relay) retryWaiting() {
 	r.mu.Lock()
 	waiting := r.waiting
-	r.waiting, r.bytes, r.trying = nil, 0, true
+	r.waiting, r.bytes, r.retrying = nil, 0, true
 	r.mu.Unlock()
 	for _, e := range waiting {
 		addr, ok := r.leader()
 		var l *link
 		if ok {
 			r.mu.Lock()
-			l = r.linkLocked(place{addr, e.lane})
+			l = r.linkLocked(linkKey{addr, e.lane})
 			r.mu.Unlock()
 		}
-		if l == nil || !l.take(e) {
-			r.undone(e)
+		if l == nil || !l.enqueue(e) {
+			r.retryLater(e)
 		}
 	}
 	r.mu.Lock()
-	r.trying = false
+	r.retrying = false
 	r.mu.Unlock()
 }
 
-// sweep answers what waited too long, and ends links to who does not lead any more.
+// sweep handles requests that have timed out, and closes links that are unresponsive or point to a
+// former leader.
 func (r *relay) sweep(now time.Time) {
 	addr, ok := r.leader()
 	r.mu.Lock()
@@ -255,13 +260,13 @@ func (r *relay) sweep(now time.Time) {
 				e.frame = bytes.Clone(e.frame) // the old link may still be writing it
 				r.submit(e)
 			} else {
-				r.unknown(e, "no answer came in time from the leader")
+				r.failUnknown(e, "timed out waiting for the leader")
 			}
 		}
 	}
 }
 
-// close ends all links; what was under way is answered.
+// close ends all links and responds to all requests in flight.
 func (r *relay) close() {
 	r.mu.Lock()
 	r.closed = true
@@ -273,7 +278,7 @@ func (r *relay) close() {
 	r.mu.Unlock()
 	close(r.stop)
 	for _, e := range waiting {
-		r.undone(e)
+		r.retryLater(e)
 	}
 	r.running.Wait()
 }

@@ -21,17 +21,17 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Whatever member is asked, and in whichever form, the leader stores the message and the client is answered as ever.
-func TestFollowerHandsSendsToTheLeader(t *testing.T) {
+// A follower relays a send to the leader, and responds in the client's header encoding.
+func TestRelaySend(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
 	c := f.raw()
 	for i, typ := range []uint8{wire.JSON, wire.Binary} {
-		c.ask(typ, int32(70+i), wire.SendMessageV2, "hello", sendFields("orders")...)
-		a := c.answer()
+		c.send(typ, int32(70+i), wire.SendMessageV2, "hello", sendFields("orders")...)
+		a := c.read()
 		if a.Code != 0 || a.Opaque != int32(70+i) || a.Type != typ || !a.Response() {
-			t.Fatalf("answer %+v", a)
+			t.Fatalf("response %+v", a)
 		}
 		for name, want := range map[string]string{"queueId": "0", "queueOffset": strconv.Itoa(i),
 			"transactionId": "ID1", "MSG_REGION": "DefaultRegion"} {
@@ -45,13 +45,13 @@ func TestFollowerHandsSendsToTheLeader(t *testing.T) {
 	if len(got) != 2 || got[0].BornHost().String() != c.c.LocalAddr().String() {
 		t.Fatalf("%d messages, born at %v; the client is %v", len(got), got[0].BornHost(), c.c.LocalAddr())
 	}
-	if n := f.front.Relay().Relayed.Load(); n != 2 || l.front.Relay().Relayed.Load() != 0 {
+	if n := f.server.Relay().Relayed.Load(); n != 2 || l.server.Relay().Relayed.Load() != 0 {
 		t.Fatalf("%d were relayed", n)
 	}
 }
 
-// A one-way request is answered by nobody; what follows it on the same connection comes behind it.
-func TestOrderOfAConnectionIsKept(t *testing.T) {
+// The relay preserves the order of a connection's requests.
+func TestRelayPreservesOrder(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].raw()
@@ -60,18 +60,18 @@ func TestOrderOfAConnectionIsKept(t *testing.T) {
 	g.follow()
 	const n = 300
 	for i := range n {
-		c.ask(wire.Binary, int32(i), wire.SendMessageV2, fmt.Sprint(i), sendFields("orders")...)
+		c.send(wire.Binary, int32(i), wire.SendMessageV2, fmt.Sprint(i), sendFields("orders")...)
 	}
 	answered := map[int32]bool{}
 	for range n {
-		a := c.answer()
+		a := c.read()
 		if a.Code != 0 || a.String("queueOffset") != fmt.Sprint(a.Opaque) {
 			t.Fatalf("message %d: code %d %s, at offset %s", a.Opaque, a.Code, a.Remark, a.String("queueOffset"))
 		}
 		answered[a.Opaque] = true
 	}
 	if len(answered) != n {
-		t.Fatalf("%d of %d were answered", len(answered), n)
+		t.Fatalf("%d of %d requests got a response", len(answered), n)
 	}
 }
 
@@ -89,10 +89,10 @@ func TestOffsetsPullsAndLocksThroughAFollower(t *testing.T) {
 	c.ok(wire.UpdateConsumerOffset, "", append(slices.Clone(q), "commitOffset", "1")...)
 	for name, c := range map[string]*client{"follower": c, "leader": atLeader} {
 		if got := c.ok(wire.QueryConsumerOffset, "", q...).String("offset"); got != "1" {
-			t.Errorf("asked the %s, the offset is %s", name, got)
+			t.Errorf("according to the %s, the offset is %s", name, got)
 		}
 		if got := c.ok(wire.MaxOffset, "", q...).String("offset"); got != "1" {
-			t.Errorf("asked the %s, the queue ends at %s", name, got)
+			t.Errorf("according to the %s, the queue ends at %s", name, got)
 		}
 	}
 	lock := func(id string) string {
@@ -103,64 +103,64 @@ func TestOffsetsPullsAndLocksThroughAFollower(t *testing.T) {
 		t.Fatal(got)
 	}
 	if got := string(atLeader.ok(wire.LockBatch, lock("two")).Body); strings.Contains(got, "orders") {
-		t.Fatalf("a queue that a follower's client holds is given to another: %s", got)
+		t.Fatalf("a queue that a follower's client has locked was granted to another client: %s", got)
 	}
 	c.ok(wire.UnlockBatch, lock("one"))
 	if got := string(atLeader.ok(wire.LockBatch, lock("two")).Body); !strings.Contains(got, "orders") {
-		t.Fatalf("a queue that was given back is not given: %s", got)
+		t.Fatalf("an unlocked queue was not granted: %s", got)
 	}
-	if n := f.front.Relay().PullsHere.Load(); n != 0 {
-		t.Fatalf("%d pulls were answered by a follower that knows the leader", n)
+	if n := f.server.Relay().PullsHere.Load(); n != 0 {
+		t.Fatalf("%d pulls were served by a follower that knows the leader", n)
 	}
 }
 
-// A pull is held by the leader for a follower's client, too.
-func TestFollowersClientIsToldOfNewMessages(t *testing.T) {
+// Long polling works through a follower.
+func TestRelayLongPoll(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].raw()
 	g.leader().client().ok(wire.SendMessageV2, "first", sendFields("orders")...)
-	c.ask(wire.JSON, 7, wire.PullMessage,
+	c.send(wire.JSON, 7, wire.PullMessage,
 		"", pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "30000")...)
-	g.await("held pull at the leader", func() bool { return g.leader().svc.Held() == 1 })
+	g.await("a waiting pull on the leader", func() bool { return g.leader().svc.Held() == 1 })
 	g.leader().client().ok(wire.SendMessageV2, "second", sendFields("orders")...)
-	a := c.answer()
+	a := c.read()
 	if got := views(t, a.Body); a.Opaque != 7 || a.Code != 0 || len(got) != 1 || string(got[0].Body()) != "second" {
 		t.Fatalf("%+v", a)
 	}
 }
 
-// A leader that went on holding the pull handed the next messages to nobody, and the trail said that the client had
-// them; a follower that went on waiting for the answer did so itself when the time was up.
-func TestTheLeaderHoldsNothingForAFollowersClientThatIsGone(t *testing.T) {
+// When a follower's client disconnects, both the leader and the follower drop its waiting pull.
+// Otherwise the next messages would be recorded in the trail as delivered to that client.
+func TestRelayClientDisconnect(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	c, other := g.followers()[0].raw(), g.followers()[0].raw()
 	g.leader().client().ok(wire.SendMessageV2, "first", sendFields("orders")...)
 	for _, c := range []raw{c, other} {
-		c.ask(wire.JSON, 7, wire.PullMessage,
+		c.send(wire.JSON, 7, wire.PullMessage,
 			"", pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "30000")...)
 	}
-	g.await("held pulls at the leader", func() bool { return g.leader().svc.Held() == 2 })
+	g.await("two waiting pulls on the leader", func() bool { return g.leader().svc.Held() == 2 })
 	c.c.Close()
-	g.await("one held pull at the leader", func() bool { return g.leader().svc.Held() == 1 })
+	g.await("one waiting pull on the leader", func() bool { return g.leader().svc.Held() == 1 })
 	waits := 0
 	for _, f := range g.followers() {
-		f.front.relay.mu.Lock()
-		for _, l := range f.front.relay.links {
+		f.server.relay.mu.Lock()
+		for _, l := range f.server.relay.links {
 			l.mu.Lock()
-			waits += len(l.asked)
+			waits += len(l.pending)
 			l.mu.Unlock()
 		}
-		f.front.relay.mu.Unlock()
+		f.server.relay.mu.Unlock()
 	}
 	if waits != 1 {
-		t.Errorf("%d pulls are waited for, of one client", waits)
+		t.Errorf("%d relayed pulls are pending, want 1", waits)
 	}
 }
 
-// Only the leader is asked for messages: who asked a follower for a group was told of an old time, or of none.
-func TestAFollowerTellsWhoAskedTheLeader(t *testing.T) {
+// Only the leader sees pulls, so a follower must relay InspectGroup to report the time of the last one.
+func TestRelayInspectGroup(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	g.leader().client().ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -168,20 +168,19 @@ func TestAFollowerTellsWhoAskedTheLeader(t *testing.T) {
 	g.leader().client().ok(wire.UpdateConsumerOffset, "", "topic", "orders", "queueId", "0", "consumerGroup", "g",
 		"commitOffset", "1")
 	g.follow()
-	var told inspect.Group
+	var got inspect.Group
 	if err := json.Unmarshal(g.followers()[0].client().ok(wire.InspectGroup, "", "consumerGroup", "g").Body,
-		&told); err != nil {
+		&got); err != nil {
 		t.Fatal(err)
 	}
-	if i := slices.IndexFunc(told.Queues,
+	if i := slices.IndexFunc(got.Queues,
 		func(q inspect.GroupQueue) bool { return q.Topic == "orders" && q.LastPull > 0 }); i < 0 {
-		t.Errorf("nobody asked for orders: %+v", told.Queues)
+		t.Errorf("no pull is recorded for orders: %+v", got.Queues)
 	}
 }
 
-// Consumers send heartbeats to all members: each knows the group, tells its members, and leaves making it to the
-// leader.
-func TestHeartbeatsOnFollowersKeepGroupsWarm(t *testing.T) {
+// A follower tracks group membership from heartbeats, but leaves creating the group to the leader.
+func TestHeartbeatOnFollower(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
@@ -192,12 +191,12 @@ func TestHeartbeatsOnFollowersKeepGroupsWarm(t *testing.T) {
 		t.Fatal(got)
 	}
 	if _, made := f.svc.Admin.Group("warm"); made {
-		t.Fatal("a follower's heartbeat made a group")
+		t.Fatal("a heartbeat to a follower created the group")
 	}
 	g.leader().client().ok(wire.Heartbeat,
 		`{"clientID":"c1","consumerDataSet":[{"groupName":"warm","messageModel":"CLUSTERING"}]}`)
-	g.await("group on the follower", func() bool { _, ok := f.svc.Admin.Group("warm"); return ok })
-	if n := f.front.Relay().Relayed.Load(); n != 0 {
+	g.await("the group to reach the follower", func() bool { _, ok := f.svc.Admin.Group("warm"); return ok })
+	if n := f.server.Relay().Relayed.Load(); n != 0 {
 		t.Fatalf("%d heartbeats were relayed", n)
 	}
 	for _, code := range []int32{wire.BrokerRuntimeInfo, wire.BrokerConfig} {
@@ -209,17 +208,17 @@ func TestHeartbeatsOnFollowersKeepGroupsWarm(t *testing.T) {
 	}
 }
 
-// What was acknowledged is there after the leader is gone, and the routes name the new one.
-func TestLeaderGoesAndAnotherLeads(t *testing.T) {
+// Acknowledged messages survive the loss of the leader, and routes list the new leader.
+func TestLeaderFailover(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	old := g.follow()
 	f := g.followers()[0]
 	c := f.client()
 	acked := 0
-	put := func(until int, patience time.Duration) {
+	put := func(until int, timeout time.Duration) {
 		t.Helper()
-		for end := time.Now().Add(patience); acked < until; {
+		for end := time.Now().Add(timeout); acked < until; {
 			a := c.do(wire.SendMessageV2, fmt.Sprint("m", acked), sendFields("orders")...)
 			switch {
 			case a.Code == 0:
@@ -227,7 +226,7 @@ func TestLeaderGoesAndAnotherLeads(t *testing.T) {
 			case a.Code != service.CodeServiceNotAvailable && a.Code != service.CodeSystemError:
 				t.Fatalf("code %d %s", a.Code, a.Remark)
 			case time.Now().After(end):
-				t.Fatalf("still refused: %s", a.Remark)
+				t.Fatalf("still rejected: %s", a.Remark)
 			}
 		}
 	}
@@ -235,13 +234,13 @@ func TestLeaderGoesAndAnotherLeads(t *testing.T) {
 	if r := g.route("orders"); r["0"] != old.addr() || len(r) != 3 || r[strconv.Itoa(int(f.id))] != f.addr() {
 		t.Fatalf("route %v", r)
 	}
-	old.end()
+	old.crash()
 	put(40, 30*time.Second)
 	l := g.follow()
 	if l == old {
-		t.Fatal("who is gone leads")
+		t.Fatal("the stopped replica is still the leader")
 	}
-	g.await("route with the new leader", func() bool { return g.route("orders")["0"] == l.addr() })
+	g.await("a route with the new leader", func() bool { return g.route("orders")["0"] == l.addr() })
 	if r := g.route("orders"); slices.Contains([]string{r["1"], r["2"], r["3"]}, old.addr()) {
 		t.Fatalf("route %v", r)
 	}
@@ -258,14 +257,13 @@ func TestLeaderGoesAndAnotherLeads(t *testing.T) {
 	}
 	for i := range acked {
 		if !seen[fmt.Sprint("m", i)] {
-			t.Errorf("message %d was acknowledged and is gone", i)
+			t.Errorf("message %d was acknowledged but is lost", i)
 		}
 	}
 }
 
-// In an orderly change of leader what the old leader could not do any more it hands on. It may say that it is busy:
-// raft drops what is proposed while an office is handed over.
-func TestOrderlyChangeOfLeader(t *testing.T) {
+// No send fails during a leadership transfer, because the old leader relays what it can no longer store.
+func TestSendDuringLeaderTransfer(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l, to := g.follow(), g.followers()[0]
@@ -281,27 +279,27 @@ func TestOrderlyChangeOfLeader(t *testing.T) {
 		send()
 	}
 	l.svc.Shard().Transfer(to.id)
-	for end := time.Now().Add(2 * time.Minute); g.leader() != to || l.front.Relay().Relayed.Load() < 50; send() {
+	for end := time.Now().Add(2 * time.Minute); g.leader() != to || l.server.Relay().Relayed.Load() < 50; send() {
 		if time.Now().After(end) {
-			t.Fatal("the office was not handed over")
+			t.Fatal("leadership was not transferred")
 		}
 	}
 }
 
-// A member that was voted out amid what it was asked hands that on: its clients see nothing of it.
-func TestVotedOutMemberHandsOnWhatItCouldNotDo(t *testing.T) {
+// A replica that loses leadership in the middle of a request relays it, and the client does not notice.
+func TestRelayAfterLosingLeadership(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
-	f.front.relay.leads = func() bool { return true } // as it was a moment ago
+	f.server.relay.leads = func() bool { return true } // simulate a stale view of the leadership
 	c := f.raw()
-	c.ask(wire.Binary, 1, wire.SendMessageV2, "new topic", sendFields("orders")...)
-	if a := c.answer(); a.Code != 0 || a.Opaque != 1 || a.String("queueOffset") != "0" {
+	c.send(wire.Binary, 1, wire.SendMessageV2, "new topic", sendFields("orders")...)
+	if a := c.read(); a.Code != 0 || a.Opaque != 1 || a.String("queueOffset") != "0" {
 		t.Fatalf("%+v", a)
 	}
 	g.follow()
-	c.ask(wire.JSON, 2, wire.SendBatch, string(batchBody("x", "y")), sendFields("orders", "m", "true")...)
-	if a := c.answer(); a.Code != 0 || a.Opaque != 2 || a.String("queueOffset") != "1" {
+	c.send(wire.JSON, 2, wire.SendBatch, string(batchBody("x", "y")), sendFields("orders", "m", "true")...)
+	if a := c.read(); a.Code != 0 || a.Opaque != 2 || a.String("queueOffset") != "1" {
 		t.Fatalf("%+v", a)
 	}
 	one := f.client()
@@ -315,20 +313,21 @@ func TestVotedOutMemberHandsOnWhatItCouldNotDo(t *testing.T) {
 		t.Fatalf("offset %d %v", o, err)
 	}
 	if f.svc.Shard().Offsets().Dirty() {
-		t.Fatal("a member that does not lead noted an offset")
+		t.Fatal("a follower recorded an offset")
 	}
-	if n := f.front.Relay().Relayed.Load(); n != 5 {
+	if n := f.server.Relay().Relayed.Load(); n != 5 {
 		t.Fatalf("%d were relayed", n)
 	}
 	if a := one.do(wire.SendMessageV2,
 		"x", append(sendFields("orders"), relayedField, testGroup)...); a.Code != service.CodeServiceNotAvailable ||
 		a.String(notLedField) != "true" {
-		t.Fatalf("what was relayed to it is relayed again, or refused without saying why: %+v", a)
+		t.Fatalf("a relayed request must be rejected with the not-leader marker: %+v", a)
 	}
 }
 
-// Two of three are gone: consumers go on reading what is committed, producers are sent elsewhere.
-func TestFollowerServesPullsWhileNobodyLeads(t *testing.T) {
+// With two of three replicas down, consumers can still read committed messages, and producers are
+// told to try elsewhere.
+func TestPullWithoutLeader(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l := g.follow()
@@ -338,9 +337,9 @@ func TestFollowerServesPullsWhileNobodyLeads(t *testing.T) {
 		c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
 	}
 	g.follow()
-	l.end()
-	fs[1].end()
-	g.await("member without a leader", func() bool { return fs[0].svc.Leader() == 0 })
+	l.crash()
+	fs[1].crash()
+	g.await("the replica to lose its leader", func() bool { return fs[0].svc.Leader() == 0 })
 	a := c.ok(wire.PullMessage, "", pullFields("g", "orders", 0, "sysFlag", "5", "commitOffset", "2")...)
 	if len(views(t, a.Body)) != 3 || a.String("suggestWhichBrokerId") != "0" {
 		t.Fatalf("%+v", a)
@@ -350,52 +349,52 @@ func TestFollowerServesPullsWhileNobodyLeads(t *testing.T) {
 	}
 	if o, err := fs[0].svc.Offsets.Query("g", "orders", 0, true); err == nil ||
 		err.Code != service.CodeServiceNotAvailable {
-		t.Fatalf("a follower answered a read as if it led: %d %v", o, err)
+		t.Fatalf("a follower served a leader-only read: %d %v", o, err)
 	}
-	began := time.Now()
+	start := time.Now()
 	if a := c.do(wire.SendMessageV2, "x", sendFields("orders")...); a.Code != service.CodeServiceNotAvailable ||
 		!strings.Contains(string(a.Remark), "a leader of the broker group broker-a is being elected") {
 		t.Fatalf("code %d %s", a.Code, a.Remark)
 	}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Fatalf("refused after %v", took)
+	if took := time.Since(start); took > 5*time.Second {
+		t.Fatalf("rejected after %v", took)
 	}
-	if n := fs[0].front.Relay(); n.PullsHere.Load() == 0 || n.Failed.Load() == 0 {
+	if n := fs[0].server.Relay(); n.PullsHere.Load() == 0 || n.Failed.Load() == 0 {
 		t.Fatalf("counted %d pulls, %d failures", n.PullsHere.Load(), n.Failed.Load())
 	}
 }
 
-// A pull that a follower holds for want of a leader is answered when there is one, so that its client asks the leader.
-func TestHeldPullEndsWhenThereIsALeader(t *testing.T) {
+// A pull that a follower holds while there is no leader ends once one is elected, so that the next
+// pull is relayed.
+func TestLongPollEndsAfterElection(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l := g.follow()
 	f := g.followers()[0]
 	f.client().ok(wire.SendMessageV2, "x", sendFields("orders")...)
 	g.follow()
-	l.end()
+	l.crash()
 	c := f.raw()
-	began := time.Now()
-	c.ask(wire.JSON, 1, wire.PullMessage,
+	start := time.Now()
+	c.send(wire.JSON, 1, wire.PullMessage,
 		"", pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "100000")...)
-	if a := c.answer(); a.Code != service.CodePullNotFound || a.String("nextBeginOffset") != "1" {
+	if a := c.read(); a.Code != service.CodePullNotFound || a.String("nextBeginOffset") != "1" {
 		t.Fatalf("%+v", a)
 	}
-	if took := time.Since(began); took > 30*time.Second {
+	if took := time.Since(start); took > 30*time.Second {
 		t.Fatalf("held for %v", took)
 	}
 	g.follow()
 }
 
-// A follower that is mistaken for the leader refuses: no request is relayed twice, whatever members believe of each
-// other.
+// A request is never relayed twice, even if two followers each believe that the other is the leader.
 func TestNoRequestIsRelayedTwice(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	fs := g.followers()
 	a, b := fs[0].addr(), fs[1].addr()
-	fs[0].elsewhere.Store(&b)
-	fs[1].elsewhere.Store(&a)
+	fs[0].leaderOverride.Store(&b)
+	fs[1].leaderOverride.Store(&a)
 	for _, f := range fs {
 		if a := f.client().do(wire.SendMessageV2,
 			"x", sendFields("orders")...); a.Code != service.CodeServiceNotAvailable {
@@ -403,7 +402,7 @@ func TestNoRequestIsRelayedTwice(t *testing.T) {
 		}
 	}
 	for _, f := range fs {
-		if n := f.front.Relay(); n.Relayed.Load() != 0 || n.Failed.Load() != 1 {
+		if n := f.server.Relay(); n.Relayed.Load() != 0 || n.Failed.Load() != 1 {
 			t.Fatalf("%d relayed, %d failed", n.Relayed.Load(), n.Failed.Load())
 		}
 	}
@@ -419,13 +418,13 @@ func TestNoRequestIsRelayedTwice(t *testing.T) {
 	}
 	if a := fs[0].client().do(wire.PullMessage,
 		"", pullFields("g", "TBW102", 0)...); a.Code != service.CodePullNotFound {
-		t.Fatalf("a pull is not answered here: code %d %s", a.Code, a.Remark)
+		t.Fatalf("the follower did not serve the pull: code %d %s", a.Code, a.Remark)
 	}
 }
 
-// startWithStranger is a group with a message in it, a follower, and a listener that the test may put in the leader's
-// place.
-func startWithStranger(t *testing.T) (*oneOfThree, net.Listener) {
+// startWithFakeLeader starts a broker group with one message. It returns a follower, and a listener
+// that the test can substitute for the leader.
+func startWithFakeLeader(t *testing.T) (*testReplica, net.Listener) {
 	g := startTrio(t)
 	f := g.followers()[0]
 	f.client().ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -438,13 +437,13 @@ func startWithStranger(t *testing.T) (*oneOfThree, net.Listener) {
 	return f, l
 }
 
-// The connection to the leader breaks while a request is under way: what was asked to be stored may be stored, and the
-// producer is told so; a pull is answered by the follower.
-func TestConnectionToTheLeaderBreaks(t *testing.T) {
+// If the connection to the leader breaks during a request, a send fails with an unknown outcome,
+// and a pull is served by the follower.
+func TestRelayConnectionLost(t *testing.T) {
 	t.Parallel()
-	f, l := startWithStranger(t)
+	f, l := startWithFakeLeader(t)
 	marks := make(chan string, 10)
-	go func() { // takes one request of each connection, and breaks it
+	go func() { // read one request from each connection, then close it
 		for {
 			c, err := l.Accept()
 			if err != nil {
@@ -457,7 +456,7 @@ func TestConnectionToTheLeaderBreaks(t *testing.T) {
 		}
 	}()
 	addr := l.Addr().String()
-	f.elsewhere.Store(&addr)
+	f.leaderOverride.Store(&addr)
 	a := f.client().do(wire.SendMessageV2, "y", sendFields("orders")...)
 	if a.Code != service.CodeSystemError || !strings.HasPrefix(string(a.Remark), service.OutcomeUnknown) {
 		t.Fatalf("code %d %s", a.Code, a.Remark)
@@ -469,24 +468,25 @@ func TestConnectionToTheLeaderBreaks(t *testing.T) {
 		len(views(t, a.Body)) != 1 {
 		t.Fatalf("pull: code %d %s", a.Code, a.Remark)
 	}
-	began := time.Now() // a client that is told of nothing new asks again at once
+	// An empty pull must still be held briefly, or the client would poll in a tight loop.
+	start := time.Now()
 	if a := f.client().do(wire.PullMessage,
 		"", pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis",
 			"60000")...); a.Code != service.CodePullNotFound {
 		t.Fatalf("held pull: code %d %s", a.Code, a.Remark)
 	}
-	if took := time.Since(began); took < awayMillis*time.Millisecond || took > 20*time.Second {
+	if took := time.Since(start); took < localPollMillis*time.Millisecond || took > 20*time.Second {
 		t.Fatalf("held for %v", took)
 	}
 	l.Close()
 	if a := f.client().do(wire.SendMessageV2, "z", sendFields("orders")...); a.Code != service.CodeServiceNotAvailable {
-		t.Fatalf("nobody listens there: code %d %s", a.Code, a.Remark)
+		t.Fatalf("unreachable leader: code %d %s", a.Code, a.Remark)
 	}
 }
 
-// A request that fits into a frame, but not with what relaying adds, is refused before it breaks the connection that
-// others use.
-func TestWhatIsTooLargeToRelayIsRefused(t *testing.T) {
+// A request that only exceeds the frame limits once the relay's fields are added is rejected,
+// instead of breaking the shared connection to the leader.
+func TestRelayRejectsOversizedRequest(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].client()
@@ -496,7 +496,7 @@ func TestWhatIsTooLargeToRelayIsRefused(t *testing.T) {
 	}
 }
 
-// hung is a leader that takes everything and says nothing.
+// hung starts a fake leader that reads everything and never responds.
 func hung(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -517,31 +517,30 @@ func hung(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// A leader that hangs: what it was asked is answered in time, no more than the limit waits for it, and pulls go to
-// whoever leads next.
-func TestLeaderThatHangs(t *testing.T) {
+// If the leader hangs, requests time out, the link's byte limit is enforced, and pulls are still served.
+func TestRelayToHungLeader(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	f := g.followers()[0]
 	f.client().ok(wire.SendMessageV2, "x", sendFields("orders")...)
 	g.follow()
 	addr := hung(t)
-	f.elsewhere.Store(&addr)
+	f.leaderOverride.Store(&addr)
 	pulls := f.raw()
-	pulls.ask(wire.JSON, 1, wire.PullMessage,
+	pulls.send(wire.JSON, 1, wire.PullMessage,
 		"", pullFields("g", "orders", 0, "sysFlag", "6", "suspendTimeoutMillis", "100000")...)
 	c, big := f.raw(), strings.Repeat("x", 64<<10)
-	c.ask(wire.Binary, 0, wire.SendMessageV2, big, sendFields("orders")...)
+	c.send(wire.Binary, 0, wire.SendMessageV2, big, sendFields("orders")...)
 	// Use up the link's budget except for room for three requests. Really sending that much can take longer than the
 	// first request's timeout on a busy machine.
-	g.await("link with the first request", func() bool {
-		f.front.relay.mu.Lock()
-		defer f.front.relay.mu.Unlock()
-		for _, l := range f.front.relay.links {
+	g.await("a link with the first request", func() bool {
+		f.server.relay.mu.Lock()
+		defer f.server.relay.mu.Unlock()
+		for _, l := range f.server.relay.links {
 			l.mu.Lock()
 			found := l.bytes > len(big)
 			if found {
-				l.bytes += linkBytes - len(big)*7/2
+				l.bytes += maxLinkBytes - len(big)*7/2
 			}
 			l.mu.Unlock()
 			if found {
@@ -551,32 +550,32 @@ func TestLeaderThatHangs(t *testing.T) {
 		return false
 	})
 	for i := range int32(3) {
-		c.ask(wire.Binary, 1+i, wire.SendMessageV2, big, sendFields("orders")...)
+		c.send(wire.Binary, 1+i, wire.SendMessageV2, big, sendFields("orders")...)
 	}
-	if a := c.answer(); a.Opaque != 3 || a.Code != service.CodeSystemBusy {
+	if a := c.read(); a.Opaque != 3 || a.Code != service.CodeSystemBusy {
 		t.Fatalf("request %d: code %d %s", a.Opaque, a.Code, a.Remark)
 	}
-	began := time.Now()
+	start := time.Now()
 	for range 3 {
-		if a := c.answer(); a.Code != service.CodeSystemError ||
+		if a := c.read(); a.Code != service.CodeSystemError ||
 			!strings.HasPrefix(string(a.Remark), service.OutcomeUnknown) {
 			t.Fatalf("request %d: code %d %s", a.Opaque, a.Code, a.Remark)
 		}
 	}
-	if took := time.Since(began); took > 2*sendPatience {
-		t.Fatalf("answered after %v", took)
+	if took := time.Since(start); took > 2*relaySendTimeout {
+		t.Fatalf("responded after %v", took)
 	}
-	f.elsewhere.Store(nil)
-	if a := pulls.answer(); a.Code != 0 || len(views(t, a.Body)) != 1 {
+	f.leaderOverride.Store(nil)
+	if a := pulls.read(); a.Code != 0 || len(views(t, a.Body)) != 1 {
 		t.Fatalf("pull: code %d %s", a.Code, a.Remark)
 	}
 }
 
-// What was given up is taken back from the network as far as that is possible: a request that is cut off for minutes
-// must not reach the leader after newer ones, like an offset that a consumer has long passed.
-func TestWhatIsGivenUpIsNotSentLater(t *testing.T) {
+// A link whose requests have timed out is reset, which discards unsent data. Otherwise a request
+// could reach the leader minutes later and, for example, overwrite a newer offset.
+func TestRelayResetsTimedOutLink(t *testing.T) {
 	t.Parallel()
-	f, l := startWithStranger(t)
+	f, l := startWithFakeLeader(t)
 	ended := make(chan error, 1)
 	go func() {
 		c, err := l.Accept()
@@ -586,8 +585,8 @@ func TestWhatIsGivenUpIsNotSentLater(t *testing.T) {
 		ended <- err
 	}()
 	addr := l.Addr().String()
-	f.elsewhere.Store(&addr)
-	c := f.client() // one connection: both requests go over the same one to the leader
+	f.leaderOverride.Store(&addr)
+	c := f.client() // one client connection, so that both requests use the same link
 	for _, body := range []string{"y", "z"} {
 		if a := c.do(wire.SendMessageV2, body, sendFields("orders")...); !strings.HasPrefix(string(a.Remark),
 			service.OutcomeUnknown) {
@@ -595,24 +594,24 @@ func TestWhatIsGivenUpIsNotSentLater(t *testing.T) {
 		}
 	}
 	if err := <-ended; !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("the connection ended with %v: what it had not brought yet goes on being sent", err)
+		t.Errorf("the connection ended with %v, want a reset", err)
 	}
 }
 
-// TestDeadLeaderIsToldOnce: it is dialled every few milliseconds until another leads; the log says so once, but each
-// loss of requests whose outcome is not known.
-func TestDeadLeaderIsToldOnce(t *testing.T) {
-	var said strings.Builder
-	r := &relay{group: "a", complaints: limitlog.New(slog.New(slog.NewTextHandler(&said, nil)), "")}
+// Repeated failures to dial a dead leader are logged once. A loss of requests with an unknown
+// outcome is always logged.
+func TestLostLinkLogIsRateLimited(t *testing.T) {
+	var logged strings.Builder
+	r := &relay{group: "a", warnings: limitlog.New(slog.New(slog.NewTextHandler(&logged, nil)), "")}
 	l := &link{addr: "10.0.0.1:10911"}
 	for range 100 {
-		r.tell(l, 1, 0, syscall.ECONNREFUSED)
+		r.logLost(l, 1, 0, syscall.ECONNREFUSED)
 	}
-	if n := strings.Count(said.String(), "\n"); n != 1 {
-		t.Fatalf("%d lines:\n%s", n, said.String())
+	if n := strings.Count(logged.String(), "\n"); n != 1 {
+		t.Fatalf("%d lines:\n%s", n, logged.String())
 	}
-	r.tell(l, 0, 2, io.EOF)
-	if !strings.Contains(said.String(), "unanswered=2 err=EOF untold=99") {
-		t.Fatal(said.String())
+	r.logLost(l, 0, 2, io.EOF)
+	if !strings.Contains(logged.String(), "unanswered=2 err=EOF untold=99") {
+		t.Fatal(logged.String())
 	}
 }

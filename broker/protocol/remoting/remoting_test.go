@@ -23,13 +23,13 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// broker is a front with its service, in memory.
+// broker is a Server with an in-memory service.
 type broker struct {
-	t       *testing.T
-	svc     *service.Service
-	front   *Server
-	mu      sync.Mutex
-	refused []string
+	t          *testing.T
+	svc        *service.Service
+	server     *Server
+	mu         sync.Mutex
+	rejections []string
 }
 
 func start(t *testing.T, with ...func(*Options)) *broker {
@@ -50,33 +50,33 @@ func start(t *testing.T, with ...func(*Options)) *broker {
 		Refused: func(r Refusal) {
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			b.refused = append(b.refused, fmt.Sprint(r))
+			b.rejections = append(b.rejections, fmt.Sprint(r))
 		},
 	}
 	for _, f := range with {
 		f(&o)
 	}
-	b.front, err = Start(b.svc, o)
+	b.server, err = Start(b.svc, o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		_ = b.front.Shutdown(ctx)
+		_ = b.server.Shutdown(ctx)
 		_ = b.svc.Close()
 	})
 	return b
 }
 
-// client asks; fields come in pairs.
+// client sends requests to a broker. Its methods take header fields as alternating names and values.
 type client struct {
 	t *testing.T
 	c rpc.Client
 }
 
 func (b *broker) client() *client {
-	c := &client{t: b.t, c: rpc.Client{Addr: b.front.Addr().String(), Timeout: 20 * time.Second}}
+	c := &client{t: b.t, c: rpc.Client{Addr: b.server.Addr().String(), Timeout: 20 * time.Second}}
 	b.t.Cleanup(c.c.Close)
 	return c
 }
@@ -134,7 +134,7 @@ func pullFields(group, topic string, offset int, change ...string) []string {
 	return out
 }
 
-func TestSendAnswersWhatClientsNeed(t *testing.T) {
+func TestSendResponseFields(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	f := c.ok(wire.SendMessageV2, "hello", sendFields("orders")...)
@@ -155,7 +155,8 @@ func TestSendAnswersWhatClientsNeed(t *testing.T) {
 	}
 }
 
-// TestSendFormsAgree: codes 10 and 310 and 320 store the same message.
+// SEND_MESSAGE and SEND_MESSAGE_V2 store the same message, and SEND_BATCH_MESSAGE appends to the
+// same queue.
 func TestSendFormsAgree(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -182,7 +183,7 @@ func TestSendFormsAgree(t *testing.T) {
 	}
 }
 
-// batchBody is RocketMQ's batch of messages without properties.
+// batchBody encodes messages without properties in RocketMQ's batch format.
 func batchBody(bodies ...string) (b []byte) {
 	for _, s := range bodies {
 		b = binary.BigEndian.AppendUint32(b, uint32(22+len(s)))
@@ -193,7 +194,7 @@ func batchBody(bodies ...string) (b []byte) {
 	return b
 }
 
-// TestBadInput is the attack list of what reaches the front as whole frames (perf-reliability.md 14).
+// Well-formed frames with invalid content are rejected with a specific error, and store nothing.
 func TestBadInput(t *testing.T) {
 	b := start(t)
 	c := b.client()
@@ -211,12 +212,12 @@ func TestBadInput(t *testing.T) {
 		text   string
 	}{
 		"unknown code": {9999, "", nil, 3, "request type 9999 not supported"},
-		"number that is none": {wire.SendMessageV2, "x", sendFields("orders", "e", "zero"), 1,
+		"not a number": {wire.SendMessageV2, "x", sendFields("orders", "e", "zero"), 1,
 			`e (queueId): "zero"`},
 		"number of 65 bits": {wire.SendMessageV2, "x", sendFields("orders", "g", "99999999999999999999"), 1,
 			"g (bornTimestamp)"},
 		"32-bit overflow": {wire.SendMessageV2, "x", sendFields("orders", "e", "4294967296"), 1,
-			"does not fit into 32 bits"},
+			"does not fit in 32 bits"},
 		"body over the limit": {wire.SendMessageV2, strings.Repeat("x", 8<<10+1), sendFields("orders"), 13,
 			"8192B, this one has 8193B"},
 		"path as topic":     {wire.SendMessageV2, "x", sendFields("../../etc"), 29, "illegal characters"},
@@ -245,10 +246,10 @@ func TestBadInput(t *testing.T) {
 		"commit -1": {wire.UpdateConsumerOffset,
 			"", []string{"consumerGroup", "g", "topic", "orders", "queueId", "0", "commitOffset", "-1"}, 29,
 			"offset -1"},
-		"heartbeat: no JSON":   {wire.Heartbeat, "}", nil, 1, "not readable"},
-		"heartbeat: no client": {wire.Heartbeat, `{"clientID":""}`, nil, 1, "clientID of 0 bytes"},
+		"heartbeat: no JSON":   {wire.Heartbeat, "}", nil, 1, "cannot parse heartbeat"},
+		"heartbeat: no client": {wire.Heartbeat, `{"clientID":""}`, nil, 1, "clientID has 0 bytes"},
 		"heartbeat: long client": {wire.Heartbeat, `{"clientID":"` + strings.Repeat("x", 256) + `"}`, nil, 1,
-			"clientID of 256 bytes"},
+			"clientID has 256 bytes"},
 		"topic: 1025 queues": {wire.UpdateTopic,
 			"", []string{"topic", "t", "readQueueNums", "1025", "writeQueueNums", "4"}, 29, "from 1 to 1024"},
 		"topic: permission": {wire.UpdateTopic, "", []string{"topic", "t", "perm", "9"}, 29, "permission 9"},
@@ -261,11 +262,11 @@ func TestBadInput(t *testing.T) {
 			"", []string{"topic", "orders", "key", "none", "maxNum", "32", "beginTimestamp", "0", "endTimestamp",
 				"9223372036854775807"}, 22, "can not find"},
 		"stats of unknown topic": {wire.TopicStats, "", []string{"topic", "nowhere"}, 17, "nowhere"},
-		"nobody online": {wire.ConsumerConnections, "", []string{"consumerGroup", "nobody"}, 206,
+		"no consumer online": {wire.ConsumerConnections, "", []string{"consumerGroup", "nobody"}, 206,
 			"not online"},
-		"consumer list of nobody": {wire.ConsumerList, "", []string{"consumerGroup", "nobody"}, 1,
+		"consumer list of an unknown group": {wire.ConsumerList, "", []string{"consumerGroup", "nobody"}, 1,
 			"no consumer for this group"},
-		"lock: no JSON": {wire.LockBatch, "x", nil, 1, "not readable"},
+		"lock: no JSON": {wire.LockBatch, "x", nil, 1, "cannot parse lock request"},
 		"client config with SQL92": {wire.CheckClientConfig,
 			`{"subscriptionData":{"expressionType":"SQL92","subString":"a > "}}`, nil, 23, "line 1, column 5"},
 		"client config with XPATH": {wire.CheckClientConfig,
@@ -277,16 +278,16 @@ func TestBadInput(t *testing.T) {
 		}
 	}
 	if n := c.ok(wire.MaxOffset, "", "topic", "orders", "queueId", "0").String("offset"); n != "1" {
-		t.Fatalf("the queue ends at %s: something refused was stored", n)
+		t.Fatalf("the queue ends at %s: a rejected message was stored", n)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.refused) == 0 {
-		t.Fatal("no refusal was told")
+	if len(b.rejections) == 0 {
+		t.Fatal("no rejection was recorded")
 	}
 }
 
-// TestPullIsClamped: huge numbers are cut to the broker's limits.
+// Huge values in a pull are clamped to the broker's limits.
 func TestPullIsClamped(t *testing.T) {
 	c := start(t).client()
 	for range 40 {
@@ -295,7 +296,7 @@ func TestPullIsClamped(t *testing.T) {
 	f := c.ok(wire.PullMessage,
 		"", pullFields("g", "orders", 0, "maxMsgNums", "2147483647", "suspendTimeoutMillis", "315360000000")...)
 	if next := f.String("nextBeginOffset"); next != "32" {
-		t.Fatalf("one answer went to offset %s, the limit is 32 messages", next)
+		t.Fatalf("one pull advanced to offset %s, but the limit is 32 messages", next)
 	}
 }
 
@@ -304,9 +305,9 @@ func heartbeatBody(id, group, topic string) string {
 		id, group, topic)
 }
 
-// TestMembersAreTold: who joins or leaves a group makes all its members hear code 40, and the list is up to date by
-// then.
-func TestMembersAreTold(t *testing.T) {
+// When a consumer joins or leaves, the group's consumers are notified, and the consumer list is
+// already up to date.
+func TestMembershipNotifications(t *testing.T) {
 	b := start(t)
 	first := b.client()
 	first.ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -314,7 +315,7 @@ func TestMembersAreTold(t *testing.T) {
 	if _, ok := b.svc.Admin.Topic("%RETRY%g"); !ok {
 		t.Fatal("the group has no retry topic")
 	}
-	conn, err := net.Dial("tcp", b.front.Addr().String())
+	conn, err := net.Dial("tcp", b.server.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,9 +326,9 @@ func TestMembersAreTold(t *testing.T) {
 	if _, err := conn.Write(append(w.End(len(body)), body...)); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, conn, wire.Heartbeat, wire.ConsumerIDsChanged) // its answer, then that it is to look for its queues
-	if early := heartbeatFor - time.Since(sent); early > 0 {
-		t.Errorf("it is told %v before its heartbeat is over", early)
+	expect(t, conn, wire.Heartbeat, wire.ConsumerIDsChanged) // the response, then the notification
+	if early := heartbeatRound - time.Since(sent); early > 0 {
+		t.Errorf("notified %v before the end of the heartbeat round", early)
 	}
 	ids := first.ok(wire.ConsumerList, "", "consumerGroup", "g").Body
 	if string(ids) != `{"consumerIdList":["one","two"]}` {
@@ -340,7 +341,8 @@ func TestMembersAreTold(t *testing.T) {
 	}
 }
 
-// Tools find the brokers of a group by the route of its retry topic, so a group that keeps no retries has one, too.
+// Tools find a group's brokers through the route of its retry topic, so even a group without
+// retries has one.
 func TestEachGroupHasARetryTopic(t *testing.T) {
 	b := start(t)
 	c := b.client()
@@ -354,7 +356,8 @@ func TestEachGroupHasARetryTopic(t *testing.T) {
 	}
 }
 
-// expect reads frames until each wanted request of the server, or an answer (its code then is 0), has come.
+// expect reads one frame per element of codes. Each must be a response or a
+// NOTIFY_CONSUMER_IDS_CHANGED request.
 func expect(t *testing.T, conn net.Conn, codes ...int32) {
 	t.Helper()
 	for range codes {
@@ -371,12 +374,12 @@ func expect(t *testing.T, conn net.Conn, codes ...int32) {
 			t.Fatal(err)
 		}
 		if !f.Response() && f.Code != wire.ConsumerIDsChanged {
-			t.Fatalf("the server asks with code %d", f.Code)
+			t.Fatalf("unexpected request from the server with code %d", f.Code)
 		}
 	}
 }
 
-// TestObjectKeyedMaps: tools read maps with queues as keys in the form that only RocketMQ has.
+// Maps keyed by queue are encoded in RocketMQ's non-standard JSON.
 func TestObjectKeyedMaps(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "2", "writeQueueNums", "2", "perm", "6",
@@ -393,7 +396,7 @@ func TestObjectKeyedMaps(t *testing.T) {
 	}
 }
 
-// TestOffsetsAndLists walks through what a consumer and a tool ask.
+// The common offset and list requests of consumers and tools succeed.
 func TestOffsetsAndLists(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -401,18 +404,18 @@ func TestOffsetsAndLists(t *testing.T) {
 	with := func(more ...string) []string { return append(append([]string(nil), q...), more...) }
 	if f := c.do(wire.QueryConsumerOffset, "", with("consumerGroup", "g")...); f.Code != 0 ||
 		f.String("offset") != "0" {
-		t.Fatalf("a new group in a young queue begins at %s (code %d)", f.String("offset"), f.Code)
+		t.Fatalf("a new group in an untrimmed queue starts at %s (code %d)", f.String("offset"), f.Code)
 	}
 	empty := []string{"topic", "orders", "queueId", "1", "consumerGroup", "g"}
 	if got := c.ok(wire.QueryConsumerOffset, "", empty...).String("offset"); got != "0" {
-		t.Fatalf("a new group in a queue without data begins at %s", got)
+		t.Fatalf("a new group in an empty queue starts at %s", got)
 	}
 	if f := c.do(wire.QueryConsumerOffset, "", append(empty, "setZeroIfNotFound", "false")...); f.Code != 22 {
 		t.Fatalf("a queue without data: code %d", f.Code)
 	}
 	c.ok(wire.UpdateConsumerOffset, "", with("consumerGroup", "g", "commitOffset", "1")...)
 	if got := c.ok(wire.QueryConsumerOffset, "", with("consumerGroup", "g")...).String("offset"); got != "1" {
-		t.Fatalf("committed 1, asked %s", got)
+		t.Fatalf("committed 1, got %s", got)
 	}
 	if got := string(c.ok(wire.TopicConsumeByWho, "", "topic", "orders").Body); got != `{"groupList":["g"]}` {
 		t.Fatal(got)
@@ -420,7 +423,7 @@ func TestOffsetsAndLists(t *testing.T) {
 	for code, name := range map[int32]string{wire.MinOffset: "offset", wire.EarliestStoreTime: "timestamp",
 		wire.OffsetByTimestamp: "offset"} {
 		if v := c.ok(code, "", with("timestamp", "0")...).String(name); v == "" {
-			t.Errorf("code %d gives no %s", code, name)
+			t.Errorf("the response to request %d has no %s", code, name)
 		}
 	}
 	for _, code := range []int32{wire.AllTopicConfig, wire.AllGroupConfig, wire.BrokerRuntimeInfo,
@@ -440,10 +443,10 @@ func TestOffsetsAndLists(t *testing.T) {
 func TestHeartbeatsAndLocksAreBounded(t *testing.T) {
 	b := start(t)
 	c := b.client()
-	many := strings.TrimSuffix(strings.Repeat(`{"groupName":"g"},`, consumersMax+1), ",")
+	many := strings.TrimSuffix(strings.Repeat(`{"groupName":"g"},`, maxHeartbeatGroups+1), ",")
 	for body, text := range map[string]string{
-		`{"clientID":"c","consumerDataSet":[` + many + `]}`:                "1001 consumer groups, the limit is 1000",
-		`{"clientID":"c","x":"` + strings.Repeat("x", heartbeatMax) + `"}`: "the limit is 1048576",
+		`{"clientID":"c","consumerDataSet":[` + many + `]}`:                     "1001 consumer groups exceeds the limit of 1000",
+		`{"clientID":"c","x":"` + strings.Repeat("x", maxHeartbeatBytes) + `"}`: "exceeds the limit of 1048576",
 	} {
 		if f := c.do(wire.Heartbeat, body); f.Code != service.CodeInvalidParameter ||
 			!strings.Contains(string(f.Remark), text) {
@@ -458,7 +461,7 @@ func TestHeartbeatsAndLocksAreBounded(t *testing.T) {
 	}
 }
 
-// TestVIPChannel: clients up to 4.5 and RocketMQ's dashboard dial the port two below the one that they were told.
+// Clients up to 4.5 and RocketMQ's dashboard connect to the port two below the advertised one.
 func TestVIPChannel(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -482,14 +485,14 @@ func TestVIPChannel(t *testing.T) {
 			c := rpc.Client{Addr: fmt.Sprintf("127.0.0.1:%d", at.Port-2), Timeout: time.Minute}
 			defer c.Close()
 			if f, err := c.Do(wire.BrokerRuntimeInfo, nil, nil); on != (err == nil) {
-				t.Errorf("the port two below answers %v, %v", f, err)
+				t.Errorf("request to the VIP port: %v, %v", f, err)
 			}
 		})
 	}
 }
 
-// TestALongHeaderIsRefusedAlone: what others ask over the same connection is answered.
-func TestALongHeaderIsRefusedAlone(t *testing.T) {
+// An oversized header fails only its own request, and the connection remains usable.
+func TestOversizedHeader(t *testing.T) {
 	c := start(t).client()
 	long := "KEYS\x01" + strings.Repeat("k", 100<<10) + "\x02"
 	if f := c.do(wire.SendMessageV2, "x", sendFields("orders", "i", long)...); f.Code != service.CodeMessageIllegal {

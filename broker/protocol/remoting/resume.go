@@ -2,36 +2,42 @@ package remoting
 
 import "time"
 
-// Go's client waits for a pull's answer for 30 s, also when the connection is gone, and for 3 s more before it pulls
-// again (remotingClient.receiveResponse and pushConsumer.pullMessage of rocketmq-client-go 2.1.2). After a crash of the
-// broker its queues would stand still for so long. It begins new pulls for a queue that it gave up and gets again. So
-// a client that was there before the crash is told that its consumer group changed, gets no list of the group's members
-// for a moment, as from a RocketMQ broker until the next heartbeat, and is told again.
+// This file works around a stall in the Go client after a broker crash. That client waits 30 s for
+// a pull response even if the connection is gone, and 3 s more before it pulls again
+// (remotingClient.receiveResponse and pushConsumer.pullMessage in rocketmq-client-go 2.1.2).
+// However, it starts new pulls for a queue that it releases and is then assigned again.
 //
-// No other member takes the queues meanwhile: only this connection gets no list. What the client was consuming is
-// delivered again. That is why ordered consumers wait instead: a message could overtake the one before it.
+// The broker therefore forces two rebalances on a client that was connected before the crash. It
+// notifies the client that its group has changed, briefly withholds the consumer list (as a
+// restarted RocketMQ broker does until the next heartbeat), and then notifies it again.
+//
+// No other consumer takes over the queues in between, because the list is withheld from this
+// connection only. Messages that the client was processing are delivered again. Ordered consumers
+// are therefore exempt: a message could overtake its predecessor.
 
 const (
-	pullsHang = 30 * time.Second // after a crash, in Go's client
-	listless  = time.Second      // a client asks for the list once for each topic
+	goPullTimeout   = 30 * time.Second // how long the Go client waits for a lost pull
+	withholdListFor = time.Second      // long enough for the client to request the list for each topic
 )
 
-// resume is called when a client tells what it does in a consumer group, before its heartbeat is registered; clientID
-// is "" when it has sent none yet.
+// resume starts the forced rebalance if this client needs one. It is called for a consumer's offset
+// commit or heartbeat, before the heartbeat is registered. clientID is "" if the client has not
+// sent a heartbeat yet.
 func (c *conn) resume(group, clientID string) {
 	now := time.Now()
-	if !c.s.crashed || !c.resumed.IsZero() || now.Sub(c.s.began) > pullsHang ||
+	if !c.s.crashed || !c.resumed.IsZero() || now.Sub(c.s.startedAt) > goPullTimeout ||
 		c.client.Identity().Language != "GO" || !c.s.clients.Awaits(group, clientID) || c.ordered(group) {
 		return
 	}
 	c.resumed = now
 	c.Notify(group)
-	time.AfterFunc(listless, func() { c.Notify(group) })
+	time.AfterFunc(withholdListFor, func() { c.Notify(group) })
 }
 
-// givesUp says that the client is to give its queues of a consumer group up, to take them again.
-func (c *conn) givesUp(group string) bool {
-	return !c.resumed.IsZero() && time.Since(c.resumed) < listless && !c.ordered(group)
+// withholdsList reports whether the group's consumer list is currently withheld from this client,
+// to make it release its queues.
+func (c *conn) withholdsList(group string) bool {
+	return !c.resumed.IsZero() && time.Since(c.resumed) < withholdListFor && !c.ordered(group)
 }
 
 func (c *conn) ordered(group string) bool {

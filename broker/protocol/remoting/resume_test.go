@@ -12,28 +12,28 @@ import (
 )
 
 const (
-	java   = 0 // as frames tell it
+	java   = 0 // language codes in binary headers
 	golang = 9
 )
 
-// dialled is a connection whose frames are read one by one, with what the broker asks.
-type dialled struct {
+// frameConn is a connection on which the test reads every frame, including the broker's requests.
+type frameConn struct {
 	t    *testing.T
 	conn net.Conn
 }
 
-func dial(t *testing.T, b *broker) *dialled {
+func dial(t *testing.T, b *broker) *frameConn {
 	t.Helper()
-	conn, err := net.Dial("tcp", b.front.Addr().String())
+	conn, err := net.Dial("tcp", b.server.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
-	return &dialled{t, conn}
+	return &frameConn{t, conn}
 }
 
-// framed is a request; its number is its code. Fields come in pairs.
+// framed encodes a request whose opaque equals its code. fields alternates names and values.
 func framed(language byte, code int32, body string, fields ...string) []byte {
 	w := wire.Request(nil, wire.Binary, code, code)
 	for i := 0; i < len(fields); i += 2 {
@@ -44,14 +44,14 @@ func framed(language byte, code int32, body string, fields ...string) []byte {
 	return append(b, body...)
 }
 
-func (d *dialled) write(b []byte) {
+func (d *frameConn) write(b []byte) {
 	d.t.Helper()
 	if _, err := d.conn.Write(b); err != nil {
 		d.t.Fatal(err)
 	}
 }
 
-func (d *dialled) read() *wire.Frame {
+func (d *frameConn) read() *wire.Frame {
 	d.t.Helper()
 	head := make([]byte, 4)
 	if _, err := io.ReadFull(d.conn, head); err != nil {
@@ -67,8 +67,8 @@ func (d *dialled) read() *wire.Frame {
 	return f
 }
 
-// Go's client waits for 33 s for pulls that a crash left without an answer. It begins new ones at once when it is told
-// that its group has no members, and then that it has: it gives its queues up and takes them again.
+// After a crash, the Go client would wait 33 s for its lost pulls. Briefly withholding the consumer
+// list makes it release its queues and pull again at once.
 func TestGoClientsPullAgainAfterACrash(t *testing.T) {
 	t.Parallel()
 	list := func(language byte) []byte { return framed(language, wire.ConsumerList, "", "consumerGroup", "g") }
@@ -79,17 +79,17 @@ func TestGoClientsPullAgainAfterACrash(t *testing.T) {
 	beat := func(id string) []byte { return framed(golang, wire.Heartbeat, heartbeatBody(id, "g", "orders")) }
 	const lock = `{"consumerGroup":"g","clientId":"one","mqSet":[{"topic":"orders","brokerName":"broker-a","queueId":0}]}`
 	for name, w := range map[string]struct {
-		says             []byte // its first request after the broker's start
+		says             []byte // the client's first request after the restart
 		language         byte
 		stopped, ordered bool
-		again            bool // it gives its queues up
+		again            bool // whether it should be forced to release its queues
 	}{
-		"commits":             {says: commit(golang), language: golang, again: true},
-		"sends its heartbeat": {says: beat("one"), language: golang, again: true},
-		"is new":              {says: beat("two"), language: golang},
-		"is Java's":           {says: commit(java), language: java},
-		"consumes in order":   {says: commit(golang), language: golang, ordered: true},
-		"got its answers":     {says: commit(golang), language: golang, stopped: true},
+		"commits":                {says: commit(golang), language: golang, again: true},
+		"sends its heartbeat":    {says: beat("one"), language: golang, again: true},
+		"is new":                 {says: beat("two"), language: golang},
+		"is a Java client":       {says: commit(java), language: java},
+		"consumes in order":      {says: commit(golang), language: golang, ordered: true},
+		"after a clean shutdown": {says: commit(golang), language: golang, stopped: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -104,7 +104,7 @@ func TestGoClientsPullAgainAfterACrash(t *testing.T) {
 				other.ok(wire.LockBatch, lock)
 			}
 			d := dial(t, b)
-			d.write(append(w.says, list(w.language)...)) // at once: it asks again within a second
+			d.write(append(w.says, list(w.language)...)) // in one write, because the list is only withheld for a second
 			var f *wire.Frame
 			next := func() {
 				for f = d.read(); !f.Response() || f.Opaque != wire.ConsumerList; f = d.read() {
@@ -117,7 +117,7 @@ func TestGoClientsPullAgainAfterACrash(t *testing.T) {
 			if gone := f.Code != 0; gone != w.again {
 				t.Fatalf("the first list is code %d %s %s", f.Code, f.Remark, f.Body)
 			}
-			other.ok(wire.ConsumerList, "", "consumerGroup", "g") // other clients get it all the time
+			other.ok(wire.ConsumerList, "", "consumerGroup", "g") // other clients always get the list
 			for f.Code != 0 {
 				next()
 			}

@@ -28,7 +28,8 @@ func properties(pairs ...string) string {
 	return string(run)
 }
 
-// vault is a broker with a topic and a group that the user eve is denied. She may do everything else.
+// vault is a broker with a topic and a group that the user eve is denied. Everything else is
+// allowed for eve.
 type vault struct {
 	*broker
 	root, eve *client
@@ -77,8 +78,8 @@ func with(fields []string, name, value string) []string {
 	return append(fields, name, value)
 }
 
-// Every request in the table is sent with every way of naming the denied messages. None may return or change them, so a
-// new request without a check fails here.
+// Every request in the dispatch table is sent with every way of addressing the denied messages.
+// None may return or change them, so a new request that lacks an access check fails this test.
 func TestNoRequestReachesADeniedTopic(t *testing.T) {
 	v := newVault(t)
 	topics := []string{"vault", "open", "", timer.WheelTopic, txn.HalfTopic, "%DLQ%guards"}
@@ -92,7 +93,7 @@ func TestNoRequestReachesADeniedTopic(t *testing.T) {
 	}
 	before := state()
 	for _, code := range allCodes() {
-		if code == wire.DeleteTopicInBroker { // it has only a topic, and "open" is still needed
+		if code == wire.DeleteTopicInBroker { // it would delete "open", which the test still needs
 			continue
 		}
 		for _, topic := range topics {
@@ -212,7 +213,7 @@ func TestWrongSecretsAreLimited(t *testing.T) {
 	}
 	f := b.as("root", rootSecret).do(wire.BrokerConfig, "")
 	if f.Code != service.CodeNoPermission || !strings.Contains(string(f.Remark), "too many wrong secrets") {
-		t.Errorf("the right guess got %d %s", f.Code, f.Remark)
+		t.Errorf("the correct secret after too many wrong ones: got %d %s", f.Code, f.Remark)
 	}
 	connected.allow("shop", "shop's secret", "Pub", "Topic:orders")
 	connected.ok(wire.BrokerConfig, "")

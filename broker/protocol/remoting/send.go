@@ -9,30 +9,31 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Token flags of a send.
+// Flags in the service.Token of a send.
 const (
 	tokenBinary  = 1
 	tokenOneway  = 2
-	tokenRelayed = 4 // it came through another member
+	tokenRelayed = 4 // relayed by another replica
 )
 
-// kept is the frames of a batch, in the order of its results: what is not stored because this member was voted out
-// goes to the leader. A group of one keeps none.
-type kept struct {
+// savedFrames holds the raw frames of a batch, in the order of its results. If this replica loses
+// leadership before the batch is stored, the frames are relayed to the new leader. A broker group
+// with a single replica saves none.
+type savedFrames struct {
 	raw  []byte
 	ends []int
 }
 
-var keptPool = sync.Pool{New: func() any { return &kept{} }}
+var savedFramesPool = sync.Pool{New: func() any { return &savedFrames{} }}
 
-const keptBytes = 1 << 20 // larger ones are not used again
+const maxPooledFrameBytes = 1 << 20 // larger buffers are not returned to the pool
 
-func (k *kept) add(raw []byte) {
+func (k *savedFrames) add(raw []byte) {
 	k.raw = append(k.raw, raw...)
 	k.ends = append(k.ends, len(k.raw))
 }
 
-func (k *kept) frame(i int) []byte {
+func (k *savedFrames) frame(i int) []byte {
 	from := 0
 	if i > 0 {
 		from = k.ends[i-1]
@@ -40,37 +41,40 @@ func (k *kept) frame(i int) []byte {
 	return k.raw[from:k.ends[i]]
 }
 
-func (k *kept) release() {
-	if cap(k.raw) <= keptBytes {
+func (k *savedFrames) release() {
+	if cap(k.raw) <= maxPooledFrameBytes {
 		k.raw, k.ends = k.raw[:0], k.ends[:0]
-		keptPool.Put(k)
+		savedFramesPool.Put(k)
 	}
 }
 
-// send adds the message in c.header to the batch of this read.
+// send adds the message described by c.header to the connection's current batch, or rejects it if
+// err, the result of parsing the header, is not nil. The batch is submitted when all frames of the
+// current socket read have been handled (see Server.Flush), or earlier if it is full.
 func (c *conn) send(f *wire.Frame, err error) {
-	c.store(f, err, func(t service.Token) {
+	c.addToBatch(f, err, func(t service.Token) {
 		c.header.ReceivedMicros = c.now()
 		c.guardOtherTopics(&c.header)
 		c.batch.Add(&c.header, f.Body, t)
 	})
 }
 
-// store has add put what f asks for into the batch of this read.
-func (c *conn) store(f *wire.Frame, err error, add func(service.Token)) {
+// addToBatch starts a batch if necessary, calls add with the token that identifies f's response,
+// and submits the batch if it is full.
+func (c *conn) addToBatch(f *wire.Frame, err error, add func(service.Token)) {
 	if err != nil {
 		call := c.rpc.Call(f)
-		c.refuse(&call, service.Refuse(service.CodeSystemError, "%v", err))
+		c.reject(&call, service.Refuse(service.CodeSystemError, "%v", err))
 		return
 	}
 	if c.batch == nil {
 		c.batch = c.s.svc.Batch(c.client)
 		if c.s.relay != nil {
-			c.kept = keptPool.Get().(*kept)
+			c.batchFrames = savedFramesPool.Get().(*savedFrames)
 		}
 	}
-	if c.kept != nil {
-		c.kept.add(f.Raw)
+	if c.batchFrames != nil {
+		c.batchFrames.add(f.Raw)
 	}
 	t := service.Token{Opaque: f.Opaque, Request: f.Code}
 	if f.Type == wire.Binary {
@@ -82,30 +86,37 @@ func (c *conn) store(f *wire.Frame, err error, add func(service.Token)) {
 	if c.relayed {
 		t.Flags |= tokenRelayed
 	}
-	c.batch.From(c.who)
+	c.batch.From(c.origin)
 	add(t)
-	if c.batch.Bytes() >= batchBytes {
+	if c.batch.Bytes() >= maxBatchBytes {
 		c.submit()
 	}
 }
 
-// submit seals the batch.
+// submit passes the current batch, if any, to service.Batch.Submit (broker/service/batch.go), which
+// proposes it to the shard's raft log. respondBatch runs once the entry is committed and applied,
+// or the batch has failed. With the default log.ack setting, a committed entry has been fsynced on
+// a majority of the replicas, so an acknowledged send is durable.
 func (c *conn) submit() {
 	if p := c.batch; p != nil {
-		frames := c.kept
-		c.batch, c.kept = nil, nil
+		frames := c.batchFrames
+		c.batch, c.batchFrames = nil, nil
 		received := c.readAt
 		c.rpc.Owe(1)
-		p.Submit(func(p *service.Batch) { c.sent(p, frames, received) })
+		p.Submit(func(p *service.Batch) { c.respondBatch(p, frames, received) })
 	}
 }
 
-// sent answers a batch; any goroutine may call it. One write answers all the connection's batches of an entry: a client
-// that gets its answers in pieces sends its next requests in pieces, too.
-func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
+// respondBatch writes the responses for a batch that is committed or has failed. It may be called
+// from any goroutine.
+//
+// The responses are queued, and flushed once per log entry, so that a single write covers all of
+// the connection's batches in that entry. A client that receives its responses in fragments also
+// sends its next requests in fragments, which makes batches smaller.
+func (c *conn) respondBatch(p *service.Batch, frames *savedFrames, received int64) {
 	c.rpc.Queue(func(dst []byte) []byte {
 		for i := range p.Results {
-			if !goesOn(frames, &p.Results[i]) {
+			if !needsRelay(frames, &p.Results[i]) {
 				dst = appendSent(dst, &p.Results[i])
 			}
 		}
@@ -113,23 +124,24 @@ func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
 	})
 	p.Later(c.flush)
 	took := time.Duration(time.Now().UnixMicro()-received) * time.Microsecond
-	first, alike := p.Results[0].Token.Request, 0 // most are stored, and have the first one's code
+	// Most results are successes with the same request code. Count those and record them in one call.
+	first, succeeded := p.Results[0].Token.Request, 0
 	for i := range p.Results {
 		r := &p.Results[i]
 		switch {
-		case goesOn(frames, r):
-			c.again(frames.frame(i))
+		case needsRelay(frames, r):
+			c.relayRaw(frames.frame(i))
 		case r.Code == service.CodeSuccess && r.Token.Request == first:
-			alike++
+			succeeded++
 		default:
 			c.rpc.Answered(r.Token.Request, int32(r.Code), took, false)
 			if r.Code != service.CodeSuccess && r.Token.Flags&tokenRelayed == 0 {
-				c.refusedSend(r)
+				c.recordRejectedSend(r)
 			}
 		}
 	}
-	if alike > 0 {
-		c.rpc.AnsweredAll(first, service.CodeSuccess, took, alike)
+	if succeeded > 0 {
+		c.rpc.AnsweredAll(first, service.CodeSuccess, took, succeeded)
 	}
 	c.rpc.Owe(-1)
 	if frames != nil {
@@ -138,17 +150,19 @@ func (c *conn) sent(p *service.Batch, frames *kept, received int64) {
 	p.Release()
 }
 
-// goesOn says that a message was not stored, and that the leader is asked to.
-func goesOn(frames *kept, r *service.Result) bool {
+// needsRelay reports whether a message was not stored because this replica lost leadership, and
+// should be relayed to the new leader.
+func needsRelay(frames *savedFrames, r *service.Result) bool {
 	return frames != nil && r.NotLed && r.Token.Flags&tokenRelayed == 0
 }
 
-// appendSent writes SendMessageResponseHeader with what clients need to trace: MSG_REGION and TRACE_ON.
+// appendSent appends the response to one send (SendMessageResponseHeader) to dst. It includes
+// MSG_REGION and TRACE_ON, which clients require for tracing.
 func appendSent(dst []byte, r *service.Result) []byte {
 	if r.Token.Flags&tokenOneway != 0 {
 		return dst
 	}
-	if usual(r) {
+	if isPlainSuccess(r) {
 		var id [64]byte
 		var s wire.Sent
 		s.Type, s.Opaque = uint8(r.Token.Flags&tokenBinary), r.Token.Opaque
@@ -187,8 +201,8 @@ func appendSent(dst []byte, r *service.Result) []byte {
 	return w.End(0)
 }
 
-// usual says that wire.Sent has all that an answer says.
-func usual(r *service.Result) bool {
+// isPlainSuccess reports whether r can be encoded by the fast path, wire.Sent.
+func isPlainSuccess(r *service.Result) bool {
 	return r.Code == service.CodeSuccess && r.Remark == "" && r.Token.Request != wire.SendMessageBack &&
 		r.Positions == nil && len(r.TransactionID) > 0 && r.RecallHandle == ""
 }

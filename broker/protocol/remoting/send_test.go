@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-func TestEachSendOfAWriteIsCountedOnceByItsCodes(t *testing.T) {
+func TestSendMetricsByCode(t *testing.T) {
 	type kind struct{ request, response int32 }
 	var mu sync.Mutex
 	counted := map[kind]int{}
@@ -38,7 +38,7 @@ func TestEachSendOfAWriteIsCountedOnceByItsCodes(t *testing.T) {
 		add(wire.SendBatch, batchBody("a", "b"), "m", "true")
 		add(wire.SendMessageV2, []byte("another"))
 	}
-	conn, err := net.Dial("tcp", b.front.Addr().String())
+	conn, err := net.Dial("tcp", b.server.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,8 +63,8 @@ func TestEachSendOfAWriteIsCountedOnceByItsCodes(t *testing.T) {
 	}
 }
 
-// The sends of a connection come in ten reads while the log's goroutine is busy, and so share an entry.
-func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
+// Ten sends arrive in separate reads while the shard's goroutine is blocked, so they share one log entry.
+func TestSendResponsesShareAWrite(t *testing.T) {
 	const sends = 10
 	busy, free := make(chan struct{}), make(chan struct{})
 	hold := sync.OnceFunc(func() {
@@ -82,7 +82,7 @@ func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
 	defer release()
 	b.client().ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
 	dial := func() net.Conn {
-		conn, err := net.Dial("tcp", b.front.Addr().String())
+		conn, err := net.Dial("tcp", b.server.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,20 +103,21 @@ func TestOneWriteAnswersTheSendsOfAnEntry(t *testing.T) {
 	select {
 	case <-busy:
 	case <-time.After(20 * time.Second):
-		t.Fatal("the first send is not answered")
+		t.Fatal("no response to the first send")
 	}
 	conn := dial()
 	for range sends {
 		ask(conn, wire.SendMessageV2, sendFields("orders")...)
-		ask(conn, wire.MaxOffset, "topic", "orders", "queueId", "0") // it is answered when the send waits
+		ask(conn, wire.MaxOffset, "topic", "orders", "queueId", "0") // its response shows that the send has been submitted
 		expect(t, conn, 0)
 	}
 
-	before := b.front.Stats().Writes.Load()
+	before := b.server.Stats().Writes.Load()
 	release()
 	expect(t, conn, make([]int32, sends)...)
-	// The first sender has a write, too. The last write before the release may be counted late.
-	if writes := b.front.Stats().Writes.Load() - before; writes > sends/2 {
-		t.Errorf("%d writes for the answers to %d sends", writes, sends)
+	// Allow some slack: the first sender also gets a write, and the last write before the release
+	// may be counted late.
+	if writes := b.server.Stats().Writes.Load() - before; writes > sends/2 {
+		t.Errorf("%d writes for the responses to %d sends", writes, sends)
 	}
 }

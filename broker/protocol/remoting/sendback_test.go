@@ -36,7 +36,7 @@ func dialBack(t *testing.T, s *Server) backConn {
 	return backConn{t, conn}
 }
 
-// write asks to dead-letter the message at position.
+// write sends a request to dead-letter the message at position.
 func (c backConn) write(language string, version, opaque int32, group, position string) {
 	c.t.Helper()
 	header := fmt.Sprintf(`{"code":%d,"language":%q,"version":%d,"opaque":%d,"flag":0,`+
@@ -110,7 +110,7 @@ func TestSendBackErrorsAreWithheldFromTheGoClient(t *testing.T) {
 	})
 	admin := b.client()
 	position := deliverOne(admin)
-	c := dialBack(t, b.front)
+	c := dialBack(t, b.server)
 
 	c.expectWithheld("unknown", position, service.CodeSubscriptionGroupMissing)
 	if failures.Load() != 3 || warnings.Load() != 1 {
@@ -135,7 +135,7 @@ func TestSendBackErrorsAreWithheldFromTheGoClient(t *testing.T) {
 }
 
 func TestSendBackDenialIsWithheldFromTheGoClient(t *testing.T) {
-	dialBack(t, guarded(t, access.Enforce).front).expectWithheld("g", "0", service.CodeNoPermission)
+	dialBack(t, guarded(t, access.Enforce).server).expectWithheld("g", "0", service.CodeNoPermission)
 }
 
 func TestSendBackOnAFullDiskIsWithheldFromTheGoClient(t *testing.T) {
@@ -151,14 +151,14 @@ func TestSendBackOnAFullDiskIsWithheldFromTheGoClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer svc.Close()
-	front, err := Start(svc, Options{Cluster: "DefaultCluster", Broker: "broker-a", Listen: "127.0.0.1:0", Log: log})
+	server, err := Start(svc, Options{Cluster: "DefaultCluster", Broker: "broker-a", Listen: "127.0.0.1:0", Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = front.Shutdown(context.Background()) }()
+	defer func() { _ = server.Shutdown(context.Background()) }()
 
-	producer := (&broker{t: t, front: front}).client()
-	c := dialBack(t, front)
+	producer := (&broker{t: t, server: server}).client()
+	c := dialBack(t, server)
 	c.expectSuccess("g", deliverOne(producer)) // creates the dead-letter topic
 	big := strings.Repeat("x", 100<<10)
 	for i := 0; producer.do(wire.SendMessageV2, big, sendFields("orders")...).Code == service.CodeSuccess; i++ {
@@ -171,19 +171,19 @@ func TestSendBackOnAFullDiskIsWithheldFromTheGoClient(t *testing.T) {
 }
 
 func TestRelayedSendBackErrorsAreWithheldFromTheGoClient(t *testing.T) {
-	follower, listener := startWithStranger(t)
+	follower, listener := startWithFakeLeader(t)
 	position := deliverOne(follower.client())
-	c := dialBack(t, follower.front)
+	c := dialBack(t, follower.server)
 
-	before := follower.front.Relay().Relayed.Load()
+	before := follower.server.Relay().Relayed.Load()
 	c.expectWithheld("unknown", position, service.CodeSubscriptionGroupMissing)
-	if n := follower.front.Relay().Relayed.Load() - before; n != 3 {
+	if n := follower.server.Relay().Relayed.Load() - before; n != 3 {
 		t.Errorf("the leader responded to %d relayed send-backs, want all 3", n)
 	}
 	c.expectSuccess("g", position)
 
 	unreachable := listener.Addr().String()
 	listener.Close()
-	follower.elsewhere.Store(&unreachable)
+	follower.leaderOverride.Store(&unreachable)
 	c.expectWithheld("g", position, service.CodeServiceNotAvailable)
 }

@@ -21,88 +21,91 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Options of the front.
+// Options configures a Server.
 type Options struct {
 	Cluster, Broker string
 	Listen          string
-	// VIP opens the port two below as well: RocketMQ's clients up to 4.5 and its dashboard dial it (vipChannelEnabled).
+	// VIP also opens the port two below Listen. RocketMQ clients up to 4.5 and its dashboard
+	// connect to that port (vipChannelEnabled).
 	VIP bool
 	// Reserved lists configured addresses. The VIP port stays closed if it would take one of them.
 	Reserved []string
 	Log      *slog.Logger
-	// BeforeWrite is called before an answer with messages goes out: what was delivered must be noted by then.
+	// BeforeWrite is called before a response that delivers messages is written, so that the
+	// delivery journal can be written first.
 	BeforeWrite func()
 	Answered    func(code, response int32, micros int64, held bool, n int)
-	// Happened is told of changes of groups and connections.
+	// OnEvent is called for changes to consumer groups and connections.
 	Happened func(journal.Event)
-	// Refused is told of requests that were refused.
+	// OnReject is called for each rejected request.
 	Refused func(Refusal)
-	// Leader gives the remoting address of the member that leads the broker group; not ok: nobody leads as far as this
-	// one knows. It may be this member's own address, while it leads. It must not block. Nil in a group of one.
+	// Leader returns the remoting address of the broker group's leader, which may be this replica, or false
+	// if no leader is known. It must not block. It is nil if the group has a single replica.
 	Leader func() (addr string, ok bool)
-	// Whole answers 30103 and 30104; nil: they are refused.
+	// Node serves requests about the whole node or cluster. If it is nil, they are rejected.
 	Whole Cluster
-	// Trail answers what 30120 asks of the trail; nil: there is none.
+	// Trail serves backup requests for the trail. It is nil if the node has no trail.
 	Trail TrailCopies
-	// TLS, TLSOnly and Nodes are rpc.Options'; Peers is for what this port asks of other nodes' ports, nil: without
-	// TLS.
+	// TLS, TLSOnly and Nodes are passed to rpc.Options. Peers configures outgoing connections to
+	// other nodes; if it is nil, they use plaintext.
 	TLS     *tls.Config
 	TLSOnly bool
 	Nodes   func(netip.Addr) bool
 	Peers   *tls.Config
-	// Guard decides who may ask what; nil: everybody everything.
+	// Guard authenticates and authorizes requests. If it is nil, everything is allowed.
 	Guard *access.Guard
-	// Users answers 3001 to 3010; nil: they are refused.
+	// Users serves requests that manage users and policies. If it is nil, access control is
+	// reported as off.
 	Users Users
-	// Alarms answers 30114; nil: it is refused.
+	// Alerts serves alert requests from other nodes. If it is nil, they are rejected.
 	Alarms func(body []byte) ([]byte, *service.Error)
-	// Signals responds to request 30121 of another node. It may be nil.
+	// Signals serves requests from other nodes for diagnostic signals. If it is nil, they are rejected.
 	Signals func(body []byte) ([]byte, *service.Error)
-	// Recall is who was connected before the start; nil: not known.
+	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.
 	Recall *group.Recollection
 }
 
-// Refusal is a request that was refused. Topic and Group are empty where the request has none, or was not read so far.
+// A Rejection describes a rejected request. Topic and Group are empty if the request has none, or
+// was rejected before they were parsed.
 type Refusal struct {
-	Request                          int // code
+	Request                          int // request code
 	Client, Addr, Topic, Group, Text string
-	Keys                             string // of a refused message, divided by blanks
+	Keys                             string // keys of a rejected message, separated by spaces
 }
 
-// Server is the broker's port.
+// A Server serves the remoting port of one broker group's replica.
 type Server struct {
-	opts    Options
-	svc     *service.Service
-	clients *group.Registry
-	rpc     *rpc.Server
-	began   time.Time
-	crashed bool        // the broker did before this start, and was alone: see resume
-	stop    func()      // expiring
-	ending  atomic.Bool // pulls get an error: see pulled
-	relay   *relay      // nil in a group of one
-	far     farClients
-	lanes   atomic.Uint32
-	changes chan struct{} // a token for each change of the cluster that is being made
-	routes  chan struct{} // a token for each question to a name server
+	opts       Options
+	svc        *service.Service
+	clients    *group.Registry
+	rpc        *rpc.Server
+	startedAt  time.Time
+	crashed    bool        // this is the only replica, and its last run crashed; see resume
+	stop       func()      // stops the expiry of idle clients
+	stopping   atomic.Bool // set during shutdown; see respondPull
+	relay      *relay      // nil if the broker group has a single replica
+	remote     remoteClients
+	lanes      atomic.Uint32
+	asyncSlots chan struct{} // semaphore for runAsync
+	routeSlots chan struct{} // semaphore for name server lookups
 
 	warnings *limitlog.Log
 }
 
-// Limits.
 const (
-	expireEvery = 5 * time.Second
-	routesMax   = 16 // questions to name servers at a time
-	vipBelow    = 2  // the port's number less the VIP channel's (MixAll.brokerVIPChannel)
-	changesMax  = 16 // changes of the cluster at a time: each has a goroutine that may wait for seconds
+	expireInterval  = 5 * time.Second
+	maxRouteLookups = 16 // concurrent name server lookups
+	vipPortOffset   = 2  // broker port minus VIP port (MixAll.brokerVIPChannel)
+	maxAsyncCalls   = 16 // concurrent runAsync goroutines; each may block for seconds
 )
 
-// Start opens the port.
+// Start opens the port and serves requests until Shutdown.
 func Start(svc *service.Service, o Options) (*Server, error) {
-	s := &Server{opts: o, svc: svc, clients: group.New(), began: time.Now(), changes: make(chan struct{}, changesMax),
-		routes: make(chan struct{}, routesMax), warnings: limitlog.New(o.Log, "")}
+	s := &Server{opts: o, svc: svc, clients: group.New(), startedAt: time.Now(), asyncSlots: make(chan struct{}, maxAsyncCalls),
+		routeSlots: make(chan struct{}, maxRouteLookups), warnings: limitlog.New(o.Log, "")}
 	s.clients.Happened = o.Happened
 	if o.Recall != nil {
-		s.clients.Recall(s.began.UnixMilli(), o.Recall)
+		s.clients.Recall(s.startedAt.UnixMilli(), o.Recall)
 		s.crashed = !o.Recall.Stopped && o.Leader == nil
 	}
 	svc.SetMembership(s.clients)
@@ -113,7 +116,7 @@ func Start(svc *service.Service, o Options) (*Server, error) {
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{
 		Name: "broker", Listen: o.Listen, Also: vipOf(o), Handler: s, Log: o.Log, BeforeWrite: o.BeforeWrite,
-		Answered: o.Answered, Ending: s.end, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes,
+		Answered: o.Answered, Ending: s.endPolls, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes,
 	})
 	if err != nil {
 		if s.relay != nil {
@@ -121,18 +124,18 @@ func Start(svc *service.Service, o Options) (*Server, error) {
 		}
 		return nil, err
 	}
-	s.stop = rpc.Repeat(expireEvery, func(now time.Time) { s.clients.Expire(now.UnixMilli()) })
+	s.stop = rpc.Repeat(expireInterval, func(now time.Time) { s.clients.Expire(now.UnixMilli()) })
 	return s, nil
 }
 
-// vipOf is the second address of a port; "": none.
+// vipOf returns the address of the VIP port, or "" if it should not be opened.
 func vipOf(o Options) string {
 	host, number, _ := net.SplitHostPort(o.Listen)
 	port, _ := strconv.Atoi(number)
-	if !o.VIP || port <= vipBelow {
+	if !o.VIP || port <= vipPortOffset {
 		return ""
 	}
-	vip := net.JoinHostPort(host, strconv.Itoa(port-vipBelow))
+	vip := net.JoinHostPort(host, strconv.Itoa(port-vipPortOffset))
 	if slices.ContainsFunc(o.Reserved, func(addr string) bool { return hostport.Overlap(vip, hostport.Listen(addr)) }) {
 		o.Log.Info("VIP port not opened because another listener is configured for it", "address", vip)
 		return ""
@@ -140,25 +143,26 @@ func vipOf(o Options) string {
 	return vip
 }
 
-// Addr is where it listens.
+// Addr returns the address that the server listens on.
 func (s *Server) Addr() net.Addr { return s.rpc.Addr() }
 
-// Stats are the port's counters.
+// Stats returns the port's counters.
 func (s *Server) Stats() *rpc.Stats { return s.rpc.Stats() }
 
-// Clients is who is connected.
+// Clients returns the registry of connected clients.
 func (s *Server) Clients() *group.Registry { return s.clients }
 
-// Shutdown answers what was asked and closes. Of a service that is no longer used: pulls and pops are not held any
-// more.
+// Shutdown responds to the requests in flight and closes the port. It also ends long polling in the
+// service, which therefore cannot be reused.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.stop()
-	s.ending.Store(true)
+	s.stopping.Store(true)
 	return s.rpc.Shutdown(ctx)
 }
 
-// end answers what is held: Go's client waits for an answer for 30 s, also when the connection is gone.
-func (s *Server) end() {
+// endPolls responds to all long polls at shutdown. Closing the connection is not enough: the Go
+// client would still wait 30 s for a response.
+func (s *Server) endPolls() {
 	s.clients.Quiet()
 	if s.relay != nil {
 		s.relay.close()
@@ -166,7 +170,7 @@ func (s *Server) end() {
 	s.svc.EndPolls()
 }
 
-// Relay counts what was handed to the leader; nil in a group of one.
+// Relay returns the relay's counters, or nil if the broker group has a single replica.
 func (s *Server) Relay() *RelayStats {
 	if s.relay == nil {
 		return nil
@@ -178,26 +182,27 @@ func (s *Server) Relay() *RelayStats {
 func (s *Server) Open(c *rpc.Conn) {
 	k := &conn{s: s, rpc: c, flush: c.Flush, client: service.NewClient(c.Addr, "remoting"),
 		names: map[string]string{}, lane: int(s.lanes.Add(1) % lanes)}
-	k.who, k.signed.From = k.client, c.Addr.Addr()
+	k.origin, k.signed.From = k.client, c.Addr.Addr()
 	c.Data = k
 	s.clients.Connected(time.Now().UnixMilli(), k, group.Identity{Addr: c.Addr.String(), Protocol: "remoting"})
 }
 
-// Frame handles one frame; messages are gathered until Flush.
+// Frame implements rpc.Handler. It authorizes one frame and relays or dispatches it. Sends are
+// batched until Flush.
 func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
 	k := c.Data.(*conn)
 	if f.Response() {
-		k.asks.answered(f)
+		k.outbound.complete(f)
 		return
 	}
 	if f.Type == wire.Binary {
 		f.Code = wire.Widen(f.Code)
 	}
-	if !k.admitted(f) {
+	if !k.authorize(f) {
 		return
 	}
 	k.introduce(f)
-	if s.relay != nil && k.handOver(f) {
+	if s.relay != nil && k.maybeRelay(f) {
 		return
 	}
 	if f.Code != k.lastCode || k.last == nil {
@@ -211,20 +216,20 @@ func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
 	k.call(r, f)
 }
 
-// call does a request that is not about sending or pulling messages; nil: there is none with its code.
+// call dispatches a request other than a send or a pull. r is nil if the request code is unknown.
 func (c *conn) call(r *request, f *wire.Frame) {
 	call := c.newCall(f)
 	if r == nil {
-		c.unserved(&call)
+		c.rejectUnsupported(&call)
 		return
 	}
-	c.submit() // what was sent before is stored before what is asked now
+	c.submit() // keep earlier sends ahead of this request
 	c.frame = f
 	r.do(c, &call, f)
 	c.frame = nil
 }
 
-// Flush seals what one read brought.
+// Flush implements rpc.Handler. It submits the batch of sends from the last socket read.
 func (s *Server) Flush(c *rpc.Conn) {
 	k := c.Data.(*conn)
 	k.submit()
@@ -235,10 +240,10 @@ func (s *Server) Flush(c *rpc.Conn) {
 func (s *Server) Close(c *rpc.Conn) {
 	k := c.Data.(*conn)
 	s.svc.CancelPulls(k.client)
-	k.asks.end()
-	k.guestsGone()
+	k.outbound.failAll()
+	k.dropRelayedClients()
 	if s.relay != nil {
-		k.tellGone()
+		k.notifyLeaderOfClose()
 	}
 	s.clients.Close(time.Now().UnixMilli(), k)
 }

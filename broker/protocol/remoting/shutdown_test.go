@@ -17,8 +17,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A message that is being stored when the broker stops is answered: else its producer sends it again.
-func TestShutdownAnswersWhatWasAsked(t *testing.T) {
+// A send that is in flight at shutdown gets its response. Otherwise the producer would send the
+// message again.
+func TestShutdownCompletesSends(t *testing.T) {
 	var slow atomic.Bool
 	fs := &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, _ string) error {
 		if op == vfs.OpSync && slow.Load() {
@@ -26,8 +27,8 @@ func TestShutdownAnswersWhatWasAsked(t *testing.T) {
 		}
 		return nil
 	}}
-	front := unclosed(t, fs)
-	c, err := net.Dial("tcp", front.Addr().String())
+	server := startUnmanaged(t, fs)
+	c, err := net.Dial("tcp", server.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +42,7 @@ func TestShutdownAnswersWhatWasAsked(t *testing.T) {
 	if _, err := c.Write(append(w.End(1), 'x')); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(time.Minute); front.rpc.Stats().Frames.Load() == 0; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(time.Minute); server.rpc.Stats().Frames.Load() == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the request was not read")
 		}
@@ -49,18 +50,18 @@ func TestShutdownAnswersWhatWasAsked(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	ch := make(chan error, 1)
-	go func() { ch <- front.Shutdown(ctx) }()
+	go func() { ch <- server.Shutdown(ctx) }()
 	_ = c.SetReadDeadline(time.Now().Add(time.Minute))
 	if n, err := c.Read(make([]byte, 1000)); n == 0 {
-		t.Errorf("not answered: %v", err)
+		t.Errorf("no response: %v", err)
 	}
 	if err := <-ch; err != nil {
 		t.Error(err)
 	}
 }
 
-// unclosed is a broker's port that the test shuts down itself.
-func unclosed(t *testing.T, fs vfs.FS) *Server {
+// startUnmanaged starts a Server that the test must shut down itself.
+func startUnmanaged(t *testing.T, fs vfs.FS) *Server {
 	t.Helper()
 	svc, err := service.Open(context.Background(), service.Options{
 		Cluster: "DefaultCluster", Broker: "broker-a", NodeID: "n",
@@ -72,44 +73,44 @@ func unclosed(t *testing.T, fs vfs.FS) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { svc.Close() })
-	front, err := Start(svc,
+	server, err := Start(svc,
 		Options{Cluster: "DefaultCluster", Broker: "broker-a", Listen: "127.0.0.1:0",
 			Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return front
+	return server
 }
 
-// A pull that is held when the broker stops is answered with an error: else Go's client waits for 30 s, and after
-// another answer it asks again where nobody reads.
-func TestShutdownAnswersWhatIsHeld(t *testing.T) {
-	front := unclosed(t, vfs.NewMem())
-	c := &client{t: t, c: rpc.Client{Addr: front.Addr().String(), Timeout: 20 * time.Second}}
+// A waiting pull gets an error at shutdown. Without a response the Go client would wait 30 s, and
+// after a successful one it would send another pull that is never read.
+func TestShutdownEndsLongPolls(t *testing.T) {
+	server := startUnmanaged(t, vfs.NewMem())
+	c := &client{t: t, c: rpc.Client{Addr: server.Addr().String(), Timeout: 20 * time.Second}}
 	defer c.c.Close()
 	c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
 	var fields []rpc.Field
 	for f := range slices.Chunk(pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "15000"), 2) {
 		fields = append(fields, rpc.Field{Name: f[0], Value: f[1]})
 	}
-	answer := make(chan string, 1)
+	resp := make(chan string, 1)
 	go func() {
 		f, err := c.c.Do(wire.PullMessage, fields, nil)
 		if err != nil {
-			answer <- err.Error()
+			resp <- err.Error()
 			return
 		}
-		answer <- fmt.Sprint(f.Code)
+		resp <- fmt.Sprint(f.Code)
 	}()
-	for end := time.Now().Add(10 * time.Second); front.svc.Held() == 0; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(10 * time.Second); server.svc.Held() == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("the pull is not held")
+			t.Fatal("the pull is not waiting")
 		}
 	}
-	if err := front.Shutdown(context.Background()); err != nil {
+	if err := server.Shutdown(context.Background()); err != nil {
 		t.Error(err)
 	}
-	if got := <-answer; got != fmt.Sprint(service.CodeServiceNotAvailable) {
-		t.Errorf("answered with %s", got)
+	if got := <-resp; got != fmt.Sprint(service.CodeServiceNotAvailable) {
+		t.Errorf("got response %s", got)
 	}
 }

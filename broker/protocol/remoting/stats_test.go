@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// statsOf asks for a counter's last minute.
+// minute returns a statistic for the last minute.
 func (c *client) minute(name, key string) (item statsItem) {
 	c.t.Helper()
 	var body struct {
@@ -24,9 +24,9 @@ func (c *client) minute(name, key string) (item statsItem) {
 	return body.Minute
 }
 
-// TestToolsGetWhatWasCounted: mqadmin statsAll, the dashboard's charts and the exporter are told what was sent and
-// consumed; of what was never counted they are told that, and no zero.
-func TestToolsGetWhatWasCounted(t *testing.T) {
+// The statistics that mqadmin statsAll, the dashboard and the exporter read reflect the traffic. A
+// statistic that was never recorded is an error, not zero.
+func TestBrokerStats(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	c.ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
@@ -60,7 +60,7 @@ func TestToolsGetWhatWasCounted(t *testing.T) {
 		{"DLQ_PUT_NUMS", "x"}} {
 		if f := c.do(wire.BrokerStats, "", "statsName", never[0],
 			"statsKey", never[1]); f.Code != service.CodeSystemError {
-			t.Errorf("%v was never counted, and is told as %s", never, f.Body)
+			t.Errorf("%v was never recorded, but got %s", never, f.Body)
 		}
 	}
 	for code, field := range map[int32]string{wire.TopicStats: `"topicPutTps":`, wire.ConsumeStats: `"consumeTps":`} {
@@ -80,17 +80,17 @@ func TestToolsGetWhatWasCounted(t *testing.T) {
 		puts += int(n[0] - '0')
 	}
 	if puts != 5 {
-		t.Errorf("how long 5 sends took: %s", info.Table["putMessageDistributeTime"])
+		t.Errorf("the latency histogram does not count 5 sends: %s", info.Table["putMessageDistributeTime"])
 	}
 	if zeros := strings.Fields(info.Table["getMissTps"]); len(zeros) != 3 {
-		t.Errorf("looks that found nothing: %q", zeros)
+		t.Errorf("getMissTps: %q", zeros)
 	}
 	if capacity := info.Table["commitLogDirCapacity"]; !strings.Contains(capacity, " GiB,") {
-		t.Errorf("%q: the exporter needs a blank before the unit", capacity)
+		t.Errorf("%q: the exporter needs a space before the unit", capacity)
 	}
 }
 
-// TestRuntimeRatesAreCounted: the dashboard's cluster page shows no zero where something happens.
+// The rates on the dashboard's cluster page are nonzero when there is traffic.
 func TestRuntimeRatesAreCounted(t *testing.T) {
 	t.Parallel()
 	b := start(t)
@@ -114,13 +114,13 @@ func TestRuntimeRatesAreCounted(t *testing.T) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("zero still: %v of %v", missing, info.Table)
+			t.Fatalf("still zero: %v of %v", missing, info.Table)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
 }
 
-// TestProducersOfAllGroups are listed for mqadmin producer and the exporter.
+// The producers of all groups are listed, for mqadmin and the exporter.
 func TestProducersOfAllGroups(t *testing.T) {
 	b := start(t)
 	c := b.client()

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-func TestToolsMakeSeveralTopicsAndGroupsAtOnce(t *testing.T) {
+func TestUpdateTopicAndGroupLists(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.UpdateTopicList, `{"topicConfigList":[{"topicName":"a","readQueueNums":2,"writeQueueNums":2,"perm":6},`+
 		`{"topicName":"b","readQueueNums":3,"writeQueueNums":3,"perm":4,"attributes":{"+message.type":"FIFO"}}]}`)
@@ -24,14 +24,14 @@ func TestToolsMakeSeveralTopicsAndGroupsAtOnce(t *testing.T) {
 	c.ok(wire.UpdateTopicList, `{"topicConfigList":[{"topicName":"d","attributes":{"+message.type":"PRIORITY"}}]}`)
 	err = json.Unmarshal(c.ok(wire.TopicConfig, "", "topic", "d").Body, &b)
 	if err != nil || b.ReadQueueNums != 16 || b.Perm != 6 {
-		t.Errorf("what was not said is %+v %v", b, err)
+		t.Errorf("omitted settings did not get their defaults: %+v %v", b, err)
 	}
 	if f := c.do(wire.UpdateTopicList, `{"topicConfigList":[{"topicName":"c","readQueueNums":1,"writeQueueNums":1},`+
 		`{"topicName":"TBW102","readQueueNums":1,"writeQueueNums":1}]}`); f.Code != 29 {
 		t.Errorf("a system topic: %d %s", f.Code, f.Remark)
 	}
 	if f := c.do(wire.TopicConfig, "", "topic", "c"); f.Code != 17 {
-		t.Errorf("one refused topic, and another was made: %d %s", f.Code, f.Remark)
+		t.Errorf("a topic was created although another in the list was rejected: %d %s", f.Code, f.Remark)
 	}
 	c.ok(wire.UpdateGroupList, `{"groupConfigList":[{"groupName":"g"},{"groupName":"h","retryMaxTimes":3}]}`)
 	for name, tries := range map[string]int{"g": 16, "h": 3} {
@@ -43,12 +43,12 @@ func TestToolsMakeSeveralTopicsAndGroupsAtOnce(t *testing.T) {
 	}
 }
 
-func TestUnknownAttributesAreRefused(t *testing.T) {
+func TestInvalidTopicAttributes(t *testing.T) {
 	c := start(t).client()
 	for attributes, want := range map[string]string{
-		"+color=red":         `unsupported key: "color"; possible are cleanup.policy`,
-		"+message.type=fifo": "possible are UNSPECIFIED",
-		"+message.type":      "possible are UNSPECIFIED", "+reserve.time=": "a number",
+		"+color=red":         `unsupported key: "color"; valid keys are cleanup.policy`,
+		"+message.type=fifo": "expected UNSPECIFIED",
+		"+message.type":      "expected UNSPECIFIED", "+reserve.time=": "a number",
 	} {
 		f := c.do(wire.UpdateTopic, "", "topic", "t", "attributes", attributes)
 		if f.Code != 29 || !strings.Contains(string(f.Remark), want) {
@@ -87,7 +87,7 @@ func TestBatchDeletion(t *testing.T) {
 	}
 }
 
-func TestToolsReadAQueuesEntries(t *testing.T) {
+func TestQueryConsumeQueue(t *testing.T) {
 	c := start(t).client()
 	for range 5 {
 		c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -110,7 +110,7 @@ func TestToolsReadAQueuesEntries(t *testing.T) {
 	}
 }
 
-func TestToolsReadAllGroupsStats(t *testing.T) {
+func TestBrokerConsumeStats(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
 	c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
@@ -124,18 +124,19 @@ func TestToolsReadAllGroupsStats(t *testing.T) {
 	}
 	got = string(c.ok(wire.BrokerConsumeStats, "", "isOrder", "true").Body)
 	if strings.Contains(got, "orders") {
-		t.Errorf("orders is no ordered topic: %s", got)
+		t.Errorf("orders is not an ordered topic: %s", got)
 	}
 }
 
-// What there is none of here is refused with what to use instead, or succeeds when it is so already.
-func TestToolsAreToldWhatToUseInstead(t *testing.T) {
+// Requests that do not apply to Contrail either succeed as no-ops, or are rejected with a hint
+// about what to use instead.
+func TestUnsupportedRequestHints(t *testing.T) {
 	c := start(t).client()
 	for _, code := range []int32{wire.CleanConsumeQueues, wire.CleanUnusedTopics, wire.DeleteExpiredLog} {
 		c.ok(code, "")
 	}
 	f := c.do(wire.UpdateBrokerConfig, "fileReservedTime=48\nosPageCacheBusyTimeOutMills=1\n")
-	if want := "fileReservedTime is log.keepFor; osPageCacheBusyTimeOutMills is no such setting"; f.Code != 1 ||
+	if want := "fileReservedTime is log.keepFor; osPageCacheBusyTimeOutMills is not supported"; f.Code != 1 ||
 		!strings.Contains(string(f.Remark), want) {
 		t.Errorf("%d %s", f.Code, f.Remark)
 	}

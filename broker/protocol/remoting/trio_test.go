@@ -29,25 +29,25 @@ import (
 
 const testGroup = "broker-a"
 
-// trio is a broker group of three members, each with its port, and one name server, in this process.
+// trio is an in-process broker group of three replicas, each with its own port, and a name server.
 type trio struct {
 	t       *testing.T
 	names   *namesrv.Server
-	members [4]*oneOfThree // by id
+	members [4]*testReplica // indexed by replica ID
 	closing sync.WaitGroup
 }
 
-type oneOfThree struct {
-	trio  *trio
-	id    uint64
-	svc   *service.Service
-	front *Server
-	heard chan func()
-	down  atomic.Bool
-	stop  sync.Once
-	// elsewhere overrides who leads, as this member's front is told.
-	elsewhere atomic.Pointer[string]
-	registers chan shard.Status
+type testReplica struct {
+	trio   *trio
+	id     uint64
+	svc    *service.Service
+	server *Server
+	inbox  chan func()
+	down   atomic.Bool
+	stop   sync.Once
+	// leaderOverride, if set, replaces the leader's address that this replica's Server sees.
+	leaderOverride atomic.Pointer[string]
+	registers      chan shard.Status
 }
 
 func startTrio(t *testing.T) *trio {
@@ -59,7 +59,7 @@ func startTrio(t *testing.T) *trio {
 		t.Fatal(err)
 	}
 	for id := uint64(1); id <= 3; id++ {
-		g.members[id] = &oneOfThree{trio: g, id: id, heard: make(chan func(), 10_000),
+		g.members[id] = &testReplica{trio: g, id: id, inbox: make(chan func(), 10_000),
 			registers: make(chan shard.Status, 1000)}
 	}
 	for _, m := range g.members[1:] {
@@ -71,14 +71,14 @@ func startTrio(t *testing.T) *trio {
 		if l == nil {
 			return false
 		}
-		_, ok := l.svc.Admin.Group("CID_RMQ_SYS_TRANS") // what is made last
+		_, ok := l.svc.Admin.Group("CID_RMQ_SYS_TRANS") // the last thing that a new leader creates
 		return ok
 	})
 	g.follow()
 	return g
 }
 
-func (m *oneOfThree) start() {
+func (m *testReplica) start() {
 	g := m.trio
 	var err error
 	m.svc, err = service.Open(context.Background(), service.Options{
@@ -94,9 +94,9 @@ func (m *oneOfThree) start() {
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	m.front, err = Start(m.svc, Options{
+	m.server, err = Start(m.svc, Options{
 		Cluster: "DefaultCluster", Broker: testGroup, Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler),
-		Leader: m.leads,
+		Leader: m.leaderAddr,
 	})
 	if err != nil {
 		g.t.Fatal(err)
@@ -110,44 +110,44 @@ func (m *oneOfThree) start() {
 		_ = g.names.Topics(namesrv.Member{Cluster: "DefaultCluster", Broker: testGroup, Addr: m.addr(),
 			Term: m.svc.Shard().Term()}, changed)
 	})
-	go m.hear()
+	go m.receiveLoop()
 	go m.register()
 }
 
-// hear is the network's end at this member: all comes in order.
-func (m *oneOfThree) hear() {
-	for f := range m.heard {
+// receiveLoop delivers the messages from other replicas, in order.
+func (m *testReplica) receiveLoop() {
+	for f := range m.inbox {
 		if !m.down.Load() {
 			f()
 		}
 	}
 }
 
-func (m *oneOfThree) tell(to uint64, f func(*service.Service)) {
+func (m *testReplica) deliver(to uint64, f func(*service.Service)) {
 	o := m.trio.members[to]
 	if m.down.Load() || o.down.Load() {
 		return
 	}
 	select {
-	case o.heard <- func() { f(o.svc) }:
-	default: // lost
+	case o.inbox <- func() { f(o.svc) }:
+	default: // the inbox is full, so the message is lost
 	}
 }
 
-func (m *oneOfThree) send(messages []*pb.Message) {
+func (m *testReplica) send(messages []*pb.Message) {
 	for _, one := range messages {
 		one := proto.Clone(one).(*pb.Message)
-		m.tell(one.GetTo(), func(s *service.Service) { s.Shard().Receive(one) })
+		m.deliver(one.GetTo(), func(s *service.Service) { s.Shard().Receive(one) })
 	}
 }
 
-func (m *oneOfThree) peerMessage(to uint64, kind shard.PeerMessageKind, body []byte) {
+func (m *testReplica) peerMessage(to uint64, kind shard.PeerMessageKind, body []byte) {
 	body = slices.Clone(body)
-	m.tell(to, func(s *service.Service) { s.Shard().PeerMessage(m.id, kind, body) })
+	m.deliver(to, func(s *service.Service) { s.Shard().PeerMessage(m.id, kind, body) })
 }
 
-// register tells the name server as which broker id this member is to be known.
-func (m *oneOfThree) register() {
+// register keeps the replica registered with the name server under its current broker ID.
+func (m *testReplica) register() {
 	for st := range m.registers {
 		if m.down.Load() {
 			continue
@@ -161,11 +161,11 @@ func (m *oneOfThree) register() {
 	}
 }
 
-func (m *oneOfThree) addr() string { return m.front.Addr().String() }
+func (m *testReplica) addr() string { return m.server.Addr().String() }
 
-// leads is Options.Leader.
-func (m *oneOfThree) leads() (string, bool) {
-	if p := m.elsewhere.Load(); p != nil {
+// leaderAddr implements Options.Leader.
+func (m *testReplica) leaderAddr() (string, bool) {
+	if p := m.leaderOverride.Load(); p != nil {
 		return *p, true
 	}
 	id := m.svc.Leader()
@@ -175,15 +175,15 @@ func (m *oneOfThree) leads() (string, bool) {
 	return m.trio.members[id].addr(), true
 }
 
-// end stops a member as a crash does: nothing that it says is heard any more.
-func (m *oneOfThree) end() {
+// crash stops the replica abruptly: none of its messages reach the others anymore.
+func (m *testReplica) crash() {
 	m.stop.Do(func() {
 		m.down.Store(true)
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
-		_ = m.front.Shutdown(ctx)
+		_ = m.server.Shutdown(ctx)
 		m.trio.closing.Add(1)
-		go func() { // its last offsets wait for a majority
+		go func() { // Close blocks while it tries to commit its last offsets
 			defer m.trio.closing.Done()
 			_ = m.svc.Close()
 		}()
@@ -192,7 +192,7 @@ func (m *oneOfThree) end() {
 
 func (g *trio) close() {
 	for _, m := range g.members[1:] {
-		m.end()
+		m.crash()
 	}
 	g.closing.Wait()
 	for _, m := range g.members[1:] {
@@ -207,12 +207,12 @@ func (g *trio) await(what string, ok func() bool) {
 	g.t.Helper()
 	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
-			g.t.Fatalf("no %s", what)
+			g.t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
 
-func (g *trio) alive() (out []*oneOfThree) {
+func (g *trio) alive() (out []*testReplica) {
 	for _, m := range g.members[1:] {
 		if !m.down.Load() {
 			out = append(out, m)
@@ -221,8 +221,8 @@ func (g *trio) alive() (out []*oneOfThree) {
 	return out
 }
 
-// leader is who leads, or nil.
-func (g *trio) leader() *oneOfThree {
+// leader returns the current leader, or nil.
+func (g *trio) leader() *testReplica {
 	for _, m := range g.alive() {
 		if m.svc.Leads() {
 			return m
@@ -231,11 +231,11 @@ func (g *trio) leader() *oneOfThree {
 	return nil
 }
 
-// follow waits until all members know the leader and have applied what it has.
-func (g *trio) follow() *oneOfThree {
+// follow waits until all live replicas know the leader and have caught up with it, and returns the leader.
+func (g *trio) follow() *testReplica {
 	g.t.Helper()
-	var l *oneOfThree
-	g.await("members that follow one leader", func() bool {
+	var l *testReplica
+	g.await("all replicas to follow one leader", func() bool {
 		l = g.leader()
 		if l == nil {
 			return false
@@ -250,8 +250,8 @@ func (g *trio) follow() *oneOfThree {
 	return l
 }
 
-// followers are the others than the leader.
-func (g *trio) followers() (out []*oneOfThree) {
+// followers returns the live replicas other than the leader.
+func (g *trio) followers() (out []*testReplica) {
 	l := g.follow()
 	for _, m := range g.alive() {
 		if m != l {
@@ -261,13 +261,13 @@ func (g *trio) followers() (out []*oneOfThree) {
 	return out
 }
 
-func (m *oneOfThree) client() *client {
+func (m *testReplica) client() *client {
 	c := &client{t: m.trio.t, c: rpc.Client{Addr: m.addr(), Timeout: 40 * time.Second}}
 	m.trio.t.Cleanup(c.c.Close)
 	return c
 }
 
-// route is the addresses of the group in a topic's route, by broker id.
+// route returns the group's addresses in a topic's route, by broker ID.
 func (g *trio) route(topic string) map[string]string {
 	c := rpc.Client{Addr: g.names.Addr().String(), Timeout: 10 * time.Second}
 	defer c.Close()
@@ -282,13 +282,13 @@ func (g *trio) route(topic string) map[string]string {
 	return r.Brokers[0].Addrs
 }
 
-// raw is a connection whose frames the test makes itself.
+// raw is a connection on which the test writes and reads individual frames.
 type raw struct {
 	t *testing.T
 	c net.Conn
 }
 
-func (m *oneOfThree) raw() raw {
+func (m *testReplica) raw() raw {
 	m.trio.t.Helper()
 	c, err := net.Dial("tcp", m.addr())
 	if err != nil {
@@ -299,7 +299,7 @@ func (m *oneOfThree) raw() raw {
 	return raw{m.trio.t, c}
 }
 
-func (r raw) ask(typ uint8, opaque, code int32, body string, fields ...string) {
+func (r raw) send(typ uint8, opaque, code int32, body string, fields ...string) {
 	r.t.Helper()
 	w := wire.Request(nil, typ, opaque, code)
 	for i := 0; i < len(fields); i += 2 {
@@ -310,7 +310,7 @@ func (r raw) ask(typ uint8, opaque, code int32, body string, fields ...string) {
 	}
 }
 
-func (r raw) answer() *wire.Frame {
+func (r raw) read() *wire.Frame {
 	r.t.Helper()
 	f, err := readFrame(r.c)
 	if err != nil {

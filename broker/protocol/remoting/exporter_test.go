@@ -12,10 +12,10 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// runtimeOf are the metrics of rocketmq-exporter's Grafana boards (rocketmq_exporter.json,
-// rocketmq_exporter_overview.json) that it reads from the broker's runtime information, with their keys there. Each
-// stands behind rocketmq_brokeruntime_.
-var runtimeOf = map[string]string{
+// runtimeKeys maps the metrics in rocketmq-exporter's Grafana dashboards (rocketmq_exporter.json
+// and rocketmq_exporter_overview.json), without their prefix rocketmq_brokeruntime_, to the runtime
+// info keys that they are read from.
+var runtimeKeys = map[string]string{
 	"commitlog_disk_ratio": "commitLogDiskRatio", "consumequeue_disk_ratio": "consumeQueueDiskRatio",
 	"commitlog_maxoffset": "commitLogMaxOffset", "commitlog_minoffset": "commitLogMinOffset",
 	"dispatch_behind_bytes": "dispatchBehindBytes", "earliest_message_timestamp": "earliestMessageTimeStamp",
@@ -33,16 +33,17 @@ var runtimeOf = map[string]string{
 	"query_threadpoolqueue_headwait_timemills": "queryThreadPoolQueueHeadWaitTimeMills",
 }
 
-// putTimesOf are its rocketmq_brokeruntime_pmdt_*, with the parts of putMessageDistributeTime.
-var putTimesOf = map[string]string{
+// putTimeBuckets maps the exporter's rocketmq_brokeruntime_pmdt_* metrics to the buckets of
+// putMessageDistributeTime.
+var putTimeBuckets = map[string]string{
 	"0ms": "<=0ms", "0to10ms": "0~10ms", "10to50ms": "10~50ms", "50to100ms": "50~100ms", "100to200ms": "100~200ms",
 	"200to500ms": "200~500ms", "500to1s": "500ms~1s", "1to2s": "1~2s", "2to3s": "2~3s", "3to4s": "3~4s",
 	"4to5s": "4~5s", "5to10s": "5~10s", "10stomore": "10s~",
 }
 
-// TestBoardsOfTheExporterHaveData: what the exporter asks for, to fill every panel of its boards, is answered with what
-// happened: five messages of orders were sent, and billing took three. How clients consume they tell it themselves.
-func TestBoardsOfTheExporterHaveData(t *testing.T) {
+// Every broker-side value in the exporter's dashboards reflects the actual traffic: five messages
+// sent to orders, of which billing consumed three.
+func TestExporterDashboardData(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	c.ok(wire.UpdateTopic, "", "topic", "orders", "readQueueNums", "1", "writeQueueNums", "1", "perm", "6")
@@ -63,7 +64,7 @@ func TestBoardsOfTheExporterHaveData(t *testing.T) {
 			t.Fatal(err)
 		}
 		values := map[string]float64{}
-		for metric, key := range runtimeOf {
+		for metric, key := range runtimeKeys {
 			first, _, _ := strings.Cut(info.Table[key], " ")
 			n, err := strconv.ParseFloat(first, 64)
 			if err != nil {
@@ -83,7 +84,7 @@ func TestBoardsOfTheExporterHaveData(t *testing.T) {
 			values["commitlog_maxoffset"] < size {
 			t.Errorf("%v", values)
 		}
-		for metric, part := range putTimesOf {
+		for metric, part := range putTimeBuckets {
 			if !strings.Contains(" "+info.Table["putMessageDistributeTime"], " ["+part+"]:") {
 				t.Errorf("rocketmq_brokeruntime_pmdt_%s: %s", metric, info.Table["putMessageDistributeTime"])
 			}

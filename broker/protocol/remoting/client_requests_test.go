@@ -14,30 +14,30 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// program is a client that answers what the broker asks of it.
-type program struct {
-	t       *testing.T
-	c       net.Conn
-	mu      sync.Mutex
-	asked   []*wire.Frame
-	answers chan *wire.Frame
+// fakeClient is a client that responds to the broker's requests.
+type fakeClient struct {
+	t         *testing.T
+	c         net.Conn
+	mu        sync.Mutex
+	requests  []*wire.Frame
+	responses chan *wire.Frame
 }
 
-// answer is what a program says; nil: nothing.
-type answer struct {
+// fakeResponse is what a fakeClient responds with. A nil *fakeResponse means no response.
+type fakeResponse struct {
 	code   int32
 	remark string
 	body   string
 }
 
-func startProgram(t *testing.T, addr string, says func(f *wire.Frame) *answer) *program {
+func startFakeClient(t *testing.T, addr string, handler func(f *wire.Frame) *fakeResponse) *fakeClient {
 	t.Helper()
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	p := &program{t: t, c: c, answers: make(chan *wire.Frame, 100)}
+	p := &fakeClient{t: t, c: c, responses: make(chan *wire.Frame, 100)}
 	go func() {
 		for {
 			f, err := readFrame(c)
@@ -45,13 +45,13 @@ func startProgram(t *testing.T, addr string, says func(f *wire.Frame) *answer) *
 				return
 			}
 			if f.Response() {
-				p.answers <- f
+				p.responses <- f
 				continue
 			}
 			p.mu.Lock()
-			p.asked = append(p.asked, f)
+			p.requests = append(p.requests, f)
 			p.mu.Unlock()
-			if a := says(f); a != nil && !f.Oneway() {
+			if a := handler(f); a != nil && !f.Oneway() {
 				w := wire.Response(nil, wire.JSON, f.Opaque, a.code, a.remark)
 				_, _ = c.Write(append(w.End(len(a.body)), a.body...))
 			}
@@ -60,24 +60,24 @@ func startProgram(t *testing.T, addr string, says func(f *wire.Frame) *answer) *
 	return p
 }
 
-// do asks the broker.
-func (p *program) do(code int32, body string, fields ...string) *wire.Frame {
+// do sends a request to the broker and waits for the response.
+func (p *fakeClient) do(code int32, body string, fields ...string) *wire.Frame {
 	p.t.Helper()
-	raw{p.t, p.c}.ask(wire.JSON, 9, code, body, fields...)
+	raw{p.t, p.c}.send(wire.JSON, 9, code, body, fields...)
 	select {
-	case f := <-p.answers:
+	case f := <-p.responses:
 		return f
 	case <-time.After(20 * time.Second):
-		p.t.Fatalf("request %d is not answered", code)
+		p.t.Fatalf("no response to request %d", code)
 		return nil
 	}
 }
 
-// heard is the first request of a code that the program was asked.
-func (p *program) heard(code int32) *wire.Frame {
+// received returns the first request with the given code that the broker sent to the client, or nil.
+func (p *fakeClient) received(code int32) *wire.Frame {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, f := range p.asked {
+	for _, f := range p.requests {
 		if f.Code == code {
 			return f
 		}
@@ -85,28 +85,30 @@ func (p *program) heard(code int32) *wire.Frame {
 	return nil
 }
 
-func says(a *answer) func(*wire.Frame) *answer { return func(*wire.Frame) *answer { return a } }
+func respondWith(a *fakeResponse) func(*wire.Frame) *fakeResponse {
+	return func(*wire.Frame) *fakeResponse { return a }
+}
 
-// A tool's question to a consumer is handed to that consumer, and its answer handed back as it is.
-func TestToolsAskAConsumer(t *testing.T) {
+// A tool's request is forwarded to the consumer, and the consumer's response is returned unchanged.
+func TestForwardToConsumer(t *testing.T) {
 	b := start(t)
 	tool := b.client()
 	sent := tool.ok(wire.SendMessageV2, "hello", sendFields("orders")...).String("msgId")
-	p := startProgram(t, b.front.Addr().String(), says(&answer{remark: "fine", body: `{"from":"the client"}`}))
+	p := startFakeClient(t, b.server.Addr().String(), respondWith(&fakeResponse{remark: "fine", body: `{"from":"the client"}`}))
 	p.do(wire.Heartbeat, heartbeatBody("one", "g", "orders"))
 	a := tool.ok(wire.ConsumerRunningInfo, "", "consumerGroup", "g", "clientId", "one", "jstackEnable", "true")
-	asked := p.heard(wire.ConsumerRunningInfo)
+	asked := p.received(wire.ConsumerRunningInfo)
 	if string(a.Body) != `{"from":"the client"}` || string(a.Remark) != "fine" ||
 		asked.String("jstackEnable") != "true" || asked.String("consumerGroup") != "g" {
-		t.Fatalf("answer %s %s, asked %+v", a.Body, a.Remark, asked)
+		t.Fatalf("response %s %s, forwarded request %+v", a.Body, a.Remark, asked)
 	}
-	for _, id := range []string{sent, "ID1"} { // the offset message id, and the client's own
+	for _, id := range []string{sent, "ID1"} { // the offset message ID and the UNIQ_KEY
 		a = tool.ok(wire.ConsumeDirectly, "", "consumerGroup", "g", "clientId", "one", "topic", "orders", "msgId", id)
-		asked = p.heard(wire.ConsumeDirectly)
+		asked = p.received(wire.ConsumeDirectly)
 		v, err := message.Parse(asked.Body)
 		if err != nil || string(v.Body()) != "hello" || asked.String("brokerName") != "broker-a" ||
 			asked.String("topicSysFlag") != "0" || len(a.Body) == 0 {
-			t.Fatalf("%s: handed %q %v, fields %v", id, asked.Body, err, asked.Fields)
+			t.Fatalf("%s: forwarded %q %v, fields %v", id, asked.Body, err, asked.Fields)
 		}
 	}
 	for text, fields := range map[string][]string{
@@ -121,15 +123,15 @@ func TestToolsAskAConsumer(t *testing.T) {
 	}
 }
 
-// Who asks is answered in any case: with what the client refuses, and when it goes away.
-func TestConsumerThatDoesNotAnswer(t *testing.T) {
+// The tool gets a response even if the consumer fails the request or disconnects.
+func TestForwardToFailingConsumer(t *testing.T) {
 	b := start(t)
 	tool := b.client()
-	addr := b.front.Addr().String()
-	p := startProgram(t, addr, says(&answer{code: 1, remark: "no"}))
+	addr := b.server.Addr().String()
+	p := startFakeClient(t, addr, respondWith(&fakeResponse{code: 1, remark: "no"}))
 	p.do(wire.Heartbeat, heartbeatBody("refuses", "g", "orders"))
 	hit := make(chan struct{})
-	gone := startProgram(t, addr, func(f *wire.Frame) *answer {
+	gone := startFakeClient(t, addr, func(f *wire.Frame) *fakeResponse {
 		if f.Code == wire.ConsumerRunningInfo {
 			close(hit)
 		}
@@ -145,29 +147,29 @@ func TestConsumerThatDoesNotAnswer(t *testing.T) {
 		gone.c.Close()
 	}()
 	if f := tool.do(wire.ConsumerRunningInfo, "", "consumerGroup", "g", "clientId", "goes"); f.Code != 1 ||
-		!strings.Contains(string(f.Remark), "connection ended") {
+		!strings.Contains(string(f.Remark), "disconnected before it responded") {
 		t.Fatalf("code %d %s", f.Code, f.Remark)
 	}
 }
 
-// What is asked of one client is bounded, and given up in time.
-func TestAsksAreBounded(t *testing.T) {
-	var a asks
-	over := make(chan int, 2*asksMax)
-	for range asksMax {
+// Requests to one client are limited in number and time out.
+func TestOutboundRequestLimits(t *testing.T) {
+	var a outboundRequests
+	over := make(chan int, 2*maxOutboundRequests)
+	for range maxOutboundRequests {
 		if _, err := a.add(time.Hour, func(*reply, *service.Error) { over <- 1 }); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if _, err := a.add(time.Hour, nil); err == nil || err.Code != 2 ||
-		!strings.Contains(err.Text, fmt.Sprint(asksMax)) {
+		!strings.Contains(err.Text, fmt.Sprint(maxOutboundRequests)) {
 		t.Fatalf("%v", err)
 	}
-	a.end()
-	if len(over) != asksMax {
-		t.Fatalf("%d of %d are told that the client is gone", len(over), asksMax)
+	a.failAll()
+	if len(over) != maxOutboundRequests {
+		t.Fatalf("%d of %d requests failed when the client disconnected", len(over), maxOutboundRequests)
 	}
-	var late asks
+	var late outboundRequests
 	given := make(chan *service.Error, 1)
 	if _, err := late.add(time.Millisecond, func(_ *reply, err *service.Error) { given <- err }); err != nil {
 		t.Fatal(err)
@@ -177,7 +179,7 @@ func TestAsksAreBounded(t *testing.T) {
 	}
 }
 
-// A tool gets the places of all clients of a group that answer, in the form that tools read.
+// A tool gets the offsets of all clients that respond, in RocketMQ's format.
 func TestConsumerStatus(t *testing.T) {
 	b := start(t)
 	tool := b.client()
@@ -185,7 +187,7 @@ func TestConsumerStatus(t *testing.T) {
 		"one": `{"consumerTable":{},"messageQueueTable":{{"brokerName":"broker-a","queueId":0,"topic":"or}ders\"}"}:7}}`,
 		"two": `{"messageQueueTable":{}}`, "three": `nonsense`,
 	} {
-		p := startProgram(t, b.front.Addr().String(), says(&answer{body: body}))
+		p := startFakeClient(t, b.server.Addr().String(), respondWith(&fakeResponse{body: body}))
 		p.do(wire.Heartbeat, heartbeatBody(id, "g", "orders"))
 	}
 	one := `"one":{{"brokerName":"broker-a","queueId":0,"topic":"or}ders\"}"}:7}`
@@ -205,7 +207,7 @@ func TestConsumerStatus(t *testing.T) {
 	}
 }
 
-// FuzzQueueTable: whatever a client answers, what is cut out is balanced.
+// For any input, queueTable returns nil or an object with balanced braces.
 func FuzzQueueTable(f *testing.F) {
 	f.Add([]byte(`{"messageQueueTable":{{"a":"}"}:1}}`))
 	f.Add([]byte(`"messageQueueTable":{`))
@@ -231,21 +233,21 @@ func replyFields(client string) []string {
 	}
 }
 
-// A reply reaches the client that sent the request, before that client's first heartbeat, and is stored.
-func TestReplyReachesWhoAsked(t *testing.T) {
+// A reply is stored, and reaches the requesting client even before its first heartbeat.
+func TestReplyDelivery(t *testing.T) {
 	b := start(t)
-	addr := b.front.Addr().String()
-	p := startProgram(t, addr, says(&answer{}))
+	addr := b.server.Addr().String()
+	p := startFakeClient(t, addr, respondWith(&fakeResponse{}))
 	if f := p.do(wire.SendMessageV2,
 		"question", sendFields("orders", "i", requestProperties("asker@1"))...); f.Code != 0 {
 		t.Fatalf("code %d %s", f.Code, f.Remark)
 	}
 	responder := b.client()
 	a := responder.ok(wire.SendReply, "answer", replyFields("asker@1")...)
-	got := p.heard(wire.PushReply)
+	got := p.received(wire.PushReply)
 	if got == nil || string(got.Body) != "answer" || a.String("queueId") != "0" || a.String("queueOffset") != "0" ||
 		len(a.String("msgId")) != 32 {
-		t.Fatalf("pushed %+v, answered %+v", got, a.Fields)
+		t.Fatalf("pushed %+v, response %+v", got, a.Fields)
 	}
 	for name, want := range map[string]string{
 		"producerGroup": "responders", "topic": "DefaultCluster_REPLY_TOPIC", "storeHost": "10.0.0.1:10911",
@@ -261,15 +263,15 @@ func TestReplyReachesWhoAsked(t *testing.T) {
 	}
 	v2 := []string{"a", "responders", "b", "DefaultCluster_REPLY_TOPIC", "c", "TBW102", "d", "4", "e", "0", "f", "0",
 		"g", "1", "h", "0", "i", "REPLY_TO_CLIENT\x01asker@1"}
-	if a := responder.ok(wire.SendReplyV2, "", v2...); a.String("queueOffset") != "1" { // Go's client sends no body
+	if a := responder.ok(wire.SendReplyV2, "", v2...); a.String("queueOffset") != "1" { // the Go client sends no body
 		t.Fatalf("%+v", a)
 	}
 }
 
-// Who replies is told why the reply did not arrive. It is stored all the same.
-func TestReplyThatDoesNotArrive(t *testing.T) {
+// If a reply cannot be pushed, its sender gets the reason and the reply is still stored.
+func TestReplyPushFailure(t *testing.T) {
 	b := start(t)
-	p := startProgram(t, b.front.Addr().String(), says(&answer{code: 1, remark: "not now"}))
+	p := startFakeClient(t, b.server.Addr().String(), respondWith(&fakeResponse{code: 1, remark: "not now"}))
 	p.do(wire.Heartbeat, `{"clientID":"asker","producerDataSet":[{"groupName":"pg"}]}`)
 	responder := b.client()
 	for client, text := range map[string]string{"asker": "not now",
@@ -290,27 +292,27 @@ func TestReplyThatDoesNotArrive(t *testing.T) {
 	}
 }
 
-// A name that a connection tells in a request takes nothing from the connection that has it, and is gone with its
-// connection.
-func TestNamesOfClients(t *testing.T) {
+// A connection cannot take over another's client ID through REPLY_TO_CLIENT, and the ID is released
+// when its owner disconnects.
+func TestClientIDOwnership(t *testing.T) {
 	b := start(t)
-	addr := b.front.Addr().String()
-	owner := startProgram(t, addr, says(&answer{}))
+	addr := b.server.Addr().String()
+	owner := startFakeClient(t, addr, respondWith(&fakeResponse{}))
 	owner.do(wire.Heartbeat, `{"clientID":"asker","producerDataSet":[{"groupName":"pg"}]}`)
-	other := startProgram(t, addr, says(&answer{}))
+	other := startFakeClient(t, addr, respondWith(&fakeResponse{}))
 	other.do(wire.SendMessageV2, "q", sendFields("orders", "i", requestProperties("asker"))...)
 	responder := b.client()
 	responder.ok(wire.SendReply, "x", replyFields("asker")...)
-	if owner.heard(wire.PushReply) == nil || other.heard(wire.PushReply) != nil {
-		t.Fatal("the reply went to a connection that took another one's name")
+	if owner.received(wire.PushReply) == nil || other.received(wire.PushReply) != nil {
+		t.Fatal("the reply went to a connection that claimed another client's ID")
 	}
 	owner.c.Close()
 	for end := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
-		if _, ok := b.front.Clients().Called("asker"); !ok {
+		if _, ok := b.server.Clients().Called("asker"); !ok {
 			break
 		}
 		if time.Now().After(end) {
-			t.Fatal("a client that is gone is still called")
+			t.Fatal("a disconnected client can still be found by its ID")
 		}
 	}
 }
@@ -336,7 +338,7 @@ func TestResetCloneAndSpans(t *testing.T) {
 	stale := c.ok(wire.UpdateConsumerOffset, "", "consumerGroup", "g", "topic", "orders", "queueId", "0",
 		"commitOffset", "3")
 	if string(stale.Remark) != "Offset has been previously reset" {
-		t.Fatalf("a stale commit is answered with %q", stale.Remark)
+		t.Fatalf("a stale commit got the remark %q", stale.Remark)
 	}
 	if f := c.do(wire.PullMessage, "", pullFields("g", "orders", 3)...); f.Code != 21 ||
 		f.String("nextBeginOffset") != "0" {
@@ -369,8 +371,8 @@ func TestResetCloneAndSpans(t *testing.T) {
 	}
 }
 
-// A subscription with SQL92 that the group registered is used by pulls that bring none.
-func TestPullWithTheGroupsSQL(t *testing.T) {
+// Pulls without a subscription use the SQL92 subscription that the group registered.
+func TestPullWithRegisteredSQL(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	for i := range 4 {
@@ -396,27 +398,27 @@ func TestPullWithTheGroupsSQL(t *testing.T) {
 	}
 	if f := pull(wire.PullMessage, "sysFlag", "4", "subscription", "n = 0", "expressionType", "SQL92"); f.Code != 0 ||
 		len(views(t, f.Body)) != 1 {
-		t.Errorf("the pull's own: code %d", f.Code)
+		t.Errorf("the pull's own subscription: code %d", f.Code)
 	}
 	if f := pull(wire.PullMessage, "sysFlag", "4", "subscription", "n = ", "expressionType", "SQL92"); f.Code != 23 ||
 		!strings.Contains(string(f.Remark), "line 1, column 5") {
-		t.Errorf("a wrong one: code %d %s", f.Code, f.Remark)
+		t.Errorf("invalid expression: code %d %s", f.Code, f.Remark)
 	}
 	beat(3, "n >= AND")
 	if f := pull(wire.PullMessage, "subVersion", "3"); f.Code != 27 ||
 		!strings.Contains(string(f.Remark), "line 1, column 6") {
-		t.Errorf("a wrong one that is registered: code %d %s", f.Code, f.Remark)
+		t.Errorf("invalid registered expression: code %d %s", f.Code, f.Remark)
 	}
 	check := `{"clientId":"c","group":"g","subscriptionData":{"topic":"orders","subString":"n >= AND","expressionType":"SQL92"}}`
 	if f := c.do(wire.CheckClientConfig, check); f.Code != 23 ||
 		!strings.Contains(string(f.Remark), "line 1, column 6") {
-		t.Errorf("the check: code %d %s", f.Code, f.Remark)
+		t.Errorf("CHECK_CLIENT_CONFIG: code %d %s", f.Code, f.Remark)
 	}
 }
 
-// A consumer whose subscription is newer than what it registered gets all messages, and chooses by their tags itself;
-// it does not stand still until its next heartbeat.
-func TestPullBeforeTheHeartbeatThatTellsItsSubscription(t *testing.T) {
+// A consumer whose tag subscription is newer than the registered one gets all messages to filter
+// itself, instead of stalling until its next heartbeat.
+func TestPullWithNewerSubscription(t *testing.T) {
 	b := start(t)
 	c := b.client()
 	for i := range 4 {
@@ -439,15 +441,15 @@ func TestPullBeforeTheHeartbeatThatTellsItsSubscription(t *testing.T) {
 	}
 }
 
-// That a consumer was there is no reason to list its group when it is deleted.
-func TestADeletedGroupIsNotListed(t *testing.T) {
+// A deleted group is not listed, even if it had a consumer.
+func TestDeletedGroupIsNotListed(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.UpdateGroup, `{"groupName":"g"}`)
 	c.ok(wire.Heartbeat, heartbeatBody("c", "g", "orders"))
 	c.ok(wire.Unregister, "", "clientID", "c", "consumerGroup", "g")
 	for _, listed := range []bool{true, false} {
 		if f := c.ok(wire.InspectGroups, ""); strings.Contains(string(f.Body), `"name":"g"`) != listed {
-			t.Errorf("listed: %v expected; %s", listed, f.Body)
+			t.Errorf("want listed = %v, got %s", listed, f.Body)
 		}
 		c.ok(wire.DeleteGroup, "", "groupName", "g")
 	}
@@ -456,8 +458,8 @@ func TestADeletedGroupIsNotListed(t *testing.T) {
 	}
 }
 
-// A group that may not broadcast is refused when it does, by pulls that rely on what it registered.
-func TestBroadcastThatIsNotAllowed(t *testing.T) {
+// Pulls of a broadcasting consumer are rejected if its group does not allow broadcasting.
+func TestBroadcastNotAllowed(t *testing.T) {
 	c := start(t).client()
 	c.ok(wire.SendMessageV2, "x", sendFields("orders", "d", "1")...)
 	for allowed, code := range map[bool]int32{true: 0, false: 16} {
@@ -470,35 +472,35 @@ func TestBroadcastThatIsNotAllowed(t *testing.T) {
 	}
 }
 
-// Whichever member is asked, a client is reached at whichever member it is connected to.
-func TestClientsOfOtherMembersAreReached(t *testing.T) {
+// A request to any replica reaches a client that is connected to any other.
+func TestRemoteClientRequests(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	followers := g.followers()
 	l := g.leader()
-	asker := startProgram(t, followers[0].addr(), says(&answer{body: "mine"}))
+	asker := startFakeClient(t, followers[0].addr(), respondWith(&fakeResponse{body: "mine"}))
 	if f := asker.do(wire.SendMessageV2,
 		"question", sendFields("orders", "i", requestProperties("asker"))...); f.Code != 0 {
 		t.Fatalf("code %d %s", f.Code, f.Remark)
 	}
-	// the leader pushes through the member at which the client is
-	for i, m := range []*oneOfThree{l, followers[0], followers[1]} {
+	// The leader pushes through the replica that the client is connected to.
+	for i, m := range []*testReplica{l, followers[0], followers[1]} {
 		m.client().ok(wire.SendReply, fmt.Sprint("answer", i), replyFields("asker")...)
 	}
 	asker.mu.Lock()
-	for i, f := range asker.asked {
+	for i, f := range asker.requests {
 		if f.Code != wire.PushReply || string(f.Body) != fmt.Sprint("answer", i) || f.Get(toField) != nil ||
 			f.Get(relayedField) != nil {
-			t.Errorf("asked %d: code %d, %q, fields %v", i, f.Code, f.Body, f.Fields)
+			t.Errorf("request %d: code %d, %q, fields %v", i, f.Code, f.Body, f.Fields)
 		}
 	}
 	asker.mu.Unlock()
-	consumer := startProgram(t, l.addr(), says(&answer{body: "mine"}))
+	consumer := startFakeClient(t, l.addr(), respondWith(&fakeResponse{body: "mine"}))
 	consumer.do(wire.Heartbeat, heartbeatBody("consumer", "g", "orders"))
-	for _, m := range []*oneOfThree{l, followers[0]} {
+	for _, m := range []*testReplica{l, followers[0]} {
 		if f := m.client().ok(wire.ConsumerRunningInfo, "", "consumerGroup", "g", "clientId",
 			"consumer"); string(f.Body) != "mine" {
-			t.Fatalf("answer %q", f.Body)
+			t.Fatalf("response %q", f.Body)
 		}
 		if f := m.client().do(wire.ConsumerRunningInfo, "", "consumerGroup", "g", "clientId", "nobody"); f.Code != 1 ||
 			!strings.Contains(string(f.Remark), "not online") {
@@ -506,16 +508,16 @@ func TestClientsOfOtherMembersAreReached(t *testing.T) {
 		}
 	}
 	asker.c.Close()
-	g.await("end of the client's name",
-		func() bool { _, ok := followers[0].front.Clients().Called("asker"); return !ok })
+	g.await("the client ID to be released",
+		func() bool { _, ok := followers[0].server.Clients().Called("asker"); return !ok })
 	if f := l.client().do(wire.SendReply, "late", replyFields("asker")...); f.Code != 1 ||
-		!strings.Contains(string(f.Remark), "not connected") {
+		!strings.Contains(string(f.Remark), "no longer connected") {
 		t.Fatalf("code %d %s", f.Code, f.Remark)
 	}
 }
 
-// A reset is promised to the group, not to the leader: another leader keeps it, and tells it once.
-func TestResetOutlivesTheLeader(t *testing.T) {
+// An offset reset survives a leader change, and the consumer is told about it once.
+func TestResetSurvivesFailover(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	l := g.leader()
@@ -528,14 +530,14 @@ func TestResetOutlivesTheLeader(t *testing.T) {
 	c.ok(wire.UpdateConsumerOffset, "", append(place, "commitOffset", "3")...)
 	g.followers()[0].client().ok(wire.ResetOffset, "", "group", "g", "topic", "orders", "timestamp", "0")
 	g.follow()
-	l.end()
+	l.crash()
 	n := g.follow().client()
 	n.ok(wire.UpdateConsumerOffset, "", append(place, "commitOffset", "3")...)
 	if f := n.do(wire.PullMessage, "", pullFields("g", "orders", 3)...); f.Code != 21 ||
 		f.String("nextBeginOffset") != "0" {
-		t.Fatalf("the new leader answers code %d %s, next %s", f.Code, f.Remark, f.String("nextBeginOffset"))
+		t.Fatalf("the new leader responded with code %d %s, next %s", f.Code, f.Remark, f.String("nextBeginOffset"))
 	}
 	if f := n.do(wire.PullMessage, "", pullFields("g", "orders", 0)...); f.Code != 0 {
-		t.Fatalf("it is told twice: code %d", f.Code)
+		t.Fatalf("the reset was reported twice: code %d", f.Code)
 	}
 }
