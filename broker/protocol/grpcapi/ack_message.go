@@ -11,28 +11,35 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// AckMessage: group, topic, entries* (message_id, receipt_handle). Answers OK when each is recorded, MULTIPLE_RESULTS
-// when they differ, or what all failed with, and the status of each: INVALID_RECEIPT_HANDLE for one that is none, or
-// whose time is over.
+// AckMessage acknowledges messages by their receipt handles. This is the regular handler; most acks
+// take the fast path in directack.go, which has the same guarantees.
+//
+// Each ack goes to pop.Service.Ack (broker/service/pop), which batches the acks of a queue into one raft
+// proposal. If another node leads the message's broker group, the ack is forwarded there first. The
+// response is written only after the raft entry is committed and applied. With the default log.ack setting,
+// the ack is then durable: it has been fsynced on a majority of the replicas.
+//
+// Each entry has its own status, such as INVALID_RECEIPT_HANDLE for a malformed or expired handle.
+// The overall status is the entries' common code, or MULTIPLE_RESULTS if they differ.
 func (s *Server) AckMessage(ctx context.Context, r *pb.AckMessageRequest) (*pb.AckMessageResponse, error) {
-	c, topic, group, st := s.settler(ctx, r.GetTopic(), r.GetGroup())
-	if n := len(r.GetEntries()); st == nil && (n == 0 || n > acksMax) {
-		st = refuse(pb.Code_BAD_REQUEST, "%d entries: from 1 to %d are possible", n, acksMax)
+	c, topic, group, st := s.checkConsumer(ctx, r.GetTopic(), r.GetGroup())
+	if n := len(r.GetEntries()); st == nil && (n == 0 || n > maxAckEntries) {
+		st = statusf(pb.Code_BAD_REQUEST, "request has %d entries: must have 1 to %d", n, maxAckEntries)
 	}
 	if st != nil {
 		return &pb.AckMessageResponse{Status: st}, nil
 	}
 	a := &pb.AckMessageResponse{Entries: make([]*pb.AckMessageResultEntry, len(r.GetEntries()))}
-	away := s.ackHere(ctx, c, topic, group, r, a)
-	for m, entries := range away {
-		s.ackThere(ctx, c, m, r, entries, a)
+	remote := s.ackLocal(ctx, c, topic, group, r, a)
+	for m, entries := range remote {
+		s.forwardAcks(ctx, c, m, r, entries, a)
 	}
-	a.Status = summed(a.Entries)
+	a.Status = overallStatus(a.Entries)
 	return a, nil
 }
 
-// settler checks who settles a message of what.
-func (s *Server) settler(ctx context.Context, topic, group *pb.Resource) (c *client, topicName, groupName string,
+// checkConsumer authorizes a consumer's call and validates its topic and group names.
+func (s *Server) checkConsumer(ctx context.Context, topic, group *pb.Resource) (c *client, topicName, groupName string,
 	st *pb.Status) {
 	c, st = s.caller(ctx, s.ofGroup(group), s.ofTopic(topic, access.Sub))
 	if st != nil {
@@ -46,72 +53,77 @@ func (s *Server) settler(ctx context.Context, topic, group *pb.Resource) (c *cli
 	return c, topicName, groupName, st
 }
 
-// ask is one message that is settled.
-type ask struct {
+// A pendingAck is the state of one message that is being acknowledged, dead-lettered or given a new
+// invisible time.
+type pendingAck struct {
 	req     pop.AckRequest
-	h       pop.Handle // req's
+	h       pop.Handle // the handle that req.Read points to
 	release func(settled bool)
-	renewed bool // by this server: it is a push consumer's
+	renewed bool // whether this node renews the lease, as it does for push consumers
 	err     *service.Error
 	result  *pb.AckMessageResultEntry
 	m       *Member
-	i       int // in the request
+	i       int // index in the request's entries
 }
 
-// ackHere settles what is of broker groups that this node leads; the others, by member, it gives back.
-func (s *Server) ackHere(ctx context.Context, c *client, topic, group string, r *pb.AckMessageRequest,
+// ackLocal submits the acks for broker groups that this node leads, waits until they are committed,
+// and records their statuses in a. It returns the indexes of the remaining entries by broker group,
+// for forwarding.
+func (s *Server) ackLocal(ctx context.Context, c *client, topic, group string, r *pb.AckMessageRequest,
 	a *pb.AckMessageResponse) map[*Member][]int {
-	var away map[*Member][]int
+	var remote map[*Member][]int
 	n := len(r.GetEntries())
-	answers, asks, results := make(chan *ask, n), make([]ask, n), make([]pb.AckMessageResultEntry, n)
-	asked := 0
+	completed, acks, results := make(chan *pendingAck, n), make([]pendingAck, n), make([]pb.AckMessageResultEntry, n)
+	submitted := 0
 	handles := map[*Member]*service.Client{}
 	now := time.Now()
 	for i, e := range r.GetEntries() {
 		a.Entries[i] = &results[i]
 		results[i].MessageId, results[i].ReceiptHandle, results[i].Status = e.GetMessageId(), e.GetReceiptHandle(),
 			statusOK
-		k := &asks[i]
-		m, st := s.ackOf(ctx, topic, group, e.GetReceiptHandle(), now, k)
+		k := &acks[i]
+		m, st := s.resolveReceipt(ctx, topic, group, e.GetReceiptHandle(), now, k)
 		switch {
 		case st != nil:
 			results[i].Status = st
 		case !m.Service.Leads():
 			k.release(false)
-			if away == nil {
-				away = map[*Member][]int{}
+			if remote == nil {
+				remote = map[*Member][]int{}
 			}
-			away[m] = append(away[m], i)
+			remote[m] = append(remote[m], i)
 		default:
 			if handles[m] == nil {
-				handles[m] = c.take(m)
+				handles[m] = c.acquire(m)
 			}
 			k.req.Client, k.result, k.m, k.i = handles[m], &results[i], m, i
-			asked++
-			m.Service.Pop.Ack(&k.req, func(err *service.Error) { k.err = err; answers <- k })
+			submitted++
+			m.Service.Pop.Ack(&k.req, func(err *service.Error) { k.err = err; completed <- k })
 		}
 	}
-	for range asked {
-		k := <-answers
+	for range submitted {
+		k := <-completed
 		switch k.release(k.err == nil); {
-		case k.err.NotLed(): // not any more; an ack may be given twice
-			if away == nil {
-				away = map[*Member][]int{}
+		// Leadership was lost. Acks are idempotent, so forwarding this one is safe.
+		case k.err.NotLed():
+			if remote == nil {
+				remote = map[*Member][]int{}
 			}
-			away[k.m] = append(away[k.m], k.i)
+			remote[k.m] = append(remote[k.m], k.i)
 		case k.err != nil:
-			k.result.Status = settleStatus(k.err)
+			k.result.Status = ackStatus(k.err)
 		}
 	}
 	for m, h := range handles {
-		c.give(m, h)
+		c.release(m, h)
 	}
-	return away
+	return remote
 }
 
-// ackOf reads a receipt into k; what is renewed is settled by its newest handle, and is not renewed until k.release
-// says what became of that.
-func (s *Server) ackOf(ctx context.Context, topic, group, receipt string, now time.Time, k *ask) (m *Member,
+// resolveReceipt decodes a receipt into k and returns the message's broker group. If this node
+// renews the message's lease, k gets the latest handle, and renewal is paused until the caller
+// calls k.release.
+func (s *Server) resolveReceipt(ctx context.Context, topic, group, receipt string, now time.Time, k *pendingAck) (m *Member,
 	st *pb.Status) {
 	h, st := s.readReceipt(receipt)
 	if st != nil {
@@ -119,10 +131,10 @@ func (s *Server) ackOf(ctx context.Context, topic, group, receipt string, now ti
 	}
 	m = s.member(h.Broker)
 	if m == nil {
-		return nil, refuse(pb.Code_INVALID_RECEIPT_HANDLE,
-			"receipt handle is invalid: its broker group %.100s is not known", h.Broker)
+		return nil, statusf(pb.Code_INVALID_RECEIPT_HANDLE,
+			"receipt handle is invalid: unknown broker group %.100s", h.Broker)
 	}
-	stands, err := pop.RealTopic(topic, group, h.Type)
+	realTopic, err := pop.RealTopic(topic, group, h.Type)
 	if err != nil {
 		return nil, receiptInvalid
 	}
@@ -132,26 +144,29 @@ func (s *Server) ackOf(ctx context.Context, topic, group, receipt string, now ti
 	} else {
 		release = func(bool) {}
 	}
-	if m.Service.Leads() && expired(&h, now) { // where it is led it may be renewed
+	// Only the leader can tell whether the lease has expired, because it may have renewed it.
+	if m.Service.Leads() && expired(&h, now) {
 		release(false)
 		return nil, receiptExpired
 	}
 	k.h, k.release, k.renewed = h, release, renewed
-	k.req = pop.AckRequest{Group: group, Topic: stands, QueueID: h.QueueID, Offset: h.Offset, Read: &k.h}
+	k.req = pop.AckRequest{Group: group, Topic: realTopic, QueueID: h.QueueID, Offset: h.Offset, Read: &k.h}
 	return m, nil
 }
 
-// settleStatus: what is not leased by the handle any more is a wrong handle.
-func settleStatus(err *service.Error) *pb.Status {
+// ackStatus converts an error from the pop service. A message that is no longer leased under the
+// handle is reported as INVALID_RECEIPT_HANDLE.
+func ackStatus(err *service.Error) *pb.Status {
 	switch err.Code {
 	case service.CodeMessageIllegal, service.CodeNoMessage:
-		return refuse(pb.Code_INVALID_RECEIPT_HANDLE, "%s", err.Text)
+		return statusf(pb.Code_INVALID_RECEIPT_HANDLE, "%s", err.Text)
 	}
 	return statusOf(err)
 }
 
-// ackThere has the node that leads settle its part.
-func (s *Server) ackThere(ctx context.Context, c *client, m *Member, r *pb.AckMessageRequest, entries []int,
+// forwardAcks sends the given entries of r to the leader of m's broker group and records their
+// statuses in a.
+func (s *Server) forwardAcks(ctx context.Context, c *client, m *Member, r *pb.AckMessageRequest, entries []int,
 	a *pb.AckMessageResponse) {
 	part := &pb.AckMessageRequest{Group: r.GetGroup(), Topic: r.GetTopic()}
 	for _, i := range entries {
@@ -165,11 +180,11 @@ func (s *Server) ackThere(ctx context.Context, c *client, m *Member, r *pb.AckMe
 		return failed
 	}
 	got := route(ctx, s, c, m,
-		func() (*pb.AckMessageResponse, bool) { // it leads by now
-			here := &pb.AckMessageResponse{Entries: make([]*pb.AckMessageResultEntry, len(entries))}
-			away := s.ackHere(ctx, c, s.topicName(r.GetTopic()), s.groupName(r.GetGroup()), part, here)
-			here.Status = statusOK
-			return here, len(away) == 0
+		func() (*pb.AckMessageResponse, bool) { // this node has become the leader
+			local := &pb.AckMessageResponse{Entries: make([]*pb.AckMessageResultEntry, len(entries))}
+			remote := s.ackLocal(ctx, c, s.topicName(r.GetTopic()), s.groupName(r.GetGroup()), part, local)
+			local.Status = statusOK
+			return local, len(remote) == 0
 		},
 		func(ctx context.Context, p pb.MessagingServiceClient) (*pb.AckMessageResponse, error) {
 			return p.AckMessage(ctx, part)
@@ -183,8 +198,9 @@ func (s *Server) ackThere(ctx context.Context, c *client, m *Member, r *pb.AckMe
 	}
 }
 
-// summed is the status of all. It names its code, as RocketMQ's does; each entry says why.
-func summed(entries []*pb.AckMessageResultEntry) *pb.Status {
+// overallStatus returns the entries' common status code, or MULTIPLE_RESULTS if they differ. As in
+// RocketMQ, its message is only the code's name; the entries have the details.
+func overallStatus(entries []*pb.AckMessageResultEntry) *pb.Status {
 	code := entries[0].Status.GetCode()
 	for _, e := range entries[1:] {
 		if e.Status.GetCode() != code {

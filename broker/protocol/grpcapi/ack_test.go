@@ -6,8 +6,8 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 )
 
-// The status of all acknowledgements names its code, as RocketMQ's does, whatever each one's says: clients' logs are
-// searched for it.
+// As in RocketMQ, the overall status message is the name of its code, which users search for in
+// client logs.
 func TestOverallStatusOfAcknowledgements(t *testing.T) {
 	of := func(all ...*pb.Status) (entries []*pb.AckMessageResultEntry) {
 		for _, st := range all {
@@ -20,7 +20,7 @@ func TestOverallStatusOfAcknowledgements(t *testing.T) {
 		pb.Code_INVALID_RECEIPT_HANDLE: of(receiptExpired, receiptInvalid),
 		pb.Code_MULTIPLE_RESULTS:       of(statusOK, receiptExpired),
 	} {
-		if st := summed(entries); st.GetCode() != want || st.GetMessage() != want.String() {
+		if st := overallStatus(entries); st.GetCode() != want || st.GetMessage() != want.String() {
 			t.Errorf("%v, expected %s", st, want)
 		}
 	}

@@ -95,7 +95,7 @@ func TestDeclaredEncodingIsKept(t *testing.T) {
 func TestLiteSimpleConsumer(t *testing.T) {
 	b := start(t)
 	b.chats()
-	answered(t, b.tell("c", &pb.Settings{ClientType: liteSimpleConsumer.Enum(),
+	awaitSettings(t, b.sendSettings("c", &pb.Settings{ClientType: liteSimpleConsumer.Enum(),
 		PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource("agents"),
 			Subscriptions: []*pb.SubscriptionEntry{{Topic: resource("chats")}}}}}))
 	beat, err := b.Heartbeat(as("c"), &pb.HeartbeatRequest{Group: resource("agents"), ClientType: liteSimpleConsumer})
@@ -104,13 +104,13 @@ func TestLiteSimpleConsumer(t *testing.T) {
 	}
 	b.subscribes("c", "agents", "chat-1")
 	b.send(liteMessage("chat-1", "A"))
-	if got := fmt.Sprint(b.hear("c", "agents")); got != "[chat-1:A]" {
+	if got := fmt.Sprint(b.consumeLite("c", "agents")); got != "[chat-1:A]" {
 		t.Errorf("received %s", got)
 	}
 }
 
 func TestNodeClientsGetAnExponentialBackoff(t *testing.T) {
-	e := start(t).server.answerSettings(&pb.Settings{UserAgent: &pb.UA{Language: pb.Language_NODE_JS},
+	e := start(t).server.completeSettings(&pb.Settings{UserAgent: &pb.UA{Language: pb.Language_NODE_JS},
 		PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource("g")}},
 	}).GetBackoffPolicy().GetExponentialBackoff()
 	if e.GetInitial().GetSeconds() != 10 || e.GetMax().GetSeconds() != 7200 || int(e.GetMultiplier()*100) != 155 {

@@ -25,18 +25,18 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
-// serves says that the port answers a client as ever.
+// serves checks that the server still serves another client.
 func (b *broker) serves() {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(as("other"), time.Minute)
 	defer cancel()
 	if r, err := b.QueryRoute(ctx, &pb.QueryRouteRequest{Topic: resource("orders")}); err != nil ||
 		r.GetStatus().GetCode() != pb.Code_OK {
-		b.t.Fatalf("another client is answered %v %v", r, err)
+		b.t.Fatalf("another client got %v %v", r, err)
 	}
 }
 
-// TestTooLargeRequests: a message of 100 MB and headers of 1 MB are refused by the limits, which the answer names.
+// A 100 MB message and 1 MB of headers are rejected.
 func TestTooLargeRequests(t *testing.T) {
 	b := start(t)
 	m := normal("orders", "ID1", "")
@@ -49,12 +49,12 @@ func TestTooLargeRequests(t *testing.T) {
 	_, err = b.QueryRoute(metadata.AppendToOutgoingContext(as("p"), "x-large", strings.Repeat("x", 1<<20)),
 		&pb.QueryRouteRequest{Topic: resource("orders")})
 	if err == nil {
-		t.Error("headers of 1 MB are taken")
+		t.Error("1 MB of headers was accepted")
 	}
 	b.serves()
 }
 
-// raw is a connection whose frames a test makes itself.
+// raw is a connection on which the test writes HTTP/2 frames directly.
 type raw struct {
 	t      *testing.T
 	conn   net.Conn
@@ -96,7 +96,7 @@ func (r *raw) request(stream uint32) error {
 		EndHeaders: true})
 }
 
-// watch reads what the server says until it hangs up.
+// watch reads frames until the server closes the connection.
 func (r *raw) watch(settings func(streams uint32), reset func()) {
 	for {
 		f, err := r.framer.ReadFrame()
@@ -119,7 +119,7 @@ func (r *raw) watch(settings func(streams uint32), reset func()) {
 func TestRapidReset(t *testing.T) {
 	b := start(t)
 	stream := b.consumer("rapid", "billing")
-	answered(t, stream)
+	awaitSettings(t, stream)
 	ask, err := proto.Marshal(&pb.ReceiveMessageRequest{
 		Group:        resource("billing"),
 		MessageQueue: &pb.MessageQueue{Topic: resource("orders"), Broker: &pb.Broker{Name: "broker-a"}}, BatchSize: 1,
@@ -139,41 +139,41 @@ func TestRapidReset(t *testing.T) {
 		id := 2*i + 1
 		if r.request(id) != nil || r.framer.WriteData(id, true, ask) != nil ||
 			r.framer.WriteRSTStream(id, http2.ErrCodeCancel) != nil {
-			break // it hung up, or reads no more, which are answers, too
+			break // the server may close the connection or stop reading
 		}
 		if i%(resets/5) == 0 {
 			b.serves()
 		}
 	}
 	b.serves()
-	eventually(t, "no goroutine waits for what was given up",
+	eventually(t, "the goroutines of canceled calls have exited",
 		func() bool { return runtime.NumGoroutine() < goroutines+500 })
 	if after := heapBytes(); after > bytes+uint64(resets)*(64<<20)/100_000 {
-		t.Errorf("%d MiB of memory more", (after-bytes)>>20)
+		t.Errorf("memory grew by %d MiB", (after-bytes)>>20)
 	}
 }
 
-// TestStreamsAtOnce: more streams than the limit of a connection are refused, each.
-func TestStreamsAtOnce(t *testing.T) {
+// Each stream beyond the per-connection limit is refused.
+func TestConcurrentStreamLimit(t *testing.T) {
 	b := start(t)
 	r := b.raw()
-	var streams, refused atomic.Uint32
-	go r.watch(func(n uint32) { streams.Store(n) }, func() { refused.Add(1) })
+	var streams, rejection atomic.Uint32
+	go r.watch(func(n uint32) { streams.Store(n) }, func() { rejection.Add(1) })
 	for i := range uint32(h2.StreamsMax + 100) {
 		if err := r.request(2*i + 1); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.serves()
-	eventually(t, "the limit is told, and a hundred streams are refused",
-		func() bool { return streams.Load() == h2.StreamsMax && refused.Load() == 100 })
+	eventually(t, "the limit is announced and 100 streams are refused",
+		func() bool { return streams.Load() == h2.StreamsMax && rejection.Load() == 100 })
 }
 
-// TestStreamsOfOneClient: its telemetry streams are bounded, and another client's are not its business.
-func TestStreamsOfOneClient(t *testing.T) {
+// Telemetry streams are limited per client, without affecting other clients.
+func TestTelemetryStreamLimit(t *testing.T) {
 	b := start(t)
-	var refused error
-	for range streamsOf + 1 {
+	var rejection error
+	for range maxStreams + 1 {
 		stream, err := b.Telemetry(as("many"))
 		if err == nil {
 			publishes := &pb.Settings_Publishing{Publishing: &pb.Publishing{Topics: []*pb.Resource{resource("orders")}}}
@@ -184,27 +184,27 @@ func TestStreamsOfOneClient(t *testing.T) {
 			_, err = stream.Recv()
 		}
 		if err != nil {
-			refused = err
+			rejection = err
 			break
 		}
 	}
-	if status.Code(refused) != codes.ResourceExhausted || !strings.Contains(refused.Error(), "64 telemetry streams") {
-		t.Errorf("%v", refused)
+	if status.Code(rejection) != codes.ResourceExhausted || !strings.Contains(rejection.Error(), "64 telemetry streams") {
+		t.Errorf("%v", rejection)
 	}
-	answered(t, b.consumer("other", "billing"))
+	awaitSettings(t, b.consumer("other", "billing"))
 }
 
-// TestSettingsAreBounded: they are kept as long as the client is there.
+// Settings have a size limit, because they are kept for the life of the client.
 func TestSettingsAreBounded(t *testing.T) {
 	b := start(t)
-	stream := b.tell("large",
+	stream := b.sendSettings("large",
 		&pb.Settings{PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource("billing"),
 			Subscriptions: []*pb.SubscriptionEntry{
 				{Topic: resource("orders"),
-					Expression: &pb.FilterExpression{Expression: strings.Repeat("x", settingsMax)}},
+					Expression: &pb.FilterExpression{Expression: strings.Repeat("x", maxSettingsBytes)}},
 			}}}})
 	if _, err := stream.Recv(); status.Code(err) != codes.InvalidArgument ||
-		!strings.Contains(err.Error(), "the limit is 262144") {
+		!strings.Contains(err.Error(), "exceed the limit of 262144") {
 		t.Errorf("%v", err)
 	}
 }

@@ -7,26 +7,27 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// Words of a signed call (rocketmq-clients' Signature; the proxy's
-// org.apache.rocketmq.auth.authentication.builder.DefaultAuthenticationContextBuilder).
+// Parts of the authorization header (Signature in rocketmq-clients, and
+// DefaultAuthenticationContextBuilder in RocketMQ's proxy).
 const (
-	authorizationKey = "authorization"
-	authorizationMax = 1024
-	signedBy         = "MQv2-HMAC-SHA1"
-	credentialField  = "Credential"
-	signatureField   = "Signature"
+	authorizationKey      = "authorization"
+	maxAuthorizationBytes = 1024
+	signatureScheme       = "MQv2-HMAC-SHA1"
+	credentialField       = "Credential"
+	signatureField        = "Signature"
 )
 
-// authorization is what a client signed a call with: "MQv2-HMAC-SHA1 Credential=KEY/region/service,
-// SignedHeaders=x-mq-date-time, Signature=HEX".
+// authorization is a parsed authorization header, which has the form "MQv2-HMAC-SHA1
+// Credential=KEY/region/service, SignedHeaders=x-mq-date-time, Signature=HEX".
 type authorization struct {
 	accessKey, signature string
 }
 
-// parseAuthorization reads it; false: it is none, or is not whole.
+// parseAuthorization parses an authorization header. It returns false if the header is missing,
+// malformed or incomplete.
 func parseAuthorization(text string) (a authorization, ok bool) {
 	kind, rest, _ := strings.Cut(text, " ")
-	if kind != signedBy || len(text) > authorizationMax {
+	if kind != signatureScheme || len(text) > maxAuthorizationBytes {
 		return a, false
 	}
 	for field := range strings.SplitSeq(rest, ",") {
@@ -44,7 +45,7 @@ func parseAuthorization(text string) (a authorization, ok bool) {
 	return a, true
 }
 
-// accessKeyOf is the key with which a call is signed; empty: it is not.
+// accessKeyOf returns the access key that the call is signed with, or "" if it is unsigned.
 func accessKeyOf(ctx context.Context) string {
 	md, _ := metadata.FromIncomingContext(ctx)
 	a, _ := parseAuthorization(first(md, authorizationKey))

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// TestSignedCalls: what SDKs write into authorization, and what is no signature.
-func TestSignedCalls(t *testing.T) {
+// The authorization headers that SDKs send are parsed, and malformed ones are rejected.
+func TestParseAuthorization(t *testing.T) {
 	const whole = "MQv2-HMAC-SHA1 Credential=key-7/cn/Rocketmq, SignedHeaders=x-mq-date-time, Signature=0A1B"
 	for text, want := range map[string]authorization{
 		whole: {"key-7", "0A1B"},
@@ -30,8 +30,8 @@ func TestSignedCalls(t *testing.T) {
 	}
 }
 
-// TestSignersAreShown: the console tells which key a client signs with.
-func TestSignersAreShown(t *testing.T) {
+// The client's settings summary includes its access key.
+func TestSummaryHasAccessKey(t *testing.T) {
 	b := start(t)
 	ctx := metadata.AppendToOutgoingContext(as("signer"), authorizationKey,
 		"MQv2-HMAC-SHA1 Credential=key-7/cn/Rocketmq, SignedHeaders=x-mq-date-time, Signature=0A1B")
@@ -46,7 +46,7 @@ func TestSignersAreShown(t *testing.T) {
 	}}}); err != nil {
 		t.Fatal(err)
 	}
-	answered(t, stream)
+	awaitSettings(t, stream)
 	d, ok := b.member.Service.Inspect.Client("signer", "")
 	if !ok || d.Settings == nil || d.Settings.AccessKey != "key-7" {
 		t.Errorf("%+v %v", d, ok)

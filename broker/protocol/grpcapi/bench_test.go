@@ -9,7 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// BenchmarkReceived is what each received message takes: its receipt, its encoding, and reading the receipt again.
+// BenchmarkReceived measures the per-message costs of a receive: creating the receipt, encoding the
+// message, and verifying the receipt.
 func BenchmarkReceived(b *testing.B) {
 	s := &Server{o: Options{Key: make([]byte, keyBytes)}}
 	var all []message.View

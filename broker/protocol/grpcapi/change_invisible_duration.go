@@ -11,31 +11,33 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// ChangeInvisibleDuration: group, topic, receipt_handle, invisible_duration, message_id. The message comes again after
-// that time from now, unless it is acknowledged by the new handle that is answered. INVALID_RECEIPT_HANDLE,
+// ChangeInvisibleDuration sets a message's lease to expire after the given duration from now. The
+// response has a new receipt handle; unless the message is acknowledged with it, the message is
+// redelivered when the lease expires. Errors include INVALID_RECEIPT_HANDLE and
 // ILLEGAL_INVISIBLE_TIME.
 func (s *Server) ChangeInvisibleDuration(ctx context.Context,
 	r *pb.ChangeInvisibleDurationRequest) (*pb.ChangeInvisibleDurationResponse, error) {
 	fail := func(st *pb.Status) *pb.ChangeInvisibleDurationResponse {
 		return &pb.ChangeInvisibleDurationResponse{Status: st}
 	}
-	c, topic, group, st := s.settler(ctx, r.GetTopic(), r.GetGroup())
+	c, topic, group, st := s.checkConsumer(ctx, r.GetTopic(), r.GetGroup())
 	if st != nil {
 		return fail(st), nil
 	}
-	d := r.GetInvisibleDuration().AsDuration() // 0: a push consumer's next attempt comes at once
+	// A duration of 0 is valid: push consumers use it to retry immediately.
+	d := r.GetInvisibleDuration().AsDuration()
 	if st := s.o.Consuming.checkInvisible(d, 0); st != nil {
 		return fail(st), nil
 	}
-	var k ask
-	m, st := s.ackOf(ctx, topic, group, r.GetReceiptHandle(), time.Now(), &k)
+	var k pendingAck
+	m, st := s.resolveReceipt(ctx, topic, group, r.GetReceiptHandle(), time.Now(), &k)
 	if st != nil {
-		s.refused(c, nil, asked("ChangeInvisibleDuration", topic, group), st)
+		s.recordStatus(c, nil, callInfo("ChangeInvisibleDuration", topic, group), st)
 		return fail(st), nil
 	}
 	a := route(ctx, s, c, m,
 		func() (*pb.ChangeInvisibleDurationResponse, bool) {
-			return s.change(c, m, &k.req, d, r.GetSuspend(), c.ending(k.renewed))
+			return s.changeLocal(c, m, &k.req, d, r.GetSuspend(), c.expiryReason(k.renewed))
 		},
 		func(ctx context.Context, p pb.MessagingServiceClient) (*pb.ChangeInvisibleDurationResponse, error) {
 			return p.ChangeInvisibleDuration(ctx, r)
@@ -44,35 +46,36 @@ func (s *Server) ChangeInvisibleDuration(ctx context.Context,
 	return a, nil
 }
 
-func (s *Server) change(c *client, m *Member, req *pop.AckRequest,
+func (s *Server) changeLocal(c *client, m *Member, req *pop.AckRequest,
 	d time.Duration, suspend bool, ending string) (*pb.ChangeInvisibleDurationResponse, bool) {
-	h := c.take(m)
-	defer c.give(m, h)
+	h := c.acquire(m)
+	defer c.release(m, h)
 	req.Client = h
-	type answer struct {
+	type resp struct {
 		to  pop.Changed
 		err *service.Error
 	}
-	got := make(chan answer, 1)
+	got := make(chan resp, 1)
 	m.Service.Pop.ChangeInvisible(&pop.ChangeRequest{AckRequest: *req, InvisibleMillis: max(1, d.Milliseconds()),
 		Suspend: suspend,
 		Ending:  ending},
-		func(to pop.Changed, err *service.Error) { got <- answer{to, err} })
+		func(to pop.Changed, err *service.Error) { got <- resp{to, err} })
 	a := <-got
 	switch {
 	case a.err.NotLed():
 		return nil, false
 	case a.err != nil:
-		s.told(c, m, asked("ChangeInvisibleDuration", req.Topic, req.Group), a.err)
-		return &pb.ChangeInvisibleDurationResponse{Status: settleStatus(a.err)}, true
+		s.recordRejection(c, m, callInfo("ChangeInvisibleDuration", req.Topic, req.Group), a.err)
+		return &pb.ChangeInvisibleDurationResponse{Status: ackStatus(a.err)}, true
 	}
 	return &pb.ChangeInvisibleDurationResponse{Status: statusOK,
 		ReceiptHandle: s.receiptOf(changedHandle(*req.Read, a.to))}, true
 }
 
-// ending says what the consumer means by giving a message another time. A push consumer, whose messages are renewed
-// here, does it only with what failed.
-func (c *client) ending(renewed bool) string {
+// expiryReason returns the reason to record if a message's changed lease expires, or "" if it is
+// unknown. A push consumer, whose leases this node renews, only changes the invisible duration of a
+// message that it failed to process.
+func (c *client) expiryReason(renewed bool) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch kind := c.settings.GetClientType(); {
@@ -84,7 +87,8 @@ func (c *client) ending(renewed bool) string {
 	return ""
 }
 
-// changedHandle is the handle of a message that got another time. An ordered one keeps its begin.
+// changedHandle returns h updated with the new lease. For an ordered message, to.PopMillis is still
+// the original pop time.
 func changedHandle(h pop.Handle, to pop.Changed) pop.Handle {
 	h.PopMillis, h.InvisibleMillis, h.Revive = to.PopMillis, to.InvisibleMillis, to.Revive
 	return h

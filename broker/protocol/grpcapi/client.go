@@ -20,46 +20,48 @@ import (
 	"github.com/contrailmq/contrail/broker/service/group"
 )
 
-// Names of what a client says of itself with each call.
+// Metadata keys. Clients send the x-mq keys with every call, and a node adds the x-contrail keys
+// when it forwards one.
 const (
 	clientIDKey = "x-mq-client-id"
 	languageKey = "x-mq-language"
 	versionKey  = "x-mq-client-version"
-	relayedKey  = "x-contrail-relayed" // the broker group for which another node hands the call on
-	fromKey     = "x-contrail-from"    // likewise: the client's address
-	userKey     = "x-contrail-user"    // likewise: the client's user
-	atKey       = "x-contrail-at"      // likewise: when it was handed on, ms
-	markKey     = "x-contrail-mark"    // proves all of them
+	relayedKey  = "x-contrail-relayed" // broker group that the call is forwarded for
+	fromKey     = "x-contrail-from"    // the client's address
+	userKey     = "x-contrail-user"    // the client's authenticated user
+	atKey       = "x-contrail-at"      // time of forwarding, in Unix milliseconds
+	markKey     = "x-contrail-mark"    // signature over the client ID and the four keys above
 )
 
-// client is one SDK object. It is known to the registries of all members under its pointer.
+// A client is one SDK instance. Its pointer identifies it as a group.Conn in the registries of all
+// broker groups.
 type client struct {
 	s    *Server
 	id   string
-	user string         // whose; "": nobody looks
-	addr netip.AddrPort // of its first connection
-	seen atomic.Int64   // ms
+	user string         // authenticated user; "" if access control is off
+	addr netip.AddrPort // address of its first connection
+	seen atomic.Int64   // time of its last call, in Unix milliseconds
 
-	telemetry atomic.Int32 // streams
-	gone      atomic.Bool  // it left: whoever has it at hand does not bring it back
-	beating   atomic.Bool  // its heartbeat is on the way to the other nodes
-	liteAsked atomic.Bool  // the other nodes were asked for its lite topics
+	telemetry    atomic.Int32 // number of open telemetry streams
+	gone         atomic.Bool  // it has been removed and must not be registered again
+	beating      atomic.Bool  // a heartbeat is being forwarded to the other nodes
+	liteRestored atomic.Bool  // its lite subscriptions have been requested from the other nodes
 
-	mirrorEnded atomic.Int64 // µs, when another node's mirror of its stream ended last
+	mirrorEnded atomic.Int64 // when a mirrored stream last ended, in Unix microseconds
 
 	mu       sync.Mutex
 	language string
 	version  string
-	settings *pb.Settings            // as it was answered; nil: it told none yet
-	shown    *inspect.ClientSettings // settings as the registries have them
-	streams  []*stream               // that are there, the newest last; none: it cannot be asked
+	settings *pb.Settings            // as returned to the client; nil until it sends its settings
+	summary  *inspect.ClientSettings // summary of settings for the registries
+	streams  []*stream               // open telemetry streams, newest last
 	free     map[*Member][]*service.Client
-	inferred group.ConsumerData // of a consumer that told none: what it asked for
-	told     int64              // ms, when the registries heard of it last
-	joined   map[string]bool    // broker groups whose registries know it
+	inferred group.ConsumerData // derived from its receives while settings is nil
+	lastBeat int64              // last heartbeat to the registries, in Unix milliseconds
+	joined   map[string]bool    // broker groups in whose registries it is connected
 }
 
-// clients are all that were seen lately.
+// clients holds all recently active clients.
 type clients struct {
 	mu sync.Mutex
 	by map[clientKey]*client
@@ -68,42 +70,43 @@ type clients struct {
 type clientKey struct{ user, id string }
 
 const (
-	wordMax        = 64
-	freeMax        = 64 // handles of a client that are kept for its next calls
-	silentMillis   = 120_000
-	expireEvery    = 10 * time.Second
+	maxLabelBytes  = 64
+	maxIdleHandles = 64 // idle service handles cached per client and broker group
+	idleMillis     = 120_000
+	expireInterval = 10 * time.Second
 	requestTimeout = 3 * time.Second
 	beatMillis     = 10_000
 )
 
-// caller finds who calls; a refusal: it does not say who it is, or may not do what the call needs.
+// caller identifies the client of a call and checks that it has the given permissions. It returns a
+// non-nil status if the client ID is invalid or access is denied.
 func (s *Server) caller(ctx context.Context, needs ...access.Need) (*client, *pb.Status) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	id := first(md, clientIDKey)
 	switch {
 	case id == "":
-		return nil, refuse(pb.Code_CLIENT_ID_REQUIRED, "client id cannot be empty")
-	// others could not be handed on
-	case len(id) > clientIDMax || strings.ContainsFunc(id, func(r rune) bool { return r < ' ' || r > '~' }):
-		return nil, refuse(pb.Code_CLIENT_ID_REQUIRED,
-			"client id of %d bytes: up to %d of printable ASCII are possible", len(id), clientIDMax)
+		return nil, statusf(pb.Code_CLIENT_ID_REQUIRED, "client id cannot be empty")
+	// Other characters are not valid in the metadata of a forwarded call.
+	case len(id) > maxIDBytes || strings.ContainsFunc(id, func(r rune) bool { return r < ' ' || r > '~' }):
+		return nil, statusf(pb.Code_CLIENT_ID_REQUIRED,
+			"invalid client id of %d bytes: must have at most %d bytes of printable ASCII", len(id), maxIDBytes)
 	}
 	user, st := s.authorize(ctx, md, id, needs)
 	if st != nil {
 		return nil, st
 	}
-	return s.known(ctx, md, clientKey{user, id})
+	return s.getClient(ctx, md, clientKey{user, id})
 }
 
-// known gives a client, also one that calls for the first time. Those of different users are different, whatever they
-// call themselves.
-func (s *Server) known(ctx context.Context, md metadata.MD, key clientKey) (*client, *pb.Status) {
+// getClient returns the client with the given key, and creates it on its first call. The key
+// includes the user, so that one user cannot impersonate another's client by using its ID.
+func (s *Server) getClient(ctx context.Context, md metadata.MD, key clientKey) (*client, *pb.Status) {
 	s.clients.mu.Lock()
 	defer s.clients.mu.Unlock()
 	c := s.clients.by[key]
 	if c == nil {
-		if len(s.clients.by) >= clientsMax {
-			return nil, refuse(pb.Code_TOO_MANY_REQUESTS, "%d clients are known, which is the limit", clientsMax)
+		if len(s.clients.by) >= maxClients {
+			return nil, statusf(pb.Code_TOO_MANY_REQUESTS, "too many clients (the limit is %d)", maxClients)
 		}
 		c = s.newClient(ctx, md, key)
 		s.clients.by[key] = c
@@ -113,11 +116,11 @@ func (s *Server) known(ctx context.Context, md metadata.MD, key clientKey) (*cli
 }
 
 func (s *Server) newClient(ctx context.Context, md metadata.MD, key clientKey) *client {
-	return &client{s: s, id: key.id, user: key.user, addr: s.addrOf(ctx, md), language: word(md, languageKey),
-		version: word(md, versionKey)}
+	return &client{s: s, id: key.id, user: key.user, addr: s.addrOf(ctx, md), language: label(md, languageKey),
+		version: label(md, versionKey)}
 }
 
-// join has a member's registry know the connection.
+// join registers the client as connected in m's registry, unless it already is.
 func (c *client) join(now int64, m *Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -132,7 +135,7 @@ func (c *client) join(now int64, m *Member) {
 		group.Identity{Addr: c.addr.String(), Protocol: "grpc", Language: c.language, Version: c.version})
 }
 
-// leaveLocked takes it out of its groups; a later heartbeat brings it back.
+// leaveLocked removes the client from all registries. A later heartbeat registers it again.
 func (c *client) leaveLocked(now int64) {
 	for _, m := range c.s.o.Members() {
 		if c.joined[m.Name] {
@@ -142,16 +145,18 @@ func (c *client) leaveLocked(now int64) {
 	c.joined = nil
 }
 
-// readsCRC32 says that the SDK reads a CRC32 as protocol/v2 is meant: upper-case hexadecimal digits. Java's did always,
-// Go's since it says a version behind 5.0; Node's reads decimals, Python's wants leading zeros.
+// readsCRC32 reports whether the SDK accepts a CRC32 digest in the protocol's format, upper-case
+// hexadecimal. The Java SDK always has, and the Go SDK has since it reports a version after 5.0.
+// The Node.js SDK expects decimal, and the Python SDK expects leading zeros.
 func readsCRC32(language, version string) bool {
 	return language == "JAVA" || language == "GO" && version != "" && !strings.HasPrefix(version, "5.0.")
 }
 
-// word is what a client calls its language and version, as far as a list of clients should show it.
-func word(md metadata.MD, name string) string {
+// label returns a metadata value for display, such as the client's language or version. It
+// truncates long values and returns "" for unprintable ones.
+func label(md metadata.MD, name string) string {
 	w := first(md, name)
-	w = w[:min(len(w), wordMax)]
+	w = w[:min(len(w), maxLabelBytes)]
 	if hasControl(w) || !utf8.ValidString(w) {
 		return ""
 	}
@@ -165,7 +170,8 @@ func first(md metadata.MD, name string) string {
 	return ""
 }
 
-// addrOf is the client's address, also when another node hands its call on.
+// addrOf returns the client's address. For a forwarded call, that is the original client's address
+// rather than the peer's.
 func (s *Server) addrOf(ctx context.Context, md metadata.MD) netip.AddrPort {
 	text := ""
 	if s.relayed(ctx) {
@@ -177,9 +183,10 @@ func (s *Server) addrOf(ctx context.Context, md metadata.MD) netip.AddrPort {
 	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 }
 
-// take gives a handle for a member's service that belongs to the caller alone until it gives it back: the service wants
-// one for each that sends at a time, and keeps in it what is of its own log.
-func (c *client) take(m *Member) *service.Client {
+// acquire returns a service handle for m, which the caller has exclusive use of until it calls
+// release. The service needs a separate handle for each concurrent sender, and handles cannot be
+// shared between broker groups because they cache state that is specific to one log.
+func (c *client) acquire(m *Member) *service.Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	free := c.free[m]
@@ -192,10 +199,10 @@ func (c *client) take(m *Member) *service.Client {
 	return h
 }
 
-func (c *client) give(m *Member, h *service.Client) {
+func (c *client) release(m *Member, h *service.Client) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.free[m]) >= freeMax {
+	if len(c.free[m]) >= maxIdleHandles {
 		return
 	}
 	if c.free == nil {
@@ -206,13 +213,14 @@ func (c *client) give(m *Member, h *service.Client) {
 
 func (c *client) identityLocked() group.Identity {
 	return group.Identity{ClientID: c.id, Addr: c.addr.String(), Protocol: "grpc", Language: c.language,
-		Version: c.version, Settings: c.shown}
+		Version: c.version, Settings: c.summary}
 }
 
-// Notify implements group.Conn: gRPC clients ask for their assignments every few seconds.
+// Notify implements group.Conn. It does nothing, because gRPC clients poll for their assignments
+// every few seconds.
 func (c *client) Notify(string) {}
 
-// requestTimeout is what the client's settings say, or SDKs' default.
+// requestTimeout returns the request timeout from the client's settings, or the SDKs' default.
 func (c *client) requestTimeout() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -222,8 +230,8 @@ func (c *client) requestTimeout() time.Duration {
 	return requestTimeout
 }
 
-// infer keeps a consumer that told no settings to this broker, which was restarted say, in its group by what it asks
-// for.
+// infer registers a consumer in its group based on a receive request, if it has not sent its
+// settings to this node. That happens after a broker restart, for example.
 func (c *client) infer(name, topic, kind, expression string, push bool) {
 	c.mu.Lock()
 	if c.settings != nil {
@@ -240,50 +248,51 @@ func (c *client) infer(name, topic, kind, expression string, push bool) {
 	}
 	i := slices.IndexFunc(d.Subscriptions, func(k group.Subscription) bool { return k.Topic == topic })
 	isNew := i < 0 || d.Subscriptions[i].Expression != expression
-	if i < 0 && len(d.Subscriptions) < topicsMax {
+	if i < 0 && len(d.Subscriptions) < maxClientTopics {
 		d.Subscriptions = append(d.Subscriptions, group.Subscription{Topic: topic, Expression: expression, Type: kind})
 	} else if isNew && i >= 0 {
 		d.Subscriptions[i].Expression, d.Subscriptions[i].Type = expression, kind
 	}
-	due := isNew || now-c.told > beatMillis
+	due := isNew || now-c.lastBeat > beatMillis
 	c.mu.Unlock()
 	if due {
 		c.beat()
 	}
 }
 
-// expire forgets clients that were silent for too long.
+// expire periodically removes idle clients until the server stops.
 func (s *Server) expire() {
-	t := time.NewTicker(expireEvery)
+	t := time.NewTicker(expireInterval)
 	defer t.Stop()
 	for {
 		select {
 		case <-s.stop:
 			return
 		case <-t.C:
-			s.forgetSilent(time.Now().UnixMilli())
+			s.expireIdle(time.Now().UnixMilli())
 		}
 	}
 }
 
-func (s *Server) forgetSilent(now int64) {
+func (s *Server) expireIdle(now int64) {
 	var gone []*client
 	s.clients.mu.Lock()
 	for id, c := range s.clients.by {
-		if c.seen.Load() < now-silentMillis && !c.hasStream() {
+		if c.seen.Load() < now-idleMillis && !c.hasStream() {
 			delete(s.clients.by, id)
 			gone = append(gone, c)
 		}
 	}
 	s.clients.mu.Unlock()
 	for _, c := range gone {
-		c.left(now)
+		c.close(now)
 	}
 }
 
 func (c *client) hasStream() bool { return c.stream() != nil }
 
-// stream is the newest one, of its own rather than another node's mirror; nil: there is none.
+// stream returns the client's newest telemetry stream, or nil if it has none. It prefers the
+// client's own streams to mirrored ones.
 func (c *client) stream() (found *stream) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -295,13 +304,14 @@ func (c *client) stream() (found *stream) {
 	return found
 }
 
-// hasDirectLocked says that it has a stream of its own to this node.
+// hasDirectLocked reports whether the client itself, rather than a mirroring node, has a telemetry
+// stream to this node.
 func (c *client) hasDirectLocked() bool {
 	return slices.ContainsFunc(c.streams, func(t *stream) bool { return t.direct })
 }
 
-// left takes a client out of its groups.
-func (c *client) left(now int64) {
+// close marks the client as gone, removes it from its groups, and stops renewing its leases.
+func (c *client) close(now int64) {
 	c.mu.Lock()
 	c.gone.Store(true)
 	c.leaveLocked(now)
@@ -309,12 +319,12 @@ func (c *client) left(now int64) {
 	c.s.renewals.drop(c)
 }
 
-// forget is left for a client that says that it goes.
+// forget removes a client that has announced its termination.
 func (s *Server) forget(c *client) {
 	s.clients.mu.Lock()
 	if key := (clientKey{c.user, c.id}); s.clients.by[key] == c {
 		delete(s.clients.by, key)
 	}
 	s.clients.mu.Unlock()
-	c.left(time.Now().UnixMilli())
+	c.close(time.Now().UnixMilli())
 }

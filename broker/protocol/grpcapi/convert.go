@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Names of properties that gRPC messages have.
+// Message properties that carry gRPC system properties.
 const (
 	propBornHost      = "__BORNHOST"
 	propBornTime      = "BORN_TIMESTAMP"
@@ -20,14 +20,14 @@ const (
 	propDeadMessageID = "DLQ_ORIGIN_MESSAGE_ID"
 )
 
-// header fills what the service is to store of a message, but for its topic and queue
-// (org.apache.rocketmq.proxy.grpc.v2.producer.SendMessageActivity.buildMessageProperty).
+// header fills h from a gRPC message, as RocketMQ's SendMessageActivity.buildMessageProperty does.
+// The caller sets the topic and the queue.
 func header(h *service.SendHeader, m *pb.Message) {
 	sp := m.GetSystemProperties()
-	run := h.Properties[:0]
+	props := h.Properties[:0]
 	put := func(name, value string) {
 		if value != "" {
-			run = message.AppendProperty(run, name, value)
+			props = message.AppendProperty(props, name, value)
 		}
 	}
 	put(message.PropUniqKey, sp.GetMessageId())
@@ -59,13 +59,13 @@ func header(h *service.SendHeader, m *pb.Message) {
 		}
 	}
 	for name, value := range m.GetUserProperties() {
-		run = message.AppendProperty(run, name, value)
+		props = message.AppendProperty(props, name, value)
 	}
-	h.Properties, h.BornTime = run, sp.GetBornTimestamp().AsTime().UnixMilli()
+	h.Properties, h.BornTime = props, sp.GetBornTimestamp().AsTime().UnixMilli()
 	h.QueueID, h.MaxReconsumeTimes = -1, -1
 }
 
-// messageOf is a stored message as gRPC clients know it.
+// messageOf converts a stored message to its gRPC form.
 func messageOf(b []byte) (*pb.Message, error) {
 	v, err := message.Parse(b)
 	if err != nil {

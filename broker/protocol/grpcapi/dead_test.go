@@ -13,9 +13,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// TestResentLettersComeAgain: a consumer of gRPC gets a dead letter that is given to its group again, whether it
-// consumes in order or not; and the letter tells how often it was tried.
-func TestResentLettersComeAgain(t *testing.T) {
+// A resent dead letter is redelivered to both ordered and unordered consumers, and records its
+// number of attempts.
+func TestResendDeadLetter(t *testing.T) {
 	for group, topic := range map[string]string{"billing": "orders", "fitting": "steps"} {
 		t.Run(topic, func(t *testing.T) {
 			b := start(t)
@@ -29,7 +29,7 @@ func TestResentLettersComeAgain(t *testing.T) {
 				m.SystemProperties.MessageType, m.SystemProperties.MessageGroup = pb.MessageType_FIFO, &group
 			}
 			b.send(m)
-			answered(t, b.consumer("c", group))
+			awaitSettings(t, b.consumer("c", group))
 			got, st := b.receive("c", group, topic, nil)
 			if len(got) != 1 {
 				t.Fatal(st)
@@ -42,9 +42,9 @@ func TestResentLettersComeAgain(t *testing.T) {
 			if err != nil || dead.GetStatus().GetCode() != pb.Code_OK {
 				t.Fatal(dead, err)
 			}
-			if l, refused := b.svc.DeadLetters.List(group, 0, 10); refused != nil || len(l.Letters) != 1 ||
+			if l, rejection := b.svc.DeadLetters.List(group, 0, 10); rejection != nil || len(l.Letters) != 1 ||
 				l.Letters[0].Attempts != 3 {
-				t.Errorf("letters %+v %v", l, refused)
+				t.Errorf("letters %+v %v", l, rejection)
 			}
 			done := make(chan inspect.Resent, 2)
 			b.svc.DeadLetters.Resend(group, 0, false, "an operator",
@@ -72,11 +72,11 @@ func TestResentLettersComeAgain(t *testing.T) {
 	}
 }
 
-// TestBacklogOfAGroupThatFoundNothing: it asked once, and is behind by what came after that.
-func TestBacklogOfAGroupThatFoundNothing(t *testing.T) {
+// A group whose only receive found nothing has a lag of all messages sent since.
+func TestLagAfterEmptyReceive(t *testing.T) {
 	t.Parallel()
 	b := start(t, shortPolls)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	soon := func(r *pb.ReceiveMessageRequest) { r.LongPollingTimeout = durationpb.New(100 * time.Millisecond) }
 	if got, _ := b.receive("c", "billing", "orders", soon); len(got) != 0 {
 		t.Fatal(got)

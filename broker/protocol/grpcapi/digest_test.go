@@ -15,13 +15,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// The top bit of a body's CRC is kept from the check of its read. Each message gets its own: across queues, behind
-// messages that a filter took out, and when it comes again.
-func TestEachBodyComesWithItsOwnCRC(t *testing.T) {
+// The CRC that is computed while reading a body is reused for its digest. Each message must get its
+// own: across queues, after filtered messages, and on redelivery.
+func TestBodyDigests(t *testing.T) {
 	const messages = 90
 	b := start(t, func(o *Options) { o.Consuming = Consuming{time.Millisecond, time.Hour, 20 * time.Second, 32} })
 	rng := rand.New(rand.NewPCG(1, 2))
-	tags, want := []string{"Aa", "BB", "c"}, map[string]int{} // the first two have one hash
+	tags, want := []string{"Aa", "BB", "c"}, map[string]int{} // the first two have the same hash
 	for i := range messages {
 		m := normal("orders", fmt.Sprint("ID", i), strings.Repeat("x", rng.IntN(200))+fmt.Sprint(i))
 		tag := tags[rng.IntN(len(tags))]
@@ -59,8 +59,8 @@ func TestEachBodyComesWithItsOwnCRC(t *testing.T) {
 	}
 }
 
-// The sum that was checked is of the packed body, and clients get the plain one.
-func TestAnUnpackedBodyHasItsOwnCRC(t *testing.T) {
+// The stored CRC covers the compressed body, so a decompressed body needs a new one.
+func TestDecompressedBodyDigest(t *testing.T) {
 	v := stored("orders", zipped(t, "foobar"), message.FlagCompressed)
 	sum, _ := v.CheckBody()
 	var e encoder

@@ -13,39 +13,43 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// direct answers most sends, receives and acknowledgements of a connection without a goroutine for each. The calls of
-// one read are one batch for the service, and one write answers them. The Server's regular handlers answer the rest:
-// other types of messages, mistakes, a client that calls for the first time or lacks a permission, a broker group that
-// this node does not lead. The fields above mu belong to the connection's reader.
+// direct is the fast path of one connection. It serves most sends, receives and acks without a
+// goroutine per call. The sends from one socket read become one batch per broker group, whose
+// responses are written together.
+//
+// Everything unusual falls back to the Server's regular handlers: other message types, invalid requests, a
+// client's first call, missing permissions, and broker groups that this node does not lead.
+//
+// The fields above mu belong to the connection's read goroutine.
 type direct struct {
-	s           *Server
-	conn        *h2.Conn
-	addr        netip.Addr // the peer's
-	sendRequest sendRequest
-	header      service.SendHeader
-	members     []*Member // as of this read; nil: not asked for yet
-	began       time.Time // likewise
-	routes      map[string]*topicRoute
-	callers     map[callerKey]*caller
-	last        *caller
-	sendBatches []*sendBatch  // of this read
-	pairs       map[pair]bool // names of topics and groups that were looked at
-	grouped     bool          // another node may have to answer
-	receipts    receipts
-	asked       map[string]*pb.ReceiveMessageRequest // by their bytes without the attempt's id
-	flushAcks   func()                               // answerAcks, bound once
+	s            *Server
+	conn         *h2.Conn
+	addr         netip.Addr // remote address
+	sendRequest  sendRequest
+	header       service.SendHeader
+	members      []*Member // cached for the current read; nil until first used
+	readAt       time.Time // time of the current read, set together with members
+	routes       map[string]*topicRoute
+	callers      map[callerKey]*caller
+	last         *caller
+	sendBatches  []*sendBatch        // batches of the current read
+	validNames   map[topicGroup]bool // topic and group names that have been validated
+	clustered    bool                // whether there are other nodes to forward to
+	receipts     receipts
+	receiveCache map[string]*pb.ReceiveMessageRequest // decoded receives, by their encoding without attempt_id
+	flushAcks    func()                               // respondAcks, bound once to avoid allocations
 
 	mu    sync.Mutex
-	acked []*ackCall // recorded, and not answered yet
+	acked []*ackCall // committed acks whose responses have not been written
 }
 
-// pair is the topic and the consumer group of an acknowledgement.
-type pair struct{ topic, group string }
+// topicGroup is a topic name and a consumer group name.
+type topicGroup struct{ topic, group string }
 
-// callerKey is what a client says of itself, and its user.
+// callerKey identifies a client by its metadata and its authenticated user.
 type callerKey struct{ user, id, language, version string }
 
-// caller is a client on this connection.
+// A caller is a client as cached by one connection, with its service handles.
 type caller struct {
 	callerKey
 	*client
@@ -53,9 +57,9 @@ type caller struct {
 }
 
 const (
-	callersMax = 64 // of a connection that are cached
-	sendPath   = "/apache.rocketmq.v2.MessagingService/SendMessage"
-	ackPath    = "/apache.rocketmq.v2.MessagingService/AckMessage"
+	maxCachedCallers = 64 // cached clients per connection
+	sendPath         = "/apache.rocketmq.v2.MessagingService/SendMessage"
+	ackPath          = "/apache.rocketmq.v2.MessagingService/AckMessage"
 
 	receivePath = "/apache.rocketmq.v2.MessagingService/ReceiveMessage"
 )
@@ -63,17 +67,17 @@ const (
 func (s *Server) direct(c *h2.Conn) h2.Direct {
 	at, _ := netip.ParseAddrPort(c.RemoteAddr().String())
 	d := &direct{s: s, conn: c, addr: at.Addr().Unmap(), routes: map[string]*topicRoute{},
-		callers: map[callerKey]*caller{},
-		pairs:   map[pair]bool{}, grouped: len(s.others()) > 0,
-		asked: map[string]*pb.ReceiveMessageRequest{}}
-	d.flushAcks = d.answerAcks
+		callers:    map[callerKey]*caller{},
+		validNames: map[topicGroup]bool{}, clustered: len(s.others()) > 0,
+		receiveCache: map[string]*pb.ReceiveMessageRequest{}}
+	d.flushAcks = d.respondAcks
 	return d
 }
 
-// Call implements h2.Direct.
+// Call implements h2.Direct. It returns false if the call needs the regular handler.
 func (d *direct) Call(r *h2.Request) bool {
 	if d.members == nil {
-		d.members, d.began = d.s.o.Members(), time.Now()
+		d.members, d.readAt = d.s.o.Members(), time.Now()
 	}
 	switch r.Path {
 	case sendPath:
@@ -86,11 +90,13 @@ func (d *direct) Call(r *h2.Request) bool {
 	return false
 }
 
-// caller finds the client of a call, and checks its permissions; nil: the regular handler is to look at it.
+// caller identifies the client of a call and checks its permissions. It returns nil if the call
+// needs the regular handler.
 func (d *direct) caller(fields []hpack.HeaderField, needs []access.Need) *caller {
 	var k callerKey
 	var signed, dateTime string
-	for i := len(fields) - 1; i >= 0; i-- { // the first of several counts
+	// Iterate backward, so that the first of duplicate headers wins.
+	for i := len(fields) - 1; i >= 0; i-- {
 		switch f := &fields[i]; f.Name {
 		case clientIDKey:
 			k.id = f.Value
@@ -119,13 +125,13 @@ func (d *direct) caller(fields []hpack.HeaderField, needs []access.Need) *caller
 	}
 	if c != nil {
 		d.last = c
-		c.seen.Store(d.began.UnixMilli())
+		c.seen.Store(d.readAt.UnixMilli())
 	}
 	return c
 }
 
-// consumer finds who calls for a consumer group; nil: as caller.
-func (d *direct) consumer(r *h2.Request, p pair) *caller {
+// consumer is like caller, and requires permission to consume the topic as the group.
+func (d *direct) consumer(r *h2.Request, p topicGroup) *caller {
 	var needs []access.Need
 	if d.s.o.Guard.On() {
 		needs = []access.Need{access.OfGroup([]byte(p.group), access.Sub), access.OfTopic([]byte(p.topic), access.Sub)}
@@ -133,11 +139,12 @@ func (d *direct) consumer(r *h2.Request, p pair) *caller {
 	return d.caller(r.Fields(), needs)
 }
 
-// account is the user that signed a call; nil: nobody did, or a permission is missing.
+// account returns the user that signed a call, or nil if the signature is invalid or a permission
+// is missing.
 func (d *direct) account(signed, dateTime string, needs []access.Need) *access.Account {
 	a, _ := parseAuthorization(signed)
-	as, refusal := d.s.o.Guard.WhoCalls(d.began, a.accessKey, a.signature, dateTime)
-	if refusal != nil {
+	as, denial := d.s.o.Guard.WhoCalls(d.readAt, a.accessKey, a.signature, dateTime)
+	if denial != nil {
 		return nil
 	}
 	for i := range needs {
@@ -148,7 +155,7 @@ func (d *direct) account(signed, dateTime string, needs []access.Need) *access.A
 	return as
 }
 
-// known is a client that has called before.
+// known returns the client with key k, or nil if this is its first call.
 func (d *direct) known(k callerKey) *caller {
 	if c := d.callers[k]; c != nil && !c.gone.Load() {
 		return c
@@ -159,7 +166,7 @@ func (d *direct) known(k callerKey) *caller {
 	if known == nil {
 		return nil
 	}
-	if len(d.callers) >= callersMax {
+	if len(d.callers) >= maxCachedCallers {
 		clear(d.callers)
 	}
 	c := &caller{callerKey: k, client: known, handles: map[*Member]*service.Client{}}
@@ -177,7 +184,7 @@ func (c *caller) handle(m *Member) *service.Client {
 	return h
 }
 
-// Flush implements h2.Direct.
+// Flush implements h2.Direct. It submits the batches of the current read.
 func (d *direct) Flush() {
 	for i, l := range d.sendBatches {
 		d.sendBatches[i] = nil
@@ -186,16 +193,16 @@ func (d *direct) Flush() {
 	d.sendBatches, d.members = d.sendBatches[:0], nil
 }
 
-// sentCounted and counted tell the metrics of a call that no interceptor saw.
-func (s *Server) sentCounted(code int32, took time.Duration) {
+// recordSend records the metrics for a send on the fast path, which bypasses the gRPC interceptors.
+func (s *Server) recordSend(code int32, took time.Duration) {
 	if s.o.Sent != nil {
 		s.o.Sent(code, took.Microseconds())
 	}
-	s.counted(sendPath, took)
+	s.recordCall(sendPath, took)
 }
 
-func (s *Server) counted(path string, took time.Duration) {
+func (s *Server) recordCall(path string, took time.Duration) {
 	if s.meters != nil {
-		s.meters.took(path, took)
+		s.meters.recordOK(path, took)
 	}
 }

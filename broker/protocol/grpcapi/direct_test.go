@@ -25,15 +25,16 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// byHandler has a call answered by its regular handler: a mark that proves nothing changes nothing else.
+// byHandler forces a call onto the regular handler. The relay header is unsigned, so it has no
+// other effect.
 func byHandler(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, relayedKey, "nobody")
 }
 
-// TestDirectAcksAreAnsweredLikeOthers: one by one and together, right ones and wrong ones, and those that come again.
-func TestDirectAcksAreAnsweredLikeOthers(t *testing.T) {
+// The fast path and the regular handler respond identically to single, batched, invalid and repeated acks.
+func TestDirectAckMatchesHandler(t *testing.T) {
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	var receipts []*pb.AckMessageEntry
 	const each = 4
 	for i := range 2 * each {
@@ -83,38 +84,39 @@ func TestDirectAcksAreAnsweredLikeOthers(t *testing.T) {
 				}
 			}
 			if codes[0] != codes[1] {
-				t.Errorf("%s: answered\n%s, by the handler\n%s", name, codes[0], codes[1])
+				t.Errorf("%s: fast path\n%s, regular handler\n%s", name, codes[0], codes[1])
 			}
 		}
 	}
 }
 
-// TestDirectSendsAreRefusedLikeOthers: with the same answer, and the same word to the trail.
-func TestDirectSendsAreRefusedLikeOthers(t *testing.T) {
+// The fast path and the regular handler reject a send with the same response and the same number of
+// trail records.
+func TestDirectSendMatchesHandler(t *testing.T) {
 	b := start(t)
-	var told atomic.Int32
-	b.member.Refused = func(_ *service.Client, a Asked, err *service.Error) { told.Add(1) }
+	var recorded atomic.Int32
+	b.member.Refused = func(_ *service.Client, a Asked, err *service.Error) { recorded.Add(1) }
 	b.send(normal("orders", "ID", "x"))
 	if err := b.svc.Close(); err != nil {
 		t.Fatal(err)
 	}
 	var answers [2]*pb.SendMessageResponse
-	var words [2]int32
+	var records [2]int32
 	for i, ctx := range []context.Context{as("p"), byHandler(as("p"))} {
-		told.Store(0)
+		recorded.Store(0)
 		a, err := b.SendMessage(ctx, &pb.SendMessageRequest{Messages: []*pb.Message{normal("orders", "ID", "x")}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers[i], words[i] = a, told.Load()
+		answers[i], records[i] = a, recorded.Load()
 	}
-	if !proto.Equal(answers[0], answers[1]) || words[0] != words[1] {
-		t.Errorf("answered\n%v, told %d times; by the handler\n%v, told %d times", answers[0], words[0], answers[1],
-			words[1])
+	if !proto.Equal(answers[0], answers[1]) || records[0] != records[1] {
+		t.Errorf("fast path\n%v, %d records; regular handler\n%v, %d records", answers[0], records[0], answers[1],
+			records[1])
 	}
 }
 
-// steppedDown has every other message of a batch answered as if this node led no more.
+// steppedDown fails every other message of a batch as if this node had lost leadership.
 type steppedDown struct{ *direct }
 
 // Flush implements h2.Direct.
@@ -132,7 +134,7 @@ func (d steppedDown) Flush() {
 	d.sendBatches, d.members = nil, nil
 }
 
-// TestSendsWhenTheLeaderChanges: what was not stored goes on to the leader, and each call has its own answer.
+// Sends that fail because leadership was lost are retried, and each call gets its own response.
 func TestSendsWhenTheLeaderChanges(t *testing.T) {
 	b := start(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -142,7 +144,7 @@ func TestSendsWhenTheLeaderChanges(t *testing.T) {
 	calls := h2.New(h2.Options{Codec: encoding.GetCodecV2("proto"), Log: slog.New(slog.DiscardHandler),
 		Direct: func(c *h2.Conn) h2.Direct {
 			d := b.server.direct(c).(*direct)
-			d.grouped = true
+			d.clustered = true
 			return steppedDown{d}
 		}})
 	pb.RegisterMessagingServiceServer(calls, b.server)
@@ -159,7 +161,7 @@ func TestSendsWhenTheLeaderChanges(t *testing.T) {
 	}
 	defer func() { _ = conn.Close() }()
 	c := pb.NewMessagingServiceClient(conn)
-	b.send(normal("orders", "first", "x")) // the client is known from here on
+	b.send(normal("orders", "first", "x")) // later calls can take the fast path
 	var sends sync.WaitGroup
 	for i := range 200 {
 		sends.Go(func() {
@@ -179,17 +181,18 @@ func TestSendsWhenTheLeaderChanges(t *testing.T) {
 	sends.Wait()
 }
 
-// TestDirectAcksEndRenewals: also when a wrong one beside it has the handler answer, and not when nothing was recorded.
+// A successful ack ends the lease's renewal, even if an invalid entry forces the regular handler. A
+// failed ack does not.
 func TestDirectAcksEndRenewals(t *testing.T) {
 	b := start(t)
 	kind := pb.ClientType_PUSH_CONSUMER
-	answered(t, b.tell("c", &pb.Settings{ClientType: &kind, PubSub: &pb.Settings_Subscription{
+	awaitSettings(t, b.sendSettings("c", &pb.Settings{ClientType: &kind, PubSub: &pb.Settings_Subscription{
 		Subscription: &pb.Subscription{Group: resource("billing")}}}))
 	l := &b.server.renewals
 	renewed := func() (all, scheduled int) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return len(l.by), len(l.order)
+		return len(l.byReceipt), len(l.order)
 	}
 	wrong := &pb.AckMessageEntry{MessageId: "wrong", ReceiptHandle: "wrong"}
 	for name, c := range map[string]struct {
@@ -212,12 +215,12 @@ func TestDirectAcksEndRenewals(t *testing.T) {
 		}
 		all, scheduled := renewed()
 		if all != before-1+c.left || scheduled != all {
-			t.Errorf("%s: %d of %d messages are renewed, %d are due one day", name, all, before, scheduled)
+			t.Errorf("%s: %d of %d leases are still renewed, %d are scheduled", name, all, before, scheduled)
 		}
 	}
 }
 
-// FuzzAckRequest: what is read in place is what the library reads.
+// The in-place parser must agree with the protobuf library.
 func FuzzAckRequest(f *testing.F) {
 	for _, r := range []*pb.AckMessageRequest{
 		{Group: resource("billing"), Topic: resource("orders"),
@@ -235,7 +238,7 @@ func FuzzAckRequest(f *testing.F) {
 		k := &ackCall{raw: b}
 		p, ok := k.read()
 		if !ok || slices.ContainsFunc(k.entries, func(e ackEntry) bool { return !utf8.Valid(e.receipt) }) {
-			return // such a receipt is none of ours, and goes to the regular handler
+			return // such a receipt fails verification and goes to the regular handler
 		}
 		r := &pb.AckMessageRequest{}
 		err := proto.Unmarshal(b, r)
@@ -253,7 +256,7 @@ func FuzzAckRequest(f *testing.F) {
 			want := &pb.AckMessageResultEntry{MessageId: e.GetMessageId(), ReceiptHandle: e.GetReceiptHandle(),
 				Status: statusOK}
 			if e.GetReceiptHandle() != string(k.entries[i].receipt) || !proto.Equal(a.GetEntries()[i], want) {
-				t.Fatalf("%v is read as %+v, and answered with %v", e, k.entries[i], a.GetEntries()[i])
+				t.Fatalf("%v was parsed as %+v, with response %v", e, k.entries[i], a.GetEntries()[i])
 			}
 		}
 	})

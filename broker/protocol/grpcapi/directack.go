@@ -14,84 +14,92 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// ackCall is an AckMessage. Push consumers acknowledge each message with a call of its own.
+// An ackCall is an AckMessage call on the fast path. Push consumers make one call per message, so
+// ackCalls are pooled.
 type ackCall struct {
-	d       *direct
-	stream  *h2.Stream
-	began   time.Time
-	raw     []byte // the request
-	entries []ackEntry
-	runs    []*ackRun    // entries by queue; runs beyond the length are kept for reuse
-	left    atomic.Int32 // runs that are not recorded yet
-	notLed  atomic.Bool
+	d         *direct
+	stream    *h2.Stream
+	start     time.Time
+	raw       []byte // encoded request
+	entries   []ackEntry
+	runs      []*ackRun    // entries grouped by queue; spare capacity holds runs for reuse
+	left      atomic.Int32 // runs that have not completed
+	notLeader atomic.Bool
 }
 
-// ackEntry is an entry of it.
+// An ackEntry is one entry of an ackCall.
 type ackEntry struct {
-	raw, receipt []byte   // of the request
-	renewal      *renewal // paused until the ack is recorded; nil: the message is not renewed here
+	raw, receipt []byte   // slices of ackCall.raw
+	renewal      *renewal // paused until the ack completes; nil if this node does not renew the lease
 	err          *service.Error
 }
 
-// ackRun is entries that follow each other, and whose messages stand in the same queue.
+// An ackRun is a sequence of consecutive entries whose messages are in the same queue.
 type ackRun struct {
 	m       *Member
-	kind    string     // of the handles
-	entries []ackEntry // of the call
+	kind    string     // pop.Handle.Type of all entries
+	entries []ackEntry // slice of ackCall.entries
 	pop.AckRun
 }
 
 var ackCalls = sync.Pool{New: func() any { return &ackCall{} }}
 
-// free gives the memory of a call to the next one. Nobody has it at hand any more.
+// free returns k to the pool. The caller must hold the last reference.
 func (k *ackCall) free() {
-	if cap(k.raw) > ackBytesKept {
+	if cap(k.raw) > maxPooledAckBytes {
 		return
 	}
 	clear(k.entries)
-	for _, r := range k.runs { // a spare run keeps no connection or member alive
+	// A pooled run must not keep a connection or a Member alive.
+	for _, r := range k.runs {
 		r.m, r.entries = nil, nil
 		r.Clear()
 	}
-	if len(k.runs) > ackRunsKept {
+	if len(k.runs) > maxPooledAckRuns {
 		k.runs = nil
 	}
 	k.d, k.stream = nil, nil
 	k.entries, k.runs = k.entries[:0], k.runs[:0]
-	k.notLed.Store(false)
+	k.notLeader.Store(false)
 	ackCalls.Put(k)
 }
 
-// Limits of a call whose memory is used again.
+// Limits on the memory that a pooled ackCall retains.
 const (
-	ackBytesKept = 64 << 10
-	ackRunsKept  = 8
+	maxPooledAckBytes = 64 << 10
+	maxPooledAckRuns  = 8
 )
 
-// Numbers of fields of AckMessageRequest, AckMessageResponse, and their entries.
+// Field numbers in AckMessageRequest, AckMessageResponse and their entries.
 const (
 	ackGroup, ackTopic, ackEntries                = 1, 2, 3
 	ackedStatus, ackedEntry                       = 1, 2
 	ackEntryID, ackEntryReceipt, ackedEntryStatus = 1, 2, 3
 
-	ackEntryBytes = 128 // of an entry at least, with ids and receipts as they usually are
+	ackEntryBytes = 128 // lower bound for a typical entry, used to size the slice
 )
 
-// ack takes an AckMessage; false: the regular handler is to answer it.
+// ack is the fast path for AckMessage. It returns false if the call needs the regular handler.
+//
+// The acks go to pop.Service.AckAll (broker/service/pop), which batches the acks of a queue into
+// one raft proposal. Once that entry is committed and applied, the service calls ackCall.runDone
+// and then respondAcks, which writes the response. With the default log.ack setting, the acks are
+// durable by then: they have been fsynced on a majority of the replicas.
 func (d *direct) ack(r *h2.Request) bool {
 	k := ackCalls.Get().(*ackCall)
-	k.d, k.stream, k.began, k.raw = d, r.Stream, d.began, append(k.raw[:0], r.Message...)
-	if !d.settle(k, r) {
+	k.d, k.stream, k.start, k.raw = d, r.Stream, d.readAt, append(k.raw[:0], r.Message...)
+	if !d.submitAcks(k, r) {
 		k.free()
 		return false
 	}
 	return true
 }
 
-// settle has the service record an AckMessage.
-func (d *direct) settle(k *ackCall, r *h2.Request) bool {
+// submitAcks parses and authorizes the call and submits its acks to the service. It returns false,
+// having submitted nothing, if the call needs the regular handler.
+func (d *direct) submitAcks(k *ackCall, r *h2.Request) bool {
 	p, ok := k.read()
-	if !ok || !d.checked(p) {
+	if !ok || !d.namesValid(p) {
 		return false
 	}
 	c := d.consumer(r, p)
@@ -105,34 +113,36 @@ func (d *direct) settle(k *ackCall, r *h2.Request) bool {
 		return false
 	}
 	k.left.Store(int32(len(k.runs)))
-	for _, r := range k.runs { // k must not be touched after the last AckAll: it may be freed
+	// Do not use k after the last AckAll, which may complete the call and free it.
+	for _, r := range k.runs {
 		r.m.Service.Pop.AckAll(&r.AckRun)
 	}
 	return true
 }
 
 // read parses the request in place.
-func (k *ackCall) read() (p pair, ok bool) {
+func (k *ackCall) read() (p topicGroup, ok bool) {
 	if k.entries == nil {
-		k.entries = make([]ackEntry, 0, min(1+len(k.raw)/ackEntryBytes, acksMax))
+		k.entries = make([]ackEntry, 0, min(1+len(k.raw)/ackEntryBytes, maxAckEntries))
 	}
 	ok = fields(k.raw, func(field protowire.Number, text []byte, _ uint64) bool {
 		switch field {
 		case ackGroup:
-			return p.group == "" && named(text, &p.group)
+			return p.group == "" && readResourceName(text, &p.group)
 		case ackTopic:
-			return p.topic == "" && named(text, &p.topic)
+			return p.topic == "" && readResourceName(text, &p.topic)
 		case ackEntries:
 			k.entries = append(k.entries, ackEntry{})
-			return len(k.entries) <= acksMax && k.entries[len(k.entries)-1].read(text)
+			return len(k.entries) <= maxAckEntries && k.entries[len(k.entries)-1].read(text)
 		}
 		return false
 	})
 	return p, ok && p.group != "" && p.topic != "" && len(k.entries) > 0
 }
 
-// named reads a Resource without a namespace.
-func named(b []byte, name *string) bool {
+// readResourceName parses a Resource into name. It returns false if the Resource has a namespace or
+// is malformed.
+func readResourceName(b []byte, name *string) bool {
 	return b != nil && fields(b, func(field protowire.Number, text []byte, _ uint64) bool {
 		if field != resourceName || *name != "" || !clean(text) {
 			return false
@@ -142,7 +152,7 @@ func named(b []byte, name *string) bool {
 	})
 }
 
-// read takes an entry in its usual form: perhaps the id, then the receipt, and nothing else.
+// read parses an entry. It accepts only the usual encoding: an optional message ID followed by the receipt.
 func (e *ackEntry) read(b []byte) bool {
 	e.raw = b
 	if field, id := shortField(b); field == ackEntryID {
@@ -159,31 +169,32 @@ func (e *ackEntry) read(b []byte) bool {
 	return n == len(b)-1
 }
 
-// checked says that nothing is wrong with a request's names.
-func (d *direct) checked(p pair) bool {
-	if d.pairs[p] {
+// namesValid reports whether the topic and group names are valid. It caches positive results.
+func (d *direct) namesValid(p topicGroup) bool {
+	if d.validNames[p] {
 		return true
 	}
-	if len(d.members) == 0 { // only a member knows the system topics
+	if len(d.members) == 0 { // system topics cannot be recognized without a broker group
 		return false
 	}
-	_, wrong := d.s.checkTopic(&pb.Resource{Name: p.topic})
-	if wrong == nil {
-		_, wrong = d.s.checkGroup(&pb.Resource{Name: p.group})
+	_, st := d.s.checkTopic(&pb.Resource{Name: p.topic})
+	if st == nil {
+		_, st = d.s.checkGroup(&pb.Resource{Name: p.group})
 	}
-	if wrong != nil {
+	if st != nil {
 		return false
 	}
-	if len(d.pairs) >= routesMax {
-		clear(d.pairs)
+	if len(d.validNames) >= maxCachedRoutes {
+		clear(d.validNames)
 	}
-	d.pairs[p] = true
+	d.validNames[p] = true
 	return true
 }
 
-// prepare makes the service's requests of a call; false: the regular handler is to look at it.
-func (d *direct) prepare(k *ackCall, c *caller, p pair) bool {
-	var run *ackRun
+// prepare verifies the call's receipts and groups its entries into runs. It returns false if the
+// call needs the regular handler.
+func (d *direct) prepare(k *ackCall, c *caller, p topicGroup) bool {
+	var props *ackRun
 	renewed := d.s.renewals.any()
 	for i := range k.entries {
 		e, h := &k.entries[i], &d.receipts.handle
@@ -200,48 +211,49 @@ func (d *direct) prepare(k *ackCall, c *caller, p pair) bool {
 				e.renewal, h = held, &newest
 			}
 		}
-		if expired(h, d.began) {
+		if expired(h, d.readAt) {
 			return false
 		}
-		if run == nil || (renewed || !follows) && !run.takes(h) {
-			run = k.nextRun()
-			if !d.begin(run, h, c, p) {
+		if props == nil || (renewed || !follows) && !props.accepts(h) {
+			props = k.nextRun()
+			if !d.initRun(props, h, c, p) {
 				return false
 			}
-			run.entries = k.entries[i:i]
+			props.entries = k.entries[i:i]
 		}
-		run.entries = run.entries[:len(run.entries)+1]
-		run.Add(h)
+		props.entries = props.entries[:len(props.entries)+1]
+		props.Add(h)
 	}
 	return true
 }
 
-// takes says that a handle's message stands in the run's queue, and was popped as the others were.
-func (r *ackRun) takes(h *pop.Handle) bool {
+// accepts reports whether h belongs in this run: its message is in the same queue and was popped in
+// the same mode.
+func (r *ackRun) accepts(h *pop.Handle) bool {
 	return r.m.Name == h.Broker && r.kind == h.Type && r.QueueID == h.QueueID && r.Ordered == h.Ordered()
 }
 
-// nextRun adds a run to the call: one of an earlier call, if there is any.
+// nextRun appends a run to the call, reusing one from an earlier call if possible.
 func (k *ackCall) nextRun() *ackRun {
 	n := len(k.runs)
 	k.runs = slices.Grow(k.runs, 1)[:n+1]
 	if k.runs[n] == nil {
 		r := &ackRun{}
-		r.Done = func(outcomes []*service.Error) { k.recorded(r.entries, outcomes) }
+		r.Done = func(outcomes []*service.Error) { k.runDone(r.entries, outcomes) }
 		k.runs[n] = r
 	}
 	return k.runs[n]
 }
 
-// begin makes r a run that begins with h's message; false: the regular handler is to look at it.
-func (d *direct) begin(r *ackRun, h *pop.Handle, c *caller, p pair) bool {
-	stands, refused := pop.RealTopic(p.topic, p.group, h.Type)
+// initRun sets up r for the queue of h's message. It returns false if the call needs the regular handler.
+func (d *direct) initRun(r *ackRun, h *pop.Handle, c *caller, p topicGroup) bool {
+	realTopic, rejection := pop.RealTopic(p.topic, p.group, h.Type)
 	for _, m := range d.members {
-		if m.Name == h.Broker && m.Service.Leads() && refused == nil {
+		if m.Name == h.Broker && m.Service.Leads() && rejection == nil {
 			r.m = m
 			r.kind = h.Type
 			r.Client, r.Flush = c.handle(m), d.flushAcks
-			r.Group, r.Topic, r.QueueID, r.Ordered = p.group, stands, h.QueueID, h.Ordered()
+			r.Group, r.Topic, r.QueueID, r.Ordered = p.group, realTopic, h.QueueID, h.Ordered()
 			return true
 		}
 	}
@@ -254,12 +266,13 @@ func (e *ackEntry) release(l *renewals, done bool) {
 	}
 }
 
-// recorded takes the outcomes of a run's entries.
-func (k *ackCall) recorded(entries []ackEntry, outcomes []*service.Error) {
+// runDone records the outcomes of a run, once its acks are committed or have failed. After the last
+// run, it queues the call for respondAcks.
+func (k *ackCall) runDone(entries []ackEntry, outcomes []*service.Error) {
 	for i, err := range outcomes {
 		entries[i].err = err
 		if err.NotLed() {
-			k.notLed.Store(true)
+			k.notLeader.Store(true)
 		}
 	}
 	for i := range entries {
@@ -273,8 +286,9 @@ func (k *ackCall) recorded(entries []ackEntry, outcomes []*service.Error) {
 	k.d.mu.Unlock()
 }
 
-// answerAcks answers the calls of this connection that one log entry has recorded, with one write.
-func (d *direct) answerAcks() {
+// respondAcks writes the responses to this connection's completed ack calls. It runs after a log
+// entry has been applied, so all acks in that entry are answered with one write.
+func (d *direct) respondAcks() {
 	d.mu.Lock()
 	all := d.acked
 	d.acked = nil
@@ -284,27 +298,28 @@ func (d *direct) answerAcks() {
 	}
 	d.conn.Reply(func() {
 		for _, k := range all {
-			if !k.goesOn() {
+			if !k.needsForward() {
 				d.conn.Answer(k.stream, k.append)
 			}
 		}
 	})
 	for _, k := range all {
-		if k.goesOn() { // an ack may be given twice
+		// Acks are idempotent, so the regular handler can repeat the whole call.
+		if k.needsForward() {
 			d.conn.Again(k.stream, k.raw)
 			continue
 		}
-		d.s.counted(ackPath, time.Since(k.began))
+		d.s.recordCall(ackPath, time.Since(k.start))
 		k.free()
 	}
 }
 
-// goesOn says whether the leader is asked.
-func (k *ackCall) goesOn() bool { return k.d.grouped && k.notLed.Load() }
+// needsForward reports whether the call must be forwarded because this node lost leadership.
+func (k *ackCall) needsForward() bool { return k.d.clustered && k.notLeader.Load() }
 
-// append appends the AckMessageResponse.
+// append appends the encoded AckMessageResponse to dst.
 func (k *ackCall) append(dst []byte) []byte {
-	var codes []*pb.AckMessageResultEntry // nil: all are OK
+	var codes []*pb.AckMessageResultEntry // nil if all entries succeeded
 	for i := range k.entries {
 		if k.entries[i].err != nil {
 			codes = k.results()
@@ -313,7 +328,7 @@ func (k *ackCall) append(dst []byte) []byte {
 	}
 	all := okStatus
 	if codes != nil {
-		all = appendStatus(nil, summed(codes))
+		all = appendStatus(nil, overallStatus(codes))
 	}
 	dst = appendMessage(dst, ackedStatus, all)
 	for i := range k.entries {
@@ -326,16 +341,17 @@ func (k *ackCall) append(dst []byte) []byte {
 	return dst
 }
 
-// okEntry makes an entry of the request one of the answer: id and receipt have the same numbers in both.
+// okEntry is the encoded status field of a successful entry. Appending it to a request entry yields
+// the response entry, because the ID and the receipt have the same field numbers in both.
 var okEntry = appendMessage(nil, ackedEntryStatus, okStatus)
 
-// results are the entries' statuses.
+// results returns the status of each entry.
 func (k *ackCall) results() []*pb.AckMessageResultEntry {
 	all := make([]*pb.AckMessageResultEntry, len(k.entries))
 	for i := range k.entries {
 		all[i] = &pb.AckMessageResultEntry{Status: statusOK}
 		if err := k.entries[i].err; err != nil {
-			all[i].Status = settleStatus(err)
+			all[i].Status = ackStatus(err)
 		}
 	}
 	return all

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// receipts has a consumer group receive n messages of orders.
+// receipts receives n messages from the topic orders and returns their ack entries.
 func (b *broker) receipts(group string, n int) (all []*pb.AckMessageEntry) {
 	b.t.Helper()
 	for len(all) < n {
@@ -33,9 +33,9 @@ func (b *broker) receipts(group string, n int) (all []*pb.AckMessageEntry) {
 	return all
 }
 
-// The memory of an ack goes from call to call and from connection to connection. Each entry gets its own answer all
-// the same: in calls of several queues, beside entries that are refused, and beside those that come twice.
-func TestAcksOfManyConnectionsKeepApart(t *testing.T) {
+// Pooled ack state is reused across calls and connections. Each entry must still get its own
+// result, in calls that span queues or contain invalid or duplicate entries.
+func TestConcurrentAcks(t *testing.T) {
 	const groups, messages, callers = 4, 400, 4
 	b := start(t)
 	for i := range messages {
@@ -47,7 +47,7 @@ func TestAcksOfManyConnectionsKeepApart(t *testing.T) {
 	var running sync.WaitGroup
 	for g := range groups {
 		group := fmt.Sprint("billing", g)
-		answered(t, b.consumer(group, group))
+		awaitSettings(t, b.consumer(group, group))
 		all := b.receipts(group, messages)
 		rand.New(rand.NewPCG(uint64(g), 0)).Shuffle(messages, func(i, k int) { all[i], all[k] = all[k], all[i] })
 		c := pb.NewMessagingServiceClient(b.dial(insecure.NewCredentials()))
@@ -55,7 +55,7 @@ func TestAcksOfManyConnectionsKeepApart(t *testing.T) {
 			rng := rand.New(rand.NewPCG(uint64(g), uint64(n)))
 			running.Go(func() {
 				for own := all[n*messages/callers : (n+1)*messages/callers]; len(own) > 0; {
-					k := 1 + rng.IntN(min(len(own), 2*ackRunsKept))
+					k := 1 + rng.IntN(min(len(own), 2*maxPooledAckRuns))
 					more := []*pb.AckMessageEntry{beyond, own[0]}[:rng.IntN(3)]
 					ackEach(t, c, group, append(own[:k:k], more...), beyond)
 					own = own[k:]
@@ -69,25 +69,26 @@ func TestAcksOfManyConnectionsKeepApart(t *testing.T) {
 	}
 }
 
-// ackEach acknowledges entries with one call, and expects that only the wrong one is refused.
+// ackEach acknowledges entries in one call, and expects only the entry wrong to be rejected.
 func ackEach(t *testing.T, c pb.MessagingServiceClient, group string, entries []*pb.AckMessageEntry,
 	wrong *pb.AckMessageEntry) {
 	a, err := c.AckMessage(as(group), &pb.AckMessageRequest{Group: resource(group), Topic: resource("orders"),
 		Entries: entries})
 	if err != nil || len(a.GetEntries()) != len(entries) {
-		t.Errorf("%d answers to %d entries, %v", len(a.GetEntries()), len(entries), err)
+		t.Errorf("%d results for %d entries, %v", len(a.GetEntries()), len(entries), err)
 		return
 	}
 	for i, e := range a.GetEntries() {
-		refused := e.GetStatus().GetCode() != pb.Code_OK
-		if e.GetReceiptHandle() != entries[i].GetReceiptHandle() || refused != (entries[i] == wrong) {
-			t.Errorf("%s of %s is answered with %v", entries[i].GetMessageId(), group, e)
+		rejection := e.GetStatus().GetCode() != pb.Code_OK
+		if e.GetReceiptHandle() != entries[i].GetReceiptHandle() || rejection != (entries[i] == wrong) {
+			t.Errorf("%s of %s got %v", entries[i].GetMessageId(), group, e)
 		}
 	}
 }
 
-// A connection does not keep what it learned of a name while its node had no member that knows the system topics.
-func TestASystemTopicStaysClosedToWhoCameEarly(t *testing.T) {
+// A connection must not cache a topic name as valid while the node has no broker group that can
+// identify system topics.
+func TestNameCacheBeforeStartup(t *testing.T) {
 	var mu sync.Mutex
 	var members []*Member
 	b := start(t, func(o *Options) {
@@ -106,28 +107,28 @@ func TestASystemTopicStaysClosedToWhoCameEarly(t *testing.T) {
 		members = b.members
 		mu.Unlock()
 		b.send(normal("orders", "ID", "x"))
-		b.receipts("billing", 1) // the group is there now
+		b.receipts("billing", 1) // creates the group
 	}
 }
 
-// A call may have more acks of one queue than a proposal usually takes.
-func TestAThousandAcksOfOneQueue(t *testing.T) {
+// One call may have more acks for a queue than a proposal normally takes.
+func TestLargeAckCall(t *testing.T) {
 	b := start(t)
-	if refused := b.svc.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 1)); refused != nil {
-		t.Fatal(refused)
+	if rejection := b.svc.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 1)); rejection != nil {
+		t.Fatal(rejection)
 	}
-	for i := range acksMax / 32 {
+	for i := range maxAckEntries / 32 {
 		var batch []*pb.Message
 		for k := range 32 {
 			batch = append(batch, normal("orders", fmt.Sprint("ID", i, "N", k), "x"))
 		}
 		b.send(batch...)
 	}
-	all := b.receipts("billing", acksMax)
-	for range 2 { // the second time they have no effect
+	all := b.receipts("billing", maxAckEntries)
+	for range 2 { // the second call has no effect
 		ackEach(t, b, "billing", all, nil)
-		if n := b.svc.Shard().Deliveries().Counts(); n.Leases != 0 || n.Acked != acksMax {
-			t.Errorf("%+v, expected no lease and %d acks", n, acksMax)
+		if n := b.svc.Shard().Deliveries().Counts(); n.Leases != 0 || n.Acked != maxAckEntries {
+			t.Errorf("%+v, expected no lease and %d acks", n, maxAckEntries)
 		}
 	}
 }

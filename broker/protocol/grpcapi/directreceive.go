@@ -19,55 +19,56 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// receiveCall is a ReceiveMessage on its way. Reading is not the connection's reader's work, which may have to wait for
-// the disk; the goroutine that has the messages answers.
+// A receiveCall is a ReceiveMessage call on the fast path. Reading messages may block on the disk,
+// so it does not run on the connection's read goroutine. Whichever goroutine obtains the messages
+// writes the response.
 type receiveCall struct {
-	s       *Server
-	conn    *h2.Conn
-	stream  *h2.Stream
-	began   time.Time
-	raw     []byte // the request
-	c       *client
-	m       *Member
-	w       *wish
-	h       *service.Client // what it waits for ends with the call
-	roamer  *roamer
-	settled atomic.Bool // the result is taken, or nobody waits for it
+	s        *Server
+	conn     *h2.Conn
+	stream   *h2.Stream
+	start    time.Time
+	raw      []byte // encoded request
+	c        *client
+	m        *Member
+	w        *receiveSpec
+	h        *service.Client // exclusive to this call, so that its long poll can be canceled
+	roamer   *roamer
+	finished atomic.Bool // set when the result is taken or the call is abandoned
 }
 
-// receiving is the calls that wait for messages.
-type receiving struct {
-	mu   sync.Mutex
-	all  map[*receiveCall]struct{}
-	over bool // the node stops
+// activeReceives is the set of fast-path receives that are waiting for messages.
+type activeReceives struct {
+	mu      sync.Mutex
+	all     map[*receiveCall]struct{}
+	stopped bool // the server is shutting down
 }
 
 const (
-	receiveAttempt = 8       // attempt_id's number in ReceiveMessageRequest
-	askedBytes     = 1 << 10 // of a request that is kept decoded
-	askedMax       = 250     // such requests of a connection
+	receiveAttempt        = 8       // field number of attempt_id in ReceiveMessageRequest
+	maxCachedReceiveBytes = 1 << 10 // largest request that takes the fast path
+	maxCachedReceives     = 250     // decoded requests cached per connection
 )
 
-// receive takes a ReceiveMessage; false: the regular handler is to answer it.
+// receive is the fast path for ReceiveMessage. It returns false if the call needs the regular handler.
 func (d *direct) receive(r *h2.Request) bool {
-	asked, attempt := d.decoded(r.Message)
+	req, attempt := d.decodeReceive(r.Message)
 	left, ok := r.Timeout()
-	if asked == nil || !ok {
+	if req == nil || !ok {
 		return false
 	}
-	p := pair{d.s.topicName(asked.GetMessageQueue().GetTopic()), d.s.groupName(asked.GetGroup())}
-	if !d.checked(p) || !d.groupKnown(p.group) {
+	p := topicGroup{d.s.topicName(req.GetMessageQueue().GetTopic()), d.s.groupName(req.GetGroup())}
+	if !d.namesValid(p) || !d.groupKnown(p.group) {
 		return false
 	}
 	c := d.consumer(r, p)
 	if c == nil {
 		return false
 	}
-	m, st := readFrom(d.members, p.topic, asked.GetMessageQueue().GetBroker().GetName())
+	m, st := readFrom(d.members, p.topic, req.GetMessageQueue().GetBroker().GetName())
 	if st != nil {
 		return false
 	}
-	w, st := d.s.wishOf(p, c.client, asked, attempt, left, false)
+	w, st := d.s.newReceiveSpec(p, c.client, req, attempt, left, false)
 	if st != nil {
 		return false
 	}
@@ -78,25 +79,26 @@ func (d *direct) receive(r *h2.Request) bool {
 	if w.renew {
 		w.from = c.directOrigin(d.conn)
 	}
-	k := &receiveCall{s: d.s, conn: d.conn, stream: r.Stream, began: d.began, raw: bytes.Clone(r.Message), c: c.client,
-		m: m, w: w, h: c.take(m)}
+	k := &receiveCall{s: d.s, conn: d.conn, stream: r.Stream, start: d.readAt, raw: bytes.Clone(r.Message), c: c.client,
+		m: m, w: w, h: c.acquire(m)}
 	k.roamer = d.s.addRoamer(w, m, k.h)
 	if !d.s.receiving.add(k) {
 		d.s.roamers.remove(k.roamer)
 		return false
 	}
-	if !d.conn.Watch(r.Stream, func() { go k.end() }) {
-		k.end()
+	if !d.conn.Watch(r.Stream, func() { go k.cancel() }) {
+		k.cancel()
 		return true
 	}
 	d.conn.Run(func() { w.receive(m, k.h, k.received) })
 	return true
 }
 
-// decoded gives a request and its attempt's id; nil: the regular handler is to read it. Clients ask for the same again
-// and again, but for that id, which stands behind all else.
-func (d *direct) decoded(b []byte) (r *pb.ReceiveMessageRequest, attempt string) {
-	if len(b) > askedBytes {
+// decodeReceive returns the decoded request and its attempt ID, or nil if the call needs the
+// regular handler. Clients repeat the same request with only a new attempt ID, which is encoded
+// last, so decoded requests are cached by the bytes before it.
+func (d *direct) decodeReceive(b []byte) (r *pb.ReceiveMessageRequest, attempt string) {
+	if len(b) > maxCachedReceiveBytes {
 		return nil, ""
 	}
 	for rest := b; len(rest) > 0; {
@@ -117,23 +119,25 @@ func (d *direct) decoded(b []byte) (r *pb.ReceiveMessageRequest, attempt string)
 		}
 		rest = rest[n+m:]
 	}
-	r = d.asked[string(b)]
+	r = d.receiveCache[string(b)]
 	if r != nil {
 		return r, attempt
 	}
 	r = &pb.ReceiveMessageRequest{}
 	err := proto.Unmarshal(b, r)
-	if err != nil || r.AttemptId != nil { // it stands elsewhere
+	// A non-nil AttemptId means that it was not the last field.
+	if err != nil || r.AttemptId != nil {
 		return nil, ""
 	}
-	if len(d.asked) >= askedMax {
-		clear(d.asked)
+	if len(d.receiveCache) >= maxCachedReceives {
+		clear(d.receiveCache)
 	}
-	d.asked[string(b)] = r
+	d.receiveCache[string(b)] = r
 	return r, attempt
 }
 
-// groupKnown says that ensureGroup has nothing to do.
+// groupKnown reports whether the group and its retry topic already exist in all broker groups that
+// this node leads.
 func (d *direct) groupKnown(name string) bool {
 	for _, m := range d.members {
 		if !m.Service.Leads() {
@@ -148,42 +152,42 @@ func (d *direct) groupKnown(name string) bool {
 	return true
 }
 
-// received has the outcome.
+// received handles the result of the pop.
 func (k *receiveCall) received(r *pop.Result) {
-	if !k.settled.CompareAndSwap(false, true) {
-		go k.back(r) // not here: it may be the log's goroutine
+	if !k.finished.CompareAndSwap(false, true) {
+		go k.abandon(r) // this may be the shard's goroutine, which must not block
 		return
 	}
 	k.s.receiving.remove(k)
 	released := k.s.roamers.remove(k.roamer)
-	k.c.give(k.m, k.h)
+	k.c.release(k.m, k.h)
 	switch {
-	case r.Refused != nil || released: // the regular handler tries again
+	case r.Refused != nil || released: // let the regular handler retry
 		r.Release()
-		k.conn.Resume(k.stream, k.raw, time.Since(k.began))
+		k.conn.Resume(k.stream, k.raw, time.Since(k.start))
 	case r.Messages == 0:
 		r.Release()
-		k.say(nothingNew)
-	case len(r.Body) > answersAtOnce || k.conn.Crowded():
+		k.respondStatus(statusNoMessages)
+	case len(r.Body) > sendThreshold || k.conn.Crowded():
 		if !k.conn.Stream(k.stream, func(ctx context.Context, to h2.Writer) error {
 			defer r.Release()
 			k.flush()
 			err := k.s.deliver(ctx, to, k.c, k.m, k.w, r)
 			if err == nil {
-				k.s.counted(receivePath, time.Since(k.began))
+				k.s.recordCall(receivePath, time.Since(k.start))
 			}
 			return err
 		}) {
-			go k.back(r)
+			go k.abandon(r)
 		}
 	default:
 		k.deliver(r)
 	}
 }
 
-// back lets messages come again that nobody waits for.
-func (k *receiveCall) back(r *pop.Result) {
-	k.s.giveBack(k.c, k.m, k.w, r, r.Body)
+// abandon schedules redelivery of messages that cannot be sent to the client.
+func (k *receiveCall) abandon(r *pop.Result) {
+	k.s.nack(k.c, k.m, k.w, r, r.Body)
 	r.Release()
 }
 
@@ -193,7 +197,7 @@ func (k *receiveCall) flush() {
 	}
 }
 
-// deliver answers with messages that are few enough not to wait for the client.
+// deliver responds with messages that are small enough to write without blocking.
 func (k *receiveCall) deliver(r *pop.Result) {
 	defer r.Release()
 	k.flush()
@@ -202,25 +206,25 @@ func (k *receiveCall) deliver(r *pop.Result) {
 	o := k.s.handout(k.c, k.m, k.w, r)
 	o.addAll(e)
 	if !k.conn.AnswerAll(k.stream, e.out) {
-		o.back(r.Body)
+		o.nack(r.Body)
 		return
 	}
-	k.s.counted(receivePath, time.Since(k.began))
+	k.s.recordCall(receivePath, time.Since(k.start))
 }
 
-// say answers without messages.
-func (k *receiveCall) say(st *pb.Status) {
+// respondStatus responds with a status and no messages.
+func (k *receiveCall) respondStatus(st *pb.Status) {
 	e := newEncoder()
 	defer encoders.Put(e)
-	e.addRaw(appendMessage(nil, answeredStatus, appendStatus(nil, st)))
+	e.addRaw(appendMessage(nil, responseStatus, appendStatus(nil, st)))
 	if k.conn.AnswerAll(k.stream, e.out) {
-		k.s.counted(receivePath, time.Since(k.began))
+		k.s.recordCall(receivePath, time.Since(k.start))
 	}
 }
 
-// end takes away what the call waits for; false: it has it already.
-func (k *receiveCall) end() bool {
-	if !k.settled.CompareAndSwap(false, true) {
+// cancel ends the call's long poll. It returns false if the call has already completed or been canceled.
+func (k *receiveCall) cancel() bool {
+	if !k.finished.CompareAndSwap(false, true) {
 		return false
 	}
 	k.s.receiving.remove(k)
@@ -229,31 +233,31 @@ func (k *receiveCall) end() bool {
 	return true
 }
 
-func (l *receiving) add(k *receiveCall) bool {
+func (l *activeReceives) add(k *receiveCall) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.over {
+	if l.stopped {
 		return false
 	}
 	l.all[k] = struct{}{}
 	return true
 }
 
-func (l *receiving) remove(k *receiveCall) {
+func (l *activeReceives) remove(k *receiveCall) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.all, k)
 }
 
-// stop answers all waiting calls: the node stops.
-func (l *receiving) stop() {
+// stop responds to all waiting calls at shutdown, and rejects new ones.
+func (l *activeReceives) stop() {
 	l.mu.Lock()
-	l.over = true
+	l.stopped = true
 	all := slices.Collect(maps.Keys(l.all))
 	l.mu.Unlock()
 	for _, k := range all {
-		if k.end() {
-			k.say(nodeStops)
+		if k.cancel() {
+			k.respondStatus(statusShuttingDown)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-func (b *broker) receipt(group string) *pb.ReceiveMessageRequest {
+func (b *broker) receiveRequest(group string) *pb.ReceiveMessageRequest {
 	return &pb.ReceiveMessageRequest{
 		Group:        resource(group),
 		MessageQueue: &pb.MessageQueue{Topic: resource("orders"), Broker: &pb.Broker{Name: "broker-a"}}, BatchSize: 32,
@@ -29,8 +29,8 @@ func (b *broker) receipt(group string) *pb.ReceiveMessageRequest {
 	}
 }
 
-// answers are all that a receive streams; what differs from call to call is taken out of it.
-func (b *broker) answers(ctx context.Context, r *pb.ReceiveMessageRequest) (all []string, err error) {
+// responses returns the encoded responses of a receive, with receipts and timestamps normalized.
+func (b *broker) responses(ctx context.Context, r *pb.ReceiveMessageRequest) (all []string, err error) {
 	stream, err := b.ReceiveMessage(ctx, r)
 	if err != nil {
 		return nil, err
@@ -65,17 +65,18 @@ func encoded(t *testing.T, a *pb.ReceiveMessageResponse) string {
 	return string(text)
 }
 
-// TestDirectReceivesAreAnsweredLikeOthers: small messages and large ones, with and without something new.
-func TestDirectReceivesAreAnsweredLikeOthers(t *testing.T) {
+// The fast path and the regular handler return the same responses for small messages, large
+// messages and no messages.
+func TestDirectReceiveMatchesHandler(t *testing.T) {
 	t.Parallel()
 	b := start(t, shortPolls)
-	answered(t, b.consumer("c", "one"))
-	answered(t, b.consumer("d", "two"))
+	awaitSettings(t, b.consumer("c", "one"))
+	awaitSettings(t, b.consumer("d", "two"))
 	ok, delivered := encoded(t,
 		&pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_Status{Status: statusOK}}),
 		encoded(t, &pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_DeliveryTimestamp{
 			DeliveryTimestamp: &timestamppb.Timestamp{}}})
-	for _, size := range []int{1, 100, answersAtOnce / 8} {
+	for _, size := range []int{1, 100, sendThreshold / 8} {
 		const messages = 20
 		for i := range messages {
 			m := normal("orders", fmt.Sprint(size, "-", i), strings.Repeat("x", size))
@@ -88,38 +89,38 @@ func TestDirectReceivesAreAnsweredLikeOthers(t *testing.T) {
 			group string
 		}{{as("c"), "one"}, {byHandler(as("d")), "two"}} {
 			for len(got[i]) < messages {
-				all, err := b.answers(of.ctx, b.receipt(of.group))
+				all, err := b.responses(of.ctx, b.receiveRequest(of.group))
 				if err != nil || len(all) < 3 || all[0] != ok || all[len(all)-1] != delivered {
 					t.Fatalf("%d bytes: %v: %.500q", size, err, all)
 				}
 				got[i] = append(got[i], all[1:len(all)-1]...)
 			}
-			slices.Sort(got[i]) // pops begin with any queue
+			slices.Sort(got[i]) // pops start at a random queue
 		}
 		if !slices.Equal(got[0], got[1]) {
-			t.Errorf("%d bytes: answered\n%.5000q, by the handler\n%.5000q", size, got[0], got[1])
+			t.Errorf("%d bytes: fast path\n%.5000q, regular handler\n%.5000q", size, got[0], got[1])
 		}
 	}
-	direct, err := b.answers(as("c"), b.receipt("one"))
-	regular, err2 := b.answers(byHandler(as("d")), b.receipt("two"))
+	direct, err := b.responses(as("c"), b.receiveRequest("one"))
+	regular, err2 := b.responses(byHandler(as("d")), b.receiveRequest("two"))
 	if err != nil || err2 != nil || len(direct) != 1 || len(regular) != 1 || direct[0] != regular[0] {
 		t.Errorf("nothing new: %q %v, by the handler %q %v", direct, err, regular, err2)
 	}
 }
 
-// waits says how many receives wait at the server.
+// waits returns the number of fast-path receives that are waiting.
 func (b *broker) waits() int {
 	b.server.receiving.mu.Lock()
 	defer b.server.receiving.mu.Unlock()
 	return len(b.server.receiving.all)
 }
 
-// TestDirectReceivesThatAreGivenUp leave nothing behind: no goroutine, and no message that is leased to nobody.
-func TestDirectReceivesThatAreGivenUp(t *testing.T) {
+// Canceled fast-path receives leak neither goroutines nor leases.
+func TestDirectReceiveCanceled(t *testing.T) {
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	b.send(normal("orders", "ID0", "x"))
-	if all, err := b.answers(as("c"), b.receipt("billing")); err != nil || len(all) != 3 { // it is known from here on
+	if all, err := b.responses(as("c"), b.receiveRequest("billing")); err != nil || len(all) != 3 { // later calls take the fast path
 		t.Fatal(len(all), err)
 	}
 	before := runtime.NumGoroutine()
@@ -127,7 +128,7 @@ func TestDirectReceivesThatAreGivenUp(t *testing.T) {
 		ctx, cancel := context.WithCancel(as("c"))
 		went := make(chan error, 1)
 		go func() {
-			_, err := b.answers(ctx, b.receipt("billing"))
+			_, err := b.responses(ctx, b.receiveRequest("billing"))
 			went <- err
 		}()
 		eventually(t, "the receive waits", func() bool { return b.waits() == 1 })
@@ -139,79 +140,79 @@ func TestDirectReceivesThatAreGivenUp(t *testing.T) {
 	}
 	eventually(t, "no goroutine is left", func() bool { return runtime.NumGoroutine() < before+20 })
 	b.send(normal("orders", "ID1", "x"))
-	if all, err := b.answers(as("c"), b.receipt("billing")); err != nil || len(all) != 3 {
-		t.Errorf("%d answers: %v", len(all), err)
+	if all, err := b.responses(as("c"), b.receiveRequest("billing")); err != nil || len(all) != 3 {
+		t.Errorf("%d responses: %v", len(all), err)
 	}
 }
 
-// TestDirectReceivesThatAreGivenUpLate: messages whose client went while they were on their way come again within
-// seconds, and not when their half a day is over.
-func TestDirectReceivesThatAreGivenUpLate(t *testing.T) {
+// If a client cancels after its messages were leased, they are redelivered within seconds rather
+// than after the 12-hour lease.
+func TestDirectReceiveCanceledAfterLease(t *testing.T) {
 	t.Parallel()
-	for _, messages := range []int{1, 12} { // the second answer does not fit into one write
+	for _, messages := range []int{1, 12} { // 12 messages do not fit in one write
 		b := start(t)
-		answered(t, b.consumer("c", "billing"))
+		awaitSettings(t, b.consumer("c", "billing"))
 		b.send(normal("orders", "ID0", "x"))
-		if all, err := b.answers(as("c"), b.receipt("billing")); err != nil || len(all) != 3 {
+		if all, err := b.responses(as("c"), b.receiveRequest("billing")); err != nil || len(all) != 3 {
 			t.Fatal(len(all), err)
 		}
 		ctx, cancel := context.WithCancel(as("c"))
 		returned := make(chan struct{})
-		b.member.Flush = func() { // the messages are leased, and nothing is written
+		b.member.Flush = func() { // runs after the messages are leased and before they are written
 			if ctx.Err() != nil {
 				return
 			}
 			cancel()
-			<-returned // only then has the client queued its reset, which the next call on the connection follows
+			<-returned // the client has now queued its RST_STREAM, so the next call follows it
 			_, err := b.QueryRoute(as("c"), &pb.QueryRouteRequest{Topic: resource("orders")})
 			if err != nil {
 				t.Error(err)
 			}
 		}
 		for i := range messages {
-			b.send(normal("orders", fmt.Sprint("ID", i), strings.Repeat("x", answersAtOnce/8)))
+			b.send(normal("orders", fmt.Sprint("ID", i), strings.Repeat("x", sendThreshold/8)))
 		}
-		_, err := b.answers(ctx, b.receipt("billing"))
+		_, err := b.responses(ctx, b.receiveRequest("billing"))
 		close(returned)
 		if status.Code(err) != codes.Canceled {
 			t.Fatal(err)
 		}
 		seen := 0
-		eventually(t, "the messages come again", func() bool {
-			all, err := b.answers(as("c"), b.receipt("billing"))
+		eventually(t, "the messages are redelivered", func() bool {
+			all, err := b.responses(as("c"), b.receiveRequest("billing"))
 			seen += max(0, len(all)-2)
 			return err == nil && seen == messages
 		})
 	}
 }
 
-// TestANodeThatStopsAnswersWhoWaits.
-func TestANodeThatStopsAnswersWhoWaits(t *testing.T) {
+// Waiting receives get a response at shutdown.
+func TestShutdownEndsReceives(t *testing.T) {
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	b.send(normal("orders", "ID0", "x"))
-	if all, err := b.answers(as("c"), b.receipt("billing")); err != nil || len(all) != 3 {
+	if all, err := b.responses(as("c"), b.receiveRequest("billing")); err != nil || len(all) != 3 {
 		t.Fatal(len(all), err)
 	}
-	type answer struct {
+	type resp struct {
 		st  *pb.Status
 		err error
 	}
-	got := make(chan answer, 1)
+	got := make(chan resp, 1)
 	go func() {
-		r := b.receipt("billing")
+		r := b.receiveRequest("billing")
 		r.LongPollingTimeout = durationpb.New(20 * time.Second)
 		stream, err := b.ReceiveMessage(as("c"), r)
 		if err != nil {
-			got <- answer{nil, err}
+			got <- resp{nil, err}
 			return
 		}
 		a, err := stream.Recv()
-		got <- answer{a.GetStatus(), err}
+		got <- resp{a.GetStatus(), err}
 	}()
 	eventually(t, "the receive waits", func() bool { return b.waits() == 1 })
 	b.server.receiving.stop()
-	if a := <-got; a.err != nil || !proto.Equal(a.st, nodeStops) {
+	if a := <-got; a.err != nil || !proto.Equal(a.st, statusShuttingDown) {
 		t.Errorf("%v %v", a.st, a.err)
 	}
 }

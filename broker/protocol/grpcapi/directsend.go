@@ -15,29 +15,30 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// topicRoute is the queues for a topic's messages. It holds until a catalog changes.
+// A topicRoute caches where a topic's messages can be stored. It is valid until the catalog of any
+// broker group changes.
 type topicRoute struct {
 	name         string
 	members      []*Member
-	catalogs     []catalogVersion // their versions
-	normal, fifo []place          // nil: the topic does not take the type
+	catalogs     []catalogVersion // parallel to members
+	normal, fifo []destination    // nil if the topic does not accept the message type
 	maxBody      int
 }
 
-// sendBatch is the messages of one read for a broker group.
+// A sendBatch holds the sends from one socket read that go to one broker group.
 type sendBatch struct {
 	s       *Server
 	conn    *h2.Conn
 	m       *Member
 	batch   *service.Batch
-	began   time.Time
+	start   time.Time
 	streams []*h2.Stream
 	items   []batchItem
-	text    []byte // ids, keys and requests of items
+	text    []byte // message IDs, keys and raw requests of the items
 }
 
-// batchItem is what the answer needs of a request. In text its id ends at idEnd, its keys at keysEnd, the request at
-// end.
+// A batchItem holds what is needed to respond to one send. Its offsets delimit three consecutive
+// ranges of sendBatch.text: the message ID, the keys and the raw request.
 type batchItem struct {
 	by                        *client
 	topic                     string
@@ -47,12 +48,16 @@ type batchItem struct {
 var sendBatches = sync.Pool{New: func() any { return &sendBatch{} }}
 
 const (
-	routesMax  = 1000      // topics of a connection that are cached
-	batchBytes = 512 << 10 // then a batch is submitted before its read ends
-	batchKept  = 1 << 20
+	maxCachedRoutes     = 1000      // cached topics per connection
+	maxBatchBytes       = 512 << 10 // a batch of this size is submitted before the read ends
+	maxPooledBatchBytes = 1 << 20
 )
 
-// send takes a SendMessage; false: the regular handler is to answer it.
+// send is the fast path for SendMessage. It returns false if the call needs the regular handler.
+//
+// The message joins a batch, which Flush submits to the service at the end of the socket read.
+// sendBatch.stored writes the response once the batch's raft entry is committed: by default,
+// fsynced on a majority of the replicas.
 func (d *direct) send(r *h2.Request) bool {
 	if !d.sendRequest.read(r.Message) {
 		return false
@@ -65,18 +70,18 @@ func (d *direct) send(r *h2.Request) bool {
 	if c == nil {
 		return false
 	}
-	places := w.normal
+	dests := w.normal
 	if d.sendRequest.kind == pb.MessageType_FIFO {
-		places = w.fifo
+		dests = w.fifo
 	}
-	if len(places) == 0 {
+	if len(dests) == 0 {
 		return false
 	}
-	var p place
+	var p destination
 	if g := d.sendRequest.group; len(g) > 0 {
-		p, d.header.QueueID = hashed(places, string(g))
+		p, d.header.QueueID = hashed(dests, string(g))
 	} else {
-		p = places[rand.IntN(len(places))]
+		p = dests[rand.IntN(len(dests))]
 		d.header.QueueID = rand.Int32N(p.queues)
 	}
 	if !p.m.Service.Leads() {
@@ -86,7 +91,7 @@ func (d *direct) send(r *h2.Request) bool {
 	return true
 }
 
-// needs is the permission to send to a topic; nil without access control.
+// needs returns the permissions required to send to a topic, or nil if access control is off.
 func (s *Server) needs(topic string) []access.Need {
 	if !s.o.Guard.On() {
 		return nil
@@ -94,13 +99,13 @@ func (s *Server) needs(topic string) []access.Need {
 	return []access.Need{access.OfTopic([]byte(topic), access.Pub)}
 }
 
-// add puts the request into the batch of its broker group.
+// add adds the parsed request to the batch for m's broker group.
 func (d *direct) add(r *h2.Request, c *caller, w *topicRoute, m *Member) {
 	l := d.sendBatch(m)
 	h := c.handle(m)
 	l.batch.From(h)
 	d.header.Topic = append(d.header.Topic[:0], w.name...)
-	d.header.ProducerGroup, d.header.ReceivedMicros = d.header.Topic, d.began.UnixMicro()
+	d.header.ProducerGroup, d.header.ReceivedMicros = d.header.Topic, d.readAt.UnixMicro()
 	d.sendRequest.header(&d.header)
 	item := batchItem{by: c.client, topic: w.name, from: len(l.text)}
 	l.text = append(l.text, d.sendRequest.id...)
@@ -112,13 +117,13 @@ func (d *direct) add(r *h2.Request, c *caller, w *topicRoute, m *Member) {
 		l.text = append(l.text, k...)
 	}
 	item.keysEnd = len(l.text)
-	if d.grouped {
+	if d.clustered {
 		l.text = append(l.text, r.Message...)
 	}
 	item.end = len(l.text)
 	l.streams, l.items = append(l.streams, r.Stream), append(l.items, item)
 	l.batch.Add(&d.header, d.sendRequest.body, service.Token{})
-	if l.batch.Bytes() >= batchBytes {
+	if l.batch.Bytes() >= maxBatchBytes {
 		d.Flush()
 	}
 }
@@ -130,19 +135,20 @@ func (d *direct) sendBatch(m *Member) *sendBatch {
 		}
 	}
 	l := sendBatches.Get().(*sendBatch)
-	l.m, l.batch, l.began, l.conn, l.s = m, m.Service.Batch(nil), d.began, d.conn, d.s
+	l.m, l.batch, l.start, l.conn, l.s = m, m.Service.Batch(nil), d.readAt, d.conn, d.s
 	d.sendBatches = append(d.sendBatches, l)
 	return l
 }
 
-// topicRoute is that of the request's topic; nil: the regular handler is to say what is wrong.
+// topicRoute returns the route for the parsed request's topic, or nil if the call needs the regular
+// handler.
 func (d *direct) topicRoute() *topicRoute {
 	p := &d.sendRequest
 	if len(p.namespace) > 0 {
 		return nil
 	}
 	w := d.routes[string(p.topic)]
-	if w != nil && w.holds(d.members) {
+	if w != nil && w.valid(d.members) {
 		return w
 	}
 	topic, st := d.s.checkTopic(&pb.Resource{Name: string(p.topic)})
@@ -153,21 +159,21 @@ func (d *direct) topicRoute() *topicRoute {
 	for _, m := range d.members {
 		w.catalogs = append(w.catalogs, m.catalogVersion())
 	}
-	w.normal = d.places(topic, pb.MessageType_NORMAL)
-	w.fifo = d.places(topic, pb.MessageType_FIFO)
-	if len(d.routes) >= routesMax {
+	w.normal = d.destinations(topic, pb.MessageType_NORMAL)
+	w.fifo = d.destinations(topic, pb.MessageType_FIFO)
+	if len(d.routes) >= maxCachedRoutes {
 		clear(d.routes)
 	}
 	d.routes[topic] = w
 	return w
 }
 
-func (d *direct) places(topic string, kind pb.MessageType) []place {
-	all, _ := d.s.places(topic, kind)
+func (d *direct) destinations(topic string, kind pb.MessageType) []destination {
+	all, _ := d.s.destinations(topic, kind)
 	return all
 }
 
-func (w *topicRoute) holds(members []*Member) bool {
+func (w *topicRoute) valid(members []*Member) bool {
 	if !slices.Equal(w.members, members) {
 		return false
 	}
@@ -179,33 +185,35 @@ func (w *topicRoute) holds(members []*Member) bool {
 	return true
 }
 
-// stored answers a batch; the shard's goroutine calls it.
+// stored writes the responses for a batch that is committed or has failed. It runs on the shard's
+// goroutine.
 func (l *sendBatch) stored(p *service.Batch) {
 	l.conn.Reply(func() {
 		for i := range p.Results {
-			if r := &p.Results[i]; !l.goesOn(i, r) {
+			if r := &p.Results[i]; !l.needsForward(i, r) {
 				l.conn.Answer(l.streams[i], func(dst []byte) []byte { return appendSent(dst, r, l.items[i].id(l)) })
 			}
 		}
 	})
-	took := time.Since(l.began)
+	took := time.Since(l.start)
 	for i := range p.Results {
 		r, item := &p.Results[i], &l.items[i]
-		if l.goesOn(i, r) {
+		if l.needsForward(i, r) {
 			l.conn.Again(l.streams[i], slices.Clone(l.text[item.keysEnd:item.end]))
 			continue
 		}
-		l.s.sentCounted(int32(codeOf(r)), took)
+		l.s.recordSend(int32(codeOf(r)), took)
 		if r.Code != service.CodeSuccess && !r.NotLed && l.m.Refused != nil {
-			l.s.told(item.by, l.m, Asked{Call: "SendMessage", Topic: item.topic, Keys: item.keys(l)}, errorOf(r))
+			l.s.recordRejection(item.by, l.m, Asked{Call: "SendMessage", Topic: item.topic, Keys: item.keys(l)}, errorOf(r))
 		}
 	}
 	p.Release()
 	l.release()
 }
 
-// goesOn says whether the leader is asked, because nothing was stored here.
-func (l *sendBatch) goesOn(i int, r *service.Result) bool {
+// needsForward reports whether item i must be forwarded because this node lost leadership. The raw
+// request is only saved if there are other nodes.
+func (l *sendBatch) needsForward(i int, r *service.Result) bool {
 	return r.NotLed && l.items[i].end > l.items[i].keysEnd
 }
 
@@ -213,16 +221,16 @@ func (l *sendBatch) release() {
 	clear(l.streams)
 	clear(l.items)
 	*l = sendBatch{streams: l.streams[:0], items: l.items[:0], text: l.text[:0]}
-	if cap(l.text) <= batchKept {
+	if cap(l.text) <= maxPooledBatchBytes {
 		sendBatches.Put(l)
 	}
 }
 
-// id and keys are the message's.
+// id returns the item's message ID.
 func (p *batchItem) id(l *sendBatch) []byte { return l.text[p.from:p.idEnd] }
 
 func (p *batchItem) keys(l *sendBatch) string {
-	return inspect.Cut(string(l.text[p.idEnd:p.keysEnd]), refusedKeysMax)
+	return inspect.Cut(string(l.text[p.idEnd:p.keysEnd]), maxRejectedKeys)
 }
 
 func errorOf(r *service.Result) *service.Error { return &service.Error{Code: r.Code, Text: r.Remark} }
@@ -234,21 +242,21 @@ func codeOf(r *service.Result) pb.Code {
 	return statusOf(errorOf(r)).Code
 }
 
-// Numbers of fields of SendMessageResponse, of its entries, and of Status.
+// Field numbers in SendMessageResponse, its entries, and Status.
 const (
 	sentStatus, sentEntry                               = 1, 2
 	entryStatus, entryID, entryTransaction, entryOffset = 1, 2, 3, 4
 	statusCode, statusText                              = 1, 2
 )
 
-// okStatus is statusOK in its wire form.
+// okStatus is the encoded form of statusOK.
 var okStatus = appendStatus(nil, statusOK)
 
 func appendStatus(dst []byte, st *pb.Status) []byte {
 	return appendText(appendNumber(dst, statusCode, int64(st.GetCode())), statusText, []byte(st.GetMessage()))
 }
 
-// appendSent is a SendMessageResponse about one message.
+// appendSent appends the encoded SendMessageResponse for one message to dst.
 func appendSent(dst []byte, r *service.Result, id []byte) []byte {
 	st := okStatus
 	if r.Code != service.CodeSuccess {

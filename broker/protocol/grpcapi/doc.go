@@ -1,25 +1,26 @@
-// Package grpcapi is the front for RocketMQ's gRPC clients (apache.rocketmq.v2.MessagingService): what they ask becomes
-// calls of the service, and its answers go back as the protocol's messages. RocketMQ has a proxy process for this; here
-// the broker answers itself.
+// Package grpcapi serves RocketMQ 5's gRPC protocol (apache.rocketmq.v2.MessagingService) by
+// translating its calls to package service. RocketMQ runs a separate proxy process for this
+// protocol; in Contrail the broker serves it directly.
 //
-// Words: a client is one SDK object, known by the id that it sends with each call (x-mq-client-id), over any number of
-// connections. Its settings are what it told over its telemetry stream and what it was answered; the stream is also how
-// it is asked (recover a transaction, verify a message, print stacks). A member is this node's member of one broker
-// group. A receipt is what a client gives back to settle a message: the pop's handle, signed, opaque. Renewal is giving
-// a message that a push consumer holds more time, as long as the client is there.
+// Each RPC has a regular handler in a file of the same name, such as ack_message.go. Most sends,
+// receives and acks take a fast path instead, which runs on the connection's read goroutine (see
+// direct.go). On both paths, a send or ack gets its response only after its raft entry is
+// committed. With the default log.ack setting, that means fsynced on a majority of the replicas. A
+// request for a broker group that another node leads is forwarded to that node, at most one hop
+// (see forward.go).
 //
-// Invariants: errors are in the answer's status, the call itself succeeds; only a telemetry stream ends with an error.
-// A request for a broker group that another node leads is handed to that node once (forward.go). Nothing is
-// acknowledged before the service says so. Every name, property and number is checked against its limit, with
-// RocketMQ's texts, before it reaches the service. All maps and queues are bounded.
+// A client is one SDK instance, identified by the x-mq-client-id header of its calls, and may use
+// any number of connections. It sends its settings over a telemetry stream, which the broker also
+// uses for requests to the client: transaction checks, message verification and stack dumps. Each
+// received message has a receipt, an opaque signed form of its pop handle, which the client returns
+// to acknowledge it. The broker renews the leases of a push consumer's messages for as long as the
+// client is alive.
 //
-// Goroutines: those of package h2, one for each call and each stream, but for sends and acknowledgements that direct.go
-// answers; a sender for each telemetry stream; one for renewals; one for roaming receives. A client's state is behind
-// its mutex.
+// Errors are reported in the response's Status, and the RPC itself succeeds; the exception is the
+// telemetry stream. Names, properties and numbers are validated before they reach the service, with
+// RocketMQ's error texts where it has them. All maps and queues are bounded.
 //
-// Files: server.go (listening, both TLS and plaintext on one port: sniff.go), client.go, settings.go, status.go
-// (codes), check.go (limits), convert.go (what is sent), encode.go (what is received), direct.go, directsend.go,
-// directack.go and readsend.go (calls without a goroutine), ask.go (what operators ask of clients), shown.go (settings
-// for the console), authorization.go, receipt.go, renew.go, roam.go, origin.go, forward.go, peers.go, mirror.go,
-// metrics.go, priority.go (messages with a priority), literestore.go, and one file for each call.
+// Package h2 runs a goroutine for each call that does not take the fast path. Each telemetry stream
+// has a second goroutine, and the Server has one each for renewing leases, expiring clients and
+// moving waiting receives (see roam.go).
 package grpcapi

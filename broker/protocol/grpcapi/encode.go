@@ -17,9 +17,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Numbers of fields, as apache/rocketmq/v2/definition.proto and service.proto have them.
+// Field numbers from apache/rocketmq/v2/definition.proto and service.proto.
 const (
-	answeredStatus, answeredMessage, answeredTime = 1, 2, 3 // of ReceiveMessageResponse
+	responseStatus, responseMessage, responseTime = 1, 2, 3 // in ReceiveMessageResponse
 
 	messageTopic, messageUserProperties, messageSystemProperties, messageBody = 1, 2, 3, 4
 
@@ -39,26 +39,27 @@ const (
 	systemPriority protowire.Number = 17, 18, 19, 20, 22
 )
 
-// encoder writes stored messages in the wire form of protocol/v2's Message, from the stored bytes: what a receive
-// streams is most of what this package does, and a struct of it in between would be two thirds of its cost. It keeps
-// its buffers for the next message.
+// An encoder converts stored messages directly to the wire format of the protobuf Message. Encoding
+// received messages is the bulk of this package's work, and building an intermediate struct would triple
+// its cost. The encoder reuses its buffers, and caches the fields that consecutive messages tend to share.
 type encoder struct {
-	said properties
-	end  commonEnd
-	part []byte // a message within a Message
+	props  properties
+	suffix commonSuffix
+	part   []byte // scratch space for a nested message
 
 	topicName string
-	topicPart []byte // its field
+	topicPart []byte // encoded field for topicName
 
 	shared       shared
-	sharedPart   []byte // its fields
+	sharedPart   []byte // encoded fields for shared
 	born, stored lastTime
 
-	made receipts
-	out  []byte // answers of a stream that are to be sent
+	receipts receipts
+	out      []byte // encoded responses that have not been sent
 }
 
-// lastTime is a field of a time as it was encoded last. Messages of one log entry have the same.
+// lastTime caches the most recently encoded timestamp field. Messages in the same log entry have
+// the same store time.
 type lastTime struct {
 	ms    int64
 	field []byte
@@ -71,65 +72,66 @@ func (t *lastTime) append(dst []byte, field protowire.Number, ms int64) []byte {
 	return append(dst, t.field...)
 }
 
-// shared is what messages that are encoded one after the other mostly have in common.
+// shared holds the system properties that consecutive messages usually have in common.
 type shared struct {
 	storeHost netip.AddrPort
 	queueID   int32
 	attempt   int32
 	encoding  pb.Encoding
 	kind      pb.MessageType
-	invisible time.Duration // 0: nobody receives them
+	invisible time.Duration // 0 if the message is not leased
 }
 
 var encoders = sync.Pool{New: func() any { return &encoder{} }}
 
-// newEncoder gives one without answers; encoders takes it back.
+// newEncoder returns an empty encoder from the pool. Return it with encoders.Put.
 func newEncoder() *encoder {
 	e := encoders.Get().(*encoder)
 	e.out = e.out[:0]
 	return e
 }
 
-// Limits of an encoder's answers.
+// Limits on an encoder's output buffer.
 const (
-	answersAtOnce = 64 << 10 // bytes; the answer that exceeds them is the last
-	answersKept   = 1 << 20
+	sendThreshold   = 64 << 10 // buffered bytes at which responses are sent
+	maxPooledOutput = 1 << 20
 )
 
-// add has v be one of the answers, of a receive or a pull: both have the message in the same field.
+// add appends a response that contains message v. It serves both receives and pulls, whose
+// responses use the same field number for the message.
 func (e *encoder) add(v message.View, d *delivered) {
 	at := len(e.out)
-	b := beginField(h2.BeginMessage(e.out), answeredMessage)
+	b := beginField(h2.BeginMessage(e.out), responseMessage)
 	from := len(b)
 	b, body := e.message(b, v, d)
 	e.out = append(endField(b, from, len(body)), body...)
 	h2.EndMessage(e.out, at)
 }
 
-// addRaw adds an answer in its wire form.
-func (e *encoder) addRaw(answer []byte) {
+// addRaw appends a response that is already encoded.
+func (e *encoder) addRaw(resp []byte) {
 	at := len(e.out)
-	e.out = append(h2.BeginMessage(e.out), answer...)
+	e.out = append(h2.BeginMessage(e.out), resp...)
 	h2.EndMessage(e.out, at)
 }
 
-// addTime adds the last answer of a receive.
+// addTime appends the delivery timestamp, which is the last response of a receive.
 func (e *encoder) addTime(now time.Time) {
-	e.part = appendTime(e.part[:0], answeredTime, now.UnixMilli())
+	e.part = appendTime(e.part[:0], responseTime, now.UnixMilli())
 	e.addRaw(e.part)
 }
 
-// send sends the answers.
+// send writes the buffered responses and resets the buffer.
 func (e *encoder) send(to h2.Writer) error {
 	err := to.SendAll(e.out)
 	e.out = e.out[:0]
-	if cap(e.out) > answersKept {
+	if cap(e.out) > maxPooledOutput {
 		e.out = nil
 	}
 	return err
 }
 
-// writerOf is what a stream's answers are written to.
+// writerOf returns the h2.Writer that underlies a gRPC stream.
 func writerOf[Q, A any](g grpc.ServerStreamingServer[A]) h2.Writer {
 	if s, ok := g.(*grpc.GenericServerStream[Q, A]); ok {
 		return s.ServerStream.(h2.Writer)
@@ -137,29 +139,30 @@ func writerOf[Q, A any](g grpc.ServerStreamingServer[A]) h2.Writer {
 	return g.(h2.Writer)
 }
 
-// delivered is what a message has when a client receives it.
+// delivered holds the per-delivery attributes of a received message.
 type delivered struct {
 	receipt   []byte
 	invisible time.Duration
-	retries   int32 // of a message that does not tell them itself
-	// its SDK reads this checksum; else MD5, which all do, and which is a seventh of what a receive costs
+	retries   int32 // earlier attempts, if not recorded in the stored message
+	// crc32 is set if the client's SDK accepts a CRC32 digest. Otherwise the digest is MD5, which
+	// all SDKs accept but which accounts for a seventh of the cost of a receive.
 	crc32 bool
-	// the stored body's CRC-32, if it is known
+	// sum is the CRC-32 of the stored body, if sumKnown is set.
 	sum      uint32
 	sumKnown bool
 }
 
-// message appends v without its body, which must follow; d is nil for a message that nobody receives. The body is good
-// as long as v's bytes are.
+// message appends the encoding of v, up to but not including the body bytes, which the caller must
+// append next. d is nil if the message is not being leased. The returned body may alias v.
 func (e *encoder) message(dst []byte, v message.View, d *delivered) (head, body []byte) {
 	b := e.properties(e.topic(dst, v.Topic()), v.Properties())
 	if v.SysFlag()&message.FlagTxMask != 0 {
-		e.said.kind = pb.MessageType_TRANSACTION
+		e.props.kind = pb.MessageType_TRANSACTION
 	}
 	body, encoding := bodyOf(v)
 	b = beginField(b, messageSystemProperties)
 	from := len(b)
-	b = e.told(b, v)
+	b = e.appendProducerFields(b, v)
 	switch {
 	case d == nil || !d.crc32:
 		b = appendMD5(b, body)
@@ -176,8 +179,8 @@ func (e *encoder) message(dst []byte, v message.View, d *delivered) (head, body 
 		b = appendMessage(b, systemReceiptHandle, d.receipt)
 	}
 	if s := &e.shared; s.storeHost != v.StoreHost() || s.queueID != v.QueueID() || s.attempt != attempt ||
-		s.encoding != encoding || s.kind != e.said.kind || s.invisible != invisible {
-		*s = shared{v.StoreHost(), v.QueueID(), attempt, encoding, e.said.kind, invisible}
+		s.encoding != encoding || s.kind != e.props.kind || s.invisible != invisible {
+		*s = shared{v.StoreHost(), v.QueueID(), attempt, encoding, e.props.kind, invisible}
 		e.sharedPart = s.append(e.sharedPart[:0])
 	}
 	b = endField(append(b, e.sharedPart...), from, 0)
@@ -187,7 +190,8 @@ func (e *encoder) message(dst []byte, v message.View, d *delivered) (head, body 
 	return b, body
 }
 
-// topic appends a message's: those that are encoded one after the other have mostly the same.
+// topic appends the topic field. Its encoding is cached, because consecutive messages usually have
+// the same topic.
 func (e *encoder) topic(dst, name []byte) []byte {
 	if e.topicPart == nil || e.topicName != string(name) {
 		e.topicName = string(name)
@@ -201,14 +205,14 @@ func (e *encoder) topic(dst, name []byte) []byte {
 	return append(dst, e.topicPart...)
 }
 
-// appendCRC appends a body's digest, by which the client sees that the body came as it was sent.
+// appendCRC appends a CRC32 body digest, with which the client verifies the body.
 func appendCRC(dst []byte, sum uint32) []byte {
-	n := 8 - bits.LeadingZeros32(sum|1)/4 // digits
+	n := 8 - bits.LeadingZeros32(sum|1)/4 // hexadecimal digits, without leading zeros
 	dst = beginDigest(dst, pb.DigestType_CRC32, n)
 	return binary.BigEndian.AppendUint64(dst, hexOf(sum<<(32-4*n)))[:len(dst)+n]
 }
 
-// hexOf gives a number's 8 hexadecimal digits in upper case, one in each byte.
+// hexOf returns the 8 upper-case hexadecimal digits of n, one per byte.
 func hexOf(n uint32) uint64 {
 	const each = 0x0101010101010101
 	x := uint64(n)
@@ -219,7 +223,7 @@ func hexOf(n uint32) uint64 {
 	return x + '0'*each + letters*('A'-'0'-10)
 }
 
-// appendMD5 appends the digest that all SDKs read.
+// appendMD5 appends an MD5 body digest, which all SDKs accept.
 func appendMD5(dst, body []byte) []byte {
 	sum := md5.Sum(body)
 	dst = beginDigest(dst, pb.DigestType_MD5, 2*md5.Size)
@@ -229,7 +233,8 @@ func appendMD5(dst, body []byte) []byte {
 	return dst
 }
 
-// beginDigest appends what stands before so many digits. Each tag, size and number has one byte.
+// beginDigest appends the part of a digest field that precedes its digits. Every tag, length and
+// enum value fits in one byte.
 func beginDigest(dst []byte, kind pb.DigestType, digits int) []byte {
 	return append(dst, byte(protowire.EncodeTag(systemBodyDigest, protowire.BytesType)), byte(4+digits),
 		byte(protowire.EncodeTag(digestType, protowire.VarintType)), byte(kind),
@@ -249,8 +254,9 @@ func (s *shared) append(dst []byte) []byte {
 	return dst
 }
 
-// bodyOf is a message's body as clients get it. gRPC has one compression, gzip: what remoting clients compressed
-// otherwise is unpacked for them, and stays as it is when it cannot be.
+// bodyOf returns the body to send to a gRPC client, and its encoding. The protocol supports only
+// gzip, so bodies that remoting clients compressed with another algorithm are decompressed. If that
+// fails, the body is returned unchanged.
 func bodyOf(v message.View) ([]byte, pb.Encoding) {
 	b := v.Body()
 	if v.SysFlag()&message.FlagCompressed == 0 {
@@ -260,13 +266,13 @@ func bodyOf(v message.View) ([]byte, pb.Encoding) {
 		return b, pb.Encoding_GZIP
 	}
 	var f message.Inflater
-	if plain, cut, err := f.Plain(v, plainMax); err == nil && !cut {
+	if plain, cut, err := f.Plain(v, maxDecompressed); err == nil && !cut {
 		return plain, pb.Encoding_IDENTITY
 	}
 	if v.SysFlag()&message.FlagCompressionMask == 0 && message.Property(v.Properties(), propBornHost) != nil {
-		return b, pb.Encoding_GZIP // as a gRPC producer declared it
+		return b, pb.Encoding_GZIP // the gRPC producer declared it as gzip
 	}
 	return b, pb.Encoding_IDENTITY
 }
 
-const plainMax = 16 << 20
+const maxDecompressed = 16 << 20

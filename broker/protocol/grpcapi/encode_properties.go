@@ -10,19 +10,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/priority"
 )
 
-// properties are those of a stored message that have fields of their own; nil: there is none.
+// properties holds the stored properties that map to dedicated protobuf fields. A nil slice means
+// that the property is absent.
 type properties struct {
 	id, tag, bornHost []byte
-	keys              []byte // their fields
+	keys              []byte // encoded key fields
 	kind              pb.MessageType
 	hasRare           bool
 	rare              rareProperties
 }
 
-// rareProperties are not looked at for most messages.
+// rareProperties are properties that most messages lack. They are only cleared and encoded if
+// hasRare is set.
 type rareProperties struct {
 	group, lite, trace, deadTopic, deadID, priority []byte
-	delivery                                        int64 // ms; 0: none
+	delivery                                        int64 // delivery time in Unix milliseconds, or 0
 }
 
 func (p *properties) clear() {
@@ -33,63 +35,65 @@ func (p *properties) clear() {
 	}
 }
 
-// commonEnd is how the properties of an earlier message ended. A producer's host and what the broker adds are the same
-// from message to message, so they are not parsed again.
-type commonEnd struct {
-	run      []byte
-	bornHost []byte // its field; empty: run names no host
+// commonSuffix caches the trailing properties of an earlier message. The producer's host and the properties
+// that the broker appends rarely differ between messages, so a matching suffix is not parsed again.
+type commonSuffix struct {
+	raw      []byte
+	bornHost []byte // encoded field; empty if the suffix has no born host
 }
 
-// properties appends the user's properties of a stored message, and notes the others in e.said.
+// properties appends the user properties of a stored message to dst, and saves the system
+// properties in e.props.
 func (e *encoder) properties(dst, all []byte) []byte {
-	e.said.clear()
-	run, known := message.CutEnd(all, e.end.run)
-	end := run
-	var host []byte // of end
-	for len(run) > 0 {
-		name, value, rest, ok := message.NextProperty(run)
+	e.props.clear()
+	props, known := message.CutEnd(all, e.suffix.raw)
+	end := props
+	var host []byte // born host within the candidate suffix
+	for len(props) > 0 {
+		name, value, rest, ok := message.NextProperty(props)
 		if !ok {
 			break
 		}
-		run = rest
+		props = rest
 		switch string(name) {
 		case message.PropCluster, message.PropMsgRegion, message.PropTraceOn, message.PropProducerGroup:
-			continue // clients do not get them
+			continue // not sent to clients
 		case propBornHost:
-			e.said.bornHost, host = value, value
+			e.props.bornHost, host = value, value
 			continue
 		case message.PropUniqKey:
-			e.said.id = value
+			e.props.id = value
 		case message.PropTags:
-			e.said.tag = value
+			e.props.tag = value
 		case message.PropKeys:
 			for key := range message.Keys(value) {
-				e.said.keys = appendText(e.said.keys, systemKeys, key)
+				e.props.keys = appendText(e.props.keys, systemKeys, key)
 			}
 		default:
-			dst = e.said.other(dst, name, value)
+			dst = e.props.other(dst, name, value)
 		}
-		end, host = run, nil
+		end, host = props, nil
 	}
 	if !known {
-		e.end.set(end, host)
+		e.suffix.set(end, host)
 	}
 	return dst
 }
 
-// set keeps an end that names a host, or none if that is nil.
-func (c *commonEnd) set(run, host []byte) {
-	if host != nil && len(host) == 0 { // it takes back a host before it
-		run = nil
+// set caches a suffix and the born host in it. host is nil if the suffix has none.
+func (c *commonSuffix) set(props, host []byte) {
+	// An empty host overrides an earlier one. The cache cannot represent that, so do not cache this suffix.
+	if host != nil && len(host) == 0 {
+		props = nil
 	}
-	c.run, c.bornHost = append(c.run[:0], run...), c.bornHost[:0]
+	c.raw, c.bornHost = append(c.raw[:0], props...), c.bornHost[:0]
 	if len(host) > 0 {
 		c.bornHost = appendText(c.bornHost, systemBornHost, host)
 	}
 }
 
-// other notes a property that is none of the usual ones, and appends it if it is the user's. The last of equal names
-// wins.
+// other saves an uncommon system property in p, and appends the property to dst unless its name is
+// reserved. If a name occurs more than once, the last value wins.
 func (p *properties) other(dst, name, value []byte) []byte {
 	had, r := p.hasRare, &p.rare
 	p.hasRare = true
@@ -135,9 +139,9 @@ func (p *properties) other(dst, name, value []byte) []byte {
 	return endField(appendText(appendText(dst, entryKey, name), entryValue, value), len(dst), 0)
 }
 
-// told appends what the producer said of the message.
-func (e *encoder) told(dst []byte, v message.View) []byte {
-	p := &e.said
+// appendProducerFields appends the system properties that the producer set.
+func (e *encoder) appendProducerFields(dst []byte, v message.View) []byte {
+	p := &e.props
 	if len(p.id) == 0 {
 		p.id = message.AppendOffsetID(nil, v.StoreHost(), v.Position())
 	}
@@ -153,8 +157,8 @@ func (e *encoder) told(dst []byte, v message.View) []byte {
 	}
 	dst = e.born.append(dst, systemBornTimestamp, v.BornTime())
 	switch {
-	case len(e.end.bornHost) > 0:
-		return append(dst, e.end.bornHost...)
+	case len(e.suffix.bornHost) > 0:
+		return append(dst, e.suffix.bornHost...)
 	case len(p.bornHost) > 0:
 		return appendText(dst, systemBornHost, p.bornHost)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// stored is a message as the log has it.
+// stored returns a message in its stored format.
 func stored(topic, body string, sysFlag int32, properties ...string) message.View {
 	d := message.Draft{
 		Topic: []byte(topic), Body: []byte(body), SysFlag: sysFlag, BornTime: 1_700_000_000_123, ReconsumeTimes: 2,
@@ -51,8 +51,8 @@ func gzipped(t *testing.T, text string) string {
 	return b.String()
 }
 
-// TestStoredMessagesAsClientsGetThem: what a stored message is on the wire, read by protobuf's own decoder.
-func TestStoredMessagesAsClientsGetThem(t *testing.T) {
+// The encoder's output is checked by decoding it with the protobuf library.
+func TestEncodeMessage(t *testing.T) {
 	at := func(ms int64) *timestamppb.Timestamp { return timestamppb.New(time.UnixMilli(ms)) }
 	plain := func() *pb.Message {
 		return &pb.Message{Topic: &pb.Resource{Name: "orders"}, Body: []byte("hello"),
@@ -82,7 +82,7 @@ func TestStoredMessagesAsClientsGetThem(t *testing.T) {
 		"retry topic": {stored("%RETRY%g", "hello", 0, id...), with(func(m *pb.Message, _ *pb.SystemProperties) {
 			m.Topic.Name = "%RETRY%g"
 		})},
-		"what the producer said": {
+		"producer properties": {
 			stored("orders", "hello", 0, "UNIQ_KEY", "ID1", "TAGS", "t", "KEYS", "k1 k2", "mine", "1", "__BORNHOST",
 				"web-7", "TRACE_CONTEXT", "00-a-b-01", "WAIT", "true", "mine", "2", "empty", ""),
 			with(func(m *pb.Message, sp *pb.SystemProperties) {
@@ -141,9 +141,9 @@ func TestStoredMessagesAsClientsGetThem(t *testing.T) {
 	}
 }
 
-// TestReceivedIsWhatTheLibraryWouldSend: the stream's answers, with the receipt and the time of the lease, one encoder
-// for all of them.
-func TestReceivedIsWhatTheLibraryWouldSend(t *testing.T) {
+// A reused encoder produces the responses that the library would, including the receipt and the
+// lease duration.
+func TestEncodeReceiveResponse(t *testing.T) {
 	var e encoder
 	for _, v := range []message.View{stored("orders", "hello", 0, "UNIQ_KEY", "ID1", "KEYS", "k"),
 		stored("%RETRY%g", "x", 0), stored("orders", "hello again", 0, "mine", "1")} {
@@ -170,7 +170,8 @@ func TestReceivedIsWhatTheLibraryWouldSend(t *testing.T) {
 	}
 }
 
-// Sizes take one, two or three bytes. Each field that is sized afterwards crosses both borders here.
+// Lengths take one, two or three bytes. Each field whose length is filled in afterward is tested
+// across both boundaries.
 func TestFieldsOfEverySize(t *testing.T) {
 	var e encoder
 	for _, border := range []int{1 << 7, 1 << 14} {
@@ -192,8 +193,9 @@ func TestFieldsOfEverySize(t *testing.T) {
 	}
 }
 
-// TestDigestIsWhatTheSDKReads: upper-case digits without leading zeros for Java and the newer Go, MD5 for all others.
-func TestDigestIsWhatTheSDKReads(t *testing.T) {
+// The Java SDK and newer Go SDKs get a CRC32 in upper-case hexadecimal without leading zeros. All
+// others get MD5.
+func TestDigestBySDK(t *testing.T) {
 	for sdk, want := range map[[2]string]bool{
 		{"JAVA", "5.0.0"}: true, {"JAVA", "5.1.0"}: true, {"GO", "5.1.4"}: true, {"GO", "5.0.1-rc1"}: false,
 		{"GO", ""}: false, {"RUST", "5.0.0"}: false, {"PYTHON", "5.1.2"}: false, {"", ""}: false,
@@ -215,7 +217,7 @@ func TestDigestIsWhatTheSDKReads(t *testing.T) {
 	}
 }
 
-// TestReceivedAllocates: a message that is streamed costs two small ones at most, whatever its size.
+// Encoding a message takes at most two allocations, whatever its size.
 func TestReceivedAllocates(t *testing.T) {
 	var e encoder
 	for _, size := range []int{0, 100, 1024, 10_000} {
@@ -229,7 +231,7 @@ func TestReceivedAllocates(t *testing.T) {
 	}
 }
 
-// FuzzStoredMessage: whatever is stored, clients can decode it.
+// Clients can decode the encoding of any stored message.
 func FuzzStoredMessage(f *testing.F) {
 	f.Add("orders", "hello", int32(0), []byte("UNIQ_KEY\x01ID1\x02TAGS\x01t\x02"))
 	f.Add("%RETRY%g", "", int32(message.FlagCompressed), []byte("KEYS\x01a b\x02\x01\x02TIMER_DELIVER_MS\x01-1\x02"))
@@ -245,7 +247,7 @@ func FuzzStoredMessage(f *testing.F) {
 	})
 }
 
-// FuzzEncoderForgets: a message is encoded alike, whatever was encoded before it.
+// A message's encoding must not depend on the previous message.
 func FuzzEncoderForgets(f *testing.F) {
 	const end, host = "PGROUP\x01g\x02CLUSTER\x01c\x02", "__BORNHOST\x01web-7\x02"
 	hosts := []string{"TAGS\x01a\x02" + host + end, host + "TAGS\x01a\x02" + end, host + end, "TAGS\x01a\x02" + end,

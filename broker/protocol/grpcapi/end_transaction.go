@@ -9,10 +9,10 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// EndTransaction: topic, message_id, transaction_id, resolution, source, trace_context. Commits or rolls back the half
-// message of that id; the first decision wins, and the same again is OK. UNSPECIFIED decides nothing: the producer is
-// asked later. ILLEGAL_MESSAGE_ID, INVALID_TRANSACTION_ID, NOT_FOUND when no broker group has an open transaction of
-// that id.
+// EndTransaction commits or rolls back the half message with the given transaction ID. The first
+// decision wins, and repeating it succeeds. An UNSPECIFIED resolution decides nothing, and the
+// producer is checked again later. The status is NOT_FOUND if no broker group has an open
+// transaction with that ID.
 func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest) (*pb.EndTransactionResponse, error) {
 	fail := func(st *pb.Status) *pb.EndTransactionResponse { return &pb.EndTransactionResponse{Status: st} }
 	c, st := s.caller(ctx, s.ofTopic(r.GetTopic(), access.Pub))
@@ -22,10 +22,10 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 	topic, st := s.checkTopic(r.GetTopic())
 	switch {
 	case st != nil:
-	case blank(r.GetMessageId()) || len(r.GetMessageId()) > clientIDMax:
-		st = refuse(pb.Code_ILLEGAL_MESSAGE_ID, "message id cannot be empty")
-	case blank(r.GetTransactionId()) || len(r.GetTransactionId()) > clientIDMax:
-		st = refuse(pb.Code_INVALID_TRANSACTION_ID, "transaction id cannot be empty")
+	case blank(r.GetMessageId()) || len(r.GetMessageId()) > maxIDBytes:
+		st = statusf(pb.Code_ILLEGAL_MESSAGE_ID, "message id cannot be empty")
+	case blank(r.GetTransactionId()) || len(r.GetTransactionId()) > maxIDBytes:
+		st = statusf(pb.Code_INVALID_TRANSACTION_ID, "transaction id cannot be empty")
 	}
 	if st != nil {
 		return fail(st), nil
@@ -33,7 +33,7 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 	if r.GetResolution() == pb.TransactionResolution_TRANSACTION_RESOLUTION_UNSPECIFIED {
 		return fail(statusOK), nil
 	}
-	last := refuse(pb.Code_NOT_FOUND, "no open transaction of message %.100s in topic %s", r.GetMessageId(), topic)
+	last := statusf(pb.Code_NOT_FOUND, "no open transaction for message %.100s in topic %s", r.GetMessageId(), topic)
 	for _, m := range s.o.Members() {
 		if _, ok := m.topic(topic); !ok {
 			continue
@@ -41,12 +41,14 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 		if only := s.relayedFor(ctx); only != "" && only != m.Name {
 			continue
 		}
-		if _, led := m.Leader(); !led && !m.Service.Leads() { // it may be there, and the others are not kept waiting
-			last = refuse(pb.Code_HA_NOT_AVAILABLE, "broker group %s has no leader at the moment", m.Name)
+		// This broker group may have the transaction, but do not wait for its election before
+		// trying the others.
+		if _, hasLeader := m.Leader(); !hasLeader && !m.Service.Leads() {
+			last = statusf(pb.Code_HA_NOT_AVAILABLE, "broker group %s currently has no leader", m.Name)
 			continue
 		}
 		a := route(ctx, s, c, m,
-			func() (*pb.EndTransactionResponse, bool) { return s.endHere(ctx, c, m, topic, r) },
+			func() (*pb.EndTransactionResponse, bool) { return s.endLocal(ctx, c, m, topic, r) },
 			func(ctx context.Context, p pb.MessagingServiceClient) (*pb.EndTransactionResponse, error) {
 				return p.EndTransaction(ctx, r)
 			}, fail)
@@ -61,22 +63,23 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 	return fail(last), nil
 }
 
-// endHere ends the transaction if this node's member has it; false: nothing was done, because it does not lead.
-func (s *Server) endHere(ctx context.Context, c *client, m *Member, topic string,
+// endLocal ends the transaction if m's broker group has it. It returns false, having done nothing,
+// if this node is not the leader.
+func (s *Server) endLocal(ctx context.Context, c *client, m *Member, topic string,
 	r *pb.EndTransactionRequest) (*pb.EndTransactionResponse, bool) {
-	offset, position, found, refused := m.Service.Transactions.FindHalf(ctx, topic, r.GetTransactionId())
-	if refused.NotLed() {
+	offset, position, found, rejection := m.Service.Transactions.FindHalf(ctx, topic, r.GetTransactionId())
+	if rejection.NotLed() {
 		return nil, false
 	}
-	if refused != nil {
-		return &pb.EndTransactionResponse{Status: statusOf(refused)}, true
+	if rejection != nil {
+		return &pb.EndTransactionResponse{Status: statusOf(rejection)}, true
 	}
 	if !found {
 		return &pb.EndTransactionResponse{Status: &pb.Status{Code: pb.Code_NOT_FOUND}}, true
 	}
 	m.Clients.Transacts(c, topic)
-	h := c.take(m)
-	defer c.give(m, h)
+	h := c.acquire(m)
+	defer c.release(m, h)
 	e := &service.EndTxn{
 		Client: h, Group: topic, Offset: offset, Position: position, Decision: service.TxnCommit,
 		FromCheck: r.GetSource() == pb.TransactionSource_SOURCE_SERVER_CHECK,
@@ -91,7 +94,7 @@ func (s *Server) endHere(ctx context.Context, c *client, m *Member, topic string
 	case err.NotLed():
 		return nil, false
 	case err != nil:
-		s.told(c, m, asked("EndTransaction", topic, topic), err)
+		s.recordRejection(c, m, callInfo("EndTransaction", topic, topic), err)
 		return &pb.EndTransactionResponse{Status: statusOf(err)}, true
 	}
 	return &pb.EndTransactionResponse{Status: statusOK}, true

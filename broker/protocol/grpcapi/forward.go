@@ -18,101 +18,106 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 )
 
-// A request for a broker group that another node leads is handed to that node as it is, with who asks. Clients know
-// from their routes where to go, and learn of a change within half a minute: until then this keeps what they ask from
-// failing. What was handed on is not handed on again; while nobody leads it is tried for leaderPatience, and then
-// HA_NOT_AVAILABLE, upon which SDKs try another endpoint.
+// This file forwards a request for a broker group that another node leads to that node, together
+// with the client's identity. Clients take up to 30 seconds to learn of a new leader, and their
+// requests would otherwise fail in the meantime. A forwarded request is never forwarded again.
+// While there is no leader, the request is retried for leaderWait and then fails with
+// HA_NOT_AVAILABLE, which makes SDKs try another endpoint.
 const (
-	leaderPatience = 3 * time.Second
-	leaderPause    = 20 * time.Millisecond
+	leaderWait          = 3 * time.Second
+	leaderRetryInterval = 20 * time.Millisecond
 )
 
-// relayed says that another node handed the call on, relayedFor for which broker group: clients that say so of
-// themselves are not believed.
+// relayed reports whether another node forwarded the call.
 func (s *Server) relayed(ctx context.Context) bool { return s.relayedFor(ctx) != "" }
 
+// relayedFor returns the broker group that another node forwarded the call for, or "" if it was not
+// forwarded. It verifies the node's signature, so clients cannot forge the metadata.
 func (s *Server) relayedFor(ctx context.Context) string {
 	md, _ := metadata.FromIncomingContext(ctx)
 	name := first(md, relayedKey)
 	if name == "" || subtle.ConstantTimeCompare([]byte(first(md, markKey)),
-		[]byte(s.mark(name, first(md, clientIDKey), first(md, fromKey), first(md, userKey), first(md, atKey)))) != 1 {
+		[]byte(s.relaySignature(name, first(md, clientIDKey), first(md, fromKey), first(md, userKey), first(md, atKey)))) != 1 {
 		return ""
 	}
 	at, err := strconv.ParseInt(first(md, atKey), 10, 64)
-	if err != nil || time.Since(time.UnixMilli(at)).Abs() > markFor {
+	if err != nil || time.Since(time.UnixMilli(at)).Abs() > maxRelayAge {
 		return ""
 	}
 	return name
 }
 
-// markFor is how old a mark may be. A client's mirrored stream lasts longer: what it is was settled when it began.
-const markFor = 15 * time.Minute
+// maxRelayAge is how long the signature of a forwarded call is valid. A mirrored stream may last
+// longer, because it is only checked when it starts.
+const maxRelayAge = 15 * time.Minute
 
-// mark proves that a node says for which broker group it hands a call on, for whom, and when.
-func (s *Server) mark(words ...string) string {
+// relaySignature signs the metadata of a forwarded call with the key that all nodes share.
+func (s *Server) relaySignature(words ...string) string {
 	sum := s.sign([]byte("relay\x00" + strings.Join(words, "\x00")))
 	return hex.EncodeToString(sum[:])
 }
 
-// notLed answers a call that was handed on to a node that does not lead: the one that did it knows that nothing was
-// done.
-var notLed = refuse(pb.Code_HA_NOT_AVAILABLE, "this node does not lead the broker group, nothing was done")
+// statusNotLeader is the response to a call that was forwarded to a node that is not the leader. It tells
+// the forwarding node that the call had no effect. Nodes compare its text, so do not change it.
+var statusNotLeader = statusf(pb.Code_HA_NOT_AVAILABLE, "this node does not lead the broker group, nothing was done")
 
-// isNotLed tells it from a leader that is not available for another reason.
-func isNotLed(st *pb.Status) bool {
-	return st.GetCode() == notLed.Code && st.GetMessage() == notLed.Message
+// isNotLeader distinguishes statusNotLeader from other HA_NOT_AVAILABLE statuses.
+func isNotLeader(st *pb.Status) bool {
+	return st.GetCode() == statusNotLeader.Code && st.GetMessage() == statusNotLeader.Message
 }
 
-// answer is what all of the protocol's answers have.
-type answer interface{ GetStatus() *pb.Status }
+// response is implemented by all unary responses of the protocol.
+type response interface{ GetStatus() *pb.Status }
 
-// route has a call answered by who leads m's group: here, or by the node that does. here's nil answer says that nothing
-// was done because this node does not lead any more.
-func route[A answer](ctx context.Context, s *Server, c *client, m *Member, here func() (A, bool),
-	there func(context.Context, pb.MessagingServiceClient) (A, error), fail func(*pb.Status) A) A {
-	until := time.Now().Add(leaderPatience)
+// route runs a call on the leader of m's broker group. It calls local if this node is the leader,
+// and otherwise calls remote with a client for the leader. local returns false if it had no effect
+// because leadership was lost, and route then tries again. fail converts a status to a response.
+func route[A response](ctx context.Context, s *Server, c *client, m *Member, local func() (A, bool),
+	remote func(context.Context, pb.MessagingServiceClient) (A, error), fail func(*pb.Status) A) A {
+	giveUpAt := time.Now().Add(leaderWait)
 	for {
-		if a, done := routeOnce(ctx, s, c, m, here, there, fail); done {
+		if a, done := routeOnce(ctx, s, c, m, local, remote, fail); done {
 			return a
 		}
 		if s.relayed(ctx) {
-			return fail(notLed)
+			return fail(statusNotLeader)
 		}
-		if time.Now().After(until) || !pause(ctx, leaderPause) {
-			return fail(refuse(pb.Code_HA_NOT_AVAILABLE,
-				"broker group %s has no leader that can be asked at the moment, nothing was done", m.Name))
+		if time.Now().After(giveUpAt) || !pause(ctx, leaderRetryInterval) {
+			return fail(statusf(pb.Code_HA_NOT_AVAILABLE,
+				"broker group %s currently has no reachable leader; the request had no effect", m.Name))
 		}
 	}
 }
 
-// routeOnce is one try of route; false: nothing was done.
-func routeOnce[A answer](ctx context.Context, s *Server, c *client, m *Member, here func() (A, bool),
-	there func(context.Context, pb.MessagingServiceClient) (A, error), fail func(*pb.Status) A) (a A, done bool) {
+// routeOnce makes one attempt for route. It returns false if the call had no effect and can be retried.
+func routeOnce[A response](ctx context.Context, s *Server, c *client, m *Member, local func() (A, bool),
+	remote func(context.Context, pb.MessagingServiceClient) (A, error), fail func(*pb.Status) A) (a A, done bool) {
 	if m.Service.Leads() {
-		return here()
+		return local()
 	}
 	at, ok := m.Leader()
 	if !ok || s.relayed(ctx) {
 		return a, false
 	}
-	p, err := s.peers.to(at, 0)
+	p, err := s.peers.get(at, 0)
 	if err != nil {
 		return a, false
 	}
 	defer p.release()
-	a, err = there(s.asClient(ctx, c, m.Name), p)
+	a, err = remote(s.asClient(ctx, c, m.Name), p)
 	switch {
 	case err == nil:
-		return a, !isNotLed(a.GetStatus())
-	case refusedConnection(err):
+		return a, !isNotLeader(a.GetStatus())
+	case isDialError(err):
 		return a, false
 	}
-	return fail(refuse(pb.Code_INTERNAL_SERVER_ERROR,
-		"the node that leads %s did not answer: whether it was done is not known", m.Name)), true
+	return fail(statusf(pb.Code_INTERNAL_SERVER_ERROR,
+		"the leader of broker group %s did not respond; the request may or may not have taken effect", m.Name)), true
 }
 
-// passOn streams another node's answer; false: nothing of it came, because that node does not lead, or is not there.
-func passOn[T any](ctx context.Context, g grpc.ServerStreamingServer[T], from grpc.ServerStreamingClient[T],
+// proxyStream copies another node's response stream to the client. It returns false if nothing was
+// sent because that node is unreachable or is not the leader.
+func proxyStream[T any](ctx context.Context, g grpc.ServerStreamingServer[T], from grpc.ServerStreamingClient[T],
 	status func(*T) *pb.Status) (bool, error) {
 	for n := 0; ; n++ {
 		a, err := from.Recv()
@@ -121,7 +126,7 @@ func passOn[T any](ctx context.Context, g grpc.ServerStreamingServer[T], from gr
 			return true, nil
 		case err != nil:
 			return n > 0 || ctx.Err() != nil, err
-		case n == 0 && isNotLed(status(a)):
+		case n == 0 && isNotLeader(status(a)):
 			return false, nil
 		}
 		if err := g.Send(a); err != nil {
@@ -130,8 +135,8 @@ func passOn[T any](ctx context.Context, g grpc.ServerStreamingServer[T], from gr
 	}
 }
 
-// refusedConnection says that nothing was asked: no connection came about.
-func refusedConnection(err error) bool {
+// isDialError reports whether err means that no connection was established, so the request was never sent.
+func isDialError(err error) bool {
 	st, ok := status.FromError(err)
 	return ok && st.Code() == codes.Unavailable &&
 		(strings.Contains(st.Message(), "while dialing") ||

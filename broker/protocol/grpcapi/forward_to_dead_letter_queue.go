@@ -10,26 +10,26 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// ForwardMessageToDeadLetterQueue: group, topic, receipt_handle, message_id, delivery_attempt, max_delivery_attempts. A
-// push consumer that consumes in order gives a message up: it goes among the group's dead letters and is acknowledged.
-// The same again makes no other copy. INVALID_RECEIPT_HANDLE.
+// ForwardMessageToDeadLetterQueue moves a message to its group's dead-letter queue and acknowledges
+// it. Ordered push consumers call it when a message has used up its attempts. Repeating the call
+// does not create a second dead letter.
 func (s *Server) ForwardMessageToDeadLetterQueue(ctx context.Context,
 	r *pb.ForwardMessageToDeadLetterQueueRequest) (*pb.ForwardMessageToDeadLetterQueueResponse, error) {
 	fail := func(st *pb.Status) *pb.ForwardMessageToDeadLetterQueueResponse {
 		return &pb.ForwardMessageToDeadLetterQueueResponse{Status: st}
 	}
-	c, topic, group, st := s.settler(ctx, r.GetTopic(), r.GetGroup())
+	c, topic, group, st := s.checkConsumer(ctx, r.GetTopic(), r.GetGroup())
 	if st != nil {
 		return fail(st), nil
 	}
-	var k ask
-	m, st := s.ackOf(ctx, topic, group, r.GetReceiptHandle(), time.Now(), &k)
+	var k pendingAck
+	m, st := s.resolveReceipt(ctx, topic, group, r.GetReceiptHandle(), time.Now(), &k)
 	if st != nil {
 		return fail(st), nil
 	}
 	a := route(ctx, s, c, m,
 		func() (*pb.ForwardMessageToDeadLetterQueueResponse, bool) {
-			return s.bury(c, m, &k.req, r.GetDeliveryAttempt())
+			return s.deadLetterLocal(c, m, &k.req, r.GetDeliveryAttempt())
 		},
 		func(ctx context.Context, p pb.MessagingServiceClient) (*pb.ForwardMessageToDeadLetterQueueResponse, error) {
 			return p.ForwardMessageToDeadLetterQueue(ctx, r)
@@ -38,13 +38,13 @@ func (s *Server) ForwardMessageToDeadLetterQueue(ctx context.Context,
 	return a, nil
 }
 
-func (s *Server) bury(c *client, m *Member, req *pop.AckRequest,
+func (s *Server) deadLetterLocal(c *client, m *Member, req *pop.AckRequest,
 	attempts int32) (*pb.ForwardMessageToDeadLetterQueueResponse, bool) {
-	answer := func(st *pb.Status) (*pb.ForwardMessageToDeadLetterQueueResponse, bool) {
+	resp := func(st *pb.Status) (*pb.ForwardMessageToDeadLetterQueueResponse, bool) {
 		return &pb.ForwardMessageToDeadLetterQueueResponse{Status: st}, true
 	}
-	h := c.take(m)
-	defer c.give(m, h)
+	h := c.acquire(m)
+	defer c.release(m, h)
 	req.Client = h
 	done := make(chan *service.Error, 1)
 	m.Service.Pop.Bury(req, attempts, func(err *service.Error) { done <- err })
@@ -53,8 +53,8 @@ func (s *Server) bury(c *client, m *Member, req *pop.AckRequest,
 	case err.NotLed():
 		return nil, false
 	case err != nil:
-		s.told(c, m, asked("ForwardMessageToDeadLetterQueue", req.Topic, req.Group), err)
-		return answer(settleStatus(err))
+		s.recordRejection(c, m, callInfo("ForwardMessageToDeadLetterQueue", req.Topic, req.Group), err)
+		return resp(ackStatus(err))
 	}
-	return answer(statusOK)
+	return resp(statusOK)
 }

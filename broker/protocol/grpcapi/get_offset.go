@@ -9,11 +9,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// GetOffset: group, message_queue. Answers up to where the group has consumed the queue; OFFSET_NOT_FOUND: it never
-// did. RocketMQ's proxy does not offer it.
+// GetOffset returns a group's committed offset in a queue, or OFFSET_NOT_FOUND if it has none.
+// RocketMQ's proxy does not implement this call.
 func (s *Server) GetOffset(ctx context.Context, r *pb.GetOffsetRequest) (*pb.GetOffsetResponse, error) {
 	fail := func(st *pb.Status) *pb.GetOffsetResponse { return &pb.GetOffsetResponse{Status: st} }
-	c, q, group, st := s.placeOf(ctx, r.GetGroup(), r.GetMessageQueue())
+	c, q, group, st := s.checkGroupQueue(ctx, r.GetGroup(), r.GetMessageQueue())
 	if st != nil {
 		return fail(st), nil
 	}
@@ -24,7 +24,7 @@ func (s *Server) GetOffset(ctx context.Context, r *pb.GetOffsetRequest) (*pb.Get
 			case err.NotLed():
 				return nil, false
 			case err != nil && err.Code == service.CodeQueryNotFound:
-				return fail(refuse(pb.Code_OFFSET_NOT_FOUND, "group %s has no offset in queue %d of topic %s", group,
+				return fail(statusf(pb.Code_OFFSET_NOT_FOUND, "group %s has no offset in queue %d of topic %s", group,
 					q.id, q.topic)), true
 			}
 			return &pb.GetOffsetResponse{Status: statusOf(err), Offset: at}, true
@@ -34,8 +34,9 @@ func (s *Server) GetOffset(ctx context.Context, r *pb.GetOffsetRequest) (*pb.Get
 		}, fail), nil
 }
 
-// placeOf checks who asks of which group's place in which queue.
-func (s *Server) placeOf(ctx context.Context, group *pb.Resource, queue *pb.MessageQueue) (c *client, q *oneQueue,
+// checkGroupQueue authorizes a call about a group's position in a queue, and resolves the group and
+// the queue.
+func (s *Server) checkGroupQueue(ctx context.Context, group *pb.Resource, queue *pb.MessageQueue) (c *client, q *queueRef,
 	name string, st *pb.Status) {
 	c, st = s.caller(ctx, s.ofGroup(group), s.ofTopic(queue.GetTopic(), access.Sub))
 	if st != nil {

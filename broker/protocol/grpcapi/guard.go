@@ -12,8 +12,9 @@ import (
 
 const dateTimeKey = "x-mq-date-time"
 
-// What a call needs (org.apache.rocketmq.auth.authorization.builder.DefaultAuthorizationContextBuilder). Without access
-// control nobody looks, and nothing is made.
+// The ofXxx methods return the permissions that a call requires, following RocketMQ's
+// DefaultAuthorizationContextBuilder. With access control off they return zero values, to avoid
+// allocations.
 
 func (s *Server) ofTopic(topic *pb.Resource, a access.Action) (n access.Need) {
 	if s.o.Guard.On() {
@@ -22,7 +23,8 @@ func (s *Server) ofTopic(topic *pb.Resource, a access.Action) (n access.Need) {
 	return n
 }
 
-// ofMessages: all are of one topic, which is checked later; who names several needs them all.
+// ofMessages returns the permissions required to send the messages. They must all have the same
+// topic, but that is checked later, so it covers every topic that they name.
 func (s *Server) ofMessages(list []*pb.Message) (needs []access.Need) {
 	if !s.o.Guard.On() {
 		return nil
@@ -43,12 +45,12 @@ func (s *Server) ofGroup(group *pb.Resource) (n access.Need) {
 	return n
 }
 
-// ofSettings are what a client says that it will do.
-func (s *Server) ofSettings(told *pb.Settings) (needs []access.Need) {
-	for _, topic := range told.GetPublishing().GetTopics() {
+// ofSettings returns the permissions required for the topics and subscriptions in a client's settings.
+func (s *Server) ofSettings(settings *pb.Settings) (needs []access.Need) {
+	for _, topic := range settings.GetPublishing().GetTopics() {
 		needs = append(needs, s.ofTopic(topic, access.Pub))
 	}
-	if sub := told.GetSubscription(); sub != nil {
+	if sub := settings.GetSubscription(); sub != nil {
 		needs = append(needs, s.ofGroup(sub.GetGroup()))
 		for _, e := range sub.GetSubscriptions() {
 			needs = append(needs, s.ofTopic(e.GetTopic(), access.Sub))
@@ -57,8 +59,9 @@ func (s *Server) ofSettings(told *pb.Settings) (needs []access.Need) {
 	return needs
 }
 
-// authorize finds out whose client calls, and says why it may not; nil: it may. What another node hands on was looked
-// at there. Without access control the user is "".
+// authorize authenticates a call and checks its permissions. It returns the user, which is "" if
+// access control is off, and a non-nil status if access is denied. Forwarded calls were already
+// checked by the forwarding node.
 func (s *Server) authorize(ctx context.Context, md metadata.MD, id string, needs []access.Need) (user string,
 	st *pb.Status) {
 	g := s.o.Guard
@@ -68,15 +71,17 @@ func (s *Server) authorize(ctx context.Context, md metadata.MD, id string, needs
 	case s.relayed(ctx):
 		return first(md, userKey), nil
 	}
-	c := s.newClient(ctx, md, clientKey{id: id}) // by the address of this call, whoever used the id before
+	// Use a temporary client, so that the check sees this call's address rather than that of an
+	// earlier client with the same ID.
+	c := s.newClient(ctx, md, clientKey{id: id})
 	st = s.decide(c, func() *access.Refusal {
 		a, _ := parseAuthorization(first(md, authorizationKey))
-		if refusal := g.Blocked(time.Now(), c.addr.Addr(), a.accessKey); refusal != nil && !s.knows(a.accessKey, id) {
-			return refusal
+		if denial := g.Blocked(time.Now(), c.addr.Addr(), a.accessKey); denial != nil && !s.knows(a.accessKey, id) {
+			return denial
 		}
-		as, refusal := g.WhoCalls(time.Now(), a.accessKey, a.signature, first(md, dateTimeKey))
-		if refusal != nil {
-			return refusal
+		as, denial := g.WhoCalls(time.Now(), a.accessKey, a.signature, first(md, dateTimeKey))
+		if denial != nil {
+			return denial
 		}
 		user = as.Name
 		return mayAll(as, c, needs)
@@ -91,7 +96,8 @@ func (s *Server) knows(user, id string) bool {
 	return s.clients.by[clientKey{user, id}] != nil
 }
 
-// authorizeMore is authorize for what a client tells later on a stream whose beginning was authorized.
+// authorizeMore checks further permissions for an authenticated client, such as those for settings
+// that arrive on its telemetry stream.
 func (s *Server) authorizeMore(c *client, needs []access.Need) *pb.Status {
 	g := s.o.Guard
 	if !g.On() {
@@ -100,7 +106,7 @@ func (s *Server) authorizeMore(c *client, needs []access.Need) *pb.Status {
 	return s.decide(c, func() *access.Refusal {
 		as, ok := g.Account(c.user)
 		if !ok {
-			return access.Refuse("User:%s is gone, or disabled.", c.user)
+			return access.Refuse("User:%s does not exist or is disabled.", c.user)
 		}
 		return mayAll(as, c, needs)
 	})
@@ -108,8 +114,8 @@ func (s *Server) authorizeMore(c *client, needs []access.Need) *pb.Status {
 
 func mayAll(as *access.Account, c *client, needs []access.Need) *access.Refusal {
 	for i := range needs {
-		if refusal := as.May(&needs[i], c.addr.Addr()); refusal != nil {
-			return refusal
+		if denial := as.May(&needs[i], c.addr.Addr()); denial != nil {
+			return denial
 		}
 	}
 	return nil
@@ -117,17 +123,17 @@ func mayAll(as *access.Account, c *client, needs []access.Need) *access.Refusal 
 
 func (s *Server) decide(c *client, allowed func() *access.Refusal) *pb.Status {
 	g := s.o.Guard
-	refusal, tell := g.Decide(c.addr.Addr(), allowed)
-	if refusal == nil {
+	denial, record := g.Decide(c.addr.Addr(), allowed)
+	if denial == nil {
 		return nil
 	}
-	text := refusal.Text
+	text := denial.Text
 	if !g.Enforces() {
 		text = access.Observed + text
 	}
-	st := refuse(pb.Code_UNAUTHORIZED, "%s", text)
-	if tell {
-		s.refused(c, nil, asked("access control", "", ""), st)
+	st := statusf(pb.Code_UNAUTHORIZED, "%s", text)
+	if record {
+		s.recordStatus(c, nil, callInfo("access control", "", ""), st)
 	}
 	if !g.Enforces() {
 		return nil

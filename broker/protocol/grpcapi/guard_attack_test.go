@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 )
 
-// called is ctx of a client that calls itself so.
+// called returns a context with the metadata of ctx and the given client ID.
 func called(id string, ctx context.Context) context.Context {
 	md, _ := metadata.FromOutgoingContext(ctx)
 	md = md.Copy()
@@ -22,7 +22,7 @@ func called(id string, ctx context.Context) context.Context {
 	return metadata.NewOutgoingContext(context.Background(), md)
 }
 
-// from is a connection from an address of this machine.
+// from returns a client that connects from the given loopback address.
 func (b *broker) from(ip string) pb.MessagingServiceClient {
 	conn, err := grpc.NewClient(b.server.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
@@ -35,8 +35,9 @@ func (b *broker) from(ip string) pb.MessagingServiceClient {
 	return pb.NewMessagingServiceClient(conn)
 }
 
-// TestACallComesFromItsOwnAddress, not from where a client of the same id called first.
-func TestACallComesFromItsOwnAddress(t *testing.T) {
+// Access is checked against the call's own address, not the address from which the same client ID
+// first called.
+func TestAccessUsesCallAddress(t *testing.T) {
 	b := guarded(t)
 	g := b.server.o.Guard
 	r, err := g.Rules().Apply(&access.Change{Kind: access.PutPolicies,
@@ -61,8 +62,8 @@ func TestACallComesFromItsOwnAddress(t *testing.T) {
 	}
 }
 
-// TestStrangersAreNotKept: they could fill the list of clients.
-func TestStrangersAreNotKept(t *testing.T) {
+// Unauthenticated callers are not registered, because they could fill the client table.
+func TestUnauthenticatedClientsNotRegistered(t *testing.T) {
 	b := guarded(t)
 	for i := range 50 {
 		_, _ = b.Heartbeat(as(fmt.Sprint("x", i)), &pb.HeartbeatRequest{})
@@ -74,9 +75,8 @@ func TestStrangersAreNotKept(t *testing.T) {
 	}
 }
 
-// TestAClientsIDIsNoProof: another user that calls itself so is another client, which gets nothing of the first one's
-// and cannot end it.
-func TestAClientsIDIsNoProof(t *testing.T) {
+// Two users with the same client ID are separate clients, and one cannot terminate the other.
+func TestClientIDIsScopedToUser(t *testing.T) {
 	b := guarded(t)
 	open := func(user string) *client {
 		g, err := b.Telemetry(called("victim", signed(user, user+"'s secret")))
@@ -103,11 +103,11 @@ func TestAClientsIDIsNoProof(t *testing.T) {
 		t.Fatal(err)
 	}
 	if shop.stream() == nil {
-		t.Error("another user ended it")
+		t.Error("another user terminated the client")
 	}
 }
 
-// TestTwoSigners: of a call that is signed twice the first signature counts, however the call is answered.
+// If a call has two signatures, the first one counts, on both the fast path and the regular handler.
 func TestTwoSigners(t *testing.T) {
 	b := guarded(t)
 	send := func(ctx context.Context) pb.Code {

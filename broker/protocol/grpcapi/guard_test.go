@@ -42,7 +42,7 @@ func guarded(t *testing.T) *broker {
 	return start(t, func(o *Options) { o.Guard = g })
 }
 
-// signed is a call as SDKs sign it.
+// signed returns a context that is signed as the SDKs do it.
 func signed(key, secret string) context.Context {
 	now := time.Now().Format("20060102T150405Z")
 	m := hmac.New(sha1.New, []byte(secret))
@@ -52,7 +52,7 @@ func signed(key, secret string) context.Context {
 			hex.EncodeToString(m.Sum(nil)))
 }
 
-// TestCallsNeedAUser: each call is refused for who does not sign, signs wrongly or may not do it.
+// Each call is rejected if it is unsigned, wrongly signed or not permitted.
 func TestCallsNeedAUser(t *testing.T) {
 	b := guarded(t)
 	orders, group := resource("orders"), resource("billing")
@@ -122,7 +122,7 @@ func TestCallsNeedAUser(t *testing.T) {
 	} {
 		for i, who := range []string{"shop", "billing"} {
 			st := calls[name](signed(who, who+"'s secret"))
-			if refused := st.GetCode() == pb.Code_UNAUTHORIZED; refused == may[i] || refused &&
+			if rejection := st.GetCode() == pb.Code_UNAUTHORIZED; rejection == may[i] || rejection &&
 				!strings.Contains(st.GetMessage(), who) {
 				t.Errorf("%s of %s: %v", name, who, st)
 			}
@@ -130,8 +130,8 @@ func TestCallsNeedAUser(t *testing.T) {
 	}
 }
 
-// TestSettingsNeedWhatTheyPromise: a client that would send to a topic, or consume it, is told when it begins.
-func TestSettingsNeedWhatTheyPromise(t *testing.T) {
+// A client's settings are rejected if it lacks permission for the topics in them.
+func TestSettingsAuthorization(t *testing.T) {
 	b := guarded(t)
 	tell := func(ctx context.Context) error {
 		g, err := b.Telemetry(ctx)
@@ -158,7 +158,7 @@ func TestSettingsNeedWhatTheyPromise(t *testing.T) {
 func TestTelemetryStreamEndsWhenItsUserIsDisabled(t *testing.T) {
 	b := guarded(t)
 	stream := b.consumerOn(signed("billing", "billing's secret"), "billing")
-	answered(t, stream)
+	awaitSettings(t, stream)
 	g := b.server.o.Guard
 	r, err := g.Rules().Apply(&access.Change{Kind: access.UpdateUser, User: "billing", Disabled: new(true)}, g.Sealer())
 	if err != nil {

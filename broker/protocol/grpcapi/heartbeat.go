@@ -11,31 +11,31 @@ import (
 	"github.com/contrailmq/contrail/broker/service/group"
 )
 
-const groupPatience = 5 * time.Second
+const groupTimeout = 5 * time.Second
 
-// Heartbeat: group (of a consumer), client_type. Keeps the client in its groups. Answers OK; UNRECOGNIZED_CLIENT_TYPE
-// when it has told no settings, upon which SDKs tell them again; CLIENT_ID_REQUIRED, ILLEGAL_CONSUMER_GROUP.
+// Heartbeat keeps the client registered in its groups. If the client has not sent its settings, the
+// status is UNRECOGNIZED_CLIENT_TYPE, which makes SDKs send them again.
 func (s *Server) Heartbeat(ctx context.Context, r *pb.HeartbeatRequest) (*pb.HeartbeatResponse, error) {
 	c, st := s.caller(ctx)
 	if st != nil {
 		return &pb.HeartbeatResponse{Status: st}, nil
 	}
 	if !s.relayed(ctx) {
-		s.beatElsewhere(c, r)
+		s.forwardHeartbeat(c, r)
 	}
 	c.mu.Lock()
 	settings := c.settings
 	c.mu.Unlock()
 	if settings == nil {
-		c.beat() // by what it asked for
-		return &pb.HeartbeatResponse{Status: refuse(pb.Code_UNRECOGNIZED_CLIENT_TYPE,
+		c.beat() // register it with the inferred subscriptions
+		return &pb.HeartbeatResponse{Status: statusf(pb.Code_UNRECOGNIZED_CLIENT_TYPE,
 			"cannot find client settings for this client")}, nil
 	}
 	switch settings.GetClientType() {
 	case pb.ClientType_PRODUCER, pb.ClientType_PUSH_CONSUMER, pb.ClientType_SIMPLE_CONSUMER,
 		pb.ClientType_LITE_PUSH_CONSUMER, liteSimpleConsumer:
 	default:
-		return &pb.HeartbeatResponse{Status: refuse(pb.Code_UNRECOGNIZED_CLIENT_TYPE, "%s", settings.GetClientType())},
+		return &pb.HeartbeatResponse{Status: statusf(pb.Code_UNRECOGNIZED_CLIENT_TYPE, "%s", settings.GetClientType())},
 			nil
 	}
 	if settings.GetSubscription() != nil && r.GetGroup() != nil {
@@ -47,12 +47,12 @@ func (s *Server) Heartbeat(ctx context.Context, r *pb.HeartbeatRequest) (*pb.Hea
 	return &pb.HeartbeatResponse{Status: statusOK}, nil
 }
 
-// beat tells the registries of all members that the client is there.
+// beat records a heartbeat for the client in the registries of all broker groups.
 func (c *client) beat() {
 	c.mu.Lock()
 	now := time.Now().UnixMilli()
 	hb := &group.Heartbeat{ClientID: c.id}
-	c.told = now
+	c.lastBeat = now
 	if c.settings != nil {
 		hb = c.s.heartbeatOf(c.id, c.settings)
 	} else if c.inferred.Group != "" {
@@ -64,13 +64,14 @@ func (c *client) beat() {
 	c.mu.Unlock()
 	for _, m := range c.s.o.Members() {
 		c.join(now, m)
-		_, tell := m.Clients.Beat(now, c, id, hb)
-		tell()
+		_, notifyOthers := m.Clients.Beat(now, c, id, hb)
+		notifyOthers()
 	}
 }
 
-// ensureGroup makes a consumer group where this node leads. What fails is told when the group consumes.
-func (s *Server) ensureGroup(ctx context.Context, name string) (refused *service.Error) {
+// ensureGroup creates a consumer group and its retry topic, if they are missing, in the broker groups that
+// this node leads. Callers that ignore the error leave it to be reported when the group consumes.
+func (s *Server) ensureGroup(ctx context.Context, name string) (rejection *service.Error) {
 	for _, m := range s.o.Members() {
 		if !m.Service.Leads() {
 			continue
@@ -80,14 +81,14 @@ func (s *Server) ensureGroup(ctx context.Context, name string) (refused *service
 			err = m.Service.Admin.EnsureRetryTopic(ctx, g)
 		}
 		if err != nil && !err.NotLed() {
-			refused = err
+			rejection = err
 		}
 	}
-	return refused
+	return rejection
 }
 
-// NotifyClientTermination: group. The client goes; it leaves its groups at once. Answers OK; UNRECOGNIZED_CLIENT_TYPE
-// when it is not known.
+// NotifyClientTermination removes the client from its groups immediately. The status is
+// UNRECOGNIZED_CLIENT_TYPE if the client has not sent its settings.
 func (s *Server) NotifyClientTermination(ctx context.Context,
 	_ *pb.NotifyClientTerminationRequest) (*pb.NotifyClientTerminationResponse, error) {
 	c, st := s.caller(ctx)
@@ -100,7 +101,7 @@ func (s *Server) NotifyClientTermination(ctx context.Context,
 	s.leaveLite(c)
 	s.forget(c)
 	if !known {
-		return &pb.NotifyClientTerminationResponse{Status: refuse(pb.Code_UNRECOGNIZED_CLIENT_TYPE,
+		return &pb.NotifyClientTerminationResponse{Status: statusf(pb.Code_UNRECOGNIZED_CLIENT_TYPE,
 			"cannot find client settings for this client")}, nil
 	}
 	return &pb.NotifyClientTerminationResponse{Status: statusOK}, nil

@@ -14,16 +14,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// systemLiteTopic is SystemProperties.lite_topic.
+// systemLiteTopic is the field number of SystemProperties.lite_topic.
 const systemLiteTopic = 21
 
-// litePatience is for how long another node may take a subscription.
-const litePatience = 2 * time.Second
+// liteTimeout is the timeout for lite subscription calls to other nodes.
+const liteTimeout = 2 * time.Second
 
-// SyncLiteSubscription: action, topic, group, lite_topic_set, offset_option. A client of a group that is bound to a
-// topic of type LITE subscribes to lite topics of it. All nodes are told, so that the next leader knows it, too.
-// Answers OK when those that lead have taken it; ILLEGAL_LITE_TOPIC, ILLEGAL_TOPIC, ILLEGAL_CONSUMER_GROUP,
-// LITE_SUBSCRIPTION_QUOTA_EXCEEDED.
+// SyncLiteSubscription changes a client's subscriptions to lite topics. The client's group must be
+// bound to their parent topic. The change is sent to all nodes, so that a future leader has it too,
+// and the call succeeds once the leaders of all broker groups have accepted it.
 func (s *Server) SyncLiteSubscription(ctx context.Context,
 	r *pb.SyncLiteSubscriptionRequest) (*pb.SyncLiteSubscriptionResponse, error) {
 	return &pb.SyncLiteSubscriptionResponse{Status: s.syncLite(ctx, r)}, nil
@@ -43,11 +42,11 @@ func (s *Server) syncLite(ctx context.Context, r *pb.SyncLiteSubscriptionRequest
 		return st
 	}
 	if r.GetAction() == listLite && s.relayed(ctx) {
-		return s.listedLite(c, group)
+		return s.listLiteStatus(c, group)
 	}
 	settings, known := s.knownGroup(group)
 	if !known {
-		return refuse(pb.Code_ILLEGAL_CONSUMER_GROUP, "group not found: %s", group)
+		return statusf(pb.Code_ILLEGAL_CONSUMER_GROUP, "group not found: %s", group)
 	}
 	sub := &lite.Subscription{Client: c.id, Group: group, Parent: topic, Action: lite.Action(r.GetAction()),
 		Names: r.GetLiteTopicSet()}
@@ -62,12 +61,12 @@ func (s *Server) syncLite(ctx context.Context, r *pb.SyncLiteSubscriptionRequest
 		return st
 	}
 	if !s.relayed(ctx) {
-		return s.tellLite(ctx, c, r)
+		return s.broadcastLite(ctx, c, r)
 	}
 	return statusOK
 }
 
-// knownGroup gives a group's settings; false: no broker group has it.
+// knownGroup returns a group's settings, or false if no broker group has it.
 func (s *Server) knownGroup(name string) (catalog.Group, bool) {
 	for _, m := range s.o.Members() {
 		if g, ok := m.group(name); ok {
@@ -77,22 +76,22 @@ func (s *Server) knownGroup(name string) (catalog.Group, bool) {
 	return catalog.Group{}, false
 }
 
-// checkBound refuses a topic to which a group is not bound.
+// checkBound checks that the group is bound to the topic.
 func checkBound(of lite.Group, group, topic string) *pb.Status {
 	if of.Parent == topic {
 		return nil
 	}
-	return refuse(pb.Code_ILLEGAL_TOPIC, "lite group %s is expected to bind topic %s, but actual is %s", group,
+	return statusf(pb.Code_ILLEGAL_TOPIC, "lite group %s is expected to bind topic %s, but actual is %s", group,
 		cmp.Or(of.Parent, "null"), topic)
 }
 
-// checkLite refuses what RocketMQ's proxy does (org.apache.rocketmq.proxy.processor.ClientProcessor).
+// checkLite validates a subscription change as RocketMQ's proxy does (ClientProcessor).
 func checkLite(of lite.Group, sub *lite.Subscription) *pb.Status {
 	if st := checkBound(of, sub.Group, sub.Parent); st != nil {
 		return st
 	}
 	if sub.Action < lite.Add || sub.Action > lite.RemoveAll {
-		return refuse(pb.Code_BAD_REQUEST, "action %d: from 0 to 3 are possible", sub.Action)
+		return statusf(pb.Code_BAD_REQUEST, "invalid action %d: must be between 0 and 3", sub.Action)
 	}
 	if sub.Action != lite.Add {
 		return nil
@@ -107,12 +106,13 @@ func checkLite(of lite.Group, sub *lite.Subscription) *pb.Status {
 
 func checkLiteTopic(name string) *pb.Status {
 	if text := lite.CheckName(name); text != "" {
-		return refuse(pb.Code_ILLEGAL_LITE_TOPIC, "%.300s", text)
+		return statusf(pb.Code_ILLEGAL_LITE_TOPIC, "%.300s", text)
 	}
 	return nil
 }
 
-// checkLiteMessage refuses a message that is half one of a lite topic.
+// checkLiteMessage checks that a message with the LITE type or a lite topic has a valid lite topic
+// and no properties of another type.
 func checkLiteMessage(sp *pb.SystemProperties) *pb.Status {
 	if sp.GetMessageType() != pb.MessageType_LITE && sp.GetLiteTopic() == "" {
 		return nil
@@ -121,7 +121,7 @@ func checkLiteMessage(sp *pb.SystemProperties) *pb.Status {
 		return st
 	}
 	if kind := typeOf(sp); kind != pb.MessageType_LITE {
-		return refuse(pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+		return statusf(pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
 			"a message with lite topic %s cannot also be of type %s", sp.GetLiteTopic(), kind)
 	}
 	return nil
@@ -146,27 +146,29 @@ func beginOf(o *pb.OffsetOption) lite.Begin {
 	return lite.Begin{}
 }
 
-// subscribe has this node's members take a subscription, and tells clients that lost a lite topic by it.
+// subscribe applies a subscription change on this node, and notifies clients that lose an exclusive
+// lite topic as a result.
 func (s *Server) subscribe(c *client, of lite.Group, sub *lite.Subscription) *pb.Status {
-	told := map[lite.Excluded]bool{}
+	settings := map[lite.Excluded]bool{}
 	for _, m := range s.o.Members() {
 		out, err := m.Service.Lite.Subscribe(of, sub)
 		if err != nil && !err.NotLed() {
-			s.told(c, m, asked("SyncLiteSubscription", sub.Parent, sub.Group), err)
+			s.recordRejection(c, m, callInfo("SyncLiteSubscription", sub.Parent, sub.Group), err)
 			return statusOf(err)
 		}
 		for _, x := range out {
-			if !told[x] {
-				told[x] = true
-				s.unsubscribed(clientKey{c.user, x.Client}, x.Name)
+			if !settings[x] {
+				settings[x] = true
+				s.notifyUnsubscribed(clientKey{c.user, x.Client}, x.Name)
 			}
 		}
 	}
 	return nil
 }
 
-// unsubscribed tells a client that it has a lite topic no more. Only the node to which it has its stream does.
-func (s *Server) unsubscribed(key clientKey, name string) {
+// notifyUnsubscribed tells a client that it has lost a lite topic. Only a node that the client has
+// its own telemetry stream to sends the notification.
+func (s *Server) notifyUnsubscribed(key clientKey, name string) {
 	s.clients.mu.Lock()
 	c := s.clients.by[key]
 	s.clients.mu.Unlock()
@@ -179,12 +181,13 @@ func (s *Server) unsubscribed(key clientKey, name string) {
 	}
 }
 
-// tellLite tells the other nodes of a subscription, until each that leads a broker group has taken it.
-func (s *Server) tellLite(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest) *pb.Status {
-	taken := map[string]bool{s.o.Own: true}
-	until := time.Now().Add(leaderPatience)
+// broadcastLite sends a subscription change to the other nodes, and retries until the leaders of
+// all broker groups have accepted it.
+func (s *Server) broadcastLite(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest) *pb.Status {
+	accepted := map[string]bool{s.o.Own: true}
+	giveUpAt := time.Now().Add(leaderWait)
 	for {
-		if st := s.tellLiteOnce(ctx, c, r, taken); st != nil {
+		if st := s.broadcastLiteOnce(ctx, c, r, accepted); st != nil {
 			return st
 		}
 		missing := ""
@@ -192,32 +195,32 @@ func (s *Server) tellLite(ctx context.Context, c *client, r *pb.SyncLiteSubscrip
 			if m.Service.Leads() {
 				continue
 			}
-			if at, ok := m.Leader(); !ok || !taken[at] {
+			if at, ok := m.Leader(); !ok || !accepted[at] {
 				missing = m.Name
 			}
 		}
 		if missing == "" {
 			return statusOK
 		}
-		if time.Now().After(until) || !pause(ctx, 5*leaderPause) {
-			return refuse(pb.Code_HA_NOT_AVAILABLE,
-				"broker group %s has no leader that can be told at the moment: subscribe again", missing)
+		if time.Now().After(giveUpAt) || !pause(ctx, 5*leaderRetryInterval) {
+			return statusf(pb.Code_HA_NOT_AVAILABLE,
+				"broker group %s currently has no reachable leader; subscribe again", missing)
 		}
 	}
 }
 
-func (s *Server) tellLiteOnce(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest,
-	taken map[string]bool) (refused *pb.Status) {
-	ctx, cancel := context.WithTimeout(ctx, litePatience)
+func (s *Server) broadcastLiteOnce(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest,
+	accepted map[string]bool) (rejection *pb.Status) {
+	ctx, cancel := context.WithTimeout(ctx, liteTimeout)
 	defer cancel()
-	var asked sync.WaitGroup
+	var wg sync.WaitGroup
 	var mu sync.Mutex
 	for _, at := range s.others() {
-		if taken[at] {
+		if accepted[at] {
 			continue
 		}
-		asked.Go(func() {
-			p, err := s.peers.to(at, 0)
+		wg.Go(func() {
+			p, err := s.peers.get(at, 0)
 			if err != nil {
 				return
 			}
@@ -228,17 +231,17 @@ func (s *Server) tellLiteOnce(ctx context.Context, c *client, r *pb.SyncLiteSubs
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			taken[at] = a.GetStatus().GetCode() == pb.Code_OK
-			if !taken[at] {
-				refused = a.GetStatus()
+			accepted[at] = a.GetStatus().GetCode() == pb.Code_OK
+			if !accepted[at] {
+				rejection = a.GetStatus()
 			}
 		})
 	}
-	asked.Wait()
-	return refused
+	wg.Wait()
+	return rejection
 }
 
-// leaveLite forgets the subscriptions of a client that says that it goes.
+// leaveLite removes the lite subscriptions of a client that has announced its termination.
 func (s *Server) leaveLite(c *client) {
 	c.mu.Lock()
 	settings := c.settings
@@ -255,23 +258,23 @@ func (s *Server) leaveLite(c *client) {
 	}
 	r := &pb.SyncLiteSubscriptionRequest{Action: pb.LiteSubscriptionAction_COMPLETE_REMOVE, Group: sub.GetGroup(),
 		Topic: sub.GetSubscriptions()[0].GetTopic()}
-	go s.tellLiteOnce(context.Background(), c, r, map[string]bool{s.o.Own: true})
+	go s.broadcastLiteOnce(context.Background(), c, r, map[string]bool{s.o.Own: true})
 }
 
-// checkMode refuses a client that subscribes to lite topics for a group that does not, and the other way round.
-func (s *Server) checkMode(told *pb.Settings) *pb.Status {
-	sub := told.GetSubscription()
+// checkMode checks that a lite consumer uses a lite group, and a regular consumer a regular group.
+func (s *Server) checkMode(settings *pb.Settings) *pb.Status {
+	sub := settings.GetSubscription()
 	if sub == nil {
 		return nil
 	}
 	name := s.groupName(sub.GetGroup())
 	g := s.groupSettings(name)
-	of, isLite := lite.GroupOf(&g), isLiteClient(told.GetClientType())
+	of, isLite := lite.GroupOf(&g), isLiteClient(settings.GetClientType())
 	switch {
 	case isLite && of.Parent == "":
-		return refuse(pb.Code_ILLEGAL_CONSUMER_GROUP, "regular group cannot use LITE mode: %s", name)
+		return statusf(pb.Code_ILLEGAL_CONSUMER_GROUP, "regular group cannot use LITE mode: %s", name)
 	case !isLite && of.Parent != "":
-		return refuse(pb.Code_ILLEGAL_CONSUMER_GROUP, "lite group must use LITE mode: %s", name)
+		return statusf(pb.Code_ILLEGAL_CONSUMER_GROUP, "lite group must use LITE mode: %s", name)
 	case isLite && len(sub.GetSubscriptions()) > 0:
 		return checkBound(of, name, s.topicName(sub.GetSubscriptions()[0].GetTopic()))
 	}
@@ -289,7 +292,8 @@ func isSimpleConsumer(t pb.ClientType) bool {
 	return t == pb.ClientType_SIMPLE_CONSUMER || t == liteSimpleConsumer
 }
 
-// receivesLite says of which lite group a receive is; an empty one: of none.
+// receivesLite returns the lite settings of group g, and checks that it is bound to the topic. For
+// a regular group, Parent is empty.
 func receivesLite(g *catalog.Group, topic string) (lite.Group, *pb.Status) {
 	of := lite.GroupOf(g)
 	if of.Parent == "" {
@@ -298,7 +302,7 @@ func receivesLite(g *catalog.Group, topic string) (lite.Group, *pb.Status) {
 	return of, checkBound(of, g.Name, topic)
 }
 
-// quotaCodes are the answers to quotas of lite topics.
+// init adds the status codes for exceeded lite topic quotas.
 func init() {
 	statusCodes[service.CodeLiteTopicQuota] = pb.Code_LITE_TOPIC_QUOTA_EXCEEDED
 	statusCodes[service.CodeLiteSubscriptionQuota] = pb.Code_LITE_SUBSCRIPTION_QUOTA_EXCEEDED

@@ -18,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// chats makes a topic of type LITE and a group that is bound to it.
+// chats creates a LITE topic and a group that is bound to it.
 func (b *broker) chats(attributes ...string) {
 	b.t.Helper()
 	topic := catalog.NewTopic("chats", 4)
@@ -48,7 +48,7 @@ func liteMessage(name, id string) *pb.Message {
 	return m
 }
 
-func (b *broker) say(name string, ids ...string) {
+func (b *broker) sendLite(name string, ids ...string) {
 	b.t.Helper()
 	for _, id := range ids {
 		if st := b.send(liteMessage(name, id)).GetStatus(); st.GetCode() != pb.Code_OK {
@@ -60,7 +60,7 @@ func (b *broker) say(name string, ids ...string) {
 func (b *broker) liteClient(id, group string) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
 	kind := pb.ClientType_LITE_PUSH_CONSUMER
-	return b.tell(id, &pb.Settings{ClientType: &kind, RequestTimeout: durationpb.New(time.Second),
+	return b.sendSettings(id, &pb.Settings{ClientType: &kind, RequestTimeout: durationpb.New(time.Second),
 		PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource(group),
 			Subscriptions: []*pb.SubscriptionEntry{{Topic: resource("chats")}}}}})
 }
@@ -88,8 +88,8 @@ func (b *broker) subscribes(id, group string, names ...string) {
 	}
 }
 
-// hear receives and acknowledges, and says what came: lite topic:id.
-func (b *broker) hear(id, group string) (heard []string) {
+// consumeLite receives and acknowledges messages, and returns them as "liteTopic:id".
+func (b *broker) consumeLite(id, group string) (received []string) {
 	b.t.Helper()
 	got, st := b.receive(id, group, "chats", short)
 	if st.GetCode() != pb.Code_OK && st.GetCode() != pb.Code_MESSAGE_NOT_FOUND {
@@ -100,10 +100,10 @@ func (b *broker) hear(id, group string) (heard []string) {
 		if sp.GetMessageType() != pb.MessageType_LITE || string(m.GetBody()) != "body of "+sp.GetMessageId() {
 			b.t.Errorf("%v", m)
 		}
-		heard = append(heard, sp.GetLiteTopic()+":"+sp.GetMessageId())
+		received = append(received, sp.GetLiteTopic()+":"+sp.GetMessageId())
 		b.acks(id, group, sp.GetReceiptHandle())
 	}
-	return heard
+	return received
 }
 
 func (b *broker) acks(id, group, receipt string) {
@@ -117,51 +117,52 @@ func (b *broker) acks(id, group, receipt string) {
 
 func short(r *pb.ReceiveMessageRequest) { r.LongPollingTimeout = durationpb.New(time.Second) }
 
-// Each client gets the messages of the lite topics to which it subscribes, in order, and no others.
+// Each client gets exactly the messages of its lite topics, in order.
 func TestLiteTopics(t *testing.T) {
 	b := start(t)
 	b.chats()
-	b.say("anna", "1", "2")
-	b.say("ben", "3")
-	settings := answered(t, b.liteClient("c1", "agents"))
+	b.sendLite("anna", "1", "2")
+	b.sendLite("ben", "3")
+	settings := awaitSettings(t, b.liteClient("c1", "agents"))
 	if sub := settings.GetSubscription(); sub.GetLiteSubscriptionQuota() != 2000 || sub.GetMaxLiteTopicSize() != 64 {
 		t.Errorf("settings %v", sub)
 	}
-	answered(t, b.liteClient("c2", "agents"))
+	awaitSettings(t, b.liteClient("c2", "agents"))
 	b.subscribes("c1", "agents", "anna")
 	b.subscribes("c2", "agents", "ben", "carl")
-	if got := b.hear("c1", "agents"); !slices.Equal(got, []string{"anna:1", "anna:2"}) {
-		t.Errorf("c1 hears %v", got)
+	if got := b.consumeLite("c1", "agents"); !slices.Equal(got, []string{"anna:1", "anna:2"}) {
+		t.Errorf("c1 got %v", got)
 	}
-	if got := b.hear("c2", "agents"); !slices.Equal(got, []string{"ben:3"}) {
-		t.Errorf("c2 hears %v", got)
+	if got := b.consumeLite("c2", "agents"); !slices.Equal(got, []string{"ben:3"}) {
+		t.Errorf("c2 got %v", got)
 	}
 	came := make(chan []string)
-	go func() { came <- b.hear("c2", "agents") }()
-	time.Sleep(50 * time.Millisecond) // it may or may not be held by now: both are to work
-	b.say("carl", "4")
+	go func() { came <- b.consumeLite("c2", "agents") }()
+	time.Sleep(50 * time.Millisecond) // the test must pass whether or not the receive is waiting yet
+	b.sendLite("carl", "4")
 	if got := <-came; !slices.Equal(got, []string{"carl:4"}) {
-		t.Errorf("c2 hears %v", got)
+		t.Errorf("c2 got %v", got)
 	}
 }
 
-// While a message of a lite topic is with a client nobody gets the next one; it comes again when its time is over.
+// While a message is leased, no client gets the next one of its lite topic. It is redelivered when
+// the lease expires.
 func TestLiteTopicsAreReadInOrder(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	b.chats()
-	answered(t, b.liteClient("c1", "agents"))
-	answered(t, b.liteClient("c2", "agents"))
+	awaitSettings(t, b.liteClient("c1", "agents"))
+	awaitSettings(t, b.liteClient("c2", "agents"))
 	b.subscribes("c1", "agents", "anna")
 	b.subscribes("c2", "agents", "anna")
-	b.say("anna", "1", "2")
+	b.sendLite("anna", "1", "2")
 	one := func(r *pb.ReceiveMessageRequest) { short(r); r.BatchSize = 1 }
 	got, _ := b.receive("c1", "agents", "chats", one)
 	if len(got) != 1 || got[0].GetSystemProperties().GetMessageId() != "1" {
 		t.Fatalf("%v", got)
 	}
-	if heard := b.hear("c2", "agents"); heard != nil {
-		t.Errorf("c2 hears %v while c1 has the first message", heard)
+	if received := b.consumeLite("c2", "agents"); received != nil {
+		t.Errorf("c2 got %v while c1 has the first message", received)
 	}
 	receipt := got[0].GetSystemProperties().GetReceiptHandle()
 	r, err := b.ChangeInvisibleDuration(as("c1"), &pb.ChangeInvisibleDurationRequest{Group: resource("agents"),
@@ -175,13 +176,14 @@ func TestLiteTopicsAreReadInOrder(t *testing.T) {
 		t.Fatalf("again: %v", again)
 	}
 	b.acks("c2", "agents", again[0].GetSystemProperties().GetReceiptHandle())
-	if heard := b.hear("c2", "agents"); !slices.Equal(heard, []string{"anna:2"}) {
-		t.Errorf("then %v", heard)
+	if received := b.consumeLite("c2", "agents"); !slices.Equal(received, []string{"anna:2"}) {
+		t.Errorf("then %v", received)
 	}
 }
 
-// What is not to be stored or subscribed to gets RocketMQ's code, and a text that names value and limit.
-func TestBadLiteTopicsAreRefused(t *testing.T) {
+// Invalid lite sends and subscriptions get RocketMQ's status code, and an error that names the
+// value and the limit.
+func TestInvalidLiteTopics(t *testing.T) {
 	b := start(t)
 	b.chats("lite.sub.client.quota=10")
 	long := strings.Repeat("x", 10_000)
@@ -243,43 +245,43 @@ func TestBadLiteTopicsAreRefused(t *testing.T) {
 	}
 }
 
-// In an exclusive group a lite topic has the client that subscribed last; the other one is told.
+// In an exclusive group, the last subscriber takes over a lite topic, and the previous one is notified.
 func TestExclusiveLiteSubscriptions(t *testing.T) {
 	t.Parallel()
 	b := start(t, shortPolls)
 	b.chats("lite.sub.model=Exclusive", "lite.sub.reset.offset.exclusive=true")
 	first := b.liteClient("c1", "agents")
-	answered(t, first)
-	answered(t, b.liteClient("c2", "agents"))
+	awaitSettings(t, first)
+	awaitSettings(t, b.liteClient("c2", "agents"))
 	b.subscribes("c1", "agents", "anna")
-	b.say("anna", "1")
-	if got := b.hear("c1", "agents"); !slices.Equal(got, []string{"anna:1"}) {
-		t.Fatalf("c1 hears %v", got)
+	b.sendLite("anna", "1")
+	if got := b.consumeLite("c1", "agents"); !slices.Equal(got, []string{"anna:1"}) {
+		t.Fatalf("c1 got %v", got)
 	}
 	b.subscribes("c2", "agents", "anna")
 	m, err := first.Recv()
 	if err != nil || m.GetNotifyUnsubscribeLiteCommand().GetLiteTopic() != "anna" {
 		t.Fatalf("c1 is told %v %v", m, err)
 	}
-	b.say("anna", "2")
-	if got := b.hear("c2", "agents"); !slices.Equal(got, []string{"anna:1", "anna:2"}) {
-		t.Errorf("c2, which begins anew, hears %v", got)
+	b.sendLite("anna", "2")
+	if got := b.consumeLite("c2", "agents"); !slices.Equal(got, []string{"anna:1", "anna:2"}) {
+		t.Errorf("c2, which starts from the beginning, got %v", got)
 	}
-	if got := b.hear("c1", "agents"); got != nil {
-		t.Errorf("c1 still hears %v", got)
+	if got := b.consumeLite("c1", "agents"); got != nil {
+		t.Errorf("c1 still got %v", got)
 	}
 }
 
-// Who subscribes says where the group goes on.
-func TestWhereALiteSubscriptionBegins(t *testing.T) {
+// A subscription's offset option sets where the group continues.
+func TestLiteOffsetOption(t *testing.T) {
 	t.Parallel()
 	b := start(t, shortPolls)
 	b.chats()
-	answered(t, b.liteClient("c", "agents"))
-	b.say("anna", "0", "1", "2", "3")
+	awaitSettings(t, b.liteClient("c", "agents"))
+	b.sendLite("anna", "0", "1", "2", "3")
 	time.Sleep(2 * time.Millisecond)
 	since := time.Now().UnixMilli()
-	b.say("anna", "4")
+	b.sendLite("anna", "4")
 	for _, c := range []struct {
 		what string
 		from *pb.OffsetOption
@@ -298,34 +300,33 @@ func TestWhereALiteSubscriptionBegins(t *testing.T) {
 			"anna"); st.GetCode() != pb.Code_OK {
 			t.Fatalf("%s: %v", c.what, st)
 		}
-		if got := b.hear("c", "agents"); !slices.Equal(got, c.want) {
+		if got := b.consumeLite("c", "agents"); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.what, got, c.want)
 		}
 	}
 }
 
-// The clients of a wildcard group share all lite topics, also those that nobody named.
+// The clients of a wildcard group receive from all lite topics without naming them.
 func TestWildcardGroups(t *testing.T) {
 	b := start(t)
 	b.chats()
 	b.bind("archive", "lite.sub.wildcard=true")
-	b.say("anna", "1")
-	answered(t, b.liteClient("c", "archive"))
+	b.sendLite("anna", "1")
+	awaitSettings(t, b.liteClient("c", "archive"))
 	if st := b.sync("c", "archive", pb.LiteSubscriptionAction_COMPLETE_ADD); st.GetCode() != pb.Code_OK {
 		t.Fatal(st)
 	}
-	if got := b.hear("c", "archive"); !slices.Equal(got, []string{"anna:1"}) {
+	if got := b.consumeLite("c", "archive"); !slices.Equal(got, []string{"anna:1"}) {
 		t.Errorf("%v", got)
 	}
-	b.say("ben", "2")
-	if got := b.hear("c", "archive"); !slices.Equal(got, []string{"ben:2"}) {
+	b.sendLite("ben", "2")
+	if got := b.consumeLite("c", "archive"); !slices.Equal(got, []string{"ben:2"}) {
 		t.Errorf("%v", got)
 	}
 }
 
-// A consumer may put a message off as often as it likes: that is no failure, and the message never becomes a dead
-// letter by it.
-func TestSuspendedMessagesComeAgain(t *testing.T) {
+// Suspending a message does not count as a failure, so it never dead-letters the message.
+func TestSuspendIsNotAFailure(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	b.chats()
@@ -334,9 +335,9 @@ func TestSuspendedMessagesComeAgain(t *testing.T) {
 	if err := b.svc.Admin.PutGroup(context.Background(), g); err != nil {
 		t.Fatal(err)
 	}
-	answered(t, b.liteClient("c", "agents"))
+	awaitSettings(t, b.liteClient("c", "agents"))
 	b.subscribes("c", "agents", "anna")
-	b.say("anna", "1")
+	b.sendLite("anna", "1")
 	for range 6 {
 		got, st := b.receive("c", "agents", "chats", nil)
 		if len(got) != 1 || got[0].GetSystemProperties().GetDeliveryAttempt() > 2 {
@@ -349,7 +350,7 @@ func TestSuspendedMessagesComeAgain(t *testing.T) {
 			t.Fatal(r, err)
 		}
 	}
-	if got := b.hear("c", "agents"); !slices.Equal(got, []string{"anna:1"}) {
+	if got := b.consumeLite("c", "agents"); !slices.Equal(got, []string{"anna:1"}) {
 		t.Errorf("at last %v", got)
 	}
 }
@@ -360,32 +361,32 @@ func TestLiteTopicQuota(t *testing.T) {
 	b := start(t)
 	b.chats()
 	for i := range liteTopicsMax {
-		b.say(fmt.Sprint("chat", i), "1")
+		b.sendLite(fmt.Sprint("chat", i), "1")
 	}
 	st := b.send(liteMessage("anna", "1")).GetStatus()
 	if st.GetCode() != pb.Code_LITE_TOPIC_QUOTA_EXCEEDED || !strings.Contains(st.GetMessage(), "there are 20") {
 		t.Errorf("one more: %v", st)
 	}
-	b.say("chat7", "2")
+	b.sendLite("chat7", "2")
 	b.liteClient("c", "agents")
 	b.subscribes("c", "agents", "chat7")
-	if got := b.hear("c", "agents"); !slices.Equal(got, []string{"chat7:1"}) && !slices.Equal(got, []string{"chat7:1",
+	if got := b.consumeLite("c", "agents"); !slices.Equal(got, []string{"chat7:1"}) && !slices.Equal(got, []string{"chat7:1",
 		"chat7:2"}) {
 		t.Errorf("one that was there: %v", got)
 	}
 }
 
-// A dead letter of a lite topic that is resent comes to who subscribes to the lite topic, and to no other group. Nobody
-// resends it twice unasked.
+// A resent dead letter reaches only its own group's subscribers of the lite topic. It is resent
+// twice only on request.
 func TestResentLettersOfLiteTopics(t *testing.T) {
 	b := start(t)
 	b.chats()
 	b.bind("audit")
 	for client, group := range map[string]string{"c": "agents", "a": "audit"} {
-		answered(t, b.liteClient(client, group))
+		awaitSettings(t, b.liteClient(client, group))
 		b.subscribes(client, group, "anna")
 	}
-	b.say("anna", "1")
+	b.sendLite("anna", "1")
 	got, st := b.receive("c", "agents", "chats", short)
 	if len(got) != 1 {
 		t.Fatal(st)
@@ -396,15 +397,15 @@ func TestResentLettersOfLiteTopics(t *testing.T) {
 	if err != nil || dead.GetStatus().GetCode() != pb.Code_OK {
 		t.Fatal(dead, err)
 	}
-	if heard := b.hear("a", "audit"); !slices.Equal(heard, []string{"anna:1"}) {
-		t.Errorf("the other group hears %v", heard)
+	if received := b.consumeLite("a", "audit"); !slices.Equal(received, []string{"anna:1"}) {
+		t.Errorf("the other group got %v", received)
 	}
 	resend := func(again bool) inspect.Resent {
 		t.Helper()
 		done := make(chan inspect.Resent, 1)
-		b.svc.DeadLetters.Resend("agents", 0, again, "li", func(r inspect.Resent, refused *service.Error) {
-			if refused != nil {
-				t.Error(refused)
+		b.svc.DeadLetters.Resend("agents", 0, again, "li", func(r inspect.Resent, rejection *service.Error) {
+			if rejection != nil {
+				t.Error(rejection)
 			}
 			done <- r
 		})
@@ -416,23 +417,23 @@ func TestResentLettersOfLiteTopics(t *testing.T) {
 	if r := resend(false); r.Outcome != service.OutcomeAlready || r.Topic != "chats" {
 		t.Errorf("again: %+v", r)
 	}
-	b.say("anna", "2")
-	if heard := b.hear("c", "agents"); !slices.Equal(heard, []string{"anna:1", "anna:2"}) {
-		t.Errorf("the group hears %v", heard)
+	b.sendLite("anna", "2")
+	if received := b.consumeLite("c", "agents"); !slices.Equal(received, []string{"anna:1", "anna:2"}) {
+		t.Errorf("the group got %v", received)
 	}
-	if heard := b.hear("a", "audit"); !slices.Equal(heard, []string{"anna:2"}) {
-		t.Errorf("the other group hears %v", heard)
+	if received := b.consumeLite("a", "audit"); !slices.Equal(received, []string{"anna:2"}) {
+		t.Errorf("the other group got %v", received)
 	}
 	if r := resend(true); r.Outcome != service.OutcomeResent {
 		t.Errorf("asked for again: %+v", r)
 	}
-	if heard := b.hear("c", "agents"); !slices.Equal(heard, []string{"anna:1"}) {
-		t.Errorf("the group hears %v at last", heard)
+	if received := b.consumeLite("c", "agents"); !slices.Equal(received, []string{"anna:1"}) {
+		t.Errorf("the group finally got %v", received)
 	}
 }
 
-// A message of a lite topic that was delivered as often as its group allows is a dead letter, and the next one comes.
-func TestLiteTopicsGoOnBehindADeadLetter(t *testing.T) {
+// A lite topic's message is dead-lettered after its last attempt, and delivery continues with the next one.
+func TestLiteContinuesAfterDeadLetter(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	b.chats()
@@ -441,9 +442,9 @@ func TestLiteTopicsGoOnBehindADeadLetter(t *testing.T) {
 	if err := b.svc.Admin.PutGroup(context.Background(), g); err != nil {
 		t.Fatal(err)
 	}
-	answered(t, b.liteClient("c", "agents"))
+	awaitSettings(t, b.liteClient("c", "agents"))
 	b.subscribes("c", "agents", "anna")
-	b.say("anna", "1", "2")
+	b.sendLite("anna", "1", "2")
 	for attempt := int32(1); attempt <= 2; attempt++ {
 		got, st := b.receive("c", "agents", "chats", func(r *pb.ReceiveMessageRequest) { r.BatchSize = 1 })
 		if len(got) != 1 || got[0].GetSystemProperties().GetDeliveryAttempt() != attempt {
@@ -457,17 +458,17 @@ func TestLiteTopicsGoOnBehindADeadLetter(t *testing.T) {
 		}
 	}
 	for end := time.Now().Add(10 * time.Second); ; {
-		heard := b.hear("c", "agents")
-		if slices.Equal(heard, []string{"anna:2"}) {
+		received := b.consumeLite("c", "agents")
+		if slices.Equal(received, []string{"anna:2"}) {
 			break
 		}
-		if heard != nil || time.Now().After(end) {
-			t.Fatalf("behind it comes %v", heard)
+		if received != nil || time.Now().After(end) {
+			t.Fatalf("after the dead letter, got %v", received)
 		}
 	}
-	if l, refused := b.svc.DeadLetters.List("agents", 0, 10); refused != nil || len(l.Letters) != 1 ||
+	if l, rejection := b.svc.DeadLetters.List("agents", 0, 10); rejection != nil || len(l.Letters) != 1 ||
 		l.Letters[0].Topic != "chats" || l.Letters[0].Reason != message.DeadFailed {
-		t.Errorf("letters %+v %v", l, refused)
+		t.Errorf("letters %+v %v", l, rejection)
 	}
 }
 
@@ -475,36 +476,36 @@ func TestResetMovesAllLiteTopicsOfAGroup(t *testing.T) {
 	t.Parallel()
 	b := start(t, shortPolls)
 	b.chats()
-	answered(t, b.liteClient("c", "agents"))
+	awaitSettings(t, b.liteClient("c", "agents"))
 	b.subscribes("c", "agents", "anna", "ben")
-	b.say("anna", "A1", "A2")
-	b.say("ben", "B1")
-	b.say("carl", "C1")
-	hearAll := func() (heard []string) {
-		for more := b.hear("c", "agents"); len(more) > 0; more = b.hear("c", "agents") {
-			heard = append(heard, more...)
+	b.sendLite("anna", "A1", "A2")
+	b.sendLite("ben", "B1")
+	b.sendLite("carl", "C1")
+	hearAll := func() (received []string) {
+		for more := b.consumeLite("c", "agents"); len(more) > 0; more = b.consumeLite("c", "agents") {
+			received = append(received, more...)
 		}
-		slices.Sort(heard)
-		return heard
+		slices.Sort(received)
+		return received
 	}
 	want := []string{"anna:A1", "anna:A2", "ben:B1"}
-	if heard := hearAll(); !slices.Equal(heard, want) {
-		t.Fatalf("got %v", heard)
+	if received := hearAll(); !slices.Equal(received, want) {
+		t.Fatalf("got %v", received)
 	}
 	request := service.ResetRequest{Group: "agents", Topic: "chats", QueueID: -1, Offset: -1}
 	plan, err := b.svc.Offsets.Reset(request)
 	if err != nil || len(plan) != 1 || plan[0].Again != 3 {
 		t.Fatalf("reset to the earliest: %+v, %v", plan, err)
 	}
-	if heard := hearAll(); !slices.Equal(heard, want) {
-		t.Errorf("after the reset: got %v, want %v", heard, want)
+	if received := hearAll(); !slices.Equal(received, want) {
+		t.Errorf("after the reset: got %v, want %v", received, want)
 	}
 
-	b.say("ben", "B2")
+	b.sendLite("ben", "B2")
 	request.Millis = -1
 	plan, err = b.svc.Offsets.Reset(request)
-	if heard := hearAll(); err != nil || plan[0].Skipped != 1 || len(heard) > 0 {
-		t.Errorf("reset to the latest: %+v, %v, got %v", plan, err, heard)
+	if received := hearAll(); err != nil || plan[0].Skipped != 1 || len(received) > 0 {
+		t.Errorf("reset to the latest: %+v, %v, got %v", plan, err, received)
 	}
 	request.QueueID = 0
 	if _, err := b.svc.Offsets.Reset(request); err == nil {

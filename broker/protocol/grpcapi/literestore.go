@@ -9,29 +9,32 @@ import (
 	"github.com/contrailmq/contrail/broker/service/lite"
 )
 
-// A node that restarts leads again within seconds, long before clients repeat their subscriptions to lite topics. So a
-// node asks the others for them at a client's first receive. A telemetry stream would not do as the occasion: the Go
-// client tells its settings on a new one only after minutes.
+// A restarted node can become leader within seconds, long before clients repeat their lite
+// subscriptions. It therefore fetches a client's subscriptions from the other nodes on that
+// client's first receive. A new telemetry stream would be too late a trigger, because the Go client
+// can take minutes to send its settings on it.
 
-// listLite is an action of SyncLiteSubscription between nodes only. The status's message has the client's lite topics,
-// with blanks between them. Older nodes refuse it.
+// listLite is a SyncLiteSubscription action that only nodes use. The response's status message
+// lists the client's lite topics, separated by spaces. Older nodes reject it.
 const listLite pb.LiteSubscriptionAction = 100
 
-// listedLite answers listLite.
-func (s *Server) listedLite(c *client, group string) *pb.Status {
+// listLiteStatus builds the response to listLite.
+func (s *Server) listLiteStatus(c *client, group string) *pb.Status {
 	var names []string
 	for _, m := range s.o.Members() {
-		if len(names) == 0 { // all members of a node hear the same, from when they start
+		// All replicas on a node receive the same changes from the time they start, so use the
+		// first that has any.
+		if len(names) == 0 {
 			names = m.Service.Lite.Subscribed(group, c.id)
 		}
 	}
 	return &pb.Status{Code: pb.Code_OK, Message: strings.Join(names, " ")}
 }
 
-// restoreLite begins to ask the other nodes what a client subscribes to, unless that was done. A receive that waits
-// meanwhile is woken.
+// restoreLite starts fetching a client's lite subscriptions from the other nodes, once per client.
+// A receive that is waiting is woken when they arrive.
 func (s *Server) restoreLite(c *client, of lite.Group, group string) {
-	if of.Wildcard || !c.liteAsked.CompareAndSwap(false, true) {
+	if of.Wildcard || !c.liteRestored.CompareAndSwap(false, true) {
 		return
 	}
 	for _, at := range s.others() {
@@ -39,15 +42,15 @@ func (s *Server) restoreLite(c *client, of lite.Group, group string) {
 	}
 }
 
-// restoreLiteFrom asks one node. Its failure needs no retry: a leader reaches a majority, and the client repeats its
-// subscriptions within 30 s.
+// restoreLiteFrom fetches the subscriptions from one node. It does not retry: a leader can reach a
+// majority of the nodes, and the client repeats its subscriptions within 30 s anyway.
 func (s *Server) restoreLiteFrom(at string, c *client, of lite.Group, group string) {
-	p, err := s.peers.to(at, 0)
+	p, err := s.peers.get(at, 0)
 	if err != nil {
 		return
 	}
 	defer p.release()
-	ctx, cancel := context.WithTimeout(s.asClient(context.Background(), c, anyGroup), litePatience)
+	ctx, cancel := context.WithTimeout(s.asClient(context.Background(), c, anyGroup), liteTimeout)
 	defer cancel()
 	a, err := p.SyncLiteSubscription(ctx, &pb.SyncLiteSubscriptionRequest{Action: listLite,
 		Group: &pb.Resource{Name: group}, Topic: &pb.Resource{Name: of.Parent}})

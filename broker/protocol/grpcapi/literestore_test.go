@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/lite"
 )
 
-// A node that was away when a client subscribed serves it without waiting for the client's next sync.
+// A node that was down when a client subscribed serves it without waiting for the client's next sync.
 func TestARestartedNodeLearnsLiteSubscriptionsFromAnother(t *testing.T) {
 	stayed := start(t)
 	stayed.chats()
@@ -19,14 +19,14 @@ func TestARestartedNodeLearnsLiteSubscriptionsFromAnother(t *testing.T) {
 		o.Others = func() []string { return []string{stayed.server.Addr().String()} }
 	})
 	restarted.chats()
-	restarted.say("anna", "1")
-	restarted.say("ben", "2")
-	if got := restarted.hear("c1", "agents"); !slices.Equal(got, []string{"anna:1"}) {
-		t.Errorf("c1 hears %v", got)
+	restarted.sendLite("anna", "1")
+	restarted.sendLite("ben", "2")
+	if got := restarted.consumeLite("c1", "agents"); !slices.Equal(got, []string{"anna:1"}) {
+		t.Errorf("c1 got %v", got)
 	}
 }
 
-// What another node knows may be older than what clients told this one.
+// Changes that clients sent to this node take precedence over restored subscriptions, which may be older.
 func TestRestoredLiteSubscriptionsYieldToClients(t *testing.T) {
 	t.Parallel()
 	const (
@@ -72,13 +72,14 @@ func TestClientsCannotListLiteSubscriptions(t *testing.T) {
 	}
 }
 
-// A client's whole list is not checked name by name. Another node must not read one name as several.
+// A complete subscription list is not validated name by name. A name with a space must not reach
+// another node, which would read it as several.
 func TestImpossibleNamesAreNotPassedOn(t *testing.T) {
 	b := start(t)
 	b.chats()
 	b.sync("c1", "agents", pb.LiteSubscriptionAction_COMPLETE_ADD, "anna", "ben carl")
 	c, _ := b.server.caller(incoming("c1"))
-	if got := b.server.listedLite(c, "agents").GetMessage(); got != "anna" {
+	if got := b.server.listLiteStatus(c, "agents").GetMessage(); got != "anna" {
 		t.Errorf("%q is listed", got)
 	}
 }

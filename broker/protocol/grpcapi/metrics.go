@@ -15,25 +15,25 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// meters are grpc's own metrics of a server's calls, under the names and with the attributes of gRFC A66:
-// grpc.server.call.started and grpc.server.call.duration. grpc-go's plugin makes attributes for each call and counts
-// each message's bytes, which is a fifth of what a send costs here: the sizes are left out, the attributes are made
-// once.
+// meters records the standard gRPC server metrics grpc.server.call.started and
+// grpc.server.call.duration, with the names and attributes of gRFC A66. It replaces grpc-go's
+// plugin, which builds attributes for every call and counts message sizes, at a fifth of the cost
+// of a send. This version omits the sizes and builds the attributes once.
 type meters struct {
 	methods  map[string]*method
 	duration metric.Float64Histogram
 }
 
-// method is one of the service's; others are counted as one.
+// method holds the metrics state of one RPC method. Unknown methods share one entry.
 type method struct {
 	name    string
 	started atomic.Int64
-	ended   [codes.Unauthenticated + 1][]metric.RecordOption // by status
+	ended   [codes.Unauthenticated + 1][]metric.RecordOption // attributes by status code
 }
 
 const otherMethod = "other"
 
-// callSeconds are the bounds that A66 gives.
+// callSeconds are the histogram bucket bounds from gRFC A66.
 var callSeconds = []float64{
 	0, 0.00001, 0.00005, 0.0001, 0.0003, 0.0006, 0.0008, 0.001, 0.002, 0.003, 0.004, 0.005, 0.006, 0.008, 0.01, 0.013,
 	0.016, 0.02, 0.025, 0.03, 0.04, 0.05, 0.065, 0.08, 0.1,
@@ -74,7 +74,7 @@ func (m *meters) add(name string) {
 	m.methods["/"+name] = k
 }
 
-// canonical is a code's name in gRPC's specification: DEADLINE_EXCEEDED, say.
+// canonical returns a code's name in the gRPC specification, such as DEADLINE_EXCEEDED.
 func canonical(c codes.Code) string {
 	if c == codes.OK {
 		return "OK"
@@ -110,32 +110,32 @@ func (m *meters) begin(name string) (*method, time.Time) {
 	return k, time.Now()
 }
 
-func (m *meters) end(ctx context.Context, k *method, began time.Time, err error) {
+func (m *meters) end(ctx context.Context, k *method, start time.Time, err error) {
 	st, ok := status.FromError(err)
-	if !ok { // what the library makes of a handler's error
+	if !ok { // convert the error as grpc-go does
 		st = status.FromContextError(err)
 	}
 	code := min(st.Code(), codes.Unauthenticated)
-	m.duration.Record(ctx, time.Since(began).Seconds(), k.ended[code]...)
+	m.duration.Record(ctx, time.Since(start).Seconds(), k.ended[code]...)
 }
 
-// took counts a call that ended well and that no interceptor saw.
-func (m *meters) took(name string, d time.Duration) {
+// recordOK records a successful call that bypassed the interceptors.
+func (m *meters) recordOK(name string, d time.Duration) {
 	k := m.methods[name]
 	k.started.Add(1)
 	m.duration.Record(context.Background(), d.Seconds(), k.ended[codes.OK]...)
 }
 
 func (m *meters) unary(ctx context.Context, r any, i *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-	k, began := m.begin(i.FullMethod)
+	k, start := m.begin(i.FullMethod)
 	a, err := handle(ctx, r)
-	m.end(ctx, k, began, err)
+	m.end(ctx, k, start, err)
 	return a, err
 }
 
 func (m *meters) stream(srv any, g grpc.ServerStream, i *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-	k, began := m.begin(i.FullMethod)
+	k, start := m.begin(i.FullMethod)
 	err := handle(srv, g)
-	m.end(g.Context(), k, began, err)
+	m.end(g.Context(), k, start, err)
 	return err
 }

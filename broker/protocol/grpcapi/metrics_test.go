@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// TestCallsAreCounted by method and status, under the names of gRFC A66.
+// Calls are counted by method and status, with the names from gRFC A66.
 func TestCallsAreCounted(t *testing.T) {
 	reader := metric.NewManualReader()
 	m, err := newMeters(metric.NewMeterProvider(metric.WithReader(reader)))
@@ -67,8 +67,8 @@ func TestCallsAreCounted(t *testing.T) {
 	}
 }
 
-// Sends are counted with the code of their answer: gRPC's own status is OK, whatever became of the message.
-func TestSendsAreCountedWithTheirAnswer(t *testing.T) {
+// Sends are counted by the status in their response, because the gRPC status is OK even if the send failed.
+func TestSendMetricsByStatus(t *testing.T) {
 	b := start(t)
 	for topic, want := range map[string]pb.Code{"orders": pb.Code_OK, "unknown": pb.Code_TOPIC_NOT_FOUND} {
 		if a := b.send(normal(topic, "ID-"+topic, "body")); a.GetStatus().GetCode() != want {

@@ -11,18 +11,18 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// Routes name all nodes, the leader first: a client whose connection breaks finds another node by itself, and calls are
-// handed on from there. So a client may have its one stream to a node that does not lead, and the leader must know it
-// all the same: to tell who is in a group, and to ask about transactions. Its stream is mirrored: the node that has it
-// opens one like it to every other node, tells there what the client tells, and hands the questions that come back to
-// the client.
+// Routes list all nodes, leader first, so that a client whose connection breaks can fail over by
+// itself. A client's only telemetry stream may therefore go to a follower. The leader still needs
+// that stream, to track group membership and to check transactions. So the node that has the stream
+// mirrors it: it opens a stream to every other node, copies the client's commands to them, and
+// passes their requests back to the client.
 const (
 	mirrorQueue = 16
 	mirrorPause = time.Second
-	anyGroup    = "*" // the broker group for which a mirrored stream is handed on
+	anyGroup    = "*" // value of relayedKey for calls that are not specific to a broker group
 )
 
-// mirror opens the streams to the other nodes; they last as long as t.
+// mirror opens the mirrored streams to the other nodes. They last as long as t.
 func (t *stream) mirror(ctx context.Context) {
 	for _, at := range t.c.s.others() {
 		out := make(chan *pb.TelemetryCommand, mirrorQueue)
@@ -31,7 +31,7 @@ func (t *stream) mirror(ctx context.Context) {
 	}
 }
 
-// others are the other nodes' addresses.
+// others returns the addresses of the other nodes.
 func (s *Server) others() []string {
 	if s.o.Others == nil {
 		return nil
@@ -39,8 +39,9 @@ func (s *Server) others() []string {
 	return s.o.Others()
 }
 
-// reflect tells the other nodes what the client told. One that is behind gets it with the newest settings.
-func (t *stream) reflect(m *pb.TelemetryCommand) {
+// copyToMirrors sends a command from the client to the other nodes. It drops the command for a node whose
+// queue is full; that node still gets the latest settings with the next settings command or reconnect.
+func (t *stream) copyToMirrors(m *pb.TelemetryCommand) {
 	for _, out := range t.mirrors {
 		select {
 		case out <- m:
@@ -49,7 +50,7 @@ func (t *stream) reflect(m *pb.TelemetryCommand) {
 	}
 }
 
-// mirrorTo keeps a stream to one node.
+// mirrorTo maintains a mirrored stream to one node, and reconnects if it fails.
 func (t *stream) mirrorTo(ctx context.Context, at string, out chan *pb.TelemetryCommand) {
 	for ctx.Err() == nil {
 		t.mirrorOnce(ctx, at, out)
@@ -62,7 +63,7 @@ func (t *stream) mirrorTo(ctx context.Context, at string, out chan *pb.Telemetry
 func (t *stream) mirrorOnce(ctx context.Context, at string, out chan *pb.TelemetryCommand) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	p, err := t.c.s.peers.to(at, 1+int(javaHash(t.c.id)&0x7FFFFFFF)%mirrorLanes)
+	p, err := t.c.s.peers.get(at, 1+int(javaHash(t.c.id)&0x7FFFFFFF)%mirrorLanes)
 	if err != nil {
 		return
 	}
@@ -71,10 +72,11 @@ func (t *stream) mirrorOnce(ctx context.Context, at string, out chan *pb.Telemet
 	if err != nil {
 		return
 	}
-	for len(out) > 0 { // what it holds is older than the newest settings
+	// Discard queued commands; the latest settings are sent below.
+	for len(out) > 0 {
 		<-out
 	}
-	if settings := t.told.Load(); settings != nil {
+	if settings := t.latest.Load(); settings != nil {
 		if up.Send(settings) != nil {
 			return
 		}
@@ -97,7 +99,7 @@ func (t *stream) mirrorOnce(ctx context.Context, at string, out chan *pb.Telemet
 			return
 		case m := <-out:
 			if m.GetSettings() != nil {
-				m = t.told.Load()
+				m = t.latest.Load()
 			}
 			if up.Send(m) != nil {
 				return
@@ -106,34 +108,35 @@ func (t *stream) mirrorOnce(ctx context.Context, at string, out chan *pb.Telemet
 	}
 }
 
-// beatElsewhere has the other nodes hear a client's heartbeat. One that takes long is not waited for.
-func (s *Server) beatElsewhere(c *client, r *pb.HeartbeatRequest) {
+// forwardHeartbeat sends a client's heartbeat to the other nodes in the background. It does nothing
+// if the previous one is still in flight.
+func (s *Server) forwardHeartbeat(c *client, r *pb.HeartbeatRequest) {
 	others := s.others()
 	if len(others) == 0 || !c.beating.CompareAndSwap(false, true) {
 		return
 	}
 	go func() {
 		defer c.beating.Store(false)
-		ctx, cancel := context.WithTimeout(s.asClient(context.Background(), c, anyGroup), groupPatience)
+		ctx, cancel := context.WithTimeout(s.asClient(context.Background(), c, anyGroup), groupTimeout)
 		defer cancel()
-		var asked sync.WaitGroup
+		var wg sync.WaitGroup
 		for _, at := range others {
-			if p, err := s.peers.to(at, 0); err == nil {
-				asked.Go(func() {
+			if p, err := s.peers.get(at, 0); err == nil {
+				wg.Go(func() {
 					defer p.release()
-					_, _ = p.Heartbeat(ctx, r) // the next one is seconds away
+					_, _ = p.Heartbeat(ctx, r) // the next heartbeat follows within seconds
 				})
 			}
 		}
-		asked.Wait()
+		wg.Wait()
 	}()
 }
 
-// asClient is the context of a call that this node makes for a client of its own.
+// asClient returns the context for a call that this node makes to another on behalf of client c.
 func (s *Server) asClient(ctx context.Context, c *client, broker string) context.Context {
 	from, at := c.addr.String(), strconv.FormatInt(time.Now().UnixMilli(), 10)
 	return metadata.NewOutgoingContext(ctx,
 		metadata.Pairs(clientIDKey, c.id, languageKey, c.language, versionKey, c.version, relayedKey, broker, fromKey,
 			from, userKey, c.user, atKey, at,
-			markKey, s.mark(broker, c.id, from, c.user, at)))
+			markKey, s.relaySignature(broker, c.id, from, c.user, at)))
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Apache RocketMQ ignores the namespace of a gRPC client. Earlier releases of Contrail always put it in front of the
-// name, as remoting clients do themselves: namespace%name. To serve both kinds of setup, the prefixed name is used
-// where it exists and the plain name otherwise.
+// Apache RocketMQ ignores the namespace of a gRPC client. Earlier releases of Contrail always
+// prefixed names with it, as remoting clients do themselves: namespace%name. To support both
+// setups, the prefixed name is used if it exists, and the plain name otherwise.
 
 // topicName returns the name of the topic that r refers to.
 func (s *Server) topicName(r *pb.Resource) string {
@@ -25,8 +25,9 @@ func (s *Server) topicName(r *pb.Resource) string {
 	return r.GetName()
 }
 
-// groupName returns the name of the consumer group that r refers to. An existing group wins, so that consumers keep
-// their offsets. A new group gets the prefix only if a topic has it.
+// groupName returns the name of the consumer group that r refers to. It prefers an existing group,
+// so that consumers keep their offsets. A new group gets the namespace prefix only if some topic
+// has that prefix.
 func (s *Server) groupName(r *pb.Resource) string {
 	if r.GetResourceNamespace() == "" || r.GetName() == "" {
 		return r.GetName()

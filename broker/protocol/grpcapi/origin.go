@@ -10,11 +10,12 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
-// origin is the way that a receive came, and its answer goes. When that way breaks, the answer may be lost while the
-// client is still there. Nobody would acknowledge its messages, and renewals would block an ordered queue for hours.
+// An origin is the path by which a receive arrived and its response returns. If that path breaks,
+// the response may be lost although the client is still alive. The messages would then never be
+// acknowledged, and renewing their leases would block an ordered queue for hours.
 type origin struct {
-	conn          *h2.Conn // nil: its end tells nothing
-	relayedMicros int64    // when another node handed the receive on; 0: none did
+	conn          *h2.Conn // nil if closing the connection does not imply a lost response
+	relayedMicros int64    // when the forwarded receive arrived, in Unix microseconds, or 0
 }
 
 // proxiedKey marks a relayed receive that did not share a connection with its client's telemetry stream.
@@ -52,7 +53,8 @@ func withOrigin(ctx context.Context, c *client, conn *h2.Conn) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, proxiedKey, "1")
 }
 
-// mayBeLost says that the way broke. Of the way between c and a relaying node, only the end of a mirror tells.
+// mayBeLost reports whether the path has broken. The only sign of a break between the client and a
+// forwarding node is that a mirrored stream has ended.
 func (o origin) mayBeLost(c *client) bool {
 	return o.conn != nil && o.conn.Ended() || o.relayedMicros > 0 && c.mirrorEnded.Load() >= o.relayedMicros
 }

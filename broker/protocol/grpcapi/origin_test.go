@@ -12,24 +12,24 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
-// way is a connection over which client c calls: its own, or that of a node that relays.
-type way struct {
+// A callPath is a connection that carries a client's calls, either directly or from a forwarding node.
+type callPath struct {
 	*broker
 	ctx    context.Context
 	conn   *grpc.ClientConn
 	served *h2.Conn
 }
 
-// way connects. With stream, a telemetry stream stays on the connection.
-func (b *broker) way(c *client, relayed, stream bool) *way {
-	w := &way{ctx: as(c.id), conn: b.dial(insecure.NewCredentials())}
+// connect opens a callPath. If stream is true, a telemetry stream stays open on it.
+func (b *broker) connect(c *client, relayed, stream bool) *callPath {
+	w := &callPath{ctx: as(c.id), conn: b.dial(insecure.NewCredentials())}
 	w.broker = &broker{t: b.t, MessagingServiceClient: pb.NewMessagingServiceClient(w.conn)}
 	if relayed {
 		w.ctx = b.server.asClient(context.Background(), c, anyGroup)
 	}
 	before := c.telemetry.Load()
 	t := w.consumerOn(w.ctx, "billing")
-	answered(b.t, t)
+	awaitSettings(b.t, t)
 	c.mu.Lock()
 	w.served = c.streams[len(c.streams)-1].conn
 	c.mu.Unlock()
@@ -40,15 +40,15 @@ func (b *broker) way(c *client, relayed, stream bool) *way {
 	return w
 }
 
-// TestWhatMayBeLostIsNotRenewed: a connection of a push consumer ends after a receive, and another of its streams
-// stays. The message must come again if its answer may have gone with that connection, and only then.
-func TestWhatMayBeLostIsNotRenewed(t *testing.T) {
+// One of a push consumer's connections closes after a receive, while another of its streams stays
+// open. Renewal must stop exactly if the response may have been lost with that connection.
+func TestRenewalStopsIfResponseMayBeLost(t *testing.T) {
 	t.Parallel()
 	type kind struct{ relayed, stream bool }
 	own, proxys, relays, mirrors := kind{false, true}, kind{false, false}, kind{true, false}, kind{true, true}
 	for name, x := range map[string]struct {
 		receive kind
-		other   *kind // the connection that ends; nil: the receive's
+		other   *kind // the connection that closes; nil means the receive's own
 		renewed bool
 	}{
 		"its own connection":                  {receive: own},
@@ -56,16 +56,16 @@ func TestWhatMayBeLostIsNotRenewed(t *testing.T) {
 		"its connection to the relaying node": {receive: relays, other: &mirrors},
 		"a proxy's, after the call":           {receive: proxys, renewed: true},
 		"an older one of its own":             {receive: own, other: &own, renewed: true},
-		"that of a node without a part in it": {receive: own, other: &mirrors, renewed: true},
+		"an uninvolved node's connection":     {receive: own, other: &mirrors, renewed: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := start(t)
 			c, _ := b.server.caller(incoming("c"))
-			b.way(c, true, true)
-			by := b.way(c, x.receive.relayed, x.receive.stream)
+			b.connect(c, true, true)
+			by := b.connect(c, x.receive.relayed, x.receive.stream)
 			ends := by
 			if x.other != nil {
-				ends = b.way(c, x.other.relayed, x.other.stream)
+				ends = b.connect(c, x.other.relayed, x.other.stream)
 			}
 			b.send(normal("orders", "ID1", "x"))
 			got, st := by.receiveOn(by.ctx, "billing", "orders",
@@ -78,8 +78,8 @@ func TestWhatMayBeLostIsNotRenewed(t *testing.T) {
 				left++
 			}
 			_ = ends.conn.Close()
-			eventually(t, "it ends", func() bool { return ends.served.Ended() && c.telemetry.Load() == left })
-			if renewed := len(b.server.renewals.due(time.Now().Add(renewFor))) == 1; renewed != x.renewed {
+			eventually(t, "the connection closes", func() bool { return ends.served.Ended() && c.telemetry.Load() == left })
+			if renewed := len(b.server.renewals.due(time.Now().Add(leaseDuration))) == 1; renewed != x.renewed {
 				t.Errorf("renewed: %v", renewed)
 			}
 		})
@@ -93,7 +93,7 @@ func TestRenewalsOutliveATelemetryStreamThatAProxyCloses(t *testing.T) {
 	for _, relayed := range []bool{false, true} {
 		b := start(t)
 		c, _ := b.server.caller(incoming("c"))
-		by, telemetry := b.way(c, relayed, false), b.way(c, relayed, true)
+		by, telemetry := b.connect(c, relayed, false), b.connect(c, relayed, true)
 		ctx := by.ctx
 		if relayed {
 			ctx = withOrigin(ctx, &client{}, by.served)
@@ -105,10 +105,10 @@ func TestRenewalsOutliveATelemetryStreamThatAProxyCloses(t *testing.T) {
 		}
 		_ = telemetry.conn.Close()
 		eventually(t, "the stream ends", func() bool { return c.telemetry.Load() == 0 })
-		if len(b.server.renewals.due(time.Now().Add(renewFor))) != 1 {
+		if len(b.server.renewals.due(time.Now().Add(leaseDuration))) != 1 {
 			t.Errorf("relayed %t: the lease is no longer renewed", relayed)
 		}
-		b.server.forgetSilent(time.Now().UnixMilli() + silentMillis + 1000)
+		b.server.expireIdle(time.Now().UnixMilli() + idleMillis + 1000)
 		if b.server.renewals.any() {
 			t.Errorf("relayed %t: the lease of an expired client is still renewed", relayed)
 		}

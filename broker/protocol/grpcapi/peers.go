@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	peersMax    = 256 // connections to other nodes
-	mirrorLanes = 32  // of one node
+	maxPeerConns = 256 // connections to all other nodes
+	mirrorLanes  = 32  // connections per node for mirrored streams
 )
 
-var dialPauses = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
+var dialBackoff = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
 
-// peers are connections to the other nodes: lane 0 for calls, the others for mirrored streams, of which each client
-// has one. Nodes come and go: when there are too many, the one that was idle for longest is closed; when none is
-// idle, lanes of a node share one.
+// peers is a pool of connections to other nodes. Lane 0 carries calls, and the other lanes carry
+// mirrored streams, one per client. When the pool is full, the connection that has been idle
+// longest is closed. If none is idle, lanes to the same node share a connection.
 type peers struct {
-	tls bool // what clients may send encrypted is not to go on in the clear
+	tls bool // use TLS, so that encrypted client traffic is not forwarded in plaintext
 	mu  sync.Mutex
 	by  map[peerLane]*peerConn
 }
@@ -35,18 +35,19 @@ type peerLane struct {
 	lane    int
 }
 
-// peerConn is a connection. Who got it releases it after the last call.
+// A peerConn is a pooled connection. Call release after the last call on it.
 type peerConn struct {
 	pb.MessagingServiceClient
 	conn *grpc.ClientConn
 	of   *peers
-	held int // under of.mu, as used
+	held int // number of users; held and used are guarded by of.mu
 	used time.Time
 }
 
-// credentials: that a node asks is proven by its mark. Certificates are for clients, and name what clients dial, so
-// they are not looked at: who can stand between the nodes can read what they hand on, which the other nodes' ports
-// are to be kept from (docs/operations.md).
+// credentials returns the transport credentials for connections to other nodes. A forwarded call is
+// authenticated by its signature, not by TLS. The peer's certificate is not verified, because it is
+// issued for the names that clients dial. An attacker who can intercept traffic between nodes can
+// therefore read forwarded calls, so that network must be protected.
 func (p *peers) credentials() credentials.TransportCredentials {
 	if p.tls {
 		return credentials.NewTLS(&tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
@@ -54,23 +55,23 @@ func (p *peers) credentials() credentials.TransportCredentials {
 	return insecure.NewCredentials()
 }
 
-func (p *peers) to(address string, lane int) (*peerConn, error) {
+func (p *peers) get(address string, lane int) (*peerConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at := peerLane{address, lane}
 	c := p.by[at]
-	if c == nil && len(p.by) >= peersMax && !p.closeIdleLocked() {
+	if c == nil && len(p.by) >= maxPeerConns && !p.closeIdleLocked() {
 		c = p.sharedLocked(address)
 		if c == nil {
-			return nil, fmt.Errorf("%d connections to other nodes are in use, which is the limit", peersMax)
+			return nil, fmt.Errorf("all %d connections to other nodes are in use", maxPeerConns)
 		}
 	}
 	if c == nil {
 		pings := keepalive.ClientParameters{Time: 15 * time.Second, Timeout: 5 * time.Second, PermitWithoutStream: true}
 		conn, err := grpc.NewClient(address,
 			grpc.WithTransportCredentials(p.credentials()),
-			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(frameMax)),
-			grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: time.Second, Backoff: dialPauses}),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxPeerResponse)),
+			grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: time.Second, Backoff: dialBackoff}),
 			grpc.WithKeepaliveParams(pings))
 		if err != nil {
 			return nil, err
@@ -85,7 +86,7 @@ func (p *peers) to(address string, lane int) (*peerConn, error) {
 	return c, nil
 }
 
-// closeIdleLocked closes the connection that nobody has used for longest; false: all are in use.
+// closeIdleLocked closes the connection that has been idle longest. It returns false if all are in use.
 func (p *peers) closeIdleLocked() bool {
 	var oldest peerLane
 	var idle *peerConn
@@ -102,7 +103,7 @@ func (p *peers) closeIdleLocked() bool {
 	return true
 }
 
-// sharedLocked is the least used connection to a node; nil: there is none.
+// sharedLocked returns the connection to address that has the fewest users, or nil if there is none.
 func (p *peers) sharedLocked(address string) (least *peerConn) {
 	for at, c := range p.by {
 		if at.address == address && (least == nil || c.held < least.held) {

@@ -7,14 +7,14 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// With as many connections to other nodes as there may be, only one that nobody uses is closed for another. When all
-// are in use, a node that has one is asked over that, and another one is refused.
+// A full pool closes only idle connections. If none is idle, lanes to the same node share a
+// connection, and a new node gets an error.
 func TestOnlyIdleConnectionsToNodesAreClosed(t *testing.T) {
 	var p peers
 	defer p.close()
 	get := func(address string, lane int) *peerConn {
 		t.Helper()
-		c, err := p.to(address, lane)
+		c, err := p.get(address, lane)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -22,7 +22,7 @@ func TestOnlyIdleConnectionsToNodesAreClosed(t *testing.T) {
 	}
 	closed := func(c *peerConn) bool { return c.conn.GetState() == connectivity.Shutdown }
 	var all []*peerConn
-	for i := range peersMax {
+	for i := range maxPeerConns {
 		all = append(all, get(fmt.Sprint("127.0.0.1:", 1+i/mirrorLanes), i%mirrorLanes))
 	}
 	idle := all[7]
@@ -36,16 +36,16 @@ func TestOnlyIdleConnectionsToNodesAreClosed(t *testing.T) {
 	if shared := get("127.0.0.1:99", 1); shared != next {
 		t.Error("a second lane of a node has a connection of its own beyond the limit")
 	}
-	if c, err := p.to("127.0.0.1:100", 0); err == nil {
+	if c, err := p.get("127.0.0.1:100", 0); err == nil {
 		t.Errorf("another node has a connection, too: %v", c)
 	}
 	next.release()
 	if closed(next) {
-		t.Error("it was closed while somebody else uses it")
+		t.Error("a connection was closed while in use")
 	}
 	next.release()
 	get("127.0.0.1:100", 0)
 	if !closed(next) {
-		t.Error("the only idle one is open")
+		t.Error("the only idle connection was not closed")
 	}
 }

@@ -26,18 +26,20 @@ func typeOf(sp *pb.SystemProperties) pb.MessageType {
 	return pb.MessageType_NORMAL
 }
 
-// takes says whether a topic takes messages of a type. A mixed one takes those with a priority, too, though its route
-// does not say so (DefaultTopicMessageTypeValidator, RouteActivity).
-func takes(t *catalog.Topic, kind pb.MessageType) bool {
+// acceptsType reports whether a topic accepts messages of the given type. A MIXED topic also
+// accepts priority messages, although its route does not list that type (RocketMQ's
+// DefaultTopicMessageTypeValidator and RouteActivity).
+func acceptsType(t *catalog.Topic, kind pb.MessageType) bool {
 	accepted := acceptedTypes(t)
 	return slices.Contains(accepted, kind) || kind == pb.MessageType_PRIORITY && len(accepted) > 1
 }
 
-// checkPriority: a priority beyond the topic's queues is its highest one. RocketMQ's proxy fails on negative ones with
-// INTERNAL_SERVER_ERROR; it is the sender's mistake.
+// checkPriority rejects a negative priority as a bad request, where RocketMQ's proxy reports
+// INTERNAL_SERVER_ERROR. There is no upper limit, because a priority beyond the topic's number of
+// queues is treated as its highest.
 func checkPriority(sp *pb.SystemProperties) *pb.Status {
 	if sp.GetPriority() < 0 {
-		return refuse(pb.Code_BAD_REQUEST, "The priority must be greater than or equal to 0: it is %d",
+		return statusf(pb.Code_BAD_REQUEST, "The priority must be greater than or equal to 0, but is %d",
 			sp.GetPriority())
 	}
 	return nil

@@ -18,14 +18,15 @@ func prioritized(topic string, priority int32) *pb.Message {
 	return m
 }
 
-// Messages with priorities come from high to low, each with its own priority; one beyond the topic's queues is kept.
+// Messages are received from high to low priority. Each keeps its priority, even one beyond the
+// topic's number of queues.
 func TestPrioritiesAreReceivedFromHighToLow(t *testing.T) {
 	b := start(t)
 	r := b.send(prioritized("alarms", 1), prioritized("alarms", 9), prioritized("alarms", 0), prioritized("alarms", 2))
 	if r.GetStatus().GetCode() != pb.Code_OK {
 		t.Fatal(r)
 	}
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	got, _ := b.receive("c", "billing", "alarms", nil)
 	var priorities []int32
 	for _, m := range got {
@@ -42,7 +43,7 @@ func TestPrioritiesAreReceivedFromHighToLow(t *testing.T) {
 	}
 }
 
-// A priority goes with no other type of message, and topics take what their type says.
+// A priority cannot be combined with another message type, and a topic accepts only its own type.
 func TestPrioritiesAndTypes(t *testing.T) {
 	b := start(t)
 	soon := timestamppb.New(time.Now().Add(time.Minute))
@@ -75,7 +76,7 @@ func TestPrioritiesAndTypes(t *testing.T) {
 		}
 	}
 	if st := b.send(prioritized("alarms", -7)).GetStatus(); st.GetCode() != pb.Code_BAD_REQUEST ||
-		!strings.Contains(st.GetMessage(), "greater than or equal to 0: it is -7") {
+		!strings.Contains(st.GetMessage(), "greater than or equal to 0, but is -7") {
 		t.Errorf("a negative one: %v", st)
 	}
 	topic, _ := b.svc.Admin.Topic("alarms")

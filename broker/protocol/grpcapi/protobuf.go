@@ -9,15 +9,15 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Fields in protobuf's wire form, for answers that are written without a struct.
+// This file encodes protobuf fields directly, for responses that are written without generated structs.
 
-// appendTime appends a Timestamp or a Duration of so many ms.
+// appendTime appends ms milliseconds as a Timestamp or Duration field.
 func appendTime(dst []byte, field protowire.Number, ms int64) []byte {
 	seconds, rest := ms/1000, ms%1000
-	if rest < 0 { // nanos count forward
+	if rest < 0 { // nanos must not be negative
 		seconds, rest = seconds-1, rest+1000
 	}
-	dst = appendSize(dst, field, 0) // two numbers: their size is one byte
+	dst = appendSize(dst, field, 0) // the length always fits in one byte, and is set below
 	at := len(dst)
 	if seconds != 0 {
 		dst = appendNumber(dst, timeSeconds, seconds)
@@ -33,22 +33,24 @@ func appendNumber(dst []byte, field protowire.Number, n int64) []byte {
 	return appendVarint(appendVarint(dst, uint64(field)<<3|uint64(protowire.VarintType)), uint64(n))
 }
 
-// appendMessage appends a message, or bytes.
+// appendMessage appends a length-delimited field: a nested message or bytes.
 func appendMessage(dst []byte, field protowire.Number, m []byte) []byte {
 	return append(appendSize(dst, field, len(m)), m...)
 }
 
-// appendSize begins a field of size bytes.
+// appendSize appends the tag and length of a length-delimited field.
 func appendSize(dst []byte, field protowire.Number, size int) []byte {
 	return appendVarint(appendVarint(dst, uint64(field)<<3|uint64(protowire.BytesType)), uint64(size))
 }
 
-// beginField begins a field whose size endField tells. It leaves room for the usual size of two bytes.
+// beginField starts a length-delimited field whose length is not known yet. It reserves two bytes
+// for the length, the most common size, which endField fills in.
 func beginField(dst []byte, field protowire.Number) []byte {
 	return append(appendVarint(dst, uint64(field)<<3|uint64(protowire.BytesType)), 0, 0)
 }
 
-// endField ends the field whose content began at from, and goes on for so many more bytes behind b.
+// endField sets the length of the field whose content starts at b[from]. The length includes more
+// bytes that the caller has yet to append.
 func endField(b []byte, from, more int) []byte {
 	n := len(b) - from + more
 	if n < 1<<7 || n >= 1<<14 {
@@ -58,10 +60,10 @@ func endField(b []byte, from, more int) []byte {
 	return b
 }
 
-// resize puts a size of one byte, or of more than two, in the room that beginField left.
+// resize replaces the two bytes that beginField reserved with a length of a different size.
 func resize(b []byte, from, n int) []byte {
-	var room [binary.MaxVarintLen64]byte
-	return slices.Replace(b, from-2, from, appendVarint(room[:0], uint64(n))...)
+	var buf [binary.MaxVarintLen64]byte
+	return slices.Replace(b, from-2, from, appendVarint(buf[:0], uint64(n))...)
 }
 
 // appendVarint is protowire.AppendVarint, small enough to be inlined.
@@ -72,8 +74,8 @@ func appendVarint(dst []byte, n uint64) []byte {
 	return append(dst, byte(n))
 }
 
-// appendText appends a string. Those of protobuf are UTF-8, those of remoting clients may be anything: a client could
-// not read the whole answer.
+// appendText appends a string field, replacing invalid UTF-8. Remoting clients can store arbitrary
+// bytes, and one invalid string would make the whole response unparsable.
 func appendText(dst []byte, field protowire.Number, text []byte) []byte {
 	if !utf8.Valid(text) {
 		text = bytes.ToValidUTF8(text, []byte("\uFFFD"))

@@ -11,32 +11,34 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// PullMessage: group, message_queue, offset, batch_size (at most log.pullMessages are given), filter_expression,
-// long_polling_timeout (0: it is not held). Streams a status, then messages, then the offset to go on from;
-// MESSAGE_NOT_FOUND when nothing came in time, ILLEGAL_OFFSET when the offset is outside of the queue, with the one
-// to go on from. Nothing is leased, and no place of the group changes: UpdateOffset does that. RocketMQ's proxy does
-// not offer it.
+// PullMessage reads messages from a queue, starting at an offset. It returns at most
+// log.pullMessages messages, and long-polls unless long_polling_timeout is 0. It does not lease the
+// messages or move the group's offset; UpdateOffset does the latter. RocketMQ's proxy does not
+// implement this call.
+//
+// The response stream has a status, the messages, and the next offset to pull from. The status is
+// MESSAGE_NOT_FOUND if no message arrived in time, and ILLEGAL_OFFSET if the offset is out of range.
 func (s *Server) PullMessage(r *pb.PullMessageRequest, g grpc.ServerStreamingServer[pb.PullMessageResponse]) error {
 	ctx := g.Context()
-	c, q, group, st := s.placeOf(ctx, r.GetGroup(), r.GetMessageQueue())
+	c, q, group, st := s.checkGroupQueue(ctx, r.GetGroup(), r.GetMessageQueue())
 	if st != nil {
 		return pullStatus(g, st)
 	}
-	until := time.Now().Add(leaderPatience)
+	giveUpAt := time.Now().Add(leaderWait)
 	for {
 		if q.m.Service.Leads() {
 			return s.pull(g, c, q, group, r)
 		} else if at, ok := q.m.Leader(); ok && !s.relayed(ctx) {
-			if done, err := s.pullThere(ctx, g, c, q.m, at, r); done {
+			if done, err := s.forwardPull(ctx, g, c, q.m, at, r); done {
 				return err
 			}
 		}
 		if s.relayed(ctx) {
-			return pullStatus(g, notLed)
+			return pullStatus(g, statusNotLeader)
 		}
-		if time.Now().After(until) || !pause(ctx, leaderPause) {
+		if time.Now().After(giveUpAt) || !pause(ctx, leaderRetryInterval) {
 			return pullStatus(g,
-				refuse(pb.Code_HA_NOT_AVAILABLE, "broker group %s has no leader that can be asked at the moment",
+				statusf(pb.Code_HA_NOT_AVAILABLE, "broker group %s currently has no reachable leader",
 					q.m.Name))
 		}
 	}
@@ -46,13 +48,13 @@ func pullStatus(g grpc.ServerStreamingServer[pb.PullMessageResponse], st *pb.Sta
 	return g.Send(&pb.PullMessageResponse{Content: &pb.PullMessageResponse_Status{Status: st}})
 }
 
-func (s *Server) pull(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client, q *oneQueue, group string,
+func (s *Server) pull(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client, q *queueRef, group string,
 	r *pb.PullMessageRequest) error {
 	ctx := g.Context()
 	if err := s.ensureGroup(ctx, group); err != nil {
 		return pullStatus(g, statusOf(err))
 	}
-	h := service.NewClient(c.addr, "grpc") // what it waits for ends with the call
+	h := service.NewClient(c.addr, "grpc") // exclusive to this call, so that its long poll can be canceled
 	h.SetIdentity(service.Identity{ClientID: c.id, Language: c.language, Version: c.version})
 	kind, expression := expressionOf(r.GetFilterExpression())
 	req := &service.PullRequest{
@@ -68,25 +70,25 @@ func (s *Server) pull(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *c
 	select {
 	case res := <-got:
 		defer res.Release()
-		return s.pulled(g, c, res)
+		return s.respondPull(g, c, res)
 	case <-ctx.Done():
 		q.m.Service.CancelPulls(h)
 		return ctx.Err()
 	case <-s.stop:
 		q.m.Service.CancelPulls(h)
-		return pullStatus(g, nodeStops)
+		return pullStatus(g, statusShuttingDown)
 	}
 }
 
-// pulled streams what a pull gave.
-func (s *Server) pulled(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client, r *service.PullResult) error {
+// respondPull streams the result of a pull to the client.
+func (s *Server) respondPull(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client, r *service.PullResult) error {
 	st := statusOK
 	switch r.Code {
 	case service.CodeSuccess:
 	case service.CodePullNotFound, service.CodePullRetryImmediately:
-		st = refuse(pb.Code_MESSAGE_NOT_FOUND, "no new message")
+		st = statusf(pb.Code_MESSAGE_NOT_FOUND, "no new message")
 	case service.CodePullOffsetMoved:
-		st = refuse(pb.Code_ILLEGAL_OFFSET, "the queue has offsets %d to %d", r.MinOffset, r.MaxOffset)
+		st = statusf(pb.Code_ILLEGAL_OFFSET, "offset out of range: the queue has offsets %d to %d", r.MinOffset, r.MaxOffset)
 	default:
 		return pullStatus(g, receiveStatus(&service.Error{Code: r.Code, Text: r.Remark}))
 	}
@@ -103,7 +105,7 @@ func (s *Server) pulled(g grpc.ServerStreamingServer[pb.PullMessageResponse], c 
 		}
 		rest = rest[len(v):]
 		e.add(v, nil)
-		if len(e.out) < answersAtOnce && len(rest) > 0 {
+		if len(e.out) < sendThreshold && len(rest) > 0 {
 			continue
 		}
 		if err := e.send(to); err != nil {
@@ -113,11 +115,11 @@ func (s *Server) pulled(g grpc.ServerStreamingServer[pb.PullMessageResponse], c 
 	return g.Send(&pb.PullMessageResponse{Content: &pb.PullMessageResponse_NextOffset{NextOffset: r.NextBegin}})
 }
 
-// pullThere streams what the node that leads answers; false: nothing was, because it does not. Then it is asked again:
-// a pull changes nothing.
-func (s *Server) pullThere(ctx context.Context, g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client,
+// forwardPull forwards a pull to the leader at the given address and streams its response. It
+// returns false if nothing was sent to the client. Pulls change nothing, so retrying is safe.
+func (s *Server) forwardPull(ctx context.Context, g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client,
 	m *Member, at string, r *pb.PullMessageRequest) (bool, error) {
-	p, err := s.peers.to(at, 0)
+	p, err := s.peers.get(at, 0)
 	if err != nil {
 		return false, nil
 	}
@@ -126,5 +128,5 @@ func (s *Server) pullThere(ctx context.Context, g grpc.ServerStreamingServer[pb.
 	if err != nil {
 		return false, nil
 	}
-	return passOn(ctx, g, from, (*pb.PullMessageResponse).GetStatus)
+	return proxyStream(ctx, g, from, (*pb.PullMessageResponse).GetStatus)
 }

@@ -39,12 +39,12 @@ func (b *broker) pull(r *pb.PullMessageRequest) (messages []*pb.Message, next in
 	}
 }
 
-// TestPullsAndOffsets: a queue is pulled from an offset on, with a filter; its ends, a time's offset and a group's
-// place are told, and the place is kept.
+// A queue can be pulled from an offset and with a filter, its offsets can be queried, and a group's
+// offset can be committed and read back.
 func TestPullsAndOffsets(t *testing.T) {
 	b := start(t)
 	var queue *pb.MessageQueue
-	began := time.Now()
+	start := time.Now()
 	for i := range 40 { // over four queues
 		m := normal("orders", fmt.Sprint("ID", i), "x")
 		tag := []string{"a", "b"}[i%2]
@@ -71,7 +71,7 @@ func TestPullsAndOffsets(t *testing.T) {
 	if n := at(pb.QueryOffsetPolicy_BEGINNING, nil); n != 0 || end < 4 {
 		t.Fatalf("from %d to %d", n, end)
 	}
-	if n := at(pb.QueryOffsetPolicy_TIMESTAMP, timestamppb.New(began)); n != 0 {
+	if n := at(pb.QueryOffsetPolicy_TIMESTAMP, timestamppb.New(start)); n != 0 {
 		t.Errorf("the first of that time is %d", n)
 	}
 	got, next, st := b.pull(&pb.PullMessageRequest{Group: resource("billing"), MessageQueue: queue, Offset: 1,
@@ -90,7 +90,7 @@ func TestPullsAndOffsets(t *testing.T) {
 			t.Errorf("filtered by tag, there is %v", m)
 		}
 	}
-	goesOn := map[pb.Code]int64{pb.Code_MESSAGE_NOT_FOUND: end, pb.Code_ILLEGAL_OFFSET: end}
+	wantNext := map[pb.Code]int64{pb.Code_MESSAGE_NOT_FOUND: end, pb.Code_ILLEGAL_OFFSET: end}
 	for want, r := range map[pb.Code]*pb.PullMessageRequest{
 		pb.Code_MESSAGE_NOT_FOUND: {Offset: end, LongPollingTimeout: durationpb.New(50 * time.Millisecond)},
 		pb.Code_ILLEGAL_OFFSET:    {Offset: end + 7},
@@ -98,7 +98,7 @@ func TestPullsAndOffsets(t *testing.T) {
 			Expression: "a ="}},
 	} {
 		r.Group, r.MessageQueue = resource("billing"), queue
-		if got, next, st := b.pull(r); st.GetCode() != want || len(got) != 0 || next != goesOn[want] {
+		if got, next, st := b.pull(r); st.GetCode() != want || len(got) != 0 || next != wantNext[want] {
 			t.Errorf("%v: %v, next %d", r, st, next)
 		}
 	}

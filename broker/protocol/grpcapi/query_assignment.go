@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// QueryAssignment: topic, group. Answers OK with what a push consumer is to receive from: of a group that consumes in
-// order each readable queue, of others each broker group once, with queue -1; TOPIC_NOT_FOUND, FORBIDDEN.
+// QueryAssignment returns the queues that a push consumer should receive from. An ordered group
+// gets every readable queue. Other groups get one assignment per broker group, with queue ID -1.
 func (s *Server) QueryAssignment(ctx context.Context, r *pb.QueryAssignmentRequest) (*pb.QueryAssignmentResponse,
 	error) {
 	_, st := s.caller(ctx, s.ofGroup(r.GetGroup()), s.ofTopic(r.GetTopic(), access.Sub))
@@ -28,29 +28,29 @@ func (s *Server) QueryAssignment(ctx context.Context, r *pb.QueryAssignmentReque
 	}
 	g := s.groupSettings(groupName)
 	inOrder := g.ConsumeMessageOrderly && lite.GroupOf(&g).Parent == ""
-	answer := &pb.QueryAssignmentResponse{Status: topicMissing(topic)}
+	resp := &pb.QueryAssignmentResponse{Status: topicMissing(topic)}
 	for _, m := range s.o.Members() {
 		t, ok := m.topic(topic)
 		if !ok {
 			continue
 		}
-		at, led := m.Leader()
+		at, hasLeader := m.Leader()
 		switch {
 		case t.Perm&catalog.PermRead == 0:
-			if len(answer.Assignments) == 0 {
-				answer.Status = refuse(pb.Code_FORBIDDEN, "no readable queue of topic %s", topic)
+			if len(resp.Assignments) == 0 {
+				resp.Status = statusf(pb.Code_FORBIDDEN, "topic %s has no readable queue", topic)
 			}
-		case !led:
-			if len(answer.Assignments) == 0 {
-				answer.Status = statusOK
+		case !hasLeader:
+			if len(resp.Assignments) == 0 {
+				resp.Status = statusOK
 			}
 		default:
-			answer.Status = statusOK
-			answer.Assignments = append(answer.Assignments,
+			resp.Status = statusOK
+			resp.Assignments = append(resp.Assignments,
 				assigned(r.GetTopic(), &t, s.brokerAt(m.Name, s.dialed(r.GetEndpoints(), at)), inOrder)...)
 		}
 	}
-	return answer, nil
+	return resp, nil
 }
 
 func assigned(topic *pb.Resource, t *catalog.Topic, b *pb.Broker, inOrder bool) (all []*pb.Assignment) {

@@ -9,9 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// QueryOffset: message_queue, query_offset_policy (BEGINNING, END, TIMESTAMP), timestamp. Answers where the queue
-// begins, where it ends, or the first message that was stored at that time or later. RocketMQ's proxy does not offer
-// it. ILLEGAL_OFFSET: a policy without its timestamp.
+// QueryOffset returns a queue's first offset, its end offset, or the offset of the first message stored at
+// or after a timestamp, depending on the policy. RocketMQ's proxy does not implement this call.
 func (s *Server) QueryOffset(ctx context.Context, r *pb.QueryOffsetRequest) (*pb.QueryOffsetResponse, error) {
 	fail := func(st *pb.Status) *pb.QueryOffsetResponse { return &pb.QueryOffsetResponse{Status: st} }
 	c, st := s.caller(ctx, s.ofTopic(r.GetMessageQueue().GetTopic(), access.Sub|access.Get))
@@ -23,7 +22,7 @@ func (s *Server) QueryOffset(ctx context.Context, r *pb.QueryOffsetRequest) (*pb
 		return fail(st), nil
 	}
 	if r.GetQueryOffsetPolicy() == pb.QueryOffsetPolicy_TIMESTAMP && !r.GetTimestamp().IsValid() {
-		return fail(refuse(pb.Code_ILLEGAL_OFFSET, "the policy TIMESTAMP wants a timestamp")), nil
+		return fail(statusf(pb.Code_ILLEGAL_OFFSET, "the TIMESTAMP policy requires a valid timestamp")), nil
 	}
 	return route(ctx, s, c, q.m,
 		func() (*pb.QueryOffsetResponse, bool) {
@@ -38,7 +37,7 @@ func (s *Server) QueryOffset(ctx context.Context, r *pb.QueryOffsetRequest) (*pb
 		}, fail), nil
 }
 
-func (q *oneQueue) offset(r *pb.QueryOffsetRequest) (int64, *service.Error) {
+func (q *queueRef) offset(r *pb.QueryOffsetRequest) (int64, *service.Error) {
 	switch r.GetQueryOffsetPolicy() {
 	case pb.QueryOffsetPolicy_BEGINNING:
 		return q.m.Service.Offsets.Min(q.topic, q.id)
@@ -48,33 +47,33 @@ func (q *oneQueue) offset(r *pb.QueryOffsetRequest) (int64, *service.Error) {
 		return q.m.Service.Offsets.ByTime(q.topic, q.id, r.GetTimestamp().AsTime().UnixMilli(), "")
 	}
 	return 0, service.Refuse(service.CodeInvalidParameter,
-		"query offset policy %d: BEGINNING, END and TIMESTAMP are possible", r.GetQueryOffsetPolicy())
+		"invalid query offset policy %d: must be BEGINNING, END or TIMESTAMP", r.GetQueryOffsetPolicy())
 }
 
-// oneQueue is a queue that a client names.
-type oneQueue struct {
+// A queueRef is a queue that a request names.
+type queueRef struct {
 	m     *Member
 	topic string
 	id    int32
 }
 
-// queueOf finds it; a refusal: there is none.
-func (s *Server) queueOf(q *pb.MessageQueue) (*oneQueue, *pb.Status) {
+// queueOf resolves a queue, and returns a non-nil status if it does not exist.
+func (s *Server) queueOf(q *pb.MessageQueue) (*queueRef, *pb.Status) {
 	topic, st := s.checkTopic(q.GetTopic())
 	if st != nil {
 		return nil, st
 	}
 	m := s.member(q.GetBroker().GetName())
 	if m == nil {
-		return nil, refuse(pb.Code_BAD_REQUEST, "broker group %.100q is not known", q.GetBroker().GetName())
+		return nil, statusf(pb.Code_BAD_REQUEST, "unknown broker group %.100q", q.GetBroker().GetName())
 	}
 	t, ok := m.topic(topic)
 	if !ok {
 		return nil, topicMissing(topic)
 	}
 	if id := q.GetId(); id < 0 || id >= t.ReadQueues {
-		return nil, refuse(pb.Code_BAD_REQUEST, "queue %d of topic %s: from 0 to %d are possible in broker group %s",
+		return nil, statusf(pb.Code_BAD_REQUEST, "invalid queue %d of topic %s: must be between 0 and %d in broker group %s",
 			id, topic, t.ReadQueues-1, m.Name)
 	}
-	return &oneQueue{m, topic, q.GetId()}, nil
+	return &queueRef{m, topic, q.GetId()}, nil
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// QueryRoute: topic. Answers OK with a MessageQueue for each queue of each broker group that has the topic and a
-// leader, the groups by turns, each with the endpoints of the node that leads and of the others; TOPIC_NOT_FOUND, also
-// where topics are made by themselves: a producer of an unknown topic fails at its start.
+// QueryRoute returns the topic's queues in all broker groups that have a leader. Each queue lists
+// the endpoints of all nodes, leader first. An unknown topic gets TOPIC_NOT_FOUND even if
+// auto-creation is enabled, so its producers fail at startup.
 func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.QueryRouteResponse, error) {
 	if _, st := s.caller(ctx, s.ofTopic(r.GetTopic(), access.Pub|access.Sub|access.Get)); st != nil {
 		return &pb.QueryRouteResponse{Status: st}, nil
@@ -26,7 +26,7 @@ func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.Q
 	if st != nil {
 		return &pb.QueryRouteResponse{Status: st}, nil
 	}
-	answer := &pb.QueryRouteResponse{Status: statusOK}
+	resp := &pb.QueryRouteResponse{Status: statusOK}
 	known := false
 	var groups [][]*pb.MessageQueue
 	for _, m := range s.o.Members() {
@@ -39,19 +39,19 @@ func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.Q
 			groups = append(groups, queuesOf(r.GetTopic(), &t, s.brokerAt(m.Name, s.dialed(r.GetEndpoints(), at))))
 		}
 	}
-	answer.MessageQueues = interleaved(groups)
+	resp.MessageQueues = interleaved(groups)
 	switch {
 	case !known:
-		answer.Status = topicMissing(name)
-	case len(answer.MessageQueues) == 0:
-		answer.Status = refuse(pb.Code_HA_NOT_AVAILABLE, "no broker group of topic %s is led at the moment", name)
+		resp.Status = topicMissing(name)
+	case len(resp.MessageQueues) == 0:
+		resp.Status = statusf(pb.Code_HA_NOT_AVAILABLE, "no broker group of topic %s currently has a leader", name)
 	}
-	return answer, nil
+	return resp, nil
 }
 
-// interleaved takes turns: simple consumers ask one queue after the other, each for its long-polling time, and a
-// receive is answered from all queues of a broker group. With the queues of a group in a row a message of the next
-// group would wait for as many long polls as there are queues.
+// interleaved merges the broker groups' queue lists in round-robin order. A simple consumer
+// long-polls one queue after another, and each receive covers all queues of a broker group. If a
+// group's queues were adjacent, a message in the next group would wait for one long poll per queue.
 func interleaved(groups [][]*pb.MessageQueue) (all []*pb.MessageQueue) {
 	for i, more := 0, true; more; i++ {
 		more = false
@@ -89,7 +89,8 @@ func queuesOf(topic *pb.Resource, t *catalog.Topic, b *pb.Broker) (queues []*pb.
 
 const messageTypeAttribute = "message.type"
 
-// acceptedTypes are those of a topic's attribute message.type; a topic without it takes normal messages.
+// acceptedTypes returns the message types that the topic's message.type attribute allows. The
+// default is NORMAL.
 func acceptedTypes(t *catalog.Topic) []pb.MessageType {
 	switch strings.ToUpper(t.Attributes[messageTypeAttribute]) {
 	case "FIFO":
@@ -109,8 +110,8 @@ func acceptedTypes(t *catalog.Topic) []pb.MessageType {
 	return []pb.MessageType{pb.MessageType_NORMAL}
 }
 
-// dialed returns the address that a request says its client was configured with, if Options.Dialed is set and there is
-// exactly one. Otherwise it returns own.
+// dialed returns the endpoint that the client was configured with, if Options.Dialed is set and the
+// request has exactly one valid address. Otherwise it returns own.
 func (s *Server) dialed(e *pb.Endpoints, own string) string {
 	if !s.o.Dialed || len(e.GetAddresses()) != 1 {
 		return own
@@ -123,9 +124,9 @@ func (s *Server) dialed(e *pb.Endpoints, own string) string {
 	return addr
 }
 
-// brokerAt names the node that leads, and behind it the others: a client whose connection breaks finds another one by
-// itself. A name that is to be resolved stands alone, as SDKs want it, and so does what is in front of all nodes: each
-// of them answers for all.
+// brokerAt returns the endpoints of a broker group: the leader, followed by the other nodes, so
+// that a client whose connection breaks can fail over by itself. There is only one endpoint if the
+// leader has a DNS name, as SDKs require, or if Options.Front is set.
 func (s *Server) brokerAt(name, leader string) *pb.Broker {
 	front := s.o.Front != ""
 	if front {
@@ -152,7 +153,8 @@ func (s *Server) brokerAt(name, leader string) *pb.Broker {
 	return &pb.Broker{Name: name, Endpoints: e}
 }
 
-// nodes are all nodes' addresses, in the same order on each.
+// nodes returns the addresses of all nodes, sorted so that every node reports the same order. It
+// returns nil for a single node.
 func (s *Server) nodes() []string {
 	others := s.others()
 	if len(others) == 0 {

@@ -13,9 +13,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// A dead letter says why it is one. A push consumer gives a message another time when it failed; a simple one when it
-// needs longer.
-func TestLettersSayWhyTheyDied(t *testing.T) {
+// A dead letter records its reason. Changing the invisible duration means a failure for a push
+// consumer, but only a need for more time for a simple consumer.
+func TestDeadLetterReasons(t *testing.T) {
 	b := start(t)
 	b.send(normal("orders", "ID1", "x"))
 	for group, w := range map[string]struct {
@@ -33,7 +33,7 @@ func TestLettersSayWhyTheyDied(t *testing.T) {
 			if err := b.svc.Admin.PutGroup(context.Background(), g); err != nil {
 				t.Fatal(err)
 			}
-			answered(t, b.tell(group, &pb.Settings{ClientType: &w.kind, RequestTimeout: durationpb.New(time.Second),
+			awaitSettings(t, b.sendSettings(group, &pb.Settings{ClientType: &w.kind, RequestTimeout: durationpb.New(time.Second),
 				PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource(group)}}}))
 			got, st := b.receive(group, group, "orders", func(r *pb.ReceiveMessageRequest) {
 				r.AutoRenew = w.kind == pb.ClientType_PUSH_CONSUMER
@@ -58,12 +58,12 @@ func TestLettersSayWhyTheyDied(t *testing.T) {
 				}
 			}
 			var l inspect.DeadLetterList
-			eventually(t, "the letter is there", func() bool {
+			eventually(t, "the dead letter exists", func() bool {
 				l, _ = b.svc.DeadLetters.List(group, 0, 10)
 				return len(l.Letters) > 0
 			})
 			if len(l.Letters) != 1 || l.Letters[0].Reason != w.want {
-				t.Errorf("died of %q, expected %q", l.Letters[0].Reason, w.want)
+				t.Errorf("reason %q, want %q", l.Letters[0].Reason, w.want)
 			}
 		})
 	}

@@ -10,10 +10,11 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-const recallPatience = 5 * time.Second
+const recallTimeout = 5 * time.Second
 
-// RecallMessage: topic, recall_handle. Cancels a scheduled message by the handle that its send was answered with;
-// answers its message id. INTERNAL_SERVER_ERROR with RocketMQ's texts when it is too late, or the handle is none.
+// RecallMessage cancels a scheduled message by the recall handle from its send response, and
+// returns the message ID. If the handle is invalid or it is too late, the status is
+// INTERNAL_SERVER_ERROR with RocketMQ's error text.
 func (s *Server) RecallMessage(ctx context.Context, r *pb.RecallMessageRequest) (*pb.RecallMessageResponse, error) {
 	fail := func(st *pb.Status) *pb.RecallMessageResponse { return &pb.RecallMessageResponse{Status: st} }
 	c, st := s.caller(ctx, s.ofTopic(r.GetTopic(), access.Pub))
@@ -27,20 +28,20 @@ func (s *Server) RecallMessage(ctx context.Context, r *pb.RecallMessageRequest) 
 	broker, err := service.RecallBroker(r.GetRecallHandle())
 	m := s.member(broker)
 	if err != nil || m == nil {
-		return fail(refuse(pb.Code_INTERNAL_SERVER_ERROR, "recall handle is invalid")), nil
+		return fail(statusf(pb.Code_INTERNAL_SERVER_ERROR, "recall handle is invalid")), nil
 	}
 	return route(ctx, s, c, m,
 		func() (*pb.RecallMessageResponse, bool) {
-			h := c.take(m)
-			defer c.give(m, h)
-			ctx, cancel := context.WithTimeout(ctx, recallPatience)
+			h := c.acquire(m)
+			defer c.release(m, h)
+			ctx, cancel := context.WithTimeout(ctx, recallTimeout)
 			defer cancel()
 			id, err := m.Service.Schedule.Recall(ctx, h, topic, r.GetRecallHandle())
 			switch {
 			case err.NotLed():
 				return nil, false
 			case err != nil:
-				s.told(c, m, asked("RecallMessage", topic, ""), err)
+				s.recordRejection(c, m, callInfo("RecallMessage", topic, ""), err)
 				return fail(statusOf(err)), true
 			}
 			return &pb.RecallMessageResponse{Status: statusOK, MessageId: id}, true

@@ -15,13 +15,14 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// A receipt is the pop's handle behind a keyed hash of it (SipHash-2-4-128), in base64url: opaque to clients, the same
-// on every node, and not to be made up. One handle has one receipt: bits beyond the last byte and line breaks, which
-// base64 ignores, make it another's.
+// A receipt is a keyed hash (SipHash-2-4-128) of a pop handle, followed by the handle, in
+// base64url. It is opaque to clients, valid on every node, and cannot be forged. Each handle has
+// exactly one valid receipt: variants that a lenient base64 decoder would accept, with stray
+// trailing bits or line breaks, are rejected.
 const (
-	keyBytes   = 16
-	receiptSum = 16 // bytes of the hash
-	receiptMax = 2048
+	keyBytes        = 16
+	receiptSum      = 16 // length of the hash, in bytes
+	maxReceiptBytes = 2048
 )
 
 var receiptEncoding = base64.RawURLEncoding.Strict()
@@ -33,10 +34,10 @@ func (s *Server) sign(text []byte) (sum [receiptSum]byte) {
 	return sum
 }
 
-// receiptOf makes a receipt.
+// receiptOf returns the receipt for h.
 func (s *Server) receiptOf(h pop.Handle) string { return string(new(receipts).of(s, &h)) }
 
-// readReceipt is the inverse; a refusal: it is none of ours.
+// readReceipt verifies a receipt and returns its handle, or a non-nil status if it is invalid.
 func (s *Server) readReceipt(receipt string) (pop.Handle, *pb.Status) {
 	var l receipts
 	if st := l.read(s, []byte(receipt)); st != nil {
@@ -45,19 +46,19 @@ func (s *Server) readReceipt(receipt string) (pop.Handle, *pb.Status) {
 	return l.handle, nil
 }
 
-// receipts makes or reads receipts one after the other. Those of a lease differ by their hash and their offset alone,
-// so each is made from the one before.
+// receipts encodes or decodes a sequence of receipts. Receipts of the same lease differ only in
+// their hash and offset, so each is derived from the previous one.
 type receipts struct {
-	handle pop.Handle // of the last receipt
-	plain  []byte     // its hash and its handle's text; empty: there is none
+	handle pop.Handle // handle of the last receipt
+	plain  []byte     // its hash and handle text; empty before the first receipt
 	text   []byte     // plain in base64
-	offset int        // where the offset begins in plain
+	offset int        // index in plain at which the message offset starts
 }
 
-// Base64 writes groups of 3 bytes as 4 letters. The hash lies in the first sumGroups.
+// sumGroups is the number of base64 groups, of 3 bytes or 4 characters each, that cover the hash.
 const sumGroups = (receiptSum + 2) / 3
 
-// of gives the receipt of a handle with an offset. It is good until the next call.
+// of returns the receipt for h. The result is valid until the next call on l.
 func (l *receipts) of(s *Server, h *pop.Handle) []byte {
 	l.handle = *h
 	l.plain = h.AppendTo(append(l.plain[:0], make([]byte, receiptSum)...))
@@ -68,14 +69,15 @@ func (l *receipts) of(s *Server, h *pop.Handle) []byte {
 	return l.text
 }
 
-// next gives the receipt of the last handle with the next offset, as of does.
+// next is like of for the previous handle with its offset incremented. It re-encodes only the parts
+// that change.
 func (l *receipts) next(s *Server) []byte {
 	l.handle.Offset++
 	at := len(l.plain) - 1
 	for ; at >= l.offset && l.plain[at] == '9'; at-- {
 		l.plain[at] = '0'
 	}
-	if at < l.offset { // it has a digit more
+	if at < l.offset { // the offset needs another digit
 		return l.of(s, &l.handle)
 	}
 	l.plain[at]++
@@ -85,7 +87,8 @@ func (l *receipts) next(s *Server) []byte {
 	return l.text
 }
 
-// readNext says whether a receipt is of the last handle with the next offset; then l.handle is its handle.
+// readNext reports whether receipt is for the previous handle with its offset incremented. If so,
+// l.handle is the receipt's handle.
 func (l *receipts) readNext(s *Server, receipt []byte) bool {
 	const sum = 4 * sumGroups
 	if len(l.plain) == 0 || len(receipt) != len(l.text) || l.handle.Offset == math.MaxInt64 {
@@ -95,15 +98,17 @@ func (l *receipts) readNext(s *Server, receipt []byte) bool {
 	return bytes.Equal(receipt[sum:], want[sum:]) && subtle.ConstantTimeCompare(receipt[:sum], want[:sum]) == 1
 }
 
-// read makes l.handle that of a receipt, or refuses the receipt.
+// read verifies a receipt and sets l.handle to its handle. It returns a non-nil status if the
+// receipt is invalid.
 func (l *receipts) read(s *Server, receipt []byte) *pb.Status {
-	if len(receipt) == 0 || len(receipt) > receiptMax {
-		return refuse(pb.Code_INVALID_RECEIPT_HANDLE, "receipt handle of %d bytes: from 1 to %d are possible",
-			len(receipt), receiptMax)
+	if len(receipt) == 0 || len(receipt) > maxReceiptBytes {
+		return statusf(pb.Code_INVALID_RECEIPT_HANDLE, "receipt handle has %d bytes: must have 1 to %d",
+			len(receipt), maxReceiptBytes)
 	}
-	var room [128]byte
-	b, err := receiptEncoding.AppendDecode(room[:0], receipt)
-	if err != nil || len(b) <= receiptSum || receiptEncoding.EncodedLen(len(b)) != len(receipt) { // line breaks
+	var buf [128]byte
+	b, err := receiptEncoding.AppendDecode(buf[:0], receipt)
+	// The length check catches line breaks, which the decoder skips.
+	if err != nil || len(b) <= receiptSum || receiptEncoding.EncodedLen(len(b)) != len(receipt) {
 		return receiptInvalid
 	}
 	sum := s.sign(b[receiptSum:])
@@ -111,9 +116,10 @@ func (l *receipts) read(s *Server, receipt []byte) *pb.Status {
 		return receiptInvalid
 	}
 	h, at := l.handle, bytes.LastIndexByte(b[receiptSum:], ' ')+1+receiptSum
-	if len(l.plain) > 0 && bytes.Equal(l.plain[receiptSum:l.offset], b[receiptSum:at]) { // of the same lease
+	// If the lease is that of the previous receipt, only the offset needs to be parsed.
+	if len(l.plain) > 0 && bytes.Equal(l.plain[receiptSum:l.offset], b[receiptSum:at]) {
 		h.Offset, err = strconv.ParseInt(string(b[at:]), 10, 64)
-	} else if parsed, refused := pop.ParseHandle(string(b[receiptSum:])); refused == nil {
+	} else if parsed, rejection := pop.ParseHandle(string(b[receiptSum:])); rejection == nil {
 		h = parsed
 	} else {
 		return receiptInvalid
@@ -126,12 +132,12 @@ func (l *receipts) read(s *Server, receipt []byte) *pb.Status {
 	return nil
 }
 
-// expired says that the time is over within which a handle settles its message.
+// expired reports whether the lease of h has expired.
 func expired(h *pop.Handle, now time.Time) bool {
 	return h.PopMillis+h.InvisibleMillis <= now.UnixMilli()
 }
 
 var (
-	receiptExpired = refuse(pb.Code_INVALID_RECEIPT_HANDLE, "receipt handle is expired")
-	receiptInvalid = refuse(pb.Code_INVALID_RECEIPT_HANDLE, "receipt handle is invalid")
+	receiptExpired = statusf(pb.Code_INVALID_RECEIPT_HANDLE, "receipt handle is expired")
+	receiptInvalid = statusf(pb.Code_INVALID_RECEIPT_HANDLE, "receipt handle is invalid")
 )

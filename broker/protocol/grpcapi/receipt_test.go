@@ -14,16 +14,17 @@ var (
 		Broker: "broker-a", QueueID: 3, Offset: 5}
 )
 
-// Nodes of different versions read each other's receipts during an upgrade.
-func TestTheFormOfAReceiptStays(t *testing.T) {
+// The receipt format must not change, because nodes of different versions read each other's
+// receipts during an upgrade.
+func TestReceiptFormat(t *testing.T) {
 	const want = "Cd5YrnYIkMhGZyk_UYkc5jUgMTcwMDAwMDAwMDAwMCA2MDAwMCAxIDAgYnJva2VyLWEgMyA1"
 	if got := signer.receiptOf(aReceipt); got != want {
 		t.Errorf("%s, expected %s", got, want)
 	}
 }
 
-// TestReceiptsOneAfterTheOther: what was kept of the last one makes no other of the next.
-func TestReceiptsOneAfterTheOther(t *testing.T) {
+// State that is cached from one receipt must not affect the next.
+func TestReceiptSequence(t *testing.T) {
 	a := aReceipt
 	next, late, other, again, last := a, a, a, a, a
 	next.Offset, late.PopMillis, other.QueueID, again.Type = 1<<40, late.PopMillis+1, 4, "2"
@@ -48,8 +49,8 @@ func TestReceiptsOneAfterTheOther(t *testing.T) {
 	}
 }
 
-// Offsets carry, get a digit more, and begin at each place of a group of base64.
-func TestTheNextReceiptIsThatOfTheNextOffset(t *testing.T) {
+// The offsets cover carries, added digits, and every alignment within a base64 group.
+func TestNextReceipt(t *testing.T) {
 	for _, broker := range []string{"a", "ab", "abc", strings.Repeat("b", 200)} {
 		h := aReceipt
 		h.Broker = broker
@@ -71,7 +72,7 @@ func TestTheNextReceiptIsThatOfTheNextOffset(t *testing.T) {
 	}
 }
 
-func TestAChangedLetterIsNotTheNextReceipt(t *testing.T) {
+func TestTamperedReceipt(t *testing.T) {
 	h := aReceipt
 	first := signer.receiptOf(h)
 	h.Offset++

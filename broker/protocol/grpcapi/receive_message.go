@@ -18,11 +18,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// ReceiveMessage: group, message_queue (its topic and its broker's name count, its id does not), filter_expression,
-// batch_size (at most 32), invisible_duration, auto_renew, long_polling_timeout, attempt_id. Streams a status, then
-// messages, then the time of delivery; MESSAGE_NOT_FOUND when none came in time. Other answers: ILLEGAL_INVISIBLE_TIME,
-// ILLEGAL_POLLING_TIME, ILLEGAL_FILTER_EXPRESSION, TOPIC_NOT_FOUND. It needs no settings: some SDKs begin before they
-// were answered, and go on for minutes before they tell them to a broker that was restarted.
+// ReceiveMessage leases messages to a consumer, and long-polls if there are none. Only the topic
+// and broker name of message_queue are used; the queue ID is ignored. The response stream has a
+// status, the messages, and the delivery timestamp. The status is MESSAGE_NOT_FOUND if no message
+// arrived in time.
+//
+// The client need not have sent its settings. Some SDKs start receiving before their settings are
+// acknowledged, and take minutes to resend them to a restarted broker.
 func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 	g grpc.ServerStreamingServer[pb.ReceiveMessageResponse]) error {
 	ctx := g.Context()
@@ -30,16 +32,16 @@ func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 	if st != nil {
 		return sendStatus(g, st)
 	}
-	w, st := s.wish(c, r, r.GetAttemptId(), timeLeft(ctx), s.relayed(ctx))
+	w, st := s.parseReceive(c, r, r.GetAttemptId(), timeLeft(ctx), s.relayed(ctx))
 	if st != nil {
-		s.refused(c, nil, asked("ReceiveMessage", s.topicName(r.GetMessageQueue().GetTopic()),
+		s.recordStatus(c, nil, callInfo("ReceiveMessage", s.topicName(r.GetMessageQueue().GetTopic()),
 			s.groupName(r.GetGroup())), st)
 		return sendStatus(g, st)
 	}
 	if w.renew {
 		w.from = s.originOf(ctx, c)
 	}
-	until := time.Now().Add(leaderPatience)
+	giveUpAt := time.Now().Add(leaderWait)
 	for {
 		m, st := readFrom(s.o.Members(), w.req.Topic, r.GetMessageQueue().GetBroker().GetName())
 		if st != nil {
@@ -48,27 +50,28 @@ func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 		if !s.relayed(ctx) {
 			m = w.choose(s.o.Members(), m)
 		}
-		began := time.Now()
+		start := time.Now()
 		if m.Service.Leads() {
 			if done, err := s.pop(g, c, m, w); done {
 				return err
 			}
 		} else if s.relayed(ctx) {
-			return sendStatus(g, notLed)
+			return sendStatus(g, statusNotLeader)
 		} else if at, ok := m.Leader(); ok {
-			if done, err := s.handOn(ctx, g, c, m, at, r); done {
+			if done, err := s.forwardReceive(ctx, g, c, m, at, r); done {
 				return err
 			}
 		}
 		if s.relayed(ctx) {
-			return sendStatus(g, notLed)
+			return sendStatus(g, statusNotLeader)
 		}
-		if time.Since(began) > roamEvery/2 { // a leader held it, so the search for one starts again
-			until = time.Now().Add(leaderPatience)
+		// A leader held this long poll for a while, so restart the timeout for finding one.
+		if time.Since(start) > roamInterval/2 {
+			giveUpAt = time.Now().Add(leaderWait)
 		}
-		if time.Now().After(until) || !pause(ctx, leaderPause) {
+		if time.Now().After(giveUpAt) || !pause(ctx, leaderRetryInterval) {
 			return sendStatus(g,
-				refuse(pb.Code_HA_NOT_AVAILABLE, "broker group %s has no leader that can be asked at the moment",
+				statusf(pb.Code_HA_NOT_AVAILABLE, "broker group %s currently has no reachable leader",
 					m.Name))
 		}
 	}
@@ -78,18 +81,19 @@ func sendStatus(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], st *pb.
 	return g.Send(&pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_Status{Status: st}})
 }
 
-// wish is a receive that was checked.
-type wish struct {
+// A receiveSpec is a validated receive request.
+type receiveSpec struct {
 	req   pop.Request
 	renew bool
-	from  origin     // with renew
-	lite  lite.Group // Parent is "" when it is of queues
+	from  origin     // only set if renew is true
+	lite  lite.Group // Parent is "" unless the group consumes lite topics
 
-	deadline time.Time // of the call; zero if it has none
+	deadline time.Time // the call's deadline; zero if it has none
 }
 
-// wish checks a receive whose client waits for so long. attempt counts, not r's.
-func (s *Server) wish(c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration, relayed bool) (*wish,
+// parseReceive validates a receive request. left is the time until the call's deadline, and attempt
+// is used in place of r's attempt ID.
+func (s *Server) parseReceive(c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration, relayed bool) (*receiveSpec,
 	*pb.Status) {
 	topic, st := s.checkTopic(r.GetMessageQueue().GetTopic())
 	if st != nil {
@@ -99,17 +103,17 @@ func (s *Server) wish(c *client, r *pb.ReceiveMessageRequest, attempt string, le
 	if st != nil {
 		return nil, st
 	}
-	return s.wishOf(pair{topic, group}, c, r, attempt, left, relayed)
+	return s.newReceiveSpec(topicGroup{topic, group}, c, r, attempt, left, relayed)
 }
 
-// wishOf is wish for names that were checked.
-func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration,
-	relayed bool) (*wish, *pb.Status) {
+// newReceiveSpec is like parseReceive, for topic and group names that are already validated.
+func (s *Server) newReceiveSpec(names topicGroup, c *client, r *pb.ReceiveMessageRequest, attempt string, left time.Duration,
+	relayed bool) (*receiveSpec, *pb.Status) {
 	topic, group := names.topic, names.group
-	w := &wish{renew: r.GetAutoRenew()}
+	w := &receiveSpec{renew: r.GetAutoRenew()}
 	invisible := r.GetInvisibleDuration().AsDuration()
 	if w.renew {
-		invisible = renewFor
+		invisible = leaseDuration
 	} else if st := s.o.Consuming.checkInvisible(invisible, s.o.Consuming.InvisibleMin); st != nil {
 		return nil, st
 	}
@@ -118,11 +122,11 @@ func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, atte
 		return nil, st
 	}
 	kind, expression := expressionOf(r.GetFilterExpression())
-	if !relayed { // the other node knows it
+	if !relayed { // otherwise the forwarding node has done this
 		c.infer(group, topic, kind, expression, w.renew)
 	}
-	if n := len(attempt); n > clientIDMax {
-		return nil, refuse(pb.Code_BAD_REQUEST, "attempt id of %d bytes, the limit is %d", n, clientIDMax)
+	if n := len(attempt); n > maxIDBytes {
+		return nil, statusf(pb.Code_BAD_REQUEST, "attempt id of %d bytes exceeds the limit of %d", n, maxIDBytes)
 	}
 	g := s.groupSettings(group)
 	w.lite, st = receivesLite(&g, topic)
@@ -146,32 +150,34 @@ func (s *Server) wishOf(names pair, c *client, r *pb.ReceiveMessageRequest, atte
 	return w, nil
 }
 
-// pollTime is how long a receive is held: what the client asks for, or what is left of the call's time without half of
-// the client's request timeout, from 5 s to pollMax
-// (org.apache.rocketmq.proxy.grpc.v2.consumer.ReceiveMessageActivity). Some SDKs, Rust's among them, ask for as long as
-// the call may take: they are answered before its end (by RocketMQ up to 50 ms,
-// org.apache.rocketmq.broker.longpolling.PopRequest), else nothing were an error to them.
+// pollTime returns how long to hold a receive. As in RocketMQ's ReceiveMessageActivity, that is the
+// client's long_polling_timeout, or else the time left minus half of the client's request timeout,
+// clamped to between 5 s and pollMax.
+//
+// Some SDKs, including Rust's, request a poll as long as the call's deadline. The poll is shortened
+// so that the response arrives in time (RocketMQ's PopRequest allows 50 ms). Otherwise an empty
+// poll would look like a timeout to the client.
 func pollTime(left time.Duration, r *pb.ReceiveMessageRequest, pollMax, requestTimeout time.Duration,
 	version string) (time.Duration, *pb.Status) {
 	if left == h2.Forever {
-		left = pollMax + pollMin
+		left = pollMax + minPoll
 	}
 	poll := left - requestTimeout/2
 	if r.LongPollingTimeout != nil {
 		poll = r.LongPollingTimeout.AsDuration()
 	}
-	poll = min(max(poll, pollMin), pollMax)
-	if left >= pollMin {
-		return min(poll, left-answerTime), nil
+	poll = min(max(poll, minPoll), pollMax)
+	if left >= minPoll {
+		return min(poll, left-responseMargin), nil
 	}
 	code := pb.Code_ILLEGAL_POLLING_TIME
 	if version == "" || version < "5.0.3" {
 		code = pb.Code_BAD_REQUEST
 	}
-	return 0, refuse(code, "The deadline time remaining is not enough for polling, please check network condition")
+	return 0, statusf(code, "The deadline time remaining is not enough for polling, please check network condition")
 }
 
-// timeLeft is how long a call's client still waits.
+// timeLeft returns the time until the call's deadline, or h2.Forever if it has none.
 func timeLeft(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		return time.Until(deadline)
@@ -179,7 +185,8 @@ func timeLeft(ctx context.Context) time.Duration {
 	return h2.Forever
 }
 
-// readFrom is the broker group to read from: the named one, or any that has the topic.
+// readFrom returns the broker group to receive from: the named one if it has the topic, or else any
+// that does, preferably one that this node leads.
 func readFrom(members []*Member, topic, broker string) (*Member, *pb.Status) {
 	var any *Member
 	for _, m := range members {
@@ -201,7 +208,7 @@ func readFrom(members []*Member, topic, broker string) (*Member, *pb.Status) {
 
 // pop receives messages from m and streams them to the client. It returns false without sending anything if this node
 // is not the leader, or if the receive should move to another broker group.
-func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client, m *Member, w *wish) (bool,
+func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client, m *Member, w *receiveSpec) (bool,
 	error) {
 	ctx := g.Context()
 	if err := s.ensureGroup(ctx, w.req.Group); err != nil {
@@ -209,7 +216,7 @@ func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c 
 	}
 	select {
 	case <-s.stop:
-		return true, sendStatus(g, nodeStops)
+		return true, sendStatus(g, statusShuttingDown)
 	default:
 	}
 	r, err := s.wait(ctx, c, m, w)
@@ -219,17 +226,17 @@ func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c 
 	case err != nil:
 		return true, err
 	case r == nil:
-		return true, sendStatus(g, nodeStops)
+		return true, sendStatus(g, statusShuttingDown)
 	}
 	defer r.Release()
 	switch {
 	case r.Refused != nil && r.Refused.NotLed():
 		return false, nil
 	case r.Refused != nil:
-		s.told(c, m, asked("ReceiveMessage", w.req.Topic, w.req.Group), r.Refused)
+		s.recordRejection(c, m, callInfo("ReceiveMessage", w.req.Topic, w.req.Group), r.Refused)
 		return true, sendStatus(g, receiveStatus(r.Refused))
 	case r.Messages == 0:
-		return true, sendStatus(g, nothingNew)
+		return true, sendStatus(g, statusNoMessages)
 	}
 	if m.Flush != nil {
 		m.Flush()
@@ -238,15 +245,15 @@ func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c 
 }
 
 var (
-	nodeStops  = refuse(pb.Code_MESSAGE_NOT_FOUND, "this node stops")
-	nothingNew = refuse(pb.Code_MESSAGE_NOT_FOUND, "no new message")
+	statusShuttingDown = statusf(pb.Code_MESSAGE_NOT_FOUND, "this node is shutting down")
+	statusNoMessages   = statusf(pb.Code_MESSAGE_NOT_FOUND, "no new message")
 )
 
 // errRoam ends the wait of a receive because another broker group has messages for it.
 var errRoam = errors.New("another broker group has messages")
 
-// receive asks a member's service.
-func (w *wish) receive(m *Member, h *service.Client, done func(*pop.Result)) {
+// receive starts the pop on m's service, which calls done with the result.
+func (w *receiveSpec) receive(m *Member, h *service.Client, done func(*pop.Result)) {
 	req := w.req
 	req.Client = h
 	if w.lite.Parent != "" {
@@ -256,20 +263,21 @@ func (w *wish) receive(m *Member, h *service.Client, done func(*pop.Result)) {
 	m.Service.Pop.Receive(&req, done)
 }
 
-// wait gives a pop's result; nil without an error: the node stops. Either the caller takes a result, or it goes back by
-// itself: one that comes when the caller is gone already costs no goroutine that waits for it, and most that are
-// cancelled never come.
-func (s *Server) wait(ctx context.Context, c *client, m *Member, w *wish) (*pop.Result, error) {
-	h := c.take(m)          // what it waits for ends with the call
-	var settled atomic.Bool // the result is taken, or the caller is gone
+// wait starts a pop and waits for its result. It returns nil and no error if the server is stopping.
+//
+// If the caller gives up first, the pop's callback schedules any late messages for redelivery. No
+// goroutine stays behind to wait for the result, because most canceled pops never produce one.
+func (s *Server) wait(ctx context.Context, c *client, m *Member, w *receiveSpec) (*pop.Result, error) {
+	h := c.acquire(m)        // exclusive to this call, so that its long poll can be canceled
+	var finished atomic.Bool // set when the result is taken or the caller gives up
 	got, roamer := make(chan *pop.Result, 1), s.addRoamer(w, m, h)
 	w.receive(m, h, func(r *pop.Result) {
-		if settled.CompareAndSwap(false, true) {
+		if finished.CompareAndSwap(false, true) {
 			got <- r
 			return
 		}
-		go func() { // not here: this is the log's goroutine
-			s.giveBack(c, m, w, r, r.Body)
+		go func() { // this is the shard's goroutine, which must not block
+			s.nack(c, m, w, r, r.Body)
 			r.Release()
 		}()
 	})
@@ -277,7 +285,7 @@ func (s *Server) wait(ctx context.Context, c *client, m *Member, w *wish) (*pop.
 	select {
 	case r := <-got:
 		released := s.roamers.remove(roamer)
-		c.give(m, h)
+		c.release(m, h)
 		if released {
 			r.Release()
 			return nil, errRoam
@@ -289,138 +297,142 @@ func (s *Server) wait(ctx context.Context, c *client, m *Member, w *wish) (*pop.
 	}
 	s.roamers.remove(roamer)
 	m.Service.CancelPulls(h)
-	if !settled.CompareAndSwap(false, true) {
+	if !finished.CompareAndSwap(false, true) {
 		r := <-got
-		s.giveBack(c, m, w, r, r.Body)
+		s.nack(c, m, w, r, r.Body)
 		r.Release()
 	}
 	return nil, err
 }
 
-// nackAfter is when messages come again that reached nobody
-// (org.apache.rocketmq.proxy.grpc.v2.consumer.ReceiveMessageResponseStreamWriter): not when the time is over that was
-// asked for, which may be half a day.
+// nackAfter is the delay before messages that never reached the client are redelivered, as in
+// RocketMQ's ReceiveMessageResponseStreamWriter. Without it they would wait for the requested
+// invisible time, which can be 12 hours.
 const nackAfter = time.Second
 
-// giveBack lets those of rest, which is the end of r's body, come again.
-func (s *Server) giveBack(c *client, m *Member, w *wish, r *pop.Result, rest []byte) {
+// nack shortens the leases of the messages in rest, a suffix of r.Body, to nackAfter.
+func (s *Server) nack(c *client, m *Member, w *receiveSpec, r *pop.Result, rest []byte) {
 	if r.Refused != nil || len(rest) == 0 {
 		return
 	}
-	h := c.take(m)
-	asked := atomic.Int32{}
-	asked.Store(1)
-	done := func(pop.Changed, *service.Error) { // what it cannot be said of has its time
-		if asked.Add(-1) == 0 {
-			c.give(m, h)
+	h := c.acquire(m)
+	pending := atomic.Int32{}
+	pending.Store(1)
+	// Errors are ignored: the message is then redelivered when its original lease expires.
+	done := func(pop.Changed, *service.Error) {
+		if pending.Add(-1) == 0 {
+			c.release(m, h)
 		}
 	}
 	for len(rest) > 0 {
 		var v message.View
 		v, rest = message.First(rest)
 		handle, ok := r.Handle(v)
-		stands, refused := pop.RealTopic(w.req.Topic, w.req.Group, handle.Type)
-		if !ok || refused != nil {
+		realTopic, rejection := pop.RealTopic(w.req.Topic, w.req.Group, handle.Type)
+		if !ok || rejection != nil {
 			continue
 		}
-		asked.Add(1)
+		pending.Add(1)
 		m.Service.Pop.ChangeInvisible(&pop.ChangeRequest{InvisibleMillis: nackAfter.Milliseconds(),
 			Ending: message.DeadTimeout,
 			AckRequest: pop.AckRequest{
-				Client: h, Group: w.req.Group, Topic: stands, QueueID: handle.QueueID, Offset: handle.Offset,
+				Client: h, Group: w.req.Group, Topic: realTopic, QueueID: handle.QueueID, Offset: handle.Offset,
 				Read: &handle,
 			}}, done)
 	}
 	done(pop.Changed{}, nil)
 }
 
-// receiveStatus: a wrong expression is named as what it is.
+// receiveStatus is like statusOf, but reports an invalid filter as ILLEGAL_FILTER_EXPRESSION.
 func receiveStatus(err *service.Error) *pb.Status {
 	if err.Code == service.CodeSubscriptionParseFailed {
-		return refuse(pb.Code_ILLEGAL_FILTER_EXPRESSION, "%s", err.Text)
+		return statusf(pb.Code_ILLEGAL_FILTER_EXPRESSION, "%s", err.Text)
 	}
 	return statusOf(err)
 }
 
-// deliver streams messages with their receipts.
-func (s *Server) deliver(ctx context.Context, to h2.Writer, c *client, m *Member, w *wish, r *pop.Result) error {
+// deliver streams the popped messages and their receipts to the client, and nacks any that it could
+// not send.
+func (s *Server) deliver(ctx context.Context, to h2.Writer, c *client, m *Member, w *receiveSpec, r *pop.Result) error {
 	e := newEncoder()
 	defer encoders.Put(e)
 	o := s.handout(c, m, w, r)
 	rest, err := o.stream(to, e)
-	if ctx.Err() != nil { // who gave the call up has none of them
+	// A client that canceled the call has received none of the messages.
+	if ctx.Err() != nil {
 		rest = r.Body
 	}
-	o.back(rest)
+	o.nack(rest)
 	return err
 }
 
-// back lets those of rest come again that did not reach the client.
-func (o *handout) back(rest []byte) {
+// nack schedules redelivery of the messages in rest, which did not reach the client. If there are
+// any, it also stops renewing all leases of this pop.
+func (o *handout) nack(rest []byte) {
 	if len(rest) > 0 {
 		o.s.renewals.forget(o.renewed)
 	}
-	o.s.giveBack(o.c, o.m, o.w, o.r, rest)
+	o.s.nack(o.c, o.m, o.w, o.r, rest)
 }
 
-var okAnswer = appendMessage(nil, answeredStatus, okStatus)
+var okResponse = appendMessage(nil, responseStatus, okStatus)
 
-// handout is the messages of a pop on their way to a client.
+// A handout tracks the messages of one pop while they are encoded and sent to a client.
 type handout struct {
 	s       *Server
 	c       *client
 	m       *Member
-	w       *wish
+	w       *receiveSpec
 	r       *pop.Result
 	to      delivered
-	taken   int      // messages of r
-	chained bool     // the encoder's last receipt is of r
-	renewed []string // receipts
+	taken   int      // number of messages of r processed so far
+	chained bool     // whether the encoder's last receipt belongs to r
+	renewed []string // receipts that were registered for renewal
 }
 
-func (s *Server) handout(c *client, m *Member, w *wish, r *pop.Result) *handout {
+func (s *Server) handout(c *client, m *Member, w *receiveSpec, r *pop.Result) *handout {
 	return &handout{s: s, c: c, m: m, w: w, r: r, to: delivered{
 		invisible: time.Duration(r.InvisibleMillis) * time.Millisecond, crc32: readsCRC32(c.language, c.version)}}
 }
 
-// add has e encode the first message of b, and gives the others.
+// add encodes the first message in b, and returns the remaining messages.
 func (o *handout) add(e *encoder, b []byte) (rest []byte) {
 	v, rest := message.First(b)
 	o.to.sum, o.to.sumKnown = o.r.Sums.Of(o.taken, v)
 	o.taken++
-	if o.chained && o.r.Follows(v, &e.made.handle) {
-		o.to.receipt = e.made.next(o.s)
+	if o.chained && o.r.Follows(v, &e.receipts.handle) {
+		o.to.receipt = e.receipts.next(o.s)
 	} else if h, ok := o.r.Handle(v); ok {
-		o.to.receipt, o.chained = e.made.of(o.s, &h), true
+		o.to.receipt, o.chained = e.receipts.of(o.s, &h), true
 	} else {
 		return rest
 	}
 	o.to.retries = o.r.Retries(v)
 	if o.w.renew {
 		receipt := string(o.to.receipt)
-		o.s.renewals.add(o.c, o.m, o.w.from, o.w.req.Group, o.w.req.Topic, receipt, e.made.handle)
+		o.s.renewals.add(o.c, o.m, o.w.from, o.w.req.Group, o.w.req.Topic, receipt, e.receipts.handle)
 		o.renewed = append(o.renewed, receipt)
 	}
 	e.add(v, &o.to)
 	return rest
 }
 
-// addAll has e encode the whole answer.
+// addAll encodes the whole response stream into e.
 func (o *handout) addAll(e *encoder) {
-	e.addRaw(okAnswer)
+	e.addRaw(okResponse)
 	for b := o.r.Body; len(b) > 0; {
 		b = o.add(e, b)
 	}
 	e.addTime(time.Now())
 }
 
-// stream gives what it could not send.
+// stream sends the response in chunks, and returns the messages that it could not send.
 func (o *handout) stream(to h2.Writer, e *encoder) (rest []byte, err error) {
-	e.addRaw(okAnswer)
+	e.addRaw(okResponse)
 	rest = o.r.Body
 	for b := rest; len(b) > 0; {
 		b = o.add(e, b)
-		if len(e.out) < answersAtOnce {
+		if len(e.out) < sendThreshold {
 			continue
 		}
 		err = e.send(to)
@@ -437,11 +449,12 @@ func (o *handout) stream(to h2.Writer, e *encoder) (rest []byte, err error) {
 	return nil, nil
 }
 
-// handOn streams what the node that leads answers; false: nothing was, because it does not. At worst messages come
-// again after their invisible time.
-func (s *Server) handOn(ctx context.Context, g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client,
+// forwardReceive forwards a receive to the leader at the given address and streams its response. It
+// returns false if nothing was sent to the client. Retrying is safe: at worst, messages that the
+// leader had leased are redelivered when their leases expire.
+func (s *Server) forwardReceive(ctx context.Context, g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c *client,
 	m *Member, at string, r *pb.ReceiveMessageRequest) (bool, error) {
-	p, err := s.peers.to(at, 0)
+	p, err := s.peers.get(at, 0)
 	if err != nil {
 		return false, nil
 	}
@@ -454,5 +467,5 @@ func (s *Server) handOn(ctx context.Context, g grpc.ServerStreamingServer[pb.Rec
 	if err != nil {
 		return false, nil
 	}
-	return passOn(ctx, g, from, (*pb.ReceiveMessageResponse).GetStatus)
+	return proxyStream(ctx, g, from, (*pb.ReceiveMessageResponse).GetStatus)
 }

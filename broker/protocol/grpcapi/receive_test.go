@@ -12,12 +12,12 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
-// TestReceiptsSettleOnlyWhatTheyAreOf: nobody can make one up, use it for another group or topic, or use it twice for
-// different things.
-func TestReceiptsSettleOnlyWhatTheyAreOf(t *testing.T) {
+// A receipt cannot be forged, used for another group or topic, or used to change a lease that has
+// since been changed.
+func TestReceiptScope(t *testing.T) {
 	b := start(t)
 	b.send(normal("orders", "1", "x"))
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	got, _ := b.receive("c", "billing", "orders", nil)
 	if len(got) != 1 {
 		t.Fatalf("%v", got)
@@ -88,7 +88,7 @@ func TestReceiptsSettleOnlyWhatTheyAreOf(t *testing.T) {
 
 func TestReceivesAreChecked(t *testing.T) {
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	for _, c := range []struct {
 		what   string
 		code   pb.Code
@@ -120,7 +120,7 @@ func TestReceivesAreChecked(t *testing.T) {
 	}
 	b.send(normal("orders", "1", "x"))
 	if got, st := b.receive("stranger", "strangers", "orders", nil); len(got) != 1 {
-		t.Errorf("one that told no settings: %v", st)
+		t.Errorf("a client that sent no settings: %v", st)
 	}
 	if sub, found, online := b.member.Clients.Subscription("strangers", "orders"); !found || !online ||
 		sub.Expression != "*" {
@@ -128,9 +128,9 @@ func TestReceivesAreChecked(t *testing.T) {
 	}
 }
 
-func TestWhatConsumersMayAskForIsSet(t *testing.T) {
+func TestConsumingLimits(t *testing.T) {
 	b := start(t, func(o *Options) { o.Consuming = Consuming{time.Second, time.Minute, 7 * time.Second, 4} })
-	sub := answered(t, b.consumer("c", "billing")).GetSubscription()
+	sub := awaitSettings(t, b.consumer("c", "billing")).GetSubscription()
 	if sub.GetReceiveBatchSize() != 4 || sub.GetLongPollingTimeout().AsDuration() != 7*time.Second {
 		t.Errorf("clients are told %v", sub)
 	}
@@ -149,7 +149,7 @@ func TestWhatConsumersMayAskForIsSet(t *testing.T) {
 	}
 }
 
-func TestHowLongAReceiveIsHeld(t *testing.T) {
+func TestPollTime(t *testing.T) {
 	const never = time.Duration(-1)
 	s := time.Second
 	for _, c := range []struct {
@@ -162,7 +162,7 @@ func TestHowLongAReceiveIsHeld(t *testing.T) {
 		{never, s, 5 * s, "5.1.4", 0},
 		{60 * s, 40 * s, 20 * s, "5.1.4", 0},
 		{13 * s, 10 * s, 10 * s, "5.1.4", 0},
-		{10 * s, never, 8500 * time.Millisecond, "5.1.4", 0}, // without half of 3 s
+		{10 * s, never, 8500 * time.Millisecond, "5.1.4", 0}, // minus half of the 3 s request timeout
 		{10 * s, 10 * s, 9850 * time.Millisecond, "5.0.0", 0},
 		{8 * s, 10 * s, 7850 * time.Millisecond, "5.0.0", 0},
 		{5100 * time.Millisecond, 5100 * time.Millisecond, 4950 * time.Millisecond, "5.0.0", 0},
@@ -184,14 +184,14 @@ func TestHowLongAReceiveIsHeld(t *testing.T) {
 	}
 }
 
-// Who gives a call as long as it asks the receive to be held is told that nothing came: its time is not over before.
-func TestNothingCameWithinTheCallsTime(t *testing.T) {
+// A client whose poll is as long as its deadline gets MESSAGE_NOT_FOUND before that deadline.
+func TestEmptyPollBeforeDeadline(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	const d = 5100 * time.Millisecond
 	var st *pb.Status
-	for try := 0; try < 3 && st == nil; try++ { // a machine may be busy for longer than is left
+	for try := 0; try < 3 && st == nil; try++ { // retry, because a busy machine can miss the margin
 		ctx, cancel := context.WithTimeout(as("c"), d)
 		stream, err := b.ReceiveMessage(ctx, &pb.ReceiveMessageRequest{
 			Group: resource("billing"), MessageQueue: &pb.MessageQueue{Topic: resource("orders")},

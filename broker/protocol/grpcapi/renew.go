@@ -11,59 +11,63 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Push consumers have their messages' time renewed while they work on them (auto_renew): a lease of a minute is renewed
-// ten seconds before its end, for three hours at most. The client keeps the first receipt; what it settles is settled
-// by the newest handle. The lease runs out, and the message comes again, when the client unregisters or expires, the
-// leader changes, or the response may be lost (origin.go). The end of a telemetry stream alone does not stop renewal,
-// because proxies close idle streams.
+// This file renews the leases of messages that push consumers are processing (auto_renew). A lease
+// lasts one minute and is renewed ten seconds before it expires, for up to three hours. The client
+// keeps its original receipt, which this node maps to the latest handle.
+//
+// Renewal stops, so that the message is redelivered, if the client unregisters or expires, the
+// leader changes, or the receive's response may have been lost (see origin.go). The end of a
+// telemetry stream alone does not stop renewal, because proxies close idle streams.
 const (
-	renewFor    = time.Minute
-	renewAhead  = 10 * time.Second
-	renewMost   = 3 * time.Hour
-	renewEvery  = time.Second
-	renewalsMax = 1_000_000
+	leaseDuration = time.Minute
+	renewAhead    = 10 * time.Second
+	maxRenewTime  = 3 * time.Hour
+	renewInterval = time.Second
+	maxRenewals   = 1_000_000
 )
 
-// renewal is one message that is renewed.
+// A renewal is the state of one message whose lease is being renewed.
 type renewal struct {
-	c       *client
-	m       *Member
-	origin  origin
-	receipt string
-	group   string
-	topic   string
-	handle  pop.Handle // the newest
-	next    time.Time
-	until   time.Time
-	at      int           // in the heap; -1: it is in none, because it is being renewed or held
-	changes chan struct{} // closed when the renewal that is under way is over; nil: none is
-	holds   int           // settlements under way
-	over    bool
+	c        *client
+	m        *Member
+	origin   origin
+	receipt  string
+	group    string
+	topic    string
+	handle   pop.Handle // latest handle
+	next     time.Time
+	until    time.Time
+	index    int           // index in the heap; -1 while being renewed or held
+	inFlight chan struct{} // closed when the renewal in flight completes; nil if there is none
+	holds    int           // acks and other client requests in flight for the message
+	removed  bool
 }
 
-// renewals are all, by the first receipt, by client, and by when they are due.
+// renewals indexes all renewals by original receipt, by client, and by due time.
 type renewals struct {
-	mu    sync.Mutex
-	by    map[string]*renewal
-	of    map[*client]map[*renewal]bool
-	order renewalHeap
+	mu        sync.Mutex
+	byReceipt map[string]*renewal
+	byClient  map[*client]map[*renewal]bool
+	order     renewalHeap
 }
 
-func (l *renewals) init() { l.by, l.of = map[string]*renewal{}, map[*client]map[*renewal]bool{} }
+func (l *renewals) init() {
+	l.byReceipt, l.byClient = map[string]*renewal{}, map[*client]map[*renewal]bool{}
+}
 
 func (l *renewals) add(c *client, m *Member, o origin, group, topic, receipt string, h pop.Handle) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.by) >= renewalsMax || c.gone.Load() {
-		return // it has its minute
+	if len(l.byReceipt) >= maxRenewals || c.gone.Load() {
+		return // the message keeps its initial one-minute lease
 	}
 	r := &renewal{c: c, m: m, origin: o, receipt: receipt, group: group, topic: topic, handle: h,
-		until: time.Now().Add(renewMost), next: dueOf(&h)}
-	l.by[receipt] = r
-	if l.of[c] == nil {
-		l.of[c] = map[*renewal]bool{}
+		until: time.Now().Add(maxRenewTime), next: dueOf(&h)}
+	l.byReceipt[receipt] = r
+	if l.byClient[c] == nil {
+		l.byClient[c] = map[*renewal]bool{}
 	}
-	l.of[c][r] = true
+	l.byClient[c][r] = true
 	heap.Push(&l.order, r)
 }
 
@@ -71,22 +75,23 @@ func dueOf(h *pop.Handle) time.Time {
 	return time.UnixMilli(h.PopMillis + h.InvisibleMillis).Add(-renewAhead)
 }
 
-// any says whether any message is renewed here.
+// any reports whether this node is renewing any lease.
 func (l *renewals) any() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.by) > 0
+	return len(l.byReceipt) > 0
 }
 
-// tryHold is hold for who must not wait: r is nil when the message is not renewed here. false: a renewal is under way.
+// tryHold is a non-blocking hold. It returns false if a renewal is in flight, and a nil r if this
+// node does not renew the message's lease.
 func (l *renewals) tryHold(receipt []byte, group, topic string) (r *renewal, h pop.Handle, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r = l.by[string(receipt)]
+	r = l.byReceipt[string(receipt)]
 	if r == nil || r.group != group || r.topic != topic {
 		return nil, h, true
 	}
-	if r.changes != nil {
+	if r.inFlight != nil {
 		return nil, h, false
 	}
 	r.holds++
@@ -94,8 +99,10 @@ func (l *renewals) tryHold(receipt []byte, group, topic string) (r *renewal, h p
 	return r, r.handle, true
 }
 
-// hold gives the newest handle of a message that is about to be settled, when a renewal that is under way is over; it
-// is not renewed until release, which says whether it was settled. false: it is not renewed here.
+// hold pauses the renewal of a message's lease, so that the client's ack or other request can use
+// the latest handle, which it returns. It first waits for any renewal in flight. The caller must
+// call release, with true if its request succeeded and renewal should end. hold returns false if
+// this node does not renew the lease, or if ctx is done.
 func (l *renewals) hold(ctx context.Context, receipt, group, topic string) (h pop.Handle,
 	release func(settled bool), ok bool) {
 	for {
@@ -107,9 +114,9 @@ func (l *renewals) hold(ctx context.Context, receipt, group, topic string) (h po
 			return h, func(settled bool) { l.release(r, settled) }, true
 		}
 		l.mu.Lock()
-		changes := over
-		if r := l.by[receipt]; r != nil && r.changes != nil {
-			changes = r.changes
+		changes := closedChan
+		if r := l.byReceipt[receipt]; r != nil && r.inFlight != nil {
+			changes = r.inFlight
 		}
 		l.mu.Unlock()
 		select {
@@ -120,8 +127,8 @@ func (l *renewals) hold(ctx context.Context, receipt, group, topic string) (h po
 	}
 }
 
-// over is a renewal that is over.
-var over = func() chan struct{} {
+// closedChan is a channel that is always closed.
+var closedChan = func() chan struct{} {
 	c := make(chan struct{})
 	close(c)
 	return c
@@ -132,7 +139,7 @@ func (l *renewals) release(r *renewal, settled bool) {
 	defer l.mu.Unlock()
 	r.holds--
 	switch {
-	case r.over:
+	case r.removed:
 	case settled:
 		l.removeLocked(r)
 	case r.holds == 0:
@@ -141,42 +148,43 @@ func (l *renewals) release(r *renewal, settled bool) {
 }
 
 func (l *renewals) unscheduleLocked(r *renewal) {
-	if r.at >= 0 {
-		heap.Remove(&l.order, r.at)
+	if r.index >= 0 {
+		heap.Remove(&l.order, r.index)
 	}
 }
 
 func (l *renewals) removeLocked(r *renewal) {
 	l.unscheduleLocked(r)
-	r.over = true
-	delete(l.by, r.receipt)
-	delete(l.of[r.c], r)
-	if len(l.of[r.c]) == 0 {
-		delete(l.of, r.c)
+	r.removed = true
+	delete(l.byReceipt, r.receipt)
+	delete(l.byClient[r.c], r)
+	if len(l.byClient[r.c]) == 0 {
+		delete(l.byClient, r.c)
 	}
 }
 
-// forget ends the renewal of a message that did not reach its client.
+// forget stops renewing the leases of messages that did not reach their client.
 func (l *renewals) forget(receipts []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, receipt := range receipts {
-		if r := l.by[receipt]; r != nil {
+		if r := l.byReceipt[receipt]; r != nil {
 			l.removeLocked(r)
 		}
 	}
 }
 
-// drop ends the renewals of a client that is gone.
+// drop stops renewing the leases of a client that is gone.
 func (l *renewals) drop(c *client) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for r := range l.of[c] {
+	for r := range l.byClient[c] {
 		l.removeLocked(r)
 	}
 }
 
-// due takes those that are to be renewed now.
+// due removes from the heap and returns the renewals that are due, and marks them as in flight. It
+// discards those that should no longer be renewed.
 func (l *renewals) due(now time.Time) (list []*renewal) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -186,21 +194,21 @@ func (l *renewals) due(now time.Time) (list []*renewal) {
 			l.removeLocked(r)
 			continue
 		}
-		r.changes = make(chan struct{})
+		r.inFlight = make(chan struct{})
 		list = append(list, r)
 	}
 	return list
 }
 
-// renewed takes the new handle. What failed and is still leased is tried again; what is not leased by the handle any
-// more is over.
+// renewed handles the result of a renewal. After an error it schedules a retry, unless the lease or
+// the leadership has been lost.
 func (l *renewals) renewed(r *renewal, to pop.Changed, err *service.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	close(r.changes)
-	r.changes = nil
+	close(r.inFlight)
+	r.inFlight = nil
 	switch {
-	case r.over:
+	case r.removed:
 		return
 	case err == nil:
 		r.handle = changedHandle(r.handle, to)
@@ -210,14 +218,14 @@ func (l *renewals) renewed(r *renewal, to pop.Changed, err *service.Error) {
 		l.removeLocked(r)
 		return
 	default:
-		r.next = time.Now().Add(renewEvery)
+		r.next = time.Now().Add(renewInterval)
 	}
 	heap.Push(&l.order, r)
 }
 
-// renew renews what is due, until the server ends.
+// renew periodically renews the leases that are due, until the server stops.
 func (s *Server) renew() {
-	t := time.NewTicker(renewEvery)
+	t := time.NewTicker(renewInterval)
 	defer t.Stop()
 	for {
 		select {
@@ -232,20 +240,20 @@ func (s *Server) renew() {
 }
 
 func (s *Server) renewOne(r *renewal) {
-	stands, err := pop.RealTopic(r.topic, r.group, r.handle.Type)
+	realTopic, err := pop.RealTopic(r.topic, r.group, r.handle.Type)
 	if err != nil {
 		s.renewals.renewed(r, pop.Changed{}, err)
 		return
 	}
-	h := r.c.take(r.m)
-	req := &pop.ChangeRequest{InvisibleMillis: renewFor.Milliseconds(), Ending: message.DeadTimeout,
+	h := r.c.acquire(r.m)
+	req := &pop.ChangeRequest{InvisibleMillis: leaseDuration.Milliseconds(), Ending: message.DeadTimeout,
 		AckRequest: pop.AckRequest{
-			Client: h, Group: r.group, Topic: stands, QueueID: r.handle.QueueID, Offset: r.handle.Offset,
+			Client: h, Group: r.group, Topic: realTopic, QueueID: r.handle.QueueID, Offset: r.handle.Offset,
 			Read: &r.handle,
 		}}
 	r.m.Service.Pop.ChangeInvisible(req, func(to pop.Changed, err *service.Error) {
 		s.renewals.renewed(r, to, err)
-		r.c.give(r.m, h)
+		r.c.release(r.m, h)
 	})
 }
 
@@ -255,11 +263,11 @@ func (h renewalHeap) Len() int           { return len(h) }
 func (h renewalHeap) Less(i, j int) bool { return h[i].next.Before(h[j].next) }
 func (h renewalHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].at, h[j].at = i, j
+	h[i].index, h[j].index = i, j
 }
 func (h *renewalHeap) Push(x any) {
 	r := x.(*renewal)
-	r.at = len(*h)
+	r.index = len(*h)
 	*h = append(*h, r)
 }
 func (h *renewalHeap) Pop() any {
@@ -267,6 +275,6 @@ func (h *renewalHeap) Pop() any {
 	r := old[len(old)-1]
 	old[len(old)-1] = nil
 	*h = old[:len(old)-1]
-	r.at = -1
+	r.index = -1
 	return r
 }

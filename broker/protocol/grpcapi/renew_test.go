@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// leased is a handle whose renewal is due at once.
+// leased returns a handle whose renewal is due immediately.
 func leased(millis int64) pop.Handle {
 	return pop.Handle{PopMillis: millis, InvisibleMillis: 1, Type: "0", Broker: "broker-a"}
 }
@@ -27,8 +27,9 @@ func renewing(t *testing.T) (*renewals, *client, *renewal) {
 	return l, c, due[0]
 }
 
-// TestWhatIsBeingRenewedIsSettledByItsNewHandle: an ack by the old one would be taken, and have no effect.
-func TestWhatIsBeingRenewedIsSettledByItsNewHandle(t *testing.T) {
+// hold waits for a renewal in flight and returns the new handle. An ack with the old one would
+// succeed without effect.
+func TestHoldWaitsForRenewal(t *testing.T) {
 	l, _, r := renewing(t)
 	type held struct {
 		h       pop.Handle
@@ -42,7 +43,7 @@ func TestWhatIsBeingRenewedIsSettledByItsNewHandle(t *testing.T) {
 	}()
 	select {
 	case k := <-got:
-		t.Fatalf("it did not wait: %+v", k)
+		t.Fatalf("hold did not wait: %+v", k)
 	case <-time.After(20 * time.Millisecond):
 	}
 	l.renewed(r, pop.Changed{PopMillis: 7, InvisibleMillis: 60_000}, nil)
@@ -51,15 +52,15 @@ func TestWhatIsBeingRenewedIsSettledByItsNewHandle(t *testing.T) {
 		t.Fatalf("%+v", k)
 	}
 	if due := l.due(time.Now().Add(time.Hour)); len(due) != 0 {
-		t.Error("it is renewed while it is being settled")
+		t.Error("the lease is renewed while it is held")
 	}
 	k.release(false)
 	if due := l.due(time.Now().Add(time.Hour)); len(due) != 1 {
-		t.Error("what was not settled is not renewed any more")
+		t.Error("renewal did not resume after a failed ack")
 	}
 }
 
-func TestWhatIsSettledIsNotRenewed(t *testing.T) {
+func TestAckEndsRenewal(t *testing.T) {
 	l, _, r := renewing(t)
 	l.renewed(r, pop.Changed{PopMillis: time.Now().UnixMilli(), InvisibleMillis: 60_000}, nil)
 	for _, other := range [][2]string{{"audit", "orders"}, {"billing", "payments"}} {
@@ -69,31 +70,31 @@ func TestWhatIsSettledIsNotRenewed(t *testing.T) {
 	}
 	_, release, _ := l.hold(context.Background(), "receipt", "billing", "orders")
 	release(true)
-	if _, _, ok := l.hold(context.Background(), "receipt", "billing", "orders"); ok || len(l.of) != 0 ||
+	if _, _, ok := l.hold(context.Background(), "receipt", "billing", "orders"); ok || len(l.byClient) != 0 ||
 		len(l.order) != 0 {
-		t.Errorf("it is kept: %d, %d", len(l.of), len(l.order))
+		t.Errorf("it is kept: %d, %d", len(l.byClient), len(l.order))
 	}
 }
 
-// A renewal that fails is tried again while the lease lasts; when the message is not leased by the handle any more it
-// is over.
+// A failed renewal is retried while the lease lasts, unless the message is no longer leased under
+// the handle.
 func TestRenewalsThatFail(t *testing.T) {
 	l, c, r := renewing(t)
 	r.handle = pop.Handle{PopMillis: time.Now().UnixMilli(), InvisibleMillis: 60_000}
 	l.renewed(r, pop.Changed{}, service.Refuse(service.CodeSystemBusy, "busy"))
-	due := l.due(time.Now().Add(2 * renewEvery))
+	due := l.due(time.Now().Add(2 * renewInterval))
 	if len(due) != 1 {
-		t.Fatalf("busy ended it: %d are due", len(due))
+		t.Fatalf("no retry after SYSTEM_BUSY: %d are due", len(due))
 	}
 	l.renewed(due[0], pop.Changed{}, service.Refuse(service.CodeNoMessage, "not in flight"))
-	if len(l.by)+len(l.order)+len(l.of) != 0 {
-		t.Error("what is not leased any more is renewed")
+	if len(l.byReceipt)+len(l.order)+len(l.byClient) != 0 {
+		t.Error("a lost lease is still renewed")
 	}
 	l.add(c, r.m, origin{}, "billing", "orders", "another", leased(0))
 	l.drop(c)
 	c.gone.Store(true)
 	l.add(c, r.m, origin{}, "billing", "orders", "late", leased(0))
-	if len(l.by)+len(l.order)+len(l.of) != 0 {
+	if len(l.byReceipt)+len(l.order)+len(l.byClient) != 0 {
 		t.Error("messages of a client that is gone are renewed")
 	}
 }

@@ -9,34 +9,37 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// A push consumer keeps one receive open per broker group, but a SimpleConsumer has only one open at a time. So that
-// it does not wait at an empty broker group while another has messages, its receive roams:
+// A push consumer keeps one receive open per broker group, but a SimpleConsumer has only one open
+// at a time. To keep it from waiting on an empty broker group while another has messages, its
+// receive roams between them:
 //
-//   - It starts at a broker group that has messages, whichever one it names. Receipts name their broker group, so acks
-//     find their way.
-//   - While it waits, the node checks its replicas of the other broker groups. If one has messages, the wait ends as
-//     if it had timed out, and the receive starts again. No pop is ever cancelled, so no attempt is lost.
+//   - It starts at a broker group that has messages, regardless of which one it names. Receipts
+//     include the broker group, so acks still reach the right one.
+//   - While it waits, the node checks its replicas of the other broker groups. If one has messages,
+//     the wait ends as if it had timed out, and the receive starts again. No pop is ever canceled,
+//     so no delivery attempt is wasted.
 //
-// Polling is used because followers are not told about retries and about ordered queues that become free.
+// The check polls, because followers are not notified when retries become due or ordered queues are
+// unblocked.
 const (
-	roamEvery = 500 * time.Millisecond
-	// roamMargin is the time a call must have left to start again. See pollTime.
-	roamMargin = pollMin + time.Second
+	roamInterval = 500 * time.Millisecond
+	// roamMargin is the minimum time that a call must have left to be restarted. See pollTime.
+	roamMargin = minPoll + time.Second
 )
 
 // roams reports whether a receive may be served by any broker group.
-func (w *wish) roams() bool { return !w.renew && w.lite.Parent == "" }
+func (w *receiveSpec) roams() bool { return !w.renew && w.lite.Parent == "" }
 
 // available reports whether m has a leader and messages for w.
-func (w *wish) available(m *Member) bool {
-	_, led := m.Leader()
-	return led && m.Service.Pop.Consumable(w.req.Group) && m.Service.Pop.Available(
+func (w *receiveSpec) available(m *Member) bool {
+	_, hasLeader := m.Leader()
+	return hasLeader && m.Service.Pop.Consumable(w.req.Group) && m.Service.Pop.Available(
 		&pop.NotifyRequest{Group: w.req.Group, Topic: w.req.Topic,
 			QueueID: pop.AnyQueue, Order: w.req.Order, Attempt: w.req.Attempt})
 }
 
 // choose returns the broker group to receive from: named, unless it has no messages and another one has.
-func (w *wish) choose(members []*Member, named *Member) *Member {
+func (w *receiveSpec) choose(members []*Member, named *Member) *Member {
 	if len(members) < 2 || !w.roams() || w.available(named) ||
 		named.Service.Pop.Unpositioned(w.req.Group, w.req.Topic) {
 		return named
@@ -50,30 +53,30 @@ func (w *wish) choose(members []*Member, named *Member) *Member {
 	return named
 }
 
-// roamer is a roaming receive that waits at this node.
+// A roamer is a roaming receive that is waiting on this node.
 type roamer struct {
-	w        *wish
+	w        *receiveSpec
 	m        *Member
 	h        *service.Client
 	released bool // its wait was ended early; guarded by roamers.mu
 }
 
-// roamers are the roaming receives that wait at this node, by topic and consumer group.
+// roamers holds the roaming receives that are waiting on this node, by topic and consumer group.
 type roamers struct {
 	mu sync.Mutex
-	by map[pair]map[*roamer]struct{}
+	by map[topicGroup]map[*roamer]struct{}
 }
 
 // addRoamer registers a receive that is about to wait at m with the handle h. It returns nil if w does not roam.
-func (s *Server) addRoamer(w *wish, m *Member, h *service.Client) *roamer {
+func (s *Server) addRoamer(w *receiveSpec, m *Member, h *service.Client) *roamer {
 	if !w.roams() || len(s.o.Members()) < 2 {
 		return nil
 	}
-	r, key, l := &roamer{w: w, m: m, h: h}, pair{w.req.Topic, w.req.Group}, &s.roamers
+	r, key, l := &roamer{w: w, m: m, h: h}, topicGroup{w.req.Topic, w.req.Group}, &s.roamers
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.by == nil {
-		l.by = map[pair]map[*roamer]struct{}{}
+		l.by = map[topicGroup]map[*roamer]struct{}{}
 	}
 	if l.by[key] == nil {
 		l.by[key] = map[*roamer]struct{}{}
@@ -88,7 +91,7 @@ func (l *roamers) remove(r *roamer) (released bool) {
 	if r == nil {
 		return false
 	}
-	key := pair{r.w.req.Topic, r.w.req.Group}
+	key := topicGroup{r.w.req.Topic, r.w.req.Group}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.by[key], r)
@@ -117,14 +120,14 @@ func (l *roamers) sample(now time.Time) (list []*roamer) {
 func (l *roamers) release(r *roamer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, waiting := l.by[pair{r.w.req.Topic, r.w.req.Group}][r]; waiting && r.m.Service.Pop.ReleaseClient(r.h) {
+	if _, waiting := l.by[topicGroup{r.w.req.Topic, r.w.req.Group}][r]; waiting && r.m.Service.Pop.ReleaseClient(r.h) {
 		r.released = true
 	}
 }
 
 // roam moves waiting receives to the broker groups that have messages, until the server stops.
 func (s *Server) roam() {
-	t := time.NewTicker(roamEvery)
+	t := time.NewTicker(roamInterval)
 	defer t.Stop()
 	for {
 		select {

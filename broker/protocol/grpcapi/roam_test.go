@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// store stores a message in orders of one broker group.
+// store stores a message in the topic orders of one broker group.
 func store(t *testing.T, m *Member, body string) {
 	t.Helper()
 	p, done := m.Service.Batch(service.NewClient(m.Service.Options().StoreHost, "remoting")), make(chan int)
@@ -34,7 +34,7 @@ func TestSimpleConsumerReceivesFromAllBrokerGroups(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	b.members = append(b.members, b.open("broker-b"), b.open("broker-c"))
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	receive := func(want string) {
 		t.Helper()
 		got, st := b.receive("c", "billing", "orders",
@@ -85,7 +85,7 @@ func TestReceivesDoNotRoamToWhereConsumingIsDisabled(t *testing.T) {
 		t.Fatal(err)
 	}
 	store(t, other, "paused")
-	w := &wish{req: pop.Request{Group: "billing", Topic: "orders"}}
+	w := &receiveSpec{req: pop.Request{Group: "billing", Topic: "orders"}}
 	if m := w.choose([]*Member{b.member, other}, b.member); m != b.member {
 		t.Errorf("the receive goes to %s", m.Name)
 	}

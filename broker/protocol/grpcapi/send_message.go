@@ -13,15 +13,20 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// SendMessage: messages*, all of one topic. They are stored in one queue, which a message group decides, or else the
-// broker. Answers OK, or what the first failed with, or MULTIPLE_RESULTS, with an entry for each: its status, message
-// and transaction id, offset, and the handle by which a scheduled one is recalled; TOPIC_NOT_FOUND: topics are not made
-// by sending. MESSAGE_PROPERTY_CONFLICT_WITH_TYPE when the topic does not take its type.
+// SendMessage stores messages, which must all have the same topic, in one queue. Their message
+// group determines the queue; without one, the broker picks it. Sending never creates a topic. This
+// is the regular handler; most sends take the fast path in directsend.go.
+//
+// The messages go to service.Batch.Submit on the leader of the chosen broker group. The response is written
+// only after their raft entry is committed: by default, fsynced on a majority of the replicas.
+//
+// The response has one entry per message, with its status, offset and, for a scheduled message, its
+// recall handle. The overall status is MULTIPLE_RESULTS if only some messages were stored.
 func (s *Server) SendMessage(ctx context.Context, r *pb.SendMessageRequest) (*pb.SendMessageResponse, error) {
-	began := time.Now()
-	a := s.send(ctx, r, began.UnixMicro())
+	start := time.Now()
+	a := s.send(ctx, r, start.UnixMicro())
 	if s.o.Sent != nil {
-		s.o.Sent(int32(a.GetStatus().GetCode()), time.Since(began).Microseconds())
+		s.o.Sent(int32(a.GetStatus().GetCode()), time.Since(start).Microseconds())
 	}
 	return a, nil
 }
@@ -33,49 +38,50 @@ func (s *Server) send(ctx context.Context, r *pb.SendMessageRequest, received in
 	}
 	topic, st := s.checkMessages(r.GetMessages())
 	if st != nil {
-		s.refusedSend(c, topic, r.GetMessages(), st)
+		s.recordRejectedSend(c, topic, r.GetMessages(), st)
 		return sendFailed(st)
 	}
-	may, st := s.choose(topic, r.GetMessages()[0], s.relayedFor(ctx))
+	choices, st := s.choose(topic, r.GetMessages()[0], s.relayedFor(ctx))
 	if st != nil {
-		s.refusedSend(c, topic, r.GetMessages(), st)
+		s.recordRejectedSend(c, topic, r.GetMessages(), st)
 		return sendFailed(st)
 	}
-	there := func(ctx context.Context, p pb.MessagingServiceClient) (*pb.SendMessageResponse, error) {
+	remote := func(ctx context.Context, p pb.MessagingServiceClient) (*pb.SendMessageResponse, error) {
 		return p.SendMessage(ctx, r)
 	}
-	for i := range may { // a broker group that cannot be reached is not waited for while there are others
-		here := func() (*pb.SendMessageResponse, bool) {
-			return s.store(c, may[i].m, topic, may[i].queue, r.GetMessages(), received)
+	// Try each broker group once, and wait for a leader only at the last one.
+	for i := range choices {
+		local := func() (*pb.SendMessageResponse, bool) {
+			return s.storeLocal(c, choices[i].m, topic, choices[i].queue, r.GetMessages(), received)
 		}
-		if i == len(may)-1 {
-			return route(ctx, s, c, may[i].m, here, there, sendFailed)
+		if i == len(choices)-1 {
+			return route(ctx, s, c, choices[i].m, local, remote, sendFailed)
 		}
-		if a, done := routeOnce(ctx, s, c, may[i].m, here, there, sendFailed); done {
+		if a, done := routeOnce(ctx, s, c, choices[i].m, local, remote, sendFailed); done {
 			return a
 		}
 	}
 	return sendFailed(topicMissing(topic))
 }
 
-// refusedSend tells the trail of messages of which none was stored.
-func (s *Server) refusedSend(c *client, topic string, list []*pb.Message, st *pb.Status) {
+// recordRejectedSend records in the trail a send that was rejected as a whole.
+func (s *Server) recordRejectedSend(c *client, topic string, list []*pb.Message, st *pb.Status) {
 	a := Asked{Call: "SendMessage", Topic: topic}
 	if len(list) > 0 {
 		a.Keys = keysOf(list[0])
 	}
-	s.refused(c, nil, a, st)
+	s.recordStatus(c, nil, a, st)
 }
 
 func sendFailed(st *pb.Status) *pb.SendMessageResponse { return &pb.SendMessageResponse{Status: st} }
 
-// checkMessages refuses what is not one topic's, or not to be stored.
+// checkMessages validates the messages of a send and returns their common topic.
 func (s *Server) checkMessages(list []*pb.Message) (topic string, st *pb.Status) {
 	switch n := len(list); {
 	case n == 0:
-		return "", refuse(pb.Code_MESSAGE_CORRUPTED, "no message to send")
-	case n > messagesMax:
-		return "", refuse(pb.Code_BAD_REQUEST, "%d messages in one request, the limit is %d", n, messagesMax)
+		return "", statusf(pb.Code_MESSAGE_CORRUPTED, "no message to send")
+	case n > maxSendMessages:
+		return "", statusf(pb.Code_BAD_REQUEST, "request with %d messages exceeds the limit of %d", n, maxSendMessages)
 	}
 	topic, st = s.checkTopic(list[0].GetTopic())
 	if st != nil {
@@ -84,12 +90,12 @@ func (s *Server) checkMessages(list []*pb.Message) (topic string, st *pb.Status)
 	maxBody := s.maxBody()
 	for _, m := range list {
 		if s.topicName(m.GetTopic()) != topic {
-			return topic, refuse(pb.Code_MESSAGE_CORRUPTED, "topic in message is not same")
+			return topic, statusf(pb.Code_MESSAGE_CORRUPTED, "topic in message is not same")
 		}
 		if a, b := m.GetSystemProperties(), list[0].GetSystemProperties(); typeOf(a) != typeOf(b) ||
 			a.GetMessageGroup() != b.GetMessageGroup() || a.GetLiteTopic() != b.GetLiteTopic() {
-			return topic, refuse(pb.Code_BAD_REQUEST,
-				"messages of one request have different types, message groups or lite topics")
+			return topic, statusf(pb.Code_BAD_REQUEST,
+				"all messages in a request must have the same type, message group and lite topic")
 		}
 		if st := s.checkMessage(m, maxBody); st != nil {
 			return topic, st
@@ -98,87 +104,93 @@ func (s *Server) checkMessages(list []*pb.Message) (topic string, st *pb.Status)
 	return topic, nil
 }
 
-// place is a broker group that a message may go to.
-type place struct {
+// A destination is a broker group that can store a topic's messages.
+type destination struct {
 	m      *Member
 	topic  catalog.Topic
 	queues int32
 }
 
-// choice is a queue of a broker group.
+// A choice is a queue in a broker group.
 type choice struct {
 	m     *Member
 	queue int32
 }
 
-// choose finds the broker groups that may store a message, and of each the queue: of all queues the one that the
-// message group hashes to, or else any of any group, in an order that differs from message to message. A client may
-// have one connection for all of them, so that it cannot spread its messages by itself. fixed is the broker group that
-// was chosen by the node that handed the request on; "": none was. There is at least one.
+// choose returns the queues that may store m, at least one, in the order in which to try them. A
+// message group or lite topic hashes to exactly one queue among all broker groups. Otherwise there
+// is one random queue per broker group, starting at a random group. The broker has to spread the
+// load, because a client may use one connection for all groups.
+//
+// fixed is the broker group that the forwarding node chose, or "" if the request was not forwarded.
 func (s *Server) choose(topic string, m *pb.Message, fixed string) ([]choice, *pb.Status) {
-	places, st := s.places(topic, typeOf(m.GetSystemProperties()))
+	dests, st := s.destinations(topic, typeOf(m.GetSystemProperties()))
 	if st != nil {
 		return nil, st
 	}
 	g := m.GetSystemProperties().GetMessageGroup()
-	if g == "" { // which broker group has a lite topic follows from its name
+	if g == "" { // a lite topic's name determines its broker group
 		g = m.GetSystemProperties().GetLiteTopic()
 	}
 	if g != "" {
-		if fixed != "" { // its queue among all was in that broker group, as far as the other node saw
-			if p, queue := hashed(places, g); p.m.Name == fixed {
+		// The forwarding node hashed the message to this broker group. If this node's view of the
+		// topic disagrees, hash within that group.
+		if fixed != "" {
+			if p, queue := hashed(dests, g); p.m.Name == fixed {
 				return []choice{{p.m, queue}}, nil
 			}
-			places = preferred(places, fixed)
+			dests = preferred(dests, fixed)
 		}
-		p, queue := hashed(places, g)
+		p, queue := hashed(dests, g)
 		return []choice{{p.m, queue}}, nil
 	}
-	places = preferred(places, fixed)
-	may := make([]choice, len(places))
-	first := rand.IntN(len(places))
-	for i := range places {
-		p := &places[(first+i)%len(places)]
-		may[i] = choice{p.m, rand.Int32N(p.queues)}
+	dests = preferred(dests, fixed)
+	choices := make([]choice, len(dests))
+	first := rand.IntN(len(dests))
+	for i := range dests {
+		p := &dests[(first+i)%len(dests)]
+		choices[i] = choice{p.m, rand.Int32N(p.queues)}
 	}
-	return may, nil
+	return choices, nil
 }
 
-// hashed is the queue of a message group.
-func hashed(places []place, messageGroup string) (place, int32) {
+// hashed returns the broker group and queue that a message group hashes to.
+func hashed(dests []destination, messageGroup string) (destination, int32) {
 	total := int32(0)
-	for _, p := range places {
+	for _, p := range dests {
 		total += p.queues
 	}
 	n := service.MessageGroupQueue(messageGroup, total)
-	for _, p := range places {
+	for _, p := range dests {
 		if n < p.queues {
 			return p, n
 		}
 		n -= p.queues
 	}
-	return places[0], 0
+	return dests[0], 0
 }
 
-// preferred are the named broker group, or those that are led, or else all.
-func preferred(places []place, name string) []place {
-	var led []place
-	for _, p := range places {
+// preferred narrows dests to the named broker group or, failing that, to those with a leader. If
+// none has a leader, it returns them all.
+func preferred(dests []destination, name string) []destination {
+	var hasLeader []destination
+	for _, p := range dests {
 		if p.m.Name == name {
-			return []place{p}
+			return []destination{p}
 		}
 		if _, ok := p.m.Leader(); ok {
-			led = append(led, p)
+			hasLeader = append(hasLeader, p)
 		}
 	}
-	if len(led) > 0 {
-		return led
+	if len(hasLeader) > 0 {
+		return hasLeader
 	}
-	return places
+	return dests
 }
 
-// places are the broker groups that take the message, by name: every node sees the same.
-func (s *Server) places(topic string, kind pb.MessageType) (places []place, st *pb.Status) {
+// destinations returns the broker groups that accept the topic's messages of the given type. They
+// are ordered by name, so that all nodes hash a message group to the same queue.
+func (s *Server) destinations(topic string, kind pb.MessageType) (dests []destination, st *pb.Status) {
 	known := false
 	for _, member := range s.o.Members() {
 		t, ok := member.topic(topic)
@@ -186,39 +198,40 @@ func (s *Server) places(topic string, kind pb.MessageType) (places []place, st *
 			continue
 		}
 		known = true
-		if !takes(&t, kind) {
-			return nil, refuse(pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+		if !acceptsType(&t, kind) {
+			return nil, statusf(pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
 				"TopicMessageType validate failed, the expected type is %s, but actual type is %s",
 				acceptedTypes(&t)[0], kind)
 		}
 		if t.Perm&catalog.PermWrite != 0 && t.WriteQueues > 0 {
-			places = append(places, place{member, t, t.WriteQueues})
+			dests = append(dests, destination{member, t, t.WriteQueues})
 		}
 	}
 	switch {
 	case !known:
 		return nil, topicMissing(topic)
-	case len(places) == 0:
-		return nil, refuse(pb.Code_FORBIDDEN, "no writable message queue of topic %s", topic)
+	case len(dests) == 0:
+		return nil, statusf(pb.Code_FORBIDDEN, "topic %s has no writable message queue", topic)
 	}
-	return places, nil
+	return dests, nil
 }
 
-// sending is the memory of one request.
-type sending struct {
+// sendState is the pooled per-request state of storeLocal.
+type sendState struct {
 	header service.SendHeader
 	done   chan struct{}
 }
 
-var sendings = sync.Pool{New: func() any { return &sending{done: make(chan struct{}, 1)} }}
+var sendStates = sync.Pool{New: func() any { return &sendState{done: make(chan struct{}, 1)} }}
 
-// store has the service store the messages; false: nothing was, because this node does not lead.
-func (s *Server) store(c *client, m *Member, topic string, queue int32, list []*pb.Message,
+// storeLocal submits the messages to m's service and waits until they are committed. It returns
+// false if nothing was stored because this node is not the leader.
+func (s *Server) storeLocal(c *client, m *Member, topic string, queue int32, list []*pb.Message,
 	received int64) (*pb.SendMessageResponse, bool) {
-	h := c.take(m)
-	defer c.give(m, h)
-	w := sendings.Get().(*sending)
-	defer sendings.Put(w)
+	h := c.acquire(m)
+	defer c.release(m, h)
+	w := sendStates.Get().(*sendState)
+	defer sendStates.Put(w)
 	p := m.Service.Batch(h)
 	for i, msg := range list {
 		w.header.Topic, w.header.ProducerGroup, w.header.ReceivedMicros = []byte(topic), []byte(topic), received
@@ -229,14 +242,15 @@ func (s *Server) store(c *client, m *Member, topic string, queue int32, list []*
 	p.Submit(func(*service.Batch) { w.done <- struct{}{} })
 	<-w.done
 	defer p.Release()
-	return s.sent(c, m, topic, list, p.Results)
+	return s.sendResponse(c, m, topic, list, p.Results)
 }
 
-// sent makes the answer of what became of each message.
-func (s *Server) sent(c *client, m *Member, topic string, list []*pb.Message,
+// sendResponse builds the response from the per-message results. It returns false if all messages
+// failed because this node is not the leader.
+func (s *Server) sendResponse(c *client, m *Member, topic string, list []*pb.Message,
 	results []service.Result) (*pb.SendMessageResponse, bool) {
 	a := &pb.SendMessageResponse{Status: statusOK, Entries: make([]*pb.SendResultEntry, len(results))}
-	failed, notLed := 0, 0
+	failed, notLeader := 0, 0
 	for i := range results {
 		r := &results[i]
 		e := &pb.SendResultEntry{Status: statusOK, MessageId: list[i].GetSystemProperties().GetMessageId(),
@@ -247,22 +261,23 @@ func (s *Server) sent(c *client, m *Member, topic string, list []*pb.Message,
 			err := &service.Error{Code: r.Code, Text: r.Remark}
 			e.Status = statusOf(err)
 			if r.NotLed {
-				notLed++
+				notLeader++
 			} else if m.Refused != nil {
-				s.told(c, m, Asked{Call: "SendMessage", Topic: topic, Keys: keysOf(list[i])}, err)
+				s.recordRejection(c, m, Asked{Call: "SendMessage", Topic: topic, Keys: keysOf(list[i])}, err)
 			}
 			a.Status = e.Status
 		}
 		a.Entries[i] = e
 	}
 	if failed > 0 && failed < len(results) {
-		a.Status = refuse(pb.Code_MULTIPLE_RESULTS, "%d of %d messages were not stored", failed, len(results))
+		a.Status = statusf(pb.Code_MULTIPLE_RESULTS, "%d of %d messages were not stored", failed, len(results))
 	}
-	return a, notLed < len(results)
+	return a, notLeader < len(results)
 }
 
-// refused tells the trail of a refusal that the service did not see; m may be nil.
-func (s *Server) refused(c *client, m *Member, a Asked, st *pb.Status) {
+// recordStatus records in the trail a rejection that was made by this package rather than the
+// service. If m is nil, it uses the first broker group.
+func (s *Server) recordStatus(c *client, m *Member, a Asked, st *pb.Status) {
 	if m == nil {
 		all := s.o.Members()
 		if len(all) == 0 {
@@ -270,19 +285,19 @@ func (s *Server) refused(c *client, m *Member, a Asked, st *pb.Status) {
 		}
 		m = all[0]
 	}
-	s.told(c, m, a, &service.Error{Code: int(st.GetCode()), Text: st.GetMessage()})
+	s.recordRejection(c, m, a, &service.Error{Code: int(st.GetCode()), Text: st.GetMessage()})
 }
 
-func (s *Server) told(c *client, m *Member, a Asked, err *service.Error) {
+func (s *Server) recordRejection(c *client, m *Member, a Asked, err *service.Error) {
 	if m.Refused == nil {
 		return
 	}
-	h := c.take(m)
+	h := c.acquire(m)
 	m.Refused(h, a, err)
-	c.give(m, h)
+	c.release(m, h)
 }
 
-// javaHash is java.lang.String.hashCode: of UTF-16 units.
+// javaHash returns the same value as java.lang.String.hashCode, which hashes UTF-16 code units.
 func javaHash(s string) (h int32) {
 	for _, u := range utf16.Encode([]rune(s)) {
 		h = 31*h + int32(u)

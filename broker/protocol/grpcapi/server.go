@@ -14,8 +14,8 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"go.opentelemetry.io/otel/metric"
 	"google.golang.org/grpc/encoding"
-	_ "google.golang.org/grpc/encoding/gzip"  // clients may compress what they ask
-	_ "google.golang.org/grpc/encoding/proto" // the codec
+	_ "google.golang.org/grpc/encoding/gzip"  // clients may compress their requests
+	_ "google.golang.org/grpc/encoding/proto" // registers the codec
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/reflection"
@@ -28,18 +28,20 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// Member is this node's member of one broker group.
+// A Member is this node's entry point to one broker group, usually its local replica.
 type Member struct {
 	Name    string
 	Service *service.Service
 	Clients *group.Registry
-	// Flush writes the delivery journal. It is called before an answer with messages is written.
+	// Flush writes the delivery journal. It is called before a response that delivers messages is written.
 	Flush func()
-	// Leader is where clients reach the node that leads the group, host:port; false: nobody leads.
+	// Leader returns the client-facing host:port of the broker group's leader, or false if there is
+	// no leader.
 	Leader func() (string, bool)
-	// Refused tells the trail of a refusal.
+	// OnReject records a rejected call in the trail.
 	Refused func(c *service.Client, a Asked, err *service.Error)
-	// Copied returns the broker group's settings if this node holds no replica of it, and otherwise nil. It may be nil.
+	// Copied returns a copy of the broker group's catalog if this node has no replica of the group,
+	// and otherwise nil. The field itself may be nil.
 	Copied func() *catalog.State
 }
 
@@ -65,7 +67,7 @@ func (m *Member) group(name string) (catalog.Group, bool) {
 	return m.Service.Admin.Group(name)
 }
 
-// catalogVersion identifies the settings that topic and group return.
+// catalogVersion identifies the version of the catalog that Member.topic and Member.group read.
 type catalogVersion struct {
 	own    uint64
 	copied *catalog.State
@@ -75,72 +77,73 @@ func (m *Member) catalogVersion() catalogVersion {
 	return catalogVersion{m.Service.Catalog(), m.copied()}
 }
 
-// Asked is a call that was refused, and what it was about.
+// CallInfo describes a rejected call.
 type Asked struct {
 	Call, Topic, Group string
-	Keys               string // of a message to store, divided by blanks
+	Keys               string // keys of a rejected message, separated by spaces
 }
 
-func asked(call, topic, group string) Asked { return Asked{Call: call, Topic: topic, Group: group} }
+func callInfo(call, topic, group string) Asked { return Asked{Call: call, Topic: topic, Group: group} }
 
-// keysOf are a message's keys as its property has them.
+// keysOf returns a message's keys separated by spaces, truncated to maxRejectedKeys.
 func keysOf(m *pb.Message) string {
-	return inspect.Cut(strings.Join(m.GetSystemProperties().GetKeys(), " "), refusedKeysMax)
+	return inspect.Cut(strings.Join(m.GetSystemProperties().GetKeys(), " "), maxRejectedKeys)
 }
 
-const refusedKeysMax = 1000 // bytes
+const maxRejectedKeys = 1000 // bytes
 
-// Options of a Server.
+// Options configures a Server.
 type Options struct {
 	Listen  string
-	TLS     *tls.Config // for those that come with TLS
-	Key     []byte      // signs receipts; the same on all nodes, of at least 16 bytes
+	TLS     *tls.Config // for clients that start a TLS handshake
+	Key     []byte      // signs receipts and forwarded calls; at least 16 bytes, the same on all nodes
 	Members func() []*Member
-	Own     string          // this node's address, as clients dial it
-	Others  func() []string // the other nodes' addresses, host:port; nil: there are none
-	// host:port of what stands in front of all nodes, and is all that clients are told; empty: they dial the nodes
+	Own     string          // this node's client-facing address
+	Others  func() []string // returns the other nodes' host:port addresses; may be nil
+	// Front is the host:port of a load balancer in front of all nodes. If it is set, routes list
+	// only this address.
 	Front string
-	// Dialed makes routes name the address that the client dialed, which differs from Own behind a port mapping. It is
-	// for a single node only.
+	// Dialed makes routes list the address that the client dialed, which differs from Own behind a
+	// port mapping. Use it only with a single node.
 	Dialed bool
-	// Guard decides who may call what; nil: everybody everything.
+	// Guard authenticates and authorizes calls. If it is nil, everything is allowed.
 	Guard *access.Guard
-	// TLSOnly refuses clients that begin without TLS.
+	// TLSOnly rejects plaintext connections.
 	TLSOnly bool
 	// MaxDelay is how far ahead a message may be scheduled.
 	MaxDelay   time.Duration
 	Reflection bool
-	// Meters get the metrics of calls; nil: nothing is counted.
+	// Meters receives the call metrics. If it is nil, none are recorded.
 	Meters metric.MeterProvider
-	// Consuming limits what consumers ask for; StandardConsuming when it is empty.
+	// Consuming limits consumers' requests. The zero value means StandardConsuming.
 	Consuming Consuming
-	// Sent is told of each SendMessage: the answer's code, and how long it took; nil: nobody is.
+	// Sent, if not nil, is called for each SendMessage with its status code and duration.
 	Sent func(code int32, micros int64)
 	Log  *slog.Logger
 }
 
-// Consuming is what a consumer may ask for.
+// Consuming holds the limits on consumers' requests.
 type Consuming struct {
-	InvisibleMin, InvisibleMax time.Duration // for which a message is handed out
-	PollMax                    time.Duration // for which a receive is held
-	ReceiveMax                 int32         // messages at a time
+	InvisibleMin, InvisibleMax time.Duration // range of lease durations
+	PollMax                    time.Duration // longest long poll
+	ReceiveMax                 int32         // most messages per receive
 }
 
-// StandardConsuming is as in RocketMQ's proxy.
+// StandardConsuming returns the default limits of RocketMQ's proxy.
 func StandardConsuming() Consuming {
 	return Consuming{10 * time.Second, 12 * time.Hour, 20 * time.Second, 32}
 }
 
-// Limits of the port.
+// Server limits.
 const (
-	frameMax     = 16 << 20 // bytes of an answer of another node
-	handshakeMax = 10 * time.Second
-	clientsMax   = 100_000
-	clientIDMax  = 255
-	drainMax     = 5 * time.Second // for calls that are under way when the node stops
+	maxPeerResponse  = 16 << 20 // largest response from another node, in bytes
+	handshakeTimeout = 10 * time.Second
+	maxClients       = 100_000
+	maxIDBytes       = 255
+	drainTimeout     = 5 * time.Second // wait for calls in flight at shutdown
 )
 
-// Server answers MessagingService.
+// Server implements the MessagingService.
 type Server struct {
 	pb.UnimplementedMessagingServiceServer
 
@@ -150,22 +153,22 @@ type Server struct {
 	listener  *sniffer
 	clients   clients
 	renewals  renewals
-	receiving receiving
+	receiving activeReceives
 	roamers   roamers
 	peers     peers
-	meters    *meters // nil: nothing is counted
+	meters    *meters // nil if metrics are off
 	stop      chan struct{}
-	ended     sync.WaitGroup
+	wg        sync.WaitGroup
 }
 
-// Start opens the port.
+// Start opens the port and serves calls until Shutdown.
 func Start(o Options) (*Server, error) {
 	if len(o.Key) < keyBytes {
-		return nil, fmt.Errorf("grpcapi: a key of %d bytes to sign receipts with: from %d on are possible", len(o.Key),
+		return nil, fmt.Errorf("grpcapi: receipt signing key has %d bytes, need at least %d", len(o.Key),
 			keyBytes)
 	}
 	if o.TLSOnly && o.TLS == nil {
-		return nil, errors.New("grpcapi: only TLS, and no certificate")
+		return nil, errors.New("grpcapi: TLS is required, but no certificate is configured")
 	}
 	if o.Consuming == (Consuming{}) {
 		o.Consuming = StandardConsuming()
@@ -193,35 +196,35 @@ func Start(o Options) (*Server, error) {
 	if o.Reflection {
 		reflection.Register(s.calls)
 	}
-	s.ended.Go(func() {
+	s.wg.Go(func() {
 		if err := s.calls.Serve(s.listener); err != nil {
-			o.Log.Error("gRPC ended", "err", err)
+			o.Log.Error("gRPC server failed", "err", err)
 		}
 	})
-	s.ended.Go(s.renew)
-	s.ended.Go(s.expire)
-	s.ended.Go(s.roam)
+	s.wg.Go(s.renew)
+	s.wg.Go(s.expire)
+	s.wg.Go(s.roam)
 	return s, nil
 }
 
-// Addr is where it listens.
+// Addr returns the address that the server listens on.
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
-// Shutdown tells clients to connect to another node, and waits for the answers that are on their way.
+// Shutdown tells clients to reconnect to another node, and waits for the calls in flight to complete.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.health.Shutdown()
 	close(s.stop)
 	s.receiving.stop()
 	err := s.listener.Close()
-	ctx, cancel := context.WithTimeout(ctx, drainMax)
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	s.calls.Shutdown(ctx)
 	s.peers.close()
-	s.ended.Wait()
+	s.wg.Wait()
 	return err
 }
 
-// member finds this node's member of a broker group; nil: there is none.
+// member returns the Member for the named broker group, or nil if there is none.
 func (s *Server) member(name string) *Member {
 	for _, m := range s.o.Members() {
 		if m.Name == name {

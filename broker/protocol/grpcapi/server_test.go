@@ -38,14 +38,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// broker is a node with one broker group in memory, and a client of it.
+// broker is a node with one in-memory broker group, and a client for it.
 type broker struct {
 	t       *testing.T
 	svc     *service.Service
 	server  *Server
 	member  *Member
 	members []*Member
-	sent    atomic.Int32 // the code that the last SendMessage was counted with
+	sent    atomic.Int32 // status code recorded for the last SendMessage
 	pb.MessagingServiceClient
 }
 
@@ -86,7 +86,7 @@ func shortPolls(o *Options) {
 	o.Consuming.PollMax = time.Second
 }
 
-// open is a member in memory, with topics of all types.
+// open returns an in-memory broker group with topics of several types.
 func (b *broker) open(name string) *Member {
 	t := b.t
 	t.Helper()
@@ -106,8 +106,8 @@ func (b *broker) open(name string) *Member {
 		"money": "TRANSACTION", "all": "MIXED", "alarms": "PRIORITY"} {
 		topic := catalog.NewTopic(name, 4)
 		topic.Attributes = map[string]string{"message.type": kind}
-		if refused := svc.Admin.PutTopic(context.Background(), topic); refused != nil {
-			t.Fatal(refused)
+		if rejection := svc.Admin.PutTopic(context.Background(), topic); rejection != nil {
+			t.Fatal(rejection)
 		}
 	}
 	return &Member{Name: name, Service: svc, Clients: clients,
@@ -162,7 +162,7 @@ func (b *broker) send(m ...*pb.Message) *pb.SendMessageResponse {
 	return r
 }
 
-// consumer tells its settings, and gives its telemetry stream.
+// consumer sends a simple consumer's settings and returns its telemetry stream.
 func (b *broker) consumer(id, group string) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
 	return b.consumerOn(as(id), group)
@@ -171,16 +171,16 @@ func (b *broker) consumer(id, group string) pb.MessagingService_TelemetryClient 
 func (b *broker) consumerOn(ctx context.Context, group string) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
 	kind := pb.ClientType_SIMPLE_CONSUMER
-	return b.tellOn(ctx, &pb.Settings{ClientType: &kind, RequestTimeout: durationpb.New(time.Second),
+	return b.sendSettingsOn(ctx, &pb.Settings{ClientType: &kind, RequestTimeout: durationpb.New(time.Second),
 		PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource(group)}}})
 }
 
-func (b *broker) tell(id string, settings *pb.Settings) pb.MessagingService_TelemetryClient {
+func (b *broker) sendSettings(id string, settings *pb.Settings) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
-	return b.tellOn(as(id), settings)
+	return b.sendSettingsOn(as(id), settings)
 }
 
-func (b *broker) tellOn(ctx context.Context, settings *pb.Settings) pb.MessagingService_TelemetryClient {
+func (b *broker) sendSettingsOn(ctx context.Context, settings *pb.Settings) pb.MessagingService_TelemetryClient {
 	b.t.Helper()
 	stream, err := b.Telemetry(ctx)
 	if err == nil {
@@ -192,7 +192,7 @@ func (b *broker) tellOn(ctx context.Context, settings *pb.Settings) pb.Messaging
 	return stream
 }
 
-func answered(t *testing.T, stream pb.MessagingService_TelemetryClient) *pb.Settings {
+func awaitSettings(t *testing.T, stream pb.MessagingService_TelemetryClient) *pb.Settings {
 	t.Helper()
 	m, err := stream.Recv()
 	if err != nil {
@@ -245,7 +245,7 @@ func (b *broker) receiveOn(ctx context.Context, group, topic string,
 	}
 }
 
-func TestWhatIsSentComesAsItWasSent(t *testing.T) {
+func TestSendReceiveRoundTrip(t *testing.T) {
 	b := start(t)
 	m := normal("orders", "ID1", "a body")
 	tag, context := "paid", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
@@ -257,7 +257,7 @@ func TestWhatIsSentComesAsItWasSent(t *testing.T) {
 		r.GetEntries()[0].GetTransactionId() != "ID1" || r.GetEntries()[0].GetRecallHandle() != "" {
 		t.Fatalf("%v", r)
 	}
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	got, st := b.receive("c", "billing", "orders", nil)
 	if st.GetCode() != pb.Code_OK || len(got) != 1 {
 		t.Fatalf("%v %v", st, got)
@@ -275,8 +275,8 @@ func TestWhatIsSentComesAsItWasSent(t *testing.T) {
 	}
 }
 
-// TestBadMessagesAreRefused: each with RocketMQ's code, and a text that names what is wrong.
-func TestBadMessagesAreRefused(t *testing.T) {
+// Each invalid message gets RocketMQ's status code and an error that names the problem.
+func TestInvalidMessages(t *testing.T) {
 	b := start(t)
 	for _, c := range []struct {
 		what   string
@@ -354,8 +354,8 @@ func TestBadMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// TestWhoDoesNotSayWhoItIs: every call wants the client's id, and answers in its own form.
-func TestWhoDoesNotSayWhoItIs(t *testing.T) {
+// Every call requires a client ID, and reports a missing one in its response status.
+func TestClientIDRequired(t *testing.T) {
 	b, ctx := start(t), context.Background()
 	want := func(what string, st *pb.Status, err error) {
 		t.Helper()
@@ -391,21 +391,21 @@ func TestWhoDoesNotSayWhoItIs(t *testing.T) {
 	want("receive", first.GetStatus(), err)
 	if beat, err := b.Heartbeat(as("stranger"), &pb.HeartbeatRequest{}); err != nil ||
 		beat.GetStatus().GetCode() != pb.Code_UNRECOGNIZED_CLIENT_TYPE {
-		t.Errorf("heartbeat of one that told no settings: %v %v", beat, err)
+		t.Errorf("heartbeat of a client that sent no settings: %v %v", beat, err)
 	}
 }
 
-func TestSettingsAreAnswered(t *testing.T) {
+func TestSettingsResponse(t *testing.T) {
 	b := start(t)
 	g := catalog.NewGroup("ordered")
 	g.ConsumeMessageOrderly = true
 	if err := b.svc.Admin.PutGroup(context.Background(), g); err != nil {
 		t.Fatal(err)
 	}
-	if s := answered(t, b.consumer("c", "ordered")).GetSubscription(); !s.GetFifo() || s.GetReceiveBatchSize() != 32 {
+	if s := awaitSettings(t, b.consumer("c", "ordered")).GetSubscription(); !s.GetFifo() || s.GetReceiveBatchSize() != 32 {
 		t.Errorf("%v", s)
 	}
-	s := answered(t, b.consumer("c2", "plain"))
+	s := awaitSettings(t, b.consumer("c2", "plain"))
 	if s.GetSubscription().GetFifo() {
 		t.Errorf("%v", s)
 	}
@@ -413,7 +413,7 @@ func TestSettingsAreAnswered(t *testing.T) {
 		t.Error("the group was not made")
 	}
 	kind := pb.ClientType_PRODUCER
-	s = answered(t, b.tell("p", &pb.Settings{ClientType: &kind,
+	s = awaitSettings(t, b.sendSettings("p", &pb.Settings{ClientType: &kind,
 		PubSub: &pb.Settings_Publishing{Publishing: &pb.Publishing{Topics: []*pb.Resource{resource("orders")}}}}))
 	if s.GetPublishing().GetMaxBodySize() != maxBody || !s.GetPublishing().GetValidateMessageType() ||
 		s.GetBackoffPolicy().GetExponentialBackoff() == nil {
@@ -429,15 +429,15 @@ func TestSettingsAreAnswered(t *testing.T) {
 		"a group that is a path": {PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource(
 			"../x")}}},
 		"too many topics": {PubSub: &pb.Settings_Publishing{Publishing: &pb.Publishing{Topics: slices.Repeat(
-			[]*pb.Resource{resource("orders")}, topicsMax+1)}}},
+			[]*pb.Resource{resource("orders")}, maxClientTopics+1)}}},
 	} {
-		if _, err := b.tell("bad", bad).Recv(); status.Code(err) != codes.InvalidArgument {
+		if _, err := b.sendSettings("bad", bad).Recv(); status.Code(err) != codes.InvalidArgument {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 }
 
-// A client leaves its groups with its stream, and by its word.
+// A client leaves its groups when its stream ends or it announces its termination.
 func TestClientsLeaveTheirGroups(t *testing.T) {
 	b := start(t)
 	ctx, cancel := context.WithCancel(as("c1"))
@@ -452,13 +452,13 @@ func TestClientsLeaveTheirGroups(t *testing.T) {
 		&pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: settings}}); err != nil {
 		t.Fatal(err)
 	}
-	answered(t, stream)
-	answered(t, b.consumer("c2", "billing"))
+	awaitSettings(t, stream)
+	awaitSettings(t, b.consumer("c2", "billing"))
 	if ids := b.member.Clients.ConsumerIDs("billing"); !slices.Equal(ids, []string{"c1", "c2"}) {
 		t.Fatalf("members %q", ids)
 	}
 	cancel()
-	eventually(t, "the one without a stream is out",
+	eventually(t, "the client without a stream has left",
 		func() bool { return slices.Equal(b.member.Clients.ConsumerIDs("billing"), []string{"c2"}) })
 	if r, err := b.NotifyClientTermination(as("c2"),
 		&pb.NotifyClientTerminationRequest{Group: resource("billing")}); err != nil ||
@@ -479,7 +479,7 @@ func eventually(t *testing.T, what string, done func() bool) {
 	}
 }
 
-// The first decision wins; the same again is no error.
+// The first decision wins, and repeating it succeeds.
 func TestTransactionsEndOnce(t *testing.T) {
 	b := start(t)
 	m := normal("money", "TX1", "x")
@@ -513,7 +513,7 @@ func TestTransactionsEndOnce(t *testing.T) {
 			t.Errorf("%s of %q: %s, want %s", c.to, c.id, code, c.want)
 		}
 	}
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	got, _ := b.receive("c", "billing", "money", nil)
 	if len(got) != 1 || got[0].GetSystemProperties().GetMessageType() != pb.MessageType_TRANSACTION ||
 		got[0].GetUserProperties()[message.PropTransactionID] != "TX1" {
@@ -551,10 +551,9 @@ func TestRecallHandlesAreChecked(t *testing.T) {
 	}
 }
 
-// TestBrokerGroupsAreApart: a node has members of several, and one client sends to all of them. What is kept of a
-// client for one of them is nothing to another: a message that was stored in one log with the place in a queue of
-// another one stopped both.
-func TestBrokerGroupsAreApart(t *testing.T) {
+// Per-client state must not be shared between broker groups. A queue reference that is cached for
+// one log would corrupt another.
+func TestSendToSeveralBrokerGroups(t *testing.T) {
 	b := start(t)
 	b.members = append(b.members, b.open("broker-b"))
 	for i := range 60 {
@@ -579,7 +578,7 @@ func TestBrokerGroupsAreApart(t *testing.T) {
 	}
 }
 
-// TestOnePortForAll: TLS, no TLS, and neither of them.
+// One port serves TLS and plaintext, and closes connections that use neither.
 func TestOnePortForAll(t *testing.T) {
 	b := start(t)
 	secure := pb.NewMessagingServiceClient(b.dial(credentials.NewTLS(&tls.Config{InsecureSkipVerify: true})))
@@ -592,7 +591,7 @@ func TestOnePortForAll(t *testing.T) {
 	if _, err := pb.NewMessagingServiceClient(b.dial(credentials.NewTLS(&tls.Config{InsecureSkipVerify: true,
 		MaxVersion: tls.VersionTLS11}))).QueryRoute(as("p"),
 		&pb.QueryRouteRequest{Topic: resource("orders")}); err == nil {
-		t.Error("TLS 1.1 is taken")
+		t.Error("TLS 1.1 was accepted")
 	}
 	silent, err := net.Dial("tcp", b.server.Addr().String())
 	if err != nil {
@@ -609,7 +608,7 @@ func TestOnePortForAll(t *testing.T) {
 	}
 	_ = garbage.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := io.Copy(io.Discard, garbage); err != nil && !strings.Contains(err.Error(), "reset") {
-		t.Errorf("garbage is not hung up on: %v", err)
+		t.Errorf("a connection that sent garbage was not closed: %v", err)
 	}
 	if _, err := b.QueryRoute(as("p"), &pb.QueryRouteRequest{Topic: resource("orders")}); err != nil {
 		t.Errorf("beside a silent connection: %v", err)
@@ -619,16 +618,16 @@ func TestOnePortForAll(t *testing.T) {
 func TestLargeRequestsAreRefused(t *testing.T) {
 	b := start(t)
 	_, err := b.SendMessage(as("p"),
-		&pb.SendMessageRequest{Messages: []*pb.Message{normal("orders", "1", strings.Repeat("x", frameMax))}})
+		&pb.SendMessageRequest{Messages: []*pb.Message{normal("orders", "1", strings.Repeat("x", maxPeerResponse))}})
 	if status.Code(err) != codes.ResourceExhausted {
-		t.Errorf("%d bytes: %v", frameMax, err)
+		t.Errorf("%d bytes: %v", maxPeerResponse, err)
 	}
 	if _, err := b.QueryRoute(metadata.AppendToOutgoingContext(as("p"), "x-large", strings.Repeat("x", 1<<20)),
 		&pb.QueryRouteRequest{Topic: resource("orders")}); err == nil {
-		t.Error("a header list of 1 MiB is taken")
+		t.Error("a header list of 1 MiB was accepted")
 	}
 	if st := b.send(slices.Repeat([]*pb.Message{normal("orders", "1", "x")},
-		messagesMax+1)...).GetStatus(); st.GetCode() != pb.Code_BAD_REQUEST ||
+		maxSendMessages+1)...).GetStatus(); st.GetCode() != pb.Code_BAD_REQUEST ||
 		!strings.Contains(st.GetMessage(), "1024") {
 		t.Errorf("%v", st)
 	}
@@ -660,9 +659,9 @@ func TestRoutesNameTheLeader(t *testing.T) {
 	}
 }
 
-// TestQueuesOfMessageGroupsAreJavas: computed by com.google.common.hash.Hashing.consistentHash of
+// The expected values were computed with Guava's Hashing.consistentHash of
 // java.lang.String.hashCode.
-func TestQueuesOfMessageGroupsAreJavas(t *testing.T) {
+func TestMessageGroupHashMatchesJava(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		buckets  int32
@@ -681,7 +680,7 @@ func TestQueuesOfMessageGroupsAreJavas(t *testing.T) {
 	}
 }
 
-// FuzzReceipt: what was not made here is not read.
+// Only receipts that this server could have issued are accepted.
 func FuzzReceipt(f *testing.F) {
 	s := &Server{o: Options{Key: []byte("0123456789abcdef")}}
 	f.Add(s.receiptOf(pop.Handle{Start: 1, PopMillis: 2, InvisibleMillis: 3, Type: "0", Broker: "b", QueueID: 4,
@@ -695,8 +694,8 @@ func FuzzReceipt(f *testing.F) {
 	})
 }
 
-// TestQueuesOfBrokerGroupsTakeTurns: a simple consumer that asks one after the other is at each broker group soon.
-func TestQueuesOfBrokerGroupsTakeTurns(t *testing.T) {
+// Routes interleave the broker groups, so that a simple consumer reaches each of them quickly.
+func TestInterleaved(t *testing.T) {
 	q := func(broker string, n int) (all []*pb.MessageQueue) {
 		for id := range n {
 			all = append(all, &pb.MessageQueue{Id: int32(id), Broker: &pb.Broker{Name: broker}})

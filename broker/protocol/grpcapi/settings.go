@@ -14,27 +14,29 @@ import (
 	"github.com/contrailmq/contrail/broker/state/delivery"
 )
 
-// What clients are told (org.apache.rocketmq.proxy.grpc.v2.common.GrpcClientSettingsManager).
+// Defaults and limits for client settings. The retry defaults are those of RocketMQ's
+// GrpcClientSettingsManager.
 const (
-	sendAttempts = 3
-	sendFirst    = 10 * time.Millisecond
-	sendLast     = time.Second
-	topicsMax    = 1000      // of one client's settings
-	settingsMax  = 256 << 10 // bytes; they are kept as long as the client is there, by each node
+	sendAttempts       = 3
+	sendInitialBackoff = 10 * time.Millisecond
+	sendMaxBackoff     = time.Second
+	maxClientTopics    = 1000      // topics or subscriptions per client
+	maxSettingsBytes   = 256 << 10 // every node keeps the settings for the life of the client
 
 	consumesPassively, consumesActively = "CONSUME_PASSIVELY", "CONSUME_ACTIVELY"
 	clustering, fromLast                = "CLUSTERING", "CONSUME_FROM_LAST_OFFSET"
 )
 
-// answerSettings fills in what the broker decides.
-func (s *Server) answerSettings(told *pb.Settings) *pb.Settings {
-	a := proto.Clone(told).(*pb.Settings)
+// completeSettings returns a copy of the client's settings, with the values that the broker decides
+// filled in.
+func (s *Server) completeSettings(settings *pb.Settings) *pb.Settings {
+	a := proto.Clone(settings).(*pb.Settings)
 	a.Metric = &pb.Metric{}
 	if p := a.GetPublishing(); p != nil {
 		p.MaxBodySize, p.ValidateMessageType = int32(s.maxBody()), true
 		a.BackoffPolicy = &pb.RetryPolicy{MaxAttempts: sendAttempts,
 			Strategy: &pb.RetryPolicy_ExponentialBackoff{ExponentialBackoff: &pb.ExponentialBackoff{
-				Initial: durationpb.New(sendFirst), Max: durationpb.New(sendLast), Multiplier: 2,
+				Initial: durationpb.New(sendInitialBackoff), Max: durationpb.New(sendMaxBackoff), Multiplier: 2,
 			}}}
 		return a
 	}
@@ -47,7 +49,7 @@ func (s *Server) answerSettings(told *pb.Settings) *pb.Settings {
 		sub.LiteSubscriptionQuota, sub.MaxLiteTopicSize = proto.Int32(int32(of.Quota)), proto.Int32(lite.NameMax)
 	}
 	a.BackoffPolicy = backoffOf(&g)
-	if told.GetUserAgent().GetLanguage() == pb.Language_NODE_JS {
+	if settings.GetUserAgent().GetLanguage() == pb.Language_NODE_JS {
 		approximateExponential(a.BackoffPolicy)
 	}
 	return a
@@ -60,7 +62,7 @@ func (s *Server) maxBody() int {
 	return 0
 }
 
-// groupSettings are a group's; those of a new one when no broker group has it yet.
+// groupSettings returns a consumer group's settings, or the defaults if no broker group has it yet.
 func (s *Server) groupSettings(name string) catalog.Group {
 	for _, m := range s.o.Members() {
 		if g, ok := m.group(name); ok {
@@ -70,21 +72,21 @@ func (s *Server) groupSettings(name string) catalog.Group {
 	return catalog.NewGroup(name)
 }
 
-// backoffOf is how often a group's consumers try, and how long they wait in between; SDKs want a strategy to be set.
+// backoffOf returns the group's retry policy. It always sets a strategy, because SDKs require one.
 func backoffOf(g *catalog.Group) *pb.RetryPolicy {
-	told := &pb.RetryPolicy{MaxAttempts: min(g.RetryMaxTimes, math.MaxInt32-1) + 1}
+	settings := &pb.RetryPolicy{MaxAttempts: min(g.RetryMaxTimes, math.MaxInt32-1) + 1}
 	if e, ok := delivery.Exponential(g); ok {
-		told.Strategy = &pb.RetryPolicy_ExponentialBackoff{ExponentialBackoff: &pb.ExponentialBackoff{
+		settings.Strategy = &pb.RetryPolicy_ExponentialBackoff{ExponentialBackoff: &pb.ExponentialBackoff{
 			Initial: millis(e.InitialMillis), Max: millis(e.MaxMillis), Multiplier: float32(e.Multiplier),
 		}}
-		return told
+		return settings
 	}
 	var next []*durationpb.Duration
 	for _, n := range delivery.Waits(g) {
 		next = append(next, millis(n))
 	}
-	told.Strategy = &pb.RetryPolicy_CustomizedBackoff{CustomizedBackoff: &pb.CustomizedBackoff{Next: next}}
-	return told
+	settings.Strategy = &pb.RetryPolicy_CustomizedBackoff{CustomizedBackoff: &pb.CustomizedBackoff{Next: next}}
+	return settings
 }
 
 // approximateExponential replaces a list of delays with an exponential backoff that has the same first and longest
@@ -112,7 +114,8 @@ func approximateExponential(p *pb.RetryPolicy) {
 
 func millis(n int64) *durationpb.Duration { return durationpb.New(time.Duration(n) * time.Millisecond) }
 
-// heartbeatOf is what a client's settings say to the registries. The producer group of a gRPC producer is its topic.
+// heartbeatOf converts a client's settings to a heartbeat for the registries. A gRPC producer has
+// no producer group, so its topics are used as group names.
 func (s *Server) heartbeatOf(id string, settings *pb.Settings) *group.Heartbeat {
 	hb := &group.Heartbeat{ClientID: id}
 	if p := settings.GetPublishing(); p != nil {
@@ -147,30 +150,30 @@ func expressionOf(f *pb.FilterExpression) (kind, expression string) {
 	return kind, expression
 }
 
-// checkSettings refuses settings that say nothing, or too much.
-func (s *Server) checkSettings(told *pb.Settings) *pb.Status {
+// checkSettings validates a client's settings.
+func (s *Server) checkSettings(settings *pb.Settings) *pb.Status {
 	switch {
-	case proto.Size(told) > settingsMax:
-		return refuse(pb.Code_BAD_REQUEST, "settings of %d bytes, the limit is %d", proto.Size(told), settingsMax)
-	case told.GetPublishing() != nil:
-		if n := len(told.GetPublishing().GetTopics()); n > topicsMax {
-			return refuse(pb.Code_BAD_REQUEST, "settings with %d topics, the limit is %d", n, topicsMax)
+	case proto.Size(settings) > maxSettingsBytes:
+		return statusf(pb.Code_BAD_REQUEST, "settings of %d bytes exceed the limit of %d", proto.Size(settings), maxSettingsBytes)
+	case settings.GetPublishing() != nil:
+		if n := len(settings.GetPublishing().GetTopics()); n > maxClientTopics {
+			return statusf(pb.Code_BAD_REQUEST, "settings with %d topics exceed the limit of %d", n, maxClientTopics)
 		}
-		for _, t := range told.GetPublishing().GetTopics() {
+		for _, t := range settings.GetPublishing().GetTopics() {
 			if _, st := s.checkTopic(t); st != nil {
 				return st
 			}
 		}
-	case told.GetSubscription() != nil:
-		if _, st := s.checkGroup(told.GetSubscription().GetGroup()); st != nil {
+	case settings.GetSubscription() != nil:
+		if _, st := s.checkGroup(settings.GetSubscription().GetGroup()); st != nil {
 			return st
 		}
-		if n := len(told.GetSubscription().GetSubscriptions()); n > topicsMax {
-			return refuse(pb.Code_BAD_REQUEST, "settings with %d subscriptions, the limit is %d", n, topicsMax)
+		if n := len(settings.GetSubscription().GetSubscriptions()); n > maxClientTopics {
+			return statusf(pb.Code_BAD_REQUEST, "settings with %d subscriptions exceed the limit of %d", n, maxClientTopics)
 		}
-		return s.checkMode(told)
+		return s.checkMode(settings)
 	default:
-		return refuse(pb.Code_BAD_REQUEST, "there is no publishing or subscription data in settings")
+		return statusf(pb.Code_BAD_REQUEST, "there is no publishing or subscription data in settings")
 	}
 	return nil
 }

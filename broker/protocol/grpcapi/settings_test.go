@@ -9,18 +9,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// told is how long a group's consumers are told to wait between attempts, s, and how often they may try.
-func (b *broker) told(group string) (waits []float64, attempts int32) {
-	p := answered(b.t, b.consumer("c-"+group, group)).GetBackoffPolicy()
+// retryPolicy returns the delays, in seconds, and the number of attempts in a group's client settings.
+func (b *broker) retryPolicy(group string) (waits []float64, attempts int32) {
+	p := awaitSettings(b.t, b.consumer("c-"+group, group)).GetBackoffPolicy()
 	for _, d := range p.GetCustomizedBackoff().GetNext() {
 		waits = append(waits, d.AsDuration().Seconds())
 	}
 	return waits, p.GetMaxAttempts()
 }
 
-// Consumers are told the waits of their group: its own ones as they were set, 1 s in order, else 10 s, 30 s, 1 min …
-// 2 h.
-func TestWaitsAreTold(t *testing.T) {
+// Consumers get their group's own retry delays if it has any. The default is 1 s for ordered
+// groups, and 10 s up to 2 h for others.
+func TestRetryPolicyInSettings(t *testing.T) {
 	b := start(t)
 	for name, change := range map[string]func(*catalog.Group){
 		"ordered": func(g *catalog.Group) { g.ConsumeMessageOrderly = true },
@@ -44,7 +44,7 @@ func TestWaitsAreTold(t *testing.T) {
 		"plain": {usual, 17}, "ordered": {[]float64{1}, 17},
 		"forever": {[]float64{1}, math.MaxInt32}, "own": {[]float64{1, 2}, 4},
 	} {
-		if waits, attempts := b.told(name); !slices.Equal(waits, want.waits) || attempts != want.attempts {
+		if waits, attempts := b.retryPolicy(name); !slices.Equal(waits, want.waits) || attempts != want.attempts {
 			t.Errorf("%s: %v s, %d attempts", name, waits, attempts)
 		}
 	}

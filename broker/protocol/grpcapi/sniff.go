@@ -17,38 +17,39 @@ import (
 	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
-// sniffer accepts connections with and without TLS on one port, as RocketMQ's proxy does: SDKs of some languages begin
-// with TLS by default, others without. The first byte tells: 0x16 begins a TLS handshake, and no HTTP/2 preface. What
-// is neither is told what this port is, and closed. Nothing that a client does, or does not do, holds the others up.
+// A sniffer accepts both TLS and plaintext connections on one port, as RocketMQ's proxy does,
+// because the SDKs differ in their default. It tells them apart by the first byte: 0x16 starts a
+// TLS handshake, and never an HTTP/2 preface. Connections that use neither are closed. Each is
+// examined on its own goroutine, so a slow client does not delay others.
 type sniffer struct {
 	net.Listener
-	tls   *tls.Config // nil: nobody may use it
-	only  bool        // everybody must
-	ready chan net.Conn
-	ended chan struct{}
-	once  sync.Once
-	err   error
-	conns atomic.Int64
+	tls     *tls.Config // nil if TLS is disabled
+	tlsOnly bool        // whether TLS is required
+	ready   chan net.Conn
+	ended   chan struct{}
+	once    sync.Once
+	err     error
+	conns   atomic.Int64
 
-	mu     sync.Mutex
-	silent list.List // of net.Conn that have not said what they speak yet, the first first
+	mu      sync.Mutex
+	pending list.List // net.Conns that have not completed their handshake, oldest first
 
-	complaints *limitlog.Log
+	warnings *limitlog.Log
 }
 
 const (
-	tlsHandshake = 0x16
-	connsMax     = 20_000
-	silentMax    = 1000 // of more that have not said what they speak yet, the one that was silent longest is closed
-	acceptPause  = 50 * time.Millisecond
-	tellEvery    = 5 * time.Second // of what one kind of wrong peer did
+	tlsHandshake    = 0x16
+	maxConns        = 20_000
+	maxPendingConns = 1000 // beyond this, the oldest connection in its handshake is closed
+	acceptPause     = 50 * time.Millisecond
+	warnInterval    = 5 * time.Second // between warnings of the same kind
 
 	preface  = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" // RFC 9113, 3.4
 	notHTTP2 = "HTTP/1.1 505 HTTP Version Not Supported\r\nContent-Type: text/plain\r\nContent-Length: 60\r\nConnection: close\r\n\r\nThis port speaks gRPC, which is HTTP/2: RocketMQ 5 clients.\n"
 )
 
 func newSniffer(l net.Listener, c *tls.Config, only bool, log *slog.Logger) *sniffer {
-	s := &sniffer{complaints: limitlog.New(log, "gRPC: "), Listener: l, tls: c, only: only, ready: make(chan net.Conn),
+	s := &sniffer{warnings: limitlog.New(log, "gRPC: "), Listener: l, tls: c, tlsOnly: only, ready: make(chan net.Conn),
 		ended: make(chan struct{})}
 	go s.accept()
 	return s
@@ -61,59 +62,60 @@ func (s *sniffer) accept() {
 			select {
 			case <-s.ended:
 				return
-			case <-time.After(acceptPause): // no file handles left, say
-				s.complaints.Warn("accept", tellEvery, "accept failed", "err", err)
+			case <-time.After(acceptPause): // for example, out of file descriptors
+				s.warnings.Warn("accept", warnInterval, "accept failed", "err", err)
 			}
 			continue
 		}
-		if n := s.conns.Add(1); n > connsMax {
-			s.complaints.Warn("too many", tellEvery, "connection refused: too many", "peer", c.RemoteAddr(),
-				"limit", connsMax)
+		if n := s.conns.Add(1); n > maxConns {
+			s.warnings.Warn("too many", warnInterval, "connection rejected: too many connections", "peer", c.RemoteAddr(),
+				"limit", maxConns)
 			s.conns.Add(-1)
 			_ = c.Close()
 			continue
 		}
-		go s.sniff(&counted{Conn: socket.Wrap(c), of: &s.conns})
+		go s.sniff(&countedConn{Conn: socket.Wrap(c), of: &s.conns})
 	}
 }
 
-// counted is one of the connections that are there.
-type counted struct {
+// A countedConn decrements the count of open connections when it is closed.
+type countedConn struct {
 	net.Conn
 	of   *atomic.Int64
 	once sync.Once
 }
 
 // Close implements net.Conn.
-func (c *counted) Close() error {
+func (c *countedConn) Close() error {
 	c.once.Do(func() { c.of.Add(-1) })
 	return c.Conn.Close()
 }
 
-// waits notes a connection that has said nothing yet, and closes another one when there are too many.
-func (s *sniffer) waits(c net.Conn) *list.Element {
+// addPending tracks a connection that is in its handshake, and closes the oldest such connection if
+// there are too many.
+func (s *sniffer) addPending(c net.Conn) *list.Element {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.silent.Len() >= silentMax {
-		_ = s.silent.Front().Value.(net.Conn).Close()
-		s.silent.Remove(s.silent.Front())
+	if s.pending.Len() >= maxPendingConns {
+		_ = s.pending.Front().Value.(net.Conn).Close()
+		s.pending.Remove(s.pending.Front())
 	}
-	return s.silent.PushBack(c)
+	return s.pending.PushBack(c)
 }
 
-func (s *sniffer) spoke(e *list.Element) {
+func (s *sniffer) removePending(e *list.Element) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.silent.Remove(e) // nothing, if it was removed already
+	s.pending.Remove(e) // no-op if addPending has already evicted it
 }
 
 func (s *sniffer) sniff(c net.Conn) {
-	e := s.waits(c)
-	conn, err := s.greet(c)
-	s.spoke(e)
+	e := s.addPending(c)
+	conn, err := s.handshake(c)
+	s.removePending(e)
 	if err != nil {
 		if !errors.Is(err, errSilent) {
-			s.complaints.Warn(kindOf(err), tellEvery, "connection closed", "peer", c.RemoteAddr(), "err", err)
+			s.warnings.Warn(kindOf(err), warnInterval, "connection closed", "peer", c.RemoteAddr(), "err", err)
 		}
 		_ = c.Close()
 		return
@@ -126,13 +128,14 @@ func (s *sniffer) sniff(c net.Conn) {
 }
 
 var (
-	errSilent        = errors.New("it said nothing") // a balancer looks whether the port is open, say
-	errNotHTTP2      = errors.New("it does not speak HTTP/2")
-	errPlain         = errors.New("it does not begin with a TLS handshake, and grpc.tls is enforcing")
-	errNoCertificate = errors.New("it begins a TLS handshake, and grpc.tls is disabled")
+	errSilent        = errors.New("the peer sent no data") // such as a load balancer's port check
+	errNotHTTP2      = errors.New("the peer does not speak HTTP/2")
+	errPlain         = errors.New("the peer did not start a TLS handshake, but grpc.tls is enforcing")
+	errNoCertificate = errors.New("the peer started a TLS handshake, but grpc.tls is disabled")
 )
 
-// kindOf is for the log: what is said of one error has addresses and numbers of its own.
+// kindOf returns the key by which warnings about err are rate-limited. The error text is
+// unsuitable, because it contains addresses and other varying details.
 func kindOf(err error) string {
 	for _, kind := range []error{errNotHTTP2, errPlain, errNoCertificate} {
 		if errors.Is(err, kind) {
@@ -142,9 +145,10 @@ func kindOf(err error) string {
 	return "TLS"
 }
 
-// greet waits until it is clear that a client speaks what this port does.
-func (s *sniffer) greet(c net.Conn) (net.Conn, error) {
-	_ = c.SetDeadline(time.Now().Add(handshakeMax))
+// handshake completes the TLS handshake, or waits for a plaintext HTTP/2 preface, and returns the
+// connection to serve.
+func (s *sniffer) handshake(c net.Conn) (net.Conn, error) {
+	_ = c.SetDeadline(time.Now().Add(handshakeTimeout))
 	p := &peeked{c, bufio.NewReaderSize(c, len(preface))}
 	first, err := p.r.Peek(1)
 	if err != nil {
@@ -152,7 +156,7 @@ func (s *sniffer) greet(c net.Conn) (net.Conn, error) {
 	}
 	var conn net.Conn = p
 	switch {
-	case first[0] != tlsHandshake && s.only:
+	case first[0] != tlsHandshake && s.tlsOnly:
 		err = errPlain
 	case first[0] != tlsHandshake:
 		err = p.speaksHTTP2()
@@ -168,13 +172,13 @@ func (s *sniffer) greet(c net.Conn) (net.Conn, error) {
 	return conn, c.SetDeadline(time.Time{})
 }
 
-// speaksHTTP2 reads as far as what comes can be the preface of HTTP/2. Who speaks HTTP/1, a person with curl say, is
-// told what this port is.
+// speaksHTTP2 checks that the connection starts with the HTTP/2 preface, without consuming it. If the peer
+// appears to use HTTP/1, as curl does, it is sent a response that explains what this port is for.
 func (p *peeked) speaksHTTP2() error {
 	for n := 1; n <= len(preface); n++ {
 		b, err := p.r.Peek(n)
 		if err != nil {
-			return fmt.Errorf("%w: it began like it, and did not go on: %w", errNotHTTP2, err)
+			return fmt.Errorf("%w: incomplete connection preface: %w", errNotHTTP2, err)
 		}
 		if b[n-1] == preface[n-1] {
 			continue
@@ -206,15 +210,15 @@ func (s *sniffer) Close() error {
 	return s.err
 }
 
-// peeked is a connection of which something was read ahead.
+// peeked is a connection whose first bytes have been read into a buffer.
 type peeked struct {
 	net.Conn
 	r *bufio.Reader
 }
 
-// SyscallConn implements syscall.Conn, for who writes without waiting.
+// SyscallConn implements syscall.Conn, which package h2 needs for non-blocking writes.
 func (p *peeked) SyscallConn() (syscall.RawConn, error) {
-	c, ok := p.Conn.(*counted).Conn.(syscall.Conn)
+	c, ok := p.Conn.(*countedConn).Conn.(syscall.Conn)
 	if !ok {
 		return nil, errors.ErrUnsupported
 	}

@@ -14,31 +14,31 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 )
 
-// said is a log that may be read while it is written.
-type said struct {
+// logBuffer is a log that is safe to read while it is being written.
+type logBuffer struct {
 	mu sync.Mutex
 	b  strings.Builder
 }
 
-func (s *said) Write(p []byte) (int, error) {
+func (s *logBuffer) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.b.Write(p)
 }
 
-func (s *said) text() string {
+func (s *logBuffer) text() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.b.String()
 }
 
-func sniffing(t *testing.T, c *tls.Config, only bool) (addr string, log *said) {
+func sniffing(t *testing.T, c *tls.Config, only bool) (addr string, log *logBuffer) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	log = &said{}
+	log = &logBuffer{}
 	s := newSniffer(l, c, only, slog.New(slog.NewTextHandler(log, nil)))
 	t.Cleanup(func() { _ = s.Close() })
 	go func() {
@@ -54,8 +54,8 @@ func sniffing(t *testing.T, c *tls.Config, only bool) (addr string, log *said) {
 	return l.Addr().String(), log
 }
 
-// says dials, writes, and reads to the end.
-func says(t *testing.T, addr, text string) string {
+// exchange connects, writes text, and returns everything that the server sends.
+func exchange(t *testing.T, addr, text string) string {
 	t.Helper()
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -65,27 +65,27 @@ func says(t *testing.T, addr, text string) string {
 	if _, err := c.Write([]byte(text)); err != nil {
 		t.Fatal(err)
 	}
-	_ = c.SetReadDeadline(time.Now().Add(5 * time.Second)) // before a handshake is given up
+	_ = c.SetReadDeadline(time.Now().Add(5 * time.Second)) // shorter than handshakeTimeout
 	b, err := io.ReadAll(c)
 	if err != nil && !strings.Contains(err.Error(), "reset") {
-		t.Fatalf("it is not hung up on: %v", err)
+		t.Fatalf("the connection was not closed: %v", err)
 	}
 	return string(b)
 }
 
-// TestWhatIsNoGRPCIsToldSo at once, and logged: what came, from where, once for many.
-func TestWhatIsNoGRPCIsToldSo(t *testing.T) {
+// HTTP/1 clients get an explanation, and other protocols are disconnected. The warnings are rate-limited.
+func TestNonGRPCClients(t *testing.T) {
 	addr, log := sniffing(t, certificate(t), false)
-	if got := says(t, addr, preface+"rest"); got != "taken" {
+	if got := exchange(t, addr, preface+"rest"); got != "taken" {
 		t.Errorf("HTTP/2 is answered %q", got)
 	}
 	for range 20 {
-		if got := says(t, addr, "GET / HT"); !strings.HasPrefix(got, "HTTP/1.1 505 ") ||
+		if got := exchange(t, addr, "GET / HT"); !strings.HasPrefix(got, "HTTP/1.1 505 ") ||
 			!strings.HasSuffix(got, "This port speaks gRPC, which is HTTP/2: RocketMQ 5 clients.\n") {
 			t.Errorf("half a request of HTTP/1 is answered %q", got)
 		}
 	}
-	if got := says(t, addr, "\x00\x00\x00\x10garbage"); got != "" {
+	if got := exchange(t, addr, "\x00\x00\x00\x10garbage"); got != "" {
 		t.Errorf("garbage is answered %q", got)
 	}
 	if got := log.text(); strings.Count(got, "\n") != 1 ||
@@ -95,17 +95,17 @@ func TestWhatIsNoGRPCIsToldSo(t *testing.T) {
 	}
 }
 
-// TestTLSThatFailsIsTold: a client that does not trust the certificate, or speaks no TLS behind its first byte.
-func TestTLSThatFailsIsTold(t *testing.T) {
+// Failed TLS handshakes are logged with their cause.
+func TestFailedTLSIsLogged(t *testing.T) {
 	addr, log := sniffing(t, certificate(t), false)
-	says(t, addr, "\x16GARBAGE")
+	exchange(t, addr, "\x16GARBAGE")
 	if got := log.text(); !strings.Contains(got, "first record does not look like a TLS handshake") {
 		t.Errorf("logged: %s", got)
 	}
 	addr, log = sniffing(t, certificate(t), false)
 	if c, err := tls.Dial("tcp", addr, &tls.Config{ServerName: "contrail"}); err == nil {
 		c.Close()
-		t.Fatal("a certificate that nobody vouches for is trusted")
+		t.Fatal("a self-signed certificate was trusted")
 	}
 	for end := time.Now().Add(time.Minute); log.text() == "" &&
 		time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
@@ -123,8 +123,8 @@ func TestTLSThatFailsIsTold(t *testing.T) {
 	}
 }
 
-// TestWhoSaysNothingIsNotLogged: balancers look whether a port is open.
-func TestWhoSaysNothingIsNotLogged(t *testing.T) {
+// Connections that send nothing, such as load balancer checks, are not logged.
+func TestSilentConnectionsNotLogged(t *testing.T) {
 	addr, log := sniffing(t, certificate(t), false)
 	for range 3 {
 		c, err := net.Dial("tcp", addr)
@@ -133,25 +133,25 @@ func TestWhoSaysNothingIsNotLogged(t *testing.T) {
 		}
 		c.Close()
 	}
-	says(t, addr, "x") // behind them
+	exchange(t, addr, "x") // this one is logged
 	if got := log.text(); strings.Count(got, "\n") != 1 {
 		t.Errorf("logged: %s", got)
 	}
 }
 
-// TestWithoutACertificate TLS is refused, and the log names the setting.
+// With TLS disabled, a TLS client is rejected and the log names the setting.
 func TestWithoutACertificate(t *testing.T) {
 	addr, log := sniffing(t, nil, false)
-	says(t, addr, "\x16\x03\x01\x02\x00")
+	exchange(t, addr, "\x16\x03\x01\x02\x00")
 	if got := log.text(); !strings.Contains(got, errNoCertificate.Error()) {
 		t.Errorf("logged: %s", got)
 	}
 }
 
-// TestEnforcedTLS: who begins without it is refused, and the log names the setting.
+// With TLS enforced, a plaintext client is rejected and the log names the setting.
 func TestEnforcedTLS(t *testing.T) {
 	addr, log := sniffing(t, certificate(t), true)
-	if got := says(t, addr, preface); got != "" {
+	if got := exchange(t, addr, preface); got != "" {
 		t.Errorf("without TLS it is answered %q", got)
 	}
 	if got := log.text(); !strings.Contains(got, errPlain.Error()) {
@@ -165,14 +165,14 @@ func TestEnforcedTLS(t *testing.T) {
 	if c, err := tls.Dial("tcp", addr,
 		&tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS11}); err == nil {
 		c.Close()
-		t.Error("TLS 1.1 is spoken")
+		t.Error("TLS 1.1 was accepted")
 	}
 }
 
-// TestStalledHandshakes hold nobody up: more that began than may be silent, and a client that goes on.
+// A client is served even if more than maxPendingConns handshakes are stalled.
 func TestStalledHandshakes(t *testing.T) {
 	addr, _ := sniffing(t, certificate(t), false)
-	for i := range silentMax + 500 {
+	for i := range maxPendingConns + 500 {
 		c, err := net.Dial("tcp", addr)
 		if err != nil {
 			t.Fatal(err)
@@ -182,13 +182,13 @@ func TestStalledHandshakes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := says(t, addr, preface); got != "taken" {
+	if got := exchange(t, addr, preface); got != "taken" {
 		t.Errorf("it is answered %q", got)
 	}
 }
 
-// TestWhatStandsInFront: behind a balancer clients are told of nothing else.
-func TestWhatStandsInFront(t *testing.T) {
+// With Options.Front set, routes list only the load balancer.
+func TestFrontAddress(t *testing.T) {
 	for front, scheme := range map[string]pb.AddressScheme{"mq.example.com:443": pb.AddressScheme_DOMAIN_NAME,
 		"10.9.9.9:8081": pb.AddressScheme_IPv4} {
 		s := &Server{o: Options{Own: "10.0.0.1:8081", Others: func() []string { return []string{"10.0.0.2:8081"} },
@@ -201,7 +201,7 @@ func TestWhatStandsInFront(t *testing.T) {
 	}
 }
 
-// TestResetsAreOneLine: what is said of each has an address of its own.
+// Warnings about reset connections are rate-limited, although each error text has a different address.
 func TestResetsAreOneLine(t *testing.T) {
 	addr, log := sniffing(t, certificate(t), false)
 	for i := range 40 {
@@ -213,7 +213,7 @@ func TestResetsAreOneLine(t *testing.T) {
 		_ = c.(*net.TCPConn).SetLinger(0)
 		c.Close()
 	}
-	says(t, addr, "x")
+	exchange(t, addr, "x")
 	if n := strings.Count(log.text(), "\n"); n > 3 {
 		t.Errorf("%d lines: %s", n, log.text())
 	}

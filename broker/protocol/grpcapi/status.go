@@ -10,12 +10,12 @@ import (
 
 var statusOK = &pb.Status{Code: pb.Code_OK, Message: "OK"}
 
-func refuse(code pb.Code, format string, args ...any) *pb.Status {
+func statusf(code pb.Code, format string, args ...any) *pb.Status {
 	return &pb.Status{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// statusCodes are those that tell a client more than that something failed
-// (org.apache.rocketmq.proxy.grpc.v2.common.ResponseBuilder).
+// statusCodes maps service error codes to gRPC status codes, following RocketMQ's ResponseBuilder.
+// All other errors become INTERNAL_SERVER_ERROR.
 var statusCodes = map[int]pb.Code{
 	service.CodeSuccess: pb.Code_OK, service.CodeSystemBusy: pb.Code_TOO_MANY_REQUESTS,
 	service.CodeFlowControl: pb.Code_TOO_MANY_REQUESTS, service.CodePollingFull: pb.Code_TOO_MANY_REQUESTS,
@@ -24,7 +24,7 @@ var statusCodes = map[int]pb.Code{
 	service.CodeNoPermission:             pb.Code_FORBIDDEN, service.CodeServiceNotAvailable: pb.Code_HA_NOT_AVAILABLE,
 }
 
-// statusOf is a refusal of the service; nil: OK.
+// statusOf converts a service error to a status, and nil to OK.
 func statusOf(err *service.Error) *pb.Status {
 	if err == nil {
 		return statusOK
@@ -36,8 +36,8 @@ func statusOf(err *service.Error) *pb.Status {
 	return &pb.Status{Code: code, Message: err.Text}
 }
 
-// topicMissing has the text by which SDKs know that a topic does not exist.
+// topicMissing returns the status for an unknown topic. SDKs match on its text.
 func topicMissing(topic string) *pb.Status {
-	return refuse(pb.Code_TOPIC_NOT_FOUND, "CODE: 17  DESC: No topic route info in name server for the topic: %s",
+	return statusf(pb.Code_TOPIC_NOT_FOUND, "CODE: 17  DESC: No topic route info in name server for the topic: %s",
 		topic)
 }

@@ -21,34 +21,35 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// stream is a client's telemetry stream: how it tells its settings, and how it is asked.
+// A stream is a client's telemetry stream, which carries its settings and the broker's requests to it.
 type stream struct {
 	c      *client
 	conn   *h2.Conn
-	direct bool // the client's own; else another node's mirror of one
+	direct bool // opened by the client itself, rather than mirrored by another node
 	send   chan *pb.TelemetryCommand
 	done   chan struct{}
 	once   sync.Once
 
-	told    atomic.Pointer[pb.TelemetryCommand] // the newest settings, as mirrors get them
-	mirrors []chan *pb.TelemetryCommand         // to the other nodes
+	latest  atomic.Pointer[pb.TelemetryCommand] // latest settings, in the form that is sent to mirrors
+	mirrors []chan *pb.TelemetryCommand         // one queue per other node
 
-	mu   sync.Mutex
-	asks map[string]func(*pb.TelemetryCommand) // by nonce
+	mu      sync.Mutex
+	pending map[string]func(*pb.TelemetryCommand) // callbacks of unanswered requests, by nonce
 }
 
 const (
-	streamQueue = 256 // commands that wait to be sent to one client
-	asksMax     = 64  // questions to one client without an answer
-	// streams of one client: one to each node that others mirror, and those whose end was not seen yet
-	streamsOf   = 64
-	askPatience = 10 * time.Second
+	streamQueue        = 256 // commands queued for one client
+	maxPendingCommands = 64  // unanswered requests per stream
+	// maxStreams limits the streams per client. It allows for mirrored streams, and for streams
+	// whose end has not been detected yet.
+	maxStreams     = 64
+	commandTimeout = 10 * time.Second
 )
 
-// Telemetry: a stream of TelemetryCommand both ways. A client's first command must be its settings, which are answered
-// with what the broker adds; it sends them anew every five minutes and when its subscriptions change. The broker asks
-// over it: recover a transaction, verify a message, print stacks. INVALID_ARGUMENT ends the stream of a client whose
-// settings say neither what it publishes nor what it subscribes to.
+// Telemetry serves a client's bidirectional command stream. The client first sends its settings,
+// and the broker responds with the completed settings. The client resends them every five minutes
+// and when its subscriptions change. The broker uses the stream for transaction checks, message
+// verification and stack dumps. Invalid settings end the stream with INVALID_ARGUMENT.
 func (s *Server) Telemetry(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.TelemetryCommand]) error {
 	replaced := s.o.Guard.Replaced()
 	c, st := s.caller(g.Context())
@@ -58,15 +59,15 @@ func (s *Server) Telemetry(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.Te
 	if st != nil {
 		return status.Error(codes.InvalidArgument, st.GetMessage())
 	}
-	if n := c.telemetry.Add(1); n > streamsOf {
+	if n := c.telemetry.Add(1); n > maxStreams {
 		c.telemetry.Add(-1)
-		return status.Errorf(codes.ResourceExhausted, "client %s has %d telemetry streams, which is the limit", c.id,
-			streamsOf)
+		return status.Errorf(codes.ResourceExhausted, "client %s already has the maximum of %d telemetry streams", c.id,
+			maxStreams)
 	}
 	defer c.telemetry.Add(-1)
 	t := &stream{c: c, conn: h2.ConnOf(g.Context()), direct: !s.relayed(g.Context()),
 		send: make(chan *pb.TelemetryCommand, streamQueue), done: make(chan struct{}),
-		asks: map[string]func(*pb.TelemetryCommand){}}
+		pending: map[string]func(*pb.TelemetryCommand){}}
 	defer t.end()
 	received := make(chan error, 1)
 	go func() { received <- t.receive(g) }()
@@ -82,24 +83,25 @@ func (s *Server) Telemetry(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.Te
 				return err
 			}
 		case err := <-received:
-			return t.rest(g, err)
-		case <-s.stop: // it is to go to another node
+			return t.drain(g, err)
+		case <-s.stop: // end the stream, so that the client connects to another node
 			return nil
 		}
 	}
 }
 
-// reauthorize checks the stream against new rules. The stream carries messages in transaction checks, so it must end
-// with its user's rights. A mirror ends with the stream that it mirrors.
+// reauthorize checks the stream's permissions after the access rules have changed. Transaction
+// checks on the stream contain messages, so it must be closed when its user loses access. A
+// mirrored stream is not checked, because it ends with the original.
 func (t *stream) reauthorize() *pb.Status {
 	if !t.direct {
 		return nil
 	}
-	return t.c.s.authorizeMore(t.c, t.c.s.ofSettings(t.told.Load().GetSettings()))
+	return t.c.s.authorizeMore(t.c, t.c.s.ofSettings(t.latest.Load().GetSettings()))
 }
 
-// rest sends what was answered before the stream ended.
-func (t *stream) rest(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.TelemetryCommand], err error) error {
+// drain sends the commands that are still queued, and then returns err, or nil if err is io.EOF.
+func (t *stream) drain(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.TelemetryCommand], err error) error {
 	for {
 		select {
 		case m := <-t.send:
@@ -124,48 +126,50 @@ func (t *stream) receive(g grpc.BidiStreamingServer[pb.TelemetryCommand, pb.Tele
 		t.c.seen.Store(time.Now().UnixMilli())
 		switch k := m.GetCommand().(type) {
 		case *pb.TelemetryCommand_Settings:
-			first := t.told.Load() == nil
-			if err := t.settings(g.Context(), m); err != nil {
+			first := t.latest.Load() == nil
+			if err := t.handleSettings(g.Context(), m); err != nil {
 				return err
 			}
 			if first && t.direct {
 				t.mirror(g.Context())
 			}
 		case *pb.TelemetryCommand_ThreadStackTrace:
-			t.answered(k.ThreadStackTrace.GetNonce(), m)
+			t.complete(k.ThreadStackTrace.GetNonce(), m)
 		case *pb.TelemetryCommand_VerifyMessageResult:
-			t.answered(k.VerifyMessageResult.GetNonce(), m)
+			t.complete(k.VerifyMessageResult.GetNonce(), m)
 		}
-		t.reflect(m)
+		t.copyToMirrors(m)
 	}
 }
 
-// settings takes what a client tells of itself, has its groups made, and answers.
-func (t *stream) settings(from context.Context, m *pb.TelemetryCommand) error {
-	c, told := t.c, m.GetSettings()
-	if st := c.s.checkSettings(told); st != nil {
+// handleSettings validates and stores a client's settings, creates its consumer group, and responds
+// with the completed settings.
+func (t *stream) handleSettings(from context.Context, m *pb.TelemetryCommand) error {
+	c, settings := t.c, m.GetSettings()
+	if st := c.s.checkSettings(settings); st != nil {
 		return status.Error(codes.InvalidArgument, "process client telemetryCommand failed. "+st.GetMessage())
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), groupPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), groupTimeout)
 	defer cancel()
 	if t.direct {
-		if st := c.s.authorizeMore(c, c.s.ofSettings(told)); st != nil {
+		if st := c.s.authorizeMore(c, c.s.ofSettings(settings)); st != nil {
 			return status.Error(codes.PermissionDenied, st.GetMessage())
 		}
 	}
-	if sub := told.GetSubscription(); sub != nil {
+	if sub := settings.GetSubscription(); sub != nil {
 		c.s.ensureGroup(ctx, c.s.groupName(sub.GetGroup()))
 	}
-	answer, at := t.answerSettings(m)
-	t.told.Store(asMirrored(answer, at))
+	resp, at := t.effectiveSettings(m)
+	t.latest.Store(asMirrored(resp, at))
 	c.mu.Lock()
-	// a mirror that comes late knows less than the client's own stream
-	if t.direct || c.shown == nil || at >= c.shown.GivenAt && !c.hasDirectLocked() {
-		c.settings, c.shown = answer, c.s.shown(answer, at)
-		c.shown.AccessKey = accessKeyOf(from)
+	// Settings from a mirror may be stale. They replace neither newer ones nor those from the
+	// client's own stream.
+	if t.direct || c.summary == nil || at >= c.summary.GivenAt && !c.hasDirectLocked() {
+		c.settings, c.summary = resp, c.s.summarize(resp, at)
+		c.summary.AccessKey = accessKeyOf(from)
 	}
 	select {
-	case <-t.done: // it ended meanwhile
+	case <-t.done: // the stream has ended in the meantime
 		c.mu.Unlock()
 		return nil
 	default:
@@ -175,29 +179,31 @@ func (t *stream) settings(from context.Context, m *pb.TelemetryCommand) error {
 	}
 	c.mu.Unlock()
 	c.beat()
-	t.put(&pb.TelemetryCommand{Status: statusOK, Command: &pb.TelemetryCommand_Settings{Settings: answer}})
+	t.put(&pb.TelemetryCommand{Status: statusOK, Command: &pb.TelemetryCommand_Settings{Settings: resp}})
 	return nil
 }
 
-// answerSettings gives what the client is answered, and when it was, ms. Another node's mirror tells both: the client
-// works by the answer of the node that it talks to, whatever this one would have said.
-func (t *stream) answerSettings(m *pb.TelemetryCommand) (answer *pb.Settings, at int64) {
+// effectiveSettings returns the completed settings and when they were given to the client, in Unix
+// milliseconds. On a mirrored stream, both come from the mirroring node, because the client uses
+// that node's response.
+func (t *stream) effectiveSettings(m *pb.TelemetryCommand) (resp *pb.Settings, at int64) {
 	if at, err := strconv.ParseInt(m.GetStatus().GetMessage(), 10, 64); err == nil && !t.direct {
 		return m.GetSettings(), at
 	}
-	return t.c.s.answerSettings(m.GetSettings()), time.Now().UnixMilli()
+	return t.c.s.completeSettings(m.GetSettings()), time.Now().UnixMilli()
 }
 
-// asMirrored is settings for another node: as they were answered, with the time in the status, which is of no other use
-// there.
-func asMirrored(answer *pb.Settings, at int64) *pb.TelemetryCommand {
+// asMirrored wraps completed settings for a mirrored stream. The status message, which is otherwise
+// unused there, carries the time at.
+func asMirrored(resp *pb.Settings, at int64) *pb.TelemetryCommand {
 	return &pb.TelemetryCommand{
 		Status:  &pb.Status{Code: pb.Code_OK, Message: strconv.FormatInt(at, 10)},
-		Command: &pb.TelemetryCommand_Settings{Settings: answer},
+		Command: &pb.TelemetryCommand_Settings{Settings: resp},
 	}
 }
 
-// put queues a command; a client that takes none is not waited for.
+// put queues a command for the client without blocking. It returns false if the queue is full or
+// the stream has ended.
 func (t *stream) put(m *pb.TelemetryCommand) bool {
 	select {
 	case t.send <- m:
@@ -209,7 +215,8 @@ func (t *stream) put(m *pb.TelemetryCommand) bool {
 	}
 }
 
-// end is the end of the stream: nobody who waits for an answer waits longer.
+// end cleans up after the stream and fails its unanswered requests. If it was the client's last
+// stream, the client leaves its groups.
 func (t *stream) end() {
 	t.once.Do(func() { close(t.done) })
 	if !t.direct {
@@ -226,16 +233,17 @@ func (t *stream) end() {
 	}
 	t.c.mu.Unlock()
 	t.mu.Lock()
-	asks := t.asks
-	t.asks = nil
+	pending := t.pending
+	t.pending = nil
 	t.mu.Unlock()
-	for _, f := range asks {
+	for _, f := range pending {
 		f(nil)
 	}
 }
 
-// ask sends a command with a nonce; done is called once, with nil when there is no answer.
-func (c *client) ask(command func(nonce string) *pb.TelemetryCommand, done func(*pb.TelemetryCommand)) {
+// request sends the client a command with a new nonce. It calls done once, with the response or
+// with nil if there is none.
+func (c *client) request(command func(nonce string) *pb.TelemetryCommand, done func(*pb.TelemetryCommand)) {
 	t := c.stream()
 	if t == nil {
 		done(nil)
@@ -243,9 +251,9 @@ func (c *client) ask(command func(nonce string) *pb.TelemetryCommand, done func(
 	}
 	nonce := newNonce()
 	t.mu.Lock()
-	full := t.asks == nil || len(t.asks) >= asksMax
+	full := t.pending == nil || len(t.pending) >= maxPendingCommands
 	if !full {
-		t.asks[nonce] = done
+		t.pending[nonce] = done
 	}
 	t.mu.Unlock()
 	if full {
@@ -253,16 +261,16 @@ func (c *client) ask(command func(nonce string) *pb.TelemetryCommand, done func(
 		return
 	}
 	if !t.put(command(nonce)) {
-		t.answered(nonce, nil)
+		t.complete(nonce, nil)
 		return
 	}
-	time.AfterFunc(askPatience, func() { t.answered(nonce, nil) })
+	time.AfterFunc(commandTimeout, func() { t.complete(nonce, nil) })
 }
 
-func (t *stream) answered(nonce string, m *pb.TelemetryCommand) {
+func (t *stream) complete(nonce string, m *pb.TelemetryCommand) {
 	t.mu.Lock()
-	done := t.asks[nonce]
-	delete(t.asks, nonce)
+	done := t.pending[nonce]
+	delete(t.pending, nonce)
 	t.mu.Unlock()
 	if done != nil {
 		done(m)
@@ -275,8 +283,8 @@ func newNonce() string {
 	return hex.EncodeToString(b[:])
 }
 
-// Check implements service.Checker: the producer is asked what became of a transaction; its answer is an
-// EndTransaction.
+// Check implements service.Checker. It asks the producer for the outcome of a transaction, and the
+// producer replies by calling EndTransaction.
 func (c *client) Check(k *service.Check) {
 	m, err := messageOf(k.Message)
 	if err != nil {

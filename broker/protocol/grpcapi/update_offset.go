@@ -10,11 +10,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// UpdateOffset: group, message_queue, offset. The group has consumed the queue up to there; OK when it is recorded.
-// ILLEGAL_OFFSET: outside of the queue. RocketMQ's proxy does not offer it.
+// UpdateOffset commits a group's offset in a queue, and responds once it is stored. The status is
+// ILLEGAL_OFFSET if the offset is out of range. RocketMQ's proxy does not implement this call.
 func (s *Server) UpdateOffset(ctx context.Context, r *pb.UpdateOffsetRequest) (*pb.UpdateOffsetResponse, error) {
 	fail := func(st *pb.Status) *pb.UpdateOffsetResponse { return &pb.UpdateOffsetResponse{Status: st} }
-	c, q, group, st := s.placeOf(ctx, r.GetGroup(), r.GetMessageQueue())
+	c, q, group, st := s.checkGroupQueue(ctx, r.GetGroup(), r.GetMessageQueue())
 	if st != nil {
 		return fail(st), nil
 	}
@@ -32,7 +32,7 @@ func (s *Server) UpdateOffset(ctx context.Context, r *pb.UpdateOffsetRequest) (*
 			case err.NotLed():
 				return nil, false
 			case err != nil && err.Code == service.CodeInvalidParameter:
-				return fail(refuse(pb.Code_ILLEGAL_OFFSET, "%s", err.Text)), true
+				return fail(statusf(pb.Code_ILLEGAL_OFFSET, "%s", err.Text)), true
 			}
 			return fail(statusOf(err)), true
 		},

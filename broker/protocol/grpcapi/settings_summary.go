@@ -7,36 +7,37 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// What is kept of a client's settings for people to look at; of longer lists it is said how much is missing.
+// Limits on the summary of a client's settings that the console shows. Truncated lists report how
+// many items were omitted.
 const (
-	shownMax      = 16 << 10 // bytes of topics and expressions of one client
-	shownListMax  = 100      // topics, subscriptions, delays
-	expressionMax = 1 << 10
-	nameMax       = 255 // also of what an SDK says of its machine
+	maxSummaryBytes      = 16 << 10 // total bytes of topics and expressions per client
+	maxSummaryItems      = 100      // items in a list of topics, subscriptions or delays
+	maxSummaryExpression = 1 << 10
+	maxSummaryName       = 255 // bytes of a name, platform or host name
 )
 
-// shown is what a client was answered, in the console's words.
-func (s *Server) shown(a *pb.Settings, givenAt int64) *inspect.ClientSettings {
+// summarize converts the settings that were returned to a client into the form that the console shows.
+func (s *Server) summarize(a *pb.Settings, givenAt int64) *inspect.ClientSettings {
 	ua := a.GetUserAgent()
 	out := &inspect.ClientSettings{
 		GivenAt: givenAt, ClientType: a.GetClientType().String(), RequestTimeout: inMillis(a.GetRequestTimeout()),
-		UserAgent: inspect.UserAgent{Version: inspect.Cut(ua.GetVersion(), wordMax),
-			Platform: inspect.Cut(ua.GetPlatform(), nameMax), Hostname: inspect.Cut(ua.GetHostname(), nameMax)},
-		Backoff: shownBackoff(a.GetBackoffPolicy()),
+		UserAgent: inspect.UserAgent{Version: inspect.Cut(ua.GetVersion(), maxLabelBytes),
+			Platform: inspect.Cut(ua.GetPlatform(), maxSummaryName), Hostname: inspect.Cut(ua.GetHostname(), maxSummaryName)},
+		Backoff: summarizeBackoff(a.GetBackoffPolicy()),
 	}
 	if ua.GetLanguage() != pb.Language_LANGUAGE_UNSPECIFIED {
 		out.UserAgent.Language = ua.GetLanguage().String()
 	}
 	if p := a.GetPublishing(); p != nil {
-		out.Publishing = s.shownPublishing(p)
+		out.Publishing = s.summarizePublishing(p)
 	}
 	if sub := a.GetSubscription(); sub != nil {
-		out.Subscription = s.shownSubscription(sub)
+		out.Subscription = s.summarizeSubscription(sub)
 	}
 	return out
 }
 
-func shownBackoff(p *pb.RetryPolicy) *inspect.Backoff {
+func summarizeBackoff(p *pb.RetryPolicy) *inspect.Backoff {
 	if p == nil {
 		return nil
 	}
@@ -47,7 +48,7 @@ func shownBackoff(p *pb.RetryPolicy) *inspect.Backoff {
 	}
 	if c := p.GetCustomizedBackoff(); c != nil {
 		next := c.GetNext()
-		kept := next[:min(len(next), shownListMax)]
+		kept := next[:min(len(next), maxSummaryItems)]
 		b.Strategy, b.DelaysOmitted = "customized", len(next)-len(kept)
 		for _, d := range kept {
 			b.Delays = append(b.Delays, inMillis(d))
@@ -56,14 +57,14 @@ func shownBackoff(p *pb.RetryPolicy) *inspect.Backoff {
 	return b
 }
 
-func (s *Server) shownPublishing(p *pb.Publishing) *inspect.Publishing {
+func (s *Server) summarizePublishing(p *pb.Publishing) *inspect.Publishing {
 	out := &inspect.Publishing{Topics: []string{}, MaxBodyBytes: p.GetMaxBodySize(),
 		ValidateMessageType: p.GetValidateMessageType()}
-	left := shownMax
+	left := maxSummaryBytes
 	for i, t := range p.GetTopics() {
-		name := inspect.Cut(s.topicName(t), nameMax)
+		name := inspect.Cut(s.topicName(t), maxSummaryName)
 		left -= len(name)
-		if left < 0 || i == shownListMax {
+		if left < 0 || i == maxSummaryItems {
 			out.TopicsOmitted = len(p.GetTopics()) - i
 			break
 		}
@@ -72,19 +73,19 @@ func (s *Server) shownPublishing(p *pb.Publishing) *inspect.Publishing {
 	return out
 }
 
-func (s *Server) shownSubscription(sub *pb.Subscription) *inspect.Subscribed {
+func (s *Server) summarizeSubscription(sub *pb.Subscription) *inspect.Subscribed {
 	out := &inspect.Subscribed{
-		Group: inspect.Cut(s.groupName(sub.GetGroup()), nameMax), FIFO: sub.GetFifo(),
+		Group: inspect.Cut(s.groupName(sub.GetGroup()), maxSummaryName), FIFO: sub.GetFifo(),
 		ReceiveBatchSize: sub.GetReceiveBatchSize(),
 		LongPolling:      inMillis(sub.GetLongPollingTimeout()), Subscriptions: []inspect.Subscription{},
 	}
-	left := shownMax
+	left := maxSummaryBytes
 	for i, e := range sub.GetSubscriptions() {
 		kind, expression := expressionOf(e.GetExpression())
-		one := inspect.Subscription{Topic: inspect.Cut(s.topicName(e.GetTopic()), nameMax), Type: kind,
-			Expression: inspect.Cut(expression, expressionMax)}
+		one := inspect.Subscription{Topic: inspect.Cut(s.topicName(e.GetTopic()), maxSummaryName), Type: kind,
+			Expression: inspect.Cut(expression, maxSummaryExpression)}
 		left -= len(one.Topic) + len(one.Expression)
-		if left < 0 || i == shownListMax {
+		if left < 0 || i == maxSummaryItems {
 			out.SubscriptionsOmitted = len(sub.GetSubscriptions()) - i
 			break
 		}

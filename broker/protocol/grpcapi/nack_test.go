@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// broken is a receive's stream that breaks after some writes.
+// broken is a response stream that fails after left writes.
 type broken struct {
 	grpc.ServerStream
 	ctx  context.Context
@@ -34,7 +34,7 @@ func (b *broken) SendAll([]byte) error {
 	return nil
 }
 
-// received asks with an invisible time of half a day.
+// received calls ReceiveMessage directly, with a 12-hour lease.
 func (b *broker) received(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse]) error {
 	return b.server.ReceiveMessage(&pb.ReceiveMessageRequest{
 		Group:        resource("billing"),
@@ -45,26 +45,26 @@ func (b *broker) received(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse
 	}, g)
 }
 
-// incoming is what a call of a client looks like to the server.
+// incoming returns the server-side context of a call from the given client.
 func incoming(id string) context.Context {
 	return metadata.NewIncomingContext(context.Background(), metadata.Pairs(clientIDKey, id))
 }
 
-// TestWhatReachedNobodyComesAgain within seconds, and not when its half a day is over: what a broken stream could not
-// send, and all of a call that was given up.
-func TestWhatReachedNobodyComesAgain(t *testing.T) {
+// Messages that a broken stream could not send are redelivered within seconds rather than after the
+// 12-hour lease.
+func TestUnsentMessagesRedelivered(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	for i := range 16 {
-		b.send(normal("orders", fmt.Sprint("ID", i), strings.Repeat("x", answersAtOnce/8)))
+		b.send(normal("orders", fmt.Sprint("ID", i), strings.Repeat("x", sendThreshold/8)))
 	}
-	if err := b.received(&broken{ctx: incoming("c"), left: 1}); err == nil { // eight messages are a write
+	if err := b.received(&broken{ctx: incoming("c"), left: 1}); err == nil { // each write holds eight messages
 
-		t.Fatal("it did not break")
+		t.Fatal("the stream did not fail")
 	}
 	seen := map[string]bool{}
-	eventually(t, "the eight that were not sent come again", func() bool {
+	eventually(t, "the eight unsent messages are redelivered", func() bool {
 		got, _ := b.receive("c", "billing", "orders", nil)
 		for _, m := range got {
 			seen[m.GetSystemProperties().GetMessageId()] = true
@@ -73,10 +73,10 @@ func TestWhatReachedNobodyComesAgain(t *testing.T) {
 	})
 }
 
-// TestReceivesThatAreGivenUp leave nothing behind: no goroutine, and no message that is leased to nobody.
-func TestReceivesThatAreGivenUp(t *testing.T) {
+// Canceled receives leak neither goroutines nor leases.
+func TestReceiveCanceled(t *testing.T) {
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	before := runtime.NumGoroutine()
 	for range 300 {
 		ctx, cancel := context.WithCancel(incoming("c"))
@@ -89,17 +89,17 @@ func TestReceivesThatAreGivenUp(t *testing.T) {
 	b.send(normal("orders", "ID1", "x"))
 	ctx, cancel := context.WithCancel(incoming("c"))
 	cancel()
-	_ = b.received(&broken{ctx: ctx, left: 8}) // it may get the message, but has nobody to give it to
-	eventually(t, "the message comes", func() bool {
+	_ = b.received(&broken{ctx: ctx, left: 8}) // may lease the message, but cannot deliver it
+	eventually(t, "the message is delivered", func() bool {
 		got, _ := b.receive("c", "billing", "orders", nil)
 		return len(got) == 1
 	})
 }
 
-// TestNodeThatStopsLeasesNothing.
+// A server that is shutting down leases no messages.
 func TestNodeThatStopsLeasesNothing(t *testing.T) {
 	b := start(t)
-	answered(t, b.consumer("c", "billing"))
+	awaitSettings(t, b.consumer("c", "billing"))
 	b.send(normal("orders", "ID1", "x"))
 	stopping := &Server{o: b.server.o, stop: make(chan struct{})}
 	stopping.clients.by = map[clientKey]*client{}

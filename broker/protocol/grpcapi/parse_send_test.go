@@ -16,9 +16,9 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// sameAsTheLongWay compares what is read in place with what Server.SendMessage makes of the same request; false: it is
-// not read in place.
-func sameAsTheLongWay(t *testing.T, b []byte) bool {
+// matchesHandler checks that the fast path parses b as the regular handler does. It returns false
+// if the fast path declines b.
+func matchesHandler(t *testing.T, b []byte) bool {
 	t.Helper()
 	var p sendRequest
 	if !p.read(b) {
@@ -26,12 +26,12 @@ func sameAsTheLongWay(t *testing.T, b []byte) bool {
 	}
 	r := &pb.SendMessageRequest{}
 	if err := proto.Unmarshal(b, r); err != nil || len(r.GetMessages()) != 1 {
-		t.Fatalf("read in place, and it is no request with one message: %v, %v", err, r)
+		t.Fatalf("the fast path accepted something other than a one-message request: %v, %v", err, r)
 	}
 	m := r.GetMessages()[0]
 	s := &Server{o: Options{Members: func() []*Member { return nil }}}
 	if st := s.checkMessage(m, len(m.GetBody())); st != nil {
-		t.Fatalf("read in place, and refused: %v\n%v", st, m)
+		t.Fatalf("the fast path accepted a message that the handler rejects: %v\n%v", st, m)
 	}
 	if string(p.topic) != m.GetTopic().GetName() || string(p.namespace) != m.GetTopic().GetResourceNamespace() ||
 		string(p.body) != string(m.GetBody()) || p.kind != typeOf(m.GetSystemProperties()) ||
@@ -39,22 +39,22 @@ func sameAsTheLongWay(t *testing.T, b []byte) bool {
 		string(p.id) != m.GetSystemProperties().GetMessageId() {
 		t.Fatalf("%+v\n%v", p, m)
 	}
-	here, there := &service.SendHeader{ProducerGroup: p.topic}, &service.SendHeader{ProducerGroup: p.topic}
-	p.header(here)
-	header(there, m)
-	if here.SysFlag != there.SysFlag || here.BornTime != there.BornTime ||
-		here.MaxReconsumeTimes != there.MaxReconsumeTimes || !slices.Equal(sorted(here), sorted(there)) {
-		t.Fatalf("%+v\n%+v\n%q\n%q", here, there, here.Properties, there.Properties)
+	local, remote := &service.SendHeader{ProducerGroup: p.topic}, &service.SendHeader{ProducerGroup: p.topic}
+	p.header(local)
+	header(remote, m)
+	if local.SysFlag != remote.SysFlag || local.BornTime != remote.BornTime ||
+		local.MaxReconsumeTimes != remote.MaxReconsumeTimes || !slices.Equal(sorted(local), sorted(remote)) {
+		t.Fatalf("%+v\n%+v\n%q\n%q", local, remote, local.Properties, remote.Properties)
 	}
 	return true
 }
 
-// sorted are a header's properties: user properties have no order.
+// sorted returns a header's properties in sorted order, because user properties are unordered.
 func sorted(h *service.SendHeader) []string {
 	return slices.Sorted(slices.Values(strings.Split(string(h.Properties), "\x02")))
 }
 
-// texts are what people write, and what they should not.
+// texts holds valid and invalid property values.
 var texts = []string{"", "a", "paid", "订单", "a b", " ", "\t", "\x01", "\u0085", "\u3000", "x|y", "KEYS", "TAGS",
 	"\u00e9t\u00e9", strings.Repeat("0", 64), strings.Repeat("long", 90), "\x7f"}
 
@@ -99,14 +99,14 @@ func anyMessage(r *rand.Rand) *pb.Message {
 	return m
 }
 
-// TestReadInPlace: whatever is read in place is what the long way makes of it, and that is the better part.
+// The fast path agrees with the regular handler on random requests, and accepts a fair share of them.
 func TestReadInPlace(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	read := 0
 	requests := testenv.Size(4000, 20_000, 20_000)
 	for range requests {
 		b, err := proto.Marshal(&pb.SendMessageRequest{Messages: []*pb.Message{anyMessage(r)}})
-		if err == nil && sameAsTheLongWay(t, b) {
+		if err == nil && matchesHandler(t, b) {
 			read++
 		}
 	}
@@ -119,12 +119,12 @@ func TestReadInPlace(t *testing.T) {
 	usual.SystemProperties.Keys, usual.UserProperties = []string{"k1", "钥匙"}, map[string]string{"color": "red", "": ""}
 	delete(usual.UserProperties, "")
 	b, err := proto.Marshal(&pb.SendMessageRequest{Messages: []*pb.Message{usual}})
-	if err != nil || !sameAsTheLongWay(t, b) {
-		t.Errorf("a usual message takes the long way: %v", err)
+	if err != nil || !matchesHandler(t, b) {
+		t.Errorf("the fast path declined a typical message: %v", err)
 	}
 }
 
-// FuzzSendRequest: the same of any bytes.
+// The fast path must agree with the regular handler on any input.
 func FuzzSendRequest(f *testing.F) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 20 {
@@ -133,11 +133,11 @@ func FuzzSendRequest(f *testing.F) {
 			f.Add(b)
 		}
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { sameAsTheLongWay(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { matchesHandler(t, b) })
 }
 
-// TestEachByteOfATextIsLookedAt: wherever it stands in a word of eight.
-func TestEachByteOfATextIsLookedAt(t *testing.T) {
+// clean checks every byte, at every position within an 8-byte word.
+func TestClean(t *testing.T) {
 	for _, around := range []string{"                   ", "~~~~~~~~~~~~~~~~~~~", "order-订单-number-é"} {
 		for at := range len(around) {
 			for c := range 256 {

@@ -10,13 +10,14 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// Ask implements remoting.Foreign: what operators ask of a consumer, in the words of its telemetry stream. 307 becomes
-// a request for its stacks, 309 for consuming one message (org.apache.rocketmq.proxy.grpc.v2.client.ClientActivity).
-// SDKs may answer that they cannot.
+// Ask implements remoting.Foreign by translating an operator's request to a telemetry command, as
+// RocketMQ's ClientActivity does. GET_CONSUMER_RUNNING_INFO becomes a request for a stack dump, and
+// CONSUME_MESSAGE_DIRECTLY becomes a request to verify a message. An SDK may respond that it does
+// not support the command.
 func (c *client) Ask(code int32, _ map[string]string, body []byte, done func(code int32, remark string, body []byte)) {
 	switch code {
 	case wire.ConsumerRunningInfo:
-		c.ask(func(nonce string) *pb.TelemetryCommand {
+		c.request(func(nonce string) *pb.TelemetryCommand {
 			return &pb.TelemetryCommand{Status: statusOK,
 				Command: &pb.TelemetryCommand_PrintThreadStackTraceCommand{
 					PrintThreadStackTraceCommand: &pb.PrintThreadStackTraceCommand{Nonce: nonce}}}
@@ -27,18 +28,18 @@ func (c *client) Ask(code int32, _ map[string]string, body []byte, done func(cod
 	case wire.ConsumeDirectly:
 		c.verify(body, done)
 	default:
-		done(service.CodeNotSupported, "gRPC clients cannot be asked that", nil)
+		done(service.CodeNotSupported, "gRPC clients do not support this request", nil)
 	}
 }
 
 func (c *client) verify(body []byte, done func(code int32, remark string, body []byte)) {
 	msg, err := messageOf(body)
 	if err != nil {
-		done(service.CodeSystemError, "the message is not readable", nil)
+		done(service.CodeSystemError, "cannot parse the stored message", nil)
 		return
 	}
-	began := time.Now()
-	c.ask(func(nonce string) *pb.TelemetryCommand {
+	start := time.Now()
+	c.request(func(nonce string) *pb.TelemetryCommand {
 		return &pb.TelemetryCommand{Status: statusOK,
 			Command: &pb.TelemetryCommand_VerifyMessageCommand{
 				VerifyMessageCommand: &pb.VerifyMessageCommand{Nonce: nonce, Message: msg}}}
@@ -48,19 +49,20 @@ func (c *client) verify(body []byte, done func(code int32, remark string, body [
 			result, m.Status = "CR_LATER", statusOK
 		}
 		reply(m, done, map[string]any{"order": false, "autoCommit": true, "consumeResult": result,
-			"spentTimeMills": time.Since(began).Milliseconds()})
+			"spentTimeMills": time.Since(start).Milliseconds()})
 	})
 }
 
-// reply tells what the client answered; nil: it did not.
-func reply(m *pb.TelemetryCommand, done func(code int32, remark string, body []byte), says map[string]any) {
+// reply passes the outcome of a telemetry command to done, with body as the JSON response on
+// success. m is the client's response, or nil if there was none.
+func reply(m *pb.TelemetryCommand, done func(code int32, remark string, body []byte), body map[string]any) {
 	switch code := m.GetStatus().GetCode(); {
 	case m == nil:
-		done(service.CodeConsumeTimeout, "the client did not answer", nil)
+		done(service.CodeConsumeTimeout, "the client did not respond", nil)
 	case code != pb.Code_OK && code != pb.Code_CODE_UNSPECIFIED:
-		done(service.CodeSystemError, "the client answered "+code.String()+": "+m.GetStatus().GetMessage(), nil)
+		done(service.CodeSystemError, "the client responded with "+code.String()+": "+m.GetStatus().GetMessage(), nil)
 	default:
-		b, _ := json.Marshal(says)
+		b, _ := json.Marshal(body)
 		done(service.CodeSuccess, "", b)
 	}
 }

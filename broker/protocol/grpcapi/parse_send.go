@@ -12,8 +12,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// sendRequest is a SendMessageRequest, parsed in place. It can be one valid message of type NORMAL or FIFO, which most
-// requests are. For all others read returns false, and the regular handler answers them.
+// sendRequest is a SendMessageRequest that is parsed in place, for the fast path. It handles only
+// the common case: a single valid message of type NORMAL or FIFO. For anything else, read returns
+// false and the regular handler takes over.
 type sendRequest struct {
 	namespace, topic, body        []byte
 	id, tag, group, context, host []byte
@@ -22,11 +23,12 @@ type sendRequest struct {
 	kind                          pb.MessageType
 	encoding                      pb.Encoding
 	bornSeconds, bornNanos        int64
-	size                          int // of tag, keys and user properties
+	size                          int // total bytes of the tag, keys and user properties
 }
 
-// fields calls f with each field of a protobuf message, until f returns false. false: f did, or the message is
-// malformed.
+// fields calls f for each field of a protobuf message, with non-nil text for a length-delimited
+// field or n for a varint. It returns false if f does, or if the message is malformed or has
+// another wire type.
 func fields(b []byte, f func(field protowire.Number, text []byte, n uint64) bool) bool {
 	for len(b) > 0 {
 		if field, text := shortField(b); text != nil {
@@ -62,7 +64,8 @@ func fields(b []byte, f func(field protowire.Number, text []byte, n uint64) bool
 	return true
 }
 
-// shortField is the first field of b if it has bytes, and one byte each for tag and size; else text is nil.
+// shortField returns the first field of b if it is length-delimited and its tag and length are one
+// byte each. Otherwise text is nil.
 func shortField(b []byte) (field protowire.Number, text []byte) {
 	if len(b) < 2 || b[0]&0x87 != byte(protowire.BytesType) || b[0] < 8 || b[1] >= 0x80 || int(b[1]) > len(b)-2 {
 		return 0, nil
@@ -70,7 +73,8 @@ func shortField(b []byte) (field protowire.Number, text []byte) {
 	return protowire.Number(b[0] >> 3), b[2 : 2+int(b[1])]
 }
 
-// once sets a field; false: it was set already. protobuf merges such fields.
+// once sets *to to text. It returns false if text is nil or the field is repeated; merging repeated
+// fields is left to the protobuf library.
 func once(to *[]byte, text []byte) bool {
 	if *to != nil || text == nil {
 		return false
@@ -79,13 +83,13 @@ func once(to *[]byte, text []byte) bool {
 	return true
 }
 
-// read parses a request. The fields alias b.
+// read parses a request and reports whether the fast path can handle it. The fields of p alias b.
 func (p *sendRequest) read(b []byte) bool {
 	*p = sendRequest{keys: p.keys[:0], names: p.names[:0], values: p.values[:0]}
 	var m []byte
 	return fields(b, func(field protowire.Number, text []byte, _ uint64) bool {
 		return field == 1 && once(&m, text)
-	}) && m != nil && p.message(m) && p.fine()
+	}) && m != nil && p.message(m) && p.valid()
 }
 
 func (p *sendRequest) message(b []byte) bool {
@@ -127,11 +131,11 @@ func (p *sendRequest) property(b []byte) bool {
 		return false
 	})
 	p.names, p.values = append(p.names, name), append(p.values, value)
-	return ok && len(p.names) <= propertiesInPlace
+	return ok && len(p.names) <= maxFastProperties
 }
 
-// propertiesInPlace limits the comparison of each name with each other.
-const propertiesInPlace = 16
+// maxFastProperties limits the user properties on the fast path, whose duplicate check is quadratic.
+const maxFastProperties = 16
 
 func (p *sendRequest) system(field protowire.Number, text []byte, n uint64) bool {
 	switch field {
@@ -142,7 +146,9 @@ func (p *sendRequest) system(field protowire.Number, text []byte, n uint64) bool
 		return text != nil
 	case systemMessageID:
 		return once(&p.id, text)
-	case systemBodyDigest, systemStoreTimestamp: // of no use here, but the library refuses what is malformed
+	// These fields are unused, but must be well-formed because the protobuf library would reject
+	// them otherwise.
+	case systemBodyDigest, systemStoreTimestamp:
 		return text != nil && fields(text, wellFormed)
 	case systemStoreHost:
 		return text != nil && utf8.Valid(text)
@@ -166,7 +172,7 @@ func (p *sendRequest) system(field protowire.Number, text []byte, n uint64) bool
 	return false
 }
 
-// wellFormed takes a field of Digest or Timestamp: a number, or a string.
+// wellFormed reports whether a field of a Digest or Timestamp is a number or a valid string.
 func wellFormed(field protowire.Number, text []byte, _ uint64) bool {
 	return field <= digestChecksum && utf8.Valid(text)
 }
@@ -183,32 +189,33 @@ func (p *sendRequest) born(field protowire.Number, text []byte, n uint64) bool {
 	return text == nil && n <= 1<<40
 }
 
-// fine says whether checkMessage accepts the message. The topic and the body's limit are not checked here.
-func (p *sendRequest) fine() bool {
+// valid reports whether checkMessage would accept the message. The caller checks the topic name and
+// the body size.
+func (p *sendRequest) valid() bool {
 	if len(p.body) == 0 || len(p.topic) == 0 || !utf8.Valid(p.topic) || !utf8.Valid(p.namespace) ||
-		!tells(p.id) || len(p.id) > clientIDMax || len(p.group) >= messageGroupBytes || len(p.context) > contextMax ||
-		len(p.host) > clientIDMax || p.bornNanos >= 1e9 || p.kind == pb.MessageType_MESSAGE_TYPE_UNSPECIFIED {
+		!cleanNonBlank(p.id) || len(p.id) > maxIDBytes || len(p.group) >= messageGroupBytes || len(p.context) > maxTraceContext ||
+		len(p.host) > maxIDBytes || p.bornNanos >= 1e9 || p.kind == pb.MessageType_MESSAGE_TYPE_UNSPECIFIED {
 		return false
 	}
 	p.kind = pb.MessageType_NORMAL // as in typeOf, the properties overrule the declared type
 	if len(p.group) > 0 {
 		p.kind = pb.MessageType_FIFO
 	}
-	if len(p.tag) > 0 && (!tells(p.tag) || bytes.IndexByte(p.tag, '|') >= 0) || len(p.group) > 0 && !tells(p.group) ||
+	if len(p.tag) > 0 && (!cleanNonBlank(p.tag) || bytes.IndexByte(p.tag, '|') >= 0) || len(p.group) > 0 && !cleanNonBlank(p.group) ||
 		!clean(p.context) || !clean(p.host) {
 		return false
 	}
 	p.size = len(p.tag)
 	for _, k := range p.keys {
 		p.size += len(k)
-		if !tells(k) {
+		if !cleanNonBlank(k) {
 			return false
 		}
 	}
-	return p.propertiesFine()
+	return p.propertiesValid()
 }
 
-func (p *sendRequest) propertiesFine() bool {
+func (p *sendRequest) propertiesValid() bool {
 	for i, name := range p.names {
 		p.size += len(name) + len(p.values[i])
 		if len(name) == 0 || message.Reserved[string(name)] || !clean(name) || !clean(p.values[i]) {
@@ -220,13 +227,15 @@ func (p *sendRequest) propertiesFine() bool {
 			}
 		}
 	}
-	return p.size <= propertyBytesMax
+	return p.size <= maxPropertyBytes
 }
 
-// clean says whether a text is UTF-8 without control characters.
+// clean reports whether b is valid UTF-8 without control characters.
 func clean(b []byte) bool {
 	const each = 0x0101010101010101
-	for ; len(b) >= 8; b = b[8:] { // over ASCII from 0x20 to 0x7E: nothing else leaves all top bits clear
+	// Skip printable ASCII eight bytes at a time. Only bytes from 0x20 to 0x7E leave the top bit
+	// clear in all three terms.
+	for ; len(b) >= 8; b = b[8:] {
 		if word := binary.LittleEndian.Uint64(b); ((word-' '*each)|(word+each)|word)&(0x80*each) != 0 {
 			break
 		}
@@ -242,8 +251,8 @@ func clean(b []byte) bool {
 	return true
 }
 
-// tells says whether a text is clean and not blank.
-func tells(b []byte) bool {
+// cleanNonBlank reports whether b is clean and not blank.
+func cleanNonBlank(b []byte) bool {
 	for _, c := range b {
 		if ' ' < c && c < utf8.RuneSelf {
 			return clean(b)
@@ -252,37 +261,37 @@ func tells(b []byte) bool {
 	return clean(b) && !blank(string(b))
 }
 
-// header fills h as the function header does for a decoded message.
+// header fills h like the package-level function header does for a decoded message.
 func (p *sendRequest) header(h *service.SendHeader) {
-	run := h.Properties[:0]
+	props := h.Properties[:0]
 	put := func(name string, value []byte) {
 		if len(value) > 0 {
-			run = append(append(append(append(run, name...), message.NameEnd), value...), message.ValueEnd)
+			props = append(append(append(append(props, name...), message.NameEnd), value...), message.ValueEnd)
 		}
 	}
 	put(message.PropUniqKey, p.id)
 	put(message.PropTags, p.tag)
 	if len(p.keys) > 0 {
-		run = append(append(run, message.PropKeys...), message.NameEnd)
+		props = append(append(props, message.PropKeys...), message.NameEnd)
 		for i, k := range p.keys {
 			if i > 0 {
-				run = append(run, ' ')
+				props = append(props, ' ')
 			}
-			run = append(run, k...)
+			props = append(props, k...)
 		}
-		run = append(run, message.ValueEnd)
+		props = append(props, message.ValueEnd)
 	}
 	put(message.PropShardingKey, p.group)
 	put(message.PropTraceContext, p.context)
 	put(propBornHost, p.host)
 	put(message.PropProducerGroup, h.ProducerGroup)
 	for i, name := range p.names {
-		run = append(append(append(append(run, name...), message.NameEnd), p.values[i]...), message.ValueEnd)
+		props = append(append(append(append(props, name...), message.NameEnd), p.values[i]...), message.ValueEnd)
 	}
 	h.SysFlag = 0
 	if p.encoding == pb.Encoding_GZIP {
 		h.SysFlag |= message.FlagCompressed
 	}
-	h.Properties, h.BornTime = run, p.bornSeconds*1000+p.bornNanos/1e6
+	h.Properties, h.BornTime = props, p.bornSeconds*1000+p.bornNanos/1e6
 	h.MaxReconsumeTimes = -1
 }

@@ -35,9 +35,8 @@ func settingsMessage(s *pb.Settings) *pb.TelemetryCommand {
 	return &pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: s}}
 }
 
-// A client that tells settings is shown with what it was answered, by all broker groups' registries; what it is told
-// later is shown then.
-func TestSettingsAreShownAsTheyWereAnswered(t *testing.T) {
+// All broker groups show the settings that were last returned to the client.
+func TestSettingsSummary(t *testing.T) {
 	b := start(t)
 	b.members = append(b.members, b.open("broker-b"))
 	g := catalog.NewGroup("billing")
@@ -47,11 +46,11 @@ func TestSettingsAreShownAsTheyWereAnswered(t *testing.T) {
 	if err := b.svc.Admin.PutGroup(context.Background(), g); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now().UnixMilli()
-	stream := b.tell("c", pushConsumer("billing", entryOf("orders", "paid")))
-	answered(t, stream)
+	start := time.Now().UnixMilli()
+	stream := b.sendSettings("c", pushConsumer("billing", entryOf("orders", "paid")))
+	awaitSettings(t, stream)
 	first, found := b.svc.Inspect.Client("c", "")
-	if !found || first.Settings == nil || first.Settings.GivenAt < began {
+	if !found || first.Settings == nil || first.Settings.GivenAt < start {
 		t.Fatalf("%+v", first)
 	}
 	want := &inspect.ClientSettings{
@@ -80,13 +79,13 @@ func TestSettingsAreShownAsTheyWereAnswered(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d, _ := b.svc.Inspect.Client("c", ""); d.Settings != first.Settings {
-		t.Errorf("it was not told that yet: %+v", d.Settings)
+		t.Errorf("the summary changed before the client got new settings: %+v", d.Settings)
 	}
 	if err := stream.Send(settingsMessage(pushConsumer("billing", entryOf("orders", "*"),
 		entryOf("all", "x")))); err != nil {
 		t.Fatal(err)
 	}
-	answered(t, stream)
+	awaitSettings(t, stream)
 	again, _ := b.svc.Inspect.Client("c", "")
 	if got := again.Settings.Backoff; !reflect.DeepEqual(got,
 		&inspect.Backoff{MaxAttempts: 5, Strategy: "exponential", Initial: 500, Max: 8000, Multiplier: 2,
@@ -99,7 +98,7 @@ func TestSettingsAreShownAsTheyWereAnswered(t *testing.T) {
 	}
 
 	kind := pb.ClientType_PRODUCER
-	answered(t, b.tell("p", &pb.Settings{ClientType: &kind,
+	awaitSettings(t, b.sendSettings("p", &pb.Settings{ClientType: &kind,
 		PubSub: &pb.Settings_Publishing{Publishing: &pb.Publishing{Topics: []*pb.Resource{resource("orders")}}}}))
 	p, _ := b.svc.Inspect.Client("p", "")
 	if got := p.Settings.Publishing; !reflect.DeepEqual(got,
@@ -112,15 +111,15 @@ func TestSettingsAreShownAsTheyWereAnswered(t *testing.T) {
 	}
 }
 
-// A client that comes back by a heartbeat works by the settings that it has.
-func TestSettingsAreShownOfAClientThatComesBack(t *testing.T) {
+// A client that rejoins with a heartbeat keeps its settings.
+func TestSummaryAfterRejoin(t *testing.T) {
 	b := start(t)
 	stream := b.consumer("c", "billing")
-	answered(t, stream)
+	awaitSettings(t, stream)
 	if err := stream.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it is out", func() bool { _, found := b.svc.Inspect.Client("c", ""); return !found })
+	eventually(t, "the client has left", func() bool { _, found := b.svc.Inspect.Client("c", ""); return !found })
 	if _, err := b.Heartbeat(as("c"), &pb.HeartbeatRequest{Group: resource("billing")}); err != nil {
 		t.Fatal(err)
 	}
@@ -129,77 +128,77 @@ func TestSettingsAreShownOfAClientThatComesBack(t *testing.T) {
 	}
 }
 
-// What another node answered its client is shown here as it was answered there, and then.
-func TestMirroredSettingsAreTheOtherNodes(t *testing.T) {
+// Mirrored settings are shown with the other node's values and timestamp. A client cannot forge them.
+func TestMirroredSettings(t *testing.T) {
 	b := start(t)
 	kind := pb.ClientType_PUSH_CONSUMER
-	there := &pb.Settings{
+	remote := &pb.Settings{
 		ClientType: &kind, BackoffPolicy: &pb.RetryPolicy{MaxAttempts: 99},
 		PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: resource("billing")}},
 	}
 	stream, err := b.Telemetry(b.server.asClient(context.Background(), &client{id: "c"}, anyGroup))
 	if err == nil {
-		err = stream.Send(asMirrored(there, 1234))
+		err = stream.Send(asMirrored(remote, 1234))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	answered(t, stream)
+	awaitSettings(t, stream)
 	if d, _ := b.svc.Inspect.Client("c", ""); d.Settings == nil || d.Settings.GivenAt != 1234 ||
 		d.Settings.Backoff.MaxAttempts != 99 {
 		t.Errorf("%+v", d.Settings)
 	}
-	forged := b.tell("forger", there)
-	if err := forged.Send(asMirrored(there, 1234)); err != nil {
+	forged := b.sendSettings("forger", remote)
+	if err := forged.Send(asMirrored(remote, 1234)); err != nil {
 		t.Fatal(err)
 	}
-	answered(t, forged)
-	if s := answered(t, forged); s.GetBackoffPolicy().GetMaxAttempts() == 99 {
-		t.Error("a client decides for itself")
+	awaitSettings(t, forged)
+	if s := awaitSettings(t, forged); s.GetBackoffPolicy().GetMaxAttempts() == 99 {
+		t.Error("a client chose its own retry policy")
 	}
 }
 
-// What is kept of a client has a limit; how much is missing is said.
+// The summary is bounded, and reports how many items it omits.
 func TestShownSettingsAreBounded(t *testing.T) {
 	long := strings.Repeat("语", 100_000)
 	entries := []*pb.SubscriptionEntry{entryOf("orders", long)}
-	for i := range topicsMax {
+	for i := range maxClientTopics {
 		entries = append(entries, entryOf(fmt.Sprint("t", i), "*"))
 	}
-	told := pushConsumer("billing", entries...)
-	told.UserAgent = &pb.UA{Version: long, Platform: long, Hostname: long}
-	told.BackoffPolicy = &pb.RetryPolicy{MaxAttempts: 1001,
+	settings := pushConsumer("billing", entries...)
+	settings.UserAgent = &pb.UA{Version: long, Platform: long, Hostname: long}
+	settings.BackoffPolicy = &pb.RetryPolicy{MaxAttempts: 1001,
 		Strategy: &pb.RetryPolicy_CustomizedBackoff{CustomizedBackoff: &pb.CustomizedBackoff{Next: slices.Repeat(
 			[]*durationpb.Duration{durationpb.New(time.Second)}, 1000)}}}
-	s := new(Server).shown(told, 1)
-	if n := len(s.Subscription.Subscriptions); n != shownListMax ||
+	s := new(Server).summarize(settings, 1)
+	if n := len(s.Subscription.Subscriptions); n != maxSummaryItems ||
 		s.Subscription.SubscriptionsOmitted != len(entries)-n {
 		t.Errorf("%d kept, %d omitted", n, s.Subscription.SubscriptionsOmitted)
 	}
-	if e := s.Subscription.Subscriptions[0].Expression; len(e) > expressionMax+len("…") || !strings.HasSuffix(e, "语…") {
+	if e := s.Subscription.Subscriptions[0].Expression; len(e) > maxSummaryExpression+len("…") || !strings.HasSuffix(e, "语…") {
 		t.Errorf("%d bytes: %q", len(e), e[len(e)-8:])
 	}
-	if len(s.UserAgent.Version+s.UserAgent.Platform+s.UserAgent.Hostname) > wordMax+2*nameMax+3*len("…") ||
+	if len(s.UserAgent.Version+s.UserAgent.Platform+s.UserAgent.Hostname) > maxLabelBytes+2*maxSummaryName+3*len("…") ||
 		s.UserAgent.Language != "" {
 		t.Errorf("%+v", s.UserAgent)
 	}
-	if n := len(s.Backoff.Delays); n != shownListMax || s.Backoff.DelaysOmitted != 1000-n {
+	if n := len(s.Backoff.Delays); n != maxSummaryItems || s.Backoff.DelaysOmitted != 1000-n {
 		t.Errorf("%d delays kept, %d omitted", n, s.Backoff.DelaysOmitted)
 	}
 	for i := range entries {
 		entries[i] = entryOf("orders", long)
 	}
 	bytes := 0
-	for _, one := range new(Server).shown(told, 1).Subscription.Subscriptions {
+	for _, one := range new(Server).summarize(settings, 1).Subscription.Subscriptions {
 		bytes += len(one.Topic) + len(one.Expression)
 	}
-	if bytes == 0 || bytes > shownMax {
+	if bytes == 0 || bytes > maxSummaryBytes {
 		t.Errorf("%d bytes are kept", bytes)
 	}
-	topics := slices.Repeat([]*pb.Resource{resource(strings.Repeat("x", 127))}, topicsMax)
-	p := new(Server).shown(&pb.Settings{
+	topics := slices.Repeat([]*pb.Resource{resource(strings.Repeat("x", 127))}, maxClientTopics)
+	p := new(Server).summarize(&pb.Settings{
 		PubSub: &pb.Settings_Publishing{Publishing: &pb.Publishing{Topics: topics}}}, 1).Publishing
-	if len(p.Topics) != shownListMax || p.TopicsOmitted != topicsMax-shownListMax {
+	if len(p.Topics) != maxSummaryItems || p.TopicsOmitted != maxClientTopics-maxSummaryItems {
 		t.Errorf("%d topics kept, %d omitted", len(p.Topics), p.TopicsOmitted)
 	}
 }
