@@ -21,24 +21,26 @@ import (
 	"strings"
 )
 
-// AddOptions say which file Add may take beside the published one.
+// AddOptions controls whether Add accepts a library other than the pinned release.
 type AddOptions struct {
-	Digest  string // sha256:HEX of the file or of the library in it, or sha512-BASE64 as npm tells it; "": none given
-	Unknown bool   // take one of which nobody said a digest
+	Digest  string // expected sha256:HEX of the file or its library, or npm's sha512-BASE64; optional
+	Unknown bool   // accept an unrecognized library without a digest
 }
 
-// UnknownError is a library that this program does not know, and of which nobody said a digest.
+// UnknownError reports a library that is not the pinned release and for which no digest was given.
 type UnknownError struct{ File, SHA256 string }
 
 func (e *UnknownError) Error() string {
 	a := published[runtime.GOARCH]
-	return fmt.Sprintf("%s is not the library that this program knows (%s@%s): its digest is sha256:%s. If its makers name the same one, say so with --digest; --unknown takes it without",
+	return fmt.Sprintf("%s is not the expected library (%s@%s): its digest is sha256:%s. If that matches the publisher's digest, pass it with --digest; to skip the check, use --unknown",
 		e.File, a.name, a.version, e.SHA256)
 }
 
-// Add takes the engine's library from a file into the cache folder (cacheDir "": see DefaultCacheDir), where Fetch
-// finds it: from chDB's npm package, another archive (.tar.gz, .zip, .whl) that holds libchdb.so, or the library
-// itself. known: it is the published one. Names in an archive only choose its member.
+// Add installs the engine's library from a file into the cache directory, where Fetch finds it. An
+// empty cacheDir means DefaultCacheDir. The file may be chDB's npm package, another archive
+// (.tar.gz, .zip or .whl) that contains libchdb.so, or the library itself. The known result reports
+// whether it is the pinned release. Names in an archive are used only to select the member, never
+// as output paths.
 func Add(ctx context.Context, cacheDir, file string, o AddOptions) (library string, known bool, err error) {
 	if err := supported(); err != nil {
 		return "", false, err
@@ -74,7 +76,7 @@ func (f fetcher) add(ctx context.Context, file string, o AddOptions) (library st
 		return "", false, err
 	}
 	defer unlock()
-	err = f.keep(member, f.added(), func(temp, sum string) error {
+	err = f.install(member, f.added(), func(temp, sum string) error {
 		if err := usable(temp); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
@@ -94,14 +96,14 @@ func (f fetcher) add(ctx context.Context, file string, o AddOptions) (library st
 	return f.library(), true, os.Rename(f.added(), f.library())
 }
 
-// digests are the file's, as people write them.
+// digests returns a file's digests in the forms sha256:HEX and sha512-BASE64.
 func digests(from *os.File) ([]string, error) {
 	info, err := from.Stat()
 	if err != nil {
 		return nil, err
 	}
-	if !info.Mode().IsRegular() || info.Size() > libraryMax {
-		return nil, fmt.Errorf("not a file of at most %d MiB", libraryMax>>20)
+	if !info.Mode().IsRegular() || info.Size() > maxLibraryBytes {
+		return nil, fmt.Errorf("not a regular file of at most %d MiB", maxLibraryBytes>>20)
 	}
 	short, long := sha256.New(), sha512.New()
 	_, err = io.Copy(io.MultiWriter(short, long), from)
@@ -109,13 +111,13 @@ func digests(from *os.File) ([]string, error) {
 		"sha512-" + base64.StdEncoding.EncodeToString(long.Sum(nil))}, err
 }
 
-// libraryFile is the library's name in every archive of its makers.
+// libraryFile is the library's name in all of chDB's archives.
 const libraryFile = "libchdb.so"
 
-// archiveMax bounds what is unpacked to find the library.
-const archiveMax = 2 * libraryMax
+// maxArchiveBytes limits how much is decompressed while searching for the library.
+const maxArchiveBytes = 2 * maxLibraryBytes
 
-// libraryIn finds the library by what the file begins with.
+// libraryIn detects the file's type from its magic number and returns a reader of the library in it.
 func libraryIn(from *os.File) (io.Reader, error) {
 	begin := make([]byte, 4)
 	n, _ := from.ReadAt(begin, 0)
@@ -139,7 +141,7 @@ func libraryInTar(from io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := tar.NewReader(io.LimitReader(unzipped, archiveMax))
+	files := tar.NewReader(io.LimitReader(unzipped, maxArchiveBytes))
 	var names []string
 	for {
 		h, err := files.Next()
@@ -175,24 +177,25 @@ func libraryInZip(from *os.File) (io.Reader, error) {
 	return nil, noLibrary(names)
 }
 
-// noLibrary tells who took the Python package what to take instead: its module has no functions for other programs.
+// noLibrary returns the error for an archive without the library. It recognizes the Python package,
+// whose module does not export the C functions.
 func noLibrary(names []string) error {
 	a := published[runtime.GOARCH]
 	for _, name := range names {
 		if strings.HasPrefix(path.Base(name), "_chdb.") {
-			return fmt.Errorf("this is chDB for Python, which other programs cannot use; take %s@%s from npm", a.name,
+			return fmt.Errorf("this is chDB for Python, which other programs cannot use; download %s@%s from npm instead", a.name,
 				a.version)
 		}
 	}
-	return fmt.Errorf("there is no %s in it; take %s@%s from npm", libraryFile, a.name, a.version)
+	return fmt.Errorf("the archive contains no %s; download %s@%s from npm instead", libraryFile, a.name, a.version)
 }
 
-// newestFunction is the one of the engine's functions that chDB got last.
+// newestFunction is the required function that was added to chDB most recently.
 const newestFunction = "chdb_query_with_params_n"
 
 var machines = map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}
 
-// usable says why a file is no library for this program on this machine.
+// usable returns an error unless the file is a recent enough chDB library for this architecture.
 func usable(file string) error {
 	lib, err := elf.Open(file)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 	"testing"
 )
 
-// sharedLibrary is a file with one function and no code.
+// sharedLibrary returns an ELF file that exports one function and has no code.
 func sharedLibrary(t *testing.T, machine elf.Machine, function string) []byte {
 	t.Helper()
 	names := "\x00.dynsym\x00.dynstr\x00" + function + "\x00"
@@ -92,8 +92,8 @@ func sha512Of(b []byte) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// Each way to bring the library by hand ends with the same bytes where a node finds them, without a download.
-func TestAddTakesTheLibraryFromWhatHoldsIt(t *testing.T) {
+// Add installs the same library from every supported file type, and Fetch then finds it without a download.
+func TestAdd(t *testing.T) {
 	lib := sharedLibrary(t, machines[runtime.GOARCH], newestFunction)
 	other := map[string][]byte{"package/index.js": []byte("x"), "../../../tmp/libchdb.so": lib}
 	npmPackage := tarball(t, map[string][]byte{"package/libchdb.so": lib})
@@ -134,8 +134,8 @@ func TestAddTakesTheLibraryFromWhatHoldsIt(t *testing.T) {
 	}
 }
 
-// What a person gives by mistake is refused with what is wrong, and leaves no library behind.
-func TestAddRefuses(t *testing.T) {
+// An invalid file is rejected with a specific error and installs nothing.
+func TestAddRejects(t *testing.T) {
 	lib := sharedLibrary(t, machines[runtime.GOARCH], newestFunction)
 	elsewhere := sharedLibrary(t, elf.EM_S390, newestFunction)
 	old := sharedLibrary(t, machines[runtime.GOARCH], "chdb_query_n")
@@ -153,10 +153,10 @@ func TestAddRefuses(t *testing.T) {
 		"a text":                {[]byte("<html>not found</html>"), unknown, "neither a library nor"},
 		"nothing":               {nil, unknown, "neither a library nor"},
 		"an archive cut off":    {tarball(t, map[string][]byte{"libchdb.so": lib})[:100], unknown, "unexpected EOF"},
-		"an archive of others":  {tarball(t, map[string][]byte{"a.so": lib}), unknown, "there is no libchdb.so in it"},
+		"an archive of others":  {tarball(t, map[string][]byte{"a.so": lib}), unknown, "the archive contains no libchdb.so;"},
 		"the Python module":     {zipFile(t, map[string][]byte{"chdb/_chdb.abi3.so": lib}), unknown, "from npm"},
 		"a folder of that name": {tarball(t, map[string][]byte{"libchdb.so/x": lib}), unknown,
-			"there is no libchdb.so"},
+			"the archive contains no libchdb.so"},
 		"a library cut off": {lib[:70], unknown, "not a library for Linux"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -180,7 +180,7 @@ func TestAddRefuses(t *testing.T) {
 	}
 }
 
-// Of the package for ARM the digest is known and the sizes are not.
+// For the ARM package, only the digest is known, not the sizes.
 func TestFetchOfAPackageWithoutSizes(t *testing.T) {
 	a, archive, lib := smallPackage(t)
 	a.bytes, a.memberBytes, a.memberSHA256 = 0, 0, ""
@@ -206,7 +206,7 @@ func TestFetchOfAPackageWithoutSizes(t *testing.T) {
 	}
 }
 
-// The published library is one that Add would take.
+// The pinned library passes the checks in Add.
 func TestThePublishedLibraryIsUsable(t *testing.T) {
 	library, err := Fetch(t.Context(), "", nil)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// Rows per second through the whole path: client, socket, front, pipe, engine, disk. State: two narrow columns,
-// MergeTree, blocks of 100,000 rows encoded beforehand.
+// This benchmark measures insert throughput from client to disk, with pre-encoded blocks of 100,000
+// rows in two narrow columns.
 func BenchmarkInsertNative(b *testing.B) {
 	e := enginetest.New(b, b.TempDir())
 	conn := connect(b, enginetest.Client(e))

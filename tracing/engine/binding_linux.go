@@ -12,8 +12,8 @@ import (
 	"github.com/ebitengine/purego"
 )
 
-// library is libchdb.so in this process. Its functions may be called from any goroutine; each call holds an OS thread
-// until the engine returns.
+// library is the loaded libchdb.so. Its functions may be called from any goroutine, and each call
+// blocks an OS thread.
 type library struct {
 	setSignalHandlers func(on int32)
 	connectFn         func(argc int32, argv unsafe.Pointer) unsafe.Pointer
@@ -34,10 +34,10 @@ type library struct {
 	bytesWrittenFn func(result unsafe.Pointer) uint64
 	errorFn        func(result unsafe.Pointer) string
 
-	connecting sync.Mutex // signal dispositions belong to the process: one connect at a time
+	connecting sync.Mutex // serializes connect, which changes the process's signal handlers
 }
 
-// openLibrary loads the engine. It starts no thread and touches no data: the first connect does.
+// openLibrary loads the library. No thread is started and no data is opened until the first connect.
 func openLibrary(path string) (*library, error) {
 	handle, err := purego.Dlopen(path, purego.RTLD_NOW|purego.RTLD_LOCAL)
 	if err != nil {
@@ -64,26 +64,26 @@ func openLibrary(path string) (*library, error) {
 	} {
 		symbol, err := purego.Dlsym(handle, name)
 		if err != nil {
-			return nil, fmt.Errorf("%s is not the engine this build knows: %w", path, err)
+			return nil, fmt.Errorf("%s is not a compatible chDB library: %w", path, err)
 		}
 		purego.RegisterFunc(fn, symbol)
 	}
 	return l, nil
 }
 
-// connection is one chDB connection: one statement at a time, owned by one goroutine at a time.
+// connection is a chDB connection. It runs one statement at a time and is not safe for concurrent use.
 type connection struct {
 	lib  *library
-	cell unsafe.Pointer // what chdb_connect returned; the connection itself is inside
+	cell unsafe.Pointer // result of chdb_connect: a pointer to the connection handle
 }
 
-// connect opens a connection. The first one of a process starts the engine with args (--path=…, server settings); later
-// ones join it.
+// connect opens a connection. The first connection in a process starts the engine with args; later
+// ones share that engine.
 //
-// chdb_set_signal_handlers_enabled(0) keeps ClickHouse's crash handlers away (they sleep in a Go process, so that a nil
-// dereference would hang it), but it and every connect set the fatal signals to their defaults, which takes Go's
-// handlers away too. So they are put back; in between, for microseconds, such a signal kills the process, which is what
-// it should.
+// ClickHouse's crash handlers would make a nil dereference hang a Go program, so they are disabled
+// with chdb_set_signal_handlers_enabled(0). However, that call and every connect reset the fatal
+// signals to their defaults, which also removes Go's handlers. They are therefore saved and
+// restored. A fatal signal during those microseconds kills the process, which is acceptable.
 func (l *library) connect(args []string) (*connection, error) {
 	l.connecting.Lock()
 	defer l.connecting.Unlock()
@@ -104,12 +104,12 @@ func (l *library) connect(args []string) (*connection, error) {
 		return nil, err
 	}
 	if cell == nil || *(*unsafe.Pointer)(cell) == nil {
-		return nil, errors.New("the engine refused to open its data (another process may hold the folder)")
+		return nil, errors.New("the engine cannot open its data directory (another process may be using it)")
 	}
 	return &connection{lib: l, cell: cell}, nil
 }
 
-// close closes the connection. Closing a process's last one stops the engine for good.
+// close closes the connection. Closing the process's last connection stops the engine permanently.
 func (c *connection) close() {
 	if c.cell != nil {
 		c.lib.closeFn(c.cell)
@@ -119,12 +119,13 @@ func (c *connection) close() {
 
 func (c *connection) raw() unsafe.Pointer { return *(*unsafe.Pointer)(c.cell) }
 
-// query runs one statement to its end. The result must be freed.
+// query runs one statement to completion. The caller must free the result.
 func (c *connection) query(sql, format string, params []param) result {
 	return c.call(c.lib.queryFn, sql, format, params)
 }
 
-// stream starts a SELECT. The stream must be freed, and cancelled before that if its end was not reached.
+// stream starts a SELECT. The caller must free the stream, and cancel it first if it was not read
+// to the end.
 func (c *connection) stream(sql, format string, params []param) result {
 	return c.call(c.lib.streamFn, sql, format, params)
 }
@@ -135,7 +136,7 @@ func (c *connection) call(fn func(conn, sql unsafe.Pointer, n uintptr, format un
 	var pins runtime.Pinner
 	defer pins.Unpin()
 	n := len(params)
-	names, values := make([]*byte, n+1), make([]*byte, n+1) // one more: &x[0] exists for none too
+	names, values := make([]*byte, n+1), make([]*byte, n+1) // one extra element keeps &x[0] valid when n is 0
 	nameLens, valueLens := make([]uintptr, n+1), make([]uintptr, n+1)
 	for i, p := range params {
 		names[i], nameLens[i] = pinned(&pins, p.name), uintptr(len(p.name))
@@ -152,21 +153,21 @@ func (c *connection) call(fn func(conn, sql unsafe.Pointer, n uintptr, format un
 	return result{c.lib, r}
 }
 
-// fetch takes the next chunk of a stream; an empty one is its end. The chunk must be freed.
+// fetch returns the next chunk of a stream. An empty chunk marks the end. The caller must free the chunk.
 func (c *connection) fetch(stream result) result {
 	return result{c.lib, c.lib.fetchFn(c.raw(), stream.p)}
 }
 
-// cancel ends a stream early. Between fetches only: it waits for a running one.
+// cancel ends a stream early. Call it only between fetches, because it waits for a running one.
 func (c *connection) cancel(stream result) { c.lib.cancelFn(c.raw(), stream.p) }
 
-// result is an answer of the engine, in the engine's memory.
+// result is a query result in memory owned by the engine.
 type result struct {
 	lib *library
 	p   unsafe.Pointer
 }
 
-// bytes is the answer's data. It is the engine's memory: gone after free.
+// bytes returns the result's data, which is valid until free is called.
 func (r result) bytes() []byte {
 	if r.p == nil {
 		return nil
@@ -180,7 +181,7 @@ func (r result) bytes() []byte {
 
 func (r result) err() error {
 	if r.p == nil {
-		return errors.New("the engine gave no answer")
+		return errors.New("the engine returned no result")
 	}
 	if text := r.lib.errorFn(r.p); text != "" {
 		return parseException(text)
@@ -205,7 +206,8 @@ func (r result) free() {
 	}
 }
 
-// pinned gives s's bytes an address that stays valid until the pins are lifted. A C caller may not be given nil.
+// pinned returns a pointer to the bytes of s that stays valid until pins.Unpin. It never returns
+// nil, which the C functions do not accept.
 func pinned(pins *runtime.Pinner, s string) *byte {
 	if s == "" {
 		s = "\x00"

@@ -2,8 +2,8 @@
 
 package engine
 
-// The engine exists for Linux on amd64 and arm64 only. These keep the rest compiling, so that other platforms get
-// ErrPlatform at run time.
+// The engine is available only on Linux amd64 and arm64. These stubs let the package compile
+// elsewhere and return ErrPlatform.
 type (
 	library    struct{}
 	connection struct{}

@@ -16,7 +16,8 @@ import (
 	"time"
 )
 
-// childEnv carries ChildOptions to the child process, so that its command line is the owner's business.
+// childEnv is the environment variable that passes ChildOptions to the child, which leaves its
+// command line to the caller.
 const childEnv = "CONTRAIL_ENGINE"
 
 // Names of the sockets in ChildOptions.Sockets.
@@ -25,14 +26,14 @@ const (
 	readOnlySocketName = "engine-ro.sock"
 )
 
-// ChildOptions say what the child process runs.
+// ChildOptions configures the child process.
 type ChildOptions struct {
-	Library     string // libchdb.so
-	Dir         string // the engine's data
-	Sockets     string // folder of the sockets
-	MemoryBytes int64  // cap of the engine's memory
-	Threads     int    // threads of one query
-	Sessions    int    // queries at a time
+	Library     string // path of libchdb.so
+	Dir         string // data directory
+	Sockets     string // directory for the sockets
+	MemoryBytes int64  // memory limit
+	Threads     int    // threads per query
+	Sessions    int    // maximum concurrent queries
 	ReadOnly    ReadOnlyLimits
 
 	// NormalPriority leaves the CPU priority, I/O priority and OOM score as the parent's. Tests set it, so that a busy
@@ -40,15 +41,16 @@ type ChildOptions struct {
 	NormalPriority bool `json:"-"`
 }
 
-// ReadOnlyLimits bound what a query on the read-only socket may use. They cannot be raised by the query.
+// ReadOnlyLimits limits the queries on the read-only socket. A query cannot raise them.
 type ReadOnlyLimits struct {
-	Queries      int // at a time
+	Queries      int // maximum concurrent queries
 	MemoryBytes  int64
 	ExecutionMax time.Duration
 	ResultRows   int64
 }
 
-// ChildOptionsFromEnv gives the options that a supervisor left for this process; ok is false in any other process.
+// ChildOptionsFromEnv returns the options that the supervisor passed to this process. It returns ok
+// == false if this process is not an engine child.
 func ChildOptionsFromEnv() (o ChildOptions, ok bool, err error) {
 	text := os.Getenv(childEnv)
 	if text == "" {
@@ -60,9 +62,9 @@ func ChildOptionsFromEnv() (o ChildOptions, ok bool, err error) {
 	return o, true, nil
 }
 
-// RunChild is the body of the child process, to be called before anything else: it executes the binary again with the
-// same arguments (see confine). It ends when ctx does, or when the parent is gone: the parent holds the other end of
-// standard input.
+// RunChild is the main function of the child process. Call it before doing anything else, because
+// it re-executes the binary with the same arguments (see confine). It returns when ctx is done or
+// when the parent closes the child's standard input, which also happens if the parent dies.
 func RunChild(ctx context.Context, o ChildOptions) error {
 	ready := os.NewFile(3, "ready")
 	fail := func(err error) error {
@@ -73,7 +75,7 @@ func RunChild(ctx context.Context, o ChildOptions) error {
 		return err
 	}
 	if !o.NormalPriority {
-		if err := humble(); err != nil {
+		if err := lowerPriority(); err != nil {
 			return fail(err)
 		}
 	}
@@ -90,11 +92,11 @@ func RunChild(ctx context.Context, o ChildOptions) error {
 	if err != nil {
 		return fail(err)
 	}
-	house, err := openHouse(lib, o, slog.New(slog.NewTextHandler(os.Stderr, nil)))
+	srv, err := openServer(lib, o, slog.New(slog.NewTextHandler(os.Stderr, nil)))
 	if err != nil {
 		return fail(err)
 	}
-	if err := house.listen(o); err != nil {
+	if err := srv.listen(o); err != nil {
 		return fail(err)
 	}
 	if ready != nil {
@@ -105,24 +107,25 @@ func RunChild(ctx context.Context, o ChildOptions) error {
 		go lowerMerges(ctx)
 	}
 	<-ctx.Done()
-	return house.close()
+	return srv.close()
 }
 
 const readyLine = "ready\n"
 
-// house is the engine with its fronts.
-type house struct {
+// server is the engine together with its two HTTP front ends.
+type server struct {
 	admin   *admin
 	pools   []*pool
 	servers []*http.Server
-	fronts  [2]*front // writing, read-only
+	fronts  [2]*front // read-write, read-only
 }
 
-// serverConfig holds what no argument can say. Merges are most of what the engine does, and a merge costs a row more
-// than its insert: rows are merged by the dozen, not in twos and threes, and without statistics that no query of the
-// trail needs. The engine counts its own memory: its cgroup's is the broker's, too, and where there is none it would
-// write a stack trace. Each column of a part is written through buffers of max_compress_block_size: at the default
-// of 1 MiB they are fresh memory for every insert.
+// serverConfig holds the settings that cannot be passed as arguments.
+//
+// Merging a row costs more than inserting it, so parts are merged at least 24 at a time, and without
+// statistics, which the trail's queries do not use. The engine tracks its own memory instead of its
+// cgroup's, which includes the broker and may not exist. Each column is written through a buffer of
+// max_compress_block_size; at the default of 1 MiB, every insert would allocate fresh memory.
 const serverConfig = `<clickhouse><memory_worker_use_cgroup>0</memory_worker_use_cgroup>
 <memory_worker_period_ms>200</memory_worker_period_ms><merge_tree>
 <min_parts_to_merge_at_once>24</min_parts_to_merge_at_once>
@@ -133,14 +136,14 @@ const serverConfig = `<clickhouse><memory_worker_use_cgroup>0</memory_worker_use
 
 func (o ChildOptions) config() string { return filepath.Join(o.Dir, "contrail.xml") }
 
-// arguments are the engine's server settings.
+// arguments returns the engine's server settings.
 func (o ChildOptions) arguments() []string {
 	return []string{
 		"--path=" + o.Dir,
 		"--max_server_memory_usage=" + strconv.FormatInt(o.MemoryBytes, 10),
-		"--mark_cache_size=" + strconv.FormatInt(o.MemoryBytes/16, 10), // 5 GiB unless told
+		"--mark_cache_size=" + strconv.FormatInt(o.MemoryBytes/16, 10), // the default is 5 GiB
 		"--uncompressed_cache_size=0",
-		// merges of large parts take 200 MiB each: three of them would leave inserts none
+		// A large merge takes 200 MiB, so three at once would leave no memory for inserts.
 		"--merges_mutations_memory_usage_soft_limit=" + strconv.FormatInt(o.MemoryBytes/4, 10),
 		"--index_mark_cache_size=" + strconv.FormatInt(o.MemoryBytes/64, 10),
 		"--mmap_cache_size=0",
@@ -148,7 +151,7 @@ func (o ChildOptions) arguments() []string {
 	}
 }
 
-func openHouse(lib *library, o ChildOptions, log *slog.Logger) (*house, error) {
+func openServer(lib *library, o ChildOptions, log *slog.Logger) (*server, error) {
 	if err := os.WriteFile(o.config(), []byte(serverConfig), 0o600); err != nil {
 		return nil, err
 	}
@@ -169,7 +172,7 @@ func openHouse(lib *library, o ChildOptions, log *slog.Logger) (*house, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &house{admin: &admin{}}
+	h := &server{admin: &admin{}}
 	h.admin.mu.session = first
 	writing := []setting{{"max_threads", strconv.Itoa(o.Threads)},
 		{"max_memory_usage", strconv.FormatInt(o.MemoryBytes/4*3, 10)}}
@@ -181,7 +184,7 @@ func openHouse(lib *library, o ChildOptions, log *slog.Logger) (*house, error) {
 	ro, err := newPool(o.ReadOnly.Queries, poolWait, true, func() (*session, error) {
 		s, err := open(limits)
 		if s != nil {
-			s.spent = true // readonly cannot be taken back, and what the query changed neither
+			s.spent = true // readonly cannot be unset, so the session is not reused
 		}
 		return s, err
 	})
@@ -189,15 +192,15 @@ func openHouse(lib *library, o ChildOptions, log *slog.Logger) (*house, error) {
 		return nil, err
 	}
 	h.pools = []*pool{rw, ro}
-	version, err := h.admin.ask("SELECT version()")
+	version, err := h.admin.queryText("SELECT version()")
 	if err != nil {
 		return nil, err
 	}
-	timezone, err := h.admin.ask("SELECT timezone()")
+	timezone, err := h.admin.queryText("SELECT timezone()")
 	if err != nil {
 		return nil, err
 	}
-	outside, err := h.admin.outsiders()
+	outside, err := h.admin.unsafeFunctions()
 	if err != nil {
 		return nil, err
 	}
@@ -210,10 +213,11 @@ func openHouse(lib *library, o ChildOptions, log *slog.Logger) (*house, error) {
 	return h, nil
 }
 
-// poolWait is how long a request waits for a session before it is refused.
+// poolWait is how long a request waits for a session before it is rejected.
 const poolWait = 30 * time.Second
 
-// settings are what a read-only session starts with; readonly itself comes after a request's own.
+// settings returns the initial settings of a read-only session. The readonly setting is applied
+// later, after the request's own.
 func (l ReadOnlyLimits) settings(threads int) []setting {
 	return []setting{
 		{"max_threads", strconv.Itoa(threads)},
@@ -224,7 +228,7 @@ func (l ReadOnlyLimits) settings(threads int) []setting {
 }
 
 // listen opens the sockets and serves them.
-func (h *house) listen(o ChildOptions) error {
+func (h *server) listen(o ChildOptions) error {
 	for i, name := range []string{socketName, readOnlySocketName} {
 		path := filepath.Join(o.Sockets, name)
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -245,10 +249,10 @@ func (h *house) listen(o ChildOptions) error {
 	return nil
 }
 
-// closeTimeout bounds an orderly end: requests get that long, then the engine itself gets it once more.
+// closeTimeout limits each stage of a graceful shutdown: draining requests, then closing the engine.
 const closeTimeout = 5 * time.Second
 
-func (h *house) close() error {
+func (h *server) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	var errs []error
@@ -256,7 +260,7 @@ func (h *house) close() error {
 		errs = append(errs, s.Shutdown(ctx))
 	}
 	if err := errors.Join(errs...); err != nil {
-		return err // statements still run: the process ends under them, what was acknowledged is on disk
+		return err // statements are still running; exiting is safe for acknowledged writes
 	}
 	closed := make(chan struct{})
 	go func() {

@@ -23,7 +23,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// What clickhouse-go offers must work as against a server: this file is that contract.
+// These tests check that clickhouse-go works with the engine as it does with a server.
 
 func open(t *testing.T, change func(*clickhouse.Options)) driver.Conn {
 	t.Helper()
@@ -51,7 +51,7 @@ func run(t testing.TB, conn driver.Conn, sql string, args ...any) {
 	}
 }
 
-// one gives the single value of a query.
+// one returns the single value of a query.
 func one[T any](t *testing.T, conn driver.Conn, sql string, args ...any) T {
 	t.Helper()
 	var v T
@@ -61,7 +61,7 @@ func one[T any](t *testing.T, conn driver.Conn, sql string, args ...any) T {
 	return v
 }
 
-// native encodes one block of (id, name) rows as the shipper does: revision 0, by hand.
+// native encodes one block of (id, name) rows in protocol revision 0, as the shipper does.
 func native(t testing.TB, ids []uint64, name func(uint64) string) []byte {
 	t.Helper()
 	var col proto.ColUInt64
@@ -217,7 +217,7 @@ func TestBoundParameters(t *testing.T) {
 		clickhouse.Named("name", "it's\n\\ a \"name\"")); n != 1 {
 		t.Error("named binds")
 	}
-	// escaped, as the server wants them
+	// escaped as the server expects
 	ctx := clickhouse.Context(context.Background(),
 		clickhouse.WithParameters(clickhouse.Parameters{"table": "t", "name": `it's\n\\ a "name"`, "id": "1"}))
 	var n uint64
@@ -225,7 +225,7 @@ func TestBoundParameters(t *testing.T) {
 		"SELECT count() FROM {table:Identifier} WHERE name = {name:String} AND id = {id:UInt64}").Scan(&n); err != nil || n != 1 {
 		t.Errorf("parameters: %d, %v", n, err)
 	}
-	// The whole-answer path takes them too.
+	// Parameters also work for statements that are not streamed.
 	if s := one[string](t, conn,
 		"SELECT arrayStringConcat(groupArray(x), '|') FROM (SELECT {a:String} AS x UNION ALL SELECT {a:String})",
 		clickhouse.Named("a", "é\t\x00")); s != "é\t\x00|é\t\x00" {
@@ -262,8 +262,8 @@ func TestExceptionsAreTyped(t *testing.T) {
 	}
 }
 
-// The text of an error must not show the front's own additions, and its positions must be those of the client's text.
-func TestErrorPositionsAreTheClients(t *testing.T) {
+// An error must not contain the front end's additions, and its positions must match the client's text.
+func TestErrorPositions(t *testing.T) {
 	conn := open(t, nil)
 	err := conn.Exec(context.Background(), "SELECT 1 +* 2")
 	if e := wantCode(t, err, 62); !strings.Contains(e.Message, "position 13 (2): 2. Expected") {
@@ -326,7 +326,7 @@ func TestWaitEndOfQueryGivesAStatus(t *testing.T) {
 	}
 }
 
-// Settings last for one request, on every session of the pool.
+// Settings apply to one request only, on every session in the pool.
 func TestSettingsEndWithTheirRequest(t *testing.T) {
 	conn := open(t, nil)
 	ctx := clickhouse.Context(context.Background(),
@@ -350,7 +350,7 @@ func TestSettingsEndWithTheirRequest(t *testing.T) {
 		}
 		wantCode(t, conn.Exec(context.Background(), "SELECT * FROM tmp"), 60)
 	}
-	// two names of one
+	// Two aliases of one setting.
 	for _, settings := range []clickhouse.Settings{{"enable_analyzer": 0}, {"allow_experimental_analyzer": 0}} {
 		ctx = clickhouse.Context(context.Background(), clickhouse.WithSettings(settings))
 		if err := conn.QueryRow(ctx, "SELECT toString(getSetting('enable_analyzer'))").Scan(&size); err != nil ||
@@ -359,7 +359,7 @@ func TestSettingsEndWithTheirRequest(t *testing.T) {
 		}
 	}
 	ctx = clickhouse.Context(context.Background(), clickhouse.WithSettings(clickhouse.Settings{"max_query_size": 20}))
-	for range 5 { // what takes that back is longer, and another's request does not suffer
+	for range 5 { // resetting this setting must not break a later request
 		wantCode(t, conn.Exec(ctx, "SELECT 'longer than that'"), 62)
 		run(t, conn, "SELECT 1")
 	}
@@ -460,7 +460,7 @@ func insertTx(db *sql.DB) error {
 	return tx.Commit()
 }
 
-func TestStatementsOfASchema(t *testing.T) {
+func TestSchemaStatements(t *testing.T) {
 	conn := open(t, nil)
 	for _, sql := range []string{
 		"CREATE TABLE t (id UInt64, at DateTime, name String, INDEX n name TYPE bloom_filter GRANULARITY 1) ENGINE = MergeTree PARTITION BY toDate(at) ORDER BY id TTL at + INTERVAL 1 DAY",
@@ -503,9 +503,8 @@ func TestStatementsOfASchema(t *testing.T) {
 	}
 }
 
-// Nothing in a client depends on the child: with an address instead of a socket, all is as before. Here the address is
-// a TCP port before the same engine; enginetest takes that of a real server in the same way.
-func TestByAddressAlone(t *testing.T) {
+// A client works the same over TCP as over the socket. Here a TCP port relays to the same engine.
+func TestTCPClient(t *testing.T) {
 	e := enginetest.Start(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -14,12 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ClickHouse can read any file and call any address (file(), url() and forty others), and a session's readonly = 1 does
-// not stop all of it. So the child gives up these rights itself, by Landlock: it keeps its data, its sockets, its code,
-// and what a process needs to live; no TCP. Landlock binds threads and what they start, so the child confines one
-// thread and executes itself again from it.
+// ClickHouse can read any file and connect to any address, through file(), url() and about forty
+// other functions, and readonly = 1 does not block all of them. The child therefore uses Landlock
+// to restrict itself to its data, its sockets, its code and a few system files, with no TCP.
+// Landlock applies to a thread and its descendants, so the child restricts one thread and
+// re-executes itself from that thread.
 
-// confinedEnv marks a child that has been through confine.
+// confinedEnv marks a child that has already run confine.
 const confinedEnv = "CONTRAIL_ENGINE_CONFINED"
 
 const (
@@ -27,20 +28,20 @@ const (
 	fsRead    = unix.LANDLOCK_ACCESS_FS_READ_FILE
 	fsList    = unix.LANDLOCK_ACCESS_FS_READ_DIR
 	fsWrite   = unix.LANDLOCK_ACCESS_FS_WRITE_FILE
-	fsFile    = fsExecute | fsRead | fsWrite | unix.LANDLOCK_ACCESS_FS_TRUNCATE // what a rule on a single file may name
-	fsAll     = 1<<13 - 1                                                       // of Landlock's first version
+	fsFile    = fsExecute | fsRead | fsWrite | unix.LANDLOCK_ACCESS_FS_TRUNCATE // rights that are valid in a rule for a single file
+	fsAll     = 1<<13 - 1                                                       // all rights in Landlock ABI 1
 	netTCP    = unix.LANDLOCK_ACCESS_NET_BIND_TCP | unix.LANDLOCK_ACCESS_NET_CONNECT_TCP
 )
 
 var errNoLandlock = errors.New("no Landlock")
 
-// confine returns in the confined process: the first time it executes this binary again. A kernel or a container
-// without Landlock is no error: the read-only socket then has its other locks alone.
+// confine restricts the process and re-executes it, and returns nil in the re-executed process. If Landlock
+// is unavailable it only logs a warning, and the read-only socket relies on its other protections.
 func confine(o ChildOptions) error {
 	if os.Getenv(confinedEnv) != "" {
 		return nil
 	}
-	runtime.LockOSThread() // never unlocked: this thread becomes the process
+	runtime.LockOSThread() // never unlocked, because this thread calls exec
 	state := "yes"
 	if err := landlock(o); errors.Is(err, errNoLandlock) {
 		state = "no"
@@ -55,7 +56,7 @@ func confine(o ChildOptions) error {
 // landlock restricts the calling thread.
 func landlock(o ChildOptions) error {
 	abi, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
-	// an old kernel, one without it, or a container whose filter of system calls does not know it (EPERM)
+	// The kernel is too old or lacks Landlock, or a container's seccomp filter blocks it (EPERM).
 	if errno != 0 {
 		return fmt.Errorf("%w: %w", errNoLandlock, errno)
 	}
@@ -94,11 +95,12 @@ func landlock(o ChildOptions) error {
 	return nil
 }
 
-// grants says what the child may touch.
+// grants returns the paths that the child may access, with their rights.
 func grants(o ChildOptions) (map[string]uint64, error) {
 	all := uint64(fsAll&^fsExecute | unix.LANDLOCK_ACCESS_FS_REFER | unix.LANDLOCK_ACCESS_FS_TRUNCATE)
 	g := map[string]uint64{
-		// its pipes, its memory. Not /proc: there the parent's environment lies open
+		// The child needs its own pipes and memory statistics. The rest of /proc would expose the
+		// parent's environment.
 		"/proc/self":    fsRead | fsList | fsWrite,
 		"/proc/cpuinfo": fsRead, "/proc/meminfo": fsRead, "/proc/stat": fsRead, "/proc/vmstat": fsRead,
 		"/proc/loadavg": fsRead, "/proc/uptime": fsRead,
@@ -108,17 +110,17 @@ func grants(o ChildOptions) (map[string]uint64, error) {
 		"/dev/random":    fsRead,
 		"/etc/localtime": fsRead, "/etc/timezone": fsRead, "/etc/ld.so.cache": fsRead,
 		"/usr/share/zoneinfo": fsRead | fsList,
-		// its own name
+		// For resolving its own host name.
 		"/etc/hosts": fsRead, "/etc/host.conf": fsRead, "/etc/resolv.conf": fsRead, "/etc/nsswitch.conf": fsRead,
 		"/etc/gai.conf":         fsRead,
-		"/usr/lib/debug":        fsRead | fsList, // it aborts when the symbols for a stack are there but closed
+		"/usr/lib/debug":        fsRead | fsList, // ClickHouse aborts if debug symbols exist but are unreadable
 		filepath.Dir(o.Library): fsRead | fsList, o.Dir: all, o.Sockets: all,
 	}
 	maps, err := os.ReadFile("/proc/self/maps")
 	if err != nil {
 		return nil, err
 	}
-	for line := range strings.Lines(string(maps)) { // this binary, the loader, the C library, wherever they are
+	for line := range strings.Lines(string(maps)) { // this binary, the loader and the C library
 		i := strings.IndexByte(line, '/')
 		if i < 0 {
 			continue
@@ -126,13 +128,13 @@ func grants(o ChildOptions) (map[string]uint64, error) {
 		path := strings.TrimSuffix(line[i:], "\n")
 		g[path] |= fsRead | fsExecute
 		if strings.Contains(filepath.Base(path), ".so") {
-			g[filepath.Dir(path)] |= fsRead | fsList // others of the C library's files
+			g[filepath.Dir(path)] |= fsRead | fsList // other files of the C library
 		}
 	}
 	return g, nil
 }
 
-// allow adds a rule. What does not exist needs none.
+// allow adds a Landlock rule for path. It ignores paths that do not exist or are inaccessible.
 func allow(ruleset int, path string, access uint64) error {
 	fd, err := unix.Open(path, unix.O_PATH|unix.O_CLOEXEC, 0)
 	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.EACCES) {

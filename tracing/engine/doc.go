@@ -1,23 +1,19 @@
-// Package engine is the embedded ClickHouse: libchdb in a child process of the same binary, which serves ClickHouse's
-// HTTP interface on Unix sockets, so that an unmodified client does not know whether it talks to it or to a server.
+// Package engine runs the embedded ClickHouse. It loads libchdb in a child process of the same binary and
+// serves ClickHouse's HTTP interface on Unix sockets, so an unmodified client can use it like a server.
 //
-// Words: the library is libchdb.so. The engine is ClickHouse inside it. A connection is chDB's: it runs one statement
-// at a time. A session is a connection and what was set on it. The front translates a request of the HTTP interface
-// into calls of the library. The child is the process with engine and front; the supervisor starts it and starts it
-// again. A mark is the comment by which a running statement is found and killed.
+// The parent runs a supervisor, which starts the child, pings it, and restarts it if it exits or
+// hangs. The broker's process never loads the library, so a failure of the engine affects the trail
+// but not messages.
 //
-// Invariants: the broker's process never loads the library; a crash, hang or absence of the engine costs the trail, not
-// messages. Whoever uses the engine uses a socket and clickhouse-go, nothing else. A setting lasts for one request. A
-// body that breaks off is never taken for a whole one. Nothing is answered with success before the engine said so.
+// In the child, a front end translates each HTTP request into library calls on a session: a chDB
+// connection, which runs one statement at a time, together with its settings. A request's settings
+// apply to that request only. A truncated request body is never treated as complete, and success is
+// reported only after the engine has reported it.
 //
-// Writers keep rows back until somebody reads: each has a request waiting (Readers), which a reader's question answers,
-// and the reader waits until they have written (readGate). What a writer asks itself bears ReadersHeader.
+// Writers may hold rows back until a query needs them. Each writer keeps a long-poll request open
+// (see [Readers]). A query completes those requests and waits until the writers have flushed. A
+// writer's own queries carry [ReadersHeader], which exempts them from this wait.
 //
-// Goroutines: in the parent, the supervisor (one OS thread) with, per child, a waiter and a pinger; all end with Close.
-// In the child, net/http's, one OS thread per running statement, and per INSERT a feeder of its pipe.
-//
-// Files: fetch.go, download.go (the library) · binding_*.go, signals_linux.go (calls into it) · sql.go, request.go
-// (what is asked) · pool.go (sessions) · front.go, insert.go, respond.go, exception.go (how it is answered) ·
-// readers.go (writers that wait for readers) · child.go,
-// humble_*.go, confine_linux.go (the child's body) · supervise.go, stream.go (the parent's side). DESIGN.md says why.
+// The supervisor is locked to one OS thread, and its goroutines end with Close. In the child, each
+// running statement occupies an OS thread. DESIGN.md explains the design.
 package engine

@@ -16,20 +16,20 @@ import (
 	"time"
 )
 
-// pick chooses how to download: through npm where it is installed, because then all of the machine's npm configuration
-// holds (registry, credentials, proxy, certificates); else directly. There is no fall-back from the one to the other:
-// if npm is told to refuse something, that is an answer.
-func pick() downloader {
+// pickDownloader uses npm if it is installed, so that the machine's npm configuration (registry,
+// credentials, proxy and certificates) applies. Otherwise it downloads directly. It never falls
+// back from npm, because that could bypass a deliberate restriction.
+func pickDownloader() downloader {
 	if path, err := exec.LookPath("npm"); err == nil {
 		return npm(path)
 	}
 	return direct(registry())
 }
 
-// npm downloads with `npm pack`, which runs no script of the package.
+// npm downloads with "npm pack", without running the package's scripts.
 func npm(path string) downloader {
 	return func(ctx context.Context, a artifact, part string, progress func(done, total int64)) error {
-		dir, err := os.MkdirTemp(filepath.Dir(part), npmFolder)
+		dir, err := os.MkdirTemp(filepath.Dir(part), npmDir)
 		if err != nil {
 			return err
 		}
@@ -44,7 +44,7 @@ func npm(path string) downloader {
 		}
 		files, err := filepath.Glob(filepath.Join(dir, "*.tgz"))
 		if err != nil || len(files) != 1 {
-			return fmt.Errorf("npm pack left %d files", len(files))
+			return fmt.Errorf("npm pack produced %d archives, want 1", len(files))
 		}
 		progress(a.bytes, a.bytes)
 		return os.Rename(files[0], part)
@@ -56,7 +56,7 @@ func lastLine(text string) string {
 	return lines[len(lines)-1]
 }
 
-// registry is npm's registry as the environment names it.
+// registry returns the npm registry from the environment, or the public one.
 func registry() string {
 	for _, name := range []string{"NPM_CONFIG_REGISTRY", "npm_config_registry"} {
 		if v := os.Getenv(name); v != "" {
@@ -66,14 +66,14 @@ func registry() string {
 	return "https://registry.npmjs.org"
 }
 
-// A direct download gives up after this many tries in a row that brought nothing, and calls a connection dead that
-// brings nothing for stallTimeout.
+// A direct download fails after downloadTries consecutive attempts without progress. An attempt is
+// aborted if it receives no data for stallTimeout.
 const (
 	downloadTries = 5
 	stallTimeout  = 60 * time.Second
 )
 
-// direct downloads over HTTP and goes on where an earlier attempt, of this process or another, ended.
+// direct downloads over HTTP, resuming any partial download.
 func direct(registry string) downloader {
 	return func(ctx context.Context, a artifact, part string, progress func(done, total int64)) error {
 		url := registry + "/" + a.name + "/-/" + a.file
@@ -84,7 +84,7 @@ func direct(registry string) downloader {
 			if err == nil {
 				return nil
 			}
-			var refused *refusedError
+			var refused *permanentError
 			if ctx.Err() != nil || errors.As(err, &refused) {
 				return err
 			}
@@ -105,10 +105,10 @@ func direct(registry string) downloader {
 	}
 }
 
-// refusedError is an answer that another try would get again.
-type refusedError struct{ answer string }
+// permanentError is a registry response that retrying would not change.
+type permanentError struct{ answer string }
 
-func (e *refusedError) Error() string { return "the registry answered " + e.answer }
+func (e *permanentError) Error() string { return "the registry answered " + e.answer }
 
 func size(path string) int64 {
 	if info, err := os.Stat(path); err == nil {
@@ -117,7 +117,7 @@ func size(path string) int64 {
 	return 0
 }
 
-// resume brings the rest of the file. A total of 0 is not known: then the answer's length says where it ends.
+// resume downloads the rest of the file. If total is 0, the size is unknown and the response determines it.
 func resume(ctx context.Context, url, part string, total int64, progress func(done, total int64)) error {
 	have := size(part)
 	if have > 0 && have == total {
@@ -147,11 +147,11 @@ func resume(ctx context.Context, url, part string, total int64, progress func(do
 	case resp.StatusCode == http.StatusOK:
 		flags, have = flags|os.O_TRUNC, 0
 	case resp.StatusCode == http.StatusRequestedRangeNotSatisfiable && total == 0:
-		return nil // it is whole, or wrong: its digest tells
+		return nil // the file is complete or corrupt; the digest check decides
 	case resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests:
 		return fmt.Errorf("the registry answered %s", resp.Status)
 	default:
-		return &refusedError{resp.Status}
+		return &permanentError{resp.Status}
 	}
 	file, err := os.OpenFile(part, flags, 0o644)
 	if err != nil {
@@ -167,7 +167,7 @@ func resume(ctx context.Context, url, part string, total int64, progress func(do
 func pump(to io.Writer, from io.Reader, done, total int64, progress func(done, total int64)) error {
 	most := total
 	if total == 0 {
-		most = packageMax
+		most = maxPackageBytes
 	}
 	buffer := make([]byte, 256<<10)
 	for {
@@ -178,7 +178,7 @@ func pump(to io.Writer, from io.Reader, done, total int64, progress func(done, t
 			}
 			done += int64(n)
 			if done > most {
-				return &refusedError{fmt.Sprintf("more than the %d bytes that the package has", most)}
+				return &permanentError{fmt.Sprintf("more than the %d bytes that the package has", most)}
 			}
 			progress(done, total)
 		}
@@ -194,7 +194,7 @@ func pump(to io.Writer, from io.Reader, done, total int64, progress func(done, t
 	}
 }
 
-// openMember finds a file in a .tgz.
+// openMember opens a file inside a .tgz archive.
 func openMember(archive, name string) (member io.Reader, done func(), err error) {
 	file, err := os.Open(archive)
 	if err != nil {

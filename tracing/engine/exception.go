@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Exception is an error as ClickHouse words it: `Code: 60. DB::Exception: …`.
+// Exception is an error in ClickHouse's format, such as "Code: 60. DB::Exception: ...".
 type Exception struct {
 	Code int
-	Text string // the whole line, code included
+	Text string // the whole message, including the code
 }
 
 func (e *Exception) Error() string { return e.Text }
 
-// ClickHouse's codes of errors that the front itself answers with.
+// ClickHouse error codes that the front end returns itself.
 const (
 	codeBadArguments    = 36
 	codeNotImplemented  = 48
@@ -36,7 +36,8 @@ func exceptionf(code int, format string, args ...any) *Exception {
 	return &Exception{code, fmt.Sprintf("Code: %d. DB::Exception: ", code) + fmt.Sprintf(format, args...)}
 }
 
-// parseException reads the engine's error text; the code is not always at its start (chDB wraps some errors).
+// parseException parses the engine's error text. The code may not be at the start, because chDB
+// wraps some errors.
 func parseException(text string) *Exception {
 	text = strings.TrimSpace(text)
 	if i := strings.Index(text, "Code: "); i >= 0 {
@@ -50,7 +51,7 @@ func parseException(text string) *Exception {
 	return exceptionf(codeUnknown, "%s", text)
 }
 
-// asException gives any error a code.
+// asException converts any error to an Exception.
 func asException(err error) *Exception {
 	var e *Exception
 	if errors.As(err, &e) {
@@ -59,7 +60,7 @@ func asException(err error) *Exception {
 	return exceptionf(codeUnknown, "%v", err)
 }
 
-// status maps a code to the HTTP status ClickHouse's server answers with.
+// status returns the HTTP status that a ClickHouse server uses for the error code.
 func (e *Exception) status() int {
 	switch e.Code {
 	case codeUnknownTable, codeUnknownDatabase, 46, 50, 57: // unknown function, type; table exists
@@ -79,10 +80,10 @@ func (e *Exception) status() int {
 	return http.StatusInternalServerError
 }
 
-// param is a value for a {name:Type} placeholder, as HTTP carries it.
+// param is the value of a {name:Type} placeholder, in its HTTP text form.
 type param struct{ name, value string }
 
-// summary is what a statement cost.
+// summary holds the statistics of a statement.
 type summary struct {
 	rowsRead, bytesRead, rowsWritten, bytesWritten uint64
 	elapsedNanos                                   int64

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// ProbeSignals opens engine connections, then dereferences nil: on a goroutine of its own, after the engine has run a
-// query.
+// ProbeSignals opens engine connections, runs a query, and then dereferences nil on a new goroutine.
 func ProbeSignals(library, data string, recovering bool) (string, error) {
 	lib, err := openLibrary(library)
 	if err != nil {
@@ -32,7 +31,7 @@ func ProbeSignals(library, data string, recovering bool) (string, error) {
 	return <-said, nil
 }
 
-// WithPings makes a supervisor find out sooner that its engine hangs.
+// WithPings makes the supervisor detect a hung engine sooner.
 func (o Options) WithPings(every, timeout time.Duration) Options {
 	o.pings = pings{every: every, timeout: timeout, missed: 2, cpuWaits: cpuWaits}
 	return o

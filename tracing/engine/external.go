@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// externalBytesMax bounds the tables that a request brings along: they are held in memory until its query is known,
-// which comes last.
-const externalBytesMax = 64 << 20
+// maxExternalBytes limits the external tables in a request. They are buffered in memory, because
+// the query comes last.
+const maxExternalBytes = 64 << 20
 
-// external is a table that a request brings along, as a part of a multipart body.
+// external is a temporary table that is sent in a request's multipart body.
 type external struct {
 	name, format, structure string
 	rows                    []byte
@@ -26,7 +26,7 @@ func multipartBoundary(r *http.Request) (string, bool) {
 	return params["boundary"], err == nil && kind == "multipart/form-data" && params["boundary"] != ""
 }
 
-// ofExternal reports whether a parameter describes an external table: NAME_format beside NAME_structure.
+// ofExternal reports whether a parameter describes an external table: NAME_structure or NAME_format.
 func ofExternal(name string, values url.Values) bool {
 	table, ok := strings.CutSuffix(name, "_structure")
 	if !ok {
@@ -35,9 +35,10 @@ func ofExternal(name string, values url.Values) bool {
 	return ok && values.Has(table+"_structure")
 }
 
-// takeParts reads a multipart body: files are external tables, the field query is the statement.
+// takeParts reads a multipart body, in which files are external tables and the "query" field is the
+// statement.
 func (q *request) takeParts(values url.Values, parts *multipart.Reader) error {
-	text, room := values.Get("query"), int64(externalBytesMax)
+	text, room := values.Get("query"), int64(maxExternalBytes)
 	for {
 		part, err := parts.NextPart()
 		if errors.Is(err, io.EOF) {
@@ -53,7 +54,7 @@ func (q *request) takeParts(values url.Values, parts *multipart.Reader) error {
 		}
 		room -= int64(len(data))
 		if room < 0 {
-			return exceptionf(codeBadArguments, "external tables and query are larger than %d bytes", externalBytesMax)
+			return exceptionf(codeBadArguments, "external tables and query are larger than %d bytes", maxExternalBytes)
 		}
 		switch name := part.FormName(); {
 		case name == "query" && part.FileName() == "":
@@ -67,8 +68,9 @@ func (q *request) takeParts(values url.Values, parts *multipart.Reader) error {
 	}
 }
 
-// bring makes the request's external tables: temporary ones, so the session is spent.
-func (f *front) bring(ctx context.Context, s *session, tables []external) error {
+// createExternal creates a request's external tables. They are temporary tables, so the session
+// cannot be reused.
+func (f *front) createExternal(ctx context.Context, s *session, tables []external) error {
 	for _, t := range tables {
 		s.spent = true
 		if err := s.exec("CREATE TEMPORARY TABLE " + identifier(t.name) + " (" + t.structure + ")"); err != nil {
@@ -79,7 +81,7 @@ func (f *front) bring(ctx context.Context, s *session, tables []external) error 
 		if insert.output == "" {
 			insert.output = "TabSeparated"
 		}
-		if _, err := f.insert(ctx, s, insert, f.running.Add(1), patient); err != nil {
+		if _, err := f.insert(ctx, s, insert, f.running.Add(1), noDeadline); err != nil {
 			return err
 		}
 	}

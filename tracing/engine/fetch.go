@@ -17,9 +17,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The engine's library is a file of an npm package of the chDB project, one for each architecture. One exact version is
-// known to work (see DESIGN.md for how to move to another), and the package is checked by digest. For amd64 the
-// packages 26.5.2 and 26.5.3 hold the same library. What is 0 or empty is not known: the package's digest covers it.
+// published pins the chDB npm package that contains the library for each architecture. Packages are
+// verified by digest, and DESIGN.md describes how to upgrade them. For amd64, versions 26.5.2 and
+// 26.5.3 contain the same library. A zero or empty field is unknown and not checked; the package
+// digest covers it.
 var published = map[string]artifact{
 	"amd64": {
 		name: "@chdb/lib-linux-x64-gnu", version: "26.5.3", file: "lib-linux-x64-gnu-26.5.3.tgz", bytes: 166572008,
@@ -34,14 +35,15 @@ var published = map[string]artifact{
 	},
 }
 
-// loaders are where glibc's loader is; without it there is another C library, which cannot load the engine.
+// loaders holds the path of glibc's dynamic loader for each architecture. The engine cannot be
+// loaded without glibc.
 var loaders = map[string]string{"amd64": "/lib64/ld-linux-x86-64.so.2", "arm64": "/lib/ld-linux-aarch64.so.1"}
 
-// ErrPlatform is returned where the embedded engine does not exist.
-var ErrPlatform = fmt.Errorf("the embedded ClickHouse engine exists for Linux with glibc on amd64 and arm64 only, this is %s/%s; name a ClickHouse server instead, or run without a trail store",
+// ErrPlatform is returned on platforms that do not support the embedded engine.
+var ErrPlatform = fmt.Errorf("the embedded ClickHouse engine requires Linux with glibc on amd64 or arm64, but this is %s/%s; configure a ClickHouse server instead, or run without a trail store",
 	runtime.GOOS, runtime.GOARCH)
 
-// FetchError says what could not be had.
+// FetchError reports which step of fetching the library failed.
 type FetchError struct {
 	What string
 	Err  error
@@ -49,20 +51,20 @@ type FetchError struct {
 
 func (e *FetchError) Error() string {
 	a := published[runtime.GOARCH]
-	return fmt.Sprintf("the embedded ClickHouse engine (%s@%s) could not be had: %s: %v. The broker works without it, but records no trail; bring the package here by hand (contrail engine add), or name a ClickHouse server",
+	return fmt.Sprintf("cannot fetch the embedded ClickHouse engine (%s@%s): %s: %v. The broker works without it, but records no trail; install the package manually (contrail engine add), or configure a ClickHouse server",
 		a.name, a.version, e.What, e.Err)
 }
 
 func (e *FetchError) Unwrap() error { return e.Err }
 
-// DigestError is a file that is not what it should be.
+// DigestError reports a file whose digest does not match.
 type DigestError struct{ File, Want, Got string }
 
 func (e *DigestError) Error() string {
 	return fmt.Sprintf("%s has digest %s, not %s", e.File, e.Got, e.Want)
 }
 
-// artifact is a library inside a package: what a fetcher brings. Tests bring a small one.
+// artifact describes a package and the library inside it.
 type artifact struct {
 	name, version, file, sha512 string
 	bytes                       int64
@@ -70,7 +72,8 @@ type artifact struct {
 	memberBytes                 int64
 }
 
-// DefaultCacheDir is where the library is kept: $CONTRAIL_CACHE, or the user's cache folder.
+// DefaultCacheDir returns the directory in which the library is cached: $CONTRAIL_CACHE, or
+// "contrail" in the user's cache directory.
 func DefaultCacheDir() (string, error) {
 	if dir := os.Getenv("CONTRAIL_CACHE"); dir != "" {
 		return dir, nil
@@ -82,10 +85,10 @@ func DefaultCacheDir() (string, error) {
 	return filepath.Join(dir, "contrail"), nil
 }
 
-// Fetch gives the path of the engine's library, and brings it into cacheDir first if it is not there (cacheDir "": see
-// DefaultCacheDir). progress, if not nil, is told of bytes of the download. Several processes may fetch at once: one
-// does, the others wait. A machine without a registry can be given the package's file: it is taken from cacheDir if it
-// is there.
+// Fetch returns the path of the engine's library, downloading it into cacheDir if necessary. An
+// empty cacheDir means DefaultCacheDir. If progress is not nil, it is called with the bytes
+// downloaded. When several processes fetch at once, one downloads and the others wait. If the
+// package file is already in cacheDir, no registry is needed.
 func Fetch(ctx context.Context, cacheDir string, progress func(done, total int64)) (libPath string, err error) {
 	if err := supported(); err != nil {
 		return "", err
@@ -93,17 +96,17 @@ func Fetch(ctx context.Context, cacheDir string, progress func(done, total int64
 	if cacheDir == "" {
 		cacheDir, err = DefaultCacheDir()
 		if err != nil {
-			return "", &FetchError{"a cache folder", err}
+			return "", &FetchError{"find the cache directory", err}
 		}
 	}
 	if progress == nil {
 		progress = func(int64, int64) {}
 	}
 	ours := published[runtime.GOARCH]
-	return fetcher{artifact: ours, dir: cacheDir, progress: progress, download: pick()}.fetch(ctx)
+	return fetcher{artifact: ours, dir: cacheDir, progress: progress, download: pickDownloader()}.fetch(ctx)
 }
 
-// Progress says how much of the library is there; total may be 0, for not known.
+// Progress formats the progress of a download. A total of 0 means unknown.
 func Progress(done, total int64) string {
 	if total <= 0 {
 		return fmt.Sprintf("%d MiB", done>>20)
@@ -121,7 +124,7 @@ func supported() error {
 	return nil
 }
 
-// fetcher brings one artifact into one folder.
+// fetcher downloads one artifact into one directory.
 type fetcher struct {
 	artifact
 	dir      string
@@ -129,7 +132,7 @@ type fetcher struct {
 	download downloader
 }
 
-// downloader brings the package's file to path; its digest is checked by the caller.
+// downloader downloads a package to path. The caller verifies its digest.
 type downloader func(ctx context.Context, a artifact, path string, progress func(done, total int64)) error
 
 func (f fetcher) fetch(ctx context.Context) (string, error) {
@@ -137,18 +140,18 @@ func (f fetcher) fetch(ctx context.Context) (string, error) {
 		return f.added(), nil
 	}
 	lib := f.library()
-	if f.there(lib) {
+	if f.cached(lib) {
 		return lib, nil
 	}
 	if err := os.MkdirAll(f.dir, 0o755); err != nil {
-		return "", &FetchError{"a cache folder", err}
+		return "", &FetchError{"create the cache directory", err}
 	}
 	unlock, err := lock(ctx, filepath.Join(f.dir, "fetch.lock"))
 	if err != nil {
-		return "", &FetchError{"the lock of the cache folder", err}
+		return "", &FetchError{"lock the cache directory", err}
 	}
 	defer unlock()
-	if f.there(lib) {
+	if f.cached(lib) {
 		return lib, nil
 	}
 	f.sweep()
@@ -157,21 +160,21 @@ func (f fetcher) fetch(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if err := f.extract(archive, lib); err != nil {
-		return "", &FetchError{"the library in the package", err}
+		return "", &FetchError{"extract the library", err}
 	}
 	_ = os.Remove(archive)
 	return lib, nil
 }
 
-// library is where the published one is kept, and added where one that somebody chose himself is. Both names have the
-// version that this program wants, so that the next program does not take what was chosen for this one.
+// library returns the path of the pinned library, and added that of a user-supplied one. Both names include
+// the pinned version, so that a later release does not pick up a library chosen for this one.
 func (f fetcher) library() string { return filepath.Join(f.dir, "libchdb-"+f.version+".so") }
 func (f fetcher) added() string   { return filepath.Join(f.dir, "libchdb-"+f.version+"-added.so") }
 
-// sweep removes what processes left behind that were killed while they fetched. The lock is held, so nobody works
-// there; an npm that outlived its parent fails.
+// sweep removes temporary files left by processes that were killed while fetching. The caller must
+// hold the lock.
 func (f fetcher) sweep() {
-	for _, pattern := range []string{npmFolder, extractFile} {
+	for _, pattern := range []string{npmDir, extractFile} {
 		left, _ := filepath.Glob(filepath.Join(f.dir, pattern))
 		for _, path := range left {
 			_ = os.RemoveAll(path)
@@ -179,20 +182,20 @@ func (f fetcher) sweep() {
 	}
 }
 
-// Names of temporary files in the cache folder, for MkdirTemp and Glob alike.
+// Patterns of temporary files in the cache directory, for both creating and globbing.
 const (
-	npmFolder   = ".npm-*"
+	npmDir      = ".npm-*"
 	extractFile = ".extract-*"
 )
 
-// there reports whether the library is in the cache. A file gets its final name only after its digest was checked, so
-// its size is enough here.
-func (f fetcher) there(lib string) bool {
+// cached reports whether the library is in the cache. A file gets its final name only after its
+// digest is verified, so checking the size is enough.
+func (f fetcher) cached(lib string) bool {
 	n := size(lib)
 	return n > 0 && (f.memberBytes == 0 || n == f.memberBytes)
 }
 
-// archive makes sure that a package's file with the right digest is at path.
+// archive ensures that the package is at path and has the right digest.
 func (f fetcher) archive(ctx context.Context, path string) error {
 	if err := f.checkArchive(path); err == nil {
 		return nil
@@ -201,11 +204,11 @@ func (f fetcher) archive(ctx context.Context, path string) error {
 	}
 	part := path + ".part"
 	if err := f.download(ctx, f.artifact, part, f.progress); err != nil {
-		return &FetchError{"the package's file", err}
+		return &FetchError{"download the package", err}
 	}
 	if err := f.checkArchive(part); err != nil {
-		_ = os.Remove(part) // never resume a wrong file
-		return &FetchError{"the package's file", err}
+		_ = os.Remove(part) // never resume a corrupt file
+		return &FetchError{"verify the package", err}
 	}
 	return os.Rename(part, path)
 }
@@ -226,14 +229,14 @@ func (f fetcher) checkArchive(path string) error {
 	return nil
 }
 
-// extract takes the library out of the archive: to a temporary name, checked and synced, then renamed.
+// extract installs the library from the archive, after verifying its digest.
 func (f fetcher) extract(archive, lib string) error {
 	member, done, err := openMember(archive, f.member)
 	if err != nil {
 		return err
 	}
 	defer done()
-	return f.keep(member, lib, func(_, sum string) error {
+	return f.install(member, lib, func(_, sum string) error {
 		if f.memberSHA256 != "" && sum != f.memberSHA256 {
 			return &DigestError{f.member, f.memberSHA256, sum}
 		}
@@ -241,8 +244,9 @@ func (f fetcher) extract(archive, lib string) error {
 	})
 }
 
-// keep writes a library to a temporary name, and gives it its own if the file and its SHA-256 are accepted.
-func (f fetcher) keep(library io.Reader, as string, accept func(file, sum string) error) error {
+// install writes a library to a temporary file and, if accept approves the file and its SHA-256,
+// syncs and renames it.
+func (f fetcher) install(library io.Reader, as string, accept func(file, sum string) error) error {
 	temp, err := os.CreateTemp(f.dir, extractFile)
 	if err != nil {
 		return err
@@ -250,12 +254,12 @@ func (f fetcher) keep(library io.Reader, as string, accept func(file, sum string
 	defer os.Remove(temp.Name())
 	defer temp.Close()
 	sum := sha256.New()
-	n, err := io.Copy(io.MultiWriter(temp, sum), io.LimitReader(library, libraryMax+1))
+	n, err := io.Copy(io.MultiWriter(temp, sum), io.LimitReader(library, maxLibraryBytes+1))
 	if err != nil {
 		return err
 	}
-	if n > libraryMax {
-		return fmt.Errorf("the library has more than %d MiB", libraryMax>>20)
+	if n > maxLibraryBytes {
+		return fmt.Errorf("the library is larger than %d MiB", maxLibraryBytes>>20)
 	}
 	if err := accept(temp.Name(), hex.EncodeToString(sum.Sum(nil))); err != nil {
 		return err
@@ -269,17 +273,16 @@ func (f fetcher) keep(library io.Reader, as string, accept func(file, sum string
 	return os.Rename(temp.Name(), as)
 }
 
-// What is larger is no package or library of chDB: they have a third of that.
+// Size limits, about three times the size of chDB's package and library.
 const (
-	packageMax = 512 << 20
-	libraryMax = 1536 << 20
+	maxPackageBytes = 512 << 20
+	maxLibraryBytes = 1536 << 20
 )
 
-// lockPause is how often a waiting process looks whether the lock is free: the kernel tells only who blocks, and a
-// blocked one could not be cancelled.
+// lockPause is the polling interval for the lock. A blocking flock could not be canceled.
 const lockPause = 200 * time.Millisecond
 
-// lock takes an exclusive lock on a file, which ends with the process at the latest.
+// lock takes an exclusive file lock, which is released at the latest when the process exits.
 func lock(ctx context.Context, path string) (unlock func(), err error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"time"
 )
 
-// smallPackage makes a package with a library of random bytes.
+// smallPackage builds a package whose library is random bytes.
 func smallPackage(t *testing.T) (artifact, []byte, []byte) {
 	t.Helper()
 	lib := make([]byte, 700_000)
@@ -53,7 +53,7 @@ func smallPackage(t *testing.T) (artifact, []byte, []byte) {
 	}, archive, lib
 }
 
-// registryOf serves the package; fault, if not nil, may answer a request itself.
+// registryOf serves the package. If fault is not nil, it may handle a request instead.
 func registryOf(t *testing.T, archive []byte,
 	fault func(n int64, w http.ResponseWriter, r *http.Request) bool) (url string, requests *atomic.Int64) {
 	t.Helper()
@@ -106,8 +106,8 @@ func TestFetch(t *testing.T) {
 	}
 }
 
-// A node that is killed while npm fetches leaves 159 MB each time.
-func TestFetchRemovesWhatKilledOnesLeft(t *testing.T) {
+// A node that is killed during an npm download would otherwise leak 159 MB each time.
+func TestFetchRemovesTempFiles(t *testing.T) {
 	a, archive, lib := smallPackage(t)
 	url, _ := registryOf(t, archive, nil)
 	f := fetcher{a, t.TempDir(), quiet, direct(url)}
@@ -128,7 +128,7 @@ func TestFetchRemovesWhatKilledOnesLeft(t *testing.T) {
 	}
 }
 
-// A connection that breaks is taken up where it broke, until the whole is there.
+// An interrupted download resumes where it stopped.
 func TestFetchResumes(t *testing.T) {
 	a, archive, lib := smallPackage(t)
 	var served atomic.Int64
@@ -150,7 +150,7 @@ func TestFetchResumes(t *testing.T) {
 	}
 }
 
-// cutWriter lets some bytes of a body pass.
+// cutWriter truncates a response body.
 type cutWriter struct {
 	http.ResponseWriter
 	room int
@@ -166,8 +166,9 @@ func (c *cutWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Another process's part is taken up too; a registry without ranges is started anew; a wrong part is not kept.
-func TestFetchOfAnOldPart(t *testing.T) {
+// A partial file from another process is resumed, restarted if the registry lacks range support, or
+// discarded if it is corrupt.
+func TestFetchPartialFile(t *testing.T) {
 	a, archive, lib := smallPackage(t)
 	for name, c := range map[string]struct {
 		part   []byte
@@ -198,7 +199,7 @@ func TestFetchOfAnOldPart(t *testing.T) {
 	}
 }
 
-func TestFetchTakesAPackageThatIsThere(t *testing.T) {
+func TestFetchCachedPackage(t *testing.T) {
 	a, archive, lib := smallPackage(t)
 	f := fetcher{a, t.TempDir(), quiet,
 		func(context.Context, artifact, string, func(int64, int64)) error { return errors.New("no network") }}
@@ -208,8 +209,8 @@ func TestFetchTakesAPackageThatIsThere(t *testing.T) {
 	f.test(t, lib)
 }
 
-// Nothing wrong ever gets the library's name, and the error says what is missing and what that means.
-func TestFetchRefusesWhatIsWrong(t *testing.T) {
+// A corrupt download is never installed, and the error explains the consequence.
+func TestFetchRejectsBadPackage(t *testing.T) {
 	a, archive, _ := smallPackage(t)
 	wrong := append([]byte{}, archive...)
 	wrong[len(wrong)/2] ^= 1
@@ -255,7 +256,7 @@ func TestFetchRefusesWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestFetchGivesUpWhenTold(t *testing.T) {
+func TestFetchCanceled(t *testing.T) {
 	a, _, _ := smallPackage(t)
 	began := make(chan struct{}, 10)
 	url, _ := registryOf(t, nil, func(_ int64, _ http.ResponseWriter, r *http.Request) bool {
@@ -270,8 +271,8 @@ func TestFetchGivesUpWhenTold(t *testing.T) {
 	}
 }
 
-// Many at once: one downloads, the others wait for it.
-func TestFetchOfManyAtOnce(t *testing.T) {
+// Of several concurrent fetches, one downloads and the others wait.
+func TestConcurrentFetch(t *testing.T) {
 	a, archive, _ := smallPackage(t)
 	url, requests := registryOf(t, archive, nil)
 	dir := t.TempDir()
@@ -307,7 +308,7 @@ func TestFetchOfManyAtOnce(t *testing.T) {
 	}
 }
 
-func TestNPMIsAsked(t *testing.T) {
+func TestFetchWithNPM(t *testing.T) {
 	a, archive, lib := smallPackage(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "archive"), archive, 0o644); err != nil {

@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// front serves ClickHouse's HTTP interface over chDB connections.
+// front is the front end that serves ClickHouse's HTTP interface using chDB connections.
 type front struct {
 	name, version, timezone string
 	pool                    *pool
 	admin                   *admin
 	readonly                bool
 	limits                  ReadOnlyLimits
-	outside                 map[string]bool // functions that the read-only front does not offer
-	running                 *atomic.Uint64  // numbers of statements, for KILL; shared by the fronts of an engine
-	readers                 *readGate       // shared, too
+	outside                 map[string]bool // functions that the read-only socket forbids
+	running                 *atomic.Uint64  // statement counter for KILL, shared by both front ends
+	readers                 *readGate       // shared by both front ends
 	log                     *slog.Logger
 }
 
@@ -46,9 +46,9 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// ping asks the engine, not only this process: an engine that hangs must not look well.
+// ping runs a query, so that a hung engine does not appear healthy.
 func (f *front) ping(w http.ResponseWriter) {
-	if _, err := f.admin.ask("SELECT 1"); err != nil {
+	if _, err := f.admin.queryText("SELECT 1"); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
@@ -57,10 +57,10 @@ func (f *front) ping(w http.ResponseWriter) {
 
 func (f *front) query(w http.ResponseWriter, r *http.Request) {
 	q, err := readRequest(r)
-	a := f.newAnswer(w, q)
+	a := f.newResponse(w, q)
 	defer a.release()
 	if err == nil && reads(r, q) {
-		f.readers.fresh(r.Context())
+		f.readers.flushWriters(r.Context())
 	}
 	if err == nil {
 		err = f.run(r.Context(), q, a)
@@ -73,7 +73,7 @@ func (f *front) query(w http.ResponseWriter, r *http.Request) {
 }
 
 // run runs a statement on a session of the pool.
-func (f *front) run(ctx context.Context, q *request, a *answer) error {
+func (f *front) run(ctx context.Context, q *request, a *response) error {
 	if q.text == hello && q.revision > 0 && q.output == "Native" {
 		if err := a.write(helloBlock(q.revision, f.name, f.version, f.timezone)); err != nil {
 			return err
@@ -85,7 +85,7 @@ func (f *front) run(ctx context.Context, q *request, a *answer) error {
 		return err
 	}
 	defer f.pool.put(s)
-	if err := f.bring(ctx, s, q.external); err != nil {
+	if err := f.createExternal(ctx, s, q.external); err != nil {
 		return err
 	}
 	n := f.running.Add(1)
@@ -104,15 +104,15 @@ func (f *front) run(ctx context.Context, q *request, a *answer) error {
 	return a.finish(sum)
 }
 
-// take gives a session that has what the request asks for. When one cannot be had of a session with another request's
-// settings they may be why: then that session ends, and the next one tells.
+// take returns a session prepared for the request. If preparing fails on a session that still has an
+// earlier request's settings, those may be the cause, so it discards that session and tries another.
 func (f *front) take(ctx context.Context, q *request) (*session, error) {
 	for {
 		s, err := f.pool.take(ctx)
 		if err != nil {
 			return nil, err
 		}
-		lent := s.lent
+		lent := s.customized
 		err = f.prepare(s, q)
 		if err == nil {
 			return s, nil
@@ -125,10 +125,10 @@ func (f *front) take(ctx context.Context, q *request) (*session, error) {
 	}
 }
 
-// prepare gives the session what the request asks for.
+// prepare applies the request's database and settings to the session.
 func (f *front) prepare(s *session, q *request) error {
 	if q.session {
-		s.spent = true // as over HTTP without a session: what it sets ends with the request
+		s.spent = true // its changes must not outlive the request
 	}
 	if f.readonly {
 		if err := f.restrict(q); err != nil {
@@ -140,29 +140,29 @@ func (f *front) prepare(s *session, q *request) error {
 	}
 	settings := q.settings
 	if q.data != nil {
-		settings = nil // they are in the statement's text: see insertFrom
+		settings = nil // insertFrom puts them in the statement
 	}
 	if err := s.set(settings); err != nil || !f.readonly {
 		return err
 	}
-	return s.exec("SET readonly = 1") // last: nothing can be set after it
+	return s.exec("SET readonly = 1") // last, because it forbids further changes
 }
 
-// markOf is the comment by which KILL finds a statement.
+// markOf returns the SQL comment by which KILL finds a statement.
 func markOf(n uint64) string { return fmt.Sprintf("/* contrail:%d */", n) }
 
-// unmarked takes the mark out of an error: it is not of the client's text.
+// unmarked removes that comment from an error, because the client did not write it.
 func unmarked(err error, n uint64) error {
 	e := asException(err)
 	text := strings.ReplaceAll(strings.ReplaceAll(e.Text, " "+markOf(n), ""), markOf(n), "")
 	return &Exception{e.Code, text}
 }
 
-// whole runs a statement whose answer comes in one piece.
-func (f *front) whole(ctx context.Context, s *session, q *request, n uint64, a *answer) (summary, error) {
-	text := q.text + " " + markOf(n) // last, so that positions in errors are those of the client's text
+// whole runs a statement whose result is returned in one piece.
+func (f *front) whole(ctx context.Context, s *session, q *request, n uint64, a *response) (summary, error) {
+	text := q.text + " " + markOf(n) // appended, so that positions in errors match the client's text
 	if q.values {
-		text = markOf(n) + " " + q.text // what is behind VALUES is data
+		text = markOf(n) + " " + q.text // everything after VALUES is data
 	}
 	defer f.guard(ctx, n)()
 	r := s.conn.query(text, q.output, q.params)
@@ -176,7 +176,7 @@ func (f *front) whole(ctx context.Context, s *session, q *request, n uint64, a *
 	return r.summary(), nil
 }
 
-// plain runs a statement that answers nothing.
+// plain runs a statement and discards its output.
 func (f *front) plain(ctx context.Context, s *session, q *request, text string, n uint64) (summary, error) {
 	defer f.guard(ctx, n)()
 	r := s.conn.query(text, "Null", q.params)
@@ -184,8 +184,8 @@ func (f *front) plain(ctx context.Context, s *session, q *request, text string, 
 	return r.summary(), r.err()
 }
 
-// stream runs a SELECT and sends its answer chunk by chunk.
-func (f *front) stream(ctx context.Context, s *session, q *request, n uint64, a *answer) (summary, error) {
+// stream runs a SELECT and sends the result in chunks.
+func (f *front) stream(ctx context.Context, s *session, q *request, n uint64, a *response) (summary, error) {
 	defer f.guard(ctx, n)()
 	stream := s.conn.stream(q.text+" "+markOf(n), q.output, q.params)
 	defer stream.free()
@@ -208,11 +208,11 @@ func (f *front) stream(ctx context.Context, s *session, q *request, n uint64, a 
 	}
 }
 
-// streamEnded is what the library says behind the end of an answer without rows: head and foot of such a one come as
-// one chunk, and end it.
+// streamEnded is the library's error for a fetch after a result without rows, whose only chunk also
+// ends the stream.
 const streamEnded = "No active streaming query"
 
-func (f *front) chunk(s *session, stream result, a *answer) (more bool, err error) {
+func (f *front) chunk(s *session, stream result, a *response) (more bool, err error) {
 	chunk := s.conn.fetch(stream)
 	defer chunk.free()
 	if err := chunk.err(); err != nil {
@@ -232,7 +232,7 @@ func (f *front) chunk(s *session, stream result, a *answer) (more bool, err erro
 	return true, nil
 }
 
-// guard kills the statement when its client goes away, until the returned function is called.
+// guard kills the statement if ctx is canceled before the returned function is called.
 func (f *front) guard(ctx context.Context, n uint64) (stop func()) {
 	done := make(chan struct{})
 	cancel := context.AfterFunc(ctx, func() { f.kill(n, done) })
@@ -242,10 +242,12 @@ func (f *front) guard(ctx context.Context, n uint64) (stop func()) {
 	}
 }
 
-// killTries bounds the attempts: the statement may not have begun at the first, or be deaf for a while.
+// killTries limits the attempts to kill a statement, which may not have started yet or may not
+// react at once.
 const killTries = 100
 
-// kill ends a statement from another session. The engine makes up the ids of queries, so it is found by its comment.
+// kill stops a statement from another session. The engine assigns its own query IDs, so the
+// statement is found by its comment.
 func (f *front) kill(n uint64, done <-chan struct{}) {
 	sql := fmt.Sprintf("KILL QUERY WHERE position(query, 'contrail:%d ' || '*/') > 0 ASYNC", n)
 	for try := range killTries {
@@ -255,8 +257,8 @@ func (f *front) kill(n uint64, done <-chan struct{}) {
 		case <-time.After(time.Duration(try) * 50 * time.Millisecond):
 		}
 		if err := f.admin.exec(sql); err != nil {
-			f.log.Warn("kill of an abandoned statement", "error", err)
+			f.log.Warn("cannot kill an abandoned statement", "error", err)
 		}
 	}
-	f.log.Error("an abandoned statement does not end", "statement", n)
+	f.log.Error("an abandoned statement is still running after repeated kills", "statement", n)
 }

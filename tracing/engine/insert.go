@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// pipeBytes is the size asked for an INSERT's pipe; drainBytesMax is how much of a refused body is still read, so that
-// the client gets the answer rather than a broken connection.
+// pipeBytes is the requested size of an INSERT's pipe. maxDrainBytes is how much of a rejected body
+// is still read, so that the client receives the error rather than a broken connection.
 const (
 	pipeBytes     = 1 << 20
-	drainBytesMax = 256 << 20
+	maxDrainBytes = 256 << 20
 )
 
-// insert runs an INSERT whose rows come in the body. They go through a pipe that the engine opens by its name in /proc:
-// rows inside the query text would be cut at an empty line, which binary data may contain.
+// insert runs an INSERT whose rows are in the request body. The rows go through a pipe that the engine
+// opens in /proc, because the library ends inline data at an empty line, which binary data may contain.
 func (f *front) insert(ctx context.Context, s *session, q *request, n uint64, wait waiter) (summary, error) {
 	source, sink, err := os.Pipe()
 	if err != nil {
@@ -33,17 +33,17 @@ func (f *front) insert(ctx context.Context, s *session, q *request, n uint64, wa
 	go func() {
 		err := feed(sink, q.data, wait)
 		if err != nil {
-			cancel(err) // kills the statement, before the end of the pipe may look like the end of the rows
+			cancel(err) // kill the statement first, or it would take EOF for the end of the rows
 			poison(sink)
 		}
 		_ = sink.Close()
 		fed <- err
 	}()
 	sum, err := f.plain(feedCtx, s, q, insertFrom(q, int(source.Fd()), n), n)
-	_ = source.Close() // a feeder that still writes gets EPIPE and drains the body
+	_ = source.Close() // if the feeder is still writing, it gets EPIPE and drains the body
 	if bad := <-fed; bad != nil {
-		s.spent = true // killed, but who knows how far it is
-		return sum, exceptionf(codeNetwork, "rows of the INSERT: %v", bad)
+		s.spent = true // the killed statement leaves the session in an unknown state
+		return sum, exceptionf(codeNetwork, "read the rows of the INSERT: %v", bad)
 	}
 	return sum, err
 }
@@ -74,18 +74,17 @@ func assignments(settings []setting) string {
 	return strings.Join(parts, ", ")
 }
 
-// stall is how long a client may keep its session waiting for the next bytes of a body, or for room for those of an
-// answer.
+// stall is how long a client may block its session while sending a body or receiving a response.
 const stall = 2 * time.Minute
 
-// waiter is told before every wait for the client (more), and when no more is waited for.
+// waiter is called with true before each read from the client, and with false after the last.
 type waiter func(more bool)
 
-// patient waits for ever: for bodies that are there.
-func patient(bool) {}
+// noDeadline is the waiter for bodies that are already in memory.
+func noDeadline(bool) {}
 
-// feed copies the body into the pipe. It fails if the body breaks off; that the engine stopped reading is not its
-// failure.
+// feed copies the body into the pipe. It returns an error if the body is truncated. If the engine
+// stops reading, feed drains the rest.
 func feed(sink io.Writer, body io.Reader, wait waiter) error {
 	buffer := make([]byte, 256<<10)
 	defer wait(false)
@@ -94,9 +93,9 @@ func feed(sink io.Writer, body io.Reader, wait waiter) error {
 		n, err := body.Read(buffer)
 		if n > 0 {
 			if _, werr := sink.Write(buffer[:n]); werr != nil {
-				_, err := io.CopyN(io.Discard, body, drainBytesMax)
+				_, err := io.CopyN(io.Discard, body, maxDrainBytes)
 				if err == nil {
-					return errors.New("the INSERT was refused and its rows are too many to wait for")
+					return errors.New("the INSERT was rejected and its body is too large to drain")
 				}
 				return nil
 			}
@@ -110,6 +109,6 @@ func feed(sink io.Writer, body io.Reader, wait waiter) error {
 	}
 }
 
-// poison writes what no binary format takes for rows, so that a body that broke off between two blocks is not taken for
-// a whole one.
+// poison writes bytes that are invalid in every binary format, so that a body truncated between two
+// blocks is not accepted as complete.
 func poison(sink io.Writer) { _, _ = sink.Write(bytes.Repeat([]byte{0xff}, 64)) }

@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A container whose filter of system calls does not know Landlock refuses it with EPERM: the engine starts all the
-// same.
+// The engine starts even if a container's seccomp filter rejects Landlock with EPERM.
 func TestAContainerWithoutLandlock(t *testing.T) {
 	result := make(chan error, 1)
 	go func() {
@@ -33,7 +32,7 @@ func refuseLandlock() error {
 		answer = unix.BPF_RET | unix.BPF_K
 	)
 	filter := []unix.SockFilter{
-		{Code: load}, // the call's number
+		{Code: load}, // the system call number
 		{Code: equal, K: unix.SYS_LANDLOCK_CREATE_RULESET, Jf: 1},
 		{Code: answer, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)},
 		{Code: answer, K: unix.SECCOMP_RET_ALLOW},

@@ -24,9 +24,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// What chDB does differently from a server, and would surprise: each has its test here.
+// These tests cover the ways in which chDB differs from a ClickHouse server.
 
-// within fails a test whose statement hangs, instead of hanging with it.
+// within fails the test if f does not return in time.
 func within(t *testing.T, d time.Duration, what string, f func() error) {
 	t.Helper()
 	done := make(chan error, 1)
@@ -68,12 +68,12 @@ func TestDropSyncDoesNotHang(t *testing.T) {
 	})
 }
 
-// Rows with an empty line inside must arrive whole: in the query text they would be cut there.
+// Rows that contain an empty line must arrive intact. Inline in the query text, they would be truncated.
 func TestEmptyLinesInRows(t *testing.T) {
 	conn := open(t, nil)
 	run(t, conn, "CREATE TABLE t (id UInt64, name String) ENGINE = MergeTree ORDER BY id")
 	var data []byte
-	for block := range uint64(20) { // \n\n at the start of a block too: 10 is its number of columns, or rows
+	for block := range uint64(20) { // a block can start with \n\n too, if it has 10 columns or rows
 		data = append(data, native(t, sequence(block*10, 10),
 			func(id uint64) string { return strings.Repeat("\n", int(id)) + "x" })...)
 	}
@@ -85,7 +85,7 @@ func TestEmptyLinesInRows(t *testing.T) {
 	}
 }
 
-// brokenBody gives some bytes, then fails.
+// brokenBody returns some bytes and then fails.
 type brokenBody struct {
 	rest []byte
 	err  error
@@ -100,7 +100,7 @@ func (b *brokenBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// A body that breaks off must leave no row, wherever it broke off.
+// A truncated body inserts no rows, wherever it was cut.
 func TestBrokenBodyLeavesNothing(t *testing.T) {
 	conn := open(t, nil)
 	run(t, conn, "CREATE TABLE t (id UInt64, name String) ENGINE = MergeTree ORDER BY id")
@@ -135,8 +135,8 @@ func TestBrokenBodyLeavesNothing(t *testing.T) {
 	}
 }
 
-// Compressed rows that end inside a frame are not whole, wherever it is: behind its header too. The HTTP body itself
-// ends well.
+// Compressed data that ends inside a frame, even right after its header, is truncated although the
+// HTTP body ends cleanly.
 func TestCutFramesLeaveNothing(t *testing.T) {
 	o := enginetest.Options(t)
 	conn := connect(t, o)
@@ -165,7 +165,7 @@ func TestCutFramesLeaveNothing(t *testing.T) {
 	}
 }
 
-// A refused INSERT with a large body gets its error, not a broken connection.
+// A rejected INSERT with a large body gets its error, not a broken connection.
 func TestRefusedInsertOfALargeBody(t *testing.T) {
 	conn := open(t, nil)
 	run(t, conn, "CREATE TABLE t (id UInt64, other String) ENGINE = MergeTree ORDER BY id")
@@ -180,7 +180,7 @@ func TestRefusedInsertOfALargeBody(t *testing.T) {
 	}
 }
 
-// idle waits until no statement but the asking one runs.
+// idle waits until no other statement is running.
 func idle(t *testing.T, conn driver.Conn) {
 	t.Helper()
 	deadline := time.Now().Add(enginetest.Timeout)
@@ -212,7 +212,7 @@ func idle(t *testing.T, conn driver.Conn) {
 	}
 }
 
-// A statement whose client is gone ends, of whatever kind it is: else it would keep a core busy for ever.
+// Every kind of statement is stopped when its client disconnects.
 func TestAbandonedStatementsEnd(t *testing.T) {
 	conn := open(t, nil)
 	run(t, conn, "CREATE TABLE t (id UInt64, name String) ENGINE = MergeTree ORDER BY id")
@@ -237,7 +237,7 @@ func TestAbandonedStatementsEnd(t *testing.T) {
 	}
 }
 
-// running waits until a statement that begins so runs.
+// running waits until a statement with the given prefix is running.
 func running(t *testing.T, conn driver.Conn, prefix string) {
 	t.Helper()
 	deadline := time.Now().Add(enginetest.Timeout)
@@ -249,7 +249,7 @@ func running(t *testing.T, conn driver.Conn, prefix string) {
 	}
 }
 
-// More queries than sessions wait for one, and all get their answers.
+// When all sessions are busy, queries wait for one and still succeed.
 func TestMoreQueriesThanSessions(t *testing.T) {
 	o := enginetest.Options(t)
 	o.MaxOpenConns = 30
@@ -273,7 +273,7 @@ func TestMoreQueriesThanSessions(t *testing.T) {
 	}
 }
 
-// readOnly gives a client of the read-only socket, on the database of the writing client.
+// readOnly returns a client of the read-only socket, using the same database as o.
 func readOnly(t *testing.T, o *clickhouse.Options) driver.Conn {
 	t.Helper()
 	e := enginetest.Start(t)
@@ -360,8 +360,7 @@ func TestReadOnlySocketHasLimits(t *testing.T) {
 		clickhouse.WithSettings(clickhouse.Settings{"allow_ddl": 1})), "SELECT 1"), 164)
 }
 
-// The child cannot read files that are not its own, nor call anybody, whatever the statement: not even on the writing
-// socket.
+// The child cannot read other files or open connections, even through the read-write socket.
 func TestChildIsConfined(t *testing.T) {
 	conn := open(t, nil)
 	file := filepath.Join(t.TempDir(), "secret")
@@ -407,7 +406,7 @@ func TestChildIsConfined(t *testing.T) {
 	}
 }
 
-// raw sends one request by hand and gives status, headers and body.
+// raw sends one HTTP request and returns the response and its body.
 func raw(t *testing.T, method, query, body string, header ...string) (*http.Response, string) {
 	t.Helper()
 	e := enginetest.Start(t)
@@ -472,8 +471,8 @@ func TestPlainHTTP(t *testing.T) {
 	}
 }
 
-// An answer without rows has a head in most formats, and nothing behind it.
-func TestAnswersWithoutRows(t *testing.T) {
+// In most formats, a result without rows consists of a header only.
+func TestEmptyResults(t *testing.T) {
 	for format, want := range map[string]string{
 		"JSON": `"rows": 0`, "JSONCompact": `"rows": 0`, "XML": "<rows>0</rows>", "CSVWithNames": `"number"` + "\n",
 		"TSVWithNamesAndTypes": "number\nUInt64\n",
@@ -513,8 +512,9 @@ func TestInsertWithInlineRows(t *testing.T) {
 	}
 }
 
-// A client that stops reading must not hold a session for ever, and one that goes away in the middle frees it at once.
-func TestClientThatLeavesMidStream(t *testing.T) {
+// A client that stops reading must not hold a session forever, and one that disconnects frees it
+// immediately.
+func TestDisconnectMidStream(t *testing.T) {
 	conn := open(t, nil)
 	e := enginetest.Start(t)
 	c, err := e.Dial(context.Background())

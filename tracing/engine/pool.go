@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// session is a chDB connection and what the front has set on it.
+// session is a chDB connection together with its current settings.
 type session struct {
-	conn     *connection
-	base     []setting // what it was opened with
-	now      map[string]string
-	database string
-	lent     bool // it has settings that a request asked for
-	spent    bool // must not be used again
+	conn       *connection
+	base       []setting // settings that it was opened with
+	now        map[string]string
+	database   string
+	customized bool // has settings from a request
+	spent      bool // must not be reused
 }
 
-// exec runs a statement of the front's own.
+// exec runs an internal statement.
 func (s *session) exec(sql string) error {
 	r := s.conn.query(sql, "Null", nil)
 	defer r.free()
@@ -38,9 +38,10 @@ func (s *session) use(database string) error {
 	return nil
 }
 
-// set gives the session its base settings and a request's, and takes back what earlier requests asked for. Only what
-// differs is said, in as few statements as can be: each takes the engine a millisecond or two, and requests of one kind
-// ask for the same. What is taken back comes first: it may be another name of what is asked for.
+// set applies the base settings and a request's settings, and resets those left by earlier
+// requests. It sends only the differences, because each statement takes a millisecond or two and
+// similar requests use the same settings. Resets come first, because a reset setting may be an
+// alias of a requested one.
 func (s *session) set(asked []setting) error {
 	want := make(map[string]string, len(s.base)+len(asked))
 	for _, v := range slices.Concat(s.base, asked) {
@@ -63,18 +64,18 @@ func (s *session) set(asked []setting) error {
 		}
 		slices.Sort(list)
 		if err := s.exec("SET " + strings.Join(list, ", ")); err != nil {
-			s.spent = true // who knows what it has now
+			s.spent = true // its settings are now unknown
 			return err
 		}
 	}
-	s.now, s.lent = want, len(asked) > 0
+	s.now, s.customized = want, len(asked) > 0
 	return nil
 }
 
-// sticky are settings that forbid to change settings, themselves at least.
+// sticky lists the settings that cannot be reset once they are set.
 var sticky = []string{"readonly", "allow_ddl"}
 
-// stuck says that a request's settings cannot be taken back.
+// stuck reports whether the session has a setting that cannot be reset.
 func (s *session) stuck() bool {
 	return slices.ContainsFunc(sticky, func(name string) bool { _, set := s.now[name]; return set })
 }
@@ -82,15 +83,15 @@ func (s *session) stuck() bool {
 // setting is one ClickHouse setting of a request.
 type setting struct{ name, value string }
 
-// pool holds the sessions of a front. They are opened at the start, because every connect leaves the process without
-// Go's signal handlers for a moment (see library.connect), and are reused; one that a request spent is replaced.
+// pool holds the sessions of a front end. Sessions are opened in advance and reused, because every connect
+// briefly removes Go's signal handlers (see library.connect). A spent session is replaced on demand.
 type pool struct {
 	open func() (*session, error)
-	free chan *session // nil in it: a place whose session has to be opened
+	free chan *session // a nil element is a slot whose session must be opened
 	wait time.Duration
 }
 
-// newPool opens size sessions; lazy ones are opened when they are needed.
+// newPool creates a pool of size sessions. If lazy is set, they are opened on first use.
 func newPool(size int, wait time.Duration, lazy bool, open func() (*session, error)) (*pool, error) {
 	p := &pool{open: open, free: make(chan *session, size), wait: wait}
 	for range size {
@@ -108,7 +109,7 @@ func newPool(size int, wait time.Duration, lazy bool, open func() (*session, err
 	return p, nil
 }
 
-// take gives a session, waiting for one at most the pool's wait.
+// take returns a session, waiting at most p.wait for one.
 func (p *pool) take(ctx context.Context) (*session, error) {
 	timer := time.NewTimer(p.wait)
 	defer timer.Stop()
@@ -126,12 +127,12 @@ func (p *pool) take(ctx context.Context) (*session, error) {
 	case <-ctx.Done():
 		return nil, exceptionf(codeCancelled, "the client is gone: %v", context.Cause(ctx))
 	case <-timer.C:
-		return nil, exceptionf(codeTooMany, "Too many simultaneous queries: all %d places were taken for %v",
+		return nil, exceptionf(codeTooMany, "Too many simultaneous queries: all %d sessions were busy for %v",
 			cap(p.free), p.wait)
 	}
 }
 
-// put gives a session back.
+// put returns a session to the pool.
 func (p *pool) put(s *session) {
 	if s.spent || s.stuck() {
 		s.conn.close()
@@ -154,7 +155,8 @@ func (p *pool) close() {
 	}
 }
 
-// admin is the session for the front's own questions and for KILL. It also keeps the engine up while pools come and go.
+// admin is the session for internal queries and KILL. It also keeps the engine running when no
+// other session is open.
 type admin struct {
 	mu struct {
 		sync.Mutex
@@ -168,8 +170,8 @@ func (a *admin) exec(sql string) error {
 	return a.mu.session.exec(sql)
 }
 
-// ask answers a one-value question.
-func (a *admin) ask(sql string) (string, error) {
+// queryText runs a query and returns its output as text.
+func (a *admin) queryText(sql string) (string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := a.mu.session.conn.query(sql, "TSVRaw", nil)

@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// The engine does not wait for the disk: what it acknowledged is in the page cache, which outlives every process, but
-// not a machine without power. A file in its folder says in which run of the machine the data is open, so that the next
-// start can tell.
+// openName is the file that records the boot ID under which the data is open. The engine does not
+// fsync, so acknowledged writes survive a process crash but not a power failure. The next start
+// uses this file to detect one.
 
 const openName = "contrail.open"
 
-// bootID names the machine's run; empty where the kernel does not tell.
+// bootID returns the kernel's boot ID, or "" if it is unavailable.
 func bootID() string {
 	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(b))
 }
 
-// opened notes that the data is open, and says whether the machine stopped while it was open before.
-func opened(dir, boot string) (cut bool, err error) {
+// markOpen records that the data is open, and reports whether the machine went down while it was last open.
+func markOpen(dir, boot string) (cut bool, err error) {
 	if boot == "" {
 		return false, nil
 	}
@@ -33,8 +33,8 @@ func opened(dir, boot string) (cut bool, err error) {
 	return err == nil && string(before) != boot, os.WriteFile(name, []byte(boot), 0o600)
 }
 
-// closed notes an orderly end.
-func closed(dir string) error {
+// markClosed records a clean shutdown.
+func markClosed(dir string) error {
 	if err := os.Remove(filepath.Join(dir, openName)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -2,9 +2,8 @@ package engine
 
 import "testing"
 
-// TestAMachineThatStoppedIsNoticed: only when the data was open in an earlier run of the machine may something be
-// missing.
-func TestAMachineThatStoppedIsNoticed(t *testing.T) {
+// A power failure is reported only if the data was left open under an earlier boot ID.
+func TestDetectPowerFailure(t *testing.T) {
 	dir := t.TempDir()
 	for _, step := range []struct {
 		what, boot string
@@ -17,12 +16,12 @@ func TestAMachineThatStoppedIsNoticed(t *testing.T) {
 		{"a kernel that tells nothing", "", false, false},
 		{"lost power again", "d", false, true},
 	} {
-		cut, err := opened(dir, step.boot)
+		cut, err := markOpen(dir, step.boot)
 		if err != nil || cut != step.cut {
 			t.Errorf("%s: cut %t, %v", step.what, cut, err)
 		}
 		if step.close {
-			if err := closed(dir); err != nil {
+			if err := markClosed(dir); err != nil {
 				t.Error(err)
 			}
 		}

@@ -17,14 +17,16 @@ import (
 const (
 	mergeNiceness  = 10
 	ioprioLowest   = 2<<13 | 7 // best effort, level 7
-	ioprioWho      = 1         // a thread
+	ioprioWho      = 1         // IOPRIO_WHO_PROCESS, which selects one thread
 	oomScoreAdjust = "500"
 )
 
-// humble lowers this process's priorities. They belong to threads, so each thread is set; later ones inherit.
+// lowerPriority lowers the process's priorities. They are per thread, so it sets every existing
+// thread; new ones inherit them.
 //
-// A SCHED_BATCH thread does not preempt the broker when it wakes up, but keeps a full share of a saturated CPU.
-func humble() error {
+// A SCHED_BATCH thread does not preempt the broker when it wakes up, but keeps a full share of a
+// saturated CPU.
+func lowerPriority() error {
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return err
@@ -38,14 +40,15 @@ func humble() error {
 			batch := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_BATCH, Nice: attr.Nice}
 			_ = unix.SchedSetAttr(id, &batch, 0) // a sandbox may forbid it
 		}
-		_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, ioprioWho, uintptr(id), ioprioLowest) // not all schedulers know it
+		_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, ioprioWho, uintptr(id), ioprioLowest) // not every I/O scheduler supports it
 	}
-	// raising it needs no right, but /proc may be masked
+	// Raising the score needs no privilege, but /proc may be masked.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte(oomScoreAdjust), 0)
 	return nil
 }
 
-// mergeThreads is the name of those that merge parts. They begin when they are needed.
+// mergeThreads is the name of ClickHouse's merge threads. They start on demand, so they are looked
+// for periodically.
 const (
 	mergeThreads = "MergeMutate"
 	mergersEvery = 5 * time.Second
@@ -94,15 +97,15 @@ func cpuWaits(pid int) map[string]time.Duration {
 	return waits
 }
 
-// grow makes the pipe larger than its 64 KiB, where the system allows.
+// grow enlarges a pipe beyond the default 64 KiB, if the system allows it.
 func grow(f *os.File) {
 	if raw, err := f.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETPIPE_SZ, pipeBytes) })
 	}
 }
 
-// childAttributes: an own process group, so that a terminal's interrupt does not reach the child before the parent has
-// shipped its last rows; and the kernel kills the child when the parent's thread ends.
+// childAttributes puts the child in its own process group, so that Ctrl-C does not stop it before the
+// parent has shipped its last rows. It also makes the kernel kill the child when the parent's thread exits.
 func childAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func humble() error               { return nil }
+func lowerPriority() error        { return nil }
 func confine(ChildOptions) error  { return ErrPlatform }
 func grow(*os.File)               {}
 func lowerMerges(context.Context) {}

@@ -16,42 +16,43 @@ import (
 	"time"
 )
 
-// Writers may keep rows back while nobody reads: the engine works the same for a row as for a thousand. For that each
-// of them has a request waiting here. It is answered when somebody reads, and the next one says that all rows are
-// written; the reader waits for that. Whoever reads, by whichever way, comes through a front.
+// An insert costs about the same for one row as for a thousand, so writers may hold rows back until
+// a query needs them. Each writer keeps a long-poll request open. When a query arrives, those
+// requests return a new flush number. Each writer flushes and sends the number back in its next
+// request, and the query proceeds once all writers have done so.
 
-// ReadersHeader marks what a writer asks for its own sake: it must not wait for itself.
+// ReadersHeader marks a writer's own queries, which must not wait for that writer to flush.
 const ReadersHeader = "X-Contrail-Writer"
 
 const readersPath = "/readers"
 
-// Times of readers and writers.
+// Timing of the flush protocol.
 const (
-	readFresh   = time.Second             // what is written so often is new enough for readers
-	readTimeout = 1500 * time.Millisecond // the default of ReaderTimeout
-	askedEvery  = 20 * time.Second        // a request that waits is answered after it: each side knows of the other
-	writerGone  = time.Minute
+	readFresh       = time.Second             // minimum time between flush requests
+	readTimeout     = 1500 * time.Millisecond // the default of ReaderTimeout
+	longPollTimeout = 20 * time.Second        // long-poll timeout, which doubles as a heartbeat
+	writerGone      = time.Minute
 )
 
 // ReaderTimeout is how long a query waits for writers to flush their rows. Tests raise it in TestMain, so that they
 // also pass on a busy machine.
 var ReaderTimeout = readTimeout
 
-// readGate knows who reads and who writes.
+// readGate makes queries wait until writers have flushed.
 type readGate struct {
 	sync.Mutex
-	asked   uint64 // number of the last question to all writers
-	at      time.Time
-	writers map[string]*writer
-	changed chan struct{} // closed at the next change
-	timeout time.Duration // how long a reader waits for writers
+	requested uint64 // number of the latest flush request
+	at        time.Time
+	writers   map[string]*writer
+	changed   chan struct{} // closed at the next change
+	timeout   time.Duration // how long a query waits for writers
 }
 
-// writer is one that keeps rows back.
+// writer is the state of one registered writer.
 type writer struct {
-	done uint64 // the last question after which it wrote everything
+	done uint64 // number of the last flush that it completed
 	seen time.Time
-	late bool // it did not answer one in time: nobody waits for it until it does
+	late bool // missed a flush; queries do not wait for it until it polls again
 }
 
 func newReadGate(timeout time.Duration) *readGate {
@@ -63,7 +64,8 @@ func (r *readGate) change() {
 	r.changed = make(chan struct{})
 }
 
-// wait returns at the next change; over: there was none in time. r is locked, but not meanwhile.
+// wait blocks until the next change, and reports whether it timed out or ctx ended instead. The
+// caller must hold the lock, which is released while waiting.
 func (r *readGate) wait(ctx context.Context, timeout <-chan time.Time) (over bool) {
 	changed := r.changed
 	r.Unlock()
@@ -77,18 +79,19 @@ func (r *readGate) wait(ctx context.Context, timeout <-chan time.Time) (over boo
 	return true
 }
 
-// fresh has writers write what they keep back, unless that was a moment ago, and waits for them.
-func (r *readGate) fresh(ctx context.Context) {
+// flushWriters requests a flush, unless one was requested recently, and waits for the writers to
+// complete it.
+func (r *readGate) flushWriters(ctx context.Context) {
 	r.Lock()
 	defer r.Unlock()
 	if len(r.writers) == 0 {
 		return
 	}
 	if time.Since(r.at) >= readFresh {
-		r.asked, r.at = r.asked+1, time.Now()
+		r.requested, r.at = r.requested+1, time.Now()
 		r.change()
 	}
-	number := r.asked
+	number := r.requested
 	timeout := time.NewTimer(r.timeout)
 	defer timeout.Stop()
 	for r.behind(number, false) {
@@ -100,7 +103,8 @@ func (r *readGate) fresh(ctx context.Context) {
 	}
 }
 
-// behind says that a writer has not written what was asked for. late: it is not waited for any more.
+// behind reports whether any writer has yet to complete the given flush. If late is set, it marks
+// those writers as late.
 func (r *readGate) behind(number uint64, late bool) (any bool) {
 	for _, w := range r.writers {
 		if !w.late && w.done < number {
@@ -110,32 +114,32 @@ func (r *readGate) behind(number uint64, late bool) (any bool) {
 	return any
 }
 
-// ServeHTTP holds a writer's request until somebody reads. Its answer is the question's number, which the next request
-// brings back when everything is written.
+// ServeHTTP handles a writer's long poll. It responds with the latest flush number, which the
+// writer sends back once it has flushed.
 func (r *readGate) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	name := q.FormValue("writer")
 	done, err := strconv.ParseUint(q.FormValue("done"), 10, 64)
 	if name == "" || err != nil {
-		http.Error(w, "writer and done are needed", http.StatusBadRequest)
+		http.Error(w, "the writer and done parameters are required", http.StatusBadRequest)
 		return
 	}
-	_, _ = fmt.Fprintln(w, r.question(q.Context(), name, done))
+	_, _ = fmt.Fprintln(w, r.poll(q.Context(), name, done))
 }
 
-func (r *readGate) question(ctx context.Context, name string, done uint64) uint64 {
+func (r *readGate) poll(ctx context.Context, name string, done uint64) uint64 {
 	r.Lock()
 	defer r.Unlock()
 	me := r.writers[name]
-	if me == nil { // it has nothing that is kept back, and learns where to begin
+	if me == nil { // a new writer holds no rows and only needs the current number
 		r.forget()
-		r.writers[name] = &writer{done: r.asked, seen: time.Now()}
-		return r.asked
+		r.writers[name] = &writer{done: r.requested, seen: time.Now()}
+		return r.requested
 	}
-	me.done, me.late, me.seen = min(done, r.asked), false, time.Now()
+	me.done, me.late, me.seen = min(done, r.requested), false, time.Now()
 	r.change()
-	timeout := time.NewTimer(askedEvery)
+	timeout := time.NewTimer(longPollTimeout)
 	defer timeout.Stop()
-	for me.done == r.asked {
+	for me.done == r.requested {
 		over := r.wait(ctx, timeout.C)
 		if ctx.Err() != nil {
 			delete(r.writers, name)
@@ -146,10 +150,10 @@ func (r *readGate) question(ctx context.Context, name string, done uint64) uint6
 		}
 	}
 	me.seen = time.Now()
-	return r.asked
+	return r.requested
 }
 
-// forget lets go of writers that did not come back.
+// forget removes writers that have stopped polling.
 func (r *readGate) forget() {
 	for name, w := range r.writers {
 		if time.Since(w.seen) > writerGone {
@@ -158,7 +162,7 @@ func (r *readGate) forget() {
 	}
 }
 
-// reads says whether a request reads rows that writers may keep back.
+// reads reports whether a request may read rows that writers are holding.
 func reads(r *http.Request, q *request) bool {
 	return readerStatements[q.first] && q.data == nil && r.Header.Get(ReadersHeader) == "" &&
 		strings.Contains(strings.ToUpper(q.text), "FROM")
@@ -166,35 +170,35 @@ func reads(r *http.Request, q *request) bool {
 
 var readerStatements = map[string]bool{"SELECT": true, "WITH": true}
 
-// Readers tells a writer when somebody reads.
+// Readers is the writer's side of the flush protocol. It flushes the writer whenever a query arrives.
 type Readers struct {
 	client http.Client
 	write  func(context.Context) error
 	asks   atomic.Bool
 }
 
-// NewReaders makes the writer's side. dial reaches the engine, here or on another node. write writes everything that
-// was kept back.
+// NewReaders returns a Readers that connects to a local or remote engine with dial, and calls write
+// to flush.
 func NewReaders(dial func(context.Context) (net.Conn, error), write func(context.Context) error) *Readers {
-	return &Readers{write: write, client: http.Client{Timeout: askedEvery + readersSlow,
+	return &Readers{write: write, client: http.Client{Timeout: longPollTimeout + readersSlow,
 		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return dial(ctx)
 		}}}}
 }
 
-// Times of the writer's side.
+// Timing of the writer's side.
 const (
-	readersSlow  = 10 * time.Second // more than the engine's own time for a request that waits
+	readersSlow  = 10 * time.Second // added to the long-poll timeout for the client's timeout
 	readersAgain = 2 * time.Second
-	readersNever = 5 * time.Minute // an engine of an older version does not tell; it may be replaced
+	readersNever = 5 * time.Minute // retry interval for an older engine that lacks the protocol
 )
 
-// Ask says whether readers ask before they read: only then may rows be kept back.
+// Ask reports whether queries currently trigger a flush. Rows may be held back only while it is true.
 func (r *Readers) Ask() bool { return r.asks.Load() }
 
-var errNoReaders = errors.New("the engine does not tell who reads")
+var errNoReaders = errors.New("the engine does not support flush requests")
 
-// Run listens for readers until ctx ends.
+// Run serves flush requests until ctx is done.
 func (r *Readers) Run(ctx context.Context) {
 	defer r.client.CloseIdleConnections()
 	for ctx.Err() == nil {
@@ -211,17 +215,17 @@ func (r *Readers) Run(ctx context.Context) {
 	}
 }
 
-// listen answers the engine's questions until one request fails.
+// listen polls for flush requests until a poll fails.
 func (r *Readers) listen(ctx context.Context) error {
 	name := rand.Text()
-	number, err := r.question(ctx, name, 0)
+	number, err := r.poll(ctx, name, 0)
 	for err == nil {
 		r.asks.Store(true)
-		next, failed := r.question(ctx, name, number)
+		next, failed := r.poll(ctx, name, number)
 		err = failed
 		if err == nil && next != number {
 			wanted, cancel := context.WithTimeout(ctx, ReaderTimeout)
-			_ = r.write(wanted) // the reader has waited long enough, and the trail's status says how old it is
+			_ = r.write(wanted) // on failure the query proceeds anyway, and the status shows the lag
 			cancel()
 		}
 		number = next
@@ -229,7 +233,7 @@ func (r *Readers) listen(ctx context.Context) error {
 	return err
 }
 
-func (r *Readers) question(ctx context.Context, name string, done uint64) (uint64, error) {
+func (r *Readers) poll(ctx context.Context, name string, done uint64) (uint64, error) {
 	where := "http://localhost" + readersPath + "?" +
 		url.Values{"writer": {name}, "done": {strconv.FormatUint(done, 10)}}.Encode()
 	q, err := http.NewRequestWithContext(ctx, http.MethodPost, where, nil)
@@ -249,7 +253,7 @@ func (r *Readers) question(ctx context.Context, name string, done uint64) (uint6
 		return 0, errNoReaders
 	}
 	if a.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("engine: who reads: %s: %s", a.Status, text)
+		return 0, fmt.Errorf("engine: poll for flush requests: %s: %s", a.Status, text)
 	}
 	return strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 }

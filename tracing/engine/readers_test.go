@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// keeper keeps rows back until somebody reads.
+// keeper is a writer that holds rows until a query arrives.
 type keeper struct {
 	sync.Mutex
 	kept, wrote int
@@ -67,9 +67,9 @@ func until(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// Whoever reads, by either socket, sees what writers kept back until then. A writer that does not answer holds a reader
-// up once.
-func TestReadersSeeWhatIsKeptBack(t *testing.T) {
+// A query on either socket sees the rows that writers were holding. An unresponsive writer delays
+// only one query.
+func TestQueriesSeeHeldRows(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	client := func(dial func(context.Context) (net.Conn, error)) *http.Client {
@@ -137,8 +137,8 @@ func TestReadersSeeWhatIsKeptBack(t *testing.T) {
 	}
 }
 
-// An engine that is gone does not ask any more: rows must not be kept back.
-func TestNobodyAsksWithoutAnEngine(t *testing.T) {
+// Rows must not be held while the engine is down, because nothing would flush them.
+func TestNoHoldWithoutEngine(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())

@@ -10,10 +10,10 @@ import (
 func TestReadGateCoalescesReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, gate := t.Context(), newReadGate(readTimeout)
-		done := gate.question(ctx, "writer", 0)
+		done := gate.poll(ctx, "writer", 0)
 		go func() {
 			for ctx.Err() == nil {
-				done = gate.question(ctx, "writer", done)
+				done = gate.poll(ctx, "writer", done)
 			}
 		}()
 		for i, step := range []struct {
@@ -21,7 +21,7 @@ func TestReadGateCoalescesReads(t *testing.T) {
 			want  uint64
 		}{{0, 1}, {0, 1}, {readFresh - time.Millisecond, 1}, {time.Millisecond, 2}} {
 			time.Sleep(step.after)
-			gate.fresh(ctx)
+			gate.flushWriters(ctx)
 			gate.Lock()
 			got := gate.writers["writer"].done
 			gate.Unlock()
@@ -36,10 +36,10 @@ func TestReadGateCoalescesReads(t *testing.T) {
 func TestReadGateWaitsOnceForStalledWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gate := newReadGate(readTimeout)
-		gate.question(t.Context(), "writer", 0)
+		gate.poll(t.Context(), "writer", 0)
 		for i, want := range []time.Duration{1500 * time.Millisecond, 0} {
 			start := time.Now()
-			gate.fresh(t.Context())
+			gate.flushWriters(t.Context())
 			if got := time.Since(start); got != want {
 				t.Errorf("read %d waited %v, want %v", i, got, want)
 			}

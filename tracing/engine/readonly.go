@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// The engine has no users: a session is restricted by readonly = 1, which forbids writing, changing settings, and
-// selecting from table functions that read files or the network (readonly = 2 does not forbid those). It does not
-// forbid the function file('…') in an expression, nor DESCRIBE of such a table function, so those are found in the text
-// here, and the process is confined too (confine_linux.go). What a request may still choose is set before readonly,
-// from the lists below.
+// The engine has no users, so a read-only session is restricted with readonly = 1. That forbids
+// writes, setting changes, and selecting from table functions that read files or the network
+// (readonly = 2 allows those). It does not forbid the scalar function file() or DESCRIBE of such a
+// table function, so the query text is checked for them here, and the process is also confined
+// (confine_linux.go). The settings that a request may choose are applied before readonly.
 
-// readers are the statements that the read-only socket takes. readonly = 1 refuses the others too; this is the second
-// lock.
-var readers = map[string]bool{"SELECT": true, "WITH": true, "SHOW": true, "DESCRIBE": true, "DESC": true,
+// readOnlyStatements lists the statements that the read-only socket accepts. This duplicates the
+// effect of readonly = 1 as a second line of defense.
+var readOnlyStatements = map[string]bool{"SELECT": true, "WITH": true, "SHOW": true, "DESCRIBE": true, "DESC": true,
 	"EXPLAIN": true, "EXISTS": true}
 
-// harmless are settings that only shape the answer.
+// harmless lists the settings that affect only the result.
 var harmless = map[string]bool{
 	"session_timezone": true, "extremes": true, "limit": true, "offset": true, "log_comment": true,
 	"join_use_nulls":          true,
@@ -26,8 +26,8 @@ var harmless = map[string]bool{
 	"read_overflow_mode": true, "use_query_condition_cache": true, "final": true,
 }
 
-// insiders are the table functions that touch only tables and numbers.
-var insiders = map[string]bool{
+// safeTableFunctions lists the table functions that cannot reach outside the engine.
+var safeTableFunctions = map[string]bool{
 	"numbers": true, "numbers_mt": true, "generateseries": true, "generate_series": true, "zeros": true,
 	"zeros_mt": true, "primes": true, "values": true,
 	"sqlstandardvalues": true, "view": true, "viewexplain": true, "viewifpermitted": true, "null": true, "merge": true,
@@ -35,33 +35,34 @@ var insiders = map[string]bool{
 	"mergetreeprojection": true, "generaterandom": true, "dictionary": true,
 }
 
-// outsiders gives the names, in small letters, of the functions that reach beyond the engine's tables.
-func (a *admin) outsiders() (map[string]bool, error) {
-	names, err := a.ask("SELECT lower(name) FROM system.table_functions UNION DISTINCT SELECT lower(name) FROM system.functions WHERE name IN ('file', 'catboostEvaluate') OR name ILIKE 'ai%'")
+// unsafeFunctions returns the lower-case names of the functions that can reach outside the engine.
+func (a *admin) unsafeFunctions() (map[string]bool, error) {
+	names, err := a.queryText("SELECT lower(name) FROM system.table_functions UNION DISTINCT SELECT lower(name) FROM system.functions WHERE name IN ('file', 'catboostEvaluate') OR name ILIKE 'ai%'")
 	if err != nil {
 		return nil, err
 	}
 	outside := map[string]bool{}
 	for name := range strings.Lines(names) {
 		name = strings.TrimSpace(name)
-		if !insiders[name] {
+		if !safeTableFunctions[name] {
 			outside[name] = true
 		}
 	}
 	return outside, nil
 }
 
-// restrict refuses what the read-only socket does not offer, and brings settings down to its limits.
+// restrict rejects requests that the read-only socket does not allow, and caps their settings at
+// its limits.
 func (f *front) restrict(q *request) error {
-	if !readers[q.first] {
+	if !readOnlyStatements[q.first] {
 		return exceptionf(codeReadonly, "%s is not allowed here: this connection only reads", q.first)
 	}
 	if len(q.external) > 0 {
 		return exceptionf(codeReadonly, "external tables are not allowed here: this connection only reads")
 	}
-	if q.odd {
+	if q.ambiguous {
 		return exceptionf(codeReadonly,
-			"letters beyond ASCII outside of quotes, quoted names of functions, and comments in comments are not allowed here")
+			"unquoted non-ASCII characters, quoted function names and nested comments are not allowed here")
 	}
 	for _, name := range q.calls {
 		if f.outside[strings.ToLower(name)] {
@@ -71,7 +72,7 @@ func (f *front) restrict(q *request) error {
 	allowed := q.settings[:0]
 	for _, s := range q.settings {
 		if s.name == "readonly" {
-			continue // it is, whatever is asked
+			continue // the session is read-only regardless
 		}
 		if limit, ok := f.limits.of(s.name); ok {
 			s.value = atMost(s.value, limit)
@@ -84,7 +85,7 @@ func (f *front) restrict(q *request) error {
 	return nil
 }
 
-// of gives the limit of a setting that can be lowered.
+// of returns the limit for a setting that a request may lower.
 func (l ReadOnlyLimits) of(name string) (limit float64, ok bool) {
 	switch name {
 	case "max_execution_time":
@@ -97,7 +98,7 @@ func (l ReadOnlyLimits) of(name string) (limit float64, ok bool) {
 	return 0, false
 }
 
-// atMost gives the value, or the limit if it is larger. No number, and 0 (no limit), are the limit.
+// atMost caps a value at the limit. An invalid value, or 0 for unlimited, also becomes the limit.
 func atMost(value string, limit float64) string {
 	v, err := strconv.ParseFloat(value, 64)
 	if err != nil || !(v > 0 && v < limit) {

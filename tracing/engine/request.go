@@ -15,25 +15,25 @@ import (
 	chproto "github.com/ClickHouse/ch-go/proto"
 )
 
-// queryBytesMax is how much SQL text a request may carry; data of an INSERT is not text and has no limit.
-const queryBytesMax = 16 << 20
+// maxQueryBytes limits the SQL text of a request. It does not apply to the data of an INSERT.
+const maxQueryBytes = 16 << 20
 
-// request is a query as ClickHouse's HTTP interface carries it.
+// request is a parsed request to ClickHouse's HTTP interface.
 type request struct {
 	statement
 	database string
-	output   string // format of the answer when the statement names none
+	output   string // output format if the statement has no FORMAT clause
 	id       string // query_id
 	revision int    // client_protocol_version
 	settings []setting
 	params   []param
-	data     io.Reader // rows for an INSERT; nil: none
+	data     io.Reader // rows of an INSERT, or nil
 	external []external
 	compress compress.Method
 	waitEnd  bool
 }
 
-// reserved are parameters of the HTTP interface that are not settings of the engine.
+// reserved lists the URL parameters that are not passed to the engine as settings.
 var reserved = map[string]bool{
 	"query": true, "database": true, "default_format": true, "client_protocol_version": true, "query_id": true,
 	"quota_key": true,
@@ -46,11 +46,11 @@ var reserved = map[string]bool{
 	"http_zlib_compression_level":           true,
 	"http_write_exception_in_output_format": true, "send_progress_in_http_headers": true, "add_http_cors_header": true,
 	"stacktrace": true, "cancel_http_readonly_queries_on_client_close": true,
-	// The engine does not run its drop queue: waiting for it would never end. See DESIGN.md.
+	// The embedded engine never processes its drop queue, so waiting for it would hang. See DESIGN.md.
 	"database_atomic_wait_for_drop_and_detach_synchronously": true,
 }
 
-// readRequest reads all of a request but the rows of an INSERT.
+// readRequest parses a request. It leaves the rows of an INSERT unread.
 func readRequest(r *http.Request) (*request, error) {
 	values, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
@@ -91,7 +91,7 @@ func header(r *http.Request, values url.Values, name, header string) string {
 	return r.Header.Get(header)
 }
 
-// settingBytes are the bytes that names of settings have: the front puts them into SQL as they are.
+// settingBytes lists the bytes allowed in a setting's name, which is put into SQL unquoted.
 const settingBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
 func enabled(v string) bool { return v == "1" || v == "true" }
@@ -110,7 +110,7 @@ func (q *request) takeSettings(values url.Values) {
 	sort.Slice(q.settings, func(i, j int) bool { return q.settings[i].name < q.settings[j].name })
 }
 
-// plainBody is the request's body without its encodings.
+// plainBody returns the decompressed request body.
 func plainBody(r *http.Request, values url.Values) (io.Reader, error) {
 	var body io.Reader = r.Body
 	switch encoding := r.Header.Get("Content-Encoding"); encoding {
@@ -131,13 +131,13 @@ func plainBody(r *http.Request, values url.Values) (io.Reader, error) {
 	return body, nil
 }
 
-// framed reads ClickHouse's compressed frames. The end of the body is the end of the rows only between two frames.
+// framed reads ClickHouse's compressed frames. It treats EOF inside a frame as an error.
 type framed struct {
 	frames *compress.Reader
 	body   counted
 }
 
-// counted counts what was read of a body.
+// counted counts the bytes read from a body.
 type counted struct {
 	io.Reader
 	n int64
@@ -158,7 +158,7 @@ func newFramed(body io.Reader) *framed {
 func (f *framed) Read(p []byte) (int, error) {
 	before := f.body.n
 	n, err := f.frames.Read(p)
-	if err != nil && errors.Is(err, io.EOF) { // which it also says when nothing follows a frame's header
+	if err != nil && errors.Is(err, io.EOF) { // the library also returns EOF if the body ends right after a frame header
 		err = io.EOF
 		if f.body.n > before {
 			err = io.ErrUnexpectedEOF
@@ -167,7 +167,7 @@ func (f *framed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// takeText finds the statement. A query in the query string has the body as its data (INSERT) or its continuation.
+// takeText extracts the statement. If the URL has a query, the body is its INSERT data or its continuation.
 func (q *request) takeText(text string, body io.Reader) error {
 	if text != "" {
 		q.statement = inspect(text)
@@ -176,12 +176,12 @@ func (q *request) takeText(text string, body io.Reader) error {
 			return q.check()
 		}
 	}
-	room := io.LimitReader(body, queryBytesMax+1)
+	room := io.LimitReader(body, maxQueryBytes+1)
 	rest, err := io.ReadAll(room)
 	if err != nil {
 		return exceptionf(codeNetwork, "body: %v", err)
 	}
-	if len(rest) > queryBytesMax {
+	if len(rest) > maxQueryBytes {
 		return q.takeInline(text+string(rest), body)
 	}
 	if len(rest) > 0 || text == "" {
@@ -190,12 +190,12 @@ func (q *request) takeText(text string, body io.Reader) error {
 	return q.check()
 }
 
-// takeInline reads a text that may carry the data of an INSERT behind its FORMAT clause.
+// takeInline parses a statement that may have INSERT data after its FORMAT clause.
 func (q *request) takeInline(text string, more io.Reader) error {
 	q.statement = inspect(text)
 	inline := q.takesRows() && q.format != ""
 	if more != nil && !inline {
-		return exceptionf(codeBadArguments, "the query is longer than %d bytes", queryBytesMax)
+		return exceptionf(codeBadArguments, "the query is longer than %d bytes", maxQueryBytes)
 	}
 	if inline {
 		data := strings.TrimLeft(text[q.inlineAt:], " \t\r\n;")
@@ -207,14 +207,14 @@ func (q *request) takeInline(text string, more io.Reader) error {
 	return q.check()
 }
 
-// takesRows reports whether the statement is an INSERT whose rows come behind it.
+// takesRows reports whether the statement is an INSERT that is followed by data.
 func (q *request) takesRows() bool { return q.inserts && !q.values && !q.selects }
 
-// check refuses what the engine cannot do, and rewrites what would hang it.
+// check rejects unsupported statements and rewrites those that would hang the engine.
 func (q *request) check() error {
 	for _, s := range q.settings {
 		if strings.Trim(s.name, settingBytes) != "" {
-			return exceptionf(codeUnknownSetting, "%q is no name of a setting", s.name)
+			return exceptionf(codeUnknownSetting, "invalid setting name %q", s.name)
 		}
 	}
 	switch {
@@ -228,14 +228,14 @@ func (q *request) check() error {
 		return exceptionf(codeNotImplemented, "INSERT … SELECT FROM input() is not supported by the embedded engine")
 	}
 	if q.sync > 0 {
-		// DROP … SYNC waits for a queue that the embedded engine does not run. Without SYNC the name is free at once
-		// too.
+		// DROP ... SYNC waits for a queue that the embedded engine never processes. The name is
+		// released immediately even without SYNC.
 		q.text = strings.TrimSpace(q.text[:q.syncAt] + q.text[q.syncAt+q.sync:])
 	}
 	return nil
 }
 
-// outputFormat is the format of the answer.
+// outputFormat returns the format of the response.
 func (q *request) outputFormat() string {
 	if q.format != "" && !q.inserts {
 		return q.format
@@ -243,13 +243,14 @@ func (q *request) outputFormat() string {
 	return q.output
 }
 
-// hello is what clickhouse-go asks when it connects.
+// hello is the query that clickhouse-go sends when it connects.
 const hello = "SELECT displayName(), version(), revision(), timezone()"
 
 // revisionOfCustomSerialization is the first protocol revision whose blocks have a flag in each column's header.
 const revisionOfCustomSerialization = 54454
 
-// helloBlock answers hello in the client's revision, and says revision 0: all later blocks then pass through untouched.
+// helloBlock returns the response to hello, encoded in the client's protocol revision. It reports the
+// server's revision as 0, which is what the library uses, so that later blocks need no conversion.
 func helloBlock(revision int, name, version, timezone string) []byte {
 	var b chproto.Buffer
 	b.PutUVarInt(1) // block info: is_overflows

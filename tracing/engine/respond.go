@@ -11,25 +11,26 @@ import (
 	"github.com/ClickHouse/ch-go/compress"
 )
 
-// frameBytes is how much goes into one compressed frame; bufferedBytesMax is how much wait_end_of_query may hold back.
+// frameBytes is the uncompressed size of a frame. maxBufferedBytes limits a result buffered for
+// wait_end_of_query.
 const (
 	frameBytes       = 1 << 20
-	bufferedBytesMax = 64 << 20
+	maxBufferedBytes = 64 << 20
 )
 
-// answer writes a response: headers with the first data, so that an error before it has a status; an error after it
-// goes into the body between markers, as ClickHouse does it.
-type answer struct {
+// response writes an HTTP response. Headers are sent with the first data, so an earlier error can
+// set the status. A later error is written into the body between markers, as ClickHouse does.
+type response struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
-	frames  *compress.Writer // nil: not compressed
+	frames  *compress.Writer // nil if the response is not compressed
 	tag     string
 	begun   bool
-	held    *bytes.Buffer // wait_end_of_query: nothing is sent before the end
+	held    *bytes.Buffer // buffers the result for wait_end_of_query
 }
 
-func (f *front) newAnswer(w http.ResponseWriter, q *request) *answer {
-	a := &answer{w: w, control: http.NewResponseController(w), tag: rand.Text()[:16]}
+func (f *front) newResponse(w http.ResponseWriter, q *request) *response {
+	a := &response{w: w, control: http.NewResponseController(w), tag: rand.Text()[:16]}
 	h := w.Header()
 	h.Set("X-ClickHouse-Server-Display-Name", f.name)
 	if q == nil {
@@ -63,20 +64,20 @@ func contentType(format string) string {
 	return "application/octet-stream"
 }
 
-// write sends data, or holds it.
-func (a *answer) write(data []byte) error {
+// write sends or buffers data.
+func (a *response) write(data []byte) error {
 	if a.held == nil {
 		return a.send(data)
 	}
-	if a.held.Len()+len(data) > bufferedBytesMax {
-		return exceptionf(396, "the result is larger than the %d bytes that wait_end_of_query may hold back",
-			bufferedBytesMax)
+	if a.held.Len()+len(data) > maxBufferedBytes {
+		return exceptionf(396, "the result exceeds the %d bytes that wait_end_of_query can buffer",
+			maxBufferedBytes)
 	}
 	a.held.Write(data)
 	return nil
 }
 
-func (a *answer) send(data []byte) error {
+func (a *response) send(data []byte) error {
 	a.begin()
 	_ = a.control.SetWriteDeadline(time.Now().Add(stall))
 	if a.frames == nil {
@@ -96,22 +97,22 @@ func (a *answer) send(data []byte) error {
 	return nil
 }
 
-func (a *answer) begin() {
+func (a *response) begin() {
 	if !a.begun {
 		a.begun = true
 		a.w.WriteHeader(http.StatusOK)
 	}
 }
 
-// flush pushes what was written to the client: a slow stream shows its rows as they come.
-func (a *answer) flush() {
+// flush sends pending data, so that the client sees the rows of a slow query as they arrive.
+func (a *response) flush() {
 	if a.held == nil {
 		_ = a.control.Flush()
 	}
 }
 
-// finish ends a good answer.
-func (a *answer) finish(s summary) error {
+// finish completes a successful response.
+func (a *response) finish(s summary) error {
 	if !a.begun {
 		a.w.Header().Set("X-ClickHouse-Summary", fmt.Sprintf(
 			`{"read_rows":"%d","read_bytes":"%d","written_rows":"%d","written_bytes":"%d","elapsed_ns":"%d"}`,
@@ -127,9 +128,9 @@ func (a *answer) finish(s summary) error {
 	return nil
 }
 
-// waitForBody gives a client time for the next bytes of its body. After the body there is no limit: reading then only
-// watches whether the client is still there.
-func (a *answer) waitForBody(more bool) {
+// waitForBody sets the deadline for the next read of the body. It clears the deadline after the
+// body, when reads serve only to detect a disconnect.
+func (a *response) waitForBody(more bool) {
 	deadline := time.Time{}
 	if more {
 		deadline = time.Now().Add(stall)
@@ -137,14 +138,14 @@ func (a *answer) waitForBody(more bool) {
 	_ = a.control.SetReadDeadline(deadline)
 }
 
-// release lifts the deadlines: the connection's next request must not meet them.
-func (a *answer) release() {
+// release clears the deadlines, so that they do not affect the connection's next request.
+func (a *response) release() {
 	_ = a.control.SetReadDeadline(time.Time{})
 	_ = a.control.SetWriteDeadline(time.Time{})
 }
 
-// fail ends an answer with an exception.
-func (a *answer) fail(e *Exception) {
+// fail ends the response with an exception.
+func (a *response) fail(e *Exception) {
 	_ = a.control.SetWriteDeadline(time.Now().Add(stall))
 	if !a.begun {
 		h := a.w.Header()
@@ -155,6 +156,6 @@ func (a *answer) fail(e *Exception) {
 		_, _ = a.w.Write([]byte(e.Text + "\n"))
 		return
 	}
-	// Outside the compressed frames: the reader of frames stops at it, and clients look for it in the raw bytes.
+	// Write outside the compressed frames, because clients look for the marker in the raw bytes.
 	fmt.Fprintf(a.w, "\r\n__exception__\r\n%s\r\n%s\n%d %s\r\n__exception__\r\n", a.tag, e.Text, len(e.Text)+1, a.tag)
 }

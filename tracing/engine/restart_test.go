@@ -18,8 +18,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// The engine is killed again and again under inserts. Every acknowledged row is there, and none twice: a client repeats
-// an insert whose answer it did not get, with the same deduplication token.
+// The engine is killed repeatedly during inserts. The client retries with the same token, and every
+// acknowledged row is stored exactly once.
 func TestKilledUnderInserts(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
@@ -56,7 +56,7 @@ func TestKilledUnderInserts(t *testing.T) {
 	for range kills {
 		goal := acknowledged.Load() + 25
 		for acknowledged.Load() < goal {
-			time.Sleep(time.Millisecond) // lets the writer come so far
+			time.Sleep(time.Millisecond) // let the writer make progress
 		}
 		starts := e.Starts()
 		enginetest.Kill(t, e)
@@ -80,7 +80,7 @@ func TestKilledUnderInserts(t *testing.T) {
 	t.Logf("%d rows acknowledged over %d kills", want, kills)
 }
 
-// An engine that does not answer any more is found out by the pings, and a fresh one takes its place.
+// The supervisor replaces an engine that stops responding to pings.
 func TestHangingEngineIsReplaced(t *testing.T) {
 	lib, self := library(t)
 	e, err := engine.Start(context.Background(), engine.Options{

@@ -7,14 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// guarded are the signals whose handlers belong to Go in this process: those it turns into panics, those it dumps
-// stacks for, and those it ends on. SIGUSR1/2 and the real-time ones stay ClickHouse's (its profiler's timers).
+// guarded lists the signals whose handlers must remain Go's. SIGUSR1, SIGUSR2 and the real-time
+// signals are left to ClickHouse's profiler.
 var guarded = []unix.Signal{
 	unix.SIGSEGV, unix.SIGBUS, unix.SIGFPE, unix.SIGILL, unix.SIGABRT, unix.SIGTRAP, unix.SIGSYS,
 	unix.SIGQUIT, unix.SIGTERM, unix.SIGINT, unix.SIGHUP, unix.SIGPIPE, unix.SIGURG, unix.SIGPROF, unix.SIGCHLD,
 }
 
-// sigaction is the kernel's struct, kept bit for bit: what Go set is what is put back, its restorer too.
+// sigaction is the kernel's struct sigaction. It is saved and restored unchanged, including the restorer.
 type sigaction struct {
 	handler, flags, restorer, mask uint64
 }

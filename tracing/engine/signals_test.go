@@ -14,8 +14,8 @@ import (
 // probeEnv makes the test binary open the engine itself and dereference nil, recovered or not.
 const probeEnv = "ENGINE_TEST_PROBE"
 
-// A nil dereference in a process that has the engine is what it is in any Go process: a panic that can be recovered,
-// and an end with a stack if it is not. With the engine's own handlers the process would hang.
+// With the engine loaded, a nil dereference must still be an ordinary Go panic. ClickHouse's own
+// signal handlers would hang the process.
 func TestNilDereferenceBesideTheEngine(t *testing.T) {
 	t.Parallel()
 	lib, err := enginetest.Library()

@@ -2,48 +2,49 @@ package engine
 
 import "strings"
 
-// statement is what the front must know of a SQL text. It is found by a scanner over tokens, not by a parser: the
-// engine parses; the front only decides which call of the engine a text needs.
+// statement is what the front end needs to know about a SQL text in order to choose a library call.
+// It comes from a token scanner; the engine does the real parsing.
 type statement struct {
 	text    string   // without trailing semicolons and comments
-	words   []string // the first ones outside of parentheses, in capitals
-	first   string   // the first one anywhere, in capitals
+	words   []string // first few top-level words, in upper case
+	first   string   // first word at any depth, in upper case
 	inserts bool     // INSERT
-	streams bool     // an answer the engine can hand out piece by piece
+	streams bool     // the result can be streamed
 	session bool     // changes its session: SET, USE, temporary tables
 	many    bool     // more than one statement
 
-	outfile bool     // INTO OUTFILE: the engine would write files like a client
-	odd     bool     // something in it that the engine may read in another way than this scanner
-	calls   []string // names before a parenthesis: functions
-	format  string   // name in the FORMAT clause
+	outfile   bool     // INTO OUTFILE, which would write a file
+	ambiguous bool     // the engine may tokenize it differently from this scanner
+	calls     []string // names of called functions
+	format    string   // name in the FORMAT clause
 
-	// Of an INSERT: where its parts are in text.
-	values       bool // VALUES with the data in the text: nothing follows in the body
-	selects      bool // its rows come from a query: nothing follows either
+	// The parts of an INSERT.
+	values       bool // has inline VALUES, so no data follows
+	selects      bool // is INSERT ... SELECT, so no data follows
 	formatAt     int  // start of the FORMAT clause, or len(text)
 	settingsAt   int  // start of a top-level SETTINGS clause, or formatAt
 	inlineAt     int  // where data after FORMAT begins in the given text
-	input        bool // FROM input(…): reads the body itself
-	syncAt, sync int  // a trailing SYNC or NO DELAY of DROP and the like: its place and length; 0: none
+	input        bool // reads the body through FROM input(...)
+	syncAt, sync int  // offset and length of a trailing SYNC or NO DELAY; 0 if there is none
 }
 
-// token is one lexical element: a word, a quoted thing or one other byte.
+// token is a word, a quoted string or identifier, or a single other byte.
 type token struct {
 	at, end int
-	depth   int // of parentheses around it
+	depth   int // number of enclosing parentheses
 	word    bool
 }
 
-// scanner cuts a text into tokens exactly as ClickHouse's lexer does, but for what sets odd.
+// scanner splits a text into tokens as ClickHouse's lexer does. Where the two might differ, it sets
+// ambiguous.
 type scanner struct {
-	text  string
-	at    int
-	depth int
-	odd   bool
+	text      string
+	at        int
+	depth     int
+	ambiguous bool
 }
 
-// next gives the next token; ok is false at the end.
+// next returns the next token, or false at the end.
 func (s *scanner) next() (t token, ok bool) {
 	s.skipBlank()
 	if s.at >= len(s.text) {
@@ -76,10 +77,10 @@ func wordByte(c byte) bool {
 	return c == '_' || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0x80
 }
 
-// name moves behind a bare word.
+// name advances past an unquoted word.
 func (s *scanner) name() {
 	for s.at < len(s.text) && (wordByte(s.text[s.at]) || s.text[s.at] == '$') {
-		s.odd = s.odd || s.text[s.at] >= 0x80 // may be a quote, a dash or a blank
+		s.ambiguous = s.ambiguous || s.text[s.at] >= 0x80 // may be a Unicode quote, dash or space
 		s.at++
 	}
 }
@@ -96,14 +97,14 @@ func (s *scanner) skipBlank() {
 			s.at += 2
 			from := s.at
 			s.until("*/")
-			s.odd = s.odd || strings.Contains(s.text[from:s.at], "/*")
+			s.ambiguous = s.ambiguous || strings.Contains(s.text[from:s.at], "/*")
 		default:
 			return
 		}
 	}
 }
 
-// until moves behind the next end, or to the end of the text.
+// until advances past the next occurrence of end, or to the end of the text.
 func (s *scanner) until(end string) {
 	i := strings.Index(s.text[s.at:], end)
 	if i < 0 {
@@ -113,7 +114,7 @@ func (s *scanner) until(end string) {
 	s.at += i + len(end)
 }
 
-// quoted moves behind a quoted string; a doubled or escaped quote does not end it.
+// quoted advances past a quoted string, skipping doubled and escaped quotes.
 func (s *scanner) quoted(quote byte) {
 	for s.at++; s.at < len(s.text); s.at++ {
 		switch s.text[s.at] {
@@ -131,7 +132,7 @@ func (s *scanner) quoted(quote byte) {
 	s.at = min(s.at, len(s.text))
 }
 
-// dollar moves behind $tag$…$tag$, or over a word that begins with a dollar, or over a lone one.
+// dollar advances past a $tag$...$tag$ string, a word that starts with $, or a lone $.
 func (s *scanner) dollar() (word bool) {
 	rest := s.text[s.at:]
 	if n := strings.IndexByte(rest[1:], '$'); n >= 0 {
@@ -149,7 +150,7 @@ func (s *scanner) dollar() (word bool) {
 	return false
 }
 
-// inspect reads a SQL text. Data after an INSERT's FORMAT clause is not looked at.
+// inspect scans a SQL text. It stops at the data after an INSERT's FORMAT clause.
 func inspect(text string) statement {
 	st := statement{text: text, formatAt: -1, settingsAt: -1, inlineAt: len(text)}
 	s := scanner{text: text}
@@ -187,22 +188,22 @@ func inspect(text string) statement {
 			break
 		}
 	}
-	st.odd = st.odd || s.odd
+	st.ambiguous = st.ambiguous || s.ambiguous
 	st.finish(text, end, before, last)
 	return st
 }
 
-// call notes what stands before a parenthesis.
+// call records the token before an opening parenthesis.
 func (st *statement) call(name string, word bool) {
 	switch {
 	case word:
 		st.calls = append(st.calls, name)
 	case name[0] == '`' || name[0] == '"':
-		st.odd = true
+		st.ambiguous = true
 	}
 }
 
-// clause notes what a top-level word says.
+// clause records the INSERT clause that a top-level word starts.
 func (st *statement) clause(t token, s *scanner) {
 	word := st.text[t.at:t.end]
 	if len(st.words) == 1 {
@@ -212,7 +213,7 @@ func (st *statement) clause(t token, s *scanner) {
 		return
 	}
 	switch {
-	case st.values || st.selects: // its data may look like anything
+	case st.values || st.selects: // the rest may contain any keyword
 		st.input = st.input || strings.EqualFold(word, "INPUT")
 	case strings.EqualFold(word, "VALUES"):
 		st.values = true
@@ -227,7 +228,7 @@ func (st *statement) clause(t token, s *scanner) {
 	}
 }
 
-// finish settles what depends on the whole text.
+// finish sets the fields that depend on the whole text.
 func (st *statement) finish(text string, end int, before, last token) {
 	if !st.inserts || st.formatAt < 0 {
 		st.text = text[:end]
@@ -275,7 +276,7 @@ func (st *statement) word(i int) string {
 	return ""
 }
 
-// appendFew keeps the first words only: nobody looks further.
+// appendFew appends a word unless there are already six, which is all that callers need.
 func appendFew(words []string, word string) []string {
 	if len(words) < 6 {
 		return append(words, word)
@@ -283,12 +284,12 @@ func appendFew(words []string, word string) []string {
 	return words
 }
 
-// quote gives a SQL string literal.
+// quote returns s as a SQL string literal.
 func quote(s string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(s) + "'"
 }
 
-// identifier gives a quoted SQL identifier.
+// identifier returns s as a quoted SQL identifier.
 func identifier(s string) string {
 	return "`" + strings.NewReplacer(`\`, `\\`, "`", "\\`").Replace(s) + "`"
 }

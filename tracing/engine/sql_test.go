@@ -64,7 +64,7 @@ func describe(text string) string {
 		name string
 	}{{st.inserts, "inserts"}, {st.streams, "streams"}, {st.session, "session"}, {st.many, "many"},
 		{st.outfile, "outfile"},
-		{st.values, "values"}, {st.selects, "selects"}, {st.input, "input"}, {st.odd, "odd"}} {
+		{st.values, "values"}, {st.selects, "selects"}, {st.input, "input"}, {st.ambiguous, "odd"}} {
 		if flag.on {
 			b.WriteString(flag.name + " ")
 		}
@@ -87,7 +87,7 @@ func describe(text string) string {
 	return b.String() + "text=" + strings.TrimLeft(st.text, " ")
 }
 
-// Whatever the text is, the scanner ends, and what it says lies inside the text.
+// For any text, the scanner terminates and returns offsets within the text.
 func FuzzInspect(f *testing.F) {
 	for _, seed := range []string{"INSERT INTO t SETTINGS a=1 FORMAT CSV\nx", "DROP TABLE t NO DELAY",
 		"SELECT $a$ ' $a$ -- \n /* */ `\\"} {

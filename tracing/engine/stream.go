@@ -8,17 +8,16 @@ import (
 	"time"
 )
 
-// Times of a stream.
+// Timeouts and limits of a stream.
 const (
 	streamDial    = 5 * time.Second
 	refusedWithin = 2 * time.Second
 	refusedDrain  = 1 << 20
-	streamLinger  = 10 * time.Second // for the other direction, when one has ended
+	streamLinger  = 10 * time.Second // how long one direction may continue after the other has ended
 )
 
-// ServeStream joins a connection that another node opened to the engine's socket, until either side ends it: to the
-// other node it is as if it had dialled the engine. It closes the connection. While the engine is down the other node's
-// client is answered so, with the reason.
+// ServeStream proxies a connection from another node to the engine's socket until either side
+// closes it, and then closes c. If the engine is down, it responds with HTTP 503 and the reason.
 func (e *Engine) ServeStream(ctx context.Context, c net.Conn) error {
 	defer c.Close()
 	soon, cancel := context.WithTimeout(ctx, streamDial)
@@ -33,8 +32,8 @@ func (e *Engine) ServeStream(ctx context.Context, c net.Conn) error {
 	return join(c, own)
 }
 
-// unavailable answers the request that comes first. It is read before and after: a connection that is closed over
-// unread bytes may lose the answer.
+// unavailable responds to the first request with HTTP 503. It also drains the request, because
+// closing a connection with unread data can discard the response.
 func unavailable(c net.Conn, reason error) {
 	_ = c.SetDeadline(time.Now().Add(refusedWithin))
 	if _, err := c.Read(make([]byte, 4<<10)); err != nil {
@@ -49,7 +48,8 @@ func unavailable(c net.Conn, reason error) {
 	_, _ = io.CopyN(io.Discard, c, refusedDrain)
 }
 
-// join copies both ways. A side that says nothing more is passed on; what it waits for may still come for a while.
+// join copies data in both directions. It forwards a half-close and then allows streamLinger for
+// the other direction to finish.
 func join(a, b net.Conn) error {
 	errs := make(chan error, 2)
 	pass := func(to, from net.Conn) {

@@ -19,7 +19,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// twoNodes are a node that hosts the engine and one that reaches it over their port.
+// twoNodes starts a node that hosts the engine, and another that connects to it.
 func twoNodes(t *testing.T, e *engine.Engine, served *atomic.Int64) (host, other *transport.Transport) {
 	t.Helper()
 	boot := func(id uint64, stream func(uint64, net.Conn)) *transport.Transport {
@@ -48,8 +48,8 @@ func over(n *transport.Transport, to uint64) *ch.Options {
 		DialContext: func(ctx context.Context, _ string) (net.Conn, error) { return n.Dial(ctx, to) }}
 }
 
-// Another node's client works with the engine as with one of its own: large inserts and answers, many at a time.
-func TestAnEngineIsReachedFromAnotherNode(t *testing.T) {
+// A client on another node can run large and concurrent inserts and queries.
+func TestRemoteClient(t *testing.T) {
 	e := enginetest.Start(t)
 	var served atomic.Int64
 	host, other := twoNodes(t, e, &served)
@@ -112,8 +112,8 @@ func TestAnEngineIsReachedFromAnotherNode(t *testing.T) {
 	}
 }
 
-// While the engine is down its streams end at once, and come back with it.
-func TestStreamsWhileTheEngineIsAway(t *testing.T) {
+// Streams fail immediately while the engine is down, and work again when it returns.
+func TestStreamsWhileDown(t *testing.T) {
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	var served atomic.Int64
@@ -138,7 +138,7 @@ func TestStreamsWhileTheEngineIsAway(t *testing.T) {
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// The response gives the reason: a dial that had waited for its deadline would not.
+	// The error has the reason, which a dial timeout would not.
 	if answer, err := get(); !strings.Contains(answer, "503") || !strings.HasSuffix(answer, "closed") {
 		t.Errorf("a closed engine responded %q, %v", answer, err)
 	}

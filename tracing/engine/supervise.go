@@ -20,31 +20,31 @@ import (
 
 // Options configure an Engine.
 type Options struct {
-	Library     string   // from Fetch
-	Dir         string   // the engine's data; one engine per folder
-	Sockets     string   // folder for the sockets, made with mode 0700; a short path (a socket's has at most 107 bytes)
+	Library     string   // path returned by Fetch
+	Dir         string   // data directory; only one engine may use it
+	Sockets     string   // socket directory, created with mode 0700; socket paths are limited to 107 bytes
 	Command     []string // argv of the child process, which must call RunChild
-	MemoryBytes int64    // cap of the engine's memory; 0: 1 GiB. Below 512 MiB merges of large parts fail
-	Threads     int      // threads of one query; 0: 2
-	Sessions    int      // queries at a time on the writing socket; 0: 8
+	MemoryBytes int64    // memory limit; default 1 GiB. Large merges fail below 512 MiB
+	Threads     int      // threads per query; default 2
+	Sessions    int      // concurrent queries on the read-write socket; default 8
 	ReadOnly    ReadOnlyLimits
 	Log         *slog.Logger
 
-	// Cut is told before the engine starts that the machine stopped, without power say, while the data was open: what
-	// was stored in the last half minute or so before that may be missing. nil: nobody is told.
+	// Cut, if set, is called before the engine starts if the machine went down while the data was
+	// open. Rows from about the last 30 seconds before that may be lost.
 	Cut func()
 
 	pings pings
 }
 
-// pings is how the supervisor finds out that an engine hangs.
+// pings configures how the supervisor detects a hung engine.
 type pings struct {
 	every, timeout time.Duration
 	missed         int
 	cpuWaits       func(pid int) map[string]time.Duration
 }
 
-// withDefaults fills what was left out.
+// withDefaults fills in default values.
 func (o Options) withDefaults() Options {
 	def := func(p *int64, v int64) {
 		if *p == 0 {
@@ -72,47 +72,48 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Validate gives all problems of the options.
+// Validate reports every invalid option.
 func (o Options) Validate() error {
 	var errs []error
 	if o.Library == "" {
 		errs = append(errs, errors.New("no library"))
 	}
 	if o.Dir == "" {
-		errs = append(errs, errors.New("no data folder"))
+		errs = append(errs, errors.New("no data directory"))
 	}
 	if len(o.Command) == 0 {
-		errs = append(errs, errors.New("no command of the child process"))
+		errs = append(errs, errors.New("no command for the child process"))
 	}
-	if n := len(filepath.Join(o.Sockets, readOnlySocketName)); o.Sockets == "" || n > socketPathMax {
-		errs = append(errs, fmt.Errorf("socket folder %q: a socket's path has 1 to %d bytes, this one's would have %d",
-			o.Sockets, socketPathMax, n))
+	if n := len(filepath.Join(o.Sockets, readOnlySocketName)); o.Sockets == "" || n > maxSocketPath {
+		errs = append(errs, fmt.Errorf("invalid socket directory %q: a socket path must be 1 to %d bytes, but would be %d",
+			o.Sockets, maxSocketPath, n))
 	}
 	return errors.Join(errs...)
 }
 
-const socketPathMax = 107
+const maxSocketPath = 107
 
-// ErrDown is what Dial wraps while the engine is not up.
+// ErrDown is wrapped by the error that Dial returns while the engine is down.
 var ErrDown = errors.New("the embedded engine is down")
 
 // Engine is a supervised child process that serves ClickHouse's HTTP interface on two Unix sockets.
 type Engine struct {
 	opts   Options
 	cancel context.CancelCauseFunc
-	done   chan struct{} // closed when the supervisor has ended, and the child with it
+	done   chan struct{} // closed when the supervisor and the child have exited
 
 	mu struct {
 		sync.Mutex
 		up      bool
-		reason  string        // why not up
-		pid     int           // 0: no process
+		reason  string        // why the engine is down
+		pid     int           // 0 if there is no process
 		starts  int           // processes started
 		changed chan struct{} // closed at the next change
 	}
 }
 
-// Start supervises an engine until Close, or until ctx ends. It returns at once: Ready waits.
+// Start runs and supervises an engine until Close is called or ctx is done. It returns immediately;
+// use Ready to wait.
 func Start(ctx context.Context, o Options) (*Engine, error) {
 	o = o.withDefaults()
 	if err := o.Validate(); err != nil {
@@ -123,7 +124,7 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 			return nil, fmt.Errorf("embedded engine: %w", err)
 		}
 	}
-	cut, err := opened(o.Dir, bootID())
+	cut, err := markOpen(o.Dir, bootID())
 	if err != nil {
 		return nil, fmt.Errorf("embedded engine: %w", err)
 	}
@@ -138,28 +139,28 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 	return e, nil
 }
 
-// Up reports whether the engine serves; if not, reason says why.
+// Up reports whether the engine is serving and, if not, why.
 func (e *Engine) Up() (up bool, reason string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.mu.up, e.mu.reason
 }
 
-// Pid is the child's process id; 0 while there is none.
+// Pid returns the child's process ID, or 0 if there is none.
 func (e *Engine) Pid() int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.mu.pid
 }
 
-// Starts counts the processes started so far.
+// Starts returns the number of child processes started so far.
 func (e *Engine) Starts() int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.mu.starts
 }
 
-// Ready waits until the engine serves.
+// Ready waits until the engine is serving.
 func (e *Engine) Ready(ctx context.Context) error {
 	for {
 		e.mu.Lock()
@@ -178,10 +179,10 @@ func (e *Engine) Ready(ctx context.Context) error {
 	}
 }
 
-// Dial connects to the engine: clickhouse-go's Options.DialContext. It fails at once while the engine is down.
+// Dial connects to the engine's read-write socket. It fails immediately while the engine is down.
 func (e *Engine) Dial(ctx context.Context) (net.Conn, error) { return e.dial(ctx, socketName) }
 
-// DialReadOnly connects to the socket whose queries can only read tables, within Options.ReadOnly.
+// DialReadOnly connects to the read-only socket, whose queries are limited by Options.ReadOnly.
 func (e *Engine) DialReadOnly(ctx context.Context) (net.Conn, error) {
 	return e.dial(ctx, readOnlySocketName)
 }
@@ -194,11 +195,11 @@ func (e *Engine) dial(ctx context.Context, name string) (net.Conn, error) {
 	return d.DialContext(ctx, "unix", filepath.Join(e.opts.Sockets, name))
 }
 
-// Close ends the child in good order and waits for it.
+// Close shuts the child down gracefully and waits for it to exit.
 func (e *Engine) Close() error {
 	e.cancel(errors.New("closed"))
 	<-e.done
-	return closed(e.opts.Dir)
+	return markClosed(e.opts.Dir)
 }
 
 func (e *Engine) set(up bool, reason string, pid int) {
@@ -212,22 +213,22 @@ func (e *Engine) set(up bool, reason string, pid int) {
 	e.mu.changed = make(chan struct{})
 }
 
-// Times of the supervisor.
+// Supervisor timing.
 const (
-	backoffMin   = 100 * time.Millisecond
-	backoffMax   = 15 * time.Second
-	steadyAfter  = time.Minute      // a child that lived this long died of something new: back-off starts again
-	startTimeout = 2 * time.Minute  // large data takes seconds to load
-	endTimeout   = 15 * time.Second // orderly end; then the child is killed
+	minBackoff   = 100 * time.Millisecond
+	maxBackoff   = 15 * time.Second
+	steadyAfter  = time.Minute      // the backoff is reset after a child has run this long
+	startTimeout = 2 * time.Minute  // a large data directory is slow to load
+	endTimeout   = 15 * time.Second // graceful shutdown, after which the child is killed
 )
 
-// supervise runs children one after the other. It stays on one OS thread: the kernel kills a child whose parent
-// *thread* is gone (PR_SET_PDEATHSIG).
+// supervise restarts the child whenever it exits. It stays on one OS thread, because
+// PR_SET_PDEATHSIG kills the child when the thread that started it exits.
 func (e *Engine) supervise(ctx context.Context) {
 	defer close(e.done)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	backoff := backoffMin
+	backoff := minBackoff
 	for {
 		began := time.Now()
 		err := e.child(ctx)
@@ -236,21 +237,21 @@ func (e *Engine) supervise(ctx context.Context) {
 			return
 		}
 		if time.Since(began) > steadyAfter {
-			backoff = backoffMin
+			backoff = minBackoff
 		}
 		e.set(false, fmt.Sprintf("%v; next start in %v", err, backoff), 0)
-		e.opts.Log.Warn("embedded engine ended", "error", err, "next_start_in", backoff)
+		e.opts.Log.Warn("embedded engine exited", "error", err, "next_start_in", backoff)
 		select {
 		case <-ctx.Done():
 			e.set(false, "closed", 0)
 			return
 		case <-time.After(backoff):
 		}
-		backoff = min(2*backoff, backoffMax)
+		backoff = min(2*backoff, maxBackoff)
 	}
 }
 
-// child runs one child process from start to end and says why it ended.
+// child runs one child process and returns why it exited.
 func (e *Engine) child(ctx context.Context) error {
 	cmd, lifeline, ready, err := e.start()
 	if err != nil {
@@ -266,22 +267,22 @@ func (e *Engine) child(ctx context.Context) error {
 	}
 	e.set(true, "", cmd.Process.Pid)
 	e.opts.Log.Info("embedded engine is up", "pid", cmd.Process.Pid)
-	deaf := make(chan error, 1)
+	unresponsive := make(chan error, 1)
 	pings, stop := context.WithCancel(ctx)
 	defer stop()
-	go func() { deaf <- e.listenFor(pings, cmd.Process.Pid) }()
+	go func() { unresponsive <- e.monitor(pings, cmd.Process.Pid) }()
 	select {
 	case err := <-ended:
 		return exitReason(err)
-	case err := <-deaf:
-		if ctx.Err() == nil { // no use in asking it
+	case err := <-unresponsive:
+		if ctx.Err() == nil { // a hung child will not shut down gracefully
 			_ = cmd.Process.Kill()
 		}
 		return e.end(cmd, lifeline, ended, err)
 	}
 }
 
-// start starts the process. Closing lifeline asks it to end; ready tells when it serves.
+// start starts the child. Closing lifeline asks it to exit, and it reports on ready when it is serving.
 func (e *Engine) start() (cmd *exec.Cmd, lifeline io.Closer, ready *os.File, err error) {
 	o := e.opts
 	options, err := json.Marshal(ChildOptions{
@@ -313,11 +314,12 @@ func (e *Engine) start() (cmd *exec.Cmd, lifeline io.Closer, ready *os.File, err
 	return cmd, stdin, ready, nil
 }
 
-// inherited are the variables that the child gets: not the parent's secrets, which its SQL could read in /proc.
+// inherited lists the environment variables passed to the child. Others may hold secrets, which SQL
+// could read from /proc.
 var inherited = []string{"PATH", "TZ", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "GODEBUG", "GOTRACEBACK", "GOCOVERDIR"}
 
-// allocator lets an insert reuse the pages of the one before. By default the engine's jemalloc keeps freed pages for
-// 5 s, and apart for each processor.
+// allocator configures jemalloc so that an insert reuses the previous one's pages. By default,
+// freed pages are kept for only 5 s, and separately for each CPU.
 const allocator = "JE_MALLOC_CONF=percpu_arena:disabled,narenas:1,dirty_decay_ms:30000"
 
 func environment() []string {
@@ -348,7 +350,7 @@ func (e *Engine) watchCPU(pid int) (starved func() bool) {
 	}
 }
 
-// awaitReady reads the child's one line: that it serves, or why it cannot.
+// awaitReady reads the line in which the child reports that it is serving, or why it cannot.
 func (e *Engine) awaitReady(ctx context.Context, pid int, ready *os.File) (err error) {
 	defer ready.Close()
 	defer context.AfterFunc(ctx, func() { _ = ready.Close() })()
@@ -372,7 +374,7 @@ func (e *Engine) awaitReady(ctx context.Context, pid int, ready *os.File) (err e
 	return fmt.Errorf("the engine was not ready: %w", err)
 }
 
-// end ends a child that is of no use any more, in good order if it can.
+// end stops the child, gracefully if possible, and returns why with the exit status added.
 func (e *Engine) end(cmd *exec.Cmd, lifeline io.Closer, ended <-chan error, why error) error {
 	_ = lifeline.Close()
 	select {
@@ -389,13 +391,13 @@ func (e *Engine) end(cmd *exec.Cmd, lifeline io.Closer, ended <-chan error, why 
 
 func exitReason(err error) error {
 	if err == nil {
-		return errors.New("the engine's process ended by itself")
+		return errors.New("the engine's process exited unexpectedly")
 	}
 	return fmt.Errorf("the engine's process ended: %w", err)
 }
 
-// listenFor pings the engine until it does not answer any more, or ctx ends.
-func (e *Engine) listenFor(ctx context.Context, pid int) error {
+// monitor pings the engine until it stops responding or ctx is done.
+func (e *Engine) monitor(ctx context.Context, pid int) error {
 	client := &http.Client{Timeout: e.opts.pings.timeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return e.Dial(ctx) },
@@ -440,23 +442,23 @@ func ping(client *http.Client) error {
 	return nil
 }
 
-// lineLog writes what the child prints to the log, a line at a time.
+// lineLog logs the child's output line by line.
 type lineLog struct {
 	log  *slog.Logger
 	rest []byte
 }
 
-// lineBytesMax cuts lines that have no end.
-const lineBytesMax = 16 << 10
+// maxLineBytes is the length at which a long line is split.
+const maxLineBytes = 16 << 10
 
 func (l *lineLog) Write(p []byte) (int, error) {
 	for _, b := range p {
-		if b != '\n' && len(l.rest) < lineBytesMax {
+		if b != '\n' && len(l.rest) < maxLineBytes {
 			l.rest = append(l.rest, b)
 			continue
 		}
 		if len(l.rest) > 0 {
-			l.log.Info("embedded engine says", "line", string(l.rest))
+			l.log.Info("embedded engine output", "line", string(l.rest))
 		}
 		l.rest = l.rest[:0]
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
 
-// library gives the engine's library and this test binary.
+// library returns the paths of the engine's library and of this test binary.
 func library(t *testing.T) (lib, self string) {
 	t.Helper()
 	lib, err := enginetest.Library()
@@ -33,7 +33,7 @@ func library(t *testing.T) (lib, self string) {
 	return lib, self
 }
 
-// What was written is there after an orderly end, and nothing of the engine outlives Close.
+// Data survives a graceful shutdown, and no process outlives Close.
 func TestCloseAndStartAgain(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -64,7 +64,7 @@ func TestCloseAndStartAgain(t *testing.T) {
 	}
 }
 
-// One data folder has one engine: a second is refused with the reason, and goes on trying.
+// A second engine on the same data directory fails with a reason and keeps retrying.
 func TestSecondEngineOnTheSameData(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -77,7 +77,7 @@ func TestSecondEngineOnTheSameData(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer second.Close()
-	awaitReason(t, second, "refused to open its data")
+	awaitReason(t, second, "cannot open its data directory")
 }
 
 func shortDir(t *testing.T) string {
@@ -108,7 +108,7 @@ func awaitReason(t *testing.T, e *engine.Engine, want string) {
 	}
 }
 
-// What keeps an engine from starting is said, by Up and by Ready.
+// Up and Ready report why an engine cannot start.
 func TestEngineThatCannotStart(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -140,14 +140,14 @@ func TestEngineThatCannotStart(t *testing.T) {
 		})
 	}
 	_, err = engine.Start(context.Background(), engine.Options{Sockets: "/" + strings.Repeat("x", 120)})
-	for _, want := range []string{"no library", "no data folder", "no command", "socket"} {
+	for _, want := range []string{"no library", "no data directory", "no command", "socket"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: does not say %q", err, want)
 		}
 	}
 }
 
-// A parent that is killed takes its child with it: the data folder must be free for the next one.
+// The child dies with its parent, which frees the data directory.
 func TestChildDiesWithItsParent(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
@@ -182,7 +182,7 @@ func TestChildDiesWithItsParent(t *testing.T) {
 	}
 }
 
-// alive reports whether a process runs; a zombie does not.
+// alive reports whether a process is running and is not a zombie.
 func alive(pid int) bool {
 	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
@@ -192,7 +192,7 @@ func alive(pid int) bool {
 	return !strings.HasPrefix(after, " Z") && !strings.HasPrefix(after, " X")
 }
 
-// parentEnv makes the test binary a parent of an engine, in the folder it names.
+// parentEnv makes the test binary start an engine in the given directory.
 const parentEnv = "ENGINE_TEST_PARENT"
 
 func beParent(dir string) {

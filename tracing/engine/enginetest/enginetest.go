@@ -29,14 +29,14 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// AddressEnv names a ClickHouse server (host:port of its HTTP interface) to test against instead of the embedded
-// engine.
+// AddressEnv is the environment variable that selects a ClickHouse server (host:port of its HTTP
+// interface) to test against instead of the embedded engine.
 const AddressEnv = "CONTRAIL_TEST_CLICKHOUSE"
 
-// memoryBytes is the cap of a test's engine: two cores and a few tests at a time need no more.
+// memoryBytes is the memory limit of a test's engine.
 const memoryBytes = 768 << 20
 
-// fetchTimeout bounds the first test run of a machine, which downloads the library.
+// fetchTimeout limits the download of the library in a machine's first test run.
 const fetchTimeout = 9 * time.Minute
 
 // Timeout bounds waits that only expire when a test fails. It is long because the machine may be busy.
@@ -58,8 +58,8 @@ func Main(m *testing.M) {
 	os.Exit(code)
 }
 
-// Child runs the engine and ends the process if this process was started as an engine; else it returns. For a TestMain
-// that does more than Main.
+// Child runs the engine and exits if this process was started as an engine child. Otherwise it
+// returns. Use it in a TestMain that cannot call Main.
 func Child() {
 	engine.ReaderTimeout = 10 * time.Second
 	o, ok, err := engine.ChildOptionsFromEnv()
@@ -86,7 +86,7 @@ var shared struct {
 
 var databases atomic.Int64
 
-// Start gives the engine of this test process, started at the first call.
+// Start returns the engine shared by this test process, starting it on first use.
 func Start(t testing.TB) *engine.Engine {
 	t.Helper()
 	shared.once.Do(func() {
@@ -101,7 +101,7 @@ func Start(t testing.TB) *engine.Engine {
 	return shared.engine
 }
 
-// New starts an engine for one test alone, which may kill it. It ends with the test.
+// New starts a private engine, which the test may kill. It is closed when the test ends.
 func New(t testing.TB, dir string, args ...string) *engine.Engine {
 	t.Helper()
 	e, err := launch(dir, args...)
@@ -136,7 +136,7 @@ func Kill(t testing.TB, e *engine.Engine) {
 	}
 }
 
-// Library gives the engine's library.
+// Library returns the path of the engine's library, downloading it if necessary.
 func Library() (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
@@ -152,7 +152,7 @@ func launch(dir string, args ...string) (*engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	sockets, err := os.MkdirTemp("", "sock") // test folders' paths may be too long for sockets
+	sockets, err := os.MkdirTemp("", "sock") // a test's own directory may have too long a path for a socket
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func launch(dir string, args ...string) (*engine.Engine, error) {
 	return e, nil
 }
 
-// Options gives a client's options for a new, empty database, which is dropped when the test ends.
+// Options returns client options for a new, empty database, which is dropped when the test ends.
 func Options(t testing.TB) *clickhouse.Options {
 	t.Helper()
 	o := createDatabase(t)
@@ -185,7 +185,7 @@ func Options(t testing.TB) *clickhouse.Options {
 	return new(*o) // the caller may modify it
 }
 
-// Client gives a client's options for an engine.
+// Client returns client options for an engine.
 func Client(e *engine.Engine) *clickhouse.Options {
 	return &clickhouse.Options{
 		Protocol:    clickhouse.HTTP,
@@ -194,7 +194,8 @@ func Client(e *engine.Engine) *clickhouse.Options {
 	}
 }
 
-// dropTries bounds how often a database is dropped: a statement of a client that is gone may still make a table in it.
+// dropTries limits the attempts to drop a database. An abandoned statement may still be creating a
+// table in it.
 const dropTries = 50
 
 func notEmpty(err error) bool {
