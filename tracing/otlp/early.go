@@ -7,27 +7,26 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of early.
+// Limits on early deliveries.
 const (
-	// deliveries that wait: what one turn of a shipper holds back is a few answers of each group
-	earlyMax    = 4096
-	earlyMicros = 10_000_000 // a delivery that waits so much longer than the newest waits for a message of the past
-	queuesMax   = 100_000
+	// maxEarly limits the held deliveries. One poll of a shipper holds back only a few per group.
+	maxEarly    = 4096
+	earlyMicros = 10_000_000 // a delivery this much older than the newest is assumed to have missed its messages
+	maxQueues   = 100_000
 )
 
-// early keeps deliveries that come before the messages that they handed out. Those of a message that is handed out at
-// once nearly always do: the shipper reads the journal's record of it before the entry, which may also wait for its
-// times.
+// early holds deliveries that arrive before their messages. That is normal for a message that is
+// consumed immediately, because the shipper reads the journal ahead of the log.
 type early struct {
 	queues map[queueKey]*seen
-	last   *seen // messages of a queue come together
-	count  int   // waiting ones of all queues
+	last   *seen // cache; a queue's messages tend to arrive together
+	count  int   // held deliveries across all queues
 }
 
-// seen is how far the messages of a queue came, sampled or not.
+// seen tracks the messages seen in a queue, whether or not they were sampled.
 type seen struct {
 	queueKey
-	next    int64 // behind the newest; 0: none yet
+	next    int64 // newest offset plus one; 0 if there is none yet
 	waiting []*trail.StoredDelivery
 }
 
@@ -47,10 +46,10 @@ func (e *early) queue(key queueKey) *seen {
 	return q
 }
 
-// saw notes a message and gives the deliveries that need not wait any longer.
-func (e *early) saw(key queueKey, offset int64) (ready []*trail.StoredDelivery) {
+// advance records a message and returns the deliveries whose messages have now all arrived.
+func (e *early) advance(key queueKey, offset int64) (ready []*trail.StoredDelivery) {
 	q := e.queue(key)
-	q.next = offset + 1 // less than before: the topic was made anew, or a block is made again
+	q.next = offset + 1 // may decrease if the topic was re-created or a block is repeated
 	if len(q.waiting) == 0 {
 		return nil
 	}
@@ -65,15 +64,16 @@ func (e *early) saw(key queueKey, offset int64) (ready []*trail.StoredDelivery) 
 	return ready
 }
 
-// hold keeps a delivery that is early. lost is how many had to be given up for want of place.
+// hold retains a delivery if its messages have not arrived yet. It also returns the number of
+// deliveries dropped for lack of space.
 func (e *early) hold(d *trail.StoredDelivery) (held bool, lost int) {
 	if e.queue(queueKey{d.Broker, d.Topic, d.QueueID}).next >= d.To {
 		return false, 0
 	}
-	if e.count >= earlyMax || len(e.queues) > queuesMax {
+	if e.count >= maxEarly || len(e.queues) > maxQueues {
 		lost = e.sweep(d.SentMicros - earlyMicros)
 	}
-	if e.count >= earlyMax {
+	if e.count >= maxEarly {
 		return true, lost + 1
 	}
 	q := e.queue(queueKey{d.Broker, d.Topic, d.QueueID})
@@ -82,15 +82,15 @@ func (e *early) hold(d *trail.StoredDelivery) (held bool, lost int) {
 	return true, lost
 }
 
-// sweep gives up what is older than a time, and forgets queues for which nothing waits: what comes of them then waits
-// for their next message.
+// sweep drops the deliveries that are older than the given time. If there are too many queues, it
+// also forgets idle ones, whose next delivery is then held until their next message.
 func (e *early) sweep(micros int64) (lost int) {
 	e.last = nil
 	for k, q := range e.queues {
 		n := len(q.waiting)
 		q.waiting = slices.DeleteFunc(q.waiting, func(d *trail.StoredDelivery) bool { return d.SentMicros < micros })
 		lost += n - len(q.waiting)
-		if len(e.queues) > queuesMax/2 && len(q.waiting) == 0 {
+		if len(e.queues) > maxQueues/2 && len(q.waiting) == 0 {
 			delete(e.queues, k)
 		}
 	}

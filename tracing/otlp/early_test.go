@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// names of the spans that an exporter was given.
+// names returns the names of the exported spans.
 func names(c *collecting) (all []string) {
 	for _, s := range c.spans {
 		all = append(all, s.Name())
@@ -27,16 +27,16 @@ func delivery(topic string, from, to, micros int64) *trail.StoredDelivery {
 		Group: "g", SentMicros: micros}}
 }
 
-// The shipper reads the journal before the log: a delivery that comes first is a span all the same, with its message as
-// parent.
-func TestADeliveryMayComeBeforeItsMessages(t *testing.T) {
+// The shipper reads the journal before the log. A delivery that arrives first must still become a
+// child span of its message.
+func TestEarlyDelivery(t *testing.T) {
 	c := &collecting{}
 	s := runWith(t, Options{Exporter: c, Ratio: 1}, func(b trail.Sink) {
 		b.Delivery(delivery("orders", 0, 2, at+10))
 		b.Message(message("orders", 0))
-		b.Delivery(delivery("orders", 0, 1, at+20)) // its message came already
+		b.Delivery(delivery("orders", 0, 1, at+20)) // its message has already arrived
 		b.Message(message("orders", 1))
-		b.Delivery(delivery("orders", 1, 3, at+30)) // the third never comes
+		b.Delivery(delivery("orders", 1, 3, at+30)) // the third message never arrives
 	})
 	want := []string{"deliver orders", "deliver orders", "deliver orders", "store orders", "store orders"}
 	if got := names(c); !slices.Equal(got, want) {
@@ -52,8 +52,8 @@ func TestADeliveryMayComeBeforeItsMessages(t *testing.T) {
 	}
 }
 
-// A topic that was made anew begins with offset 0: what is early is so by the new offsets.
-func TestEarlyIsByTheNewTopic(t *testing.T) {
+// A re-created topic restarts at offset 0, and deliveries are compared with the new offsets.
+func TestEarlyDeliveryAfterTopicRecreation(t *testing.T) {
 	c := &collecting{}
 	runWith(t, Options{Exporter: c, Ratio: 1}, func(b trail.Sink) {
 		b.Message(message("orders", 9))
@@ -66,32 +66,32 @@ func TestEarlyIsByTheNewTopic(t *testing.T) {
 	}
 }
 
-// What waits is bounded, and what is given up is counted.
+// The number of held deliveries is limited, and dropped ones are counted.
 func TestEarlyDeliveriesAreBounded(t *testing.T) {
 	c := &collecting{}
 	s := runWith(t, Options{Exporter: c, Ratio: 1}, func(b trail.Sink) {
-		for i := range earlyMax + 10 {
+		for i := range maxEarly + 10 {
 			b.Delivery(delivery("orders", int64(i), int64(i+1), at))
 		}
-		b.Delivery(delivery("late", 0, 1, at+2*earlyMicros)) // the old ones make room
+		b.Delivery(delivery("late", 0, 1, at+2*earlyMicros)) // evicts the old ones
 		b.Message(message("late", 0))
 		b.Message(message("orders", 0))
 	})
 	if got := names(c); !slices.Equal(got, []string{"deliver late", "store late", "store orders"}) {
 		t.Errorf("%q", got)
 	}
-	if st := s.Stats(); st.Unmatched != earlyMax+10 {
+	if st := s.Stats(); st.Unmatched != maxEarly+10 {
 		t.Errorf("%+v", st)
 	}
 	if s.early.count != 0 {
 		t.Errorf("%d wait", s.early.count)
 	}
 	e := newEarly()
-	for i := range queuesMax + 10 {
-		e.saw(queueKey{"", fmt.Sprint("t", i), 0}, 0)
+	for i := range maxQueues + 10 {
+		e.advance(queueKey{"", fmt.Sprint("t", i), 0}, 0)
 	}
 	e.hold(delivery("t0", 5, 6, at))
-	if len(e.queues) > queuesMax/2+1 || e.count != 1 {
+	if len(e.queues) > maxQueues/2+1 || e.count != 1 {
 		t.Errorf("%d queues are known, %d wait", len(e.queues), e.count)
 	}
 }

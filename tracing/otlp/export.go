@@ -13,11 +13,12 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// Exporter makes the SDK's exporter for an address: http(s)://host:4318/v1/traces or grpc(s)://host:4317.
+// Exporter returns an OTLP exporter for an address such as http(s)://host:4318/v1/traces or
+// grpc(s)://host:4317.
 func Exporter(ctx context.Context, address string, headers map[string]string) (*otlptrace.Exporter, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" {
-		return nil, fmt.Errorf("otlp: %q is no address like http://host:4318/v1/traces or grpc://host:4317", address)
+		return nil, fmt.Errorf("otlp: invalid address %q: must be like http://host:4318/v1/traces or grpc://host:4317", address)
 	}
 	switch u.Scheme {
 	case "http", "https":
@@ -28,16 +29,16 @@ func Exporter(ctx context.Context, address string, headers map[string]string) (*
 	case "grpcs":
 		return otlptracegrpc.New(ctx, otlptracegrpc.WithEndpoint(u.Host), otlptracegrpc.WithHeaders(headers))
 	}
-	return nil, fmt.Errorf("otlp: %q: http, https, grpc and grpcs are possible", address)
+	return nil, fmt.Errorf("otlp: invalid address %q: the scheme must be http, https, grpc or grpcs", address)
 }
 
-// exportEvery bounds how long a span waits for its batch to fill.
+// exportEvery is the longest that a span waits for its batch to fill.
 const exportEvery = time.Second
 
-// Run exports until ctx ends, then what waits, and shuts the exporter down.
+// Run exports spans until ctx is done. It then exports the queued spans and shuts the exporter down.
 func (s *Sink) Run(ctx context.Context) error {
 	batch := make([]sdk.ReadOnlySpan, 0, s.o.Batch)
-	whole := context.WithoutCancel(ctx) // a batch on its way is not given up: its own timeout bounds it
+	whole := context.WithoutCancel(ctx) // a batch in flight is limited only by its own timeout
 	tick := time.NewTicker(exportEvery)
 	defer tick.Stop()
 	for ctx.Err() == nil {
@@ -68,13 +69,13 @@ func (s *Sink) Run(ctx context.Context) error {
 	}
 	s.export(last, batch)
 	if err := s.o.Exporter.Shutdown(last); err != nil {
-		s.o.Logger.Warn("otlp exporter", "err", err)
+		s.o.Logger.Warn("cannot shut down the OTLP exporter", "err", err)
 	}
 	return ctx.Err()
 }
 
-// export sends a batch. The exporter itself tries again within the timeout; what then is left is lost here: ClickHouse
-// has it.
+// export sends a batch. The exporter retries until the timeout. Spans that still fail are dropped;
+// their rows remain in ClickHouse.
 func (s *Sink) export(ctx context.Context, batch []sdk.ReadOnlySpan) []sdk.ReadOnlySpan {
 	if len(batch) == 0 {
 		return batch

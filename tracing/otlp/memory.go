@@ -6,7 +6,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// known is what later rows need of a sampled message.
+// known holds what later rows need to know about a sampled message.
 type known struct {
 	id      string
 	topic   string
@@ -16,49 +16,49 @@ type known struct {
 	offset  int64
 	attempt uint16
 	trace   trace.TraceID
-	store   trace.SpanID // span of its store, or of its firing
-	wait    *wait        // of a parked copy
-	resent  bool         // attempts count anew
-	parent  trace.SpanID // that it brought; zero: none
+	store   trace.SpanID // ID of its store or fire span
+	wait    *wait        // set for a parked or half copy
+	resent  bool         // a resent dead letter, whose attempts restart from 1
+	parent  trace.SpanID // incoming parent span, or zero
 }
 
-// wait is what the spans of a parked copy's end need.
+// wait holds what is needed for the spans that end a parked or half copy's wait.
 type wait struct {
 	key    waitKey
 	place  placeKey
-	origin string // topic that the spans are named by
+	origin string // topic used in span names
 	begin  int64  // µs
 	stored int64  // µs
 	due    int64  // µs
 	node   string
 }
 
-// waitKey finds the parked copy of what was fired: that has another place.
+// waitKey matches a fired copy with its parked copy, which has a different log position.
 type waitKey struct {
 	id, owner string
 	attempt   uint16
 }
 
-// placeKey finds the parked copy that a cancel names.
+// placeKey identifies a copy by its log position.
 type placeKey struct {
 	broker   string
 	position int64
 }
 
-// queueKey: each broker group has a queue of a number.
+// queueKey identifies a queue. Queue numbers are unique only within a broker group.
 type queueKey struct {
 	broker, topic string
 	id            int32
 }
 
-// memory remembers the newest sampled messages: by place and by identity.
+// memory indexes the most recently sampled messages.
 type memory struct {
 	max    int
-	queues map[queueKey][]*known // by offset
+	queues map[queueKey][]*known // ordered by offset
 	byID   map[string]*known
 	waits  map[waitKey]*known
 	places map[placeKey]*known
-	order  []*known // a ring, oldest at next once it is full
+	order  []*known // ring buffer; once it is full, next is the oldest
 	next   int
 }
 
@@ -67,7 +67,7 @@ func newMemory(size int) *memory {
 		places: map[placeKey]*known{}}
 }
 
-// add remembers a message; offsets of a queue come in order.
+// add remembers a message. The messages of a queue must be added in offset order.
 func (m *memory) add(k *known) {
 	if len(m.order) < m.max {
 		m.order = append(m.order, k)
@@ -76,18 +76,18 @@ func (m *memory) add(k *known) {
 		m.order[m.next] = k
 		m.next = (m.next + 1) % m.max
 	}
-	if k.wait != nil { // nobody is handed what waits
+	if k.wait != nil { // parked and half copies are never delivered
 		m.waits[k.wait.key], m.places[k.wait.place] = k, k
 	} else {
 		m.enqueue(k)
 	}
-	// the first copy of the first attempt is the one that was sent
+	// Index the original copy, which has the lowest attempt.
 	if old := m.byID[k.id]; old == nil || k.attempt < old.attempt {
 		m.byID[k.id] = k
 	}
 }
 
-// rolled says that what is parked stands elsewhere now.
+// rolled records that a parked copy has moved to a new log position.
 func (m *memory) rolled(key waitKey, to placeKey) {
 	if k := m.waits[key]; k != nil {
 		delete(m.places, k.wait.place)
@@ -100,7 +100,7 @@ func (m *memory) enqueue(k *known) {
 	key := queueKey{k.broker, k.topic, k.queue}
 	q := m.queues[key]
 	if n := len(q); n > 0 && q[n-1].offset >= k.offset {
-		q = nil // the topic was made anew, or a block is made again
+		q = nil // the topic was re-created or a block is repeated
 	}
 	m.queues[key] = append(q, k)
 }
@@ -126,7 +126,7 @@ func (m *memory) forget(k *known) {
 	}
 }
 
-// within are the remembered messages of a range.
+// within returns the remembered messages in a range of a queue.
 func (m *memory) within(key queueKey, from, to int64) []*known {
 	q := m.queues[key]
 	i := sort.Search(len(q), func(i int) bool { return q[i].offset >= from })

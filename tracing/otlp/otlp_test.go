@@ -36,7 +36,7 @@ func TestMain(m *testing.M) { enginetest.Main(m) }
 
 const at = int64(1_790_000_000_000_000)
 
-// receiver is an OTLP receiver in this process, by HTTP and gRPC.
+// receiver is an in-process OTLP receiver for HTTP and gRPC.
 type receiver struct {
 	collector.UnimplementedTraceServiceServer
 	mu      sync.Mutex
@@ -84,7 +84,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	_, _ = w.Write(b)
 }
 
-// lines tell each span in one line.
+// lines formats each span as one line.
 func (r *receiver) lines() (all []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,7 +96,7 @@ func (r *receiver) lines() (all []string) {
 	return all
 }
 
-// ship makes spans of rows and exports them to an address.
+// ship converts rows to spans and exports them to an address.
 func ship(t *testing.T, address string, change func(*Options), rows func(trail.Sink)) *Sink {
 	t.Helper()
 	e, err := Exporter(context.Background(), address, nil)
@@ -115,15 +115,15 @@ func ship(t *testing.T, address string, change func(*Options), rows func(trail.S
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(ctx) }()
 	rows(derivetest.Fleeting(s))
-	cancel() // what waits is exported before it ends
+	cancel() // Run exports the queued spans before it returns
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// story is the lives of a few messages.
-func story(b trail.Sink) {
+// lifecycles adds the rows of a few messages.
+func lifecycles(b trail.Sink) {
 	for i := range 8 {
 		m := trail.StoredMessage{StoreKey: "7F00000100002A9F", Message: trail.Message{
 			ID: fmt.Sprintf("ID%d", i), OffsetID: fmt.Sprintf("7F00000100002A9F%016X", i),
@@ -169,7 +169,7 @@ func story(b trail.Sink) {
 	b.Step(&p)
 }
 
-// transacted is the lives of three half messages: one is asked about and committed, one rolled back, one given up.
+// transacted adds three half messages: one is checked and committed, one rolled back, and one discarded.
 func transacted(b trail.Sink) {
 	copied := func(id, topic string, position, micros int64, change func(*trail.Message)) {
 		m := trail.StoredMessage{StoreKey: "7F00000100002A9F", Message: trail.Message{
@@ -198,7 +198,7 @@ func transacted(b trail.Sink) {
 	copied("IDV", trail.DiscardTopic, 1004, 4_000, func(m *trail.Message) { half(m); m.Timing = trail.TimingDiscarded })
 }
 
-// scheduled is the life of a message that is scheduled, fired, handed out, sent back, fired again and dead.
+// scheduled adds a message that is scheduled, fired, delivered, sent back, fired again and dead-lettered.
 func scheduled(b trail.Sink) {
 	copied := func(topic string, position, micros int64, retries int32, timing, real string) {
 		m := trail.StoredMessage{StoreKey: "7F00000100002A9F", Message: trail.Message{
@@ -235,7 +235,7 @@ func scheduled(b trail.Sink) {
 	b.Delivery(&d)
 }
 
-// A wait that is cancelled ends then. What was cancelled elsewhere is not taken for it.
+// A cancel ends the wait of its own message only.
 func TestACancelEndsTheWait(t *testing.T) {
 	c := &collecting{}
 	runWith(t, Options{Exporter: c, Ratio: 1}, func(b trail.Sink) {
@@ -261,8 +261,8 @@ func TestACancelEndsTheWait(t *testing.T) {
 	}
 }
 
-// What a receiver gets is what the view shows.
-func TestSpansAreThoseOfTheView(t *testing.T) {
+// The exported spans match the otel_traces view.
+func TestSpansMatchView(t *testing.T) {
 	c := enginetest.Options(t)
 	s, err := store.Open(context.Background(),
 		store.Options{Addr: c.Addr[0], Database: c.Auth.Database, KeepFor: 20_000 * 24 * time.Hour,
@@ -272,7 +272,7 @@ func TestSpansAreThoseOfTheView(t *testing.T) {
 	}
 	defer s.Close()
 	block := s.NewBlock()
-	story(block)
+	lifecycles(block)
 	if err := s.Write(context.Background(), "t", block); err != nil {
 		t.Fatal(err)
 	}
@@ -281,7 +281,7 @@ func TestSpansAreThoseOfTheView(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	for made := false; !made; time.Sleep(10 * time.Millisecond) { // the trail does not wait for its view
+	for made := false; !made; time.Sleep(10 * time.Millisecond) { // the view is created in the background
 		if err := conn.QueryRow(context.Background(), "EXISTS VIEW otel_traces_trace_id_ts").Scan(&made); err != nil {
 			t.Fatal(err)
 		}
@@ -303,7 +303,7 @@ func TestSpansAreThoseOfTheView(t *testing.T) {
 	r := &receiver{}
 	server := httptest.NewServer(r)
 	defer server.Close()
-	sink := ship(t, server.URL+"/v1/traces", nil, story)
+	sink := ship(t, server.URL+"/v1/traces", nil, lifecycles)
 	if got := r.lines(); !reflect.DeepEqual(got, want) || len(want) < 20 {
 		t.Errorf("receiver\n%s\nview\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
@@ -312,7 +312,7 @@ func TestSpansAreThoseOfTheView(t *testing.T) {
 	}
 }
 
-func TestSpansGoByGRPCToo(t *testing.T) {
+func TestExportOverGRPC(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -321,7 +321,7 @@ func TestSpansGoByGRPCToo(t *testing.T) {
 	collector.RegisterTraceServiceServer(server, r)
 	go func() { _ = server.Serve(l) }()
 	defer server.Stop()
-	sink := ship(t, "grpc://"+l.Addr().String(), nil, story)
+	sink := ship(t, "grpc://"+l.Addr().String(), nil, lifecycles)
 	if n := len(r.lines()); n < 20 || sink.Stats().Exported != uint64(n) {
 		t.Errorf("%d spans, stats %+v", n, sink.Stats())
 	}
@@ -370,7 +370,7 @@ func runWith(t *testing.T, o Options, rows func(trail.Sink)) *Sink {
 	return s
 }
 
-// many sends n messages, hands all out and has them acknowledged.
+// many sends, delivers and acknowledges n messages.
 func many(n int, flags uint8) func(trail.Sink) {
 	return func(b trail.Sink) {
 		for i := range n {
@@ -388,7 +388,7 @@ func many(n int, flags uint8) func(trail.Sink) {
 	}
 }
 
-func TestAMessageIsSampledWithAllOfItsSpansOrNone(t *testing.T) {
+func TestSamplingIsPerMessage(t *testing.T) {
 	c := &collecting{}
 	runWith(t, Options{Exporter: c, Ratio: 0.1, Queue: 100_000}, many(10_000, 0xFF))
 	of := map[string]int{}
@@ -429,7 +429,7 @@ func TestTheIncomingDecisionIsHonoured(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotFitIsDroppedAndCounted(t *testing.T) {
+func TestQueueOverflow(t *testing.T) {
 	c := &collecting{}
 	s := runWith(t, Options{Exporter: c, Ratio: 1, Queue: 100}, many(1000, 0xFF))
 	if st := s.Stats(); st.Exported != 100 || st.Dropped != 2900 || len(c.spans) != 100 {
@@ -437,7 +437,7 @@ func TestWhatDoesNotFitIsDroppedAndCounted(t *testing.T) {
 	}
 }
 
-func TestWhatTheReceiverRefusesIsCounted(t *testing.T) {
+func TestFailedExportsAreCounted(t *testing.T) {
 	s := runWith(t, Options{Exporter: &collecting{err: errors.New("no")}, Ratio: 1}, many(100, 0xFF))
 	if st := s.Stats(); st.Failed != 300 || st.Exported != 0 {
 		t.Errorf("%+v", st)
@@ -456,7 +456,7 @@ func TestPartialSuccessCountsOnlyRejectedSpans(t *testing.T) {
 	}
 }
 
-func TestTheOldestMessagesAreForgotten(t *testing.T) {
+func TestMemoryEviction(t *testing.T) {
 	c := &collecting{}
 	s := runWith(t, Options{Exporter: c, Ratio: 1, Remember: 40}, many(100, 0xFF))
 	if len(c.spans) != 100+40+40 {

@@ -23,14 +23,14 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Options of a Sink.
+// Options configures a Sink.
 type Options struct {
 	Exporter sdk.SpanExporter
-	Ratio    float64 // of messages: 0 none, 1 all
-	Honour   bool    // messages that brought a context are taken when it says sampled, and only then
-	Queue    int     // spans that wait for export; 0: 16 384
-	Batch    int     // spans per export; 0: 512
-	Remember int     // messages whose ranges may still come; 0: 65 536
+	Ratio    float64 // fraction of messages to sample, from 0 to 1
+	Honour   bool    // follow the sampled flag of a message's incoming trace context
+	Queue    int     // maximum spans waiting for export; default 16,384
+	Batch    int     // spans per export; default 512
+	Remember int     // sampled messages to remember; default 65,536
 	Timeout  time.Duration
 	Logger   *slog.Logger
 }
@@ -59,20 +59,20 @@ func (o Options) withDefaults() (Options, error) {
 		return o, errors.New("otlp: no exporter")
 	}
 	if math.IsNaN(o.Ratio) || o.Ratio < 0 || o.Ratio > 1 {
-		return o, fmt.Errorf("otlp: ratio %v: from 0 to 1 are possible", o.Ratio)
+		return o, fmt.Errorf("otlp: invalid ratio %v: must be between 0 and 1", o.Ratio)
 	}
 	return o, nil
 }
 
-// Stats are totals since New.
+// Stats holds totals since the Sink was created.
 type Stats struct {
-	Exported  uint64 // spans that the receiver took
+	Exported  uint64 // spans that the receiver accepted
 	Dropped   uint64 // spans that did not fit into the queue
-	Failed    uint64 // spans that the receiver did not take
-	Unmatched uint64 // rows of sampled messages that were forgotten, or never seen
+	Failed    uint64 // spans that could not be exported
+	Unmatched uint64 // rows whose sampled message was evicted or never seen
 }
 
-// Sink makes spans of rows. It implements trail.Sink.
+// Sink converts rows to spans. It implements trail.Sink.
 type Sink struct {
 	o         Options
 	limit     uint64 // hashes below it are sampled
@@ -84,7 +84,7 @@ type Sink struct {
 	exported, dropped, failed, unmatched atomic.Uint64
 }
 
-// New makes a Sink; Run exports what it makes.
+// New returns a Sink. Call Run to export its spans.
 func New(o Options) (*Sink, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -99,12 +99,12 @@ func New(o Options) (*Sink, error) {
 	return s, nil
 }
 
-// Stats says how the export does.
+// Stats returns the export counters.
 func (s *Sink) Stats() Stats {
 	return Stats{s.exported.Load(), s.dropped.Load(), s.failed.Load(), s.unmatched.Load()}
 }
 
-// sampled decides by the message alone, so that every node decides alike.
+// sampled reports whether a message is sampled. It depends only on the message, so all nodes agree.
 func (s *Sink) sampled(id string, broughtContext, sampledIn bool) bool {
 	if s.o.Honour && broughtContext {
 		return sampledIn
@@ -118,10 +118,11 @@ func spanID(id, group string, attempt uint16, step string) trace.SpanID {
 	return trace.SpanID(trail.DeriveSpanID(id, group, attempt, step))
 }
 
-// Message makes the span of a store and remembers the message. Deliveries that waited for it become spans.
+// Message creates the span for a stored copy and remembers the message. It also releases the
+// deliveries that were waiting for it.
 func (s *Sink) Message(m *trail.StoredMessage) {
 	s.stored(m)
-	for _, d := range s.early.saw(queueKey{m.Broker, m.Topic, m.QueueID}, m.QueueOffset) {
+	for _, d := range s.early.advance(queueKey{m.Broker, m.Topic, m.QueueID}, m.QueueOffset) {
 		s.delivered(d)
 	}
 }
@@ -130,18 +131,18 @@ func (s *Sink) stored(m *trail.StoredMessage) {
 	if !s.sampled(m.ID, m.TraceIn != "", m.TraceFlags&1 != 0) {
 		return
 	}
-	m = m.Clone() // its texts wait with the span, and are remembered
+	m = m.Clone() // the span and the memory retain its strings
 	k := &known{
 		id: m.ID, topic: m.Topic, tag: m.Tag, broker: m.Broker, queue: m.QueueID, offset: m.QueueOffset,
 		attempt: uint16(m.ReconsumeTimes + 1), trace: traceID(&m.Message),
 	}
-	_, _ = hex.Decode(k.parent[:], []byte(m.ParentIn)) // empty: stays zero
+	_, _ = hex.Decode(k.parent[:], []byte(m.ParentIn)) // stays zero if there is no parent
 	if m.Timing == trail.TimingRolled {
 		s.memory.rolled(waitKey{k.id, m.Owner(), k.attempt}, placeKey{m.Broker, m.Position})
 		return
 	}
 	if m.Timing == trail.TimingDiscarded {
-		return // the step says so
+		return // the discard step has the span
 	}
 	c := s.copyOf(k, m)
 	s.memory.add(k)
@@ -160,7 +161,7 @@ func (s *Sink) stored(m *trail.StoredMessage) {
 		attribute.String("rocketmq.offset_message_id", m.OffsetID),
 		attribute.String("messaging.consumer.group.name", c.owner))
 	st := s.stub(k, k.store, c.parent, c.step, c.kind, begin, max(begin, end), m.Node, attributes...)
-	st.Name = readable(c.step + " " + c.name)
+	st.Name = validUTF8(c.step + " " + c.name)
 	if m.Timing == trail.TimingFired {
 		st.Attributes = append(st.Attributes, attribute.Int64("rocketmq.schedule.lateness_ms", m.LateMicros()/1000))
 	}
@@ -186,7 +187,7 @@ func traceID(m *trail.Message) (t trace.TraceID) {
 	return t
 }
 
-// Delivery makes a span per sampled message of the range, when its messages came.
+// Delivery creates a span for each sampled message in the range, once those messages have arrived.
 func (s *Sink) Delivery(d *trail.StoredDelivery) {
 	held, lost := s.early.hold(d)
 	s.unmatched.Add(uint64(lost))
@@ -203,7 +204,7 @@ func (s *Sink) delivered(d *trail.StoredDelivery) {
 	d = d.Clone()
 	begin := d.RequestedMicros + d.WaitedMicros
 	for _, k := range messages {
-		if slices.Contains(d.Skipped, k.offset) || (int(d.Filtered) > len(d.Skipped) && !takes(d.Subscription, k.tag)) {
+		if slices.Contains(d.Skipped, k.offset) || (int(d.Filtered) > len(d.Skipped) && !matchesTag(d.Subscription, k.tag)) {
 			continue
 		}
 		attempt, step := k.attempt, trail.StepDeliver
@@ -224,8 +225,9 @@ func (s *Sink) delivered(d *trail.StoredDelivery) {
 	}
 }
 
-// takes says whether a tag expression takes a tag: for ranges whose list of skipped offsets is full.
-func takes(expression, tag string) bool {
+// matchesTag reports whether a tag expression matches a tag. It is needed when a delivery's list of
+// skipped offsets is truncated.
+func matchesTag(expression, tag string) bool {
 	if expression == "" || expression == "*" {
 		return true
 	}
@@ -237,7 +239,7 @@ func takes(expression, tag string) bool {
 	return false
 }
 
-// Settlement makes a span per sampled message that a commit acknowledged.
+// Settlement creates a span for each sampled message that was acknowledged.
 func (s *Sink) Settlement(c *trail.StoredSettlement) {
 	if c.Outcome != "acknowledged" || c.From < 0 {
 		return
@@ -260,7 +262,7 @@ func (s *Sink) Settlement(c *trail.StoredSettlement) {
 	}
 }
 
-// Step makes the span of what a client reported, or of what the broker did with a copy that waits.
+// Step creates the span for a client report, or for a broker step on a parked or half copy.
 func (s *Sink) Step(r *trail.StoredStep) {
 	if r.Place > 0 {
 		s.ofPlace(r)
@@ -302,7 +304,7 @@ func (s *Sink) Step(r *trail.StoredStep) {
 	s.send(st)
 }
 
-// Happening makes no span.
+// Event creates no span.
 func (s *Sink) Happening(*trail.Happening) {}
 
 func (s *Sink) send(st *tracetest.SpanStub) {

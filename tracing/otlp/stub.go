@@ -15,7 +15,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// stub is a span with what all of them have. Its texts are the caller's own. Empty attributes are left out.
+// stub returns a span with the attributes that all spans share, omitting empty ones. It retains the
+// caller's strings.
 func (s *Sink) stub(k *known, id, parent trace.SpanID, operation string, kind trace.SpanKind, begin, end int64,
 	node string,
 	more ...attribute.KeyValue) *tracetest.SpanStub {
@@ -27,10 +28,10 @@ func (s *Sink) stub(k *known, id, parent trace.SpanID, operation string, kind tr
 	}, more...)
 	attributes = slices.DeleteFunc(attributes, empty)
 	for i := range attributes {
-		attributes[i].Value = readableValue(attributes[i].Value)
+		attributes[i].Value = validUTF8Value(attributes[i].Value)
 	}
 	st := &tracetest.SpanStub{
-		Name: readable(operation + " " + k.topic), SpanKind: kind, StartTime: time.UnixMicro(begin),
+		Name: validUTF8(operation + " " + k.topic), SpanKind: kind, StartTime: time.UnixMicro(begin),
 		EndTime: time.UnixMicro(end), Attributes: attributes,
 		SpanContext: trace.NewSpanContext(trace.SpanContextConfig{TraceID: k.trace, SpanID: id,
 			TraceFlags: trace.FlagsSampled}),
@@ -59,13 +60,12 @@ func (s *Sink) resource(broker, node string) *resource.Resource {
 	return r
 }
 
-// peer says where a client is: its address and its port, as the semantic conventions split them. Room is left for what
-// a span has besides.
+// peer returns a client's address and port as semantic convention attributes, with spare capacity for more.
 func peer(addr string) []attribute.KeyValue {
 	a := make([]attribute.KeyValue, 0, 16)
 	at, err := netip.ParseAddrPort(addr)
 	if err != nil {
-		// what a client reported of itself may have no port
+		// An address from a client report may have no port.
 		return append(a, attribute.String("network.peer.address", addr))
 	}
 	return append(a, attribute.String("network.peer.address", at.Addr().String()),
@@ -82,18 +82,18 @@ func empty(a attribute.KeyValue) bool {
 	return false
 }
 
-// readable is a text that every receiver takes. What clients send may be in any encoding; protobuf refuses the whole
-// batch for one byte that is no UTF-8.
-func readable(text string) string { return strings.ToValidUTF8(text, string(utf8.RuneError)) }
+// validUTF8 replaces invalid UTF-8. Clients may use any encoding, and one invalid byte makes
+// protobuf reject the whole batch.
+func validUTF8(text string) string { return strings.ToValidUTF8(text, string(utf8.RuneError)) }
 
-func readableValue(v attribute.Value) attribute.Value {
+func validUTF8Value(v attribute.Value) attribute.Value {
 	switch v.Type() {
 	case attribute.STRING:
-		return attribute.StringValue(readable(v.AsString()))
+		return attribute.StringValue(validUTF8(v.AsString()))
 	case attribute.STRINGSLICE:
 		all := v.AsStringSlice()
 		for i := range all {
-			all[i] = readable(all[i])
+			all[i] = validUTF8(all[i])
 		}
 		return attribute.StringSliceValue(all)
 	}

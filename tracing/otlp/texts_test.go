@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// of finds the attributes of the one span of a name.
+// of returns the attributes of the only span with the given name.
 func of(t *testing.T, c *collecting, name string) map[attribute.Key]any {
 	t.Helper()
 	var found trace.ReadOnlySpan
@@ -35,9 +35,8 @@ func of(t *testing.T, c *collecting, name string) map[attribute.Key]any {
 	return all
 }
 
-// A span says what its own message said, though the buffers that the rows point into are used again before the span is
-// sent.
-func TestSpansKeepTheirOwnTexts(t *testing.T) {
+// Spans copy their strings, because a row's buffers are reused before the span is exported.
+func TestSpansCopyStrings(t *testing.T) {
 	c := &collecting{}
 	runWith(t, Options{Exporter: c, Ratio: 1}, func(b trail.Sink) {
 		m := message("orders", 0)
@@ -86,8 +85,8 @@ func TestSpansKeepTheirOwnTexts(t *testing.T) {
 	}
 }
 
-// Clients send texts in other encodings, too. One of them must not cost the others' spans.
-func TestATextThatIsNoUTF8IsExported(t *testing.T) {
+// Invalid UTF-8 from one client must not make the whole batch fail.
+func TestInvalidUTF8(t *testing.T) {
 	r := &receiver{}
 	server := httptest.NewServer(r)
 	defer server.Close()

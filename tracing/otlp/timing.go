@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Names of the spans of a store that is none of a producer's.
+// Span names and error types that are specific to retries, dead letters, recalls and resends.
 const (
 	stepRetry  = "retry"
 	stepDead   = "dlq"
@@ -20,15 +20,15 @@ const (
 	errorDead  = "max_reconsume_exceeded"
 )
 
-// copied is how a stored copy is told as a span.
+// copied describes the span of a stored copy.
 type copied struct {
 	step, name, owner, operation string
 	kind                         trace.SpanKind
 	parent                       trace.SpanID
 }
 
-// copyOf names a copy, gives it its ids and, when it is parked, what its end will need. What is fired ends the wait of
-// the parked copy: only now that span is sent, because it may be long.
+// copyOf classifies a copy and sets its span IDs. For a parked or half copy it also sets k.wait.
+// For a fired copy it emits the span of the wait that has just ended.
 func (s *Sink) copyOf(k *known, m *trail.StoredMessage) copied {
 	c := copied{step: trail.StepStore, name: m.UserTopic(), owner: m.Owner(), kind: trace.SpanKindInternal,
 		parent: k.parent}
@@ -68,7 +68,7 @@ func (s *Sink) copyOf(k *known, m *trail.StoredMessage) copied {
 	return c
 }
 
-// waited makes the span of a wait that is over.
+// waited creates the span of a finished wait.
 func (s *Sink) waited(k *known, end int64) {
 	if k == nil {
 		s.unmatched.Add(1)
@@ -79,12 +79,12 @@ func (s *Sink) waited(k *known, end int64) {
 		trace.SpanKindInternal, w.begin, max(w.begin, end), w.node,
 		attribute.String("messaging.consumer.group.name", w.key.owner),
 		attribute.Int64("messaging.rocketmq.message.delivery_timestamp", w.due/1000))
-	st.Name = readable(trail.StepSchedule + " " + w.origin)
+	st.Name = validUTF8(trail.StepSchedule + " " + w.origin)
 	s.send(st)
 }
 
-// ofPlace makes the spans of what became of a copy that waits. Of messages that are not sampled, or were forgotten,
-// there are none: a place does not say which.
+// ofPlace creates the spans for a step that identifies its copy by log position. A miss is not
+// counted as unmatched, because the position does not reveal whether the message was sampled.
 func (s *Sink) ofPlace(r *trail.StoredStep) {
 	k := s.memory.places[placeKey{r.Broker, r.Place}]
 	if k == nil {
@@ -98,7 +98,7 @@ func (s *Sink) ofPlace(r *trail.StoredStep) {
 	s.decided(k, r)
 }
 
-// decided makes the span of a transaction's end, or of a question about it.
+// decided creates the span of a transaction's decision or check.
 func (s *Sink) decided(k *known, r *trail.StoredStep) {
 	step, kind := r.Name, trace.SpanKindServer
 	age := attribute.Int64("rocketmq.transaction.age_ms", max(0, r.AtMicros-k.wait.stored)/1000)
@@ -119,12 +119,12 @@ func statusOf(r *trail.StoredStep) sdk.Status {
 	case "Ok":
 		return sdk.Status{Code: codes.Ok}
 	case "Error":
-		return sdk.Status{Code: codes.Error, Description: readable(r.Error)}
+		return sdk.Status{Code: codes.Error, Description: validUTF8(r.Error)}
 	}
 	return sdk.Status{}
 }
 
-// cancelled makes the spans of a wait that was cancelled and of the cancel.
+// cancelled creates the spans of a canceled wait and of the cancellation.
 func (s *Sink) cancelled(k *known, r *trail.StoredStep) {
 	s.waited(k, min(r.AtMicros, k.wait.due))
 	s.send(s.stub(k, spanID(k.id, k.wait.key.owner, k.attempt, trail.StepCancel),
