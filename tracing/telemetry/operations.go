@@ -11,29 +11,29 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Recovered tells that the log was opened and its state restored, up to an entry.
+// Recovered reports that the log was opened and its state restored up to an entry.
 func Recovered(began time.Time, dir string, entry uint64, err error) {
 	operation("recover", began, err, attribute.String("contrail.log.dir", dir),
 		attribute.Int64("contrail.log.entry", int64(entry)))
 }
 
-// EngineStarted tells that the trail's engine was started and answers, or why not.
+// EngineStarted reports that the embedded engine started, or failed to.
 func EngineStarted(began time.Time, library string, err error) {
 	operation("engine", began, err, attribute.String("contrail.engine.library", library))
 }
 
-// Shipped tells that a block of the trail was written, or given up; tries counts writes to the store that failed too.
+// Shipped reports that a trail block was written or abandoned. The tries argument includes failed writes.
 func Shipped(began time.Time, rows, bytes, tries int, err error) {
 	operation("ship", began, err, attribute.Int("contrail.block.rows", rows),
 		attribute.Int("contrail.block.bytes", bytes), attribute.Int("contrail.block.tries", tries))
 }
 
-// Sealed tells that the sidecar and the checkpoint of a segment were written.
+// Sealed reports that a segment's sidecar and checkpoint were written.
 func Sealed(began time.Time, segment uint64, err error) {
 	operation("seal", began, err, attribute.Int64("contrail.segment", int64(segment)))
 }
 
-// operation makes a span of what has ended, and counts its duration.
+// operation records the span and duration of a finished operation.
 func operation(name string, began time.Time, err error, attributes ...attribute.KeyValue) {
 	p := current.Load()
 	if p == nil {
@@ -56,7 +56,8 @@ func operation(name string, began time.Time, err error, attributes ...attribute.
 	}
 }
 
-// Served tells that the console's API answered. route is the template: what a user looked for is not told.
+// Served reports a request to the console's API. The route must be the template, so that search
+// terms are not exported.
 func Served(began time.Time, method, route string, status int) {
 	p := current.Load()
 	if p == nil {

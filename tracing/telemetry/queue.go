@@ -12,14 +12,14 @@ import (
 
 // Limits of the queue.
 const (
-	queueMax      = 2048
-	batchMax      = 512
+	maxQueue      = 2048
+	maxBatch      = 512
 	exportEvery   = time.Second
 	exportTimeout = 10 * time.Second
 )
 
-// queue is the SDK's batch processor behind a door that counts: the SDK drops silently what does not fit. The door lets
-// in no more than fit, so that what it refuses is all that is dropped.
+// queue wraps the SDK's batch processor to count dropped spans, which the SDK drops silently. It
+// admits no more spans than the processor can hold, so every drop happens here.
 type queue struct {
 	sdk.SpanProcessor
 	waiting                   atomic.Int64
@@ -28,8 +28,8 @@ type queue struct {
 
 func newQueue(to sdk.SpanExporter) *queue {
 	q := &queue{}
-	q.SpanProcessor = sdk.NewBatchSpanProcessor(counting{to, q}, sdk.WithMaxQueueSize(queueMax),
-		sdk.WithMaxExportBatchSize(batchMax),
+	q.SpanProcessor = sdk.NewBatchSpanProcessor(counting{to, q}, sdk.WithMaxQueueSize(maxQueue),
+		sdk.WithMaxExportBatchSize(maxBatch),
 		sdk.WithBatchTimeout(exportEvery), sdk.WithExportTimeout(exportTimeout))
 	return q
 }
@@ -37,9 +37,9 @@ func newQueue(to sdk.SpanExporter) *queue {
 // OnEnd implements sdk.SpanProcessor.
 func (q *queue) OnEnd(s sdk.ReadOnlySpan) {
 	if !s.SpanContext().IsSampled() {
-		return // the processor would leave it out, and it would never be taken off the count
+		return // the processor would skip it, so waiting would never be decremented
 	}
-	if q.waiting.Add(1) > queueMax {
+	if q.waiting.Add(1) > maxQueue {
 		q.waiting.Add(-1)
 		q.dropped.Add(1)
 		return
@@ -51,7 +51,7 @@ func (q *queue) stats() otlp.Stats {
 	return otlp.Stats{Exported: q.exported.Load(), Dropped: q.dropped.Load(), Failed: q.failed.Load()}
 }
 
-// counting is the exporter with counters.
+// counting wraps an exporter to update the queue's counters.
 type counting struct {
 	sdk.SpanExporter
 	q *queue

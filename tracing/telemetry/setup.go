@@ -25,7 +25,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/otlp"
 )
 
-// Protocols of OTLP.
+// OTLP protocols.
 const (
 	ProtocolGRPC = "grpc"
 	ProtocolHTTP = "http"
@@ -34,17 +34,17 @@ const (
 // scope is the instrumentation scope of all spans and metrics.
 const scope = "github.com/contrailmq/contrail"
 
-// Options of Setup.
+// Options configures Setup.
 type Options struct {
-	Endpoint   string // http(s)://host:port; "": no spans are made
+	Endpoint   string // http(s)://host:port; if empty, no spans are created
 	Protocol   string // ProtocolGRPC or ProtocolHTTP
 	Headers    map[string]string
-	Service    []attribute.KeyValue  // of the process: service.name and the like
-	Registerer prometheus.Registerer // nil: no metrics
+	Service    []attribute.KeyValue  // resource attributes, such as service.name
+	Registerer prometheus.Registerer // if nil, no metrics are recorded
 	Logger     *slog.Logger
 }
 
-// process is what Setup made.
+// process holds the providers created by Setup.
 type process struct {
 	tracer trace.Tracer
 	meters *meters
@@ -54,29 +54,30 @@ type process struct {
 // current is nil before Setup and after its shutdown.
 var current atomic.Pointer[process]
 
-// Setup makes the SDK's global providers. shutdown exports what waits, within its context, and switches all off.
+// Setup installs the SDK's global providers. The returned function flushes pending spans and
+// disables telemetry.
 func Setup(ctx context.Context, o Options) (shutdown func(context.Context) error, err error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	about, err := resource.Merge(resource.Default(), resource.NewSchemaless(o.Service...))
+	res, err := resource.Merge(resource.Default(), resource.NewSchemaless(o.Service...))
 	if err != nil {
 		return nil, fmt.Errorf("telemetry: %w", err)
 	}
-	otel.SetErrorHandler(&complaints{log: o.Logger})
+	otel.SetErrorHandler(&errorLogger{log: o.Logger})
 	p := &process{tracer: noop.NewTracerProvider().Tracer(scope)}
-	if err := errors.Join(p.metrics(o, about), p.spans(ctx, o, about)); err != nil {
+	if err := errors.Join(p.metrics(o, res), p.spans(ctx, o, res)); err != nil {
 		return nil, fmt.Errorf("telemetry: %w", errors.Join(err, p.stop(ctx)))
 	}
 	current.Store(p)
 	return p.stop, nil
 }
 
-// stop is Setup's shutdown.
+// stop is the shutdown function that Setup returns.
 func (p *process) stop(ctx context.Context) error {
 	current.CompareAndSwap(p, nil)
 	var errs error
-	for _, stop := range slices.Backward(p.stops) { // spans first: their last numbers are counted
+	for _, stop := range slices.Backward(p.stops) { // stop spans first, so that their final counts are recorded
 		errs = errors.Join(errs, stop(ctx))
 	}
 	otel.SetTracerProvider(noop.NewTracerProvider())
@@ -85,8 +86,9 @@ func (p *process) stop(ctx context.Context) error {
 	return errs
 }
 
-// metrics is before spans: what the SDK makes for those counts itself with the global meters.
-func (p *process) metrics(o Options, about *resource.Resource) error {
+// metrics sets up the meter provider. It must run before spans, because the span exporter uses the
+// global meters.
+func (p *process) metrics(o Options, res *resource.Resource) error {
 	if o.Registerer == nil {
 		return nil
 	}
@@ -95,18 +97,18 @@ func (p *process) metrics(o Options, about *resource.Resource) error {
 	if err != nil {
 		return err
 	}
-	// its default bounds are made for ms, it counts s
+	// The default buckets suit milliseconds, but this instrument records seconds.
 	exports := metric.NewView(metric.Instrument{Name: "otel.sdk.exporter.operation.duration"},
 		metric.Stream{Aggregation: metric.AggregationExplicitBucketHistogram{Boundaries: requestBounds}})
-	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(about), metric.WithView(exports))
+	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(res), metric.WithView(exports))
 	p.stops = append(p.stops, provider.Shutdown)
 	otel.SetMeterProvider(provider)
 	p.meters, err = newMeters(provider.Meter(scope))
 	return err
 }
 
-// spans makes the provider of spans that go to the endpoint.
-func (p *process) spans(ctx context.Context, o Options, about *resource.Resource) error {
+// spans sets up the tracer provider that exports to the endpoint.
+func (p *process) spans(ctx context.Context, o Options, res *resource.Resource) error {
 	if o.Endpoint == "" {
 		return nil
 	}
@@ -120,15 +122,15 @@ func (p *process) spans(ctx context.Context, o Options, about *resource.Resource
 	}
 	q := newQueue(e)
 	Watch("process", q.stats)
-	provider := sdk.NewTracerProvider(sdk.WithResource(about), sdk.WithSpanProcessor(q))
+	provider := sdk.NewTracerProvider(sdk.WithResource(res), sdk.WithSpanProcessor(q))
 	p.stops = append(p.stops, provider.Shutdown)
 	otel.SetTracerProvider(provider)
 	p.tracer = provider.Tracer(scope)
 	return nil
 }
 
-// Address gives the form of tracing/otlp for an endpoint and a protocol. A wrong one is named, without what might be
-// secret in it.
+// Address converts an endpoint and a protocol to the address format of package otlp. Its errors
+// omit credentials.
 func Address(endpoint, protocol string) (string, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || (u.Scheme != "http" && u.Scheme != "https") {
@@ -152,7 +154,7 @@ func Address(endpoint, protocol string) (string, error) {
 	return "", fmt.Errorf("protocol: %q; possible are grpc, http", protocol)
 }
 
-// redacted hides what may be a password or a token.
+// redacted hides the parts of a URL that may contain a password or token.
 func redacted(endpoint string) string {
 	u, err := url.Parse(endpoint)
 	if err != nil {
@@ -167,21 +169,22 @@ func redacted(endpoint string) string {
 	return u.String()
 }
 
-// complainEvery bounds how often the SDK's errors are logged: a receiver that is away gives one with each batch.
-const complainEvery = time.Minute
+// errorLogInterval limits how often SDK errors are logged. An unreachable receiver causes one for
+// every batch.
+const errorLogInterval = time.Minute
 
-// complaints takes the SDK's errors.
-type complaints struct {
+// errorLogger logs the SDK's errors at a limited rate.
+type errorLogger struct {
 	log  *slog.Logger
-	last atomic.Int64 // ns
+	last atomic.Int64 // time of the last log line, in Unix nanoseconds
 }
 
 // Handle implements otel.ErrorHandler.
-func (c *complaints) Handle(err error) {
+func (c *errorLogger) Handle(err error) {
 	now, last := time.Now().UnixNano(), c.last.Load()
-	if now-last < int64(complainEvery) || !c.last.CompareAndSwap(last, now) {
+	if now-last < int64(errorLogInterval) || !c.last.CompareAndSwap(last, now) {
 		return
 	}
-	c.log.Warn("telemetry of this process fails; more of this is not logged for a minute, the counters go on",
+	c.log.Warn("telemetry export failed; further errors are not logged for a minute",
 		"err", err)
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/otlp"
 )
 
-// sinks are asked for their totals at a scrape.
+// sinks holds the span sinks whose totals are read on each scrape.
 var sinks struct {
 	sync.Mutex
 	stats map[string]func() otlp.Stats
 }
 
-// Watch tells a sink's totals in /metrics until Setup's shutdown. A later one of the same name takes its place.
+// Watch publishes a sink's totals in /metrics until shutdown. It replaces any sink with the same name.
 func Watch(sink string, stats func() otlp.Stats) {
 	sinks.Lock()
 	defer sinks.Unlock()
@@ -45,7 +45,7 @@ type meters struct {
 	request   metric.Float64Histogram
 }
 
-// Bounds of durations, seconds. A recovery takes minutes, a seal milliseconds.
+// Histogram buckets, in seconds. A recovery can take minutes and a seal milliseconds.
 var (
 	operationBounds = []float64{0.001, 0.01, 0.1, 0.5, 1, 5, 30, 120, 600}
 	requestBounds   = []float64{0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}

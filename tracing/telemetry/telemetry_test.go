@@ -35,14 +35,14 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/metrics.txt")
 
-// receiver is an OTLP receiver in this process, by HTTP and gRPC.
+// receiver is an in-process OTLP receiver for HTTP and gRPC.
 type receiver struct {
 	collector.UnimplementedTraceServiceServer
 	mu       sync.Mutex
 	spans    []*v1.Span
 	resource map[string]string
-	token    string        // of the header x-token
-	hold     chan struct{} // requests wait for it
+	token    string        // value of the x-token header
+	hold     chan struct{} // requests block on it
 }
 
 func (r *receiver) Export(ctx context.Context,
@@ -116,7 +116,7 @@ func setup(t *testing.T, o Options) (shutdown func()) {
 	return shutdown
 }
 
-// operations tells one of each.
+// operations reports one operation of each kind.
 func operations(began time.Time) {
 	Recovered(began, "data/log", 77, nil)
 	EngineStarted(began, "lib.so", errors.New("no such file"))
@@ -155,7 +155,7 @@ func TestOperationsArrive(t *testing.T) {
 			})
 			began := time.Now().Add(-time.Second)
 			operations(began)
-			shutdown() // what waits is exported before it ends
+			shutdown() // exports the queued spans
 			checkOperations(t, r, began)
 		})
 	}
@@ -207,8 +207,7 @@ func checkOperations(t *testing.T, r *receiver, began time.Time) {
 	}
 }
 
-// Without an endpoint nothing is made and nothing is sent, whatever the environment says of exporters; metrics are
-// told.
+// Without an endpoint, no spans are exported regardless of the environment, but metrics are still recorded.
 func TestNothingLeavesWithoutAnEndpoint(t *testing.T) {
 	r := &receiver{}
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", overHTTP(t, r))
@@ -222,7 +221,7 @@ func TestNothingLeavesWithoutAnEndpoint(t *testing.T) {
 		t.Errorf("no metrics: %v", families)
 	}
 	shutdown()
-	operations(time.Now()) // nobody is told
+	operations(time.Now()) // has no effect
 	if len(r.spans) > 0 {
 		t.Errorf("%d spans were sent", len(r.spans))
 	}
@@ -241,7 +240,8 @@ func gathered(t *testing.T, g prometheus.Gatherer) map[string]*dto.MetricFamily 
 	return out
 }
 
-// The names are a promise; the SDK's own are here so that an update of it that changes them is seen.
+// Metric names are a stable interface. The SDK's own are included so that an upgrade that renames
+// them is noticed.
 func TestNamesDoNotChange(t *testing.T) {
 	t.Setenv("OTEL_GO_X_OBSERVABILITY", "true")
 	r, registry := &receiver{}, prometheus.NewRegistry()
@@ -251,7 +251,7 @@ func TestNamesDoNotChange(t *testing.T) {
 	if err := otel.GetTracerProvider().(*sdk.TracerProvider).ForceFlush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	gathered(t, registry) // what counts scrapes shows with the next one
+	gathered(t, registry) // scrape counters appear only in the next scrape
 	var names []string
 	families := gathered(t, registry)
 	if h := families["otel_sdk_exporter_operation_duration_seconds"].GetMetric(); len(h) == 0 ||
@@ -317,11 +317,12 @@ func TestDurationsAreCounted(t *testing.T) {
 	}
 }
 
-// A receiver that hangs: who tells does not wait, and each span is exported, failed or dropped, and counted.
+// If the receiver hangs, reporting does not block, and every span is counted as exported, failed or
+// dropped.
 func TestDropsAreCounted(t *testing.T) {
 	r, registry := &receiver{hold: make(chan struct{})}, prometheus.NewRegistry()
 	shutdown := setup(t, Options{Endpoint: overHTTP(t, r), Protocol: ProtocolHTTP, Registerer: registry})
-	const made = queueMax + batchMax + 1000
+	const made = maxQueue + maxBatch + 1000
 	began := time.Now()
 	for i := range made {
 		Sealed(began, uint64(i), nil)
@@ -330,7 +331,7 @@ func TestDropsAreCounted(t *testing.T) {
 		t.Errorf("telling took %v while the receiver hung", took)
 	}
 	dropped := spansOf(t, registry, "process", "dropped")
-	if dropped < 1000-batchMax || dropped > made-queueMax {
+	if dropped < 1000-maxBatch || dropped > made-maxQueue {
 		t.Errorf("%v dropped", dropped)
 	}
 	close(r.hold)
@@ -402,10 +403,10 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// A receiver that is away for hours does not fill the log.
+// A long receiver outage does not flood the log.
 func TestFailuresAreLoggedOnceAMinute(t *testing.T) {
 	var out bytes.Buffer
-	c := &complaints{log: slog.New(slog.NewTextHandler(&out, nil))}
+	c := &errorLogger{log: slog.New(slog.NewTextHandler(&out, nil))}
 	for range 100 {
 		c.Handle(errors.New("refused"))
 	}
