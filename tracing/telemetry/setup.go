@@ -134,7 +134,7 @@ func (p *process) spans(ctx context.Context, o Options, res *resource.Resource) 
 func Address(endpoint, protocol string) (string, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || (u.Scheme != "http" && u.Scheme != "https") {
-		return "", fmt.Errorf("endpoint: %q; possible are http://host:port and https://host:port", redacted(endpoint))
+		return "", fmt.Errorf("endpoint: %q must have the form http://host:port or https://host:port", redacted(endpoint))
 	}
 	switch protocol {
 	case ProtocolHTTP:
@@ -144,14 +144,14 @@ func Address(endpoint, protocol string) (string, error) {
 		return u.String(), nil
 	case ProtocolGRPC:
 		if strings.Trim(u.Path, "/") != "" {
-			return "", fmt.Errorf("endpoint: %q; with grpc there is no path", redacted(endpoint))
+			return "", fmt.Errorf("endpoint: %q must not have a path when the protocol is grpc", redacted(endpoint))
 		}
 		if u.Scheme == "https" {
 			return "grpcs://" + u.Host, nil
 		}
 		return "grpc://" + u.Host, nil
 	}
-	return "", fmt.Errorf("protocol: %q; possible are grpc, http", protocol)
+	return "", fmt.Errorf("protocol: %q must be grpc or http", protocol)
 }
 
 // redacted hides the parts of a URL that may contain a password or token.

@@ -56,19 +56,19 @@ func newMeters(m metric.Meter) (*meters, error) {
 	var err error
 	v.operation, err = m.Float64Histogram("contrail.operation.duration", metric.WithUnit("s"),
 		metric.WithExplicitBucketBoundaries(operationBounds...),
-		metric.WithDescription("How long the process's own operations took: recover, engine, ship, seal."))
+		metric.WithDescription("Duration of internal operations: recover, engine, ship and seal."))
 	if err != nil {
 		return nil, err
 	}
 	v.request, err = m.Float64Histogram("http.server.request.duration", metric.WithUnit("s"),
 		metric.WithExplicitBucketBoundaries(requestBounds...),
-		metric.WithDescription("How long the console's API took to answer."))
+		metric.WithDescription("Duration of requests to the console's API."))
 	if err != nil {
 		return nil, err
 	}
 	_, err = m.Int64ObservableCounter("contrail.otlp.spans", metric.WithUnit("{span}"),
 		metric.WithInt64Callback(observeSinks),
-		metric.WithDescription("Spans for OTLP receivers, by what became of them."))
+		metric.WithDescription("Spans for OTLP export, by outcome."))
 	return &v, err
 }
 

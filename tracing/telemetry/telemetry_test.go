@@ -385,12 +385,12 @@ func TestAddresses(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ endpoint, protocol, want string }{
-		{"h:4317", ProtocolGRPC, `endpoint: "h:4317"; possible are http://host:port and https://host:port`},
+		{"h:4317", ProtocolGRPC, `endpoint: "h:4317" must have the form http://host:port or https://host:port`},
 		{"", ProtocolGRPC, `endpoint: ""`},
-		{"http://h:4317/x", ProtocolGRPC, "with grpc there is no path"},
-		{"http://h:4317", "udp", `protocol: "udp"; possible are grpc, http`},
-		{"http://me:secret@h:4317", ProtocolHTTP, "possible are"},
-		{"http://h:4317?key=secret", ProtocolHTTP, "possible are"}, {"http://h:x/secret", ProtocolHTTP, "possible are"},
+		{"http://h:4317/x", ProtocolGRPC, "must not have a path when the protocol is grpc"},
+		{"http://h:4317", "udp", `protocol: "udp" must be grpc or http`},
+		{"http://me:secret@h:4317", ProtocolHTTP, "must have the form"},
+		{"http://h:4317?key=secret", ProtocolHTTP, "must have the form"}, {"http://h:x/secret", ProtocolHTTP, "must have the form"},
 	} {
 		_, err := Address(c.endpoint, c.protocol)
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret") {
