@@ -17,9 +17,10 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// apply changes the state as a committed entry says, then answers the clients that wait for it.
+// apply applies a committed entry to the state and completes the batches and commands that were
+// waiting for it.
 func (s *Shard) apply(c consensus.Committed) error {
-	if err := s.enter(c.Index); err != nil {
+	if err := s.enterSegment(c.Index); err != nil {
 		return err
 	}
 	s.visible.Store(c.Index)
@@ -40,36 +41,37 @@ func (s *Shard) apply(c consensus.Committed) error {
 	if leads, term := s.node.Leader(); leads && c.Term == term && s.leaderTerm != term {
 		s.startLeading(term)
 	}
-	s.membership.changed(c)
+	s.membership.completeChange(c)
 	s.membership.leaveJoint()
-	s.membership.decide(c)
+	s.membership.resolveOrphans(c)
 	if n := len(s.inflight); n > 0 && s.inflight[0].index == c.Index {
 		p := s.inflight[0]
 		s.inflight = append(s.inflight[:0], s.inflight[1:]...)
 		if p.term == c.Term {
 			s.complete(p)
-		} else { // stepped down and elected again within one step: another entry took its place
-			s.former.finish(p, ErrNotLeader)
+			// This replica lost and regained leadership within one step, and another entry replaced p.
+		} else {
+			s.proposer.finish(p, ErrNotLeader)
 		}
 	}
 	return nil
 }
 
 func (s *Shard) complete(p *inflightEntry) {
-	formed, index, told := p.formed, p.index, s.opts.Times != nil && len(p.batches) > 0
+	formed, index, reportTimes := p.formed, p.index, s.opts.Times != nil && len(p.batches) > 0
 	var committed int64
-	if told {
+	if reportTimes {
 		committed = s.opts.Now().UnixMicro()
 	}
-	if messages := sentBy(p.batches); messages > 0 && len(s.inflight) == 0 {
-		s.batching.answered(messages, sentBy(s.pending), s.opts.Now().UnixMicro())
-		s.lingering.answered(sentBy(s.pending), s.opts.Now().UnixMicro())
+	if messages := countSent(p.batches); messages > 0 && len(s.inflight) == 0 {
+		s.batching.completed(messages, countSent(s.pending), s.opts.Now().UnixMicro())
+		s.lingering.completed(countSent(s.pending), s.opts.Now().UnixMicro())
 	}
-	if messages := sentBy(p.batches); messages > 0 {
+	if messages := countSent(p.batches); messages > 0 {
 		s.counters.PutTimes.Observe(time.Duration(s.opts.Now().UnixMicro()-formed)*time.Microsecond, messages)
 	}
-	s.former.finish(p, nil)
-	if told {
+	s.proposer.finish(p, nil)
+	if reportTimes {
 		synced := s.syncedAt
 		if !s.opts.Durable {
 			synced = 0
@@ -78,23 +80,24 @@ func (s *Shard) complete(p *inflightEntry) {
 	}
 }
 
-// slowest is the voter that has the least of the log, of those that are heard, as far as the leader knows now.
+// slowest returns the ID of the active voter whose log is furthest behind, or 0 if there are no
+// other replicas.
 func (s *Shard) slowest() (id uint64) {
 	if s.alone() {
 		return 0
 	}
 	least := uint64(math.MaxUint64)
 	s.node.Progress(func(member uint64, p tracker.Progress) {
-		if !p.IsLearner && s.unheard[member] < unheardMax && p.Match < least {
+		if !p.IsLearner && s.silentTicks[member] < maxSilentTicks && p.Match < least {
 			id, least = member, p.Match
 		}
 	})
 	return id
 }
 
-// enter notices that an entry lies in a later segment than the one before: that one is whole now, its sidecar and the
-// checkpoint are written.
-func (s *Shard) enter(index uint64) error {
+// enterSegment is called before the entry at index is applied. If that entry starts a new segment,
+// the previous segment is complete, and its sidecar and checkpoint are queued for writing.
+func (s *Shard) enterSegment(index uint64) error {
 	seq, err := s.log.SeqOf(index)
 	if err != nil {
 		return fmt.Errorf("segment of entry %d: %w", index, err)
@@ -103,7 +106,7 @@ func (s *Shard) enter(index uint64) error {
 		return nil
 	}
 	if old := s.writer.Seq(); old != 0 {
-		if err := s.sealSoon(s.endOf(old)); err != nil {
+		if err := s.queueSeal(s.newSealJob(old)); err != nil {
 			return err
 		}
 	}
@@ -112,17 +115,19 @@ func (s *Shard) enter(index uint64) error {
 	return nil
 }
 
-// endOf takes the state as of a segment's end, which is that of now.
-func (s *Shard) endOf(seq uint64) sealJob {
+// newSealJob captures the current state as the checkpoint for segment seq, whose last entry has
+// just been applied.
+func (s *Shard) newSealJob(seq uint64) sealJob {
 	s.writer.SetTimers(s.timers.Open(seq))
-	job := sealJob{seq, s.checkpoints.checkpoint(seq), s.life}
-	s.lites.keep(job.state)
+	job := sealJob{seq, s.checkpoints.checkpoint(seq), s.generation}
+	s.lites.capture(job.state)
 	return job
 }
 
-// sealSoon hands a job to the sealer. Who catches up on many segments at once waits for it; a simulator has nobody to
-// wait for.
-func (s *Shard) sealSoon(job sealJob) error {
+// queueSeal passes job to the sealer goroutine. It blocks while the queue is full, which can happen
+// when a replica catches up on many segments. A Stepper has no sealer, so it runs the oldest job
+// itself to free a slot.
+func (s *Shard) queueSeal(job sealJob) error {
 	if s.opts.stepped && len(s.seals) == cap(s.seals) && !(Stepper{s}).Seal() {
 		return ErrBehind
 	}
@@ -160,7 +165,8 @@ func (s *Shard) applyPayload(c consensus.Committed) error {
 	return err
 }
 
-// applyCommand: what cannot be understood is an error that stops the member, because others might understand it.
+// applyCommand applies one command of the entry at pos. An unknown command is an error that stops
+// the replica: a newer replica may understand it, so skipping it would make their states diverge.
 func (s *Shard) applyCommand(k entry.Kind, body []byte, pos int64) error {
 	switch k {
 	case entry.KindProducer:
@@ -198,14 +204,14 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos int64) error {
 		s.deliveries.DropGroup(string(body))
 		return nil
 	}
-	return fmt.Errorf("entry has command %d, which this version does not know", k)
+	return fmt.Errorf("entry contains command kind %d, which this version does not support", k)
 }
 
 func (s *Shard) deleteTopic(name string) {
 	if e, ok := s.catalog.Topic(name); ok {
 		s.index.Topic(name, e.CreatedPos).Kill()
 	}
-	if name == txn.HalfTopic { // its offsets begin anew
+	if name == txn.HalfTopic { // offsets in a recreated half topic restart at 0
 		s.txn.Reset()
 	}
 	s.catalog.DeleteTopic(name)
@@ -215,28 +221,29 @@ func (s *Shard) deleteTopic(name string) {
 	s.deliveries.DropTopic(name)
 }
 
-// applier puts the messages of one entry into the index; messages of one queue come together.
+// applier adds the messages of one entry to the index. An entry stores each queue's messages
+// contiguously, so rows are collected and added one queue at a time.
 type applier struct {
 	s       *Shard
 	dataPos int64
 	topic   *queue.Topic
 	queue   *queue.Queue
-	parks   bool        // the topic is one in which messages are parked
-	halves  bool        // the topic is that of half messages
-	rows    []queue.Row // of the queue, or the topic's lite ones; not counted yet, nor in the index
-	first   int64       // offset of the first of them
+	parks   bool        // the topic holds parked (scheduled) messages
+	halves  bool        // the topic holds transactional half messages
+	rows    []queue.Row // rows of the current queue or of the topic's lite topics, not yet flushed
+	first   int64       // queue offset of rows[0]
 	keys    keyReader
 	digest  *entry.Digest // may be nil
 }
 
 func (a *applier) message(at int, v message.View, o entry.Origin) error {
-	ok, err := a.find(v)
+	ok, err := a.selectQueue(v)
 	if !ok {
-		return err // nil: its topic was deleted while it was on its way
+		return err // nil if the topic was deleted while the message was in flight
 	}
 	pos := a.dataPos + int64(at)
 	if v.Position() != pos {
-		return fmt.Errorf("message of %s says position %d and stands at %d", v.Topic(), v.Position(), pos)
+		return fmt.Errorf("message in topic %s records position %d but is stored at %d", v.Topic(), v.Position(), pos)
 	}
 	n := int64(len(a.rows))
 	a.rows = append(a.rows, queue.Row{})
@@ -254,7 +261,7 @@ func (a *applier) message(at int, v message.View, o entry.Origin) error {
 	case n == 0:
 		a.first = offset
 	case offset != a.first+n:
-		return fmt.Errorf("queue %s/%d: message at position %d has offset %d, the one before %d", a.queue.Topic,
+		return fmt.Errorf("queue %s/%d: message at position %d has offset %d, but the previous message has offset %d", a.queue.Topic,
 			a.queue.ID, pos, offset, a.first+n-1)
 	}
 	switch {
@@ -266,8 +273,9 @@ func (a *applier) message(at int, v message.View, o entry.Origin) error {
 	return err
 }
 
-// find makes a.queue the message's; nil: it is of a lite topic.
-func (a *applier) find(v message.View) (ok bool, err error) {
+// selectQueue points a.topic and a.queue at v's topic and queue, and reports whether the topic
+// exists. For a message of a lite topic, a.queue is nil.
+func (a *applier) selectQueue(v message.View) (ok bool, err error) {
 	topic, id := v.Topic(), v.QueueID()
 	if a.queue != nil && a.queue.ID == id && string(topic) == a.queue.Topic {
 		return true, nil
@@ -293,7 +301,7 @@ func (a *applier) find(v message.View) (ok bool, err error) {
 	return true, nil
 }
 
-// flush puts the rows into the queue, and tells the pulls that wait for it.
+// flush adds the collected rows to the queue's index and wakes the pulls that are waiting on the queue.
 func (a *applier) flush() error {
 	if len(a.rows) == 0 {
 		return nil

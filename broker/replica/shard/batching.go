@@ -2,36 +2,43 @@ package shard
 
 import "time"
 
-// In a group of several an entry costs each member a sync and several wake-ups, whatever it holds. Clients that wait
-// for their answers take turns: while the messages of some are in flight the others send, and each entry holds half of
-// what it could. So the leader waits until nothing is in flight, and then shortly for as many messages as it has just
-// answered. When they do not come, because their senders wait for no answers, it forms entries without waiting for a
-// while, each time for longer.
+// In a replicated group, every entry costs each replica an fsync and several wake-ups regardless of
+// its size, so fewer and larger entries are cheaper. If the leader proposed as soon as it could,
+// synchronous producers would split into two alternating sets, one sending while the other's entry
+// is in flight, and each entry would hold half of what it could.
 //
-// Meanwhile entries keep a small distance: senders that wait for no answers gain nothing from many small entries, each
-// of which takes processors and disk from the next.
+// The leader therefore waits until no entry is in flight, and then briefly for as many new messages
+// as it has just acknowledged. If they do not arrive, the producers are probably asynchronous, and
+// the leader backs off: it skips the wait for a number of entries that doubles after each failure.
+// During the backoff it only keeps entries a few milliseconds apart, because many small entries
+// would take CPU and disk time from each other.
 
-// batching is the state of these waits.
+// batching decides how long the leader of a replicated group delays the next entry. For a single
+// replica, see lingering.
 type batching struct {
-	timer  *time.Timer // rings when the wait is over; nil in a Stepper, which turns often enough
-	formed int64       // µs: when the newest entry was
-	want   int         // messages that the next entry may hold: those that waited already, and as many as were answered
-	until  int64       // µs; longer is not waited for them
-	apart  int64       // µs from one entry to the next while it is done without waiting
-	waited bool        // for the entry that is formed next
-	late   bool        // it was waited until the end
-	worth  int         // waits that brought what was wanted, one after the other
-	rests  int         // entries that are formed without waiting
-	vain   int         // how many those were the last time
+	timer       *time.Timer // fires when the wait ends; nil in a Stepper, which is polled instead
+	formed      int64       // when the latest entry was formed, in Unix microseconds
+	want        int         // target message count: those already pending plus those just acknowledged
+	until       int64       // when to stop waiting for the target, in Unix microseconds
+	spacing     int64       // minimum interval between entries during a backoff, in microseconds
+	waited      bool        // the next entry has been delayed
+	late        bool        // the delay reached its deadline
+	successes   int         // consecutive waits that nearly reached the target
+	backoffLeft int         // entries left in the current backoff
+	backoff     int         // length of the previous backoff, in entries
 }
 
 const (
-	batchWaitMax = 2000   // µs, for clients that were just answered
-	apartMax     = 4000   // µs between two entries
-	flightMax    = 10_000 // µs, for an entry on its way: members may be far apart, or one may have lost it
-	restsFirst   = 8
-	restsMax     = 1024
-	worthMin     = 2 // the first wait after a rest seems to be worth it even where all send without regard to answers
+	maxBatchWait = 2000 // longest wait for producers to send again, in microseconds
+	maxSpacing   = 4000 // upper limit of batching.spacing, in microseconds
+	// maxInflightWait is the longest wait for an in-flight entry, in microseconds. Replicas may be
+	// far apart, or one may have lost the entry.
+	maxInflightWait = 10_000
+	minBackoff      = 8
+	maxBackoff      = 1024
+	// minSuccesses is the number of successful waits that reset the backoff. One is not enough, because the
+	// first wait after a backoff looks successful even if all producers are asynchronous.
+	minSuccesses = 2
 )
 
 func newBatching(stepped bool) *batching {
@@ -43,27 +50,29 @@ func newBatching(stepped bool) *batching {
 	return &batching{timer: t}
 }
 
-// answered says that nothing is on its way any more: the last entry held messages, and others wait already.
-func (g *batching) answered(messages, waiting int, now int64) {
+// completed sets the next target and deadline when the last in-flight entry completes. messages is
+// the number of messages in that entry, and waiting is the number already pending.
+func (g *batching) completed(messages, waiting int, now int64) {
 	took := now - g.formed
-	g.apart = min(3*took, apartMax)
+	g.spacing = min(3*took, maxSpacing)
 	wait := took / 2
-	if 4*waiting <= messages { // nearly nobody sent without an answer
+	if 4*waiting <= messages { // nearly all producers are synchronous
 		wait = took
 	}
-	g.want, g.until = messages+waiting, now+min(wait, batchWaitMax)
+	g.want, g.until = messages+waiting, now+min(wait, maxBatchWait)
 }
 
-// waits says whether the next entry should wait for more than these messages.
-func (g *batching) waits(messages, inflight int, now int64) bool {
+// shouldWait reports whether to delay the next entry, given the numbers of pending messages and
+// in-flight entries.
+func (g *batching) shouldWait(messages, inflight int, now int64) bool {
 	switch {
-	case g.rests > 0:
-		return messages < g.want && g.rings(g.formed+g.apart-now, apartMax)
+	case g.backoffLeft > 0:
+		return messages < g.want && g.wakeAfter(g.formed+g.spacing-now, maxSpacing)
 	case inflight > 0:
-		return g.rings(g.formed+flightMax-now, flightMax)
+		return g.wakeAfter(g.formed+maxInflightWait-now, maxInflightWait)
 	case messages >= g.want:
 		return false
-	case g.rings(g.until-now, batchWaitMax):
+	case g.wakeAfter(g.until-now, maxBatchWait):
 		g.waited = true
 		return true
 	}
@@ -71,9 +80,10 @@ func (g *batching) waits(messages, inflight int, now int64) bool {
 	return false
 }
 
-// rings has the loop woken after some µs. More than most are left only when the clock was set back: then nobody waits.
-func (g *batching) rings(left, most int64) bool {
-	if left <= 0 || left > most {
+// wakeAfter arranges to wake the loop in left microseconds, and reports whether there is anything to wait
+// for. left can exceed limit only if the clock was set back, in which case it does not wait.
+func (g *batching) wakeAfter(left, limit int64) bool {
+	if left <= 0 || left > limit {
 		return false
 	}
 	if g.timer != nil {
@@ -82,38 +92,42 @@ func (g *batching) rings(left, most int64) bool {
 	return true
 }
 
-// forms learns from an entry whether it was worth the wait. One that was cut short, by a command say, tells nothing.
-func (g *batching) forms(messages int, now int64) {
+// recordEntry updates the backoff when an entry is formed. A wait that was cut short, for example
+// by a command, does not count as a failure.
+func (g *batching) recordEntry(messages int, now int64) {
 	enough := 4*messages >= 3*g.want
 	switch {
-	case g.rests > 0:
-		g.rests--
+	case g.backoffLeft > 0:
+		g.backoffLeft--
 	case g.late && !enough:
-		g.vain = min(max(2*g.vain, restsFirst), restsMax)
-		g.rests, g.worth = g.vain, 0
+		g.backoff = min(max(2*g.backoff, minBackoff), maxBackoff)
+		g.backoffLeft, g.successes = g.backoff, 0
 	case g.waited && enough:
-		g.worth++
-		if g.worth >= worthMin {
-			g.vain = 0
+		g.successes++
+		if g.successes >= minSuccesses {
+			g.backoff = 0
 		}
 	}
 	g.waited, g.late, g.formed = false, false, now
 }
 
-// waitsForBatch says whether the next entry waits for more messages.
+// waitsForBatch reports whether the next entry should wait for more messages.
 func (s *Shard) waitsForBatch() bool {
-	// clients whose messages the disk has now are answered first, and may send again before the next entry is formed
+	// A single replica first acknowledges what has just become durable, so that those producers can
+	// send again in time for the next entry.
 	if s.alone() {
 		return len(s.pending) > 0 && s.opts.Durable && s.node.HasReady()
 	}
-	if len(s.pending) == 0 || len(s.commands) > 0 || s.proposals.look || s.former.pendingFull() {
+	if len(s.pending) == 0 || len(s.commands) > 0 || s.proposals.needsScan || s.proposer.pendingFull() {
 		return false
 	}
-	return s.batching.waits(sentBy(s.pending), len(s.inflight), s.opts.Now().UnixMicro())
+	return s.batching.shouldWait(countSent(s.pending), len(s.inflight), s.opts.Now().UnixMicro())
 }
 
-// sentBy counts the messages that clients sent: after those that the broker stored again itself nobody sends others.
-func sentBy(batches []*Batch) (n int) {
+// countSent returns the number of messages in batches that have no Proposal, that is, ordinary
+// sends. No producer sends again in response to a message that the broker wrote itself, so the
+// others do not count toward the target.
+func countSent(batches []*Batch) (n int) {
 	for _, b := range batches {
 		if b.Proposal == nil {
 			n += len(b.Items)

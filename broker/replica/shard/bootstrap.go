@@ -17,52 +17,55 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// bootstrapper begins a broker group when all of its initial members agree.
+// bootstrapper starts a new broker group once all of its initial members agree.
 type bootstrapper struct {
 	*Shard
 	bootstrapState bootstrapState
 }
 
-// A group is bootstrapped when all its initial members agreed on it with empty folders (ADR 10). Each member draws a
-// number for its folder. A member that has heard all numbers endorses them, once for ever. A member takes part when all
-// endorsed the same numbers, its own among them; before, it neither votes nor takes entries.
+// A group is bootstrapped when all initial members agree to start it from empty directories (ADR
+// 10). Each replica picks a random number that identifies its directory. Once it has received every
+// member's number, it endorses that set, permanently. It joins raft when all members have endorsed
+// the same set; until then it neither votes nor accepts entries.
 //
-// An initial member that lost its folder draws another number, but the members that are left endorsed the old one. So
-// no second group can begin beside the first as long as one member is left.
+// An initial member that loses its directory picks a new number, but the surviving members have endorsed
+// the old one. So a second group cannot form next to the first as long as one member survives.
 const (
-	bootstrapFile  = "founding"
-	bootstrapMax   = 64 << 10
-	bootstrapEvery = 2   // ticks between two messages to the others
-	bootstrapWarn  = 100 // ticks until a warning names the missing members; then ten times as many
+	bootstrapFile     = "founding"
+	maxBootstrapBytes = 64 << 10
+	bootstrapEvery    = 2   // ticks between bootstrap messages
+	bootstrapWarn     = 100 // ticks before the first warning about missing members; repeats are ten times as far apart
 )
 
-// bootstrapState is what a member knows of its group's bootstrap. The file and the peer messages hold it as JSON.
+// bootstrapState is a replica's view of its group's bootstrap. It is stored and sent to peers as JSON.
 type bootstrapState struct {
-	Number         uint64            `json:"number"` // of this folder
+	Number         uint64            `json:"number"` // random ID of this replica's directory
 	InitialMembers []uint64          `json:"founders"`
-	Endorsed       map[uint64]uint64 `json:"endorsed,omitempty"` // the initial members' numbers
+	Endorsed       map[uint64]uint64 `json:"endorsed,omitempty"` // endorsed directory IDs, by replica
 	Bootstrapped   bool              `json:"founded"`
-	// Restored names the state to which this member was restored from a backup; "": it was not.
+	// Restored identifies the backup point that this replica was restored to. It is empty if the
+	// replica was not restored.
 	Restored string `json:"restored,omitempty"`
 
-	heard map[uint64]bootstrapState // what others told last
-	ticks int
+	received map[uint64]bootstrapState // latest state received from each peer
+	ticks    int
 }
 
 func (s *bootstrapper) bootstrapFile() string { return filepath.Join(s.opts.Dir, bootstrapFile) }
 
-// openBootstrap reads the file, or begins one. A member with a log, or with a required catch-up index, belongs to a
-// group already. A member that is not an initial one joins by a change of members.
+// openBootstrap loads or creates the bootstrap file. A replica that has a log or is being repaired
+// already belongs to a group. A replica that is not an initial member joins through a membership
+// change instead.
 func (s *bootstrapper) openBootstrap() error {
 	f := &s.bootstrapState
-	b, err := vfs.ReadFile(s.opts.FS, s.bootstrapFile(), bootstrapMax)
+	b, err := vfs.ReadFile(s.opts.FS, s.bootstrapFile(), maxBootstrapBytes)
 	if err == nil {
 		err = json.Unmarshal(b, f)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w", s.bootstrapFile(), err)
 	}
-	f.heard = map[uint64]bootstrapState{}
+	f.received = map[uint64]bootstrapState{}
 	if f.Bootstrapped || s.opts.Bug.Is(inject.BootstrapUnasked) || s.opts.PeerMessage == nil ||
 		f.Restored == "" && s.belongs() {
 		f.Bootstrapped = true
@@ -88,7 +91,7 @@ func (s *bootstrapper) drawNumber() uint64 {
 	return uint64(salt())<<32 | uint64(salt()) | 1
 }
 
-// saveBootstrap writes the next state, and takes it over once it is written.
+// saveBootstrap writes f to disk and, if that succeeds, makes it the current state.
 func (s *bootstrapper) saveBootstrap(f bootstrapState) error {
 	b, err := json.Marshal(&f)
 	if err == nil {
@@ -100,10 +103,11 @@ func (s *bootstrapper) saveBootstrap(f bootstrapState) error {
 	return err
 }
 
-// bootstrapped says that this member takes part in a group.
+// bootstrapped reports whether this replica may take part in raft.
 func (s *bootstrapper) bootstrapped() bool { return s.bootstrapState.Bootstrapped }
 
-// tick tells the other initial members what this member knows.
+// tick periodically sends this replica's state to the other initial members until the group is
+// bootstrapped.
 func (s *bootstrapper) tick() {
 	f := &s.bootstrapState
 	if f.Bootstrapped {
@@ -116,7 +120,7 @@ func (s *bootstrapper) tick() {
 		}
 	}
 	if f.ticks == bootstrapWarn || f.ticks%(10*bootstrapWarn) == 0 {
-		s.opts.Log.Warn("the broker group is not founded yet: all founders must be heard at its very first start",
+		s.opts.Log.Warn("broker group is waiting to bootstrap: all initial members must be reachable for its first start",
 			"dir", s.opts.Dir, "founders", f.InitialMembers, "not heard", f.missing(s.opts.ID))
 		s.event(journal.BootstrapWaiting, "replicas", f.InitialMembers, "missing", f.missing(s.opts.ID))
 	}
@@ -124,7 +128,7 @@ func (s *bootstrapper) tick() {
 
 func (f *bootstrapState) missing(own uint64) []uint64 {
 	return slices.DeleteFunc(slices.Clone(f.InitialMembers),
-		func(id uint64) bool { return id == own || f.heard[id].Number != 0 })
+		func(id uint64) bool { return id == own || f.received[id].Number != 0 })
 }
 
 func (s *bootstrapper) sendBootstrap(to uint64) {
@@ -138,7 +142,7 @@ func (s *bootstrapper) sendBootstrap(to uint64) {
 
 func (s *bootstrapper) onBootstrap(a peerMessage) {
 	var h bootstrapState
-	if len(a.body) > bootstrapMax || json.Unmarshal(a.body, &h) != nil {
+	if len(a.body) > maxBootstrapBytes || json.Unmarshal(a.body, &h) != nil {
 		return
 	}
 	f := &s.bootstrapState
@@ -149,36 +153,37 @@ func (s *bootstrapper) onBootstrap(a peerMessage) {
 	case h.Bootstrapped:
 		s.fail(s.meetGroup(a.from, h))
 	case slices.Contains(f.InitialMembers, a.from) && slices.Equal(h.InitialMembers, f.InitialMembers):
-		known := f.heard[a.from].Number == h.Number
-		f.heard[a.from] = h
+		known := f.received[a.from].Number == h.Number
+		f.received[a.from] = h
 		if h.Restored == f.Restored {
 			s.agree()
 		} else if !known {
-			s.restoredApart(a.from, h.Restored)
+			s.reportRestoreMismatch(a.from, h.Restored)
 		}
 	}
 }
 
-// restoredApart tells that the group does not begin, because members hold different states.
-func (s *bootstrapper) restoredApart(from uint64, other string) {
-	say := func(point string) string {
+// reportRestoreMismatch reports that the group cannot start because its replicas were restored to
+// different points.
+func (s *bootstrapper) reportRestoreMismatch(from uint64, other string) {
+	describe := func(point string) string {
 		if point == "" {
 			return "not restored"
 		}
 		return "restored to " + point
 	}
 	own := s.bootstrapState.Restored
-	s.opts.Log.Error("the broker group does not begin: restore all members from the same backup, to the same time",
-		"dir", s.opts.Dir, "this member", say(own), "member", from, "is", say(other))
+	s.opts.Log.Error("broker group cannot start: restore all replicas from the same backup and to the same time",
+		"dir", s.opts.Dir, "this member", describe(own), "member", from, "is", describe(other))
 	s.event(journal.BootstrapMismatch, "restored", own, "replica", from, "otherRestored", other)
 }
 
-// agree endorses the numbers when all initial members were heard, and takes part when all endorsed the same. After a
-// failed write the next message tries again.
+// agree endorses the directory IDs once all initial members have sent theirs, and finishes the
+// bootstrap once all have endorsed the same set. If a write fails, the next message retries it.
 func (s *bootstrapper) agree() {
 	f := s.bootstrapState
 	numbers := map[uint64]uint64{s.opts.ID: f.Number}
-	for id, h := range f.heard {
+	for id, h := range f.received {
 		if h.Restored == f.Restored {
 			numbers[id] = h.Number
 		}
@@ -191,7 +196,7 @@ func (s *bootstrapper) agree() {
 	if f.Endorsed == nil || len(numbers) < len(f.InitialMembers) {
 		return
 	}
-	for _, h := range f.heard {
+	for _, h := range f.received {
 		if !maps.Equal(h.Endorsed, f.Endorsed) {
 			return
 		}
@@ -202,7 +207,7 @@ func (s *bootstrapper) agree() {
 func (s *bootstrapper) trySaveBootstrap(f bootstrapState) bool {
 	err := s.saveBootstrap(f)
 	if err != nil {
-		s.opts.Log.Warn("what is known of the group's founding was not written; it is tried again", "dir", s.opts.Dir,
+		s.opts.Log.Warn("cannot write bootstrap state; will retry", "dir", s.opts.Dir,
 			"err", err)
 	}
 	return err == nil
@@ -215,10 +220,12 @@ func (s *bootstrapper) finishBootstrap(f bootstrapState) {
 	}
 }
 
-// meetGroup hears of a member that takes part already. There are three cases:
-//   - The group knows this folder's number: all endorsed it, and this member missed that.
-//   - The group began with other members: this one waits to be added, whatever its settings say.
-//   - The group began with another folder of this member: this one takes no part.
+// meetGroup handles a message from a peer that is already bootstrapped. There are three cases:
+//   - The group endorsed this directory's ID, and this replica missed the final message. It
+//     finishes its bootstrap.
+//   - The group was started without this replica. It waits to be added, regardless of its
+//     configuration.
+//   - The group was started with another directory of this replica. It stays out of the group.
 func (s *bootstrapper) meetGroup(from uint64, h bootstrapState) error {
 	f := s.bootstrapState
 	switch {
@@ -227,28 +234,30 @@ func (s *bootstrapper) meetGroup(from uint64, h bootstrapState) error {
 		s.finishBootstrap(f)
 	case len(h.InitialMembers) > 0 && !slices.Contains(h.InitialMembers, s.opts.ID):
 		return s.joinLater(h.InitialMembers)
-	case f.heard[from].Number == 0 || !f.heard[from].Bootstrapped:
-		f.heard[from] = h
-		s.opts.Log.Error("the broker group was founded already, and not with this folder: this member takes no part; if its disk was lost, the node joins again under a new id",
+	case f.received[from].Number == 0 || !f.received[from].Bootstrapped:
+		f.received[from] = h
+		s.opts.Log.Error("broker group was bootstrapped with a different data directory for this node, so this replica cannot join; if the disk was lost, add the node again under a new id",
 			"dir", s.opts.Dir, "member", from)
 		s.event(journal.BootstrapForeign, "replica", from)
 	}
 	return nil
 }
 
-// joinLater makes this member one that waits to be added.
+// joinLater adopts the group's initial members, so that this replica waits to be added by a
+// membership change.
 func (s *bootstrapper) joinLater(initial []uint64) error {
 	f := s.bootstrapState
 	f.InitialMembers, f.Bootstrapped = initial, true
 	c := &checkpoint{Version: checkpointVersion, Voters: initial}
 	if err := s.checkpoints.saveCheckpoint(c); err != nil || !s.trySaveBootstrap(f) {
-		return nil // it is heard again
+		return nil // the peer's next message retries
 	}
 	s.event(journal.BootstrapLate, "replicas", initial)
 	return s.checkpoints.startFrom(c)
 }
 
-// beforeBootstrap drops the group's messages while this member takes no part.
+// beforeBootstrap reports whether m must be dropped because it comes from a peer and this replica
+// is not bootstrapped.
 func (s *bootstrapper) beforeBootstrap(m *pb.Message) (drop bool) {
 	return !s.bootstrapped() && m.GetFrom() != s.opts.ID
 }

@@ -10,41 +10,44 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// ErrNotScheduled is a cancel of a message that is not parked and was not, as far as is known.
+// ErrNotScheduled is returned by CancelTimer when no matching scheduled message is known.
 var ErrNotScheduled = errors.New("no scheduled message has this key and due time")
 
-// CancelTimer has a scheduled message not be delivered, and returns when that is certain: it is found by its real
-// topic, its UNIQ_KEY and its due time, ms; client is who asks for it, kept in the log. timer.ErrCancelled: it is
-// cancelled already; ErrNotScheduled; timer.ErrTooLate: its time is over, and it was delivered unless it had been
-// cancelled or was never there.
+// CancelTimer cancels a scheduled message and returns once the cancellation has been applied. The
+// message is identified by its destination topic, its UNIQ_KEY and its due time in Unix
+// milliseconds. client is recorded in the log as the requester.
+//
+// It returns timer.ErrCancelled if the message is already canceled, and ErrNotScheduled if there is
+// no such message. It returns timer.ErrTooLate if the due time has passed; the message has then
+// been delivered, unless it was canceled earlier or never existed.
 func (s *Shard) CancelTimer(ctx context.Context, topic, uniqKey string, due int64, client string) error {
 	if err := s.Barrier(ctx); err != nil {
 		return err
 	}
 	for try := 0; ; try++ {
 		b, err := s.scheduler.cancelProposal(topic, uniqKey, due, client)
-		if errors.Is(err, seglog.ErrCompacted) && try < cancelAgainMax {
-			continue // it was parked again before retention took it
+		if errors.Is(err, seglog.ErrCompacted) && try < maxCancelRetries {
+			continue // the message was reparked and its old segment deleted
 		}
 		if err != nil {
 			return err
 		}
 		err = s.Decide(ctx, b)
-		// else it may have been parked again, elsewhere
-		if !errors.Is(err, timer.ErrCancelled) || try >= cancelAgainMax {
+		// ErrCancelled can also mean that the message was just reparked at another position, so look again.
+		if !errors.Is(err, timer.ErrCancelled) || try >= maxCancelRetries {
 			return err
 		}
 	}
 }
 
-// cancelAgainMax is how often a message is looked for again when it is not where it was found.
-const cancelAgainMax = 2
+// maxCancelRetries limits how often CancelTimer looks again for a message that has moved.
+const maxCancelRetries = 2
 
-// cancelProposal is the proposal that cancels a scheduled message, or why there is nothing to cancel, as far as is
-// known after a barrier.
+// cancelProposal returns the batch that cancels a scheduled message, or an error that explains why
+// there is nothing to cancel. The caller must have passed a read barrier.
 func (s *scheduler) cancelProposal(topic, uniqKey string, due int64, client string) (*Batch, error) {
 	e, err := s.scheduled(topic, uniqKey, due)
-	if err != nil && !s.Leads() { // its state may have been emptied
+	if err != nil && !s.Leads() { // a repair may have cleared the state
 		return nil, ErrNotLeader
 	}
 	if err != nil {
@@ -57,7 +60,7 @@ func (s *scheduler) cancelProposal(topic, uniqKey string, due int64, client stri
 	}}, nil
 }
 
-// scheduled finds the pending entry of a message, or says why there is none.
+// scheduled returns the pending timer of a message, or an error that explains why there is none.
 func (s *scheduler) scheduled(topic, uniqKey string, due int64) (timer.Entry, error) {
 	pending, cancelled, err := s.timers.Find(due, timer.KeyHash([]byte(topic), []byte(uniqKey)))
 	if err != nil {
@@ -80,7 +83,8 @@ func (s *scheduler) scheduled(topic, uniqKey string, due int64) (timer.Entry, er
 	return timer.Entry{}, none
 }
 
-// isParked says whether an entry is that of a message: hashes may collide.
+// isParked reports whether e belongs to the given message. It reads the message because key hashes
+// can collide.
 func (s *scheduler) isParked(e *timer.Entry, topic, uniqKey string) (bool, error) {
 	parked := parkedReader{s: s.Shard}
 	v, err := parked.message([]timer.Entry{*e})

@@ -24,23 +24,24 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// checkpoints write the state at the end of each segment, read it at a start, and compare it between members.
+// checkpoints writes a checkpoint at the end of each segment and restores the state from it at startup.
 type checkpoints struct {
 	*Shard
-	ahead bool // at a start another goroutine reads sidecars ahead
+	prefetch bool // prefetch sidecars on another goroutine during recovery
 }
 
-// checkpoint is the state as of the end of segment Sealed. File: CRC-32C 4, little endian, of the JSON that follows,
-// and of what stands behind it.
+// checkpoint is the state as of the end of segment Sealed. Its file consists of a little-endian
+// CRC-32C of the rest of the file, the JSON, and the encoded lite topics.
 type checkpoint struct {
 	Version    int      `json:"version"`
-	Sealed     uint64   `json:"sealed"`  // segment number; 0: nothing is sealed
-	Applied    uint64   `json:"applied"` // index of its last entry
+	Sealed     uint64   `json:"sealed"`  // segment number; 0 if no segment is sealed
+	Applied    uint64   `json:"applied"` // index of the segment's last entry
 	Voters     []uint64 `json:"voters"`
-	Joint      *joint   `json:"members,omitempty"` // members that are not simply voters
-	Term       uint64   `json:"term,omitempty"`    // of entry Applied
+	Joint      *joint   `json:"members,omitempty"` // learners and any membership change in progress
+	Term       uint64   `json:"term,omitempty"`    // term of entry Applied
 	LastMicros int64    `json:"lastMicros"`
-	// µs, when the first entry was formed: tells groups of one name apart
+	// Born is the time of the group's first entry, in Unix microseconds. It distinguishes groups
+	// with the same name.
 	Born   int64           `json:"born,omitempty"`
 	Topics []catalog.Entry `json:"topics"`
 	Groups []catalog.Group `json:"groups"`
@@ -48,22 +49,23 @@ type checkpoint struct {
 	Settings []catalog.Setting `json:"settings,omitempty"`
 
 	Offsets    []offset.Saved `json:"offsets"`
-	Queues     []queueEnd     `json:"queues"` // read by cutEnds
+	Queues     []queueEnd     `json:"queues"` // decoded by cutEnds
 	LockClock  int64          `json:"lockClock,omitempty"`
 	Locks      []locks.Lock   `json:"locks,omitempty"`
-	Timers     []byte         `json:"timers,omitempty"`     // of package timer; parked messages are in the sidecars
-	Txn        []byte         `json:"txn,omitempty"`        // of package txn
-	Deliveries []byte         `json:"deliveries,omitempty"` // of package delivery
-	Lite       []byte         `json:"-"`                    // of package lite; it stands behind the JSON
+	Timers     []byte         `json:"timers,omitempty"`     // encoded timer.Table; the timers themselves are in the sidecars
+	Txn        []byte         `json:"txn,omitempty"`        // encoded txn.Table
+	Deliveries []byte         `json:"deliveries,omitempty"` // encoded delivery.Table
+	Lite       []byte         `json:"-"`                    // encoded lite.Table, stored after the JSON
 }
 
-// checkpointFile is what a checkpoint's JSON says.
+// checkpointFile is the JSON part of a checkpoint file.
 type checkpointFile struct {
 	*checkpoint
-	LiteBytes int `json:"lite,omitempty"` // that follow the JSON: there may be hundreds of megabytes
+	LiteBytes int `json:"lite,omitempty"` // size of the lite topics after the JSON; can be hundreds of megabytes
 }
 
-// joint is what raft knows of members besides the voters: those that learn, and those of a change that is under way.
+// joint is raft's configuration apart from the voters: the learners and the state of a
+// joint-consensus change.
 type joint struct {
 	Outgoing     []uint64 `json:"outgoing,omitempty"`
 	Learners     []uint64 `json:"learners,omitempty"`
@@ -87,7 +89,7 @@ func (c *checkpoint) members() *pb.ConfState {
 	return m
 }
 
-// has says whether a member was one as of the checkpoint.
+// has reports whether replica id was in the group as of the checkpoint.
 func (c *checkpoint) has(id uint64) bool {
 	m := c.members()
 	return slices.Contains(slices.Concat(m.GetVoters(), m.GetVotersOutgoing(), m.GetLearners(), m.GetLearnersNext()),
@@ -102,15 +104,15 @@ type queueEnd struct {
 }
 
 const (
-	checkpointVersion = 1
-	checkpointMax     = 1 << 30
+	checkpointVersion  = 1
+	maxCheckpointBytes = 1 << 30
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func (s *checkpoints) checkpointName() string { return filepath.Join(s.opts.Dir, "checkpoint") }
 
-// checkpoint takes the state; the loop calls it between two entries.
+// checkpoint captures the current state. The loop calls it between two entries.
 func (s *checkpoints) checkpoint(sealed uint64) *checkpoint {
 	c := &checkpoint{
 		Version: checkpointVersion, Sealed: sealed, Applied: s.applied.Load(), Term: s.appliedTerm,
@@ -122,10 +124,10 @@ func (s *checkpoints) checkpoint(sealed uint64) *checkpoint {
 	c.Txn = s.txn.Save()
 	c.Deliveries = s.deliveries.Save()
 	c.setMembers(s.conf)
-	for _, t := range s.index.Topics() { // by name: the state's hash is compared between members
+	for _, t := range s.index.Topics() { // sorted by name, so that all replicas compute the same hash
 		for _, q := range t.Queues() {
 			_, end, last := q.Bounds()
-			if end == 0 { // somebody only looked at it or wanted to send to it, on this member alone
+			if end == 0 { // an empty queue may exist only on this replica, created by a lookup
 				continue
 			}
 			c.Queues = append(c.Queues, queueEnd{t.Name, q.ID, end, last})
@@ -153,9 +155,10 @@ func (c *checkpoint) encode() ([]byte, error) {
 	return b, nil
 }
 
-// written is the file of the newest checkpoint, which in memory lacks the lite topics.
-func (s *checkpoints) written(c *checkpoint) ([]byte, error) {
-	b, err := vfs.ReadFile(s.opts.FS, s.checkpointName(), checkpointMax)
+// readFile returns the checkpoint file, which must be that of c. Unlike c, the file includes the
+// lite topics.
+func (s *checkpoints) readFile(c *checkpoint) ([]byte, error) {
+	b, err := vfs.ReadFile(s.opts.FS, s.checkpointName(), maxCheckpointBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -164,14 +167,14 @@ func (s *checkpoints) written(c *checkpoint) ([]byte, error) {
 		return nil, err
 	}
 	if saved.Applied != c.Applied {
-		return nil, fmt.Errorf("the checkpoint of entry %d was replaced by that of entry %d", c.Applied, saved.Applied)
+		return nil, fmt.Errorf("checkpoint at entry %d was replaced by the one at entry %d", c.Applied, saved.Applied)
 	}
 	return b, nil
 }
 
-// loadCheckpoint gives an empty one at the very first start.
+// loadCheckpoint reads the checkpoint file. On the first start it creates an empty checkpoint.
 func (s *checkpoints) loadCheckpoint() (*checkpoint, error) {
-	b, err := vfs.ReadFile(s.opts.FS, s.checkpointName(), checkpointMax)
+	b, err := vfs.ReadFile(s.opts.FS, s.checkpointName(), maxCheckpointBytes)
 	if errors.Is(err, fs.ErrNotExist) && s.log.FirstIndex() <= 1 {
 		c := &checkpoint{Version: checkpointVersion, Voters: s.opts.Voters}
 		if len(c.Voters) == 0 {
@@ -194,7 +197,7 @@ func (s *checkpoints) loadCheckpoint() (*checkpoint, error) {
 
 func decodeCheckpoint(b []byte) (*checkpoint, error) {
 	if len(b) < 4 || binary.LittleEndian.Uint32(b) != crc32.Checksum(b[4:], castagnoli) {
-		return nil, errors.New("damaged: its checksum differs")
+		return nil, errors.New("corrupt: checksum mismatch")
 	}
 	c := &checkpoint{}
 	f := checkpointFile{checkpoint: c}
@@ -209,21 +212,21 @@ func decodeCheckpoint(b []byte) (*checkpoint, error) {
 	}
 	c.Lite = b[4+int64(to-from)+d.InputOffset():]
 	if len(c.Lite) != f.LiteBytes {
-		return nil, fmt.Errorf("%d bytes behind the JSON, which says %d", len(c.Lite), f.LiteBytes)
+		return nil, fmt.Errorf("found %d bytes after the JSON, expected %d", len(c.Lite), f.LiteBytes)
 	}
 	if c.Version != checkpointVersion {
-		return nil, fmt.Errorf("version %d, this program knows %d", c.Version, checkpointVersion)
+		return nil, fmt.Errorf("unsupported checkpoint version %d, expected %d", c.Version, checkpointVersion)
 	}
 	return c, nil
 }
 
-// errUnknownState is a checkpoint of a newer version, with state of which this program knows nothing. Leaving it out
-// would make this member's state another one as soon as it knows better.
-var errUnknownState = errors.New("state that this version does not know")
+// errUnknownState is returned for a checkpoint with fields from a newer version. Ignoring them
+// would leave this replica with a different state from its peers after it is upgraded.
+var errUnknownState = errors.New("checkpoint contains state that this version does not support")
 
-// recover restores the state as of the last checkpoint; raft applies what is behind it.
+// recover restores the state from the latest checkpoint. Raft then replays the later entries.
 func (s *checkpoints) recover() error {
-	if s.ahead {
+	if s.prefetch {
 		defer s.index.Ahead(s.sealed())()
 	}
 	c, err := s.loadCheckpoint()
@@ -231,13 +234,13 @@ func (s *checkpoints) recover() error {
 		return err
 	}
 	if c.Applied > s.log.LastIndex() || c.Applied+1 < s.log.FirstIndex() {
-		return fmt.Errorf("the checkpoint holds entry %d, the log has %d to %d: files of different logs, or some are missing",
+		return fmt.Errorf("checkpoint is at entry %d but the log has entries %d to %d: files are missing or come from different logs",
 			c.Applied, s.log.FirstIndex(), s.log.LastIndex())
 	}
 	return s.startFrom(c)
 }
 
-// sealed are the segments that may have sidecars.
+// sealed returns the numbers of all segments except the active one.
 func (s *checkpoints) sealed() (all []uint64) {
 	segments := s.log.Segments()
 	for _, seg := range segments[:len(segments)-1] {
@@ -246,7 +249,7 @@ func (s *checkpoints) sealed() (all []uint64) {
 	return all
 }
 
-// startFrom makes the state a checkpoint's, and begins raft there.
+// startFrom restores the state from c and starts raft at that point.
 func (s *checkpoints) startFrom(c *checkpoint) error {
 	if err := s.restoreAll(c); err != nil {
 		return err
@@ -260,7 +263,7 @@ func (s *checkpoints) startFrom(c *checkpoint) error {
 	return err
 }
 
-// restoreAll makes the state what a checkpoint and the sidecars of the segments before it say.
+// restoreAll restores the state from c and from the sidecars of the segments that it covers.
 func (s *checkpoints) restoreAll(c *checkpoint) error {
 	if err := s.restore(c); err != nil {
 		return err
@@ -275,7 +278,7 @@ func (s *checkpoints) restoreAll(c *checkpoint) error {
 		if err := s.loadSidecar(seg); err != nil {
 			return err
 		}
-		if seg.EndPos <= s.timers.Reparked() { // all is void
+		if seg.EndPos <= s.timers.Reparked() { // all of the segment's timers have been reparked
 			continue
 		}
 		if err := s.timers.Attach(seg.Seq, s.index.Timers(seg.Seq)); err != nil {
@@ -305,12 +308,12 @@ func (s *checkpoints) restore(c *checkpoint) error {
 	}
 	err := errors.Join(s.timers.Restore(c.Timers), s.txn.Restore(c.Txn), s.deliveries.Restore(c.Deliveries),
 		s.lites.table.Restore(c.Lite))
-	c.Lite = nil // it may be large
+	c.Lite = nil // release the memory; it can be large
 	s.injectForget()
 	return err
 }
 
-// restoreEnds gives queues whose messages are all gone their ends.
+// restoreEnds restores the end offsets of queues whose messages have all been deleted.
 func (s *checkpoints) restoreEnds(c *checkpoint) {
 	for _, e := range c.Queues {
 		if t, ok := s.catalog.Topic(e.Topic); ok {
@@ -324,7 +327,8 @@ func (s *checkpoints) created(topic string) (int64, bool) {
 	return e.CreatedPos, ok
 }
 
-// loadSidecar takes a sealed segment's index from its file, or makes it again from the segment.
+// loadSidecar loads a sealed segment's index from its sidecar, or rebuilds it if the sidecar is
+// missing or corrupt.
 func (s *checkpoints) loadSidecar(seg seglog.SegmentInfo) error {
 	err := s.index.Load(seg.Seq, s.timers.Cursor(), s.created)
 	if err == nil {
@@ -333,7 +337,7 @@ func (s *checkpoints) loadSidecar(seg seglog.SegmentInfo) error {
 	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, queue.ErrSidecar) {
 		return err
 	}
-	s.opts.Log.Warn("sidecar is missing or damaged; it is made again from the log", "segment", seg.Name, "err", err)
+	s.opts.Log.Warn("sidecar is missing or corrupt; rebuilding it from the log", "segment", seg.Name, "err", err)
 	return s.rebuild(seg)
 }
 
@@ -354,14 +358,15 @@ func (s *checkpoints) readSegment(seg seglog.SegmentInfo, f func(seglog.Record) 
 }
 
 type sealJob struct {
-	seq   uint64
-	state *checkpoint
-	life  int // the state's: another one is not this segment's any more
+	seq        uint64
+	state      *checkpoint
+	generation int // generation of the state; the job is obsolete once that changes
 }
 
-// sealer writes sidecars and checkpoints. One that fails is tried again: until then recovery replays more.
+// sealer is the goroutine that writes sidecars and checkpoints. It retries a failed job every
+// second. In the meantime, a restart would only have more entries to replay.
 func (s *checkpoints) sealer() {
-	defer s.others.Done()
+	defer s.workers.Done()
 	for job := range s.seals {
 		for s.seal(job) != nil {
 			select {
@@ -377,8 +382,8 @@ func (s *checkpoints) sealer() {
 func (s *checkpoints) seal(job sealJob) error {
 	s.sealing.Lock()
 	defer s.sealing.Unlock()
-	if job.life != s.life {
-		return nil // another member's snapshot took the place of everything: this segment is gone
+	if job.generation != s.generation {
+		return nil // a snapshot or repair has replaced the log, including this segment
 	}
 	began := s.opts.Now()
 	err := s.index.Seal(job.seq)
@@ -394,12 +399,12 @@ func (s *checkpoints) seal(job sealJob) error {
 		s.opts.Sealed(began, job.seq, err)
 	}
 	if err != nil {
-		s.opts.Log.Warn("checkpoint not written; it is tried again", "segment", job.seq, "err", err)
+		s.opts.Log.Warn("cannot write checkpoint; will retry", "segment", job.seq, "err", err)
 		return err
 	}
 	s.sealedSeq.Store(job.seq)
 	s.sendHashes(job.state)
-	job.state.Lite = nil // a snapshot for another member reads the file
+	job.state.Lite = nil // snapshots read the lite topics from the file
 	s.newest.Store(job.state)
 	return nil
 }

@@ -8,21 +8,17 @@ import (
 	"slices"
 )
 
-// ErrDiverged stops a member whose state differs from the others': it must not lead, and must not be asked.
-var ErrDiverged = errors.New("this member's state differs from that of the other members")
+// ErrDiverged stops a replica whose state differs from the majority's, so that it neither leads nor
+// serves reads.
+var ErrDiverged = errors.New("this replica's state has diverged from the other replicas")
 
-// A mark is a hash of each part of the state as of a sealed segment's end, which all members reach with the same entry.
-// Members of different versions may know different parts, or write one in another way, which is another part: they
-// compare what both know.
-
-// A checkpoint hash covers one part of the state as of a sealed segment's end, which all members reach with the same
-// entry. Members of different versions may know different parts, or encode one differently, which makes it another
-// part. They compare the parts that both know. checkpointHashes are this member's newest hashes and those of the
-// others.
+// checkpointHashes holds the latest checkpoint hashes of this replica and its peers. Each hash
+// covers one part of the state as of the end of a sealed segment. Replicas that run different
+// versions may have different parts, so they compare only the parts that both know.
 type checkpointHashes struct {
-	at   uint64 // entry of own
-	own  []partHash
-	them map[uint64]memberHashes // by member
+	at    uint64 // index of the entry that own refers to
+	own   []partHash
+	peers map[uint64]memberHashes // by replica ID
 }
 
 type memberHashes struct {
@@ -37,7 +33,7 @@ type partHash struct {
 
 const (
 	partHashBytes = 2 + hashBytes
-	partsMax      = 100 // of one message that is read
+	maxParts      = 100 // maximum number of parts accepted in one message
 )
 
 func encodeHashes(at uint64, hashes []partHash) []byte {
@@ -48,10 +44,10 @@ func encodeHashes(at uint64, hashes []partHash) []byte {
 	return b
 }
 
-// decodeHashes is not ok for the one hash of everything that early versions sent: it tells nothing to a member that
-// knows other parts.
+// decodeHashes decodes a PeerCheckpointHash message. It rejects the single whole-state hash that
+// early versions sent, which cannot be compared with per-part hashes.
 func decodeHashes(b []byte) (m memberHashes, ok bool) {
-	if len(b) < 8 || (len(b)-8)%partHashBytes != 0 || (len(b)-8)/partHashBytes > partsMax {
+	if len(b) < 8 || (len(b)-8)%partHashBytes != 0 || (len(b)-8)/partHashBytes > maxParts {
 		return m, false
 	}
 	m.at = binary.LittleEndian.Uint64(b)
@@ -61,15 +57,15 @@ func decodeHashes(b []byte) (m memberHashes, ok bool) {
 	return m, true
 }
 
-// of is the hash of a part, or nil.
-func (m memberHashes) of(p part) []byte {
+// hashOf returns the hash of part p, or nil.
+func (m memberHashes) hashOf(p part) []byte {
 	if i := slices.IndexFunc(m.hashes, func(h partHash) bool { return h.part == p }); i >= 0 {
 		return m.hashes[i].hash
 	}
 	return nil
 }
 
-// sendHashes sends the hashes of a written checkpoint to all members, this one included.
+// sendHashes sends the hashes of a written checkpoint to this replica and to all other voters.
 func (s *checkpoints) sendHashes(c *checkpoint) {
 	if s.opts.PeerMessage == nil {
 		return
@@ -92,16 +88,17 @@ func (s *checkpoints) onHashes(a peerMessage) {
 	if a.from == s.opts.ID {
 		m.at, m.own = got.at, got.hashes
 	} else {
-		if m.them == nil {
-			m.them = map[uint64]memberHashes{}
+		if m.peers == nil {
+			m.peers = map[uint64]memberHashes{}
 		}
-		m.them[a.from] = got
+		m.peers[a.from] = got
 	}
 	s.fail(s.compareHashes())
 }
 
-// compareHashes stops this member when a majority of the group agrees on another state. When it cannot be told who is
-// wrong, nobody stops.
+// compareHashes returns an error, which stops this replica, if a majority of the voters agree on a
+// different state. A mismatch without a majority is only logged, because it does not show which
+// replica is wrong.
 func (s *checkpoints) compareHashes() error {
 	for _, own := range s.checkpointHashes.own {
 		if err := s.comparePart(own); err != nil {
@@ -114,8 +111,8 @@ func (s *checkpoints) compareHashes() error {
 func (s *checkpoints) comparePart(own partHash) error {
 	m, votes := &s.checkpointHashes, map[string]int{}
 	for _, id := range s.conf.GetVoters() {
-		if t, ok := m.them[id]; ok && t.at == m.at && t.of(own.part) != nil {
-			votes[string(t.of(own.part))]++
+		if t, ok := m.peers[id]; ok && t.at == m.at && t.hashOf(own.part) != nil {
+			votes[string(t.hashOf(own.part))]++
 		}
 	}
 	for hash, n := range votes {
@@ -125,7 +122,7 @@ func (s *checkpoints) comparePart(own partHash) error {
 		if n > len(s.conf.GetVoters())/2 {
 			return fmt.Errorf("entry %d, %s: %w", m.at, own.part, ErrDiverged)
 		}
-		s.opts.Log.Error("the state of another member differs; which of the two is wrong cannot be told", "entry", m.at,
+		s.opts.Log.Error("state differs from another replica's, and there is no majority to decide which is correct", "entry", m.at,
 			"what", own.part.String())
 	}
 	return nil

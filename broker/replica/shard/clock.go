@@ -15,17 +15,17 @@ const Format = 7
 
 const (
 	rewindFormat = 7 // the version that introduced rewinds
-	// rewindFrom is how far the timers must be ahead of the leader's clock before they are moved back. Smaller
-	// differences pass by themselves.
-	rewindFrom = 30 * time.Second
-	// jumpFrom is the smallest step of the clock that is reported, and jumpReportedFor is for how long.
-	jumpFrom        = 10 * time.Second
+	// minRewind is how far the timer cursor must be ahead of the leader's clock before it is moved
+	// back. The clock soon catches up with a smaller difference.
+	minRewind = 30 * time.Second
+	// minJump is the smallest clock step that is reported, and jumpReportedFor is how long it is reported.
+	minJump         = 10 * time.Second
 	jumpReportedFor = 15 * time.Minute
 )
 
-// clockWatch notices when the system clock is set. It belongs to the loop, except for off.
+// clockWatch detects steps of the system clock. Only the loop uses it, except for the field off.
 type clockWatch struct {
-	last     time.Time // of the previous tick
+	last     time.Time // time of the previous tick
 	jump     time.Duration
 	jumpedAt time.Time
 	off      atomic.Int64 // see ClockJump
@@ -41,7 +41,7 @@ func (s *Shard) watchClock(now time.Time) {
 	if now.Sub(c.jumpedAt) > jumpReportedFor {
 		c.jump = 0
 	}
-	if step := now.Round(0).Sub(c.last.Round(0)) - now.Sub(c.last); !c.last.IsZero() && step.Abs() >= jumpFrom {
+	if step := now.Round(0).Sub(c.last.Round(0)) - now.Sub(c.last); !c.last.IsZero() && step.Abs() >= minJump {
 		c.jump, c.jumpedAt = max(c.jump, step.Abs()), now
 		code := journal.ClockJumpedForward
 		if step < 0 {
@@ -52,30 +52,32 @@ func (s *Shard) watchClock(now time.Time) {
 	}
 	c.last = now
 	off := c.jump
-	if behind := time.UnixMicro(s.appliedMicros).Sub(now); behind >= jumpFrom {
+	if behind := time.UnixMicro(s.appliedMicros).Sub(now); behind >= minJump {
 		off = max(off, behind)
 	}
 	c.off.Store(int64(off))
 }
 
-// deadlineBase returns the time, in microseconds, from which new deadlines count. It is the time of the entry that is
-// being formed, unless that is far ahead: entries never go back in time, but deadlines expire by the clock.
+// deadlineBase returns the time, in Unix microseconds, from which new deadlines are measured. That is
+// normally formed, the entry's timestamp. Timestamps never decrease, so they run ahead after the clock is
+// set back. Deadlines expire by the clock, so if formed is far ahead, the clock is used instead.
 func (s *Shard) deadlineBase(formed int64) int64 {
-	if now := s.opts.Now().UnixMicro(); formed-now > rewindFrom.Microseconds() {
+	if now := s.opts.Now().UnixMicro(); formed-now > minRewind.Microseconds() {
 		return now
 	}
 	return formed
 }
 
-// followClock lets new timers follow a clock that was set back. It returns the rewind that this takes, if any. It waits
-// until no fire is in flight, because lookedFor protects those.
+// followClock handles a clock that was set back, so that new timers are not postponed to the old
+// time. It returns a job that rewinds the timer cursor, or nil if no rewind is needed or possible.
+// It does nothing while a fire is in flight, because that fire relies on scannedTo.
 func (s *scheduler) followClock(now int64) *fireJob {
-	if s.lookedFor-now <= rewindFrom.Milliseconds() || s.applied.Load() < s.firing.index {
+	if s.scannedTo-now <= minRewind.Milliseconds() || s.applied.Load() < s.firing.index {
 		return nil
 	}
 	from, to := s.timers.Cursor(), timer.Cursor{Due: now}
-	s.lookedFor = max(now, from.Due)
-	if from.Due-now <= rewindFrom.Milliseconds() || s.timers.MayRewind(from, to) != nil {
+	s.scannedTo = max(now, from.Due)
+	if from.Due-now <= minRewind.Milliseconds() || s.timers.MayRewind(from, to) != nil {
 		return nil
 	}
 	replicas := slices.Concat(s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing())
@@ -91,7 +93,7 @@ func (s *scheduler) rewindBatch(job *fireJob) *Batch {
 		Commands: []Command{{entry.KindTimerRewind, entry.AppendTimerFire(nil, job.from, job.to, 0)}}}
 	p.Precondition = func(int64) error {
 		if s.leaderTerm != job.term || s.timers.MayRewind(job.from, job.to) != nil {
-			return errFireOver
+			return errStaleFire
 		}
 		return nil
 	}

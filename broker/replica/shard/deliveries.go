@@ -6,18 +6,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Deliveries are the leases and what was sent back, as applied.
+// Deliveries returns the applied state of pop leases and sent-back messages.
 func (s *Shard) Deliveries() *delivery.Table { return s.deliveries }
 
-// delivered are decoded records, used again and again.
-type delivered struct {
+// deliveryRecords holds reusable buffers for decoding delivery commands.
+type deliveryRecords struct {
 	lease  entry.PopLease
 	acks   entry.PopAcks
 	change entry.PopChange
 	revive entry.PopRevive
 }
 
-// applyDelivery takes what becomes of messages on their way to consumers. A group's consumer offset follows from it.
+// applyDelivery applies a lease, ack, visibility change, revival or send-back. Leases, acks and
+// revivals also update the group's consumer offset.
 func (s *guardedProposals) applyDelivery(k entry.Kind, body []byte) error {
 	d := &s.delivered
 	switch k {
@@ -30,7 +31,7 @@ func (s *guardedProposals) applyDelivery(k entry.Kind, body []byte) error {
 		if s.lites.late(r.Topic, r.QueueID, err) {
 			return nil
 		}
-		return s.follow(entry.Offset{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID, Client: r.Client, Offset: low},
+		return s.commitOffset(entry.Offset{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID, Client: r.Client, Offset: low},
 			r.PopMillis, err)
 	case entry.KindPopAck:
 		r := &d.acks
@@ -41,14 +42,14 @@ func (s *guardedProposals) applyDelivery(k entry.Kind, body []byte) error {
 		if s.lites.late(r.Topic, r.QueueID, err) {
 			return nil
 		}
-		return s.follow(entry.Offset{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID, Client: r.Client, Offset: low},
+		return s.commitOffset(entry.Offset{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID, Client: r.Client, Offset: low},
 			r.AtMillis, err)
 	case entry.KindPopChange:
 		err := entry.DecodePopChange(body, &d.change)
 		if err != nil || s.lites.gone(d.change.Topic, d.change.QueueID) {
 			return err
 		}
-		_, err = s.deliveries.Change(&d.change) // what is in flight stays so, and with it the offset
+		_, err = s.deliveries.Change(&d.change) // the message stays in flight, so the offset does not move
 		if s.lites.late(d.change.Topic, d.change.QueueID, err) {
 			return nil
 		}
@@ -59,13 +60,14 @@ func (s *guardedProposals) applyDelivery(k entry.Kind, body []byte) error {
 			return err
 		}
 		low, err := s.deliveries.Revive(r)
-		return s.follow(entry.Offset{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID, Offset: low}, r.AtMillis, err)
+		return s.commitOffset(entry.Offset{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID, Offset: low}, r.AtMillis, err)
 	}
 	return entry.DecodeSentBacks(body, s.sendBack)
 }
 
-// follow commits the consumer offset that a record led to.
-func (s *guardedProposals) follow(o entry.Offset, millis int64, err error) error {
+// commitOffset applies the consumer offset that results from a record, unless applying the record
+// failed with err.
+func (s *guardedProposals) commitOffset(o entry.Offset, millis int64, err error) error {
 	if err != nil {
 		return err
 	}
@@ -79,8 +81,8 @@ func (s *guardedProposals) sendBack(r *entry.SentBack) error {
 	return s.deliveries.SendBack(r, c.Offset)
 }
 
-// SendBackProposal records that a message was sent back; the copy belongs into its batch. It is refused with
-// delivery.ErrSentBack.
+// SendBackProposal returns a proposal that records that a consumer sent a message back. The caller
+// adds the message's copy to the same batch. A duplicate is rejected with delivery.ErrSentBack.
 func (s *Shard) SendBackProposal(r *entry.SentBack) *Proposal {
 	d := &Proposal{Keys: []uint64{KeyOf(sentBackKey{delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID},
 		r.Offset})}}
@@ -97,7 +99,7 @@ type sentBackKey struct {
 	offset int64
 }
 
-// commit applies a group's offset.
+// commit applies an offset commit or reset, and drops the delivery state that it makes obsolete.
 func (s *guardedProposals) commit(k entry.Kind, o *entry.Offset) {
 	s.offsets.Apply(o)
 	at := delivery.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID}

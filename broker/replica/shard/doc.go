@@ -1,33 +1,47 @@
-// Package shard owns one broker group's state on one member: its log, raft, queue index, catalog, offsets, timers,
-// transactions and deliveries. One goroutine, the loop, changes all of it. It forms, proposes, writes and applies
-// entries.
+// Package shard implements one replica of a broker group: its raft log and the state derived from
+// that log (queue index, catalog, consumer offsets, timers, transactions and deliveries).
 //
-// Words: a Batch is the messages that one connection read in one go. While a sync runs, batches wait; when it ends they
-// become the next entry (group commit), at most about EntryBytes of them. A checkpoint is the state as of a
-// segment's end; it is written when the segment's sidecar is. Recovery loads it and replays the segments behind it
-// through raft. A member is this shard, or the same broker group's on another node; peer messages are what members tell
-// each other besides raft's messages. Members compare the hashes of their checkpoints' parts. The required catch-up
-// index is how far a member's log reached before it was damaged.
+// # The loop
 //
-// Invariants: a Batch is answered exactly once: as stored after its entry was applied, so after it was committed; as
-// not stored only when that is certain; else with ErrUncertain. Message offsets and positions are given when the entry
-// is formed, by the leader, only after it applied an entry of its own term. What apply does depends on nothing but the
-// log's bytes. When the log fails, every batch is refused and nothing is applied any more. A member below its
-// required catch-up index neither votes nor asks for votes. Segments end with the same entries on every member, but for
-// one that was ended early.
+// One goroutine, the loop, makes all changes to that state. Other goroutines put work into an inbox
+// and wake it. In each turn the loop drains the inbox, passes peer messages to raft, and then
+// proposes, writes and applies entries until it has to wait for an fsync, a peer or a timer. A send
+// takes these steps:
 //
-// Goroutines: loop (owner), syncer (runs fdatasync where the loop must not wait for it), sealer (writes sidecars and
-// checkpoints), server (reads pieces of a snapshot for other members), checker (checks what a snapshot brought),
-// scrubber (checks sealed segments), firer and reparker (store parked messages again), keeper (copies dead letters),
-// mover (takes old segments to a store). Submit, Do, Receive, PeerMessage and all readers may be called from anywhere.
-// Batch.Done and the Options' functions are called by the loop, PeerMessage also by the server, and must not block.
+//   - Submit queues a Batch, which holds the messages that one connection read at once.
+//   - The leader merges the pending batches into one log entry of up to about EntryBytes (group
+//     commit), assigns each message its queue offset and log position, and proposes the entry.
+//   - Raft appends the entry to the log and sends it to the followers.
+//   - Each replica calls fdatasync. With Options.Durable, a replica counts toward the quorum only
+//     after that call, so a committed entry is durable on a majority. Without it, a write to the
+//     page cache counts and the fsync follows in the background.
+//   - The loop applies the committed entry, which makes its messages visible to consumers, and
+//     calls Batch.Done.
 //
-// Files: shard.go (start, loop), inbox.go (what comes in), form.go (entry of what came in), apply.go (entry to state),
-// keys.go, step_down.go, checkpoint.go, retention.go, unread.go, trail.go (the log as the trail reads it), member.go
-// (messages, status, changes of members), read.go (read barriers), room.go (full disks), bootstrap.go, locks.go,
-// snapshot.go, incoming.go, rebuild.go, repair.go (damaged logs), checkpoint_hash.go and parts.go, park.go, fire.go,
-// repark.go and cancel.go (timers), txn.go, deliveries.go, leases.go, stored.go (messages that are stored again),
-// lite.go (lite topics), keep.go (dead letters that outlive their segment), away.go (old segments in a store),
-// copies.go and restore.go (backups), proposals.go (batches that depend on state), stepper.go and injected.go (the
-// simulator's).
+// Acks, leases, transaction outcomes and timer deliveries take the same path, guarded by a
+// precondition; see Proposal.
+//
+// # Guarantees
+//
+// Each Batch is completed exactly once. It succeeds only after its entry has been committed and
+// applied. If the entry may or may not have been stored, the error is ErrUncertain. A leader
+// assigns offsets and positions only after it has applied an entry of its own term. Applying an
+// entry depends only on the contents of the log. After the log fails, all batches are rejected and
+// nothing more is applied.
+//
+// # Checkpoints and repair
+//
+// When a segment is sealed, the shard writes the segment's index file (its sidecar) and a
+// checkpoint, which is the state as of the segment's last entry. Recovery loads the checkpoint and
+// replays the later entries through raft. Segments end at the same entry on all replicas, unless
+// one was ended early, so replicas compare checkpoint hashes to detect divergence. A replica with a
+// corrupt log discards it and fetches a snapshot from the leader. It neither votes nor campaigns
+// until it has caught up with its old log.
+//
+// # Concurrency
+//
+// Background goroutines do the slow work: fsync, sealing segments, serving and verifying snapshots,
+// scrubbing, firing and reparking timers, retaining dead letters and offloading segments. Submit,
+// Do, Receive, PeerMessage and the read methods are safe for concurrent use. Batch.Done and the
+// callbacks in Options usually run on the loop and must not block.
 package shard

@@ -16,49 +16,51 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// scheduler parks messages that are due later, stores them again when their time has come, and parks anew what outlives
-// retention.
+// scheduler implements scheduled messages. It parks them until they are due, fires them into their
+// destination topics, and reparks those that would outlive their segment.
 type scheduler struct {
 	*Shard
 }
 
-// What is due is fired by the leader: the loop finds the entries, the firer reads their messages and stores them again
-// in their real topics, as a proposal that moves the cursor. One fire is on its way at a time, so that nothing is fired
-// twice; a storm drains in full entries, and the messages of each are read while the one before it is stored.
+// Only the leader fires timers. The loop finds the due timers, and the firer goroutine reads their
+// messages and submits one proposal, called a fire, that writes them to their destination topics
+// and advances the timer cursor. At most one fire is in flight, so no message is delivered twice. A
+// large backlog is split into full entries, and each entry's messages are read while the previous
+// entry is being stored.
 const (
-	fireMax = 4096 // messages that are looked for at once
-	fireFar = time.Minute
+	maxFireTimers = 4096 // maximum number of timers in one scan
+	maxFireSleep  = time.Minute
 )
 
-// fireJob is what one fire stores again.
+// fireJob describes one fire: the timers between two cursor positions.
 type fireJob struct {
 	from, to  timer.Cursor
 	entries   []timer.Entry
-	cancelled int64  // how many were when the entries were found
-	reparked  int64  // up to which position
-	term      uint64 // of the leader that found them
+	cancelled int64  // number of canceled timers at the time of the scan
+	reparked  int64  // timers.Reparked at the time of the scan
+	term      uint64 // leader term at the time of the scan
 	rewind    bool   // the job has no entries and moves the cursor back; see followClock
 }
 
-// firing belongs to the loop, but for what is atomic.
+// firing is the state of timer delivery. Only the loop uses it, except for the atomic fields and jobs.
 type firing struct {
-	timer   *time.Timer // rings when the next message is due
-	rings   int64       // ms; 0: it does not
+	timer   *time.Timer // wakes the loop when the next message is due
+	wakeAt  int64       // due time that timer is set for, in Unix milliseconds; 0 if not set
 	jobs    chan []*fireJob
-	later   []*fireJob // the Stepper's
-	index   uint64     // of the newest entry that was formed with a fire
+	later   []*fireJob // replaces jobs in a Stepper
+	index   uint64     // index of the latest proposed entry that contains a fire
 	entries []timer.Entry
-	busy    atomic.Bool // one is on its way
-	paused  atomic.Bool // the last one failed; until the next tick
+	busy    atomic.Bool // a fire is in progress
+	paused  atomic.Bool // the last fire failed; cleared by the next tick
 }
 
 func newFiring() *firing {
-	t := time.NewTimer(fireFar)
+	t := time.NewTimer(maxFireSleep)
 	t.Stop()
 	return &firing{timer: t, jobs: make(chan []*fireJob, 1)}
 }
 
-// fire looks whether something is due. It is called at the end of each turn.
+// fire starts delivering the messages that are due, if any. It is called at the end of each turn.
 func (s *scheduler) fire() error {
 	if s.leaderTerm == 0 || s.firing.busy.Load() || s.firing.paused.Load() {
 		return nil
@@ -68,8 +70,8 @@ func (s *scheduler) fire() error {
 		now = max(now, s.lastMicros/1000)
 	}
 	jobs, err := s.due(now)
-	if err != nil { // a block of a sidecar may be damaged: the next turn looks again
-		s.inbox.kick()
+	if err != nil { // a sidecar may be corrupt; rebuild its timers and retry in the next turn
+		s.inbox.notify()
 		return s.checkpoints.repairTimers(err)
 	}
 	if len(jobs) == 0 {
@@ -80,11 +82,12 @@ func (s *scheduler) fire() error {
 		s.firing.later = jobs
 		return nil
 	}
-	s.firing.jobs <- jobs // it has room for one list, and there is one
+	s.firing.jobs <- jobs // never blocks: busy allows only one list at a time
 	return nil
 }
 
-// due are the next fires, each of which begins where the one before it ends; none: nothing is due now, ms.
+// due returns consecutive fires for the timers that are due at now, in Unix milliseconds, or nil if
+// there are none.
 func (s *scheduler) due(now int64) ([]*fireJob, error) {
 	if rewind := s.followClock(now); rewind != nil {
 		return []*fireJob{rewind}, nil
@@ -94,21 +97,21 @@ func (s *scheduler) due(now int64) ([]*fireJob, error) {
 		return nil, err
 	}
 	if next > now {
-		s.ring(next, now)
+		s.wakeAt(next, now)
 		return nil, nil
 	}
 	whole := fireJob{from: s.timers.Cursor(), cancelled: s.timers.Counts().Cancelled, reparked: s.timers.Reparked(),
 		term: s.leaderTerm}
-	s.firing.entries, whole.to, err = s.timers.Due(s.firing.entries[:0], s.mayFire(now), fireMax)
-	if err != nil || len(s.firing.entries) == 0 { // what is due waits behind an entry on its way
+	s.firing.entries, whole.to, err = s.timers.Due(s.firing.entries[:0], s.mayFire(now), maxFireTimers)
+	if err != nil || len(s.firing.entries) == 0 { // the due timers must wait for an in-flight entry; see mayFire
 		return nil, err
 	}
 	whole.entries = slices.Clone(s.firing.entries)
-	return whole.parts(s.fireBytes()), nil
+	return whole.split(s.fireBytes()), nil
 }
 
-// fireBytes is how many bytes of messages one fire has, about. A simulator's messages are small, and few are due at
-// once.
+// fireBytes returns the approximate size limit of one fire. The limit is low in simulations, which
+// have few and small messages, so that they exercise splitting.
 func (s *scheduler) fireBytes() int {
 	if s.opts.stepped {
 		return 4 << 10
@@ -116,12 +119,12 @@ func (s *scheduler) fireBytes() int {
 	return EntryBytes
 }
 
-// parts cuts a fire where its messages fill an entry of the log.
-func (j *fireJob) parts(most int) (list []*fireJob) {
+// split divides j into consecutive fires of at most maxBytes each. A larger message gets a fire of its own.
+func (j *fireJob) split(maxBytes int) (list []*fireJob) {
 	bytes, begun, from := 0, 0, j.from
 	for i, e := range j.entries {
 		bytes += int(e.Size)
-		if bytes <= most || i == begun {
+		if bytes <= maxBytes || i == begun {
 			continue
 		}
 		part := *j
@@ -134,36 +137,36 @@ func (j *fireJob) parts(most int) (list []*fireJob) {
 	return append(list, &last)
 }
 
-// ring has the loop wake up when a message is due.
-func (s *scheduler) ring(due, now int64) {
-	if s.opts.stepped || s.firing.rings == due {
+// wakeAt arranges to wake the loop at due. Both times are in Unix milliseconds.
+func (s *scheduler) wakeAt(due, now int64) {
+	if s.opts.stepped || s.firing.wakeAt == due {
 		return
 	}
-	s.firing.rings = due
-	s.firing.timer.Reset(time.Duration(min(due-now, fireFar.Milliseconds())) * time.Millisecond)
+	s.firing.wakeAt = due
+	s.firing.timer.Reset(time.Duration(min(due-now, maxFireSleep.Milliseconds())) * time.Millisecond)
 }
 
-// firer stores again what is due.
+// firer is the goroutine that reads due messages and submits them.
 func (s *scheduler) firer() {
-	defer s.others.Done()
+	defer s.workers.Done()
 	var buffers [2][]byte
 	for jobs := range s.firing.jobs {
 		s.fireEnded(s.fireAll(jobs, &buffers))
 	}
 }
 
-// fireAll stores one fire after the other. While one is stored the next one's messages are read, into the other of two
-// buffers.
+// fireAll submits the fires one at a time. It alternates between two buffers, so that it can read
+// the next fire's messages while the previous fire is being stored.
 func (s *scheduler) fireAll(jobs []*fireJob, buffers *[2][]byte) error {
 	stored := make(chan error, 1)
-	stored <- nil // before the first
+	stored <- nil // the first fire has no predecessor to wait for
 	for i, job := range jobs {
 		b, err := s.fireBatch(job, buffers[i%2][:0])
 		if before := <-stored; before != nil || err != nil {
 			return cmp.Or(before, err)
 		}
 		buffers[i%2] = b.Buf
-		if cap(b.Buf) > 2*EntryBytes { // of one large message
+		if cap(b.Buf) > 2*EntryBytes { // do not keep a buffer that grew for one large message
 			buffers[i%2] = nil
 		}
 		b.Done = func(b *Batch) { stored <- b.Err }
@@ -172,7 +175,8 @@ func (s *scheduler) fireAll(jobs []*fireJob, buffers *[2][]byte) error {
 	return <-stored
 }
 
-// fireStep is what fireAll does, a fire at a time.
+// fireStep is the Stepper's version of fireAll. It submits only the first fire, and queues the rest
+// when that succeeds.
 func (s *scheduler) fireStep(jobs []*fireJob) {
 	b, err := s.fireBatch(jobs[0], nil)
 	if err != nil {
@@ -189,20 +193,22 @@ func (s *scheduler) fireStep(jobs []*fireJob) {
 	s.Submit(b)
 }
 
-// fireEnded lets the loop look for the next fires; after one that failed, with the next tick.
+// fireEnded lets the loop scan for due timers again. After an unexpected error, the scan waits for
+// the next tick.
 func (s *scheduler) fireEnded(err error) {
-	if err != nil && !errors.Is(err, errFireOver) && !errors.Is(err, ErrNotLeader) {
+	if err != nil && !errors.Is(err, errStaleFire) && !errors.Is(err, ErrNotLeader) {
 		s.firing.paused.Store(true)
-		s.opts.Log.Warn("messages that are due wait: they could not be stored", "dir", s.opts.Dir, "err", err)
+		s.opts.Log.Warn("cannot store due scheduled messages; will retry", "dir", s.opts.Dir, "err", err)
 	}
 	s.firing.busy.Store(false)
-	s.inbox.kick()
+	s.inbox.notify()
 }
 
-// errFireOver is a fire that was found in a state which is not that of now.
-var errFireOver = errors.New("the timers changed")
+// errStaleFire rejects a fire because the timers, the leader or the clock changed after the scan.
+var errStaleFire = errors.New("the timers changed")
 
-// fireBatch makes the proposal: the messages as they are stored again, in buf, which it may grow, and the command.
+// fireBatch reads the job's messages and returns the batch that delivers them. It appends the
+// messages to buf.
 func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 	if job.rewind {
 		return s.rewindBatch(job), nil
@@ -217,8 +223,8 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 		e := &job.entries[i]
 		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Place()))
 		v, err := parked.message(job.entries[i:])
-		if errors.Is(err, errLost) { // the others shall not wait for it
-			s.tellDamaged(e)
+		if errors.Is(err, errLost) { // skip it, so that it does not block the other messages
+			s.reportDamaged(e)
 			continue
 		}
 		if err != nil {
@@ -230,24 +236,24 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 			lost[string(message.Property(v.Properties(), message.PropRealTopic))]++
 		}
 	}
-	s.tellLost(lost)
-	b.Proposal.Precondition = func(now int64) error { return s.fireHolds(b, job, places, now/1000) }
+	s.reportLost(lost)
+	b.Proposal.Precondition = func(now int64) error { return s.checkFire(b, job, places, now/1000) }
 	return b, nil
 }
 
-func (s *scheduler) tellDamaged(e *timer.Entry) {
+func (s *scheduler) reportDamaged(e *timer.Entry) {
 	s.event(journal.TimerDamaged, "position", e.Pos)
 }
 
-// tellLost tells how many messages of which topics are due and come nowhere.
-func (s *scheduler) tellLost(topics map[string]int) {
+// reportLost reports, for each deleted topic, how many due messages were dropped.
+func (s *scheduler) reportLost(topics map[string]int) {
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
 		s.event(journal.TimerTopicDeleted, "messages", topics[topic], "topic", topic)
 	}
 }
 
-// unpark appends a parked message as it is delivered. It keeps all its properties, as RocketMQ's do. false: its topic
-// was deleted.
+// unpark appends to b the copy of parked message v that goes to its destination topic. As in
+// RocketMQ, the copy keeps all properties. It returns false if that topic has been deleted.
 func (s *scheduler) unpark(b *Batch, v message.View) (Item, bool) {
 	run := v.Properties()
 	topic := message.Property(run, message.PropRealTopic)
@@ -263,18 +269,18 @@ func (s *scheduler) unpark(b *Batch, v message.View) (Item, bool) {
 	return it, true
 }
 
-// fireHolds is asked by the loop when nothing on its way touches the timers: what was cancelled since is left out. now
-// is the store time, ms.
-func (s *scheduler) fireHolds(b *Batch, job *fireJob, places []timer.Cursor, now int64) error {
-	// What was reparked is pending elsewhere, and another leader may have parked something that is due before what this
-	// one looked for.
+// checkFire is the precondition of a fire. It removes the messages that were canceled after the
+// scan and builds the command. now is the entry's time, in Unix milliseconds.
+func (s *scheduler) checkFire(b *Batch, job *fireJob, places []timer.Cursor, now int64) error {
+	// The scan is stale after a repark, which moves timers to new positions, and after a change of
+	// term, because another leader may have parked a message that is due within the scanned range.
 	cursor := s.timers.Cursor()
 	over := cursor != job.from || s.timers.Reparked() != job.reparked || s.leaderTerm != job.term
 	if over && !s.opts.Bug.Is(inject.FireAgain) {
-		return errFireOver
+		return errStaleFire
 	}
-	if now < job.to.Due { // the clock was set back since
-		return errFireOver
+	if now < job.to.Due { // the clock was set back after the scan
+		return errStaleFire
 	}
 	pending := int64(len(job.entries))
 	if s.timers.Counts().Cancelled != job.cancelled {
@@ -296,7 +302,7 @@ func (s *scheduler) fireHolds(b *Batch, job *fireJob, places []timer.Cursor, now
 	return nil
 }
 
-// fireKey is that of whatever moves the cursor.
+// fireKey is the proposal key shared by fires, rewinds and reparks.
 var fireKey = KeyOf("fire")
 
 func placeKey(c timer.Cursor) uint64 { return KeyOf(c) }

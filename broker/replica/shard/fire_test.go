@@ -24,7 +24,7 @@ func TestPartsOfAFire(t *testing.T) {
 		whole.to = timer.Cursor{Due: 11, Pos: 99} // behind the last, where something was cancelled
 		var all []timer.Entry
 		from := whole.from
-		parts := whole.parts(1000)
+		parts := whole.split(1000)
 		for i, p := range parts {
 			if p.from != from || p.cancelled != 3 || p.reparked != 4 || p.term != 5 || len(p.entries) == 0 {
 				t.Fatalf("part %d of %d begins at %v, the one before it ends at %v: %+v", i, len(parts), p.from, from,

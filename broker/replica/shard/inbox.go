@@ -14,48 +14,49 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// Limits.
+// Size limits.
 const (
-	EntryBytes   = 1 << 20   // messages of one entry, about
-	PendingBytes = 256 << 20 // messages waiting to be proposed or committed; more are refused
-	inflightMax  = 8         // entries proposed and not applied
-	commandsMax  = 1000      // of one entry
-	CommandMax   = 1 << 20   // bytes of one command, and about of all commands of one entry
-	offsetsMax   = 2000      // offset commits of one entry
-	heardMax     = 64 << 20  // bytes of other members' messages that wait; more are dropped, and told again
+	EntryBytes   = 1 << 20   // approximate maximum size of the messages in one entry
+	PendingBytes = 256 << 20 // bytes of uncompleted batches above which Submit fails with ErrBusy
+	maxInflight  = 8         // entries proposed but not yet applied
+	maxCommands  = 1000      // commands per entry
+	CommandMax   = 1 << 20   // maximum size of one command, and roughly of all commands in an entry
+	maxOffsets   = 2000      // offset commits per entry
+	maxPeerBytes = 64 << 20  // bytes of queued messages from peers; the excess is dropped
 )
 
-// Errors that answer a Batch or a command.
+// Errors with which a Batch or a command can fail.
 var (
-	ErrBusy      = errors.New("too much is waiting to be stored")
+	ErrBusy      = errors.New("too many writes are pending")
 	ErrNoSpace   = errors.New("no space left for the log")
-	ErrBehind    = errors.New("the indexes of too many segments could not be written, see the broker's log")
-	ErrGone      = errors.New("the topic was deleted meanwhile")
-	ErrTooLarge  = errors.New("more than one entry of the log may hold")
-	ErrNotLeader = errors.New("this member does not lead the broker group")
-	ErrUncertain = errors.New("the leader changed or stopped while it was stored: it may be stored or not")
+	ErrBehind    = errors.New("too many segment indexes are waiting to be written; see the broker's log")
+	ErrGone      = errors.New("topic was deleted while the write was pending")
+	ErrTooLarge  = errors.New("exceeds the maximum log entry size")
+	ErrNotLeader = errors.New("this replica is not the leader of the broker group")
+	ErrUncertain = errors.New("leader changed or stopped during the write; it may or may not have been stored")
 	ErrStopped   = errors.New("the broker is stopping")
 )
 
-// Producer is one producer group of one connection. The loop owns its unexported part.
+// Producer is one producer group on one connection. Only the loop uses its unexported fields.
 type Producer struct {
 	entry.Producer
-	definedIn uint64 // segment in which the ref was defined last
-	term      uint64 // in which it was: a definition that was on its way when its leader stepped down may be gone
-	formed    uint64 // the entry in which it was, as the loop counts them
+	definedIn uint64 // segment that holds the latest definition of its reference number
+	term      uint64 // term of that definition, which may be lost if the leader steps down
+	formed    uint64 // value of proposer.formed for the entry with that definition
 }
 
-// Batch is messages to be stored and answered together. After Submit it belongs to the shard until Done is called.
+// Batch is a set of messages that are stored and completed together. After Submit, the shard owns
+// it until it calls Done.
 type Batch struct {
-	Buf      []byte // stored messages, encoded with message.Append
+	Buf      []byte // messages, encoded with message.Append
 	Items    []Item
-	Proposal *Proposal // what it rests on; nil: nothing
-	Err      error     // why nothing was stored
+	Proposal *Proposal // optional precondition and commands
+	Err      error     // the result; set before Done is called
 	Done     func(*Batch)
-	later    *[]func() // set when it is answered with an entry; Submit clears it
+	later    *[]func() // set when the batch completes as part of an entry; cleared by Submit
 }
 
-// Later calls f when the other batches of the same entry are done, too. Only Done may call it.
+// Later calls f after all batches of the same entry have completed. It may only be called from Done.
 func (b *Batch) Later(f func()) {
 	if b.later == nil {
 		f()
@@ -66,33 +67,33 @@ func (b *Batch) Later(f func()) {
 
 // Item is one message of a batch.
 type Item struct {
-	From, To       int // in Buf
+	From, To       int // byte range in Batch.Buf
 	Queue          *queue.Queue
-	Lite           string // name of the lite topic; the shard finds its queue, Queue only says the topic
+	Lite           string // lite topic name; if set, Queue only identifies the parent topic
 	Producer       *Producer
 	ReceivedMicros int64
-	Due            int64 // ms, when a message that is parked is due; 0: it is not. The shard may raise it.
-	DueAt          int   // where the due time's digits are in the message; Put knows
-	Offset         int64 // given by the shard
-	Position       int64 // given by the shard
-	Gone           bool  // set by the shard: the topic was deleted meanwhile
+	Due            int64 // due time of a parked message in Unix milliseconds, or 0; the shard may raise it
+	DueAt          int   // offset of the due time's digits in the message; set by Put
+	Offset         int64 // queue offset, assigned by the shard
+	Position       int64 // log position, assigned by the shard
+	Gone           bool  // set by the shard if the topic was deleted and the message was not stored
 	next           int32
 	bytes          []byte
 }
 
-// Put appends a message. A message that is parked (it.Due) has its due time as its last property.
+// Put appends a message to the batch. If it.Due is set, the due time must be the message's last property.
 func (b *Batch) Put(it Item, d *message.Draft) {
 	b.Items = append(b.Items, it)
 	b.encode(&b.Items[len(b.Items)-1], d)
 }
 
-// encode puts a message into Buf, and notes in its item where it is.
+// encode appends d to Buf and records its location in the item.
 func (b *Batch) encode(it *Item, d *message.Draft) {
 	it.From = len(b.Buf)
 	b.Buf = message.Append(b.Buf, d)
 	it.To = len(b.Buf)
 	if it.Due != 0 {
-		it.DueAt = it.To - it.From - timer.DueDigits - 1 // behind the digits stands the property's end
+		it.DueAt = it.To - it.From - timer.DueDigits - 1 // the digits are followed by the property separator
 	}
 }
 
@@ -102,25 +103,25 @@ type command struct {
 	done chan error
 }
 
-// inbox is what other goroutines hand to the loop.
+// inbox holds the work that other goroutines pass to the loop.
 type inbox struct {
-	mu           sync.Mutex
-	batches      []*Batch
-	proposals    []*Batch
-	bytes        int // of batches here and in the loop's hands
-	commands     []command
-	messages     []*pb.Message
-	peerMessages []peerMessage
-	readers      []func(error)
-	damage       error // that somebody found in the log
-	undone       int   // spareEntries that are not answered
-	heard        int   // bytes of messages and peer messages
-	dropped      int   // for want of room
-	closed       bool
-	wake         chan struct{}
+	mu            sync.Mutex
+	batches       []*Batch
+	proposals     []*Batch
+	bytes         int // total size of all submitted batches that have not completed
+	commands      []command
+	messages      []*pb.Message
+	peerMessages  []peerMessage
+	readers       []func(error)
+	damage        error // log corruption reported by a reader or the scrubber
+	openProposals int   // guarded proposals that have not completed
+	peerBytes     int   // total size of messages and peerMessages
+	dropped       int   // messages from peers dropped because the inbox was full or closed
+	closed        bool
+	wake          chan struct{}
 }
 
-// Submit hands b over; b.Done is called exactly once, perhaps at once.
+// Submit queues b to be stored. b.Done is called exactly once, possibly before Submit returns.
 func (s *Shard) Submit(b *Batch) {
 	b.later = nil
 	in := &s.inbox
@@ -130,20 +131,20 @@ func (s *Shard) Submit(b *Batch) {
 		b.Err = ErrStopped
 	case s.full.Load():
 		b.Err = ErrNoSpace
-	case in.bytes > PendingBytes || b.Proposal != nil && in.undone >= proposalsMax:
+	case in.bytes > PendingBytes || b.Proposal != nil && in.openProposals >= maxProposals:
 		b.Err = ErrBusy
 	default:
 		in.bytes += len(b.Buf)
 		list := &in.batches
 		if b.Proposal != nil {
 			list = &in.proposals
-			in.undone++
+			in.openProposals++
 		}
 		*list = append(*list, b)
 		first := len(*list) == 1
 		in.mu.Unlock()
 		if first {
-			in.kick()
+			in.notify()
 		}
 		return
 	}
@@ -151,14 +152,14 @@ func (s *Shard) Submit(b *Batch) {
 	b.Done(b)
 }
 
-func (in *inbox) kick() {
+func (in *inbox) notify() {
 	select {
 	case in.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Pending is how many bytes of messages wait.
+// Pending returns the total size, in bytes, of the batches that have been submitted and not completed.
 func (s *Shard) Pending() int {
 	s.inbox.mu.Lock()
 	defer s.inbox.mu.Unlock()
@@ -168,7 +169,7 @@ func (s *Shard) Pending() int {
 // Do proposes a command and waits until it is applied.
 func (s *Shard) Do(ctx context.Context, kind entry.Kind, body []byte) error {
 	if len(body) > CommandMax {
-		return fmt.Errorf("a command of %d bytes, the limit is %d: %w", len(body), CommandMax, ErrTooLarge)
+		return fmt.Errorf("command of %d bytes (limit %d): %w", len(body), CommandMax, ErrTooLarge)
 	}
 	return s.do(ctx, command{kind, body, make(chan error, 1)})
 }
@@ -180,14 +181,14 @@ func (s *Shard) do(ctx context.Context, c command) error {
 		in.mu.Unlock()
 		return ErrStopped
 	}
-	if len(in.commands) >= 100*commandsMax {
+	if len(in.commands) >= 100*maxCommands {
 		in.mu.Unlock()
 		return ErrBusy
 	}
 	s.guarded.noteCommand(c)
 	in.commands = append(in.commands, c)
 	in.mu.Unlock()
-	in.kick()
+	in.notify()
 	select {
 	case err := <-c.done:
 		return err
@@ -196,15 +197,16 @@ func (s *Shard) do(ctx context.Context, c command) error {
 	}
 }
 
-// NoteOffset takes a consumer's commit; it is proposed soon, with others.
+// NoteOffset records a consumer's offset commit in memory. It is proposed shortly afterwards,
+// batched with others.
 func (s *Shard) NoteOffset(o *entry.Offset) {
 	if s.offsets.Note(o) && !s.offsetsDue.Swap(true) {
-		s.inbox.kick()
+		s.inbox.notify()
 	}
 }
 
-// take moves what came in to the loop's side.
-func (s *Shard) take() {
+// drainInbox moves the contents of the inbox to the loop's own queues.
+func (s *Shard) drainInbox() {
 	in := &s.inbox
 	in.mu.Lock()
 	s.pending = append(s.pending, in.batches...)
@@ -227,22 +229,22 @@ func (s *Shard) take() {
 	in.messages = in.messages[:0]
 	s.peerMessages = append(s.peerMessages, in.peerMessages...)
 	clear(in.peerMessages)
-	in.peerMessages, in.heard = in.peerMessages[:0], 0
+	in.peerMessages, in.peerBytes = in.peerMessages[:0], 0
 	s.readers = append(s.readers, in.readers...)
 	clear(in.readers)
 	in.readers = in.readers[:0]
-	// a follower takes more while it waits for its disk: what was taken before is kept until it was looked at
+	// The inbox may be drained several times in a turn. Keep an earlier report until turn has handled it.
 	if in.damage != nil {
 		s.damage, in.damage = in.damage, nil
 	}
 	in.mu.Unlock()
 }
 
-func (s *Shard) answered(b *Batch) {
+func (s *Shard) releaseBatch(b *Batch) {
 	s.inbox.mu.Lock()
 	s.inbox.bytes -= len(b.Buf)
 	if b.Proposal != nil {
-		s.inbox.undone--
+		s.inbox.openProposals--
 	}
 	s.inbox.mu.Unlock()
 }

@@ -137,9 +137,9 @@ func TestAMemberAnswersWhileASnapshotIsChecked(t *testing.T) {
 		t.Fatal("nothing is to be checked")
 	}
 	before, offered := p.beats, p.leader.offered.Load()
-	p.run(3*quietMax, false)
-	if n := p.beats - before; n < quietMax {
-		t.Errorf("%d heartbeats answered in %d ticks", n, 3*quietMax)
+	p.run(3*maxQuietTicks, false)
+	if n := p.beats - before; n < maxQuietTicks {
+		t.Errorf("%d heartbeats answered in %d ticks", n, 3*maxQuietTicks)
 	}
 	if p.leader.offered.Load() != offered {
 		t.Error("it was offered again")

@@ -55,8 +55,8 @@ func (s *Shard) injectForget() {
 	}
 }
 
-// acksUnasked returns a record for each ack without validating it.
-func acksUnasked(k delivery.Key, now int64, all []*delivery.Settle) (out []entry.PopAcks) {
+// acksUnchecked returns a record for each ack without validating it.
+func acksUnchecked(k delivery.Key, now int64, all []*delivery.Settle) (out []entry.PopAcks) {
 	for _, e := range all {
 		e.Err = nil
 		if e.VisibleMillis == 0 {

@@ -21,6 +21,6 @@ func (*Shard) injectForget() {}
 
 func (*Shard) fireSpan(job *fireJob, _ timer.Cursor) (from, to timer.Cursor) { return job.from, job.to }
 
-func acksUnasked(delivery.Key, int64, []*delivery.Settle) []entry.PopAcks { panic("unreachable") }
+func acksUnchecked(delivery.Key, int64, []*delivery.Settle) []entry.PopAcks { panic("unreachable") }
 
 func (*StoredReader) loadUnchecked(int64) error { panic("unreachable") }

@@ -5,14 +5,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// keyReader reads what the indexes need of the properties of one entry's messages. Those end alike, with what the
-// broker adds, so a known end is not parsed again.
+// keyReader extracts the indexed properties from the messages of one entry. Messages usually end
+// with the same broker-added properties, so it remembers that suffix and does not parse it again.
 type keyReader struct {
-	unindexed []byte // the last properties of an earlier message, none of which is indexed
-	tag       []byte // of the last message
+	unindexed []byte // property suffix of an earlier message that contains nothing to index
+	tag       []byte // tag of the latest message
 }
 
-// index notes a message's UNIQ_KEY and KEYS, and gives its tag's hash. v must not change while k is used.
+// index adds v's keys, such as UNIQ_KEY and KEYS, to w and returns the hash of its tag. v must not
+// be modified while k is in use.
 func (k *keyReader) index(w *queue.Writer, t *queue.Topic, v message.View, pos int64) (tagHash int32) {
 	w.AddLite(t, v, pos)
 	k.tag = nil

@@ -10,20 +10,20 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// The preconditions of leases that failed.
+// Errors from the preconditions of lease, ack and revival proposals.
 var (
 	ErrPlanOver    = errors.New("the queue changed since the pop was planned")
-	ErrNothingOver = errors.New("all was acknowledged meanwhile")
-	ErrNoEffect    = errors.New("nothing of it has any effect")
+	ErrNothingOver = errors.New("all messages have already been acknowledged")
+	ErrNoEffect    = errors.New("none of the acks or visibility changes has any effect")
 )
 
-// PopPosition is where a group pops next in a queue.
+// PopPosition is the offset from which a group pops next in a queue.
 type PopPosition struct {
 	Offset int64
-	Known  bool // else the group never consumed of it
+	Known  bool // false if the group has never consumed from the queue
 }
 
-// PopPosition gives it as far as is known.
+// PopPosition returns the group's current pop position in queue k.
 func (s *Shard) PopPosition(k delivery.Key) PopPosition {
 	if st, ok := s.deliveries.Get(k); ok && st.InFlight > 0 {
 		return PopPosition{st.Next, true}
@@ -32,7 +32,7 @@ func (s *Shard) PopPosition(k delivery.Key) PopPosition {
 	return PopPosition{c.Offset, ok && c.Offset >= 0}
 }
 
-// PlannedLease is a lease, and from where it was planned.
+// PlannedLease is a lease together with the pop position that it was planned from.
 type PlannedLease struct {
 	Lease    *entry.PopLease
 	Position PopPosition
@@ -42,7 +42,8 @@ func (p *PlannedLease) key() delivery.Key {
 	return delivery.Key{Group: p.Lease.Group, Topic: p.Lease.Topic, QueueID: p.Lease.QueueID}
 }
 
-// LeaseProposal leases what one pop takes of some queues. It is refused with ErrPlanOver.
+// LeaseProposal returns a proposal that records the leases of one pop. It is rejected with
+// ErrPlanOver if any of the queues has changed since the leases were planned.
 func (s *Shard) LeaseProposal(planned []PlannedLease) *Proposal {
 	d := &Proposal{}
 	for i := range planned {
@@ -60,8 +61,9 @@ func (s *Shard) LeaseProposal(planned []PlannedLease) *Proposal {
 	return d
 }
 
-// planHolds says whether a queue is as a lease of it was planned. An ordered one may give again what was in flight
-// then: when nothing is any more, that was acknowledged, and the group's place alone does not tell.
+// planHolds reports whether the queue is still in the state that p was planned for. Comparing
+// positions is not enough: an ordered pop may redeliver in-flight messages, and acking those does
+// not move the position. Such a plan is stale once nothing is in flight.
 func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 	k := p.key()
 	if s.PopPosition(k) != p.Position || s.deliveries.CanLease(p.Lease) != nil {
@@ -72,31 +74,32 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 		p.Lease.From >= p.Position.Offset
 }
 
-// SettleProposal records what clients say of messages that a group popped of a queue: take gives all that came until
-// the proposal is formed. Each one's Err says whether it has an effect. The proposal is refused with ErrNoEffect when
-// nothing has.
+// SettleProposal returns a proposal that records acks and visibility changes for queue k. The loop
+// calls take when it forms the entry, so everything that arrives until then shares the proposal.
+// Each Settle's Err is set if it has no effect. If none has an effect, the proposal is rejected
+// with ErrNoEffect.
 func (s *Shard) SettleProposal(k delivery.Key, take func() []*delivery.Settle) *Proposal {
 	return s.NewSettler(take).Proposal(k)
 }
 
-// Settler makes one SettleProposal after the other in the same memory.
+// Settler builds successive SettleProposals, reusing its memory.
 type Settler struct {
 	s        *Shard
 	take     func() []*delivery.Settle
 	queue    delivery.Key
 	proposal Proposal
 	records  delivery.Records
-	bodies   []byte // of the commands
+	bodies   []byte // backing store of the command bodies
 }
 
-// NewSettler makes a Settler. take is as for SettleProposal.
+// NewSettler returns a Settler. See SettleProposal for take.
 func (s *Shard) NewSettler(take func() []*delivery.Settle) *Settler {
 	t := &Settler{s: s, take: take}
 	t.proposal.Precondition = t.form
 	return t
 }
 
-// Proposal gives the proposal of a queue. The proposal before it must be answered.
+// Proposal returns the proposal for queue k. The previous proposal must have completed.
 func (t *Settler) Proposal(k delivery.Key) *Proposal {
 	d := &t.proposal
 	t.queue = k
@@ -111,7 +114,7 @@ func (t *Settler) form(formed int64) error {
 	all, r := t.take(), &t.records
 	t.s.deliveries.Settle(t.queue, now/1000, max(c.Offset, 0), all, r)
 	if t.s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopAck)) {
-		r.Acks = acksUnasked(t.queue, now/1000, all)
+		r.Acks = acksUnchecked(t.queue, now/1000, all)
 	}
 	t.proposal.Commands, t.bodies = t.proposal.Commands[:0], t.bodies[:0]
 	for i := range r.Acks {
@@ -132,34 +135,34 @@ func (t *Settler) add(kind entry.Kind, bodies []byte) {
 	t.bodies = bodies
 }
 
-// Revival takes messages out of expired leases of one queue, and brings their copies. The Batch is complete, and may be
-// submitted, after Shard.Revive.
+// Revival is a batch that removes messages from the expired leases of one queue and stores their
+// copies for redelivery or dead-lettering. Call Shard.Revive before submitting it.
 type Revival struct {
 	Batch
 	records []entry.PopRevive
-	copies  []revivedCopy // of Items
+	copies  []revivedCopy // parallel to Items
 }
 
-// revivedCopy is of which message an item is a copy.
+// revivedCopy identifies the leased message that an item is a copy of.
 type revivedCopy struct {
 	record int
 	offset int64
 }
 
-// Lease goes on with a lease.
+// Lease starts the record for l. Subsequent calls to Copy and Drop refer to this lease.
 func (r *Revival) Lease(l *delivery.Lease) {
 	r.records = append(r.records,
 		entry.PopRevive{Group: l.Group, Topic: l.Topic, QueueID: l.QueueID, Start: l.Start, PopMillis: l.PopMillis})
 }
 
-// Copy takes a message of the lease: its copy goes to where it and d say.
+// Copy removes the message at offset from the current lease, and adds its copy d to the batch.
 func (r *Revival) Copy(offset int64, to entry.PopTo, it Item, d *message.Draft) {
 	r.Put(it, d)
 	r.copies = append(r.copies, revivedCopy{len(r.records) - 1, offset})
 	r.take(offset, to)
 }
 
-// Drop takes a message of the lease that is not there any more.
+// Drop removes a message that no longer exists from the current lease.
 func (r *Revival) Drop(offset int64) { r.take(offset, entry.ToNothing) }
 
 func (r *Revival) take(offset int64, to entry.PopTo) {
@@ -167,19 +170,19 @@ func (r *Revival) take(offset int64, to entry.PopTo) {
 	last.Messages = append(last.Messages, entry.Revived{Offset: offset, To: to})
 }
 
-// Revive gives a revival its proposal: what was acknowledged until it is formed is left out. It is refused with
-// ErrNothingOver when nothing is left.
+// Revive sets and returns r's proposal. Messages that are acknowledged before the entry is formed
+// are left out. If none remain, the proposal is rejected with ErrNothingOver.
 func (s *Shard) Revive(k delivery.Key, r *Revival) *Proposal {
 	r.Proposal = &Proposal{Keys: []uint64{KeyOf(k)},
-		Precondition: func(now int64) error { return s.guarded.stillOver(r, now/1000) }}
-	for i := range r.records { // what the entry may need is known before it is formed
+		Precondition: func(now int64) error { return s.guarded.checkRevival(r, now/1000) }}
+	for i := range r.records { // encode the commands now, so that their maximum size is known in advance
 		r.Proposal.Commands = append(r.Proposal.Commands,
 			Command{entry.KindPopRevive, entry.AppendPopRevive(nil, &r.records[i])})
 	}
 	return r.Proposal
 }
 
-func (s *guardedProposals) stillOver(r *Revival, now int64) error {
+func (s *guardedProposals) checkRevival(r *Revival, now int64) error {
 	left := map[revivedCopy]bool{}
 	commands := r.Proposal.Commands[:0]
 	for i := range r.records {

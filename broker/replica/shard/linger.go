@@ -1,64 +1,66 @@
 package shard
 
-// A group of one forms its next entry when its disk is done, and a quick disk makes small entries: at 20 000 messages a
-// second each holds a dozen, and most of what a message costs is its entry's sync and wake-ups. So where messages come
-// that fast the loop sleeps a little after it answered, until as many came as it answered. Nobody wakes it meanwhile,
-// which is half of the gain. Without syncs, sleeping costs more than it saves.
+// A single replica forms its next entry as soon as the previous fsync ends, so a fast disk leads to small
+// entries. At 20,000 messages a second each holds about a dozen, and the fsync and wake-ups dominate the
+// cost of a message. At high rates the loop therefore sleeps briefly after completing an entry, until as
+// many messages have arrived as it just acknowledged. It polls instead of being woken by each message,
+// which accounts for half of the gain. Without fsyncs, sleeping costs more than it saves.
 
-// lingering is what the loop knows of that.
+// lingering decides how long a single replica delays the next entry.
 type lingering struct {
-	formed int64   // µs: when the newest entry was
-	held   int     // messages in it
-	rate   float64 // messages in a lingerMax, over about the last eight entries
-	want   int     // messages that the next entry may hold: those that waited already, and as many as were answered
-	until  int64   // µs; longer is not waited for them; 0: not at all
+	formed int64   // when the latest entry was formed, in Unix microseconds
+	held   int     // number of messages in that entry
+	rate   float64 // messages per maxLinger, averaged over about eight entries
+	want   int     // target message count: those already pending plus those just acknowledged
+	until  int64   // when to stop waiting, in Unix microseconds; 0 means do not wait
 }
 
 const (
-	lingerMax   = 1000 // µs
-	lingerStep  = 100  // µs between looks at what came
-	lingerWorth = 8    // messages in a lingerMax: fewer are not worth holding up the first of them
+	maxLinger     = 1000 // longest wait, in microseconds
+	lingerStep    = 100  // polling interval, in microseconds
+	minLingerRate = 8    // messages per maxLinger below which waiting is not worth the latency
 )
 
-// forms counts what the entry before brought, and when. A pause counts as a few slow entries, not as a thousand.
-func (l *lingering) forms(messages int, now int64) {
-	if took := min(now-l.formed, 10*lingerMax); took > 0 {
-		l.rate += (float64(l.held*lingerMax)/float64(took) - l.rate) / 8
+// recordEntry updates the message rate when an entry is formed. The interval is capped, so that an
+// idle period counts as only a few slow entries.
+func (l *lingering) recordEntry(messages int, now int64) {
+	if took := min(now-l.formed, 10*maxLinger); took > 0 {
+		l.rate += (float64(l.held*maxLinger)/float64(took) - l.rate) / 8
 	}
 	l.formed, l.held = now, messages
 }
 
-// answered says that the newest entry's senders have their answers, and that others wait already. A wait is at most
-// twice as long as that entry took: on a disk that is done in no time everybody is soon answered, however small the
-// entries.
-func (l *lingering) answered(waiting int, now int64) {
+// completed sets the next target and deadline when the latest entry completes with waiting messages
+// already pending. The wait is at most twice as long as that entry took, so a very fast disk keeps
+// its low latency.
+func (l *lingering) completed(waiting int, now int64) {
 	l.want, l.until = l.held+waiting, 0
-	if l.rate >= lingerWorth {
-		l.until = now + min(2*(now-l.formed), lingerMax)
+	if l.rate >= minLingerRate {
+		l.until = now + min(2*(now-l.formed), maxLinger)
 	}
 }
 
-// left is how many µs to wait for more than these messages. More than lingerMax are left only when the clock was set
-// back: then nobody waits.
+// left returns how many more microseconds to wait, given the number of pending messages. More than
+// maxLinger can remain only if the clock was set back, in which case it returns 0.
 func (l *lingering) left(messages int, now int64) int64 {
-	if left := l.until - now; messages < l.want && left <= lingerMax {
+	if left := l.until - now; messages < l.want && left <= maxLinger {
 		return max(left, 0)
 	}
 	return 0
 }
 
-// linger waits for more messages, and not while anything else is to be done.
+// linger sleeps while more messages are expected. It stops as soon as the loop has other work.
 func (s *Shard) linger() {
 	if s.lingering.until == 0 || len(s.pending) == 0 || s.opts.stepped || !s.opts.Durable || !s.alone() {
 		return
 	}
-	for len(s.commands)+len(s.changes)+len(s.readers) == 0 && !s.proposals.look && !s.former.pendingFull() {
-		left := s.lingering.left(sentBy(s.pending), s.opts.Now().UnixMicro())
+	for len(s.commands)+len(s.changes)+len(s.readers) == 0 && !s.proposals.needsScan && !s.proposer.pendingFull() {
+		left := s.lingering.left(countSent(s.pending), s.opts.Now().UnixMicro())
 		if left == 0 {
 			break
 		}
 		nap(min(left, lingerStep))
-		s.take()
+		s.drainInbox()
 	}
 	s.lingering.until = 0
 }

@@ -15,10 +15,10 @@ func steady(rate, sync int64) (held int, lingered int64) {
 	for range 100 {
 		held = int(now*rate/1000 - sent)
 		sent += int64(held)
-		l.forms(held, now)
+		l.recordEntry(held, now)
 		now += sync
 		pending := func() int { return int(now*rate/1000 - sent) }
-		l.answered(pending(), now)
+		l.completed(pending(), now)
 		lingered = 0
 		for left := l.left(pending(), now); left > 0; left = l.left(pending(), now) {
 			left = min(left, lingerStep)
@@ -29,9 +29,9 @@ func steady(rate, sync int64) (held int, lingered int64) {
 }
 
 func TestAnEntryWaitsForMoreWhereManyCome(t *testing.T) {
-	if held, lingered := steady(20, 500); held < 25 || lingered > lingerMax {
+	if held, lingered := steady(20, 500); held < 25 || lingered > maxLinger {
 		t.Errorf("20 messages a ms: an entry holds %d and waited %d µs, want three syncs' worth in at most %d µs", held,
-			lingered, lingerMax)
+			lingered, maxLinger)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestAQuickDiskIsNotWaitedForLong(t *testing.T) {
 // Clients that wait for their answers are all there before the time is over.
 func TestNobodyIsWaitedForWhoIsThere(t *testing.T) {
 	l := lingering{rate: 100, held: 16, formed: 1_000_000}
-	l.answered(4, 1_000_500)
+	l.completed(4, 1_000_500)
 	if l.left(19, 1_000_600) == 0 || l.left(20, 1_000_600) != 0 {
 		t.Error("want a wait until the 16 that were answered sent again beside the 4 that waited")
 	}
@@ -60,7 +60,7 @@ func TestNobodyIsWaitedForWhoIsThere(t *testing.T) {
 
 func TestAClockThatWasSetBackHoldsNobodyUp(t *testing.T) {
 	l := lingering{rate: 100, held: 16, formed: 9_000_000}
-	l.answered(0, 9_000_500)
+	l.completed(0, 9_000_500)
 	if left := l.left(1, 5_000_000); left != 0 {
 		t.Errorf("%d µs are waited", left)
 	}

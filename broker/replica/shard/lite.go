@@ -17,19 +17,20 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// liteTopics gives lite topics their queues when their messages are formed, and keeps what the log says of them. The
-// index has no Queue for them; it is the index's Apart.
+// liteTopics assigns queues to the messages of lite topics when an entry is formed, and maintains
+// the applied lite.Table. The index keeps no Queue for a lite topic, and reads them through the
+// queue.Apart interface instead.
 type liteTopics struct {
 	*Shard
 	table *lite.Table
 
-	// of the leader's loop
+	// Used only by the loop, while it leads.
 	forming map[liteName]*formingLite
-	nextID  map[string]int32 // behind the ids that were given in this term, by parent
+	nextID  map[string]int32 // next queue ID to assign in this term, by parent topic
 
-	mu     sync.Mutex
-	firsts map[liteQueue]firstLite
-	kept   map[uint64]*lite.Snapshot // for checkpoints that are to be written, by their entry
+	mu        sync.Mutex
+	firsts    map[liteQueue]firstLite
+	snapshots map[uint64]*lite.Snapshot // snapshots for checkpoints that are not yet written, by entry index
 }
 
 type liteName struct{ parent, name string }
@@ -39,48 +40,50 @@ type liteQueue struct {
 	id     int32
 }
 
-// formingLite is the queue of a lite topic with messages on their way: all of them get their offsets from it.
+// formingLite is the temporary queue of a lite topic with messages in flight. It assigns their offsets.
 type formingLite struct {
 	queue    *queue.Queue
 	messages int
 }
 
-// firstLite is the first message that retention left in a lite topic. It holds as long as the message is there.
+// firstLite caches the oldest retained message of a lite topic. It is valid until that message is deleted.
 type firstLite struct{ offset, pos int64 }
 
 const (
-	firstLitesMax = 10_000
-	// a lite topic stays for so long, whatever its parent says (BrokerConfig.minLiteTTl)
+	maxFirstLites = 10_000
+	// LiteMinMillis is the minimum TTL of a lite topic, whatever its parent specifies
+	// (BrokerConfig.minLiteTTl).
 	LiteMinMillis = 15 * 60_000
 )
 
 func newLiteTopics(s *Shard) liteTopics {
 	return liteTopics{Shard: s, table: lite.New(), forming: map[liteName]*formingLite{}, nextID: map[string]int32{},
-		firsts: map[liteQueue]firstLite{}, kept: map[uint64]*lite.Snapshot{}}
+		firsts: map[liteQueue]firstLite{}, snapshots: map[uint64]*lite.Snapshot{}}
 }
 
-// keep takes the table as of a checkpoint. The sealer writes it down: the loop must not wait for millions of lite
-// topics.
-func (s *liteTopics) keep(c *checkpoint) {
+// capture takes a snapshot of the table for c. The sealer encodes it later, because encoding
+// millions of lite topics would stall the loop.
+func (s *liteTopics) capture(c *checkpoint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.kept[c.Applied] = s.table.Snapshot()
+	s.snapshots[c.Applied] = s.table.Snapshot()
 }
 
 func (s *liteTopics) encode(c *checkpoint) {
 	s.mu.Lock()
-	kept := s.kept[c.Applied]
-	delete(s.kept, c.Applied)
+	kept := s.snapshots[c.Applied]
+	delete(s.snapshots, c.Applied)
 	s.mu.Unlock()
 	if kept != nil {
 		c.Lite = kept.Encode()
 	}
 }
 
-// Lite is the table of lite topics; it is safe for readers.
+// Lite returns the table of lite topics. It is safe for concurrent reads.
 func (s *Shard) Lite() *lite.Table { return s.lites.table }
 
-// begin is called when this member begins to lead: what was on its way in earlier terms is applied or lost.
+// begin resets the leader's state at the start of a term. Messages from earlier terms are applied
+// or lost by then.
 func (s *liteTopics) begin() {
 	if s.opts.Bug.Is(inject.KeepForming) {
 		return
@@ -89,7 +92,7 @@ func (s *liteTopics) begin() {
 	clear(s.nextID)
 }
 
-// place gives a message the queue of its lite topic, and a new lite topic its id.
+// place points the item at the queue of its lite topic, assigning an ID if the lite topic is new.
 func (s *liteTopics) place(it *Item) {
 	k := liteName{it.Queue.Topic, it.Lite}
 	f := s.forming[k]
@@ -112,7 +115,7 @@ func (s *liteTopics) queueOf(k liteName) *queue.Queue {
 	return t.Lite(id, 0)
 }
 
-// done forgets queues whose messages were applied or refused.
+// done releases the temporary queues that have no messages in flight once these batches complete.
 func (s *liteTopics) done(batches []*Batch) {
 	if len(s.forming) == 0 {
 		return
@@ -125,7 +128,7 @@ func (s *liteTopics) done(batches []*Batch) {
 			}
 			k := liteName{it.Queue.Topic, it.Lite}
 			f := s.forming[k]
-			if f == nil || f.queue != it.Queue { // of an earlier term
+			if f == nil || f.queue != it.Queue { // from an earlier term
 				continue
 			}
 			f.messages--
@@ -136,7 +139,7 @@ func (s *liteTopics) done(batches []*Batch) {
 	}
 }
 
-// store applies a message.
+// store applies a message of a lite topic.
 func (s *liteTopics) store(v message.View, row queue.Row) error {
 	name := message.Property(v.Properties(), message.PropLiteTopic)
 	parent := string(v.Topic())
@@ -147,7 +150,8 @@ func (s *liteTopics) store(v message.View, row queue.Row) error {
 	return err
 }
 
-// LiteTTL is how long a lite topic of a parent stays after its last message, ms; 0: for good.
+// LiteTTL returns how long a lite topic of t is kept after its last message, in milliseconds. Zero
+// means forever.
 func LiteTTL(t *catalog.Topic) int64 {
 	minutes, err := strconv.ParseInt(strings.TrimSpace(t.Attributes[catalog.LiteExpiration]), 10, 64)
 	if err != nil || minutes <= 0 {
@@ -156,8 +160,8 @@ func LiteTTL(t *catalog.Topic) int64 {
 	return max(minutes*60_000, LiteMinMillis)
 }
 
-// expire removes lite topics once in a second of the log's time, which goes on with its entries: so all members do it
-// with the same one.
+// expire removes expired lite topics once per second of log time. Log time advances with the
+// entries' timestamps, so all replicas expire a lite topic at the same entry.
 func (s *liteTopics) expire(before, now int64) {
 	const second = int64(time.Second / time.Microsecond)
 	if before/second == now/second {
@@ -179,7 +183,8 @@ func (s *liteTopics) expire(before, now int64) {
 	}
 }
 
-// gone says that a record is of a lite topic that expired while the record was on its way: it changes nothing.
+// gone reports whether id is a lite topic that no longer exists. A record for it has no effect: the
+// topic expired while the record was in flight.
 func (s *liteTopics) gone(topic string, id int32) bool {
 	if !message.IsLite(id) {
 		return false
@@ -188,8 +193,9 @@ func (s *liteTopics) gone(topic string, id int32) bool {
 	return !ok
 }
 
-// late says that a record does not hold because its lite topic expired while it was on its way, and with it what was in
-// flight, and a message that was on its way, too, brought it back.
+// late reports whether err, from applying a record, can be ignored because the lite topic expired
+// and lost its leases while the record was in flight, and was then recreated by a message that was
+// also in flight.
 func (s *liteTopics) late(topic string, id int32, err error) bool {
 	if err == nil || !message.IsLite(id) {
 		return false
@@ -214,7 +220,8 @@ func (s *liteTopics) Bounds(parent string, id int32) (first, end, last int64) {
 	return s.firstOf(parent, l, kept), l.End, l.LastMillis
 }
 
-// firstOf finds the first message of a lite topic of which retention took some.
+// firstOf returns the oldest retained offset of a lite topic that has lost messages to retention.
+// kept is the first position of the log.
 func (s *liteTopics) firstOf(parent string, l lite.Topic, kept int64) int64 {
 	k := liteQueue{parent, l.ID}
 	s.mu.Lock()
@@ -227,7 +234,7 @@ func (s *liteTopics) firstOf(parent string, l lite.Topic, kept int64) int64 {
 	for from, to := known.offset, l.End; from < to; {
 		mid := from + (to-from)/2
 		rows, err := s.Rows(nil, parent, l.ID, mid, 1)
-		if err != nil { // who reads there is told
+		if err != nil { // a read at this offset will report the error
 			return mid
 		}
 		if len(rows) == 0 || rows[0].Pos < kept {
@@ -238,7 +245,7 @@ func (s *liteTopics) firstOf(parent string, l lite.Topic, kept int64) int64 {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.firsts) >= firstLitesMax {
+	if len(s.firsts) >= maxFirstLites {
 		clear(s.firsts)
 	}
 	s.firsts[k] = found
@@ -254,15 +261,16 @@ func (s *liteTopics) Rows(dst []queue.Row, parent string, id int32, offset int64
 	return s.sealed(dst, parent, id, offset, min(int64(n), first-offset))
 }
 
-// sealed reads rows from the messages themselves, which the key index of the sidecars finds. It stops at the end of a
-// run of offsets that have a key together.
+// sealed returns rows from sealed segments. It finds the messages through the sidecars' key index
+// and builds the rows from the messages themselves. Each key covers queue.LiteRun consecutive
+// offsets, and the result ends with that run.
 func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n int64) ([]queue.Row, error) {
 	l, ok := s.table.Queue(parent, id)
 	if !ok {
 		return dst, nil
 	}
 	seq, err := s.log.SeqAt(l.NewestPos)
-	if err != nil { // retention took all
+	if err != nil { // retention has deleted all of its messages
 		return dst, nil
 	}
 	e, _ := s.catalog.Topic(parent)
@@ -282,7 +290,7 @@ func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n 
 		at := v.QueueOffset() - base
 		if v.QueueID() != id || at < 0 || at >= queue.LiteRun || string(v.Topic()) != parent ||
 			string(message.Property(v.Properties(), message.PropLiteTopic)) != l.Name {
-			return true, nil // another key with the same hash
+			return true, nil // hash collision
 		}
 		found[at] = queue.Row{Pos: pos, Size: uint32(len(v)), Millis: v.StoreTime(), Sum: v.EnvelopeSum(),
 			TagHash: message.TagHash(message.Property(v.Properties(), message.PropTags))}
@@ -298,7 +306,7 @@ func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n 
 	return dst, nil
 }
 
-// messageAt reads the message that begins at a position, as the index says.
+// messageAt reads the message at a position obtained from the index.
 func (s *liteTopics) messageAt(pos int64) (message.View, error) {
 	var head [4]byte
 	if err := s.ReadAt(head[:], pos); err != nil {
@@ -306,11 +314,11 @@ func (s *liteTopics) messageAt(pos int64) (message.View, error) {
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	if size == 0 || size > seglog.DataMax {
-		return nil, &seglog.CorruptError{Segment: s.opts.Dir, Offset: pos, Reason: "no message begins there"}
+		return nil, &seglog.CorruptError{Segment: s.opts.Dir, Offset: pos, Reason: "no message starts at this position"}
 	}
 	raw, err := s.Message(nil, pos, int(size))
 	if err != nil {
 		return nil, err
 	}
-	return placed(raw, pos)
+	return parseAt(raw, pos)
 }

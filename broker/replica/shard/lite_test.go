@@ -180,7 +180,7 @@ func (c *chats) drop(segments int) {
 	in.readers = append(in.readers,
 		func(error) { done <- c.s.drop(segs[segments].Seq, segs[segments].FirstIndex, segments) })
 	in.mu.Unlock()
-	in.kick()
+	in.notify()
 	if err := <-done; err != nil {
 		c.t.Fatal(err)
 	}

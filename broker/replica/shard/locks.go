@@ -9,9 +9,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/locks"
 )
 
-// Lock asks for queues on behalf of an ordered consumer, and gives those that it holds now. Who holds which is in the
-// log, so a failover neither loses nor doubles a lock. A lock that is fresh, and one that another client holds, cost no
-// record: only a read barrier.
+// Lock acquires or renews queue locks for a client of the ordered consumer group name, and returns
+// the queues that the client now holds. Locks are stored in the log, so a failover neither loses
+// nor duplicates them. If each lock is still fresh or held by another client, Lock needs only a
+// read barrier and writes nothing.
 func (s *Shard) Lock(ctx context.Context, name, client string, queues []locks.Queue) ([]locks.Queue, error) {
 	if err := s.Barrier(ctx); err != nil {
 		return nil, err
@@ -24,9 +25,9 @@ func (s *Shard) Lock(ctx context.Context, name, client string, queues []locks.Qu
 	return s.locks.Held(s.LockNow(), name, client, queues), nil
 }
 
-// LocksUpToDate says that a record would change nothing that matters to who asks; a barrier must have been passed
-// before. While another record is on its way it may be the client's own, which gave the queues back and did not wait
-// for the answer.
+// LocksUpToDate reports whether a lock request can be answered without writing a record. The caller
+// must have passed a read barrier. It returns false while any lock command is in flight, because
+// that could be an unlock from the same client, which need not wait for the response.
 func (s *Shard) LocksUpToDate(fresh int64, name, client string, queues []locks.Queue) bool {
 	return s.locking.Load() == 0 && s.locks.UpToDate(s.LockNow(), fresh, name, client, queues)
 }
@@ -37,43 +38,44 @@ func (s *guardedProposals) noteCommand(c command) {
 	}
 }
 
-func (s *guardedProposals) answerCommand(c command, err error) {
+func (s *guardedProposals) completeCommand(c command, err error) {
 	if c.kind == entry.KindQueueLocks {
 		s.locking.Add(-1)
 	}
 	c.done <- err
 }
 
-// Unlock gives back what the client holds of the queues.
+// Unlock releases the client's locks on queues.
 func (s *Shard) Unlock(ctx context.Context, name, client string, queues []locks.Queue) error {
 	return s.Do(ctx, entry.KindQueueLocks, s.LockBody(0, name, client, queues))
 }
 
-// LockBody is the body of a command that locks queues for so many ms; 0 gives them back.
+// LockBody returns the body of a command that locks queues for millis milliseconds. Zero unlocks them.
 func (s *Shard) LockBody(millis int64, name, client string, queues []locks.Queue) []byte {
 	b, err := json.Marshal(locks.Record{Now: s.LockNow(), For: millis, Group: name, Client: client, Queues: queues})
-	if err != nil { // strings and numbers only
+	if err != nil { // cannot happen: the record has only strings and numbers
 		panic(err)
 	}
 	return b
 }
 
-// LockNow is the clock of locks, ms. It is of use only while this member leads.
+// LockNow returns the lock clock, in milliseconds. It is meaningful only on the leader.
 func (s *Shard) LockNow() int64 { return max(s.lockNow.Load(), s.locks.Clock()) }
 
-// Locks are the queue locks as applied.
+// Locks returns the applied queue locks.
 func (s *Shard) Locks() *locks.Table { return s.locks }
 
-// passLockTime is called with each tick: a leader's ticks are its clock of locks, because they never come faster than
-// time goes by, and nobody can set them. Time in which nobody leads does not count.
-func (s *guardedProposals) passLockTime() {
+// advanceLockClock is called on each tick. Lock time is measured in leader ticks, which never run
+// faster than real time and are unaffected by changes to the system clock. It stands still while
+// there is no leader.
+func (s *guardedProposals) advanceLockClock() {
 	if s.leaderTerm != 0 {
 		s.lockNow.Store(s.LockNow() + TickEvery.Milliseconds())
 	}
 }
 
-// beginLockTime goes on with the newest record's time.
-func (s *guardedProposals) beginLockTime() {
+// resumeLockClock continues the lock clock from the latest record when this replica becomes the leader.
+func (s *guardedProposals) resumeLockClock() {
 	if s.opts.Bug.Is(inject.ForgetLocks) {
 		s.locks.Reset()
 	}

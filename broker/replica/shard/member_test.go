@@ -11,7 +11,7 @@ import (
 // The loop ends a change of several members. Raft would do it with an entry that the loop did not form.
 func TestChangesOfSeveralMembersAreEndedByTheLoop(t *testing.T) {
 	cc := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{}, {}}}
-	byHand(cc)
+	requireExplicitLeave(cc)
 	if auto, joint := cc.EnterJoint(); auto || !joint {
 		t.Fatalf("joint %t, ended by raft %t", joint, auto)
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Timers are the parked messages as applied.
+// Timers returns the applied state of scheduled messages.
 func (s *Shard) Timers() *timer.Table { return s.timers }
 
-// parkedEntry is the timer's entry of a message that stands at pos in a parking topic. It is not ok without a real
-// topic or without a due time: such a message is stored and never fires.
+// parkedEntry returns the timer for the message at pos in a parking topic. It returns false if the
+// message has no destination topic or no due time; such a message is stored but never fires.
 func parkedEntry(v message.View, pos int64) (e timer.Entry, ok bool) {
 	var topic, uniqKey, out []byte
 	for run := v.Properties(); ; {
@@ -25,7 +25,7 @@ func parkedEntry(v message.View, pos int64) (e timer.Entry, ok bool) {
 		if !more {
 			break
 		}
-		switch run = rest; string(name) { // the last of equal names wins, as in Java's map
+		switch run = rest; string(name) { // the last duplicate wins, as in a Java map
 		case message.PropRealTopic:
 			topic = value
 		case message.PropUniqKey:
@@ -42,11 +42,11 @@ func parkedEntry(v message.View, pos int64) (e timer.Entry, ok bool) {
 		Sum: crc32.Checksum(v, castagnoli)}, true
 }
 
-// park notes that a message of a parking topic was applied.
+// park adds the timer for a message that has been applied to a parking topic.
 func (s *scheduler) park(v message.View, pos int64) error {
 	e, ok := parkedEntry(v, pos)
 	if !ok {
-		s.opts.Log.Error("a parked message has no real topic or no due time: it is never delivered",
+		s.opts.Log.Error("scheduled message has no destination topic or due time and will never be delivered",
 			"topic", string(v.Topic()), "position", pos)
 		s.event(journal.TimerInvalid, "position", pos, "topic", string(v.Topic()))
 		return nil
@@ -54,20 +54,22 @@ func (s *scheduler) park(v message.View, pos int64) error {
 	return s.timers.Park(s.writer.Seq(), e)
 }
 
-// errLost is a parked message that was corrupted on the only disk that had it.
-var errLost = errors.New("the message is damaged, and there is no other copy of it")
+// errLost is returned for a corrupt message that no other replica has.
+var errLost = errors.New("message is corrupt and there is no other copy")
 
-// besideMax is how many bytes of messages that lie side by side are read at once.
-const besideMax = 256 << 10
+// maxReadAhead is the most bytes of adjacent parked messages that are read at once.
+const maxReadAhead = 256 << 10
 
-// parkedReader reads parked messages where they are. In a storm many lie side by side.
+// parkedReader reads parked messages from the log. It reads ahead, because messages that are due
+// together are often adjacent.
 type parkedReader struct {
 	s   *Shard
-	raw []byte // what was read last
-	pos int64  // from there
+	raw []byte // the latest read
+	pos int64  // log position of raw
 }
 
-// read gives the bytes of the first of some entries; they are good until the next read.
+// read returns the bytes of the message of entries[0], using the other entries to read ahead. The
+// result is valid until the next call.
 func (r *parkedReader) read(entries []timer.Entry) ([]byte, error) {
 	e := &entries[0]
 	if at := e.Pos - r.pos; at >= 0 && at+int64(e.Size) <= int64(len(r.raw)) {
@@ -75,7 +77,7 @@ func (r *parkedReader) read(entries []timer.Entry) ([]byte, error) {
 	}
 	n := int(e.Size)
 	for _, next := range entries[1:] {
-		if next.Pos != e.Pos+int64(n) || n+int(next.Size) > besideMax {
+		if next.Pos != e.Pos+int64(n) || n+int(next.Size) > maxReadAhead {
 			break
 		}
 		n += int(next.Size)
@@ -90,9 +92,9 @@ func (r *parkedReader) read(entries []timer.Entry) ([]byte, error) {
 	return r.raw[:e.Size], nil
 }
 
-// message is the first of some entries' message. Reading a message checks nothing, but what is stored again gets new
-// checksums, on every member: so it must be what was parked. What is not is repaired from the other members, and read
-// again later.
+// message returns the message of entries[0] after verifying its checksum. A plain read verifies nothing,
+// and the copy that is stored gets fresh checksums on every replica, which would hide corruption for good.
+// A mismatch starts a repair from the other replicas, and the message is read again later.
 func (r *parkedReader) message(entries []timer.Entry) (message.View, error) {
 	s, e := r.s, &entries[0]
 	raw, err := r.read(entries)
@@ -109,24 +111,25 @@ func (r *parkedReader) message(entries []timer.Entry) (message.View, error) {
 	if s.onlyCopy() {
 		return nil, errLost
 	}
-	damage := &seglog.CorruptError{Reason: "checksum of a parked message"}
+	damage := &seglog.CorruptError{Reason: "checksum mismatch in a parked message"}
 	for _, seg := range s.log.Segments() {
 		if e.Pos >= seg.FirstPos && e.Pos < seg.EndPos {
 			damage.Segment, damage.Offset = seg.Name, e.Pos-seg.FirstPos+seglog.SegmentHeaderSize
 		}
 	}
-	s.repairs.damaged(damage)
+	s.repairs.reportDamage(damage)
 	return nil, damage
 }
 
-// What is parked must be due behind everything that is fired before it is applied, or a fire would pass over it, and it
-// would never be delivered. So what is formed is due behind all that the leader has looked for, and the leader looks
-// only for what is due before all that is formed and not applied.
+// The timer cursor only moves forward, so a message that is applied with a due time behind the
+// cursor would never be delivered. Two rules prevent that. The leader raises the due time of a new
+// message above everything it has already scanned (raiseDue), and it scans only up to the earliest
+// due time in the entries that are still in flight (mayFire).
 
-// mayFire is up to which time, ms, the loop may look now for what is due. What is parked from here on is due behind
-// now.
+// mayFire returns the latest due time that the loop may scan for, in Unix milliseconds. Messages
+// parked after this call are due later than now.
 func (s *scheduler) mayFire(now int64) (upTo int64) {
-	s.lookedFor = max(s.lookedFor, now)
+	s.scannedTo = max(s.scannedTo, now)
 	upTo = now
 	for _, p := range s.inflight {
 		if p.due != 0 && !s.opts.Bug.Is(inject.FireFormed) {
@@ -136,20 +139,21 @@ func (s *scheduler) mayFire(now int64) (upTo int64) {
 	return upTo
 }
 
-// noteFire sees each command that comes into an entry.
+// noteFire is called for each command added to an entry, and records how far a fire advances the cursor.
 func (s *scheduler) noteFire(k entry.Kind, body []byte) {
 	if k != entry.KindTimerFire {
 		return
 	}
 	if f, err := entry.DecodeTimerFire(body); err == nil {
-		s.lookedFor, s.firing.index = max(s.lookedFor, f.To.Due), s.former.nextIndex()
+		s.scannedTo, s.firing.index = max(s.scannedTo, f.To.Due), s.proposer.nextIndex()
 	}
 }
 
-// raiseDue gives a parked message that comes into an entry a due time behind all that was looked for.
+// raiseDue makes sure that a parked message being added to p is due after everything already
+// scanned, rewriting the due time in stored if necessary.
 func (s *scheduler) raiseDue(p *inflightEntry, it *Item, stored []byte) {
-	if it.Due <= s.lookedFor && !s.opts.Bug.Is(inject.KeepDue) {
-		it.Due = s.lookedFor + 1
+	if it.Due <= s.scannedTo && !s.opts.Bug.Is(inject.KeepDue) {
+		it.Due = s.scannedTo + 1
 		timer.PutDue(stored[it.DueAt:], it.Due)
 	}
 	if p.due == 0 || it.Due < p.due {
@@ -157,8 +161,8 @@ func (s *scheduler) raiseDue(p *inflightEntry, it *Item, stored []byte) {
 	}
 }
 
-// applyTimer applies a fire, a repark or a cancel. A cancel that comes too late changes nothing: the order of the log
-// decides.
+// applyTimer applies a fire, a repark or a cancellation. A cancellation that follows the fire in
+// the log has no effect.
 func (s *scheduler) applyTimer(k entry.Kind, body []byte) error {
 	switch k {
 	case entry.KindTimerRepark:

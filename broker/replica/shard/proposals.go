@@ -10,78 +10,83 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// guardedProposals are commands and messages with a precondition: the ends of transactions, leases, acknowledgements,
-// cancels and locks.
+// guardedProposals selects the proposals whose preconditions hold, and applies the records of
+// transactions, leases, acks and offsets.
 type guardedProposals struct {
 	*Shard
-	delivered    delivered
-	undecidedSeq uint64 // segment that retention kept last because of a half message
+	delivered    deliveryRecords
+	undecidedSeq uint64 // last segment reported as held back by an open transaction
 }
 
-// Proposal guards a batch with a precondition: a due message's delivery, the end of a transaction, a lease. Its
-// commands and messages come into one entry, all or none, and only if the precondition holds when the leader forms that
-// entry. So a record in the log is never void, and a member applies it without a check.
+// Proposal guards a batch with a precondition. It is used for writes that depend on the state, such
+// as firing a timer, ending a transaction or granting a lease. The commands and messages go into
+// one entry atomically, and only if the precondition holds when the leader forms that entry. Every
+// record in the log is therefore valid when it is applied.
 type Proposal struct {
-	// Keys name the state that the proposal reads and changes. Two proposals with a common key are never on their way
-	// at once: the later one waits until the earlier one is applied.
+	// Keys identify the state that the proposal reads and writes. Proposals that share a key are
+	// never in flight together: the later one waits until the earlier one has been applied.
 	Keys []uint64
-	// Precondition runs on the leader's loop when all entries that touch Keys are applied; it must not block. An error
-	// refuses the proposal. It may still change the batch and the commands, but for Buf. now is the entry's time, µs.
+	// Precondition runs on the leader's loop once all earlier proposals that share a key have been
+	// applied. It must not block. Returning an error rejects the proposal. It may modify Commands
+	// and the batch, except for Batch.Buf. now is the entry's timestamp, in Unix microseconds.
 	Precondition func(now int64) error
 	Commands     []Command
-	// Partly leaves out messages whose topic was deleted meanwhile. Without it ErrGone refuses the whole proposal: its
-	// record must not name a message that is not there.
+	// Partly drops messages whose topic has been deleted, and stores the rest. By default the whole
+	// proposal fails with ErrGone, so that its record cannot refer to a missing message.
 	Partly bool
 }
 
-// KeyOf makes a key of a piece of state. Hashes may collide: then one proposal waits for another
-// without need.
+// KeyOf returns the proposal key for a piece of state. A hash collision only makes one proposal
+// wait unnecessarily.
 func KeyOf[T comparable](v T) uint64 { return maphash.Comparable(keySeed, v) }
 
 var keySeed = maphash.MakeSeed()
 
-// Command is what a record of the log says besides messages.
+// Command is a state change in a log entry other than a message.
 type Command struct {
 	Kind entry.Kind
 	Body []byte
 }
 
 const (
-	proposalsMax  = 100 * commandsMax // guarded proposals that wait; more are refused
-	commandHeader = 8                 // kind and length of a command in an entry
+	maxProposals  = 100 * maxCommands // uncompleted guarded proposals; more fail with ErrBusy
+	commandHeader = 8                 // bytes for a command's kind and length
 )
 
-// proposals holds the guarded proposals that wait, and the keys of those on their way. The loop owns it.
+// proposals holds the guarded proposals that are waiting and the keys of those in flight. Only the
+// loop uses it.
 type proposals struct {
-	waiting []*Batch
-	claimed map[uint64]struct{} // keys of proposals in entries of this term that are not applied
-	passed  map[uint64]struct{} // keys of proposals that wait, of one look
-	look    bool                // something waits that was not looked at since the last change
+	waiting   []*Batch
+	claimed   map[uint64]struct{} // keys of this term's in-flight proposals
+	skipped   map[uint64]struct{} // keys of the proposals skipped in the current scan
+	needsScan bool                // a waiting proposal may have become eligible since the last scan
 }
 
 func (d *proposals) add(batches []*Batch) {
 	if len(batches) > 0 {
-		d.waiting, d.look = append(d.waiting, batches...), true
+		d.waiting, d.needsScan = append(d.waiting, batches...), true
 	}
 }
 
-// free says that nothing on its way touches the keys, and nothing that was passed over in this look.
+// free reports whether none of keys belongs to an in-flight proposal or to one skipped earlier in
+// this scan.
 func (d *proposals) free(keys []uint64) bool {
 	for _, k := range keys {
 		if _, taken := d.claimed[k]; taken {
 			return false
 		}
-		if _, older := d.passed[k]; older {
+		if _, older := d.skipped[k]; older {
 			return false
 		}
 	}
 	return true
 }
 
-// pass lets a proposal wait: those behind it that touch the same wait, too, or one with many keys might wait for ever.
-func (d *proposals) pass(keys []uint64) {
+// skip blocks later proposals that share any of keys for the rest of this scan. Otherwise a
+// proposal with many keys could starve.
+func (d *proposals) skip(keys []uint64) {
 	for _, k := range keys {
-		d.passed[k] = struct{}{}
+		d.skipped[k] = struct{}{}
 	}
 }
 
@@ -91,21 +96,21 @@ func (d *proposals) claim(keys []uint64) {
 	}
 }
 
-// release is called when an entry was applied or refused.
+// release frees the keys of an entry that has been applied or has failed.
 func (d *proposals) release(keys []uint64) {
 	for _, k := range keys {
 		delete(d.claimed, k)
 	}
-	d.look = d.look || len(keys) > 0 && len(d.waiting) > 0
+	d.needsScan = d.needsScan || len(keys) > 0 && len(d.waiting) > 0
 }
 
-// begin forgets what proposals of an earlier term touch: all that is left of them was applied or never will be.
+// begin frees all keys at the start of a term. Proposals from earlier terms are applied or lost by then.
 func (d *proposals) begin() {
 	clear(d.claimed)
-	d.look = len(d.waiting) > 0
+	d.needsScan = len(d.waiting) > 0
 }
 
-// bytes is the room that a proposal's commands take in an entry.
+// bytes returns the encoded size of the proposal's commands.
 func (d *Proposal) bytes() (n int64) {
 	if d == nil {
 		return 0
@@ -116,23 +121,23 @@ func (d *Proposal) bytes() (n int64) {
 	return n
 }
 
-// refuse answers a proposal that does not hold, when it is certain that this member leads: one that was cut off does
-// not know what was decided meanwhile, and must not say that something is not there.
-func (s *guardedProposals) refuse(b *Batch, why error) {
+// reject fails a proposal whose precondition does not hold, but only after a read barrier. A partitioned
+// leader may have stale state, and must not tell a client that something does not exist.
+func (s *guardedProposals) reject(b *Batch, why error) {
 	if s.opts.Bug.Is(inject.RefuseStale) {
-		s.answer(b, why)
+		s.completeBatch(b, why)
 		return
 	}
 	s.readers = append(s.readers, func(err error) {
 		if err == nil {
 			err = why
 		}
-		s.answer(b, err)
+		s.completeBatch(b, err)
 	})
 }
 
-// holds says whether a proposal may come into the entry at hand.
-func (s *guardedProposals) holds(b *Batch, now int64) error {
+// check returns an error if b cannot go into the entry being formed.
+func (s *guardedProposals) check(b *Batch, now int64) error {
 	if err := b.Proposal.Precondition(now); err != nil && !s.injected(inject.Unasked, b.Proposal) {
 		return err
 	}
@@ -143,22 +148,23 @@ func (s *guardedProposals) holds(b *Batch, now int64) error {
 	return nil
 }
 
-// takeProposals gives an entry the proposals that hold, in their order, up to about EntryBytes; one that waits for
-// another lets those behind it pass. What does not hold any more is refused. bytes are those of messages.
+// takeProposals moves eligible proposals into p in arrival order, up to about EntryBytes, and
+// returns the total size of their messages. A proposal that is blocked on a key stays queued, and
+// unrelated ones may overtake it. A proposal whose precondition fails is rejected.
 func (s *guardedProposals) takeProposals(p *inflightEntry) (bytes int) {
 	kept, n, room := s.proposals.waiting[:0], 0, int64(EntryBytes)
-	s.proposals.look = false
-	clear(s.proposals.passed)
+	s.proposals.needsScan = false
+	clear(s.proposals.skipped)
 	for _, b := range s.proposals.waiting {
-		full := len(p.batches) > 0 && (n+len(b.Proposal.Commands) > commandsMax || room <= 0)
+		full := len(p.batches) > 0 && (n+len(b.Proposal.Commands) > maxCommands || room <= 0)
 		if full || !s.proposals.free(b.Proposal.Keys) {
 			kept = append(kept, b)
-			s.proposals.pass(b.Proposal.Keys)
-			s.proposals.look = s.proposals.look || full
+			s.proposals.skip(b.Proposal.Keys)
+			s.proposals.needsScan = s.proposals.needsScan || full
 			continue
 		}
-		if err := s.holds(b, p.formed); err != nil {
-			s.refuse(b, err)
+		if err := s.check(b, p.formed); err != nil {
+			s.reject(b, err)
 			continue
 		}
 		s.injectStrip(b)
@@ -172,7 +178,8 @@ func (s *guardedProposals) takeProposals(p *inflightEntry) (bytes int) {
 	return bytes
 }
 
-// Decide submits a proposal and waits for its end. Nil: it is applied.
+// Decide submits b and waits for the result. It returns nil once b has been applied, and
+// ErrUncertain if ctx ends first.
 func (s *Shard) Decide(ctx context.Context, b *Batch) error {
 	done := make(chan error, 1)
 	b.Done = func(b *Batch) { done <- b.Err }

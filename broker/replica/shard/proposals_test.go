@@ -73,10 +73,10 @@ func TestProposalsSeeWhatCameBefore(t *testing.T) {
 	if entries := m.Applied() - before; entries > 20 {
 		t.Errorf("%d entries for seven rounds of proposals that do not touch each other", entries)
 	}
-	if len(m.proposals.claimed)+len(m.proposals.waiting) > 0 || m.inbox.undone != 0 {
+	if len(m.proposals.claimed)+len(m.proposals.waiting) > 0 || m.inbox.openProposals != 0 {
 		t.Errorf("%d keys are claimed, %d proposals wait, %d are counted", len(m.proposals.claimed),
 			len(m.proposals.waiting),
-			m.inbox.undone)
+			m.inbox.openProposals)
 	}
 }
 

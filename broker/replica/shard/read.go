@@ -1,98 +1,135 @@
 package shard
 
-import "context"
+import (
+	"context"
+	"errors"
+	"fmt"
 
-// readPatience is how many ticks an answer to a read barrier is waited for; the messages may be lost.
-const readPatience = 3
+	pb "go.etcd.io/raft/v3/raftpb"
 
-// reading is the read barrier that is under way; more readers wait for the next one, because what they must see may
-// have been committed after this one began.
-type reading struct {
-	number  uint64
-	waiting []func(error)
-	ticks   int
-	known   bool // index is
-	index   uint64
+	"github.com/contrailmq/contrail/broker/base/inject"
+	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/storage/kept"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
+)
+
+// First returns the index of the oldest retained entry.
+func (s *Shard) First() uint64 { return s.log.FirstIndex() }
+
+// Committed returns the index of the last entry that Read can return.
+func (s *Shard) Committed() uint64 { return s.applied.Load() }
+
+// Read calls f for each committed entry starting at from, until it has read about maxBytes, and
+// returns the index to continue from. Raft's own entries are passed with empty data. It returns
+// seglog.ErrCompacted if retention has deleted the entry.
+func (s *Shard) Read(from uint64, maxBytes int, f func(entry.Record) error) (next uint64, err error) {
+	committed := s.applied.Load()
+	if s.opts.Bug.Is(inject.ReadPastCommit) {
+		committed = s.log.LastIndex()
+	}
+	return s.readThrough(from, committed, maxBytes, f)
 }
 
-// Barrier returns when this member has applied everything that had been answered as stored before the call, by
-// whichever member: a majority has confirmed meanwhile that it still leads (raft's ReadIndex; a lease would trust
-// clocks). It gives ErrNotLeader when this member does not lead. Who reads must ask Leads after it has read: a member
-// whose log is found to be damaged says that it does not lead before it empties its state.
-func (s *Shard) Barrier(ctx context.Context) error {
-	done := make(chan error, 1)
-	in := &s.inbox
-	in.mu.Lock()
-	if in.closed {
-		in.mu.Unlock()
-		return ErrStopped
-	}
-	if len(in.readers) >= 100*commandsMax {
-		in.mu.Unlock()
-		return ErrBusy
-	}
-	in.readers = append(in.readers, func(err error) { done <- err })
-	in.mu.Unlock()
-	in.kick()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+// ReadEntry calls f for the entry at index, or does nothing if index is beyond Visible. Unlike Read, it also reads the
+// entry that is being applied.
+func (s *Shard) ReadEntry(index uint64, f func(entry.Record) error) error {
+	_, err := s.readThrough(index, min(index, s.Visible()), 1, f)
+	return err
 }
 
-// read begins barriers and ends those that are confirmed. A group of one has nobody who could know better.
-// asked says that raft has something to send.
-func (s *Shard) read() (asked bool) {
-	if s.leaderTerm == 0 || s.Failed() != nil {
-		s.node.Reads()
-		return false
+func (s *Shard) readThrough(from, last uint64, maxBytes int, f func(entry.Record) error) (next uint64, err error) {
+	if from > last {
+		return from, nil
 	}
-	r := &s.reading
-	for _, got := range s.node.Reads() {
-		if got.Number == r.number {
-			r.known, r.index = true, got.Index
+	next, err = s.log.ReadThrough(from, last, maxBytes, func(r seglog.Record) error {
+		rec := entry.Record{Index: r.Index, Term: r.Term, Pos: r.Pos, DataPos: r.Pos + seglog.RecordHeaderSize}
+		if pb.EntryType(r.Type) == pb.EntryNormal {
+			rec.Data = r.Data
+		}
+		return f(rec)
+	})
+	s.repairs.reportDamage(err)
+	return next, err
+}
+
+// Wait blocks until entry index has been applied, the shard stops or ctx ends.
+func (s *Shard) Wait(ctx context.Context, index uint64) error {
+	for {
+		s.waitMu.Lock()
+		ch := s.appliedCh
+		if ch == nil {
+			ch = make(chan struct{})
+			s.appliedCh = ch
+		}
+		s.waitMu.Unlock()
+		if s.applied.Load() >= index {
+			return nil
+		}
+		select {
+		case <-ch:
+		case <-s.stopped:
+			return ErrStopped
+		case <-ctx.Done():
+			return ctx.Err()
 		}
 	}
-	if r.known && s.applied.Load() >= r.index {
-		s.endReading(nil)
+}
+
+// wakeReaders wakes the goroutines blocked in Wait.
+func (s *Shard) wakeReaders() {
+	s.waitMu.Lock()
+	if s.appliedCh != nil {
+		close(s.appliedCh)
+		s.appliedCh = nil
 	}
-	if len(r.waiting) == 0 && len(s.readers) > 0 {
-		r.waiting, s.readers = s.readers, nil
-		if s.alone() {
-			s.endReading(nil)
-			return false
+	s.waitMu.Unlock()
+}
+
+// ReadAt is like seglog.Log.ReadAt, but also reads dead letters that outlived their segment. If it
+// finds corruption, it returns the error and starts a repair.
+func (s *Shard) ReadAt(p []byte, pos int64) error {
+	err := s.log.ReadAt(p, pos)
+	if err != nil {
+		s.repairs.reportDamage(err)
+		err = s.letters.readRetained(err, pos, func(f *kept.File) error { return f.ReadAt(p, pos) })
+	}
+	return err
+}
+
+// ReadSpans fills p with the concatenated spans. It handles corruption like ReadAt.
+func (s *Shard) ReadSpans(p []byte, spans []seglog.Span) error {
+	for len(spans) > 0 {
+		n, err := s.log.ReadSpans(p, spans)
+		if errors.Is(err, seglog.ErrCompacted) { // dead letters outlive their segment
+			n, err = 1, s.ReadAt(p[:spans[0].Size], spans[0].Pos)
 		}
-		s.askToRead()
-		return true
+		if err != nil {
+			s.repairs.reportDamage(err)
+			return err
+		}
+		for _, span := range spans[:n] {
+			p = p[span.Size:]
+		}
+		spans = spans[n:]
 	}
-	if len(r.waiting) > 0 && !r.known && r.ticks > readPatience {
-		s.askToRead()
-		return true
-	}
-	return false
+	return nil
 }
 
-func (s *Shard) askToRead() {
-	s.reading.number++
-	s.reading.ticks, s.reading.known = 0, false
-	s.node.ReadIndex(s.reading.number)
+// Contains is like seglog.Log.Contains. It handles corruption like ReadAt.
+func (s *Shard) Contains(pos int64) (index uint64, dataPos int64, err error) {
+	index, dataPos, err = s.log.Contains(pos)
+	s.repairs.reportDamage(err)
+	return index, dataPos, err
 }
 
-func (s *Shard) endReading(err error) {
-	waiting := s.reading.waiting
-	s.reading.waiting, s.reading.known = nil, false
-	for _, done := range waiting {
-		done(err)
+// Message reads the stored message at a position into dst (grown when needed).
+func (s *Shard) Message(dst []byte, pos int64, size int) ([]byte, error) {
+	if cap(dst) < size {
+		dst = make([]byte, size)
 	}
-}
-
-func (s *Shard) refuseReaders(err error) {
-	s.endReading(err)
-	readers := s.readers
-	s.readers = nil
-	for _, done := range readers {
-		done(err)
+	dst = dst[:size]
+	if err := s.ReadAt(dst, pos); err != nil {
+		return dst, fmt.Errorf("message of %d bytes at position %d: %w", size, pos, err)
 	}
+	return dst, nil
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// rebuilder indexes the messages of a sealed segment again. Unlike apply it knows the catalog as it became later, so
-// messages of deleted topics, and of older topics with a name that is in use again, are left out.
+// rebuilder rebuilds the index of a sealed segment. Unlike apply, it uses a later catalog, so it
+// skips the messages of deleted topics and of earlier topics whose name has been reused.
 type rebuilder struct {
 	index   *queue.Index
 	catalog *catalog.State
 	writer  queue.Writer
 	dataPos int64
-	parked  timer.Open // in the segment
+	parked  timer.Open // the segment's timers
 }
 
 func (r *rebuilder) entry(rec seglog.Record) error { return r.each(rec, r.message) }
@@ -46,13 +46,13 @@ func (r *rebuilder) message(at int, v message.View, _ entry.Origin) error {
 		return nil
 	}
 	t := r.index.Topic(e.Name, e.CreatedPos)
-	if message.IsLite(v.QueueID()) { // the table has it; its keys are all that a sidecar holds
+	if message.IsLite(v.QueueID()) { // lite.Table has the rows; the sidecar holds only the keys
 		new(keyReader).index(&r.writer, t, v, pos)
 		return nil
 	}
 	q := t.Queue(v.QueueID())
 	if minOffset, end, _ := q.Bounds(); minOffset == end && end != v.QueueOffset() {
-		q.Restore(v.QueueOffset(), 0) // the first of its messages that is kept
+		q.Restore(v.QueueOffset(), 0) // this is the queue's oldest retained message
 	}
 	if err := r.park(e.Name, v, pos); err != nil {
 		return err
@@ -81,8 +81,8 @@ func (r *rebuilder) seal(seq uint64) error {
 	return r.index.Seal(seq)
 }
 
-// repairSidecar makes a sealed segment's sidecar again from the log, because its rows or keys are corrupt. Until then
-// their readers get an error.
+// repairSidecar rebuilds a sealed segment's corrupt sidecar from the log. Reads of the corrupt rows
+// or keys fail until it has finished.
 func (s *checkpoints) repairSidecar(seq uint64) {
 	s.sealing.Lock()
 	defer s.sealing.Unlock()
@@ -90,7 +90,7 @@ func (s *checkpoints) repairSidecar(seq uint64) {
 		if seg.Seq != seq {
 			continue
 		}
-		s.opts.Log.Warn("a sidecar is damaged; it is made again from the log", "segment", seg.Name)
+		s.opts.Log.Warn("sidecar is corrupt; rebuilding it from the log", "segment", seg.Name)
 		made := queue.New(s.opts.FS, s.opts.Dir, s.opts.Log)
 		r := rebuilder{index: made, catalog: s.catalog, writer: made.Writer(seq)}
 		err := s.readSegment(seg, r.entry)
@@ -101,16 +101,15 @@ func (s *checkpoints) repairSidecar(seq uint64) {
 			err = s.index.Adopt(seq, made)
 		}
 		if err != nil {
-			s.opts.Log.Error("a damaged sidecar could not be made again; the next who reads it or the next scrub tries again",
+			s.opts.Log.Error("cannot rebuild corrupt sidecar; the next read or scrub will retry",
 				"segment", seg.Name, "err", err)
-			s.repairs.damaged(err)
+			s.repairs.reportDamage(err)
 		}
 	}
 }
 
-// repairTimers makes the timers of a segment anew, in memory, when its sidecar turns out to be damaged while it is
-// read; at the next start the sidecar is made again. It reads the segment in the loop. What is not such damage is given
-// back.
+// repairTimers handles a queue.TimersError by rebuilding that segment's timers in memory. It reads
+// the segment on the loop, and does not rewrite the sidecar. Any other error is returned unchanged.
 func (s *checkpoints) repairTimers(err error) error {
 	var damage *queue.TimersError
 	if !errors.As(err, &damage) {
@@ -120,7 +119,7 @@ func (s *checkpoints) repairTimers(err error) error {
 		if seg.Seq != damage.Seq {
 			continue
 		}
-		s.opts.Log.Warn("the timers of a sidecar are damaged; they are made again from the log", "segment", seg.Name,
+		s.opts.Log.Warn("timers in a sidecar are corrupt; rebuilding them from the log", "segment", seg.Name,
 			"err", err)
 		r := rebuilder{catalog: s.catalog}
 		if err := s.readSegment(seg, func(rec seglog.Record) error { return r.each(rec, r.onlyPark) }); err != nil {

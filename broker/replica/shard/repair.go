@@ -21,45 +21,53 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// repairer gets a damaged log anew from the other members, and looks for damage while nobody waits.
+// repairer replaces a corrupt log with a copy from the leader, and scrubs sealed segments in the
+// background.
 type repairer struct {
 	*Shard
 	needTicks int
-	needLast  uint64 // newest entry when it was last looked whether something is needed
-	scrubbed  uint64 // segment; the scrubber's
+	needLast  uint64 // last log index at the previous progress check
+	scrubbed  uint64 // last segment scrubbed; used only by the scrubber
 }
 
-// A member of a larger group with a damaged log moves the log away and gets everything anew from the leader, as a
-// snapshot that holds at least all that the member ever acknowledged. Until its log reaches this required catch-up
-// index it neither votes nor asks for votes: else it could help to elect a member that never had acknowledged entries.
-// The index is in the file repair.
+// Repair works as follows. A replica that finds corruption, in a group with other voters, first
+// records its last log index and its raft vote in the file "repair". It then moves the log into the
+// directory "damaged" and restarts empty. Raft assumes that a follower never loses acknowledged
+// entries and would not resend them, so the replica asks the leader for a snapshot itself.
+//
+// Until it has applied the recorded index again, the replica neither votes nor campaigns. It may
+// have been part of the quorum for entries that it no longer has, and its vote could elect a leader
+// that lacks them. Because the file is written first, a repair resumes after a crash.
 const (
-	repairName = "repair"
-	damagedDir = "damaged"
-	repairMax  = 1 << 20
-	needEvery  = 10 // ticks
-	// scrubbing reads each sealed segment once in scrubRound, but not faster than one in scrubMin.
-	scrubRound = 24 * time.Hour
-	scrubMin   = 2 * time.Second
-	scrubMax   = 10 * time.Minute
+	repairName         = "repair"
+	damagedDir         = "damaged"
+	maxRepairFileBytes = 1 << 20
+	needEvery          = 10 // ticks between progress checks during a repair
+	// The scrubber aims to read every sealed segment once per scrubRound, pausing between
+	// minScrubPause and maxScrubPause per segment.
+	scrubRound    = 24 * time.Hour
+	minScrubPause = 2 * time.Second
+	maxScrubPause = 10 * time.Minute
 )
 
-// catchUp is what a member's log must hold again before the member may vote.
+// catchUp is the content of the repair file. It says how far the log must be restored before the
+// replica may vote.
 type catchUp struct {
 	Index uint64 `json:"index"`
-	// how much it had cannot be told: it never votes again under this id
+	// Unknown means that the old log's last index could not be determined. The replica then never
+	// votes again under this ID.
 	Unknown bool             `json:"unknown,omitempty"`
 	Hard    seglog.HardState `json:"hard"`
 	Voters  []uint64         `json:"voters"`
 	Joint   *joint           `json:"members,omitempty"`
-	Moved   bool             `json:"moved"` // the damaged files were put aside
+	Moved   bool             `json:"moved"` // the corrupt files have been moved away
 	Cause   string           `json:"cause"`
 }
 
 func (s *repairer) repairName() string { return filepath.Join(s.opts.Dir, repairName) }
 
 func (s *repairer) readCatchUp() (*catchUp, error) {
-	b, err := vfs.ReadFile(s.opts.FS, s.repairName(), repairMax)
+	b, err := vfs.ReadFile(s.opts.FS, s.repairName(), maxRepairFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -81,7 +89,8 @@ func (s *repairer) writeCatchUp(p *catchUp) error {
 	return vfs.WriteFileAtomic(s.opts.FS, s.repairName(), b)
 }
 
-// openLog opens the log; a damaged one of a larger group is put aside.
+// openLog opens the log. If it is corrupt and the group has other voters, openLog quarantines it
+// and starts a repair.
 func (s *repairer) openLog() error {
 	o := &s.opts
 	open := func() (err error) {
@@ -97,13 +106,13 @@ func (s *repairer) openLog() error {
 		return err
 	}
 	if p != nil && !p.Moved {
-		if err := s.putAside(p); err != nil {
+		if err := s.quarantine(p); err != nil {
 			return err
 		}
 	}
 	err = open()
 	var damage *seglog.CorruptError
-	if errors.As(err, &damage) && s.othersHad() {
+	if errors.As(err, &damage) && s.hadOtherVoters() {
 		p, err = s.salvage(err, p)
 		if err == nil {
 			err = open()
@@ -119,11 +128,12 @@ func (s *repairer) openLog() error {
 	return nil
 }
 
-// recoverOrRepair recovers the state. A sealed segment that must be read for it and is damaged is found only now.
+// recoverOrRepair recovers the state, and starts a repair if that uncovers a corrupt sealed
+// segment, which opening the log does not detect.
 func (s *repairer) recoverOrRepair() error {
 	cause := s.checkpoints.recover()
 	var damage *seglog.CorruptError
-	if !errors.As(cause, &damage) || !s.othersHad() {
+	if !errors.As(cause, &damage) || !s.hadOtherVoters() {
 		return cause
 	}
 	if err := s.log.Close(); err != nil {
@@ -132,16 +142,17 @@ func (s *repairer) recoverOrRepair() error {
 	if _, err := s.salvage(cause, s.catchUp); err != nil {
 		return err
 	}
-	s.forgetState()
+	s.resetState()
 	if err := s.openLog(); err != nil {
 		return err
 	}
 	return s.checkpoints.recover()
 }
 
-// savedMembers are those of the newest checkpoint; of one that cannot be read, those with which the group began.
+// savedMembers returns the latest checkpoint, for its membership. If that is unreadable, it returns
+// a checkpoint with the initial members.
 func (s *repairer) savedMembers() *checkpoint {
-	if b, err := vfs.ReadFile(s.opts.FS, s.checkpoints.checkpointName(), checkpointMax); err == nil {
+	if b, err := vfs.ReadFile(s.opts.FS, s.checkpoints.checkpointName(), maxCheckpointBytes); err == nil {
 		if c, err := decodeCheckpoint(b); err == nil {
 			return c
 		}
@@ -149,17 +160,19 @@ func (s *repairer) savedMembers() *checkpoint {
 	return &checkpoint{Voters: s.opts.Voters}
 }
 
-// othersHad says whether there were other members that have what this one had: a group may have begun with one member
-// and have grown, or have shrunk to one, which has the only copy.
-func (s *repairer) othersHad() bool { return othersVote(s.savedMembers().members(), s.opts.ID) }
+// hadOtherVoters reports whether the saved membership has another voter to repair from. The configuration
+// alone does not say, because the group may have grown from one replica or shrunk to one.
+func (s *repairer) hadOtherVoters() bool { return othersVote(s.savedMembers().members(), s.opts.ID) }
 
-// othersVote says whether there is another voter. Learners do not count: they may have nothing yet.
+// othersVote reports whether c has a voter other than id. Learners do not count, because they may
+// have no data yet.
 func othersVote(c *pb.ConfState, id uint64) bool {
 	return slices.ContainsFunc(slices.Concat(c.GetVoters(), c.GetVotersOutgoing()),
 		func(v uint64) bool { return v != id })
 }
 
-// rememberVotes gives a log that was begun anew the votes of the damaged one.
+// rememberVotes copies the term and vote of the corrupt log to the new one, so that the replica
+// cannot vote twice in a term.
 func (s *repairer) rememberVotes() error {
 	if s.catchUp == nil || s.log.HardState().Term >= s.catchUp.Hard.Term {
 		return nil
@@ -170,8 +183,8 @@ func (s *repairer) rememberVotes() error {
 	return s.log.Sync()
 }
 
-// salvage reads the required catch-up index out of a log that does not open, and moves the log away. The index of an
-// earlier repair holds, too.
+// salvage reads the last index and the vote from a log that cannot be opened, writes the repair
+// file and quarantines the log. The requirements of an unfinished earlier repair, old, still apply.
 func (s *repairer) salvage(cause error, old *catchUp) (*catchUp, error) {
 	got, err := seglog.Salvage(s.opts.FS, s.opts.Dir)
 	if err != nil {
@@ -186,17 +199,16 @@ func (s *repairer) salvage(cause error, old *catchUp) (*catchUp, error) {
 			p.Hard = old.Hard
 		}
 	}
-	s.opts.Log.Error("the log is damaged: it is put aside, and fetched anew from the other members", "dir", s.opts.Dir,
+	s.opts.Log.Error("log is corrupt; moving it aside and fetching a copy from the other replicas", "dir", s.opts.Dir,
 		"err", cause)
 	if err := s.writeCatchUp(p); err != nil {
 		return nil, err
 	}
-	return p, s.putAside(p)
+	return p, s.quarantine(p)
 }
 
-// putAside moves everything of the log into a folder of its own, where a person can look at it, and begins an empty
-// state.
-func (s *repairer) putAside(p *catchUp) error {
+// quarantine moves the log, sidecars and checkpoint into damagedDir, where an operator can inspect them.
+func (s *repairer) quarantine(p *catchUp) error {
 	fsys, dir := s.opts.FS, filepath.Join(s.opts.Dir, damagedDir)
 	if err := fsys.MkdirAll(dir); err != nil {
 		return err
@@ -210,7 +222,7 @@ func (s *repairer) putAside(p *catchUp) error {
 		case "LOCK", repairName, damagedDir, "incoming", bootstrapFile:
 			continue
 		}
-		if isLetters(n, math.MaxUint64) { // they do not depend on the log
+		if isLetters(n, math.MaxUint64) { // dead-letter files do not depend on the log
 			continue
 		}
 		if err := fsys.Rename(filepath.Join(s.opts.Dir, n), filepath.Join(dir, n)); err != nil {
@@ -224,15 +236,15 @@ func (s *repairer) putAside(p *catchUp) error {
 	return s.writeCatchUp(p)
 }
 
-// repair begins anew in place: the log was found to be damaged while it was served. Who waits is told that the outcome
-// is not known, and readers find nothing until the leader's snapshot is here.
+// repair discards the log and state of a running replica after corruption was found. In-flight writes fail
+// with ErrUncertain, and the state stays empty until the leader's snapshot is installed.
 func (s *repairer) repair(cause error) error {
-	s.opts.Log.Error("the log is damaged: it is put aside, and fetched anew from the other members", "dir", s.opts.Dir,
+	s.opts.Log.Error("log is corrupt; moving it aside and fetching a copy from the other replicas", "dir", s.opts.Dir,
 		"err", cause)
 	s.event(journal.LogDamaged, "error", cause)
 	s.leaderTerm, s.syncing = 0, nil
 	s.membership.abandon(ErrNotLeader)
-	s.membership.tell() // before the state goes: whoever reads it looks afterwards whether this member still leads
+	s.membership.publishStatus() // before clearing the state, because readers check Leads after reading
 	s.offsets.Forget()
 	s.snapshots.dropFetch()
 	s.snapshots.dropCheck()
@@ -249,41 +261,42 @@ func (s *repairer) repair(cause error) error {
 	if err := s.writeCatchUp(p); err != nil {
 		return err
 	}
-	s.life++ // no checkpoint of what goes may be written any more, even when the next step fails
-	if err := s.log.Restart(hard, func() error { return s.putAside(p) }); err != nil {
+	s.generation++ // invalidate queued seal jobs, even if the next step fails
+	if err := s.log.Restart(hard, func() error { return s.quarantine(p) }); err != nil {
 		return err
 	}
 	s.catchUp = p
 	s.offered.Store(nil)
 	s.newest.Store(nil)
-	s.forgetState()
+	s.resetState()
 	if err := s.checkpoints.saveCheckpoint(c); err != nil {
 		return err
 	}
 	return s.checkpoints.startFrom(c)
 }
 
-// forgetState empties what was applied; readers that hold a part of it keep what they have.
-func (s *repairer) forgetState() {
+// resetState clears all applied state. Readers can keep using the objects that they already hold.
+func (s *repairer) resetState() {
 	s.catalog.Reset()
 	s.offsets.Reset()
 	s.locks.Reset()
 	s.txn.Reset()
 	s.deliveries.Reset()
 	s.lites.table.Reset()
-	s.timers.Reset() // before the sidecars are closed, which it reads
+	s.timers.Reset() // first, because it reads the sidecars that index.Reset closes
 	s.index.Reset()
 	s.writer = queue.Writer{}
 	s.checkpointHashes = checkpointHashes{}
 }
 
-// repairs says whether an error is damage of the log that the other members can repair.
-func (s *repairer) repairs(err error) bool {
+// canRepair reports whether err is log corruption that can be repaired from other replicas.
+func (s *repairer) canRepair(err error) bool {
 	var damage *seglog.CorruptError
 	return errors.As(err, &damage) && othersVote(s.conf, s.opts.ID) && s.log.Failed() == nil
 }
 
-// awaitsCatchUp drops or corrects what raft must not see before the log has reached its required catch-up index.
+// awaitsCatchUp filters raft messages during a repair, and reports whether m must be dropped. It
+// may modify m.
 func (s *repairer) awaitsCatchUp(m *pb.Message) (drop bool) {
 	if s.catchUp == nil {
 		return false
@@ -291,10 +304,11 @@ func (s *repairer) awaitsCatchUp(m *pb.Message) (drop bool) {
 	switch m.GetType() {
 	case pb.MsgVote, pb.MsgPreVote, pb.MsgTimeoutNow:
 		return !s.opts.Bug.Is(inject.VoteUnrepaired)
-	// refusing it would only make the leader say it again at once: it believes that the entry before is here
+	// The leader believes that the preceding entry is here, so a rejection would only make it
+	// resend immediately.
 	case pb.MsgApp:
 		return m.GetIndex() > 0 && s.log.LastIndex() == 0
-	case pb.MsgHeartbeat: // the leader believes that this member has what it once had
+	case pb.MsgHeartbeat: // the leader's commit index may refer to entries that were discarded
 		if last := s.log.LastIndex(); m.GetCommit() > last {
 			m.Commit = &last
 		}
@@ -302,7 +316,8 @@ func (s *repairer) awaitsCatchUp(m *pb.Message) (drop bool) {
 	return false
 }
 
-// checkCatchUp ends the repair when the log has reached the index, and asks the leader for a snapshot when it has not.
+// checkCatchUp ends the repair once the required index has been applied. Until then, it asks the
+// leader for a snapshot whenever the log stops growing.
 func (s *repairer) checkCatchUp() error {
 	p := s.catchUp
 	if p == nil {
@@ -321,18 +336,20 @@ func (s *repairer) checkCatchUp() error {
 		return nil
 	}
 	last := s.log.LastIndex()
-	stands := last == s.needLast
+	stalled := last == s.needLast
 	s.needLast = last
-	if stands && !s.snapshots.fetching() && s.node.Lead() != 0 && (s.applied.Load() < p.Index || last == 0) {
+	if stalled && !s.snapshots.fetching() && s.node.Lead() != 0 && (s.applied.Load() < p.Index || last == 0) {
 		s.opts.PeerMessage(s.node.Lead(), PeerSnapshotNeeded, binary.LittleEndian.AppendUint64(nil, last))
 	}
 	return nil
 }
 
-// onNeed: a member lost its log. Raft believes that it has everything up to its last answer, so the snapshot must reach
-// at least as far: when none does, a segment is ended now, and its checkpoint is what the member gets. It asks until it
-// has it: who cannot take it, its disk being full, must not make this member end a segment each time.
-func (s *repairer) onNeed(a peerMessage) {
+// onSnapshotNeeded handles a snapshot request from a replica that lost its log. Raft believes that
+// the replica still has everything it acknowledged, so the snapshot must reach at least that far.
+// If the latest checkpoint does not, the leader ends the active segment to get a new one. Repeated
+// requests reuse that checkpoint, so a replica with a full disk cannot make the leader end a
+// segment each time.
+func (s *repairer) onSnapshotNeeded(a peerMessage) {
 	if s.leaderTerm == 0 || len(a.body) != 8 {
 		return
 	}
@@ -341,7 +358,7 @@ func (s *repairer) onNeed(a peerMessage) {
 	}
 	has, had := binary.LittleEndian.Uint64(a.body), s.match(a.from)
 	if has > 0 && has >= had {
-		return // raft knows what it has, and sends it what follows
+		return // raft's view is correct, so normal replication will catch it up
 	}
 	if c := s.newest.Load(); c != nil && c.Applied >= had && c.has(a.from) {
 		s.needs[a.from] = had
@@ -351,7 +368,7 @@ func (s *repairer) onNeed(a peerMessage) {
 	s.wantSeal = true
 }
 
-// match is the newest entry that the leader knows a member to have had; 0: nothing is known.
+// match returns the index of the last entry that replica id has acknowledged, or 0 if unknown.
 func (s *repairer) match(id uint64) (index uint64) {
 	s.node.Progress(func(member uint64, p tracker.Progress) {
 		if member == id {
@@ -361,8 +378,8 @@ func (s *repairer) match(id uint64) (index uint64) {
 	return index
 }
 
-// giveNeeded sends snapshots to members that need one, once a checkpoint reaches far enough.
-func (s *repairer) giveNeeded() {
+// sendNeededSnapshots sends each requested snapshot once a checkpoint reaches far enough.
+func (s *repairer) sendNeededSnapshots() {
 	c := s.newest.Load()
 	if s.leaderTerm == 0 {
 		clear(s.needs)
@@ -386,9 +403,10 @@ func (s *repairer) giveNeeded() {
 	}
 }
 
-// endSegment ends the active segment early, and proposes an empty entry, whose applying writes the checkpoint.
+// endSegment, if a checkpoint was requested, ends the active segment early and proposes an empty
+// entry. Applying that entry triggers the checkpoint.
 func (s *repairer) endSegment() error {
-	if !s.wantSeal || s.leaderTerm == 0 || len(s.inflight) >= inflightMax || s.former.deleting() || s.changing != nil ||
+	if !s.wantSeal || s.leaderTerm == 0 || len(s.inflight) >= maxInflight || s.proposer.deleting() || s.changing != nil ||
 		len(s.changes) > 0 || !s.log.HasRoom(s.opts.SegmentBytes) {
 		return nil
 	}
@@ -396,14 +414,15 @@ func (s *repairer) endSegment() error {
 	if err := s.log.Roll(); err != nil {
 		return err
 	}
-	p := s.former.newInflight()
+	p := s.proposer.newInflight()
 	p.batches, p.commands, p.formed = p.batches[:0], p.commands[:0], max(s.opts.Now().UnixMicro(), s.lastMicros)
 	s.builder.Reset()
-	p.payload = s.builder.Start(s.former.buffer(s.builder.Size(0)), p.formed, 0)
-	return s.former.send(p)
+	p.payload = s.builder.Start(s.proposer.buffer(s.builder.Size(0)), p.formed, 0)
+	return s.proposer.send(p)
 }
 
-// stillDamaged reads the segment again: the report may be of a log that was put aside since.
+// stillDamaged verifies the reported segment again, because the report may refer to a log that has
+// since been replaced.
 func (s *repairer) stillDamaged(err error) bool {
 	var damage *seglog.CorruptError
 	if !errors.As(err, &damage) {
@@ -417,9 +436,9 @@ func (s *repairer) stillDamaged(err error) bool {
 	return false
 }
 
-// damaged is told by readers and by the scrubber; the loop repairs.
-func (s *repairer) damaged(err error) {
-	if err == nil { // as in nearly each turn; errors.As would allocate
+// reportDamage passes err to the loop for repair if it is log corruption. It is safe for concurrent use.
+func (s *repairer) reportDamage(err error) {
+	if err == nil { // the common case; avoids the allocation in errors.As
 		return
 	}
 	var damage *seglog.CorruptError
@@ -431,13 +450,14 @@ func (s *repairer) damaged(err error) {
 		s.inbox.damage = err
 	}
 	s.inbox.mu.Unlock()
-	s.inbox.kick()
+	s.inbox.notify()
 }
 
-// scrub checks the next sealed segment; when there is none, or after the last, it begins at the oldest.
+// scrub verifies the next sealed segment and its sidecar, wrapping around after the newest.
 func (s *repairer) scrub() {
 	segs := s.log.Segments()
-	// what is in a store is compared when it is read, and reading all of it each day costs too much
+	// Skip offloaded segments. They are verified when read, and downloading them all every day
+	// would cost too much.
 	sealed := slices.DeleteFunc(segs[:len(segs)-1], func(seg seglog.SegmentInfo) bool { return seg.Elsewhere })
 	if len(sealed) == 0 {
 		return
@@ -451,8 +471,8 @@ func (s *repairer) scrub() {
 	}
 	s.scrubbed = next.Seq
 	if err := s.log.Verify(next.Seq); err != nil && next.Seq >= s.log.Segments()[0].Seq {
-		s.opts.Log.Error("a sealed segment is damaged", "segment", next.Name, "err", err)
-		s.damaged(err)
+		s.opts.Log.Error("sealed segment is corrupt", "segment", next.Name, "err", err)
+		s.reportDamage(err)
 		return
 	}
 	if err := s.index.Verify(next.Seq); errors.Is(err, queue.ErrSidecar) {
@@ -460,11 +480,11 @@ func (s *repairer) scrub() {
 	}
 }
 
-// scrubber reads sealed segments in the background, all of them in about a day.
+// scrubber is the goroutine that scrubs sealed segments and rebuilds sidecars that readers found corrupt.
 func (s *repairer) scrubber() {
-	defer s.others.Done()
+	defer s.workers.Done()
 	for {
-		pause := min(max(scrubRound/time.Duration(len(s.log.Segments())), scrubMin), scrubMax)
+		pause := min(max(scrubRound/time.Duration(len(s.log.Segments())), minScrubPause), maxScrubPause)
 		select {
 		case <-s.stop:
 			return

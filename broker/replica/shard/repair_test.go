@@ -40,7 +40,7 @@ func TestARepairThatFailsLeavesNoCheckpoint(t *testing.T) {
 		return nil
 	}}, 1, 2, 3)
 	s.applied.Store(5)
-	waiting := sealJob{1, s.checkpoints.checkpoint(1), s.life}
+	waiting := sealJob{1, s.checkpoints.checkpoint(1), s.generation}
 	full = true
 	s.fail(&seglog.CorruptError{Segment: "000000000001.seg"})
 	if !errors.Is(s.Failed(), vfs.ErrNoSpace) {
@@ -60,14 +60,14 @@ func TestALearnerIsGivenWhatItLost(t *testing.T) {
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
 	quiesce(t, s)
 	s.conf = &pb.ConfState{Voters: []uint64{1}, Learners: []uint64{2}}
-	s.repairs.onNeed(peerMessage{from: 2, body: make([]byte, 8)})
+	s.repairs.onSnapshotNeeded(peerMessage{from: 2, body: make([]byte, 8)})
 	for range 5 {
 		quiesce(t, s)
 		for s.Seals() {
 			s.Seal()
 		}
 	}
-	s.repairs.giveNeeded()
+	s.repairs.sendNeededSnapshots()
 	if len(sent) != 1 || sent[0].GetType() != pb.MsgSnap {
 		t.Fatalf("sent: %v", sent)
 	}
@@ -152,13 +152,13 @@ func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
 	}
 	segments := 0
 	for i := range 10 {
-		s.repairs.onNeed(peerMessage{from: 2, body: make([]byte, 8)})
+		s.repairs.onSnapshotNeeded(peerMessage{from: 2, body: make([]byte, 8)})
 		for range 3 {
 			quiesce(t, s)
 			for s.Seals() {
 				s.Seal()
 			}
-			s.repairs.giveNeeded()
+			s.repairs.sendNeededSnapshots()
 		}
 		if n := len(s.Log().Segments()); i == 0 {
 			segments = n
@@ -195,7 +195,7 @@ func TestTheOnlyCopyIsNotPutAside(t *testing.T) {
 func TestALearnerIsNoOtherCopy(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.conf = &pb.ConfState{Voters: []uint64{1}, Learners: []uint64{2}}
-	if s.repairs.repairs(&seglog.CorruptError{Segment: "000000000001.seg"}) {
+	if s.repairs.canRepair(&seglog.CorruptError{Segment: "000000000001.seg"}) {
 		t.Fatal("it would begin anew")
 	}
 }
@@ -206,8 +206,8 @@ func TestDamageIsNotForgottenWhenMoreIsTaken(t *testing.T) {
 	n.led()
 	s := n.members[1]
 	s.inbox.damage = errors.New("damaged")
-	s.take()
-	s.take()
+	s.drainInbox()
+	s.drainInbox()
 	if s.damage == nil {
 		t.Fatal("what was said of damage is forgotten")
 	}

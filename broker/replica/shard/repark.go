@@ -13,63 +13,65 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// When retention wants a segment in which messages are parked, the leader reparks them: it parks them again at the
-// log's end, with the same due times, in the order of their positions. One repark is on its way at a time, and none
-// beside a fire; the reparker reads the messages.
+// When retention wants to delete a segment that still holds parked messages, the leader reparks them: it
+// appends them to the log again, in position order and with the same due times. The reparker goroutine
+// reads the messages. At most one repark is in flight, and never together with a fire.
 const (
-	reparkMax     = 1 << 18 // entries that are looked for at once, 32 bytes each
-	rollDigitsMax = 10      // of how often a message was reparked
+	maxReparkTimers = 1 << 18 // timers per scan; each takes 32 bytes
+	maxRollDigits   = 10      // maximum digits in the value of propRolls
 )
 
-// propRolls is how often a message was reparked, RocketMQ's name.
+// propRolls is RocketMQ's property for the number of times a message was reparked.
 const propRolls = "TIMER_ROLL_TIMES"
 
-// reparkJob is one repark: of what is pending in the segments up to seq, from a position on.
+// reparkJob reparks the next pending timers in the segments up to seq, starting at position from.
 type reparkJob struct {
 	seq  uint64
 	from int64
-	term uint64 // of the leader that wants it
+	term uint64 // leader term in which the job was created
 }
 
-// reparking belongs to the loop, but for what is atomic and what is the reparker's.
+// reparking is the state that the loop and the reparker goroutine use to repark messages.
 type reparking struct {
-	jobs   chan *reparkJob
-	later  *reparkJob    // the Stepper's
-	busy   atomic.Bool   // one is on its way
-	paused atomic.Bool   // the last one failed or could not be; until the next tick
-	freed  atomic.Bool   // nothing is pending any more in what retention wants
-	vain   atomic.Bool   // it would free nothing; until retention looks again
-	told   atomic.Uint64 // segment of which that was said last
+	jobs        chan *reparkJob
+	later       *reparkJob    // replaces jobs in a Stepper
+	busy        atomic.Bool   // a repark is in progress
+	paused      atomic.Bool   // the last repark failed; cleared by the next tick
+	freed       atomic.Bool   // the segment has no pending timers left
+	futile      atomic.Bool   // reparking would free no space; cleared by the next retention pass
+	reportedSeq atomic.Uint64 // last segment for which futile was reported
 
-	found []timer.Entry // the reparker's: the next ones, by position, as found in term foundIn up to segment foundTo
+	// found caches the timers to repark next, by position, from a scan in term foundIn up to
+	// segment foundTo. Only the reparker uses it.
+	found []timer.Entry
 	foundIn,
 	foundTo uint64
 }
 
-// Why a repark comes to nothing; it is tried again.
+// Expected reasons for a repark to store nothing.
 var (
-	errReparkOver = errors.New("the timers changed")
-	errReparkSoon = errors.New("some of the messages are due first")
-	errReparked   = errors.New("nothing is pending there")
-	errTooMuch    = errors.New("too much is pending")
+	errStaleRepark = errors.New("the timers changed")
+	errReparkSoon  = errors.New("some of the messages must be delivered first")
+	errReparked    = errors.New("no timers are pending in the segment")
+	errTooMuch     = errors.New("too many scheduled messages are pending")
 )
 
-// repark begins a repark if retention wants a segment that holds pending messages. It is called at the end of each
-// turn.
+// repark starts a repark if retention is waiting for a segment with pending timers. It is called at
+// the end of each turn.
 func (s *scheduler) repark() {
 	r := s.reparking
 	if r.freed.Swap(false) {
 		seq := s.heldSeq.Swap(0)
-		s.opts.Log.Info("messages that are not due yet were parked again, so that retention may take their segment",
+		s.opts.Log.Info("moved scheduled messages to the end of the log so that their segment can be deleted",
 			"dir", s.opts.Dir, "segment", seq)
-		s.lastRetain = s.lastRetain.Add(-retentionEvery) // with the next tick
+		s.lastRetain = s.lastRetain.Add(-retentionEvery) // run retention on the next tick
 	}
 	seq := s.heldSeq.Load()
-	if seq >= s.log.ActiveSeq() { // of a log that was replaced since: what is reparked would be reparked again
+	if seq >= s.log.ActiveSeq() { // seq refers to a log that has been replaced; reparking would never finish
 		s.heldSeq.Store(0)
 		return
 	}
-	if seq == 0 || s.leaderTerm == 0 || r.vain.Load() || r.paused.Load() || r.busy.Swap(true) {
+	if seq == 0 || s.leaderTerm == 0 || r.futile.Load() || r.paused.Load() || r.busy.Swap(true) {
 		return
 	}
 	job := &reparkJob{seq, s.timers.Reparked(), s.leaderTerm}
@@ -77,12 +79,12 @@ func (s *scheduler) repark() {
 		r.later = job
 		return
 	}
-	r.jobs <- job // it has room for one, and there is one
+	r.jobs <- job // never blocks: busy allows only one job at a time
 }
 
-// reparker parks again what retention wants.
+// reparker is the goroutine that executes repark jobs.
 func (s *scheduler) reparker() {
-	defer s.others.Done()
+	defer s.workers.Done()
 	for job := range s.reparking.jobs {
 		s.reparkNow(job)
 	}
@@ -98,7 +100,7 @@ func (s *scheduler) reparkNow(job *reparkJob) {
 	s.Submit(b)
 }
 
-// reparkEnded lets the next repark begin; after one that failed, with the next tick.
+// reparkEnded allows the next repark to start. After a failure, it starts no earlier than the next tick.
 func (s *scheduler) reparkEnded(err error) {
 	r := s.reparking
 	switch {
@@ -107,17 +109,17 @@ func (s *scheduler) reparkEnded(err error) {
 		r.freed.Store(true)
 	default:
 		r.paused.Store(true)
-		if !errors.Is(err, errReparkOver) && !errors.Is(err, errReparkSoon) && !errors.Is(err, errTooMuch) &&
+		if !errors.Is(err, errStaleRepark) && !errors.Is(err, errReparkSoon) && !errors.Is(err, errTooMuch) &&
 			!errors.Is(err, ErrNotLeader) {
-			s.opts.Log.Warn("messages that are due later could not be stored again; retention waits", "dir", s.opts.Dir,
+			s.opts.Log.Warn("cannot move scheduled messages out of an expired segment; keeping the segment", "dir", s.opts.Dir,
 				"err", err)
 		}
 	}
 	r.busy.Store(false)
-	s.inbox.kick()
+	s.inbox.notify()
 }
 
-// toRepark are the next entries, by position, as many as fill an entry of the log.
+// toRepark returns the next timers to repark, in position order, up to about EntryBytes of messages.
 func (s *scheduler) toRepark(job *reparkJob) ([]timer.Entry, error) {
 	r := s.reparking
 	for len(r.found) > 0 && r.found[0].Pos < job.from {
@@ -125,7 +127,7 @@ func (s *scheduler) toRepark(job *reparkJob) ([]timer.Entry, error) {
 	}
 	if len(r.found) == 0 || r.foundIn != job.term || r.foundTo != job.seq {
 		var err error
-		r.found, err = s.timers.Oldest(job.seq, reparkMax)
+		r.found, err = s.timers.Oldest(job.seq, maxReparkTimers)
 		if err != nil {
 			r.found = nil
 			return nil, err
@@ -134,9 +136,9 @@ func (s *scheduler) toRepark(job *reparkJob) ([]timer.Entry, error) {
 		if len(r.found) == 0 {
 			return nil, errReparked
 		}
-		if s.reparksInVain(job.seq, r.found) {
+		if s.reparkIsFutile(job.seq, r.found) {
 			r.found = nil
-			r.vain.Store(true)
+			r.futile.Store(true)
 			return nil, errTooMuch
 		}
 	}
@@ -150,28 +152,29 @@ func (s *scheduler) toRepark(job *reparkJob) ([]timer.Entry, error) {
 	return r.found, nil
 }
 
-// reparksInVain says that what is pending takes so much of what the log may have that reparking frees nothing. That is
-// told once for a segment. How much it is is reckoned from some of the entries.
-func (s *scheduler) reparksInVain(seq uint64, some []timer.Entry) bool {
+// reparkIsFutile reports whether pending messages take more than half of RetentionBytes, in which
+// case moving them would not free enough space. It estimates their size from sample, and emits one
+// event per segment.
+func (s *scheduler) reparkIsFutile(seq uint64, sample []timer.Entry) bool {
 	if s.opts.RetentionBytes == 0 {
 		return false
 	}
 	bytes := int64(0)
-	for _, e := range some {
+	for _, e := range sample {
 		bytes += int64(e.Size)
 	}
 	n := s.timers.Counts().Pending()
-	bytes = bytes / int64(len(some)) * n
+	bytes = bytes / int64(len(sample)) * n
 	if bytes <= s.opts.RetentionBytes/2 {
 		return false
 	}
-	if s.reparking.told.Swap(seq) != seq {
+	if s.reparking.reportedSeq.Swap(seq) != seq {
 		s.event(journal.TimersFull, "messages", n, "bytes", bytes, "limit", s.opts.RetentionBytes, "segment", seq)
 	}
 	return true
 }
 
-// reparkBatch makes the proposal: the messages as they are parked again, and the command.
+// reparkBatch reads the next messages and returns the batch that reparks them.
 func (s *scheduler) reparkBatch(job *reparkJob) (*Batch, error) {
 	entries, err := s.toRepark(job)
 	if err != nil {
@@ -184,8 +187,8 @@ func (s *scheduler) reparkBatch(job *reparkJob) (*Batch, error) {
 		list[i].Entry = e
 		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Place()))
 		v, err := parked.message(entries[i:])
-		if errors.Is(err, errLost) { // it goes with its segment
-			s.tellDamaged(&e)
+		if errors.Is(err, errLost) { // it will be deleted with its segment
+			s.reportDamaged(&e)
 			list[i].lost = true
 			continue
 		}
@@ -197,7 +200,7 @@ func (s *scheduler) reparkBatch(job *reparkJob) (*Batch, error) {
 			return nil, err
 		}
 	}
-	b.Proposal.Precondition = func(int64) error { return s.reparkHolds(b, job, list) }
+	b.Proposal.Precondition = func(int64) error { return s.checkRepark(b, job, list) }
 	return b, nil
 }
 
@@ -208,11 +211,11 @@ type reparked struct {
 	lost bool
 }
 
-// parkAgain appends a parked message as it is parked again.
+// parkAgain appends a copy of parked message v to b.
 func (s *scheduler) parkAgain(b *Batch, v message.View, due int64) (Item, error) {
 	t := s.index.Lookup(string(v.Topic()))
 	if t == nil {
-		return Item{}, fmt.Errorf("messages are parked in topic [%s], which was deleted", v.Topic())
+		return Item{}, fmt.Errorf("cannot repark messages: topic [%s] was deleted", v.Topic())
 	}
 	d := message.DraftOf(v)
 	d.Properties = reparkedProperties(v.Properties(), due)
@@ -221,10 +224,10 @@ func (s *scheduler) parkAgain(b *Batch, v message.View, due int64) (Item, error)
 	return it, nil
 }
 
-// reparkedProperties counts a repark and has the due time last, where it can be raised. A message that has no room for
-// the count goes without.
+// reparkedProperties returns run with propRolls incremented and the due time moved to the end,
+// where raiseDue can rewrite it. The count is omitted if it would make the properties too long.
 func reparkedProperties(run []byte, due int64) []byte {
-	kept, reparks := make([]byte, 0, len(run)+len(propRolls)+rollDigitsMax), int64(0)
+	kept, reparks := make([]byte, 0, len(run)+len(propRolls)+maxRollDigits), int64(0)
 	for rest := run; ; {
 		name, value, next, more := message.NextProperty(rest)
 		if !more {
@@ -238,18 +241,19 @@ func reparkedProperties(run []byte, due int64) []byte {
 			kept = message.AppendProperty(kept, string(name), string(value))
 		}
 	}
-	if len(kept)+len(propRolls)+rollDigitsMax+len(message.PropTimerOutMillis)+timer.DueDigits+
+	if len(kept)+len(propRolls)+maxRollDigits+len(message.PropTimerOutMillis)+timer.DueDigits+
 		4 < message.MaxProperties {
 		kept = message.AppendProperty(kept, propRolls, strconv.FormatInt(reparks+1, 10))
 	}
 	return message.AppendProperty(kept, message.PropTimerOutMillis, string(timer.AppendDue(nil, due)))
 }
 
-// reparkHolds is asked by the loop when nothing on its way touches the timers: what was fired or cancelled since is
-// left out. What is due before the end of what was looked for is fired first: its due time would be raised.
-func (s *scheduler) reparkHolds(b *Batch, job *reparkJob, list []reparked) error {
+// checkRepark is the precondition of a repark. It leaves out the messages that were fired or
+// canceled after the scan. It fails if a message is due within the range already scanned for
+// firing, because reparking would raise its due time.
+func (s *scheduler) checkRepark(b *Batch, job *reparkJob, list []reparked) error {
 	if s.timers.Reparked() != job.from || s.leaderTerm != job.term {
-		return errReparkOver
+		return errStaleRepark
 	}
 	var kept []Item
 	pending := int64(0)
@@ -259,11 +263,11 @@ func (s *scheduler) reparkHolds(b *Batch, job *reparkJob, list []reparked) error
 			continue
 		}
 		switch pending++; {
-		case e.Entry.Due <= s.lookedFor:
+		case e.Entry.Due <= s.scannedTo:
 			return errReparkSoon
 		case e.lost:
 		case e.Queue.Dead:
-			return fmt.Errorf("messages are parked in topic [%s], which was deleted", e.Queue.Topic)
+			return fmt.Errorf("cannot repark messages: topic [%s] was deleted", e.Queue.Topic)
 		default:
 			kept = append(kept, e.Item)
 		}
@@ -277,8 +281,8 @@ func (s *scheduler) reparkHolds(b *Batch, job *reparkJob, list []reparked) error
 	return nil
 }
 
-// applyRepark makes void what is parked again by the messages of the same entry. Segments in which all is void are not
-// looked through any more.
+// applyRepark invalidates the old timers of the messages that this entry parks again, and drops the
+// segments that have no valid timers left from the timer table.
 func (s *scheduler) applyRepark(body []byte) error {
 	r, err := entry.DecodeTimerRepark(body)
 	if err != nil {

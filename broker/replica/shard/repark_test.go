@@ -239,7 +239,7 @@ func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
 			g.cancel(e[2])
 		}, 0, 0},
 		"one is fired":          {func(g *reparkedGroup, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
-		"it was looked for":     {func(g *reparkedGroup, e []timer.Entry) { g.s.lookedFor = e[1].Due }, 0, 3},
+		"it was looked for":     {func(g *reparkedGroup, e []timer.Entry) { g.s.scannedTo = e[1].Due }, 0, 3},
 		"another term":          {func(g *reparkedGroup, e []timer.Entry) { g.s.reparking.later.term-- }, 0, 3},
 		"reparked by the other": {func(g *reparkedGroup, e []timer.Entry) { g.s.reparking.later.from-- }, 0, 3},
 	} {
@@ -282,7 +282,7 @@ func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
 	if !g.s.Fires() {
 		t.Fatal("nothing is due")
 	}
-	g.s.lookedFor = 0 // another leader reparked, which had not looked for them
+	g.s.scannedTo = 0 // another leader reparked, which had not looked for them
 	g.begin(2)
 	g.s.heldSeq.Store(1)
 	g.s.Turn()
@@ -346,7 +346,7 @@ func TestARunningShardReparks(t *testing.T) {
 		n += 100
 	}
 	s.heldSeq.Store(2)
-	s.inbox.kick()
+	s.inbox.notify()
 	// The counts are inconsistent while an entry is being applied, so wait for the last repark.
 	for s.heldSeq.Load() != 0 {
 		if err := s.Barrier(ctx); err != nil {

@@ -22,56 +22,58 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Restored is what a member's folder is made of. All members are made of the same, each on its own node.
+// Restored is the backup data from which Restore builds a replica's directory. All replicas of a
+// group must be restored from the same data.
 type Restored struct {
-	Checkpoint []byte           // as a member wrote it; entries behind it are applied again
-	First      portable.Segment // with which the log begins
-	// Entries hands over all entries of the log in order, from First's on, past the checkpoint's. Their data is valid
-	// within the call.
+	Checkpoint []byte           // checkpoint file; later entries are replayed
+	First      portable.Segment // first segment of the log
+	// Entries calls its argument for each log entry in order, from the start of First to at least
+	// the checkpoint's entry. A record's data is valid only during the call.
 	Entries func(context.Context, func(seglog.Record) error) error
-	Letters []string // files of dead letters, which are read and stay
-	Later   int64    // ms by which letters are kept longer, because time went by since the backup
-	Members []uint64 // the group's
-	// Forget are topics that told of the old cluster.
+	Letters []string // paths of dead-letter files to copy
+	Later   int64    // milliseconds added to dead-letter retention, for the time since the backup
+	Members []uint64 // IDs of the new group's replicas
+	// Forget lists topics to drop because they describe the old cluster.
 	Forget []string
-	// Besides is what all members must have been restored with besides the log.
+	// Besides describes any other restored data that must be identical on all replicas.
 	Besides string
 }
 
-// FirstCheckpoint is the state before a group's first entry.
+// FirstCheckpoint returns the checkpoint of a group with no entries.
 func FirstCheckpoint() ([]byte, error) {
 	c := &checkpoint{Version: checkpointVersion}
 	return c.encode()
 }
 
-// End is where a restored log ends.
+// End describes the end of a restored log.
 type End struct {
-	Index, Term uint64 // of its last entry
-	Pos         int64  // behind it
-	Micros      int64  // of the newest entry that says a time
+	Index, Term uint64 // of the last entry
+	Pos         int64  // position after the last entry
+	Micros      int64  // latest entry timestamp, in Unix microseconds
 }
 
-// restorer makes one member.
+// restorer builds one replica's directory.
 type restorer struct {
 	Restored
 	opts   Options
 	state  *checkpoint
 	log    *seglog.Log
-	sealed bool // the log was divided behind the checkpoint's entry
+	sealed bool // the segment that ends at the checkpoint has been closed
 }
 
-// Restore makes a member's folder, which must be empty, and says where its log ends. No votes, members or settings of
-// the old cluster come with it: raft's own entries are in the log and are not applied. Nothing runs when it returns.
+// Restore builds a replica in o.Dir, which must be empty, and returns the end of its log. The old
+// cluster's votes and membership are not carried over: its configuration entries stay in the log
+// but are not applied. Restore leaves no goroutines running.
 func Restore(ctx context.Context, o Options, r Restored) (end End, err error) {
 	o.stepped, o.Voters, o.Send, o.PeerMessage = true, []uint64{o.ID}, nil, nil
-	o.Log = slog.New(slog.DiscardHandler) // it would tell that each sidecar is missing
+	o.Log = slog.New(slog.DiscardHandler) // otherwise every missing sidecar would be logged
 	m := &restorer{Restored: r, opts: o}
 	m.state, err = decodeCheckpoint(r.Checkpoint)
 	if err != nil {
 		return end, fmt.Errorf("checkpoint: %w", err)
 	}
 	if m.state.Applied+1 < r.First.First {
-		return end, fmt.Errorf("the checkpoint is of entry %d, the log begins with entry %d", m.state.Applied,
+		return end, fmt.Errorf("checkpoint is at entry %d but the log starts at entry %d", m.state.Applied,
 			r.First.First)
 	}
 	err = o.FS.MkdirAll(o.Dir)
@@ -85,12 +87,13 @@ func Restore(ctx context.Context, o Options, r Restored) (end End, err error) {
 		end, err = m.replay(ctx)
 	}
 	if err == nil {
-		err = m.found(end.Index)
+		err = m.startNewGroup(end.Index)
 	}
 	return end, err
 }
 
-// makeLetters numbers the files before the log's first segment. A letter that the log has again is left out.
+// makeLetters copies the dead-letter files, numbering them below the log's first segment. It skips
+// dead letters that the restored log also contains.
 func (m *restorer) makeLetters() error {
 	for i, name := range m.Letters {
 		f, err := kept.Open(m.opts.FS, name)
@@ -123,7 +126,7 @@ func (m *restorer) makeLetters() error {
 	return nil
 }
 
-// makeLog writes the entries, with a segment's end behind that of the checkpoint.
+// makeLog writes the entries, starting a new segment after the checkpoint's entry.
 func (m *restorer) makeLog(ctx context.Context) (err error) {
 	m.log, err = seglog.Open(m.opts.FS, m.opts.Dir, seglog.Options{SegmentBytes: m.opts.SegmentBytes, Foreground: true,
 		Now: m.opts.Now, Salt: m.opts.Salt, Begin: m.First.Begin(uint64(len(m.Letters)) + 2)})
@@ -134,7 +137,7 @@ func (m *restorer) makeLog(ctx context.Context) (err error) {
 	err = m.Entries(ctx, func(r seglog.Record) error {
 		term = r.Term
 		if r.Index == m.state.Applied+1 && !m.sealed {
-			if err := m.divide(); err != nil {
+			if err := m.endCheckpointSegment(); err != nil {
 				return err
 			}
 		}
@@ -142,10 +145,10 @@ func (m *restorer) makeLog(ctx context.Context) (err error) {
 	})
 	last := m.log.LastIndex()
 	if err == nil && last < m.state.Applied {
-		err = fmt.Errorf("the log ends with entry %d, the checkpoint is of entry %d", last, m.state.Applied)
+		err = fmt.Errorf("log ends at entry %d but the checkpoint is at entry %d", last, m.state.Applied)
 	}
 	if err == nil && !m.sealed {
-		err = m.divide()
+		err = m.endCheckpointSegment()
 	}
 	if err == nil {
 		err = m.log.SetHardState(seglog.HardState{Term: term, Commit: last})
@@ -153,9 +156,9 @@ func (m *restorer) makeLog(ctx context.Context) (err error) {
 	return errors.Join(err, m.log.Close())
 }
 
-func (m *restorer) divide() error {
+func (m *restorer) endCheckpointSegment() error {
 	m.sealed = true
-	if m.state.Applied == 0 { // it is the very first one, of no segment
+	if m.state.Applied == 0 { // the initial checkpoint covers no segment
 		return nil
 	}
 	err := m.log.Roll()
@@ -163,7 +166,8 @@ func (m *restorer) divide() error {
 	return err
 }
 
-// replay applies what is behind the checkpoint, without raft, and writes the state as of the log's end.
+// replay applies the entries after the checkpoint, without raft, and writes a checkpoint for the
+// end of the log.
 func (m *restorer) replay(ctx context.Context) (end End, err error) {
 	m.state.Voters, m.state.Joint = m.opts.Voters, nil
 	s := newShard(m.opts)
@@ -179,24 +183,24 @@ func (m *restorer) replay(ctx context.Context) (end End, err error) {
 	for next := s.applied.Load() + 1; err == nil && next <= last; {
 		err = context.Cause(ctx)
 		if err == nil {
-			next, err = s.log.ReadThrough(next, last, EntryBytes, s.again)
+			next, err = s.log.ReadThrough(next, last, EntryBytes, s.replayRecord)
 		}
 	}
 	if err == nil && s.writer.Seq() != 0 {
 		err = s.log.Roll()
 		if err == nil {
-			err = s.checkpoints.seal(s.endOf(s.writer.Seq()))
+			err = s.checkpoints.seal(s.newSealJob(s.writer.Seq()))
 		}
 	}
 	end = End{last, s.appliedTerm, s.log.EndPos(), s.appliedMicros}
-	s.letters.forget()
+	s.letters.closeFiles()
 	s.index.Reset()
 	return end, errors.Join(err, s.log.Close())
 }
 
-// again applies an entry that was committed elsewhere.
-func (s *Shard) again(r seglog.Record) error {
-	err := s.enter(r.Index)
+// replayRecord applies a restored entry without raft.
+func (s *Shard) replayRecord(r seglog.Record) error {
+	err := s.enterSegment(r.Index)
 	for err == nil && len(s.seals) > 0 {
 		err = s.checkpoints.seal(<-s.seals)
 	}
@@ -212,11 +216,12 @@ func (s *Shard) again(r seglog.Record) error {
 	return nil
 }
 
-// found makes it a member of a new group: one that is born with its next entry, so that nobody takes it for the old
-// one. Its members begin when they have heard that all were restored to the same point.
-func (m *restorer) found(last uint64) error {
+// startNewGroup makes the replica an initial member of a new group. It clears Born, which the next
+// entry sets, so that the new group is not mistaken for the old one. The group starts once all
+// replicas confirm that they were restored to the same point.
+func (m *restorer) startNewGroup(last uint64) error {
 	name := filepath.Join(m.opts.Dir, checkpointRef)
-	b, err := vfs.ReadFile(m.opts.FS, name, checkpointMax)
+	b, err := vfs.ReadFile(m.opts.FS, name, maxCheckpointBytes)
 	if err != nil {
 		return err
 	}

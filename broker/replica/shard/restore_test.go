@@ -249,7 +249,7 @@ func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
 		t.Fatal(err)
 	}
 	rng := rand.New(rand.NewPCG(1, 1))
-	for range heldMax {
+	for range maxHeld {
 		for range 10 {
 			s.Submit(batch(s.Index().Lookup("orders"), nil, 30, rng, func(*Batch) {}))
 			quiesce(t, s)

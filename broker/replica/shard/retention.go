@@ -10,9 +10,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// retain drops whole segments: those whose newest message is older than RetentionAge, and the oldest while the log is
-// larger than RetentionBytes. Only segments that a checkpoint covers may go. Where old segments go to a store, only age
-// counts: what is too much for the disk goes there.
+// retain deletes whole segments: those whose newest message is older than RetentionAge, and the oldest
+// while the log exceeds RetentionBytes. It deletes only segments that a checkpoint covers. With tiered
+// storage only the age limit deletes segments, and the size limit offloads them instead.
 func (s *Shard) retain(now time.Time) error {
 	segs := s.log.Segments()
 	limit := now.Add(-s.opts.RetentionAge).UnixMilli()
@@ -33,9 +33,9 @@ func (s *Shard) retain(now time.Time) error {
 		bytes -= each
 		n++
 	}
-	s.reparking.vain.Store(false)
+	s.reparking.futile.Store(false)
 	if !held {
-		held = s.mover.moveAway(segs[n:], now)
+		held = s.offloader.schedule(segs[n:], now)
 	}
 	if !held {
 		s.heldSeq.Store(0)
@@ -46,41 +46,42 @@ func (s *Shard) retain(now time.Time) error {
 	return s.drop(segs[n].Seq, segs[n].FirstIndex, n)
 }
 
-// HeldBack is the segment that retention would take next and keeps because messages are parked in it, until the leader
-// has reparked them. 0: there is none, as of the last time that retention looked.
+// HeldBack returns the segment that retention cannot delete until the leader has reparked its
+// messages, or 0 if the last retention pass found none.
 func (s *Shard) HeldBack() (seq uint64) { return s.heldSeq.Load() }
 
-// held says that a segment may not go because messages are parked in it. The leader reparks them; when they are still
-// there when retention looks again, that is told once.
+// held reports whether seg must be kept because it holds parked messages. It marks the segment for
+// reparking, and warns once if the messages are still there in the next retention pass.
 func (s *Shard) held(seg seglog.SegmentInfo) bool {
 	held, err := s.timers.Held(seg.Seq)
 	if err != nil {
-		s.opts.Log.Warn("it cannot be told whether messages are parked in a segment; it is kept", "segment", seg.Name,
+		s.opts.Log.Warn("cannot check segment for scheduled messages; keeping it", "segment", seg.Name,
 			"err", errors.Join(err, s.checkpoints.repairTimers(err)))
 		return true
 	}
-	if held && s.heldSeq.Swap(seg.Seq) == seg.Seq && s.heldTold != seg.Seq {
-		s.heldTold = seg.Seq
+	if held && s.heldSeq.Swap(seg.Seq) == seg.Seq && s.heldReported != seg.Seq {
+		s.heldReported = seg.Seq
 		n, err := s.timers.Segment(seg.Seq, seg.FirstPos, seg.EndPos)
-		s.opts.Log.Warn("retention keeps a segment in which messages are parked that are not due yet",
+		s.opts.Log.Warn("keeping expired segment because it holds scheduled messages that are not due yet",
 			"segment", seg.Name, "messages", n, "err", err)
 		s.event(journal.HeldByTimers, "segment", seg.Seq, "messages", n)
 	}
 	return held
 }
 
-// drop removes the index first, so that no row points to what is gone.
+// drop deletes the segments before seq. It removes their index first, so that no row points to
+// deleted data.
 func (s *Shard) drop(seq, firstIndex uint64, segments int) error {
-	before, from := s.bounds(), s.log.FirstPos()
+	before, from := s.firstOffsets(), s.log.FirstPos()
 	defer func() {
-		s.tellUnread(before)
+		s.reportUnread(before)
 		if s.leaderTerm != 0 && s.opts.TookLites != nil && s.lites.table.Total() > 0 {
 			s.opts.TookLites(from, s.log.FirstPos())
 		}
 	}()
 	s.timers.DropBefore(seq)
 	if err := s.index.DropBefore(seq); err != nil {
-		s.opts.Log.Warn("old sidecars not removed", "before", seq, "err", err)
+		s.opts.Log.Warn("cannot remove old sidecars", "before", seq, "err", err)
 	}
 	if _, err := s.log.DropBefore(firstIndex); err != nil {
 		return err
@@ -89,25 +90,26 @@ func (s *Shard) drop(seq, firstIndex uint64, segments int) error {
 	return nil
 }
 
-// DeletesAt foresees when retention takes a message that was stored at a time, both ms; 0: not foreseeable. Any
-// goroutine may ask.
+// DeletesAt estimates when retention will delete a message that was stored at the given time. Both
+// times are in Unix milliseconds. It returns 0 if there is no estimate yet. It is safe for
+// concurrent use.
 func (s *Shard) DeletesAt(stored int64, now time.Time) int64 {
 	segs := s.log.Segments()
 	created := make([]int64, len(segs))
 	for i := range segs {
 		created[i] = segs[i].CreatedMillis
 	}
-	room := int64(0)
+	maxSegments := int64(0)
 	if s.opts.RetentionBytes > 0 && s.opts.Away == nil {
-		room = s.opts.RetentionBytes / max(s.log.Bytes()/int64(len(segs)), 1)
+		maxSegments = s.opts.RetentionBytes / max(s.log.Bytes()/int64(len(segs)), 1)
 	}
-	return deletesAt(stored, now.UnixMilli(), created, s.opts.RetentionAge.Milliseconds(), room)
+	return deletesAt(stored, now.UnixMilli(), created, s.opts.RetentionAge.Milliseconds(), maxSegments)
 }
 
-// deletesAt: a segment goes when all of it is older than age, or when more than room segments are there (0: any number
-// may be), which is foreseen from the pace at which they came so far. The last one does not go, and nobody knows when
-// it is full. All times are ms.
-func deletesAt(stored, now int64, created []int64, age, room int64) int64 {
+// deletesAt implements DeletesAt, given the segments' creation times. A segment is deleted when all of it
+// is older than age, or when there are more than maxSegments (0 means no limit), which is extrapolated from
+// the rate so far. There is no estimate for the active segment. All times are in milliseconds.
+func deletesAt(stored, now int64, created []int64, age, maxSegments int64) int64 {
 	last := len(created) - 1
 	in := sort.Search(len(created), func(i int) bool { return created[i] > stored }) - 1
 	in = max(in, 0)
@@ -115,9 +117,9 @@ func deletesAt(stored, now int64, created []int64, age, room int64) int64 {
 		return 0
 	}
 	at := created[in+1] + age
-	if room > 0 {
+	if maxSegments > 0 {
 		pace := (created[last] - created[0]) / int64(last)
-		missing := int64(in) + room - int64(last)
+		missing := int64(in) + maxSegments - int64(last)
 		at = min(at, created[last]+missing*pace)
 	}
 	return max(at, now)

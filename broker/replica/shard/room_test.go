@@ -6,9 +6,9 @@ import "testing"
 func TestALeaderWithoutRoomHandsOver(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	first := n.led()
-	n.run(2 * roomEvery)
+	n.run(2 * diskReportEvery)
 	n.disks[first].Capacity = n.disks[first].Used()
-	n.run(handOverMin + 2*roomEvery)
+	n.run(minTransferInterval + 2*diskReportEvery)
 	second := n.leader()
 	if second == first || second == 0 {
 		t.Fatalf("member %d led without room, now %d", first, second)
@@ -21,14 +21,14 @@ func TestALeaderWithoutRoomHandsOver(t *testing.T) {
 			disk.Capacity = disk.Used()
 		}
 	}
-	n.run(2 * roomEvery)
+	n.run(2 * diskReportEvery)
 	last, term := n.leader(), n.members[second].Status().Term
-	n.run(4 * handOverMin)
+	n.run(4 * minTransferInterval)
 	if n.leader() != last || n.members[second].Status().Term != term {
 		t.Errorf("all are full, and leadership went from %d (term %d) to %d", last, term, n.leader())
 	}
 	n.disks[first].Capacity = 0
-	n.run(handOverMin + 2*roomEvery)
+	n.run(minTransferInterval + 2*diskReportEvery)
 	if n.leader() != first {
 		t.Errorf("member %d has room and %d leads", first, n.leader())
 	}

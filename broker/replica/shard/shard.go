@@ -29,70 +29,76 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Options of a shard.
+// Options configures a Shard.
 type Options struct {
 	FS             vfs.FS
 	Dir            string
-	ID             uint64   // this member
-	Voters         []uint64 // all members at the group's very first start; empty: this one alone
+	ID             uint64   // this replica's raft ID
+	Voters         []uint64 // the group's initial members; empty means only this replica
 	SegmentBytes   int64
-	Durable        bool // acknowledge after fdatasync; else after the page cache has it
+	Durable        bool // acknowledge after fdatasync rather than after the write to the page cache
 	RetentionAge   time.Duration
-	RetentionBytes int64 // 0: no limit
-	// KeepLetters is how long dead letters are kept when that is longer than RetentionAge.
+	RetentionBytes int64 // 0 means no limit
+	// KeepLetters is the retention period of dead letters. It has an effect only if it exceeds
+	// RetentionAge.
 	KeepLetters time.Duration
-	// Away takes segments that are older than KeepLocal off the disk; nil: all stay there until retention takes them.
+	// Offloader moves segments older than KeepLocal to tiered storage. If it is nil, all segments
+	// stay local.
 	Away      Away
 	KeepLocal time.Duration
 	Log       *slog.Logger
-	// Send hands raft's messages to the other members, and PeerMessage what members tell each other besides; neither
-	// may block, and what they drop is told again. Nil in a group of one.
+	// Send delivers raft messages to the other replicas, and PeerMessage delivers the shard's own
+	// messages. They must not block, and may drop messages. Both are nil for a single replica.
 	Send        func([]*pb.Message)
 	PeerMessage func(to uint64, kind PeerMessageKind, body []byte)
 	// Understood reports whether the replicas on these nodes can apply entries of a format version. It must not block.
 	// Nil means that they can.
 	Understood func(format int, nodes []uint64) bool
-	// Led is told when leader or term changed, or this member began or ceased to serve as the leader; it must not
-	// block.
+	// Led is called when the leader or term changes, and when this replica starts or stops serving
+	// as the leader. It must not block.
 	Led func(Status)
-	// Now and Salt are for simulators, which must repeat a run exactly. Defaults: the clock, and chance.
+	// Now and Salt replace the clock and the random source, so that simulations are reproducible.
+	// Both are optional.
 	Now  func() time.Time
 	Salt func() uint32
 	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
 	Bug     inject.Switch
-	stepped bool // no goroutines: see Stepper
+	stepped bool // run without goroutines; see Stepper
 	// Digest makes the leader keep a digest of the entries that it applies; see Shard.SwapDigest.
 	Digest bool
-	// Stored is called when a queue got new messages.
+	// Stored is called when a queue that has waiters receives new messages.
 	Stored func(*queue.Queue)
 	// StoredLite is called for each new message of a lite topic; it must not block.
 	StoredLite func(parent, name string)
-	// LiteStays is how long a lite topic of a topic stays after its last message, ms; 0: for good. Nil: LiteTTL.
+	// LiteStays returns how long a topic's lite topics are kept after their last message, in
+	// milliseconds; 0 means forever. The default is LiteTTL.
 	LiteStays func(*catalog.Topic) int64
-	// Times is told when an entry of this leader was formed, synced, committed and answered (µs), and which member had
-	// it last or had it not yet when it was committed; 0: there is one member.
+	// Times is called on the leader with the times, in Unix microseconds, at which an entry was
+	// formed, synced, committed and acknowledged. slowest is the voter that was furthest behind, or
+	// 0 for a single replica.
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
 	// Event receives the events that the console shows.
 	Event func(journal.Event)
-	// Unread is told of what retention took before a group consumed it; it must not block.
+	// Unread is called on the leader when retention deletes messages that a group has not consumed.
+	// It must not block.
 	Unread func(Unread)
-	// TookLites is told that retention took the log between two positions, with messages of lite topics perhaps, while
-	// this member leads; it must not block.
+	// TookLites is called on the leader when retention deletes a range of log positions that may
+	// contain messages of lite topics. It must not block.
 	TookLites func(from, to int64)
-	// Sealed is told of each try to write a segment's sidecar and the checkpoint; nil: nobody is told.
+	// Sealed, if set, is called after each attempt to write a segment's sidecar and checkpoint.
 	Sealed func(began time.Time, segment uint64, err error)
 }
 
 const (
-	TickEvery       = 100 * time.Millisecond // of raft's clock
-	offsetsEvery    = 200 * time.Millisecond
-	backgroundSync  = 500 * time.Millisecond
-	retentionEvery  = 10 * time.Second
-	DefaultAge      = 72 * time.Hour
-	startUpPatience = 5 * time.Minute
+	TickEvery      = 100 * time.Millisecond // raft's tick interval
+	offsetsEvery   = 200 * time.Millisecond
+	backgroundSync = 500 * time.Millisecond
+	retentionEvery = 10 * time.Second
+	DefaultAge     = 72 * time.Hour
+	startupTimeout = 5 * time.Minute
 )
 
-// Shard is one member's state of one broker group.
+// Shard is one replica of a broker group.
 type Shard struct {
 	opts       Options
 	log        *seglog.Log
@@ -104,14 +110,14 @@ type Shard struct {
 	timers     *timer.Table
 	txn        *txn.Table
 	deliveries *delivery.Table
-	lockNow    atomic.Int64 // ms, of the leader's clock of locks
-	locking    atomic.Int64 // commands for locks that are not answered
+	lockNow    atomic.Int64 // the leader's lock clock, in milliseconds
+	locking    atomic.Int64 // lock commands that have not completed
 
 	inbox      inbox
 	offsetsDue atomic.Bool
 	nextRef    atomic.Uint32
 
-	// loop's
+	// Used only by the loop.
 	pending   []*Batch
 	proposals proposals
 
@@ -119,86 +125,85 @@ type Shard struct {
 	inflight []*inflightEntry
 
 	nextPos       int64
-	slack         int64  // what an entry may need besides its messages
-	lastMicros    int64  // of the newest entry formed; no later one says an earlier time
-	appliedMicros int64  // of the newest entry applied
-	leaderTerm    uint64 // term in which the no-op was applied; 0: not leading
+	slack         int64  // space reserved per entry in addition to its messages
+	lastMicros    int64  // timestamp of the latest entry formed; timestamps never decrease
+	appliedMicros int64  // timestamp of the latest entry applied
+	leaderTerm    uint64 // term in which this replica serves as the leader, or 0
 	builder       entry.Builder
 
-	writer      queue.Writer
-	conf        *pb.ConfState
-	syncing     *seglog.Syncing
-	syncedAt    int64
-	lastOffsets time.Time
-	lastSync    time.Time
-	lastRetain  time.Time
-	heldTold    uint64 // segment that was said to be kept last because of what is parked in it
+	writer       queue.Writer
+	conf         *pb.ConfState
+	syncing      *seglog.Syncing
+	syncedAt     int64
+	lastOffsets  time.Time
+	lastSync     time.Time
+	lastRetain   time.Time
+	heldReported uint64 // last segment reported as held back by parked messages
 
-	lookedFor    int64 // ms: what is due up to here was looked for by the leader, or fired
+	scannedTo    int64 // due time up to which timers have been scanned or fired, in Unix milliseconds
 	messages     []*pb.Message
 	peerMessages []peerMessage
 
-	unheard map[uint64]int // ticks since a member was last active
+	silentTicks map[uint64]int // ticks since each replica was last active
 
-	catchUp *catchUp // what a member whose log was damaged must have again; nil: nothing
+	catchUp *catchUp // repair in progress, or nil
 
-	needs    map[uint64]uint64 // members that need a snapshot of at least this entry
+	needs    map[uint64]uint64 // minimum snapshot index, by replica that requested one
 	wantSeal bool
 
-	patience    int       // how many syncs a follower does not wait for itself, because its disk was slow
-	changes     []command // of members
-	changing    *change
-	readers     []func(error) // that wait for a read barrier
-	reading     reading
-	damage      error
-	appliedTerm uint64
+	delegatedSyncs int       // syncs that a follower still delegates to the syncer after a slow one
+	changes        []command // queued membership changes
+	changing       *change
+	readers        []func(error) // callers waiting for the next read barrier
+	reading        reading
+	damage         error
+	appliedTerm    uint64
 
 	checkpointHashes checkpointHashes
 
-	silence      int // ticks since the leader said something
+	silence      int // ticks since the last message from the leader
 	firing       *firing
 	batching     *batching
 	lingering    lingering
 	reparking    *reparking
-	quiet        map[uint64]int // ticks since a member that needs a snapshot asked for some of it
+	quiet        map[uint64]int // ticks since the last file request, by replica that is fetching a snapshot
 	buffers      [][]byte
 	spareEntries []*inflightEntry
-	rows         []queue.Row // memory of those that an entry puts into the indexes
+	rows         []queue.Row // reusable buffer for applier.rows
 
-	status    atomic.Pointer[Status]
-	sealing   sync.Mutex // held while a sidecar and a checkpoint are written, or all is replaced
-	life      int        // grows when all is replaced; the loop writes it while it holds sealing
-	newest    atomic.Pointer[checkpoint]
-	offered   atomic.Pointer[offer]
-	asks      chan ask
-	sealLater *sealJob // the Stepper's
-	checks    chan *check
-	checked   chan *check
+	status       atomic.Pointer[Status]
+	sealing      sync.Mutex // held while writing a sidecar and checkpoint, or replacing the log
+	generation   int        // incremented when the log is replaced; written by the loop with sealing held
+	newest       atomic.Pointer[checkpoint]
+	offered      atomic.Pointer[offer]
+	fileRequests chan fileRequest
+	sealLater    *sealJob // seal job that a Stepper has to retry
+	checks       chan *check
+	checked      chan *check
 
 	syncs   chan *seglog.Syncing
 	synced  chan *seglog.Syncing
 	seals   chan sealJob
 	stop    chan struct{}
-	looping atomic.Bool // the loop runs
-	full    atomic.Bool // and waits for space on the disk
+	looping atomic.Bool // the loop has started
+	full    atomic.Bool // the loop is waiting for disk space
 	stopped chan struct{}
-	others  sync.WaitGroup
+	workers sync.WaitGroup
 	ready   chan struct{}
 	failure atomic.Pointer[error]
 
 	applied   atomic.Uint64
 	visible   atomic.Uint64 // see Visible
 	born      atomic.Int64
-	appliedCh chan struct{} // closed and replaced when applied grows and somebody waits
+	appliedCh chan struct{} // closed and cleared when applied grows; nil if there are no waiters
 	waitMu    sync.Mutex
 	term      atomic.Uint64
 	sealedSeq atomic.Uint64
-	heldSeq   atomic.Uint64 // segment that retention kept last because of what is parked in it
+	heldSeq   atomic.Uint64 // segment that retention is keeping for its parked messages
 	counters  Counters
 	digester  digester
 
-	// Parts of the loop, each with methods and state of its own. They run on the loop's goroutine unless their files
-	// say otherwise.
+	// The components. They run on the loop unless their documentation says otherwise.
 	bootstrap   bootstrapper
 	repairs     repairer
 	snapshots   snapshots
@@ -206,61 +211,61 @@ type Shard struct {
 	guarded     guardedProposals
 	checkpoints checkpoints
 	membership  membership
-	former      former
-	letters     keeper
-	mover       mover
+	proposer    proposer
+	letters     letterKeeper
+	offloader   offloader
 	lites       liteTopics
 	copies      Copies
 	clock       clockWatch
 
-	campaigns bool // it leads as soon as what is committed is applied: it is the only member
+	campaigns bool // this is the only replica, so it campaigns as soon as it has replayed its log
 }
 
-// Counters are the shard's totals since its start.
+// Counters holds the shard's totals since startup.
 type Counters struct {
 	Entries, Messages, Bytes atomic.Int64
-	PutTimes                 stats.Times // from when messages were made an entry until they are applied
+	PutTimes                 stats.Times // time from forming a message's entry to applying it
 }
 
-// Open recovers the state. A group of one can serve when it returns; a member of a larger one follows or leads as the
-// group decides, and tells Options.Led.
+// Open recovers the shard's state and starts its goroutines. A single replica is ready to serve when Open
+// returns. In a replicated group, Open does not wait for an election; Options.Led reports the result.
 func Open(ctx context.Context, o Options) (*Shard, error) {
 	s, err := openState(o, true)
 	if err != nil {
 		return nil, err
 	}
-	alone := s.alone() // the loop's, once that runs
+	alone := s.alone() // read before the loop starts, which then owns the membership
 	if !alone && o.Send == nil {
 		return nil, errors.Join(s.errReplicated(), s.log.Close())
 	}
-	s.others.Add(9)
+	s.workers.Add(9)
 	go s.snapshots.checker()
 	go s.scheduler.firer()
 	go s.scheduler.reparker()
 	go s.letters.run()
-	go s.mover.run()
+	go s.offloader.run()
 	go s.repairs.scrubber()
 	go s.syncer()
 	go s.checkpoints.sealer()
 	go s.snapshots.server()
 	go s.loop()
-	s.inbox.kick()
+	s.inbox.notify()
 	if !alone {
 		return s, nil
 	}
 	return s, s.waitReady(ctx)
 }
 
-// connect gives the parts the shard whose state they share.
+// connect gives the components access to the shard.
 func (s *Shard) connect() {
 	s.bootstrap.Shard, s.repairs.Shard, s.snapshots.Shard, s.scheduler.Shard = s, s, s, s
-	s.guarded.Shard, s.checkpoints.Shard, s.membership.Shard, s.former.Shard = s, s, s, s
+	s.guarded.Shard, s.checkpoints.Shard, s.membership.Shard, s.proposer.Shard = s, s, s, s
 	s.copies.s = s
-	s.mover.Shard, s.mover.jobs = s, make(chan []seglog.SegmentInfo, 1)
+	s.offloader.Shard, s.offloader.jobs = s, make(chan []seglog.SegmentInfo, 1)
 	s.letters.Shard, s.letters.jobs, s.letters.ended = s, make(chan *keepJob, 1), make(chan keepJob, 1)
 }
 
-// newShard has no state yet.
+// newShard returns an empty shard whose log is not open yet.
 func newShard(o Options) *Shard {
 	if o.RetentionAge == 0 {
 		o.RetentionAge = DefaultAge
@@ -277,9 +282,9 @@ func newShard(o Options) *Shard {
 		syncs:  make(chan *seglog.Syncing, 1),
 		synced: make(chan *seglog.Syncing, 1), seals: make(chan sealJob, 64), checks: make(chan *check, 1),
 		checked: make(chan *check, 1), stop: make(chan struct{}),
-		stopped: make(chan struct{}), ready: make(chan struct{}), asks: make(chan ask, asksMax),
-		quiet: map[uint64]int{}, unheard: map[uint64]int{}, needs: map[uint64]uint64{},
-		proposals: proposals{claimed: map[uint64]struct{}{}, passed: map[uint64]struct{}{}}, firing: newFiring(),
+		stopped: make(chan struct{}), ready: make(chan struct{}), fileRequests: make(chan fileRequest, maxFileRequests),
+		quiet: map[uint64]int{}, silentTicks: map[uint64]int{}, needs: map[uint64]uint64{},
+		proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}, firing: newFiring(),
 		batching: newBatching(o.stepped), reparking: &reparking{jobs: make(chan *reparkJob, 1)},
 	}
 	s.connect()
@@ -288,17 +293,18 @@ func newShard(o Options) *Shard {
 	s.index.SetApart(&s.lites)
 	s.offsets.SetApart(s.lites.table)
 	s.inbox.wake = make(chan struct{}, 1)
-	s.slack = roomSlack
+	s.slack = entrySlack
 	if o.SegmentBytes > 0 {
-		s.slack = min(roomSlack, o.SegmentBytes/8)
+		s.slack = min(entrySlack, o.SegmentBytes/8)
 	}
 	return s
 }
 
-// openState recovers the state. It leaves no goroutine behind, and without ahead it starts none.
-func openState(o Options, ahead bool) (*Shard, error) {
+// openState opens the log and recovers the state. It leaves no goroutines running, and starts none
+// unless prefetch is set.
+func openState(o Options, prefetch bool) (*Shard, error) {
 	s := newShard(o)
-	s.checkpoints.ahead = ahead
+	s.checkpoints.prefetch = prefetch
 	if err := s.repairs.openLog(); err != nil {
 		return nil, err
 	}
@@ -313,7 +319,7 @@ func openState(o Options, ahead bool) (*Shard, error) {
 	if err := s.bootstrap.openBootstrap(); err != nil {
 		return nil, errors.Join(err, s.log.Close())
 	}
-	s.campaigns = s.alone() // it needs no election time-out
+	s.campaigns = s.alone() // no need to wait for an election timeout
 	return s, nil
 }
 
@@ -324,23 +330,23 @@ func (s *Shard) errReplicated() error {
 		s.conf.GetVoters())
 }
 
-// alone says whether this member is the whole group.
+// alone reports whether this is the group's only replica.
 func (s *Shard) alone() bool { return consensus.Alone(s.conf, s.opts.ID) }
 
 func (s *Shard) waitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startUpPatience)
+	ctx, cancel := context.WithTimeout(ctx, startupTimeout)
 	defer cancel()
 	select {
 	case <-s.ready:
 		return nil
 	case <-s.stopped:
-		return errors.Join(fmt.Errorf("the log in %s cannot be served", s.opts.Dir), s.Failed(), s.Close())
+		return errors.Join(fmt.Errorf("cannot serve the log in %s", s.opts.Dir), s.Failed(), s.Close())
 	case <-ctx.Done():
-		return errors.Join(fmt.Errorf("the log in %s was not recovered in time: %w", s.opts.Dir, ctx.Err()), s.Close())
+		return errors.Join(fmt.Errorf("timed out recovering the log in %s: %w", s.opts.Dir, ctx.Err()), s.Close())
 	}
 }
 
-// Failed is what stopped the shard, or nil.
+// Failed returns the error that stopped the shard, or nil.
 func (s *Shard) Failed() error {
 	if p := s.failure.Load(); p != nil {
 		return *p
@@ -348,28 +354,29 @@ func (s *Shard) Failed() error {
 	return nil
 }
 
-// storePatience bounds how long Close waits for the offsets that clients committed last.
-const storePatience = 2 * time.Second
+// storeOffsetsTimeout limits how long Close waits to store the pending offset commits.
+const storeOffsetsTimeout = 2 * time.Second
 
-// storeOffsets proposes what was committed and waits to be proposed with others.
+// storeOffsets proposes all pending offset commits and waits until they are applied.
 func (s *Shard) storeOffsets() {
-	ctx, cancel := context.WithTimeout(context.Background(), storePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), storeOffsetsTimeout)
 	defer cancel()
 	for s.Failed() == nil && s.offsets.Dirty() {
-		if err := s.Do(ctx, entry.KindOffsets, s.offsets.Take(nil, offsetsMax)); err != nil {
-			s.opts.Log.Warn("the last committed offsets were not stored; their groups get some messages again",
+		if err := s.Do(ctx, entry.KindOffsets, s.offsets.Take(nil, maxOffsets)); err != nil {
+			s.opts.Log.Warn("cannot store the latest consumer offsets; some messages will be redelivered",
 				"err", err)
 			return
 		}
 	}
 }
 
-// Close stores the last offsets, stops the loop, seals nothing, and closes the log. What waits is refused.
+// Close stores pending offset commits, stops the loop and closes the log. Pending writes fail. The
+// active segment is not sealed.
 func (s *Shard) Close() error {
 	select {
 	case <-s.ready:
 		s.storeOffsets()
-	default: // it never led
+	default: // never was the leader
 	}
 	s.inbox.mu.Lock()
 	already := s.inbox.closed
@@ -383,16 +390,16 @@ func (s *Shard) Close() error {
 	<-s.stopped
 	close(s.syncs)
 	close(s.seals)
-	close(s.asks)
+	close(s.fileRequests)
 	close(s.checks)
 	close(s.firing.jobs)
 	close(s.reparking.jobs)
 	close(s.letters.jobs)
 	s.firing.timer.Stop()
 	s.batching.timer.Stop()
-	s.others.Wait()
-	s.letters.forget()
-	s.copies.forget()
+	s.workers.Wait()
+	s.letters.closeFiles()
+	s.copies.closeFiles()
 	return s.log.Close()
 }
 
@@ -404,21 +411,21 @@ func (s *Shard) loop() {
 	for {
 		select {
 		case <-s.inbox.wake:
-			// goroutines that are ready to submit do so first: the entry becomes larger, and cheaper for each message
+			// Let runnable goroutines submit first. A larger entry costs less per message.
 			runtime.Gosched()
 		case done := <-s.synced:
-			if done == s.syncing { // else the log was replaced meanwhile
+			if done == s.syncing { // otherwise the log was replaced during the sync
 				s.fail(s.endSync(done))
 			}
 		case k := <-s.checked:
 			s.fail(s.snapshots.endCheck(k))
 		case <-s.firing.timer.C:
-			s.firing.rings = 0
+			s.firing.wakeAt = 0
 		case <-s.batching.timer.C:
 		case now := <-tick.C:
-			s.heldUp(time.Since(now))
+			s.reportStall(time.Since(now))
 			s.fail(s.tick(now))
-			tick.RestLate(TickEvery, s.tickLate())
+			tick.RestLate(TickEvery, s.tickDelay())
 		case <-s.stop:
 			s.membership.abandon(ErrStopped)
 			s.stopLeading()
@@ -428,9 +435,11 @@ func (s *Shard) loop() {
 	}
 }
 
-// tickLate keeps members from asking for votes at the same moment, which may give none of them a majority: all members
-// tick at common moments, and those that hear no leader some time after them, one after the other.
-func (s *Shard) tickLate() time.Duration {
+// tickDelay returns how long to delay the next tick. All replicas normally tick at the same
+// wall-clock instants, so after losing their leader they could campaign together and split the
+// vote. A replica that has not heard from a leader therefore delays its ticks by an amount that
+// depends on its ID.
+func (s *Shard) tickDelay() time.Duration {
 	s.silence++
 	if s.node.Lead() == s.opts.ID {
 		s.silence = 0
@@ -438,78 +447,82 @@ func (s *Shard) tickLate() time.Duration {
 	if s.silence <= silenceTicks {
 		return 0
 	}
-	return time.Duration(s.opts.ID%latePlaces) * lateApart
+	return time.Duration(s.opts.ID%tickDelaySlots) * tickDelayStep
 }
 
 const (
-	silenceTicks = 2
-	latePlaces   = 20
-	lateApart    = 5 * time.Millisecond
+	silenceTicks   = 2
+	tickDelaySlots = 20
+	tickDelayStep  = 5 * time.Millisecond
 )
 
-// stopLeading sets the status that is read after Close. Options.Led is not told: its listener is being closed, too.
+// stopLeading publishes the final status. It does not call Options.Led, whose receiver is also
+// shutting down.
 func (s *Shard) stopLeading() {
 	st := s.Status()
 	st.Leads, st.Peers = false, nil
 	s.status.Store(&st)
 }
 
-// heldUpMax is how late a tick may be: a loop that is late by an election time-out loses its leadership.
-const heldUpMax = 500 * time.Millisecond
+// stallThreshold is the tick delay that is reported as a stall. A leader that stalls for an
+// election timeout loses its leadership.
+const stallThreshold = 500 * time.Millisecond
 
-// heldUp says that the loop could not run for a while: a disk that is slow when a segment ends, or a machine without
-// CPU to give. It is the first thing to know when leaders change for no reason.
-func (s *Shard) heldUp(late time.Duration) {
-	if late < heldUpMax {
+// reportStall logs a late tick. A stall, caused by a slow disk or a lack of CPU, is the usual
+// explanation for an unexpected leader change.
+func (s *Shard) reportStall(late time.Duration) {
+	if late < stallThreshold {
 		return
 	}
-	s.opts.Log.Warn("the broker group's loop was held up: a slow disk, or too little CPU", "dir", s.opts.Dir,
+	s.opts.Log.Warn("broker group stalled: the disk is slow or the CPU is overloaded", "dir", s.opts.Dir,
 		"for", late.Round(time.Millisecond))
 	s.event(journal.BrokerStalled, "duration", late.Round(time.Millisecond))
 }
 
-// turn takes what came in and does what can be done.
+// turn is one iteration of the loop. It drains the inbox, handles reported corruption and messages
+// from peers, and pumps entries through raft. It then advances read barriers and timers, rejects
+// pending work if this replica is not the leader, and publishes the status.
 func (s *Shard) turn() {
-	s.take()
+	s.drainInbox()
 	damage := s.damage
 	s.damage = nil
-	// else there is no other copy: what can be read is served
+	// With no other copy to repair from, keep serving whatever is readable.
 	if damage != nil && othersVote(s.conf, s.opts.ID) && s.repairs.stillDamaged(damage) {
 		s.fail(damage)
 	}
-	s.fail(s.membership.hear())
+	s.fail(s.membership.handleMessages())
 	s.fail(s.pump())
-	if s.campaigns && s.Failed() == nil { // what is known to be committed is applied: else raft would read it once more
+	if s.campaigns && s.Failed() == nil { // campaign only after the replay, or raft would read those entries again
 		s.campaigns = false
 		s.fail(s.node.Campaign())
 		s.fail(s.pump())
 	}
-	if s.read() {
+	if s.advanceBarrier() {
 		s.fail(s.pump())
 	}
 	s.fail(s.scheduler.fire())
 	s.scheduler.repark()
-	s.repairs.damaged(s.node.Damage()) // for the next turn
+	s.repairs.reportDamage(s.node.Damage()) // handled in the next turn
 	if err := s.Failed(); err != nil {
 		s.membership.abandon(err)
 	} else if leads, _ := s.node.Leader(); !leads {
-		s.refuseAll(ErrNotLeader)
+		s.rejectAll(ErrNotLeader)
 	}
-	s.membership.tell()
+	s.membership.publishStatus()
 }
 
-// tick is raft's clock and whatever else is due now and then.
+// tick advances raft's clock and runs the periodic tasks.
 func (s *Shard) tick(now time.Time) error {
 	if s.Failed() != nil {
 		return nil
 	}
 	s.watchClock(s.opts.Now())
-	s.guarded.passLockTime()
+	s.guarded.advanceLockClock()
 	s.firing.paused.Store(false)
 	s.reparking.paused.Store(false)
-	s.firing.rings = 0 // a clock that was set is noticed
+	s.firing.wakeAt = 0 // rearm the timer, in case the clock was changed
 	s.bootstrap.tick()
-	// else it must not ask for votes
+	// Ticks lead to campaigns, which are not allowed before the bootstrap or during a repair.
 	if s.bootstrap.bootstrapped() && s.catchUp == nil || s.opts.Bug.Is(inject.VoteUnrepaired) {
 		if err := s.node.Tick(); err != nil {
 			return err
@@ -518,20 +531,20 @@ func (s *Shard) tick(now time.Time) error {
 	if err := s.repairs.checkCatchUp(); err != nil {
 		return err
 	}
-	s.membership.giveUpOrphans()
-	s.repairs.giveNeeded()
-	s.snapshots.lookAfter()
-	s.membership.lookAround()
-	s.membership.tellRoom()
-	s.membership.seekRoom()
+	s.membership.expireOrphans()
+	s.repairs.sendNeededSnapshots()
+	s.snapshots.tick()
+	s.membership.refreshPeers()
+	s.membership.reportDiskSpace()
+	s.membership.transferIfFull()
 	s.reading.ticks++
-	if err := s.everySoOften(now); err != nil {
+	if err := s.flushPeriodically(now); err != nil {
 		return err
 	}
 	if s.lastRetain.IsZero() {
 		s.lastRetain = now
 	}
-	s.letters.again()
+	s.letters.expediteRetention()
 	if now.Sub(s.lastRetain) < retentionEvery {
 		return nil
 	}
@@ -540,7 +553,8 @@ func (s *Shard) tick(now time.Time) error {
 	return s.retain(now)
 }
 
-// fail stops all writing for good: a log whose write failed must not be trusted again.
+// fail handles an error from the loop, if there is one. Repairable corruption starts a repair. Any
+// other error stops the shard permanently, because a log cannot be trusted after a failed write.
 func (s *Shard) fail(err error) {
 	if err != nil {
 		s.repairOrStop(err)
@@ -548,13 +562,13 @@ func (s *Shard) fail(err error) {
 }
 
 func (s *Shard) repairOrStop(err error) {
-	if s.Failed() == nil && s.repairs.repairs(err) {
+	if s.Failed() == nil && s.repairs.canRepair(err) {
 		err = s.repairs.repair(err)
 	}
 	if err == nil || !s.failure.CompareAndSwap(nil, &err) {
 		return
 	}
-	s.opts.Log.Error("the broker group stops: its log cannot be written or applied", "dir", s.opts.Dir, "err", err)
+	s.opts.Log.Error("broker group stopped: cannot write or apply its log", "dir", s.opts.Dir, "err", err)
 	s.event(journal.LogFailed, "error", err)
 }
 
@@ -564,14 +578,15 @@ func (s *Shard) event(code string, fields ...any) {
 	}
 }
 
-// pump proposes, writes and applies until nothing moves without a sync, a message or time.
+// pump proposes, writes and applies entries until further progress depends on an fsync, a message
+// or a timer.
 func (s *Shard) pump() error {
 	for s.Failed() == nil {
 		if s.full.Load() {
 			s.full.Store(false)
-			s.opts.Log.Info("the disk has space for the log again", "dir", s.opts.Dir)
+			s.opts.Log.Info("disk space for the log is available again", "dir", s.opts.Dir)
 		}
-		if err := s.former.propose(); err != nil {
+		if err := s.proposer.propose(); err != nil {
 			return err
 		}
 		more, err := s.node.Process(s.apply)
@@ -579,21 +594,21 @@ func (s *Shard) pump() error {
 			return err
 		}
 		if more {
-			s.lead()
+			s.checkLeadership()
 			continue
 		}
 		if err := s.beginSync(); err != nil {
 			return err
 		}
-		if !s.former.mayPropose() && !s.node.HasReady() {
+		if !s.proposer.mayPropose() && !s.node.HasReady() {
 			return nil
 		}
 	}
 	return nil
 }
 
-// lead notices that leadership came or went.
-func (s *Shard) lead() {
+// checkLeadership records the current term, and stops serving as the leader if raft has lost leadership.
+func (s *Shard) checkLeadership() {
 	leads, term := s.node.Leader()
 	s.term.Store(term)
 	if s.opts.Bug.Is(inject.LeadWithoutNoOp) && leads && s.leaderTerm != term {
@@ -611,25 +626,26 @@ func (s *Shard) lead() {
 		}
 		s.membership.stepDown()
 		if s.opts.Bug.Is(inject.AnswerUncertain) {
-			s.membership.answerOrphans(func(*inflightEntry) (bool, error) { return true, nil })
+			s.membership.completeOrphans(func(*inflightEntry) (bool, error) { return true, nil })
 		}
-		s.refuseAll(ErrNotLeader)
+		s.rejectAll(ErrNotLeader)
 	}
 }
 
-// startLeading is called when the first entry of the own term was applied: from here on positions are known.
+// startLeading is called when the first entry of this replica's own term has been applied. All
+// earlier entries are then applied too, so the next log position and queue offsets are known.
 func (s *Shard) startLeading(term uint64) {
 	s.leaderTerm = term
 	s.lites.begin()
-	s.guarded.beginLockTime()
+	s.guarded.resumeLockClock()
 	s.proposals.begin()
-	s.lookedFor = max(s.lookedFor, s.timers.Cursor().Due)
-	s.membership.stepDown() // of an earlier term, when that ended within one step
-	s.membership.supplant()
+	s.scannedTo = max(s.scannedTo, s.timers.Cursor().Due)
+	s.membership.stepDown() // in case an earlier term ended within the same raft step
+	s.membership.rejectOrphans()
 	if !s.opts.Bug.Is(inject.KeepNoted) {
-		s.offsets.Forget() // what was noted as leadership went, in an earlier term
+		s.offsets.Forget() // discard commits that raced with an earlier step-down
 	}
-	if s.born.Load() == 0 && s.newest.Load() != nil { // it was restored from a backup, and is born with its next entry
+	if s.born.Load() == 0 && s.newest.Load() != nil { // restored from a backup; the next entry sets born
 		s.wantSeal = true
 	}
 	s.nextPos = s.log.EndPos()
@@ -643,13 +659,14 @@ func (s *Shard) startLeading(term uint64) {
 	select {
 	case <-s.ready:
 	default:
-		s.sinceStart()
+		s.resetCounters()
 		close(s.ready)
 	}
 }
 
-// sinceStart forgets what was counted while entries were applied again: counters tell of this process's life.
-func (s *Shard) sinceStart() {
+// resetCounters discards the counts from replaying the log, so that the counters cover only this
+// process's traffic.
+func (s *Shard) resetCounters() {
 	for _, c := range []*atomic.Int64{&s.counters.Entries, &s.counters.Messages, &s.counters.Bytes} {
 		c.Store(0)
 	}
@@ -658,8 +675,9 @@ func (s *Shard) sinceStart() {
 	}
 }
 
-// everySoOften proposes offset commits that wait, and syncs in the background when nobody waits for a sync.
-func (s *Shard) everySoOften(now time.Time) error {
+// flushPeriodically marks pending offset commits as due. Without Options.Durable, it also starts
+// the background fsync.
+func (s *Shard) flushPeriodically(now time.Time) error {
 	if s.offsets.Dirty() && now.Sub(s.lastOffsets) >= offsetsEvery {
 		s.offsetsDue.Store(true)
 	}
@@ -673,49 +691,50 @@ func (s *Shard) everySoOften(now time.Time) error {
 	return s.startSync()
 }
 
-// refuseAll answers everything that was not begun, and a change of members that was: nobody looks for its entry any
-// more.
-func (s *Shard) refuseAll(err error) {
-	s.take()
+// rejectAll fails all work that has not been proposed. An in-flight membership change fails with
+// ErrUncertain, because its entry is no longer tracked.
+func (s *Shard) rejectAll(err error) {
+	s.drainInbox()
 	if s.changing != nil {
-		s.changing.done <- fmt.Errorf("%w: %v", ErrUncertain, err) // not to be taken for the refusal that it names
+		s.changing.done <- fmt.Errorf("%w: %v", ErrUncertain, err) // %v: callers must not mistake this for a definite rejection
 		s.changing = nil
 	}
 	for _, b := range s.pending {
-		s.answer(b, err)
+		s.completeBatch(b, err)
 	}
 	clear(s.pending)
 	s.pending = s.pending[:0]
 	for _, b := range s.proposals.waiting {
-		s.answer(b, err)
+		s.completeBatch(b, err)
 	}
 	clear(s.proposals.waiting)
 	s.proposals.waiting = s.proposals.waiting[:0]
 	for _, c := range s.commands {
-		s.guarded.answerCommand(c, err)
+		s.guarded.completeCommand(c, err)
 	}
 	s.commands = nil
 	for _, c := range s.changes {
 		c.done <- err
 	}
 	s.changes = nil
-	s.refuseReaders(err)
+	s.rejectReaders(err)
 }
 
-func (s *Shard) answer(b *Batch, err error) {
+func (s *Shard) completeBatch(b *Batch, err error) {
 	b.Err = err
-	s.answered(b)
+	s.releaseBatch(b)
 	b.Done(b)
 }
 
-// Index, Catalog, Offsets and Log are safe for readers.
+// Index returns the queue index. Like the results of Catalog, Offsets and Log, it is safe for
+// concurrent reads.
 func (s *Shard) Index() *queue.Index     { return s.index }
 func (s *Shard) Catalog() *catalog.State { return s.catalog }
 func (s *Shard) Offsets() *offset.Table  { return s.offsets }
 func (s *Shard) Log() *seglog.Log        { return s.log }
 func (s *Shard) Counters() *Counters     { return &s.counters }
 
-// Applied is the index of the newest applied entry; every entry up to it is committed.
+// Applied returns the index of the last applied entry. All entries up to it are committed.
 func (s *Shard) Applied() uint64 { return s.applied.Load() }
 
 // Visible returns the index of the newest entry whose messages clients may have seen. Every entry up to it is
@@ -723,12 +742,12 @@ func (s *Shard) Applied() uint64 { return s.applied.Load() }
 // it is in its queue. Code that looks up a message for a client must compare with Visible, not with Applied.
 func (s *Shard) Visible() uint64 { return s.visible.Load() }
 
-// Born is when the log's first entry was formed, µs, by its leader's clock: the same on every member, and another one
-// for a group that was formed anew under the same name. 0: there is none yet.
+// Born returns the timestamp of the group's first entry, in Unix microseconds, or 0 if there is none. It is
+// the same on all replicas, and distinguishes a group from an earlier one with the same name.
 func (s *Shard) Born() int64 { return s.born.Load() }
 
-// Term is the current raft term.
+// Term returns the current raft term.
 func (s *Shard) Term() uint64 { return s.term.Load() }
 
-// NewRef gives a producer its number.
+// NewRef returns a new reference number for a Producer.
 func (s *Shard) NewRef() uint32 { return s.nextRef.Add(1) }

@@ -323,7 +323,7 @@ func TestLastOffsetsAreStoredAtClose(t *testing.T) {
 // Two syncs may be under way when the member stops, one of them of a replaced log. Close waits for neither result.
 func TestStoppingDoesNotWaitForTheSyncOfAReplacedLog(t *testing.T) {
 	s := stepped(t, vfs.NewMem()).Shard
-	s.others.Add(1)
+	s.workers.Add(1)
 	for range 2 {
 		y, err := s.log.BeginSync()
 		if err != nil {
@@ -339,7 +339,7 @@ func TestStoppingDoesNotWaitForTheSyncOfAReplacedLog(t *testing.T) {
 	close(s.syncs)
 	go s.syncer()
 	ended := make(chan struct{})
-	go func() { s.others.Wait(); close(ended) }()
+	go func() { s.workers.Wait(); close(ended) }()
 	select {
 	case <-ended:
 	case <-time.After(time.Minute):

@@ -19,53 +19,57 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// snapshots bring a member that is far behind the leader's sealed segments as files.
+// snapshots transfers the leader's sealed segments, as files, to replicas that are too far behind
+// for normal replication.
 type snapshots struct {
 	*Shard
 	fetch    *fetch
-	checking *check           // what a fetch brought, being checked outside the loop
-	incoming *seglog.Incoming // checked, until raft says to install it
+	checking *check           // fetched snapshot that the checker is verifying
+	incoming *seglog.Incoming // verified snapshot, until raft installs it
 }
 
-// A snapshot is the newest checkpoint and all segments before it, as files. Raft's message holds only their list
-// (manifest); the member that needs them asks for their bytes, piece by piece, from whom the message came, and hands
-// the message to raft when all are there.
+// A snapshot consists of the latest checkpoint and all segments that it covers. Raft's snapshot
+// message carries only a manifest of the files. The receiver requests their contents from the
+// sender piece by piece, and passes the message to raft once it has fetched and verified them all.
 
-// PeerMessageKind is the kind of a message between members that is not raft's.
+// PeerMessageKind identifies a message between replicas that is not part of raft.
 type PeerMessageKind uint8
 
-// Kinds of peer messages. Bodies are little endian.
+// Kinds of peer messages. The comments give the body's fields with their sizes in bytes. Integers
+// are little-endian.
 const (
-	// entry of the snapshot 8, offset 8, length 4, file name: the body of a file is wanted
+	// PeerFileAsk requests part of a file: snapshot index (8), offset (8), length (4), file name.
 	PeerFileAsk PeerMessageKind = 1
-	// entry 8, offset 8, 1 when the file is gone 1, length of the name 1, name, bytes
+	// PeerFilePiece is the response: snapshot index (8), offset (8), unavailable flag (1), name
+	// length (1), name, data.
 	PeerFilePiece      PeerMessageKind = 2
-	PeerCheckpointHash PeerMessageKind = 3 // entry 8, then for each part of the state as of it: number 2, hash 32
-	PeerSnapshotNeeded PeerMessageKind = 4 // entry 8: the log was lost behind it, and a snapshot is needed
-	PeerProgress       PeerMessageKind = 5 // term 8, then JSON: what the leader knows of all members
-	PeerBootstrap      PeerMessageKind = 7 // JSON of a bootstrapState
-	PeerDiskRoom       PeerMessageKind = 6 // 1 when the member's disk has room to lead 1
+	PeerCheckpointHash PeerMessageKind = 3 // entry index (8), then for each part: number (2), hash (32)
+	PeerSnapshotNeeded PeerMessageKind = 4 // last log index (8) of a replica that is being repaired
+	PeerProgress       PeerMessageKind = 5 // term (8), then the leader's []Peer as JSON
+	PeerBootstrap      PeerMessageKind = 7 // bootstrapState as JSON
+	PeerDiskRoom       PeerMessageKind = 6 // flag (1), set if the sender has enough disk space to lead
 )
 
 const (
-	pieceBytes   = 256 << 10
-	asksMax      = 64      // that wait to be answered
-	windowPieces = 16      // asked for and not here yet
-	bytesPerTick = 8 << 20 // asked for between two ticks, so that catching up leaves the leader time for its clients
-	// written and not synced: a disk that is handed a whole segment at once lets everybody else's syncs wait
-	looseMax      = 4 << 20
-	fetchPatience = 10       // ticks without a piece until it is asked for again
-	quietMax      = 50       // ticks without an ask until the leader offers the snapshot again
-	manifestMax   = 64 << 20 // bytes
-	checkpointRef = "checkpoint"
-	sourceName    = "source"
+	pieceBytes      = 256 << 10
+	maxFileRequests = 64      // queued file requests
+	windowPieces    = 16      // pieces requested but not yet received
+	bytesPerTick    = 8 << 20 // rate limit, so that a transfer does not starve the leader's clients
+	// maxUnsynced limits the fetched bytes that are not yet synced. Flushing a whole segment at
+	// once would delay other fsyncs on the disk.
+	maxUnsynced      = 4 << 20
+	fetchRetryTicks  = 10       // ticks without a piece before it is requested again
+	maxQuietTicks    = 50       // ticks without a request before the leader offers the snapshot again
+	maxManifestBytes = 64 << 20 // bytes
+	checkpointRef    = "checkpoint"
+	sourceName       = "source"
 )
 
 type manifest struct {
-	First uint64         `json:"first"` // segments
+	First uint64         `json:"first"` // range of segment numbers
 	Last  uint64         `json:"last"`
 	Files []manifestFile `json:"files"`
-	// Letters are files of dead letters that outlived their segments.
+	// Letters lists the files of dead letters that outlived their segments.
 	Letters []manifestFile `json:"letters,omitempty"`
 }
 
@@ -74,17 +78,17 @@ type manifestFile struct {
 	Size int64  `json:"size"`
 }
 
-// offer is a snapshot that was offered last: its checkpoint stays in memory, because the file is replaced at the next
-// seal.
+// offer is the most recently offered snapshot. It keeps the checkpoint in memory, because the next
+// seal replaces the file.
 type offer struct {
 	index      uint64
-	first      uint64 // segment
-	letters    uint64 // segment of the oldest ones
+	first      uint64 // first segment
+	letters    uint64 // segment of the oldest dead-letter file
 	checkpoint []byte
 	message    *pb.Snapshot
 }
 
-type ask struct {
+type fileRequest struct {
 	to     uint64
 	index  uint64
 	offset int64
@@ -98,36 +102,37 @@ type peerMessage struct {
 	body []byte
 }
 
-// PeerMessage takes what another member told besides raft's messages. It never blocks, and drops what finds no room.
+// PeerMessage queues a non-raft message from another replica. It never blocks, and drops the
+// message if the inbox is full.
 func (s *Shard) PeerMessage(from uint64, kind PeerMessageKind, body []byte) {
 	in := &s.inbox
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.closed || in.heard+len(body) > heardMax {
+	if in.closed || in.peerBytes+len(body) > maxPeerBytes {
 		in.dropped++
 		return
 	}
-	in.heard += len(body) + 64
+	in.peerBytes += len(body) + 64
 	in.peerMessages = append(in.peerMessages, peerMessage{from, kind, body})
-	in.kick()
+	in.notify()
 }
 
 func (s *snapshots) onPeerMessage(a peerMessage) {
 	switch a.kind {
 	case PeerFileAsk:
-		s.onAsk(a)
+		s.onFileRequest(a)
 	case PeerFilePiece:
 		s.onPiece(a)
 	case PeerCheckpointHash:
 		s.checkpoints.onHashes(a)
 	case PeerSnapshotNeeded:
-		s.repairs.onNeed(a)
+		s.repairs.onSnapshotNeeded(a)
 	case PeerProgress:
 		s.membership.onPeers(a)
 	case PeerBootstrap:
 		s.bootstrap.onBootstrap(a)
 	case PeerDiskRoom:
-		s.membership.onRoom(a)
+		s.membership.onDiskReport(a)
 	}
 }
 
@@ -137,14 +142,14 @@ func (s *snapshots) snapshot() (*pb.Snapshot, error) {
 	if c == nil || c.Applied+1 < s.log.FirstIndex() {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
-	// else retention took some of it
+	// Reuse the previous offer unless retention has deleted some of its files.
 	if o := s.offered.Load(); o != nil && o.index == c.Applied && o.first == s.log.Segments()[0].Seq &&
 		o.letters == s.letters.oldest() {
 		return o.message, nil
 	}
 	o, err := s.makeOffer(c)
 	if err != nil {
-		s.opts.Log.Warn("no snapshot can be offered", "entry", c.Applied, "err", err)
+		s.opts.Log.Warn("cannot offer a snapshot", "entry", c.Applied, "err", err)
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	s.offered.Store(o)
@@ -152,7 +157,7 @@ func (s *snapshots) snapshot() (*pb.Snapshot, error) {
 	return o.message, nil
 }
 
-// lacksMember says that somebody became a member after a checkpoint was taken.
+// lacksMember reports whether a replica has joined the group since c was taken.
 func (s *snapshots) lacksMember(c *checkpoint) bool {
 	for _, ids := range [][]uint64{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetLearnersNext()} {
 		if slices.ContainsFunc(ids, func(id uint64) bool { return !c.has(id) }) {
@@ -163,7 +168,7 @@ func (s *snapshots) lacksMember(c *checkpoint) bool {
 }
 
 func (s *snapshots) makeOffer(c *checkpoint) (*offer, error) {
-	b, err := s.checkpoints.written(c)
+	b, err := s.checkpoints.readFile(c)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +189,7 @@ func (s *snapshots) makeOffer(c *checkpoint) (*offer, error) {
 		m.Files = append(m.Files, manifestFile{seglog.SegmentFile(seg.Seq), size})
 	}
 	if m.Last != c.Sealed {
-		return nil, fmt.Errorf("segments %d to %d are there, the checkpoint needs %d", m.First, m.Last, c.Sealed)
+		return nil, fmt.Errorf("have segments %d to %d, but the checkpoint needs segments up to %d", m.First, m.Last, c.Sealed)
 	}
 	data, err := json.Marshal(m)
 	if err != nil {
@@ -195,9 +200,9 @@ func (s *snapshots) makeOffer(c *checkpoint) (*offer, error) {
 			Metadata: &pb.SnapshotMetadata{ConfState: c.members(), Index: &c.Applied, Term: &c.Term}}}, nil
 }
 
-// lookAfter is called with each tick: the leader offers a snapshot again to who does not ask for it, and a member asks
-// again for what does not come.
-func (s *snapshots) lookAfter() {
+// tick retries stalled transfers. A receiver repeats its requests, and the leader offers the
+// snapshot again to a replica that has stopped requesting it.
+func (s *snapshots) tick() {
 	s.fetchTick()
 	if leads, _ := s.node.Leader(); !leads || s.alone() {
 		return
@@ -209,7 +214,7 @@ func (s *snapshots) lookAfter() {
 			return
 		}
 		s.quiet[id]++
-		if s.quiet[id] > quietMax {
+		if s.quiet[id] > maxQuietTicks {
 			failed = append(failed, id)
 		}
 	})
@@ -219,32 +224,32 @@ func (s *snapshots) lookAfter() {
 	}
 }
 
-func (s *snapshots) onAsk(a peerMessage) {
+func (s *snapshots) onFileRequest(a peerMessage) {
 	if len(a.body) < 20 {
 		return
 	}
 	le := binary.LittleEndian
-	k := ask{a.from, le.Uint64(a.body), int64(le.Uint64(a.body[8:])), int(le.Uint32(a.body[16:])), string(a.body[20:])}
+	k := fileRequest{a.from, le.Uint64(a.body), int64(le.Uint64(a.body[8:])), int(le.Uint32(a.body[16:])), string(a.body[20:])}
 	s.quiet[a.from] = 0
 	if s.opts.stepped {
 		s.serve(k)
 		return
 	}
 	select {
-	case s.asks <- k:
-	default: // asked again
+	case s.fileRequests <- k:
+	default: // the receiver will retry
 	}
 }
 
-// server reads files for other members outside the loop: old segments must be read from the disk.
+// server is the goroutine that serves file requests, so that the loop does not wait for disk reads.
 func (s *snapshots) server() {
-	defer s.others.Done()
-	for k := range s.asks {
+	defer s.workers.Done()
+	for k := range s.fileRequests {
 		s.serve(k)
 	}
 }
 
-func (s *snapshots) serve(k ask) {
+func (s *snapshots) serve(k fileRequest) {
 	if k.length <= 0 || k.length > pieceBytes || k.offset < 0 || len(k.name) > 255 {
 		return
 	}
@@ -262,10 +267,10 @@ func (s *snapshots) serve(k ask) {
 	s.opts.PeerMessage(k.to, PeerFilePiece, b)
 }
 
-func (s *snapshots) piece(k ask, dst []byte) ([]byte, error) {
+func (s *snapshots) piece(k fileRequest, dst []byte) ([]byte, error) {
 	o := s.offered.Load()
 	if o == nil || o.index != k.index {
-		return nil, errors.New("another snapshot was offered meanwhile")
+		return nil, errors.New("snapshot was replaced by a newer one")
 	}
 	if k.name == checkpointRef {
 		if k.offset+int64(k.length) > int64(len(o.checkpoint)) {
@@ -283,33 +288,34 @@ func (s *snapshots) piece(k ask, dst []byte) ([]byte, error) {
 	}
 	at := len(dst)
 	dst = dst[:at+k.length]
-	if k.offset == 0 { // what is damaged must not spread
+	if k.offset == 0 { // verify the segment first, so that corruption does not spread
 		if err := s.log.Verify(seq); err != nil {
-			s.repairs.damaged(err)
+			s.repairs.reportDamage(err)
 			return nil, err
 		}
 	}
 	return dst, s.log.ReadSegment(seq, dst[at:], k.offset)
 }
 
-// fetch is a snapshot on its way to this member.
+// fetch is a snapshot that this replica is downloading.
 type fetch struct {
 	message *pb.Message
 	manifest
-	file   int // of manifest.Files
-	size   int64
-	asked  int64 // offset behind what was asked for
-	budget int64 // bytes that may be asked for until the next tick
-	waited int   // ticks
-	loose  int   // bytes written and not synced
-	out    vfs.File
+	file      int // index of the current file in manifest.Files
+	size      int64
+	requested int64 // end offset of the requests sent so far
+	budget    int64 // bytes that may still be requested in this tick
+	waited    int   // ticks since the last piece
+	unsynced  int   // bytes written since the last sync
+	out       vfs.File
 }
 
 func (f *fetch) index() uint64       { return f.message.GetSnapshot().GetMetadata().GetIndex() }
 func (f *fetch) done() bool          { return f.file == len(f.Files) }
 func (f *fetch) want() *manifestFile { return &f.Files[f.file] }
 
-// snapshotOffered begins to fetch what a snapshot's list names; raft is told when it is here.
+// snapshotOffered starts fetching the files in a snapshot's manifest. Raft gets m only after they
+// have been verified.
 func (s *snapshots) snapshotOffered(m *pb.Message) error {
 	meta := m.GetSnapshot().GetMetadata()
 	f := s.fetch
@@ -321,10 +327,10 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 		f.message = m
 		return nil
 	}
-	if meta.GetIndex() <= s.applied.Load() || len(m.GetSnapshot().GetData()) > manifestMax {
-		return s.membership.stepRaft(m) // raft tells the leader that this member has more
+	if meta.GetIndex() <= s.applied.Load() || len(m.GetSnapshot().GetData()) > maxManifestBytes {
+		return s.membership.stepRaft(m) // raft replies that the snapshot is not needed
 	}
-	if k := s.checking; k != nil { // its files are being read; the leader offers this one again
+	if k := s.checking; k != nil { // the incoming directory is in use; the leader will repeat this offer
 		if k.message.GetFrom() != m.GetFrom() {
 			k.stop.Store(true)
 		}
@@ -332,14 +338,14 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 	}
 	f = &fetch{message: m, budget: bytesPerTick}
 	if err := json.Unmarshal(m.GetSnapshot().GetData(), &f.manifest); err != nil || f.First == 0 || f.Last < f.First {
-		s.opts.Log.Warn("snapshot refused: its list cannot be read", "from", m.GetFrom(), "err", err)
+		s.opts.Log.Warn("snapshot rejected: invalid manifest", "from", m.GetFrom(), "err", err)
 		return nil
 	}
 	f.Files = append(f.Files, f.Letters...)
 	s.dropFetch()
 	s.fetch = f
 	s.event(journal.SnapshotFetching, "files", len(f.Files), "entry", f.index(), "replica", m.GetFrom())
-	s.fetched(s.prepareIncoming(m.GetFrom()))
+	s.continueFetch(s.prepareIncoming(m.GetFrom()))
 	return nil
 }
 
@@ -350,7 +356,8 @@ func (s *snapshots) dropFetch() {
 	s.fetch = nil
 }
 
-// prepareIncoming keeps what an earlier fetch from the same member left: its sealed segments never change.
+// prepareIncoming prepares the directory for a fetch. It keeps files fetched earlier from the same
+// replica, because sealed segments never change.
 func (s *snapshots) prepareIncoming(from uint64) error {
 	dir := s.log.IncomingDir()
 	if err := s.opts.FS.MkdirAll(dir); err != nil {
@@ -360,7 +367,7 @@ func (s *snapshots) prepareIncoming(from uint64) error {
 	want := strconv.FormatUint(from, 10)
 	b, err := vfs.ReadFile(s.opts.FS, source, 64)
 	if err == nil && string(b) == want {
-		err := s.opts.FS.Remove(filepath.Join(dir, checkpointRef)) // it is another one each time
+		err := s.opts.FS.Remove(filepath.Join(dir, checkpointRef)) // the checkpoint differs between snapshots
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
@@ -386,8 +393,9 @@ func (s *snapshots) clearIncoming() error {
 	return nil
 }
 
-// fetched goes on after a step of fetching; an error ends it, and the leader offers again.
-func (s *snapshots) fetched(err error) {
+// continueFetch requests more data, moves to the next file, or starts verification. If err is not
+// nil it abandons the fetch, and the leader later offers the snapshot again.
+func (s *snapshots) continueFetch(err error) {
 	for err == nil && s.fetch != nil && !s.fetch.done() {
 		f := s.fetch
 		if f.out == nil {
@@ -397,7 +405,7 @@ func (s *snapshots) fetched(err error) {
 			}
 		}
 		if f.size < f.want().Size {
-			s.askMore()
+			s.requestMore()
 			return
 		}
 		err = errors.Join(f.out.Sync(), f.out.Close())
@@ -405,7 +413,7 @@ func (s *snapshots) fetched(err error) {
 		f.file++
 	}
 	if err != nil {
-		s.opts.Log.Warn("snapshot not fetched; it is tried again", "err", err)
+		s.opts.Log.Warn("cannot fetch snapshot; will retry", "err", err)
 		s.dropFetch()
 		return
 	}
@@ -415,12 +423,12 @@ func (s *snapshots) fetched(err error) {
 	}
 }
 
-// openWanted opens the next file where it ends: what is there came earlier.
+// openWanted opens the next file, and resumes after any data that was fetched earlier.
 func (s *snapshots) openWanted() error {
 	f := s.fetch
 	name := filepath.Join(s.log.IncomingDir(), f.want().Name)
 	if filepath.Base(name) != f.want().Name {
-		return fmt.Errorf("file name %q", f.want().Name)
+		return fmt.Errorf("invalid file name %q", f.want().Name)
 	}
 	out, err := s.opts.FS.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -437,22 +445,22 @@ func (s *snapshots) openWanted() error {
 		f.size = 0
 		err = out.Truncate(0)
 	}
-	f.out, f.asked, f.waited = out, f.size, 0
+	f.out, f.requested, f.waited = out, f.size, 0
 	return err
 }
 
-// askMore asks for pieces within the window.
-func (s *snapshots) askMore() {
+// requestMore requests as many pieces as the window and the rate limit allow.
+func (s *snapshots) requestMore() {
 	f := s.fetch
-	for f.asked < f.want().Size && f.asked-f.size < windowPieces*pieceBytes && f.budget > 0 {
-		n := min(pieceBytes, f.want().Size-f.asked)
+	for f.requested < f.want().Size && f.requested-f.size < windowPieces*pieceBytes && f.budget > 0 {
+		n := min(pieceBytes, f.want().Size-f.requested)
 		b := make([]byte, 20, 20+len(f.want().Name))
 		le := binary.LittleEndian
 		le.PutUint64(b, f.index())
-		le.PutUint64(b[8:], uint64(f.asked))
+		le.PutUint64(b[8:], uint64(f.requested))
 		le.PutUint32(b[16:], uint32(n))
 		s.opts.PeerMessage(f.message.GetFrom(), PeerFileAsk, append(b, f.want().Name...))
-		f.asked += n
+		f.requested += n
 		f.budget -= n
 	}
 }
@@ -465,15 +473,15 @@ func (s *snapshots) fetchTick() {
 	}
 	f.budget = bytesPerTick
 	f.waited++
-	if f.waited%fetchPatience == 0 {
-		f.asked = f.size // what was asked for is lost
+	if f.waited%fetchRetryTicks == 0 {
+		f.requested = f.size // assume that the outstanding requests were lost
 	}
-	if f.waited > 4*quietMax {
-		s.opts.Log.Warn("snapshot given up: its source does not answer", "from", f.message.GetFrom())
+	if f.waited > 4*maxQuietTicks {
+		s.opts.Log.Warn("abandoning snapshot: the sender is not responding", "from", f.message.GetFrom())
 		s.dropFetch()
 		return
 	}
-	s.fetched(nil)
+	s.continueFetch(nil)
 }
 
 func (s *snapshots) onPiece(a peerMessage) {
@@ -487,11 +495,11 @@ func (s *snapshots) onPiece(a peerMessage) {
 		return
 	}
 	if a.body[16] != 0 {
-		s.fetched(fmt.Errorf("file %s is gone at member %d", f.want().Name, a.from))
+		s.continueFetch(fmt.Errorf("file %s is no longer available on replica %d", f.want().Name, a.from))
 		return
 	}
 	if int64(le.Uint64(a.body[8:])) != f.size {
-		return // lost or doubled: asked again
+		return // duplicate or out of order; missing data is requested again
 	}
 	data := a.body[18+n:]
 	if f.size+int64(len(data)) > f.want().Size {
@@ -500,14 +508,15 @@ func (s *snapshots) onPiece(a peerMessage) {
 	_, err := f.out.WriteAt(data, f.size)
 	f.size += int64(len(data))
 	f.waited = 0
-	f.loose += len(data)
-	if err == nil && f.loose >= looseMax {
-		f.loose, err = 0, f.out.Sync()
+	f.unsynced += len(data)
+	if err == nil && f.unsynced >= maxUnsynced {
+		f.unsynced, err = 0, f.out.Sync()
 	}
-	s.fetched(err)
+	s.continueFetch(err)
 }
 
-// install implements consensus.Options.Install: what was fetched takes the place of log and state.
+// install implements consensus.Options.Install. It replaces the log and the state with the verified
+// snapshot.
 func (s *snapshots) install(snap *pb.Snapshot) error {
 	s.sealing.Lock()
 	defer s.sealing.Unlock()
@@ -520,18 +529,18 @@ func (s *snapshots) install(snap *pb.Snapshot) error {
 		return err
 	}
 	if c.Applied != snap.GetMetadata().GetIndex() {
-		return fmt.Errorf("the checkpoint holds entry %d, the snapshot %d", c.Applied, snap.GetMetadata().GetIndex())
+		return fmt.Errorf("checkpoint is at entry %d but the snapshot is at entry %d", c.Applied, snap.GetMetadata().GetIndex())
 	}
-	s.life++
-	s.repairs.forgetState()
+	s.generation++
+	s.repairs.resetState()
 	if err := s.checkpoints.restoreAll(c); err != nil {
 		return err
 	}
 	s.newest.Store(c)
 	s.wakeReaders()
-	if !s.fetching() { // segments that the source dropped while the rest was fetched
+	if !s.fetching() { // remove leftovers, such as segments that the sender has since deleted
 		if err := s.clearIncoming(); err != nil {
-			s.opts.Log.Warn("what was fetched and not needed was not removed", "err", err)
+			s.opts.Log.Warn("cannot remove leftover snapshot files", "err", err)
 		}
 	}
 	s.event(journal.SnapshotInstalled, "entry", c.Applied)

@@ -12,7 +12,7 @@ import (
 func TestStallEventHasItsDuration(t *testing.T) {
 	var got journal.Event
 	s := &Shard{opts: Options{Log: slog.New(slog.DiscardHandler), Event: func(e journal.Event) { got = e }}}
-	s.heldUp(607 * time.Millisecond)
+	s.reportStall(607 * time.Millisecond)
 	if got.Kind != "held-up" || got.Detail["code"] != journal.BrokerStalled || got.Detail["duration"] != "607ms" {
 		t.Errorf("got %+v", got)
 	}

@@ -6,12 +6,13 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/consensus"
 )
 
-// Entries in flight when this member steps down are in its log, and perhaps in others'. The next leader decides whether
-// they are stored, and this member applies the decision. Clients are answered then, so that an orderly change of leader
-// fails nobody. After stepDownPatience the answer is that the outcome is not known.
-const stepDownPatience = 20 // ticks
+// stepDownTimeout limits how long clients wait for entries that were in flight when this replica
+// stepped down. Those orphaned entries are in its log, and the next leader either commits or
+// overwrites them. Waiting for that outcome lets an orderly leadership transfer complete without
+// failing any write. After the timeout they fail with ErrUncertain.
+const stepDownTimeout = 20 // ticks
 
-// stepDown keeps the entries in flight until their outcome is known.
+// stepDown turns the in-flight entries into orphans, which are kept until their outcome is known.
 func (s *membership) stepDown() {
 	for _, p := range s.inflight {
 		p.ticks = 0
@@ -21,14 +22,14 @@ func (s *membership) stepDown() {
 	s.inflight = s.inflight[:0]
 }
 
-// decide answers entries that were in flight when an entry is applied in their place: it is the same, or they were
-// never stored.
-func (s *membership) decide(c consensus.Committed) {
-	s.answerOrphans(func(p *inflightEntry) (bool, error) {
+// resolveOrphans completes the orphans up to the index of the applied entry c. An orphan at that
+// index was stored if its term matches, and was overwritten otherwise.
+func (s *membership) resolveOrphans(c consensus.Committed) {
+	s.completeOrphans(func(p *inflightEntry) (bool, error) {
 		switch {
 		case p.index > c.Index:
 			return false, nil
-		case p.index < c.Index: // a snapshot took its place
+		case p.index < c.Index: // a snapshot skipped over it
 			return true, ErrUncertain
 		case p.term != c.Term:
 			return true, ErrNotLeader
@@ -37,34 +38,35 @@ func (s *membership) decide(c consensus.Committed) {
 	})
 }
 
-// supplant answers what lies behind the entry with which this member leads again: raft let it lead because it has all
-// that was committed, and this is not among it.
-func (s *membership) supplant() {
-	s.answerOrphans(func(*inflightEntry) (bool, error) { return true, ErrNotLeader })
+// rejectOrphans fails the remaining orphans when this replica leads again. They come after the
+// first entry of the new term, so they were never committed.
+func (s *membership) rejectOrphans() {
+	s.completeOrphans(func(*inflightEntry) (bool, error) { return true, ErrNotLeader })
 }
 
-// abandon answers everything because this member goes on no more, or begins anew: what is in its log may yet be
-// committed, by the next leader, or by this one after a restart.
+// abandon fails all outstanding work because the replica is stopping or starting a repair. Entries
+// already in the log fail with ErrUncertain, since the next leader, or this one after a restart,
+// may still commit them.
 func (s *membership) abandon(err error) {
 	s.stepDown()
-	s.answerOrphans(func(*inflightEntry) (bool, error) { return true, fmt.Errorf("%w: %v", ErrUncertain, err) })
-	s.refuseAll(err)
+	s.completeOrphans(func(*inflightEntry) (bool, error) { return true, fmt.Errorf("%w: %v", ErrUncertain, err) })
+	s.rejectAll(err)
 }
 
-// giveUpOrphans is called with each tick.
-func (s *membership) giveUpOrphans() {
-	s.answerOrphans(func(p *inflightEntry) (bool, error) {
+// expireOrphans fails the orphans that have timed out. It is called on each tick.
+func (s *membership) expireOrphans() {
+	s.completeOrphans(func(p *inflightEntry) (bool, error) {
 		p.ticks++
-		return p.ticks > stepDownPatience, ErrUncertain
+		return p.ticks > stepDownTimeout, ErrUncertain
 	})
 }
 
-// answerOrphans answers the entries whose outcome is known.
-func (s *membership) answerOrphans(known func(*inflightEntry) (bool, error)) {
+// completeOrphans completes each orphan for which known returns true, with the error that it returns.
+func (s *membership) completeOrphans(known func(*inflightEntry) (bool, error)) {
 	kept := s.orphans[:0]
 	for _, p := range s.orphans {
 		if ok, err := known(p); ok {
-			s.former.finish(p, err)
+			s.proposer.finish(p, err)
 		} else {
 			kept = append(kept, p)
 		}

@@ -33,19 +33,19 @@ func TestEntriesInFlightAreAnsweredAfterSteppingDown(t *testing.T) {
 		then func(Stepper)
 		want error
 	}{
-		"the same entry": {func(s Stepper) { s.membership.decide(consensus.Committed{Index: 7, Term: 3}) }, nil},
-		"another one in its place": {func(s Stepper) { s.membership.decide(consensus.Committed{Index: 7, Term: 4}) },
+		"the same entry": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 7, Term: 3}) }, nil},
+		"another one in its place": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 7, Term: 4}) },
 			ErrNotLeader},
-		"a snapshot took its place": {func(s Stepper) { s.membership.decide(consensus.Committed{Index: 9, Term: 4}) },
+		"a snapshot took its place": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 9, Term: 4}) },
 			ErrUncertain},
-		"it leads again without it":     {func(s Stepper) { s.membership.supplant() }, ErrNotLeader},
+		"it leads again without it":     {func(s Stepper) { s.membership.rejectOrphans() }, ErrNotLeader},
 		"it stops":                      {func(s Stepper) { s.membership.abandon(ErrStopped) }, ErrUncertain},
-		"nothing is heard for too long": {func(s Stepper) { tickOrphans(s, stepDownPatience+1) }, ErrUncertain},
+		"nothing is heard for too long": {func(s Stepper) { tickOrphans(s, stepDownTimeout+1) }, ErrUncertain},
 	} {
 		s := stepped(t, vfs.NewMem())
 		answer := orphan(s, 7, 3)
-		s.membership.decide(consensus.Committed{Index: 6, Term: 3})
-		tickOrphans(s, stepDownPatience)
+		s.membership.resolveOrphans(consensus.Committed{Index: 6, Term: 3})
+		tickOrphans(s, stepDownTimeout)
 		if err, told := answer(); told {
 			t.Fatalf("%s: answered before it is known: %v", name, err)
 		}
@@ -68,7 +68,7 @@ func TestEntriesInFlightAreAnsweredAfterSteppingDown(t *testing.T) {
 
 func tickOrphans(s Stepper, n int) {
 	for range n {
-		s.membership.giveUpOrphans()
+		s.membership.expireOrphans()
 	}
 }
 

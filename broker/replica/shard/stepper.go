@@ -8,38 +8,38 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Stepper is a shard without goroutines: a simulator says what happens when. What the goroutines of a Shard do is what
-// the methods here do. Options.Now must be set. After a step, Turn must be called.
+// Stepper is a shard without goroutines, for deterministic simulation. Each method does one step of
+// what a goroutine would do, and the caller chooses the order. Options.Now must be set. Call Turn
+// after every other step.
 type Stepper struct{ *Shard }
 
-// OpenStepped recovers the state.
+// OpenStepped recovers the state and returns a Stepper.
 func OpenStepped(o Options) (Stepper, error) {
 	o.stepped = true
 	s, err := openState(o, false)
 	return Stepper{s}, err
 }
 
-// Tick is raft's clock, every TickEvery.
+// Tick advances raft's clock by TickEvery and runs the periodic tasks.
 func (s Stepper) Tick(now time.Time) { s.fail(s.tick(now)) }
 
-// Turn takes what was submitted and received and does what can be done without a sync.
+// Turn runs one iteration of the loop.
 func (s Stepper) Turn() { s.turn() }
 
-// Syncing says that a sync is under way; EndSync makes its bytes durable and answers what waits for it.
+// Syncing reports whether an fsync is in progress.
 func (s Stepper) Syncing() bool { return s.syncing != nil }
 
-// EndSync ends the sync that is under way.
+// EndSync completes the fsync in progress.
 func (s Stepper) EndSync() {
 	y := s.syncing
 	y.Run()
 	s.fail(s.endSync(y))
 }
 
-// Seals says whether a segment's sidecar and checkpoint are to be written; Seal writes them and says whether that
-// worked.
+// Seals reports whether a segment is waiting for its sidecar and checkpoint.
 func (s Stepper) Seals() bool { return len(s.seals) > 0 || s.sealLater != nil }
 
-// Seal writes the oldest.
+// Seal writes the oldest pending sidecar and checkpoint, and reports whether it succeeded.
 func (s Stepper) Seal() bool {
 	if s.sealLater == nil {
 		job := <-s.seals
@@ -52,41 +52,40 @@ func (s Stepper) Seal() bool {
 	return true
 }
 
-// Checks says whether a snapshot that came is to be checked; Check does it.
+// Checks reports whether a fetched snapshot is waiting for verification.
 func (s Stepper) Checks() bool { return len(s.checks) > 0 }
 
-// Check checks it.
+// Check verifies the fetched snapshot.
 func (s Stepper) Check() {
 	k := <-s.checks
 	k.run(s.Shard)
 	s.fail(s.snapshots.endCheck(k))
 }
 
-// Fires says whether messages are due and to be stored again; Fire reads them and submits that.
+// Fires reports whether due messages are waiting for Fire.
 func (s Stepper) Fires() bool { return len(s.firing.later) > 0 }
 
-// Fire submits what was found to be due, which may be over by then.
+// Fire reads and submits the next due messages. The scan that found them may be stale by now.
 func (s Stepper) Fire() {
 	jobs := s.firing.later
 	s.firing.later = nil
 	s.scheduler.fireStep(jobs)
 }
 
-// Reparks says whether retention wants parked messages to be stored again; Repark reads the next of them and submits
-// that.
+// Reparks reports whether a repark job is waiting.
 func (s Stepper) Reparks() bool { return s.reparking.later != nil }
 
-// Repark submits what is pending where retention wants it away.
+// Repark reads and submits the messages of the waiting repark job.
 func (s Stepper) Repark() {
 	job := s.reparking.later
 	s.reparking.later = nil
 	s.scheduler.reparkNow(job)
 }
 
-// Keeps says whether retention wants the dead letters of a segment copied; Keep does it.
+// Keeps reports whether a segment's dead letters are waiting to be copied.
 func (s Stepper) Keeps() bool { return s.letters.later != nil }
 
-// Keep copies them.
+// Keep copies the dead letters of the waiting job.
 func (s Stepper) Keep() {
 	job := s.letters.later
 	s.letters.later = nil
@@ -96,7 +95,7 @@ func (s Stepper) Keep() {
 // Scrub checks the next sealed segment.
 func (s Stepper) Scrub() { s.repairs.scrub() }
 
-// Command proposes a command; done gets its outcome.
+// Command queues a command and returns a channel for its result.
 func (s Stepper) Command(kind entry.Kind, body []byte) (done <-chan error) {
 	c := command{kind, body, make(chan error, 1)}
 	s.guarded.noteCommand(c)
@@ -104,7 +103,7 @@ func (s Stepper) Command(kind entry.Kind, body []byte) (done <-chan error) {
 	return c.done
 }
 
-// ChangeMembers proposes a change of members.
+// ChangeMembers queues a membership change and returns a channel for its result.
 func (s Stepper) ChangeMembers(body []byte) (done <-chan error) { return s.Command(kindMembers, body) }
 
 // Barrier is Shard.Barrier without waiting.
@@ -114,28 +113,30 @@ func (s Stepper) Barrier() (done <-chan error) {
 	return c
 }
 
-// CancelTimer is what Shard.CancelTimer submits after its barrier; timer.ErrCancelled: it is to be asked for again.
+// CancelTimer returns the batch that Shard.CancelTimer submits after its barrier. If the batch
+// fails with timer.ErrCancelled, the caller should try again.
 func (s Stepper) CancelTimer(topic, uniqKey string, due int64) (*Batch, error) {
 	return s.scheduler.cancelProposal(topic, uniqKey, due, "")
 }
 
-// Step takes a message as Receive does.
+// Step queues a raft message, like Receive.
 func (s Stepper) Step(m *pb.Message) { s.Receive(m) }
 
-// Held is what waits in memory.
+// Held reports the sizes of the shard's in-memory queues, so that a simulation can check that they
+// are bounded.
 type Held struct {
-	// bytes of messages to store, and of what other members said
+	// Bytes is the size of the uncompleted batches, and Heard that of the queued messages from peers.
 	Bytes, Heard                                             int
 	Pending, Inflight, Commands, Readers, Buffers, Proposals int
-	// timed: entries of timers that were found to be due or to be reparked
+	// Timed is the number of timers buffered for firing or reparking.
 	PeerMessages, Messages, Needs, Timed int
 }
 
-// Held may be asked between two steps.
+// Held returns the current queue sizes. Call it only between steps.
 func (s Stepper) Held() Held {
 	in := &s.inbox
 	return Held{
-		in.bytes, in.heard, len(s.pending) + len(in.batches) + len(s.proposals.waiting) + len(in.proposals),
+		in.bytes, in.peerBytes, len(s.pending) + len(in.batches) + len(s.proposals.waiting) + len(in.proposals),
 		len(s.inflight),
 		len(s.commands) + len(in.commands) + len(s.changes),
 		len(s.readers) + len(in.readers) + len(s.reading.waiting), len(s.buffers), len(s.spareEntries),
@@ -144,15 +145,15 @@ func (s Stepper) Held() Held {
 	}
 }
 
-// Repairing says that the member lost its log and has not got back yet what it had.
+// Repairing reports whether the replica has discarded its log and not yet caught up.
 func (s Stepper) Repairing() bool { return s.catchUp != nil }
 
-// Bootstrapped says that the member takes part in its group.
+// Bootstrapped reports whether the replica may take part in raft.
 func (s Stepper) Bootstrapped() bool { return s.bootstrap.bootstrapped() }
 
-// Limits of Held.
+// Upper bounds for the fields of Held.
 const (
 	HeldBytes = PendingBytes
-	HeldHeard = heardMax
-	HeldItems = 100 * commandsMax
+	HeldHeard = maxPeerBytes
+	HeldItems = 100 * maxCommands
 )

@@ -73,7 +73,7 @@ func (r *Stopped) noteTime(record seglog.Record) error {
 
 // Close closes the log's files.
 func (r *Stopped) Close() error {
-	r.forget()
-	r.s.letters.forget()
+	r.closeFiles()
+	r.s.letters.closeFiles()
 	return r.s.log.Close()
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// unsyncedShare of a segment starts a sync that no client waits for. A segment roll syncs the rest in the loop, and
-// all sends wait for that.
+// Without Options.Durable, a background fsync starts once 1/unsyncedShare of a segment is unsynced.
+// That limits the data left to sync when the segment rolls, which blocks the loop and all sends.
 const unsyncedShare = 16
 
 func (s *Shard) beginSync() error {
@@ -21,15 +21,16 @@ func (s *Shard) beginSync() error {
 	return s.startSync()
 }
 
+// startSync starts an fdatasync of everything appended so far, either inline or on the syncer goroutine.
 func (s *Shard) startSync() error {
 	y, err := s.log.BeginSync()
 	if err != nil {
 		return err
 	}
-	y.Yield = !s.alone() // a single member pays more for the wake-up than it saves
+	y.Yield = !s.alone() // for a single replica, the extra wake-up costs more than it saves
 	s.node.SyncBegun()
-	s.patience = max(0, s.patience-1)
-	if s.opts.stepped || !s.syncsItself() {
+	s.delegatedSyncs = max(0, s.delegatedSyncs-1)
+	if s.opts.stepped || !s.syncsInline() {
 		s.syncing = y
 		if !s.opts.stepped {
 			s.syncs <- y
@@ -39,27 +40,30 @@ func (s *Shard) startSync() error {
 	y.Run()
 	if s.alone() {
 		runtime.Gosched()
-		s.take()
+		s.drainInbox()
 	} else if y.Took() > slowSync {
-		s.patience = patientSyncs
+		s.delegatedSyncs = syncsAfterSlow
 	}
 	return s.endSync(y)
 }
 
-// syncsItself says that the loop waits for the disk itself, which saves two wake-ups for each entry. A group of one has
-// nobody to hear meanwhile. A follower has nothing to say before the disk has it but that it is there, and does so as
-// long as its disk is quick: one that waits longer must hear the others and answer heartbeats. A leader goes on with
-// the next entry.
-func (s *Shard) syncsItself() bool {
-	return s.opts.Durable && (s.alone() || s.leaderTerm == 0 && s.patience == 0)
+// syncsInline reports whether the loop should call fdatasync itself, which saves two wake-ups per
+// entry. A single replica has no peers to serve in the meantime. A follower has little to do until
+// the data is durable, so it syncs inline as long as its disk is fast enough not to delay heartbeat
+// responses. The leader of a replicated group never does, so that it can prepare the next entry.
+func (s *Shard) syncsInline() bool {
+	return s.opts.Durable && (s.alone() || s.leaderTerm == 0 && s.delegatedSyncs == 0)
 }
 
-// A sync that took longer than slowSync makes a follower leave the next patientSyncs to another goroutine.
+// After a sync that takes longer than slowSync, a follower delegates the next syncsAfterSlow syncs
+// to the syncer goroutine.
 const (
-	slowSync     = 20 * time.Millisecond
-	patientSyncs = 2000
+	slowSync       = 20 * time.Millisecond
+	syncsAfterSlow = 2000
 )
 
+// endSync handles a finished fdatasync. This is where entries become durable on this replica. With
+// Options.Durable, node.Synced then releases the acknowledgments that raft needs to commit them.
 func (s *Shard) endSync(y *seglog.Syncing) error {
 	s.syncing = nil
 	s.syncedAt = s.opts.Now().UnixMicro()
@@ -70,12 +74,12 @@ func (s *Shard) endSync(y *seglog.Syncing) error {
 }
 
 func (s *Shard) syncer() {
-	defer s.others.Done()
+	defer s.workers.Done()
 	for y := range s.syncs {
 		y.Run()
 		select {
 		case s.synced <- y:
-		case <-s.stopped: // that of a log that was replaced may lie there, and nobody takes it
+		case <-s.stopped: // the channel may still hold an unread result from a replaced log
 		}
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Txn is the transactions as applied.
+// Txn returns the applied state of transactions.
 func (s *Shard) Txn() *txn.Table { return s.txn }
 
-// applyTxn takes decisions and checks.
+// applyTxn applies transaction outcomes and status checks.
 func (s *guardedProposals) applyTxn(k entry.Kind, body []byte) error {
 	if k == entry.KindTxnEnd {
 		return entry.DecodeTxnEnds(body, s.txn.End)
@@ -19,14 +19,15 @@ func (s *guardedProposals) applyTxn(k entry.Kind, body []byte) error {
 	return entry.DecodeTxnChecks(body, s.txn.Check)
 }
 
-// openTxn takes a message of the half topic.
+// openTxn opens a transaction for a message in the half topic.
 func (s *guardedProposals) openTxn(v message.View) error {
 	h := txn.HalfOf(v)
 	return s.txn.Put(&h)
 }
 
-// EndProposal ends a transaction as somebody wishes; timeout is that of checks, ms. What becomes of the half message
-// (txn.Ended) belongs into its batch. It is refused with a *txn.Refusal, txn.ErrDecided or txn.ErrClock.
+// EndProposal returns a proposal that ends a transaction as w requests. timeout is the transaction
+// check timeout, in milliseconds. The caller adds the resulting message (see txn.Ended) to the same
+// batch. The proposal may be rejected with a *txn.Refusal, txn.ErrDecided or txn.ErrClock.
 func (s *Shard) EndProposal(w *txn.Wish, client string, timeout int64) *Proposal {
 	end := entry.TxnEnd{Offset: w.Offset, Position: w.Position, Decision: w.Decision, How: w.How, Client: client}
 	d := &Proposal{Keys: []uint64{halfKey(w.Offset)}}
@@ -38,17 +39,19 @@ func (s *Shard) EndProposal(w *txn.Wish, client string, timeout int64) *Proposal
 	return d
 }
 
-// RefuseEnd answers a wish that does not hold, as far as this member knows, when it is certain that it knows.
+// RefuseEnd returns a proposal that always fails, for a request that appears invalid. Going through
+// the loop confirms the rejection with a read barrier, in case this replica's state is stale.
 func (s *Shard) RefuseEnd(w *txn.Wish, timeout int64) *Proposal {
 	return &Proposal{Keys: []uint64{halfKey(w.Offset)}, Precondition: func(now int64) error {
 		if err := s.txn.MayEnd(now/1000, timeout, w); err != nil {
 			return err
 		}
-		return ErrBusy // it came meanwhile: a client that asks again is served
+		return ErrBusy // the request has become valid, so the client should retry
 	}}
 }
 
-// CheckProposal records that a producer is asked. It may be asked when the proposal is done.
+// CheckProposal returns a proposal that records a transaction status check. Send the check to the
+// producer only after the proposal succeeds.
 func (s *Shard) CheckProposal(c entry.TxnCheck) *Proposal {
 	d := &Proposal{Keys: []uint64{halfKey(c.Offset)}}
 	d.Precondition = func(now int64) error {
@@ -63,8 +66,8 @@ type halfOffset int64
 
 func halfKey(offset int64) uint64 { return KeyOf(halfOffset(offset)) }
 
-// undecided says that a segment may not go because a half message in it or before is open: its producer may still
-// commit it. That is told once.
+// undecided reports whether seg must be kept because it, or an earlier segment, holds a half
+// message that can still be committed. It emits one event per segment.
 func (s *guardedProposals) undecided(seg seglog.SegmentInfo) bool {
 	h, open := s.txn.Oldest()
 	if !open || h.Position >= seg.EndPos {

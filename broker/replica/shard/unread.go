@@ -5,15 +5,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Unread is messages that retention took from a queue before a group had consumed them: offsets [From, To).
+// Unread describes messages that retention deleted before a group consumed them, at offsets [From, To).
 type Unread struct {
 	Group, Topic string
 	QueueID      int32
 	From, To     int64
 }
 
-// bounds is where queues begin now.
-func (s *Shard) bounds() map[*queue.Queue]int64 {
+// firstOffsets returns the first retained offset of each queue.
+func (s *Shard) firstOffsets() map[*queue.Queue]int64 {
 	out := map[*queue.Queue]int64{}
 	for _, t := range s.index.Topics() {
 		for _, q := range t.Queues() {
@@ -23,9 +23,10 @@ func (s *Shard) bounds() map[*queue.Queue]int64 {
 	return out
 }
 
-// tellUnread tells, for each group that has an offset in a queue, what of the queue went that lay before it. Members
-// take segments away by themselves, at about the same time; the leader tells.
-func (s *Shard) tellUnread(before map[*queue.Queue]int64) {
+// reportUnread reports the unconsumed messages that retention just deleted, for each group with an
+// offset in the queue. before holds the queues' previous first offsets. Every replica runs
+// retention, but only the leader reports.
+func (s *Shard) reportUnread(before map[*queue.Queue]int64) {
 	if s.leaderTerm == 0 || s.opts.Unread == nil {
 		return
 	}

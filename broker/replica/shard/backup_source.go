@@ -11,53 +11,55 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Copies gives a backup what this member has. Any goroutine may ask; each answer is read from the disk.
+// Copies gives backups read access to this replica's checkpoint, log and dead letters. It is safe
+// for concurrent use.
 type Copies struct {
 	s    *Shard
 	mu   sync.Mutex
-	held []heldCheckpoint // the one that was used last comes last
+	held []heldCheckpoint // least recently used first
 }
 
-// heldCheckpoint is an open file: its name may mean a newer checkpoint by now.
+// heldCheckpoint is an open checkpoint file. It stays readable after a newer checkpoint replaces it.
 type heldCheckpoint struct {
 	applied uint64
 	file    vfs.File
 }
 
-// heldMax is how many backups may read checkpoints at once; one more ends the one that was silent longest.
-const heldMax = 4
+// maxHeld is the number of checkpoints kept open for backups. Opening another closes the least
+// recently used.
+const maxHeld = 4
 
-// Holding is what a member has for a backup.
+// Holding lists the data that a replica can provide for a backup.
 type Holding struct {
-	Born    int64  `json:"born"` // tells groups of one name apart; 0: nothing was stored yet
-	Now     int64  `json:"now"`  // µs, by this member's clock
+	Born    int64  `json:"born"` // see Shard.Born; 0 if nothing has been stored
+	Now     int64  `json:"now"`  // the replica's clock, in Unix microseconds
 	Leads   bool   `json:"leads"`
-	Applied uint64 `json:"applied"` // newest entry that may be copied
-	// Runs are the entries up to Applied, divided as this member's segments are.
+	Applied uint64 `json:"applied"` // index of the last entry that may be copied
+	// Runs lists the entries up to Applied, one run per segment of this replica.
 	Runs       []portable.Segment `json:"runs"`
 	Checkpoint HeldCheckpoint     `json:"checkpoint"`
 	Letters    []HeldLetters      `json:"letters,omitempty"`
 }
 
-// HeldCheckpoint is the state as of an entry.
+// HeldCheckpoint describes a checkpoint that is held open for a backup.
 type HeldCheckpoint struct {
 	Applied uint64 `json:"applied"`
 	Bytes   int64  `json:"bytes"`
-	Micros  int64  `json:"micros"` // of the newest entry in it; 0: there is none
+	Micros  int64  `json:"micros"` // time of its last entry, in Unix microseconds; 0 if none
 }
 
-// HeldLetters is a file of dead letters whose segment is gone.
+// HeldLetters describes a file of dead letters that outlived their segment.
 type HeldLetters struct {
 	Segment uint64 `json:"segment"`
-	Ended   int64  `json:"ended"` // ms
+	Ended   int64  `json:"ended"` // when the segment ended, in Unix milliseconds
 	Bytes   int64  `json:"bytes"`
 	Sum     uint32 `json:"sum"`
 }
 
-// Copies is what a backup asks.
+// Copies returns the shard's interface for backups.
 func (s *Shard) Copies() *Copies { return &s.copies }
 
-// Holding holds the newest checkpoint, so that it can be read.
+// Holding lists the available data and holds the latest checkpoint open, so that Checkpoint can read it.
 func (o *Copies) Holding() (Holding, error) {
 	s := o.s
 	if err := s.Failed(); err != nil {
@@ -69,7 +71,7 @@ func (o *Copies) Holding() (Holding, error) {
 	if err != nil {
 		return h, err
 	}
-	h.Applied = s.applied.Load() // not before the checkpoint's
+	h.Applied = s.applied.Load() // loaded after the checkpoint, so that it is not older
 	for _, f := range s.letters.all() {
 		h.Letters = append(h.Letters, HeldLetters{f.Segment, f.Ended, f.Bytes, f.Sum})
 	}
@@ -97,13 +99,13 @@ func (o *Copies) runs(applied uint64) (runs []portable.Segment, err error) {
 // hold opens the file of the newest checkpoint.
 func (o *Copies) hold() (HeldCheckpoint, error) {
 	s := o.s
-	s.sealing.Lock() // so that file and memory tell of the same entry
+	s.sealing.Lock() // keeps the file and s.newest consistent
 	defer s.sealing.Unlock()
 	var c HeldCheckpoint
 	if newest := s.newest.Load(); newest != nil {
 		c.Applied, c.Micros = newest.Applied, newest.LastMicros
 	} else if s.log.FirstIndex() > 1 {
-		return HeldCheckpoint{}, errors.New("this member has no checkpoint yet: its log is being repaired")
+		return HeldCheckpoint{}, errors.New("this replica has no checkpoint yet: its log is being repaired")
 	}
 	f, err := s.opts.FS.OpenRead(s.checkpoints.checkpointName())
 	if err != nil {
@@ -118,7 +120,7 @@ func (o *Copies) hold() (HeldCheckpoint, error) {
 	if i := o.findLocked(c.Applied); i >= 0 {
 		return c, f.Close()
 	}
-	if len(o.held) == heldMax {
+	if len(o.held) == maxHeld {
 		o.held[0].file.Close()
 		o.held = slices.Delete(o.held, 0, 1)
 	}
@@ -130,10 +132,10 @@ func (o *Copies) findLocked(applied uint64) int {
 	return slices.IndexFunc(o.held, func(h heldCheckpoint) bool { return h.applied == applied })
 }
 
-// ErrNotHeld says that what a backup asks for is not here any more.
-var ErrNotHeld = errors.New("it is not held any more")
+// ErrNotHeld is returned when a file listed by Holding is no longer available.
+var ErrNotHeld = errors.New("no longer available")
 
-// Checkpoint reads some of a checkpoint that Holding named.
+// Checkpoint fills p from offset off of a checkpoint listed by Holding.
 func (o *Copies) Checkpoint(applied uint64, p []byte, off int64) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -147,17 +149,18 @@ func (o *Copies) Checkpoint(applied uint64, p []byte, off int64) error {
 	return err
 }
 
-// Entries gives the entries from first on, as far as last, as a portable segment of about so many bytes.
-func (o *Copies) Entries(first, last uint64, about int) ([]byte, error) {
+// Entries returns the entries from first up to at most last as a portable segment of roughly
+// sizeHint bytes.
+func (o *Copies) Entries(first, last uint64, sizeHint int) ([]byte, error) {
 	if last > o.s.applied.Load() {
 		return nil, seglog.ErrUnavailable
 	}
-	b, err := portable.Piece(o.s.log, first, last, about)
-	o.s.repairs.damaged(err)
+	b, err := portable.Piece(o.s.log, first, last, sizeHint)
+	o.s.repairs.reportDamage(err)
 	return b, err
 }
 
-// Letters reads some of a file that Holding named.
+// Letters fills p from offset off of a dead-letter file listed by Holding.
 func (o *Copies) Letters(of HeldLetters, p []byte, off int64) error {
 	for _, f := range o.s.letters.all() {
 		if f.Segment == of.Segment && f.Sum == of.Sum {
@@ -167,7 +170,7 @@ func (o *Copies) Letters(of HeldLetters, p []byte, off int64) error {
 	return fmt.Errorf("dead letters of segment %d: %w", of.Segment, ErrNotHeld)
 }
 
-func (o *Copies) forget() {
+func (o *Copies) closeFiles() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, h := range o.held {

@@ -18,73 +18,75 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Dead letters may be kept longer than other messages (Options.KeepLetters). Before retention takes a segment, its
-// letters are copied into a file of their own, NNN.dlq, with the first copy of each that was resent: without that one a
-// letter would seem not to have been, and could be resent twice. They keep offsets, positions and IDs. Each member does
-// it for its own log; a member that gets another one's segments gets these files, too.
+// Dead letters can be retained longer than other messages (Options.KeepLetters). Before retention
+// deletes a segment, its dead letters are copied to a separate file, NNN.dlq, with their offsets,
+// positions and IDs unchanged. The resent copies of dead letters are included; without them a dead
+// letter would appear not to have been resent and could be resent twice. Each replica does this for
+// its own log, and snapshots include the files.
 const letterExt = ".dlq"
 
-// keeper copies letters on a goroutine of its own. What follows from it is done by the loop, when retention looks
-// again.
-type keeper struct {
+// letterKeeper copies dead letters out of expiring segments on its own goroutine. The loop picks up
+// the result in the next retention pass.
+type letterKeeper struct {
 	*Shard
 	files atomic.Pointer[[]*kept.File] // oldest first
 
 	jobs   chan *keepJob
-	later  *keepJob     // the Stepper's
-	busy   atomic.Bool  // one is on its way
-	done   atomic.Bool  // it has ended well, and retention may look again
-	copied uint64       // the loop's: segments up to this one have no letters that are not in a file
-	ended  chan keepJob // has room for one
+	later  *keepJob     // replaces jobs in a Stepper
+	busy   atomic.Bool  // a job is in progress
+	done   atomic.Bool  // a job has succeeded, so retention should run again
+	copied uint64       // last segment whose dead letters have been copied; used by the loop only
+	ended  chan keepJob // capacity 1
 }
 
-// keepJob copies the letters of one segment.
+// keepJob copies the dead letters of one segment.
 type keepJob struct {
-	seg   seglog.SegmentInfo
-	ended int64 // ms, when the segment did
-	life  int
-	made  *queue.Index // of what was copied; nil: nothing was
-	err   error
+	seg        seglog.SegmentInfo
+	ended      int64 // when the segment ended, in Unix milliseconds
+	generation int
+	index      *queue.Index // index of the copied messages; nil if there were none
+	err        error
 }
 
-// keepFor is how long letters are kept, at least as long as their segment.
+// keepFor returns the retention period of dead letters, which is at least that of other messages.
 func (o *Options) keepFor() time.Duration { return max(o.KeepLetters, o.RetentionAge) }
 
-// release says that retention may take a segment as far as its letters go; else they are copied first.
-func (s *keeper) release(seg seglog.SegmentInfo, ended int64, now time.Time) bool {
+// release reports whether seg can be deleted without losing dead letters that must be retained. If
+// not, it starts copying them.
+func (s *letterKeeper) release(seg seglog.SegmentInfo, ended int64, now time.Time) bool {
 	for len(s.ended) > 0 {
-		s.take(<-s.ended)
+		s.finish(<-s.ended)
 	}
 	if s.opts.KeepLetters <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropLetters) || seg.Seq <= s.copied ||
 		now.UnixMilli()-ended > s.opts.KeepLetters.Milliseconds() || !s.index.Any(message.DeadPrefix) {
 		return true
 	}
 	if !s.busy.Swap(true) {
-		job := &keepJob{seg: seg, ended: ended, life: s.life}
+		job := &keepJob{seg: seg, ended: ended, generation: s.generation}
 		if s.opts.stepped {
 			s.later = job
 		} else {
-			s.jobs <- job // it has room for one, and there is one
+			s.jobs <- job // never blocks: busy allows only one job at a time
 		}
 	}
 	return false
 }
 
-// take takes what a job has copied.
-func (s *keeper) take(job keepJob) {
+// finish handles the result of a job.
+func (s *letterKeeper) finish(job keepJob) {
 	s.busy.Store(false)
 	if job.err != nil {
-		s.opts.Log.Warn("dead letters could not be copied; retention waits with their segment and tries again",
+		s.opts.Log.Warn("cannot copy dead letters; keeping their segment and retrying",
 			"segment", job.seg.Name, "err", job.err)
 		return
 	}
-	if job.life != s.life {
+	if job.generation != s.generation {
 		return
 	}
-	if job.made != nil {
+	if job.index != nil {
 		err := s.adopt(&job)
 		if err != nil {
-			s.opts.Log.Warn("copied dead letters cannot be read; retention waits with their segment", "segment",
+			s.opts.Log.Warn("cannot read copied dead letters; keeping their segment", "segment",
 				job.seg.Name, "err", err)
 			return
 		}
@@ -92,12 +94,12 @@ func (s *keeper) take(job keepJob) {
 	s.copied = job.seg.Seq
 }
 
-func (s *keeper) adopt(job *keepJob) error {
+func (s *letterKeeper) adopt(job *keepJob) error {
 	f, err := kept.Open(s.opts.FS, letterFile(s.opts.Dir, job.seg.Seq))
 	if err != nil {
 		return err
 	}
-	err = s.index.Keep(job.seg.Seq, job.made)
+	err = s.index.Keep(job.seg.Seq, job.index)
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
@@ -105,31 +107,32 @@ func (s *keeper) adopt(job *keepJob) error {
 	return nil
 }
 
-// run does the jobs.
-func (s *keeper) run() {
-	defer s.others.Done()
+// run is the goroutine that executes the jobs.
+func (s *letterKeeper) run() {
+	defer s.workers.Done()
 	for job := range s.jobs {
 		s.work(job)
 	}
 }
 
-func (s *keeper) work(job *keepJob) {
-	job.made, job.err = s.copy(job)
-	s.repairs.damaged(job.err)
+func (s *letterKeeper) work(job *keepJob) {
+	job.index, job.err = s.copy(job)
+	s.repairs.reportDamage(job.err)
 	s.done.Store(job.err == nil)
 	s.ended <- *job
-	s.inbox.kick()
+	s.inbox.notify()
 }
 
-// again has retention look at once when a job has ended well.
-func (s *keeper) again() {
+// expediteRetention makes retention due immediately if a job has just succeeded.
+func (s *letterKeeper) expediteRetention() {
 	if s.done.Swap(false) {
 		s.lastRetain = s.lastRetain.Add(-retentionEvery)
 	}
 }
 
-// copy writes the file of one segment and its sidecar; nil: there was nothing to copy.
-func (s *keeper) copy(job *keepJob) (*queue.Index, error) {
+// copy writes the dead-letter file of one segment and its sidecar. It returns nil if there is
+// nothing to copy.
+func (s *letterKeeper) copy(job *keepJob) (*queue.Index, error) {
 	rows, err := s.candidates(job.seg, rowsAtOnce)
 	if err != nil || len(rows) == 0 {
 		return nil, err
@@ -150,14 +153,14 @@ func (s *keeper) copy(job *keepJob) (*queue.Index, error) {
 	}
 	s.sealing.Lock()
 	defer s.sealing.Unlock()
-	if job.life != s.life { // another member's files took the place of all
+	if job.generation != s.generation { // a snapshot or repair has replaced the log
 		return nil, w.Abandon()
 	}
 	return made, errors.Join(r.seal(job.seg.Seq), w.Finish())
 }
 
-// candidates are the letters of a segment, and what may be a copy of one, by position.
-func (s *keeper) candidates(seg seglog.SegmentInfo, atOnce int64) (rows []queue.Row, err error) {
+// candidates returns the rows of seg that are dead letters or may be resent copies, sorted by position.
+func (s *letterKeeper) candidates(seg seglog.SegmentInfo, atOnce int64) (rows []queue.Row, err error) {
 	for _, t := range s.index.Topics() {
 		if !strings.HasPrefix(t.Name, message.DeadPrefix) && !strings.HasPrefix(t.Name, message.RetryPrefix) {
 			continue
@@ -170,7 +173,7 @@ func (s *keeper) candidates(seg seglog.SegmentInfo, atOnce int64) (rows []queue.
 				if err != nil {
 					return nil, err
 				}
-				if got == 0 { // its topic was deleted meanwhile
+				if got == 0 { // the topic has been deleted
 					break
 				}
 				first, n, had = first+got, n-got, len(rows)
@@ -190,15 +193,15 @@ func (s *keeper) candidates(seg seglog.SegmentInfo, atOnce int64) (rows []queue.
 	return rows, nil
 }
 
-// resentLites appends the letters that were resent to lite topics of a parent.
-func (s *keeper) resentLites(rows []queue.Row, parent string, seg seglog.SegmentInfo) ([]queue.Row, error) {
+// resentLites appends the rows of seg that are dead letters resent to lite topics of parent.
+func (s *letterKeeper) resentLites(rows []queue.Row, parent string, seg seglog.SegmentInfo) ([]queue.Row, error) {
 	err := s.index.FindSealed(parent, queue.ResentKey, seg.Seq, func(pos int64) (bool, error) {
 		if pos < seg.FirstPos {
 			return false, nil
 		}
 		v, err := s.lites.messageAt(pos)
 		if err != nil && s.onlyCopy() {
-			s.opts.Log.Error("a dead letter that was resent is damaged and not kept", "position", pos, "err", err)
+			s.opts.Log.Error("resent copy of a dead letter is corrupt and will not be retained", "position", pos, "err", err)
 			return true, nil
 		}
 		if err != nil {
@@ -212,12 +215,12 @@ func (s *keeper) resentLites(rows []queue.Row, parent string, seg seglog.Segment
 
 const rowsAtOnce = 4096
 
-func (s *keeper) copyRows(w *kept.Writer, r *rebuilder, rows []queue.Row) error {
+func (s *letterKeeper) copyRows(w *kept.Writer, r *rebuilder, rows []queue.Row) error {
 	reader := s.StoredReader()
 	for _, row := range rows {
 		v, err := reader.Message(row.Pos, int32(row.Size))
-		if errors.Is(err, errLost) { // it was lost with its disk, and nobody else has it
-			s.opts.Log.Error("a dead letter is damaged and not kept", "position", row.Pos, "err", err)
+		if errors.Is(err, errLost) { // corrupt, and no other replica has a copy
+			s.opts.Log.Error("dead letter is corrupt and will not be retained", "position", row.Pos, "err", err)
 			continue
 		}
 		if err != nil {
@@ -235,7 +238,8 @@ func (s *keeper) copyRows(w *kept.Writer, r *rebuilder, rows []queue.Row) error 
 	return nil
 }
 
-// keep indexes a kept message: a letter whole, a copy only by the letter that it names.
+// keep indexes a retained message. A dead letter is indexed in full, and a resent copy only under
+// the key of the dead letter that it came from.
 func (r *rebuilder) keep(v message.View) error {
 	if strings.HasPrefix(string(v.Topic()), message.DeadPrefix) {
 		r.dataPos = v.Position()
@@ -248,9 +252,9 @@ func (r *rebuilder) keep(v message.View) error {
 	return nil
 }
 
-// expire drops letters that were kept long enough, and the oldest while they take more than half of what the log may
-// have.
-func (s *keeper) expire(now time.Time) {
+// expire deletes the dead-letter files that are past their retention period, and then the oldest
+// files while the total exceeds half of RetentionBytes.
+func (s *letterKeeper) expire(now time.Time) {
 	files := s.all()
 	bytes, n := s.bytes(), 0
 	for n < len(files) {
@@ -276,6 +280,6 @@ func (s *keeper) expire(now time.Time) {
 	}
 	err = errors.Join(err, s.opts.FS.SyncDir(s.opts.Dir))
 	if err != nil {
-		s.opts.Log.Warn("old dead letters were not removed", "err", err)
+		s.opts.Log.Warn("cannot remove expired dead letters", "err", err)
 	}
 }

@@ -5,12 +5,13 @@ import (
 	"strconv"
 )
 
-// endsField begins the queues' ends in a checkpoint's JSON. No text in it can look like that: its quotes would be
-// escaped.
+// endsField starts the list of queue ends in a checkpoint's JSON. It cannot occur inside a JSON
+// string, where its quotes would be escaped.
 const endsField = `,"queues":[`
 
-// cutEnds reads the queues' ends out of a checkpoint's JSON without reflection: with 100,000 queues they are nearly all
-// of it. They stand in [from, to); what stands there in another form than a checkpoint's own is left: from is to.
+// cutEnds parses the queue ends in a checkpoint's JSON without reflection. With 100,000 queues they make up
+// nearly all of the file. It returns the ends and their byte range [from, to). If they are not formatted
+// exactly as json.Marshal writes them, it returns an empty range and leaves them to encoding/json.
 func cutEnds(b []byte) (ends []queueEnd, from, to int) {
 	const least = len(`{"topic":"","id":0,"end":0,"last":0},`)
 	from = bytes.Index(b, []byte(endsField))
@@ -42,8 +43,9 @@ func cutEnds(b []byte) (ends []queueEnd, from, to int) {
 	return ends, from, len(b) - len(rest) + 1
 }
 
-// cut reads one from the beginning of b, as json.Marshal writes it; false: it is something else. A queue mostly follows
-// one of its topic, whose name it shares.
+// cut parses one queue end from the start of b, and reports whether b has the form that
+// json.Marshal writes. Consecutive queues usually belong to the same topic, so it reuses the topic
+// string of the last element of before.
 func (e *queueEnd) cut(b []byte, before []queueEnd) (rest []byte, ok bool) {
 	b, ok = bytes.CutPrefix(b, []byte(`{"topic":"`))
 	end := bytes.IndexByte(b, '"')

@@ -19,52 +19,55 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// membership is what members tell each other beside raft: members that are there, their disk space, a step down.
+// membership tracks the group's replicas. It passes their messages to raft, publishes the Status,
+// changes the membership, and resolves in-flight entries after a step-down.
 type membership struct {
 	*Shard
-	orphans    []*inflightEntry // that were on their way when this member stepped down
-	told       Status
-	untold     bool // a tick came since
-	peers      []Peer
-	peersTicks int
-	room       room
+	orphans     []*inflightEntry // entries that were in flight when this replica stepped down
+	published   Status
+	statusStale bool // a tick has passed since the status was published
+	peers       []Peer
+	peersTicks  int
+	disks       diskReports
 }
 
-// Status is what a member knows of its group.
+// Status is a replica's view of its group.
 type Status struct {
 	ID      uint64
-	Lead    uint64 // 0: nobody leads as far as this member knows
+	Lead    uint64 // ID of the leader; 0 if unknown
 	Term    uint64
-	Leads   bool // this member leads and has applied an entry of its own term: it may answer as the leader
+	Leads   bool // this replica is the leader and has applied an entry of its term, so it can serve clients
 	Commit  uint64
 	Applied uint64
 	Members Members
-	// Peers is what the leader knows of all members, itself included; elsewhere as it told lately.
+	// Peers is the leader's view of all replicas, including itself. A follower has the leader's
+	// latest report.
 	Peers []Peer
-	// UnledSince is when this member lost its leader, in ms; 0: it has one, or has known none since its start.
+	// UnledSince is when this replica lost its leader, in Unix milliseconds. It is 0 if there is a
+	// leader, or if there has been none since startup.
 	UnledSince int64
 }
 
-// Members of a group by id.
+// Members lists the IDs of a group's replicas.
 type Members struct {
 	Voters, Learners []uint64
-	Outgoing         []uint64 // voters that a change under way removes
+	Outgoing         []uint64 // the previous voters, during a joint-consensus change
 }
 
-// Peer is another member as the leader sees it.
+// Peer is the leader's view of one replica.
 type Peer struct {
 	ID      uint64
-	Match   uint64 // newest entry that it is known to have
-	State   string // one of the states below
-	Active  bool   // it was heard of lately
+	Match   uint64 // index of the last entry it is known to have
+	State   string // StateReplicating, StateProbing or StateSnapshot
+	Active  bool   // it has responded recently
 	Learner bool
-	Full    bool // its disk has no room to lead
+	Full    bool // it has too little disk space to lead
 }
 
-// States of a member as its leader sends to it.
+// Values of Peer.State.
 const (
 	StateReplicating = "replicating"
-	StateProbing     = "probing" // what it has is not known
+	StateProbing     = "probing" // the leader is finding out where the replica's log ends
 	StateSnapshot    = "snapshot"
 )
 
@@ -72,15 +75,15 @@ var raftStates = map[tracker.StateType]string{
 	tracker.StateReplicate: StateReplicating, tracker.StateProbe: StateProbing, tracker.StateSnapshot: StateSnapshot,
 }
 
-// closeEnough is how many entries a member may lack and still lead, or vote, at once.
-const closeEnough = 100
+// maxCaughtUpLag is how many entries a replica may be behind and still be made a leader or a voter.
+const maxCaughtUpLag = 100
 
-// CaughtUp says that a member has what its leader has committed, or nearly.
+// CaughtUp reports whether the replica is active and has all, or nearly all, entries up to commit.
 func (p Peer) CaughtUp(commit uint64) bool {
-	return p.Active && p.State == StateReplicating && p.Match+closeEnough >= commit
+	return p.Active && p.State == StateReplicating && p.Match+maxCaughtUpLag >= commit
 }
 
-// Peer finds a member in what the leader knows.
+// Peer returns the leader's view of replica id.
 func (st *Status) Peer(id uint64) (Peer, bool) {
 	i := slices.IndexFunc(st.Peers, func(p Peer) bool { return p.ID == id })
 	if i < 0 {
@@ -89,13 +92,14 @@ func (st *Status) Peer(id uint64) (Peer, bool) {
 	return st.Peers[i], true
 }
 
-// CanLead says that this member leads and could hand its leadership to another one now.
+// CanLead reports whether this replica is the leader and could transfer leadership to replica id now.
 func (st *Status) CanLead(id uint64) bool {
 	p, ok := st.Peer(id)
 	return ok && st.Leads && id != st.ID && !p.Learner && !p.Full && p.CaughtUp(st.Commit)
 }
 
-// Status may be asked by anybody. Who leads is as of the loop's last turn, the rest as of its last tick.
+// Status returns the replica's status. It is safe for concurrent use. The leadership fields are
+// current as of the loop's last turn, and the others as of its last tick.
 func (s *Shard) Status() Status {
 	if st := s.status.Load(); st != nil {
 		return *st
@@ -103,45 +107,45 @@ func (s *Shard) Status() Status {
 	return Status{ID: s.opts.ID}
 }
 
-// Leads says that this member may answer as the leader of its group.
+// Leads reports whether this replica can serve clients as the leader of its group.
 func (s *Shard) Leads() bool { return s.Status().Leads }
 
-// tell makes the status known when leadership changed, and with each tick.
-func (s *membership) tell() {
+// publishStatus updates the Status after a tick or a change of leadership.
+func (s *membership) publishStatus() {
 	_, term := s.node.Leader()
 	lead, leads := s.node.Lead(), s.leaderTerm != 0 && s.Failed() == nil
-	changed := lead != s.told.Lead || term != s.told.Term || leads != s.told.Leads
-	if !changed && !s.untold {
+	changed := lead != s.published.Lead || term != s.published.Term || leads != s.published.Leads
+	if !changed && !s.statusStale {
 		return
 	}
-	s.untold = false
-	s.log.Unread(!leads) // clients read from the leader
+	s.statusStale = false
+	s.log.Unread(!leads) // clients read only from the leader
 	st := Status{
 		ID: s.opts.ID, Lead: lead, Term: term, Leads: leads, Commit: s.node.Commit(), Applied: s.applied.Load(),
 		Members: Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}, Peers: s.peers,
 		UnledSince: s.unledSince(lead),
 	}
-	s.told = st
+	s.published = st
 	s.status.Store(&st)
 	if changed && s.opts.Led != nil {
 		s.opts.Led(st)
 	}
 }
 
-// unledSince is for the next status. Terms may pass while nobody leads: the time stays that of the loss.
+// unledSince returns the next value of Status.UnledSince. Failed elections do not reset it.
 func (s *membership) unledSince(lead uint64) int64 {
 	switch {
 	case lead != 0:
 		return 0
-	case s.told.Lead != 0:
+	case s.published.Lead != 0:
 		return s.opts.Now().UnixMilli()
 	}
-	return s.told.UnledSince
+	return s.published.UnledSince
 }
 
-// lookAround notes, now and then, what the leader knows of the members, and tells the others once a second.
-func (s *membership) lookAround() {
-	s.untold = true
+// refreshPeers updates the leader's view of the replicas on each tick, and sends it to them once a second.
+func (s *membership) refreshPeers() {
+	s.statusStale = true
 	leads, term := s.node.Leader()
 	if s.alone() || !leads {
 		if s.node.Lead() == 0 {
@@ -151,22 +155,22 @@ func (s *membership) lookAround() {
 	}
 	s.peers = []Peer{{s.opts.ID, s.log.LastIndex(), StateReplicating, true, false, !s.log.HasRoom(s.opts.SegmentBytes)}}
 	s.node.Progress(func(id uint64, p tracker.Progress) {
-		s.unheard[id]++
+		s.silentTicks[id]++
 		if p.RecentActive {
-			s.unheard[id] = 0
+			s.silentTicks[id] = 0
 		}
 		s.peers = append(s.peers,
-			Peer{id, p.Match, raftStates[p.State], s.unheard[id] < unheardMax, p.IsLearner, s.room.full(id)})
+			Peer{id, p.Match, raftStates[p.State], s.silentTicks[id] < maxSilentTicks, p.IsLearner, s.disks.full(id)})
 	})
 	s.peersTicks++
 	if s.peersTicks%peersEvery == 0 {
-		s.tellPeers(term)
+		s.sendPeers(term)
 	}
 }
 
 const peersEvery = 10 // ticks
 
-func (s *membership) tellPeers(term uint64) {
+func (s *membership) sendPeers(term uint64) {
 	b, err := json.Marshal(s.peers)
 	if err != nil {
 		return
@@ -190,12 +194,12 @@ func (s *membership) onPeers(a peerMessage) {
 	}
 }
 
-// unheardMax is how many ticks a member may be silent and count as active: raft forgets who was active whenever it
-// looks for its quorum, once in an election time-out.
-const unheardMax = 5
+// maxSilentTicks is the number of silent ticks after which a replica counts as inactive. Raft's
+// RecentActive flag is not enough, because raft clears it at each quorum check, once per election timeout.
+const maxSilentTicks = 5
 
-// Receive takes a message of another member. It never blocks: when too much waits, the message is dropped, and raft
-// says it again.
+// Receive queues a raft message from another replica. It never blocks. If the inbox is full it
+// drops the message, and raft retransmits.
 func (s *Shard) Receive(m *pb.Message) {
 	size := 64
 	for _, e := range m.Entries {
@@ -204,29 +208,30 @@ func (s *Shard) Receive(m *pb.Message) {
 	in := &s.inbox
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.closed || in.heard+size > heardMax {
+	if in.closed || in.peerBytes+size > maxPeerBytes {
 		in.dropped++
 		return
 	}
-	in.heard += size
+	in.peerBytes += size
 	in.messages = append(in.messages, m)
-	in.kick()
+	in.notify()
 }
 
-// Unreachable says that what was sent to a member may be lost.
+// Unreachable tells raft that messages to replica id may have been lost.
 func (s *Shard) Unreachable(id uint64) {
 	s.Receive(&pb.Message{Type: pb.MsgUnreachable.Enum(), From: &id, To: &s.opts.ID})
 }
 
-// Transfer asks this member, if it leads, to hand its leadership to another one.
+// Transfer asks this replica, if it is the leader, to transfer leadership to another replica.
 func (s *Shard) Transfer(to uint64) {
 	s.Receive(&pb.Message{Type: pb.MsgTransferLeader.Enum(), From: &to, To: &s.opts.ID})
 }
 
-// ErrMembers refuses a change of members.
-var ErrMembers = errors.New("members cannot be changed so now")
+// ErrMembers is returned when raft rejects a membership change.
+var ErrMembers = errors.New("membership change is not possible now")
 
-// Change proposes a change of members and returns when it was applied here. Only the leader can.
+// Change proposes a membership change and waits until this replica has applied it. It must be
+// called on the leader.
 func (s *Shard) Change(ctx context.Context, cc *pb.ConfChangeV2) error {
 	body, err := proto.Marshal(cc)
 	if err != nil {
@@ -235,8 +240,8 @@ func (s *Shard) Change(ctx context.Context, cc *pb.ConfChangeV2) error {
 	return s.do(ctx, command{kind: kindMembers, body: body, done: make(chan error, 1)})
 }
 
-// hear steps what other members said.
-func (s *membership) hear() error {
+// handleMessages processes the queued raft and peer messages.
+func (s *membership) handleMessages() error {
 	messages, peerMessages := s.messages, s.peerMessages
 	s.messages, s.peerMessages = s.messages[:0], s.peerMessages[:0]
 	if s.Failed() != nil {
@@ -273,7 +278,7 @@ func (s *membership) step(m *pb.Message) error {
 		return s.snapshots.snapshotOffered(m)
 	case pb.MsgApp:
 		if !s.roomFor(m) {
-			return nil // as if it were lost: the leader says it again
+			return nil // drop it; the leader will retransmit
 		}
 	}
 	return s.stepRaft(m)
@@ -281,24 +286,24 @@ func (s *membership) step(m *pb.Message) error {
 
 func (s *membership) stepRaft(m *pb.Message) error {
 	err := s.node.Step(m)
-	var refused consensus.Refusal
-	if !errors.As(err, &refused) {
+	var rejected consensus.Refusal
+	if !errors.As(err, &rejected) {
 		return err
 	}
 	if !errors.Is(err, raft.ErrStepPeerNotFound) {
-		s.opts.Log.Warn("message refused", "type", m.GetType().String(), "from", m.GetFrom(), "err", err)
+		s.opts.Log.Warn("raft message rejected", "type", m.GetType().String(), "from", m.GetFrom(), "err", err)
 	}
 	return nil
 }
 
-// roomFor says whether a follower takes the entries. A log that must begin a segment on a full disk is lost, so it does
-// not try; and while many segments wait for their checkpoints, which cannot be written, applying more would hold up the
-// loop.
+// roomFor reports whether a follower can accept m's entries. It cannot if the disk is full, because
+// the log fails permanently when it is unable to start a segment. Nor can it while the seal queue
+// is nearly full, because applying more entries would block the loop.
 func (s *membership) roomFor(m *pb.Message) bool {
 	if len(m.Entries) == 0 {
 		return true
 	}
-	if len(s.seals)+inflightMax >= cap(s.seals) {
+	if len(s.seals)+maxInflight >= cap(s.seals) {
 		return false
 	}
 	n := s.slack
@@ -308,7 +313,7 @@ func (s *membership) roomFor(m *pb.Message) bool {
 	return s.log.HasRoom(n)
 }
 
-// applyMembers takes a committed change of members.
+// applyMembers applies a committed membership change.
 func (s *membership) applyMembers(c consensus.Committed) error {
 	cc := &pb.ConfChangeV2{}
 	var change pb.ConfChangeI = cc
@@ -316,13 +321,13 @@ func (s *membership) applyMembers(c consensus.Committed) error {
 		one := &pb.ConfChange{}
 		change = one
 		if err := proto.Unmarshal(c.Data, one); err != nil {
-			return fmt.Errorf("change of members: %w", err)
+			return fmt.Errorf("decode membership change: %w", err)
 		}
 	} else if err := proto.Unmarshal(c.Data, cc); err != nil {
-		return fmt.Errorf("change of members: %w", err)
+		return fmt.Errorf("decode membership change: %w", err)
 	}
 	s.conf = s.node.ApplyConfChange(change)
-	// A snapshot must say that its receiver is a member, or raft refuses it: one is made that does.
+	// Raft rejects a snapshot that does not list its receiver as a member, so force a new checkpoint.
 	if newest := s.newest.Load(); newest == nil || s.snapshots.lacksMember(newest) {
 		s.wantSeal = true
 	}
@@ -330,23 +335,23 @@ func (s *membership) applyMembers(c consensus.Committed) error {
 	return nil
 }
 
-// change is a change of members on its way. Nothing else is proposed meanwhile, because raft may put something else in
-// its place, and the positions of what follows would be wrong.
+// change is a membership change in flight. Nothing else is proposed until it is applied, because raft may
+// replace it with an empty entry, which would invalidate the log positions predicted for later entries.
 type change struct {
 	command
 	index, term uint64
 }
 
-// kindMembers marks a command that is a change of members; it never stands in an entry.
+// kindMembers marks a queued command as a membership change. It is never written to the log.
 const kindMembers entry.Kind = 0xFFFF
 
-// proposeMembers proposes the next change of members when nothing else is on its way. It says whether proposing must
-// wait.
+// proposeMembers proposes the next membership change once nothing else is in flight. It reports
+// whether other proposals must wait.
 func (s *membership) proposeMembers() (wait bool) {
 	if s.changing != nil {
 		return true
 	}
-	if len(s.changes) == 0 || s.leaderTerm == 0 || s.former.deleting() {
+	if len(s.changes) == 0 || s.leaderTerm == 0 || s.proposer.deleting() {
 		return false
 	}
 	if len(s.inflight) > 0 {
@@ -357,7 +362,7 @@ func (s *membership) proposeMembers() (wait bool) {
 	cc := &pb.ConfChangeV2{}
 	err := proto.Unmarshal(c.body, cc)
 	if err == nil {
-		byHand(cc)
+		requireExplicitLeave(cc)
 		err = s.node.ProposeConf(cc)
 	}
 	if err != nil {
@@ -368,17 +373,17 @@ func (s *membership) proposeMembers() (wait bool) {
 	return true
 }
 
-// byHand lets a change of several members be ended by leaveJoint. Raft would do it itself by default, with an entry of
-// which the loop does not know: answers would then go to clients that wait for the entry behind it, before that one is
-// stored.
-func byHand(cc *pb.ConfChangeV2) {
+// requireExplicitLeave makes a joint-consensus change wait for leaveJoint. By default raft leaves
+// the joint configuration with an entry of its own. The loop would not know about that entry, and
+// would acknowledge the following entry's clients before their data was stored.
+func requireExplicitLeave(cc *pb.ConfChangeV2) {
 	if len(cc.Changes) > 1 || cc.GetTransition() == pb.ConfChangeTransitionJointImplicit {
 		cc.Transition = pb.ConfChangeTransitionJointExplicit.Enum()
 	}
 }
 
-// changed notices that the entry was applied in which a change of members was proposed.
-func (s *membership) changed(c consensus.Committed) {
+// completeChange completes the in-flight membership change if c is the entry at its index.
+func (s *membership) completeChange(c consensus.Committed) {
 	if s.changing == nil || c.Index != s.changing.index {
 		return
 	}
@@ -386,7 +391,7 @@ func (s *membership) changed(c consensus.Committed) {
 	switch {
 	case c.Term != s.changing.term:
 		err = ErrUncertain
-	case c.Type == pb.EntryNormal: // raft refused it: another change is under way, or it makes no sense now
+	case c.Type == pb.EntryNormal: // raft replaced it with an empty entry, e.g. because another change is in progress
 		err = ErrMembers
 	}
 	s.changing.done <- err
@@ -394,10 +399,10 @@ func (s *membership) changed(c consensus.Committed) {
 	s.nextPos = s.log.EndPos()
 }
 
-// leaveJoint ends a change of several members at once, which raft makes in two steps.
+// leaveJoint queues the second step of a joint-consensus change.
 func (s *membership) leaveJoint() {
 	if s.leaderTerm == 0 || len(s.conf.GetVotersOutgoing()) == 0 || s.changing != nil || len(s.changes) > 0 {
 		return
 	}
-	s.changes = append(s.changes, command{kind: kindMembers, done: make(chan error, 1)}) // an empty change leaves
+	s.changes = append(s.changes, command{kind: kindMembers, done: make(chan error, 1)}) // an empty change leaves the joint configuration
 }

@@ -13,31 +13,34 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// StoredReader reads messages that are to be stored again. They get new checksums on every member, so body and
-// properties must be as they were stored: each message is checked with the checksum of its entry. Corruption is an
-// error, and is repaired from the other members. Without others a message with an intact body is taken. Messages of one
-// entry, one after the other, cost one read. Not safe for concurrent use.
+// StoredReader reads messages that will be stored again as copies. A copy gets fresh checksums on
+// every replica, so the reader first verifies the checksum of the original's entry. Corruption is
+// returned as an error and starts a repair. If there is no other replica, a message with an intact
+// body is accepted instead.
+//
+// Consecutive messages from the same entry take one read. A StoredReader is not safe for concurrent use.
 type StoredReader struct {
 	s       *Shard
-	data    []byte // of the last entry
+	data    []byte // payload of the last entry read
 	dataPos int64
 }
 
-// HalfMessage reads an open half message that is to be stored again, likewise. Most can be checked by themselves.
+// HalfMessage reads and verifies an open half message. Most have a checksum of their own, which
+// avoids reading the whole entry.
 func (s *Shard) HalfMessage(h *txn.Half) (message.View, error) {
 	if h.Sum != 0 {
 		raw, err := s.Message(nil, h.Position, int(h.Size))
 		if err == nil && (crc32.Checksum(raw, castagnoli) == h.Sum || s.opts.Bug.Is(inject.TrustStored)) {
-			return placed(raw, h.Position)
+			return parseAt(raw, h.Position)
 		}
 	}
 	return s.StoredReader().Message(h.Position, h.Size)
 }
 
-// StoredReader gives one.
+// StoredReader returns a new StoredReader.
 func (s *Shard) StoredReader() *StoredReader { return &StoredReader{s: s} }
 
-// Message reads one, of so many bytes at a position. The view is valid until the next call.
+// Message returns the message of the given size at pos. The view is valid until the next call.
 func (r *StoredReader) Message(pos int64, size int32) (message.View, error) {
 	if pos < r.dataPos || pos+int64(size) > r.dataPos+int64(len(r.data)) {
 		err := r.load(pos)
@@ -56,10 +59,11 @@ func (r *StoredReader) Message(pos int64, size int32) (message.View, error) {
 	if at < 0 || at+int64(size) > int64(len(r.data)) {
 		return nil, fmt.Errorf("message of %d bytes at position %d: %w", size, pos, seglog.ErrUnavailable)
 	}
-	return placed(r.data[at:at+int64(size)], pos)
+	return parseAt(r.data[at:at+int64(size)], pos)
 }
 
-// load reads the entry that holds a position. Its messages are in their queues before it is fully applied.
+// load reads the entry that contains pos. It uses ReadEntry because messages are visible before
+// their entry is fully applied.
 func (r *StoredReader) load(pos int64) error {
 	r.data, r.dataPos = r.data[:0], 0
 	index, _, err := r.s.Contains(pos)
@@ -75,7 +79,7 @@ func (r *StoredReader) load(pos int64) error {
 	})
 }
 
-// onlyCopy says that no other member has what this one lost.
+// onlyCopy reports whether this is the only voter, so that corruption cannot be repaired.
 func (s *Shard) onlyCopy() bool {
 	m := s.Status().Members
 	return len(m.Voters) == 1 && len(m.Outgoing) == 0
@@ -86,18 +90,18 @@ func (s *Shard) wholeMessage(pos int64, size int32) (message.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := placed(raw, pos)
+	v, err := parseAt(raw, pos)
 	if err == nil && !v.Whole() {
 		err = fmt.Errorf("message at position %d: %w", pos, errLost)
 	}
 	return v, err
 }
 
-// placed is the message that says it stands at a position.
-func placed(raw []byte, pos int64) (message.View, error) {
+// parseAt parses raw and verifies that the message records pos as its position.
+func parseAt(raw []byte, pos int64) (message.View, error) {
 	v, err := message.Parse(raw)
 	if err == nil && v.Position() != pos {
-		err = fmt.Errorf("the message says that it stands at position %d", v.Position())
+		err = fmt.Errorf("message records position %d", v.Position())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("message at position %d: %w", pos, err)
@@ -105,9 +109,9 @@ func placed(raw []byte, pos int64) (message.View, error) {
 	return v, nil
 }
 
-// toServed has messages that waited go to queues that are written and read. The queue for which one was sent may have
-// been taken away meanwhile; those of one queue stay together.
-func (s *Shard) toServed(items []Item) {
+// remapQueues redirects messages whose queue has been removed from its topic to a queue that is
+// still served. Messages from the same queue stay together.
+func (s *Shard) remapQueues(items []Item) {
 	var topic catalog.Entry
 	for i := range items {
 		q := items[i].Queue

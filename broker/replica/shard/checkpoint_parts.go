@@ -13,14 +13,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// part is a piece of the state in one way of writing it down. Its number stands for both, for ever: who adds a field,
-// or writes one differently, gives the part a new number (DESIGN.md), so that a member of the older version has nothing
-// to compare it with.
+// part identifies a piece of the state together with its canonical encoding. Adding a field or
+// changing the encoding requires a new number (see DESIGN.md), so that older replicas do not
+// compare the part.
 type part uint16
 
-// Parts. What belongs to one member alone is in none.
+// The parts. State that is local to one replica is not hashed.
 const (
-	partProgress part = 1 // applied, term, times, members
+	partProgress part = 1 // applied index, term, timestamps and membership
 	partTopics   part = 2
 	partGroups   part = 3
 	partOffsets  part = 4
@@ -32,7 +32,8 @@ const (
 	partSettings part = 10
 	partLite     part = 11
 
-	// As soon as there are lite topics. Members that do not know them have them among the others.
+	// These replace partOffsets and partQueues once lite topics exist, because older replicas
+	// include lite topics in those parts.
 	partOwnOffsets part = 12
 	partOwnQueues  part = 13
 )
@@ -42,8 +43,8 @@ var partNames = map[part]string{
 	partTopics:   "topics", partGroups: "groups", partOffsets: "offsets", partQueues: "queues",
 	partLocks:  "queue locks",
 	partTimers: "timers", partTxn: "transactions", partDelivery: "deliveries", partSettings: "settings",
-	partLite: "lite topics", partOwnOffsets: "offsets beside those in lite topics",
-	partOwnQueues: "queues beside lite topics",
+	partLite: "lite topics", partOwnOffsets: "offsets excluding lite topics",
+	partOwnQueues: "queues excluding lite topics",
 }
 
 func (p part) String() string {
@@ -55,7 +56,7 @@ func (p part) String() string {
 
 const hashBytes = sha256.Size
 
-// hashes are those of all parts.
+// hashes returns the hash of each part.
 func (c *checkpoint) hashes() (out []partHash) {
 	offsets, queues := partOffsets, partQueues
 	if len(c.Lite) > 0 {
@@ -88,8 +89,8 @@ func (c *checkpoint) hashes() (out []partHash) {
 	return out
 }
 
-// canonicalWriter writes values so that equal bytes mean equal values: numbers little endian in 8 bytes, and before
-// each list or name how long it is.
+// canonicalWriter hashes values in an unambiguous encoding: numbers take 8 little-endian bytes, and
+// lists and strings are prefixed with their length.
 type canonicalWriter struct {
 	h hash.Hash
 	b []byte

@@ -11,31 +11,33 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Away takes old segments off the disk. They are read as before, by way of Options.FS.
+// Offloader moves old segments to tiered storage. They remain readable through Options.FS.
 type Away interface {
 	Move(ctx context.Context, name string, size int64) error
 }
 
-// mover hands segments to Options.Away on a goroutine of its own, the oldest first. Which ones may go is the loop's to
-// say: a segment with messages that are parked or not decided yet stays, because they must not wait for a store.
-type mover struct {
+// offloader passes old segments to Options.Offloader, oldest first, on its own goroutine. The loop
+// chooses the segments. A segment with parked messages or open transactions stays local, so that
+// delivering them never waits for tiered storage.
+type offloader struct {
 	*Shard
-	jobs    chan []seglog.SegmentInfo // has room for one
+	jobs    chan []seglog.SegmentInfo // capacity 1
 	busy    atomic.Bool
 	failure atomic.Pointer[string] // why the last move failed; nil if it succeeded or nothing is left to move
 }
 
 // StoreFailure returns why old segments cannot be offloaded, or "" if they can.
 func (s *Shard) StoreFailure() string {
-	if why := s.mover.failure.Load(); why != nil {
+	if why := s.offloader.failure.Load(); why != nil {
 		return *why
 	}
 	return ""
 }
 
-// moveAway chooses what is to go now: what is older than KeepLocal, and the oldest while the disk has more than
-// RetentionBytes. held: something is parked in the next one.
-func (s *mover) moveAway(segs []seglog.SegmentInfo, now time.Time) (held bool) {
+// schedule starts offloading the segments that are older than KeepLocal, and further old segments
+// while the local log exceeds RetentionBytes. It reports whether it stopped at a segment that holds
+// parked messages.
+func (s *offloader) schedule(segs []seglog.SegmentInfo, now time.Time) (held bool) {
 	if s.opts.Away == nil || s.busy.Load() {
 		return false
 	}
@@ -66,8 +68,8 @@ func (s *mover) moveAway(segs []seglog.SegmentInfo, now time.Time) (held bool) {
 	return held
 }
 
-func (s *mover) run() {
-	defer s.others.Done()
+func (s *offloader) run() {
+	defer s.workers.Done()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() {
@@ -88,29 +90,30 @@ func (s *mover) run() {
 	}
 }
 
-func (s *mover) work(ctx context.Context, job []seglog.SegmentInfo) {
+func (s *offloader) work(ctx context.Context, job []seglog.SegmentInfo) {
 	for _, seg := range job {
 		err := s.move(ctx, seg)
 		if ctx.Err() != nil || errors.Is(err, seglog.ErrCompacted) {
 			return
 		}
 		if err != nil {
-			s.repairs.damaged(err)
+			s.repairs.reportDamage(err)
 			why := err.Error()
 			if s.failure.Swap(&why) == nil {
-				s.opts.Log.Warn("old segments stay on the disk; it is tried again", "segment", seg.Name, "err", err)
+				s.opts.Log.Warn("cannot offload segment; will retry", "segment", seg.Name, "err", err)
 				s.event(journal.OffloadFailed, "segment", seg.Seq, "error", err)
 			}
 			return
 		}
 		if s.failure.Swap(nil) != nil {
-			s.opts.Log.Info("old segments leave the disk again", "segment", seg.Name)
+			s.opts.Log.Info("segment offloading resumed", "segment", seg.Name)
 		}
 	}
 }
 
-// move checks a segment before: damage must be repaired, not stored.
-func (s *mover) move(ctx context.Context, seg seglog.SegmentInfo) error {
+// move offloads one segment. It verifies the segment first, so that corruption is repaired rather
+// than uploaded.
+func (s *offloader) move(ctx context.Context, seg seglog.SegmentInfo) error {
 	err := s.log.Verify(seg.Seq)
 	if err != nil {
 		return err
@@ -126,5 +129,5 @@ func (s *mover) move(ctx context.Context, seg seglog.SegmentInfo) error {
 	return s.log.Reopen(seg.Seq)
 }
 
-// Distant says that a position is not on this machine's disk: reading it may take long.
+// Offloaded reports whether pos is in tiered storage, where reads may be slow.
 func (s *Shard) Distant(pos int64) bool { return s.opts.Away != nil && s.log.Elsewhere(pos) }

@@ -17,24 +17,24 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// letterFile names the letters of a segment.
+// letterFile returns the path of the dead-letter file for segment seq.
 func letterFile(dir string, seq uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("%012d%s", seq, letterExt))
 }
 
-func (s *keeper) all() []*kept.File {
+func (s *letterKeeper) all() []*kept.File {
 	if p := s.files.Load(); p != nil {
 		return *p
 	}
 	return nil
 }
 
-func (s *keeper) set(files []*kept.File) { s.files.Store(&files) }
+func (s *letterKeeper) set(files []*kept.File) { s.files.Store(&files) }
 
-// load opens what was kept of the segments before first. What is there of later ones was left by a crash, and is made
-// again.
-func (s *keeper) load(first uint64) error {
-	s.forget()
+// load opens the dead-letter files of the segments before first. Files of later segments were left
+// by a crash; they are removed and will be written again.
+func (s *letterKeeper) load(first uint64) error {
+	s.closeFiles()
 	names, err := s.opts.FS.List(s.opts.Dir)
 	if err != nil {
 		return err
@@ -49,14 +49,14 @@ func (s *keeper) load(first uint64) error {
 			continue
 		}
 		if seq >= first {
-			if s.catchUp == nil { // else the log was lost, and comes again
+			if s.catchUp == nil { // during a repair the log is empty, so first is meaningless
 				err = errors.Join(err, s.remove(seq))
 			}
 			continue
 		}
 		f, bad := s.open(seq)
 		if bad != nil {
-			s.opts.Log.Error("kept dead letters cannot be read", "file", n, "err", bad)
+			s.opts.Log.Error("cannot read retained dead letters", "file", n, "err", bad)
 			continue
 		}
 		files = append(files, f)
@@ -70,8 +70,8 @@ func letterSeq(name string) (uint64, bool) {
 	return seq, err == nil && strings.HasSuffix(name, letterExt)
 }
 
-// open opens a file and its sidecar, which is made again if need be.
-func (s *keeper) open(seq uint64) (*kept.File, error) {
+// open opens a dead-letter file and its sidecar, rebuilding the sidecar if necessary.
+func (s *letterKeeper) open(seq uint64) (*kept.File, error) {
 	f, err := kept.Open(s.opts.FS, letterFile(s.opts.Dir, seq))
 	if err != nil {
 		return nil, err
@@ -89,12 +89,12 @@ func (s *keeper) open(seq uint64) (*kept.File, error) {
 	return f, nil
 }
 
-// indexLetters makes the sidecar of a file.
+// indexLetters builds the sidecar of a dead-letter file.
 func indexLetters(f *kept.File, made *queue.Index, known *catalog.State) error {
 	defer made.Reset()
 	r := rebuilder{index: made, catalog: known, writer: made.Writer(f.Segment)}
 	return errors.Join(f.Each(func(pos int64, b []byte) error {
-		v, err := placed(b, pos)
+		v, err := parseAt(b, pos)
 		if err != nil {
 			return err
 		}
@@ -102,7 +102,7 @@ func indexLetters(f *kept.File, made *queue.Index, known *catalog.State) error {
 	}), r.seal(f.Segment))
 }
 
-func (s *keeper) remove(seq uint64) error {
+func (s *letterKeeper) remove(seq uint64) error {
 	err := s.opts.FS.Remove(letterFile(s.opts.Dir, seq))
 	if also := queue.RemoveKept(s.opts.FS, s.opts.Dir, seq); !errors.Is(also, fs.ErrNotExist) {
 		err = errors.Join(err, also)
@@ -110,8 +110,8 @@ func (s *keeper) remove(seq uint64) error {
 	return err
 }
 
-// forget closes all files; the index forgets them itself.
-func (s *keeper) forget() {
+// closeFiles closes all dead-letter files. The index is reset separately.
+func (s *letterKeeper) closeFiles() {
 	files := s.all()
 	s.set(nil)
 	s.copied = 0
@@ -120,15 +120,15 @@ func (s *keeper) forget() {
 	}
 }
 
-func (s *keeper) bytes() (sum int64) {
+func (s *letterKeeper) bytes() (sum int64) {
 	for _, f := range s.all() {
 		sum += f.Bytes
 	}
 	return sum
 }
 
-// holding is the file that may hold a position.
-func (s *keeper) holding(pos int64) *kept.File {
+// fileAt returns the file that may contain pos, or nil.
+func (s *letterKeeper) fileAt(pos int64) *kept.File {
 	files := s.all()
 	i := sort.Search(len(files), func(i int) bool { first, ok := files[i].First(); return ok && first > pos }) - 1
 	if i < 0 {
@@ -137,12 +137,13 @@ func (s *keeper) holding(pos int64) *kept.File {
 	return files[i]
 }
 
-// gone looks among the letters for what the log does not have any more.
-func (s *keeper) gone(err error, pos int64, read func(*kept.File) error) error {
+// readRetained retries a log read that failed with seglog.ErrCompacted by calling read on the dead-letter
+// file for pos. It returns err unchanged for any other error, or if the message was not retained.
+func (s *letterKeeper) readRetained(err error, pos int64, read func(*kept.File) error) error {
 	if !errors.Is(err, seglog.ErrCompacted) {
 		return err
 	}
-	f := s.holding(pos)
+	f := s.fileAt(pos)
 	if f == nil {
 		return err
 	}
@@ -153,12 +154,13 @@ func (s *keeper) gone(err error, pos int64, read func(*kept.File) error) error {
 	return found
 }
 
-// Kept is a dead letter, or the copy of one, whose segment is gone; what is not there gives seglog.ErrCompacted.
+// Kept returns the dead letter or resent copy at pos, whose segment has been deleted. It returns
+// seglog.ErrCompacted if no such message was retained.
 func (s *Shard) Kept(pos int64) (v message.View, err error) {
-	err = s.letters.gone(seglog.ErrCompacted, pos, func(f *kept.File) (err error) {
+	err = s.letters.readRetained(seglog.ErrCompacted, pos, func(f *kept.File) (err error) {
 		b, err := f.Message(pos)
 		if err == nil {
-			v, err = placed(b, pos)
+			v, err = parseAt(b, pos)
 		}
 		return err
 	})
@@ -184,29 +186,30 @@ func (s *Shard) LetterDeletesAt(stored int64, now time.Time) int64 {
 	return 0
 }
 
-// oldest tells one list of files from another, with the log's first segment.
-func (s *keeper) oldest() uint64 {
+// oldest returns the segment number of the oldest file, or 0. Snapshots use it to detect that files
+// have expired.
+func (s *letterKeeper) oldest() uint64 {
 	if files := s.all(); len(files) > 0 {
 		return files[0].Segment
 	}
 	return 0
 }
 
-// list is the files for another member.
-func (s *keeper) list() (out []manifestFile) {
+// list returns the files for a snapshot manifest.
+func (s *letterKeeper) list() (out []manifestFile) {
 	for _, f := range s.all() {
 		out = append(out, manifestFile{filepath.Base(letterFile("", f.Segment)), f.Bytes})
 	}
 	return out
 }
 
-// piece reads bytes of a file for another member.
-func (s *keeper) piece(seq uint64, dst []byte, off int64) error {
+// piece reads part of a file for a replica that is fetching a snapshot.
+func (s *letterKeeper) piece(seq uint64, dst []byte, off int64) error {
 	for _, f := range s.all() {
 		if f.Segment != seq {
 			continue
 		}
-		if off == 0 { // what is damaged must not spread
+		if off == 0 { // verify the file first, so that corruption does not spread
 			err := f.Each(func(int64, []byte) error { return nil })
 			if err != nil {
 				return err
@@ -217,8 +220,8 @@ func (s *keeper) piece(seq uint64, dst []byte, off int64) error {
 	return fs.ErrNotExist
 }
 
-// checkIncoming reads the letters that came, and makes their sidecars.
-func (s *keeper) checkIncoming(k *check, known *catalog.State) error {
+// checkIncoming verifies the dead-letter files of a fetched snapshot and builds their sidecars.
+func (s *letterKeeper) checkIncoming(k *check, known *catalog.State) error {
 	dir := s.log.IncomingDir()
 	for _, want := range k.Letters {
 		seq, ok := letterSeq(want.Name)
@@ -240,7 +243,7 @@ func (s *keeper) checkIncoming(k *check, known *catalog.State) error {
 	return nil
 }
 
-// isLetters says that a file is letters of a segment before first, or their sidecar.
+// isLetters reports whether name is the dead-letter file, or its sidecar, of a segment before first.
 func isLetters(name string, first uint64) bool {
 	seq, err := strconv.ParseUint(strings.TrimSuffix(name, filepath.Ext(name)), 10, 64)
 	return err == nil && seq < first && (filepath.Ext(name) == letterExt || filepath.Ext(name) == queue.KeptExt)

@@ -16,57 +16,59 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// What a fetch brought is checked, and its sidecars are made, before raft is told of it: from then on there is no way
-// back. For a long log that takes minutes, in which the member must answer its leader and its voters: so another
-// goroutine does it. The space that the install needs is taken then, too: when the disk is full the member goes on as
-// it was, and the leader offers again.
+// A fetched snapshot is verified, and its sidecars are built, before raft sees it, because raft
+// cannot back out of a snapshot that it has accepted. For a long log this takes minutes, during
+// which the replica must keep responding to heartbeats and votes, so it runs on the checker
+// goroutine. The check also reserves the disk space for the installation. If the disk is full, the
+// replica continues unchanged and the leader offers the snapshot again.
 
-// check is what a fetch brought. The loop owns message; stop may be set by anybody; the rest is the checker's until it
-// is done.
+// check is the verification of a fetched snapshot. The loop owns message, any goroutine may set
+// stop, and the checker owns the results until it has finished.
 type check struct {
 	*fetch
-	entry uint64 // the snapshot's
+	entry uint64 // index of the snapshot's last entry
 	stop  atomic.Bool
 	ticks int
 	in    *seglog.Incoming
 	err   error
 }
 
-// beginCheck hands it to the checker, which has nothing else to do: a new fetch does not begin before the check has
-// ended.
+// beginCheck passes f to the checker. The checker is idle, because no fetch starts while a check is
+// running.
 func (s *snapshots) beginCheck(f *fetch) {
 	s.checking = &check{fetch: f, entry: f.index()}
 	s.checks <- s.checking
 }
 
-// dropCheck lets the check that runs end soon; its result counts for nothing.
+// dropCheck cancels the running check, if any. Its result is ignored.
 func (s *snapshots) dropCheck() {
 	if s.checking != nil {
 		s.checking.stop.Store(true)
 	}
 }
 
-// fetching says that a snapshot is on its way, or here and being checked.
+// fetching reports whether a snapshot is being fetched or verified.
 func (s *snapshots) fetching() bool { return s.fetch != nil || s.checking != nil }
 
-// checkTick tells the leader, once a second, that this member is still busy with what it sent: else it offers it again.
+// checkTick sends the leader an empty file request once a second during a check, so that the leader
+// does not time out and offer the snapshot again.
 func (s *snapshots) checkTick() {
 	k := s.checking
 	if k == nil {
 		return
 	}
 	k.ticks++
-	if k.ticks%fetchPatience == 0 {
+	if k.ticks%fetchRetryTicks == 0 {
 		nothing := binary.LittleEndian.AppendUint64(nil, k.entry)
 		s.opts.PeerMessage(k.message.GetFrom(), PeerFileAsk, append(nothing, make([]byte, 12)...))
 	}
 }
 
 func (s *snapshots) checker() {
-	defer s.others.Done()
+	defer s.workers.Done()
 	for k := range s.checks {
 		k.run(s.Shard)
-		s.checked <- k // there is room: one is under way at a time
+		s.checked <- k // never blocks: only one check runs at a time
 	}
 }
 
@@ -102,7 +104,7 @@ func (s *snapshots) stopping() bool {
 	}
 }
 
-// endCheck tells raft of what was found to be good.
+// endCheck handles a finished check. If the snapshot is valid, it passes it to raft.
 func (s *snapshots) endCheck(k *check) error {
 	s.checking = nil
 	if k.stop.Load() || s.Failed() != nil {
@@ -114,42 +116,43 @@ func (s *snapshots) endCheck(k *check) error {
 		s.incoming = k.in
 		return s.membership.stepRaft(k.message)
 	case errors.As(k.err, &damage) || errors.Is(k.err, errIncoming):
-		s.opts.Log.Warn("what was fetched is damaged; it is fetched again", "from", k.message.GetFrom(), "err", k.err)
+		s.opts.Log.Warn("fetched snapshot is corrupt; fetching it again", "from", k.message.GetFrom(), "err", k.err)
 		s.event(journal.SnapshotDamaged, "replica", k.message.GetFrom(), "error", k.err)
 		return s.clearIncoming()
 	}
-	// The disk did not do it, or has no room: what is there stays for the next try.
-	s.opts.Log.Warn("a snapshot cannot be taken now; it is tried again", "from", k.message.GetFrom(), "err", k.err)
+	// The local disk failed or is full. Keep the fetched files for the next attempt.
+	s.opts.Log.Warn("cannot install snapshot; will retry", "from", k.message.GetFrom(), "err", k.err)
 	s.event(journal.SnapshotFailed, "replica", k.message.GetFrom(), "error", k.err)
 	return nil
 }
 
-// incomingState is the checkpoint that was fetched.
+// incomingState reads the fetched checkpoint, which must be at entry index.
 func (s *snapshots) incomingState(index uint64) (*checkpoint, error) {
-	b, err := vfs.ReadFile(s.opts.FS, filepath.Join(s.log.IncomingDir(), checkpointRef), checkpointMax)
+	b, err := vfs.ReadFile(s.opts.FS, filepath.Join(s.log.IncomingDir(), checkpointRef), maxCheckpointBytes)
 	if err != nil {
 		return nil, err
 	}
 	c, err := decodeCheckpoint(b)
-	if errors.Is(err, errUnknownState) { // fetching it again makes it no older
+	if errors.Is(err, errUnknownState) { // not corruption, so fetching it again would not help
 		return nil, err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errIncoming, err)
 	}
 	if c.Applied != index {
-		return nil, fmt.Errorf("%w: it holds entry %d, the snapshot %d", errIncoming, c.Applied, index)
+		return nil, fmt.Errorf("%w: checkpoint is at entry %d, snapshot at entry %d", errIncoming, c.Applied, index)
 	}
 	return c, nil
 }
 
-var errIncoming = errors.New("the checkpoint that was fetched is not the snapshot's")
+var errIncoming = errors.New("fetched files do not match the snapshot")
 
-// incomingFiles are what belongs to the segments besides them: the checkpoint, and the sidecars that were made.
+// incomingFiles returns the files to install along with the segments: the checkpoint, sidecars and
+// dead-letter files.
 func (s *snapshots) incomingFiles() []string {
 	files := []string{checkpointRef}
 	names, err := s.opts.FS.List(s.log.IncomingDir())
-	if err != nil { // the sidecars are made again from the log
+	if err != nil { // missing sidecars are rebuilt from the log
 		return files
 	}
 	first, last := s.incoming.Segments()
@@ -165,10 +168,10 @@ func (s *snapshots) incomingFiles() []string {
 	return files
 }
 
-// incomingIndex makes the sidecars of the segments that came.
+// incomingIndex builds the sidecars of fetched segments.
 type incomingIndex struct {
 	rebuilder
-	seq uint64 // the segment that is open
+	seq uint64 // segment being indexed
 }
 
 func newIncomingIndex(x *queue.Index, c *checkpoint, first uint64) *incomingIndex {

@@ -1,0 +1,123 @@
+package shard
+
+import (
+	"time"
+
+	"github.com/contrailmq/contrail/broker/storage/journal"
+)
+
+// A leader with no disk space for another segment transfers leadership to a replica that has space,
+// so that sends continue. Each follower reports once a second whether it has space for more than
+// two segments; the margin keeps leadership from bouncing straight back. If no replica has space,
+// the leader stays and rejects sends.
+const (
+	diskReportEvery     = peersEvery // ticks between a follower's reports
+	maxDiskReportAge    = 3 * diskReportEvery
+	minTransferInterval = 50 // minimum ticks between transfer attempts
+)
+
+// diskReports holds the followers' latest reports of their disk space.
+type diskReports struct {
+	ticks         int
+	reports       map[uint64]diskReport
+	sinceTransfer int // ticks since the last transfer attempt
+}
+
+type diskReport struct {
+	hasSpace bool
+	ticks    int // age of the report
+}
+
+// hasSpaceToLead reports whether this replica's disk has space for two and a half segments.
+func (s *membership) hasSpaceToLead() bool {
+	_, free, err := s.opts.FS.Usage(s.opts.Dir)
+	return err != nil || free >= 2*s.opts.SegmentBytes+s.opts.SegmentBytes/2
+}
+
+// reportDiskSpace is called on each tick, and sends the leader a report once a second.
+func (s *membership) reportDiskSpace() {
+	r := &s.disks
+	r.ticks++
+	if r.ticks%diskReportEvery != 0 || s.opts.PeerMessage == nil {
+		return
+	}
+	if lead := s.node.Lead(); lead != 0 && lead != s.opts.ID {
+		body := []byte{0}
+		if s.hasSpaceToLead() {
+			body[0] = 1
+		}
+		s.opts.PeerMessage(lead, PeerDiskRoom, body)
+	}
+}
+
+func (s *membership) onDiskReport(a peerMessage) {
+	if len(a.body) != 1 {
+		return
+	}
+	if s.disks.reports == nil {
+		s.disks.reports = map[uint64]diskReport{}
+	}
+	s.disks.reports[a.from] = diskReport{hasSpace: a.body[0] == 1}
+}
+
+// age expires old reports, because a silent replica's disk space is unknown.
+func (r *diskReports) age() {
+	r.sinceTransfer++
+	for id, w := range r.reports {
+		w.ticks++
+		if w.ticks > maxDiskReportAge {
+			delete(r.reports, id)
+		} else {
+			r.reports[id] = w
+		}
+	}
+}
+
+// full reports whether replica id has recently reported a full disk.
+func (r *diskReports) full(id uint64) bool {
+	w, ok := r.reports[id]
+	return ok && !w.hasSpace
+}
+
+// transferIfFull transfers leadership if this replica has no space for another segment. It is
+// called on each tick.
+func (s *membership) transferIfFull() {
+	r := &s.disks
+	r.age()
+	if s.leaderTerm == 0 || s.alone() || r.sinceTransfer < minTransferInterval || s.node.Transferring() ||
+		s.log.HasRoom(s.opts.SegmentBytes) {
+		return
+	}
+	st := Status{ID: s.opts.ID, Leads: true, Commit: s.node.Commit(), Peers: s.peers}
+	for _, p := range s.peers {
+		if r.reports[p.ID].hasSpace && st.CanLead(p.ID) {
+			r.sinceTransfer = 0
+			s.event(journal.LeaderDiskFull, "replica", p.ID)
+			s.node.Transfer(p.ID)
+			return
+		}
+	}
+}
+
+// spaceEvery is the interval between retries of a write that failed because the disk was full.
+const spaceEvery = 100 * time.Millisecond
+
+// awaitSpace blocks the loop for one retry interval when a write fails for lack of space, even
+// within the log's preallocated files. While this lasts, new batches are rejected, reads continue,
+// and a replicated group elects another leader. It reports whether to retry, which is false if the
+// loop is stopping or has not started.
+func (s *membership) awaitSpace(err error) bool {
+	if !s.looping.Load() {
+		return false
+	}
+	if !s.full.Swap(true) {
+		s.opts.Log.Error("no disk space for the log; rejecting sends until space is available", "dir", s.opts.Dir,
+			"err", err)
+	}
+	select {
+	case <-s.stop:
+		return false
+	case <-time.After(spaceEvery):
+		return true
+	}
+}
