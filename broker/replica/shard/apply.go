@@ -64,8 +64,8 @@ func (s *Shard) complete(p *inflightEntry) {
 		committed = s.opts.Now().UnixMicro()
 	}
 	if messages := countSent(p.batches); messages > 0 && len(s.inflight) == 0 {
-		s.batching.completed(messages, countSent(s.pending), s.opts.Now().UnixMicro())
-		s.lingering.completed(countSent(s.pending), s.opts.Now().UnixMicro())
+		s.proposer.batching.completed(messages, countSent(s.pending), s.opts.Now().UnixMicro())
+		s.proposer.lingering.completed(countSent(s.pending), s.opts.Now().UnixMicro())
 	}
 	if messages := countSent(p.batches); messages > 0 {
 		s.counters.PutTimes.Observe(time.Duration(s.opts.Now().UnixMicro()-formed)*time.Microsecond, messages)
@@ -88,7 +88,7 @@ func (s *Shard) slowest() (id uint64) {
 	}
 	least := uint64(math.MaxUint64)
 	s.node.Progress(func(member uint64, p tracker.Progress) {
-		if !p.IsLearner && s.silentTicks[member] < maxSilentTicks && p.Match < least {
+		if !p.IsLearner && s.membership.silentTicks[member] < maxSilentTicks && p.Match < least {
 			id, least = member, p.Match
 		}
 	})

@@ -112,13 +112,13 @@ func (g *batching) recordEntry(messages int, now int64) {
 }
 
 // waitsForBatch reports whether the next entry should wait for more messages.
-func (s *Shard) waitsForBatch() bool {
+func (s *proposer) waitsForBatch() bool {
 	// A single replica first acknowledges what has just become durable, so that those producers can
 	// send again in time for the next entry.
 	if s.alone() {
 		return len(s.pending) > 0 && s.opts.Durable && s.node.HasReady()
 	}
-	if len(s.pending) == 0 || len(s.commands) > 0 || s.proposals.needsScan || s.proposer.pendingFull() {
+	if len(s.pending) == 0 || len(s.commands) > 0 || s.proposals.needsScan || s.pendingFull() {
 		return false
 	}
 	return s.batching.shouldWait(countSent(s.pending), len(s.inflight), s.opts.Now().UnixMicro())

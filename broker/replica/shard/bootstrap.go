@@ -19,7 +19,15 @@ import (
 
 // bootstrapper starts a new broker group once all of its initial members agree.
 type bootstrapper struct {
-	*Shard
+	*env
+	*raftState
+
+	checkpoints interface {
+		saveCheckpoint(c *checkpoint) error
+		startFrom(c *checkpoint) error
+	}
+	fail func(error)
+
 	bootstrapState bootstrapState
 }
 

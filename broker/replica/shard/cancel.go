@@ -86,7 +86,7 @@ func (s *scheduler) scheduled(topic, uniqKey string, due int64) (timer.Entry, er
 // isParked reports whether e belongs to the given message. It reads the message because key hashes
 // can collide.
 func (s *scheduler) isParked(e *timer.Entry, topic, uniqKey string) (bool, error) {
-	parked := parkedReader{s: s.Shard}
+	parked := s.newParkedReader()
 	v, err := parked.message([]timer.Entry{*e})
 	if err != nil {
 		return false, err

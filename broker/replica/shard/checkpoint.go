@@ -26,8 +26,25 @@ import (
 
 // checkpoints writes a checkpoint at the end of each segment and restores the state from it at startup.
 type checkpoints struct {
-	*Shard
-	prefetch bool // prefetch sidecars on another goroutine during recovery
+	*env
+	*raftState
+	*stateTables
+	*applyState
+	*intake
+	*pipeline
+	*sealState
+
+	lites     *liteTopics
+	letters   interface{ load(first uint64) error }
+	repairs   interface{ reportDamage(err error) }
+	snapshots interface {
+		install(snap *pb.Snapshot) error
+		snapshot() (*pb.Snapshot, error)
+	}
+	fail func(error)
+
+	checkpointHashes checkpointHashes
+	prefetch         bool // prefetch sidecars on another goroutine during recovery
 }
 
 // checkpoint is the state as of the end of segment Sealed. Its file consists of a little-endian

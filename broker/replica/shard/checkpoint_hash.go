@@ -79,6 +79,8 @@ func (s *checkpoints) sendHashes(c *checkpoint) {
 	}
 }
 
+func (s *checkpoints) resetHashes() { s.checkpointHashes = checkpointHashes{} }
+
 func (s *checkpoints) onHashes(a peerMessage) {
 	got, ok := decodeHashes(a.body)
 	if !ok {

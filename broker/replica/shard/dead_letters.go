@@ -28,7 +28,22 @@ const letterExt = ".dlq"
 // letterKeeper copies dead letters out of expiring segments on its own goroutine. The loop picks up
 // the result in the next retention pass.
 type letterKeeper struct {
-	*Shard
+	*env
+	*raftState
+	*stateTables
+	*intake
+	*sealState
+	*retentionState
+
+	checkpoints interface {
+		created(topic string) (int64, bool)
+	}
+	lites interface {
+		messageAt(pos int64) (message.View, error)
+	}
+	repairs         interface{ reportDamage(err error) }
+	newStoredReader func() *StoredReader
+
 	files atomic.Pointer[[]*kept.File] // oldest first
 
 	jobs   chan *keepJob
@@ -216,7 +231,7 @@ func (s *letterKeeper) resentLites(rows []queue.Row, parent string, seg seglog.S
 const rowsAtOnce = 4096
 
 func (s *letterKeeper) copyRows(w *kept.Writer, r *rebuilder, rows []queue.Row) error {
-	reader := s.StoredReader()
+	reader := s.newStoredReader()
 	for _, row := range rows {
 		v, err := reader.Message(row.Pos, int32(row.Size))
 		if errors.Is(err, errLost) { // corrupt, and no other replica has a copy

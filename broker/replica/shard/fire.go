@@ -19,7 +19,21 @@ import (
 // scheduler implements scheduled messages. It parks them until they are due, fires them into their
 // destination topics, and reparks those that would outlive their segment.
 type scheduler struct {
-	*Shard
+	*env
+	*raftState
+	*stateTables
+	*applyState
+	*intake
+	*pipeline
+	*retentionState
+
+	checkpoints     interface{ repairTimers(err error) error }
+	proposer        interface{ nextIndex() uint64 }
+	newParkedReader func() parkedReader
+
+	firing    *firing
+	reparking *reparking
+	scannedTo int64 // due time up to which timers have been scanned or fired, in Unix milliseconds
 }
 
 // Only the leader fires timers. The loop finds the due timers, and the firer goroutine reads their
@@ -217,7 +231,7 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 	b := &Batch{Buf: buf, Items: make([]Item, 0, n),
 		Proposal: &Proposal{Keys: append(make([]uint64, 0, n+1), fireKey), Partly: true}}
 	places := make([]timer.Cursor, 0, n)
-	parked := parkedReader{s: s.Shard}
+	parked := s.newParkedReader()
 	lost := map[string]int{}
 	for i := range job.entries {
 		e := &job.entries[i]

@@ -85,7 +85,7 @@ func TestACancelBetweenTheFiresOfAStorm(t *testing.T) {
 	s.Submit(dated(t, parkedBatch(topic, 40, func(int) int64 { due++; return due })))
 	quiesce(t, s)
 	all := pending(t, s.Shard)[:40]
-	if n := len(s.firing.later); n < 3 {
+	if n := len(s.scheduler.firing.later); n < 3 {
 		t.Fatalf("%d fires: the test shows too little", n)
 	}
 	s.Fire()

@@ -122,7 +122,7 @@ type inbox struct {
 }
 
 // Submit queues b to be stored. b.Done is called exactly once, possibly before Submit returns.
-func (s *Shard) Submit(b *Batch) {
+func (s *intake) Submit(b *Batch) {
 	b.later = nil
 	in := &s.inbox
 	in.mu.Lock()
@@ -200,14 +200,13 @@ func (s *Shard) do(ctx context.Context, c command) error {
 // NoteOffset records a consumer's offset commit in memory. It is proposed shortly afterwards,
 // batched with others.
 func (s *Shard) NoteOffset(o *entry.Offset) {
-	if s.offsets.Note(o) && !s.offsetsDue.Swap(true) {
+	if s.offsets.Note(o) && !s.proposer.offsetsDue.Swap(true) {
 		s.inbox.notify()
 	}
 }
 
-// drainInbox moves the contents of the inbox to the loop's own queues.
-func (s *Shard) drainInbox() {
-	in := &s.inbox
+// drain moves the contents of the inbox to the loop's own queues.
+func (s *pipeline) drain(in *inbox) {
 	in.mu.Lock()
 	s.pending = append(s.pending, in.batches...)
 	clear(in.batches)
@@ -240,7 +239,7 @@ func (s *Shard) drainInbox() {
 	in.mu.Unlock()
 }
 
-func (s *Shard) releaseBatch(b *Batch) {
+func (s *intake) releaseBatch(b *Batch) {
 	s.inbox.mu.Lock()
 	s.inbox.bytes -= len(b.Buf)
 	if b.Proposal != nil {

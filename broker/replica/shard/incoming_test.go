@@ -136,12 +136,12 @@ func TestAMemberAnswersWhileASnapshotIsChecked(t *testing.T) {
 	if !p.fresh.Checks() {
 		t.Fatal("nothing is to be checked")
 	}
-	before, offered := p.beats, p.leader.offered.Load()
+	before, offered := p.beats, p.leader.snapshots.offered.Load()
 	p.run(3*maxQuietTicks, false)
 	if n := p.beats - before; n < maxQuietTicks {
 		t.Errorf("%d heartbeats answered in %d ticks", n, 3*maxQuietTicks)
 	}
-	if p.leader.offered.Load() != offered {
+	if p.leader.snapshots.offered.Load() != offered {
 		t.Error("it was offered again")
 	}
 	p.run(30, true)

@@ -14,12 +14,12 @@ import (
 // This file holds the injected bugs that need more than a condition. See package inject.
 
 // injected reports whether bug is selected for the kind of the proposal's first command.
-func (s *Shard) injected(bug inject.Bug, p *Proposal) bool {
+func (s *env) injected(bug inject.Bug, p *Proposal) bool {
 	return p != nil && len(p.Commands) > 0 && s.opts.Bug.IsFor(bug, uint8(p.Commands[0].Kind))
 }
 
 // injectEarlyAnswer completes proposals before their entry is applied.
-func (s *Shard) injectEarlyAnswer(batches []*Batch) {
+func (s *env) injectEarlyAnswer(batches []*Batch) {
 	for _, b := range batches {
 		if s.injected(inject.AnswerFormed, b.Proposal) {
 			b.Done(b)
@@ -29,7 +29,7 @@ func (s *Shard) injectEarlyAnswer(batches []*Batch) {
 }
 
 // injectStrip removes a proposal's commands or its messages.
-func (s *Shard) injectStrip(b *Batch) {
+func (s *env) injectStrip(b *Batch) {
 	if s.injected(inject.Bare, b.Proposal) {
 		b.Proposal.Commands = nil
 	}
@@ -39,7 +39,7 @@ func (s *Shard) injectStrip(b *Batch) {
 }
 
 // injectForget discards the restored state that commands of one kind produced.
-func (s *Shard) injectForget() {
+func (s *checkpoints) injectForget() {
 	if !s.opts.Bug.Is(inject.Forget) {
 		return
 	}
@@ -78,7 +78,7 @@ func (r *StoredReader) loadUnchecked(pos int64) error {
 }
 
 // fireSpan returns the range of timers that job fires. With FireAgain it starts at the current cursor.
-func (s *Shard) fireSpan(job *fireJob, cursor timer.Cursor) (from, to timer.Cursor) {
+func (s *env) fireSpan(job *fireJob, cursor timer.Cursor) (from, to timer.Cursor) {
 	if !s.opts.Bug.Is(inject.FireAgain) || job.from == cursor {
 		return job.from, job.to
 	}

@@ -11,15 +11,15 @@ import (
 
 // This file replaces injected.go in ordinary builds, which contain no injected bugs.
 
-func (*Shard) injected(inject.Bug, *Proposal) bool { return false }
+func (*env) injected(inject.Bug, *Proposal) bool { return false }
 
-func (*Shard) injectEarlyAnswer([]*Batch) {}
+func (*env) injectEarlyAnswer([]*Batch) {}
 
-func (*Shard) injectStrip(*Batch) {}
+func (*env) injectStrip(*Batch) {}
 
-func (*Shard) injectForget() {}
+func (*checkpoints) injectForget() {}
 
-func (*Shard) fireSpan(job *fireJob, _ timer.Cursor) (from, to timer.Cursor) { return job.from, job.to }
+func (*env) fireSpan(job *fireJob, _ timer.Cursor) (from, to timer.Cursor) { return job.from, job.to }
 
 func acksUnchecked(delivery.Key, int64, []*delivery.Settle) []entry.PopAcks { panic("unreachable") }
 

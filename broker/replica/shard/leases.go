@@ -24,7 +24,7 @@ type PopPosition struct {
 }
 
 // PopPosition returns the group's current pop position in queue k.
-func (s *Shard) PopPosition(k delivery.Key) PopPosition {
+func (s *stateTables) PopPosition(k delivery.Key) PopPosition {
 	if st, ok := s.deliveries.Get(k); ok && st.InFlight > 0 {
 		return PopPosition{st.Next, true}
 	}

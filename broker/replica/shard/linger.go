@@ -50,17 +50,17 @@ func (l *lingering) left(messages int, now int64) int64 {
 }
 
 // linger sleeps while more messages are expected. It stops as soon as the loop has other work.
-func (s *Shard) linger() {
+func (s *proposer) linger() {
 	if s.lingering.until == 0 || len(s.pending) == 0 || s.opts.stepped || !s.opts.Durable || !s.alone() {
 		return
 	}
-	for len(s.commands)+len(s.changes)+len(s.readers) == 0 && !s.proposals.needsScan && !s.proposer.pendingFull() {
+	for len(s.commands)+len(s.changes)+len(s.readers) == 0 && !s.proposals.needsScan && !s.pendingFull() {
 		left := s.lingering.left(countSent(s.pending), s.opts.Now().UnixMicro())
 		if left == 0 {
 			break
 		}
 		nap(min(left, lingerStep))
-		s.drainInbox()
+		s.drain(&s.inbox)
 	}
 	s.lingering.until = 0
 }

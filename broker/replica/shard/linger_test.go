@@ -76,8 +76,8 @@ func TestOnlyEntriesThatAreSyncedWaitForMore(t *testing.T) {
 		}})
 		s.conf = &pb.ConfState{Voters: []uint64{1}}
 		s.pending = []*Batch{{Items: make([]Item, 1)}}
-		s.lingering = lingering{want: 16, until: began + 300}
-		s.linger()
+		s.proposer.lingering = lingering{want: 16, until: began + 300}
+		s.proposer.linger()
 		if waited := max(now-began, 0); waited != want {
 			t.Errorf("durable %t: waited for %d µs, want %d", durable, waited, want)
 		}

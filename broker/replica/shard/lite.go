@@ -21,7 +21,14 @@ import (
 // the applied lite.Table. The index keeps no Queue for a lite topic, and reads them through the
 // queue.Apart interface instead.
 type liteTopics struct {
-	*Shard
+	*env
+	*stateTables
+
+	reader interface {
+		ReadAt(p []byte, pos int64) error
+		Message(dst []byte, pos int64, size int) ([]byte, error)
+	}
+
 	table *lite.Table
 
 	// Used only by the loop, while it leads.
@@ -55,11 +62,6 @@ const (
 	// (BrokerConfig.minLiteTTl).
 	LiteMinMillis = 15 * 60_000
 )
-
-func newLiteTopics(s *Shard) liteTopics {
-	return liteTopics{Shard: s, table: lite.New(), forming: map[liteName]*formingLite{}, nextID: map[string]int32{},
-		firsts: map[liteQueue]firstLite{}, snapshots: map[uint64]*lite.Snapshot{}}
-}
 
 // capture takes a snapshot of the table for c. The sealer encodes it later, because encoding
 // millions of lite topics would stall the loop.
@@ -309,14 +311,14 @@ func (s *liteTopics) sealed(dst []queue.Row, parent string, id int32, offset, n 
 // messageAt reads the message at a position obtained from the index.
 func (s *liteTopics) messageAt(pos int64) (message.View, error) {
 	var head [4]byte
-	if err := s.ReadAt(head[:], pos); err != nil {
+	if err := s.reader.ReadAt(head[:], pos); err != nil {
 		return nil, err
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	if size == 0 || size > seglog.DataMax {
 		return nil, &seglog.CorruptError{Segment: s.opts.Dir, Offset: pos, Reason: "no message starts at this position"}
 	}
-	raw, err := s.Message(nil, pos, int(size))
+	raw, err := s.reader.Message(nil, pos, int(size))
 	if err != nil {
 		return nil, err
 	}

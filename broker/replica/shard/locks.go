@@ -29,7 +29,7 @@ func (s *Shard) Lock(ctx context.Context, name, client string, queues []locks.Qu
 // must have passed a read barrier. It returns false while any lock command is in flight, because
 // that could be an unlock from the same client, which need not wait for the response.
 func (s *Shard) LocksUpToDate(fresh int64, name, client string, queues []locks.Queue) bool {
-	return s.locking.Load() == 0 && s.locks.UpToDate(s.LockNow(), fresh, name, client, queues)
+	return s.guarded.locking.Load() == 0 && s.locks.UpToDate(s.LockNow(), fresh, name, client, queues)
 }
 
 func (s *guardedProposals) noteCommand(c command) {
@@ -60,7 +60,9 @@ func (s *Shard) LockBody(millis int64, name, client string, queues []locks.Queue
 }
 
 // LockNow returns the lock clock, in milliseconds. It is meaningful only on the leader.
-func (s *Shard) LockNow() int64 { return max(s.lockNow.Load(), s.locks.Clock()) }
+func (s *Shard) LockNow() int64 { return s.guarded.lockTime() }
+
+func (s *guardedProposals) lockTime() int64 { return max(s.lockNow.Load(), s.locks.Clock()) }
 
 // Locks returns the applied queue locks.
 func (s *Shard) Locks() *locks.Table { return s.locks }
@@ -70,7 +72,7 @@ func (s *Shard) Locks() *locks.Table { return s.locks }
 // there is no leader.
 func (s *guardedProposals) advanceLockClock() {
 	if s.leaderTerm != 0 {
-		s.lockNow.Store(s.LockNow() + TickEvery.Milliseconds())
+		s.lockNow.Store(s.lockTime() + TickEvery.Milliseconds())
 	}
 }
 

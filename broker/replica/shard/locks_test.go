@@ -62,7 +62,7 @@ func TestAnUnlockOnItsWayIsNotOvertaken(t *testing.T) {
 		t.Error("confirmed while it is being given back")
 	}
 	n.run(2)
-	if m.locking.Load() != 0 {
-		t.Errorf("%d records are said to be on their way", m.locking.Load())
+	if m.guarded.locking.Load() != 0 {
+		t.Errorf("%d records are said to be on their way", m.guarded.locking.Load())
 	}
 }

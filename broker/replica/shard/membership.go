@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -22,7 +23,26 @@ import (
 // membership tracks the group's replicas. It passes their messages to raft, publishes the Status,
 // changes the membership, and resolves in-flight entries after a step-down.
 type membership struct {
-	*Shard
+	*env
+	*raftState
+	*applyState
+	*intake
+	*pipeline
+	*sealState
+
+	bootstrap *bootstrapper
+	proposer  *proposer
+	repairs   *repairer
+	snapshots interface {
+		lacksMember(c *checkpoint) bool
+		onPeerMessage(a peerMessage)
+		snapshotOffered(m *pb.Message) error
+	}
+	rejectAll func(error)
+
+	silence     int              // ticks since the last message from the leader
+	silentTicks map[uint64]int   // ticks since each replica was last active
+	looping     atomic.Bool      // the loop has started
 	orphans     []*inflightEntry // entries that were in flight when this replica stepped down
 	published   Status
 	statusStale bool // a tick has passed since the status was published
@@ -100,15 +120,15 @@ func (st *Status) CanLead(id uint64) bool {
 
 // Status returns the replica's status. It is safe for concurrent use. The leadership fields are
 // current as of the loop's last turn, and the others as of its last tick.
-func (s *Shard) Status() Status {
+func (s *raftState) Status() Status {
 	if st := s.status.Load(); st != nil {
 		return *st
 	}
-	return Status{ID: s.opts.ID}
+	return Status{ID: s.id}
 }
 
 // Leads reports whether this replica can serve clients as the leader of its group.
-func (s *Shard) Leads() bool { return s.Status().Leads }
+func (s *raftState) Leads() bool { return s.Status().Leads }
 
 // publishStatus updates the Status after a tick or a change of leadership.
 func (s *membership) publishStatus() {

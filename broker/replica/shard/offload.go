@@ -20,7 +20,15 @@ type Away interface {
 // chooses the segments. A segment with parked messages or open transactions stays local, so that
 // delivering them never waits for tiered storage.
 type offloader struct {
-	*Shard
+	*env
+	*sealState
+
+	guarded interface {
+		undecided(seg seglog.SegmentInfo) bool
+	}
+	repairs interface{ reportDamage(err error) }
+	held    func(seglog.SegmentInfo) bool
+
 	jobs    chan []seglog.SegmentInfo // capacity 1
 	busy    atomic.Bool
 	failure atomic.Pointer[string] // why the last move failed; nil if it succeeded or nothing is left to move

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
+	"sync/atomic"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -13,7 +14,16 @@ import (
 // guardedProposals selects the proposals whose preconditions hold, and applies the records of
 // transactions, leases, acks and offsets.
 type guardedProposals struct {
-	*Shard
+	*env
+	*raftState
+	*stateTables
+	*intake
+	*pipeline
+
+	lites *liteTopics
+
+	lockNow      atomic.Int64 // the leader's lock clock, in milliseconds
+	locking      atomic.Int64 // lock commands that have not completed
 	delivered    deliveryRecords
 	undecidedSeq uint64 // last segment reported as held back by an open transaction
 }

@@ -2,6 +2,8 @@ package shard
 
 import (
 	"fmt"
+	"sync/atomic"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -13,7 +15,27 @@ import (
 // proposer merges the pending batches, commands and offset commits into log entries and proposes
 // them to raft.
 type proposer struct {
-	*Shard
+	*env
+	*raftState
+	*stateTables
+	*applyState
+	*intake
+	*pipeline
+	*sealState
+
+	guarded    *guardedProposals
+	lites      *liteTopics
+	membership *membership
+	repairs    *repairer
+	scheduler  *scheduler
+
+	builder       entry.Builder
+	batching      *batching
+	lingering     lingering
+	buffers       [][]byte
+	spareEntries  []*inflightEntry
+	lastOffsets   time.Time
+	offsetsDue    atomic.Bool
 	scratch       []byte
 	offsetCommits []byte // encoded offset commits in the entry being formed
 	formed        uint64 // number of entries formed so far
@@ -131,6 +153,15 @@ func (s *proposer) propose() error {
 		s.finish(p, fmt.Errorf("entry of %d bytes: %w", len(p.payload), ErrTooLarge))
 		return nil
 	}
+	return s.send(p)
+}
+
+// proposeEmpty proposes an entry with no commands or messages.
+func (s *proposer) proposeEmpty() error {
+	p := s.newInflight()
+	p.batches, p.commands, p.formed = p.batches[:0], p.commands[:0], max(s.opts.Now().UnixMicro(), s.lastMicros)
+	s.builder.Reset()
+	p.payload = s.builder.Start(s.buffer(s.builder.Size(0)), p.formed, 0)
 	return s.send(p)
 }
 

@@ -76,7 +76,7 @@ func (s *Shard) Wait(ctx context.Context, index uint64) error {
 }
 
 // wakeReaders wakes the goroutines blocked in Wait.
-func (s *Shard) wakeReaders() {
+func (s *applyState) wakeReaders() {
 	s.waitMu.Lock()
 	if s.appliedCh != nil {
 		close(s.appliedCh)

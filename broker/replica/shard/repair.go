@@ -24,7 +24,41 @@ import (
 // repairer replaces a corrupt log with a copy from the leader, and scrubs sealed segments in the
 // background.
 type repairer struct {
-	*Shard
+	*env
+	*raftState
+	*stateTables
+	*applyState
+	*intake
+	*pipeline
+	*sealState
+
+	lites       *liteTopics
+	checkpoints interface {
+		checkpointName() string
+		recover() error
+		repairSidecar(seq uint64)
+		resetHashes()
+		saveCheckpoint(c *checkpoint) error
+		startFrom(c *checkpoint) error
+	}
+	membership interface {
+		abandon(err error)
+		awaitSpace(err error) bool
+		publishStatus()
+	}
+	proposer interface {
+		deleting() bool
+		proposeEmpty() error
+	}
+	snapshots interface {
+		dropCheck()
+		dropFetch()
+		dropOffer()
+		fetching() bool
+		snapshot() (*pb.Snapshot, error)
+	}
+
+	needs     map[uint64]uint64 // minimum snapshot index, by replica that requested one
 	needTicks int
 	needLast  uint64 // last log index at the previous progress check
 	scrubbed  uint64 // last segment scrubbed; used only by the scrubber
@@ -266,7 +300,7 @@ func (s *repairer) repair(cause error) error {
 		return err
 	}
 	s.catchUp = p
-	s.offered.Store(nil)
+	s.snapshots.dropOffer()
 	s.newest.Store(nil)
 	s.resetState()
 	if err := s.checkpoints.saveCheckpoint(c); err != nil {
@@ -286,7 +320,7 @@ func (s *repairer) resetState() {
 	s.timers.Reset() // first, because it reads the sidecars that index.Reset closes
 	s.index.Reset()
 	s.writer = queue.Writer{}
-	s.checkpointHashes = checkpointHashes{}
+	s.checkpoints.resetHashes()
 }
 
 // canRepair reports whether err is log corruption that can be repaired from other replicas.
@@ -414,11 +448,7 @@ func (s *repairer) endSegment() error {
 	if err := s.log.Roll(); err != nil {
 		return err
 	}
-	p := s.proposer.newInflight()
-	p.batches, p.commands, p.formed = p.batches[:0], p.commands[:0], max(s.opts.Now().UnixMicro(), s.lastMicros)
-	s.builder.Reset()
-	p.payload = s.builder.Start(s.proposer.buffer(s.builder.Size(0)), p.formed, 0)
-	return s.proposer.send(p)
+	return s.proposer.proposeEmpty()
 }
 
 // stillDamaged verifies the reported segment again, because the report may refer to a log that has

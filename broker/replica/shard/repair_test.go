@@ -166,7 +166,7 @@ func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
 			t.Fatalf("%d segments after %d asks, %d after the first", n, i+1, segments)
 		}
 	}
-	if len(s.needs) > 0 {
+	if len(s.repairs.needs) > 0 {
 		t.Fatal("it was not given what it needs")
 	}
 }
@@ -206,8 +206,8 @@ func TestDamageIsNotForgottenWhenMoreIsTaken(t *testing.T) {
 	n.led()
 	s := n.members[1]
 	s.inbox.damage = errors.New("damaged")
-	s.drainInbox()
-	s.drainInbox()
+	s.drain(&s.inbox)
+	s.drain(&s.inbox)
 	if s.damage == nil {
 		t.Fatal("what was said of damage is forgotten")
 	}

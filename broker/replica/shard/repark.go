@@ -182,7 +182,7 @@ func (s *scheduler) reparkBatch(job *reparkJob) (*Batch, error) {
 	}
 	b := &Batch{Proposal: &Proposal{Keys: []uint64{fireKey}}}
 	list := make([]reparked, len(entries))
-	parked := parkedReader{s: s.Shard}
+	parked := s.newParkedReader()
 	for i, e := range entries {
 		list[i].Entry = e
 		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Place()))

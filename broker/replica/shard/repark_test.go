@@ -239,9 +239,9 @@ func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
 			g.cancel(e[2])
 		}, 0, 0},
 		"one is fired":          {func(g *reparkedGroup, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
-		"it was looked for":     {func(g *reparkedGroup, e []timer.Entry) { g.s.scannedTo = e[1].Due }, 0, 3},
-		"another term":          {func(g *reparkedGroup, e []timer.Entry) { g.s.reparking.later.term-- }, 0, 3},
-		"reparked by the other": {func(g *reparkedGroup, e []timer.Entry) { g.s.reparking.later.from-- }, 0, 3},
+		"it was looked for":     {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.scannedTo = e[1].Due }, 0, 3},
+		"another term":          {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.term-- }, 0, 3},
+		"reparked by the other": {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.from-- }, 0, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newReparkedGroup(t, 3)
@@ -282,7 +282,7 @@ func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
 	if !g.s.Fires() {
 		t.Fatal("nothing is due")
 	}
-	g.s.scannedTo = 0 // another leader reparked, which had not looked for them
+	g.s.scheduler.scannedTo = 0 // another leader reparked, which had not looked for them
 	g.begin(2)
 	g.s.heldSeq.Store(1)
 	g.s.Turn()

@@ -33,7 +33,7 @@ func (s *Shard) retain(now time.Time) error {
 		bytes -= each
 		n++
 	}
-	s.reparking.futile.Store(false)
+	s.scheduler.reparking.futile.Store(false)
 	if !held {
 		held = s.offloader.schedule(segs[n:], now)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -100,125 +99,50 @@ const (
 
 // Shard is one replica of a broker group.
 type Shard struct {
-	opts       Options
-	log        *seglog.Log
-	node       *consensus.Node
-	index      *queue.Index
-	catalog    *catalog.State
-	offsets    *offset.Table
-	locks      *locks.Table
-	timers     *timer.Table
-	txn        *txn.Table
-	deliveries *delivery.Table
-	lockNow    atomic.Int64 // the leader's lock clock, in milliseconds
-	locking    atomic.Int64 // lock commands that have not completed
-
-	inbox      inbox
-	offsetsDue atomic.Bool
-	nextRef    atomic.Uint32
-
-	// Used only by the loop.
-	pending   []*Batch
-	proposals proposals
-
-	commands []command
-	inflight []*inflightEntry
-
-	nextPos       int64
-	slack         int64  // space reserved per entry in addition to its messages
-	lastMicros    int64  // timestamp of the latest entry formed; timestamps never decrease
-	appliedMicros int64  // timestamp of the latest entry applied
-	leaderTerm    uint64 // term in which this replica serves as the leader, or 0
-	builder       entry.Builder
-
-	writer       queue.Writer
-	conf         *pb.ConfState
-	syncing      *seglog.Syncing
-	syncedAt     int64
-	lastOffsets  time.Time
-	lastSync     time.Time
-	lastRetain   time.Time
-	heldReported uint64 // last segment reported as held back by parked messages
-
-	scannedTo    int64 // due time up to which timers have been scanned or fired, in Unix milliseconds
-	messages     []*pb.Message
-	peerMessages []peerMessage
-
-	silentTicks map[uint64]int // ticks since each replica was last active
-
-	catchUp *catchUp // repair in progress, or nil
-
-	needs    map[uint64]uint64 // minimum snapshot index, by replica that requested one
-	wantSeal bool
-
-	delegatedSyncs int       // syncs that a follower still delegates to the syncer after a slow one
-	changes        []command // queued membership changes
-	changing       *change
-	readers        []func(error) // callers waiting for the next read barrier
-	reading        reading
-	damage         error
-	appliedTerm    uint64
-
-	checkpointHashes checkpointHashes
-
-	silence      int // ticks since the last message from the leader
-	firing       *firing
-	batching     *batching
-	lingering    lingering
-	reparking    *reparking
-	quiet        map[uint64]int // ticks since the last file request, by replica that is fetching a snapshot
-	buffers      [][]byte
-	spareEntries []*inflightEntry
-	rows         []queue.Row // reusable buffer for applier.rows
-
-	status       atomic.Pointer[Status]
-	sealing      sync.Mutex // held while writing a sidecar and checkpoint, or replacing the log
-	generation   int        // incremented when the log is replaced; written by the loop with sealing held
-	newest       atomic.Pointer[checkpoint]
-	offered      atomic.Pointer[offer]
-	fileRequests chan fileRequest
-	sealLater    *sealJob // seal job that a Stepper has to retry
-	checks       chan *check
-	checked      chan *check
-
-	syncs   chan *seglog.Syncing
-	synced  chan *seglog.Syncing
-	seals   chan sealJob
-	stop    chan struct{}
-	looping atomic.Bool // the loop has started
-	full    atomic.Bool // the loop is waiting for disk space
-	stopped chan struct{}
-	workers sync.WaitGroup
-	ready   chan struct{}
-	failure atomic.Pointer[error]
-
-	applied   atomic.Uint64
-	visible   atomic.Uint64 // see Visible
-	born      atomic.Int64
-	appliedCh chan struct{} // closed and cleared when applied grows; nil if there are no waiters
-	waitMu    sync.Mutex
-	term      atomic.Uint64
-	sealedSeq atomic.Uint64
-	heldSeq   atomic.Uint64 // segment that retention is keeping for its parked messages
-	counters  Counters
-	digester  digester
+	// State that is shared with the components; see state.go.
+	env
+	raftState
+	stateTables
+	applyState
+	intake
+	pipeline
+	sealState
+	retentionState
 
 	// The components. They run on the loop unless their documentation says otherwise.
-	bootstrap   bootstrapper
-	repairs     repairer
-	snapshots   snapshots
-	scheduler   scheduler
-	guarded     guardedProposals
-	checkpoints checkpoints
-	membership  membership
 	proposer    proposer
+	guarded     guardedProposals
+	membership  membership
+	scheduler   scheduler
+	lites       liteTopics
+	checkpoints checkpoints
+	snapshots   snapshots
+	repairs     repairer
+	bootstrap   bootstrapper
 	letters     letterKeeper
 	offloader   offloader
-	lites       liteTopics
 	copies      Copies
-	clock       clockWatch
 
-	campaigns bool // this is the only replica, so it campaigns as soon as it has replayed its log
+	// The loop.
+	ready     chan struct{} // closed when this replica first leads
+	stopped   chan struct{} // closed when the loop exits
+	campaigns bool          // this is the only replica, so it campaigns as soon as it has replayed its log
+	reading   reading
+	clock     clockWatch
+	rows      []queue.Row // reusable buffer for applier.rows
+	sealLater *sealJob    // seal job that a Stepper has to retry
+
+	// Syncing the log; see sync.go.
+	syncs          chan *seglog.Syncing
+	synced         chan *seglog.Syncing
+	syncedAt       int64
+	lastSync       time.Time
+	delegatedSyncs int // syncs that a follower still delegates to the syncer after a slow one
+
+	// Used by callers.
+	nextRef  atomic.Uint32
+	counters Counters
+	digester digester
 }
 
 // Counters holds the shard's totals since startup.
@@ -256,15 +180,6 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	return s, s.waitReady(ctx)
 }
 
-// connect gives the components access to the shard.
-func (s *Shard) connect() {
-	s.bootstrap.Shard, s.repairs.Shard, s.snapshots.Shard, s.scheduler.Shard = s, s, s, s
-	s.guarded.Shard, s.checkpoints.Shard, s.membership.Shard, s.proposer.Shard = s, s, s, s
-	s.copies.s = s
-	s.offloader.Shard, s.offloader.jobs = s, make(chan []seglog.SegmentInfo, 1)
-	s.letters.Shard, s.letters.jobs, s.letters.ended = s, make(chan *keepJob, 1), make(chan keepJob, 1)
-}
-
 // newShard returns an empty shard whose log is not open yet.
 func newShard(o Options) *Shard {
 	if o.RetentionAge == 0 {
@@ -277,19 +192,18 @@ func newShard(o Options) *Shard {
 		o.LiteStays = LiteTTL
 	}
 	s := &Shard{
-		opts: o, catalog: catalog.NewState(), offsets: offset.New(), locks: locks.New(), timers: timer.New(),
-		txn: txn.New(), deliveries: delivery.New(0),
-		syncs:  make(chan *seglog.Syncing, 1),
-		synced: make(chan *seglog.Syncing, 1), seals: make(chan sealJob, 64), checks: make(chan *check, 1),
-		checked: make(chan *check, 1), stop: make(chan struct{}),
-		stopped: make(chan struct{}), ready: make(chan struct{}), fileRequests: make(chan fileRequest, maxFileRequests),
-		quiet: map[uint64]int{}, silentTicks: map[uint64]int{}, needs: map[uint64]uint64{},
-		proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}, firing: newFiring(),
-		batching: newBatching(o.stepped), reparking: &reparking{jobs: make(chan *reparkJob, 1)},
+		env:       env{opts: o, stop: make(chan struct{})},
+		raftState: raftState{id: o.ID},
+		stateTables: stateTables{
+			index: queue.New(o.FS, o.Dir, o.Log), catalog: catalog.NewState(), offsets: offset.New(),
+			locks: locks.New(), timers: timer.New(), txn: txn.New(), deliveries: delivery.New(0),
+		},
+		pipeline:  pipeline{proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}},
+		sealState: sealState{seals: make(chan sealJob, 64)},
+		ready:     make(chan struct{}), stopped: make(chan struct{}),
+		syncs: make(chan *seglog.Syncing, 1), synced: make(chan *seglog.Syncing, 1),
 	}
 	s.connect()
-	s.index = queue.New(o.FS, o.Dir, o.Log)
-	s.lites = newLiteTopics(s)
 	s.index.SetApart(&s.lites)
 	s.offsets.SetApart(s.lites.table)
 	s.inbox.wake = make(chan struct{}, 1)
@@ -331,7 +245,7 @@ func (s *Shard) errReplicated() error {
 }
 
 // alone reports whether this is the group's only replica.
-func (s *Shard) alone() bool { return consensus.Alone(s.conf, s.opts.ID) }
+func (s *raftState) alone() bool { return consensus.Alone(s.conf, s.id) }
 
 func (s *Shard) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startupTimeout)
@@ -347,7 +261,7 @@ func (s *Shard) waitReady(ctx context.Context) error {
 }
 
 // Failed returns the error that stopped the shard, or nil.
-func (s *Shard) Failed() error {
+func (s *env) Failed() error {
 	if p := s.failure.Load(); p != nil {
 		return *p
 	}
@@ -390,13 +304,13 @@ func (s *Shard) Close() error {
 	<-s.stopped
 	close(s.syncs)
 	close(s.seals)
-	close(s.fileRequests)
-	close(s.checks)
-	close(s.firing.jobs)
-	close(s.reparking.jobs)
+	close(s.snapshots.fileRequests)
+	close(s.snapshots.checks)
+	close(s.scheduler.firing.jobs)
+	close(s.scheduler.reparking.jobs)
 	close(s.letters.jobs)
-	s.firing.timer.Stop()
-	s.batching.timer.Stop()
+	s.scheduler.firing.timer.Stop()
+	s.proposer.batching.timer.Stop()
 	s.workers.Wait()
 	s.letters.closeFiles()
 	s.copies.closeFiles()
@@ -405,7 +319,7 @@ func (s *Shard) Close() error {
 
 func (s *Shard) loop() {
 	defer close(s.stopped)
-	s.looping.Store(true)
+	s.membership.looping.Store(true)
 	tick := ticker.NewTicker(TickEvery)
 	defer tick.Stop()
 	for {
@@ -417,11 +331,11 @@ func (s *Shard) loop() {
 			if done == s.syncing { // otherwise the log was replaced during the sync
 				s.fail(s.endSync(done))
 			}
-		case k := <-s.checked:
+		case k := <-s.snapshots.checked:
 			s.fail(s.snapshots.endCheck(k))
-		case <-s.firing.timer.C:
-			s.firing.wakeAt = 0
-		case <-s.batching.timer.C:
+		case <-s.scheduler.firing.timer.C:
+			s.scheduler.firing.wakeAt = 0
+		case <-s.proposer.batching.timer.C:
 		case now := <-tick.C:
 			s.reportStall(time.Since(now))
 			s.fail(s.tick(now))
@@ -440,11 +354,11 @@ func (s *Shard) loop() {
 // vote. A replica that has not heard from a leader therefore delays its ticks by an amount that
 // depends on its ID.
 func (s *Shard) tickDelay() time.Duration {
-	s.silence++
+	s.membership.silence++
 	if s.node.Lead() == s.opts.ID {
-		s.silence = 0
+		s.membership.silence = 0
 	}
-	if s.silence <= silenceTicks {
+	if s.membership.silence <= silenceTicks {
 		return 0
 	}
 	return time.Duration(s.opts.ID%tickDelaySlots) * tickDelayStep
@@ -483,7 +397,7 @@ func (s *Shard) reportStall(late time.Duration) {
 // from peers, and pumps entries through raft. It then advances read barriers and timers, rejects
 // pending work if this replica is not the leader, and publishes the status.
 func (s *Shard) turn() {
-	s.drainInbox()
+	s.drain(&s.inbox)
 	damage := s.damage
 	s.damage = nil
 	// With no other copy to repair from, keep serving whatever is readable.
@@ -518,9 +432,9 @@ func (s *Shard) tick(now time.Time) error {
 	}
 	s.watchClock(s.opts.Now())
 	s.guarded.advanceLockClock()
-	s.firing.paused.Store(false)
-	s.reparking.paused.Store(false)
-	s.firing.wakeAt = 0 // rearm the timer, in case the clock was changed
+	s.scheduler.firing.paused.Store(false)
+	s.scheduler.reparking.paused.Store(false)
+	s.scheduler.firing.wakeAt = 0 // rearm the timer, in case the clock was changed
 	s.bootstrap.tick()
 	// Ticks lead to campaigns, which are not allowed before the bootstrap or during a repair.
 	if s.bootstrap.bootstrapped() && s.catchUp == nil || s.opts.Bug.Is(inject.VoteUnrepaired) {
@@ -572,7 +486,7 @@ func (s *Shard) repairOrStop(err error) {
 	s.event(journal.LogFailed, "error", err)
 }
 
-func (s *Shard) event(code string, fields ...any) {
+func (s *env) event(code string, fields ...any) {
 	if s.opts.Event != nil {
 		s.opts.Event(journal.NewEvent(code, fields...))
 	}
@@ -639,7 +553,7 @@ func (s *Shard) startLeading(term uint64) {
 	s.lites.begin()
 	s.guarded.resumeLockClock()
 	s.proposals.begin()
-	s.scannedTo = max(s.scannedTo, s.timers.Cursor().Due)
+	s.scheduler.scannedTo = max(s.scheduler.scannedTo, s.timers.Cursor().Due)
 	s.membership.stepDown() // in case an earlier term ended within the same raft step
 	s.membership.rejectOrphans()
 	if !s.opts.Bug.Is(inject.KeepNoted) {
@@ -678,8 +592,8 @@ func (s *Shard) resetCounters() {
 // flushPeriodically marks pending offset commits as due. Without Options.Durable, it also starts
 // the background fsync.
 func (s *Shard) flushPeriodically(now time.Time) error {
-	if s.offsets.Dirty() && now.Sub(s.lastOffsets) >= offsetsEvery {
-		s.offsetsDue.Store(true)
+	if s.offsets.Dirty() && now.Sub(s.proposer.lastOffsets) >= offsetsEvery {
+		s.proposer.offsetsDue.Store(true)
 	}
 	if s.opts.Durable && s.syncing == nil {
 		return s.log.Mark()
@@ -694,7 +608,7 @@ func (s *Shard) flushPeriodically(now time.Time) error {
 // rejectAll fails all work that has not been proposed. An in-flight membership change fails with
 // ErrUncertain, because its entry is no longer tracked.
 func (s *Shard) rejectAll(err error) {
-	s.drainInbox()
+	s.drain(&s.inbox)
 	if s.changing != nil {
 		s.changing.done <- fmt.Errorf("%w: %v", ErrUncertain, err) // %v: callers must not mistake this for a definite rejection
 		s.changing = nil
@@ -720,7 +634,7 @@ func (s *Shard) rejectAll(err error) {
 	s.rejectReaders(err)
 }
 
-func (s *Shard) completeBatch(b *Batch, err error) {
+func (s *intake) completeBatch(b *Batch, err error) {
 	b.Err = err
 	s.releaseBatch(b)
 	b.Done(b)

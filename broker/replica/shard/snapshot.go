@@ -9,11 +9,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -22,10 +24,43 @@ import (
 // snapshots transfers the leader's sealed segments, as files, to replicas that are too far behind
 // for normal replication.
 type snapshots struct {
-	*Shard
-	fetch    *fetch
-	checking *check           // fetched snapshot that the checker is verifying
-	incoming *seglog.Incoming // verified snapshot, until raft installs it
+	*env
+	*raftState
+	*applyState
+	*sealState
+
+	bootstrap   interface{ onBootstrap(a peerMessage) }
+	checkpoints interface {
+		loadCheckpoint() (*checkpoint, error)
+		onHashes(a peerMessage)
+		readFile(c *checkpoint) ([]byte, error)
+		restoreAll(c *checkpoint) error
+	}
+	letters interface {
+		checkIncoming(k *check, known *catalog.State) error
+		list() (out []manifestFile)
+		oldest() uint64
+		piece(seq uint64, dst []byte, off int64) error
+	}
+	membership interface {
+		onDiskReport(a peerMessage)
+		onPeers(a peerMessage)
+		stepRaft(m *pb.Message) error
+	}
+	repairs interface {
+		onSnapshotNeeded(a peerMessage)
+		reportDamage(err error)
+		resetState()
+	}
+
+	offered      atomic.Pointer[offer]
+	quiet        map[uint64]int // ticks since the last file request, by replica that is fetching a snapshot
+	fileRequests chan fileRequest
+	checks       chan *check
+	checked      chan *check
+	fetch        *fetch
+	checking     *check           // fetched snapshot that the checker is verifying
+	incoming     *seglog.Incoming // verified snapshot, until raft installs it
 }
 
 // A snapshot consists of the latest checkpoint and all segments that it covers. Raft's snapshot
@@ -104,7 +139,7 @@ type peerMessage struct {
 
 // PeerMessage queues a non-raft message from another replica. It never blocks, and drops the
 // message if the inbox is full.
-func (s *Shard) PeerMessage(from uint64, kind PeerMessageKind, body []byte) {
+func (s *intake) PeerMessage(from uint64, kind PeerMessageKind, body []byte) {
 	in := &s.inbox
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -348,6 +383,8 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 	s.continueFetch(s.prepareIncoming(m.GetFrom()))
 	return nil
 }
+
+func (s *snapshots) dropOffer() { s.offered.Store(nil) }
 
 func (s *snapshots) dropFetch() {
 	if s.fetch != nil && s.fetch.out != nil {

@@ -67,12 +67,12 @@ func (s *snapshots) checkTick() {
 func (s *snapshots) checker() {
 	defer s.workers.Done()
 	for k := range s.checks {
-		k.run(s.Shard)
+		k.run(s)
 		s.checked <- k // never blocks: only one check runs at a time
 	}
 }
 
-func (k *check) run(s *Shard) { k.in, k.err = s.snapshots.checkIncoming(k) }
+func (k *check) run(s *snapshots) { k.in, k.err = s.checkIncoming(k) }
 
 func (s *snapshots) checkIncoming(k *check) (*seglog.Incoming, error) {
 	c, err := s.incomingState(k.entry)

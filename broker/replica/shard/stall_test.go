@@ -11,7 +11,8 @@ import (
 // trail.StallOf parses the duration.
 func TestStallEventHasItsDuration(t *testing.T) {
 	var got journal.Event
-	s := &Shard{opts: Options{Log: slog.New(slog.DiscardHandler), Event: func(e journal.Event) { got = e }}}
+	s := &Shard{}
+	s.opts = Options{Log: slog.New(slog.DiscardHandler), Event: func(e journal.Event) { got = e }}
 	s.reportStall(607 * time.Millisecond)
 	if got.Kind != "held-up" || got.Detail["code"] != journal.BrokerStalled || got.Detail["duration"] != "607ms" {
 		t.Errorf("got %+v", got)

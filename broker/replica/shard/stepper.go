@@ -53,32 +53,32 @@ func (s Stepper) Seal() bool {
 }
 
 // Checks reports whether a fetched snapshot is waiting for verification.
-func (s Stepper) Checks() bool { return len(s.checks) > 0 }
+func (s Stepper) Checks() bool { return len(s.snapshots.checks) > 0 }
 
 // Check verifies the fetched snapshot.
 func (s Stepper) Check() {
-	k := <-s.checks
-	k.run(s.Shard)
+	k := <-s.snapshots.checks
+	k.run(&s.snapshots)
 	s.fail(s.snapshots.endCheck(k))
 }
 
 // Fires reports whether due messages are waiting for Fire.
-func (s Stepper) Fires() bool { return len(s.firing.later) > 0 }
+func (s Stepper) Fires() bool { return len(s.scheduler.firing.later) > 0 }
 
 // Fire reads and submits the next due messages. The scan that found them may be stale by now.
 func (s Stepper) Fire() {
-	jobs := s.firing.later
-	s.firing.later = nil
+	jobs := s.scheduler.firing.later
+	s.scheduler.firing.later = nil
 	s.scheduler.fireStep(jobs)
 }
 
 // Reparks reports whether a repark job is waiting.
-func (s Stepper) Reparks() bool { return s.reparking.later != nil }
+func (s Stepper) Reparks() bool { return s.scheduler.reparking.later != nil }
 
 // Repark reads and submits the messages of the waiting repark job.
 func (s Stepper) Repark() {
-	job := s.reparking.later
-	s.reparking.later = nil
+	job := s.scheduler.reparking.later
+	s.scheduler.reparking.later = nil
 	s.scheduler.reparkNow(job)
 }
 
@@ -139,9 +139,9 @@ func (s Stepper) Held() Held {
 		in.bytes, in.peerBytes, len(s.pending) + len(in.batches) + len(s.proposals.waiting) + len(in.proposals),
 		len(s.inflight),
 		len(s.commands) + len(in.commands) + len(s.changes),
-		len(s.readers) + len(in.readers) + len(s.reading.waiting), len(s.buffers), len(s.spareEntries),
+		len(s.readers) + len(in.readers) + len(s.reading.waiting), len(s.proposer.buffers), len(s.proposer.spareEntries),
 		len(in.peerMessages),
-		len(in.messages), len(s.needs), len(s.firing.entries) + len(s.reparking.found),
+		len(in.messages), len(s.repairs.needs), len(s.scheduler.firing.entries) + len(s.scheduler.reparking.found),
 	}
 }
 

@@ -80,7 +80,7 @@ func (r *StoredReader) load(pos int64) error {
 }
 
 // onlyCopy reports whether this is the only voter, so that corruption cannot be repaired.
-func (s *Shard) onlyCopy() bool {
+func (s *raftState) onlyCopy() bool {
 	m := s.Status().Members
 	return len(m.Voters) == 1 && len(m.Outgoing) == 0
 }
@@ -111,7 +111,7 @@ func parseAt(raw []byte, pos int64) (message.View, error) {
 
 // remapQueues redirects messages whose queue has been removed from its topic to a queue that is
 // still served. Messages from the same queue stay together.
-func (s *Shard) remapQueues(items []Item) {
+func (s *stateTables) remapQueues(items []Item) {
 	var topic catalog.Entry
 	for i := range items {
 		q := items[i].Queue

@@ -40,7 +40,7 @@ func (s *Shard) startSync() error {
 	y.Run()
 	if s.alone() {
 		runtime.Gosched()
-		s.drainInbox()
+		s.drain(&s.inbox)
 	} else if y.Took() > slowSync {
 		s.delegatedSyncs = syncsAfterSlow
 	}

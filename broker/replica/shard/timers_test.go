@@ -465,7 +465,7 @@ func TestWhatIsDueIsFired(t *testing.T) {
 // due before its end.
 func TestAFireOfAnEarlierTermIsOver(t *testing.T) {
 	s := dueNow(t, vfs.NewMem())
-	s.firing.later[0].term--
+	s.scheduler.firing.later[0].term--
 	s.Fire()
 	quiesce(t, s)
 	if c := s.Timers().Counts(); c.Fired != 0 || !s.Fires() {

@@ -1,0 +1,189 @@
+package shard
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/contrailmq/contrail/broker/replica/consensus"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/delivery"
+	"github.com/contrailmq/contrail/broker/state/lite"
+	"github.com/contrailmq/contrail/broker/state/locks"
+	"github.com/contrailmq/contrail/broker/state/offset"
+	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
+)
+
+// This file defines the state that the components of a Shard share, grouped by purpose. Each
+// component embeds pointers to the groups that it needs, and keeps the rest of its state to
+// itself.
+
+// env is the environment of every component: options, the log, and shutdown.
+type env struct {
+	opts    Options
+	log     *seglog.Log
+	failure atomic.Pointer[error]
+	stop    chan struct{} // closed by Close
+	workers sync.WaitGroup
+}
+
+// raftState is this replica's role in its group. Other goroutines may use only id and the atomic
+// fields.
+type raftState struct {
+	id         uint64 // Options.ID
+	node       *consensus.Node
+	conf       *pb.ConfState
+	leaderTerm uint64   // term in which this replica serves as the leader, or 0
+	catchUp    *catchUp // repair in progress, or nil
+	term       atomic.Uint64
+	status     atomic.Pointer[Status]
+}
+
+// stateTables is the replicated state. Applying entries changes it, and any goroutine may read the
+// tables.
+type stateTables struct {
+	index      *queue.Index
+	writer     queue.Writer
+	catalog    *catalog.State
+	offsets    *offset.Table
+	locks      *locks.Table
+	timers     *timer.Table
+	txn        *txn.Table
+	deliveries *delivery.Table
+}
+
+// applyState records how far the log has been applied.
+type applyState struct {
+	applied       atomic.Uint64
+	visible       atomic.Uint64 // see Visible
+	born          atomic.Int64
+	appliedTerm   uint64
+	appliedMicros int64 // timestamp of the latest entry applied
+
+	waitMu    sync.Mutex
+	appliedCh chan struct{} // closed and cleared when applied grows; nil if there are no waiters
+}
+
+// intake is where other goroutines hand work to the loop.
+type intake struct {
+	inbox inbox
+	full  atomic.Bool // the loop is waiting for disk space
+}
+
+// pipeline is the work that the loop has taken from the inbox and not yet completed. Only the loop
+// uses it.
+type pipeline struct {
+	pending      []*Batch // ordinary sends
+	proposals    proposals
+	commands     []command
+	changes      []command     // queued membership changes
+	readers      []func(error) // callers waiting for the next read barrier
+	messages     []*pb.Message
+	peerMessages []peerMessage
+	damage       error // corruption to handle in the next turn
+
+	inflight []*inflightEntry // proposed and not yet applied, in log order
+	changing *change          // membership change in flight
+	syncing  *seglog.Syncing  // fsync in progress, or nil
+
+	nextPos    int64 // log position of the next entry to be proposed
+	lastMicros int64 // timestamp of the latest entry formed; timestamps never decrease
+	slack      int64 // space reserved per entry in addition to its messages
+}
+
+// sealState coordinates the loop with the goroutines that write or read checkpoints.
+type sealState struct {
+	seals     chan sealJob
+	wantSeal  bool                       // end the active segment early to get a checkpoint
+	sealedSeq atomic.Uint64              // last segment that a checkpoint covers
+	newest    atomic.Pointer[checkpoint] // latest checkpoint on disk
+
+	sealing    sync.Mutex // held while writing a sidecar and checkpoint, or replacing the log
+	generation int        // incremented when the log is replaced; written by the loop with sealing held
+}
+
+// retentionState is the progress of retention.
+type retentionState struct {
+	lastRetain   time.Time
+	heldSeq      atomic.Uint64 // segment that retention is keeping for its parked messages
+	heldReported uint64        // last segment reported as held back by parked messages
+}
+
+// connect creates the components and gives each its dependencies. A component normally calls
+// another through an interface that lists just the methods it uses. It holds a concrete pointer
+// where the calls are made for each message, or where it needs the lite table.
+func (s *Shard) connect() {
+	s.proposer = proposer{
+		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,
+		intake: &s.intake, pipeline: &s.pipeline, sealState: &s.sealState,
+		guarded: &s.guarded, lites: &s.lites, membership: &s.membership,
+		repairs: &s.repairs, scheduler: &s.scheduler,
+		batching: newBatching(s.opts.stepped),
+	}
+	s.guarded = guardedProposals{
+		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
+		pipeline: &s.pipeline,
+		lites:    &s.lites,
+	}
+	s.membership = membership{
+		env: &s.env, raftState: &s.raftState, applyState: &s.applyState, intake: &s.intake,
+		pipeline: &s.pipeline, sealState: &s.sealState,
+		bootstrap: &s.bootstrap, proposer: &s.proposer, repairs: &s.repairs,
+		snapshots: &s.snapshots, rejectAll: s.rejectAll,
+		silentTicks: map[uint64]int{},
+	}
+	s.scheduler = scheduler{
+		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,
+		intake: &s.intake, pipeline: &s.pipeline, retentionState: &s.retentionState,
+		checkpoints: &s.checkpoints, proposer: &s.proposer, newParkedReader: func() parkedReader { return parkedReader{s: s} },
+		firing: newFiring(), reparking: &reparking{jobs: make(chan *reparkJob, 1)},
+	}
+	s.lites = liteTopics{
+		env: &s.env, stateTables: &s.stateTables,
+		reader: s,
+		table:  lite.New(), forming: map[liteName]*formingLite{}, nextID: map[string]int32{},
+		firsts: map[liteQueue]firstLite{}, snapshots: map[uint64]*lite.Snapshot{},
+	}
+	s.checkpoints = checkpoints{
+		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,
+		intake: &s.intake, pipeline: &s.pipeline, sealState: &s.sealState,
+		lites: &s.lites, letters: &s.letters, repairs: &s.repairs,
+		snapshots: &s.snapshots, fail: s.fail,
+	}
+	s.snapshots = snapshots{
+		env: &s.env, raftState: &s.raftState, applyState: &s.applyState, sealState: &s.sealState,
+		bootstrap: &s.bootstrap, checkpoints: &s.checkpoints, letters: &s.letters,
+		membership: &s.membership, repairs: &s.repairs,
+		quiet: map[uint64]int{}, fileRequests: make(chan fileRequest, maxFileRequests),
+		checks: make(chan *check, 1), checked: make(chan *check, 1),
+	}
+	s.repairs = repairer{
+		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,
+		intake: &s.intake, pipeline: &s.pipeline, sealState: &s.sealState,
+		lites: &s.lites, checkpoints: &s.checkpoints, membership: &s.membership,
+		proposer: &s.proposer, snapshots: &s.snapshots,
+		needs: map[uint64]uint64{},
+	}
+	s.bootstrap = bootstrapper{
+		env: &s.env, raftState: &s.raftState,
+		checkpoints: &s.checkpoints, fail: s.fail,
+	}
+	s.letters = letterKeeper{
+		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
+		sealState: &s.sealState, retentionState: &s.retentionState,
+		checkpoints: &s.checkpoints, lites: &s.lites, repairs: &s.repairs,
+		newStoredReader: s.StoredReader,
+		jobs:            make(chan *keepJob, 1), ended: make(chan keepJob, 1),
+	}
+	s.offloader = offloader{
+		env: &s.env, sealState: &s.sealState,
+		guarded: &s.guarded, repairs: &s.repairs, held: s.held,
+		jobs: make(chan []seglog.SegmentInfo, 1),
+	}
+	s.copies.s = s
+}
