@@ -1,14 +1,15 @@
-// Package consensus drives one member of a raft group (go.etcd.io/raft/v3, AsyncStorageWrites) over the segment log:
-// the segment log is the raft log, there is no other copy of the entries.
+// Package consensus runs one member of a raft group (go.etcd.io/raft/v3 with AsyncStorageWrites) on
+// top of the segment log. The segment log is the raft log; there is no second copy of the entries.
+// Entries stay in memory from append to apply, so applying them does not read the disk.
 //
-// Words: a Write is what raft wants stable before its responses may be told; a committed entry is one that may be
-// applied. Recent entries are kept in memory between append and apply, so that applying reads no disk.
+// Raft attaches responses, such as append acknowledgments and votes, to each write. A Node delivers
+// them in order, and only once the write is stable: after an fsync with Options.Durable, and
+// otherwise as soon as the page cache has it. Votes always wait for an fsync. The hard state is
+// written when the term or vote changes, and when a membership change commits. Any other commit
+// index may be lost in a crash, and raft recovers it.
 //
-// Invariants: responses of a Write are stepped only after its bytes are as durable as the mode demands, in order. The
-// hard state is written when term or vote changed, and when a change of members is known to be committed; any other
-// commit index may be lost, raft finds it again. A vote waits for its sync whatever the mode. Entries are applied in
-// order and once. What raft panics about ends this member with an error. Applied never passes the commit index.
+// Committed entries are applied in order, exactly once. A panic in raft stops the member with an error.
 //
-// Goroutines: none; everything belongs to the caller's one goroutine, except the sync that Options.Sync runs elsewhere
-// and whose end the caller reports with Synced.
+// A Node starts no goroutines and is not safe for concurrent use. The caller runs the fsyncs, and
+// reports them with SyncBegun and Synced.
 package consensus

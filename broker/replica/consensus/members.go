@@ -2,19 +2,19 @@ package consensus
 
 import pb "go.etcd.io/raft/v3/raftpb"
 
-// changes are the changes of members in the log of which it is not written down that they are committed.
+// changes tracks the membership changes in the log that the stored commit index does not cover yet.
 //
-// Raft counts by the members as of the newest entry that was applied. After a restart that is the newest entry known to
-// be committed: a member that forgot that a change was committed counts by the old members. Those who were replaced and
-// those who forgot could then elect a leader without the others, or, when those who were replaced are gone, nobody
-// could be elected. So the commit index is written whenever it passes a change. What is acknowledged later is synced
-// with it, and the next change is proposed later.
+// Raft computes quorums from the last applied configuration, which after a restart is the last one known to
+// be committed. A member that forgot that a change was committed would use the old configuration. It could
+// then elect a leader together with removed members, or, if those are gone, be unable to elect anyone. The
+// commit index is therefore written whenever it passes a membership change. That write is synced along with
+// the next acknowledged entry, and so no later than the next change.
 type changes struct {
 	indexes []uint64
-	unread  uint64 // entries up to this were here at the start: any of them may be a change
+	unread  uint64 // last index at startup; any entry up to it may be a change
 }
 
-// put notes an entry that is appended; a new leader may overwrite what was noted.
+// put records an appended entry, and forgets the changes that it overwrites.
 func (c *changes) put(e *pb.Entry) {
 	for n := len(c.indexes); n > 0 && c.indexes[n-1] >= e.GetIndex(); n-- {
 		c.indexes = c.indexes[:n-1]
@@ -24,7 +24,7 @@ func (c *changes) put(e *pb.Entry) {
 	}
 }
 
-// passed says whether a commit index that grows passes a change.
+// passed reports whether advancing the commit index between from and to may commit a membership change.
 func (c *changes) passed(from, to uint64) bool {
 	if to <= from {
 		return false
@@ -32,7 +32,7 @@ func (c *changes) passed(from, to uint64) bool {
 	return from < c.unread || len(c.indexes) > 0 && c.indexes[0] <= to
 }
 
-// forget drops what is written down.
+// forget drops the changes covered by a commit index that has been written.
 func (c *changes) forget(commit uint64) {
 	n := 0
 	for n < len(c.indexes) && c.indexes[n] <= commit {

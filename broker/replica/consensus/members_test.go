@@ -140,7 +140,7 @@ func TestASnapshotIsForThoseWhomItKnows(t *testing.T) {
 			Snapshot: &pb.Snapshot{Metadata: &pb.SnapshotMetadata{ConfState: conf}}}
 	}
 	for id, want := range map[uint64]bool{2: false, 4: true, 5: false} {
-		if got := foreign(to(id)); got != want {
+		if got := snapshotOmitsReceiver(to(id)); got != want {
 			t.Errorf("for member %d: %v", id, got)
 		}
 	}

@@ -15,70 +15,73 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Options of a member.
+// Options configures a Node.
 type Options struct {
 	ID        uint64
-	ConfState *pb.ConfState // members as of Applied; at the first start all voters
-	Applied   uint64        // index that the caller's checkpoint holds
+	ConfState *pb.ConfState // membership as of Applied; on the first start, the initial voters
+	Applied   uint64        // last index covered by the caller's checkpoint
 	Log       *seglog.Log
 	Logger    *slog.Logger
-	// Durable true: a write is stable when it was synced. False: when the page cache has it (a crash of the machine,
-	// not of the process, may lose it).
+	// Durable makes a write stable only after an fsync. Otherwise it is stable once it is in the
+	// page cache, which survives a crash of the process but not of the machine.
 	Durable bool
-	// Send hands messages to other members, all of one step together and in order; nil in a group of one. Entries' data
-	// must not be changed, and may be kept.
+	// Send delivers one step's messages to other members, in order. It may retain entry data but
+	// must not modify it. It is nil for a single member.
 	Send func([]*pb.Message)
-	// Snapshot is what a member that lags behind the first kept entry gets; nil: there is none.
+	// Snapshot returns the snapshot for a member that needs entries that are no longer in the log.
+	// It may be nil.
 	Snapshot func() (*pb.Snapshot, error)
-	// Install replaces log and state by what a snapshot says; Applied passes to its index.
+	// Install replaces the log and the state with a snapshot, and advances the applied index to the
+	// snapshot's.
 	Install func(*pb.Snapshot) error
 	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
 	Bug inject.Switch
 }
 
-// Limits.
+// Raft's timeouts, in ticks, and its size limits.
 const (
 	ElectionTicks  = 10
 	HeartbeatTicks = 1
 	maxUncommitted = 64 << 20
 	maxInflight    = 256
 	maxMessage     = 1 << 20
-	maxApplied     = 4 << 20 // bytes of entries that one Process applies
-	// bytes on their way to one member: what a member that catches up is read at once, which holds up the loop
-	maxFlying = 16 << 20
+	maxApplied     = 4 << 20 // bytes of entries applied per call to Process
+	// maxInflightBytes limits the unacknowledged bytes per follower. For a follower that is
+	// catching up, this much is read from disk at once, which blocks the loop.
+	maxInflightBytes = 16 << 20
 )
 
-// Committed is one entry to apply. Data is valid until Applied is told of its index.
+// Committed is an entry to apply. Data is valid until the entry has been applied.
 type Committed struct {
 	Index, Term uint64
 	Type        pb.EntryType
-	Pos         int64 // logical position of the record; its data begins seglog.RecordHeaderSize later
+	Pos         int64 // log position of the record; the data starts seglog.RecordHeaderSize bytes later
 	Data        []byte
 }
 
-// Node is one member. Its owner calls, after every Step, Propose, Tick or Synced: Process, until it says there is no
-// more.
+// Node is one member of a raft group. After Step, Propose, Tick or Synced, call Process until it
+// returns false.
 type Node struct {
 	opts    Options
 	raw     *raft.RawNode
 	storage *storage
-	// waiting are the responses that may be told once what was written before them is synced.
-	waiting []*pb.Message
-	told    int // how many of waiting the running sync covers
-	outbox  []*pb.Message
-	reads   []Read
-	lead    uint64
-	state   raft.StateType
-	term    uint64
-	commit  uint64
-	err     error
-	members changes
-	lent    []lent
-	beaten  map[uint64]bool // who answered a heartbeat since the last effects
-	unfit   []uint64        // for whom there is no snapshot that knows them
+	// waiting holds the responses that cannot be delivered until the writes before them are synced.
+	waiting       []*pb.Message
+	syncing       int // how many of waiting are covered by the sync in progress
+	outbox        []*pb.Message
+	reads         []Read
+	lead          uint64
+	state         raft.StateType
+	term          uint64
+	commit        uint64
+	err           error
+	members       changes
+	lent          []lent
+	heartbeatAcks map[uint64]bool // members that responded to a heartbeat since the last Process
+	withheld      []uint64        // members whose snapshot was withheld because it does not list them
 }
 
-// New makes a member over an open log.
+// New returns a Node that uses the open log o.Log.
 func New(o Options) (*Node, error) {
 	s := &storage{log: o.Log, conf: o.ConfState, commit: o.Applied, snapshot: o.Snapshot}
 	raw, err := newRaft(&o, s)
@@ -86,11 +89,11 @@ func New(o Options) (*Node, error) {
 		return nil, fmt.Errorf("raft member %d: %w", o.ID, err)
 	}
 	return &Node{opts: o, raw: raw, storage: s, term: o.Log.HardState().Term, commit: o.Applied,
-		members: changes{unread: o.Log.LastIndex()}, beaten: map[uint64]bool{}}, nil
+		members: changes{unread: o.Log.LastIndex()}, heartbeatAcks: map[uint64]bool{}}, nil
 }
 
 func newRaft(o *Options, s *storage) (raw *raft.RawNode, err error) {
-	defer func() { // raft reads the log's end
+	defer func() { // raft reads the end of the log and panics if that fails
 		if p := recover(); p != nil {
 			err = s.panicked(p)
 		}
@@ -98,32 +101,33 @@ func newRaft(o *Options, s *storage) (raw *raft.RawNode, err error) {
 	return raft.NewRawNode(&raft.Config{
 		ID: o.ID, ElectionTick: ElectionTicks, HeartbeatTick: HeartbeatTicks, Storage: s, Applied: o.Applied,
 		AsyncStorageWrites: true, MaxSizePerMsg: maxMessage, MaxCommittedSizePerReady: maxApplied,
-		MaxUncommittedEntriesSize: maxUncommitted, MaxInflightMsgs: maxInflight, MaxInflightBytes: maxFlying,
+		MaxUncommittedEntriesSize: maxUncommitted, MaxInflightMsgs: maxInflight, MaxInflightBytes: maxInflightBytes,
 		CheckQuorum: true, PreVote: true,
 		DisableProposalForwarding: true, StepDownOnRemoval: true, Logger: raftLogger{o.Logger},
 	})
 }
 
-// Campaign asks for leadership at once; a group of one needs no election time-out.
+// Campaign starts an election without waiting for the election timeout.
 func (n *Node) Campaign() error { return n.guarded(n.raw.Campaign) }
 
-// Tick is raft's clock.
+// Tick advances raft's clock by one tick.
 func (n *Node) Tick() error {
 	return n.guarded(func() error { n.raw.Tick(); return nil })
 }
 
-// Step takes a message of another member. What raft refuses is a Refusal; any other error is the member's end.
+// Step processes a message from another member. If raft rejects the message, the error is a
+// Refusal. Any other error is fatal to the Node.
 func (n *Node) Step(m *pb.Message) error {
 	if m.GetType() == pb.MsgHeartbeatResp {
-		n.beaten[m.GetFrom()] = true
+		n.heartbeatAcks[m.GetFrom()] = true
 	}
 	return n.guarded(func() error { return refusal(n.raw.Step(m)) })
 }
 
-// Refusal is what raft does not take now; the member goes on.
+// Refusal is a non-fatal error for a message or proposal that raft rejected.
 type Refusal struct{ error }
 
-// Unwrap gives raft's error.
+// Unwrap returns raft's error.
 func (r Refusal) Unwrap() error { return r.error }
 
 func refusal(err error) error {
@@ -133,13 +137,13 @@ func refusal(err error) error {
 	return Refusal{err}
 }
 
-// Propose hands data to raft. It must not be changed before it was applied.
+// Propose proposes data as an entry. The caller must not modify data until it has been applied.
 func (n *Node) Propose(data []byte) error {
 	return n.guarded(func() error {
 		if len(data) == 0 || !Alone(n.storage.conf, n.opts.ID) {
 			return refusal(n.raw.Propose(data))
 		}
-		err := n.raw.Propose(lentMark[:])
+		err := n.raw.Propose(placeholder[:])
 		if err == nil {
 			n.lent = append(n.lent, lent{n.raw.BasicStatus().GetTerm(), data})
 		}
@@ -147,8 +151,9 @@ func (n *Node) Propose(data []byte) error {
 	})
 }
 
-// guarded turns raft's panics into errors that end this member: raft panics when its storage cannot be read, and when
-// the log contradicts what this member once acknowledged. Other groups in the process go on.
+// guarded calls f and converts a raft panic into an error that stops this Node, so that other
+// groups in the process keep running. Raft panics when it cannot read its storage, and when the log
+// contradicts what this member has acknowledged.
 func (n *Node) guarded(f func() error) (err error) {
 	if n.err != nil {
 		return n.err
@@ -159,18 +164,19 @@ func (n *Node) guarded(f func() error) (err error) {
 			n.err = err
 		}
 	}()
-	n.storage.failed = nil // it was not why raft panics now
+	n.storage.failed = nil // do not blame an earlier read error for a new panic
 	return f()
 }
 
-// Leader says whether this member believes to lead, and in which term.
+// Leader reports whether this member considers itself the leader, and returns the current term.
 func (n *Node) Leader() (bool, uint64) { return n.state == raft.StateLeader, n.term }
 
-// Commit is the commit index.
+// Commit returns the commit index.
 func (n *Node) Commit() uint64 { return n.commit }
 
-// Process takes raft's next effects: writes go to the log's page cache at once; apply is called for each committed
-// entry. more says that there may be further effects. After an error the member must not be used.
+// Process handles one raft Ready. It writes new entries to the log without syncing them, sends
+// messages, and calls apply for each committed entry. more reports whether to call Process again.
+// After an error the Node must not be used.
 func (n *Node) Process(apply func(Committed) error) (more bool, err error) {
 	err = n.guarded(func() error {
 		more, err = n.process(apply)
@@ -185,7 +191,7 @@ func (n *Node) process(apply func(Committed) error) (more bool, err error) {
 	}
 	rd := n.raw.Ready()
 	n.note(rd)
-	n.giveLent(rd.Entries)
+	n.fillPlaceholders(rd.Entries)
 	n.outbox = n.outbox[:0]
 	for _, r := range rd.ReadStates {
 		n.reads = append(n.reads, Read{binary.LittleEndian.Uint64(r.RequestCtx), r.Index})
@@ -198,8 +204,8 @@ func (n *Node) process(apply func(Committed) error) (more bool, err error) {
 			n.err = n.apply(m, apply)
 		default:
 			switch {
-			case foreign(m):
-				n.unfit = append(n.unfit, m.GetTo())
+			case snapshotOmitsReceiver(m):
+				n.withheld = append(n.withheld, m.GetTo())
 			case !n.onlyCommit(m):
 				n.outbox = append(n.outbox, m)
 			}
@@ -208,22 +214,23 @@ func (n *Node) process(apply func(Committed) error) (more bool, err error) {
 			return false, n.err
 		}
 	}
-	for _, id := range n.unfit {
-		n.SnapshotFailed(id) // it is tried again with the next heartbeat
+	for _, id := range n.withheld {
+		n.SnapshotFailed(id) // raft retries after the next heartbeat
 	}
-	n.unfit = n.unfit[:0]
-	clear(n.beaten)
-	n.post()
+	n.withheld = n.withheld[:0]
+	clear(n.heartbeatAcks)
+	n.flushOutbox()
 	return true, nil
 }
 
-// onlyCommit says that a message has no news but a commit index. It is not sent: the next entries carry it, and if
-// there are none the next heartbeat does. That halves what the members say to each other for an entry; followers, whom
-// no client reads, apply a little later. What raft says when a heartbeat was answered is sent: it finds out whether
-// entries were lost on their way. So is what says that a change of members is committed: who was removed hears nothing
-// more.
+// onlyCommit reports whether m only carries a new commit index and can be dropped. The next append
+// or heartbeat carries the index anyway. Dropping these halves the messages per entry. Followers
+// apply slightly later, but clients do not read from them.
+//
+// Two kinds are still sent: the append that follows a heartbeat response, which detects lost entries, and
+// one that commits a membership change, because a removed member gets no further messages.
 func (n *Node) onlyCommit(m *pb.Message) (only bool) {
-	if m.GetType() != pb.MsgApp || len(m.Entries) > 0 || n.beaten[m.GetTo()] ||
+	if m.GetType() != pb.MsgApp || len(m.Entries) > 0 || n.heartbeatAcks[m.GetTo()] ||
 		n.members.passed(n.opts.Log.HardState().Commit, m.GetCommit()) {
 		return false
 	}
@@ -233,10 +240,10 @@ func (n *Node) onlyCommit(m *pb.Message) (only bool) {
 	return only
 }
 
-// foreign says that a snapshot does not know the member that it is for: that one was added later, and would refuse it
-// after it had fetched all of it. Others, which it knows, get it: a leader may need them before it can have a newer one
-// made.
-func foreign(m *pb.Message) bool {
+// snapshotOmitsReceiver reports whether m is a snapshot that predates its receiver's membership.
+// The receiver would fetch all of it and then reject it. Members that the snapshot does list still
+// get it, because the leader may need them to commit a newer one.
+func snapshotOmitsReceiver(m *pb.Message) bool {
 	if m.GetType() != pb.MsgSnap {
 		return false
 	}
@@ -245,15 +252,15 @@ func foreign(m *pb.Message) bool {
 		m.GetTo())
 }
 
-// post hands over what gathered for other members.
-func (n *Node) post() {
+// flushOutbox sends the queued messages to the other members.
+func (n *Node) flushOutbox() {
 	if len(n.outbox) > 0 {
 		n.opts.Send(n.outbox)
 		n.outbox = nil
 	}
 }
 
-// HasReady says whether Process has something to do.
+// HasReady reports whether Process has work to do.
 func (n *Node) HasReady() bool { return n.err == nil && n.raw.HasReady() }
 
 func (n *Node) note(rd raft.Ready) {
@@ -265,7 +272,8 @@ func (n *Node) note(rd raft.Ready) {
 	}
 }
 
-// write puts entries and a changed hard state into the log and keeps the responses until they may be told.
+// write appends entries and any hard state change to the log. It delivers the attached responses
+// now if that is safe, and otherwise holds them until the next sync.
 func (n *Node) write(m *pb.Message) error {
 	if m.Snapshot != nil && !raft.IsEmptySnap(m.Snapshot) {
 		if err := n.install(m.Snapshot); err != nil {
@@ -291,15 +299,15 @@ func (n *Node) write(m *pb.Message) error {
 	if len(responses) == 0 && !changed {
 		return nil
 	}
-	if n.mayTell(len(m.Entries) > 0, changed) {
-		return n.tell(responses)
+	if n.canRespond(len(m.Entries) > 0, changed) {
+		return n.respond(responses)
 	}
 	n.waiting = append(n.waiting, responses...)
 	return nil
 }
 
-// setHardState writes term and vote when they changed. The commit index alone costs a record only when it passes a
-// change of members: see members.go.
+// setHardState writes the hard state if the term or vote changed, and reports whether they did. A
+// new commit index alone is written only if it commits a membership change; see changes.
 func (n *Node) setHardState(m *pb.Message) (changed bool, err error) {
 	if m.Term == nil {
 		return false, nil
@@ -314,9 +322,10 @@ func (n *Node) setHardState(m *pb.Message) (changed bool, err error) {
 	return changed, err
 }
 
-// mayTell says whether responses may be told before a sync: only when nothing before them waits for one. A vote is
-// synced whatever the mode, because a forgotten one may elect two leaders.
-func (n *Node) mayTell(entries, changed bool) bool {
+// canRespond reports whether a write's responses can be delivered without waiting for a sync. They
+// never overtake responses that are already waiting. A change of term or vote always waits, because
+// a lost vote could elect two leaders.
+func (n *Node) canRespond(entries, changed bool) bool {
 	if n.opts.Bug.Is(inject.AckBeforeSync) || n.opts.Bug.Is(inject.VoteBeforeSync) && !entries {
 		return true
 	}
@@ -326,11 +335,10 @@ func (n *Node) mayTell(entries, changed bool) bool {
 	return !n.opts.Durable || !entries && !n.opts.Log.Dirty()
 }
 
-// install takes a snapshot in place of log and state. What waits for a sync of the log that was replaced is forgotten
-// with it: the snapshot's own response says how far this member is.
+// install replaces the log and the state with a snapshot, and drops the cached entries of the old log.
 func (n *Node) install(snap *pb.Snapshot) error {
 	if err := n.opts.Install(snap); err != nil {
-		return fmt.Errorf("install the snapshot of entry %d: %w", snap.GetMetadata().GetIndex(), err)
+		return fmt.Errorf("install snapshot at entry %d: %w", snap.GetMetadata().GetIndex(), err)
 	}
 	n.storage.recent = recent{}
 	n.storage.conf = snap.GetMetadata().GetConfState()
@@ -338,9 +346,9 @@ func (n *Node) install(snap *pb.Snapshot) error {
 	return nil
 }
 
-// overwrite makes room for entries: what the log holds in their place goes first. Then comes the hard state, whose
-// commit index may reach into them, then they: whatever a crash leaves of that, a change of members is never there
-// without what is known of it.
+// overwrite truncates the log where entries conflict with it. The caller then writes the hard
+// state, whose commit index may refer to the new entries, and the entries last. In that order, a
+// crash never leaves a membership change in the log without the commit index that came with it.
 func (n *Node) overwrite(entries []*pb.Entry) error {
 	for _, e := range entries {
 		n.members.put(e)
@@ -360,7 +368,7 @@ func (n *Node) append(e *pb.Entry) error {
 	return err
 }
 
-func (n *Node) tell(responses []*pb.Message) error {
+func (n *Node) respond(responses []*pb.Message) error {
 	for _, r := range responses {
 		if r.GetTo() != n.opts.ID {
 			n.outbox = append(n.outbox, r)
@@ -373,22 +381,23 @@ func (n *Node) tell(responses []*pb.Message) error {
 	return nil
 }
 
-// NeedsSync says that responses wait for a sync and none was begun for them.
-func (n *Node) NeedsSync() bool { return len(n.waiting) > n.told }
+// NeedsSync reports whether responses are waiting for a sync that has not started.
+func (n *Node) NeedsSync() bool { return len(n.waiting) > n.syncing }
 
-// SyncBegun says that a sync of everything written so far has begun.
-func (n *Node) SyncBegun() { n.told = len(n.waiting) }
+// SyncBegun records that a sync of everything written so far has started.
+func (n *Node) SyncBegun() { n.syncing = len(n.waiting) }
 
-// Synced says that the sync that began last has ended well.
+// Synced records that the latest sync succeeded, and delivers the responses that were waiting for
+// it. This is what lets raft count this member's entries toward a commit.
 func (n *Node) Synced() error {
-	done := n.waiting[:n.told:n.told]
-	n.waiting, n.told = n.waiting[n.told:], 0
+	done := n.waiting[:n.syncing:n.syncing]
+	n.waiting, n.syncing = n.waiting[n.syncing:], 0
 	if len(n.waiting) == 0 {
 		n.waiting = nil
 	}
 	return n.guarded(func() error {
-		err := n.tell(done)
-		n.post()
+		err := n.respond(done)
+		n.flushOutbox()
 		return err
 	})
 }
@@ -409,7 +418,7 @@ func (n *Node) apply(m *pb.Message, apply func(Committed) error) error {
 		}
 		n.storage.recent.forget(e.GetIndex())
 	}
-	return n.tell(m.GetResponses())
+	return n.respond(m.GetResponses())
 }
 
 func (n *Node) position(index uint64) (int64, error) {
@@ -419,49 +428,53 @@ func (n *Node) position(index uint64) (int64, error) {
 	return n.opts.Log.PositionOf(index)
 }
 
-// Read answers a ReadIndex: whoever applied Index knows all that was committed when it was asked.
+// Read is the response to the ReadIndex call with the same Number. Index is at least the commit
+// index at the time of that call.
 type Read struct{ Number, Index uint64 }
 
-// ReadIndex asks a majority whether this member still leads; Reads gives the answer, or never does.
+// ReadIndex asks a majority to confirm this member's leadership. The response, which may never
+// arrive, is returned by Reads.
 func (n *Node) ReadIndex(number uint64) {
 	_ = n.guarded(func() error { n.raw.ReadIndex(binary.LittleEndian.AppendUint64(nil, number)); return nil })
 }
 
-// Damage is what raft came upon in the log since the last call, while it read what another member lacks. It goes on:
-// who has the only copy must.
+// Damage returns the log corruption that raft has encountered since the last call while reading entries for
+// another member. It is not fatal, because a member with the only copy must keep running.
 func (n *Node) Damage() error {
 	err := n.storage.damage
 	n.storage.damage = nil
 	return err
 }
 
-// Reads gives the answers since the last call.
+// Reads returns the ReadIndex responses received since the last call.
 func (n *Node) Reads() []Read {
 	r := n.reads
 	n.reads = nil
 	return r
 }
 
-// Lead is the member that this one believes to lead; 0: nobody.
+// Lead returns the ID of the current leader, or 0 if it is unknown.
 func (n *Node) Lead() uint64 { return n.lead }
 
-// Transfer asks the leader (this member) to hand its leadership to another one.
+// Transfer starts transferring leadership to another member.
 func (n *Node) Transfer(to uint64) {
 	_ = n.guarded(func() error { n.raw.TransferLeader(to); return nil })
 }
 
-// Transferring says that this member is handing its leadership over; raft takes no proposals meanwhile.
+// Transferring reports whether a leadership transfer is in progress. Raft drops proposals during a
+// transfer.
 func (n *Node) Transferring() bool { return n.raw.BasicStatus().LeadTransferee != 0 }
 
-// Leads says whether raft takes proposals here: it may not any more before the shard has heard of it.
+// Leads reports whether raft is the leader right now. Unlike Leader, it reflects changes that
+// Process has not handled yet.
 func (n *Node) Leads() bool { return n.raw.BasicStatus().RaftState == raft.StateLeader }
 
-// ProposeConf proposes a change of members.
+// ProposeConf proposes a membership change.
 func (n *Node) ProposeConf(cc pb.ConfChangeI) error {
 	return n.guarded(func() error { return n.raw.ProposeConfChange(cc) })
 }
 
-// Progress calls f for each other member with what this one, the leader, knows of it.
+// Progress calls f with the leader's view of each other member.
 func (n *Node) Progress(f func(id uint64, p tracker.Progress)) {
 	n.raw.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
 		if id != n.opts.ID {
@@ -470,19 +483,19 @@ func (n *Node) Progress(f func(id uint64, p tracker.Progress)) {
 	})
 }
 
-// SnapshotFailed says that a member did not take its snapshot: it is tried again.
+// SnapshotFailed tells raft that member id did not receive its snapshot, so that raft retries.
 func (n *Node) SnapshotFailed(id uint64) { n.raw.ReportSnapshot(id, raft.SnapshotFailure) }
 
-// Unreachable says that what was sent to a member may be lost.
+// Unreachable tells raft that messages to member id may have been lost.
 func (n *Node) Unreachable(id uint64) { n.raw.ReportUnreachable(id) }
 
-// ApplyConfChange tells raft of a committed change of members and returns the members then.
+// ApplyConfChange applies a committed membership change and returns the new membership.
 func (n *Node) ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState {
 	n.storage.conf = n.raw.ApplyConfChange(cc)
 	return n.storage.conf
 }
 
-// raftLogger writes raft's words into the process's log.
+// raftLogger adapts a slog.Logger to raft.Logger.
 type raftLogger struct{ log *slog.Logger }
 
 func (l raftLogger) Debug(v ...any)                 { l.log.Debug(fmt.Sprint(v...)) }

@@ -11,25 +11,25 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// storage is raft's view of the segment log.
+// storage implements raft.Storage on the segment log.
 type storage struct {
 	log    *seglog.Log
 	conf   *pb.ConfState
-	commit uint64 // at least this much is committed: what the checkpoint applied
+	commit uint64 // the checkpoint's applied index, a lower bound for the commit index
 	recent recent
 
-	failed   error // a read that failed; raft panics then, or does without
-	damage   error // the newest of them that is damage
+	failed   error // latest read error, which may be the cause of a raft panic
+	damage   error // latest read error that was corruption
 	snapshot func() (*pb.Snapshot, error)
 }
 
-// recent keeps the entries from append to apply, by index. Slots are reused: a window of consecutive indexes.
+// recent caches the consecutive entries that have been appended but not yet applied.
 type recent struct {
 	first   uint64 // index of entries[0]
-	entries []placed
+	entries []cachedEntry
 }
 
-type placed struct {
+type cachedEntry struct {
 	*pb.Entry
 	pos int64
 }
@@ -42,12 +42,12 @@ func (r *recent) put(e *pb.Entry, pos int64) {
 	if at := e.GetIndex() - r.first; at < uint64(len(r.entries)) {
 		r.entries = r.entries[:at]
 	}
-	r.entries = append(r.entries, placed{e, pos})
+	r.entries = append(r.entries, cachedEntry{e, pos})
 }
 
-func (r *recent) get(index uint64) (placed, bool) {
+func (r *recent) get(index uint64) (cachedEntry, bool) {
 	if index < r.first || index-r.first >= uint64(len(r.entries)) {
-		return placed{}, false
+		return cachedEntry{}, false
 	}
 	return r.entries[index-r.first], true
 }
@@ -94,7 +94,7 @@ func (s *storage) Entries(lo, hi, maxSize uint64) ([]*pb.Entry, error) {
 	return out, nil
 }
 
-// read fetches one entry from the log. Only recovery and slow followers come here.
+// read reads one entry from the log. It is needed only during recovery and for lagging followers.
 func (s *storage) read(index uint64) (*pb.Entry, error) {
 	r, err := s.log.ReadOne(index)
 	switch {
@@ -103,7 +103,7 @@ func (s *storage) read(index uint64) (*pb.Entry, error) {
 	case errors.Is(err, seglog.ErrUnavailable):
 		return nil, raft.ErrUnavailable
 	case err != nil:
-		return nil, s.unread(err)
+		return nil, s.readFailed(err)
 	}
 	return newEntry(r.Index, r.Term, pb.EntryType(r.Type), r.Data), nil
 }
@@ -124,14 +124,15 @@ func (s *storage) Term(i uint64) (uint64, error) {
 	case errors.Is(err, seglog.ErrUnavailable):
 		return 0, raft.ErrUnavailable
 	case err != nil:
-		_ = s.unread(err)
+		_ = s.readFailed(err)
 	}
 	return t, err
 }
 
-// unread notes that an entry cannot be read, and gives what raft is told. Of a damaged one that it is gone: then raft
-// offers a snapshot to who lacks it, and panics when the entry is to be applied. Of any other error raft makes a panic.
-func (s *storage) unread(err error) error {
+// readFailed records a read error and returns the error to give to raft. Corruption is reported as
+// ErrCompacted, so raft offers a snapshot to a follower that needs the entry, and panics only if it
+// must apply it. Raft panics on any other error.
+func (s *storage) readFailed(err error) error {
 	s.failed = err
 	if damage := new(seglog.CorruptError); errors.As(err, &damage) {
 		s.damage = err
@@ -140,8 +141,8 @@ func (s *storage) unread(err error) error {
 	return err
 }
 
-// panicked gives the error for which raft panicked: what it could not read, if that is why. The program's own mistakes
-// panic on.
+// panicked converts a raft panic into an error, preferring the read error that caused it. A runtime
+// error is a bug, so it panics again.
 func (s *storage) panicked(p any) error {
 	if bug, ok := p.(runtime.Error); ok {
 		panic(bug)
@@ -158,7 +159,7 @@ func (s *storage) LastIndex() (uint64, error) { return s.log.LastIndex(), nil }
 // FirstIndex implements raft.Storage.
 func (s *storage) FirstIndex() (uint64, error) { return s.log.FirstIndex(), nil }
 
-// Snapshot implements raft.Storage. A group of one never needs one.
+// Snapshot implements raft.Storage. A single member never needs a snapshot.
 func (s *storage) Snapshot() (*pb.Snapshot, error) {
 	if s.snapshot == nil {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable

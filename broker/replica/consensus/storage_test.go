@@ -27,7 +27,7 @@ func TestRaftsPanicEndsTheMemberOnly(t *testing.T) {
 func TestAReadErrorIsSaidAsTheCause(t *testing.T) {
 	m, broken := newMember(t, 1, []uint64{1}, vfs.NewMem()), errors.New("input/output error")
 	err := m.node.guarded(func() error {
-		_ = m.node.storage.unread(broken)
+		_ = m.node.storage.readFailed(broken)
 		panic("unexpected error")
 	})
 	if !errors.Is(err, broken) {
