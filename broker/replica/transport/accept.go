@@ -19,21 +19,21 @@ func (t *Transport) accept() {
 				return
 			}
 			t.limited.Warn("accept", brokenEvery, "accept failed", "err", err)
-			time.Sleep(50 * time.Millisecond) // out of descriptors: others must end first
+			time.Sleep(50 * time.Millisecond) // probably out of file descriptors; wait for some to be closed
 			continue
 		}
 		t.admit(conn)
 	}
 }
 
-// admit starts a connection, if it is not too many.
+// admit starts serving conn, or closes it if the connection limit has been reached.
 func (t *Transport) admit(conn net.Conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed || len(t.conns) >= t.limits.conns {
 		conn.Close()
 		t.counts.refused.Add(1)
-		t.limited.Warn("too many", refusedEvery, "connection refused: too many", "addr", conn.RemoteAddr(),
+		t.limited.Warn("too many", rejectedEvery, "connection rejected: too many connections", "addr", conn.RemoteAddr(),
 			"connections", len(t.conns),
 			"limit", t.limits.conns)
 		return
@@ -49,12 +49,12 @@ func (t *Transport) admit(conn net.Conn) {
 	go c.run()
 }
 
-// run shakes hands and reads until the connection ends.
+// run performs the handshake and then serves the connection until it ends.
 func (c *inbound) run() {
 	defer c.t.wg.Done()
-	defer c.gone()
-	if err := c.shake(); err != nil {
-		c.refused(err)
+	defer c.cleanup()
+	if err := c.handshake(); err != nil {
+		c.logRejected(err)
 		return
 	}
 	c.t.counts.accepted.Add(1)
@@ -63,7 +63,7 @@ func (c *inbound) run() {
 		return
 	}
 	if p := c.t.peer(c.node); p != nil {
-		p.lives()
+		p.retryNow()
 	}
 	if err := c.read(); err != nil {
 		c.t.limited.Warn(fmt.Sprint("read ", c.node), brokenEvery, "connection from a peer closed", "peer", c.node,
@@ -72,7 +72,7 @@ func (c *inbound) run() {
 	}
 }
 
-func (c *inbound) shake() error {
+func (c *inbound) handshake() error {
 	if err := c.conn.SetDeadline(time.Now().Add(c.t.limits.handshake)); err != nil {
 		return err
 	}
@@ -82,32 +82,33 @@ func (c *inbound) shake() error {
 	}
 	c.node, c.purpose = h.node, h.purpose
 	if c.purpose != forMessages {
-		return c.shakeStream()
+		return c.acceptStream()
 	}
-	c.succeed()
-	if err := greet(c.conn, welcome); err != nil {
+	c.takeOver()
+	if err := writeVerdict(c.conn, welcome); err != nil {
 		return err
 	}
 	return c.conn.SetDeadline(time.Time{})
 }
 
-// refused logs why a connection did not begin, each reason of each node at most once a minute.
-func (c *inbound) refused(err error) {
+// logRejected counts and logs a failed handshake, at most once a minute per node and reason.
+func (c *inbound) logRejected(err error) {
 	c.t.counts.refused.Add(1)
 	key := "handshake"
-	var r *refusal
+	var r *rejection
 	if errors.As(err, &r) {
 		key = fmt.Sprint("refused ", r.node, " ", byte(r.verdict))
 	}
-	c.t.limited.Warn(key, refusedEvery, "connection refused", "addr", c.addr, "err", err)
+	c.t.limited.Warn(key, rejectedEvery, "connection rejected", "addr", c.addr, "err", err)
 }
 
-// succeed makes c the connection of its node, when the one before it, which was not found to be dead yet, is not read
-// any more. The node is greeted after that, so of two connections the one that it dialled last stays.
-func (c *inbound) succeed() {
+// takeOver makes c the current connection from its node. It closes the previous one and waits until
+// that is no longer being read. The handshake completes only afterwards, so the connection that was
+// dialed last is the one that survives.
+func (c *inbound) takeOver() {
 	c.t.mu.Lock()
-	old := c.t.heard[c.node]
-	c.t.heard[c.node] = c
+	old := c.t.inbounds[c.node]
+	c.t.inbounds[c.node] = c
 	c.t.mu.Unlock()
 	if old != nil {
 		old.conn.Close()
@@ -115,21 +116,21 @@ func (c *inbound) succeed() {
 	}
 }
 
-func (t *Transport) hears(node uint64) bool {
+func (t *Transport) hasInbound(node uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.heard[node] != nil
+	return t.inbounds[node] != nil
 }
 
-func (c *inbound) gone() {
+func (c *inbound) cleanup() {
 	c.conn.Close()
 	if c.stream != nil {
 		c.stream.Close()
 	}
 	c.t.mu.Lock()
 	delete(c.t.conns, c)
-	if c.t.heard[c.node] == c {
-		delete(c.t.heard, c.node)
+	if c.t.inbounds[c.node] == c {
+		delete(c.t.inbounds, c.node)
 	}
 	c.t.mu.Unlock()
 	close(c.done)

@@ -14,7 +14,7 @@ func BenchmarkEncode(b *testing.B) {
 	b.SetBytes(1 << 20)
 	b.ReportAllocs()
 	for b.Loop() {
-		f.room(messageRoom("group", m))
+		f.reserve(messageRoom("group", m))
 		_ = f.message("group", m, messageSize("group", m))
 		f.endBuffer()
 		f.reset()

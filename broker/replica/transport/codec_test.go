@@ -16,7 +16,7 @@ import (
 // wired is the frame of one message as it goes over the wire.
 func wired(t interface{ Fatal(...any) }, b *builder, group string, m *pb.Message) []byte {
 	size := messageSize(group, m)
-	if !b.room(messageRoom(group, m)) {
+	if !b.reserve(messageRoom(group, m)) {
 		t.Fatal("no room in an empty builder")
 	}
 	if err := b.message(group, m, size); err != nil {
@@ -78,7 +78,7 @@ func drawMessage(t *rapid.T) *pb.Message {
 func TestWhatIsEncodedIsDecoded(t *testing.T) {
 	b := newBuilder()
 	rapid.Check(t, func(t *rapid.T) {
-		m, name := drawMessage(t), rapid.StringN(0, 40, groupMax).Draw(t, "group")
+		m, name := drawMessage(t), rapid.StringN(0, 40, maxGroupName).Draw(t, "group")
 		group, got, err := unwired(wired(t, b, name, m))
 		if err != nil || group != name || !proto.Equal(got, m) {
 			t.Fatalf("%q: %v came as %q: %v, %v", name, m, group, got, err)
@@ -92,7 +92,7 @@ func TestFramesOfOneWriteAreWhole(t *testing.T) {
 	var want []*pb.Message
 	for i := range uint64(50) {
 		m := appending(1, 2, i, make([]byte, i*20), nil, []byte("x"))
-		if !b.room(messageRoom("g", m)) {
+		if !b.reserve(messageRoom("g", m)) {
 			t.Fatal("no room")
 		}
 		if err := b.message("g", m, messageSize("g", m)); err != nil {
@@ -118,7 +118,7 @@ func TestFramesOfOneWriteAreWhole(t *testing.T) {
 // Data that are copied to the headers have room there, however many they are.
 func TestManySmallEntriesStayWhole(t *testing.T) {
 	b := newBuilder()
-	for _, size := range []int{1, 100, inlineMax, inlineMax + 1} {
+	for _, size := range []int{1, 100, maxInline, maxInline + 1} {
 		datas := make([][]byte, 5000)
 		for i := range datas {
 			datas[i] = bytes.Repeat([]byte{byte(i)}, size)
@@ -190,7 +190,7 @@ func TestEncodingAllocatesNothing(t *testing.T) {
 	data := make([]byte, 300_000)
 	m := appending(1, 2, 3, data, data[:10], data[:4000], nil)
 	one := func() {
-		b.room(messageRoom("group", m))
+		b.reserve(messageRoom("group", m))
 		_ = b.message("group", m, messageSize("group", m))
 		b.endBuffer()
 		b.reset()

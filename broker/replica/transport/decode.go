@@ -9,9 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-var errShort = errors.New("a raft message that ends before its fields do")
+var errShort = errors.New("truncated raft message")
 
-// received is a message with the values that its optional fields point to: one allocation for all of them.
+// received holds a message and the values that its optional fields point to, so that they take one
+// allocation.
 type received struct {
 	m                                                        pb.Message
 	typ                                                      pb.MessageType
@@ -19,14 +20,14 @@ type received struct {
 	reject                                                   bool
 }
 
-// receivedEntry is an entry likewise.
+// receivedEntry is like received, for an entry.
 type receivedEntry struct {
 	e           pb.Entry
 	typ         pb.EntryType
 	term, index uint64
 }
 
-// decodeMessage reads a message's payload. The message's context and its entries' data are parts of b.
+// decodeMessage decodes the payload of a message frame. The message's context and entry data alias b.
 func decodeMessage(b []byte) (*pb.Message, error) {
 	if len(b) < messageHead {
 		return nil, errShort
@@ -41,7 +42,7 @@ func decodeMessage(b []byte) (*pb.Message, error) {
 	if context+snap+entries*entryHead > uint64(len(rest)) {
 		return nil, errShort
 	}
-	r.m.Context = part(rest[:context], present&hasContext != 0)
+	r.m.Context = optionalBytes(rest[:context], present&hasContext != 0)
 	if err := r.snapshot(rest[context:context+snap], present&hasSnapshot != 0); err != nil {
 		return nil, err
 	}
@@ -50,9 +51,10 @@ func decodeMessage(b []byte) (*pb.Message, error) {
 	return &r.m, err
 }
 
-// part is b for a field that is there; what is added to it later goes elsewhere.
-func part(b []byte, there bool) []byte {
-	if !there {
+// optionalBytes returns nil if the field is absent, and otherwise b with its capacity clipped, so
+// that appending cannot overwrite the frame.
+func optionalBytes(b []byte, present bool) []byte {
+	if !present {
 		return nil
 	}
 	return b[:len(b):len(b)]
@@ -62,40 +64,40 @@ func (r *received) fields(b []byte) error {
 	le, present := binary.LittleEndian, binary.LittleEndian.Uint16(b)
 	r.typ, r.reject = pb.MessageType(b[2]), b[3] == 1
 	if _, ok := pb.MessageType_name[int32(b[2])]; !ok || b[3] > 1 || present >= messageFields {
-		return fmt.Errorf("a raft message of type %d, reject %d, fields %#x", b[2], b[3], present)
+		return fmt.Errorf("invalid raft message: type %d, reject %d, fields %#x", b[2], b[3], present)
 	}
 	words := [...]*uint64{&r.to, &r.from, &r.term, &r.logTerm, &r.index, &r.commit, &r.vote, &r.rejectHint}
 	for i, w := range words {
 		*w = le.Uint64(b[4+8*i:])
 	}
 	m := &r.m
-	m.Type, m.Reject = given(&r.typ, present&hasType), given(&r.reject, present&hasReject)
-	m.To, m.From = given(&r.to, present&hasTo), given(&r.from, present&hasFrom)
-	m.Term, m.LogTerm = given(&r.term, present&hasTerm), given(&r.logTerm, present&hasLogTerm)
-	m.Index, m.Commit = given(&r.index, present&hasIndex), given(&r.commit, present&hasCommit)
-	m.Vote, m.RejectHint = given(&r.vote, present&hasVote), given(&r.rejectHint, present&hasRejectHint)
+	m.Type, m.Reject = optional(&r.typ, present&hasType), optional(&r.reject, present&hasReject)
+	m.To, m.From = optional(&r.to, present&hasTo), optional(&r.from, present&hasFrom)
+	m.Term, m.LogTerm = optional(&r.term, present&hasTerm), optional(&r.logTerm, present&hasLogTerm)
+	m.Index, m.Commit = optional(&r.index, present&hasIndex), optional(&r.commit, present&hasCommit)
+	m.Vote, m.RejectHint = optional(&r.vote, present&hasVote), optional(&r.rejectHint, present&hasRejectHint)
 	return nil
 }
 
-func given[T any](p *T, bit uint16) *T {
+func optional[T any](p *T, bit uint16) *T {
 	if bit == 0 {
 		return nil
 	}
 	return p
 }
 
-func (r *received) snapshot(b []byte, there bool) error {
-	if !there {
+func (r *received) snapshot(b []byte, present bool) error {
+	if !present {
 		return nil
 	}
 	r.m.Snapshot = &pb.Snapshot{}
 	if err := proto.Unmarshal(b, r.m.Snapshot); err != nil {
-		return fmt.Errorf("a snapshot of %d bytes: %w", len(b), err)
+		return fmt.Errorf("decode snapshot of %d bytes: %w", len(b), err)
 	}
 	return nil
 }
 
-// decodeEntries reads n entries, for whose headers at least b has room, and nothing may follow them.
+// decodeEntries decodes exactly n entries from b, which must be large enough for their headers.
 func decodeEntries(b []byte, n int) ([]*pb.Entry, error) {
 	var entries []*pb.Entry
 	if n > 0 {
@@ -116,7 +118,7 @@ func decodeEntries(b []byte, n int) ([]*pb.Entry, error) {
 		entries[i], b = &all[i].e, b[entryHead+size:]
 	}
 	if len(b) > 0 {
-		return nil, fmt.Errorf("a raft message with %d bytes behind its entries", len(b))
+		return nil, fmt.Errorf("raft message has %d trailing bytes after its entries", len(b))
 	}
 	return entries, nil
 }
@@ -124,11 +126,11 @@ func decodeEntries(b []byte, n int) ([]*pb.Entry, error) {
 func (r *receivedEntry) decode(head, data []byte) error {
 	present := uint16(head[0])
 	if _, ok := pb.EntryType_name[int32(head[1])]; !ok || present >= entryFields {
-		return fmt.Errorf("an entry of type %d, fields %#x", head[1], present)
+		return fmt.Errorf("invalid entry: type %d, fields %#x", head[1], present)
 	}
 	r.typ = pb.EntryType(head[1])
 	r.term, r.index = binary.LittleEndian.Uint64(head[8:]), binary.LittleEndian.Uint64(head[16:])
-	r.e.Type, r.e.Term = given(&r.typ, present&entryType), given(&r.term, present&entryTerm)
-	r.e.Index, r.e.Data = given(&r.index, present&entryIndex), part(data, present&entryData != 0)
+	r.e.Type, r.e.Term = optional(&r.typ, present&entryType), optional(&r.term, present&entryTerm)
+	r.e.Index, r.e.Data = optional(&r.index, present&entryIndex), optionalBytes(data, present&entryData != 0)
 	return nil
 }

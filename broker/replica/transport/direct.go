@@ -8,55 +8,56 @@ import (
 	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
-// nowMax is the longest frame that its sender writes itself. For a longer one it is worth to wake the writer: the
-// sender has more to do.
-const nowMax = 64 << 10
+// maxDirect is the largest frame that a sender writes directly. A larger one is worth waking the
+// writer for, so that the sender can continue.
+const maxDirect = 64 << 10
 
-// pen is held by who writes to the connection: the writer, or a sender whose message is the only one that waits.
-type pen struct {
+// writeLock serializes writes to a connection by the writer goroutine and by senders that write directly.
+type writeLock struct {
 	sync.Mutex
-	over bool // the connection ended
-	raw  syscall.RawConn
-	try  func(fd uintptr) bool // writes out, once, and counts what the kernel took
-	took int
-	rest []byte // what it did not take of a frame: the writer goes on with it
+	closed bool // the connection has ended
+	raw    syscall.RawConn
+	try    func(fd uintptr) bool // attempts one nonblocking write of writer.out and sets took
+	took   int
+	rest   []byte // unwritten tail of a frame, for the writer goroutine to finish
 }
 
-// sendNow writes a message that waits alone without waking the writer; false: the writer has something to do.
-func (p *peer) sendNow(w *writer) bool {
-	if !w.pen.TryLock() {
+// sendDirect tries to write the only queued message without waking the writer. It returns false if
+// the writer must be woken.
+func (p *peer) sendDirect(w *writer) bool {
+	if !w.lock.TryLock() {
 		return false
 	}
-	defer w.pen.Unlock()
-	return w.now()
+	defer w.lock.Unlock()
+	return w.writeDirect()
 }
 
-// now writes one message without waiting for room. pen is held.
-func (w *writer) now() bool {
-	if w.pen.over || len(w.pen.rest) > 0 {
+// writeDirect writes one message without blocking. The caller holds w.lock.
+func (w *writer) writeDirect() bool {
+	if w.lock.closed || len(w.lock.rest) > 0 {
 		return false
 	}
 	items := w.p.first(w.items[:0])
-	if len(items) == 0 { // the writer was quicker
+	if len(items) == 0 { // the writer has already taken it
 		return true
 	}
-	if err := w.add(&items[0]); err == nil { // else it cannot be told at all: it is as if it were lost
+	if err := w.add(&items[0]); err == nil { // a message that cannot be encoded is treated as lost
 		w.b.endBuffer()
-		w.out, w.pen.took = w.b.bufs, 0
-		_ = w.pen.raw.Write(w.pen.try) // the writer meets the error, too
-		for _, b := range behind(w.b.bufs, w.pen.took) {
-			w.pen.rest = append(w.pen.rest, b...)
+		w.out, w.lock.took = w.b.bufs, 0
+		_ = w.lock.raw.Write(w.lock.try) // the writer will get the same error
+		for _, b := range unwritten(w.b.bufs, w.lock.took) {
+			w.lock.rest = append(w.lock.rest, b...)
 		}
 	}
 	w.b.reset()
 	w.p.written(&w.p.raft, items)
 	clear(items)
 	w.items = items
-	return len(w.pen.rest) == 0
+	return len(w.lock.rest) == 0
 }
 
-// behind is what is left of bufs when their first n bytes were written. It changes bufs.
-func behind(bufs net.Buffers, n int) net.Buffers {
+// unwritten returns the rest of bufs after the first n bytes. It modifies bufs.
+func unwritten(bufs net.Buffers, n int) net.Buffers {
 	for len(bufs) > 0 && n >= len(bufs[0]) {
 		n -= len(bufs[0])
 		bufs = bufs[1:]
@@ -67,7 +68,7 @@ func behind(bufs net.Buffers, n int) net.Buffers {
 	return bufs
 }
 
-// share lets senders write to a connection, unless what is written must be encrypted.
+// share enables direct writes, unless the connection uses TLS.
 func (w *writer) share() {
 	tc, ok := w.conn.(*net.TCPConn)
 	if !ok {
@@ -77,9 +78,9 @@ func (w *writer) share() {
 	if err != nil {
 		return
 	}
-	w.pen.raw = raw
-	w.pen.try = func(fd uintptr) bool {
-		w.pen.took = socket.TryWrite(fd, w.out...)
+	w.lock.raw = raw
+	w.lock.try = func(fd uintptr) bool {
+		w.lock.took = socket.TryWrite(fd, w.out...)
 		return true
 	}
 	w.p.mu.Lock()
@@ -87,25 +88,25 @@ func (w *writer) share() {
 	w.p.mu.Unlock()
 }
 
-// unshare waits for who writes.
+// unshare disables direct writes, and waits for one in progress.
 func (w *writer) unshare() {
 	w.p.mu.Lock()
 	w.p.writer = nil
 	w.p.mu.Unlock()
-	w.pen.Lock()
-	w.pen.over = true
-	w.pen.Unlock()
+	w.lock.Lock()
+	w.lock.closed = true
+	w.lock.Unlock()
 }
 
-// goOn writes the rest of a frame that a sender began. pen is held.
-func (w *writer) goOn() error {
-	if len(w.pen.rest) == 0 {
+// finishDirect writes the rest of a partially written direct frame. The caller holds w.lock.
+func (w *writer) finishDirect() error {
+	if len(w.lock.rest) == 0 {
 		return nil
 	}
 	if err := w.extend(); err != nil {
 		return err
 	}
-	_, err := w.conn.Write(w.pen.rest)
-	w.pen.rest = w.pen.rest[:0]
+	_, err := w.conn.Write(w.lock.rest)
+	w.lock.rest = w.lock.rest[:0]
 	return err
 }

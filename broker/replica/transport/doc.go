@@ -1,34 +1,36 @@
-// Package transport is how the nodes of a cluster talk: raft messages of all groups, and peer messages (everything else
-// that one node tells another, like the pieces of a file), over one connection per direction; and streams, each a
-// connection of its own over the same port, whose bytes are the business of who uses them. It knows raft's messages,
-// not what they decide.
+// Package transport connects the nodes of a cluster. It carries the raft messages of all broker groups, and
+// other peer messages such as snapshot data, over one TCP connection per direction. It also provides
+// streams, which are separate connections to the same port with a caller-defined protocol.
 //
-// Words: a peer is another node and the queue to it. A lane is one of a peer's two queues: raft messages, and peer
-// messages, which are written only when no raft message waits. A frame is one raft message, peer message, ping or pong.
-// The dialler opened a connection and sends on it; the acceptor reads, and writes nothing but pongs.
+// The node that dials a connection sends on it, and the accepting node writes only pongs. Each peer
+// has two bounded queues, called lanes. Raft messages have priority: peer messages are written only
+// when the raft lane is empty.
 //
-// Invariants: Send and PeerMessage never block; what does not fit a lane is dropped and counted, and the group is told
-// with Unreachable, for raft sends again. Messages of one group arrive in order while a connection lasts, and a node's
-// new connection is read only when its old one is not any more. A connection begins with both sides proving the cluster
-// key to each other and each vetting the other's node and incarnation. A frame with a wrong checksum, length, kind or
-// content ends the connection with a log line. The bytes of frames that are being read are bounded over all
-// connections. A side that hears nothing for Silence ends the connection. When a connection ends, what waits for it is
-// dropped: it is never sent on the next one, and every group that had sent something on it is told.
+// # Delivery
 //
-// A stream begins with the same handshake, whose purpose is covered by both proofs. Streams are bounded per node and
-// direction, take no place of raft's connections, and end when nothing moves on them for StreamIdle, when their user
-// closes them, or with the transport.
+// Send and PeerMessage never block. A message that does not fit in its lane is dropped and counted,
+// and Send reports it through Options.Unreachable so that raft retransmits. A group's messages
+// arrive in order within a connection, and a node's new connection is not read until its old one
+// has stopped. When a connection ends, its queued messages are dropped, and every group that used
+// it is notified.
 //
-// The key guards who may connect, not the bytes after that: on a network that others may write to, use TLS, to which
-// the proofs are then bound.
+// A connection is closed if a frame is malformed or fails its checksum, or if nothing is received
+// for Silence. The memory for incoming frames is bounded across all connections. Streams are
+// limited per node and direction, do not count toward the connection limit, and are closed after
+// StreamIdle without traffic.
 //
-// Goroutines: one accepting, one per accepted connection (reads, calls Message and PeerMessage, writes pongs), two per
-// peer (the writer, which dials, too; and one that reads pongs while connected). Who sends a short message that waits
-// alone writes it itself, as far as the socket takes it: waking the writer costs more. All callbacks may come from any
-// of them, Unreachable also from within Send; none may block but Stream, which is called from the connection's own
-// goroutine. The same group's Message is not called twice at a time for one sending node.
+// # Security
 //
-// Files: transport.go (start, send, close), peer.go (connecting), lane.go (queues), write.go (a connection's writer),
-// now.go (senders that write), accept.go (accepting), read.go (a connection's reader), handshake.go, stream.go,
-// encode.go and decode.go (raft messages), frame.go (FORMAT), status.go.
+// In the handshake, both sides prove that they have the cluster key, and each checks the other's
+// node ID and incarnation. The key authenticates only the handshake, not the data that follows. On
+// an untrusted network use TLS; the proofs are then bound to the TLS session.
+//
+// # Concurrency
+//
+// One goroutine accepts connections, and one reads each accepted connection. Each peer has a
+// goroutine that dials and writes, and one that reads pongs. A sender writes a short message
+// directly to the socket if nothing else is queued, because that is cheaper than waking the writer.
+//
+// Callbacks can run on any of these goroutines, and Unreachable also inside Send. None may block,
+// except Stream. Message is never called concurrently for the same sending node.
 package transport

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	headBytes  = 64 << 10 // of a builder's headers
-	headKeep   = 1 << 20  // a larger buffer of headers is not kept
-	inlineMax  = 256      // bytes that are rather copied than given a place of their own in the writev
+	headBytes  = 64 << 10 // initial size of a builder's header buffer
+	headKeep   = 1 << 20  // a header buffer that has grown beyond this is discarded
+	maxInline  = 256      // data up to this size is copied instead of getting its own writev buffer
 	pieceBytes = 1 << 20  // largest single buffer of a writev
 )
 
-// Fields that are there: raft's fields are optional, and a message arrives with the ones it was sent with.
+// Presence bits. Raft's fields are optional, and the encoding preserves which ones are set.
 const (
 	hasType = 1 << iota
 	hasTo
@@ -42,14 +42,15 @@ const (
 	entryFields
 )
 
-// builder makes frames ready for one writev: headers go into one buffer, data stay where they are.
+// builder encodes frames for one writev call. Headers are written to one buffer, and large data is
+// referenced without copying.
 type builder struct {
-	head []byte // never moves while bufs point into it
+	head []byte // must not be reallocated while bufs points into it
 	bufs net.Buffers
-	used int // of head, in bufs
-	size int // bytes of all frames
+	used int // bytes of head that are already in bufs
+	size int // total size of the frames
 	crc  uint32
-	sum  int // of head, in crc
+	sum  int // bytes of head that are already included in crc
 }
 
 func (b *builder) reset() {
@@ -60,8 +61,8 @@ func (b *builder) reset() {
 	b.head, b.bufs, b.used, b.size = b.head[:0], b.bufs[:0], 0, 0
 }
 
-// room says whether n bytes of headers fit; when nothing is built yet they are made to.
-func (b *builder) room(n int) bool {
+// reserve reports whether head has space for n more bytes. If head is empty, it grows as needed.
+func (b *builder) reserve(n int) bool {
 	if cap(b.head)-len(b.head) >= n {
 		return true
 	}
@@ -72,7 +73,7 @@ func (b *builder) room(n int) bool {
 	return true
 }
 
-// begin starts a frame and returns where.
+// begin starts a frame and returns its offset in head.
 func (b *builder) begin(kind uint8, group string, payload int) int {
 	start := len(b.head)
 	b.head = appendHeader(b.head, kind, group, payload)
@@ -81,9 +82,10 @@ func (b *builder) begin(kind uint8, group string, payload int) int {
 	return start
 }
 
-// data adds bytes without copying them, unless they are few: room was made for those.
+// data adds p to the frame. It copies p only if it is small, in which case the space must have been
+// reserved.
 func (b *builder) data(p []byte) {
-	if len(p) <= inlineMax {
+	if len(p) <= maxInline {
 		b.head = append(b.head, p...)
 		return
 	}
@@ -96,13 +98,13 @@ func (b *builder) data(p []byte) {
 	b.bufs = append(b.bufs, p)
 }
 
-// end sets the checksum of the frame that began at start.
+// end sets the checksum of the frame at offset start.
 func (b *builder) end(start int) {
 	crc := crc32.Update(b.crc, castagnoli, b.head[b.sum:])
 	binary.LittleEndian.PutUint32(b.head[start+8:], crc)
 }
 
-// endBuffer makes the headers since the last data a buffer of the writev.
+// endBuffer adds the unused part of head to bufs.
 func (b *builder) endBuffer() {
 	if n := len(b.head); n > b.used {
 		b.bufs = append(b.bufs, b.head[b.used:n:n])
@@ -110,18 +112,18 @@ func (b *builder) endBuffer() {
 	}
 }
 
-// messageRoom is how many bytes of headers message needs at most, with what it copies to them.
+// messageRoom returns the maximum header space that builder.message needs for m, including copied data.
 func messageRoom(group string, m *pb.Message) int {
-	n := frameHead + len(group) + messageHead + len(m.Entries)*entryHead + 2*inlineMax // context and snapshot
+	n := frameHead + len(group) + messageHead + len(m.Entries)*entryHead + 2*maxInline // context and snapshot
 	for _, e := range m.Entries {
-		if len(e.Data) <= inlineMax {
+		if len(e.Data) <= maxInline {
 			n += len(e.Data)
 		}
 	}
 	return n
 }
 
-// messageSize is the size of the message's frame.
+// messageSize returns the size of m's frame.
 func messageSize(group string, m *pb.Message) int {
 	n := frameHead + len(group) + messageHead + len(m.Entries)*entryHead + len(m.Context)
 	if m.Snapshot != nil {
@@ -133,8 +135,8 @@ func messageSize(group string, m *pb.Message) int {
 	return n
 }
 
-// message appends a raft message; size is its messageSize, and there is room for it. Responses do not travel: they are
-// for the threads of raft's own storage.
+// message appends a raft message. size must be its messageSize, and its messageRoom must have been
+// reserved. m.Responses is not encoded, because only raft's local storage messages use it.
 func (b *builder) message(group string, m *pb.Message, size int) error {
 	var snap []byte
 	if m.Snapshot != nil {
@@ -177,16 +179,16 @@ func appendFields(dst []byte, m *pb.Message, snap int) []byte {
 }
 
 func fieldsOf(m *pb.Message) uint16 {
-	f := there(m.Type, hasType) | there(m.To, hasTo) | there(m.From, hasFrom) | there(m.Term, hasTerm) |
-		there(m.LogTerm, hasLogTerm) | there(m.Index, hasIndex) | there(m.Commit, hasCommit) | there(m.Vote, hasVote) |
-		there(m.Reject, hasReject) | there(m.RejectHint, hasRejectHint) | there(m.Snapshot, hasSnapshot)
+	f := presenceBit(m.Type, hasType) | presenceBit(m.To, hasTo) | presenceBit(m.From, hasFrom) | presenceBit(m.Term, hasTerm) |
+		presenceBit(m.LogTerm, hasLogTerm) | presenceBit(m.Index, hasIndex) | presenceBit(m.Commit, hasCommit) | presenceBit(m.Vote, hasVote) |
+		presenceBit(m.Reject, hasReject) | presenceBit(m.RejectHint, hasRejectHint) | presenceBit(m.Snapshot, hasSnapshot)
 	if m.Context != nil {
 		f |= hasContext
 	}
 	return f
 }
 
-func there[T any](p *T, bit uint16) uint16 {
+func presenceBit[T any](p *T, bit uint16) uint16 {
 	if p == nil {
 		return 0
 	}
@@ -194,7 +196,7 @@ func there[T any](p *T, bit uint16) uint16 {
 }
 
 func appendEntry(dst []byte, e *pb.Entry) []byte {
-	f := there(e.Term, entryTerm) | there(e.Index, entryIndex) | there(e.Type, entryType)
+	f := presenceBit(e.Term, entryTerm) | presenceBit(e.Index, entryIndex) | presenceBit(e.Type, entryType)
 	if e.Data != nil {
 		f |= entryData
 	}
@@ -204,8 +206,8 @@ func appendEntry(dst []byte, e *pb.Entry) []byte {
 	return binary.LittleEndian.AppendUint64(dst, e.GetIndex())
 }
 
-// peerMessageRoom is to peerMessage what messageRoom is to message.
-func peerMessageRoom(group string) int { return frameHead + len(group) + peerMessageHead + inlineMax }
+// peerMessageRoom returns the maximum header space that builder.peerMessage needs.
+func peerMessageRoom(group string) int { return frameHead + len(group) + peerMessageHead + maxInline }
 
 // peerMessage appends a peer message.
 func (b *builder) peerMessage(group string, kind uint8, body []byte) {

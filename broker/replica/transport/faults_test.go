@@ -43,7 +43,7 @@ func mute(t testing.TB, then func(net.Conn)) string {
 			mu.Unlock()
 			wg.Go(func() {
 				id := identity{cluster: "test", node: 2, incarnation: 102, key: []byte("secret")}
-				if _, err := id.accept(c); err == nil && greet(c, welcome) == nil {
+				if _, err := id.accept(c); err == nil && writeVerdict(c, welcome) == nil {
 					then(c)
 				}
 			})

@@ -12,35 +12,35 @@ import (
 	"net"
 )
 
-// FORMAT of the handshake, little endian:
+// FORMAT of the handshake. Integers are little-endian, and each field is followed by its size in bytes.
 //
-//	dialler:   hello
-//	acceptor:  verdict 1 | hello | proof 32
-//	dialler:   verdict 1 | proof 32
-//	acceptor:  verdict 1
+//	dialer:   hello
+//	acceptor: verdict 1 | hello | proof 32
+//	dialer:   verdict 1 | proof 32
+//	acceptor: verdict 1
 //
-//	hello:     "CONTRAIL" 8 | version 1 | length of cluster 1 | node 8 | to 8 | incarnation 8 | nonce 32 | purpose 1 | cluster
-//	proof:     HMAC-SHA256 with the cluster key of: label | role 1 | TLS binding 32 | dialler's hello | acceptor's hello
+//	hello: "CONTRAIL" 8 | version 1 | length of cluster 1 | node 8 | to 8 | incarnation 8 | nonce 32 | purpose 1 | cluster
+//	proof: HMAC-SHA256, keyed with the cluster key, of: label | role 1 | TLS binding 32 | dialer's hello | acceptor's hello
 //
-// The purpose is what the dialler wants the connection for: 0 messages, 1 a stream; the acceptor repeats it. A verdict
-// other than 0 ends the handshake. To is whom the side believes to talk to. The role tells the two proofs apart, so
-// that none can be sent back to who made it. The binding is zero without TLS.
+// The purpose is 0 for messages and 1 for a stream; the acceptor echoes it. A nonzero verdict ends the
+// handshake. "to" is the node that the sender expects to reach. The role makes the two proofs differ, which
+// prevents reflecting a proof back to its sender. Without TLS, the binding is all zeros.
 const (
-	version    = 2
-	magic      = "CONTRAIL"
-	proofLabel = "contrail node handshake 1"
-	nonceBytes = 32
-	helloHead  = 35 + nonceBytes
-	clusterMax = 255
+	version        = 2
+	magic          = "CONTRAIL"
+	proofLabel     = "contrail node handshake 1"
+	nonceBytes     = 32
+	helloHead      = 35 + nonceBytes
+	maxClusterName = 255
 
 	forMessages = 0
 	forStream   = 1
 
-	roleDialler  = 'D'
+	roleDialer   = 'D'
 	roleAcceptor = 'A'
 )
 
-// verdict is what one side thinks of the other.
+// verdict is one side's handshake result: welcome, or the reason for rejecting the other side.
 type verdict byte
 
 const (
@@ -54,9 +54,9 @@ const (
 	manyStreams
 )
 
-var verdicts = [...]string{"welcome", "another protocol version", "another cluster", "another node than expected",
-	"another cluster key", "node or incarnation not accepted", "it takes no streams",
-	"it has too many streams of this node"}
+var verdicts = [...]string{"welcome", "protocol version mismatch", "cluster name mismatch", "node ID mismatch",
+	"cluster key mismatch", "node or incarnation not accepted", "streams are not supported",
+	"too many streams from this node"}
 
 func (v verdict) String() string {
 	if int(v) < len(verdicts) {
@@ -65,7 +65,7 @@ func (v verdict) String() string {
 	return fmt.Sprintf("verdict %d", byte(v))
 }
 
-// hello is how a side introduces itself.
+// hello is the first handshake message of each side.
 type hello struct {
 	version               uint8
 	node, to, incarnation uint64
@@ -82,15 +82,15 @@ func (h *hello) append(dst []byte) []byte {
 	return append(append(append(dst, h.nonce[:]...), h.purpose), h.cluster...)
 }
 
-// readHello reads no byte more than the hello has.
+// readHello reads a hello from r, without reading ahead.
 func readHello(r io.Reader) (hello, error) {
 	var h hello
-	var b [helloHead + clusterMax]byte
+	var b [helloHead + maxClusterName]byte
 	if _, err := io.ReadFull(r, b[:helloHead]); err != nil {
 		return h, fmt.Errorf("handshake: %w", err)
 	}
 	if string(b[:8]) != magic {
-		return h, fmt.Errorf("handshake begins with %q; a node says %q", b[:8], magic)
+		return h, fmt.Errorf("handshake starts with %q, expected %q", b[:8], magic)
 	}
 	h.version = b[8]
 	h.node, h.to = binary.LittleEndian.Uint64(b[10:]), binary.LittleEndian.Uint64(b[18:])
@@ -105,7 +105,7 @@ func readHello(r io.Reader) (hello, error) {
 	return h, nil
 }
 
-// identity is what a node needs to shake hands.
+// identity holds this node's credentials for the handshake.
 type identity struct {
 	cluster           string
 	node, incarnation uint64
@@ -113,69 +113,69 @@ type identity struct {
 	vet               func(node, incarnation uint64) error
 }
 
-// refusal is why the other side was not accepted here.
-type refusal struct {
+// rejection is the error for a peer that this node rejected.
+type rejection struct {
 	verdict verdict
 	node    uint64
 	reason  string
 }
 
-func (r *refusal) Error() string { return fmt.Sprintf("node %d refused: %s", r.node, r.reason) }
+func (r *rejection) Error() string { return fmt.Sprintf("node %d rejected: %s", r.node, r.reason) }
 
 func (id *identity) hello(to uint64, purpose uint8) hello {
 	h := hello{version: version, node: id.node, to: to, incarnation: id.incarnation, purpose: purpose,
 		cluster: id.cluster}
-	_, _ = rand.Read(h.nonce[:]) // it never fails
+	_, _ = rand.Read(h.nonce[:]) // never fails
 	return h
 }
 
-// check compares a hello with what is expected of it; from 0: any other node.
+// check validates a peer's hello. from is the expected node, or 0 to accept any other node.
 func (id *identity) check(h *hello, from uint64) error {
 	switch {
 	case h.version != version:
-		return &refusal{otherVersion, h.node, fmt.Sprintf("its protocol version is %d, ours %d", h.version, version)}
+		return &rejection{otherVersion, h.node, fmt.Sprintf("peer has protocol version %d, this node has %d", h.version, version)}
 	case h.cluster != id.cluster:
-		return &refusal{otherCluster, h.node, fmt.Sprintf("its cluster is %q, ours %q", h.cluster, id.cluster)}
+		return &rejection{otherCluster, h.node, fmt.Sprintf("peer is in cluster %q, this node is in %q", h.cluster, id.cluster)}
 	case h.to != id.node:
-		return &refusal{otherNode, h.node, fmt.Sprintf("it looks for node %d, this is node %d", h.to, id.node)}
+		return &rejection{otherNode, h.node, fmt.Sprintf("peer expects node %d, this is node %d", h.to, id.node)}
 	case h.node == id.node || h.node == 0:
-		return &refusal{otherNode, h.node, fmt.Sprintf("it says to be node %d, this is node %d", h.node, id.node)}
+		return &rejection{otherNode, h.node, fmt.Sprintf("peer claims to be node %d, this is node %d", h.node, id.node)}
 	case from != 0 && h.node != from:
-		return &refusal{otherNode, h.node, fmt.Sprintf("it says to be node %d where node %d is expected", h.node, from)}
+		return &rejection{otherNode, h.node, fmt.Sprintf("peer claims to be node %d, expected node %d", h.node, from)}
 	}
 	return nil
 }
 
-// prove makes the proof of one role.
-func (id *identity) prove(role byte, binding, dialler, acceptor []byte) []byte {
+// prove computes the proof for one role.
+func (id *identity) prove(role byte, binding, dialer, acceptor []byte) []byte {
 	mac := hmac.New(sha256.New, id.key)
 	mac.Write([]byte(proofLabel))
 	mac.Write([]byte{role})
 	mac.Write(binding)
-	mac.Write(dialler)
+	mac.Write(dialer)
 	mac.Write(acceptor)
 	return mac.Sum(nil)
 }
 
-// judge decides on the other side's proof and asks whether it is wanted.
-func (id *identity) judge(h *hello, proof, want []byte) error {
+// authenticate verifies the peer's proof, and then vets its node ID and incarnation.
+func (id *identity) authenticate(h *hello, proof, want []byte) error {
 	if !hmac.Equal(proof, want) {
-		return &refusal{otherKey, h.node, "its proof of the cluster key is wrong"}
+		return &rejection{otherKey, h.node, "peer has a different cluster key"}
 	}
 	if id.vet == nil {
 		return nil
 	}
 	if err := id.vet(h.node, h.incarnation); err != nil {
-		return &refusal{notVetted, h.node, err.Error()}
+		return &rejection{notVetted, h.node, err.Error()}
 	}
 	return nil
 }
 
-// refuse tells the other side why, if err is a refusal.
-func refuse(w io.Writer, err error) error {
-	var r *refusal
+// reject sends the peer the verdict if err is a rejection. It returns err.
+func reject(w io.Writer, err error) error {
+	var r *rejection
 	if errors.As(err, &r) {
-		_, _ = w.Write([]byte{byte(r.verdict)}) // it learns it from the end of the connection otherwise
+		_, _ = w.Write([]byte{byte(r.verdict)}) // best effort; the connection is closed anyway
 	}
 	return err
 }
@@ -183,23 +183,23 @@ func refuse(w io.Writer, err error) error {
 func readVerdict(r io.Reader) error {
 	var b [1]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
-		return fmt.Errorf("handshake: the peer ended it: %w", err)
+		return fmt.Errorf("handshake: peer closed the connection: %w", err)
 	}
 	if v := verdict(b[0]); v != welcome {
-		return fmt.Errorf("handshake: the peer refused this node: %v", v)
+		return fmt.Errorf("handshake: peer rejected this node: %v", v)
 	}
 	return nil
 }
 
-// dial shakes hands as the dialler with node to.
+// dial performs the dialer's side of the handshake with node to.
 func (id *identity) dial(conn net.Conn, to uint64, purpose uint8) error {
 	binding, err := bindingOf(conn)
 	if err != nil {
 		return err
 	}
 	own := id.hello(to, purpose)
-	dialler := own.append(nil)
-	if _, err := conn.Write(dialler); err != nil {
+	dialer := own.append(nil)
+	if _, err := conn.Write(dialer); err != nil {
 		return err
 	}
 	if err := readVerdict(conn); err != nil {
@@ -215,20 +215,20 @@ func (id *identity) dial(conn net.Conn, to uint64, purpose uint8) error {
 	}
 	acceptor := theirs.append(nil)
 	if err := id.check(&theirs, to); err != nil {
-		return refuse(conn, err)
+		return reject(conn, err)
 	}
-	if err := id.judge(&theirs, proof[:], id.prove(roleAcceptor, binding, dialler, acceptor)); err != nil {
-		return refuse(conn, err)
+	if err := id.authenticate(&theirs, proof[:], id.prove(roleAcceptor, binding, dialer, acceptor)); err != nil {
+		return reject(conn, err)
 	}
 	if _, err := conn.Write(append([]byte{byte(welcome)},
-		id.prove(roleDialler, binding, dialler, acceptor)...)); err != nil {
+		id.prove(roleDialer, binding, dialer, acceptor)...)); err != nil {
 		return err
 	}
 	return readVerdict(conn)
 }
 
-// accept shakes hands as the acceptor, up to the last verdict, and returns the dialler's hello. The last verdict is the
-// caller's, who makes ready for what the dialler sends on it.
+// accept performs the acceptor's side of the handshake and returns the dialer's hello. The caller
+// sends the final verdict once it is ready to receive.
 func (id *identity) accept(conn net.Conn) (*hello, error) {
 	binding, err := bindingOf(conn)
 	if err != nil {
@@ -239,12 +239,12 @@ func (id *identity) accept(conn net.Conn) (*hello, error) {
 		return nil, err
 	}
 	if err := id.check(&theirs, 0); err != nil {
-		return nil, refuse(conn, err)
+		return nil, reject(conn, err)
 	}
 	own := id.hello(theirs.node, theirs.purpose)
-	dialler, acceptor := theirs.append(nil), own.append(nil)
+	dialer, acceptor := theirs.append(nil), own.append(nil)
 	answer := append([]byte{byte(welcome)}, acceptor...)
-	if _, err := conn.Write(append(answer, id.prove(roleAcceptor, binding, dialler, acceptor)...)); err != nil {
+	if _, err := conn.Write(append(answer, id.prove(roleAcceptor, binding, dialer, acceptor)...)); err != nil {
 		return nil, err
 	}
 	if err := readVerdict(conn); err != nil {
@@ -254,19 +254,20 @@ func (id *identity) accept(conn net.Conn) (*hello, error) {
 	if _, err := io.ReadFull(conn, proof[:]); err != nil {
 		return nil, err
 	}
-	if err := id.judge(&theirs, proof[:], id.prove(roleDialler, binding, dialler, acceptor)); err != nil {
-		return nil, refuse(conn, err)
+	if err := id.authenticate(&theirs, proof[:], id.prove(roleDialer, binding, dialer, acceptor)); err != nil {
+		return nil, reject(conn, err)
 	}
 	return &theirs, nil
 }
 
-// greet is the last verdict.
-func greet(conn net.Conn, v verdict) error {
+// writeVerdict sends the final verdict.
+func writeVerdict(conn net.Conn, v verdict) error {
 	_, err := conn.Write([]byte{byte(v)})
 	return err
 }
 
-// bindingOf is what both ends of one TLS connection know and nobody between two of them.
+// bindingOf returns a value that is unique to conn's TLS session, so that a man in the middle
+// cannot relay the proofs. Without TLS it returns zeros.
 func bindingOf(conn net.Conn) ([]byte, error) {
 	tc, ok := conn.(*tls.Conn)
 	if !ok {

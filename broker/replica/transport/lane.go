@@ -2,16 +2,17 @@ package transport
 
 import pb "go.etcd.io/raft/v3/raftpb"
 
-// item is a message or a peer message that waits.
+// item is a queued raft message or peer message.
 type item struct {
 	group string
-	m     *pb.Message // nil: a peer message
+	m     *pb.Message // nil for a peer message
 	kind  uint8
 	body  []byte
-	size  int // of its frame
+	size  int // frame size, in bytes
 }
 
-// lane is a bounded queue. What was taken counts until it is released.
+// lane is a bounded queue. Items count toward its limits until they are released, even after they
+// have been taken.
 type lane struct {
 	items           []item
 	first           int
@@ -20,7 +21,7 @@ type lane struct {
 	maxMessages     int
 }
 
-// push adds an item; false: it does not fit. An empty lane takes any frame.
+// push adds an item and reports whether it fit. An empty lane accepts an item of any size.
 func (l *lane) push(it item) bool {
 	if l.messages > 0 && (l.bytes+it.size > l.maxBytes || l.messages >= l.maxMessages) {
 		return false
@@ -36,7 +37,7 @@ func (l *lane) push(it item) bool {
 	return true
 }
 
-// take moves items to dst until they are about size bytes.
+// take moves items to dst until their total reaches size bytes.
 func (l *lane) take(dst []item, size int) []item {
 	for n := 0; l.first < len(l.items) && n < size; l.first++ {
 		it := l.items[l.first]
@@ -50,7 +51,7 @@ func (l *lane) take(dst []item, size int) []item {
 	return dst
 }
 
-// release says that items that were taken do not wait any more.
+// release frees the capacity used by items that were taken.
 func (l *lane) release(items []item) {
 	for i := range items {
 		l.bytes -= items[i].size
@@ -58,7 +59,7 @@ func (l *lane) release(items []item) {
 	l.messages -= len(items)
 }
 
-// drop forgets all items, also those taken and not released, and says how many.
+// drop discards all items, including those taken but not released, and returns their number.
 func (l *lane) drop() int {
 	n := l.messages
 	l.items, l.first, l.bytes, l.messages = nil, 0, 0, 0

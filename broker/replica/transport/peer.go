@@ -14,30 +14,30 @@ import (
 )
 
 const (
-	refusedEvery     = time.Minute // between lines about the same refusal
+	rejectedEvery    = time.Minute // minimum interval between log lines for the same rejection
 	brokenEvery      = time.Second
-	batchBytes       = 1 << 20  // of raft messages that are written with one deadline
-	peerMessageBatch = 64 << 10 // of peer messages, or one of them, before raft's lane is looked at again
+	batchBytes       = 1 << 20  // bytes of raft messages per write batch
+	peerMessageBatch = 64 << 10 // bytes of peer messages to write before checking the raft lane again
 )
 
-var errMoved = errors.New("the peer has another address")
+var errMoved = errors.New("peer address changed")
 
-// peer is another node and what waits for it. Its run goroutine dials and writes.
+// peer is the outgoing side of the link to another node. Its run goroutine dials and writes.
 type peer struct {
 	t       *Transport
 	id      uint64
 	ctx     context.Context
 	stop    context.CancelFunc
-	wake    chan struct{} // something was queued
-	hurry   chan struct{} // the next attempt need not wait
+	wake    chan struct{} // signaled when a message is queued
+	hurry   chan struct{} // signaled to skip the reconnect backoff
 	traffic traffic
 
 	mu                 sync.Mutex
 	addr               string
-	leave              context.CancelCauseFunc // ends the current attempt or connection
+	disconnect         context.CancelCauseFunc // cancels the current connection or attempt
 	raft, peerMessages lane
-	writer             *writer             // of the current connection, whose pen senders may take; nil: they may not
-	groups             map[string]struct{} // that queued something since the last connection ended
+	writer             *writer             // current connection's writer, or nil if direct writes are not possible
+	groups             map[string]struct{} // groups that have queued messages since the last connection ended
 	ended              bool
 	connected          bool
 	since              time.Time
@@ -57,8 +57,9 @@ func (t *Transport) newPeer(id uint64, addr string) *peer {
 	return p
 }
 
-// lives says that the peer has dialled this node: if it is not connected, there is no need to wait any longer.
-func (p *peer) lives() {
+// retryNow is called when the peer has dialed this node. The peer is evidently up, so a pending
+// reconnect skips its backoff.
+func (p *peer) retryNow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.connected {
@@ -66,7 +67,7 @@ func (p *peer) lives() {
 	}
 }
 
-// signal makes a channel of one token have it.
+// signal does a nonblocking send on c.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -74,7 +75,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// move gives the peer an address.
+// move sets the peer's address, and reconnects if it changed.
 func (p *peer) move(addr string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,21 +84,21 @@ func (p *peer) move(addr string) {
 	}
 	p.addr = addr
 	signal(p.hurry)
-	if p.leave != nil {
-		p.leave(errMoved)
+	if p.disconnect != nil {
+		p.disconnect(errMoved)
 	}
 }
 
-// send queues a raft message; false: it was dropped.
+// send queues a raft message. It returns false if the message was dropped.
 func (p *peer) send(group string, m *pb.Message) bool {
 	return p.push(&p.raft, item{group: group, m: m, size: messageSize(group, m)})
 }
 
 func (p *peer) push(l *lane, it item) bool {
-	if it.size > FrameMax || len(it.group) > groupMax {
+	if it.size > FrameMax || len(it.group) > maxGroupName {
 		p.t.limited.Warn("too large", brokenEvery, "message dropped: it is too large", "peer", p.id, "group", it.group,
 			"bytes", it.size,
-			"limit", FrameMax, "group_limit", groupMax)
+			"limit", FrameMax, "group_limit", maxGroupName)
 		p.traffic.dropped.Add(1)
 		return false
 	}
@@ -107,7 +108,7 @@ func (p *peer) push(l *lane, it item) bool {
 		p.groups[it.group] = struct{}{}
 	}
 	w := p.writer
-	if l != &p.raft || l.messages > 1 || it.size > nowMax {
+	if l != &p.raft || l.messages > 1 || it.size > maxDirect {
 		w = nil
 	}
 	p.mu.Unlock()
@@ -115,20 +116,20 @@ func (p *peer) push(l *lane, it item) bool {
 		p.traffic.dropped.Add(1)
 		return false
 	}
-	if w == nil || !p.sendNow(w) {
+	if w == nil || !p.sendDirect(w) {
 		signal(p.wake)
 	}
 	return true
 }
 
-// first takes the raft message that waits longest.
+// first takes the oldest raft message.
 func (p *peer) first(dst []item) []item {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.raft.take(dst, 1)
 }
 
-// next takes what is to be written next, and says from which lane.
+// next takes the next batch to write, and returns it with its lane.
 func (p *peer) next(dst []item) ([]item, *lane) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -139,7 +140,7 @@ func (p *peer) next(dst []item) ([]item, *lane) {
 	return p.peerMessages.take(dst, peerMessageBatch), &p.peerMessages
 }
 
-// written says that what next took is the kernel's now.
+// written releases and counts items that have been written to the socket.
 func (p *peer) written(l *lane, items []item) {
 	n := 0
 	for i := range items {
@@ -152,7 +153,7 @@ func (p *peer) written(l *lane, items []item) {
 	p.traffic.sentMessages.Add(int64(len(items)))
 }
 
-// run keeps a connection to the peer.
+// run keeps a connection to the peer open, reconnecting with backoff.
 func (p *peer) run() {
 	defer p.t.wg.Done()
 	defer p.end()
@@ -164,10 +165,10 @@ func (p *peer) run() {
 			return
 		}
 		p.lost(err)
-		if time.Since(began) > l.backoffMax+l.handshake { // it was a good one
+		if time.Since(began) > l.backoffMax+l.handshake { // the connection lasted, so reset the backoff
 			wait = l.backoffMin
 		}
-		if p.rest(wait - rand.N(wait/4+1)) {
+		if p.sleep(wait - rand.N(wait/4+1)) {
 			wait = l.backoffMin
 		} else {
 			wait = min(2*wait, l.backoffMax)
@@ -175,8 +176,8 @@ func (p *peer) run() {
 	}
 }
 
-// rest waits before the next attempt; true: there is no need to wait.
-func (p *peer) rest(d time.Duration) bool {
+// sleep waits for d before the next attempt. It returns true if hurry cut the wait short.
+func (p *peer) sleep(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -193,17 +194,17 @@ func (p *peer) once() error {
 	ctx, leave := context.WithCancelCause(p.ctx)
 	defer leave(nil)
 	p.mu.Lock()
-	p.leave = leave
+	p.disconnect = leave
 	addr := p.addr
 	p.mu.Unlock()
-	err := p.talk(ctx, addr)
+	err := p.connectAndServe(ctx, addr)
 	if cause := context.Cause(ctx); cause != nil {
 		return cause
 	}
 	return err
 }
 
-func (p *peer) talk(ctx context.Context, addr string) error {
+func (p *peer) connectAndServe(ctx context.Context, addr string) error {
 	d := net.Dialer{Timeout: p.t.limits.handshake, KeepAliveConfig: keepAlive}
 	raw, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
@@ -211,19 +212,19 @@ func (p *peer) talk(ctx context.Context, addr string) error {
 	}
 	defer raw.Close()
 	defer context.AfterFunc(ctx, func() { raw.Close() })()
-	unsent(raw)
+	limitUnsent(raw)
 	conn := raw
 	if p.t.tls != nil {
 		conn = tls.Client(raw, p.tlsFor(addr))
 	}
-	if err := p.shake(conn); err != nil {
+	if err := p.handshake(conn); err != nil {
 		return err
 	}
-	p.met(addr)
+	p.markConnected(addr)
 	return p.serve(ctx, conn)
 }
 
-// tlsFor names the server that the certificate must be for, unless the configuration does.
+// tlsFor returns the TLS configuration for addr. ServerName defaults to addr's host.
 func (p *peer) tlsFor(addr string) *tls.Config {
 	c := p.t.tls.Clone()
 	if host, _, err := net.SplitHostPort(addr); err == nil && c.ServerName == "" {
@@ -232,7 +233,7 @@ func (p *peer) tlsFor(addr string) *tls.Config {
 	return c
 }
 
-func (p *peer) shake(conn net.Conn) error {
+func (p *peer) handshake(conn net.Conn) error {
 	if err := conn.SetDeadline(time.Now().Add(p.t.limits.handshake)); err != nil {
 		return err
 	}
@@ -242,8 +243,8 @@ func (p *peer) shake(conn net.Conn) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// met notes that the connection is there.
-func (p *peer) met(addr string) {
+// markConnected records and logs a successful connection.
+func (p *peer) markConnected(addr string) {
 	p.traffic.connects.Add(1)
 	p.mu.Lock()
 	p.connected, p.since = true, time.Now()
@@ -251,7 +252,8 @@ func (p *peer) met(addr string) {
 	p.t.opts.Log.Info("node transport: connected", "peer", p.id, "addr", addr)
 }
 
-// lost drops what waits, notes why, and tells the groups.
+// lost handles a failed connection or attempt. It drops the queued messages, records err and
+// notifies the groups.
 func (p *peer) lost(err error) {
 	p.mu.Lock()
 	dropped := p.raft.drop() + p.peerMessages.drop()
@@ -271,12 +273,12 @@ func (p *peer) lost(err error) {
 			"dropped", dropped,
 			"err", err)
 	} else {
-		p.t.limited.Warn(fmt.Sprint("dial ", p.id, reason(err)), refusedEvery, "cannot connect", "peer", p.id,
+		p.t.limited.Warn(fmt.Sprint("dial ", p.id, reason(err)), rejectedEvery, "cannot connect", "peer", p.id,
 			"addr", addr, "err", err)
 	}
 }
 
-// reason is an error's text without addresses, which differ each time.
+// reason returns err's text without socket addresses, which differ between attempts.
 func reason(err error) string {
 	var op *net.OpError
 	if errors.As(err, &op) {
@@ -285,7 +287,7 @@ func reason(err error) string {
 	return fmt.Sprint(err)
 }
 
-// end drops what waits; nobody is told, for nobody asks any more.
+// end stops the peer for good and drops its queued messages, without notifying the groups.
 func (p *peer) end() {
 	p.stop()
 	p.mu.Lock()

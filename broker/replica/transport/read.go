@@ -13,33 +13,33 @@ import (
 )
 
 const (
-	readBytes = 64 << 10 // of a connection's buffer; a larger frame is read past it
-	groupsMax = 1024     // names of groups that a connection remembers
+	readBytes         = 64 << 10 // read buffer size; larger frames bypass the buffer
+	maxInternedGroups = 1024     // group names interned per connection
 )
 
-// inbound is an accepted connection. All but conn and done belongs to its goroutine.
+// inbound is an accepted connection. Only its own goroutine uses fields other than conn and done.
 type inbound struct {
-	t       *Transport
-	conn    net.Conn
-	addr    string
-	node    uint64 // whose it is
-	purpose uint8
-	stream  *stream // for a stream: the same connection
-	br      *bufio.Reader
-	head    [frameHead + pingBody]byte
-	pong    []byte
-	groups  map[string]string // a name is allocated once
-	heard   time.Time         // when the deadline was moved last
-	done    chan struct{}     // closed when nothing of it is handed on any more
+	t        *Transport
+	conn     net.Conn
+	addr     string
+	node     uint64 // the dialer's node ID
+	purpose  uint8
+	stream   *stream // wraps conn if the connection is a stream
+	br       *bufio.Reader
+	head     [frameHead + pingBody]byte
+	pong     []byte
+	groups   map[string]string // interned group names
+	extended time.Time         // when the deadline was last extended
+	done     chan struct{}     // closed once no more messages will be delivered
 }
 
 func newInbound(t *Transport, conn net.Conn, addr string) *inbound {
 	return &inbound{t: t, conn: conn, addr: addr, groups: map[string]string{}, done: make(chan struct{})}
 }
 
-// read takes frames until the connection ends; nil: it ended as connections do.
+// read processes frames until the connection ends. It returns nil for a clean close.
 func (c *inbound) read() error {
-	c.br = bufio.NewReaderSize(hearing{c}, readBytes)
+	c.br = bufio.NewReaderSize(keepAliveReader{c}, readBytes)
 	for {
 		n, err := io.ReadFull(c.br, c.head[:frameHead])
 		if err != nil && (n > 0 || !errors.Is(err, io.EOF)) {
@@ -54,7 +54,7 @@ func (c *inbound) read() error {
 	}
 }
 
-// ended counts what is the peer's fault; a connection that was closed or reset is nobody's.
+// ended classifies a read error. Protocol errors count as malformed; network errors do not.
 func (c *inbound) ended(err error) error {
 	var broken net.Error
 	if errors.Is(err, net.ErrClosed) {
@@ -66,39 +66,39 @@ func (c *inbound) ended(err error) error {
 	return c.t.silence(err)
 }
 
-// silence says what a time-out means.
+// silence adds an explanation to a deadline error.
 func (t *Transport) silence(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("nothing was heard for %v: %w", t.limits.silence, err)
+		return fmt.Errorf("nothing received for %v: %w", t.limits.silence, err)
 	}
 	return err
 }
 
-// hearing reads the connection and keeps its deadline. While a long frame comes in, its sender gets no answer to a
-// ping, so it is told now and then that it is heard.
-type hearing struct{ *inbound }
+// keepAliveReader reads from the connection and extends its deadline. It also sends unsolicited
+// pongs, because the dialer's pings may be queued behind a long frame.
+type keepAliveReader struct{ *inbound }
 
-func (c hearing) Read(b []byte) (int, error) {
-	if now := time.Now(); now.Sub(c.heard) >= c.t.limits.ping {
-		c.heard = now
+func (c keepAliveReader) Read(b []byte) (int, error) {
+	if now := time.Now(); now.Sub(c.extended) >= c.t.limits.ping {
+		c.extended = now
 		if err := c.conn.SetDeadline(now.Add(c.t.limits.silence)); err != nil {
 			return 0, err
 		}
-		if err := c.answer(0); err != nil {
+		if err := c.writePong(0); err != nil {
 			return 0, err
 		}
 	}
 	return c.conn.Read(b)
 }
 
-// answer writes a pong.
-func (c *inbound) answer(clock uint64) error {
+// writePong writes a pong frame.
+func (c *inbound) writePong(clock uint64) error {
 	c.pong = appendPing(c.pong[:0], kindPong, clock)
 	_, err := c.conn.Write(c.pong)
 	return err
 }
 
-// frame reads the rest of the frame whose header is there, and hands it on.
+// frame reads and delivers the frame whose header is in c.head.
 func (c *inbound) frame() error {
 	h, err := parseHeader(c.head[:frameHead])
 	if err != nil {
@@ -108,13 +108,13 @@ func (c *inbound) frame() error {
 		return c.ping(h)
 	}
 	if h.kind == kindPong {
-		return errors.New("a pong from the side that pings")
+		return errors.New("unexpected pong from the dialer")
 	}
 	if err := c.reserve(int64(h.length)); err != nil {
 		return err
 	}
 	defer c.t.counts.reading.Add(-int64(h.length))
-	b := unzeroed(int(h.length)) // the callee keeps it
+	b := unzeroed(int(h.length)) // retained by the callback
 	if _, err := io.ReadFull(c.br, b); err != nil {
 		return err
 	}
@@ -128,16 +128,16 @@ func (c *inbound) frame() error {
 	return c.deliver(h, c.group(b[:h.group]), b[h.group:])
 }
 
-// unzeroed makes n bytes that hold anything, for who overwrites them all: entries are large, and to zero them first
-// took 3 % of a follower's CPU. The library's one way to such memory is a strings.Builder, whose string nobody else has
-// here.
+// unzeroed returns n bytes of uninitialized memory, which the caller must overwrite. Zeroing large
+// entries took 3% of a follower's CPU. strings.Builder is the standard library's only source of
+// such memory. Writing to it is safe because the string does not escape.
 func unzeroed(n int) []byte {
 	if n < unzeroedMin {
 		return make([]byte, n)
 	}
 	var b strings.Builder
 	b.Grow(n)
-	b.WriteByte(0) // an empty string's data may be anywhere
+	b.WriteByte(0) // the data pointer of an empty string is unspecified
 	return unsafe.Slice(unsafe.StringData(b.String()), n)
 }
 
@@ -145,7 +145,7 @@ const unzeroedMin = 16 << 10
 
 func (c *inbound) ping(h frameHeader) error {
 	if h.length != pingBody {
-		return fmt.Errorf("a ping of %d bytes; it has %d", h.length, pingBody)
+		return fmt.Errorf("ping has %d bytes, expected %d", h.length, pingBody)
 	}
 	if _, err := io.ReadFull(c.br, c.head[frameHead:]); err != nil {
 		return err
@@ -154,24 +154,24 @@ func (c *inbound) ping(h frameHeader) error {
 	if err != nil {
 		return err
 	}
-	return c.answer(clock)
+	return c.writePong(clock)
 }
 
-// reserve takes n bytes of what all connections may read at a time.
+// reserve takes n bytes from the read budget that all connections share.
 func (c *inbound) reserve(n int64) error {
 	if sum := c.t.counts.reading.Add(n); sum > c.t.limits.reading {
 		c.t.counts.reading.Add(-n)
-		return fmt.Errorf("frames of %d bytes would be read at a time; the limit is %d", sum, c.t.limits.reading)
+		return fmt.Errorf("incoming frames would total %d bytes; the limit is %d", sum, c.t.limits.reading)
 	}
 	return nil
 }
 
-// group is the name as a string that is shared by all its frames.
+// group returns b as an interned string.
 func (c *inbound) group(b []byte) string {
 	if s, ok := c.groups[string(b)]; ok {
 		return s
 	}
-	if len(c.groups) >= groupsMax {
+	if len(c.groups) >= maxInternedGroups {
 		clear(c.groups)
 	}
 	s := string(b)
@@ -179,11 +179,11 @@ func (c *inbound) group(b []byte) string {
 	return s
 }
 
-// deliver hands a frame's content to whom it is for.
+// deliver passes a frame's payload to the appropriate callback.
 func (c *inbound) deliver(h frameHeader, group string, b []byte) error {
 	if h.kind == kindPeerMessage {
 		if len(b) < peerMessageHead {
-			return errors.New("a peer message without a kind")
+			return errors.New("empty peer message")
 		}
 		c.t.opts.PeerMessage(group, c.node, b[0], b[peerMessageHead:])
 		return nil
@@ -193,7 +193,7 @@ func (c *inbound) deliver(h frameHeader, group string, b []byte) error {
 		return fmt.Errorf("group %q: %w", group, err)
 	}
 	if to := m.GetTo(); to != c.t.opts.Node {
-		return fmt.Errorf("group %q: a raft message to node %d; this is node %d", group, to, c.t.opts.Node)
+		return fmt.Errorf("group %q: raft message is addressed to node %d, this is node %d", group, to, c.t.opts.Node)
 	}
 	c.t.opts.Message(group, m)
 	return nil

@@ -7,38 +7,38 @@ import (
 	"time"
 )
 
-// PeerStatus is what is known of one peer. Counters go on over connections.
+// PeerStatus describes the link to one peer. The counters accumulate across connections.
 type PeerStatus struct {
 	ID        uint64
 	Addr      string
-	Connected bool          // this node's connection to it
-	Since     time.Time     // when it was connected, or was not any more
-	Inbound   bool          // its connection to this node
-	RoundTrip time.Duration // of the last ping; 0: none was answered
-	// QueuedBytes and QueuedMessages wait in both lanes, what is being written included.
+	Connected bool          // this node's connection to the peer is up
+	Since     time.Time     // when Connected last changed
+	Inbound   bool          // the peer's connection to this node is up
+	RoundTrip time.Duration // round-trip time of the latest ping; 0 before the first pong
+	// QueuedBytes and QueuedMessages cover both lanes, including messages that are being written.
 	QueuedBytes, QueuedMessages     int64
 	SentBytes, SentMessages         int64
 	ReceivedBytes, ReceivedMessages int64
 	Dropped, Connects               int64
-	LastError                       string // why the last connection failed or ended; it stays when there is a new one
+	LastError                       string // why the last connection failed or ended; not cleared by a reconnect
 	LastErrorAt                     time.Time
 }
 
-// Counts are of the transport as a whole.
+// Counts holds the counters of the whole transport.
 type Counts struct {
-	Astray    int64 // messages and peer messages to nodes that are no peers, dropped
-	Accepted  int64 // connections whose handshake succeeded
-	Refused   int64 // whose handshake did not, or that were too many
-	Malformed int64 // ended for what they sent
-	Reading   int64 // bytes of frames that are being read now
-	Streams   int64 // that are open now, in both directions
+	Astray    int64 // messages dropped because their destination is not a peer
+	Accepted  int64 // connections with a successful handshake
+	Refused   int64 // connections that failed the handshake or exceeded the limit
+	Malformed int64 // connections closed because of a protocol error
+	Reading   int64 // bytes of frames currently being read
+	Streams   int64 // currently open streams, in both directions
 }
 
 type counts struct {
 	astray, accepted, refused, malformed, reading atomic.Int64
 }
 
-// Counts gives the counters.
+// Counts returns the transport's counters.
 func (t *Transport) Counts() Counts {
 	c := &t.counts
 	t.mu.Lock()
@@ -47,17 +47,17 @@ func (t *Transport) Counts() Counts {
 	return Counts{c.astray.Load(), c.accepted.Load(), c.refused.Load(), c.malformed.Load(), c.reading.Load(), streams}
 }
 
-// traffic is a peer's counters.
+// traffic holds a peer's counters.
 type traffic struct {
 	sentBytes, sentMessages, receivedBytes, receivedMessages, dropped, connects, roundTrip atomic.Int64
 }
 
-// Peers are all peers, by node.
+// Peers returns the status of all peers, sorted by node ID.
 func (t *Transport) Peers() []PeerStatus {
 	var all []PeerStatus
 	for _, p := range *t.peers.Load() {
 		s := p.status()
-		s.Inbound = t.hears(p.id)
+		s.Inbound = t.hasInbound(p.id)
 		all = append(all, s)
 	}
 	slices.SortFunc(all, func(a, b PeerStatus) int { return cmp.Compare(a.ID, b.ID) })

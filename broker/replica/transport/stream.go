@@ -10,30 +10,30 @@ import (
 	"time"
 )
 
-// stream is a connection whose bytes are the business of who opened it and who takes it. One on which nothing moves for
-// long is ended; a node that died is noticed by the kernel much earlier.
+// stream is a connection with a caller-defined protocol. It times out after a long idle period. TCP
+// keep-alives detect a dead node much sooner.
 type stream struct {
 	net.Conn
-	t       *Transport
-	node    uint64
-	inbound bool
-	moved   atomic.Int64 // when the deadline was moved last
-	once    sync.Once
+	t        *Transport
+	node     uint64
+	inbound  bool
+	extended atomic.Int64 // when the deadline was last extended, in Unix nanoseconds
+	once     sync.Once
 }
 
-// open counts a stream, unless there are too many of its node, or the transport is closed.
+// open registers a stream. It fails if the node has too many streams or the transport is closed.
 func (t *Transport) open(c *stream) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := t.room(c); err != nil {
+	if err := t.checkStreamLimit(c); err != nil {
 		return err
 	}
 	t.streams[c] = struct{}{}
 	return nil
 }
 
-// room says whether there may be one more stream like c. mu is held.
-func (t *Transport) room(c *stream) error {
+// checkStreamLimit returns an error if c cannot be opened. The caller holds t.mu.
+func (t *Transport) checkStreamLimit(c *stream) error {
 	n := 0
 	for o := range t.streams {
 		if o.node == c.node && o.inbound == c.inbound {
@@ -49,7 +49,7 @@ func (t *Transport) room(c *stream) error {
 	return nil
 }
 
-// CloseWrite says that nothing more will be written, where the connection can.
+// CloseWrite closes the writing side, or the whole stream if the connection does not support that.
 func (c *stream) CloseWrite() error {
 	if w, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return w.CloseWrite()
@@ -57,7 +57,7 @@ func (c *stream) CloseWrite() error {
 	return c.Close()
 }
 
-// Close ends the stream.
+// Close closes the stream.
 func (c *stream) Close() error {
 	c.once.Do(func() {
 		c.t.mu.Lock()
@@ -67,67 +67,66 @@ func (c *stream) Close() error {
 	return c.Conn.Close()
 }
 
-// stir moves the deadline of what moves no more, at most once a second.
-func (c *stream) stir() error {
+// extendDeadline extends the idle deadline, at most once a second.
+func (c *stream) extendDeadline() error {
 	now := time.Now()
-	was := c.moved.Load()
-	if now.UnixNano()-was < int64(min(time.Second, c.t.limits.idle/4)) || !c.moved.CompareAndSwap(was, now.UnixNano()) {
+	was := c.extended.Load()
+	if now.UnixNano()-was < int64(min(time.Second, c.t.limits.idle/4)) || !c.extended.CompareAndSwap(was, now.UnixNano()) {
 		return nil
 	}
 	return c.Conn.SetDeadline(now.Add(c.t.limits.idle))
 }
 
 func (c *stream) Read(b []byte) (int, error) {
-	if err := c.stir(); err != nil {
+	if err := c.extendDeadline(); err != nil {
 		return 0, err
 	}
 	n, err := c.Conn.Read(b)
 	if n > 0 {
-		_ = c.stir() // the other direction may wait for it
+		_ = c.extendDeadline() // the other direction shares the deadline and may be blocked
 	}
 	return n, err
 }
 
 func (c *stream) Write(b []byte) (int, error) {
-	if err := c.stir(); err != nil {
+	if err := c.extendDeadline(); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(b)
 }
 
-// shakeStream decides on a stream whose dialler is known, and gives the last verdict.
-func (c *inbound) shakeStream() error {
+// acceptStream registers a stream from an authenticated dialer and sends the final verdict.
+func (c *inbound) acceptStream() error {
 	if c.purpose != forStream || c.t.opts.Stream == nil {
-		return refuse(c.conn, &refusal{noStreams, c.node, "this node takes no streams"})
+		return reject(c.conn, &rejection{noStreams, c.node, "this node does not accept streams"})
 	}
 	s := &stream{Conn: c.conn, t: c.t, node: c.node, inbound: true}
 	if err := c.t.open(s); err != nil {
-		return refuse(c.conn, &refusal{manyStreams, c.node, err.Error()})
+		return reject(c.conn, &rejection{manyStreams, c.node, err.Error()})
 	}
 	c.stream = s
 	c.t.mu.Lock()
-	delete(c.t.conns, c) // it is counted among the streams: those must not take the place of what raft needs
+	delete(c.t.conns, c) // streams must not use up the connections that raft needs
 	c.t.mu.Unlock()
-	if err := greet(c.conn, welcome); err != nil {
+	if err := writeVerdict(c.conn, welcome); err != nil {
 		return err
 	}
-	return s.stir()
+	return s.extendDeadline()
 }
 
-// Dial opens a stream to a node: a connection of its own, after the same handshake, which the other side's Stream
-// takes. ctx bounds the opening. Read and Write fail when nothing moved for StreamIdle; Close ends it, and so does
-// closing the transport.
+// Dial opens a stream to node, where Options.Stream receives it. ctx applies only to connecting.
+// Read and Write fail after StreamIdle without traffic. Closing the transport closes the stream.
 func (t *Transport) Dial(ctx context.Context, node uint64) (net.Conn, error) {
 	p := t.peer(node)
 	if p == nil {
-		return nil, fmt.Errorf("node transport: stream to node %d: it is no peer", node)
+		return nil, fmt.Errorf("node transport: cannot open stream: node %d is not a peer", node)
 	}
 	p.mu.Lock()
 	addr := p.addr
 	p.mu.Unlock()
 	s := &stream{t: t, node: node}
 	t.mu.Lock()
-	err := t.room(s)
+	err := t.checkStreamLimit(s)
 	t.mu.Unlock()
 	if err == nil {
 		err = s.connect(ctx, p, addr)
@@ -160,7 +159,7 @@ func (c *stream) connect(ctx context.Context, p *peer, addr string) error {
 		err = ctx.Err()
 	}
 	if err == nil {
-		err = c.stir()
+		err = c.extendDeadline()
 	}
 	if err != nil {
 		c.Close()

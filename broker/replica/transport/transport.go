@@ -18,22 +18,22 @@ import (
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 )
 
-// Silence is after how long of hearing nothing a connection is ended.
+// Silence is how long a connection may receive nothing before it is closed.
 const Silence = 5 * time.Second
 
-// Limits of a lane and of one node's port.
+// Limits on queues, connections and streams.
 const (
 	QueueBytes       = 64 << 20
 	QueueMessages    = 4096
 	PeerMessageBytes = 16 << 20
 	ConnsMax         = 64
-	ReadingMax       = 256 << 20 // bytes of frames that are being read, over all connections
-	StreamsMax       = 32        // of one node, in each direction
+	ReadingMax       = 256 << 20 // bytes of frames being read, across all connections
+	StreamsMax       = 32        // per node and direction
 	StreamIdle       = 5 * time.Minute
-	groupMax         = 255 // bytes of a group's name
+	maxGroupName     = 255 // length of a group name, in bytes
 )
 
-// limits are the constants; tests make them small.
+// limits holds the limits as variables, so that tests can lower them.
 type limits struct {
 	ping, silence, handshake, backoffMin, backoffMax, idle      time.Duration
 	queueBytes, queueMessages, peerMessageBytes, conns, streams int
@@ -50,50 +50,51 @@ func defaults() limits {
 	}
 }
 
-// Options of a node's transport.
+// Options configures a Transport.
 type Options struct {
-	Cluster     string       // both sides must name the same one
-	Node        uint64       // this node: raft's member of every group
-	Incarnation uint64       // drawn when the node's data folder was made: a node that was wiped has another one
+	Cluster     string       // cluster name; must match on both sides
+	Node        uint64       // this node's ID, which is also its raft ID in every group
+	Incarnation uint64       // random ID of the node's data directory; changes if the node is wiped
 	Listen      string       // ip:port
-	Listener    net.Listener // for tests, in place of Listen
-	// Key is the cluster key that both sides prove to have. It may be empty only where Listen is a loopback address.
+	Listener    net.Listener // replaces Listen in tests
+	// Key is the shared cluster key. It may be empty only if Listen is a loopback address.
 	Key []byte
-	// TLS, when given, is for both directions; it is used from version 1.3 on.
+	// TLS, if set, is used in both directions. The minimum version is always TLS 1.3.
 	TLS *tls.Config
-	// Vet is asked at each handshake, in both directions, after the proof of the key; an error refuses the node.
+	// Vet is called during each handshake, in both directions, after the peer has proved the key.
+	// An error rejects the peer.
 	Vet func(node, incarnation uint64) error
-	// Message takes a raft message that came. It may be kept, with all it points to.
+	// Message receives a raft message. It may retain the message and its data.
 	Message func(group string, m *pb.Message)
-	// PeerMessage takes a peer message that came. The body may be kept.
+	// PeerMessage receives a peer message. It may retain body.
 	PeerMessage func(group string, from uint64, kind uint8, body []byte)
-	// Stream takes a stream that another node opened, and serves it: the stream ends when it returns. It must return
-	// soon after a read or write of the stream fails. nil: no streams are taken.
+	// Stream serves a stream that another node opened. The stream is closed when it returns, and it
+	// must return soon after a read or write fails. If it is nil, streams are rejected.
 	Stream func(node uint64, c net.Conn)
-	// Unreachable says that something sent to node may be lost.
+	// Unreachable is called when messages to node may have been lost.
 	Unreachable func(group string, node uint64)
 	Log         *slog.Logger
 }
 
-// validate names all that is wrong.
+// validate returns all problems with the options.
 func (o *Options) validate() error {
 	var errs []error
 	if o.Node == 0 {
-		errs = append(errs, errors.New("node 0: nodes count from 1"))
+		errs = append(errs, errors.New("invalid node 0: node IDs start at 1"))
 	}
-	if n := len(o.Cluster); n == 0 || n > clusterMax {
-		errs = append(errs, fmt.Errorf("a cluster name of %d bytes: it has 1 to %d", n, clusterMax))
+	if n := len(o.Cluster); n == 0 || n > maxClusterName {
+		errs = append(errs, fmt.Errorf("cluster name has %d bytes: must have 1 to %d", n, maxClusterName))
 	}
 	if o.Listen == "" && o.Listener == nil {
 		errs = append(errs, errors.New("no address to listen on"))
 	}
 	if o.Message == nil || o.PeerMessage == nil || o.Unreachable == nil {
-		errs = append(errs, errors.New("one of Message, PeerMessage and Unreachable is missing"))
+		errs = append(errs, errors.New("the Message, PeerMessage and Unreachable callbacks are required"))
 	}
 	return errors.Join(errs...)
 }
 
-// Transport is a node's end of all its connections to other nodes.
+// Transport manages a node's connections to all other nodes.
 type Transport struct {
 	opts     Options
 	limits   limits
@@ -103,20 +104,20 @@ type Transport struct {
 	started  time.Time
 	counts   counts
 	limited  *limitlog.Log
-	ctx      context.Context // ends with Close
+	ctx      context.Context // canceled by Close
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
 
-	peers atomic.Pointer[map[uint64]*peer] // the map itself never changes
+	peers atomic.Pointer[map[uint64]*peer] // copy-on-write
 
-	mu      sync.Mutex // of what follows, and of changing peers
-	conns   map[*inbound]struct{}
-	heard   map[uint64]*inbound // by node, of those whose handshake succeeded
-	streams map[*stream]struct{}
-	closed  bool
+	mu       sync.Mutex // guards the fields below and updates of peers
+	conns    map[*inbound]struct{}
+	inbounds map[uint64]*inbound // current authenticated connection, by node
+	streams  map[*stream]struct{}
+	closed   bool
 }
 
-// Start opens the port. Nobody is dialled before SetPeers.
+// Start starts listening. It dials no peers until SetPeers is called.
 func Start(o Options) (*Transport, error) { return start(o, defaults()) }
 
 func start(o Options, l limits) (*Transport, error) {
@@ -134,10 +135,10 @@ func start(o Options, l limits) (*Transport, error) {
 		id: identity{cluster: o.Cluster, node: o.Node, incarnation: o.Incarnation, key: bytes.Clone(o.Key),
 			vet: o.Vet},
 		limited: limitlog.New(o.Log, "node transport: "),
-		conns:   map[*inbound]struct{}{}, heard: map[uint64]*inbound{}, streams: map[*stream]struct{}{}}
+		conns:   map[*inbound]struct{}{}, inbounds: map[uint64]*inbound{}, streams: map[*stream]struct{}{}}
 	if o.TLS != nil {
 		t.tls = o.TLS.Clone()
-		t.tls.MinVersion = tls.VersionTLS13 // the proofs are bound to it
+		t.tls.MinVersion = tls.VersionTLS13 // the proofs use its exported keying material
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.peers.Store(&map[uint64]*peer{})
@@ -146,7 +147,7 @@ func start(o Options, l limits) (*Transport, error) {
 	return t, nil
 }
 
-// keepAlive lets the kernel find dead peers, also where this package's pings do not flow yet.
+// keepAlive enables TCP keep-alives, which detect dead peers on connections without pings.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: Silence, Interval: time.Second, Count: 5}
 
 func listen(o *Options) (net.Listener, error) {
@@ -161,18 +162,18 @@ func listen(o *Options) (net.Listener, error) {
 	}
 	if addr, ok := l.Addr().(*net.TCPAddr); len(o.Key) == 0 && (!ok || !addr.IP.IsLoopback()) {
 		l.Close()
-		return nil, fmt.Errorf("no cluster key: without one only a loopback address may be listened on, not %s",
+		return nil, fmt.Errorf("a cluster key is required to listen on non-loopback address %s",
 			l.Addr())
 	}
 	return l, nil
 }
 
-// Addr is where the node listens.
+// Addr returns the address that the transport listens on.
 func (t *Transport) Addr() string { return t.listener.Addr().String() }
 
-// SetPeers says which nodes there are and where; this node may be among them. Who is not named any more is not sent to;
-// who has another address is dialled there at once. The connection of a node that was a peer and is none any more is
-// ended; whether it may come again, Vet says.
+// SetPeers sets the addresses of the cluster's nodes, which may include this node. A peer whose
+// address changed is redialed immediately. A peer that is no longer listed is disconnected in both
+// directions; Vet decides whether it may connect again.
 func (t *Transport) SetPeers(addrs map[uint64]string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -194,7 +195,7 @@ func (t *Transport) SetPeers(addrs map[uint64]string) {
 	for id, p := range old {
 		if now[id] == nil {
 			p.stop()
-			if c := t.heard[id]; c != nil {
+			if c := t.inbounds[id]; c != nil {
 				c.conn.Close()
 			}
 		}
@@ -204,10 +205,11 @@ func (t *Transport) SetPeers(addrs map[uint64]string) {
 
 func (t *Transport) peer(id uint64) *peer { return (*t.peers.Load())[id] }
 
-// Send queues raft messages for the nodes they are to. It never blocks; the messages and all they point to must not be
-// changed any more. Messages of one group must be sent by one goroutine at a time to keep their order.
+// Send queues raft messages for their destinations. It never blocks. The caller must not modify the
+// messages or their data afterwards. To preserve order, send each group's messages from one
+// goroutine at a time.
 func (t *Transport) Send(group string, ms []*pb.Message) {
-	var lost uint64 // the node that was last found not to take a message
+	var lost uint64 // last node reported as unreachable
 	for _, m := range ms {
 		to := m.GetTo()
 		p := t.peer(to)
@@ -222,9 +224,9 @@ func (t *Transport) Send(group string, ms []*pb.Message) {
 	}
 }
 
-// PeerMessage queues something else for a node. It never blocks; false: it was dropped. True does not say that it will
-// arrive. The body must not be changed any more. A raft message waits for the peer message that is being written, so a
-// body should be at most a megabyte.
+// PeerMessage queues a non-raft message for a node, and returns false if it was dropped. It never
+// blocks, and delivery is not guaranteed. The caller must not modify body afterwards. Keep body
+// under a megabyte, because raft messages wait while it is written.
 func (t *Transport) PeerMessage(group string, to uint64, kind uint8, body []byte) bool {
 	p := t.peer(to)
 	if p == nil {
@@ -235,7 +237,7 @@ func (t *Transport) PeerMessage(group string, to uint64, kind uint8, body []byte
 	return p.push(&p.peerMessages, it)
 }
 
-// Close ends all connections and waits for all goroutines. What is queued is dropped.
+// Close closes all connections, drops queued messages and waits for the goroutines to exit.
 func (t *Transport) Close() error {
 	t.mu.Lock()
 	if t.closed {

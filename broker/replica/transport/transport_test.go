@@ -272,7 +272,7 @@ func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
 	const count = 400
 	nodes[1].mu.Lock() // nobody reads: the callback waits
 	for i := range uint64(count) {
-		data := bytes.Repeat([]byte{byte(i)}, nowMax-1000+int(i))
+		data := bytes.Repeat([]byte{byte(i)}, maxDirect-1000+int(i))
 		nodes[0].Send("g", []*pb.Message{appending(1, 2, i, data)})
 		if i%7 == 0 {
 			// so that the next one finds nothing that waits, as long as the socket takes it
@@ -282,7 +282,7 @@ func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
 	nodes[1].mu.Unlock()
 	until(t, "all", func() bool { return len(nodes[1].got("g")) == count })
 	for i, m := range nodes[1].got("g") {
-		if data := m.Entries[0].Data; m.GetIndex() != uint64(i) || len(data) != nowMax-1000+i || data[0] != byte(i) ||
+		if data := m.Entries[0].Data; m.GetIndex() != uint64(i) || len(data) != maxDirect-1000+i || data[0] != byte(i) ||
 			data[len(data)-1] != byte(i) {
 			t.Fatalf("message %d is %d, with %d bytes", i, m.GetIndex(), len(data))
 		}
@@ -372,7 +372,7 @@ func TestPeerThatDialsIsDialledBackAtOnce(t *testing.T) {
 func (n *node) heardNodes() (ids []uint64) {
 	n.Transport.mu.Lock()
 	defer n.Transport.mu.Unlock()
-	for id := range n.heard {
+	for id := range n.inbounds {
 		ids = append(ids, id)
 	}
 	return ids
@@ -482,7 +482,7 @@ func TestProofIsNotReflected(t *testing.T) {
 	d, a := id.hello(2, forMessages), id.hello(1, forMessages)
 	x, y := d.append(nil), a.append(nil)
 	binding := make([]byte, 32)
-	one, two := id.prove(roleDialler, binding, x, y), id.prove(roleAcceptor, binding, x, y)
+	one, two := id.prove(roleDialer, binding, x, y), id.prove(roleAcceptor, binding, x, y)
 	if bytes.Equal(one, two) || bytes.Equal(id.prove(roleAcceptor, binding, y, x), one) {
 		t.Error("proofs of two roles are equal")
 	}
@@ -502,8 +502,8 @@ func TestProofCoversTheHello(t *testing.T) {
 		func(h *hello) { h.nonce[31]++ }, func(h *hello) { h.cluster = "tesu" }, func(h *hello) { h.version++ }} {
 		h := base
 		f(&h)
-		seen[string(id.prove(roleDialler, nil, h.append(nil), base.append(nil)))] = true
-		seen[string(id.prove(roleDialler, nil, base.append(nil), h.append(nil)))] = true
+		seen[string(id.prove(roleDialer, nil, h.append(nil), base.append(nil)))] = true
+		seen[string(id.prove(roleDialer, nil, base.append(nil), h.append(nil)))] = true
 	}
 	if len(seen) != 13 { // twice six changes, and none
 		t.Errorf("%d different proofs", len(seen))

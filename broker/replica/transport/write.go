@@ -15,56 +15,56 @@ import (
 
 const (
 	unsentBytes = 256 << 10
-	tlsBytes    = 64 << 10 // gathered before they become TLS records
-	batchKeep   = 1024     // items; a larger batch's slice is not kept
+	tlsBytes    = 64 << 10 // buffer size for writes to a TLS connection
+	batchKeep   = 1024     // largest batch slice that is reused, in items
 )
 
-// unsent bounds what the kernel takes before it can send it: a raft message waits for all of that, in which lane ever
-// it was.
-func unsent(conn net.Conn) {
+// limitUnsent limits the unsent data in the socket buffer, because a new raft message has to wait
+// behind all of it.
+func limitUnsent(conn net.Conn) {
 	tc, ok := conn.(*net.TCPConn)
 	if !ok {
 		return
 	}
 	if raw, err := tc.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { // an old kernel takes more
+		_ = raw.Control(func(fd uintptr) { // best effort; old kernels do not support the option
 			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentBytes)
 		})
 	}
 }
 
-// writer writes one connection.
+// writer writes frames to one connection.
 type writer struct {
 	p        *peer
 	conn     net.Conn
-	items    []item // of the current batch
+	items    []item // the current batch
 	b        builder
-	out      net.Buffers   // what one writev takes
-	tls      *bufio.Writer // nil: plain TCP
+	out      net.Buffers   // buffers for the next writev
+	tls      *bufio.Writer // nil for plain TCP
 	deadline time.Time
-	pen      pen
+	lock     writeLock
 }
 
-// serve writes what is queued until the connection ends.
+// serve writes queued messages until the connection ends.
 func (p *peer) serve(ctx context.Context, conn net.Conn) error {
 	w := &writer{p: p, conn: conn}
 	w.b.reset()
 	if tc, ok := conn.(*tls.Conn); ok {
 		w.tls = bufio.NewWriterSize(tc, tlsBytes)
 	}
-	var heard error
+	var readErr error
 	silent := make(chan struct{})
 	go func() {
 		defer close(silent)
-		heard = p.hear(conn)
-		conn.Close() // a write that waits ends
+		readErr = p.readPongs(conn)
+		conn.Close() // unblocks a pending write
 	}()
 	w.share()
 	err := w.run(ctx, silent)
 	w.unshare()
 	select {
 	case <-silent:
-		return heard // it came first
+		return readErr // the reader failed first
 	default:
 		conn.Close()
 		<-silent
@@ -72,7 +72,7 @@ func (p *peer) serve(ctx context.Context, conn net.Conn) error {
 	}
 }
 
-// run writes batches and pings until one fails or nothing is heard any more.
+// run writes batches and pings until a write fails or the pong reader stops.
 func (w *writer) run(ctx context.Context, silent <-chan struct{}) error {
 	tick := time.NewTicker(w.p.t.limits.ping)
 	defer tick.Stop()
@@ -101,11 +101,11 @@ func (w *writer) run(ctx context.Context, silent <-chan struct{}) error {
 	return err
 }
 
-// work writes what waits, about a batch of it; false: nothing waits.
+// work writes one batch. It returns false if there was nothing to write.
 func (w *writer) work() (bool, error) {
-	w.pen.Lock()
-	defer w.pen.Unlock()
-	if err := w.goOn(); err != nil {
+	w.lock.Lock()
+	defer w.lock.Unlock()
+	if err := w.finishDirect(); err != nil {
 		return true, err
 	}
 	items, from := w.p.next(w.items[:0])
@@ -124,7 +124,7 @@ func (w *writer) work() (bool, error) {
 	return true, nil
 }
 
-// batch writes items with as few system calls as their headers allow.
+// batch writes items with as few system calls as the header buffer allows.
 func (w *writer) batch(items []item) error {
 	for i := range items {
 		if err := w.add(&items[i]); err != nil {
@@ -139,11 +139,11 @@ func (w *writer) add(it *item) error {
 	if it.m != nil {
 		room = messageRoom(it.group, it.m)
 	}
-	if !w.b.room(room) {
+	if !w.b.reserve(room) {
 		if err := w.flush(); err != nil {
 			return err
 		}
-		w.b.room(room)
+		w.b.reserve(room)
 	}
 	if it.m == nil {
 		w.b.peerMessage(it.group, it.kind, it.body)
@@ -152,11 +152,11 @@ func (w *writer) add(it *item) error {
 	return w.b.message(it.group, it.m, it.size)
 }
 
-// ping sends this node's clock, which comes back.
+// ping sends this node's clock, which the pong echoes to measure the round trip.
 func (w *writer) ping() error {
-	w.pen.Lock()
-	defer w.pen.Unlock()
-	if err := w.goOn(); err != nil {
+	w.lock.Lock()
+	defer w.lock.Unlock()
+	if err := w.finishDirect(); err != nil {
 		return err
 	}
 	clock := max(uint64(time.Since(w.p.t.started)), 1)
@@ -164,12 +164,13 @@ func (w *writer) ping() error {
 	return w.flush()
 }
 
-// flush writes all that was built, at most about a piece with one deadline: a slow peer is none that stopped reading.
+// flush writes the encoded frames. It extends the deadline about every pieceBytes, so that a slow
+// peer is not mistaken for a stuck one.
 func (w *writer) flush() error {
 	w.b.endBuffer()
 	defer w.b.reset()
 	for rest := w.b.bufs; len(rest) > 0; {
-		n := bunch(rest)
+		n := chunkLen(rest)
 		w.out, rest = rest[:n], rest[n:]
 		if err := w.push(); err != nil {
 			return fmt.Errorf("write: %w", err)
@@ -181,8 +182,8 @@ func (w *writer) flush() error {
 	return nil
 }
 
-// bunch is how many buffers are about a piece.
-func bunch(bufs net.Buffers) int {
+// chunkLen returns how many leading buffers make up about pieceBytes.
+func chunkLen(bufs net.Buffers) int {
 	for i, size := 0, 0; i < len(bufs); i++ {
 		size += len(bufs[i])
 		if size >= pieceBytes {
@@ -192,7 +193,7 @@ func bunch(bufs net.Buffers) int {
 	return len(bufs)
 }
 
-// push writes out.
+// push writes w.out to the connection.
 func (w *writer) push() error {
 	if err := w.extend(); err != nil {
 		return err
@@ -209,7 +210,8 @@ func (w *writer) push() error {
 	return nil
 }
 
-// extend moves the deadline. Setting it costs, so it is moved only when it is a fifth off.
+// extend extends the write deadline. That is costly, so it does so only after a fifth of the
+// timeout has passed.
 func (w *writer) extend() error {
 	silence, now := w.p.t.limits.silence, time.Now()
 	if w.deadline.Sub(now) > silence*4/5 {
@@ -219,8 +221,8 @@ func (w *writer) extend() error {
 	return w.conn.SetWriteDeadline(w.deadline)
 }
 
-// hear reads pongs until none comes in time.
-func (p *peer) hear(conn net.Conn) error {
+// readPongs reads pongs until the connection fails or times out.
+func (p *peer) readPongs(conn net.Conn) error {
 	var b [frameHead + pingBody]byte
 	for {
 		if err := conn.SetReadDeadline(time.Now().Add(p.t.limits.silence)); err != nil {
