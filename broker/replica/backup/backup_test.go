@@ -451,7 +451,7 @@ func TestAFullStore(t *testing.T) {
 	restored(t, s, time.Time{}).has(before)
 	disk.Capacity = 0
 	had := 0
-	list, err := s.List(t.Context(), path.Join(folder("broker-a", c.s.Born()), "segments"))
+	list, err := s.List(t.Context(), path.Join(groupDir("broker-a", c.s.Born()), "segments"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,30 +10,32 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// Chosen is what a cluster is restored from.
+// Chosen lists the objects needed to restore a cluster.
 type Chosen struct {
 	Cluster string
-	Backup  string // the newest that is needed
-	To      int64  // µs; everything up to then is in it
+	Backup  string // name of the newest backup needed
+	To      int64  // time up to which the data is complete, in Unix microseconds
 	Groups  []ChosenGroup
-	Without []string // broker groups that did not exist then
+	Without []string // broker groups that did not exist yet at that time
 	Trail   []Trail
 
-	limit int64 // µs; entries after it are left out. Leaders' clocks differ: without a wish, nothing is
+	// limit is the time after which entries are dropped, in Unix microseconds. It is unlimited
+	// unless a time was requested, because the leaders' clocks differ.
+	limit int64
 }
 
-// ChosenGroup is a broker group: a state, and the entries from which the log is made, but for those after the wished
-// time.
+// ChosenGroup lists the checkpoint and segments needed to restore one broker group. The last
+// segment may extend past the requested time.
 type ChosenGroup struct {
 	Name       string
 	Checkpoint Checkpoint
 	Segments   []Segment
 	Letters    []Letters
-	Applied    uint64 // of the backup; an earlier entry may be the last before the wished time
-	Made       int64  // µs, when the letters were copied
+	Applied    uint64 // last entry in the backup; a point-in-time restore may stop earlier
+	Made       int64  // when the dead letters were copied, in Unix microseconds
 }
 
-// Bytes is how much must be read.
+// Bytes returns the total size of the chosen objects.
 func (c *Chosen) Bytes() (sum int64) {
 	for i := range c.Groups {
 		g := &c.Groups[i]
@@ -51,7 +53,7 @@ func (c *Chosen) Bytes() (sum int64) {
 	return sum
 }
 
-// Choose finds what is needed for the state at a time; a zero time is that of the newest backup.
+// Choose selects the objects needed to restore the state as of to. The zero time selects the newest backup.
 func Choose(ctx context.Context, s objects.Store, to time.Time) (*Chosen, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
@@ -75,8 +77,8 @@ type chooser struct {
 	loaded []*Manifest // newest first
 }
 
-// choose goes back from the newest backup. The one that covers the time is the oldest that holds everything up to it;
-// the state may be older.
+// choose walks back from the newest backup to the oldest one that covers the requested time. The
+// checkpoints may have to come from still older backups.
 func (c *chooser) choose(ctx context.Context) (*Chosen, error) {
 	var cover *Manifest
 	for _, name := range slices.Backward(c.names) {
@@ -86,8 +88,8 @@ func (c *chooser) choose(ctx context.Context) (*Chosen, error) {
 		}
 		covers := m.Moment() >= c.limit
 		if cover == nil && !covers && c.limit != math.MaxInt64 {
-			return nil, fmt.Errorf("the newest backup in %s holds everything up to %s, not to %s: make another one, or restore without --to",
-				c.store, clock(m.Moment()), clock(c.limit))
+			return nil, fmt.Errorf("the newest backup in %s covers up to %s, not %s: make a new backup, or restore without --to",
+				c.store, formatTime(m.Moment()), formatTime(c.limit))
 		}
 		if cover == nil || covers {
 			cover, c.loaded = m, nil
@@ -117,21 +119,23 @@ func (c *chooser) choose(ctx context.Context) (*Chosen, error) {
 		}
 	}
 	if len(out.Groups) == 0 {
-		return nil, fmt.Errorf("the cluster began after %s", clock(c.limit))
+		return nil, fmt.Errorf("the cluster was created after %s", formatTime(c.limit))
 	}
 	return out, nil
 }
 
-func clock(micros int64) string { return time.UnixMicro(micros).Format(time.RFC3339) }
+func formatTime(micros int64) string { return time.UnixMicro(micros).Format(time.RFC3339) }
 
-// reaches says that no backup before m tells more of the groups.
+// reaches reports whether the search can stop at m, because older backups are not needed for any
+// group in cover.
 func (c *chooser) reaches(cover, m *Manifest) bool {
 	return !slices.ContainsFunc(cover.Groups, func(g Group) bool {
 		return m.group(g.Name, g.Born) != nil && c.before(&g) == nil
 	})
 }
 
-// before is a group in the newest backup whose moment is not later than the time.
+// before returns the group's record in the newest loaded backup whose moment is not after the
+// requested time, or nil.
 func (c *chooser) before(of *Group) *Group {
 	for _, m := range c.loaded {
 		if g := m.group(of.Name, of.Born); g != nil && g.Moment <= c.limit {
@@ -141,8 +145,8 @@ func (c *chooser) before(of *Group) *Group {
 	return nil
 }
 
-// state is the group as it was at the time or before: in an earlier backup, or in one that was made later with a state
-// that is old enough, or from the group's first entry on.
+// state returns a record of the group whose checkpoint is not after the requested time. It tries an earlier
+// backup, then the covering backup, and finally an empty checkpoint if the log starts at entry 1.
 func (c *chooser) state(of *Group) (*Group, error) {
 	g := c.before(of)
 	if g != nil {
@@ -156,8 +160,8 @@ func (c *chooser) state(of *Group) (*Group, error) {
 		first.Checkpoint = Checkpoint{}
 		return &first, nil
 	}
-	return nil, fmt.Errorf("the oldest state in %s is of %s: --to %s is before it", c.store,
-		clock(of.Checkpoint.Micros), clock(c.limit))
+	return nil, fmt.Errorf("the oldest checkpoint in %s is from %s, which is after --to %s", c.store,
+		formatTime(of.Checkpoint.Micros), formatTime(c.limit))
 }
 
 func (c *chooser) group(of *Group) (*ChosenGroup, error) {
@@ -168,7 +172,7 @@ func (c *chooser) group(of *Group) (*ChosenGroup, error) {
 	out := &ChosenGroup{Name: of.Name, Checkpoint: base.Checkpoint, Letters: base.Letters, Applied: of.Applied,
 		Made: base.Moment}
 	for next := base.Segments[0].First; next <= of.Applied; {
-		s := c.holding(of, next)
+		s := c.segmentWith(of, next)
 		if s == nil {
 			return nil, c.gap(out, next)
 		}
@@ -181,18 +185,18 @@ func (c *chooser) group(of *Group) (*ChosenGroup, error) {
 	return out, nil
 }
 
-// gap: retention took entries between two backups. What comes before them can be restored.
+// gap returns the error for entries that retention deleted between two backups.
 func (c *chooser) gap(g *ChosenGroup, next uint64) error {
 	until := int64(0)
 	for _, s := range g.Segments {
 		until = max(until, s.Until)
 	}
-	return fmt.Errorf("no backup has entry %d and those behind it: retention took them before the next backup; possible is a time up to %s",
-		next, clock(until))
+	return fmt.Errorf("no backup contains entry %d: retention deleted it between two backups; you can restore up to %s",
+		next, formatTime(until))
 }
 
-// holding finds a segment that holds an entry, and as many behind it as any.
-func (c *chooser) holding(of *Group, entry uint64) (best *Segment) {
+// segmentWith returns the segment that contains entry and extends furthest, or nil.
+func (c *chooser) segmentWith(of *Group, entry uint64) (best *Segment) {
 	for _, m := range c.loaded {
 		g := m.group(of.Name, of.Born)
 		if g == nil {

@@ -22,24 +22,24 @@ import (
 
 const (
 	pieceBytes = 1 << 20
-	// tailBytes is the size below which the last segment of a backup is copied again with what follows it: frequent
-	// backups leave no heap of crumbs.
+	// tailBytes is the size below which the previous backup's last segment is copied again together
+	// with the new entries. This keeps frequent backups from creating many tiny objects.
 	tailBytes = 8 << 20
 )
 
-// copying is one broker group that is being copied.
-type copying struct {
+// groupCopy is the state of copying one broker group.
+type groupCopy struct {
 	*run
 	*state
-	folder string
-	known  []Segment        // of the last backup, by entry
-	sizes  map[string]int64 // of the segments in the store
-	out    Group
+	dir   string
+	known []Segment        // segments of the previous backup, in log order
+	sizes map[string]int64 // sizes of the segments in the store, by base name
+	out   Group
 }
 
-// group copies what the store lacks.
+// group copies the parts of a broker group that the store does not have.
 func (r *run) group(ctx context.Context, s *state) (*Group, error) {
-	c := &copying{run: r, state: s, folder: folder(s.Group, s.Born)}
+	c := &groupCopy{run: r, state: s, dir: groupDir(s.Group, s.Born)}
 	var old *Group
 	if r.base != nil {
 		old = r.base.group(s.Group, s.Born)
@@ -51,7 +51,7 @@ func (r *run) group(ctx context.Context, s *state) (*Group, error) {
 		}
 	}
 	var err error
-	c.sizes, err = r.sizes(ctx, path.Join(c.folder, "segments"))
+	c.sizes, err = r.sizes(ctx, path.Join(c.dir, "segments"))
 	if err != nil {
 		return nil, err
 	}
@@ -62,21 +62,21 @@ func (r *run) group(ctx context.Context, s *state) (*Group, error) {
 		switch {
 		case err == nil:
 			return &c.out, nil
-		case starts == startsMax || !errors.Is(err, ErrGone) && !errors.Is(err, ErrAway):
+		case starts == maxAttempts || !errors.Is(err, ErrGone) && !errors.Is(err, ErrAway):
 			return nil, err
 		}
-		err = c.again(ctx, err)
+		err = c.restart(ctx, err)
 		if err != nil {
 			return nil, err
 		}
 	}
 }
 
-// startsMax is how often the copying of a group begins again: retention may be faster, members may end. What is in the
-// store by then is not copied again.
-const startsMax = 10
+// maxAttempts limits the attempts to copy a group. A copy restarts if retention overtakes it or its
+// replica goes away. Objects already stored are not copied again.
+const maxAttempts = 10
 
-func (c *copying) copyAll(ctx context.Context, old *Group) error {
+func (c *groupCopy) copyAll(ctx context.Context, old *Group) error {
 	err := c.copySegments(ctx)
 	if err == nil {
 		err = c.copyCheckpoint(ctx, old)
@@ -90,12 +90,13 @@ func (c *copying) copyAll(ctx context.Context, old *Group) error {
 	return err
 }
 
-// heal replaces damaged segments that only earlier backups name, as long as the cluster has their entries.
-func (c *copying) heal(ctx context.Context) error {
+// heal replaces corrupt segments that only earlier backups reference, if the cluster still has
+// their entries.
+func (c *groupCopy) heal(ctx context.Context) error {
 	for name := range c.bad {
 		var s portable.Segment
 		_, err := fmt.Sscanf(path.Base(name), "%d-%d.seg", &s.First, &s.Last)
-		if err != nil || path.Dir(name) != path.Join(c.folder, "segments") || s.First < c.Runs[0].First ||
+		if err != nil || path.Dir(name) != path.Join(c.dir, "segments") || s.First < c.Runs[0].First ||
 			s.Last > c.Applied {
 			continue
 		}
@@ -118,10 +119,10 @@ func (c *copying) heal(ctx context.Context) error {
 	return nil
 }
 
-// again looks what the cluster still has, after a member had it no more or did not answer.
-func (c *copying) again(ctx context.Context, cause error) error {
+// restart picks a replica and refreshes its list of entries after ErrGone or ErrAway.
+func (c *groupCopy) restart(ctx context.Context, cause error) error {
 	first := c.Runs[0].First
-	if n := len(c.out.Segments); n > 0 { // what is there need not be copied again
+	if n := len(c.out.Segments); n > 0 { // reuse the segments copied so far
 		last := c.out.Segments[n-1].Last
 		c.known = append(c.out.Segments, slices.DeleteFunc(slices.Clone(c.known),
 			func(s Segment) bool { return s.First <= last })...)
@@ -131,18 +132,18 @@ func (c *copying) again(ctx context.Context, cause error) error {
 		return err
 	}
 	if now := c.Runs[0].First; now > first && errors.Is(cause, ErrGone) {
-		text := fmt.Sprintf("broker group %s: retention took entries %d to %d while they were copied", c.Group, first,
+		text := fmt.Sprintf("broker group %s: retention deleted entries %d to %d during the backup", c.Group, first,
 			now-1)
 		c.lost = append(c.lost, text)
-		c.Say("%s; the backup goes on without them", text)
+		c.Say("%s; continuing without them", text)
 		return nil
 	}
-	c.Say("broker group %s: %v; the backup goes on from %s", c.Group, cause, c.member)
+	c.Say("broker group %s: %v; continuing from %s", c.Group, cause, c.member)
 	return nil
 }
 
-// copySegments names the segments of all entries, and puts those that are missing.
-func (c *copying) copySegments(ctx context.Context) error {
+// copySegments lists the segments for all entries in c.out, and uploads the missing ones.
+func (c *groupCopy) copySegments(ctx context.Context) error {
 	for next := c.Runs[0].First; next <= c.Applied; {
 		s, err := c.segment(ctx, next)
 		if err != nil {
@@ -154,15 +155,15 @@ func (c *copying) copySegments(ctx context.Context) error {
 	return nil
 }
 
-// segment gives the one that holds the next entry.
-func (c *copying) segment(ctx context.Context, next uint64) (*Segment, error) {
+// segment returns a stored segment that contains entry next, uploading one if necessary.
+func (c *groupCopy) segment(ctx context.Context, next uint64) (*Segment, error) {
 	i := slices.IndexFunc(c.known, func(s Segment) bool { return s.Last >= next })
 	if i >= 0 && c.known[i].First <= next {
 		s := &c.known[i]
-		if c.whole(ctx, s) {
+		if c.intact(ctx, s) {
 			return s, nil
 		}
-		if s.First >= c.Runs[0].First { // it is replaced by the same
+		if s.First >= c.Runs[0].First { // the cluster still has all of it, so upload it under the same name
 			return c.copy(ctx, s.Segment)
 		}
 	}
@@ -176,8 +177,8 @@ func (c *copying) segment(ctx context.Context, next uint64) (*Segment, error) {
 	return c.copy(ctx, want)
 }
 
-// runFrom is the entries from next on that the member has in one segment.
-func (c *copying) runFrom(next uint64) (portable.Segment, error) {
+// runFrom returns the range from entry next to the end of the replica's segment.
+func (c *groupCopy) runFrom(next uint64) (portable.Segment, error) {
 	for _, run := range c.Runs {
 		if run.First <= next && next <= run.Last {
 			run.First = next
@@ -187,18 +188,19 @@ func (c *copying) runFrom(next uint64) (portable.Segment, error) {
 	return portable.Segment{}, ErrGone
 }
 
-// whole says whether the store has a segment that an earlier backup put there. One that Verify found damaged is read
-// again: the store may have answered wrongly then.
-func (c *copying) whole(ctx context.Context, s *Segment) bool {
+// intact reports whether a segment from an earlier backup is still in the store. One marked as
+// corrupt is read again, because the earlier failure may have been transient.
+func (c *groupCopy) intact(ctx context.Context, s *Segment) bool {
 	if size, ok := c.sizes[path.Base(s.Object.Name)]; !ok || size != s.Bytes {
-		c.Say("%s is missing in %s, or has another size: it is replaced", s.Object.Name, c.Store)
+		c.Say("%s is missing from %s or has the wrong size; replacing it", s.Object.Name, c.Store)
 		return false
 	}
-	return c.bad[s.Object.Name] == "" || read(ctx, c.Store, s.Object, all) == nil
+	return c.bad[s.Object.Name] == "" || read(ctx, c.Store, s.Object, discard) == nil
 }
 
-// copy puts entries as a segment, whose position the member tells with the first piece.
-func (c *copying) copy(ctx context.Context, want portable.Segment) (*Segment, error) {
+// copy uploads a range of entries as a segment. The start position comes from the first piece that
+// the replica returns.
+func (c *groupCopy) copy(ctx context.Context, want portable.Segment) (*Segment, error) {
 	piece, err := c.entries(ctx, want.First, want.Last)
 	if err != nil {
 		return nil, err
@@ -208,11 +210,11 @@ func (c *copying) copy(ctx context.Context, want portable.Segment) (*Segment, er
 		return nil, err
 	}
 	want.Pos, want.TermBefore = first.Pos, first.TermBefore
-	name := path.Join(c.folder, "segments", want.Name())
-	_, there := c.sizes[path.Base(name)]
+	name := path.Join(c.dir, "segments", want.Name())
+	_, exists := c.sizes[path.Base(name)]
 	for {
-		if there {
-			found, err := c.found(ctx, name, want)
+		if exists {
+			found, err := c.reuse(ctx, name, want)
 			if found != nil || err != nil {
 				return found, err
 			}
@@ -222,17 +224,18 @@ func (c *copying) copy(ctx context.Context, want portable.Segment) (*Segment, er
 			s.Until, err = c.write(ctx, w, want, piece)
 			return err
 		})
-		there = errors.Is(err, objects.ErrExists) // another backup runs, and was faster
-		if !there {
+		exists = errors.Is(err, objects.ErrExists) // a concurrent backup uploaded it first
+		if !exists {
 			return s, err
 		}
 	}
 }
 
-// found takes a segment that an interrupted backup left, or another one that runs now. What is damaged goes.
-func (c *copying) found(ctx context.Context, name string, want portable.Segment) (*Segment, error) {
+// reuse returns a segment uploaded by an interrupted or concurrent backup. It returns nil if the
+// segment is missing, or if it was corrupt and has been deleted.
+func (c *groupCopy) reuse(ctx context.Context, name string, want portable.Segment) (*Segment, error) {
 	var err error
-	for range 2 { // the store may have answered wrongly once
+	for range 2 { // retry once, in case of a transient read error
 		var s *Segment
 		s, err = c.stored(ctx, name, want)
 		if err == nil || errors.Is(err, objects.ErrNone) {
@@ -242,23 +245,23 @@ func (c *copying) found(ctx context.Context, name string, want portable.Segment)
 			return nil, err
 		}
 	}
-	c.Say("%s is replaced in %s: %v", name, c.Store, err)
+	c.Say("replacing %s in %s: %v", name, c.Store, err)
 	return nil, c.Store.Delete(ctx, name)
 }
 
-func (c *copying) stored(ctx context.Context, name string, want portable.Segment) (*Segment, error) {
+func (c *groupCopy) stored(ctx context.Context, name string, want portable.Segment) (*Segment, error) {
 	r, err := c.Store.Get(ctx, name, 0, -1)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	s, got := &Segment{Segment: want}, sum(r)
+	s, got := &Segment{Segment: want}, newHashingReader(r)
 	has, err := portable.Read(got, func(r seglog.Record) error {
 		s.Until = max(s.Until, micros(r))
 		return nil
 	})
 	if err == nil && has != want {
-		err = fmt.Errorf("%w: it holds entries %d to %d", portable.ErrDamaged, has.First, has.Last)
+		err = fmt.Errorf("%w: it contains entries %d to %d", portable.ErrDamaged, has.First, has.Last)
 	}
 	if err != nil {
 		return nil, err
@@ -267,8 +270,9 @@ func (c *copying) stored(ctx context.Context, name string, want portable.Segment
 	return s, nil
 }
 
-// write asks for piece after piece.
-func (c *copying) write(ctx context.Context, w io.Writer, want portable.Segment, piece []byte) (until int64,
+// write fetches the entries of want piece by piece, starting with piece, and writes them to w. It
+// returns their latest timestamp.
+func (c *groupCopy) write(ctx context.Context, w io.Writer, want portable.Segment, piece []byte) (until int64,
 	err error) {
 	out, err := portable.NewWriter(w, want)
 	for err == nil {
@@ -288,7 +292,7 @@ func (c *copying) write(ctx context.Context, w io.Writer, want portable.Segment,
 	return until, out.End()
 }
 
-func (c *copying) entries(ctx context.Context, first, last uint64) ([]byte, error) {
+func (c *groupCopy) entries(ctx context.Context, first, last uint64) ([]byte, error) {
 	b, err := c.member.Entries(ctx, first, last)
 	if err != nil {
 		return nil, err
@@ -297,7 +301,7 @@ func (c *copying) entries(ctx context.Context, first, last uint64) ([]byte, erro
 	return b, c.pace.spend(ctx, len(b))
 }
 
-// micros is when an entry was formed; 0: it does not say.
+// micros returns an entry's timestamp in Unix microseconds, or 0 if it has none.
 func micros(r seglog.Record) int64 {
 	if pb.EntryType(r.Type) != pb.EntryNormal || len(r.Data) == 0 {
 		return 0
@@ -309,8 +313,8 @@ func micros(r seglog.Record) int64 {
 	return b.NowMicros
 }
 
-// put streams what write writes into an object.
-func (c *copying) put(ctx context.Context, name string, size int64, write func(io.Writer) error) (Object, error) {
+// put uploads the output of write as an object.
+func (c *groupCopy) put(ctx context.Context, name string, size int64, write func(io.Writer) error) (Object, error) {
 	r, w := io.Pipe()
 	wrote := make(chan error, 1)
 	go func() {
@@ -318,9 +322,9 @@ func (c *copying) put(ctx context.Context, name string, size int64, write func(i
 		w.CloseWithError(err)
 		wrote <- err
 	}()
-	in := sum(r)
+	in := newHashingReader(r)
 	err := c.Store.Put(ctx, name, in, size)
-	r.CloseWithError(err) // nobody reads any more
+	r.CloseWithError(err) // unblock the writer
 	if failed := <-wrote; failed != nil && !errors.Is(failed, err) && !errors.Is(failed, io.ErrClosedPipe) {
 		err = failed
 	}
@@ -332,18 +336,18 @@ func (c *copying) put(ctx context.Context, name string, size int64, write func(i
 	return o, nil
 }
 
-// copyCheckpoint names the state: that of the last backup, if it is as of the same entry.
-func (c *copying) copyCheckpoint(ctx context.Context, old *Group) error {
+// copyCheckpoint uploads the checkpoint, or reuses the previous backup's if it is at the same entry.
+func (c *groupCopy) copyCheckpoint(ctx context.Context, old *Group) error {
 	h := c.Checkpoint
 	if old != nil && old.Checkpoint.Applied == h.Applied && c.good(ctx, old.Checkpoint.Object) {
 		c.out.Checkpoint = old.Checkpoint
 		return nil
 	}
-	head, err := c.member.Checkpoint(ctx, h.Applied, 0, 4) // its checksum
+	head, err := c.member.Checkpoint(ctx, h.Applied, 0, 4) // the checksum
 	if err != nil {
 		return err
 	}
-	name := path.Join(c.folder, "state", fmt.Sprintf("%016d-%08x", h.Applied, binary.LittleEndian.Uint32(head)))
+	name := path.Join(c.dir, "state", fmt.Sprintf("%016d-%08x", h.Applied, binary.LittleEndian.Uint32(head)))
 	o, err := c.file(ctx, name, h.Bytes, func(off int64, n int) ([]byte, error) {
 		return c.member.Checkpoint(ctx, h.Applied, off, n)
 	})
@@ -351,12 +355,14 @@ func (c *copying) copyCheckpoint(ctx context.Context, old *Group) error {
 	return err
 }
 
-// good says whether the store has an object that an earlier backup put there.
-func (c *copying) good(ctx context.Context, o Object) bool { return read(ctx, c.Store, o, all) == nil }
+// good reads o and reports whether it is intact.
+func (c *groupCopy) good(ctx context.Context, o Object) bool {
+	return read(ctx, c.Store, o, discard) == nil
+}
 
-// file copies a file of the member. An object of that name is kept if it has the same bytes: another backup may name
-// it.
-func (c *copying) file(ctx context.Context, name string, size int64, piece func(int64, int) ([]byte, error)) (Object,
+// file uploads one of the replica's files. An existing object with the same name and contents is
+// kept, because another backup may reference it.
+func (c *groupCopy) file(ctx context.Context, name string, size int64, piece func(int64, int) ([]byte, error)) (Object,
 	error) {
 	pieces := func(w io.Writer) error {
 		for off := int64(0); off < size; {
@@ -384,12 +390,12 @@ func (c *copying) file(ctx context.Context, name string, size int64, piece func(
 		return o, err
 	}
 	o = Object{name, size, hex.EncodeToString(h.Sum(nil))}
-	for range 2 { // a store may answer wrongly once
+	for range 2 { // retry once, in case of a transient read error
 		if c.good(ctx, o) {
 			return o, nil
 		}
 	}
-	c.Say("%s is damaged in %s: it is replaced", name, c.Store)
+	c.Say("%s is damaged in %s; replacing it", name, c.Store)
 	err = c.Store.Delete(ctx, name)
 	if err != nil {
 		return o, err
@@ -397,8 +403,9 @@ func (c *copying) file(ctx context.Context, name string, size int64, piece func(
 	return c.put(ctx, name, size, pieces)
 }
 
-// copyLetters comes last: retention may have made a file of what it took meanwhile.
-func (c *copying) copyLetters(ctx context.Context, old *Group) error {
+// copyLetters uploads the dead-letter files. It runs after the segments are copied, because
+// retention may have moved dead letters into a new file in the meantime.
+func (c *groupCopy) copyLetters(ctx context.Context, old *Group) error {
 	h, err := c.member.State(ctx, 0)
 	if err != nil {
 		return err
@@ -411,11 +418,11 @@ func (c *copying) copyLetters(ctx context.Context, old *Group) error {
 				continue
 			}
 		}
-		name := path.Join(c.folder, "letters", fmt.Sprintf("%012d-%d-%08x", f.Segment, f.Ended, f.Sum))
+		name := path.Join(c.dir, "letters", fmt.Sprintf("%012d-%d-%08x", f.Segment, f.Ended, f.Sum))
 		o, err := c.file(ctx, name, f.Bytes, func(off int64, n int) ([]byte, error) {
 			return c.member.Letters(ctx, f, off, n)
 		})
-		if errors.Is(err, ErrGone) { // its time was over
+		if errors.Is(err, ErrGone) { // the file has expired
 			continue
 		}
 		if err != nil {

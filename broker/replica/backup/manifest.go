@@ -20,67 +20,67 @@ import (
 )
 
 const (
-	version       = 1
-	backupsFolder = "backups"
-	damagedFolder = "damaged"
-	unnamedFolder = "unnamed"
-	manifestExt   = ".json"
-	manifestMax   = 1 << 30
-	nameLayout    = "2006-01-02T150405.000Z"
+	version          = 1
+	backupsDir       = "backups"
+	damagedDir       = "damaged"
+	unreferencedDir  = "unnamed"
+	manifestExt      = ".json"
+	maxManifestBytes = 1 << 30
+	nameLayout       = "2006-01-02T150405.000Z"
 )
 
-// Manifest is one backup.
+// Manifest describes one backup.
 type Manifest struct {
 	Version int     `json:"version"`
 	Cluster string  `json:"cluster"`
-	Program string  `json:"program"` // its version
-	Began   int64   `json:"began"`   // ms, by the clock of who made it
+	Program string  `json:"program"` // version of Contrail that made the backup
+	Began   int64   `json:"began"`   // Unix milliseconds, on the machine that ran the backup
 	Ended   int64   `json:"ended"`
 	Groups  []Group `json:"groups"`
-	Trail   []Trail `json:"trail,omitempty"` // complete up to the groups' last entries; absent: it is not in the backup
+	Trail   []Trail `json:"trail,omitempty"` // complete up to the groups' last entries; empty if not backed up
 
-	Name string `json:"-"` // within the folder, without its end
+	Name string `json:"-"` // file name without directory and extension
 }
 
 // Group is a broker group in a backup.
 type Group struct {
 	Name       string     `json:"name"`
-	Born       int64      `json:"born"`   // µs; tells groups of one name apart
-	Moment     int64      `json:"moment"` // µs, by the leader's clock
+	Born       int64      `json:"born"`   // creation time in Unix microseconds; distinguishes groups with the same name
+	Moment     int64      `json:"moment"` // when the leader was queried, in Unix microseconds on its clock
 	Applied    uint64     `json:"applied"`
 	Checkpoint Checkpoint `json:"checkpoint"`
 	Segments   []Segment  `json:"segments"`
 	Letters    []Letters  `json:"letters,omitempty"`
 }
 
-// Object is named by its place in the store.
+// Object is a reference to an object in the store.
 type Object struct {
 	Name   string `json:"name"`
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
 }
 
-// Checkpoint is the state as of an entry.
+// Checkpoint is a stored checkpoint: the state as of entry Applied.
 type Checkpoint struct {
 	Object
 	Applied uint64 `json:"applied"`
-	Micros  int64  `json:"micros"` // of its newest entry
+	Micros  int64  `json:"micros"` // time of entry Applied, in Unix microseconds
 }
 
-// Segment is a portable one.
+// Segment is a stored portable segment.
 type Segment struct {
 	Object
 	portable.Segment
-	Until int64 `json:"until"` // µs, of its newest entry that says a time; 0: none does
+	Until int64 `json:"until"` // latest entry timestamp, in Unix microseconds; 0 if none
 }
 
-// Letters are dead letters of a segment that is gone.
+// Letters is a stored file of dead letters that outlived their segment.
 type Letters struct {
 	Object
 	Of shard.HeldLetters `json:"of"`
 }
 
-// objects are all that the backup names.
+// objects returns all objects that the backup references.
 func (m *Manifest) objects() (all []Object) {
 	for i := range m.Groups {
 		all = append(all, m.Groups[i].objects()...)
@@ -102,7 +102,7 @@ func (g *Group) objects() []Object {
 	return all
 }
 
-// Bytes is the size of all that the backup names.
+// Bytes returns the total size of the backup's objects.
 func (m *Manifest) Bytes() (sum int64) {
 	for _, o := range m.objects() {
 		sum += o.Bytes
@@ -110,7 +110,7 @@ func (m *Manifest) Bytes() (sum int64) {
 	return sum
 }
 
-// Moment is up to when the backup holds everything, µs.
+// Moment returns the time up to which the backup is complete for all groups, in Unix microseconds.
 func (m *Manifest) Moment() int64 {
 	at := int64(0)
 	for i := range m.Groups {
@@ -130,12 +130,12 @@ func (m *Manifest) group(name string, born int64) *Group {
 	return nil
 }
 
-// folder is that of a group's objects.
-func folder(name string, born int64) string { return fmt.Sprintf("groups/%s-%x", name, born) }
+// groupDir returns the directory of a group's objects.
+func groupDir(name string, born int64) string { return fmt.Sprintf("groups/%s-%x", name, born) }
 
 // Names lists the backups, oldest first.
 func Names(ctx context.Context, s objects.Store) (out []string, err error) {
-	list, err := s.List(ctx, backupsFolder)
+	list, err := s.List(ctx, backupsDir)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s, err)
 	}
@@ -149,17 +149,17 @@ func Names(ctx context.Context, s objects.Store) (out []string, err error) {
 
 // Load reads a backup's manifest.
 func Load(ctx context.Context, s objects.Store, name string) (*Manifest, error) {
-	full := path.Join(backupsFolder, name+manifestExt)
-	b, err := objects.Read(ctx, s, full, manifestMax)
+	full := path.Join(backupsDir, name+manifestExt)
+	b, err := objects.Read(ctx, s, full, maxManifestBytes)
 	m := &Manifest{Name: name}
 	if err == nil {
-		b, err = unsealed(b)
+		b, err = verifyChecksum(b)
 	}
 	if err == nil {
 		err = json.Unmarshal(b, m)
 	}
 	if err == nil && m.Version > version {
-		err = fmt.Errorf("it has version %d, this program knows %d", m.Version, version)
+		err = fmt.Errorf("unsupported manifest version %d; the newest supported version is %d", m.Version, version)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("backup %s in %s: %w", name, s, err)
@@ -170,68 +170,70 @@ func Load(ctx context.Context, s objects.Store, name string) (*Manifest, error) 
 // A manifest ends with the line "sha256 " and the checksum of all lines before it.
 const sumMark = "\nsha256 "
 
-// ErrDamaged says that a store does not give what was put there.
+// ErrDamaged is returned when an object differs from what was stored.
 var ErrDamaged = errors.New("damaged")
 
-func sealed(b []byte) []byte {
+func appendChecksum(b []byte) []byte {
 	sum := sha256.Sum256(b)
 	return fmt.Appendf(b, "%s%x\n", sumMark, sum)
 }
 
-func unsealed(b []byte) ([]byte, error) {
+func verifyChecksum(b []byte) ([]byte, error) {
 	at := bytes.LastIndex(b, []byte(sumMark))
-	if at < 0 || !bytes.Equal(sealed(b[:at:at]), b) {
-		return nil, fmt.Errorf("%w: its checksum differs", ErrDamaged)
+	if at < 0 || !bytes.Equal(appendChecksum(b[:at:at]), b) {
+		return nil, fmt.Errorf("%w: checksum mismatch", ErrDamaged)
 	}
 	return b[:at], nil
 }
 
-// save puts the manifest under the next name that is free.
+// save stores the manifest under the first unused name at or after now.
 func (m *Manifest) save(ctx context.Context, s objects.Store, now time.Time) error {
 	b, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	b = sealed(b)
+	b = appendChecksum(b)
 	for {
 		m.Name = now.UTC().Format(nameLayout)
-		err := s.Put(ctx, path.Join(backupsFolder, m.Name+manifestExt), bytes.NewReader(b), int64(len(b)))
+		err := s.Put(ctx, path.Join(backupsDir, m.Name+manifestExt), bytes.NewReader(b), int64(len(b)))
 		if !errors.Is(err, objects.ErrExists) {
 			return err
 		}
-		now = now.Add(time.Millisecond) // another backup ended at the same moment
+		now = now.Add(time.Millisecond) // another backup has the same timestamp
 	}
 }
 
-// summed counts and hashes what passes.
-type summed struct {
+// hashingReader counts and hashes the bytes read through it.
+type hashingReader struct {
 	io.Reader
 	hash  hash.Hash
 	bytes int64
 }
 
-func sum(r io.Reader) *summed { return &summed{Reader: r, hash: sha256.New()} }
+func newHashingReader(r io.Reader) *hashingReader {
+	return &hashingReader{Reader: r, hash: sha256.New()}
+}
 
 // Read implements io.Reader.
-func (s *summed) Read(p []byte) (int, error) {
+func (s *hashingReader) Read(p []byte) (int, error) {
 	n, err := s.Reader.Read(p)
 	s.hash.Write(p[:n])
 	s.bytes += int64(n)
 	return n, err
 }
 
-func (s *summed) object(name string) Object {
+func (s *hashingReader) object(name string) Object {
 	return Object{name, s.bytes, hex.EncodeToString(s.hash.Sum(nil))}
 }
 
-// read hands an object to f, which must read it to its end, and compares it to what was put there.
+// read passes an object's contents to f, and then verifies its size and digest.
 func read(ctx context.Context, s objects.Store, o Object, f func(io.Reader) error) error {
 	r, err := s.Get(ctx, o.Name, 0, -1)
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.Name, err)
 	}
 	defer r.Close()
-	got := sum(r)
+	got := newHashingReader(r)
 	err = f(got)
 	if errors.Is(err, portable.ErrDamaged) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -240,7 +242,7 @@ func read(ctx context.Context, s objects.Store, o Object, f func(io.Reader) erro
 		_, err = io.Copy(io.Discard, got)
 	}
 	if err == nil && got.object(o.Name) != o {
-		err = fmt.Errorf("%w: %d bytes with another checksum, %d were put there", ErrDamaged, got.bytes, o.Bytes)
+		err = fmt.Errorf("%w: checksum mismatch (read %d bytes, stored %d)", ErrDamaged, got.bytes, o.Bytes)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.Name, err)
@@ -248,7 +250,7 @@ func read(ctx context.Context, s objects.Store, o Object, f func(io.Reader) erro
 	return nil
 }
 
-func all(r io.Reader) error {
+func discard(r io.Reader) error {
 	_, err := io.Copy(io.Discard, r)
 	return err
 }

@@ -14,14 +14,13 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// Keeping says which backups stay: the newest ones by number, or those that are not older than an age. The newest one
-// always stays.
+// Keeping is a retention policy for backups, by count or by age. The newest backup is always kept.
 type Keeping struct {
 	Newest int
 	Age    time.Duration
 }
 
-// ParseKeeping reads 7 or 14d.
+// ParseKeeping parses a count such as "7" or an age such as "14d".
 func ParseKeeping(text string) (k Keeping, err error) {
 	k.Newest, err = strconv.Atoi(strings.TrimSpace(text))
 	if err == nil && k.Newest > 0 {
@@ -31,20 +30,22 @@ func ParseKeeping(text string) (k Keeping, err error) {
 	if err == nil && k.Age > 0 {
 		return k, nil
 	}
-	return k, fmt.Errorf("%q: a number of backups is possible, or an age like 14d or 12h", text)
+	return k, fmt.Errorf("%q: must be a number of backups, or an age such as 14d or 12h", text)
 }
 
-// unnamedFor is how long no backup has named an object before it goes: one that runs now may be about to.
-const unnamedFor = 24 * time.Hour
+// gracePeriod is how long an object must be unreferenced before it is deleted. A running backup may
+// be about to reference it.
+const gracePeriod = 24 * time.Hour
 
-// Kept is what Keep did.
+// Kept is the result of Keep.
 type Kept struct {
-	Deleted []string // backups
-	Objects int      // that went
-	Waiting int      // that no backup names, and go in a day
+	Deleted []string // names of the deleted backups
+	Objects int      // number of objects deleted
+	Waiting int      // number of unreferenced objects still in their grace period
 }
 
-// Keep deletes older backups. Objects that no backup names go a day later, with the next call.
+// Keep deletes the backups that k does not retain. Objects that become unreferenced are deleted by
+// a call at least a day later.
 func Keep(ctx context.Context, s objects.Store, k Keeping, now time.Time) (*Kept, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
@@ -59,7 +60,7 @@ func Keep(ctx context.Context, s objects.Store, k Keeping, now time.Time) (*Kept
 		if k.Newest > 0 && i >= len(list)-k.Newest || k.Age > 0 && now.Sub(made) <= k.Age {
 			continue
 		}
-		err = s.Delete(ctx, path.Join(backupsFolder, name+manifestExt))
+		err = s.Delete(ctx, path.Join(backupsDir, name+manifestExt))
 		if err != nil {
 			return out, err
 		}
@@ -68,25 +69,26 @@ func Keep(ctx context.Context, s objects.Store, k Keeping, now time.Time) (*Kept
 	return out, out.sweep(ctx, s, now)
 }
 
-// sweep deletes objects that were noted a day ago and that still nobody names, and notes those that nobody names now.
+// sweep deletes the objects that are still unreferenced after their grace period, and records newly
+// unreferenced ones.
 func (k *Kept) sweep(ctx context.Context, s objects.Store, now time.Time) error {
-	named, folders, err := named(ctx, s)
+	named, dirs, err := referenced(ctx, s)
 	if err != nil {
 		return err
 	}
-	notes, err := s.List(ctx, unnamedFolder)
+	notes, err := s.List(ctx, unreferencedDir)
 	if err != nil {
 		return err
 	}
 	noted := map[string]bool{}
 	for _, n := range notes {
-		full := path.Join(unnamedFolder, n.Name)
-		old, err := unnamedOf(ctx, s, full)
+		full := path.Join(unreferencedDir, n.Name)
+		old, err := readUnreferenced(ctx, s, full)
 		if err != nil {
 			return err
 		}
 		at, err := time.Parse(nameLayout, n.Name)
-		due := err != nil || now.Sub(at) >= unnamedFor
+		due := err != nil || now.Sub(at) >= gracePeriod
 		for _, o := range old {
 			switch {
 			case named[o]:
@@ -108,11 +110,11 @@ func (k *Kept) sweep(ctx context.Context, s objects.Store, now time.Time) error 
 		}
 	}
 	k.Waiting = len(noted)
-	return k.note(ctx, s, now, folders, func(o string) bool { return named[o] || noted[o] })
+	return k.recordUnreferenced(ctx, s, now, dirs, func(o string) bool { return named[o] || noted[o] })
 }
 
-func unnamedOf(ctx context.Context, s objects.Store, name string) (out []string, err error) {
-	b, err := objects.Read(ctx, s, name, manifestMax)
+func readUnreferenced(ctx context.Context, s objects.Store, name string) (out []string, err error) {
+	b, err := objects.Read(ctx, s, name, maxManifestBytes)
 	if err == nil {
 		err = json.Unmarshal(b, &out)
 	}
@@ -122,11 +124,11 @@ func unnamedOf(ctx context.Context, s objects.Store, name string) (out []string,
 	return out, nil
 }
 
-// note writes down what is in the folders and not known.
-func (k *Kept) note(ctx context.Context, s objects.Store, now time.Time, folders []string,
+// recordUnreferenced records the objects in dirs that are not known.
+func (k *Kept) recordUnreferenced(ctx context.Context, s objects.Store, now time.Time, dirs []string,
 	known func(string) bool) error {
 	var fresh []string
-	for _, dir := range folders {
+	for _, dir := range dirs {
 		list, err := s.List(ctx, dir)
 		if err != nil {
 			return err
@@ -145,12 +147,12 @@ func (k *Kept) note(ctx context.Context, s objects.Store, now time.Time, folders
 	if err != nil {
 		return err
 	}
-	return note(ctx, s, unnamedFolder, now.UTC().Format(nameLayout), b)
+	return putMarker(ctx, s, unreferencedDir, now.UTC().Format(nameLayout), b)
 }
 
-// named are all objects that a backup names, and the folders in which they are. A backup that cannot be read might name
-// anything, so nothing goes.
-func named(ctx context.Context, s objects.Store) (all map[string]bool, folders []string, err error) {
+// referenced returns all objects that any backup references, and their directories. It fails if a
+// manifest is unreadable, because that backup could reference any object.
+func referenced(ctx context.Context, s objects.Store) (all map[string]bool, dirs []string, err error) {
 	list, err := Names(ctx, s)
 	all = map[string]bool{}
 	for _, name := range list {
@@ -160,14 +162,14 @@ func named(ctx context.Context, s objects.Store) (all map[string]bool, folders [
 		var m *Manifest
 		m, err = Load(ctx, s, name)
 		if err != nil {
-			return nil, nil, fmt.Errorf("nothing is deleted but backups: %w", err)
+			return nil, nil, fmt.Errorf("not deleting unreferenced objects: %w", err)
 		}
 		for _, o := range m.objects() {
 			all[o.Name] = true
-			if dir := path.Dir(o.Name); !slices.Contains(folders, dir) {
-				folders = append(folders, dir)
+			if dir := path.Dir(o.Name); !slices.Contains(dirs, dir) {
+				dirs = append(dirs, dir)
 			}
 		}
 	}
-	return all, folders, err
+	return all, dirs, err
 }

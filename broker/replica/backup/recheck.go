@@ -12,21 +12,23 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// recheckedFolder holds notes named TIME_SHA256, where the digest is that of the last object that a backup verified.
-const recheckedFolder = "rechecked"
+// recheckedDir holds markers named TIME_SHA256, where the digest is that of the last object that a
+// backup verified.
+const recheckedDir = "rechecked"
 
-// recheck reads objects of the previous backup, which this one is about to reuse, and notes the damaged ones so that
-// they are replaced. It stops after Options.Recheck bytes, and the next backup continues from there.
+// recheck verifies objects of the previous backup, which this one is about to reuse, and marks the corrupt
+// ones for replacement. It stops after Options.Recheck bytes, and the next backup continues from there.
 func (r *run) recheck(ctx context.Context) error {
 	if r.base == nil || r.Recheck <= 0 {
 		return nil
 	}
-	notes, err := r.Store.List(ctx, recheckedFolder)
+	notes, err := r.Store.List(ctx, recheckedDir)
 	if err != nil {
 		return err
 	}
 	all := r.base.objects()
-	// In the order of names, the new segments of a busy group could keep the turn forever.
+	// Sort by digest. In name order, a busy group's new segments could keep the others from ever
+	// being checked.
 	slices.SortFunc(all, func(a, b Object) int { return cmp.Compare(a.SHA256, b.SHA256) })
 	if len(notes) > 0 {
 		newest := slices.MaxFunc(notes, func(a, b objects.Object) int { return cmp.Compare(a.Name, b.Name) })
@@ -37,7 +39,7 @@ func (r *run) recheck(ctx context.Context) error {
 	var checked Checked
 	for ; checked.Objects < len(all) && checked.Bytes < r.Recheck; checked.Objects++ {
 		o := all[checked.Objects]
-		if _, err := checked.look(ctx, r.Store, o); err != nil {
+		if _, err := checked.verify(ctx, r.Store, o); err != nil {
 			return err
 		}
 		checked.Bytes += o.Bytes
@@ -55,10 +57,10 @@ func (r *run) recheck(ctx context.Context) error {
 }
 
 func (r *run) noteRechecked(ctx context.Context, earlier []objects.Object, last Object) error {
-	err := note(ctx, r.Store, recheckedFolder, fmt.Sprint(time.Now().UnixNano(), "_", last.SHA256), []byte(last.Name))
+	err := putMarker(ctx, r.Store, recheckedDir, fmt.Sprint(time.Now().UnixNano(), "_", last.SHA256), []byte(last.Name))
 	for _, n := range earlier {
-		if err != nil || r.Store.Delete(ctx, path.Join(recheckedFolder, n.Name)) != nil {
-			break // a bucket may forbid deletions, and old notes do no harm
+		if err != nil || r.Store.Delete(ctx, path.Join(recheckedDir, n.Name)) != nil {
+			break // a bucket may forbid deletions, and old markers are harmless
 		}
 	}
 	return err

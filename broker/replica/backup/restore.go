@@ -15,34 +15,34 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Target is the member that is made of a group.
+// Target describes the replica to restore.
 type Target struct {
 	shard.Options
 	Members []uint64
-	Rate    int64             // bytes a second that are read from the store; 0: any
-	Forget  []string          // topics that told of the old cluster
-	Besides string            // that must be the same for all members
-	Read    func(bytes int64) // is told of progress; may be nil
+	Rate    int64             // maximum read rate, in bytes per second; 0 means unlimited
+	Forget  []string          // see shard.Restored.Forget
+	Besides string            // see shard.Restored.Besides
+	Read    func(bytes int64) // optional progress callback
 }
 
-// restoring reads one group's objects.
+// restoring is the state of restoring one group.
 type restoring struct {
-	store objects.Store
-	from  *ChosenGroup
-	to    *Target
-	limit int64 // µs
-	pace  pace
-	seen  uint64 // newest entry that was handed over
-	taken error  // who takes the entries has failed
+	store   objects.Store
+	from    *ChosenGroup
+	to      *Target
+	limit   int64 // drop entries after this time, in Unix microseconds
+	pace    pace
+	seen    uint64 // last entry passed to the shard
+	sinkErr error  // error returned by the shard; not retried
 }
 
-// errEnough ends a segment at the time to which the group is restored.
-var errEnough = errors.New("the rest is later")
+// errEnough stops reading when the restore point is reached.
+var errEnough = errors.New("reached the restore point")
 
-const tries = 3 // for an object that the store does not give as a whole
+const maxTries = 3 // attempts to read an object
 
-// Restore makes a member's folder, which must be empty, and says where its log ends. Each node of the new cluster does
-// it for itself, from the same backup.
+// Restore builds a replica in to.Dir, which must be empty, and returns the end of its log. Each
+// node of the new cluster runs it with the same backup.
 func Restore(ctx context.Context, s objects.Store, c *Chosen, g *ChosenGroup, to Target) (end shard.End, err error) {
 	r := &restoring{store: s, from: g, to: &to, limit: c.limit, pace: pace{rate: to.Rate}}
 	if to.Read == nil {
@@ -73,7 +73,7 @@ func Restore(ctx context.Context, s objects.Store, c *Chosen, g *ChosenGroup, to
 	return end, errors.Join(err, to.FS.SyncDir(to.Dir))
 }
 
-// paced reads at the rate, and tells how much.
+// paced wraps in to limit the read rate and report progress.
 func (r *restoring) paced(ctx context.Context, in io.Reader) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		n, err := in.Read(p)
@@ -90,11 +90,11 @@ type readerFunc func([]byte) (int, error)
 // Read implements io.Reader.
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// again reads an object up to tries times.
-func (r *restoring) again(ctx context.Context, o Object, f func(io.Reader) error) (err error) {
-	for range tries {
+// readWithRetry reads an object, making up to maxTries attempts.
+func (r *restoring) readWithRetry(ctx context.Context, o Object, f func(io.Reader) error) (err error) {
+	for range maxTries {
 		err = read(ctx, r.store, o, func(in io.Reader) error { return f(r.paced(ctx, in)) })
-		if err == nil || ctx.Err() != nil || r.taken != nil || errors.Is(err, errEnough) {
+		if err == nil || ctx.Err() != nil || r.sinkErr != nil || errors.Is(err, errEnough) {
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func (r *restoring) checkpoint(ctx context.Context) (b []byte, err error) {
 	if r.from.Checkpoint.Name == "" {
 		return shard.FirstCheckpoint()
 	}
-	err = r.again(ctx, r.from.Checkpoint.Object, func(in io.Reader) (err error) {
+	err = r.readWithRetry(ctx, r.from.Checkpoint.Object, func(in io.Reader) (err error) {
 		b, err = io.ReadAll(in)
 		return err
 	})
@@ -113,8 +113,8 @@ func (r *restoring) checkpoint(ctx context.Context) (b []byte, err error) {
 }
 
 func (r *restoring) download(ctx context.Context, o Object, name string) error {
-	return r.again(ctx, o, func(in io.Reader) error {
-		b, err := io.ReadAll(in) // a file of letters is no larger than a segment
+	return r.readWithRetry(ctx, o, func(in io.Reader) error {
+		b, err := io.ReadAll(in) // a dead-letter file is no larger than a segment
 		if err != nil {
 			return err
 		}
@@ -122,10 +122,10 @@ func (r *restoring) download(ctx context.Context, o Object, name string) error {
 	})
 }
 
-// entries hands over the log's entries up to the time.
+// entries calls f for each log entry up to the restore point.
 func (r *restoring) entries(ctx context.Context, f func(seglog.Record) error) error {
 	for i := range r.from.Segments {
-		err := r.again(ctx, r.from.Segments[i].Object, func(in io.Reader) error {
+		err := r.readWithRetry(ctx, r.from.Segments[i].Object, func(in io.Reader) error {
 			_, err := portable.Read(in, func(rec seglog.Record) error { return r.entry(rec, f) })
 			return err
 		})
@@ -140,12 +140,12 @@ func (r *restoring) entries(ctx context.Context, f func(seglog.Record) error) er
 }
 
 func (r *restoring) entry(rec seglog.Record, f func(seglog.Record) error) error {
-	if rec.Index <= r.seen { // of an earlier try, or of another segment
+	if rec.Index <= r.seen { // already seen in an earlier attempt or an overlapping segment
 		return nil
 	}
 	if rec.Index > r.from.Checkpoint.Applied && micros(rec) > r.limit || rec.Index > r.from.Applied {
 		return errEnough
 	}
-	r.seen, r.taken = rec.Index, f(rec)
-	return r.taken
+	r.seen, r.sinkErr = rec.Index, f(rec)
+	return r.sinkErr
 }

@@ -13,35 +13,35 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// Options of a backup.
+// Options configures a backup.
 type Options struct {
 	Store  objects.Store
 	Groups []Source
-	Trail  TrailSource // nil: the backup is without it
-	Rate   int64       // bytes a second that are taken from the cluster; 0: no limit
+	Trail  TrailSource // nil omits the trail
+	Rate   int64       // maximum read rate from the cluster, in bytes per second; 0 means unlimited
 	// Recheck is about how many bytes of the previous backup are verified before they are reused; 0 means none.
 	Recheck int64
 	Program string
-	Say     func(format string, args ...any) // what is going on
+	Say     func(format string, args ...any) // prints progress messages
 }
 
-// Made is what a backup did.
+// Made is the result of a backup.
 type Made struct {
 	*Manifest
-	Copied int64    // bytes that are new in the store
-	Lost   []string // what retention took before it was copied
+	Copied int64    // bytes added to the store
+	Lost   []string // descriptions of entries that retention deleted before they were copied
 }
 
-// run is a backup that is being made.
+// run is a backup in progress.
 type run struct {
 	Options
-	base  *Manifest // the newest backup; nil: there is none
+	base  *Manifest // the previous backup, or nil
 	pace  pace
 	meter Meter
-	fresh []Object // put by this run
+	fresh []Object // objects uploaded by this run
 	lost  []string
-	bad   map[string]string // object: its note in damagedFolder
-	// healed are those that were replaced for earlier backups
+	bad   map[string]string // marker path in damagedDir, by object name
+	// healed holds the objects of earlier backups that this run replaced.
 	healed map[string]bool
 }
 
@@ -49,7 +49,7 @@ type run struct {
 func Run(ctx context.Context, o Options) (*Made, error) {
 	r := &run{Options: o, pace: pace{rate: o.Rate}, meter: Meter{Say: o.Say, What: "copied"}, healed: map[string]bool{}}
 	began := time.Now()
-	states, err := r.ask(ctx)
+	states, err := r.queryGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func Run(ctx context.Context, o Options) (*Made, error) {
 	if err != nil {
 		return nil, explain(o.Store, err)
 	}
-	err = r.settle(ctx, m)
+	err = r.clearMarkers(ctx, m)
 	if err != nil {
 		return nil, err
 	}
@@ -97,26 +97,26 @@ func Run(ctx context.Context, o Options) (*Made, error) {
 	return made, nil
 }
 
-// explain says what an error means for the backups that are there.
+// explain adds advice to a store-full error.
 func explain(s objects.Store, err error) error {
 	if errors.Is(err, objects.ErrFull) {
-		return fmt.Errorf("%s is full: earlier backups are whole, and this one goes on where it was when there is space: %w",
+		return fmt.Errorf("%s is full; earlier backups are intact, and this one will resume if you run it again after freeing space: %w",
 			s, err)
 	}
 	return err
 }
 
-// state is what a group has, and who is to be asked for it.
+// state is a group's available data and the replica to copy it from.
 type state struct {
 	Holding
 	source *Source
 	moment int64
-	least  uint64 // entry that must be in the backup
+	least  uint64 // the backup must reach at least this entry
 	member Member
 }
 
-// ask asks all groups at the same time.
-func (r *run) ask(ctx context.Context) ([]*state, error) {
+// queryGroups queries all groups concurrently.
+func (r *run) queryGroups(ctx context.Context) ([]*state, error) {
 	states, errs := make([]*state, len(r.Groups)), make([]error, len(r.Groups))
 	var wg sync.WaitGroup
 	for i := range r.Groups {
@@ -131,45 +131,46 @@ func (r *run) ask(ctx context.Context) ([]*state, error) {
 	return states, err
 }
 
-var errUnled = errors.New("nobody leads it")
+var errNoLeader = errors.New("no leader")
 
 const (
-	patience = 30 * time.Second // until a group has a leader again
-	askAgain = 500 * time.Millisecond
+	leaderTimeout = 30 * time.Second // how long to wait for a group to elect a leader
+	retryInterval = 500 * time.Millisecond
 )
 
-// choose finds a member to ask. Leaders change, and members start again.
+// choose picks the replica to copy from, retrying through leader changes and restarts.
 func (s *state) choose(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	for {
 		err := s.try(ctx)
 		if err == nil {
 			return nil
 		}
-		if !errors.Is(err, ErrAway) && !errors.Is(err, errUnled) {
+		if !errors.Is(err, ErrAway) && !errors.Is(err, errNoLeader) {
 			return fmt.Errorf("broker group %s: %w", s.source.Name, err)
 		}
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("broker group %s: %w", s.source.Name, err)
-		case <-time.After(askAgain):
+		case <-time.After(retryInterval):
 		}
 	}
 }
 
-// try asks the leader what must be in the backup, and takes it from another member if one has it.
+// try asks the leader how far the backup must reach, and then prefers a follower that has applied
+// that much.
 func (s *state) try(ctx context.Context) error {
 	leader, others, err := s.source.Members(ctx)
 	if err == nil && leader == nil {
-		err = errUnled
+		err = errNoLeader
 	}
 	if err != nil {
 		return err
 	}
 	led, err := leader.State(ctx, 0)
 	if err == nil && !led.Leads {
-		err = fmt.Errorf("%w: %s does not any more", errUnled, leader)
+		err = fmt.Errorf("%w: %s is no longer the leader", errNoLeader, leader)
 	}
 	if err != nil {
 		return err
@@ -188,7 +189,7 @@ func (s *state) try(ctx context.Context) error {
 	return nil
 }
 
-// findBase finds the newest backup that can be read, and refuses a place that has another cluster's.
+// findBase finds the newest readable backup. It fails if the store holds backups of another cluster.
 func (r *run) findBase(ctx context.Context, states []*state) error {
 	list, err := Names(ctx, r.Store)
 	if err != nil {
@@ -197,7 +198,7 @@ func (r *run) findBase(ctx context.Context, states []*state) error {
 	for _, name := range slices.Backward(list) {
 		m, err := Load(ctx, r.Store, name)
 		if errors.Is(err, ErrDamaged) {
-			r.Say("%v; the backup before is gone on from", err)
+			r.Say("%v; using the previous backup as the base", err)
 			continue
 		}
 		if err != nil {
@@ -205,7 +206,7 @@ func (r *run) findBase(ctx context.Context, states []*state) error {
 		}
 		known := slices.ContainsFunc(states, func(s *state) bool { return m.group(s.Group, s.Born) != nil })
 		if m.Cluster != states[0].Cluster || !known {
-			return fmt.Errorf("%s has backups of another cluster (%s, the last one of %s), or of this one before it was restored or began anew: name another place",
+			return fmt.Errorf("%s has backups of another cluster (%s, latest backup %s), or of this cluster before it was restored or recreated: use a different location",
 				r.Store, m.Cluster, m.Name)
 		}
 		r.base = m
@@ -218,7 +219,7 @@ func (r *run) findBase(ctx context.Context, states []*state) error {
 	return err
 }
 
-// missing is how much of a group's log the last backup has not, about.
+// missing estimates how many bytes of a group's log are not in the previous backup.
 func (r *run) missing(s *state) (bytes int64) {
 	known := int64(0)
 	if r.base != nil {
@@ -232,12 +233,12 @@ func (r *run) missing(s *state) (bytes int64) {
 	return bytes
 }
 
-// check reads what is new, and looks whether all that the backup names is there.
+// check reads back the new objects, and confirms that every object in m exists with the right size.
 func (r *run) check(ctx context.Context, m *Manifest) error {
 	for _, o := range r.fresh {
-		err := read(ctx, r.Store, o, all)
+		err := read(ctx, r.Store, o, discard)
 		if err != nil {
-			return fmt.Errorf("%s does not give back what was put there: %w", r.Store, err)
+			return fmt.Errorf("cannot read back an object just written to %s: %w", r.Store, err)
 		}
 	}
 	sizes := map[string]map[string]int64{}
@@ -252,14 +253,14 @@ func (r *run) check(ctx context.Context, m *Manifest) error {
 			sizes[dir] = list
 		}
 		if has, ok := sizes[dir][name]; !ok || has != o.Bytes {
-			return fmt.Errorf("%s: %s has %d bytes there, expected %d: run the backup again", r.Store, o.Name, has,
+			return fmt.Errorf("%s: %s has %d bytes, expected %d: run the backup again", r.Store, o.Name, has,
 				o.Bytes)
 		}
 	}
 	return nil
 }
 
-// sizes lists a folder.
+// sizes returns the sizes of the objects in dir, by name.
 func (r *run) sizes(ctx context.Context, dir string) (map[string]int64, error) {
 	list, err := r.Store.List(ctx, dir)
 	out := make(map[string]int64, len(list))

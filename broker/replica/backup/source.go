@@ -8,75 +8,77 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// Holding is what a member has for a backup.
+// Holding lists the data that a replica can provide for a backup.
 type Holding struct {
 	Cluster string `json:"cluster"`
 	Group   string `json:"group"`
 	shard.Holding
 }
 
-// Member is one member of a broker group. What it has no more gives ErrGone.
+// Member reads from one replica of a broker group. Its methods return ErrGone for data that it no
+// longer has.
 type Member interface {
-	// State answers when the member has applied an entry; a leader answers with all that was acknowledged before.
+	// State waits until the replica has applied entry, and lists its data. A leader's response
+	// covers everything acknowledged before the call.
 	State(ctx context.Context, entry uint64) (Holding, error)
-	// Entries gives a portable segment that begins with the first entry, and ends with the last one or before.
+	// Entries returns a portable segment that starts at first and ends at or before last.
 	Entries(ctx context.Context, first, last uint64) ([]byte, error)
 	Checkpoint(ctx context.Context, applied uint64, off int64, length int) ([]byte, error)
 	Letters(ctx context.Context, of shard.HeldLetters, off int64, length int) ([]byte, error)
 	String() string
 }
 
-// Errors of a Member. Any other one ends the backup.
+// Errors from a Member that a backup can recover from. Any other error ends the backup.
 var (
-	// ErrGone says that retention took what was asked for, or that the member holds it no more.
-	ErrGone = errors.New("the member does not have it any more")
-	// ErrAway says that the member cannot answer now: another one is asked.
-	ErrAway = errors.New("the member cannot answer now")
+	// ErrGone means that the replica no longer has the requested data, usually because of retention.
+	ErrGone = errors.New("the replica no longer has the data")
+	// ErrAway means that the replica is temporarily unavailable, and another one should be tried.
+	ErrAway = errors.New("the replica is unavailable")
 )
 
-// Source is a broker group.
+// Source is a broker group to back up.
 type Source struct {
 	Name string
-	// Members are those of now. Nil for the leader: nobody leads.
+	// Members returns the current replicas. leader is nil if there is none.
 	Members func(context.Context) (leader Member, others []Member, err error)
 }
 
-// Meter tells every ten seconds how far something is, how fast, and when it ends.
+// Meter reports progress, throughput and remaining time every ten seconds.
 type Meter struct {
-	Say    func(format string, args ...any)
-	What   string // is done
-	All    int64  // bytes, about
-	began  time.Time
-	told   time.Time
-	passed int64
+	Say      func(format string, args ...any)
+	What     string // verb for the report, such as "copied"
+	All      int64  // estimated total, in bytes
+	began    time.Time
+	reported time.Time
+	passed   int64
 }
 
-const tellEvery = 10 * time.Second
+const reportEvery = 10 * time.Second
 
-// Add counts bytes.
+// Add records progress, in bytes.
 func (m *Meter) Add(bytes int64) {
 	now := time.Now()
 	if m.began.IsZero() {
-		m.began, m.told = now, now
+		m.began, m.reported = now, now
 	}
 	m.passed += bytes
-	if m.Say == nil || now.Sub(m.told) < tellEvery {
+	if m.Say == nil || now.Sub(m.reported) < reportEvery {
 		return
 	}
-	m.told = now
+	m.reported = now
 	rate := float64(m.passed) / now.Sub(m.began).Seconds()
 	left := time.Duration(float64(max(m.All-m.passed, 0)) / rate * float64(time.Second))
 	m.Say("%d of about %d MiB %s, %.0f MiB/s, %s left", m.passed>>20, max(m.All, m.passed)>>20, m.What, rate/(1<<20),
 		left.Round(time.Second))
 }
 
-// pace keeps a rate.
+// pace is a rate limiter.
 type pace struct {
-	rate  int64 // bytes a second; 0: any
+	rate  int64 // bytes per second; 0 means unlimited
 	ahead time.Time
 }
 
-// spend waits until so many bytes more may be taken.
+// spend charges bytes against the rate, and waits until the earlier charges are paid off.
 func (p *pace) spend(ctx context.Context, bytes int) error {
 	if p.rate <= 0 {
 		return context.Cause(ctx)

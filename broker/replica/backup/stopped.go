@@ -6,8 +6,9 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// FromStopped returns a source that reads the log of a replica that is not running. moment is when its node stopped, in
-// microseconds. It dates the backup, which an idle group's last entry must not.
+// FromStopped returns a source that reads the log of a replica that is not running. moment is when
+// its node stopped, in Unix microseconds. It is used as the backup's time, because an idle group's
+// last entry can be much older.
 func FromStopped(cluster, group string, log *shard.Stopped, moment int64) Source {
 	m := stopped{cluster, group, log, moment}
 	return Source{Name: group, Members: func(context.Context) (Member, []Member, error) { return m, nil, nil }}
@@ -21,7 +22,7 @@ type stopped struct {
 
 func (s stopped) String() string { return "the data directory" }
 
-// State reports the replica as the leader, because no other has more.
+// State reports the replica as the leader, because it is the only source.
 func (s stopped) State(context.Context, uint64) (Holding, error) {
 	h, err := s.log.Holding()
 	h.Leads, h.Now = true, s.moment

@@ -16,38 +16,40 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// Trail is an hour of a table of the trail: rows as ClickHouse gives and takes them (Native), compressed with zstd.
+// Trail is one hour of one trail table, in ClickHouse's Native format and compressed with zstd.
 type Trail struct {
 	Object
 	Of TrailSlice `json:"of"`
 }
 
-// TrailSlice names it, with how many rows it had.
+// TrailSlice identifies one hour of a trail table, and gives its row count.
 type TrailSlice struct {
 	Table string `json:"table"`
-	Hour  int64  `json:"hour"` // s
+	Hour  int64  `json:"hour"` // start of the hour, in Unix seconds
 	Rows  uint64 `json:"rows"`
 }
 
-// TrailState is how far a node has written the trail.
+// TrailState reports how far a node has written the trail.
 type TrailState struct {
-	None      string `json:"none,omitempty"` // why there is no trail to copy
-	Now       int64  `json:"now"`            // µs, by the node's clock
-	ShippedTo int64  `json:"shippedTo"`      // µs: all that the node recorded until then is in the trail
+	None      string `json:"none,omitempty"` // if set, why there is no trail to copy
+	Now       int64  `json:"now"`            // the node's clock, in Unix microseconds
+	ShippedTo int64  `json:"shippedTo"`      // the trail has all of the node's records up to this time, in Unix microseconds
 }
 
-// TrailSource gives the cluster's trail.
+// TrailSource reads the cluster's trail.
 type TrailSource interface {
-	// States are those of all nodes.
+	// States returns the state of every node.
 	States(context.Context) ([]TrailState, error)
 	Slices(context.Context) ([]TrailSlice, error)
-	// Rows gives what follows an offset of what a reader reads; nothing: that was all.
+	// Rows returns a slice's data starting at off, or nothing at the end. reader identifies one
+	// sequential read.
 	Rows(ctx context.Context, reader string, of TrailSlice, off int64) ([]byte, error)
 }
 
-const trailPatience = 2 * time.Minute // until the trail has what the backup has
+const trailTimeout = 2 * time.Minute // how long to wait for the trail to catch up with the log
 
-// trail copies the hours that are new or have grown. A backup without the trail is better than none.
+// trail copies the hours that are new or have grown. If the trail is unavailable or lagging, the
+// backup continues without it.
 func (r *run) trail(ctx context.Context, m *Manifest) error {
 	if r.Trail == nil {
 		return nil
@@ -64,8 +66,8 @@ func (r *run) trail(ctx context.Context, m *Manifest) error {
 	if err != nil {
 		return fmt.Errorf("trail: %w (--without-trail backs up the rest)", err)
 	}
-	r.Say("trail: %d hours of its tables", len(list))
-	dir := path.Join(folder(m.Groups[0].Name, m.Groups[0].Born), "trail")
+	r.Say("trail: %d table hours", len(list))
+	dir := path.Join(groupDir(m.Groups[0].Name, m.Groups[0].Born), "trail")
 	sizes, err := r.sizes(ctx, dir)
 	if err != nil {
 		return err
@@ -80,39 +82,40 @@ func (r *run) trail(ctx context.Context, m *Manifest) error {
 	return nil
 }
 
-// awaitTrail waits until all nodes have written what they had recorded when they were asked first.
+// awaitTrail waits until every node has written what it had recorded at the time of the call. If
+// that is not possible, it returns the reason.
 func (r *run) awaitTrail(ctx context.Context) (why string, err error) {
-	var asked []TrailState
-	said := false
-	for end := time.Now().Add(trailPatience); ; {
+	var initial []TrailState
+	announced := false
+	for end := time.Now().Add(trailTimeout); ; {
 		now, err := r.Trail.States(ctx)
 		if err != nil {
 			return err.Error(), nil
 		}
-		if len(asked) != len(now) {
-			asked = now
+		if len(initial) != len(now) {
+			initial = now
 		}
 		behind := false
 		for i, s := range now {
 			if s.None != "" {
 				return s.None, nil
 			}
-			behind = behind || s.ShippedTo < asked[i].Now
+			behind = behind || s.ShippedTo < initial[i].Now
 		}
 		if !behind {
 			return "", nil
 		}
-		if !said {
-			said = true
-			r.Say("waiting until the trail has everything that the log has")
+		if !announced {
+			announced = true
+			r.Say("waiting for the trail to catch up with the log")
 		}
 		if time.Now().After(end) {
-			return fmt.Sprintf("it is behind for more than %s", trailPatience), nil
+			return fmt.Sprintf("it did not catch up within %s", trailTimeout), nil
 		}
 		select {
 		case <-ctx.Done():
 			return "", context.Cause(ctx)
-		case <-time.After(askAgain):
+		case <-time.After(retryInterval):
 		}
 	}
 }
@@ -122,19 +125,20 @@ func (r *run) slice(ctx context.Context, dir string, of TrailSlice, sizes map[st
 		i := slices.IndexFunc(r.base.Trail, func(t Trail) bool { return t.Of == of })
 		if i >= 0 {
 			t := &r.base.Trail[i]
-			whole := r.bad[t.Name] == "" || read(ctx, r.Store, t.Object, all) == nil
+			whole := r.bad[t.Name] == "" || read(ctx, r.Store, t.Object, discard) == nil
 			if whole && sizes[path.Base(t.Name)] == t.Bytes {
 				return t, nil
 			}
 		}
 	}
-	// two copies of the same rows may have them in another order: each has a name of its own
+	// Two copies of the same rows may differ in order, so each gets a unique name.
 	name := path.Join(dir, fmt.Sprintf("%s-%d-%d-%s.zst", of.Table, of.Hour, of.Rows, rand.Text()[:8]))
 	o, err := r.putRows(ctx, name, of)
 	return &Trail{o, of}, err
 }
 
-// putRows compresses the rows into a file first: a store wants to know the size.
+// putRows uploads a slice. It compresses the rows into a temporary file first, because the store
+// needs the size in advance.
 func (r *run) putRows(ctx context.Context, name string, of TrailSlice) (o Object, err error) {
 	f, err := os.CreateTemp("", "contrail-trail-*")
 	if err != nil {
@@ -172,7 +176,7 @@ func (r *run) putRows(ctx context.Context, name string, of TrailSlice) (o Object
 	if err != nil {
 		return o, err
 	}
-	in := sum(f)
+	in := newHashingReader(f)
 	err = r.Store.Put(ctx, name, in, size)
 	if err == nil {
 		o = in.object(name)
@@ -181,7 +185,7 @@ func (r *run) putRows(ctx context.Context, name string, of TrailSlice) (o Object
 	return o, err
 }
 
-// CopyTrail writes an object of the trail into w.
+// CopyTrail writes a stored trail object to w and verifies it.
 func CopyTrail(ctx context.Context, s objects.Store, t *Trail, w io.Writer) error {
 	return read(ctx, s, t.Object, func(r io.Reader) error {
 		_, err := io.Copy(w, r)

@@ -14,44 +14,44 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/portable"
 )
 
-// Bad is an object that is not what was put there.
+// Bad is a missing or corrupt object.
 type Bad struct {
 	Object  string
-	Backups []string // that need it
+	Backups []string // backups that reference it
 	Err     error
 }
 
-// Checked is what Verify read.
+// Checked is the result of Verify.
 type Checked struct {
 	Backups, Objects int
 	Bytes            int64
 	Bad              []Bad
 }
 
-// Verify reads each object that a backup names, once, and leaves a note of each damaged one, so that the next backup
-// replaces it.
-func Verify(ctx context.Context, s objects.Store, say func(string, ...any)) (*Checked, error) {
+// Verify reads every referenced object once. It writes a marker for each damaged object, so that
+// the next backup replaces it.
+func Verify(ctx context.Context, s objects.Store, logf func(string, ...any)) (*Checked, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	out, seen := &Checked{Backups: len(list)}, map[Object]int{} // index in out.Bad; -1: it is good
+	out, seen := &Checked{Backups: len(list)}, map[Object]int{} // index into out.Bad, or -1 if the object is intact
 	for _, name := range list {
 		m, err := Load(ctx, s, name)
 		if errors.Is(err, ErrDamaged) {
-			out.Bad = append(out.Bad, Bad{path.Join(backupsFolder, name+manifestExt), []string{name}, err})
+			out.Bad = append(out.Bad, Bad{path.Join(backupsDir, name+manifestExt), []string{name}, err})
 			continue
 		}
 		if err != nil {
 			return out, err
 		}
-		say("backup %s: %d objects", name, len(m.objects()))
+		logf("backup %s: %d objects", name, len(m.objects()))
 		for _, o := range m.objects() {
 			i, known := seen[o]
 			if !known {
 				out.Objects++
 				out.Bytes += o.Bytes
-				i, err = out.look(ctx, s, o)
+				i, err = out.verify(ctx, s, o)
 				seen[o] = i
 			}
 			if err != nil {
@@ -65,9 +65,10 @@ func Verify(ctx context.Context, s objects.Store, say func(string, ...any)) (*Ch
 	return out, nil
 }
 
-// look reads an object; twice, if need be. A store that does not answer says nothing about it.
-func (c *Checked) look(ctx context.Context, s objects.Store, o Object) (bad int, err error) {
-	f := all
+// verify reads an object, retrying once, and returns its index in c.Bad or -1. An unreachable store
+// is an error rather than evidence of damage.
+func (c *Checked) verify(ctx context.Context, s objects.Store, o Object) (bad int, err error) {
+	f := discard
 	if strings.HasSuffix(o.Name, ".seg") {
 		f = func(r io.Reader) error {
 			_, err := portable.Read(r, nil)
@@ -84,10 +85,10 @@ func (c *Checked) look(ctx context.Context, s objects.Store, o Object) (bad int,
 		return -1, err
 	}
 	c.Bad = append(c.Bad, Bad{Object: o.Name, Err: err})
-	return len(c.Bad) - 1, note(ctx, s, damagedFolder, strings.ReplaceAll(o.Name, "/", "+"), []byte(o.Name))
+	return len(c.Bad) - 1, putMarker(ctx, s, damagedDir, strings.ReplaceAll(o.Name, "/", "+"), []byte(o.Name))
 }
 
-func note(ctx context.Context, s objects.Store, dir, name string, b []byte) error {
+func putMarker(ctx context.Context, s objects.Store, dir, name string, b []byte) error {
 	err := s.Put(ctx, path.Join(dir, name), bytes.NewReader(b), int64(len(b)))
 	if errors.Is(err, objects.ErrExists) {
 		return nil
@@ -95,22 +96,23 @@ func note(ctx context.Context, s objects.Store, dir, name string, b []byte) erro
 	return err
 }
 
-// damagedObjects are those that Verify noted, with their notes.
+// damagedObjects returns the paths of the damage markers, by object name.
 func damagedObjects(ctx context.Context, s objects.Store) (map[string]string, error) {
-	list, err := s.List(ctx, damagedFolder)
+	list, err := s.List(ctx, damagedDir)
 	out := make(map[string]string, len(list))
 	for _, o := range list {
-		out[strings.ReplaceAll(o.Name, "+", "/")] = path.Join(damagedFolder, o.Name)
+		out[strings.ReplaceAll(o.Name, "+", "/")] = path.Join(damagedDir, o.Name)
 	}
 	return out, err
 }
 
-// settle removes the notes of what is whole again, and says what cannot be replaced.
-func (r *run) settle(ctx context.Context, m *Manifest) error {
+// clearMarkers removes the damage markers of replaced objects, and reports the objects that could
+// not be replaced.
+func (r *run) clearMarkers(ctx context.Context, m *Manifest) error {
 	has := m.objects()
 	for name, noted := range r.bad {
 		if !r.healed[name] && !slices.ContainsFunc(has, func(o Object) bool { return o.Name == name }) {
-			r.Say("%s stays damaged: the cluster does not have it any more", name)
+			r.Say("cannot replace damaged object %s: the cluster no longer has its data", name)
 			continue
 		}
 		err := r.Store.Delete(ctx, noted)
