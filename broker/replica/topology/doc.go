@@ -1,9 +1,8 @@
-// Package topology is what the nodes of a cluster agree on while they run, beyond their configuration: broker groups
-// that were added, which node shall lead a group, and nodes that are drained.
+// Package topology holds the cluster settings that can change at run time: added broker groups, the
+// preferred leader of each group, and drained nodes, which should not lead any group.
 //
-// The topology is kept in a topic of the meta group, the first broker group of the configuration by name. So a majority
-// stores it, and its changes are ordered like messages; its version counts them. Each node also keeps the newest
-// topology that it saw in its data folder, so that it has one at a start, before any group has a leader.
-//
-// A node is drained when it shall lead nothing. There is no goroutine here.
+// The topology is stored in a topic of the meta group, which is the configured broker group whose
+// name sorts first. It is therefore replicated to a majority, and its changes are ordered like
+// messages. Each node also caches the latest topology in its data directory, for use at startup
+// before any group has a leader.
 package topology

@@ -10,17 +10,18 @@ import (
 	"github.com/contrailmq/contrail/broker/base/hostport"
 )
 
-// Limits.
+// Limits on broker groups.
 const (
-	GroupsMax = 64  // broker groups of a cluster
-	NameMax   = 100 // bytes: the name is part of system topics
+	GroupsMax = 64  // broker groups per cluster
+	NameMax   = 100 // bytes in a group's name, which becomes part of system topic names
 )
 
-// Topology is what the nodes agreed on. It is a value: a change gives another one, with the next version.
+// Topology is the cluster's agreed layout. It is immutable: each change returns a copy with the
+// next version.
 type Topology struct {
 	Version uint64            `json:"version"`
 	Groups  []Group           `json:"groups,omitempty"`
-	Leaders map[string]uint64 `json:"leaders,omitempty"` // broker group: node that shall lead it
+	Leaders map[string]uint64 `json:"leaders,omitempty"` // Preferred leader's node ID, by broker group.
 	Drained map[uint64]Drain  `json:"drained,omitempty"`
 }
 
@@ -28,40 +29,40 @@ type Topology struct {
 type Group struct {
 	Name           string            `json:"name"`
 	InitialMembers []uint64          `json:"founders"`
-	Addrs          map[uint64]string `json:"addrs"` // node: address that clients dial
+	Addrs          map[uint64]string `json:"addrs"` // Address that clients connect to, by node ID.
 	AddedAt        int64             `json:"addedAt"`
-	Done           bool              `json:"done"` // all initial members were there once
+	Done           bool              `json:"done"` // Whether all initial members have joined.
 }
 
-// Drain is the wish that a node leads nothing.
+// Drain is a request that a node lead no broker group.
 type Drain struct {
 	Since int64  `json:"since"`
-	By    uint64 `json:"by,omitempty"` // node that takes its members' places; 0: they stay
-	Done  bool   `json:"done"`         // it led nothing, and had no member if By says so
+	By    uint64 `json:"by,omitempty"` // Node that takes over the drained node's replicas; 0 if they stay.
+	Done  bool   `json:"done"`         // Whether the node has given up all leaderships and, if requested, its replicas.
 }
 
-// Cluster is what the configuration says, for checks.
+// Cluster is the static configuration that changes are validated against.
 type Cluster struct {
 	Nodes  []uint64
-	Groups []string // configured
+	Groups []string // broker groups in the configuration file
 }
 
-// Parse reads what Encode wrote.
+// Parse decodes the output of Encode.
 func Parse(b []byte) (Topology, error) {
 	var p Topology
 	if err := json.Unmarshal(b, &p); err != nil {
-		return p, fmt.Errorf("topology of the cluster: %w", err)
+		return p, fmt.Errorf("decode cluster topology: %w", err)
 	}
 	return p, nil
 }
 
-// Encode is for storing.
+// Encode returns the topology as JSON.
 func (p Topology) Encode() []byte {
-	b, _ := json.Marshal(p) // numbers and strings: it cannot fail
+	b, _ := json.Marshal(p) // cannot fail for these types
 	return b
 }
 
-// Group finds a group that was added.
+// Group returns the added broker group with the given name.
 func (p Topology) Group(name string) (Group, bool) {
 	i := slices.IndexFunc(p.Groups, func(g Group) bool { return g.Name == name })
 	if i < 0 {
@@ -70,7 +71,7 @@ func (p Topology) Group(name string) (Group, bool) {
 	return p.Groups[i], true
 }
 
-// next is a copy to change.
+// next returns a copy of p with the next version.
 func (p Topology) next() Topology {
 	p.Version++
 	p.Groups = slices.Clone(p.Groups)
@@ -78,14 +79,14 @@ func (p Topology) next() Topology {
 	return p
 }
 
-// AddGroup is the topology with another broker group. The very same group again is no change: the command can be
-// repeated.
+// AddGroup returns the topology with g added. Adding a group again with the same initial members
+// changes nothing, so the command can be retried.
 func (p Topology) AddGroup(c Cluster, g Group) (Topology, error) {
 	if err := CheckName(g.Name); err != nil {
 		return p, err
 	}
 	if slices.Contains(c.Groups, g.Name) {
-		return p, fmt.Errorf("broker group %s is there already, by the configuration: %v", g.Name, c.Groups)
+		return p, fmt.Errorf("broker group %s already exists in the configuration: %v", g.Name, c.Groups)
 	}
 	if err := CheckInitialMembers(c, g.InitialMembers); err != nil {
 		return p, err
@@ -94,10 +95,10 @@ func (p Topology) AddGroup(c Cluster, g Group) (Topology, error) {
 		if slices.Equal(old.InitialMembers, g.InitialMembers) {
 			return p, nil
 		}
-		return p, fmt.Errorf("broker group %s is there already, founded by nodes %v", g.Name, old.InitialMembers)
+		return p, fmt.Errorf("broker group %s already exists, with initial members %v", g.Name, old.InitialMembers)
 	}
 	if n := len(c.Groups) + len(p.Groups); n >= GroupsMax {
-		return p, fmt.Errorf("broker group %s: the cluster has %d, which is the limit", g.Name, n)
+		return p, fmt.Errorf("cannot add broker group %s: the cluster already has the maximum of %d", g.Name, n)
 	}
 	for _, id := range c.Nodes {
 		if err := hostport.Check(g.Addrs[id]); err != nil {
@@ -109,43 +110,44 @@ func (p Topology) AddGroup(c Cluster, g Group) (Topology, error) {
 	return n.lead(g.Name, g.InitialMembers[(len(c.Groups)+len(p.Groups))%len(g.InitialMembers)]), nil
 }
 
-// CheckName refuses what is no name of a broker group.
+// CheckName returns an error if name is not a valid broker group name.
 func CheckName(name string) error {
 	for _, r := range name {
 		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_') {
-			return fmt.Errorf("broker group %.100q: letters, digits, - and _ are possible", name)
+			return fmt.Errorf("invalid broker group name %.100q: must contain only letters, digits, - and _", name)
 		}
 	}
 	if name == "" || len(name) > NameMax {
-		return fmt.Errorf("broker group %.100q: the name has %d bytes; 1 to %d are possible", name, len(name), NameMax)
+		return fmt.Errorf("invalid broker group name %.100q: has %d bytes, must have 1 to %d", name, len(name), NameMax)
 	}
 	return nil
 }
 
-// CheckInitialMembers refuses nodes with which a group cannot begin.
+// CheckInitialMembers returns an error unless nodes is a non-empty list of distinct nodes of the cluster.
 func CheckInitialMembers(c Cluster, nodes []uint64) error {
 	if len(nodes) == 0 {
-		return fmt.Errorf("no nodes are named; possible are %v", c.Nodes)
+		return fmt.Errorf("no nodes given; the cluster has nodes %v", c.Nodes)
 	}
 	for i, id := range nodes {
 		if !slices.Contains(c.Nodes, id) {
-			return fmt.Errorf("node %d is not in the cluster; possible are %v", id, c.Nodes)
+			return fmt.Errorf("node %d is not in the cluster, which has nodes %v", id, c.Nodes)
 		}
 		if slices.Contains(nodes[:i], id) {
-			return fmt.Errorf("node %d is named twice", id)
+			return fmt.Errorf("node %d is listed twice", id)
 		}
 	}
 	return nil
 }
 
-// SetAddr is the topology with the address of a node that did not exist, or had another one, when the group was added.
+// SetAddr returns the topology with a new client address for one node of an added group. It is
+// needed when a node joins or moves after the group was added.
 func (p Topology) SetAddr(c Cluster, group string, node uint64, addr string) (Topology, error) {
 	i := slices.IndexFunc(p.Groups, func(g Group) bool { return g.Name == group })
 	if i < 0 {
 		return p, fmt.Errorf("broker group %q was not added to this cluster", group)
 	}
 	if !slices.Contains(c.Nodes, node) {
-		return p, fmt.Errorf("node %d is not in the cluster; possible are %v", node, c.Nodes)
+		return p, fmt.Errorf("node %d is not in the cluster, which has nodes %v", node, c.Nodes)
 	}
 	if err := hostport.Check(addr); err != nil {
 		return p, fmt.Errorf("broker group %s: node %d: %w", group, node, err)
@@ -159,16 +161,16 @@ func (p Topology) SetAddr(c Cluster, group string, node uint64, addr string) (To
 	return n, nil
 }
 
-// Lead is the topology in which a node shall lead a group.
+// Lead returns the topology with node as the preferred leader of group.
 func (p Topology) Lead(c Cluster, group string, node uint64) (Topology, error) {
 	if _, added := p.Group(group); !added && !slices.Contains(c.Groups, group) {
 		return p, fmt.Errorf("broker group %q is not in this cluster; it has %s", group, strings.Join(c.Groups, ", "))
 	}
 	if !slices.Contains(c.Nodes, node) {
-		return p, fmt.Errorf("node %d is not in the cluster; possible are %v", node, c.Nodes)
+		return p, fmt.Errorf("node %d is not in the cluster, which has nodes %v", node, c.Nodes)
 	}
 	if _, drained := p.Drained[node]; drained {
-		return p, fmt.Errorf("node %d is drained and shall lead nothing: undrain it first", node)
+		return p, fmt.Errorf("node %d is drained and cannot lead: undrain it first", node)
 	}
 	if p.Leaders[group] == node {
 		return p, nil
@@ -184,25 +186,25 @@ func (p Topology) lead(group string, node uint64) Topology {
 	return p
 }
 
-// Drain is the topology in which a node leads nothing; by takes its members' places (0: they stay).
+// Drain returns the topology with node drained. If by is not 0, that node takes over its replicas.
 func (p Topology) Drain(c Cluster, node, by uint64, now int64) (Topology, error) {
 	for _, id := range []uint64{node, by} {
 		if !slices.Contains(c.Nodes, id) && (id != by || by != 0) {
-			return p, fmt.Errorf("node %d is not in the cluster; possible are %v", id, c.Nodes)
+			return p, fmt.Errorf("node %d is not in the cluster, which has nodes %v", id, c.Nodes)
 		}
 	}
 	if node == by {
-		return p, fmt.Errorf("node %d cannot take its own members' places", node)
+		return p, fmt.Errorf("node %d cannot take over its own replicas", node)
 	}
 	if _, drained := p.Drained[by]; drained {
-		return p, fmt.Errorf("node %d is drained itself: it cannot take the places of node %d", by, node)
+		return p, fmt.Errorf("node %d is drained and cannot take over the replicas of node %d", by, node)
 	}
 	old, drained := p.Drained[node]
 	if drained && old.By == by {
 		return p, nil
 	}
 	if !drained && len(p.Drained)+1 >= len(c.Nodes) {
-		return p, fmt.Errorf("node %d is the last of %v that is not drained: nobody would lead", node, c.Nodes)
+		return p, fmt.Errorf("cannot drain node %d: it is the last undrained node of %v", node, c.Nodes)
 	}
 	n := p.next()
 	if n.Drained == nil {
@@ -212,10 +214,10 @@ func (p Topology) Drain(c Cluster, node, by uint64, now int64) (Topology, error)
 	return n, nil
 }
 
-// Undrain lets a node lead again.
+// Undrain returns the topology in which node may lead again.
 func (p Topology) Undrain(c Cluster, node uint64) (Topology, error) {
 	if !slices.Contains(c.Nodes, node) {
-		return p, fmt.Errorf("node %d is not in the cluster; possible are %v", node, c.Nodes)
+		return p, fmt.Errorf("node %d is not in the cluster, which has nodes %v", node, c.Nodes)
 	}
 	if _, drained := p.Drained[node]; !drained {
 		return p, nil
@@ -225,7 +227,7 @@ func (p Topology) Undrain(c Cluster, node uint64) (Topology, error) {
 	return n, nil
 }
 
-// GroupDone and DrainDone remember that a change came to its end.
+// GroupDone returns the topology with the addition of a group marked as complete.
 func (p Topology) GroupDone(name string) Topology {
 	n := p.next()
 	for i := range n.Groups {
@@ -236,7 +238,7 @@ func (p Topology) GroupDone(name string) Topology {
 	return n
 }
 
-// DrainDone is GroupDone for a drain.
+// DrainDone returns the topology with a node's drain marked as complete.
 func (p Topology) DrainDone(node uint64) Topology {
 	n := p.next()
 	if d, ok := n.Drained[node]; ok {
@@ -246,7 +248,7 @@ func (p Topology) DrainDone(node uint64) Topology {
 	return n
 }
 
-// Leader is the first of the candidates that may lead a group: one of its voters, and not drained; 0: none.
+// Leader returns the first candidate that is a voter and is not drained, or 0 if there is none.
 func (p Topology) Leader(voters []uint64, candidates ...uint64) uint64 {
 	for _, id := range candidates {
 		if _, drained := p.Drained[id]; !drained && slices.Contains(voters, id) {
