@@ -1,9 +1,7 @@
-// Package identity tells whether a node is still the one it was. A node draws an incarnation when its data folder is
-// made; the other nodes remember it. A node that comes back under its id with another incarnation has lost its log: if
-// it voted, it could elect a leader that lacks what the group has acknowledged, so nobody listens to it. It may join
-// again under a new id.
+// Package identity detects nodes that have lost their data. A node picks a random incarnation
+// number when its data directory is created, and the other nodes remember it. A node that returns
+// with the same ID and a different incarnation has lost its log. Its vote could elect a leader that
+// lacks acknowledged entries, so its peers reject it. It can rejoin under a new ID.
 //
-// Invariants: a peer's incarnation is on stable storage before the peer is heard for the first time.
-//
-// Goroutines: none; Vet is safe for concurrent use.
+// A peer's incarnation is durable before any of its messages are accepted.
 package identity

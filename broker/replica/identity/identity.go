@@ -14,22 +14,22 @@ import (
 )
 
 const (
-	fileName = "node"
-	fileMax  = 1 << 20
-	version  = 1
+	fileName     = "node"
+	maxFileBytes = 1 << 20
+	version      = 1
 )
 
-// file is what is kept in the data folder.
+// file is the content of the identity file in the data directory.
 type file struct {
 	Version     int               `json:"version"`
 	Node        uint64            `json:"node"`
 	Incarnation uint64            `json:"incarnation"`
-	Peers       map[uint64]uint64 `json:"peers"` // node → incarnation
-	// Groups are the broker groups of which this node has a member, with the nodes of their initial members.
+	Peers       map[uint64]uint64 `json:"peers"` // incarnation by node ID
+	// Groups holds the initial members of each broker group that has a replica on this node.
 	Groups map[string][]uint64 `json:"groups,omitempty"`
 }
 
-// Identity is this node's, and what it remembers of the others.
+// Identity holds this node's incarnation and those of its peers. It is safe for concurrent use.
 type Identity struct {
 	fs   vfs.FS
 	path string
@@ -37,13 +37,13 @@ type Identity struct {
 	file file
 }
 
-// ErrWiped refuses a node that came back with another incarnation.
-var ErrWiped = errors.New("the node lost its data folder")
+// ErrWiped is returned for a peer whose incarnation has changed.
+var ErrWiped = errors.New("the node lost its data directory")
 
-// Open reads the identity of node from dir, or draws one at the very first start.
+// Open reads the identity of node from dir, or creates it on the first start.
 func Open(fsys vfs.FS, dir string, node uint64) (*Identity, error) {
 	i := &Identity{fs: fsys, path: filepath.Join(dir, fileName)}
-	b, err := vfs.ReadFile(fsys, i.path, fileMax)
+	b, err := vfs.ReadFile(fsys, i.path, maxFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		i.file = file{Version: version, Node: node, Incarnation: rand.Uint64(), Peers: map[uint64]uint64{}}
 		return i, i.saveLocked()
@@ -55,9 +55,9 @@ func Open(fsys vfs.FS, dir string, node uint64) (*Identity, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", i.path, err)
 	case i.file.Version != version:
-		return nil, fmt.Errorf("%s has version %d, this program knows %d", i.path, i.file.Version, version)
+		return nil, fmt.Errorf("%s has unsupported version %d, expected %d", i.path, i.file.Version, version)
 	case i.file.Node != node:
-		return nil, fmt.Errorf("%s belongs to node %d, the configuration says %d", i.path, i.file.Node, node)
+		return nil, fmt.Errorf("%s belongs to node %d, but this node is configured as %d", i.path, i.file.Node, node)
 	}
 	if i.file.Peers == nil {
 		i.file.Peers = map[uint64]uint64{}
@@ -65,16 +65,17 @@ func Open(fsys vfs.FS, dir string, node uint64) (*Identity, error) {
 	return i, nil
 }
 
-// Incarnation is this node's.
+// Incarnation returns this node's incarnation.
 func (i *Identity) Incarnation() uint64 { return i.file.Incarnation }
 
-// Vet remembers a peer that is met for the first time, and refuses one that is not the one it was.
+// Vet records the incarnation of a new peer, and returns ErrWiped if a known peer's incarnation has
+// changed.
 func (i *Identity) Vet(node, incarnation uint64) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	known, ok := i.file.Peers[node]
 	if ok && known != incarnation {
-		return fmt.Errorf("node %d has incarnation %x and had %x: %w; it may join again under a new id", node,
+		return fmt.Errorf("node %d has incarnation %x, expected %x: %w; it can rejoin under a new id", node,
 			incarnation, known, ErrWiped)
 	}
 	if ok {
@@ -88,11 +89,12 @@ func (i *Identity) Vet(node, incarnation uint64) error {
 	return nil
 }
 
-// ErrLogGone refuses a member whose log has gone: it would vote without the entries that it acknowledged.
-var ErrLogGone = errors.New("the member's log was here and is gone")
+// ErrLogGone is returned for a replica whose log has disappeared. It must not vote without the
+// entries that it acknowledged.
+var ErrLogGone = errors.New("the replica's log is missing")
 
-// Check allows or refuses to open a member of a broker group, whose initial members are on these nodes. empty: the
-// member has no log.
+// Check returns an error if it is unsafe to open this node's replica of group. initial lists the
+// configured initial members, and empty means that the replica has no log.
 func (i *Identity) Check(group string, initial []uint64, empty bool) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -101,17 +103,17 @@ func (i *Identity) Check(group string, initial []uint64, empty bool) error {
 		return nil
 	}
 	if empty {
-		return fmt.Errorf("broker group %s: %w: is a disk not mounted? If it is lost, the node joins again under a new id", group, ErrLogGone)
+		return fmt.Errorf("broker group %s: %w: check that the disk is mounted; if it is lost, add the node again under a new id", group, ErrLogGone)
 	}
 	for _, id := range initial {
 		if !slices.Contains(known, id) {
-			return fmt.Errorf("broker group %s was founded by nodes %v, the configuration says %v: nodes that were added are not founders, or those that are new found a group of their own", group, known, initial)
+			return fmt.Errorf("broker group %s was founded by nodes %v, but the configuration lists %v: do not list nodes that were added later as founders, or they may form a separate group", group, known, initial)
 		}
 	}
 	return nil
 }
 
-// Opened remembers a broker group whose member was opened; it must be called before the member hears others.
+// Opened records that this node has a replica of group. Call it before the replica receives any messages.
 func (i *Identity) Opened(group string, initial []uint64) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
