@@ -175,7 +175,7 @@ func TestAddRejects(t *testing.T) {
 		})
 	}
 	_, _, err := fetcher{dir: t.TempDir()}.add(context.Background(), t.TempDir(), unknown)
-	if err == nil || !strings.Contains(err.Error(), "not a file") {
+	if err == nil || !strings.Contains(err.Error(), "not a regular file") {
 		t.Errorf("a folder: %v", err)
 	}
 }

@@ -120,7 +120,7 @@ func TestEngineThatCannotStart(t *testing.T) {
 		want    string
 	}{
 		"no library":    {"/nowhere/libchdb.so", []string{self}, "/nowhere/libchdb.so"},
-		"other library": {"libm.so.6", []string{self}, "not the engine this build knows"},
+		"other library": {"libm.so.6", []string{self}, "not a compatible chDB library"},
 		"no command":    {"x", []string{"/nowhere/contrail"}, "/nowhere/contrail"},
 		"other command": {"x", []string{"true"}, "ended before it was ready"},
 	} {
