@@ -15,35 +15,35 @@ const (
 	readers   = 4
 	queues    = 4
 	topic     = "orders"
-	inFlight  = 3 // tries of one producer
+	inFlight  = 3 // outstanding batches per producer
 )
 
 var host = netip.MustParseAddrPort("10.1.2.3:10911")
 
-// client is a producer, or one who commits and reads offsets.
+// client is a producer, or a client that commits and reads offsets.
 type client struct {
 	w        *world
 	name     string
-	topic    string // a producer's
-	pause    int64  // the longest between two steps
-	next     int    // message or value
-	flying   map[*try]bool
-	again    []string        // messages whose outcome was not known
-	floor    map[place]int64 // by queue: the newest acknowledged offset
+	topic    string // topic that a producer sends to
+	pause    int64  // maximum time between steps, in microseconds
+	next     int    // last message number
+	inflight map[*try]bool
+	again    []string           // messages to resend
+	floor    map[queueKey]int64 // highest acknowledged offset, by queue
 	number   int
 	reading  *reading
 	writing  *writing
 	producer shard.Producer
 }
 
-// try is a batch on its way.
+// try is one attempt to send a batch.
 type try struct {
 	c     *client
 	m     *member
 	life  int
 	ids   []string
-	at    []place         // of each message
-	floor map[place]int64 // what had been acknowledged before it was sent
+	at    []queueKey         // queue of each message
+	floor map[queueKey]int64 // client.floor at the time of sending
 	batch *shard.Batch
 }
 
@@ -57,7 +57,7 @@ func (w *world) leader() *member {
 	return leader
 }
 
-// anyLeader is somebody who says to lead; a stale one says so, too.
+// anyLeader returns a random replica that claims to lead, possibly a stale one, or nil.
 func (w *world) anyLeader() *member {
 	var all []*member
 	for _, m := range w.members {
@@ -72,8 +72,8 @@ func (w *world) anyLeader() *member {
 }
 
 func (w *world) addProducer(i int, name, topic string, pause int64) {
-	c := &client{w: w, name: fmt.Sprintf("%s%d", name, i), topic: topic, pause: pause, flying: map[*try]bool{},
-		floor: map[place]int64{}}
+	c := &client{w: w, name: fmt.Sprintf("%s%d", name, i), topic: topic, pause: pause, inflight: map[*try]bool{},
+		floor: map[queueKey]int64{}}
 	c.producer.Producer = entry.Producer{Ref: uint32(len(w.clients) + 1), Group: c.name, Addr: "1.2.3.4:5"}
 	w.clients = append(w.clients, c)
 	c.loop(c.produce)
@@ -90,24 +90,24 @@ func (c *client) loop(do func()) {
 
 func (c *client) produce() {
 	m := c.w.anyLeader()
-	if m == nil || len(c.flying) >= inFlight || c.w.now < c.w.quietUntil && !c.w.calm {
+	if m == nil || len(c.inflight) >= inFlight || c.w.now < c.w.quietUntil && !c.w.calm {
 		return
 	}
 	if !m.has(c.topic, queues) {
 		m.turn()
 		return
 	}
-	t := &try{c: c, m: m, life: m.life, floor: map[place]int64{}}
+	t := &try{c: c, m: m, life: m.generation, floor: map[queueKey]int64{}}
 	for q, off := range c.floor {
 		t.floor[q] = off
 	}
 	t.make(c.pick())
-	c.flying[t] = true
+	c.inflight[t] = true
 	m.shard.Submit(t.batch)
 	m.turn()
 }
 
-// pick is what is sent next: something new, or again what may not have been stored.
+// pick returns the IDs to send next: new messages, or one that may not have been stored.
 func (c *client) pick() []string {
 	if len(c.again) > 0 && c.w.chance(50) {
 		id := c.again[0]
@@ -132,7 +132,7 @@ func (t *try) make(ids []string) {
 	for _, id := range ids {
 		t.c.w.truth.sent[id]++
 		q, from := rng.Int32N(e.WriteQueues), len(b.Buf)
-		t.at = append(t.at, place{e.Name, e.CreatedPos, q})
+		t.at = append(t.at, queueKey{e.Name, e.CreatedPos, q})
 		body := id + " " + strings.Repeat("x", rng.IntN(2000))
 		props := message.AppendProperty(nil, message.PropUniqKey, id)
 		b.Buf = message.Append(b.Buf, &message.Draft{
@@ -144,13 +144,13 @@ func (t *try) make(ids []string) {
 	t.batch = b
 }
 
-// done is the answer to a try.
+// done handles the response to a try.
 func (t *try) done(b *shard.Batch) {
 	c, w := t.c, t.c.w
-	if !c.flying[t] {
-		return // the member died meanwhile: nobody heard the answer
+	if !c.inflight[t] {
+		return // the replica crashed, so the response was lost
 	}
-	delete(c.flying, t)
+	delete(c.inflight, t)
 	switch {
 	case b.Err == nil:
 		t.acked(b)
@@ -165,11 +165,11 @@ func (t *try) done(b *shard.Batch) {
 	}
 }
 
-// unsent takes a try back of which it is certain that it was not stored.
+// unsent discounts an attempt that was definitely not stored.
 func (w *world) unsent(id, why string) {
 	w.truth.sent[id]--
 	if w.truth.sent[id] < w.truth.stored[id] {
-		w.violate("message %s was refused (%s) and is stored", id, why)
+		w.violate("message %s was rejected (%s) but is stored", id, why)
 	}
 }
 
@@ -194,7 +194,7 @@ func (t *try) acked(b *shard.Batch) {
 		}
 		w.covered(Acked)
 		if before, ok := t.floor[at]; ok && it.Offset <= before {
-			w.violate("%s: message %s got offset %d, one acknowledged before it was sent has %d", at, t.ids[i],
+			w.violate("%s: message %s got offset %d, but offset %d was acknowledged before it was sent", at, t.ids[i],
 				it.Offset, before)
 		}
 		c.floor[at] = max(c.floor[at], it.Offset)
@@ -202,7 +202,7 @@ func (t *try) acked(b *shard.Batch) {
 	}
 }
 
-// lost makes everything uncertain that a member had not answered when it died.
+// lost marks all requests outstanding on a crashed replica as uncertain.
 func (w *world) lost(m *member) {
 	w.lostTimed(m)
 	for _, x := range w.machines {
@@ -210,14 +210,14 @@ func (w *world) lost(m *member) {
 	}
 	for _, c := range w.clients {
 		var gone []*try
-		for t := range c.flying {
+		for t := range c.inflight {
 			if t.m == m {
 				gone = append(gone, t)
 			}
 		}
 		sortTries(gone)
 		for _, t := range gone {
-			delete(c.flying, t)
+			delete(c.inflight, t)
 			t.uncertain()
 		}
 		if c.reading != nil && c.reading.m == m {
@@ -230,7 +230,7 @@ func (w *world) lost(m *member) {
 	}
 }
 
-// sortTries: a map has no order, and a run must be repeatable.
+// sortTries orders tries taken from a map, to keep the run deterministic.
 func sortTries(ts []*try) {
 	for i := range ts {
 		for j := i; j > 0 && ts[j].ids[0] < ts[j-1].ids[0]; j-- {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// cover is something that a run can do. Totals are printed and have minima in tests, so that a change that makes runs
-// trivial is noticed.
+// cover identifies a coverage counter. Tests print the totals and require minimums, to catch
+// changes that make the runs trivial.
 type cover int
 
 const (
@@ -17,79 +17,79 @@ const (
 	Resent
 	Crashes
 	PowerLosses
-	CrashesInside // at some operation on the disk
-	Terms         // that had a leader
+	CrashesInside // crashes in the middle of a disk operation
+	Terms         // terms that had a leader
 	Snapshots
-	SnapshotsRefused // what arrived was damaged
+	SnapshotsRefused // snapshots that arrived corrupt
 	Flips
-	Repairs // of a member that lost its log
+	Repairs // repairs started
 	Repaired
 	Truncations
 	Retention
 	FullDisks
 	DiskErrors
-	Joined   // asked to learn
-	Promoted // asked to vote
+	Joined   // requests to add a learner
+	Promoted // requests to promote a learner
 	Removed
 	Wiped
-	Turned      // messages of a wiped member turned away
-	Deleted     // topics
-	Changed     // topics' queue counts
-	Gone        // messages that a deleted topic did not take
-	Reads       // of offsets behind a barrier
-	Writes      // of offsets
-	Noted       // offsets that consumers committed
-	Judged      // histories of offsets that porcupine judged
-	Handed      // leaderships asked to be handed over
-	Locked      // queues that a client was told to hold
-	Scheduled   // messages
-	Raised      // due times
-	Fired       // messages
-	Reparked    // messages
-	NotReparked // segments that hold too much
-	Cancelled   // messages, as answered
-	TooLate     // cancels
-	Rewound     // timer cursors, after a clock jump
+	Turned      // messages from a wiped replica that were rejected
+	Deleted     // topics deleted
+	Changed     // changes of a topic's queue count
+	Gone        // messages dropped because their topic was deleted
+	Reads       // offset reads after a barrier
+	Writes      // offset writes
+	Noted       // offsets committed by consumers
+	Judged      // offset histories checked by porcupine
+	Handed      // leadership transfers requested
+	Locked      // queue locks granted
+	Scheduled   // messages scheduled
+	Raised      // due times raised
+	Fired       // timers fired
+	Reparked    // timers reparked
+	NotReparked // segments with too many pending messages to repark
+	Cancelled   // cancellations confirmed
+	TooLate     // cancellations that came too late
+	Rewound     // timer cursors moved back after a clock jump
 
-	Halves     // stored, as answered
-	HalfChecks // that a producer was asked
-	Committed  // transactions
+	Halves     // half messages acknowledged
+	HalfChecks // transaction checks sent to producers
+	Committed  // transactions committed
 	RolledBack
 	GivenUp
-	EndsDone // as answered
+	EndsDone // end requests confirmed
 	EndsRefused
 
-	SentBack      // messages
-	SentBackDone  // as answered
-	SentBackAgain // likewise: before
-	SentPassed    // messages that were passed over because they were sent back
-	SentItself    // copies by consumers
+	SentBack      // send-backs in the log
+	SentBackDone  // send-backs confirmed
+	SentBackAgain // duplicate send-backs confirmed
+	SentPassed    // messages skipped because they were already sent back
+	SentItself    // retry copies sent by consumers
 	DeadLetters
-	Outlived // dead letters whose segment was gone, on each member
+	Outlived // dead letters read after their segment was deleted, per replica
 
-	Leased // messages
+	Leased // messages leased
 	LeaseAcked
-	LateAcked  // after their time, and before they were revived
-	AckedAgain // what was settled before, as answered
+	LateAcked  // acks after the lease expired but before the revival
+	AckedAgain // acks of messages that were already settled
 	LeaseChanged
 	Revived
-	PlansOver   // pops that others came before
-	LeasesReset // places
-	NothingOver // revivals of which nothing was left
+	PlansOver   // pops that lost a race with another
+	LeasesReset // offset resets
+	NothingOver // revivals with no messages left
 
-	OrderedPopped // messages
-	OrderedAgain  // likewise, that were popped before
+	OrderedPopped // messages popped in order
+	OrderedAgain  // messages redelivered in order
 	OrderedAcked
 
-	PriorityPopped // messages
-	PriorityBarred // pops that stopped at a queue that another one had
-	PriorityGrown  // topics' queue counts
+	PriorityPopped // messages popped by priority
+	PriorityBarred // pops that stopped at a queue claimed by another pop
+	PriorityGrown  // increases of the priority topic's queue count
 
-	LiteAcked   // messages of lite topics
-	LitePopped  // batches
-	LiteExpired // lite topics
+	LiteAcked   // messages acknowledged in lite topics
+	LitePopped  // batches popped from lite topics
+	LiteExpired // lite topics expired
 
-	covers // how many there are
+	covers // number of counters
 )
 
 var coverNames = [covers]string{
@@ -108,10 +108,10 @@ var coverNames = [covers]string{
 	"lite-acked", "lite-popped", "lite-expired",
 }
 
-// Coverage counts what runs did.
+// Coverage counts the events of interest in one or more runs.
 type Coverage [covers]int
 
-// Add sums up.
+// Add adds o to c.
 func (c *Coverage) Add(o Coverage) {
 	for i := range c {
 		c[i] += o[i]

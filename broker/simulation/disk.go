@@ -9,45 +9,45 @@ import (
 
 var errDisk = errors.New("input/output error")
 
-// diskFaults are what goes wrong with a member's disk next.
+// diskFaults holds the pending faults of a replica's disk.
 type diskFaults struct {
 	failSync  bool // the next sync fails
-	failWrite bool // the next write fails, in the middle
+	failWrite bool // the next write fails partway
 	failRead  bool // the next read fails
-	watched   bool // who reads is the world, not the member: nothing fails
-	// countdown: that many operations from now the machine stops, in the middle of whatever it does. 0: it goes on.
-	countdown int
-	power     bool // it loses its power then
-	cutting   bool // the countdown begins when a segment is cut
-	taking    bool // or when files of a snapshot are put in place
-	dead      bool // it stopped; nothing reaches the disk until it is started again
+	watched   bool // the checker is reading, so inject no faults
+	// countdown is the number of modifying disk operations until the machine crashes; 0 means never.
+	countdown  int
+	power      bool // that crash is a power loss
+	atTruncate bool // start the countdown at the next segment truncation
+	atInstall  bool // start the countdown when a snapshot is installed
+	dead       bool // the machine has crashed; all operations fail until it restarts
 }
 
-// restart ends what was to happen to the process that runs.
+// restart clears the crash state.
 func (d *diskFaults) restart() {
-	d.countdown, d.dead, d.power, d.cutting, d.taking = 0, false, false, false, false
+	d.countdown, d.dead, d.power, d.atTruncate, d.atInstall = 0, false, false, false, false
 }
 
-// heal ends all of them.
+// heal cancels all pending faults.
 func (d *diskFaults) heal() { *d = diskFaults{dead: d.dead, power: d.power} }
 
-// fs is the member's disk with its faults.
+// fs returns the replica's disk with fault injection.
 func (m *member) fs() vfs.FS {
 	var disk vfs.FS = m.disk
 	if c := m.w.conf; c.ForgetSync != "" || c.ForgetDir {
 		disk = forgetful{disk, c.ForgetSync, c.ForgetDir}
 	}
-	return &vfs.Fault{FS: disk, Hook: m.asked}
+	return &vfs.Fault{FS: disk, Hook: m.beforeOp}
 }
 
-// asked is called before each operation.
-func (m *member) asked(op vfs.Op, name string) error {
+// beforeOp is called before each disk operation, and returns the fault to inject.
+func (m *member) beforeOp(op vfs.Op, name string) error {
 	d := &m.disks
 	if d.watched {
 		return nil
 	}
 	if m.w.conf.Disk {
-		m.w.say("member %d: %s %s", m.id+1, op, name)
+		m.w.logf("member %d: %s %s", m.id+1, op, name)
 	}
 	if op == vfs.OpTruncate && strings.HasSuffix(name, ".seg") {
 		m.w.covered(Truncations)
@@ -56,33 +56,33 @@ func (m *member) asked(op vfs.Op, name string) error {
 	if d.dead || d.stops(op) {
 		if !d.dead {
 			m.w.covered(CrashesInside)
-			m.w.say("member %d stops at %s %s", m.id+1, op, name)
+			m.w.logf("member %d crashes at %s %s", m.id+1, op, name)
 		}
 		d.dead = true
 		return errDisk
 	}
 	if d.fails(op) {
 		m.w.covered(DiskErrors)
-		m.w.say("member %d: %s of %s fails", m.id+1, op, name)
+		m.w.logf("member %d: %s of %s fails", m.id+1, op, name)
 		return errDisk
 	}
 	return nil
 }
 
-// arm begins a countdown that waited for its moment.
+// arm starts the countdown if op is the operation it was waiting for.
 func (m *member) arm(op vfs.Op, name string) {
 	d := &m.disks
-	cut := d.cutting && op == vfs.OpTruncate && strings.HasSuffix(name, ".seg")
-	take := d.taking && op == vfs.OpRename && strings.Contains(name, "/incoming/") && strings.HasSuffix(name, ".seg")
+	cut := d.atTruncate && op == vfs.OpTruncate && strings.HasSuffix(name, ".seg")
+	take := d.atInstall && op == vfs.OpRename && strings.Contains(name, "/incoming/") && strings.HasSuffix(name, ".seg")
 	if cut {
-		d.cutting, d.countdown = false, int(m.w.between(2, 5))
+		d.atTruncate, d.countdown = false, int(m.w.between(2, 5))
 	}
 	if take {
-		d.taking, d.countdown = false, int(m.w.between(1, 8))
+		d.atInstall, d.countdown = false, int(m.w.between(1, 8))
 	}
 }
 
-// stops counts operations that change something.
+// stops advances the countdown for a modifying operation, and reports whether it has expired.
 func (d *diskFaults) stops(op vfs.Op) bool {
 	if d.countdown == 0 || op == vfs.OpRead || op == vfs.OpOpen {
 		return false
@@ -108,7 +108,8 @@ func (d *diskFaults) fails(op vfs.Op) bool {
 	return fails
 }
 
-// forgetful is a disk that syncs no file whose name contains something, or no folder.
+// forgetful is a disk that skips the syncs of files whose name contains name, and optionally of
+// directories.
 type forgetful struct {
 	vfs.FS
 	name string

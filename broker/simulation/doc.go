@@ -1,22 +1,18 @@
-// Package simulation runs the three replicas of a broker group, with the real log, raft and shard code, on simulated
-// disks, networks and clocks. A run uses one goroutine and one seed, and the same seed repeats it byte for byte.
+// Package simulation runs the three replicas of a broker group, with the real log, raft and shard
+// code, on simulated disks, networks and clocks. A run uses one goroutine and one seed, and the
+// same seed reproduces it exactly.
 //
-// Words: the world is everything in a run. An event is something that happens at a moment of the world's time: a tick,
-// a message's arrival, the end of a sync, a client's try, a fault. A violation is what a checker found; it ends the
-// run. The truth is the log as the first member to apply an entry showed it; whatever another member shows must be the
-// same. A machine is one of the state machines besides queues and offsets, with its clients and its checker, which
-// tells it again from the log and holds members and answers against that.
+// A run's state is called the world. It advances by events in simulated time, such as a tick, a
+// message arrival, a finished sync, a client request or a fault. The truth is the reference copy of
+// the log: the first replica to apply an entry defines it, and all others must match. A machine is
+// the workload and checker for one feature, such as transactions. Its checker builds a simple model
+// from the log, and compares the replicas' state and the clients' responses with it. The first
+// violation ends the run.
 //
-// Invariants (what is checked, and where): acknowledged messages survive, nothing is invented, offsets are dense and
-// never used twice, order, replicas are identical (truth.go); duplicates only after a client's own retry, commits of
-// offsets linearizable, one leader in a term, service again after faults end (world.go, clients.go, final.go),
-// scheduled messages (timed_log.go, timed_cancel.go, timed_end.go), transactions (txns_log.go), messages that are sent
-// back (backs_log.go), pop leases (leases_log.go), ordered pops (ordered_log.go), pops by priority
-// (priorities_log.go), lite topics (lite.go).
+// Every run checks that acknowledged messages survive, that no message is invented or duplicated without a
+// retry, that offsets are dense and ordered, that offset commits are linearizable, that each term has one
+// leader, and that service resumes after the faults end. See DESIGN.md for the rest.
 //
-// Goroutines: none. raft draws its election time-outs from crypto/rand.Reader, which a run replaces: only one run at a
-// time in a process.
-//
-// Files: world.go (time and events), member.go (one process), network.go, faults.go, clients.go, locks.go, timed.go,
-// machines.go, txns.go, backs.go, leases.go, ordered.go, priorities.go, lite.go, truth.go, final.go.
+// Raft draws its election timeouts from crypto/rand.Reader, which Run replaces. A process can
+// therefore execute only one run at a time.
 package simulation

@@ -1,7 +1,7 @@
 package simulation
 
-// plague schedules faults until the world is calm.
-func (w *world) plague() {
+// scheduleFaults injects faults at random intervals until the fault phase ends.
+func (w *world) scheduleFaults() {
 	longest := 1500 * milli
 	if w.conf.Focus != 0 {
 		longest = 800 * milli
@@ -11,11 +11,11 @@ func (w *world) plague() {
 			return
 		}
 		w.fault()
-		w.plague()
+		w.scheduleFaults()
 	})
 }
 
-// fault lets one thing go wrong; most heal after a while.
+// fault injects one random fault. Most faults heal after a while.
 func (w *world) fault() {
 	m := w.someMember()
 	if l := w.leader(); l != nil && w.chance(40) {
@@ -25,7 +25,8 @@ func (w *world) fault() {
 	faults[w.rng.IntN(len(faults))](m)
 }
 
-// faults are those that may happen, the frequent ones twice. A focus makes one kind of trouble frequent.
+// faults returns the faults to choose from for the run's focus. Listing a fault repeatedly makes it
+// more likely.
 func (w *world) faults() []func(*member) {
 	switch w.conf.Focus {
 	case FocusVotes:
@@ -69,10 +70,10 @@ func (w *world) faults() []func(*member) {
 	}
 }
 
-// Focus is a kind of trouble.
+// Focus makes one class of faults or workloads more frequent.
 type Focus int
 
-// Focuses; zero is everything.
+// The focuses. The zero value mixes all faults.
 const (
 	FocusVotes Focus = iota + 1
 	FocusLeaders
@@ -93,9 +94,9 @@ const (
 )
 
 func (w *world) restart(m *member, after int64) {
-	life := m.life
+	life := m.generation
 	w.after(after, func() {
-		if m.life == life && !m.up {
+		if m.generation == life && !m.up {
 			m.start()
 		}
 	})
@@ -117,15 +118,15 @@ func (w *world) powerLoss(m *member) {
 	w.restart(m, w.between(10*milli, 3*second))
 }
 
-// loses takes a member's power for a while.
-func (w *world) loses(m *member, micros int64) {
+// powerOff cuts a replica's power for the given time.
+func (w *world) powerOff(m *member, micros int64) {
 	if m.up && !w.calm {
 		m.crash(true)
 		w.restart(m, micros)
 	}
 }
 
-// absent keeps a member away so long that the others drop what it lacks.
+// absent keeps a replica down until the others have deleted entries that it needs.
 func (w *world) absent(m *member) {
 	if !m.up {
 		return
@@ -134,7 +135,7 @@ func (w *world) absent(m *member) {
 	w.restart(m, w.between(5*second, 12*second))
 }
 
-// longAbsent keeps the same member away again and again, while the two others go on.
+// longAbsent is like absent, but always picks the same replica, so that the other two make progress.
 func (w *world) longAbsent(*member) {
 	if m := w.members[w.conf.Seed%voters]; m.up {
 		m.crash(w.chance(50))
@@ -151,7 +152,7 @@ func (w *world) allPowerLoss(*member) {
 	}
 }
 
-// allAbsent is nobody there while much becomes due.
+// allAbsent takes all replicas down while timers become due.
 func (w *world) allAbsent(*member) {
 	after := w.between(second, 6*second)
 	for _, m := range w.members {
@@ -179,11 +180,11 @@ func (w *world) pause(m *member) {
 }
 
 func (w *world) pauseFor(m *member, micros int64) {
-	w.say("%s is stopped for a while", m)
+	w.logf("%s is paused", m)
 	m.paused = true
-	life := m.life
+	life := m.generation
 	w.after(micros, func() {
-		if m.life == life {
+		if m.generation == life {
 			m.resume()
 		}
 	})
@@ -192,28 +193,28 @@ func (w *world) pauseFor(m *member, micros int64) {
 func (w *world) healNetAfter(micros int64) {
 	w.after(micros, func() {
 		if !w.calm {
-			w.say("the network heals")
+			w.logf("the network heals")
 		}
 		w.net.heal()
 	})
 }
 
 func (w *world) isolate(m *member) {
-	w.say("%s is cut off", m)
+	w.logf("%s is cut off", m)
 	w.net.isolate(m.id, true, true)
 	w.healNetAfter(w.between(500*milli, 5*second))
 }
 
 func (w *world) oneWay(m *member) {
 	in := w.chance(50)
-	w.say("%s is cut off in one direction, inbound %t", m, in)
+	w.logf("%s is cut off in one direction, inbound %t", m, in)
 	w.net.isolate(m.id, in, !in)
 	w.healNetAfter(w.between(500*milli, 5*second))
 }
 
-// bridge cuts the two others from each other.
+// bridge partitions all other replicas from each other, leaving only their links to m.
 func (w *world) bridge(m *member) {
-	w.say("%s is the only bridge", m)
+	w.logf("%s is the only bridge", m)
 	for a := range membersMax {
 		for b := range membersMax {
 			w.net.cut[a][b] = w.net.cut[a][b] || a != m.id && b != m.id
@@ -224,20 +225,20 @@ func (w *world) bridge(m *member) {
 
 func (w *world) lossy(*member) {
 	w.net.drop, w.net.twice = float64(w.between(1, 40)), float64(w.between(0, 20))
-	w.say("the network drops %.0f %% and doubles %.0f %%", w.net.drop, w.net.twice)
+	w.logf("the network drops %.0f%% and duplicates %.0f%%", w.net.drop, w.net.twice)
 	w.healNetAfter(w.between(500*milli, 6*second))
 }
 
-// corrupt lets bits of snapshots flip on their way.
+// corrupt flips bits in snapshot pieces in transit.
 func (w *world) corrupt(*member) {
 	w.net.corrupt = float64(w.between(1, 30))
-	w.say("%.0f %% of snapshots' pieces are damaged", w.net.corrupt)
+	w.logf("%.0f%% of snapshot pieces are corrupted", w.net.corrupt)
 	w.healNetAfter(w.between(2*second, 8*second))
 }
 
 func (w *world) slowNet(*member) {
 	w.net.delay = w.between(20*milli, 400*milli)
-	w.say("messages take up to %d ms", w.net.delay/milli)
+	w.logf("messages take up to %d ms", w.net.delay/milli)
 	w.healNetAfter(w.between(500*milli, 6*second))
 }
 
@@ -246,7 +247,7 @@ func (w *world) slowNet(*member) {
 func (w *world) clockStep(m *member) {
 	set := func(by int64) {
 		m.skew += by
-		w.say("the clock of %s steps to %+d ms", m, m.skew/milli)
+		w.logf("the clock of %s steps to %+d ms", m, m.skew/milli)
 	}
 	step := w.between(-10*second, 10*second)
 	if step < -8*second || step > 8*second {
@@ -256,21 +257,21 @@ func (w *world) clockStep(m *member) {
 	set(step)
 }
 
-// transfer moves leadership in order.
+// transfer requests an orderly leadership transfer.
 func (w *world) transfer(*member) {
 	l, to := w.leader(), w.someMember()
 	if l == nil || l == to {
 		return
 	}
 	w.covered(Handed)
-	w.say("%s shall hand over to %s", l, to)
+	w.logf("%s is asked to transfer leadership to %s", l, to)
 	l.shard.Transfer(to.raft())
 	l.turn()
 }
 
-// storm asks for one transfer after the other.
+// storm requests leadership transfers in quick succession.
 func (w *world) storm(*member) {
-	w.say("leadership shall move all the time")
+	w.logf("leadership transfer storm starts")
 	until := w.now + w.between(second, 4*second)
 	var again func()
 	again = func() {
@@ -284,26 +285,26 @@ func (w *world) storm(*member) {
 	again()
 }
 
-// stale lets the leader sleep until another one leads, and wake up where it hears nothing of that.
+// stale pauses and isolates the leader, so that it resumes without knowing that it has been replaced.
 func (w *world) stale(*member) {
 	l := w.leader()
 	if l == nil {
 		return
 	}
-	w.say("%s is cut off and sleeps", l)
+	w.logf("%s is cut off and paused", l)
 	w.net.isolate(l.id, true, true)
 	w.pauseFor(l, w.between(1500*milli, 3*second))
 	w.healNetAfter(w.between(3*second, 5*second))
 }
 
-// lull lets producers pause: what a member did last stays the last for a while.
+// lull pauses the producers, so that the end of each log stays unchanged for a while.
 func (w *world) lull(*member) {
-	w.say("producers pause")
+	w.logf("producers pause")
 	w.quietUntil = w.now + w.between(500*milli, 4*second)
 }
 
-// twoOfThree is what lost acknowledged messages elsewhere: one follower sleeps, the other loses its power, then the
-// leader dies, and only the two that know less come back.
+// twoOfThree reproduces a scenario in which other brokers have lost acknowledged messages. One
+// follower pauses, the other loses power, and then the leader dies, leaving only the two followers.
 func (w *world) twoOfThree(*member) {
 	l := w.leader()
 	var others []*member
@@ -316,8 +317,8 @@ func (w *world) twoOfThree(*member) {
 		return
 	}
 	sleeper, loser := others[0], others[1]
-	w.say("%s sleeps, %s loses its power, then %s dies", sleeper, loser, l)
+	w.logf("%s pauses, %s loses power, then %s dies", sleeper, loser, l)
 	w.pauseFor(sleeper, 600*milli)
-	w.after(400*milli, func() { w.loses(loser, 300*milli) })
-	w.after(500*milli, func() { w.loses(l, w.between(second, 6*second)) })
+	w.after(400*milli, func() { w.powerOff(loser, 300*milli) })
+	w.after(500*milli, func() { w.powerOff(l, w.between(second, 6*second)) })
 }

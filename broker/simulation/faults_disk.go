@@ -7,39 +7,41 @@ import (
 )
 
 func (w *world) slowDisk(m *member) {
-	w.say("%s has a slow disk", m)
+	w.logf("%s has a slow disk", m)
 	m.slow = true
 	w.after(w.between(second, 5*second), func() { m.slow = false })
 }
 
-// slowSeal holds checkpoints up: retention must wait for them.
+// slowSeal delays checkpoints, which retention must wait for.
 func (w *world) slowSeal(m *member) {
-	w.say("%s writes checkpoints slowly", m)
+	w.logf("%s writes checkpoints slowly", m)
 	m.slowSeal = true
 	w.after(w.between(5*second, 20*second), func() { m.slowSeal = false })
 }
 
-// crashInside stops the machine some operations on its disk later, in the middle of what it does then: within a segment
-// roll, a cut, an install, a recovery.
+// crashInside crashes the machine after a random number of disk operations, for example during a
+// segment roll, a truncation, a snapshot installation or a recovery.
 func (w *world) crashInside(m *member) {
-	w.say("%s will stop in the middle of something", m)
+	w.logf("%s will crash during a disk operation", m)
 	m.disks.countdown, m.disks.power = int(w.between(1, 60)), w.chance(70)
 }
 
-// crashAtCut and crashAtInstall do so at moments that chance meets rarely.
+// crashAtCut crashes replicas just after a log truncation, a moment that random crashes rarely hit.
+// crashAtInstall does the same for snapshot installations.
 func (w *world) crashAtCut(*member) {
 	for _, m := range w.members {
-		m.disks.cutting, m.disks.power = true, w.chance(80)
+		m.disks.atTruncate, m.disks.power = true, w.chance(80)
 	}
 }
 
 func (w *world) crashAtInstall(*member) {
 	for _, m := range w.members {
-		m.disks.taking, m.disks.power = true, w.chance(50)
+		m.disks.atInstall, m.disks.power = true, w.chance(50)
 	}
 }
 
-// Errors stop the member for good; its supervisor starts it again.
+// syncError fails the next sync. Like other disk errors, that stops the replica until its
+// supervisor restarts it.
 func (w *world) syncError(m *member) {
 	m.disks.failSync = true
 	w.revive(m)
@@ -62,7 +64,7 @@ func (w *world) revive(m *member) {
 	})
 }
 
-// restartFailed is the supervisor of a member that stopped itself.
+// restartFailed acts as the supervisor, and restarts m if it has stopped with an error.
 func (w *world) restartFailed(m *member) {
 	if m.failed() != nil {
 		m.crash(w.chance(50))
@@ -76,10 +78,10 @@ func (w *world) fullDisk(m *member) {
 	}
 	w.covered(FullDisks)
 	m.disk.Capacity = m.disk.Used() + w.between(0, 100<<10)
-	w.say("%s has a full disk", m)
+	w.logf("%s has a full disk", m)
 	w.after(w.between(second, 5*second), func() {
 		m.disk.Capacity = 0
-		w.say("%s has space again", m)
+		w.logf("%s has space again", m)
 		w.after(second, func() { w.restartFailed(m) })
 	})
 }
@@ -90,20 +92,21 @@ func (w *world) allFull(*member) {
 	}
 }
 
-// old is the newest segment's file and how much of it is proven to have been synced: what lies behind cannot be told
-// from what a power loss left, until the member had a quiet moment.
-func (m *member) old() (name string, end int64) {
+// provenEnd returns the newest segment's file name and the length that is known to be synced.
+// Corruption beyond that point is indistinguishable from a torn write.
+func (m *member) provenEnd() (name string, end int64) {
 	segs := m.shard.Log().Segments()
 	return segs[len(segs)-1].Name, m.shard.Log().Proven()
 }
 
-// flip inverts a bit of a segment while its member is down. Only one member's disk is corrupted at a time. Now and then
-// the leader dies while the member repairs: who is elected then must have everything all the same.
+// flip stops a replica and flips a bit in one of its segments. Only one replica's disk is corrupt
+// at a time. Sometimes the leader dies during the repair, and the next leader must still have every
+// committed entry.
 func (w *world) flip(m *member) {
 	if !m.up || w.disksBad(m) {
 		return
 	}
-	newest, end := m.old()
+	newest, end := m.provenEnd()
 	m.crash(false)
 	var segments []string
 	for _, n := range m.disk.Names("log") {
@@ -125,23 +128,23 @@ func (w *world) flip(m *member) {
 	if err := m.disk.Flip(name, at, uint(w.rng.IntN(8))); err == nil {
 		m.damaged = true
 		w.covered(Flips)
-		w.say("a bit of %s of %s flips at %d", name, m, at)
+		w.logf("a bit of %s of %s flips at %d", name, m, at)
 	}
 	w.restart(m, w.between(10*milli, second))
 	if l := w.leader(); l != nil && w.chance(50) {
-		w.after(w.between(10*milli, 2*second), func() { w.loses(l, w.between(100*milli, 4*second)) })
+		w.after(w.between(10*milli, 2*second), func() { w.powerOff(l, w.between(100*milli, 4*second)) })
 	}
 }
 
-// flipParked inverts a bit of a message that is to be stored again soon, while its leader runs: it must not be stored
-// again so.
+// flipParked flips a bit, on the running leader, in a message that will soon be copied. The
+// corruption must not reach the copy.
 func (w *world) flipParked(*member) {
 	m := w.leader()
 	held := w.held()
 	if len(held) == 0 || m == nil || w.disksBad(m) {
 		return
 	}
-	newest, end := m.old()
+	newest, end := m.provenEnd()
 	var names []string
 	var places []int64
 	for _, pos := range held {
@@ -164,11 +167,11 @@ func (w *world) flipParked(*member) {
 	if err := m.disk.Flip(names[i], places[i]+at, uint(w.rng.IntN(8))); err == nil {
 		m.damaged = true
 		w.covered(Flips)
-		w.say("a bit of a parked message flips at %d of %s of %s", places[i]+at, names[i], m)
+		w.logf("a bit of a parked message flips at %d of %s of %s", places[i]+at, names[i], m)
 	}
 }
 
-// held is where messages stand that are to be stored again.
+// held returns the positions of the messages that will be copied later.
 func (w *world) held() (out []int64) {
 	if w.timed != nil {
 		for _, c := range w.timed.log.pending {
@@ -183,11 +186,10 @@ func (w *world) held() (out []int64) {
 	return out
 }
 
-// holder is a machine that has messages which are to be stored again.
+// holder is a machine with messages that will be copied later.
 type holder interface{ held() []int64 }
 
-// flipParked takes one of so many messages that are due next, and a byte of it that its body or its properties may
-// have.
+// flipParked picks one of the first flipAmong messages, and a byte within its first flipWithin.
 const (
 	flipAmong  = 5
 	flipWithin = 200

@@ -12,30 +12,30 @@ import (
 )
 
 const (
-	servePatience = 8 * second  // until somebody is answered after faults ended
-	quietPatience = 30 * second // until all members have the same
+	serveTimeout    = 8 * second  // for a send to succeed after the faults end
+	convergeTimeout = 30 * second // for all replicas to converge
 )
 
-// finish ends all faults, waits for service, stops the clients, waits until all members are equal, and checks
-// everything.
+// finish ends the faults, waits for service to resume, stops the clients, waits for the replicas to
+// converge, and runs the final checks.
 func (w *world) finish() {
 	if w.result.Violation != "" {
 		return
 	}
 	w.heal()
 	acked := w.result.Coverage[Acked]
-	w.run(w.now+servePatience, func() bool { return w.result.Coverage[Acked] > acked })
+	w.run(w.now+serveTimeout, func() bool { return w.result.Coverage[Acked] > acked })
 	if w.result.Coverage[Acked] == acked && w.result.Violation == "" {
-		w.violate("nobody was answered for %d s after faults ended: %s", servePatience/second, w.states())
+		w.violate("no send succeeded within %d s after the faults ended: %s", serveTimeout/second, w.states())
 	}
 	w.run(w.now+second, never)
 	w.stopped = true
-	w.run(w.now+quietPatience, w.equal)
+	w.run(w.now+convergeTimeout, w.equal)
 	if w.result.Violation != "" {
 		return
 	}
 	if !w.equal() {
-		w.violate("members are not equal %d s after the last message: %s", quietPatience/second, w.states())
+		w.violate("members have not converged %d s after the last message: %s", convergeTimeout/second, w.states())
 		return
 	}
 	w.checkAcked()
@@ -54,7 +54,7 @@ func (w *world) finish() {
 
 func (w *world) heal() {
 	w.calm = true
-	w.say("faults end")
+	w.logf("faults end")
 	w.net.usual = 0
 	w.net.heal()
 	for _, m := range w.members {
@@ -94,14 +94,15 @@ func (w *world) states() (out []string) {
 	return out
 }
 
-// equal says that somebody leads, everything is answered, and all members that live have applied the same.
+// equal reports whether there is a leader, no request is outstanding, and all live replicas have
+// applied the same entries.
 func (w *world) equal() bool {
 	l := w.leader()
 	if l == nil {
 		return false
 	}
 	for _, c := range w.clients {
-		if len(c.flying) > 0 {
+		if len(c.inflight) > 0 {
 			return false
 		}
 	}
@@ -109,7 +110,7 @@ func (w *world) equal() bool {
 		return false
 	}
 	for _, m := range w.machines {
-		if !m.rests(l) {
+		if !m.idle(l) {
 			return false
 		}
 	}
@@ -125,7 +126,7 @@ func (w *world) equal() bool {
 	return true
 }
 
-// checkAcked: what was acknowledged stands where the answer said.
+// checkAcked checks that each acknowledged message is at the offset given in its response.
 func (w *world) checkAcked() {
 	for _, a := range w.truth.acked {
 		q := w.truth.queues[a.place]
@@ -133,13 +134,14 @@ func (w *world) checkAcked() {
 			w.violate("acknowledged message %s at offset %d of %s is lost: the queue ends at %d", a.id, a.offset,
 				a.place, len(q))
 		} else if q[a.offset] != a.id {
-			w.violate("acknowledged message %s at offset %d of %s is lost: %s stands there", a.id, a.offset, a.place,
+			w.violate("acknowledged message %s at offset %d of %s is lost: found %s instead", a.id, a.offset, a.place,
 				q[a.offset])
 		}
 	}
 }
 
-// checkMember: the member's index leads to exactly the messages of the truth, and its state is the others'.
+// checkMember checks that m's index yields exactly the messages of the reference log, and that its
+// state matches the other replicas'.
 func (w *world) checkMember(m *member) {
 	w.checkPending(m)
 	for _, name := range slices.Sorted(maps.Keys(w.truth.made)) {
@@ -149,9 +151,9 @@ func (w *world) checkMember(m *member) {
 		}
 		for _, q := range t.Queues() {
 			from, end, _ := q.Bounds()
-			p := place{name, created, q.ID}
+			p := queueKey{name, created, q.ID}
 			if want := int64(len(w.truth.queues[p])); end != want {
-				w.violate("%s: %s ends at %d, the truth at %d", m, p, end, want)
+				w.violate("%s: %s ends at %d, want %d", m, p, end, want)
 			}
 			for off := from; off < end && w.result.Violation == ""; {
 				off = w.checkRows(m, q, p, off)
@@ -165,7 +167,7 @@ func (w *world) checkMember(m *member) {
 	}
 }
 
-// checkSame: what two members keep is the same, byte for byte where it is saved so.
+// checkSame checks that two replicas have identical offsets, transactions and deliveries.
 func (w *world) checkSame(a, b *member) {
 	switch {
 	case !reflect.DeepEqual(a.shard.Offsets().Save(), b.shard.Offsets().Save()):
@@ -177,7 +179,7 @@ func (w *world) checkSame(a, b *member) {
 	}
 }
 
-func (w *world) checkRows(m *member, q *queue.Queue, p place, off int64) int64 {
+func (w *world) checkRows(m *member, q *queue.Queue, p queueKey, off int64) int64 {
 	queue := q.ID
 	rows, err := q.Rows(nil, off, 64)
 	if err != nil || len(rows) == 0 {
@@ -195,7 +197,7 @@ func (w *world) checkRows(m *member, q *queue.Queue, p place, off int64) int64 {
 		v, err := message.Parse(raw)
 		if err != nil || v.QueueOffset() != off || v.QueueID() != queue || idOf(v) != w.truth.queues[p][off] {
 			if !m.damaged {
-				w.violate("%s: queue %d at %d: %q stands there, the truth says %s (%v)", m, queue, off, idOf(v),
+				w.violate("%s: queue %d at %d: got %q, want %s (%v)", m, queue, off, idOf(v),
 					w.truth.queues[p][off], err)
 			}
 		}

@@ -14,59 +14,59 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// In every third run clients of a group pop messages of a topic, of its retry topic and of several queues at once. They
-// acknowledge in time, late, twice, or never, and ask for another time when the first one is about over. The leader
-// revives what is over, until it is a dead letter. leases_log.go holds the log against the rules, and the answers
-// against the log.
+// In a third of the runs, clients pop messages from a topic and its retry topic, sometimes from
+// several queues at once. They ack on time, late, twice or never, and extend leases around the time
+// they expire. The leader revives expired messages until they become dead letters. leaseLog checks
+// the log and the responses.
 
 const (
-	leaseName    = "k" // names of these messages begin with it
+	leaseName    = "k" // prefix of these messages' IDs
 	leaseTopic   = "tasks"
 	leaseGroup   = "kg"
 	leaseRetry   = "%RETRY%" + leaseGroup + "_" + leaseTopic
 	leaseDead    = "%DLQ%" + leaseGroup
-	leaseTimes   = 3 // revivals of a message
+	leaseTimes   = 3 // maximum revivals per message
 	leaseClients = 3
 )
 
-// leases is all about leases.
+// leases is the machine for pop leases.
 type leases struct {
 	w *world
 	dice
-	log     leaseLog
-	flying  flying
-	answers []leaseAnswer
-	resets  bool // offsets are reset now and then
+	log      leaseLog
+	requests outstanding
+	answers  []leaseAnswer
+	resets   bool // this run includes offset resets
 }
 
-// handle is what a client has of a message that it popped.
+// handle is a client's receipt handle for a popped message.
 type handle struct {
 	key    delivery.Key
 	ack    entry.PopAck
 	client string
 }
 
-// leaseAnswer is what a client was told of a message.
+// leaseAnswer is a response that a client received about a message.
 type leaseAnswer struct {
 	handle
-	says leaseSays
-	err  error // of a refusal
+	outcome leaseOutcome
+	err     error // reason for a rejection
 }
 
-type leaseSays int
+type leaseOutcome int
 
 const (
-	saysLeased leaseSays = iota // or given another time: the handle is the new one
-	saysAcked
-	saysSettled // by this handle, it is not in flight any more
-	saysRefused
+	outcomeLeased leaseOutcome = iota // leased, or extended with a new handle
+	outcomeAcked
+	outcomeSettled // no longer in flight under this handle
+	outcomeRejected
 )
 
 func (w *world) addLeases() {
 	if !w.has(FocusLeases, 0, 5) {
 		return
 	}
-	s := &leases{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x90b))}, flying: flying{}}
+	s := &leases{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x90b))}, requests: outstanding{}}
 	s.log.init(s)
 	w.machines = append(w.machines, s)
 	for i := range leaseClients {
@@ -78,7 +78,8 @@ func (w *world) addLeases() {
 	}
 }
 
-// resetSometimes moves the group to another place in a queue now and then: all that is in flight there is forgotten.
+// resetSometimes periodically resets the group's offset in a random queue, which discards the
+// queue's leases.
 func (s *leases) resetSometimes() {
 	s.w.after(s.between(20*milli, second), func() {
 		if m := s.w.anyLeader(); m != nil && !s.w.stopped {
@@ -144,7 +145,7 @@ func keyOf(r *entry.PopLease) delivery.Key {
 	return delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}
 }
 
-// plan is what a pop takes of a queue.
+// plan plans a pop from q.
 func (s *leases) plan(m *member, client string, q *queue.Queue) (p shard.PlannedLease, ok bool) {
 	k := delivery.Key{Group: leaseGroup, Topic: q.Topic, QueueID: q.ID}
 	p.Position = m.shard.PopPosition(k)
@@ -162,7 +163,7 @@ func (s *leases) plan(m *member, client string, q *queue.Queue) (p shard.Planned
 		PopMillis: m.millis(), InvisibleMillis: s.between(200, 1500),
 	}
 	for offset := r.From; offset < r.Next; offset++ {
-		if !s.chance(3) { // else it does not match
+		if !s.chance(3) { // the rest simulate messages that a filter skips
 			r.Offsets = append(r.Offsets, offset)
 		}
 	}
@@ -171,9 +172,9 @@ func (s *leases) plan(m *member, client string, q *queue.Queue) (p shard.Planned
 }
 
 func (s *leases) pop(m *member, planned []shard.PlannedLease) {
-	s.flying.takes(m)
+	s.requests.add(m)
 	m.shard.Submit(&shard.Batch{Proposal: m.shard.LeaseProposal(planned), Done: func(b *shard.Batch) {
-		s.flying.lands(m)
+		s.requests.done(m)
 		if b.Err != nil {
 			if errors.Is(b.Err, shard.ErrPlanOver) {
 				s.w.covered(PlansOver)
@@ -184,25 +185,25 @@ func (s *leases) pop(m *member, planned []shard.PlannedLease) {
 			for _, offset := range p.Lease.Offsets {
 				h := handle{keyOf(p.Lease),
 					entry.PopAck{Start: p.Lease.From, PopMillis: p.Lease.PopMillis, Offset: offset}, p.Lease.Client}
-				s.told(m, leaseAnswer{handle: h, says: saysLeased})
+				s.record(m, leaseAnswer{handle: h, outcome: outcomeLeased})
 				s.consume(h, p.Lease.InvisibleMillis)
 			}
 		}
 	}})
 }
 
-// consume is what a client does with a message that it has for so many ms.
+// consume schedules the client's reaction to a message that is leased for millis milliseconds.
 func (s *leases) consume(h handle, millis int64) {
 	full := millis * milli
 	switch n := s.IntN(100); {
 	case n < 50:
 		s.later(s.between(0, full), func(m *member) { s.settle(m, h, 0) })
-	case n < 65: // about when its time is over, or later
+	case n < 65: // ack around or after the expiry
 		s.later(full+s.between(-50*milli, second), func(m *member) { s.settle(m, h, 0) })
 	case n < 80:
 		s.later(full+s.between(-100*milli, 150*milli), func(m *member) { s.settle(m, h, s.between(100, 1500)) })
 	}
-	if s.chance(15) { // an answer was lost, or two threads do the same
+	if s.chance(15) { // duplicate ack
 		s.later(s.between(0, 2*full), func(m *member) { s.settle(m, h, 0) })
 	}
 }
@@ -216,22 +217,22 @@ func (s *leases) later(micros int64, do func(*member)) {
 	})
 }
 
-// settle is what the service does with an ack or, with visible, a change of the invisible time.
+// settle mimics the service's handling of an ack or, if visible is not 0, a change of the invisible time.
 func (s *leases) settle(m *member, h handle, visible int64) {
 	c, _ := m.shard.Offsets().Applied(offsetOf(h.key))
 	if again, err := m.shard.Deliveries().CanAck(h.key, h.ack, max(c.Offset, 0)); again && err == nil {
-		s.told(m, leaseAnswer{handle: h, says: saysSettled})
+		s.record(m, leaseAnswer{handle: h, outcome: outcomeSettled})
 		return
 	}
-	if s.resets && s.chance(3) { // just then
+	if s.resets && s.chance(3) { // race a reset with the ack
 		s.reset(m, h.key.Topic, h.key.QueueID)
 	}
 	e := &delivery.Settle{Ack: h.ack, Client: h.client, VisibleMillis: visible}
-	s.flying.takes(m)
+	s.requests.add(m)
 	m.shard.Submit(&shard.Batch{
 		Proposal: m.shard.SettleProposal(h.key, func() []*delivery.Settle { return []*delivery.Settle{e} }),
 		Done: func(b *shard.Batch) {
-			s.flying.lands(m)
+			s.requests.done(m)
 			if b.Err == nil || errors.Is(b.Err, shard.ErrNoEffect) {
 				s.settled(m, h, e)
 			}
@@ -242,29 +243,29 @@ func (s *leases) settle(m *member, h handle, visible int64) {
 func (s *leases) settled(m *member, h handle, e *delivery.Settle) {
 	switch {
 	case errors.Is(e.Err, delivery.ErrSettled):
-		s.told(m, leaseAnswer{handle: h, says: saysSettled})
+		s.record(m, leaseAnswer{handle: h, outcome: outcomeSettled})
 	case e.Err != nil:
-		s.told(m, leaseAnswer{h, saysRefused, e.Err})
+		s.record(m, leaseAnswer{h, outcomeRejected, e.Err})
 	case e.VisibleMillis == 0:
-		s.told(m, leaseAnswer{handle: h, says: saysAcked})
+		s.record(m, leaseAnswer{handle: h, outcome: outcomeAcked})
 	default:
 		h.ack.Start, h.ack.PopMillis = h.ack.Offset, e.AtMillis
-		s.told(m, leaseAnswer{handle: h, says: saysLeased})
+		s.record(m, leaseAnswer{handle: h, outcome: outcomeLeased})
 		s.consume(h, e.VisibleMillis)
 	}
 }
 
-func (s *leases) told(m *member, says leaseAnswer) {
-	if says.says == saysSettled {
+func (s *leases) record(m *member, resp leaseAnswer) {
+	if resp.outcome == outcomeSettled {
 		s.w.covered(AckedAgain)
 	}
 	if s.w.current(m) {
-		s.log.judge(&says)
+		s.log.judge(&resp)
 	}
-	s.answers = append(s.answers, says)
+	s.answers = append(s.answers, resp)
 }
 
-// tend revives what is over; it may have been read for a while when that is submitted.
+// tend revives expired leases. It submits each revival after a delay, so that it can be stale.
 func (s *leases) tend(m *member) {
 	over, _, _ := m.shard.Deliveries().Due(m.millis(), 64)
 	slices.SortStableFunc(over, func(a, b delivery.Lease) int {
@@ -285,18 +286,18 @@ func (s *leases) tend(m *member) {
 
 func (s *leases) revive(m *member, k delivery.Key, r *shard.Revival) {
 	r.Done = func(b *shard.Batch) {
-		s.flying.lands(m)
+		s.requests.done(m)
 		if errors.Is(b.Err, shard.ErrNothingOver) {
 			s.w.covered(NothingOver)
 		}
 	}
 	m.shard.Revive(k, r)
-	s.flying.takes(m)
+	s.requests.add(m)
 	m.shard.Submit(&r.Batch)
 	m.turn()
 }
 
-// revival is what comes of leases of one queue that are over; nil: it cannot be read.
+// revival builds the revival for one queue's expired leases. It returns nil if a message cannot be read.
 func (s *leases) revival(m *member, over []delivery.Lease) *shard.Revival {
 	r := &shard.Revival{}
 	q := m.shard.Index().Lookup(over[0].Topic).Queue(over[0].QueueID)
@@ -331,7 +332,7 @@ func (s *leases) copyOf(m *member, r *shard.Revival, offset int64, v message.Vie
 	r.Copy(offset, to, shard.Item{Queue: m.shard.Index().Lookup(name).Queue(0)}, &d)
 }
 
-func (s *leases) lost(m *member) { delete(s.flying, m) }
+func (s *leases) lost(m *member) { delete(s.requests, m) }
 
-// rests: nothing is on its way, and all that was not acknowledged in time came again.
-func (s *leases) rests(l *member) bool { return len(s.flying) == 0 && !s.log.anyOver(l.millis()) }
+// idle reports whether no request is outstanding and all expired leases have been revived.
+func (s *leases) idle(l *member) bool { return len(s.requests) == 0 && !s.log.anyOver(l.millis()) }

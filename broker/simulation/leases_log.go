@@ -10,22 +10,22 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// leaseLog is leases told naively, from the log alone: each message is popped once, and in flight by one handle until
-// exactly one record acks or revives it; a change gives it another handle. A revival is not before its time, and brings
-// a copy with the same entry.
+// leaseLog is a simple model of leases, built from the log alone. Each message is popped once, and
+// stays in flight under one handle until exactly one record acks or revives it. A visibility change
+// replaces the handle. A revival never precedes the expiry, and stores a copy in the same entry.
 type leaseLog struct {
 	s      *leases
 	queues map[delivery.Key]*leaseQueue
-	keys   []delivery.Key // of queues, in the order in which they came
+	keys   []delivery.Key // keys of queues, in insertion order
 	counts delivery.Counts
-	due    []dueCopy // of the entry at hand, not seen in it yet
+	due    []dueCopy // copies that the current entry must still contain
 }
 
-// leaseQueue is a queue as the group sees it.
+// leaseQueue is the group's state for one queue.
 type leaseQueue struct {
 	messages []*leaseMessage // by offset
-	next     int64           // to pop
-	flying   []int64         // ascending
+	next     int64           // next offset to pop
+	inflight []int64         // offsets in flight, ascending
 }
 
 type leaseMessage struct {
@@ -33,20 +33,20 @@ type leaseMessage struct {
 	content uint64
 	pos     int64
 	state   leaseState
-	ack     entry.PopAck // its handle, while it is in flight
-	until   int64        // likewise
+	ack     entry.PopAck // current handle, while in flight
+	until   int64        // expiry in Unix milliseconds, while in flight
 	handles []entry.PopAck
-	reset   bool // its place was, once: what clients were told before is no more
+	reset   bool // its queue has been reset, so earlier responses may no longer hold
 }
 
 type leaseState int
 
 const (
 	leaseFresh leaseState = iota
-	leaseFlies
+	leaseInFlight
 	leaseAcked
 	leaseRevived
-	leasePassed // it did not match
+	leasePassed // skipped by the filter
 )
 
 func (l *leaseLog) init(s *leases) { *l = leaseLog{s: s, queues: map[delivery.Key]*leaseQueue{}} }
@@ -67,27 +67,27 @@ func (q *leaseQueue) find(offset int64) *leaseMessage {
 	return q.messages[offset]
 }
 
-// low is the group's consumer offset.
+// low returns the group's consumer offset.
 func (q *leaseQueue) low() int64 {
-	if len(q.flying) > 0 {
-		return q.flying[0]
+	if len(q.inflight) > 0 {
+		return q.inflight[0]
 	}
 	return q.next
 }
 
-// held gives a message that is in flight by a handle.
+// held returns the message that is in flight under handle a.
 func (q *leaseQueue) held(a entry.PopAck) (*leaseMessage, error) {
 	m := q.find(a.Offset)
-	if m == nil || m.state != leaseFlies || m.ack != a {
+	if m == nil || m.state != leaseInFlight || m.ack != a {
 		return nil, fmt.Errorf("offset %d is not in flight by the handle %+v: %+v", a.Offset, a, m)
 	}
 	return m, nil
 }
 
-// land ends a message's flight.
-func (q *leaseQueue) land(offset int64) {
-	if i, ok := slices.BinarySearch(q.flying, offset); ok {
-		q.flying = slices.Delete(q.flying, i, i+1)
+// remove removes offset from the messages in flight.
+func (q *leaseQueue) remove(offset int64) {
+	if i, ok := slices.BinarySearch(q.inflight, offset); ok {
+		q.inflight = slices.Delete(q.inflight, i, i+1)
 	}
 }
 
@@ -123,21 +123,21 @@ func (s *leases) command(k entry.Kind, body []byte, _ entry.Record) error {
 	return nil
 }
 
-// reset: what is in flight is forgotten, and all from the new place on is there to be popped.
+// reset discards the queue's leases and makes popping resume at the new offset.
 func (l *leaseLog) reset(o *entry.Offset) {
 	q := l.queue(o.Topic, o.QueueID)
 	l.s.w.covered(LeasesReset)
 	for _, m := range q.messages {
 		m.state, m.reset = leaseFresh, true
 	}
-	l.counts.InFlight -= len(q.flying)
-	q.flying, q.next = nil, o.Offset
+	l.counts.InFlight -= len(q.inflight)
+	q.inflight, q.next = nil, o.Offset
 }
 
 func (l *leaseLog) lease(r *entry.PopLease) error {
 	q := l.queue(r.Topic, r.QueueID)
 	if r.From < q.next || r.Next > int64(len(q.messages)) {
-		return fmt.Errorf("%s/%d is popped from %d to %d, it was up to %d and ends at %d", r.Topic, r.QueueID, r.From,
+		return fmt.Errorf("%s/%d is popped from %d to %d, but the next offset is %d and the queue ends at %d", r.Topic, r.QueueID, r.From,
 			r.Next, q.next, len(q.messages))
 	}
 	for offset := r.From; offset < r.Next; offset++ {
@@ -145,9 +145,9 @@ func (l *leaseLog) lease(r *entry.PopLease) error {
 	}
 	for _, offset := range r.Offsets {
 		m := q.messages[offset]
-		m.state, m.until = leaseFlies, r.PopMillis+r.InvisibleMillis
+		m.state, m.until = leaseInFlight, r.PopMillis+r.InvisibleMillis
 		m.give(entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset})
-		q.flying = append(q.flying, offset)
+		q.inflight = append(q.inflight, offset)
 		l.s.w.covered(Leased)
 	}
 	q.next = r.Next
@@ -173,7 +173,7 @@ func (l *leaseLog) ack(r *entry.PopAcks) error {
 			l.s.w.covered(LateAcked)
 		}
 		m.state = leaseAcked
-		q.land(a.Offset)
+		q.remove(a.Offset)
 		l.counts.Acked++
 		l.counts.InFlight--
 	}
@@ -192,7 +192,7 @@ func (l *leaseLog) change(r *entry.PopChange) error {
 	return nil
 }
 
-// revive: who had the message has had its time, and did not acknowledge it.
+// revive checks that the revived messages were in flight and had expired.
 func (l *leaseLog) revive(r *entry.PopRevive) error {
 	q := l.queue(r.Topic, r.QueueID)
 	for _, v := range r.Messages {
@@ -201,11 +201,11 @@ func (l *leaseLog) revive(r *entry.PopRevive) error {
 			return fmt.Errorf("revival in %s/%d at %d: %+v: %w", r.Topic, r.QueueID, r.AtMillis, m, err)
 		}
 		if dead := m.times >= leaseTimes; v.To != entry.ToNothing && dead != (v.To == entry.ToDeadLetter) {
-			return fmt.Errorf("%s was revived %d times, and goes to %d", m.id, m.times, v.To)
+			return fmt.Errorf("%s was revived %d times but has destination %d", m.id, m.times, v.To)
 		}
 		l.s.w.covered(Revived)
 		m.state = leaseRevived
-		q.land(v.Offset)
+		q.remove(v.Offset)
 		l.counts.InFlight--
 		switch v.To {
 		case entry.ToRetry:
@@ -231,16 +231,16 @@ func (s *leases) message(id string, v message.View) (known bool, err error) {
 		q := l.queue(name, v.QueueID())
 		q.messages = append(q.messages, &leaseMessage{attempt: a, content: contentOf(v), pos: v.Position()})
 		if name == leaseTopic {
-			return false, nil // it is one that somebody sent
+			return false, nil // an ordinary send
 		}
 	case leaseDead:
 		to = entry.ToDeadLetter
 	default:
-		return true, fmt.Errorf("%s comes into topic %s", id, name)
+		return true, fmt.Errorf("%s is stored in unexpected topic %s", id, name)
 	}
 	i := slices.Index(l.due, dueCopy{a, contentOf(v), to})
 	if i < 0 {
-		return true, fmt.Errorf("%s comes into topic %s, and nothing was revived to be it", id, name)
+		return true, fmt.Errorf("%s is stored in topic %s without a revival", id, name)
 	}
 	l.due = slices.Delete(l.due, i, i+1)
 	return true, nil
@@ -248,16 +248,16 @@ func (s *leases) message(id string, v message.View) (known bool, err error) {
 
 func (s *leases) finish(entry.Record) error {
 	if l := &s.log; len(l.due) > 0 {
-		return fmt.Errorf("%s is revived, and its copy does not come", l.due[0].id)
+		return fmt.Errorf("%s is revived, but its copy is missing from the entry", l.due[0].id)
 	}
 	return nil
 }
 
-// anyOver says that a message in flight has had its time by a clock.
+// anyOver reports whether any lease has expired at now.
 func (l *leaseLog) anyOver(now int64) bool {
 	for _, k := range l.keys {
 		q := l.queues[k]
-		for _, offset := range q.flying {
+		for _, offset := range q.inflight {
 			if q.messages[offset].until <= now {
 				return true
 			}
@@ -266,34 +266,34 @@ func (l *leaseLog) anyOver(now int64) bool {
 	return false
 }
 
-// held are the messages in flight.
+// held returns the positions of the messages in flight.
 func (s *leases) held() (out []int64) {
 	for _, k := range s.log.keys {
 		q := s.log.queues[k]
-		for _, offset := range q.flying {
+		for _, offset := range q.inflight {
 			out = append(out, q.messages[offset].pos)
 		}
 	}
 	return out
 }
 
-// judge: what a client was told is true from then on: its handle was given, for ever; what is acknowledged stays so;
-// and a handle that is void never holds again.
-func (l *leaseLog) judge(says *leaseAnswer) {
-	w, m := l.s.w, l.queue(says.key.Topic, says.key.QueueID).find(says.ack.Offset)
+// judge checks a response against the model. Its handle must have been issued, a confirmed ack must
+// be in the log, and a handle reported as settled must not be in flight.
+func (l *leaseLog) judge(resp *leaseAnswer) {
+	w, m := l.s.w, l.queue(resp.key.Topic, resp.key.QueueID).find(resp.ack.Offset)
 	switch {
-	case m == nil || !slices.Contains(m.handles, says.ack):
-		w.violate("%s is told that it has %s at offset %d by the handle %+v, which was never given: %+v", says.client,
-			says.key, says.ack.Offset, says.ack, m)
+	case m == nil || !slices.Contains(m.handles, resp.ack):
+		w.violate("%s got %s at offset %d with handle %+v, which was never issued: %+v", resp.client,
+			resp.key, resp.ack.Offset, resp.ack, m)
 	case m.reset:
-	case says.says == saysAcked && m.state != leaseAcked:
-		w.violate("%s is told that offset %d of %s is acknowledged: %+v", says.client, says.ack.Offset, says.key, m)
-	case says.says == saysSettled && m.state == leaseFlies && m.ack == says.ack:
-		w.violate("%s is told that offset %d of %s is not in flight any more: %+v", says.client, says.ack.Offset,
-			says.key, m)
-	case says.says == saysRefused:
-		w.violate("%s is refused what it says of offset %d of %s (%v): %+v", says.client, says.ack.Offset, says.key,
-			says.err, m)
+	case resp.outcome == outcomeAcked && m.state != leaseAcked:
+		w.violate("%s was wrongly told that offset %d of %s is acknowledged: %+v", resp.client, resp.ack.Offset, resp.key, m)
+	case resp.outcome == outcomeSettled && m.state == leaseInFlight && m.ack == resp.ack:
+		w.violate("%s was wrongly told that offset %d of %s is no longer in flight: %+v", resp.client, resp.ack.Offset,
+			resp.key, m)
+	case resp.outcome == outcomeRejected:
+		w.violate("%s had its request for offset %d of %s rejected (%v): %+v", resp.client, resp.ack.Offset, resp.key,
+			resp.err, m)
 	}
 }
 
@@ -310,7 +310,7 @@ func (s *leases) compare(m *member, all bool) {
 		q := l.queues[k]
 		c, _ := m.shard.Offsets().Applied(offsetOf(k))
 		if c.Offset != q.low() {
-			w.violate("%s has the group's offset %d in %s, by the log it is %d", m, c.Offset, k, q.low())
+			w.violate("%s has consumer offset %d in %s, want %d", m, c.Offset, k, q.low())
 		}
 		if all {
 			s.compareLeases(m, k, q)
@@ -318,25 +318,25 @@ func (s *leases) compare(m *member, all bool) {
 	}
 }
 
-// compareLeases holds each message in flight against the log.
+// compareLeases compares each of m's in-flight messages with the model.
 func (s *leases) compareLeases(m *member, k delivery.Key, q *leaseQueue) {
 	n := 0
 	for _, lease := range m.shard.Deliveries().Leases(k, 1<<20) {
 		for _, offset := range lease.Offsets {
 			n++
-			if msg := q.find(offset); msg == nil || msg.state != leaseFlies ||
+			if msg := q.find(offset); msg == nil || msg.state != leaseInFlight ||
 				msg.ack != (entry.PopAck{Start: lease.Start, PopMillis: lease.PopMillis, Offset: offset}) ||
 				msg.until != lease.PopMillis+lease.InvisibleMillis {
 				s.w.violate("%s has %s at offset %d in flight by %+v, the log %+v", m, k, offset, lease, msg)
 			}
 		}
 	}
-	if n != len(q.flying) {
-		s.w.violate("%s has %d messages of %s in flight, the log %d", m, n, k, len(q.flying))
+	if n != len(q.inflight) {
+		s.w.violate("%s has %d messages of %s in flight, the log %d", m, n, k, len(q.inflight))
 	}
 }
 
-// final: what clients were told holds in the end, and members have in flight what the log says.
+// final checks all replicas' leases and all responses against the final model.
 func (s *leases) final() {
 	for _, m := range s.w.members {
 		if m.up && m.failed() == nil && !m.wiped && !m.leaving {

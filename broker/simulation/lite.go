@@ -15,24 +15,24 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// In every sixth run clients write to a few lite topics, which go soon when nobody writes to them, and others pop and
-// acknowledge what is there. lite_log.go holds the log and the members against the rules.
+// In a sixth of the runs, clients send to, pop from and ack a few lite topics, which expire quickly
+// when idle. liteLog checks the log and the replicas.
 
 const (
-	liteName    = "y" // names of these messages begin with it
+	liteName    = "y" // prefix of these messages' IDs
 	liteTopic   = "chats"
 	liteGroup   = "yg"
 	liteClients = 3
 	liteNames   = 14
-	liteStays   = 1500 // ms, after a lite topic's last message
+	liteStays   = 1500 // TTL after a lite topic's last message, in milliseconds
 )
 
-// lites is all about lite topics.
+// lites is the machine for lite topics.
 type lites struct {
 	w *world
 	dice
-	log    liteLog
-	flying flying
+	log      liteLog
+	requests outstanding
 }
 
 type liteClient struct {
@@ -45,7 +45,7 @@ func (w *world) addLite() {
 	if !w.has(FocusLite, 2) {
 		return
 	}
-	y := &lites{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x11e))}, flying: flying{}}
+	y := &lites{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x11e))}, requests: outstanding{}}
 	y.log.init(y)
 	w.machines = append(w.machines, y)
 	for i := range liteClients {
@@ -55,7 +55,7 @@ func (w *world) addLite() {
 	}
 }
 
-// every has somebody who says to lead do something again and again.
+// every calls do at random intervals with a replica that claims to lead.
 func (y *lites) every(least, most int64, do func(*member)) {
 	y.w.after(y.between(least, most), func() {
 		if y.w.stopped {
@@ -76,7 +76,7 @@ func (y *lites) every(least, most int64, do func(*member)) {
 	})
 }
 
-// send writes some messages to lite topics. Some names come often, others so seldom that they are gone meanwhile.
+// send sends a few messages to lite topics. Some names are rare enough to expire between uses.
 func (c *liteClient) send(m *member) {
 	y, b := c.y, &shard.Batch{}
 	var ids []string
@@ -91,16 +91,16 @@ func (c *liteClient) send(m *member) {
 			Body: []byte(id + " " + strings.Repeat("y", y.IntN(600))), BornHost: host, StoreHost: host,
 			Properties: message.AppendProperty(nil, message.PropLiteTopic, name)})
 	}
-	y.flying.takes(m)
+	y.requests.add(m)
 	b.Done = func(b *shard.Batch) {
-		y.flying.lands(m)
+		y.requests.done(m)
 		for i := range b.Items {
 			it := &b.Items[i]
 			switch {
 			case b.Err == nil && !it.Gone:
 				y.w.covered(LiteAcked)
 				y.w.truth.acked = append(y.w.truth.acked,
-					ackedMessage{ids[i], place{liteTopic, y.w.truth.created(liteTopic), it.Queue.ID}, it.Offset})
+					ackedMessage{ids[i], queueKey{liteTopic, y.w.truth.created(liteTopic), it.Queue.ID}, it.Offset})
 			case b.Err != nil && definite(b.Err):
 				y.w.unsent(ids[i], b.Err.Error())
 			}
@@ -109,7 +109,7 @@ func (c *liteClient) send(m *member) {
 	m.shard.Submit(b)
 }
 
-// pop leases the next messages of a lite topic, and acknowledges most of them, some after it is gone.
+// pop leases the next messages of a lite topic and acks most of them, some after the topic has expired.
 func (y *lites) pop(m *member, client string) {
 	l, ok := m.shard.Lite().Find(liteTopic, fmt.Sprint("s", y.IntN(liteNames)))
 	if !ok {
@@ -137,10 +137,10 @@ func (y *lites) pop(m *member, client string) {
 	if len(r.Offsets) == 0 {
 		return
 	}
-	y.flying.takes(m)
+	y.requests.add(m)
 	m.shard.Submit(&shard.Batch{Proposal: m.shard.LeaseProposal([]shard.PlannedLease{{Lease: r, Position: at}}),
 		Done: func(b *shard.Batch) {
-			y.flying.lands(m)
+			y.requests.done(m)
 			if b.Err == nil {
 				y.w.covered(LitePopped)
 				y.ack(r)
@@ -160,10 +160,10 @@ func (y *lites) ack(r *entry.PopLease) {
 			}
 			e := &delivery.Settle{Ack: entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset},
 				Client: r.Client}
-			y.flying.takes(m)
+			y.requests.add(m)
 			m.shard.Submit(&shard.Batch{Proposal: m.shard.SettleProposal(keyOf(r),
 				func() []*delivery.Settle { return []*delivery.Settle{e} }),
-				Done: func(*shard.Batch) { y.flying.lands(m) }})
+				Done: func(*shard.Batch) { y.requests.done(m) }})
 			m.turn()
 		})
 	}
@@ -171,21 +171,21 @@ func (y *lites) ack(r *entry.PopLease) {
 
 func (y *lites) tend(*member) {}
 
-func (y *lites) lost(m *member) { delete(y.flying, m) }
+func (y *lites) lost(m *member) { delete(y.requests, m) }
 
-func (y *lites) rests(*member) bool { return len(y.flying) == 0 }
+func (y *lites) idle(*member) bool { return len(y.requests) == 0 }
 
-// compare holds what a member has of lite topics against the log.
+// compare compares m's lite topics with the model.
 func (y *lites) compare(m *member, all bool) {
 	table := m.shard.Lite()
-	if got, want := table.Count(liteTopic), len(y.log.there); got != want {
+	if got, want := table.Count(liteTopic), len(y.log.live); got != want {
 		y.w.violate("%s has %d lite topics, the log %d", m, got, want)
 		return
 	}
 	if !all {
 		return
 	}
-	for _, l := range y.log.there {
+	for _, l := range y.log.live {
 		got, ok := table.Find(liteTopic, l.name)
 		if !ok || got.ID != l.id || got.End != l.end || got.LastMillis != l.millis {
 			y.w.violate("%s: lite topic %+v, the log says %+v", m, got, l)
@@ -194,7 +194,7 @@ func (y *lites) compare(m *member, all bool) {
 	}
 }
 
-// final reads all lite topics on all members, whose tables are the same byte for byte.
+// final reads all lite topics on all replicas, and checks that their tables are identical.
 func (y *lites) final() {
 	var saved []byte
 	for _, m := range y.w.members {
@@ -203,16 +203,16 @@ func (y *lites) final() {
 		}
 		t, b := m.shard.Index().Lookup(liteTopic), m.shard.Lite().Snapshot().Encode()
 		if saved != nil && !bytes.Equal(saved, b) {
-			y.w.violate("%s has other lite topics than another member", m)
+			y.w.violate("%s has different lite topics from another member", m)
 		}
 		saved = b
 		if t == nil {
 			continue
 		}
-		for _, l := range y.log.there {
+		for _, l := range y.log.live {
 			q := t.Queue(l.id)
 			from, end, _ := q.Bounds()
-			p := place{liteTopic, y.w.truth.created(liteTopic), l.id}
+			p := queueKey{liteTopic, y.w.truth.created(liteTopic), l.id}
 			for off := from; off < end && y.w.result.Violation == ""; {
 				off = y.w.checkRows(m, q, p, off)
 			}
@@ -220,38 +220,38 @@ func (y *lites) final() {
 	}
 }
 
-// liteLog is lite topics told naively, from the log alone.
+// liteLog is a simple model of lite topics, built from the log alone.
 type liteLog struct {
 	y     *lites
-	there []*liteThere // those first that were written to longest ago
-	ended map[int32]*liteThere
-	now   int64 // µs, of the newest entry
+	live  []*liteModel // least recently written first
+	ended map[int32]*liteModel
+	now   int64 // latest entry timestamp, in Unix microseconds
 }
 
-type liteThere struct {
+type liteModel struct {
 	name   string
 	id     int32
 	end    int64
 	millis int64
 }
 
-func (l *liteLog) init(y *lites) { l.y, l.ended = y, map[int32]*liteThere{} }
+func (l *liteLog) init(y *lites) { l.y, l.ended = y, map[int32]*liteModel{} }
 
 func (y *lites) command(k entry.Kind, body []byte, _ entry.Record) error {
 	if k == entry.KindTopicDelete && string(body) == liteTopic {
-		y.log.there, y.log.ended = nil, map[int32]*liteThere{}
+		y.log.live, y.log.ended = nil, map[int32]*liteModel{}
 	}
 	return nil
 }
 
-// expire takes away what nobody wrote to, once in a second of the log's time.
+// expire removes idle lite topics once per second of log time.
 func (l *liteLog) expire(now int64) {
 	before := l.now
 	l.now = max(before, now)
 	if before/second == l.now/second {
 		return
 	}
-	l.there = slices.DeleteFunc(l.there, func(t *liteThere) bool {
+	l.live = slices.DeleteFunc(l.live, func(t *liteModel) bool {
 		old := t.millis < l.now/1000-liteStays
 		if old {
 			l.y.w.covered(LiteExpired)
@@ -268,12 +268,12 @@ func (y *lites) message(id string, v message.View) (known bool, err error) {
 	l := &y.log
 	l.expire(v.StoreTime() * 1000) // the entry's time
 	name, queue := string(message.Property(v.Properties(), message.PropLiteTopic)), v.QueueID()
-	t := &liteThere{name: name, id: queue}
-	if i := slices.IndexFunc(l.there, func(t *liteThere) bool { return t.name == name }); i >= 0 {
-		t = l.there[i]
-		l.there = slices.Delete(l.there, i, i+1)
-	} else if old := l.ended[queue]; old != nil { // formed before it was known to be gone
-		t = &liteThere{name: old.name, id: old.id, end: old.end}
+	t := &liteModel{name: name, id: queue}
+	if i := slices.IndexFunc(l.live, func(t *liteModel) bool { return t.name == name }); i >= 0 {
+		t = l.live[i]
+		l.live = slices.Delete(l.live, i, i+1)
+	} else if old := l.ended[queue]; old != nil { // the entry was formed before the topic expired
+		t = &liteModel{name: old.name, id: old.id, end: old.end}
 		delete(l.ended, queue)
 	}
 	if t.id != queue || t.name != name || v.QueueOffset() != t.end {
@@ -281,7 +281,7 @@ func (y *lites) message(id string, v message.View) (known bool, err error) {
 			v.QueueOffset(), queue, t)
 	}
 	t.end, t.millis = t.end+1, v.StoreTime()
-	l.there = append(l.there, t)
+	l.live = append(l.live, t)
 	return true, y.w.truth.store(id)
 }
 

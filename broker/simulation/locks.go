@@ -8,30 +8,30 @@ import (
 	"github.com/contrailmq/contrail/broker/state/locks"
 )
 
-// Ordered consumers lock queues and trust what they are told for half a lock's time, as RocketMQ's do (60 s and 30 s;
-// here all is twenty times as fast). No two of them may ever trust that they hold one queue. In a third of the runs,
-// with chance of their own, so that the other runs stay what they were.
+// In a third of the runs, ordered consumers lock queues and trust a grant for half the lock's duration,
+// like RocketMQ's clients (60 s and 30 s, here sped up twenty times). No two may ever believe that they
+// hold the same queue. They have their own random source, so they do not perturb other choices.
 
 const (
-	lockers      = 3
-	lockQueues   = 2
-	lockGroup    = "ordered"
-	lockFor      = locks.ForMillis / 20   // ms
-	lockFresh    = locks.FreshMillis / 20 // ms
-	lockTrust    = 1500 * milli
-	lockPatience = 150 * milli // until a client gives its request up
+	lockers     = 3
+	lockQueues  = 2
+	lockGroup   = "ordered"
+	lockFor     = locks.ForMillis / 20   // ms
+	lockFresh   = locks.FreshMillis / 20 // ms
+	lockTrust   = 1500 * milli
+	lockTimeout = 150 * milli // client's request timeout
 )
 
 type locker struct {
-	w      *world
-	rng    *rand.Rand
-	name   string
-	asking *lockAsk
-	trusts map[locks.Queue]int64 // until then
+	w       *world
+	rng     *rand.Rand
+	name    string
+	request *lockRequest
+	trusts  map[locks.Queue]int64 // when each grant stops being trusted
 }
 
-// lockAsk is a request on its way: first the barrier, then, when it is needed, the record.
-type lockAsk struct {
+// lockRequest is an outstanding request: first a barrier, then a lock command if one is needed.
+type lockRequest struct {
 	m       *member
 	life    int
 	done    <-chan error
@@ -69,7 +69,7 @@ func queuesToLock() (out []locks.Queue) {
 }
 
 func (l *locker) step() {
-	if l.asking != nil {
+	if l.request != nil {
 		l.collect()
 		return
 	}
@@ -77,31 +77,31 @@ func (l *locker) step() {
 	if m == nil {
 		return
 	}
-	l.asking = &lockAsk{m: m, life: m.life, at: l.w.now}
+	l.request = &lockRequest{m: m, life: m.generation, at: l.w.now}
 	if l.rng.IntN(10) == 0 {
 		clear(l.trusts)
-		l.asking.unlocks = true
+		l.request.unlocks = true
 		l.record(0)
 	} else {
-		l.asking.done = m.shard.Barrier()
+		l.request.done = m.shard.Barrier()
 	}
 	m.turn()
-	if l.asking != nil {
+	if l.request != nil {
 		l.collect()
 	}
 }
 
 func (l *locker) record(millis int64) {
-	a := l.asking
+	a := l.request
 	a.record = true
 	a.done = a.m.shard.Command(entry.KindQueueLocks, a.m.shard.LockBody(millis, lockGroup, l.name, queuesToLock()))
 }
 
-// collect takes an answer that came in time.
+// collect handles the response, if it has arrived in time.
 func (l *locker) collect() {
-	a := l.asking
-	if l.w.now-a.at > lockPatience || a.m.life != a.life {
-		l.asking = nil
+	a := l.request
+	if l.w.now-a.at > lockTimeout || a.m.generation != a.life {
+		l.request = nil
 		return
 	}
 	if a.m.paused {
@@ -114,14 +114,14 @@ func (l *locker) collect() {
 	}
 }
 
-func (l *locker) answered(a *lockAsk, err error) {
+func (l *locker) answered(a *lockRequest, err error) {
 	s := a.m.shard
 	if err == nil && !a.record && !s.LocksUpToDate(lockFresh, lockGroup, l.name, queuesToLock()) {
 		l.record(lockFor)
 		a.m.turn()
 		return
 	}
-	l.asking = nil
+	l.request = nil
 	if err != nil || a.unlocks {
 		return
 	}

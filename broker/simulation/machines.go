@@ -10,39 +10,39 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// machine is one of the state machines that follow from the log besides queues and offsets, with its clients and its
-// checker. The checker tells it again, naively, from the log; what a member keeps and what clients were answered is
-// held against that.
+// machine is the workload and checker for one feature. The checker builds a simple model from the
+// log, and compares the replicas' state and the clients' responses with it.
 type machine interface {
-	// command, message and finish take an entry into the truth: its commands, its messages, its end. known: the message
-	// is the machine's.
+	// command, message and finish feed an entry to the model: its commands, its messages and its
+	// end. known reports whether the machine accounts for the message.
 	command(k entry.Kind, body []byte, r entry.Record) error
 	message(id string, v message.View) (known bool, err error)
 	finish(r entry.Record) error
-	// compare holds a member that has applied all of the log against it; all: with everything, not only its counts.
+	// compare checks a replica that has applied the whole log. Unless all is set, it may check only
+	// summaries.
 	compare(m *member, all bool)
-	// tend does what a leader does on its own account, every tendEvery.
+	// tend does the leader's background work. It is called every tendEvery.
 	tend(m *member)
-	// lost is told that a member died: nobody hears what it has not answered.
+	// lost is called when a replica crashes, losing its outstanding requests.
 	lost(m *member)
-	// rests says that nothing is on its way and nothing is due by the leader's clock.
-	rests(leader *member) bool
-	// final checks what holds in the end only.
+	// idle reports whether no request is outstanding and nothing is due on the leader's clock.
+	idle(leader *member) bool
+	// final runs the end-of-run checks.
 	final()
 }
 
 const tendEvery = 100 * milli
 
-// dice are a machine's own chance, so that it does not change what else happens.
+// dice is a machine's own random source, which keeps it from perturbing the rest of the run.
 type dice struct{ *rand.Rand }
 
-// between is a random number.
+// between returns a random number in [from, to].
 func (d dice) between(from, to int64) int64 { return from + d.Int64N(to-from+1) }
 
 func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
 
-// has says that a run has a state machine: those of its focus and, without any focus, those of some seeds out of six.
-// Not when somebody compares the entries with something that knows plain messages only.
+// has reports whether the run includes a machine: if its focus is f, or if it has no focus and its
+// seed modulo 6 is in seeds. Runs with Config.Entries have only plain messages.
 func (w *world) has(f Focus, seeds ...uint64) bool {
 	if w.conf.Entries != nil {
 		return false
@@ -69,7 +69,7 @@ func (m *member) tend() {
 	m.turn()
 }
 
-// compareMachines holds a member against the log when it has applied all of it.
+// compareMachines compares m with the models, if it has applied the whole log.
 func (w *world) compareMachines(m *member) {
 	if len(w.machines) == 0 || m.read != uint64(len(w.truth.entries)) || m.read != m.shard.Committed() ||
 		m.failed() != nil {
@@ -84,31 +84,32 @@ func (w *world) compareMachines(m *member) {
 	m.compared = m.read
 }
 
-// flying counts what a member was asked and has not answered.
-type flying map[*member]int
+// outstanding counts the unanswered requests on each replica.
+type outstanding map[*member]int
 
-func (f flying) takes(m *member) { f[m]++ }
+func (f outstanding) add(m *member) { f[m]++ }
 
-func (f flying) lands(m *member) {
+func (f outstanding) done(m *member) {
 	f[m]--
 	if f[m] == 0 {
 		delete(f, m)
 	}
 }
 
-// has says that a topic is there, or asks for it.
+// has reports whether a topic exists, and requests its creation if not.
 func (m *member) has(name string, queues int32) bool {
 	_, ok := m.shard.Catalog().Topic(name)
 	if !ok {
 		body, _ := json.Marshal(catalog.NewTopic(name, queues))
-		m.w.say("%s is asked for topic %s with %d queues", m, name, queues)
+		m.w.logf("%s is asked for topic %s with %d queues", m, name, queues)
 		m.shard.Command(entry.KindTopicPut, body)
 	}
 	return ok
 }
 
-// millis is what the member's clock says.
+// millis returns the replica's clock in Unix milliseconds.
 func (m *member) millis() int64 { return m.now().UnixMilli() }
 
-// current says that all that the member knows was looked at: what it says can be judged now.
+// current reports whether the models include everything m has applied, so that its responses can be
+// checked now.
 func (w *world) current(m *member) bool { return uint64(len(w.truth.entries)) >= m.shard.Committed() }

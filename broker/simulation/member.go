@@ -18,45 +18,45 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// member is one process: a shard while it runs, and a disk always.
+// member is one simulated replica: a disk, and a shard while it is running.
 type member struct {
-	w      *world
-	id     int // from 0; raft's is one more
-	disk   *vfs.Mem
-	shard  shard.Stepper
-	up     bool
-	paused bool
-	life   int       // counts starts: events of an earlier life do nothing
-	read   uint64    // newest entry that was compared with the truth
-	skew   int64     // µs that its clock is off
-	latest time.Time // that its clock ever said
+	w          *world
+	id         int // zero-based; the raft ID is id+1
+	disk       *vfs.Mem
+	shard      shard.Stepper
+	up         bool
+	paused     bool
+	generation int       // incremented on start and crash, which invalidates scheduled events
+	read       uint64    // last entry compared with the reference log
+	skew       int64     // clock offset, in microseconds
+	latest     time.Time // highest time its clock has shown
 
-	incarnation  int  // of its disk
-	wiped        bool // its disk was taken away: nobody knows it any more
-	bootstrapped bool // it took part in the group
-	leaving      bool // it was removed from the group, and may not know yet
-	gone         bool // for good
-	damaged      bool // bits of its disk were flipped
+	incarnation  int  // incremented when its disk is wiped
+	wiped        bool // its disk was wiped, so its peers reject it
+	bootstrapped bool // it has completed the bootstrap
+	leaving      bool // it has been removed from the group, and may not know yet
+	gone         bool // it has been shut down permanently
+	damaged      bool // bits on its disk have been flipped
 
 	disks        diskFaults
-	slow         bool // its syncs take long
-	slowSeal     bool // sidecars and checkpoints take long
-	syncing      bool // an end of its sync is scheduled
+	slow         bool // syncs are slow
+	slowSeal     bool // sidecars and checkpoints are slow
+	syncing      bool // the end of a sync is scheduled
 	sealing      bool
-	checking     bool   // what a snapshot brought
-	compared     uint64 // newest entry as of which its state was compared with the log; 0: none in this life
+	checking     bool   // a snapshot check is scheduled
+	compared     uint64 // last entry at which it was compared with the models; 0 if none since it started
 	firing       bool
 	reparking    bool
 	keeping      bool
 	outbox       []*pb.Message
 	peerMessages []peerMessage
-	waiting      []func() // what came while it was paused
+	waiting      []func() // events that arrived while it was paused
 }
 
-// raft is the member's id in the group.
+// raft returns the replica's raft ID.
 func (m *member) raft() uint64 { return uint64(m.id) + 1 }
 
-// forget makes the disk empty.
+// forget wipes the disk.
 func (m *member) forget() {
 	m.disk, m.wiped, m.read = vfs.NewMem(), true, 0
 	m.incarnation++
@@ -72,7 +72,7 @@ func newMember(w *world, id int) *member {
 	return &member{w: w, id: id, disk: vfs.NewMem(), skew: w.between(-5*second, 5*second)}
 }
 
-// epoch is the world's begin on calendars.
+// epoch is the wall-clock time at which a run starts.
 var epoch = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (m *member) now() time.Time {
@@ -97,12 +97,12 @@ func (m *member) options() shard.Options {
 		LiteStays: func(*catalog.Topic) int64 { return liteStays },
 		Salt:      m.w.rng.Uint32,
 		Bug:       m.w.conf.Bug,
-		Event:     m.happened,
+		Event:     m.onEvent,
 	}
 }
 
-// retention is how much of the log is kept; in some runs so little that scheduled messages may take more than half of
-// it.
+// retention returns the log's size limit. In some runs it is so small that scheduled messages can
+// take more than half of it.
 func (w *world) retention() int64 {
 	if w.conf.Seed%4 == 1 || w.conf.Focus == FocusLetters {
 		return 2 * seglog.SegmentBytesMin
@@ -110,9 +110,9 @@ func (w *world) retention() int64 {
 	return 4 * seglog.SegmentBytesMin
 }
 
-// happened receives the shard's events.
-func (m *member) happened(e journal.Event) {
-	m.w.say("member %d: %s: %v", m.id+1, e.Kind, e.Detail)
+// onEvent receives the shard's events.
+func (m *member) onEvent(e journal.Event) {
+	m.w.logf("member %d: %s: %v", m.id+1, e.Kind, e.Detail)
 	switch e.Detail[journal.DetailCode] {
 	case journal.SnapshotInstalled:
 		m.w.covered(Snapshots)
@@ -132,20 +132,20 @@ func (m *member) happened(e journal.Event) {
 	}
 }
 
-// lostLog: only a disk that was corrupted is found to be damaged; a crash never looks like that.
+// lostLog records a repair. Only real corruption may cause one; a crash must never look like corruption.
 func (m *member) lostLog(why string) {
 	m.w.covered(Repairs)
 	if !m.damaged {
-		m.w.violate("%s finds its log damaged, though its disk never decayed: %s", m, why)
+		m.w.violate("%s reports a corrupt log, but its disk was never corrupted: %s", m, why)
 	}
 }
 
-// start opens what is on the disk.
+// start starts the replica from its disk.
 func (m *member) start() {
 	if m.gone {
 		return
 	}
-	m.life++
+	m.generation++
 	m.syncing, m.sealing, m.checking, m.firing, m.reparking, m.keeping, m.paused, m.compared = false, false, false,
 		false, false, false,
 		false, 0
@@ -153,7 +153,7 @@ func (m *member) start() {
 	awaitsCatchUp := m.catchesUp()
 	s, err := shard.OpenStepped(m.options())
 	if err != nil {
-		m.refused(err)
+		m.startFailed(err)
 		return
 	}
 	m.shard, m.up = s, true
@@ -161,7 +161,7 @@ func (m *member) start() {
 		m.lostLog("at its start")
 	}
 	m.read = min(m.read, s.Committed())
-	m.w.say("member %d starts: entries %d to %d, applied %d", m.id+1, s.Log().FirstIndex(), s.Log().LastIndex(),
+	m.w.logf("member %d starts: entries %d to %d, applied %d", m.id+1, s.Log().FirstIndex(), s.Log().LastIndex(),
 		s.Committed())
 	m.every(int64(shard.TickEvery/time.Microsecond), m.tick)
 	m.every(second, func() {
@@ -175,12 +175,13 @@ func (m *member) start() {
 	m.turn()
 }
 
-// catchesUp says that the disk holds the required catch-up index of an earlier repair.
+// catchesUp reports whether the disk holds the repair file of an unfinished repair.
 func (m *member) catchesUp() bool { return slices.Contains(m.disk.Names("log"), "log/repair") }
 
-// refused is a start that failed: it may while the disk has faults. The process ends, and is started again.
-func (m *member) refused(err error) {
-	m.w.say("member %d does not start: %v", m.id+1, err)
+// startFailed handles a failed start, which is acceptable only if a disk fault caused it. The
+// replica is started again later.
+func (m *member) startFailed(err error) {
+	m.w.logf("member %d does not start: %v", m.id+1, err)
 	if !errors.Is(err, errDisk) && !errors.Is(err, vfs.ErrNoSpace) {
 		m.w.violate("member %d does not start: %v", m.id+1, err)
 	}
@@ -189,12 +190,12 @@ func (m *member) refused(err error) {
 	m.w.restart(m, m.w.between(second, 3*second))
 }
 
-// every repeats something in this life.
+// every calls do periodically until the replica crashes.
 func (m *member) every(micros int64, do func()) {
-	life := m.life
+	life := m.generation
 	var again func()
 	again = func() {
-		if m.life != life || !m.up {
+		if m.generation != life || !m.up {
 			return
 		}
 		do()
@@ -203,7 +204,7 @@ func (m *member) every(micros int64, do func()) {
 	m.w.after(m.w.between(0, micros), again)
 }
 
-// do runs something on the member in this life, when it is not paused.
+// do runs f now, queues it if the replica is paused, or drops it if the replica is down.
 func (m *member) do(f func()) {
 	if !m.up {
 		return
@@ -228,7 +229,7 @@ func (m *member) tick() {
 	}
 }
 
-// turn lets the shard work, and takes what comes out of it.
+// turn runs the shard's loop once, sends its messages and schedules its background work.
 func (m *member) turn() {
 	if !m.up {
 		return
@@ -268,11 +269,11 @@ func (m *member) turn() {
 	m.w.observe(m)
 }
 
-// later schedules something in this life.
+// later schedules do, unless the replica crashes first.
 func (m *member) later(micros int64, do func()) {
-	life := m.life
+	life := m.generation
 	m.w.after(micros, func() {
-		if m.life == life {
+		if m.generation == life {
 			m.do(do)
 		}
 	})
@@ -292,7 +293,8 @@ func (m *member) sealTime() int64 {
 	return m.w.between(milli, 50*milli)
 }
 
-// readTime is until parked messages are read; until faults end now and then so long that leaders change meanwhile.
+// readTime returns how long reading parked messages takes. During the fault phase it is sometimes
+// long enough for the leader to change.
 func (m *member) readTime() int64 {
 	seldom := 2.0
 	if m.w.conf.Focus == FocusTimers {
@@ -355,21 +357,21 @@ func (m *member) check() {
 	m.turn()
 }
 
-// crash ends the process. A power loss takes what was not synced.
+// crash kills the process. A power loss also discards unsynced data.
 func (m *member) crash(power bool) {
 	if !m.up {
 		return
 	}
 	m.up = false
-	m.life++
+	m.generation++
 	m.w.covered(Crashes)
 	m.disks.restart()
 	if power {
 		m.w.covered(PowerLosses)
-		m.w.say("member %d: power loss", m.id+1)
+		m.w.logf("member %d: power loss", m.id+1)
 		m.disk = m.disk.Crash(m.w.rng)
 	} else {
-		m.w.say("member %d: killed", m.id+1)
+		m.w.logf("member %d: killed", m.id+1)
 		m.disk = m.disk.Kill()
 	}
 	m.w.lost(m)
@@ -380,7 +382,7 @@ func (m *member) resume() {
 		return
 	}
 	m.paused = false
-	m.w.say("member %d goes on", m.id+1)
+	m.w.logf("member %d resumes", m.id+1)
 	waiting := m.waiting
 	m.waiting = nil
 	for _, f := range waiting {
@@ -388,7 +390,7 @@ func (m *member) resume() {
 	}
 }
 
-// leads says that the member answers as the leader.
+// leads reports whether the replica is running and serves as the leader.
 func (m *member) leads() bool { return m.up && !m.paused && m.shard.Leads() }
 
 func (m *member) failed() error {
@@ -400,12 +402,12 @@ func (m *member) failed() error {
 
 func (m *member) String() string { return fmt.Sprintf("member %d", m.id+1) }
 
-// entries reads what the member shows from an entry on, as consumers and the trail do.
+// entries reads the replica's committed entries starting at from, as the trail does.
 func (m *member) entries(from uint64, f func(entry.Record) error) (uint64, error) {
 	return m.shard.Read(from, 4<<20, f)
 }
 
-// message reads a message that is to be stored again.
+// message reads and verifies a message that is about to be copied.
 func (m *member) message(pos int64, size int32) (message.View, error) {
 	return m.shard.StoredReader().Message(pos, size)
 }

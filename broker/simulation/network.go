@@ -7,16 +7,16 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// network carries messages between members: later, never, twice, in another order.
+// network carries messages between replicas, and can delay, drop, duplicate and reorder them.
 type network struct {
 	w       *world
-	cut     [membersMax][membersMax]bool // from, to
-	known   [membersMax][membersMax]int  // incarnation + 1 of "to" as "from" met it first
+	cut     [membersMax][membersMax]bool // indexed by sender and receiver
+	known   [membersMax][membersMax]int  // known[a][b] is 1 + the incarnation of b when a first met it
 	drop    float64                      // percent
 	twice   float64
-	corrupt float64 // percent of a snapshot's pieces
-	usual   float64 // percent of a snapshot's pieces that are damaged in this run all the time
-	delay   int64   // longest, µs
+	corrupt float64 // percent of snapshot pieces to corrupt
+	usual   float64 // baseline value of corrupt for this run
+	delay   int64   // maximum delay, in microseconds
 }
 
 const calmDelay = 2 * milli
@@ -28,14 +28,14 @@ func (n *network) heal() {
 	n.drop, n.twice, n.corrupt, n.delay = 0, 0, n.usual, calmDelay
 }
 
-// post takes what a member wants to send.
+// post sends a replica's outgoing messages.
 func (n *network) post(m *member) {
 	for _, msg := range m.outbox {
 		to := int(msg.GetTo()) - 1
 		if to < 0 || to >= len(n.w.members) {
 			continue
 		}
-		sent := proto.Clone(msg).(*pb.Message) // what is on the wire does not change any more
+		sent := proto.Clone(msg).(*pb.Message) // the sender may reuse the original
 		n.carry(m.id, to, func(t *member) { t.shard.Receive(sent) })
 	}
 	m.outbox = m.outbox[:0]
@@ -50,21 +50,22 @@ func (n *network) post(m *member) {
 	}
 }
 
-// corruptPiece inverts a bit in a piece of a snapshot: what was read from the source's disk, or its memory, was bad.
+// corruptPiece sometimes flips a bit in a snapshot piece, simulating a bad disk or bad memory at
+// the sender.
 func (n *network) corruptPiece(kind shard.PeerMessageKind, body []byte) []byte {
-	const head = 18 // and the file's name, whose length is the last byte
+	const head = 18 // fixed header; its last byte is the length of the file name that follows
 	if kind != shard.PeerFilePiece || n.corrupt == 0 || !n.w.chance(n.corrupt) || len(body) <= head+int(body[head-1]) {
 		return body
 	}
 	from := head + int(body[head-1])
 	out := append([]byte(nil), body...)
 	out[from+n.w.rng.IntN(len(out)-from)] ^= 1 << n.w.rng.IntN(8)
-	n.w.say("a bit of a snapshot's piece flips")
+	n.w.logf("a bit of a snapshot's piece flips")
 	return out
 }
 
-// vet says whether two members let each other in: each remembers, for ever, the incarnation in which it met the other
-// first.
+// vet reports whether two replicas accept each other. Each remembers the incarnation that the other
+// had when they first met.
 func (n *network) vet(a, b *member) bool {
 	for _, pair := range [][2]*member{{a, b}, {b, a}} {
 		known := &n.known[pair[0].id][pair[1].id]
@@ -79,7 +80,7 @@ func (n *network) vet(a, b *member) bool {
 	return true
 }
 
-// met says that all others that are left met a member: only then can they tell that it is not the one it was.
+// met reports whether all remaining replicas have met m, which they need in order to detect a wipe.
 func (n *network) met(m *member) bool {
 	for _, other := range n.w.members {
 		if other != m && !other.gone && n.known[other.id][m.id] == 0 {
@@ -109,7 +110,7 @@ func (n *network) carry(from, to int, arrive func(*member)) {
 	}
 }
 
-// isolate cuts one member off, in both directions or in one.
+// isolate cuts a replica's inbound links, outbound links or both.
 func (n *network) isolate(id int, in, out bool) {
 	for other := range membersMax {
 		if other != id {

@@ -11,31 +11,31 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// In every sixth run clients of a group pop the queues of a topic in order: one batch of a queue at a time. They
-// acknowledge message by message, late, or never, ask for more time, and ask again with the same attempt when they
-// heard no answer. ordered_log.go holds the log against the rules.
+// In a sixth of the runs, clients pop a topic in order, one batch per queue at a time. They ack
+// messages individually, late or never, extend leases, and repeat a pop with the same attempt ID as
+// if its response had been lost. orderedLog checks the log.
 
 const (
-	orderedName    = "o" // names of these messages begin with it
+	orderedName    = "o" // prefix of these messages' IDs
 	orderedTopic   = "steps"
 	orderedGroup   = "og"
 	orderedClients = 3
 )
 
-// orders is all about ordered pops.
+// orders is the machine for ordered pops.
 type orders struct {
 	w *world
 	dice
-	log     orderedLog
-	flying  flying
-	answers []leaseAnswer
+	log      orderedLog
+	requests outstanding
+	answers  []leaseAnswer
 }
 
 type orderedClient struct {
 	o       *orders
 	name    string
 	number  int
-	attempt string // the last one, which may be asked again
+	attempt string // ID of the latest attempt, which may be repeated
 	queue   int32
 }
 
@@ -43,7 +43,7 @@ func (w *world) addOrdered() {
 	if !w.has(FocusOrdered, 3) {
 		return
 	}
-	o := &orders{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x0d))}, flying: flying{}}
+	o := &orders{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x0d))}, requests: outstanding{}}
 	o.log.init(o)
 	w.machines = append(w.machines, o)
 	for i := range orderedClients {
@@ -66,7 +66,7 @@ func (c *orderedClient) loop() {
 	})
 }
 
-// pop takes the next batch of a queue; now and then it is the last request again.
+// pop pops the next batch of a queue, or sometimes repeats the previous request.
 func (c *orderedClient) pop(m *member) {
 	o := c.o
 	if c.attempt == "" || !o.chance(25) {
@@ -77,16 +77,16 @@ func (c *orderedClient) pop(m *member) {
 	if !ok {
 		return
 	}
-	o.flying.takes(m)
+	o.requests.add(m)
 	m.shard.Submit(&shard.Batch{Proposal: m.shard.LeaseProposal([]shard.PlannedLease{p}), Done: func(b *shard.Batch) {
-		o.flying.lands(m)
+		o.requests.done(m)
 		if b.Err == nil {
 			o.popped(m, p.Lease)
 		}
 	}})
 }
 
-// plan is what the service takes of a queue: what is to be popped again, else new messages.
+// plan plans an ordered pop as the service does: redeliveries first, then new messages.
 func (o *orders) plan(m *member, c *orderedClient, q *queue.Queue) (p shard.PlannedLease, ok bool) {
 	k := delivery.Key{Group: orderedGroup, Topic: q.Topic, QueueID: q.ID}
 	p.Position = m.shard.PopPosition(k)
@@ -114,12 +114,12 @@ func (o *orders) plan(m *member, c *orderedClient, q *queue.Queue) (p shard.Plan
 	return p, len(r.Offsets) > 0
 }
 
-// popped is what a client does with a batch: message by message, until it fails.
+// popped schedules the client's reaction to each message: an ack, a lease extension or nothing.
 func (o *orders) popped(m *member, r *entry.PopLease) {
 	full, at := r.InvisibleMillis*milli, int64(0)
 	for _, offset := range r.Offsets {
 		h := handle{keyOf(r), entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset}, r.Client}
-		o.told(m, leaseAnswer{handle: h, says: saysLeased})
+		o.record(m, leaseAnswer{handle: h, outcome: outcomeLeased})
 		switch at += o.between(0, full/2); {
 		case o.chance(12):
 			o.later(at, func(m *member) { o.settle(m, h, o.between(50, 800)) })
@@ -138,38 +138,38 @@ func (o *orders) later(micros int64, do func(*member)) {
 	})
 }
 
-// settle acknowledges a message or, with visible, asks for another time.
+// settle acks a message or, if visible is not 0, changes its invisible time.
 func (o *orders) settle(m *member, h handle, visible int64) {
 	e := &delivery.Settle{Ack: h.ack, Client: h.client, VisibleMillis: visible}
-	o.flying.takes(m)
+	o.requests.add(m)
 	m.shard.Submit(&shard.Batch{
 		Proposal: m.shard.SettleProposal(h.key, func() []*delivery.Settle { return []*delivery.Settle{e} }),
 		Done: func(b *shard.Batch) {
-			o.flying.lands(m)
+			o.requests.done(m)
 			if b.Err != nil && !errors.Is(b.Err, shard.ErrNoEffect) {
 				return
 			}
 			switch {
 			case errors.Is(e.Err, delivery.ErrSettled):
-				o.told(m, leaseAnswer{handle: h, says: saysSettled})
+				o.record(m, leaseAnswer{handle: h, outcome: outcomeSettled})
 			case e.Err != nil:
-				o.told(m, leaseAnswer{h, saysRefused, e.Err})
+				o.record(m, leaseAnswer{h, outcomeRejected, e.Err})
 			case visible == 0:
-				o.told(m, leaseAnswer{handle: h, says: saysAcked})
+				o.record(m, leaseAnswer{handle: h, outcome: outcomeAcked})
 			}
 		},
 	})
 }
 
-func (o *orders) told(m *member, says leaseAnswer) {
+func (o *orders) record(m *member, resp leaseAnswer) {
 	if o.w.current(m) {
-		o.log.judge(&says)
+		o.log.judge(&resp)
 	}
-	o.answers = append(o.answers, says)
+	o.answers = append(o.answers, resp)
 }
 
 func (o *orders) tend(*member) {}
 
-func (o *orders) lost(m *member) { delete(o.flying, m) }
+func (o *orders) lost(m *member) { delete(o.requests, m) }
 
-func (o *orders) rests(*member) bool { return len(o.flying) == 0 }
+func (o *orders) idle(*member) bool { return len(o.requests) == 0 }

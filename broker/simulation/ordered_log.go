@@ -9,31 +9,31 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// orderedLog is ordered pops told naively, from the log alone: of each queue the messages that were popped and not
-// acknowledged are given again, first and in order, and to nobody else as long as one of the last pop has time left;
-// what is acknowledged never comes again.
+// orderedLog is a simple model of ordered pops, built from the log alone. A queue's unacknowledged
+// messages are redelivered first and in order. No other attempt may pop the queue while a message
+// of the last pop is still invisible. Acknowledged messages are never redelivered.
 type orderedLog struct {
 	o      *orders
 	queues [queues]orderedQueue
-	inAll  int // messages in flight
+	inAll  int // messages in flight across all queues
 }
 
 type orderedQueue struct {
-	end     int64 // of the queue
-	next    int64 // to pop
+	end     int64 // end offset of the queue
+	next    int64 // next offset to pop
 	pending []*orderedMessage
-	handle  entry.PopAck // of the last pop, without an offset
+	handle  entry.PopAck // handle of the last pop, without an offset
 	attempt string
 	given   map[entry.PopAck]*orderedMessage
 }
 
-// orderedMessage was popped and is not acknowledged, or was.
+// orderedMessage is a message that has been popped at least once.
 type orderedMessage struct {
 	offset int64
 	until  int64
-	last   bool // it is of the last pop
+	last   bool // it was part of the last pop
 	acked  bool
-	gone   bool // retention took it
+	gone   bool // deleted by retention
 }
 
 func (l *orderedLog) init(o *orders) {
@@ -43,7 +43,7 @@ func (l *orderedLog) init(o *orders) {
 	}
 }
 
-// blocked says that a message of the last pop has time left.
+// blocked reports whether a message of the last pop is still invisible.
 func (q *orderedQueue) blocked(now int64) bool {
 	return slices.ContainsFunc(q.pending, func(m *orderedMessage) bool { return m.last && now < m.until })
 }
@@ -97,7 +97,7 @@ func (l *orderedLog) drop(q *orderedQueue, which func(*orderedMessage) bool) {
 	l.inAll -= n - len(q.pending)
 }
 
-// held gives a message of the last pop by its handle.
+// held returns the message of the last pop that has handle a.
 func (l *orderedLog) held(id int32, a entry.PopAck) (*orderedMessage, error) {
 	q := &l.queues[id]
 	for _, m := range q.pending {
@@ -111,11 +111,11 @@ func (l *orderedLog) held(id int32, a entry.PopAck) (*orderedMessage, error) {
 func (l *orderedLog) lease(r *entry.PopLease) error {
 	q := &l.queues[r.QueueID]
 	if q.blocked(r.PopMillis) && (r.Attempt == "" || r.Attempt != q.attempt || r.Next != q.next) {
-		return fmt.Errorf("ordered queue %d is popped by %s at %d, and attempt %s has time left", r.QueueID, r.Attempt,
+		return fmt.Errorf("ordered queue %d is popped by %s at %d, before the lease of attempt %s expired", r.QueueID, r.Attempt,
 			r.PopMillis, q.attempt)
 	}
 	if r.Next < q.next || r.Next > q.end || len(q.pending) > 0 && r.PopMillis <= q.handle.PopMillis {
-		return fmt.Errorf("ordered queue %d is popped to %d at %d, it was to %d at %d, and ends at %d", r.QueueID,
+		return fmt.Errorf("ordered queue %d is popped up to %d at %d, but was popped up to %d at %d and ends at %d", r.QueueID,
 			r.Next, r.PopMillis, q.next, q.handle.PopMillis, q.end)
 	}
 	l.drop(q, func(m *orderedMessage) bool { m.gone = m.offset < r.From; return m.gone })
@@ -123,7 +123,7 @@ func (l *orderedLog) lease(r *entry.PopLease) error {
 		m.last = false
 	}
 	for i, offset := range r.Offsets {
-		if i == len(q.pending) { // all that was popped before is given again
+		if i == len(q.pending) { // all pending messages have been redelivered, so this one is new
 			from := max(q.next, r.From)
 			if offset < from || i > 0 && offset != r.Offsets[i-1]+1 && r.Offsets[i-1] >= q.next {
 				return fmt.Errorf("ordered queue %d is popped at offset %d, next is %d", r.QueueID, offset, q.next)
@@ -134,7 +134,7 @@ func (l *orderedLog) lease(r *entry.PopLease) error {
 		} else {
 			l.o.w.covered(OrderedAgain)
 			if q.pending[i].offset != offset {
-				return fmt.Errorf("ordered queue %d is popped at offset %d, %d was popped and is not acknowledged",
+				return fmt.Errorf("ordered queue %d is popped at offset %d while %d is unacknowledged",
 					r.QueueID, offset, q.pending[i].offset)
 			}
 		}
@@ -143,7 +143,7 @@ func (l *orderedLog) lease(r *entry.PopLease) error {
 		q.given[entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset}] = m
 	}
 	if len(r.Offsets) < len(q.pending) && r.Next > q.next {
-		return fmt.Errorf("ordered queue %d is popped to %d, and %d messages before are not given again", r.QueueID,
+		return fmt.Errorf("ordered queue %d is popped up to %d without redelivering %d earlier messages", r.QueueID,
 			r.Next, len(q.pending)-len(r.Offsets))
 	}
 	q.next, q.handle, q.attempt = r.Next, entry.PopAck{Start: r.From, PopMillis: r.PopMillis}, r.Attempt
@@ -154,29 +154,29 @@ func (o *orders) message(id string, v message.View) (known bool, err error) {
 	if string(v.Topic()) == orderedTopic {
 		o.log.queues[v.QueueID()].end = v.QueueOffset() + 1
 	}
-	return false, nil // it is one that somebody sent
+	return false, nil // an ordinary send
 }
 
 func (o *orders) finish(entry.Record) error { return nil }
 
-// judge: what a client was told is true from then on.
-func (l *orderedLog) judge(says *leaseAnswer) {
-	w, q := l.o.w, &l.queues[says.key.QueueID]
-	m := q.given[says.ack]
-	_, err := l.held(says.key.QueueID, says.ack)
+// judge checks a response against the model.
+func (l *orderedLog) judge(resp *leaseAnswer) {
+	w, q := l.o.w, &l.queues[resp.key.QueueID]
+	m := q.given[resp.ack]
+	_, err := l.held(resp.key.QueueID, resp.ack)
 	switch {
 	case m == nil:
-		w.violate("%s is told that it has offset %d of ordered queue %d by the handle %+v, which was never given",
-			says.client, says.ack.Offset, says.key.QueueID, says.ack)
-	case says.says == saysAcked && !m.acked:
-		w.violate("%s is told that offset %d of ordered queue %d is acknowledged: %+v", says.client, says.ack.Offset,
-			says.key.QueueID, m)
-	case says.says == saysSettled && err == nil:
-		w.violate("%s is told that offset %d of ordered queue %d is not in flight any more: %+v", says.client,
-			says.ack.Offset, says.key.QueueID, m)
-	case says.says == saysRefused:
-		w.violate("%s is refused what it says of offset %d of ordered queue %d (%v): %+v", says.client, says.ack.Offset,
-			says.key.QueueID, says.err, m)
+		w.violate("%s got offset %d of ordered queue %d with handle %+v, which was never issued",
+			resp.client, resp.ack.Offset, resp.key.QueueID, resp.ack)
+	case resp.outcome == outcomeAcked && !m.acked:
+		w.violate("%s was wrongly told that offset %d of ordered queue %d is acknowledged: %+v", resp.client, resp.ack.Offset,
+			resp.key.QueueID, m)
+	case resp.outcome == outcomeSettled && err == nil:
+		w.violate("%s was wrongly told that offset %d of ordered queue %d is no longer in flight: %+v", resp.client,
+			resp.ack.Offset, resp.key.QueueID, m)
+	case resp.outcome == outcomeRejected:
+		w.violate("%s had its request for offset %d of ordered queue %d rejected (%v): %+v", resp.client, resp.ack.Offset,
+			resp.key.QueueID, resp.err, m)
 	}
 }
 
@@ -187,7 +187,7 @@ func (o *orders) compare(m *member, all bool) {
 	for id := range o.log.queues {
 		q, k := &o.log.queues[id], delivery.Key{Group: orderedGroup, Topic: orderedTopic, QueueID: int32(id)}
 		if c, _ := m.shard.Offsets().Applied(offsetOf(k)); c.Offset != q.low() {
-			o.w.violate("%s has the group's offset %d in ordered queue %d, by the log it is %d", m, c.Offset, id,
+			o.w.violate("%s has consumer offset %d in ordered queue %d, want %d", m, c.Offset, id,
 				q.low())
 		}
 		if !all {
@@ -201,7 +201,7 @@ func (o *orders) compare(m *member, all bool) {
 			want = append(want, p.offset)
 		}
 		if !slices.Equal(have, want) {
-			o.w.violate("%s has in flight of ordered queue %d %v, the log %v", m, id, have, want)
+			o.w.violate("%s: in-flight offsets of ordered queue %d are %v, want %v", m, id, have, want)
 		}
 	}
 }

@@ -7,8 +7,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// judge keeps what the clients of registers called and were answered, and lets porcupine look whether any order
-// explains it.
+// judge records the register operations, so that porcupine can check them for linearizability.
 type judge struct {
 	histories map[offsetKey][]porcupine.Operation
 }
@@ -30,8 +29,8 @@ var register = porcupine.Model{
 }
 
 const (
-	judgeMax      = 2000 // operations on one register
-	judgePatience = 10 * time.Second
+	judgeMax     = 2000 // longest history that is checked, per register
+	judgeTimeout = 10 * time.Second
 )
 
 func (j *judge) add(key offsetKey, o porcupine.Operation) {
@@ -46,7 +45,7 @@ func (j *judge) wrote(client int, wr *writing, now int64) {
 		Return: now})
 }
 
-// maybe is a write of which nobody knows whether it was done, and when.
+// maybe records a write whose outcome is unknown.
 func (j *judge) maybe(client int, wr *writing) {
 	j.add(wr.key, porcupine.Operation{ClientId: client, Input: registerInput{true, wr.value}, Call: wr.call,
 		Return: math.MaxInt64})
@@ -56,7 +55,8 @@ func (j *judge) read(client int, r *reading, got, now int64) {
 	j.add(r.key, porcupine.Operation{ClientId: client, Input: registerInput{}, Call: r.call, Output: got, Return: now})
 }
 
-// checkRegisters drops writes that the log does not have: nobody ever saw them, and each doubles the orders to try.
+// checkRegisters checks each register's history. It first drops uncertain writes that are not in
+// the log, because no read saw them and each doubles the search space.
 func (w *world) checkRegisters() {
 	for _, c := range w.clients {
 		if c.writing != nil {
@@ -65,7 +65,7 @@ func (w *world) checkRegisters() {
 	}
 	for key, h := range w.judge.histories {
 		if len(h) > judgeMax {
-			continue // a part of a history says nothing
+			continue // too long, and a partial history cannot be checked
 		}
 		known := h[:0]
 		for _, o := range h {
@@ -75,8 +75,8 @@ func (w *world) checkRegisters() {
 			}
 		}
 		w.covered(Judged)
-		if porcupine.CheckOperationsTimeout(register, known, judgePatience) == porcupine.Illegal {
-			w.violate("no order of the reads and writes of %s explains what was read", key.group)
+		if porcupine.CheckOperationsTimeout(register, known, judgeTimeout) == porcupine.Illegal {
+			w.violate("the reads and writes of %s are not linearizable", key.group)
 		}
 	}
 }

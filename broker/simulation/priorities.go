@@ -16,37 +16,37 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// In every sixth run somebody sends messages with priorities to a topic that gets more queues, and clients of a group
-// pop them by priority, several at once. priorities_log.go holds the log against the rules.
+// In a sixth of the runs, a producer sends messages with priorities to a topic whose queue count
+// grows, and several clients pop them concurrently by priority. priorityLog checks the log.
 
 const (
-	priorityName    = "y" // names of these messages begin with it
+	priorityName    = "y" // prefix of these messages' IDs
 	priorityTopic   = "alarms"
 	priorityGroup   = "yg"
 	priorityClients = 4
-	priorityQueues  = 2 // at first
+	priorityQueues  = 2 // initial queue count
 	priorityMost    = 6
-	priorityHours   = 3_600_000 // ms for which a message is leased: nobody fails to acknowledge
+	priorityHours   = 3_600_000 // lease duration in milliseconds; long enough never to expire
 )
 
-// priorities is all about pops by priority.
+// priorities is the machine for pops by priority.
 type priorities struct {
 	w *world
 	dice
 	settings priority.Settings
 	log      priorityLog
-	flying   flying
+	requests outstanding
 	sent     int
 	producer shard.Producer
-	claims   map[*member]map[int32]int64 // of pops on their way: up to where each takes a queue
-	acked    map[string]bool             // messages, as their sender was told
+	claims   map[*member]map[int32]int64 // end offset claimed by each outstanding pop, by queue
+	acked    map[string]bool             // whether each send was acknowledged
 }
 
 func (w *world) addPriorities() {
 	if !w.has(FocusPriorities, 1) {
 		return
 	}
-	s := &priorities{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x9119))}, flying: flying{},
+	s := &priorities{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x9119))}, requests: outstanding{},
 		claims: map[*member]map[int32]int64{}, acked: map[string]bool{}}
 	s.settings.ZeroFirst = s.chance(30)
 	s.producer.Producer = entry.Producer{Ref: 9000, Group: priorityName, Addr: "1.2.3.4:5"}
@@ -73,7 +73,7 @@ func (s *priorities) loop(longest int64, do func(*member)) {
 	})
 }
 
-// send sends some messages, each to the queue that its priority says.
+// send sends a few messages, each to the queue for its priority.
 func (s *priorities) send(m *member) {
 	e, _ := m.shard.Catalog().Topic(priorityTopic)
 	if e.WriteQueues < priorityMost && s.chance(5) {
@@ -93,23 +93,23 @@ func (s *priorities) send(m *member) {
 		b.Items = append(b.Items, shard.Item{From: from, To: len(b.Buf), Queue: q, Producer: &s.producer})
 	}
 	b.Done = func(b *shard.Batch) {
-		s.flying.lands(m)
+		s.requests.done(m)
 		for _, id := range ids {
 			s.acked[id] = b.Err == nil
 		}
 	}
-	s.flying.takes(m)
+	s.requests.add(m)
 	m.shard.Submit(b)
 }
 
 func (m *member) putPriorityTopic(t *catalog.Topic) {
-	m.w.say("%s is asked for topic %s with %d queues", m, t.Name, t.WriteQueues)
+	m.w.logf("%s is asked for topic %s with %d queues", m, t.Name, t.WriteQueues)
 	body, _ := json.Marshal(t)
 	m.shard.Command(entry.KindTopicPut, body)
 }
 
-// pop does what the service does: one queue after the other by priority, up to so many messages, and nothing behind a
-// queue of which another pop leaves some.
+// pop mimics the service. It takes messages from the queues in priority order, and stops at a queue
+// in which a concurrent pop leaves messages behind.
 func (s *priorities) pop(m *member, client int) {
 	e, _ := m.shard.Catalog().Topic(priorityTopic)
 	topic := m.shard.Index().Topic(e.Name, e.CreatedPos)
@@ -169,9 +169,9 @@ func (s *priorities) lease(m *member, planned []shard.PlannedLease) {
 	for _, p := range planned {
 		s.claims[m][p.Lease.QueueID] = p.Lease.Next
 	}
-	s.flying.takes(m)
+	s.requests.add(m)
 	m.shard.Submit(&shard.Batch{Proposal: m.shard.LeaseProposal(planned), Done: func(b *shard.Batch) {
-		s.flying.lands(m)
+		s.requests.done(m)
 		for _, p := range planned {
 			delete(s.claims[m], p.Lease.QueueID)
 		}
@@ -184,7 +184,7 @@ func (s *priorities) lease(m *member, planned []shard.PlannedLease) {
 	}})
 }
 
-// acknowledge tells the broker after a while that all messages of a lease were consumed.
+// acknowledge acks all messages of a lease after a delay.
 func (s *priorities) acknowledge(r *entry.PopLease) {
 	s.w.after(s.between(milli, 200*milli), func() {
 		m := s.w.anyLeader()
@@ -196,11 +196,11 @@ func (s *priorities) acknowledge(r *entry.PopLease) {
 			all[i] = &delivery.Settle{Client: r.Client,
 				Ack: entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset}}
 		}
-		s.flying.takes(m)
+		s.requests.add(m)
 		m.shard.Submit(&shard.Batch{
 			Proposal: m.shard.SettleProposal(k, func() []*delivery.Settle { return all }),
 			Done: func(b *shard.Batch) {
-				s.flying.lands(m)
+				s.requests.done(m)
 				if b.Err != nil && !errors.Is(b.Err, shard.ErrNoEffect) {
 					s.acknowledge(r)
 				}
@@ -213,8 +213,8 @@ func (s *priorities) acknowledge(r *entry.PopLease) {
 func (s *priorities) tend(*member) {}
 
 func (s *priorities) lost(m *member) {
-	delete(s.flying, m)
+	delete(s.requests, m)
 	delete(s.claims, m)
 }
 
-func (s *priorities) rests(*member) bool { return len(s.flying) == 0 }
+func (s *priorities) idle(*member) bool { return len(s.requests) == 0 }

@@ -11,20 +11,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/priority"
 )
 
-// priorityLog is pops by priority told naively, from the log alone. A message stands in the queue that its priority
-// says by the number of queues that the topic had. Each message is popped once. Who pops a message leaves none of those
-// that come before it, as the queues were when it was planned, but for what others were just taking.
+// priorityLog is a simple model of pops by priority, built from the log alone. A message is stored
+// in the queue for its priority, and is popped once. A pop must not skip higher-priority messages
+// that existed when it was planned, unless a concurrent pop was taking them.
 type priorityLog struct {
 	s      *priorities
-	queues []int32 // how many the topic has had
+	queues []int32 // every queue count that the topic has had
 	ends   [priorityMost]int64
-	next   [priorityMost]int64 // to pop
+	next   [priorityMost]int64 // next offset to pop, by queue
 	stored map[string]bool
-	plans  map[string]priorityPlan // by the client's name, which is another one for each pop
+	plans  map[string]priorityPlan // by client name, which is unique per pop
 	pops   int
 }
 
-// priorityPlan is what a pop saw: by queue its end, and up to where another pop took it or retention had dropped it.
+// priorityPlan is what a pop saw in each queue: its end, and the offset up to which it was claimed
+// by another pop or deleted by retention.
 type priorityPlan struct{ ends, claimed []int64 }
 
 func (l *priorityLog) init(s *priorities) {
@@ -54,7 +55,7 @@ func (s *priorities) command(k entry.Kind, body []byte, _ entry.Record) error {
 
 func (l *priorityLog) lease(r *entry.PopLease) error {
 	if r.From < l.next[r.QueueID] || r.Next > l.ends[r.QueueID] {
-		return fmt.Errorf("queue %d is popped by priority from %d to %d, it was up to %d and ends at %d", r.QueueID,
+		return fmt.Errorf("queue %d is popped by priority from %d to %d, but the next offset is %d and the queue ends at %d", r.QueueID,
 			r.From, r.Next, l.next[r.QueueID], l.ends[r.QueueID])
 	}
 	l.next[r.QueueID] = r.Next
@@ -68,11 +69,11 @@ func (l *priorityLog) lease(r *entry.PopLease) error {
 			return nil
 		}
 		if got := max(l.next[before], p.claimed[before]); got < p.ends[before] {
-			return fmt.Errorf("%s pops of queue %d, and %d messages of queue %d wait", r.Client, r.QueueID,
+			return fmt.Errorf("%s pops queue %d while %d messages are waiting in queue %d", r.Client, r.QueueID,
 				p.ends[before]-got, before)
 		}
 	}
-	return fmt.Errorf("%s pops of queue %d, which it did not see", r.Client, r.QueueID)
+	return fmt.Errorf("%s pops queue %d, which was not in its plan", r.Client, r.QueueID)
 }
 
 func (s *priorities) message(id string, v message.View) (known bool, err error) {
@@ -82,7 +83,7 @@ func (s *priorities) message(id string, v message.View) (known bool, err error) 
 	l, n := &s.log, priority.Of(message.Property(v.Properties(), message.PropPriority))
 	may := slices.ContainsFunc(l.queues, func(queues int32) bool { return v.QueueID() == min(n, queues-1) })
 	if string(v.Topic()) != priorityTopic || !may || l.stored[id] {
-		return true, fmt.Errorf("%s with priority %d comes into queue %d of %s; stored before: %t", id, n, v.QueueID(),
+		return true, fmt.Errorf("%s with priority %d is stored in queue %d of %s; duplicate: %t", id, n, v.QueueID(),
 			v.Topic(), l.stored[id])
 	}
 	l.stored[id] = true
@@ -92,16 +93,16 @@ func (s *priorities) message(id string, v message.View) (known bool, err error) 
 
 func (s *priorities) finish(entry.Record) error { return nil }
 
-// compare: a member goes on popping where the log says.
+// compare checks that m's pop positions match the model.
 func (s *priorities) compare(m *member, _ bool) {
 	for id, next := range s.log.next {
 		if at := m.shard.PopPosition(priorityKey(int32(id))); at.Known && at.Offset != next {
-			s.w.violate("%s would pop queue %d by priority from %d on, by the log from %d", m, id, at.Offset, next)
+			s.w.violate("%s would pop queue %d by priority from offset %d, want %d", m, id, at.Offset, next)
 		}
 	}
 }
 
-// final: what was acknowledged to its sender is stored.
+// final checks that all acknowledged messages are stored.
 func (s *priorities) final() {
 	for id, acked := range s.acked {
 		if acked && !s.log.stored[id] {

@@ -11,19 +11,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// In half of the runs some producers schedule messages: for a moment or some seconds ahead, many for one millisecond,
-// some for a time that is past by some member's clock; and some of them are cancelled, most when they are about due.
-// timed_log.go holds the log against what was asked, timed_cancel.go the answers against the log. Not in runs whose
-// entries somebody compares with something that knows plain messages only.
+// In half of the runs, producers schedule messages: just ahead, seconds ahead, many for the same
+// millisecond, or in the past on some replica's clock. Some are canceled, mostly around their due
+// time. timedLog checks the log, and judgeCancel the responses. Runs with Config.Entries have no
+// scheduled messages.
 
 const (
 	schedulers = 2
-	timedName  = "t" // scheduled messages' names begin with it, no others do
+	timedName  = "t" // prefix of scheduled messages' IDs
 	burstMax   = 30
 	levels     = 3
 )
 
-// timed is all about scheduled messages; nil: this run has none.
+// timed is the workload and checker for scheduled messages.
 type timed struct {
 	w *world
 	dice
@@ -33,28 +33,28 @@ type timed struct {
 	acked      []*scheduled
 	answers    []cancelAnswer
 	bodyMax    int
-	far        int // percent that is due late
+	far        int // percent of messages due in the far future
 }
 
-// scheduled is one message that is to be delivered later.
+// scheduled is a producer's view of a scheduled message.
 type scheduled struct {
 	id    string
-	due   int64 // ms, as asked for
-	tries int   // that may be stored
-	sent  int   // tries in all
-	acked int64 // position where it was parked first; 0: that was not answered
-	out   int64 // ms, when it is due as answered
+	due   int64 // requested due time, in Unix milliseconds
+	tries int   // attempts that may have been stored
+	sent  int   // all attempts
+	acked int64 // acknowledged log position; 0 if not acknowledged
+	out   int64 // acknowledged due time, in Unix milliseconds
 }
 
 type scheduler struct {
-	t      *timed
-	name   string
-	next   int
-	flying []*scheduling
-	again  []*scheduled // of which it is not known whether they are stored
+	t        *timed
+	name     string
+	next     int
+	inflight []*scheduling
+	again    []*scheduled // messages to resend
 }
 
-// scheduling is a batch on its way.
+// scheduling is an outstanding batch.
 type scheduling struct {
 	c    *scheduler
 	m    *member
@@ -68,7 +68,7 @@ func (w *world) addTimed() {
 	}
 	t := &timed{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x71e))}, asked: map[string]*scheduled{},
 		bodyMax: 150, far: 5}
-	if w.conf.Seed%8 == 1 { // so much that it is not worth while to repark it
+	if w.conf.Seed%8 == 1 { // too much pending data for reparking to be worthwhile
 		t.bodyMax, t.far = 2500, 50
 	}
 	t.log.init(t)
@@ -95,7 +95,7 @@ func (c *scheduler) loop() {
 
 func (c *scheduler) step() {
 	m := c.t.w.anyLeader()
-	if m == nil || len(c.flying) >= inFlight {
+	if m == nil || len(c.inflight) >= inFlight {
 		return
 	}
 	if m.has(timer.WheelTopic, 1) && m.has(timer.ScheduleTopic, levels) {
@@ -121,11 +121,11 @@ func (c *scheduler) submit(m *member) {
 		b.Items = append(b.Items,
 			shard.Item{From: from, To: to, Queue: parking, Due: a.due, DueAt: to - from - timer.DueDigits - 1})
 	}
-	c.flying = append(c.flying, s)
+	c.inflight = append(c.inflight, s)
 	m.shard.Submit(b)
 }
 
-// draft is a message as the service parks it.
+// draft returns a message in the form in which the service parks it.
 func (t *timed) draft(a *scheduled, parking string, level int32) *message.Draft {
 	props := message.AppendProperty(nil, message.PropUniqKey, a.id)
 	props = message.AppendProperty(props, message.PropRealTopic, topic)
@@ -138,7 +138,7 @@ func (t *timed) draft(a *scheduled, parking string, level int32) *message.Draft 
 	}
 }
 
-// pick is what is scheduled next: something new, or again what may not have been stored.
+// pick returns the messages to schedule next: new ones, or one that may not have been stored.
 func (c *scheduler) pick(m *member) []*scheduled {
 	t := c.t
 	if len(c.again) > 0 && t.chance(50) {
@@ -149,7 +149,7 @@ func (c *scheduler) pick(m *member) []*scheduled {
 	now := t.clock(m)
 	due := func() int64 { return max(now+t.ahead(), 1) }
 	n := int(t.between(1, 4))
-	if t.chance(6) { // many at once
+	if t.chance(6) { // a burst with one due time
 		at := due()
 		n, due = int(t.between(5, burstMax)), func() int64 { return at }
 	}
@@ -162,7 +162,7 @@ func (c *scheduler) pick(m *member) []*scheduled {
 	return list
 }
 
-// clock is somebody's: the leader's, the world's or any member's.
+// clock returns the time on a random clock: the leader's, the world's or any replica's.
 func (t *timed) clock(leader *member) int64 {
 	switch t.IntN(4) {
 	case 0:
@@ -173,9 +173,9 @@ func (t *timed) clock(leader *member) int64 {
 	return leader.now().UnixMilli()
 }
 
-// ahead is how far ahead a message is scheduled, ms.
+// ahead returns a random delay, in milliseconds.
 func (t *timed) ahead() int64 {
-	if t.chance(t.far) { // it may outlive retention, and the run
+	if t.chance(t.far) { // may outlive its segment, and the run
 		return t.between(6000, 60_000)
 	}
 	switch n := t.IntN(100); {
@@ -191,8 +191,8 @@ func (t *timed) ahead() int64 {
 
 func (s *scheduling) done(b *shard.Batch) {
 	c, t := s.c, s.c.t
-	if !c.lands(s) {
-		return // the member died meanwhile: nobody heard the answer
+	if !c.remove(s) {
+		return // the replica crashed, so the response was lost
 	}
 	switch {
 	case b.Err == nil:
@@ -203,7 +203,7 @@ func (s *scheduling) done(b *shard.Batch) {
 		for _, a := range s.list {
 			a.tries--
 			if a.tries < t.log.copiesOf(a.id) {
-				t.w.violate("scheduled message %s was refused (%v) and is stored", a.id, b.Err)
+				t.w.violate("scheduled message %s was rejected (%v) but is stored", a.id, b.Err)
 			}
 		}
 		c.again = append(c.again, s.list...)
@@ -212,11 +212,11 @@ func (s *scheduling) done(b *shard.Batch) {
 	}
 }
 
-// lands takes a batch from those on their way.
-func (c *scheduler) lands(s *scheduling) bool {
-	for i, f := range c.flying {
+// remove removes s from the outstanding batches, and reports whether it was there.
+func (c *scheduler) remove(s *scheduling) bool {
+	for i, f := range c.inflight {
 		if f == s {
-			c.flying = append(c.flying[:i], c.flying[i+1:]...)
+			c.inflight = append(c.inflight[:i], c.inflight[i+1:]...)
 			return true
 		}
 	}
@@ -233,7 +233,7 @@ func (c *scheduler) uncertain(s *scheduling) {
 	}
 }
 
-// parked is the answer that a message is scheduled.
+// parked handles the acknowledgment of a scheduled message.
 func (t *timed) parked(a *scheduled, it *shard.Item) {
 	t.w.covered(Scheduled)
 	if it.Due != a.due {
@@ -244,15 +244,15 @@ func (t *timed) parked(a *scheduled, it *shard.Item) {
 	t.mayCancel(a, a.out)
 }
 
-// lostTimed makes everything uncertain that a member had not answered when it died.
+// lostTimed marks the batches outstanding on a crashed replica as uncertain.
 func (w *world) lostTimed(m *member) {
 	if w.timed == nil {
 		return
 	}
 	for _, c := range w.timed.schedulers {
-		flying := append([]*scheduling(nil), c.flying...)
+		flying := append([]*scheduling(nil), c.inflight...)
 		for _, s := range flying {
-			if s.m == m && c.lands(s) {
+			if s.m == m && c.remove(s) {
 				c.uncertain(s)
 			}
 		}
@@ -261,7 +261,7 @@ func (w *world) lostTimed(m *member) {
 
 func (t *timed) quiet() bool {
 	for _, c := range t.schedulers {
-		if len(c.flying) > 0 {
+		if len(c.inflight) > 0 {
 			return false
 		}
 	}

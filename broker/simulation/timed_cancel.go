@@ -7,33 +7,33 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// A scheduled message is pending, then fired or cancelled, for ever. So a cancel is linearizable when what it was
-// answered is true when the answer comes, and after it: cancelled, when it is said to be; not pending, when it is said
-// to be too late. No other order of the log can explain more.
+// A scheduled message goes from pending to fired or canceled, and never changes again. A
+// cancellation is therefore linearizable if its response is true when it is given: the message is
+// canceled after a success, and not pending after "too late". No search over orderings is needed.
 
-const cancelPatience = 2 * second
+const cancelTimeout = 2 * second
 
-// cancelling is a cancel on its way: first the barrier, then the proposal.
+// cancelling is an outstanding cancellation: first a barrier, then a proposal.
 type cancelling struct {
 	t       *timed
 	a       *scheduled
-	due     int64 // ms
+	due     int64 // due time, in Unix milliseconds
 	m       *member
 	life    int
 	began   int64
 	barrier <-chan error
 	tries   int
-	ended   bool  // the proposal is answered
-	err     error // with this
+	ended   bool  // the proposal has completed
+	err     error // the proposal's result
 }
 
-// cancelAnswer is what somebody was told.
+// cancelAnswer is the response to a cancellation.
 type cancelAnswer struct {
 	a   *scheduled
 	err error
 }
 
-// mayCancel cancels a message or not, most when it is about due by the leader's clock.
+// mayCancel sometimes schedules a cancellation, usually around the due time on the leader's clock.
 func (t *timed) mayCancel(a *scheduled, due int64) {
 	if !t.chance(40) {
 		return
@@ -50,15 +50,15 @@ func (t *timed) cancel(a *scheduled, due int64) {
 	if m == nil || t.w.stopped {
 		return
 	}
-	c := &cancelling{t: t, a: a, due: due, m: m, life: m.life, began: t.w.now, barrier: m.shard.Barrier()}
+	c := &cancelling{t: t, a: a, due: due, m: m, life: m.generation, began: t.w.now, barrier: m.shard.Barrier()}
 	m.turn()
 	c.poll()
 }
 
-// poll goes on when there is something to go on with. Who waits too long, or whose member died, never hears.
+// poll advances the cancellation. After a timeout or a crash, the client never gets a response.
 func (c *cancelling) poll() {
 	w := c.t.w
-	if !c.m.up || c.m.life != c.life || w.now-c.began > cancelPatience {
+	if !c.m.up || c.m.generation != c.life || w.now-c.began > cancelTimeout {
 		return
 	}
 	if c.m.paused || !c.step() {
@@ -66,7 +66,7 @@ func (c *cancelling) poll() {
 	}
 }
 
-// step says whether the cancel is answered.
+// step reports whether the cancellation has finished.
 func (c *cancelling) step() bool {
 	switch {
 	case c.barrier != nil:
@@ -76,21 +76,22 @@ func (c *cancelling) step() bool {
 			if err != nil {
 				return true
 			}
-			return c.look()
+			return c.submit()
 		default:
 			return false
 		}
 	case !c.ended:
 		return false
 	case errors.Is(c.err, timer.ErrCancelled) && c.tries == 1:
-		return c.look()
+		return c.submit()
 	}
 	c.answered(c.err)
 	return true
 }
 
-// look finds the message and submits the proposal.
-func (c *cancelling) look() bool {
+// submit finds the message and submits the proposal. It reports whether the cancellation has
+// already finished.
+func (c *cancelling) submit() bool {
 	b, err := c.m.shard.CancelTimer(topic, c.a.id, c.due)
 	if err != nil {
 		c.answered(err)
@@ -106,23 +107,23 @@ func (c *cancelling) look() bool {
 
 func (c *cancelling) answered(err error) {
 	w := c.t.w
-	says := cancelAnswer{c.a, err}
-	if w.current(c.m) { // else what it says may not have been looked at yet
-		c.t.judgeCancel(says)
+	resp := cancelAnswer{c.a, err}
+	if w.current(c.m) { // otherwise the model is behind; the final check covers it
+		c.t.judgeCancel(resp)
 	}
-	c.t.answers = append(c.t.answers, says)
+	c.t.answers = append(c.t.answers, resp)
 }
 
-// judgeCancel: an answer is true from the moment on at which it is given.
-func (t *timed) judgeCancel(says cancelAnswer) {
-	w, a := t.w, says.a
+// judgeCancel checks a cancellation's response against the model.
+func (t *timed) judgeCancel(resp cancelAnswer) {
+	w, a := t.w, resp.a
 	states := t.log.states(a.id)
-	if says.err == nil {
+	if resp.err == nil {
 		w.covered(Cancelled)
 		if states[gone] == 0 {
-			w.violate("the cancel of %s is answered as done, and it is not cancelled: %v", a.id, states)
+			w.violate("cancellation of %s succeeded, but it is not canceled: %v", a.id, states)
 		} else if a.sent == 1 && states[fired] > 0 {
-			w.violate("the cancel of %s is answered as done, and it was fired", a.id)
+			w.violate("cancellation of %s succeeded, but it was fired", a.id)
 		}
 		return
 	}
@@ -130,14 +131,14 @@ func (t *timed) judgeCancel(says cancelAnswer) {
 		return // it may never have been parked, or more than once
 	}
 	switch {
-	case errors.Is(says.err, timer.ErrTooLate):
+	case errors.Is(resp.err, timer.ErrTooLate):
 		w.covered(TooLate)
 		if states[pending] > 0 {
-			w.violate("the cancel of %s is answered as too late, and it is pending", a.id)
+			w.violate("cancellation of %s was too late, but it is still pending", a.id)
 		}
-	case errors.Is(says.err, timer.ErrCancelled), errors.Is(says.err, shard.ErrNotScheduled):
+	case errors.Is(resp.err, timer.ErrCancelled), errors.Is(resp.err, shard.ErrNotScheduled):
 		if states[gone] == 0 {
-			w.violate("the cancel of %s is answered [%v], and it is not cancelled: %v", a.id, says.err, states)
+			w.violate("cancellation of %s returned [%v], but it is not canceled: %v", a.id, resp.err, states)
 		}
 	}
 }

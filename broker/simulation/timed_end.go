@@ -4,7 +4,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// checkTimer holds a member's timer against the log, when it has applied all of it.
+// checkTimer compares m's timer table with the model, if m has applied the whole log.
 func (w *world) checkTimer(m *member) {
 	t := w.timed
 	if t == nil || m.read != uint64(len(w.truth.entries)) || m.read != m.shard.Committed() || m.failed() != nil {
@@ -17,14 +17,13 @@ func (w *world) checkTimer(m *member) {
 	}
 }
 
-// nothingDue says that the leader has fired all that is due by its clock.
+// nothingDue reports whether the leader has fired everything that is due on its clock.
 func (w *world) nothingDue(l *member) bool {
 	next, ok, err := l.shard.Timers().Next()
 	return err == nil && (!ok || next > l.now().UnixMilli())
 }
 
-// checkTimed: what was answered holds in the end, what is due is fired, and each member's pending messages are the
-// log's.
+// checkTimed runs the final checks: all responses hold, and everything due has fired.
 func (w *world) checkTimed() {
 	t := w.timed
 	if t == nil {
@@ -32,12 +31,12 @@ func (w *world) checkTimed() {
 	}
 	for _, a := range t.acked {
 		if !t.log.has(a) {
-			w.violate("scheduled message %s, parked at position %d and due at %d as answered, is lost: %+v", a.id,
+			w.violate("scheduled message %s, acknowledged at position %d and due at %d, is lost: %+v", a.id,
 				a.acked, a.out, t.log.states(a.id))
 		}
 	}
-	for _, says := range t.answers {
-		t.judgeCancel(says)
+	for _, resp := range t.answers {
+		t.judgeCancel(resp)
 	}
 	now := w.leader().now().UnixMilli()
 	for _, c := range t.log.pending {
@@ -47,7 +46,7 @@ func (w *world) checkTimed() {
 	}
 }
 
-// has says that a message stands where its answer said, in one of the states.
+// has reports whether the model has the message with its acknowledged position and due time.
 func (l *timedLog) has(a *scheduled) bool {
 	for _, c := range l.copies[a.id] {
 		if c.first == a.acked && c.due == a.out {
@@ -57,7 +56,7 @@ func (l *timedLog) has(a *scheduled) bool {
 	return false
 }
 
-// checkPending compares all that is pending.
+// checkPending compares m's pending timers with the model.
 func (w *world) checkPending(m *member) {
 	if w.timed == nil || m.failed() != nil {
 		return
@@ -65,7 +64,7 @@ func (w *world) checkPending(m *member) {
 	have, _, err := m.shard.Timers().Due(nil, timer.DueMax, 1<<20)
 	if err != nil {
 		if !m.mayRefuse(err) {
-			w.violate("%s: what is pending: %v", m, err)
+			w.violate("%s: cannot list pending timers: %v", m, err)
 		}
 		return
 	}

@@ -10,30 +10,30 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// timedLog is the timer told naively, from the log alone: each message that was parked is pending until exactly one
-// command fires or cancels it. Who fires must pass over nothing, and be right about the time.
+// timedLog is a simple model of the timers, built from the log alone. A parked message is pending until
+// exactly one command fires or cancels it. A fire must not skip a message or deliver one early.
 type timedLog struct {
 	t         *timed
 	cursor    timer.Cursor
 	reparked  int64
 	counts    timer.Counts
-	pending   []*parkedCopy // by place
+	pending   []*parkedCopy // sorted by due time and position
 	copies    map[string][]*parkedCopy
-	firing    []*parkedCopy // by the entry at hand, and not seen in it yet
-	reparking []*parkedCopy // likewise
+	firing    []*parkedCopy // fired by the current entry; copy not seen yet
+	reparking []*parkedCopy // reparked by the current entry; copy not seen yet
 	last      map[int32]timer.Cursor
-	fires     bool // the entry at hand does
-	absent    bool // the real topic was not there at some moment since the last fire
+	fires     bool // the current entry fires timers
+	absent    bool // the destination topic was missing at some point since the last fire
 }
 
-// parkedCopy is a message that was parked; one that was sent twice may be parked twice.
+// parkedCopy is a parked message. A message that was sent twice may have two copies.
 type parkedCopy struct {
 	id      string
-	due     int64 // ms
-	first   int64 // position where it was parked first
-	pos     int64 // now
+	due     int64 // Unix milliseconds
+	first   int64 // original log position
+	pos     int64 // current log position
 	content uint64
-	queue   int32 // real
+	queue   int32 // destination queue
 	state   timedState
 }
 
@@ -42,7 +42,7 @@ type timedState int
 const (
 	pending timedState = iota
 	fired
-	gone // cancelled
+	gone // canceled
 )
 
 func (c *parkedCopy) place() timer.Cursor { return timer.Cursor{Due: c.due, Pos: c.pos} }
@@ -61,13 +61,13 @@ func (l *timedLog) states(id string) (n [gone + 1]int) {
 	return n
 }
 
-// find is where a place is among those pending, or would be.
+// find returns the index of p in l.pending, or where it would be inserted.
 func (l *timedLog) find(p timer.Cursor) (int, bool) {
 	return slices.BinarySearchFunc(l.pending, p,
 		func(c *parkedCopy, p timer.Cursor) int { return c.place().Compare(p) })
 }
 
-// command takes a command from the log.
+// command applies a logged command to the model.
 func (l *timedLog) command(k entry.Kind, body []byte, r entry.Record) error {
 	switch k {
 	case entry.KindTimerFire:
@@ -102,7 +102,7 @@ func (l *timedLog) command(k entry.Kind, body []byte, r entry.Record) error {
 	return nil
 }
 
-// fire: all that is pending between the two cursors, and nothing else, comes with this entry.
+// fire checks that the command covers exactly the pending messages between its two cursors.
 func (l *timedLog) fire(f entry.TimerFire, r entry.Record) error {
 	if f.From != l.cursor || !f.From.Before(f.To) {
 		return fmt.Errorf("entry %d fires from %v to %v, the last fire ended at %v", r.Index, f.From, f.To, l.cursor)
@@ -130,12 +130,12 @@ func (l *timedLog) fire(f entry.TimerFire, r entry.Record) error {
 	return nil
 }
 
-// inTime: the leader that formed a fire had a clock that had reached the due time.
+// inTime checks that the clock of the leader that formed a fire had reached the due time.
 func (l *timedLog) inTime(due int64, r entry.Record) error {
 	w := l.t.w
 	leader, known := w.leaders[r.Term]
 	if latest := w.members[leader].latest.UnixMilli(); known && latest < due {
-		return fmt.Errorf("entry %d fires what is due at %d, the latest that the clock of its leader, %s, ever said is %d",
+		return fmt.Errorf("entry %d fires messages due at %d, but the clock of its leader, %s, only reached %d",
 			r.Index, due, w.members[leader], latest)
 	}
 	return nil
@@ -144,7 +144,7 @@ func (l *timedLog) inTime(due int64, r entry.Record) error {
 func (l *timedLog) cancel(place timer.Cursor) error {
 	i, found := l.find(place)
 	if !found {
-		return fmt.Errorf("what is %v is cancelled, and is not pending", place)
+		return fmt.Errorf("timer %v is canceled but was not pending", place)
 	}
 	l.pending[i].state = gone
 	l.pending = slices.Delete(l.pending, i, i+1)
@@ -152,7 +152,7 @@ func (l *timedLog) cancel(place timer.Cursor) error {
 	return nil
 }
 
-// repark: all that is pending before its end, and nothing else, is parked again by this entry.
+// repark checks that the command covers exactly the pending messages before its end position.
 func (l *timedLog) repark(m entry.TimerRepark) error {
 	if m.From != l.reparked || m.From >= m.To {
 		return fmt.Errorf("a repark from position %d to %d, the last one ended at %d", m.From, m.To, l.reparked)
@@ -171,14 +171,14 @@ func (l *timedLog) repark(m entry.TimerRepark) error {
 	return nil
 }
 
-// park takes a message of the parking topic: one that is reparked, or a new one.
+// park adds a new or reparked message of a parking topic to the model.
 func (l *timedLog) park(id string, v message.View) error {
 	c, err := copyOf(id, v)
 	if err != nil {
 		return err
 	}
 	if !l.cursor.Before(c.place()) {
-		return fmt.Errorf("%s is parked, %v, where all was fired: up to %v", id, c.place(), l.cursor)
+		return fmt.Errorf("%s is parked at %v, behind the cursor %v", id, c.place(), l.cursor)
 	}
 	l.counts.Scheduled++
 	for i, o := range l.reparking {
@@ -192,7 +192,7 @@ func (l *timedLog) park(id string, v message.View) error {
 	}
 	a := l.t.asked[id]
 	if a == nil || c.due < a.due {
-		return fmt.Errorf("%s is parked and due at %d, nobody asked for that", id, c.due)
+		return fmt.Errorf("%s is parked with due time %d, which no producer requested", id, c.due)
 	}
 	l.copies[id] = append(l.copies[id], c)
 	if n := len(l.copies[id]); n > a.tries {
@@ -222,8 +222,9 @@ func copyOf(id string, v message.View) (*parkedCopy, error) {
 		queue: int32(queue[0] - '0')}, nil
 }
 
-// comes takes a scheduled message in its real topic: it is one of those that the entry at hand fires, and not early.
-func (l *timedLog) comes(id string, v message.View) error {
+// delivered checks that a scheduled message in its destination topic is fired by the current entry,
+// in order and not early.
+func (l *timedLog) delivered(id string, v message.View) error {
 	got, err := copyOf(id, v)
 	if err != nil {
 		return err
@@ -233,26 +234,27 @@ func (l *timedLog) comes(id string, v message.View) error {
 			continue
 		}
 		if v.StoreTime() < c.due {
-			return fmt.Errorf("%s is due at %d and comes at %d", id, c.due, v.StoreTime())
+			return fmt.Errorf("%s is due at %d but is delivered at %d", id, c.due, v.StoreTime())
 		}
 		if last := l.last[c.queue]; c.place().Before(last) {
-			return fmt.Errorf("%s, %v, comes behind what is %v", id, c.place(), last)
+			return fmt.Errorf("%s (%v) is delivered after %v", id, c.place(), last)
 		}
 		l.last[c.queue] = c.place()
 		l.firing = slices.Delete(l.firing, i, i+1)
 		return nil
 	}
-	return fmt.Errorf("%s comes, due at %d, and is not among what is fired: %v", id, got.due, l.states(id))
+	return fmt.Errorf("%s, due at %d, is delivered without being fired: %v", id, got.due, l.states(id))
 }
 
-// end is called when an entry was taken. What is fired comes, unless its topic was deleted when it was looked for.
+// end checks that the entry contained every fired and reparked message. Fired messages may be
+// missing if their topic had been deleted.
 func (l *timedLog) end(r entry.Record, topicThere bool) error {
 	if len(l.reparking) > 0 {
 		return fmt.Errorf("entry %d reparks %d messages that it does not park again, the first is %s", r.Index,
 			len(l.reparking), l.reparking[0].id)
 	}
 	if len(l.firing) > 0 && !l.absent {
-		return fmt.Errorf("entry %d fires %d messages that do not come, the first is %s", r.Index, len(l.firing),
+		return fmt.Errorf("entry %d fires %d messages that it does not contain, the first is %s", r.Index, len(l.firing),
 			l.firing[0].id)
 	}
 	if l.fires {

@@ -9,22 +9,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// In some runs somebody deletes the topic now and then, makes it again at once or leaves that to a producer, and
-// changes how many queues it has. A topic of the same name made later is another one: nothing of the old one may appear
-// in it.
+// In some runs, an administrator deletes and recreates the topic and changes its queue count. A
+// recreated topic is a different topic, and must contain nothing from the old one.
 
-// place is a queue of one of the topics that bore the name.
-type place struct {
+// queueKey identifies a queue of one incarnation of a topic.
+type queueKey struct {
 	topic   string
-	created int64 // position of the entry that made the topic
+	created int64 // position of the entry that created the topic
 	queue   int32
 }
 
 const noTopic = -1
 
-// administer begins to change topics.
+// administer starts the administrator.
 func (w *world) administer() {
-	c := &client{w: w, name: "admin", flying: map[*try]bool{}}
+	c := &client{w: w, name: "admin", inflight: map[*try]bool{}}
 	w.clients = append(w.clients, c)
 	var again func()
 	again = func() {
@@ -59,18 +58,18 @@ func (w *world) changeTopic() {
 }
 
 func (m *member) deleteTopic() {
-	m.w.say("%s is asked to delete the topic", m)
+	m.w.logf("%s is asked to delete the topic", m)
 	m.shard.Command(entry.KindTopicDelete, []byte(topic))
 }
 
 func (m *member) putTopic(n int32) {
-	m.w.say("%s is asked for the topic with %d queues", m, n)
+	m.w.logf("%s is asked for the topic with %d queues", m, n)
 	body, _ := json.Marshal(catalog.NewTopic(topic, n))
 	m.shard.Command(entry.KindTopicPut, body)
 }
 
-// topicSaid takes a command on a topic into the truth.
-func (w *world) topicSaid(k entry.Kind, body []byte, pos int64) error {
+// addTopicCommand applies a topic creation, change or deletion to the model.
+func (w *world) addTopicCommand(k entry.Kind, body []byte, pos int64) error {
 	if k == entry.KindTopicDelete {
 		w.covered(Deleted)
 		delete(w.truth.made, string(body))
@@ -89,7 +88,7 @@ func (w *world) topicSaid(k entry.Kind, body []byte, pos int64) error {
 	return nil
 }
 
-// created is the position that made the topic of a name that is there now, or noTopic.
+// created returns the position at which the named topic was created, or noTopic if it does not exist.
 func (t *truth) created(name string) int64 {
 	if pos, ok := t.made[name]; ok {
 		return pos
@@ -97,26 +96,26 @@ func (t *truth) created(name string) int64 {
 	return noTopic
 }
 
-// goneMessage is a message of which somebody was told that its topic had been deleted.
+// goneMessage is a message whose producer was told that its topic had been deleted.
 type goneMessage struct {
 	id      string
 	created int64
 }
 
-// checkGone: whoever was told so sent to a topic that was deleted.
+// checkGone checks that each goneMessage's topic really was deleted.
 func (w *world) checkGone() {
 	for _, g := range w.truth.gone {
 		if g.created == w.truth.created(topic) {
-			w.violate("message %s: its topic is said to be gone, nobody deleted it", g.id)
+			w.violate("message %s: its topic was reported as deleted, but still exists", g.id)
 		}
 	}
 }
 
-func (p place) String() string {
+func (p queueKey) String() string {
 	return fmt.Sprintf("queue %d of topic %s made at %d", p.queue, p.topic, p.created)
 }
 
-// find is a queue of the topic that is there now, or nil.
+// find returns a queue of the current topic, or nil.
 func (m *member) find(id int32) *queue.Queue {
 	if t := m.shard.Index().Lookup(topic); t != nil {
 		return t.Find(id)

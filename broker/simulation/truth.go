@@ -16,18 +16,19 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// truth is the log as the first member that applied an entry showed it, and what follows from it.
+// truth is the reference log, as applied by the first replica to reach each entry, and the model
+// derived from it.
 type truth struct {
-	entries []truthEntry     // entry i+1
-	made    map[string]int64 // topics that are there now: the position that made each
-	queues  map[place][]string
-	sent    map[string]int // message → tries
-	stored  map[string]int // message → copies
+	entries []truthEntry     // entries[i] is the entry with index i+1
+	made    map[string]int64 // creation position of each existing topic
+	queues  map[queueKey][]string
+	sent    map[string]int // attempts that may be stored, by message ID
+	stored  map[string]int // stored copies, by message ID
 	all     []Stored
 	acked   []ackedMessage
 	gone    []goneMessage
-	commits map[int64]uint64 // value of a register → entry
-	refused map[int64]bool   // values that were said not to be stored
+	commits map[int64]uint64 // entry index, by register value
+	refused map[int64]bool   // register values that were definitely rejected
 	certain map[offsetKey]uint64
 	noted   map[offset.Commit]uint64
 }
@@ -40,7 +41,7 @@ type truthEntry struct {
 
 type ackedMessage struct {
 	id     string
-	place  place
+	place  queueKey
 	offset int64
 }
 
@@ -49,16 +50,16 @@ type offsetKey struct {
 	queue int32
 }
 
-var hashSeed = maphash.MakeSeed() // compared within one process only
+var hashSeed = maphash.MakeSeed() // hashes are compared only within one process
 
 func (t *truth) init() {
 	t.made = map[string]int64{}
-	t.queues, t.sent, t.stored = map[place][]string{}, map[string]int{}, map[string]int{}
+	t.queues, t.sent, t.stored = map[queueKey][]string{}, map[string]int{}, map[string]int{}
 	t.commits, t.refused, t.certain = map[int64]uint64{}, map[int64]bool{}, map[offsetKey]uint64{}
 	t.noted = map[offset.Commit]uint64{}
 }
 
-// observe compares what a member shows newly with the truth, and adds to it.
+// observe compares m's newly applied entries with the reference log, and extends it.
 func (w *world) observe(m *member) {
 	if !m.up {
 		return
@@ -90,14 +91,14 @@ func (w *world) observe(m *member) {
 	w.compareMachines(m)
 }
 
-// mayRefuse says whether a member may fail to show something: its disk failed or was corrupted. It must not show
-// anything wrong.
+// mayRefuse reports whether err is an acceptable read failure, caused by a disk fault or
+// corruption. Returning wrong data is never acceptable.
 func (m *member) mayRefuse(err error) bool {
 	var damage *seglog.CorruptError
 	return errors.Is(err, errDisk) || m.damaged && errors.As(err, &damage) || m.shard.Failed() != nil
 }
 
-// checkWorks: only its disk keeps a member from applying what is in the log.
+// checkWorks checks that m has stopped only because of a disk fault, if at all.
 func (w *world) checkWorks(m *member) {
 	var damage *seglog.CorruptError
 	if err := m.failed(); err != nil && !errors.Is(err, errDisk) && !errors.Is(err, vfs.ErrNoSpace) &&
@@ -112,7 +113,7 @@ func (w *world) led(m *member, term uint64) {
 	} else if !ok {
 		w.leaders[term] = m.id
 		w.covered(Terms)
-		w.say("%s leads in term %d", m, term)
+		w.logf("%s leads in term %d", m, term)
 	}
 }
 
@@ -141,7 +142,7 @@ func (w *world) show(m *member, r entry.Record) {
 	}
 }
 
-// add takes a new entry into the truth.
+// add applies a new entry to the models.
 func (w *world) add(r entry.Record) error {
 	b, err := entry.Decode(r.Data)
 	if err != nil {
@@ -178,14 +179,14 @@ func (w *world) addCommand(k entry.Kind, body []byte, r entry.Record) error {
 	}
 	switch k {
 	case entry.KindTopicPut, entry.KindTopicDelete:
-		return w.topicSaid(k, body, r.Pos)
+		return w.addTopicCommand(k, body, r.Pos)
 	case entry.KindOffsets:
 		return entry.DecodeOffsets(body, func(o *entry.Offset) error {
 			switch {
 			case o.Group == notedGroup:
-				return w.notedSaid(o, r)
+				return w.addNoted(o, r)
 			case o.Topic == registerTopic:
-				return w.registerSaid(o, r)
+				return w.addRegisterWrite(o, r)
 			}
 			return nil
 		})
@@ -193,9 +194,9 @@ func (w *world) addCommand(k entry.Kind, body []byte, r entry.Record) error {
 	return nil
 }
 
-func (w *world) registerSaid(o *entry.Offset, r entry.Record) error {
+func (w *world) addRegisterWrite(o *entry.Offset, r entry.Record) error {
 	if w.truth.refused[o.Offset] {
-		return fmt.Errorf("entry %d holds commit %d, which was refused", r.Index, o.Offset)
+		return fmt.Errorf("entry %d holds commit %d, which was rejected", r.Index, o.Offset)
 	}
 	if at, twice := w.truth.commits[o.Offset]; twice {
 		return fmt.Errorf("entry %d holds commit %d, which entry %d holds, too", r.Index, o.Offset, at)
@@ -210,9 +211,9 @@ func (w *world) addMessage(id string, v message.View) error {
 	}
 	t := &w.truth
 	name := string(v.Topic())
-	p := place{name, t.created(name), v.QueueID()}
+	p := queueKey{name, t.created(name), v.QueueID()}
 	if p.created == noTopic {
-		return fmt.Errorf("message %s is stored in topic %s, which is not there", id, name)
+		return fmt.Errorf("message %s is stored in nonexistent topic %s", id, name)
 	}
 	if want := int64(len(t.queues[p])); v.QueueOffset() != want {
 		return fmt.Errorf("%s: message %s has offset %d, expected %d", p, id, v.QueueOffset(), want)
@@ -224,13 +225,13 @@ func (w *world) addMessage(id string, v message.View) error {
 	return nil
 }
 
-// explain asks who knows why a message is stored.
+// explain passes a stored message to the model that accounts for it.
 func (w *world) explain(id string, v message.View) error {
 	if w.timed != nil && strings.HasPrefix(id, timedName) {
 		if timer.Parks(string(v.Topic())) {
 			return w.timed.log.park(id, v)
 		}
-		return w.timed.log.comes(id, v)
+		return w.timed.log.delivered(id, v)
 	}
 	for _, m := range w.machines {
 		if known, err := m.message(id, v); known || err != nil {
@@ -240,7 +241,7 @@ func (w *world) explain(id string, v message.View) error {
 	return w.truth.store(id)
 }
 
-// store counts a message that comes as it was sent.
+// store counts a stored copy of an ordinary send.
 func (t *truth) store(id string) error {
 	if t.sent[id] == 0 {
 		return fmt.Errorf("message %q was never sent", id)
@@ -252,7 +253,7 @@ func (t *truth) store(id string) error {
 	return nil
 }
 
-// idOf is the message's name, which its body begins with.
+// idOf returns a message's ID, which is the first word of its body.
 func idOf(v message.View) string {
 	id, _, _ := bytes.Cut(v.Body(), []byte{' '})
 	return string(id)
@@ -266,10 +267,11 @@ type Stored struct {
 	Position int64
 }
 
-// Truth is what a run's log held, for who compares something else with it: all messages, in the order of the log.
+// Truth lists the main topic's messages in log order, so that other packages can compare their
+// results with it.
 type Truth struct {
 	Topic    string
 	Messages []Stored
 }
 
-func (t *truth) told() Truth { return Truth{topic, t.all} }
+func (t *truth) export() Truth { return Truth{topic, t.all} }

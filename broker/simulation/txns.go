@@ -13,55 +13,55 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// In every third run some producers send half messages and end them: once, twice, with a commit and a rollback that
-// race, late, for another group, or never, because they died. The leader checks what is open, and whichever producer of
-// the group is asked answers what it likes; some halves nobody knows of, and an operator decides or they are given up.
-// txns_log.go holds the log against the rules, and the answers against the log.
+// In a third of the runs, producers send half messages and end them once, twice, with a racing
+// commit and rollback, late, for the wrong group, or never. The leader checks open transactions,
+// and a producer of the group responds at random. Some transactions are unknown to all producers,
+// and are decided by an operator or discarded. txnLog checks the log and the responses.
 
 const (
 	txnProducers = 2
-	txnName      = "x" // names of these messages begin with it
+	txnName      = "x" // prefix of these messages' IDs
 	txnTopic     = "payments"
 	txnQueues    = 2
 )
 
-// txnSettings are RocketMQ's, some twenty times as fast.
+// txnSettings are a sped-up version of RocketMQ's defaults.
 var txnSettings = txn.Settings{TimeoutMillis: 300, IntervalMillis: 500, ChecksMax: 3, MaxAgeMillis: 8000}
 
-// txns is all about transactions.
+// txns is the machine for transactions.
 type txns struct {
 	w *world
 	dice
-	log     txnLog
-	flying  flying
-	sent    map[string]*half
-	acked   []*half
-	answers []endAnswer
-	deletes bool // the real topic is deleted now and then
+	log      txnLog
+	requests outstanding
+	sent     map[string]*half
+	acked    []*half
+	answers  []endAnswer
+	deletes  bool // this run sometimes deletes the destination topic
 }
 
-// half is a half message as its producer knows it.
+// half is a producer's view of a half message.
 type half struct {
 	id       string
 	group    string
 	tries    int
-	immunity int64 // s
-	offset   int64 // as answered
+	immunity int64 // check immunity, in seconds
+	offset   int64 // acknowledged offset
 	position int64
-	orphan   bool // no producer knows of it any more
+	orphan   bool // no producer remembers this transaction
 }
 
 type txnProducer struct {
 	t     *txns
 	group string
 	next  int
-	again []*half // of which it is not known whether they are stored
+	again []*half // messages to resend
 }
 
-// endAnswer is what who wished to end a transaction was told.
+// endAnswer is the response to a request to end a transaction.
 type endAnswer struct {
 	wish txn.Wish
-	half *half // as the producer knows it; nil: who wished knows it from the broker
+	half *half // the producer's view; nil if the request came from a check or from the broker
 	err  error
 }
 
@@ -69,7 +69,7 @@ func (w *world) addTxns() {
 	if !w.has(FocusTxns, 1, 4) {
 		return
 	}
-	t := &txns{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x2bc))}, flying: flying{}, sent: map[string]*half{}}
+	t := &txns{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x2bc))}, requests: outstanding{}, sent: map[string]*half{}}
 	t.log.init(t)
 	w.machines = append(w.machines, t)
 	for i := range txnProducers {
@@ -126,13 +126,13 @@ func (p *txnProducer) pick() *half {
 func (p *txnProducer) submit(m *member, h *half) {
 	t := p.t
 	h.tries++
-	b := &shard.Batch{Done: func(b *shard.Batch) { t.flying.lands(m); p.stored(h, b) }}
+	b := &shard.Batch{Done: func(b *shard.Batch) { t.requests.done(m); p.stored(h, b) }}
 	b.Put(shard.Item{Queue: m.shard.Index().Lookup(txn.HalfTopic).Queue(0)}, t.draft(h))
-	t.flying.takes(m)
+	t.requests.add(m)
 	m.shard.Submit(b)
 }
 
-// draft is a half message as the service stores it.
+// draft returns a half message in the form in which the service stores it.
 func (t *txns) draft(h *half) *message.Draft {
 	props := message.AppendProperty(nil, message.PropUniqKey, h.id)
 	props = message.AppendProperty(props, message.PropTranMsg, "true")
@@ -160,7 +160,7 @@ func (p *txnProducer) stored(h *half, b *shard.Batch) {
 	case definite(b.Err):
 		h.tries--
 		if h.tries < t.log.copies[h.id] {
-			t.w.violate("half message %s was refused (%v) and is stored", h.id, b.Err)
+			t.w.violate("half message %s was rejected (%v) but is stored", h.id, b.Err)
 		}
 		p.again = append(p.again, h)
 	case t.chance(50):
@@ -168,7 +168,7 @@ func (p *txnProducer) stored(h *half, b *shard.Batch) {
 	}
 }
 
-// decide is what a producer does with a half message that is stored: it ends it, or dies before.
+// decide schedules the producer's end requests for a stored half message, if any.
 func (t *txns) decide(h *half) {
 	if h.orphan {
 		if t.chance(30) {
@@ -182,7 +182,7 @@ func (t *txns) decide(h *half) {
 		ends = []entry.TxnDecision{entry.TxnCommit}
 	case n < 55:
 		ends = []entry.TxnDecision{entry.TxnRollback}
-	case n < 75: // both, in whatever order
+	case n < 75: // both, in random order
 		ends = []entry.TxnDecision{entry.TxnCommit, entry.TxnRollback}
 	}
 	for _, d := range ends {
@@ -192,7 +192,7 @@ func (t *txns) decide(h *half) {
 	}
 }
 
-// operate has an operator decide what nobody knows of.
+// operate schedules an operator's decision for an orphaned transaction.
 func (t *txns) operate(h *half) {
 	w := txn.Wish{Offset: h.offset, Position: h.position, Decision: entry.TxnCommit, How: entry.TxnByAdmin}
 	if t.chance(50) {
@@ -223,7 +223,7 @@ func (t *txns) endAnywhere(wish txn.Wish, h *half) {
 	}
 	t.end(m, wish, h)
 	m.turn()
-	for _, other := range t.w.members { // who heard no answer asks another one that says to lead
+	for _, other := range t.w.members { // also try other replicas that claim to lead, as after a timeout
 		if other != m && other.leads() && t.chance(70) {
 			t.end(other, wish, h)
 			other.turn()
@@ -231,7 +231,7 @@ func (t *txns) endAnywhere(wish txn.Wish, h *half) {
 	}
 }
 
-// end is what the service does with the wish to end a transaction.
+// end mimics the service's handling of a request to end a transaction.
 func (t *txns) end(m *member, wish txn.Wish, h *half) {
 	answer := func(err error) { t.answered(m, endAnswer{wish, h, err}) }
 	open, again, err := m.shard.Txn().CanEnd(m.millis(), txnSettings.TimeoutMillis, &wish)
@@ -239,25 +239,26 @@ func (t *txns) end(m *member, wish txn.Wish, h *half) {
 		answer(nil)
 		return
 	}
-	b := &shard.Batch{Done: func(b *shard.Batch) { t.flying.lands(m); answer(b.Err) }}
+	b := &shard.Batch{Done: func(b *shard.Batch) { t.requests.done(m); answer(b.Err) }}
 	if err != nil {
 		b.Proposal = m.shard.RefuseEnd(&wish, txnSettings.TimeoutMillis)
 	} else {
 		b.Proposal = m.shard.EndProposal(&wish, "", txnSettings.TimeoutMillis)
-		if wish.Decision != entry.TxnRollback && !t.becomes(m, b, &open, wish.Decision) {
+		if wish.Decision != entry.TxnRollback && !t.putEnded(m, b, &open, wish.Decision) {
 			return
 		}
 	}
-	t.flying.takes(m)
+	t.requests.add(m)
 	m.shard.Submit(b)
-	if t.deletes && t.chance(3) { // just when a message is about to come into it; a producer makes it again
-		t.w.say("%s is asked to delete topic %s", m, txnTopic)
+	if t.deletes && t.chance(3) { // race a topic deletion with the commit; a producer recreates the topic
+		t.w.logf("%s is asked to delete topic %s", m, txnTopic)
 		m.shard.Command(entry.KindTopicDelete, []byte(txnTopic))
 	}
 }
 
-// becomes appends what becomes of a half message; false: it cannot be read, or its topic is gone.
-func (t *txns) becomes(m *member, b *shard.Batch, open *txn.Half, d entry.TxnDecision) bool {
+// putEnded appends the message that results from ending a transaction. It returns false if the half
+// message is unreadable or its topic is missing.
+func (t *txns) putEnded(m *member, b *shard.Batch, open *txn.Half, d entry.TxnDecision) bool {
 	v, err := m.shard.HalfMessage(open)
 	if err != nil {
 		return false
@@ -275,7 +276,7 @@ func (t *txns) becomes(m *member, b *shard.Batch, open *txn.Half, d entry.TxnDec
 	return true
 }
 
-// tend asks about what is undecided, and gives up what nobody decided.
+// tend checks open transactions, and discards those that have run out of checks or time.
 func (t *txns) tend(m *member) {
 	check, give, _ := m.shard.Txn().Due(m.millis(), txnSettings, 64)
 	for i := range give {
@@ -284,21 +285,21 @@ func (t *txns) tend(m *member) {
 	}
 	for i := range check {
 		h := check[i]
-		t.flying.takes(m)
+		t.requests.add(m)
 		m.shard.Submit(&shard.Batch{
 			Proposal: m.shard.CheckProposal(entry.TxnCheck{Offset: h.Offset, Times: h.Checks + 1, Group: h.Group}),
 			Done: func(b *shard.Batch) {
-				t.flying.lands(m)
+				t.requests.done(m)
 				if b.Err == nil {
-					t.asked(m, &h)
+					t.onCheck(m, &h)
 				}
 			},
 		})
 	}
 }
 
-// asked is a check, which any producer of the group answers, or nobody.
-func (t *txns) asked(m *member, h *txn.Half) {
+// onCheck delivers a transaction check to a producer, which may or may not respond.
+func (t *txns) onCheck(m *member, h *txn.Half) {
 	t.w.covered(HalfChecks)
 	t.log.asked(h)
 	if t.w.current(m) {
@@ -318,22 +319,22 @@ func (t *txns) asked(m *member, h *txn.Half) {
 	t.w.after(t.between(0, 700*milli), func() { t.endAnywhere(wish, nil) })
 }
 
-func (t *txns) answered(m *member, says endAnswer) {
+func (t *txns) answered(m *member, resp endAnswer) {
 	var refused *txn.Refusal
 	switch {
-	case says.err == nil, errors.Is(says.err, txn.ErrDecided):
+	case resp.err == nil, errors.Is(resp.err, txn.ErrDecided):
 		t.w.covered(EndsDone)
-	case errors.As(says.err, &refused):
+	case errors.As(resp.err, &refused):
 		t.w.covered(EndsRefused)
 	default:
-		return // it was not decided, or nobody knows
+		return // no outcome, or an unknown one
 	}
 	if t.w.current(m) {
-		t.log.judge(&says)
+		t.log.judge(&resp)
 	}
-	t.answers = append(t.answers, says)
+	t.answers = append(t.answers, resp)
 }
 
-func (t *txns) lost(m *member) { delete(t.flying, m) }
+func (t *txns) lost(m *member) { delete(t.requests, m) }
 
-func (t *txns) rests(l *member) bool { return len(t.flying) == 0 && !t.log.anyDue(l.millis()) }
+func (t *txns) idle(l *member) bool { return len(t.requests) == 0 && !t.log.anyDue(l.millis()) }

@@ -11,24 +11,24 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// txnLog is transactions told naively, from the log alone: each half message is open until exactly one end decides it,
-// for ever. A commit brings the message with the same entry, and nothing else does.
+// txnLog is a simple model of transactions, built from the log alone. A half message is open until exactly
+// one end record decides it. A message reaches its destination topic only in the entry that commits it.
 type txnLog struct {
 	t       *txns
 	halves  []*loggedHalf // by offset
 	copies  map[string]int
 	counts  txn.Counts
-	ended   []*loggedHalf // by the entry at hand, whose messages were not seen in it yet
-	asks    []txn.Half    // as they were before they were asked about
-	skipped int           // of halves, those at the front that are decided
+	ended   []*loggedHalf // ended by the current entry; copy not seen yet
+	asks    []txn.Half    // state of each checked transaction before its check
+	skipped int           // number of leading halves known to be decided
 }
 
 type loggedHalf struct {
 	txn.Half
 	id       string
 	content  uint64
-	queue    string            // real
-	decision entry.TxnDecision // 0: it is open
+	queue    string            // destination queue
+	decision entry.TxnDecision // 0 while open
 	how      entry.TxnHow
 	at       int64
 }
@@ -59,14 +59,14 @@ func (t *txns) command(k entry.Kind, body []byte, _ entry.Record) error {
 	return nil
 }
 
-// end takes a decision: it is the first one, and made by who may.
+// end checks that a decision is the transaction's first and is permitted, and records it.
 func (l *txnLog) end(e *entry.TxnEnd) error {
 	h := l.find(e.Offset)
 	switch {
 	case h == nil || h.Position != e.Position:
-		return fmt.Errorf("the end of half message %d at position %d, which is not there", e.Offset, e.Position)
+		return fmt.Errorf("end of nonexistent half message %d at position %d", e.Offset, e.Position)
 	case h.decision != 0:
-		return fmt.Errorf("half message %d is ended with %d, and was with %d", e.Offset, e.Decision, h.decision)
+		return fmt.Errorf("half message %d is ended with %d, but was already ended with %d", e.Offset, e.Decision, h.decision)
 	case e.AtMillis < max(h.StoredMillis, h.LastCheckMillis):
 		return fmt.Errorf("half message %d is ended at %d, stored at %d and checked at %d", e.Offset, e.AtMillis,
 			h.StoredMillis, h.LastCheckMillis)
@@ -74,11 +74,11 @@ func (l *txnLog) end(e *entry.TxnEnd) error {
 		return fmt.Errorf("half message %d is ended with %d by %d", e.Offset, e.Decision, e.How)
 	case e.Decision == entry.TxnParked && h.Checks < txnSettings.ChecksMax &&
 		e.AtMillis-h.StoredMillis < txnSettings.MaxAgeMillis:
-		return fmt.Errorf("half message %d is given up after %d checks, %d ms old", e.Offset, h.Checks,
+		return fmt.Errorf("half message %d is discarded after only %d checks, %d ms old", e.Offset, h.Checks,
 			e.AtMillis-h.StoredMillis)
 	case e.How == entry.TxnByProducer && h.ImmunityMillis > 0 &&
 		e.AtMillis-h.StoredMillis > max(h.ImmunityMillis, txnSettings.TimeoutMillis):
-		return fmt.Errorf("half message %d is ended by its producer %d ms after it was stored, it waits for its check after %d",
+		return fmt.Errorf("half message %d is ended by its producer after %d ms, past its check immunity of %d ms",
 			e.Offset, e.AtMillis-h.StoredMillis, h.ImmunityMillis)
 	}
 	h.decision, h.how, h.at = e.Decision, e.How, e.AtMillis
@@ -115,10 +115,10 @@ func (l *txnLog) check(c *entry.TxnCheck) error {
 
 func (l *txnLog) asked(h *txn.Half) { l.asks = append(l.asks, *h) }
 
-// judgeAsked: who is asked is asked for a check that is counted.
+// judgeAsked checks that a check sent to a producer was counted in the log.
 func (l *txnLog) judgeAsked(before *txn.Half) {
 	if h := l.find(before.Offset); h == nil || h.Checks <= before.Checks {
-		l.t.w.violate("a producer is asked about half message %d, %d checks of which were made before, and that is not counted: %+v",
+		l.t.w.violate("check of half message %d, after %d earlier checks, was sent but not counted: %+v",
 			before.Offset, before.Checks, h)
 	}
 }
@@ -128,25 +128,25 @@ func (t *txns) message(id string, v message.View) (known bool, err error) {
 	case txn.HalfTopic:
 		return true, t.log.open(id, v)
 	case txn.ParkTopic, txnTopic:
-		return true, t.log.comes(id, v)
+		return true, t.log.delivered(id, v)
 	}
 	return false, nil
 }
 
-// open takes a half message.
+// open adds a half message to the model.
 func (l *txnLog) open(id string, v message.View) error {
 	h := &loggedHalf{Half: txn.HalfOf(v), id: id, content: contentOf(v),
 		queue: string(message.Property(v.Properties(), message.PropRealQueueID))}
 	a := l.t.sent[id]
 	if a == nil || h.Group != a.group || h.ImmunityMillis != a.immunity*1000 {
-		return fmt.Errorf("half message %s is stored as %+v, nobody sent that", id, h)
+		return fmt.Errorf("half message %s is stored as %+v, which no producer sent", id, h)
 	}
 	l.copies[id]++
 	if l.copies[id] > a.tries {
 		return fmt.Errorf("half message %s is stored %d times and was sent %d times", id, l.copies[id], a.tries)
 	}
 	if h.Offset != int64(len(l.halves)) {
-		return fmt.Errorf("half message %s has offset %d, %d are there", id, h.Offset, len(l.halves))
+		return fmt.Errorf("half message %s has offset %d, want %d", id, h.Offset, len(l.halves))
 	}
 	l.halves = append(l.halves, h)
 	l.counts.Put++
@@ -154,7 +154,7 @@ func (l *txnLog) open(id string, v message.View) error {
 	return nil
 }
 
-// contentOf is a hash of what never changes of a message.
+// contentOf returns a hash of the parts of a message that copies must preserve.
 func contentOf(v message.View) uint64 {
 	var h maphash.Hash
 	h.SetSeed(hashSeed)
@@ -163,20 +163,20 @@ func contentOf(v message.View) uint64 {
 	return h.Sum64()
 }
 
-// comes takes a message that was a half message: one that the entry at hand ends.
-func (l *txnLog) comes(id string, v message.View) error {
+// delivered checks that v is the copy of a half message that the current entry ends.
+func (l *txnLog) delivered(id string, v message.View) error {
 	i := slices.IndexFunc(l.ended, func(h *loggedHalf) bool { return h.Offset == v.PreparedOffset() })
 	if i < 0 {
-		return fmt.Errorf("%s comes into topic %s, and half message %d is not ended with this entry", id, v.Topic(),
+		return fmt.Errorf("%s is stored in topic %s, but this entry does not end half message %d", id, v.Topic(),
 			v.PreparedOffset())
 	}
 	h := l.ended[i]
 	l.ended = slices.Delete(l.ended, i, i+1)
 	if h.id != id || contentOf(v) != h.content {
-		return fmt.Errorf("%s comes as half message %d, which is %s", id, h.Offset, h.id)
+		return fmt.Errorf("%s is stored as the copy of half message %d, which is %s", id, h.Offset, h.id)
 	}
 	if (h.decision == entry.TxnParked) != (string(v.Topic()) == txn.ParkTopic) {
-		return fmt.Errorf("%s, ended with %d, comes into topic %s", id, h.decision, v.Topic())
+		return fmt.Errorf("%s, ended with %d, is stored in topic %s", id, h.decision, v.Topic())
 	}
 	run := v.Properties()
 	hidden := message.Property(run, message.PropRealTopic) != nil
@@ -190,13 +190,13 @@ func (l *txnLog) comes(id string, v message.View) error {
 
 func (t *txns) finish(entry.Record) error {
 	if l := &t.log; len(l.ended) > 0 {
-		return fmt.Errorf("half message %d is ended with %d, and its message does not come", l.ended[0].Offset,
+		return fmt.Errorf("half message %d is ended with %d, but its copy is missing from the entry", l.ended[0].Offset,
 			l.ended[0].decision)
 	}
 	return nil
 }
 
-// anyDue says that a half message is to be asked about or given up by a clock.
+// anyDue reports whether any transaction is due to be checked or discarded at now.
 func (l *txnLog) anyDue(now int64) bool {
 	for l.skipped < len(l.halves) && l.halves[l.skipped].decision != 0 {
 		l.skipped++
@@ -214,7 +214,7 @@ func (l *txnLog) anyDue(now int64) bool {
 	return false
 }
 
-// held are the halves that are open.
+// held returns the positions of the open half messages.
 func (t *txns) held() (out []int64) {
 	for _, h := range t.log.halves[t.log.skipped:] {
 		if h.decision == 0 {
@@ -224,27 +224,27 @@ func (t *txns) held() (out []int64) {
 	return out
 }
 
-// judge: what somebody was told is true from then on, because what is decided is decided for ever.
-func (l *txnLog) judge(says *endAnswer) {
-	w, wish := l.t.w, &says.wish
+// judge checks a response against the model. Decisions are permanent, so this is valid at any later time.
+func (l *txnLog) judge(resp *endAnswer) {
+	w, wish := l.t.w, &resp.wish
 	h := l.find(wish.Offset)
 	right := h != nil && wish.Position == h.Position && (wish.Group == h.Group || wish.How == entry.TxnByAdmin)
-	if says.err == nil || errors.Is(says.err, txn.ErrDecided) {
+	if resp.err == nil || errors.Is(resp.err, txn.ErrDecided) {
 		if !right || h.decision != wish.Decision {
-			w.violate("the end of half message %d with %d is answered as done: %+v", wish.Offset, wish.Decision, h)
+			w.violate("ending half message %d with %d was wrongly confirmed: %+v", wish.Offset, wish.Decision, h)
 		}
 		return
 	}
 	var r *txn.Refusal
-	errors.As(says.err, &r)
+	errors.As(resp.err, &r)
 	switch {
-	case !right: // it may be that nothing is known of it
+	case !right: // an invalid request may get any rejection
 	case r.Code == txn.CodeSystemError:
-		w.violate("the end of half message %d, %s, is answered as if it were not there: %v", wish.Offset, h.id,
-			says.err)
+		w.violate("half message %d, %s, was wrongly reported as missing: %v", wish.Offset, h.id,
+			resp.err)
 	case (wish.How != entry.TxnByProducer || h.ImmunityMillis == 0) && (h.decision == 0 || h.decision == wish.Decision):
-		w.violate("the end of half message %d, %s, with %d is refused (%v): %+v", wish.Offset, h.id, wish.Decision,
-			says.err, h)
+		w.violate("ending half message %d, %s, with %d was wrongly rejected (%v): %+v", wish.Offset, h.id, wish.Decision,
+			resp.err, h)
 	}
 }
 
@@ -260,7 +260,7 @@ func (t *txns) compare(m *member, all bool) {
 	for _, h := range l.halves {
 		if h.decision == 0 {
 			want := h.Half
-			if len(open) > 0 && open[0].Sum == 0 { // it was restored
+			if len(open) > 0 && open[0].Sum == 0 { // restored from a checkpoint, which omits the checksum
 				want.Sum = 0
 			}
 			if len(open) == 0 || open[0] != want {
@@ -279,7 +279,7 @@ func (t *txns) compare(m *member, all bool) {
 	}
 }
 
-// final: what was answered holds in the end, and what was stored stands where its answer said.
+// final checks all replicas, acknowledgments and responses against the final model.
 func (t *txns) final() {
 	for _, m := range t.w.members {
 		if m.up && m.failed() == nil && !m.wiped && !m.leaving {
@@ -288,7 +288,7 @@ func (t *txns) final() {
 	}
 	for _, a := range t.acked {
 		if h := t.log.find(a.offset); h == nil || h.id != a.id || h.Position != a.position {
-			t.w.violate("half message %s was answered as stored at offset %d, position %d; there is %+v", a.id,
+			t.w.violate("half message %s was acknowledged at offset %d, position %d, but the log has %+v", a.id,
 				a.offset, a.position, h)
 		}
 	}

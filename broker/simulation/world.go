@@ -13,47 +13,46 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Config of a run. The zero value of a field takes the default.
+// Config configures a run. Zero fields take their defaults.
 type Config struct {
 	Seed   uint64
-	Faults time.Duration // how long faults go on, of the world's time; default: 5 to 15 s by the seed
-	Focus  Focus         // one kind of trouble, for mistakes that need much of it
+	Faults time.Duration // length of the fault phase in simulated time; default 5 to 15 s
+	Focus  Focus         // concentrates the run on one class of faults, to find rare bugs
 	Bug    inject.Switch
-	// Mistakes that lie outside of a shard: syncs of files whose names contain ForgetSync are forgotten, or those of
-	// folders; clients read without a barrier; members that lost their disk are let in; a queue that is being popped is
-	// passed over.
+	// Injected bugs outside the shard. ForgetSync skips syncs of files whose name contains it, and
+	// ForgetDir skips directory syncs. SkipBarrier reads without a barrier. NoVet accepts wiped replicas.
 	ForgetSync  string
 	ForgetDir   bool
 	SkipBarrier bool
 	NoVet       bool
-	PassOver    bool // pops by priority go on behind a queue that another one has
-	// Entries is told of each entry that a member shows, in the order in which it shows them; the data is valid within
-	// the call.
+	PassOver    bool // pops by priority skip a queue that another pop has claimed
+	// Entries is called for each entry that a replica applies, in that replica's order. The data is
+	// valid only during the call.
 	Entries func(member int, r entry.Record)
-	History bool // keep what happened, readable
-	Disk    bool // with each operation on a disk
+	History bool // record a readable history in Result.History
+	Disk    bool // include every disk operation in the history
 	Log     slog.Handler
 }
 
-// Result of a run.
+// Result is the outcome of a run.
 type Result struct {
-	Violation string // empty: everything held
+	Violation string // empty if all checks passed
 	Coverage  Coverage
-	LongestMs int64 // between two acknowledgements, all of the run
+	LongestMs int64 // longest gap between two acknowledgments
 	History   []string
 	Truth     Truth
 }
 
 const (
 	voters     = 3
-	membersMax = 8 // in a run, those that went included
+	membersMax = 8 // per run, including removed replicas
 	micro      = int64(time.Microsecond)
-	milli      = 1000 // µs
+	milli      = 1000 // simulated time is in microseconds
 	second     = 1000 * milli
-	eventsMax  = 1_000_000 // of a run; a usual one has 40 000
+	eventsMax  = 1_000_000 // per run; a typical run has 40,000
 )
 
-// world is one run. Times are µs since its begin.
+// world is the state of one run. Times are in microseconds since its start.
 type world struct {
 	conf    Config
 	rng     *rand.Rand
@@ -66,20 +65,20 @@ type world struct {
 	truth   truth
 	clients []*client
 	lockers []*locker
-	leaders map[uint64]int // term → member
-	values  int64          // of registers, that were written so far
+	leaders map[uint64]int // leader of each term
+	values  int64          // last register value written
 	judge   judge
 	timed   *timed
 
-	lettersDropped bool // by a member, before their time
+	lettersDropped bool // a replica dropped dead letters early for lack of space
 
 	machines []machine
 
-	reorganizes bool // members are replaced in this run
+	reorganizes bool // this run replaces replicas
 	replacing   *replacement
-	quietUntil  int64 // producers send nothing until then
-	calm        bool  // faults are over
-	stopped     bool  // clients send nothing more
+	quietUntil  int64 // producers pause until this time
+	calm        bool  // the fault phase has ended
+	stopped     bool  // clients have stopped sending
 	result      Result
 	lastAck     int64
 }
@@ -96,7 +95,8 @@ func (e events) before(i, j int) bool {
 	return e[i].at < e[j].at || e[i].at == e[j].at && e[i].seq < e[j].seq
 }
 
-// push and pop keep a binary heap; container/heap would allocate for each event.
+// push adds an event to the binary heap. container/heap is not used because it would allocate for
+// each event.
 func (e *events) push(v event) {
 	*e = append(*e, v)
 	h := *e
@@ -126,33 +126,33 @@ func (e *events) pop() event {
 	}
 }
 
-// after schedules something.
+// after schedules do to run in micros microseconds.
 func (w *world) after(micros int64, do func()) {
 	w.seq++
 	w.events.push(event{w.now + micros, w.seq, do})
 }
 
-// between is a random duration.
+// between returns a random number in [from, to].
 func (w *world) between(from, to int64) int64 { return from + w.rng.Int64N(to-from+1) }
 
 func (w *world) chance(percent float64) bool { return w.rng.Float64()*100 < percent }
 
-// violate ends the run; the first finding counts.
+// violate records a violation, which ends the run. Only the first is kept.
 func (w *world) violate(format string, args ...any) {
 	if w.result.Violation == "" {
 		w.result.Violation = fmt.Sprintf(format, args...)
-		w.say("VIOLATION: %s", w.result.Violation)
+		w.logf("VIOLATION: %s", w.result.Violation)
 	}
 }
 
-func (w *world) say(format string, args ...any) {
+func (w *world) logf(format string, args ...any) {
 	if w.conf.History {
 		w.result.History = append(w.result.History, fmt.Sprintf("%9.3f ms  ", float64(w.now)/milli)+
 			fmt.Sprintf(format, args...))
 	}
 }
 
-// run handles events until the moment, a violation, or until is true.
+// run processes events until the given time, a violation, or until done returns true.
 func (w *world) run(until int64, done func() bool) {
 	for w.result.Violation == "" && len(w.events) > 0 && w.events[0].at <= until && !done() {
 		e := w.events.pop()
@@ -160,7 +160,7 @@ func (w *world) run(until int64, done func() bool) {
 		e.do()
 		w.count++
 		if w.count > eventsMax {
-			w.violate("more than %d events: members keep each other busy: %s", eventsMax, w.states())
+			w.violate("more than %d events, probably a livelock: %s", eventsMax, w.states())
 		}
 	}
 	if w.result.Violation == "" && !done() {
@@ -170,7 +170,7 @@ func (w *world) run(until int64, done func() bool) {
 
 func never() bool { return false }
 
-// seeded is a reader of random bytes for raft.
+// seeded is a deterministic replacement for crypto/rand.Reader.
 type seeded struct{ *rand.ChaCha8 }
 
 func seededReader(seed uint64) seeded {
@@ -179,7 +179,7 @@ func seededReader(seed uint64) seeded {
 	return seeded{rand.NewChaCha8(key)}
 }
 
-// Run runs one seed.
+// Run executes one simulation.
 func Run(c Config) (result Result) {
 	if c.Log == nil {
 		c.Log = slog.DiscardHandler
@@ -206,7 +206,7 @@ func Run(c Config) (result Result) {
 	w.begin()
 	w.run(int64(c.Faults)/micro, never)
 	w.finish()
-	w.result.Truth = w.truth.told()
+	w.result.Truth = w.truth.export()
 	return w.result
 }
 
@@ -243,5 +243,5 @@ func (w *world) begin() {
 	}
 	w.addLockers()
 	w.addTimed()
-	w.plague()
+	w.scheduleFaults()
 }

@@ -4,12 +4,12 @@ import (
 	"time"
 )
 
-// Dead letters outlive the segment that they were stored in (shard.Options.KeepLetters): in the end each member has all
-// of them, but for those that found no room, which it tells, and those that its disk corrupted.
+// lettersFor is the dead-letter retention (shard.Options.KeepLetters). It is long enough that every replica
+// must still have all dead letters at the end, unless some were dropped for lack of space or corrupted.
 
 const lettersFor = 365 * 24 * time.Hour
 
-// letters checks a member's letters against all that there were.
+// letters checks that m has every dead letter in the model.
 func (l *backLog) letters(m *member) {
 	if !m.up || m.wiped || m.leaving || m.gone || m.damaged || m.w.lettersDropped || len(l.buriedAt) == 0 {
 		return
@@ -18,7 +18,7 @@ func (l *backLog) letters(m *member) {
 	q := m.shard.Index().Lookup(backDead).Find(0)
 	first, end, _ := q.Bounds()
 	if first != 0 || end != int64(len(l.buriedAt)) {
-		w.violate("%s has dead letters %d to %d, there were %d", m, first, end, len(l.buriedAt))
+		w.violate("%s has dead letters %d to %d, want all %d", m, first, end, len(l.buriedAt))
 		return
 	}
 	for at, id := range l.buriedAt {
@@ -32,7 +32,7 @@ func (l *backLog) letters(m *member) {
 		}
 		v, err := m.message(rows[0].Pos, int32(rows[0].Size))
 		if err != nil || idOf(v) != id {
-			w.violate("%s has another dead letter %d than %s: %v", m, at, id, err)
+			w.violate("%s: dead letter %d is not %s: %v", m, at, id, err)
 			return
 		}
 	}

@@ -9,25 +9,25 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// In some runs members are replaced while everything goes on: a new one with an empty disk and an id that was never
-// used learns until it has nearly everything, then it becomes a voter and another one goes; both at once (joint
-// consensus) or one after the other. What is to be done next is read from the leader's status each time, so that any
-// step may fail or be lost.
+// In some runs, replicas are replaced under load. A new replica with an empty disk and a new ID
+// joins as a learner. Once it has nearly caught up, it is promoted and an old replica is removed,
+// either together (joint consensus) or in two steps. Each step is derived from the leader's current
+// status, so any step can fail or be lost.
 
-// replacement is a change that is under way.
+// replacement is a replica replacement in progress.
 type replacement struct {
 	old, fresh *member
 	joint      bool
 }
 
 const (
-	nearly  = 30 // entries that a learner may lack when it is made a voter
-	lookFor = 300 * milli
+	maxLearnerLag   = 30 // entries that a learner may be behind when it is promoted
+	reorganizeEvery = 300 * milli
 )
 
-// reorganize looks, again and again, what is to be done next.
+// reorganize periodically starts or advances a replacement.
 func (w *world) reorganize() {
-	w.after(w.between(lookFor/2, lookFor), func() {
+	w.after(w.between(reorganizeEvery/2, reorganizeEvery), func() {
 		often := 6.0
 		if w.conf.Focus == FocusMembers {
 			often = 50
@@ -42,7 +42,7 @@ func (w *world) reorganize() {
 	})
 }
 
-// wiped is the member that lost everything and is still in the group, or nil.
+// wiped returns a wiped replica that is still in the group, or nil.
 func (w *world) wiped() *member {
 	for _, m := range w.members {
 		if m.wiped && !m.gone {
@@ -63,11 +63,11 @@ func (w *world) beginReplacement() {
 	fresh := newMember(w, len(w.members))
 	w.members = append(w.members, fresh)
 	w.replacing = &replacement{old, fresh, w.chance(60)}
-	w.say("%s shall take the place of %s, joint %t", fresh, old, w.replacing.joint)
+	w.logf("%s will replace %s, joint %t", fresh, old, w.replacing.joint)
 	fresh.start()
 }
 
-// replacement does the next step.
+// replacement takes the next step of the current replacement.
 func (w *world) replacement() {
 	l, r := w.leader(), w.replacing
 	if l == nil {
@@ -76,7 +76,7 @@ func (w *world) replacement() {
 	all := l.shard.Status().Members
 	old, fresh := slices.Contains(all.Voters, r.old.raft()), slices.Contains(all.Voters, r.fresh.raft())
 	switch {
-	case len(all.Outgoing) > 0: // the leader ends it
+	case len(all.Outgoing) > 0: // the leader will leave the joint configuration
 	case fresh && !old:
 		w.replaced()
 	case fresh:
@@ -84,20 +84,20 @@ func (w *world) replacement() {
 	case !slices.Contains(all.Learners, r.fresh.raft()):
 		w.covered(Joined)
 		l.change(change(pb.ConfChangeAddLearnerNode, r.fresh))
-	case l.knows(r.fresh) && r.joint:
+	case l.caughtUp(r.fresh) && r.joint:
 		w.covered(Promoted)
 		l.change(change(pb.ConfChangeAddNode, r.fresh), change(pb.ConfChangeRemoveNode, r.old))
-	case l.knows(r.fresh):
+	case l.caughtUp(r.fresh):
 		w.covered(Promoted)
 		l.change(change(pb.ConfChangeAddNode, r.fresh))
 	}
 }
 
-// knows says that a learner has nearly everything.
-func (m *member) knows(learner *member) bool {
+// caughtUp reports whether the leader m considers learner nearly caught up.
+func (m *member) caughtUp(learner *member) bool {
 	s := m.shard.Status()
 	return slices.ContainsFunc(s.Peers,
-		func(p shard.Peer) bool { return p.ID == learner.raft() && p.Match+nearly >= s.Commit })
+		func(p shard.Peer) bool { return p.ID == learner.raft() && p.Match+maxLearnerLag >= s.Commit })
 }
 
 func change(what pb.ConfChangeType, m *member) *pb.ConfChangeSingle {
@@ -115,13 +115,14 @@ func (m *member) change(all ...*pb.ConfChangeSingle) {
 		return
 	}
 	for _, one := range all {
-		m.w.say("%s is asked: %s of member %d", m, one.GetType(), one.GetNodeId())
+		m.w.logf("%s is asked: %s of member %d", m, one.GetType(), one.GetNodeId())
 	}
 	m.shard.ChangeMembers(body)
 	m.turn()
 }
 
-// replaced lets the old member run for a while: it may not know yet.
+// replaced finishes the replacement. The old replica keeps running for a while, and may not know
+// that it was removed.
 func (w *world) replaced() {
 	r := w.replacing
 	w.replacing = nil
@@ -130,8 +131,8 @@ func (w *world) replaced() {
 	w.stopLater(r.old)
 }
 
-// stopLater does as operators are told: the old member is stopped when all others that are left know that it is not one
-// of them.
+// stopLater stops the old replica once all remaining replicas know that it was removed, as the
+// manual tells operators to.
 func (w *world) stopLater(old *member) {
 	w.after(w.between(second, 3*second), func() {
 		for _, m := range w.members {
@@ -150,27 +151,27 @@ func (m *member) stopForGood() {
 	if m.gone {
 		return
 	}
-	m.w.say("%s goes for good", m)
+	m.w.logf("%s is shut down permanently", m)
 	m.crash(false)
 	m.gone = true
 }
 
-// wipe takes a member's disk away. It comes back under its old id, and must be turned away: it may have voted, and does
-// not know.
+// wipe erases a replica's disk and restarts it under its old ID. Its peers must reject it, because
+// it has forgotten its votes.
 func (w *world) wipe(m *member) {
 	if !w.reorganizes || !m.up || w.disksBad(m) || len(w.members) == membersMax || w.replacing != nil ||
 		w.anyLeaves() || !w.net.met(m) || !w.bootstrapped() {
 		return
 	}
-	w.say("%s loses its disk", m)
+	w.logf("%s loses its disk", m)
 	w.covered(Wiped)
 	m.crash(true)
 	m.forget()
 	w.restart(m, w.between(10*milli, second))
 }
 
-// wipeInNeed and flipInNeed harm the disk of a follower when the other one is behind, and take the leader's power: who
-// is left must not elect anybody as long as the leader is away.
+// wipeInNeed and flipInNeed damage one follower's disk while the other is behind, and then cut the
+// leader's power. The followers must not elect a leader until the old one returns.
 func (w *world) wipeInNeed(*member) {
 	if w.reorganizes {
 		w.inNeed(w.wipe)
@@ -197,12 +198,13 @@ func (w *world) inNeed(harm func(*member)) {
 			return
 		}
 		harm(harmed)
-		w.loses(l, w.between(3*second, 6*second))
+		w.powerOff(l, w.between(3*second, 6*second))
 		w.net.heal()
 	})
 }
 
-// bootstrapped says that all initial members take part: one that loses its disk before has all of them wait for ever.
+// bootstrapped reports whether all initial members have finished the bootstrap. Wiping one before
+// then would block the group forever.
 func (w *world) bootstrapped() bool {
 	return !slices.ContainsFunc(w.members[:voters], func(m *member) bool { return !m.bootstrapped })
 }
@@ -211,14 +213,13 @@ func (w *world) anyLeaves() bool {
 	return slices.ContainsFunc(w.members, func(m *member) bool { return m.leaving && !m.gone })
 }
 
-// disksBad says whether another member's disk was corrupted or went: more than one is more than a group of three can
-// bear.
+// disksBad reports whether another replica's disk is corrupt or wiped. A group of three tolerates only one.
 func (w *world) disksBad(besides *member) bool {
 	return slices.ContainsFunc(w.members,
 		func(m *member) bool { return m != besides && !m.gone && (m.damaged || m.wiped) })
 }
 
-// someMember is one that is not gone.
+// someMember returns a random replica that has not been removed.
 func (w *world) someMember() *member {
 	var all []*member
 	for _, m := range w.members {

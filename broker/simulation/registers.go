@@ -9,21 +9,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Clients write to registers (the offsets of two groups) and read them, wherever somebody says to lead. A value is
-// written once, so a read tells which write it saw. Registers are linearizable: a read sees the newest write, in the
-// order of the log, that was done or seen before it began, or a later one. porcupine.go judges the same histories
-// without knowing the log.
+// Clients use the offsets of two groups as registers, and read and write them on any replica that
+// claims to lead. Each value is unique, so a read identifies the write it saw. The registers must
+// be linearizable: a read sees at least the latest write, in log order, that had completed or been
+// read before it started. porcupine.go checks the same histories without using the log.
 
 const registers = 2
 
-// registerTopic is never made and never deleted: offsets need none.
+// registerTopic is never created or deleted, because offsets do not require their topic to exist.
 const registerTopic = "registers"
 
 type reading struct {
 	m     *member
 	done  <-chan error
 	key   offsetKey
-	floor uint64 // the newest entry that is certain to be seen
+	floor uint64 // oldest entry that the read may return
 	call  int64
 }
 
@@ -36,7 +36,7 @@ type writing struct {
 }
 
 func (w *world) addCommitter(i int) {
-	c := &client{w: w, name: fmt.Sprintf("c%d", i), number: i, flying: map[*try]bool{}}
+	c := &client{w: w, name: fmt.Sprintf("c%d", i), number: i, inflight: map[*try]bool{}}
 	w.clients = append(w.clients, c)
 	c.loop(c.commitOrRead)
 }
@@ -83,7 +83,7 @@ func (c *client) read(m *member, key offsetKey) {
 	m.turn()
 }
 
-// collect takes answers that came.
+// collect handles the responses that have arrived.
 func (c *client) collect() {
 	if r := c.reading; r != nil {
 		select {
@@ -105,7 +105,7 @@ func (c *client) collect() {
 	}
 }
 
-// certainly makes a write one that every later read must see.
+// certainly records that all later reads of key must see the write at index, or a newer one.
 func (w *world) certainly(key offsetKey, index uint64) {
 	w.truth.certain[key] = max(w.truth.certain[key], index)
 }
@@ -123,14 +123,14 @@ func (c *client) wrote(wr *writing, err error) {
 	case definite(err):
 		w.truth.refused[wr.value] = true
 		if stored {
-			w.violate("commit %d was refused (%v) and is in the log", wr.value, err)
+			w.violate("commit %d was rejected (%v) but is in the log", wr.value, err)
 		}
 	default:
 		w.judge.maybe(c.number, wr)
 	}
 }
 
-// definite says that what got this answer was not stored.
+// definite reports whether err guarantees that the write was not stored.
 func definite(err error) bool {
 	for _, refusal := range []error{shard.ErrNotLeader, shard.ErrBusy, shard.ErrNoSpace, shard.ErrBehind} {
 		if errors.Is(err, refusal) {
@@ -155,7 +155,7 @@ func (c *client) sawRead(r *reading) {
 		}
 	}
 	if index < r.floor {
-		w.violate("%s reads commit %d of %s from entry %d, although entry %d was certain before", r.m, got.Offset,
+		w.violate("%s reads commit %d of %s from entry %d, but entry %d was already visible", r.m, got.Offset,
 			r.key.group, index, r.floor)
 	}
 	w.certainly(r.key, index)

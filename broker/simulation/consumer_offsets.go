@@ -9,9 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Consumers' commits are noted by the leader, seen at once, and proposed soon. They may be lost with the leader. The
-// client's name holds the term in which a commit was noted: no later leader may show it or propose it, unless the log
-// has it.
+// The leader shows a consumer's offset commit immediately and proposes it later, so it can be lost
+// in a failover. Each commit's client name includes the term in which it was made. No later leader
+// may show or propose the commit unless it is in the log.
 
 const (
 	notedGroup = "noted"
@@ -34,14 +34,14 @@ func (c *client) noteSome(m *member) {
 	c.seeNoted(m)
 }
 
-// seeNoted: what a leader shows was noted in its term or stands in the log.
+// seeNoted checks that the commit a leader shows was made in its own term or is in the log.
 func (c *client) seeNoted(m *member) {
 	got, ok := m.shard.Offsets().Get(offset.Key{Group: notedGroup, Topic: topic, QueueID: notedQueue})
 	if !ok || !m.leads() || notedTerm(got.Client) == m.shard.Status().Term {
 		return
 	}
 	if at, ok := c.w.truth.noted[got]; !ok || at > m.shard.Committed() {
-		c.w.violate("%s leads in term %d and shows commit %d of %s, which never got into the log", m,
+		c.w.violate("%s leads in term %d and shows commit %d of %s, which is not in the log", m,
 			m.shard.Status().Term, got.Offset, got.Client)
 	}
 }
@@ -52,14 +52,14 @@ func notedTerm(client string) uint64 {
 	return n
 }
 
-// notedSaid takes a commit from the log into the truth.
-func (w *world) notedSaid(o *entry.Offset, r entry.Record) error {
+// addNoted adds a logged commit to the model.
+func (w *world) addNoted(o *entry.Offset, r entry.Record) error {
 	t := &w.truth
 	if noted := notedTerm(o.Client); noted != r.Term {
 		return fmt.Errorf("entry %d of term %d holds commit %d, which was noted in term %d", r.Index, r.Term, o.Offset,
 			noted)
 	}
-	if end := int64(len(t.queues[place{o.Topic, t.created(o.Topic), o.QueueID}])); o.Offset > end {
+	if end := int64(len(t.queues[queueKey{o.Topic, t.created(o.Topic), o.QueueID}])); o.Offset > end {
 		return fmt.Errorf("entry %d commits offset %d, the queue ends at %d", r.Index, o.Offset, end)
 	}
 	t.noted[offset.Commit{Offset: o.Offset, AtMicros: o.AtMicros, Client: o.Client}] = r.Index

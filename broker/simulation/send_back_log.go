@@ -10,36 +10,37 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// backLog is what was sent back, told naively, from the log alone: a message that is sent back is so once, and exactly
-// one copy comes with the same entry: it waits for its time, and comes into the retry topic once when that is fired; or
-// it is a dead letter, for ever. So one of queue, timer, retry topic and dead letters holds what was sent.
+// backLog is a simple model of send-backs, built from the log alone. A message is sent back once,
+// and the same entry stores exactly one copy. That copy is either a dead letter, or a scheduled
+// retry that later reaches the retry topic once. Each message is thus in exactly one of its queue,
+// the timers, the retry topic and the dead letters.
 type backLog struct {
 	b      *backs
 	copies map[backQueue][]*backCopy // by offset
-	waits  map[attempt]int           // in the timer
+	waits  map[attempt]int           // scheduled retries that have not fired
 	dead   map[string]int
 
-	buriedAt []string        // letters by offset
+	buriedAt []string        // dead letter IDs, by offset
 	itself   map[attempt]int // copies that consumers sent themselves
 	low      map[backQueue]int64
-	sent     map[backQueue][]int64 // that are to be remembered, ascending
-	late     map[string]int        // copies more, of what was sent back again and is not remembered
-	counts   int64                 // that were sent back
-	due      []dueCopy             // of the entry at hand, not seen in it yet
-	fires    bool                  // the entry at hand does
-	reparks  bool                  // likewise
+	sent     map[backQueue][]int64 // sent-back offsets that replicas must remember, ascending
+	late     map[string]int        // extra copies from send-backs repeated after the offset was committed
+	counts   int64                 // total send-backs
+	due      []dueCopy             // copies that the current entry must still contain
+	fires    bool                  // the current entry fires timers
+	reparks  bool                  // the current entry reparks timers
 }
 
 // backCopy is a message in the group's topic or in its retry topic.
 type backCopy struct {
 	attempt
 	content  uint64
-	spent    bool // a record says that it was sent back
-	consumed bool // or retention took it
-	replaced bool // by a copy that its consumer sent itself
+	spent    bool // the log records its send-back
+	consumed bool // consumed, or deleted by retention
+	replaced bool // the consumer sent the retry copy itself
 }
 
-// dueCopy is a copy that must come with an entry.
+// dueCopy is a copy that the current entry must contain.
 type dueCopy struct {
 	attempt
 	content uint64
@@ -98,12 +99,13 @@ func (l *backLog) sendBack(r *entry.SentBack) error {
 	c := l.find(q, r.Offset)
 	switch {
 	case c == nil:
-		return fmt.Errorf("offset %d of %s is sent back, which is not there", r.Offset, q)
-	// what the group committed past is not remembered: a request that comes so late makes another copy
+		return fmt.Errorf("send-back of nonexistent offset %d of %s", r.Offset, q)
+	// Offsets below the committed offset are forgotten, so a request that arrives that late may
+	// make a second copy.
 	case c.spent && r.Offset >= l.low[q]:
 		return fmt.Errorf("%s at offset %d of %s is sent back again", c.id, r.Offset, q)
 	case c.times >= backTimes && r.To != entry.ToDeadLetter:
-		return fmt.Errorf("%s was retried %d times, and goes to %d", c.id, c.times, r.To)
+		return fmt.Errorf("%s was retried %d times but has destination %d", c.id, c.times, r.To)
 	}
 	if c.spent {
 		l.late[c.id]++
@@ -119,7 +121,7 @@ func (l *backLog) sendBack(r *entry.SentBack) error {
 	return nil
 }
 
-// commit: what lies before what a group committed need not be remembered.
+// commit forgets the send-backs below the committed offset.
 func (l *backLog) commit(o *entry.Offset) {
 	if o.Group != backGroup {
 		return
@@ -138,7 +140,7 @@ func (b *backs) message(id string, v message.View) (known bool, err error) {
 	switch name := string(v.Topic()); {
 	case name == backTopic:
 		l.keep(a, v)
-		return false, nil // it is one that somebody sent
+		return false, nil // an ordinary send
 	case timer.Parks(name):
 		return true, l.park(a, v)
 	case name == backRetry:
@@ -146,7 +148,7 @@ func (b *backs) message(id string, v message.View) (known bool, err error) {
 	case name == backDead:
 		return true, l.buried(a, v)
 	}
-	return true, fmt.Errorf("%s comes into topic %s", id, v.Topic())
+	return true, fmt.Errorf("%s is stored in unexpected topic %s", id, v.Topic())
 }
 
 func (l *backLog) keep(a attempt, v message.View) {
@@ -154,7 +156,7 @@ func (l *backLog) keep(a attempt, v message.View) {
 	l.copies[q] = append(l.copies[q], &backCopy{attempt: a, content: contentOf(v)})
 }
 
-// takes says that a copy is one that the entry at hand must bring.
+// takes reports whether v is a copy that the current entry must contain, and checks it off.
 func (l *backLog) takes(a attempt, v message.View, to entry.PopTo) bool {
 	i := slices.Index(l.due, dueCopy{a, contentOf(v), to})
 	if i >= 0 {
@@ -163,7 +165,7 @@ func (l *backLog) takes(a attempt, v message.View, to entry.PopTo) bool {
 	return i >= 0
 }
 
-// sentItself says that a copy may be one that a consumer sent itself.
+// sentItself reports whether a copy can be explained as one that a consumer sent directly, and counts it.
 func (l *backLog) sentItself(a attempt) bool {
 	if l.itself[a] >= l.b.direct[a] {
 		return false
@@ -176,9 +178,9 @@ func (l *backLog) park(a attempt, v message.View) error {
 	switch {
 	case l.takes(a, v, entry.ToRetry):
 	case l.reparks && l.waits[a] > 0:
-		return nil // it is parked again
+		return nil // reparked
 	case !l.sentItself(a):
-		return fmt.Errorf("retry %d of %s waits, nobody sent it back", a.times, a.id)
+		return fmt.Errorf("retry %d of %s is scheduled without a send-back", a.times, a.id)
 	}
 	l.waits[a]++
 	return nil
@@ -186,7 +188,7 @@ func (l *backLog) park(a attempt, v message.View) error {
 
 func (l *backLog) retried(a attempt, v message.View) error {
 	if !l.fires || l.waits[a] == 0 {
-		return fmt.Errorf("retry %d of %s comes, %d of them wait; fired: %t", a.times, a.id, l.waits[a], l.fires)
+		return fmt.Errorf("unexpected delivery of retry %d of %s: %d scheduled, entry fires: %t", a.times, a.id, l.waits[a], l.fires)
 	}
 	l.waits[a]--
 	l.keep(a, v)
@@ -195,7 +197,7 @@ func (l *backLog) retried(a attempt, v message.View) error {
 
 func (l *backLog) buried(a attempt, v message.View) error {
 	if !l.takes(a, v, entry.ToDeadLetter) && !l.sentItself(a) {
-		return fmt.Errorf("%s is a dead letter after %d retries, nobody sent it back", a.id, a.times)
+		return fmt.Errorf("%s is dead-lettered after %d retries without a send-back", a.id, a.times)
 	}
 	l.b.w.covered(DeadLetters)
 	l.dead[a.id]++
@@ -207,35 +209,35 @@ func (b *backs) finish(entry.Record) error {
 	l := &b.log
 	l.fires, l.reparks = false, false
 	if len(l.due) > 0 {
-		return fmt.Errorf("%s is sent back, and its copy does not come", l.due[0].id)
+		return fmt.Errorf("%s is sent back, but its copy is missing from the entry", l.due[0].id)
 	}
 	return nil
 }
 
-// judge: what is said to be sent back is.
-func (l *backLog) judge(says backAnswer) {
-	if c := l.find(says.queue, says.offset); c == nil || !c.spent {
-		l.b.w.violate("offset %d of %s is answered as sent back, and is not: %+v", says.offset, says.queue, c)
+// judge checks that a confirmed send-back is in the log.
+func (l *backLog) judge(resp backAnswer) {
+	if c := l.find(resp.queue, resp.offset); c == nil || !c.spent {
+		l.b.w.violate("send-back of offset %d of %s was confirmed but is not in the log: %+v", resp.offset, resp.queue, c)
 	}
 }
 
 func (b *backs) compare(m *member, _ bool) {
 	w, l := b.w, &b.log
 	if have := m.shard.Deliveries().Counts().SentBacks; have != l.counts {
-		w.violate("%s counts %d messages that were sent back, the log %d", m, have, l.counts)
+		w.violate("%s counts %d send-backs, the log has %d", m, have, l.counts)
 	}
 	for _, c := range b.consumers {
 		if have := m.shard.Deliveries().SentBackIn(nil, c.key(), 0, 1<<40); !slices.Equal(have, l.sent[c.queue]) {
-			w.violate("%s remembers of %s that %v were sent back, the log %v", m, c.queue, have, l.sent[c.queue])
+			w.violate("%s: sent-back offsets of %s are %v, the log has %v", m, c.queue, have, l.sent[c.queue])
 		}
 	}
 }
 
-// final: what was sent is held by one place, and whoever consumes has passed over nothing.
+// final checks that each message is in exactly one place, and that consumers skipped none.
 func (b *backs) final() {
 	l := &b.log
-	for _, says := range b.answers {
-		l.judge(says)
+	for _, resp := range b.answers {
+		l.judge(resp)
 	}
 	held := map[string]int{}
 	for _, c := range b.consumers {
@@ -247,7 +249,7 @@ func (b *backs) final() {
 				held[copied.id]--
 			}
 			if !copied.spent && !copied.consumed && !copied.replaced && int64(offset) < c.cursor {
-				b.w.violate("retry %d of %s, at offset %d of %s, was neither consumed nor sent back, and is committed past",
+				b.w.violate("retry %d of %s, at offset %d of %s, was committed without being consumed or sent back",
 					copied.times, copied.id, offset, c.queue)
 			}
 		}
@@ -266,7 +268,7 @@ func (b *backs) final() {
 	}
 	for _, id := range slices.Sorted(maps.Keys(held)) {
 		if n := held[id] + l.dead[id]; n != 0 {
-			b.w.violate("%s is held %d times more than it was sent", id, n)
+			b.w.violate("%s has %d more live copies than were sent", id, n)
 		}
 	}
 }

@@ -14,40 +14,39 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// In every third run a group consumes a topic, queue by queue, and fails many messages: it sends them back (code 36)
-// until it is told that they are, and commits past them then. It asks again after an answer that it did not hear, with
-// whoever leads then, now and then after one that it did hear; it dies and begins where it committed; and when it was
-// refused too often it sends a copy to its retry topic itself, as RocketMQ's client does. backs_log.go holds the log
-// against the rules.
+// In a third of the runs, a consumer group fails many messages and sends them back (request code
+// 36). It retries until a send-back is confirmed, and then commits past the message. Consumers lose
+// responses, crash and resume from their committed offset, and after a failure sometimes send the
+// retry copy themselves, as RocketMQ's client does. backLog checks the log.
 
 const (
-	backName     = "j" // names of these messages begin with it
-	backTopic    = "jobs"
-	backGroup    = "jg"
-	backRetry    = "%RETRY%" + backGroup
-	backDead     = "%DLQ%" + backGroup
-	backTimes    = 3 // retries of a message
-	backPatience = 1500 * milli
+	backName    = "j" // prefix of these messages' IDs
+	backTopic   = "jobs"
+	backGroup   = "jg"
+	backRetry   = "%RETRY%" + backGroup
+	backDead    = "%DLQ%" + backGroup
+	backTimes   = 3 // maximum retries per message
+	backTimeout = 1500 * milli
 )
 
-// backs is all about what is sent back.
+// backs is the machine for sent-back messages.
 type backs struct {
 	w *world
 	dice
 	log       backLog
-	flying    flying
+	requests  outstanding
 	consumers []*backConsumer
-	direct    map[attempt]int // copies that a consumer sent itself, and that may be stored
+	direct    map[attempt]int // copies that consumers sent themselves and that may be stored
 	answers   []backAnswer
 }
 
-// attempt is a message that was retried so often.
+// attempt identifies a message and its retry count.
 type attempt struct {
 	id    string
 	times int32
 }
 
-// backAnswer is a message of which somebody was told that it is sent back.
+// backAnswer identifies a message whose send-back was confirmed to a consumer.
 type backAnswer struct {
 	queue  backQueue
 	offset int64
@@ -58,21 +57,21 @@ type backQueue struct {
 	id    int32
 }
 
-// backConsumer consumes one queue, one message after the other.
+// backConsumer consumes one queue sequentially.
 type backConsumer struct {
-	b      *backs
-	queue  backQueue
-	cursor int64 // to consume next; < 0: to be read from the broker
-	ask    *backAsk
-	tries  int // to send the next message back
+	b       *backs
+	queue   backQueue
+	cursor  int64 // next offset to consume; negative if it must be read from the broker
+	request *backRequest
+	tries   int // attempts to send the current message back
 }
 
-// backAsk is what a consumer waits for.
-type backAsk struct {
+// backRequest is a consumer's outstanding request.
+type backRequest struct {
 	m       *member
 	life    int
 	at      int64
-	barrier <-chan error // before an offset is read
+	barrier <-chan error // set when reading the committed offset
 	err     error
 	ended   bool
 }
@@ -81,7 +80,7 @@ func (w *world) addBacks() {
 	if !w.hasBacks() {
 		return
 	}
-	b := &backs{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x36))}, flying: flying{}, direct: map[attempt]int{}}
+	b := &backs{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x36))}, requests: outstanding{}, direct: map[attempt]int{}}
 	b.log.init(b)
 	w.machines = append(w.machines, b)
 	for i := range int32(queues) {
@@ -107,8 +106,8 @@ func (c *backConsumer) loop() {
 
 func (c *backConsumer) step() {
 	b := c.b
-	if c.ask != nil {
-		c.hear()
+	if c.request != nil {
+		c.poll()
 		return
 	}
 	m := b.w.anyLeader()
@@ -119,15 +118,15 @@ func (c *backConsumer) step() {
 		m.turn()
 		return
 	}
-	if b.chance(4) && !b.w.stopped { // it dies, and another one goes on
+	if b.chance(4) && !b.w.stopped { // the consumer crashes and is replaced
 		c.cursor, c.tries = -1, 0
 	}
 	if c.cursor < 0 {
-		c.ask = &backAsk{m: m, life: m.life, at: b.w.now, barrier: m.shard.Barrier()}
+		c.request = &backRequest{m: m, life: m.generation, at: b.w.now, barrier: m.shard.Barrier()}
 		m.turn()
 		return
 	}
-	c.look(m)
+	c.consumeNext(m)
 }
 
 func (b *backs) topics(m *member) bool {
@@ -140,8 +139,8 @@ func (c *backConsumer) key() delivery.Key {
 	return delivery.Key{Group: backGroup, Topic: c.queue.topic, QueueID: c.queue.id}
 }
 
-// look takes the next message, if there is one, and consumes it or sends it back.
-func (c *backConsumer) look(m *member) {
+// consumeNext consumes the next message, if there is one, or sends it back.
+func (c *backConsumer) consumeNext(m *member) {
 	b := c.b
 	t := m.shard.Index().Lookup(c.queue.topic)
 	if t == nil || t.Find(c.queue.id) == nil {
@@ -149,13 +148,13 @@ func (c *backConsumer) look(m *member) {
 	}
 	q := t.Find(c.queue.id)
 	from, end, _ := q.Bounds()
-	for ; c.cursor < from; c.cursor++ { // retention took it
+	for ; c.cursor < from; c.cursor++ { // deleted by retention
 		b.log.consumed(c.queue, c.cursor)
 	}
 	if c.cursor >= end {
 		return
 	}
-	// else it is in its consumer's hands
+	// Skip a message that was already sent back, unless this consumer is still retrying that request.
 	if sent := m.shard.Deliveries().SentBackIn(nil, c.key(), c.cursor, c.cursor+1); len(sent) > 0 && c.tries == 0 {
 		b.w.covered(SentPassed)
 		c.done(m)
@@ -178,7 +177,7 @@ func (c *backConsumer) look(m *member) {
 	}
 }
 
-// done goes on behind a message, and commits that.
+// done advances past the current message and commits the offset.
 func (c *backConsumer) done(m *member) {
 	c.cursor++
 	c.tries = 0
@@ -188,7 +187,7 @@ func (c *backConsumer) done(m *member) {
 	}
 }
 
-// sendBack is what the service does with code 36.
+// sendBack mimics the service's handling of request code 36.
 func (c *backConsumer) sendBack(m *member, v message.View) {
 	b, level := c.b, int32(0)
 	if b.chance(5) {
@@ -198,40 +197,40 @@ func (c *backConsumer) sendBack(m *member, v message.View) {
 	batch := &shard.Batch{Proposal: m.shard.SendBackProposal(&r)}
 	b.put(m, batch, v, r.To == entry.ToDeadLetter)
 	c.tries++
-	says := backAnswer{c.queue, r.Offset}
+	resp := backAnswer{c.queue, r.Offset}
 	c.submit(m, batch, func(err error) {
 		if err == nil || errors.Is(err, delivery.ErrSentBack) {
-			b.told(m, says, err)
+			b.confirmed(m, resp, err)
 		}
 	})
 }
 
-// told is an answer that a message is sent back, heard or not.
-func (b *backs) told(m *member, says backAnswer, err error) {
+// confirmed records the broker's confirmation of a send-back, whether or not the consumer receives it.
+func (b *backs) confirmed(m *member, resp backAnswer, err error) {
 	b.w.covered(SentBackDone)
 	if err != nil {
 		b.w.covered(SentBackAgain)
 	}
-	b.answers = append(b.answers, says)
+	b.answers = append(b.answers, resp)
 	if b.w.current(m) {
-		b.log.judge(says)
+		b.log.judge(resp)
 	}
 }
 
 func (c *backConsumer) submit(m *member, batch *shard.Batch, then func(error)) {
-	ask := &backAsk{m: m, life: m.life, at: c.b.w.now}
-	c.ask = ask
+	ask := &backRequest{m: m, life: m.generation, at: c.b.w.now}
+	c.request = ask
 	batch.Done = func(batch *shard.Batch) {
-		c.b.flying.lands(m)
+		c.b.requests.done(m)
 		ask.ended, ask.err = true, batch.Err
 		then(batch.Err)
 	}
-	c.b.flying.takes(m)
+	c.b.requests.add(m)
 	m.shard.Submit(batch)
 	m.turn()
 }
 
-// put appends the next copy of a message: one that waits for its time to be retried, or a dead letter.
+// put appends the next copy of a message: a scheduled retry or a dead letter.
 func (b *backs) put(m *member, batch *shard.Batch, v message.View, dead bool) {
 	d := message.DraftOf(v)
 	d.ReconsumeTimes, d.PreparedOffset = v.ReconsumeTimes()+1, 0
@@ -249,7 +248,7 @@ func (b *backs) put(m *member, batch *shard.Batch, v message.View, dead bool) {
 	batch.Put(it, &d)
 }
 
-// sendItself is what RocketMQ's client does when code 36 fails: it sends the copy itself.
+// sendItself sends the retry copy directly, as RocketMQ's client does when request code 36 fails.
 func (c *backConsumer) sendItself(m *member, v message.View) {
 	b, batch, a := c.b, &shard.Batch{}, attempt{idOf(v), v.ReconsumeTimes() + 1}
 	b.put(m, batch, v, delivery.RouteOwn(a.times, backTimes, false) == entry.ToDeadLetter)
@@ -266,36 +265,36 @@ func (c *backConsumer) sendItself(m *member, v message.View) {
 	})
 }
 
-// hear takes the answer to what was asked, if it came, and asks again if it does not come.
-func (c *backConsumer) hear() {
-	b, a := c.b, c.ask
+// poll handles the response to the outstanding request, or abandons the request after a timeout.
+func (c *backConsumer) poll() {
+	b, a := c.b, c.request
 	switch {
-	case a.m.life != a.life || b.w.now-a.at > backPatience: // nobody will hear the answer
-		c.ask = nil
+	case a.m.generation != a.life || b.w.now-a.at > backTimeout: // the replica crashed or the request timed out
+		c.request = nil
 	case a.barrier != nil:
 		c.begin()
 	case a.ended:
-		c.ask = nil
+		c.request = nil
 		c.answered(a)
 	}
 }
 
-func (c *backConsumer) answered(a *backAsk) {
+func (c *backConsumer) answered(a *backRequest) {
 	if a.err != nil && !errors.Is(a.err, delivery.ErrSentBack) {
 		return
 	}
-	// else the answer is lost on its way
+	// Some responses are lost, and the consumer retries.
 	if replaced := c.b.log.isReplaced(backAnswer{c.queue, c.cursor}); replaced || !c.b.chance(15) {
 		c.done(a.m)
 	}
 }
 
-// begin reads where the group is.
+// begin reads the group's committed offset once the barrier has passed.
 func (c *backConsumer) begin() {
-	a := c.ask
+	a := c.request
 	select {
 	case err := <-a.barrier:
-		c.ask = nil
+		c.request = nil
 		if err != nil || !a.m.leads() {
 			return
 		}
@@ -307,16 +306,16 @@ func (c *backConsumer) begin() {
 
 func (b *backs) tend(*member) {}
 
-func (b *backs) lost(m *member) { delete(b.flying, m) }
+func (b *backs) lost(m *member) { delete(b.requests, m) }
 
-// rests: everything is consumed, and nothing is due.
-func (b *backs) rests(l *member) bool {
+// idle reports whether everything has been consumed and nothing is due.
+func (b *backs) idle(l *member) bool {
 	for _, c := range b.consumers {
-		if c.ask != nil || c.cursor < int64(len(b.log.copies[c.queue])) {
+		if c.request != nil || c.cursor < int64(len(b.log.copies[c.queue])) {
 			return false
 		}
 	}
-	return len(b.flying) == 0 && b.w.nothingDue(l)
+	return len(b.requests) == 0 && b.w.nothingDue(l)
 }
 
 func (q backQueue) String() string { return fmt.Sprintf("%s/%d", q.topic, q.id) }
