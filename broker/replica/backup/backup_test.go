@@ -269,7 +269,7 @@ func testRetentionWhileABackupRuns(t *testing.T) {
 		}
 	}
 	m := c.backup(s)
-	if len(m.Lost) != 1 || !strings.Contains(m.Lost[0], "retention took entries") {
+	if len(m.Lost) != 1 || !strings.Contains(m.Lost[0], "retention deleted entries") {
 		t.Fatalf("lost: %q", m.Lost)
 	}
 	from, want := c.bodies()
@@ -341,7 +341,7 @@ func TestTimesThatNoBackupHas(t *testing.T) {
 	c.send(10)
 	c.backup(s)
 	for when, want := range map[time.Time]string{
-		time.Now().Add(-time.Hour): "began after", time.Now().Add(time.Hour): "make another one",
+		time.Now().Add(-time.Hour): "was created after", time.Now().Add(time.Hour): "make a new backup",
 	} {
 		_, err := Choose(t.Context(), s, when)
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -445,7 +445,7 @@ func TestAFullStore(t *testing.T) {
 	c.send(1000)
 	disk.Capacity = 500_000
 	_, err := Run(t.Context(), c.options(s))
-	if err == nil || !strings.Contains(err.Error(), "store is full: earlier backups are whole") {
+	if err == nil || !strings.Contains(err.Error(), "store is full; earlier backups are intact") {
 		t.Fatalf("%v", err)
 	}
 	restored(t, s, time.Time{}).has(before)
@@ -540,7 +540,7 @@ func TestAStoreThatShowsAnOlderState(t *testing.T) {
 	old := &lying{Store: s, rng: rand.New(rand.NewPCG(1, 1)), hidden: second.Name + manifestExt}
 	l, err := Run(t.Context(), c.options(old))
 	for err != nil { // it was found to lie
-		if !strings.Contains(err.Error(), "does not give back") && !strings.Contains(err.Error(), "damaged") {
+		if !strings.Contains(err.Error(), "cannot read back") && !strings.Contains(err.Error(), "damaged") {
 			t.Fatal(err)
 		}
 		l, err = Run(t.Context(), c.options(old))

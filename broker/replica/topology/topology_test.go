@@ -33,7 +33,7 @@ func TestGroupIsAddedOnce(t *testing.T) {
 	}
 	other := added()
 	other.InitialMembers = []uint64{1, 2}
-	if _, err := p.AddGroup(three, other); err == nil || !strings.Contains(err.Error(), "founded by nodes [1 2 3]") {
+	if _, err := p.AddGroup(three, other); err == nil || !strings.Contains(err.Error(), "with initial members [1 2 3]") {
 		t.Fatalf("a second group of the name: %v", err)
 	}
 }
@@ -48,19 +48,19 @@ func TestRefusalsNameValueAndWhatIsPossible(t *testing.T) {
 	drained := must2(Topology{}.Drain(three, 2, 0, 1))
 	second := must2(drained.Drain(three, 3, 0, 1))
 	for want, err := range map[string]error{
-		`"a b": letters, digits`:         group(func(g *Group) { g.Name = "a b" }),
-		"101 bytes; 1 to 100":            group(func(g *Group) { g.Name = strings.Repeat("x", 101) }),
-		"is there already":               group(func(g *Group) { g.Name = "broker-a" }),
-		"node 9 is not in the cluster":   group(func(g *Group) { g.InitialMembers = []uint64{1, 9} }),
-		"node 1 is named twice":          group(func(g *Group) { g.InitialMembers = []uint64{1, 1} }),
-		"no nodes are named":             group(func(g *Group) { g.InitialMembers = nil }),
-		`"here" is not ip:port`:          group(func(g *Group) { g.Addrs[2] = "here" }),
-		"node 2 is drained":              second2(drained.Lead(three, "broker-a", 2)),
-		`"broker-x" is not in this`:      second2(drained.Lead(three, "broker-x", 1)),
-		"node 1 is the last of":          second2(second.Drain(three, 1, 0, 1)),
-		"node 2 is drained itself":       second2(drained.Drain(three, 1, 2, 1)),
-		"cannot take its own":            second2(drained.Drain(three, 1, 1, 1)),
-		"node 7 is not in the cluster; ": second2(drained.Undrain(three, 7)),
+		`"a b": must contain only letters, digits`: group(func(g *Group) { g.Name = "a b" }),
+		"101 bytes, must have 1 to 100":            group(func(g *Group) { g.Name = strings.Repeat("x", 101) }),
+		"already exists":                           group(func(g *Group) { g.Name = "broker-a" }),
+		"node 9 is not in the cluster":             group(func(g *Group) { g.InitialMembers = []uint64{1, 9} }),
+		"node 1 is listed twice":                   group(func(g *Group) { g.InitialMembers = []uint64{1, 1} }),
+		"no nodes given":                           group(func(g *Group) { g.InitialMembers = nil }),
+		`"here" is not ip:port`:                    group(func(g *Group) { g.Addrs[2] = "here" }),
+		"node 2 is drained":                        second2(drained.Lead(three, "broker-a", 2)),
+		`"broker-x" is not in this`:                second2(drained.Lead(three, "broker-x", 1)),
+		"node 1: it is the last undrained":         second2(second.Drain(three, 1, 0, 1)),
+		"node 2 is drained and cannot take over":   second2(drained.Drain(three, 1, 2, 1)),
+		"cannot take over its own":                 second2(drained.Drain(three, 1, 1, 1)),
+		"node 7 is not in the cluster, ":           second2(drained.Undrain(three, 7)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %s", err, want)

@@ -181,8 +181,8 @@ func TestHalfOpenPeerIsNoticedByBothSides(t *testing.T) {
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	until(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 	close(h.frozen)
-	until(t, "the dialler notices", func() bool { return a.logged("nothing was heard for 700ms") })
-	until(t, "the acceptor notices", func() bool { return b.logged("nothing was heard for 700ms") })
+	until(t, "the dialler notices", func() bool { return a.logged("nothing received for 700ms") })
+	until(t, "the acceptor notices", func() bool { return b.logged("nothing received for 700ms") })
 	if a.told("g", 2) == 0 {
 		t.Error("the group was not told")
 	}
@@ -253,16 +253,16 @@ func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
 		bytes  []byte
 		logged string
 	}{
-		"length":    {change(3, 0x7f), "the limit is 67108864"},
-		"kind":      {change(4, 9), "unknown kind 9; the last known one is 4"},
+		"length":    {change(3, 0x7f), "exceeds the limit of 67108864"},
+		"kind":      {change(4, 9), "unknown frame kind 9; the highest known kind is 4"},
 		"group":     {change(5, 250), "group name of 250"},
-		"reserved":  {change(6, 1), "0x1 where 0 is expected"},
-		"checksum":  {change(40, 77), "its header says"},
-		"pong":      {appendPing(nil, kindPong, 1), "a pong from the side that pings"},
-		"not to us": {wired(t, newBuilder(), "g", heartbeat(1, 7, 1)), "a raft message to node 7; this is node 2"},
+		"reserved":  {change(6, 1), "0x1 in a reserved field, expected 0"},
+		"checksum":  {change(40, 77), "checksum mismatch"},
+		"pong":      {appendPing(nil, kindPong, 1), "unexpected pong from the dialer"},
+		"not to us": {wired(t, newBuilder(), "g", heartbeat(1, 7, 1)), "raft message is addressed to node 7, this is node 2"},
 		"unknown type": {wired(t, newBuilder(), "g", &pb.Message{Type: pb.MessageType(99).Enum(), To: new(uint64(2))}),
-			"of type 99"},
-		"no kind": {peerMessage.head, "a peer message without a kind"},
+			"invalid raft message: type 99"},
+		"no kind": {peerMessage.head, "empty peer message"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := boot(t, options(2), quick())
@@ -284,13 +284,13 @@ func TestGarbageInPlaceOfAHandshakeIsRefused(t *testing.T) {
 	l.handshake = 200 * time.Millisecond
 	for name, c := range map[string]struct{ bytes, logged string }{
 		"HTTP": {"GET / HTTP/1.1\r\nHost: a-broker-of-contrail.example.com:10911\r\nAccept: */*\r\n\r\n",
-			`begins with "GET / HT"`},
+			`starts with "GET / HT"`},
 		"nothing": {"", "i/o timeout"},
 		"half":    {magic, "i/o timeout"},
-		"version": {helloOf(t, func(h *hello) { h.version = 7 }), "its protocol version is 7, ours 2"},
-		"self":    {helloOf(t, func(h *hello) { h.node = 2 }), "it says to be node 2, this is node 2"},
+		"version": {helloOf(t, func(h *hello) { h.version = 7 }), "peer has protocol version 7, this node has 2"},
+		"self":    {helloOf(t, func(h *hello) { h.node = 2 }), "peer claims to be node 2, this is node 2"},
 		"proof": {helloOf(t, func(*hello) {}) + "\x00" + strings.Repeat("x", 32),
-			"its proof of the cluster key is wrong"},
+			"peer has a different cluster key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := boot(t, options(2), l)
@@ -326,9 +326,9 @@ func TestDiallerLeavesAnAcceptorThatSendsGarbage(t *testing.T) {
 		bytes  []byte
 		logged string
 	}{
-		"ping": {appendPing(nil, kindPing, 1), "a frame of kind 3 with 8 bytes where one of kind 4"},
-		"long": {wired(t, newBuilder(), "g", heartbeat(2, 1, 1)), "a frame of kind 1"},
-		"flip": {append(appendPing(nil, kindPong, 1)[:19], 1), "its header says"},
+		"ping": {appendPing(nil, kindPing, 1), "got frame of kind 3 with 8 bytes, expected kind 4"},
+		"long": {wired(t, newBuilder(), "g", heartbeat(2, 1, 1)), "got frame of kind 1"},
+		"flip": {append(appendPing(nil, kindPong, 1)[:19], 1), "checksum mismatch"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := boot(t, options(1), quick())
@@ -509,7 +509,7 @@ func TestProofsAreBoundToTheSession(t *testing.T) {
 	oa.TLS = config
 	a := boot(t, oa, quick())
 	a.SetPeers(map[uint64]string{2: l.Addr().String()})
-	until(t, "refused", func() bool { return strings.Contains(a.status(t, 2).LastError, "proof of the cluster key") })
+	until(t, "refused", func() bool { return strings.Contains(a.status(t, 2).LastError, "different cluster key") })
 	_ = a.Close()
 }
 

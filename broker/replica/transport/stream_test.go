@@ -116,10 +116,10 @@ func TestStreamsAreBounded(t *testing.T) {
 
 func TestStreamsThatCannotBe(t *testing.T) {
 	from, to := pair(t, quick(), nil)
-	if _, err := to.Dial(stopwatch(t), 1); err == nil || !strings.Contains(err.Error(), "takes no streams") {
+	if _, err := to.Dial(stopwatch(t), 1); err == nil || !strings.Contains(err.Error(), "streams are not supported") {
 		t.Errorf("to a node that takes none: %v", err)
 	}
-	if _, err := from.Dial(stopwatch(t), 9); err == nil || !strings.Contains(err.Error(), "no peer") {
+	if _, err := from.Dial(stopwatch(t), 9); err == nil || !strings.Contains(err.Error(), "not a peer") {
 		t.Errorf("to a stranger: %v", err)
 	}
 	other := options(3)

@@ -400,7 +400,7 @@ func TestKeyIsNeededBeyondLoopback(t *testing.T) {
 	o.Listen, o.Key = "0.0.0.0:0", nil
 	o.Message, o.PeerMessage, o.Unreachable = func(string, *pb.Message) {}, func(string, uint64, uint8, []byte) {},
 		func(string, uint64) {}
-	if _, err := Start(o); err == nil || !strings.Contains(err.Error(), "no cluster key") ||
+	if _, err := Start(o); err == nil || !strings.Contains(err.Error(), "a cluster key is required") ||
 		!strings.Contains(err.Error(), ":") {
 		t.Errorf("started: %v", err)
 	}
@@ -443,13 +443,13 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 		logged, inside string // by whom refuses; what the dialler's status says
 		dialler        bool   // refuses
 	}{
-		"key": {nothing, func(o *Options) { o.Key = []byte("other") }, "proof of the cluster key is wrong",
-			"proof of the cluster key", true},
-		"no key": {nothing, func(o *Options) { o.Key = nil }, "proof of the cluster key is wrong",
-			"proof of the cluster key", true},
-		"cluster": {nothing, func(o *Options) { o.Cluster = "b" }, `its cluster is "test", ours "b"`,
-			"another cluster", false},
-		"node": {nothing, func(o *Options) { o.Node = 3 }, "it looks for node 2, this is node 3", "another node",
+		"key": {nothing, func(o *Options) { o.Key = []byte("other") }, "peer has a different cluster key",
+			"different cluster key", true},
+		"no key": {nothing, func(o *Options) { o.Key = nil }, "peer has a different cluster key",
+			"different cluster key", true},
+		"cluster": {nothing, func(o *Options) { o.Cluster = "b" }, `peer is in cluster "test", this node is in "b"`,
+			"cluster name mismatch", false},
+		"node": {nothing, func(o *Options) { o.Node = 3 }, "peer expects node 2, this is node 3", "node ID mismatch",
 			false},
 		"acceptor":   {nothing, vet, "node 1 was wiped: incarnation 101", "not accepted", false},
 		"dialler":    {vet, nothing, "node 2 was wiped: incarnation 102", "node 2 was wiped", true},
