@@ -20,7 +20,7 @@ type Frozen struct {
 	BrokerGroup     *inspect.BrokerGroup `json:"brokerGroup"`
 	Examples        []Example            `json:"examples"`         // some of the affected messages
 	ExamplesReason  string               `json:"examplesReason"`   // why examples could not be found
-	Happenings      []trail.Happening    `json:"happenings"`       // events of the preceding 15 minutes, newest first
+	Happenings      []trail.Event        `json:"happenings"`       // events of the preceding 15 minutes, newest first
 	HappeningsSince int64                `json:"happeningsSince"`  // start of the period that the events cover, Unix ms
 	HappeningsText  string               `json:"happeningsReason"` // why the events are unknown
 }

@@ -67,7 +67,7 @@ func (s *Service) distant(p *pull) bool {
 		return false
 	}
 	rows, err := p.Queue.Rows(nil, p.Next, 1)
-	return err == nil && len(rows) > 0 && s.store.Shard.Distant(rows[0].Pos)
+	return err == nil && len(rows) > 0 && s.store.Shard.Offloaded(rows[0].Pos)
 }
 
 // checkPull is RocketMQ's order of checks (rocketmq.md 6.2).

@@ -83,7 +83,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	opened, err := shard.Open(ctx, shard.Options{
 		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage, Led: s.led,
 		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
-		RetentionBytes: o.RetentionBytes, KeepLetters: o.KeepLetters, Away: o.Away, KeepLocal: o.KeepLocal, Log: o.Log,
+		RetentionBytes: o.RetentionBytes, KeepLetters: o.KeepLetters, Offloader: o.Away, KeepLocal: o.KeepLocal, Log: o.Log,
 		Stored:     s.polls.stored,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: s.store.Event, Unread: s.unread,

@@ -55,7 +55,7 @@ func (c *leasesConn) Call(r *h2.Request) bool {
 	default:
 		return c.readyServer.Call(r)
 	}
-	return c.conn.AnswerAll(r.Stream, c.out)
+	return c.conn.RespondAll(r.Stream, c.out)
 }
 
 func (c *leasesConn) receive() error {

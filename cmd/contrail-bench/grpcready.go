@@ -63,11 +63,11 @@ func (s *readyServer) Call(r *h2.Request) bool {
 	switch r.Path {
 	case grpcService + "SendMessage", grpcService + "AckMessage":
 		s.conn.Reply(func() {
-			s.conn.Answer(r.Stream, func(dst []byte) []byte { return append(dst, s.sent...) })
+			s.conn.Respond(r.Stream, func(dst []byte) []byte { return append(dst, s.sent...) })
 		})
 		return true
 	case grpcService + "ReceiveMessage":
-		return s.conn.AnswerAll(r.Stream, s.received)
+		return s.conn.RespondAll(r.Stream, s.received)
 	}
 	return false
 }

@@ -46,7 +46,7 @@ type Change struct {
 	Summary string `json:"summary"`
 }
 
-func kindOf(h *trail.Happening) string {
+func kindOf(h *trail.Event) string {
 	switch h.Code() {
 	case trail.ConsumerJoined:
 		return Joined

@@ -28,7 +28,7 @@ var digits = regexp.MustCompile(`[0-9]+(,[0-9]{3})*`)
 // key makes events alike.
 type key struct{ kind, topic, group, who, text string }
 
-func keyOf(h *trail.Happening) key {
+func keyOf(h *trail.Event) key {
 	k := key{kindOf(h), h.Topic, h.Group, Instance(h.Client), digits.ReplaceAllString(h.Text, "…")}
 	switch k.kind {
 	case Left:
@@ -48,7 +48,7 @@ func Fold(events []trail.Repeated) []Change {
 		if strings.HasPrefix(events[i].Topic, trail.RetryPrefix) {
 			continue // the broker makes them with their groups
 		}
-		k := keyOf(&events[i].Happening)
+		k := keyOf(&events[i].Event)
 		alike[k] = append(alike[k], &events[i])
 	}
 	var all []Change
@@ -82,12 +82,12 @@ func repeats(k key, events []*trail.Repeated) (out []Change) {
 	}
 	for _, e := range events {
 		if n := len(run); n > 0 && e.AtMicros-run[n-1].ToMicros < atOnce.Microseconds() {
-			run[n-1].also(&e.Happening)
+			run[n-1].also(&e.Event)
 			continue
 		} else if n > 0 && e.AtMicros-run[n-1].ToMicros > repeatsGap.Microseconds() {
 			end()
 		}
-		run = append(run, one(k.kind, &e.Happening))
+		run = append(run, one(k.kind, &e.Event))
 	}
 	end()
 	if k.kind == trail.AboutReset {
@@ -96,13 +96,13 @@ func repeats(k key, events []*trail.Repeated) (out []Change) {
 	return out
 }
 
-func one(kind string, h *trail.Happening) Change {
+func one(kind string, h *trail.Event) Change {
 	return Change{AtMicros: h.AtMicros, ToMicros: h.AtMicros, Kind: kind, Topic: h.Topic, Group: h.Group,
 		Client: h.Client, Node: h.Node, Text: h.Text, Count: uint64(max(h.Count, 1)), Detail: h.Fields()}
 }
 
 // also adds an event of the same moment: another consumer of the same machine, or the same one once more.
-func (c *Change) also(h *trail.Happening) {
+func (c *Change) also(h *trail.Event) {
 	c.ToMicros = h.AtMicros
 	if c.Kind == trail.AboutReset {
 		c.addReset(h.Detail)

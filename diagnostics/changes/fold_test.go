@@ -13,7 +13,7 @@ import (
 const second = 1_000_000 // µs
 
 func event(seconds int, kind, group, client, text string, detail ...string) trail.Repeated {
-	h := trail.Happening{AtMicros: int64(seconds) * second, Kind: kind, Group: group, Client: client, Text: text,
+	h := trail.Event{AtMicros: int64(seconds) * second, Kind: kind, Group: group, Client: client, Text: text,
 		Count: 1}
 	for i := 0; i < len(detail); i += 2 {
 		if h.Detail == nil {
@@ -21,7 +21,7 @@ func event(seconds int, kind, group, client, text string, detail ...string) trai
 		}
 		h.Detail[detail[i]] = detail[i+1]
 	}
-	return trail.Repeated{Happening: h, Times: 1, SinceMicros: h.AtMicros}
+	return trail.Repeated{Event: h, Times: 1, SinceMicros: h.AtMicros}
 }
 
 func joined(seconds int, group, client string, detail ...string) trail.Repeated {

@@ -11,7 +11,7 @@ import (
 
 // WithRefusals puts refused requests among changes, newest first: who looks for a message that did not arrive finds
 // there why. They are no changes beside which a series begins to differ.
-func WithRefusals(all []Change, refused []trail.Happening) []Change {
+func WithRefusals(all []Change, refused []trail.Event) []Change {
 	all = slices.Clone(all)
 	for i := range refused {
 		c := one(trail.KindRefusal, &refused[i])

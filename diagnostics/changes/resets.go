@@ -7,8 +7,8 @@ import (
 
 // addReset puts another reset of the same topic and group to a change: tools and the console move queue by queue.
 func (c *Change) addReset(detail map[string]string) {
-	sum, ok := trail.ResetOf(&trail.Happening{Kind: c.Kind, Detail: c.Detail})
-	more, also := trail.ResetOf(&trail.Happening{Kind: c.Kind, Detail: detail})
+	sum, ok := trail.ResetOf(&trail.Event{Kind: c.Kind, Detail: c.Detail})
+	more, also := trail.ResetOf(&trail.Event{Kind: c.Kind, Detail: detail})
 	if ok && also {
 		sum.Add(&more)
 		c.setReset(&sum)
@@ -33,7 +33,7 @@ func atLeast(events []*trail.Repeated, run []Change) {
 		missing = missing || n > read[alike]
 	}
 	for i := range run {
-		if r, ok := trail.ResetOf(&trail.Happening{Kind: run[i].Kind, Detail: run[i].Detail}); ok && missing {
+		if r, ok := trail.ResetOf(&trail.Event{Kind: run[i].Kind, Detail: run[i].Detail}); ok && missing {
 			r.AtLeast = true
 			run[i].setReset(&r)
 		}

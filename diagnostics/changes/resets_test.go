@@ -13,7 +13,7 @@ func resetOf(seconds int, by string, queue int32, before, to int64) trail.Repeat
 	r.Moved("broker-a", queue, before, to)
 	e := event(seconds, trail.AboutReset, "billing", "", "")
 	e.Topic, e.Detail = "orders", r.Detail()
-	e.Text = EventText(catalog.Locale{}, &e.Happening)
+	e.Text = EventText(catalog.Locale{}, &e.Event)
 	return e
 }
 

@@ -21,7 +21,7 @@ const (
 
 // EventText renders an event. It returns the stored text if the catalog has no sentence for the event: a posted change,
 // the error of a rejected request, or a code that this version does not know.
-func EventText(l catalog.Locale, h *trail.Happening) string {
+func EventText(l catalog.Locale, h *trail.Event) string {
 	fields := h.Fields()
 	section, code := Events, fields[trail.DetailCode]
 	if code == trail.AlertFired || code == trail.AlertResolved {
@@ -40,7 +40,7 @@ func (c *Change) Localize(l catalog.Locale) {
 }
 
 func (c *Change) eventText(l catalog.Locale) string {
-	return EventText(l, &trail.Happening{Kind: c.Kind, Text: c.Text, Detail: c.Detail})
+	return EventText(l, &trail.Event{Kind: c.Kind, Text: c.Text, Detail: c.Detail})
 }
 
 func (c *Change) summary(l catalog.Locale) string {

@@ -67,7 +67,7 @@ func TestEveryEventCodeHasASentence(t *testing.T) {
 
 // During a rolling upgrade, nodes of earlier versions read the stored text and ignore the code.
 func TestStoredTextCanStillBeParsed(t *testing.T) {
-	for _, h := range []trail.Happening{
+	for _, h := range []trail.Event{
 		{Kind: "rebalance", Text: "a consumer joined"},
 		{Kind: "rebalance", Text: "a consumer left: it unregistered"},
 		{Kind: "topic", Text: "topic created"},
@@ -76,7 +76,7 @@ func TestStoredTextCanStillBeParsed(t *testing.T) {
 		{Kind: "deleted-unread",
 			Text: "2000 messages of queue 2, offsets 1000 to 2999, were deleted by retention before the group consumed them"},
 	} {
-		if got := EventText(catalog.Locale{}, &trail.Happening{Detail: h.Fields()}); got != h.Text {
+		if got := EventText(catalog.Locale{}, &trail.Event{Detail: h.Fields()}); got != h.Text {
 			t.Errorf("got %q, want %q", got, h.Text)
 		}
 	}

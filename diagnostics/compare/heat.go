@@ -27,14 +27,14 @@ func (h *HeatMap) Divide(s *trail.Sample, from, to int64) {
 
 // HeatMap counts messages by when they were stored and how long something took.
 type HeatMap struct {
-	Answer      trail.Answer `json:"answer"`
-	Reason      string       `json:"reason"`
-	Metric      string       `json:"metric"`
-	FromMicros  int64        `json:"fromMicros"`
-	WidthMicros int64        `json:"widthMicros"` // of a column
-	Columns     int          `json:"columns"`
-	Cells       []HeatCell   `json:"cells"` // that are not empty
-	Looked      trail.Looked `json:"looked"`
+	Answer      trail.Answer     `json:"answer"`
+	Reason      string           `json:"reason"`
+	Metric      string           `json:"metric"`
+	FromMicros  int64            `json:"fromMicros"`
+	WidthMicros int64            `json:"widthMicros"` // of a column
+	Columns     int              `json:"columns"`
+	Cells       []HeatCell       `json:"cells"` // that are not empty
+	Looked      trail.SampleInfo `json:"looked"`
 	// Unknown are messages without this duration: not handed out, or not acknowledged.
 	Unknown uint64 `json:"messagesUnknown"`
 

@@ -46,7 +46,7 @@ func TestARecreatedTopicStartsAtOffsetZero(t *testing.T) {
 		if bucket != 40 {
 			return end
 		}
-		r.Happening(&trail.Happening{Kind: trail.AboutTopic, Topic: "orders",
+		r.Event(&trail.Event{Kind: trail.AboutTopic, Topic: "orders",
 			Detail: map[string]string{trail.DetailCode: trail.TopicDeleted}})
 		return 0
 	})

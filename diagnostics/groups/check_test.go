@@ -107,15 +107,15 @@ func TestWhoOwnedWhichQueue(t *testing.T) {
 		return trail.ArrivedStep{QueueRef: trail.QueueRef{Broker: "broker-a", Topic: "orders"},
 			AtMicros: start + at*second, From: from, To: to, LastStore: start + (at+9)*second}
 	}
-	left := func(at int64, client string) trail.Happening {
-		return trail.Happening{AtMicros: start + at*second, Client: client, Kind: trail.KindRebalance,
+	left := func(at int64, client string) trail.Event {
+		return trail.Event{AtMicros: start + at*second, Client: client, Kind: trail.KindRebalance,
 			Detail: map[string]string{trail.DetailCode: trail.ConsumerLeft}}
 	}
 	for _, c := range []struct {
 		name    string
 		taken   []trail.TakenStep
 		arrived []trail.ArrivedStep
-		changes []trail.Happening
+		changes []trail.Event
 		code    string
 		spans   []Span
 	}{
@@ -126,12 +126,12 @@ func TestWhoOwnedWhichQueue(t *testing.T) {
 				{Client: "m0", FromMicros: start + 20*second, ToMicros: start + 100*second}}},
 		{"messages waited until another one came", []trail.TakenStep{step(10, 19, "x", 5), step(60, 69, "m0", 19)},
 			[]trail.ArrivedStep{arrived(10, 0, 5), arrived(20, 5, 10), arrived(30, 10, 15)},
-			[]trail.Happening{left(19, "x")}, "owners-gaps",
+			[]trail.Event{left(19, "x")}, "owners-gaps",
 			[]Span{{Client: "x", FromMicros: start + 10*second, ToMicros: start + 19*second},
 				{FromMicros: start + 20*second, ToMicros: start + 60*second, Waiting: 10},
 				{Client: "m0", FromMicros: start + 60*second, ToMicros: start + 100*second}}},
 		{"nothing came meanwhile", []trail.TakenStep{step(10, 19, "x", 5), step(60, 69, "m0", 19)},
-			[]trail.ArrivedStep{arrived(10, 0, 5)}, []trail.Happening{left(19, "x")}, "owners-changed",
+			[]trail.ArrivedStep{arrived(10, 0, 5)}, []trail.Event{left(19, "x")}, "owners-changed",
 			[]Span{{Client: "x", FromMicros: start + 10*second, ToMicros: start + 19*second},
 				{Client: "m0", FromMicros: start + 60*second, ToMicros: start + 100*second}}},
 	} {

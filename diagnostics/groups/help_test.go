@@ -53,7 +53,7 @@ func (l *Look) stall(from, to int64) *Look {
 func TestRatesOfABusyGroup(t *testing.T) {
 	slow := func() *Look { return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...) }
 	joined, elsewhere := slow(), slow().gap(240, 300).gap(240, 300)
-	joined.Work.Changes = []trail.Happening{{AtMicros: joined.ToMicros - 20*second, Client: "m3"}}
+	joined.Work.Changes = []trail.Event{{AtMicros: joined.ToMicros - 20*second, Client: "m3"}}
 	elsewhere.Work.Holes[0].Source, elsewhere.Work.Holes[1].Broker = "notes", "another"
 	for name, c := range map[string]struct {
 		look *Look

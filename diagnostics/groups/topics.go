@@ -62,7 +62,7 @@ func subscribedSince(g *inspect.Group, topic string) (since int64) {
 }
 
 // Dated adds when topics were made or deleted. Events are those of topics, newest first.
-func Dated(silent []Topic, events []trail.Happening) {
+func Dated(silent []Topic, events []trail.Event) {
 	for i := range silent {
 		t := &silent[i]
 		code := trail.TopicCreated

@@ -17,7 +17,7 @@ func TestTopicsFromWhichNothingComes(t *testing.T) {
 		Messages: 1204},
 		{Name: "stocklevel", Messages: 3}, {Name: "quiet", LastStored: (start + 3600*second) / 1000}, {Name: "bare"},
 		{Name: "sessions", Attributes: map[string]string{"message.type": "LITE"}}}
-	events := []trail.Happening{{Topic: "stock_levels", Text: "topic changed: perm 6", AtMicros: start + 30*second},
+	events := []trail.Event{{Topic: "stock_levels", Text: "topic changed: perm 6", AtMicros: start + 30*second},
 		{Topic: "stock_levels", Text: "topic created", AtMicros: start},
 		{Topic: "gone", Text: "topic deleted", AtMicros: start + 7140*second}}
 	for i := range events {

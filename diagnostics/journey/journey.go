@@ -68,7 +68,7 @@ type Journey struct {
 }
 
 // Of builds a journey from the stored copies that have the key and from the rejections that name it.
-func Of(found []trail.Message, rejected []trail.Happening) Journey {
+func Of(found []trail.Message, rejected []trail.Event) Journey {
 	j := Journey{Stops: []Stop{}, Notes: []Note{}}
 	oldest := slices.Clone(found)
 	slices.SortStableFunc(oldest, func(a, b trail.Message) int {
@@ -79,7 +79,7 @@ func Of(found []trail.Message, rejected []trail.Happening) Journey {
 		byID[m.ID] = append(byID[m.ID], m)
 	}
 	for _, copies := range byID {
-		for _, s := range verdict.Sends(&trail.Life{Messages: copies}) {
+		for _, s := range verdict.Sends(&trail.Lifecycle{Messages: copies}) {
 			m := s.Copies()[0]
 			stop := Stop{Kind: Sent, AtMicros: m.AppendedMicros, ID: m.ID, Broker: m.Broker, Topic: m.UserTopic(),
 				QueueID: m.QueueID, Tag: m.Tag, Producer: m.ProducerClient, Copies: len(s.Copies()), first: m}

@@ -20,9 +20,9 @@ func sent(id, topic string, at int64) trail.Message {
 func TestAKeysWay(t *testing.T) {
 	retry := sent("A", "%RETRY%billing", 20*second)
 	retry.OriginTopic, retry.ReconsumeTimes = "orders", 1
-	refused := trail.Happening{AtMicros: 4 * second, Topic: "invoices", Client: "billing-1", Text: "too long"}
+	refused := trail.Event{AtMicros: 4 * second, Topic: "invoices", Client: "billing-1", Text: "too long"}
 	j := Of([]trail.Message{retry, sent("B", "shipments", 9*second), sent("A", "orders", 3*second)},
-		[]trail.Happening{refused})
+		[]trail.Event{refused})
 	var got []string
 	for _, s := range j.Stops {
 		got = append(got, s.Kind+" "+s.Topic)
@@ -146,7 +146,7 @@ func TestADuplicateWithANewIDIsARepeat(t *testing.T) {
 
 func TestSummaryNeedsCoverage(t *testing.T) {
 	full, off := trail.Coverage{ToMicros: 1}, trail.Uncovered(trail.GapOff, "")
-	none, one := Of(nil, nil), Of([]trail.Message{sent("A", "orders", second)}, []trail.Happening{{}})
+	none, one := Of(nil, nil), Of([]trail.Message{sent("A", "orders", second)}, []trail.Event{{}})
 	for want, got := range map[string]Note{
 		"0 messages sent":            none.Summary(full.Complete()),
 		"1 message sent, 1 rejected": one.Summary(full.Complete()),

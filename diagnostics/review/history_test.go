@@ -21,7 +21,7 @@ type history struct {
 	messages    []trail.Message
 	deliveries  []trail.StoredDelivery
 	settlements []trail.Settlement
-	events      []trail.Happening
+	events      []trail.Event
 	failures    []trail.Copies
 	repeats     []trail.Copies
 	gaps        []trail.Gap
@@ -78,7 +78,7 @@ func (h *history) Period(_ context.Context, q trail.HistoryQuery, _ int64) (p tr
 	}
 	p.Deliveries = oldest(h.deliveries, q, func(d trail.StoredDelivery) int64 { return d.SentMicros })
 	p.Settlements = oldest(h.settlements, q, func(s trail.Settlement) int64 { return s.AtMicros })
-	p.Events = oldest(h.events, q, func(e trail.Happening) int64 { return e.AtMicros })
+	p.Events = oldest(h.events, q, func(e trail.Event) int64 { return e.AtMicros })
 	return p, nil
 }
 

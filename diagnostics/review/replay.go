@@ -113,7 +113,7 @@ func (p *replayer) bucket(rows *trail.Period, start int64) (n int) {
 	end := start + step
 	n = drain(&rows.Tallies, end, func(t *trail.Tally) int64 { return t.AppendedMicros }, p.tally)
 	for until := start + second; until <= end; until += second {
-		n += drain(&rows.Events, until, func(h *trail.Happening) int64 { return h.AtMicros }, p.event)
+		n += drain(&rows.Events, until, func(h *trail.Event) int64 { return h.AtMicros }, p.event)
 		n += drain(&rows.Deliveries, until, func(d *trail.StoredDelivery) int64 { return d.SentMicros }, p.delivery)
 		n += drain(&rows.Settlements, until, func(s *trail.Settlement) int64 { return s.AtMicros }, p.settlement)
 		n += drain(&rows.Steps, until, func(s *trail.Step) int64 { return s.AtMicros },
@@ -152,11 +152,11 @@ func (p *replayer) led(broker string, from, to int64) (exists, led bool) {
 
 func (p *replayer) inRange(micros int64) bool { return micros >= p.FromMicros && micros < p.ToMicros }
 
-func (p *replayer) event(h *trail.Happening) {
+func (p *replayer) event(h *trail.Event) {
 	if h.Kind == trail.KindLeaderChange {
 		state := h.Detail[trail.DetailState]
 		if state != trail.StateStops {
-			p.leaderless[h.Detail[trail.DetailBroker]] = state == trail.StateNobody
+			p.leaderless[h.Detail[trail.DetailBroker]] = state == trail.StateNoLeader
 		}
 	}
 	if h.Code() == trail.TopicDeleted && h.AtMicros >= p.FromMicros && !p.skips("", h.Topic) {
@@ -168,7 +168,7 @@ func (p *replayer) event(h *trail.Happening) {
 	if h.Code() == trail.GroupDeleted {
 		p.deleted[h.Group] = h.AtMicros
 	}
-	p.recorder.Happening(h)
+	p.recorder.Event(h)
 }
 
 func (p *replayer) queue(broker, topic string, id int32) *queue {

@@ -299,7 +299,7 @@ func TestDeletedAndSilentGroupsAreNotBlamed(t *testing.T) {
 	h := &history{}
 	h.deliver(epoch-5*minute, "deleted", "c", h.store(epoch-5*minute, ""), 1)
 	h.settle(epoch-5*minute+second, "deleted", acknowledged, 0, 1)
-	h.events = []trail.Happening{{AtMicros: epoch - minute, Kind: "group", Group: "deleted",
+	h.events = []trail.Event{{AtMicros: epoch - minute, Kind: "group", Group: "deleted",
 		Detail: map[string]string{trail.DetailCode: trail.GroupDeleted}}}
 	h.store(epoch+second, "")
 	h.deliver(epoch+2*second, "fanout", "c1", 1, 2)

@@ -66,7 +66,7 @@ func (r *Recorder) consumer(g *group, id string) *consumer {
 
 // membership records that a consumer joined or left. Groups that have received nothing may use only half of each limit,
 // so that many idle groups cannot crowd out the busy ones.
-func (r *Recorder) membership(h *trail.Happening) {
+func (r *Recorder) membership(h *trail.Event) {
 	code := h.Code()
 	if code != trail.ConsumerJoined && code != trail.ConsumerLeft || h.Client == "" {
 		return

@@ -32,8 +32,8 @@ func NewRecorder() *Recorder {
 // longStall is the length of a broker stall that invalidates a bucket, because consumers would appear to have paused.
 const longStall = 2 * time.Second
 
-// Happening implements trail.Sink.
-func (r *Recorder) Happening(h *trail.Happening) {
+// Event implements trail.Sink.
+func (r *Recorder) Event(h *trail.Event) {
 	switch {
 	case h.Kind == trail.KindRebalance:
 		r.membership(h)

@@ -25,7 +25,7 @@ func (s scene) settle(outcome string, from, to, at int64) {
 }
 
 func (s scene) leave(client string) {
-	s.Happening(&trail.Happening{Kind: trail.KindRebalance, Group: "billing", Client: client, AtMicros: 1,
+	s.Event(&trail.Event{Kind: trail.KindRebalance, Group: "billing", Client: client, AtMicros: 1,
 		Detail: map[string]string{trail.DetailCode: trail.ConsumerLeft}})
 }
 

@@ -175,7 +175,7 @@ func (c *consumer) abandon(j job) {
 
 func (c *consumer) announce(code string) {
 	g := c.g
-	g.w.recorder.Happening(&trail.Happening{AtMicros: g.w.now, Kind: trail.KindRebalance, Group: g.name, Client: c.id,
+	g.w.recorder.Event(&trail.Event{AtMicros: g.w.now, Kind: trail.KindRebalance, Group: g.name, Client: c.id,
 		Addr: c.addr, Detail: map[string]string{trail.DetailCode: code}})
 	g.w.at(g.w.now+g.w.rand.Int64N(second), g.rebalance)
 }

@@ -15,7 +15,7 @@ const second = int64(1_000_000)
 type history struct {
 	r     *rand.Rand
 	now   int64 // microseconds
-	life  trail.Life
+	life  trail.Lifecycle
 	group inspect.Group
 	pops  bool
 
@@ -78,8 +78,8 @@ func (h *history) deliver(filtered bool) {
 	if filtered {
 		d.Subscription, d.Messages, d.Filtered, d.Skipped = "shipped", 0, 1, []int64{m.QueueOffset}
 	} else if h.inFlight && !h.pops {
-		h.life.Happenings = append(h.life.Happenings,
-			trail.Happening{AtMicros: h.now - 1, Kind: trail.KindRebalance, Group: "billing"})
+		h.life.Events = append(h.life.Events,
+			trail.Event{AtMicros: h.now - 1, Kind: trail.KindRebalance, Group: "billing"})
 	}
 	h.life.Deliveries, h.inFlight = append(h.life.Deliveries, d), h.inFlight || !filtered
 	if filtered && h.pops {
@@ -135,7 +135,7 @@ func (h *history) step() {
 }
 
 // degrade removes the records of one source, or of both, from a time range, and reports that as a gap.
-func (h *history) degrade(life trail.Life) trail.Life {
+func (h *history) degrade(life trail.Lifecycle) trail.Lifecycle {
 	g := trail.Gap{Code: trail.GapLost, Source: []string{"", trail.SourceLog, trail.SourceJournal}[h.r.IntN(3)],
 		FromMicros: 90*second + h.r.Int64N(h.now-minute-80*second)}
 	switch h.r.IntN(6) {
@@ -160,8 +160,8 @@ func (h *history) degrade(life trail.Life) trail.Life {
 	life.Steps = without(life.Steps, func(s trail.Step) bool { return lost(trail.SourceLog, s.AtMicros) })
 	life.Deliveries = without(life.Deliveries,
 		func(d trail.Delivery) bool { return lost(trail.SourceJournal, d.SentMicros) })
-	life.Happenings = without(life.Happenings,
-		func(e trail.Happening) bool { return lost(trail.SourceJournal, e.AtMicros) })
+	life.Events = without(life.Events,
+		func(e trail.Event) bool { return lost(trail.SourceJournal, e.AtMicros) })
 	life.Coverage.Add(g)
 	return life
 }
@@ -216,7 +216,7 @@ func TestMissingEvidenceNeverChangesAClaim(t *testing.T) {
 }
 
 func TestNoClaimWithoutCoverage(t *testing.T) {
-	if v := Of(paid, trail.Life{}, []inspect.Group{group(40)}, 60_000)[0]; v.State != Unknown ||
+	if v := Of(paid, trail.Lifecycle{}, []inspect.Group{group(40)}, 60_000)[0]; v.State != Unknown ||
 		v.Because != trail.GapUnchecked {
 		t.Errorf("%+v", v)
 	}
@@ -224,7 +224,7 @@ func TestNoClaimWithoutCoverage(t *testing.T) {
 
 // Within the usual lag, only the broker's state shows that a message has just been delivered.
 func TestARecentDeliveryIsNotReportedAsWaiting(t *testing.T) {
-	g, life := group(96), trail.Life{Coverage: gap(trail.GapBehind, "", 59*second)}
+	g, life := group(96), trail.Lifecycle{Coverage: gap(trail.GapBehind, "", 59*second)}
 	if v := judge(paid, life, []inspect.Group{g}, 60_000)[0]; v.State != Waiting {
 		t.Errorf("before the pull: %+v", v)
 	}

@@ -18,8 +18,8 @@ const (
 )
 
 // ClockOf judges the clock of the sender of a life's first message.
-func ClockOf(l *trail.Life) (c Clock) {
-	if len(l.Messages) == 0 || !l.Messages[0].DoubtsClock() {
+func ClockOf(l *trail.Lifecycle) (c Clock) {
+	if len(l.Messages) == 0 || !l.Messages[0].HasSuspectClock() {
 		return c
 	}
 	m := &l.Messages[0]
@@ -30,7 +30,7 @@ func ClockOf(l *trail.Life) (c Clock) {
 		return Clock{BehindMicros: min(own, -1), Sure: true}
 	case s.Messages < clockMessages || s.SpanMicros < clockSpanMicros:
 		return Clock{BehindMicros: own}
-	case s.LeastMicros > trail.ClockDoubtMicros:
+	case s.LeastMicros > trail.MaxPlausibleTransitMicros:
 		return Clock{BehindMicros: s.LeastMicros, Sure: true}
 	}
 	return c // others came at once: this one was sent late

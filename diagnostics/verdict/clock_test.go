@@ -25,7 +25,7 @@ func TestClocksOfSenders(t *testing.T) {
 		"all in one moment":               {90 * second, sample(89*second, 50, 4_000), Clock{90 * second, false}},
 	} {
 		m := trail.Message{BornMicros: 1e12, ReceivedMicros: 1e12 + c.took}
-		l := trail.Life{SenderClock: c.others, Messages: []trail.Message{m}}
+		l := trail.Lifecycle{SenderClock: c.others, Messages: []trail.Message{m}}
 		if got := ClockOf(&l); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}

@@ -17,7 +17,7 @@ type copies struct {
 	all    []*trail.Message
 }
 
-func copiesFor(life *trail.Life, group string) copies {
+func copiesFor(life *trail.Lifecycle, group string) copies {
 	c := copies{base: &life.Messages[0]}
 	for i := range life.Messages {
 		k := &life.Messages[i]

@@ -60,7 +60,7 @@ func TestVerdictOfEachCopy(t *testing.T) {
 
 	for _, c := range []struct {
 		name     string
-		life     trail.Life
+		life     trail.Lifecycle
 		group    inspect.Group
 		now      int64 // ms
 		state    State
@@ -68,47 +68,47 @@ func TestVerdictOfEachCopy(t *testing.T) {
 		attempts int
 		evidence []string
 	}{
-		{"it waits until it is due", trail.Life{Messages: []trail.Message{waiting}}, billing(40, -1), 4000, Scheduled,
+		{"it waits until it is due", trail.Lifecycle{Messages: []trail.Message{waiting}}, billing(40, -1), 4000, Scheduled,
 			due, 0, []string{"parked"}},
-		{"it is due, and is not fired yet", trail.Life{Messages: []trail.Message{waiting}}, billing(40, -1), 9001,
+		{"it is due, and is not fired yet", trail.Lifecycle{Messages: []trail.Message{waiting}}, billing(40, -1), 9001,
 			Scheduled, due, 0, []string{"parked", "overdue"}},
-		{"it was rolled", trail.Life{Messages: []trail.Message{waiting, rolled}}, billing(40, -1), 6000, Scheduled, due,
+		{"it was rolled", trail.Lifecycle{Messages: []trail.Message{waiting, rolled}}, billing(40, -1), 6000, Scheduled, due,
 			0, []string{"parked"}},
-		{"of no concern to a group that does not read the topic", trail.Life{Messages: []trail.Message{waiting}},
+		{"of no concern to a group that does not read the topic", trail.Lifecycle{Messages: []trail.Message{waiting}},
 			stranger, 4000, NotSubscribed, 0, 0, []string{"no-subscription"}},
-		{"cancelled", trail.Life{Messages: []trail.Message{waiting}, Steps: []trail.Step{cancel}}, billing(40, -1),
+		{"cancelled", trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{cancel}}, billing(40, -1),
 			4000, Cancelled, due, 0, []string{"parked", "cancelled"}},
-		{"cancelled by somebody known", trail.Life{Messages: []trail.Message{waiting}, Steps: []trail.Step{byShop}},
+		{"cancelled by somebody known", trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{byShop}},
 			billing(40, -1), 4000, Cancelled, due, 0, []string{"cancelled-by"}},
 		{"another broker group's place is no cancel of it",
-			trail.Life{Messages: []trail.Message{waiting}, Steps: []trail.Step{elsewhere}}, billing(40, -1), 4000,
+			trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{elsewhere}}, billing(40, -1), 4000,
 			Scheduled, due, 0, []string{"parked"}},
-		{"fired, and waits in its queue", trail.Life{Messages: []trail.Message{waiting, arrived}}, billing(40, -1),
+		{"fired, and waits in its queue", trail.Lifecycle{Messages: []trail.Message{waiting, arrived}}, billing(40, -1),
 			9010, Waiting, 0, 0, []string{"fired", "committed"}},
 		{"fired and delivered",
-			trail.Life{Messages: []trail.Message{waiting, arrived}, Deliveries: []trail.Delivery{first}},
+			trail.Lifecycle{Messages: []trail.Message{waiting, arrived}, Deliveries: []trail.Delivery{first}},
 			billing(40, -1), 11_000, Delivered, 0, 1, []string{"delivered", "fired"}},
 		{"the next attempt waits, although the offset is acknowledged",
-			trail.Life{Messages: []trail.Message{waiting, arrived, retryWaits}, Deliveries: []trail.Delivery{first},
+			trail.Lifecycle{Messages: []trail.Message{waiting, arrived, retryWaits}, Deliveries: []trail.Delivery{first},
 				Settlements: []trail.Settlement{ackedFirst}},
 			billing(101, -1), 21_000, Retrying, 30_000_000, 1, []string{"delivered", "retry", "parked"}},
 		{"the retry is in its topic",
-			trail.Life{Messages: []trail.Message{arrived, retryWaits, retryFired}, Deliveries: []trail.Delivery{first},
+			trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired}, Deliveries: []trail.Delivery{first},
 				Settlements: []trail.Settlement{ackedFirst}},
 			billing(101, 5), 31_000, Waiting, 0, 1, []string{"retry", "fired", "committed"}},
 		{"the retry is delivered",
-			trail.Life{Messages: []trail.Message{arrived, retryWaits, retryFired},
+			trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired},
 				Deliveries: []trail.Delivery{first, second}, Settlements: []trail.Settlement{ackedFirst}},
 			billing(101, 7), 32_000, Delivered, 0, 2, []string{"delivered", "retry"}},
 		{"the retry is consumed",
-			trail.Life{Messages: []trail.Message{arrived, retryWaits, retryFired},
+			trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired},
 				Deliveries: []trail.Delivery{first, second}, Settlements: []trail.Settlement{ackedFirst, acked}},
 			billing(101, 8), 33_000, Consumed, 0, 2, []string{"retry", "acknowledged"}},
-		{"dead", trail.Life{Messages: []trail.Message{arrived, retryWaits, retryFired, letter},
+		{"dead", trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired, letter},
 			Deliveries: []trail.Delivery{first, second}, Settlements: []trail.Settlement{ackedFirst, acked}},
 			billing(101, 8), 41_000, Dead, 0, 2, []string{"retry", "dead"}},
 		{"another group's dead letter is not this one's",
-			trail.Life{Messages: []trail.Message{arrived, otherLetter}, Deliveries: []trail.Delivery{first},
+			trail.Lifecycle{Messages: []trail.Message{arrived, otherLetter}, Deliveries: []trail.Delivery{first},
 				Settlements: []trail.Settlement{ackedFirst}},
 			billing(101, -1), 42_000, Consumed, 0, 1, []string{"acknowledged"}},
 	} {
@@ -140,7 +140,7 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 		ResentChange: "body, tag"}
 	second := letter
 	second.Position, second.AppendedMicros, second.ReconsumeTimes, second.QueueOffset = 80, 60_000_000, 1, 4
-	life := trail.Life{Messages: []trail.Message{arrived, retryWaits, retryFired, dead, again}}
+	life := trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired, dead, again}}
 	v := judge(arrived, life, []inspect.Group{billing(101, 8)}, 51_000)[0]
 	if v.State != Waiting || v.Retry != 0 || v.Where.Position != 70 || v.Evidence[0].Code != "resent" ||
 		v.Evidence[0].Values["by"] != "li.wei" || v.Evidence[1].Code != "resent-changed" ||
@@ -166,7 +166,7 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 }
 
 func TestWhereTheCopyIs(t *testing.T) {
-	life := trail.Life{Messages: []trail.Message{arrived, retryWaits}}
+	life := trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits}}
 	v := judge(arrived, life, []inspect.Group{billing(101, -1)}, 21_000)[0]
 	if want := (Place{"b", "%RETRY%billing", 0, -1, 30}); v.Where != want || v.Retry != 1 || v.MaxRetries != 2 {
 		t.Errorf("%+v, retry %d of %d, want %+v", v.Where, v.Retry, v.MaxRetries, want)
@@ -186,22 +186,22 @@ func TestLineageIsOneStory(t *testing.T) {
 		late        int64
 	}
 	for name, c := range map[string]struct {
-		life trail.Life
+		life trail.Lifecycle
 		now  int64
 		want []line
 	}{
-		"all its life": {trail.Life{Messages: []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, letter,
+		"all its life": {trail.Lifecycle{Messages: []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, letter,
 			otherLetter}}, 50_000, []line{
 			{RoleScheduled, CopyRolled, 0, 0}, {RoleScheduled, CopyFired, 10, 0}, {RoleFired, "", 15, 3000},
 			{RoleRetry, CopyFired, 20, 0}, {RoleRetry, "", 30, 1000}, {RoleDead, "", 40, 0}, {RoleDead, "", 20, 0},
 		}},
-		"it waits": {trail.Life{Messages: []trail.Message{waiting}}, 1000, []line{{RoleScheduled, CopyWaits, 0, 0}}},
-		"overdue": {trail.Life{Messages: []trail.Message{waiting}}, 9000,
+		"it waits": {trail.Lifecycle{Messages: []trail.Message{waiting}}, 1000, []line{{RoleScheduled, CopyWaits, 0, 0}}},
+		"overdue": {trail.Lifecycle{Messages: []trail.Message{waiting}}, 9000,
 			[]line{{RoleScheduled, CopyOverdue, 0, 0}}},
-		"cancelled": {trail.Life{Messages: []trail.Message{waiting}, Steps: []trail.Step{cancel}}, 9000,
+		"cancelled": {trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{cancel}}, 9000,
 			[]line{{RoleScheduled, CopyCancelled, 0, 0}}},
-		"it is sent": {trail.Life{Messages: []trail.Message{paid}}, 9000, []line{{RoleSent, "", 0, 0}}},
-		"nothing":    {trail.Life{}, 9000, nil},
+		"it is sent": {trail.Lifecycle{Messages: []trail.Message{paid}}, 9000, []line{{RoleSent, "", 0, 0}}},
+		"nothing":    {trail.Lifecycle{}, 9000, nil},
 	} {
 		var got []line
 		for _, k := range Lineage(covered(c.life, 60_000), c.now) {
@@ -217,7 +217,7 @@ func TestLineageIsOneStory(t *testing.T) {
 func TestAnyCopiesAreJudged(t *testing.T) {
 	all := []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, letter, otherLetter}
 	rapid.Check(t, func(t *rapid.T) {
-		var life trail.Life
+		var life trail.Lifecycle
 		for _, m := range all {
 			if rapid.Bool().Draw(t, m.Topic) {
 				life.Messages = append(life.Messages, m)

@@ -26,7 +26,7 @@ func TestEvidenceTellsTheReason(t *testing.T) {
 			"c1 subscribed to paid || refunded, and the message has no tag: the broker skipped it", untagged, filtered},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			life := trail.Life{Deliveries: []trail.Delivery{c.delivery}}
+			life := trail.Lifecycle{Deliveries: []trail.Delivery{c.delivery}}
 			v := judge(c.message, life, []inspect.Group{group(104)}, 2000)[0]
 			for _, e := range v.Evidence {
 				if e.Code == c.code && e.Text == c.text {

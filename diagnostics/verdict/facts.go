@@ -33,7 +33,7 @@ type facts struct {
 
 	m         trail.Message // the deciding copy
 	copies    copies
-	life      *trail.Life
+	life      *trail.Lifecycle
 	ambiguous bool // one of the group's retries may belong to another send
 	g         *inspect.Group
 	now       int64 // milliseconds

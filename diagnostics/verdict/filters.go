@@ -50,7 +50,7 @@ func passesOver(d *trail.Delivery, m *trail.Message) (passed, known bool) {
 }
 
 // TellSkipped adds the copies that each delivery left out to its list of skipped offsets.
-func TellSkipped(l *trail.Life) {
+func TellSkipped(l *trail.Lifecycle) {
 	for i := range l.Deliveries {
 		d := &l.Deliveries[i]
 		var skipped []int64

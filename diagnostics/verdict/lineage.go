@@ -60,7 +60,7 @@ type Copy struct {
 }
 
 // Lineage returns the copies of a message ID, ordered by send and then by age.
-func Lineage(life *trail.Life, nowMillis int64) []Copy {
+func Lineage(life *trail.Lifecycle, nowMillis int64) []Copy {
 	copies := []Copy{}
 	for _, s := range Sends(life) {
 		copies = append(copies, s.lineage(nowMillis)...)
@@ -151,7 +151,7 @@ func sameWait(a, b *trail.Message) bool {
 }
 
 // waitState is what became of the waiting copy i.
-func waitState(life *trail.Life, i int, nowMillis int64) string {
+func waitState(life *trail.Lifecycle, i int, nowMillis int64) string {
 	m := &life.Messages[i]
 	for j := i + 1; j < len(life.Messages); j++ {
 		if l := &life.Messages[j]; sameWait(m, l) && l.Timing == trail.TimingFired {
@@ -173,7 +173,7 @@ var halfStates = map[string]string{trail.StepCommit: CopyCommitted, trail.StepRo
 	trail.StepDiscard: CopyDiscarded}
 
 // halfState is what became of the half message.
-func halfState(life *trail.Life) string {
+func halfState(life *trail.Lifecycle) string {
 	if end := endOf(life); end != nil {
 		return halfStates[end.Name]
 	}
@@ -181,7 +181,7 @@ func halfState(life *trail.Life) string {
 }
 
 // cancelOf is the cancel of a waiting copy; nil: none.
-func cancelOf(life *trail.Life, m *trail.Message) *trail.Step {
+func cancelOf(life *trail.Lifecycle, m *trail.Message) *trail.Step {
 	for i := range life.Steps {
 		if s := &life.Steps[i]; s.Name == trail.StepCancel && isOf(s, m) {
 			return s

@@ -111,7 +111,7 @@ func (v *Verdict) Unrequested() bool {
 
 // Rejected explains an unrequested message with a recent rejection of one of the group's requests for its topic.
 // Requests that access control or the protocol rejects never reach the queue, so only the trail records them.
-func (v *Verdict) Rejected(h *trail.Happening) {
+func (v *Verdict) Rejected(h *trail.Event) {
 	e := fact("requests-rejected", h.AtMicros, "group", v.Group, "topic", h.Topic, "error", h.Text)
 	v.Evidence = append(v.Evidence, e)
 	slices.SortStableFunc(v.Evidence, inTime)

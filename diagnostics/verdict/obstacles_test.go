@@ -47,14 +47,14 @@ func TestEachObstacleHasAVerdictAndANextStep(t *testing.T) {
 	for code, change := range cases {
 		g := reading()
 		change(&g, &g.Queues[0])
-		v := judge(paid, trail.Life{}, []inspect.Group{g}, 100_000)[0]
+		v := judge(paid, trail.Lifecycle{}, []inspect.Group{g}, 100_000)[0]
 		reason := Section.Text(catalog.Locale{}, factPrefix+code, v.Values)
 		if v.State != Waiting || v.Because != code || reason == "" || v.Next == "" ||
 			v.Text != "not delivered for 1 min 39 s: "+reason {
 			t.Errorf("%s: %+v", code, v)
 		}
 		// The obstacle is part of the broker's state, so it is reported without the trail too.
-		u := judge(paid, trail.FailedLife("timeout"), []inspect.Group{g}, 100_000)[0]
+		u := judge(paid, trail.FailedLifecycle("timeout"), []inspect.Group{g}, 100_000)[0]
 		if u.State != Unknown || !strings.Contains(u.Text, reason) || u.Next != v.Next {
 			t.Errorf("%s without the trail: %+v", code, u)
 		}
@@ -66,7 +66,7 @@ func TestABacklogIsNoObstacle(t *testing.T) {
 	ordered.Queues[0].Head = &inspect.Head{Offset: 40, Since: 98_000, Client: "c1"}
 	starting.Queues[0].LastPull, starting.Members[0].ConnectedAt = 0, 95_000
 	for _, g := range []inspect.Group{reading(), ordered, starting} {
-		v := judge(paid, trail.Life{}, []inspect.Group{g}, 100_000)[0]
+		v := judge(paid, trail.Lifecycle{}, []inspect.Group{g}, 100_000)[0]
 		if v.Text != "waiting for 1 min 39 s, 60 messages ahead" || v.Next != "" {
 			t.Errorf("%+v", v)
 		}
@@ -76,11 +76,11 @@ func TestABacklogIsNoObstacle(t *testing.T) {
 func TestStatesThatReplaceAWaitingVerdict(t *testing.T) {
 	g := reading()
 	g.Queues[0].Blocked = inspect.LiteExpired
-	if v := judge(paid, trail.Life{}, []inspect.Group{g}, 100_000)[0]; v.State != Deleted || v.Next == "" {
+	if v := judge(paid, trail.Lifecycle{}, []inspect.Group{g}, 100_000)[0]; v.State != Deleted || v.Next == "" {
 		t.Errorf("expired lite topic: %+v", v)
 	}
 	g.Queues[0].Blocked, g.Queues[0].FromFollower = "", true
-	if v := judge(paid, trail.Life{}, []inspect.Group{g}, 100_000)[0]; v.State != Unknown ||
+	if v := judge(paid, trail.Lifecycle{}, []inspect.Group{g}, 100_000)[0]; v.State != Unknown ||
 		v.Because != trail.GapNoLeader {
 		t.Errorf("no leader: %+v", v)
 	}
@@ -107,7 +107,7 @@ func TestTheVerdictNamesTheFilterThatApplied(t *testing.T) {
 	} {
 		d := delivery()
 		d.From, d.To, d.Subscription, d.Filtered, d.Skipped = 0, 150, c.expression, c.filtered, c.skipped
-		v := judge(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)}, 60_000)[0]
+		v := judge(paid, trail.Lifecycle{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)}, 60_000)[0]
 		if v.State != c.state || v.Because != c.because {
 			t.Errorf("%s: %+v", name, v)
 		}

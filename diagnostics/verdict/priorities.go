@@ -21,7 +21,7 @@ type Wait struct {
 const waitLeast = 1_000_000 // µs
 
 // WaitOf tells how long the copy that decides waited for a group to take it. ok is false when it did not, or not long.
-func WaitOf(v *Verdict, life *trail.Life, nowMicros int64) (w Wait, ok bool) {
+func WaitOf(v *Verdict, life *trail.Lifecycle, nowMicros int64) (w Wait, ok bool) {
 	m := copyAt(life, &v.Where)
 	if m == nil || m.Hidden() || m.Dead() {
 		return w, false
@@ -40,7 +40,7 @@ func WaitOf(v *Verdict, life *trail.Life, nowMicros int64) (w Wait, ok bool) {
 	return w, w.ToMicros-w.FromMicros >= waitLeast
 }
 
-func copyAt(life *trail.Life, at *Place) *trail.Message {
+func copyAt(life *trail.Lifecycle, at *Place) *trail.Message {
 	for i := range life.Messages {
 		m := &life.Messages[i]
 		if m.Broker == at.Broker && m.Topic == at.Topic && m.Position == at.Position {

@@ -40,7 +40,7 @@ func TestWhichPrioritiesCameFirst(t *testing.T) {
 		"a retry waits for all": {retry, nil, Waiting, inspect.HighestFirst,
 			"waited 40 s: messages of priority 0, 2, 5, 7 were delivered first"},
 	} {
-		life := trail.Life{Messages: []trail.Message{c.m}, Deliveries: c.by}
+		life := trail.Lifecycle{Messages: []trail.Message{c.m}, Deliveries: c.by}
 		v := Verdict{Group: "g", State: c.state,
 			Where: Place{Broker: "b", Topic: c.m.Topic, QueueID: c.m.QueueID, QueueOffset: 5, Position: 9}}
 		w, waited := WaitOf(&v, &life, 50*s)

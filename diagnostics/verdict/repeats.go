@@ -133,8 +133,8 @@ func (f *facts) cause(p, d handoff) (string, []any) {
 			s.AtMicros < d.SentMicros-trail.UsualLag.Microseconds()
 	})
 	failover, rebalanced := false, false
-	for i := range f.life.Happenings {
-		h := &f.life.Happenings[i]
+	for i := range f.life.Events {
+		h := &f.life.Events[i]
 		if h.AtMicros > d.SentMicros+clockSlack {
 			continue
 		}

@@ -16,37 +16,37 @@ func TestCausesOfRepeatedDeliveries(t *testing.T) {
 		return []trail.Settlement{{Broker: "b", Topic: "orders", QueueID: 2, From: from, To: to, Group: "billing",
 			Outcome: outcome, Client: client, AtMicros: 20 * second}}
 	}
-	rebalance := trail.Happening{AtMicros: 39 * second, Kind: trail.KindRebalance, Group: "billing"}
-	election := trail.Happening{AtMicros: 38 * second, Kind: trail.KindLeaderChange,
+	rebalance := trail.Event{AtMicros: 39 * second, Kind: trail.KindRebalance, Group: "billing"}
+	election := trail.Event{AtMicros: 38 * second, Kind: trail.KindLeaderChange,
 		Detail: trail.LeaderChange("b", trail.StateLeads, "n2", 4)}
 	resent := retryFired
 	resent.Timing, resent.ReconsumeTimes, resent.ResentFrom, resent.ResentBy = "", 0, "LETTER", "li"
 	retried := handed("%RETRY%billing", 0, 7, 40*second)
 	for name, c := range map[string]struct {
-		life        trail.Life
+		life        trail.Lifecycle
 		second      trail.Delivery
 		cause, text string
 	}{
-		"sent back": {trail.Life{Messages: []trail.Message{retryFired}, Settlements: settlement(sentBack, "c1",
+		"sent back": {trail.Lifecycle{Messages: []trail.Message{retryFired}, Settlements: settlement(sentBack, "c1",
 			100, 101)},
 			retried, ConsumerFailure, "c1 failed to consume it"},
-		"lease expired": {trail.Life{Messages: []trail.Message{retryFired},
+		"lease expired": {trail.Lifecycle{Messages: []trail.Message{retryFired},
 			Settlements: settlement(leaseExpired, "", 100, 101)}, retried, InvisibleExpired,
 			"within its invisible time"},
-		"ordered pop": {trail.Life{}, popped(again), InvisibleExpired, "within its invisible time"},
-		"resent":      {trail.Life{Messages: []trail.Message{resent}}, retried, Resend, "li resent"},
-		"reset": {trail.Life{Rewinds: settlement(rewound, "reset by li", 7, 7),
-			Happenings: []trail.Happening{rebalance}},
+		"ordered pop": {trail.Lifecycle{}, popped(again), InvisibleExpired, "within its invisible time"},
+		"resent":      {trail.Lifecycle{Messages: []trail.Message{resent}}, retried, Resend, "li resent"},
+		"reset": {trail.Lifecycle{Rewinds: settlement(rewound, "reset by li", 7, 7),
+			Events: []trail.Event{rebalance}},
 			again, OffsetReset, "li reset the offsets"},
-		"seek":      {trail.Life{Rewinds: settlement(rewound, "c2", 7, 7)}, again, Rewind, "c2 committed an earlier"},
-		"rebalance": {trail.Life{Happenings: []trail.Happening{rebalance}}, again, Rebalance, "before c1 committed"},
-		"failover": {trail.Life{Happenings: []trail.Happening{election, rebalance},
+		"seek":      {trail.Lifecycle{Rewinds: settlement(rewound, "c2", 7, 7)}, again, Rewind, "c2 committed an earlier"},
+		"rebalance": {trail.Lifecycle{Events: []trail.Event{rebalance}}, again, Rebalance, "before c1 committed"},
+		"failover": {trail.Lifecycle{Events: []trail.Event{election, rebalance},
 			Coverage: gap(trail.GapLeaderChange, trail.SourceJournal, 30*second)}, again, Failover, "leader changed"},
-		"rebalance long after the commit": {trail.Life{Happenings: []trail.Happening{rebalance},
+		"rebalance long after the commit": {trail.Lifecycle{Events: []trail.Event{rebalance},
 			Settlements: settlement(acknowledged, "c1", 100, 101)}, again, CauseUnknown, "no rebalance, reset or"},
-		"reset to a later offset": {trail.Life{Rewinds: settlement(rewound, "reset by li", 101, 101)}, again,
+		"reset to a later offset": {trail.Lifecycle{Rewinds: settlement(rewound, "reset by li", 101, 101)}, again,
 			CauseUnknown, "unknown reason"},
-		"gap": {trail.Life{Happenings: []trail.Happening{rebalance}, Coverage: gap(trail.GapLost, "", 30*second)},
+		"gap": {trail.Lifecycle{Events: []trail.Event{rebalance}, Coverage: gap(trail.GapLost, "", 30*second)},
 			again, CauseUnknown, "the trail has a gap"},
 	} {
 		c.life.Messages = append([]trail.Message{arrived}, c.life.Messages...)
@@ -59,7 +59,7 @@ func TestCausesOfRepeatedDeliveries(t *testing.T) {
 	}
 	broadcast := billing(-1, -1)
 	broadcast.Model = "BROADCASTING"
-	life := trail.Life{Messages: []trail.Message{arrived}, Deliveries: []trail.Delivery{first, again}}
+	life := trail.Lifecycle{Messages: []trail.Message{arrived}, Deliveries: []trail.Delivery{first, again}}
 	if got := judge(arrived, life, []inspect.Group{broadcast}, 60_000)[0].Repeats; len(got) > 0 {
 		t.Errorf("a broadcast to two consumers: %+v", got)
 	}

@@ -30,16 +30,16 @@ type Send struct {
 	Values   map[string]string `json:"values"`
 	Text     string            `json:"text"`
 
-	life       trail.Life // with only the copies and steps of this send
-	duplicates int        // number of the first send with the same topic and body, or 0
-	ambiguous  []string   // groups with a retry that may belong to this send or to another
+	life       trail.Lifecycle // with only the copies and steps of this send
+	duplicates int             // number of the first send with the same topic and body, or 0
+	ambiguous  []string        // groups with a retry that may belong to this send or to another
 }
 
 // Copies returns the stored copies of the send, oldest first.
 func (s *Send) Copies() []trail.Message { return s.life.Messages }
 
 // Sends divides the copies of a message ID among its sends, oldest first.
-func Sends(life *trail.Life) []Send {
+func Sends(life *trail.Lifecycle) []Send {
 	var all []*Send
 	for i := range life.Messages {
 		m := &life.Messages[i]
@@ -174,7 +174,7 @@ func (s *Send) mayOwn(step *trail.Step) bool {
 }
 
 // PlaceSteps sets the broker group and the position of the client trace steps that belong to one of several sends.
-func PlaceSteps(life *trail.Life, sends []Send) {
+func PlaceSteps(life *trail.Lifecycle, sends []Send) {
 	if len(sends) < 2 {
 		return
 	}

@@ -45,7 +45,7 @@ func TestEachSendHasItsOwnFate(t *testing.T) {
 		"a dead letter without an origin": {[]trail.Message{sentTo("orders", 101, 2), letter}, 2, 102, SendOtherBody,
 			[]string{"billing 1 unknown", "billing 2 unknown", "shipping 1 not-subscribed"}},
 	} {
-		life := trail.Life{Messages: append([]trail.Message{first}, c.more...), Deliveries: delivered[:c.deliveries],
+		life := trail.Lifecycle{Messages: append([]trail.Message{first}, c.more...), Deliveries: delivered[:c.deliveries],
 			Settlements: ack(c.committed), Steps: failure}
 		shipping := inspect.Group{Name: "shipping", Online: true,
 			Subscriptions: []inspect.Subscription{{Topic: "parcels"}}}

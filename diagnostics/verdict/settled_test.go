@@ -17,8 +17,8 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 		return []trail.Settlement{{Topic: "orders", QueueID: 2, From: from, To: to, Group: "billing", Outcome: outcome,
 			Client: client, AtMicros: 5_000_000}}
 	}
-	unread := func(topic, group string, queue, from, to int) []trail.Happening {
-		return []trail.Happening{{AtMicros: 4_000_000, Kind: trail.DeletedUnread, Topic: topic, Group: group,
+	unread := func(topic, group string, queue, from, to int) []trail.Event {
+		return []trail.Event{{AtMicros: 4_000_000, Kind: trail.DeletedUnread, Topic: topic, Group: group,
 			Text: fmt.Sprintf("%d messages of queue %d, offsets %d to %d, were deleted by retention",
 				to-from+1, queue, from, to)}}
 	}
@@ -37,53 +37,53 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 	sql.Subscription = "price > 3"
 	for _, c := range []struct {
 		name          string
-		life          trail.Life
+		life          trail.Lifecycle
 		committed     int64
 		state         State
 		because, text string
 	}{
-		{"handed out and acknowledged", trail.Life{Deliveries: []trail.Delivery{d}, Settlements: ack}, 150, Consumed,
+		{"handed out and acknowledged", trail.Lifecycle{Deliveries: []trail.Delivery{d}, Settlements: ack}, 150, Consumed,
 			"acknowledged", "consumed by c1"},
-		{"handed out by an SQL92 expression", trail.Life{Deliveries: []trail.Delivery{sql}, Settlements: ack}, 150,
+		{"handed out by an SQL92 expression", trail.Lifecycle{Deliveries: []trail.Delivery{sql}, Settlements: ack}, 150,
 			Consumed, "acknowledged", "consumed by c1"},
 		{"retention took it before the group came back",
-			trail.Life{Settlements: ack, Happenings: unread("orders", "billing", 2, 90, 120)}, 150, Expired,
+			trail.Lifecycle{Settlements: ack, Events: unread("orders", "billing", 2, 90, 120)}, 150, Expired,
 			"deleted-unread", "deleted unread at 1970-01-01 00:00:04"},
 		{"retention took it while nobody was there",
-			trail.Life{Happenings: unread("orders", "billing", 2, 90, 100)}, 40, Expired,
+			trail.Lifecycle{Events: unread("orders", "billing", 2, 90, 100)}, 40, Expired,
 			"deleted-unread", "deleted unread at 1970-01-01 00:00:04"},
 		{"retention took others",
-			trail.Life{Deliveries: []trail.Delivery{d}, Settlements: ack, Happenings: others}, 150, Consumed,
+			trail.Lifecycle{Deliveries: []trail.Delivery{d}, Settlements: ack, Events: others}, 150, Consumed,
 			"acknowledged", "consumed"},
 		{"retention took the same offsets in another broker group",
-			trail.Life{Happenings: unread("orders", "billing", 2, 90, 120)}, 40, Waiting, "", "60 messages ahead"},
-		{"the offset moved back after a reset", trail.Life{Settlements: range_(40, 150, reset, "")}, 40, Waiting, "",
+			trail.Lifecycle{Events: unread("orders", "billing", 2, 90, 120)}, 40, Waiting, "", "60 messages ahead"},
+		{"the offset moved back after a reset", trail.Lifecycle{Settlements: range_(40, 150, reset, "")}, 40, Waiting, "",
 			"60 messages ahead"},
-		{"a tool reset the group", trail.Life{Settlements: range_(40, 150, reset, "reset by li.wei")}, 150, Skipped,
+		{"a tool reset the group", trail.Lifecycle{Settlements: range_(40, 150, reset, "reset by li.wei")}, 150, Skipped,
 			"reset", "skipped by an offset reset at 1970-01-01 00:00:05 by li.wei"},
-		{"a client moved the offset", trail.Life{Settlements: range_(40, 150, acknowledged, "tool-1")}, 150, Skipped,
+		{"a client moved the offset", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "tool-1")}, 150, Skipped,
 			"moved", "skipped: tool-1 moved the group's offset past it at 1970-01-01 00:00:05"},
-		{"the group began at the end", trail.Life{Settlements: range_(-1, 150, began, "c1")}, 150, Skipped,
+		{"the group began at the end", trail.Lifecycle{Settlements: range_(-1, 150, began, "c1")}, 150, Skipped,
 			"before-group", "stored before billing started to read the queue"},
-		{"as an older version recorded it", trail.Life{Settlements: ack}, 150, Skipped, "before-group",
+		{"as an older version recorded it", trail.Lifecycle{Settlements: ack}, 150, Skipped, "before-group",
 			"stored before billing started"},
 		{"the member that has the queue takes other tags",
-			trail.Life{Deliveries: []trail.Delivery{dropped}, Settlements: ack}, 150, FilteredOut, "left-out",
+			trail.Lifecycle{Deliveries: []trail.Delivery{dropped}, Settlements: ack}, 150, FilteredOut, "left-out",
 			"dropped by c1, which subscribes to shipped"},
 		{"the broker filters by what another member told",
-			trail.Life{Deliveries: []trail.Delivery{another}, Settlements: ack}, 150, FilteredOut,
+			trail.Lifecycle{Deliveries: []trail.Delivery{another}, Settlements: ack}, 150, FilteredOut,
 			"filtered-by-another", "skipped by the tag filter of another consumer"},
 		{"the broker compares hashes, the client texts",
-			trail.Life{Deliveries: []trail.Delivery{sameHash}, Settlements: ack}, 150, FilteredOut, "filtered",
+			trail.Lifecycle{Deliveries: []trail.Delivery{sameHash}, Settlements: ack}, 150, FilteredOut, "filtered",
 			"skipped by the tag filter"},
-		{"its lease ran out, and its retry is not there yet", trail.Life{Deliveries: []trail.Delivery{popped}}, 150,
+		{"its lease ran out, and its retry is not there yet", trail.Lifecycle{Deliveries: []trail.Delivery{popped}}, 150,
 			Delivered, "", "delivered to c1"},
-		{"a gap in the trail", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"),
+		{"a gap in the trail", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapLost, trail.SourceJournal, 0)}, 150, Unknown, "hole", "unknown: "},
-		{"the trail is behind", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"),
+		{"the trail is behind", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapBehind, "", 4_900_000)}, 150,
 			Unknown, "not-yet", "unknown: "},
-		{"another member led when it was handed out", trail.Life{Settlements: range_(40, 150, acknowledged, "c1"),
+		{"another member led when it was handed out", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapLeaderChange, trail.SourceJournal, 3_000_000)}, 150, Unknown, "led-anew",
 			"unknown: "},
 	} {
@@ -108,8 +108,8 @@ func TestDeletedMessagesOfLiteTopics(t *testing.T) {
 	m := trail.Message{ID: "A1", Broker: "b", Topic: "orders", Type: "lite", Tag: "paid", QueueID: message.LiteQueues,
 		QueueOffset: 3,
 		Position:    500, AppendedMicros: 1_000_000}
-	took := func(broker, begins string) trail.Life {
-		return trail.Life{Messages: []trail.Message{m}, Happenings: []trail.Happening{{AtMicros: 4_000_000,
+	took := func(broker, begins string) trail.Lifecycle {
+		return trail.Lifecycle{Messages: []trail.Message{m}, Events: []trail.Event{{AtMicros: 4_000_000,
 			Kind: trail.DeletedUnread, Topic: "orders", Group: "billing", Text: "some",
 			Detail: map[string]string{trail.DetailBroker: broker, trail.DetailBefore: begins}}}}
 	}
@@ -121,7 +121,7 @@ func TestDeletedMessagesOfLiteTopics(t *testing.T) {
 	consumed.Deliveries = []trail.Delivery{d}
 	lost.NotRecorded, lost.Coverage = []trail.Shipped{{NotRecorded: 7}}, gap(trail.GapLost, "", 0)
 	for name, c := range map[string]struct {
-		life trail.Life
+		life trail.Lifecycle
 		want State
 	}{"taken": {took("b", "501"), Expired}, "still there": {took("b", "500"), Waiting},
 		"another broker group": {took("c", "501"), Waiting}, "consumed before": {consumed, Consumed},
@@ -142,7 +142,7 @@ func TestMembersThatSubscribeDifferently(t *testing.T) {
 	d.Subscription, d.Filtered, d.Skipped = inspect.Chosen("shipped", "paid"), 1, []int64{100}
 	g := group(150)
 	g.Members = []inspect.Member{member("c1", "paid", 500), member("c2", "shipped", 900)}
-	v := judge(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{g}, 60_000)[0]
+	v := judge(paid, trail.Lifecycle{Deliveries: []trail.Delivery{d}}, []inspect.Group{g}, 60_000)[0]
 	last := v.Evidence[len(v.Evidence)-1]
 	if v.Because != "members-differ" || last.Values["takes"] != "c1" || last.Values["leaves"] != "c2" ||
 		last.Values["sinceMillis"] != "900" {

@@ -15,7 +15,7 @@ type Event struct {
 }
 
 // Story returns the events of a message's copies in chronological order. Events without a time come first.
-func Story(locale catalog.Locale, copies []trail.Message, l *trail.Life) (all []Event) {
+func Story(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle) (all []Event) {
 	// An outcome without a template is shown by its stored name.
 	text := func(code string, pairs ...any) string {
 		return cmp.Or(Section.Text(locale, "story."+code, catalog.Values(pairs...)), code)
@@ -59,7 +59,7 @@ func given(d *trail.Delivery, copies []trail.Message) string {
 
 // saysOf returns the code of a settlement's outcome. An offset that passes an undelivered message does not acknowledge
 // it.
-func saysOf(s *trail.Settlement, copies []trail.Message, l *trail.Life) string {
+func saysOf(s *trail.Settlement, copies []trail.Message, l *trail.Lifecycle) string {
 	if s.Outcome != "acknowledged" {
 		return s.Outcome
 	}

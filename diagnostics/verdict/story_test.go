@@ -24,7 +24,7 @@ func TestOffsetsThatPassAFilteredMessage(t *testing.T) {
 	copies := []trail.Message{{Broker: "a", Topic: "orders", QueueOffset: 1}}
 	d := trail.Delivery{Broker: "a", Topic: "orders", From: 0, To: 3, Messages: 2, Filtered: 1, Skipped: []int64{1}}
 	s := trail.Settlement{Broker: "a", Topic: "orders", From: 0, To: 3, Outcome: "acknowledged", AtMicros: 5}
-	life := trail.Life{Deliveries: []trail.Delivery{d}}
+	life := trail.Lifecycle{Deliveries: []trail.Delivery{d}}
 	if says := saysOf(&s, copies, &life); says != "passed" {
 		t.Errorf("of a filtered one: %s", says)
 	}

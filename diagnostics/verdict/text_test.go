@@ -37,7 +37,7 @@ func TestTimesOfOtherDaysHaveTheirDate(t *testing.T) {
 
 func TestLocalize(t *testing.T) {
 	g := group(150)
-	life := trail.Life{Settlements: []trail.Settlement{{Topic: "orders", QueueID: 2, From: 40, To: 150,
+	life := trail.Lifecycle{Settlements: []trail.Settlement{{Topic: "orders", QueueID: 2, From: 40, To: 150,
 		Group: "billing", Outcome: reset, AtMicros: 5_000_000}}}
 	v := judge(paid, life, []inspect.Group{g}, 60_000)[0]
 	chinese := catalog.Locale{Chinese: true, Zone: time.FixedZone("", 8*3600)}
@@ -49,6 +49,6 @@ func TestLocalize(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	g.Online, g.Queues[0].Committed = false, 40
-	v = judge(paid, trail.Life{}, []inspect.Group{g}, 60_000)[0]
+	v = judge(paid, trail.Lifecycle{}, []inspect.Group{g}, 60_000)[0]
 	expectSentence(t, &v, "not delivered: no consumer of billing is online")
 }

@@ -63,7 +63,7 @@ func endEvidence(s *trail.Step) Evidence {
 }
 
 // halfOf is the half message among the copies; nil: there is none.
-func halfOf(life *trail.Life) *trail.Message {
+func halfOf(life *trail.Lifecycle) *trail.Message {
 	for i := range life.Messages {
 		if m := &life.Messages[i]; m.Timing == trail.TimingHalf {
 			return m
@@ -75,7 +75,7 @@ func halfOf(life *trail.Life) *trail.Message {
 func isOf(s *trail.Step, m *trail.Message) bool { return s.Place == m.Position && s.Broker == m.Broker }
 
 // endOf is the end of the transaction; nil: it is open, or there is none.
-func endOf(life *trail.Life) *trail.Step {
+func endOf(life *trail.Lifecycle) *trail.Step {
 	h := halfOf(life)
 	for i := range life.Steps {
 		s := &life.Steps[i]

@@ -36,41 +36,41 @@ func TestVerdictOfATransaction(t *testing.T) {
 	back.Outcome = "sent-back"
 	for _, c := range []struct {
 		name     string
-		life     trail.Life
+		life     trail.Lifecycle
 		group    inspect.Group
 		state    State
 		evidence []string
 	}{
-		{"open", trail.Life{Messages: []trail.Message{half}}, billing(40, -1), Undecided, []string{"half"}},
-		{"open, and asked about", trail.Life{Messages: []trail.Message{half}, Steps: []trail.Step{asked}},
+		{"open", trail.Lifecycle{Messages: []trail.Message{half}}, billing(40, -1), Undecided, []string{"half"}},
+		{"open, and asked about", trail.Lifecycle{Messages: []trail.Message{half}, Steps: []trail.Step{asked}},
 			billing(40, -1), Undecided, []string{"half", "checked"}},
-		{"of no concern to who does not read the topic", trail.Life{Messages: []trail.Message{half}},
+		{"of no concern to who does not read the topic", trail.Lifecycle{Messages: []trail.Message{half}},
 			inspect.Group{Name: "billing"}, NotSubscribed, []string{"no-subscription"}},
-		{"rolled back", trail.Life{Messages: []trail.Message{half},
+		{"rolled back", trail.Lifecycle{Messages: []trail.Message{half},
 			Steps: []trail.Step{end(trail.StepRollback, "shop-1", "producer")}}, billing(40, -1), RolledBack,
 			[]string{"half", "txn-rollback"}},
 		{"rolled back in another broker group",
-			trail.Life{Messages: []trail.Message{half}, Steps: []trail.Step{elsewhere}}, billing(40, -1), Undecided,
+			trail.Lifecycle{Messages: []trail.Message{half}, Steps: []trail.Step{elsewhere}}, billing(40, -1), Undecided,
 			[]string{"half"}},
 		{"committed, and its copy is on its way to the trail",
-			trail.Life{Messages: []trail.Message{half},
+			trail.Lifecycle{Messages: []trail.Message{half},
 				Steps: []trail.Step{end(trail.StepCommit, "shop-1", "producer")}}, billing(40, -1), Unknown,
 			[]string{"commit-not-told", "txn-commit"}},
-		{"given up", trail.Life{Messages: []trail.Message{half, discarded},
+		{"given up", trail.Lifecycle{Messages: []trail.Message{half, discarded},
 			Steps: []trail.Step{end(trail.StepDiscard, "", "last check")}}, billing(40, -1), Discarded,
 			[]string{"txn-discard"}},
 		{"committed, and waits in its queue",
-			trail.Life{Messages: []trail.Message{half, committed},
+			trail.Lifecycle{Messages: []trail.Message{half, committed},
 				Steps: []trail.Step{end(trail.StepCommit, "shop-1", "check")}}, billing(40, -1), Waiting,
 			[]string{"txn-commit", "committed"}},
-		{"committed with a delay", trail.Life{Messages: []trail.Message{half, delayed}}, billing(40, -1), Scheduled,
+		{"committed with a delay", trail.Lifecycle{Messages: []trail.Message{half, delayed}}, billing(40, -1), Scheduled,
 			[]string{"parked"}},
 		{"committed and consumed",
-			trail.Life{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
+			trail.Lifecycle{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
 				Settlements: []trail.Settlement{acked}}, billing(40, -1), Consumed,
 			[]string{"delivered", "acknowledged"}},
 		{"what was sent back is not consumed by that",
-			trail.Life{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
+			trail.Lifecycle{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
 				Settlements: []trail.Settlement{back}}, billing(40, -1), Unknown, []string{"sent-back", "returned"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -97,21 +97,21 @@ func TestLineageOfATransaction(t *testing.T) {
 		from            int64
 	}
 	for name, c := range map[string]struct {
-		life trail.Life
+		life trail.Lifecycle
 		want []line
 	}{
-		"open": {trail.Life{Messages: []trail.Message{half}},
+		"open": {trail.Lifecycle{Messages: []trail.Message{half}},
 			[]line{{RoleHalf, CopyUndecided, "orders", 0}}},
-		"committed": {trail.Life{Messages: []trail.Message{half, committed},
+		"committed": {trail.Lifecycle{Messages: []trail.Message{half, committed},
 			Steps: []trail.Step{end(trail.StepCommit, "", "admin")}},
 			[]line{{RoleHalf, CopyCommitted, "orders", 0}, {RoleCommitted, "", "", 10}}},
-		"committed with a delay": {trail.Life{Messages: []trail.Message{half, delayed},
+		"committed with a delay": {trail.Lifecycle{Messages: []trail.Message{half, delayed},
 			Steps: []trail.Step{end(trail.StepCommit, "", "admin")}},
 			[]line{{RoleHalf, CopyCommitted, "orders", 0}, {RoleScheduled, CopyWaits, "orders", 10}}},
-		"rolled back": {trail.Life{Messages: []trail.Message{half},
+		"rolled back": {trail.Lifecycle{Messages: []trail.Message{half},
 			Steps: []trail.Step{end(trail.StepRollback, "", "admin")}},
 			[]line{{RoleHalf, CopyRolledBack, "orders", 0}}},
-		"given up": {trail.Life{Messages: []trail.Message{half, discarded},
+		"given up": {trail.Lifecycle{Messages: []trail.Message{half, discarded},
 			Steps: []trail.Step{end(trail.StepDiscard, "", "last check")}},
 			[]line{{RoleHalf, CopyDiscarded, "orders", 0}, {RoleDiscarded, "", "", 10}}},
 	} {

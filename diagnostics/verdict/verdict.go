@@ -86,7 +86,7 @@ type Place struct {
 
 // Of returns a verdict for each send of a message and each group that is not a system group, ordered by need for
 // attention. m is the message if life has no copies. nowMillis is the broker's clock.
-func Of(m trail.Message, life trail.Life, groups []inspect.Group, nowMillis int64) []Verdict {
+func Of(m trail.Message, life trail.Lifecycle, groups []inspect.Group, nowMillis int64) []Verdict {
 	if len(life.Messages) == 0 {
 		life.Messages = []trail.Message{m}
 	}

@@ -27,12 +27,12 @@ func delivery() trail.Delivery {
 }
 
 // covered returns life with a coverage that ends at now and has only the gaps that it already lists.
-func covered(life trail.Life, nowMillis int64) *trail.Life {
+func covered(life trail.Lifecycle, nowMillis int64) *trail.Lifecycle {
 	life.Coverage.ToMicros = nowMillis*1000 + 1
 	return &life
 }
 
-func judge(m trail.Message, life trail.Life, groups []inspect.Group, nowMillis int64) []Verdict {
+func judge(m trail.Message, life trail.Lifecycle, groups []inspect.Group, nowMillis int64) []Verdict {
 	return Of(m, *covered(life, nowMillis), groups, nowMillis)
 }
 
@@ -66,54 +66,54 @@ func TestVerdictOfEachState(t *testing.T) {
 
 	for _, c := range []struct {
 		name     string
-		life     trail.Life
+		life     trail.Lifecycle
 		group    inspect.Group
 		state    State
 		ahead    int64
 		evidence string
 	}{
 		{"acknowledged range holds it",
-			trail.Life{Deliveries: []trail.Delivery{delivery()}, Settlements: []trail.Settlement{settled}}, group(104),
+			trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}, Settlements: []trail.Settlement{settled}}, group(104),
 			Consumed, 0, "acknowledged"},
-		{"delivered and no acknowledgement", trail.Life{Deliveries: []trail.Delivery{delivery()}}, group(96), Delivered,
+		{"delivered and no acknowledgement", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, group(96), Delivered,
 			0, "delivered"},
-		{"delivered to who is there", trail.Life{Deliveries: []trail.Delivery{delivery()}}, present, Delivered, 0,
+		{"delivered to who is there", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, present, Delivered, 0,
 			"delivered"},
-		{"delivered to who is gone", trail.Life{Deliveries: []trail.Delivery{delivery()}}, successor, Delivered, 0,
+		{"delivered to who is gone", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, successor, Delivered, 0,
 			"client-gone"},
-		{"behind the committed offset", trail.Life{}, group(40), Waiting, 60, "committed"},
-		{"never committed counts from the queue's begin", trail.Life{}, group(-1), Waiting, 90, "never-committed"},
-		{"filtered by the broker", trail.Life{Deliveries: []trail.Delivery{skipping}}, group(104), FilteredOut, 0,
+		{"behind the committed offset", trail.Lifecycle{}, group(40), Waiting, 60, "committed"},
+		{"never committed counts from the queue's begin", trail.Lifecycle{}, group(-1), Waiting, 90, "never-committed"},
+		{"filtered by the broker", trail.Lifecycle{Deliveries: []trail.Delivery{skipping}}, group(104), FilteredOut, 0,
 			"filtered"},
 		{"left out by the client",
-			trail.Life{Deliveries: []trail.Delivery{leaving}, Settlements: []trail.Settlement{settled}}, group(104),
+			trail.Lifecycle{Deliveries: []trail.Delivery{leaving}, Settlements: []trail.Settlement{settled}}, group(104),
 			FilteredOut, 0, "left-out"},
 		{"taken by a client that chooses",
-			trail.Life{Deliveries: []trail.Delivery{choosing}, Settlements: []trail.Settlement{settled}}, group(104),
+			trail.Lifecycle{Deliveries: []trail.Delivery{choosing}, Settlements: []trail.Settlement{settled}}, group(104),
 			Consumed, 0, "acknowledged"},
 		{"the current subscription does not explain an earlier commit",
-			trail.Life{Settlements: []trail.Settlement{settled}},
+			trail.Lifecycle{Settlements: []trail.Settlement{settled}},
 			expressionAt104, Skipped, 0, "expression"},
-		{"nobody online", trail.Life{}, offline, Offline, 60, "last-seen"},
-		{"no subscription and no offset", trail.Life{}, stranger, NotSubscribed, 0, "no-subscription"},
-		{"reset over it is not consumed", trail.Life{Settlements: []trail.Settlement{reset}}, group(104), Skipped, 0,
+		{"nobody online", trail.Lifecycle{}, offline, Offline, 60, "last-seen"},
+		{"no subscription and no offset", trail.Lifecycle{}, stranger, NotSubscribed, 0, "no-subscription"},
+		{"reset over it is not consumed", trail.Lifecycle{Settlements: []trail.Settlement{reset}}, group(104), Skipped, 0,
 			"reset"},
-		{"retention was faster", trail.Life{}, gone, Expired, 0, "expired"},
-		{"broadcast has no acknowledgement to see", trail.Life{Deliveries: []trail.Delivery{delivery()}}, broadcast,
+		{"retention was faster", trail.Lifecycle{}, gone, Expired, 0, "expired"},
+		{"broadcast has no acknowledgement to see", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, broadcast,
 			Unknown, 0, "broadcast"},
 		{"gone with its topic",
-			trail.Life{Happenings: []trail.Happening{{AtMicros: 1_500_000, Kind: trail.AboutTopic,
+			trail.Lifecycle{Events: []trail.Event{{AtMicros: 1_500_000, Kind: trail.AboutTopic,
 				Topic: "orders", Text: "topic deleted"}}}, group(150), Deleted, 0, "topic-deleted"},
 		{"made after a topic of that name was deleted",
-			trail.Life{Happenings: []trail.Happening{{AtMicros: 900_000, Kind: trail.AboutTopic,
+			trail.Lifecycle{Events: []trail.Event{{AtMicros: 900_000, Kind: trail.AboutTopic,
 				Topic: "orders", Text: "topic deleted"}}}, group(40), Waiting, 60, "committed"},
-		{"passed without a delivery is not called consumed", trail.Life{}, group(150), Unknown, 0,
+		{"passed without a delivery is not called consumed", trail.Lifecycle{}, group(150), Unknown, 0,
 			"passed-undelivered"},
-		{"passed while the trail does not answer", trail.FailedLife("timeout"), group(150), Unknown, 0,
+		{"passed while the trail does not answer", trail.FailedLifecycle("timeout"), group(150), Unknown, 0,
 			"trail-silent"},
-		{"passed and the expression excludes it", trail.Life{}, expression, Unknown, 0, "expression"},
+		{"passed and the expression excludes it", trail.Lifecycle{}, expression, Unknown, 0, "expression"},
 		{"passed, delivered, settlement lost in a hole",
-			trail.Life{Deliveries: []trail.Delivery{delivery()}, Coverage: gap(trail.GapLost, "", 0)},
+			trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}, Coverage: gap(trail.GapLost, "", 0)},
 			group(150), Unknown, 0, "hole"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -134,7 +134,7 @@ func TestVerdictOfEachState(t *testing.T) {
 func TestOtherQueuesSayNothingAboutThisOne(t *testing.T) {
 	d := delivery()
 	d.QueueID = 3
-	if v := judge(paid, trail.Life{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)},
+	if v := judge(paid, trail.Lifecycle{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)},
 		2000)[0]; v.State != Waiting {
 		t.Errorf("a delivery of queue 3 made a message of queue 2 %s", v.State)
 	}
@@ -152,7 +152,7 @@ func TestEveryVerdictHasEvidence(t *testing.T) {
 		if rapid.Bool().Draw(t, "no subscription") {
 			g.Subscriptions = nil
 		}
-		var life trail.Life
+		var life trail.Lifecycle
 		for range rapid.IntRange(0, 8).Draw(t, "deliveries") {
 			d := delivery()
 			d.From = rapid.Int64Range(80, 110).Draw(t, "from")

@@ -81,7 +81,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if strings.Contains(p.Log(), "embedded engine ended") {
+	if strings.Contains(p.Log(), "embedded engine exited") {
 		t.Fatal("the engine was restarted")
 	}
 

@@ -102,7 +102,7 @@ var escaped = strings.NewReplacer(`\`, `\\`, `'`, `\'`)
 
 // Restore inserts the rows of a slice that Copy produced. It is idempotent, but must not be called
 // concurrently.
-func (s *Store) TakeBack(ctx context.Context, of Slice, until *Until, r io.Reader) error {
+func (s *Store) Restore(ctx context.Context, of Slice, until *Until, r io.Reader) error {
 	err := s.Ready(ctx)
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func TestRestore(t *testing.T) {
 		b.Delivery(&later)
 		b.Settlement(&someSettlement)
 		b.Step(&someStep)
-		b.Happening(&someEvent)
+		b.Event(&someEvent)
 	})
 	until := &Until{Micros: at + 1e8, Positions: map[string]int64{"broker-a": 1000 * kept, "broker-b": 1000 * all}}
 	list, err := from.Slices(t.Context())
@@ -44,7 +44,7 @@ func TestRestore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = to.TakeBack(t.Context(), one, until, r)
+		err = to.Restore(t.Context(), one, until, r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,11 +67,11 @@ func TestRestore(t *testing.T) {
 		}
 	}
 	for _, id := range []string{"ID000001", "ID000002", fmt.Sprintf("ID%06d", kept-2)} {
-		want, err := from.Life(t.Context(), id)
+		want, err := from.Lifecycle(t.Context(), id)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := to.Life(t.Context(), id)
+		got, err := to.Lifecycle(t.Context(), id)
 		got.Coverage.ToMicros = want.Coverage.ToMicros // the time of each query
 		if err != nil || got.Answer != trail.Found || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, %v, expected %+v", id, got, err, want)
@@ -81,7 +81,7 @@ func TestRestore(t *testing.T) {
 	if err == nil {
 		t.Error("Copy accepted an unknown table")
 	}
-	err = to.TakeBack(t.Context(), Slice{Table: "ship_cuts"}, until, io.MultiReader())
+	err = to.Restore(t.Context(), Slice{Table: "ship_cuts"}, until, io.MultiReader())
 	if err == nil {
 		t.Error("Restore accepted an unknown table")
 	}

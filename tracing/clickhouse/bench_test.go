@@ -81,7 +81,7 @@ func timedQueries(s *Store, n int) []timedQuery {
 		{"life by client's id", func() error { return lifeOf(s, filledID(next())) }},
 		{"life by offset id", func() error { return lifeOf(s, fmt.Sprintf("7F00000100002A9F%016X", next()*400)) }},
 		{"life of an id that is not there", func() error {
-			l, err := s.Life(ctx, fmt.Sprintf("NOT-%d", next()))
+			l, err := s.Lifecycle(ctx, fmt.Sprintf("NOT-%d", next()))
 			if err == nil && l.Answer != trail.Nothing {
 				err = fmt.Errorf("answer %s: %s", l.Answer, l.Reason)
 			}
@@ -163,7 +163,7 @@ func engineCPU(t *testing.T) time.Duration {
 }
 
 func lifeOf(s *Store, id string) error {
-	l, err := s.Life(context.Background(), id)
+	l, err := s.Lifecycle(context.Background(), id)
 	if err == nil && (l.Answer != trail.Found || len(l.Messages) != 1 || len(l.Deliveries) != 1 ||
 		len(l.Settlements) != 1) {
 		err = fmt.Errorf("life of %s: %s %s, %d messages, %d deliveries, %d settlements", id, l.Answer, l.Reason,

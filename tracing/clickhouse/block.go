@@ -33,7 +33,7 @@ func (b *Block) Settlement(s *trail.StoredSettlement) { b.settlements.add(s) }
 func (b *Block) Step(s *trail.StoredStep) { b.steps.add(s) }
 
 // Event adds a row.
-func (b *Block) Happening(h *trail.Happening) { b.events.add(h) }
+func (b *Block) Event(h *trail.Event) { b.events.add(h) }
 
 // Rows returns the number of rows. A range counts once for each offset bucket that it touches.
 func (b *Block) Rows() (n int) {

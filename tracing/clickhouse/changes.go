@@ -30,7 +30,7 @@ func (s *Store) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repe
 		arg("to", q.ToMicros))
 	f.add("NOT has({unchanged:Array(String)}, kind)", arg("unchanged", ignoredKinds))
 	f.add(fmt.Sprintf("NOT (kind = '%s' AND detail['%s'] IN ('%s', '%s'))", trail.KindLeaderChange, trail.DetailState,
-		trail.StateFollows, trail.StateNobody))
+		trail.StateFollows, trail.StateNoLeader))
 	if q.Topics != nil {
 		f.add("(topic = '' OR has({topics:Array(String)}, topic))", arg("topics", q.Topics))
 	}
@@ -48,20 +48,20 @@ func (s *Store) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repe
 		fmt.Sprintf("ORDER BY at DESC LIMIT %d)", maxChangesScanned),
 		"GROUP BY kind, topic, group_name, client, text, detail['alarm'], detail['offsets'],",
 		fmt.Sprintf("intDiv(toUnixTimestamp(at), %d)))", sameWithin),
-		fmt.Sprintf("WHERE newest <= %d ORDER BY t DESC LIMIT %d", trail.ChangesAlike, trail.ChangesMax),
+		fmt.Sprintf("WHERE newest <= %d ORDER BY t DESC LIMIT %d", trail.MaxSimilarChanges, trail.MaxChanges),
 	}, " ")
 	return collect(ctx, s, scanRepeated, sql, f.args...)
 }
 
 func scanRepeated(rows driver.Rows) (r trail.Repeated, err error) {
-	h := &r.Happening
+	h := &r.Event
 	err = rows.Scan(&h.AtMicros, &h.Kind, &h.Topic, &h.Group, &h.Client, &h.Addr, &h.Node, &h.Text, &h.Count, &h.Detail,
 		&r.Times, &r.SinceMicros)
 	return r, err
 }
 
 // TopicEvents implements trail.TopicEvents.
-func (s *Store) TopicEvents(ctx context.Context, topics []string, from int64) ([]trail.Happening, error) {
+func (s *Store) TopicEvents(ctx context.Context, topics []string, from int64) ([]trail.Event, error) {
 	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE at >= %s AND kind = '%s' AND has({topics:Array(String)}, topic) ORDER BY at DESC LIMIT %d",
 			eventColumns, s.o.Database, microsParam("from"), trail.AboutTopic, maxEvents), arg("from", from),

@@ -12,8 +12,8 @@ import (
 
 const aSecond = 1_000_000 // µs
 
-func testEvent(kind, topic, group, client, text string, seconds int64, detail ...string) trail.Happening {
-	h := trail.Happening{AtMicros: at + seconds*aSecond, Kind: kind, Topic: topic, Group: group, Client: client,
+func testEvent(kind, topic, group, client, text string, seconds int64, detail ...string) trail.Event {
+	h := trail.Event{AtMicros: at + seconds*aSecond, Kind: kind, Topic: topic, Group: group, Client: client,
 		Node: "node-1", Text: text, Count: 1, Detail: map[string]string{}}
 	for i := 0; i < len(detail); i += 2 {
 		h.Detail[detail[i]] = detail[i+1]
@@ -27,7 +27,7 @@ func TestChanges(t *testing.T) {
 	s := openPooled(t)
 	const restarts = 1000
 	write(t, s, "t", func(b trail.Sink) {
-		add := func(h trail.Happening) { b.Happening(&h) }
+		add := func(h trail.Event) { b.Event(&h) }
 		add(testEvent("topic", "orders", "", "", "topic created", 0))
 		add(testEvent("deploy", "", "", "", "prices 4.1", 1))
 		add(testEvent(trail.KindRefusal, "orders", "billing", "x", "no", 2))
@@ -62,7 +62,7 @@ func TestChanges(t *testing.T) {
 	if want := []string{"rebalance audit 1", "deploy  1", "topic orders 1"}; !slices.Equal(others, want) {
 		t.Errorf("found %q, want %q", others, want)
 	}
-	if len(flaps) != trail.ChangesAlike || flaps[0].Times != restarts || flaps[0].SinceMicros != at+100*aSecond ||
+	if len(flaps) != trail.MaxSimilarChanges || flaps[0].Times != restarts || flaps[0].SinceMicros != at+100*aSecond ||
 		flaps[0].AtMicros != at+(100+20*(restarts-1))*aSecond || flaps[0].Node != "node-1" {
 		t.Errorf("%d rows, %+v", len(flaps), flaps[0])
 	}
@@ -86,7 +86,7 @@ func TestResetsAreNotMerged(t *testing.T) {
 			r.Moved("broker-a", i, 50, 10)
 			h := testEvent(trail.AboutReset, "orders", "billing", "", "back: 40 messages will be redelivered", int64(i))
 			h.Detail = r.Detail()
-			b.Happening(&h)
+			b.Event(&h)
 		}
 	})
 	all, err := s.Changes(context.Background(), trail.ChangesQuery{FromMicros: at, ToMicros: at + 100*aSecond})

@@ -16,7 +16,7 @@ const clockAround = 10 * time.Minute
 // senderClock estimates the clock error of a message's producer, if the message's timestamps are
 // implausible.
 func (s *Store) senderClock(ctx context.Context, m *trail.Message) (c trail.SenderClock, err error) {
-	if !m.DoubtsClock() || m.ProducerClient == "" {
+	if !m.HasSuspectClock() || m.ProducerClient == "" {
 		return c, nil
 	}
 	f := &filter{}

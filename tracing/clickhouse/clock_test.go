@@ -27,7 +27,7 @@ func TestSenderClock(t *testing.T) {
 		sent(2, "", 0).ID: {LeastMicros: 90 * second, Messages: 4, SpanMicros: 3 * second},
 		sent(5, "", 0).ID: {}, // plausible times need no estimate
 	} {
-		l, err := s.Life(context.Background(), id)
+		l, err := s.Lifecycle(context.Background(), id)
 		if err != nil || l.SenderClock != want {
 			t.Errorf("%s: %v %+v, want %+v", id, err, l.SenderClock, want)
 		}
@@ -39,7 +39,7 @@ func TestRejectedMessagesByKey(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "t", func(b trail.Sink) {
 		for i, keys := range []string{"order-1 order-2", "order-22", ""} {
-			b.Happening(&trail.Happening{AtMicros: at + int64(i), Kind: trail.KindRefusal, Topic: "orders", Text: keys,
+			b.Event(&trail.Event{AtMicros: at + int64(i), Kind: trail.KindRefusal, Topic: "orders", Text: keys,
 				Count: 1, Detail: map[string]string{trail.DetailKeys: keys}})
 		}
 	})

@@ -170,7 +170,7 @@ func (s *Store) whyNothing(ctx context.Context, from, to int64, topic string) (t
 }
 
 // coverLifecycle sets Coverage and NotRecorded in a lifecycle that has at least one copy.
-func (s *Store) coverLifecycle(ctx context.Context, l *trail.Life) error {
+func (s *Store) coverLifecycle(ctx context.Context, l *trail.Lifecycle) error {
 	from, now := l.Messages[0].AppendedMicros, time.Now().UnixMicro()
 	// A loss in any topic counts, because it can hide a retry or a dead letter.
 	sh, err := s.shipping(ctx, from, now, "", s.extents)
@@ -228,7 +228,7 @@ func (sh *shipping) journalGaps(m *trail.Message, leaders []trail.Leadership) (g
 }
 
 // truncations returns a gap for each list of a lifecycle that reached its limit. The lists are oldest first.
-func truncations(l *trail.Life) (gaps []trail.Gap) {
+func truncations(l *trail.Lifecycle) (gaps []trail.Gap) {
 	add := func(source string, from int64) {
 		gaps = append(gaps, trail.Gap{Code: trail.GapTruncated, Source: source, FromMicros: from})
 	}
@@ -247,8 +247,8 @@ func truncations(l *trail.Life) (gaps []trail.Gap) {
 	if len(l.Deliveries) == maxRanges {
 		add(trail.SourceJournal, l.Deliveries[maxRanges-1].SentMicros)
 	}
-	if len(l.Happenings) == maxLifecycleEvents {
-		add(trail.SourceJournal, l.Happenings[maxLifecycleEvents-1].AtMicros)
+	if len(l.Events) == maxLifecycleEvents {
+		add(trail.SourceJournal, l.Events[maxLifecycleEvents-1].AtMicros)
 	}
 	return gaps
 }

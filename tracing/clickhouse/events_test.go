@@ -12,7 +12,7 @@ import (
 // whatever the text of the latter says.
 func TestLifecycleReadsEventsWithAndWithoutCodes(t *testing.T) {
 	const unread = "3 messages of queue 0, offsets 0 to 2, were deleted by retention before the group consumed them"
-	for name, events := range map[string][]trail.Happening{
+	for name, events := range map[string][]trail.Event{
 		"text only": {
 			testEvent(trail.KindRebalance, "", "billing", "c1", "a consumer left: it unregistered", 1),
 			testEvent(trail.DeletedUnread, "orders", "audit", "", unread, 5000),
@@ -30,23 +30,23 @@ func TestLifecycleReadsEventsWithAndWithoutCodes(t *testing.T) {
 			writeLifecycles(t, s)
 			write(t, s, "events", func(b trail.Sink) {
 				for i := range events {
-					b.Happening(&events[i])
+					b.Event(&events[i])
 				}
 				// Neither a posted change nor later topic events may pass for a deletion or use up the row limit.
 				posted := testEvent(trail.KindDeploy, "orders", "", "", "topic deleted", 900)
-				b.Happening(&posted)
+				b.Event(&posted)
 				for i := range int64(maxLifecycleEvents) {
 					h := testEvent(trail.AboutTopic, "orders", "", "", "topic changed: queues: 8 (was 4)", 1000+i)
-					b.Happening(&h)
+					b.Event(&h)
 				}
 			})
-			l, err := s.Life(t.Context(), "ID000000")
+			l, err := s.Lifecycle(t.Context(), "ID000000")
 			if err != nil {
 				t.Fatal(err)
 			}
 			var codes []string
-			for i := range l.Happenings {
-				if code := l.Happenings[i].Code(); code != "" {
+			for i := range l.Events {
+				if code := l.Events[i].Code(); code != "" {
 					codes = append(codes, code)
 				}
 			}
@@ -70,7 +70,7 @@ func TestChangesThatDifferOnlyInNumbersAreAlike(t *testing.T) {
 	write(t, s, "t", func(b trail.Sink) {
 		for i, n := range []string{"40", "1200", "1,200", "3,000,000"} {
 			h := testEvent("retention", "", "", "", n+" segments deleted", 100*int64(i))
-			b.Happening(&h)
+			b.Event(&h)
 		}
 	})
 	all, err := s.Changes(t.Context(), trail.ChangesQuery{FromMicros: at, ToMicros: at + 1000*aSecond})
@@ -85,8 +85,8 @@ func TestRejectionsWithAndWithoutCodesAreMerged(t *testing.T) {
 		old := testEvent(trail.KindRefusal, "orders", "", "c", "no route", 1, "requestCode", "310")
 		coded := testEvent(trail.KindRefusal, "orders", "", "c", "no route", 2, "requestCode", "310", trail.DetailCode,
 			trail.RequestRejected)
-		b.Happening(&old)
-		b.Happening(&coded)
+		b.Event(&old)
+		b.Event(&coded)
 	})
 	all, err := s.Refusals(t.Context(), at, at+10*aSecond, 9, "", "")
 	if err != nil || len(all) != 1 {

@@ -25,7 +25,7 @@ func TestFindPartial(t *testing.T) {
 		add(4, "%DLQ%billing", "orders", "paid", "order-8843")
 		add(5, "RMQ_SYS_TRACE_TOPIC", "", "", "trace-8842")
 		h := testEvent(trail.KindRefusal, "orders", "", "c", "too large", 6, trail.DetailKeys, "x order-8841")
-		b.Happening(&h)
+		b.Event(&h)
 	})
 	for text, want := range map[string]string{
 		"8841":   "order-8841 refused orders 6 too large| |[order-8841 pay-8841]",

@@ -35,7 +35,7 @@ type groupQuery struct {
 
 // GroupWork implements trail.Groups.
 func (s *Store) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupWork, error) {
-	q.Topics = q.Topics[:min(len(q.Topics), trail.GroupTopicsMax)]
+	q.Topics = q.Topics[:min(len(q.Topics), trail.MaxGroupTopics)]
 	q.StepMicros = max(q.StepMicros, time.Second.Microseconds())
 	a := &groupQuery{s: s, q: q}
 	a.out.WorkMicros = max(q.FromMicros, q.ToMicros-groupWorkSpan.Microseconds())

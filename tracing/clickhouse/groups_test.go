@@ -44,9 +44,9 @@ func groupRows(t *testing.T, s *Store) {
 		p.DurationMicros, p.RecordedMicros = 3*second, at+6*second
 		b.Step(&p)
 		for _, end := range []int64{at + 20*second, at + 10*second} {
-			b.Happening(&trail.Happening{AtMicros: end, Kind: trail.KindStall, Text: "the broker stalled for 2s: why"})
+			b.Event(&trail.Event{AtMicros: end, Kind: trail.KindStall, Text: "the broker stalled for 2s: why"})
 		}
-		b.Happening(&trail.Happening{AtMicros: at + 30*second, Kind: "rebalance", Group: "billing", Client: "c2",
+		b.Event(&trail.Event{AtMicros: at + 30*second, Kind: "rebalance", Group: "billing", Client: "c2",
 			Text: "a consumer joined", Count: 1})
 	})
 }

@@ -46,8 +46,8 @@ func TestHistory(t *testing.T) {
 			step.Source = "broker"
 			b.Step(&trail.StoredStep{Step: step, RecordedMicros: start + second})
 		}
-		b.Happening(&trail.Happening{AtMicros: start, Kind: trail.KindRebalance, Group: "billing"})
-		b.Happening(&trail.Happening{AtMicros: start, Kind: trail.KindRefusal})
+		b.Event(&trail.Event{AtMicros: start, Kind: trail.KindRebalance, Group: "billing"})
+		b.Event(&trail.Event{AtMicros: start, Kind: trail.KindRefusal})
 	})
 	q := trail.HistoryQuery{FromMicros: start, ToMicros: start + 10*second}
 	p, err := s.Period(ctx, q, 5*second)
@@ -105,7 +105,7 @@ func TestUptimesOfASingleNode(t *testing.T) {
 	write(t, s, "uptimes", func(b trail.Sink) {
 		for seconds, kind := range map[int64]string{0: "start", 100: "stop", 101: "stop", 200: "start",
 			400: "start"} {
-			b.Happening(&trail.Happening{AtMicros: at + seconds*second, Kind: kind})
+			b.Event(&trail.Event{AtMicros: at + seconds*second, Kind: kind})
 		}
 		m := testMessage(0)
 		m.AppendedMicros = at + 300*second

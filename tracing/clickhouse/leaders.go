@@ -44,7 +44,7 @@ func (s *Store) Leaders(ctx context.Context, broker string, from, to int64) ([]t
 }
 
 func (s *Store) leaderChanges(ctx context.Context, where, order string, limit int, broker string, from,
-	to int64) ([]trail.Happening, error) {
+	to int64) ([]trail.Event, error) {
 	return collect(ctx, s, scanEvent,
 		fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind = '%s' AND detail['%s'] = {broker:String} AND %s ORDER BY %s LIMIT %d",
 			eventColumns, s.o.Database, trail.KindLeaderChange, trail.DetailBroker, where, order, limit),

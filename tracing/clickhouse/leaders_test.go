@@ -24,13 +24,13 @@ func TestFailoverHistory(t *testing.T) {
 			term                uint64
 		}{
 			{at, "node-1", "broker-a", trail.StateLeads, 4},
-			{at + 12*second, "node-2", "broker-a", trail.StateNobody, 4},
+			{at + 12*second, "node-2", "broker-a", trail.StateNoLeader, 4},
 			{at + 13*second, "node-2", "broker-a", trail.StateLeads, 6},
 			{at + 13*second, "node-3", "broker-b", trail.StateLeads, 9},
 			{at + 30*second, "node-2", "broker-a", trail.StateStops, 6},
 			{at + 30*second + 5, "node-3", "broker-a", trail.StateLeads, 7},
 		} {
-			b.Happening(&trail.Happening{AtMicros: c.at, Kind: trail.KindLeaderChange, Node: c.node, Count: 1,
+			b.Event(&trail.Event{AtMicros: c.at, Kind: trail.KindLeaderChange, Node: c.node, Count: 1,
 				Detail: trail.LeaderChange(c.broker, c.state, "", c.term)})
 		}
 		b.Message(&m)
@@ -50,11 +50,11 @@ func TestFailoverHistory(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v: got  %+v\nwant %+v", err, got, want)
 	}
-	l, err := s.Life(context.Background(), m.ID)
+	l, err := s.Lifecycle(context.Background(), m.ID)
 	if err != nil || len(l.Messages) != 1 || len(l.Deliveries) != 1 {
 		t.Fatalf("%+v %v", l, err)
 	}
-	if n := len(l.Happenings); n != 5 { // only the events of its own broker group
-		t.Errorf("%d happenings: %+v", n, l.Happenings)
+	if n := len(l.Events); n != 5 { // only the events of its own broker group
+		t.Errorf("%d happenings: %+v", n, l.Events)
 	}
 }

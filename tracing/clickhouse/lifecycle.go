@@ -25,11 +25,11 @@ const (
 
 // Lifecycle implements trail.Reader. It finds the message's copies by ID, and then the rows that
 // cover their offsets.
-func (s *Store) Life(ctx context.Context, id string) (trail.Life, error) {
-	l := trail.Life{
+func (s *Store) Lifecycle(ctx context.Context, id string) (trail.Lifecycle, error) {
+	l := trail.Lifecycle{
 		Messages: []trail.Message{}, Deliveries: []trail.Delivery{}, Settlements: []trail.Settlement{},
-		Steps:      []trail.Step{},
-		Happenings: []trail.Happening{}, NotRecorded: []trail.Shipped{}, ShippedTo: s.completeTo(ctx),
+		Steps:  []trail.Step{},
+		Events: []trail.Event{}, NotRecorded: []trail.Shipped{}, ShippedTo: s.completeTo(ctx),
 	}
 	err := s.lifecycle(ctx, id, &l)
 	switch {
@@ -49,7 +49,7 @@ func (s *Store) Life(ctx context.Context, id string) (trail.Life, error) {
 	return l, nil
 }
 
-func (s *Store) lifecycle(ctx context.Context, id string, l *trail.Life) error {
+func (s *Store) lifecycle(ctx context.Context, id string, l *trail.Lifecycle) error {
 	var err error
 	l.Messages, err = s.copies(ctx, id)
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *Store) lifecycle(ctx context.Context, id string, l *trail.Life) error {
 		return err
 	}
 	err = parallel(ctx, []func(context.Context) error{
-		func(c context.Context) (err error) { l.Happenings, err = s.eventsOf(c, l); return err },
+		func(c context.Context) (err error) { l.Events, err = s.eventsOf(c, l); return err },
 		func(c context.Context) (err error) { l.Rewinds, err = s.rewindsOf(c, l); return err },
 	})
 	l.Coverage.Add(truncations(l)...)
@@ -96,7 +96,7 @@ func (s *Store) lifecycle(ctx context.Context, id string, l *trail.Life) error {
 
 // afterTopicDeleted reports whether a row belongs to a different message at the same offset,
 // because the topic was deleted and created again before time at.
-func afterTopicDeleted(l *trail.Life, topic string, at int64) bool {
+func afterTopicDeleted(l *trail.Lifecycle, topic string, at int64) bool {
 	i := slices.IndexFunc(l.Messages, func(m trail.Message) bool { return m.Topic == topic })
 	if i < 0 {
 		return false
@@ -212,7 +212,7 @@ func (s *Store) settlementsOf(ctx context.Context, messages []trail.Message) ([]
 
 // rewindsOf returns the offset changes that can explain why a copy was delivered to a group again. It queries only if
 // that happened. Unlike other settlements, these do not contain the copy's offset.
-func (s *Store) rewindsOf(ctx context.Context, l *trail.Life) ([]trail.Settlement, error) {
+func (s *Store) rewindsOf(ctx context.Context, l *trail.Lifecycle) ([]trail.Settlement, error) {
 	f := &filter{}
 	var repeated []string
 	for i := range l.Messages {
@@ -291,9 +291,9 @@ const topicDeleted = "kind = '" + trail.AboutTopic + "' AND (detail['" + trail.D
 // eventsOf returns the events that may explain a lifecycle: broker-wide events, and those of the
 // message's own consumer groups and topics. Topic deletions and deletions of unread messages are
 // included however much later they happened.
-func (s *Store) eventsOf(ctx context.Context, l *trail.Life) ([]trail.Happening, error) {
+func (s *Store) eventsOf(ctx context.Context, l *trail.Lifecycle) ([]trail.Event, error) {
 	if len(l.Messages) == 0 {
-		return []trail.Happening{}, nil
+		return []trail.Event{}, nil
 	}
 	from, to := l.Messages[0].AppendedMicros, int64(0)
 	groups, topics := []string{""}, []string{""}

@@ -76,7 +76,7 @@ func write(t testing.TB, s *Store, token string, f func(trail.Sink)) {
 	t.Helper()
 	ready(t, s)
 	b := s.NewBlock()
-	f(derivetest.Fleeting(b))
+	f(derivetest.Transient(b))
 	if err := s.Write(context.Background(), token, b); err != nil {
 		t.Fatal(err)
 	}

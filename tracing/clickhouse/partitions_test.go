@@ -26,7 +26,7 @@ func TestBlockSpanningManyPartitions(t *testing.T) {
 			b.Delivery(&d)
 			b.Settlement(&c)
 			b.Step(&p)
-			b.Happening(&h)
+			b.Event(&h)
 		}
 	})
 	if err := s.Record(context.Background(), "years", rows); err != nil {

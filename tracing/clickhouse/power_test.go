@@ -58,7 +58,7 @@ func TestPowerFailure(t *testing.T) {
 		t.Errorf("%d messages, %d were on the disk", n, early)
 	}
 	some(s, early+late, 1)
-	if l, err := s.Life(context.Background(), fmt.Sprintf("ID%06d", early+late)); err != nil || len(l.Messages) != 1 {
+	if l, err := s.Lifecycle(context.Background(), fmt.Sprintf("ID%06d", early+late)); err != nil || len(l.Messages) != 1 {
 		t.Errorf("what is stored now: %v %+v", err, l)
 	}
 }

@@ -22,7 +22,7 @@ const (
 )
 
 // Events implements trail.Reader. It returns the newest events first.
-func (s *Store) Happenings(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Happening,
+func (s *Store) Events(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Event,
 	error) {
 	if limit <= 0 || limit > maxEvents {
 		limit = maxEvents
@@ -34,7 +34,7 @@ func (s *Store) Happenings(ctx context.Context, from, to int64, limit int, witho
 }
 
 // Refusals implements trail.Reader.
-func (s *Store) Refusals(ctx context.Context, from, to int64, limit int, topic, group string) ([]trail.Happening,
+func (s *Store) Refusals(ctx context.Context, from, to int64, limit int, topic, group string) ([]trail.Event,
 	error) {
 	f := &filter{args: []any{arg("from", from), arg("to", to)}}
 	f.equal("topic", "topic", topic)

@@ -227,7 +227,7 @@ func TestLifecycleRewinds(t *testing.T) {
 		b.Settlement(&rewind)
 		b.Delivery(&again)
 	})
-	l, err := s.Life(context.Background(), m.ID)
+	l, err := s.Lifecycle(context.Background(), m.ID)
 	if err != nil || len(l.Rewinds) != 1 || l.Rewinds[0] != rewind.Settlement {
 		t.Errorf("%v, %s: %+v", err, l.Reason, l.Rewinds)
 	}
@@ -259,25 +259,25 @@ func TestLifecycleContents(t *testing.T) {
 		b.Settlement(&before)
 		h := someEvent
 		h.Group = "stranger"
-		b.Happening(&h)
+		b.Event(&h)
 		h.Group, h.Topic, h.Kind, h.Client = "", "another", "topic-created", ""
-		b.Happening(&h)
+		b.Event(&h)
 		h.Topic, h.Kind = "orders", "topic-changed"
-		b.Happening(&h)
+		b.Event(&h)
 		h.Topic, h.Kind = "", "flush-stall"
-		b.Happening(&h)
+		b.Event(&h)
 		h.Kind = "refusal" // an unrelated request without a topic
-		b.Happening(&h)
+		b.Event(&h)
 		h.Kind = "flush-stall"
 		h.AtMicros -= 10 * time.Minute.Microseconds()
-		b.Happening(&h)
+		b.Event(&h)
 	})
 	if err := s.Record(context.Background(),
 		"t", []trail.Shipped{{AtMicros: at, FromMicros: at - 1000, ToMicros: at + 5_000_000, NotRecorded: 3,
 			Reason: "notes were lost", Node: "node-1"}}); err != nil {
 		t.Fatal(err)
 	}
-	l, err := s.Life(context.Background(), "ID000000")
+	l, err := s.Lifecycle(context.Background(), "ID000000")
 	if err != nil || l.Answer != trail.Found {
 		t.Fatalf("%v %+v", err, l)
 	}
@@ -294,7 +294,7 @@ func TestLifecycleContents(t *testing.T) {
 	for _, p := range l.Steps {
 		got = append(got, fmt.Sprintf("%s %s %d", p.Name, p.Detail, p.DurationMicros))
 	}
-	for _, h := range l.Happenings {
+	for _, h := range l.Events {
 		got = append(got, h.Kind)
 	}
 	for _, n := range l.NotRecorded {
@@ -335,13 +335,13 @@ func TestLifecycleAfterTopicDeletion(t *testing.T) {
 		h := someEvent
 		h.Group, h.Client, h.Topic, h.Kind, h.Text, h.AtMicros = "", "", "orders", trail.AboutTopic, "topic deleted",
 			at+time.Hour.Microseconds()
-		b.Happening(&h)
+		b.Event(&h)
 		later := someSettlement
 		later.Group, later.QueueID, later.From, later.To, later.AtMicros = "later", 0, 0, 6,
 			at+2*time.Hour.Microseconds()
 		b.Settlement(&later)
 	})
-	l, err := s.Life(context.Background(), "ID000000")
+	l, err := s.Lifecycle(context.Background(), "ID000000")
 	if err != nil || l.DeletedMicros(&l.Messages[0]) != at+time.Hour.Microseconds() {
 		t.Fatalf("%v: deleted at %d", err, l.DeletedMicros(&l.Messages[0]))
 	}
@@ -356,7 +356,7 @@ func TestLifecycleByOffsetID(t *testing.T) {
 	s := openPooled(t)
 	writeLifecycles(t, s)
 	for _, id := range []string{"7F00000100002A9F0000000000000000", fmt.Sprintf("7F00000100002A9F%016X", 90_000)} {
-		l, err := s.Life(context.Background(), id)
+		l, err := s.Lifecycle(context.Background(), id)
 		if err != nil || len(l.Messages) != 2 || l.Messages[0].ID != "ID000000" || l.Messages[0].Topic != "orders" {
 			t.Errorf("%s: %v %+v", id, err, l.Messages)
 		}
@@ -373,7 +373,7 @@ func TestProcessingStepsAreMerged(t *testing.T) {
 		p.Detail = "OTHER"
 		b.Step(&p)
 	})
-	l, err := s.Life(context.Background(), someStep.ID)
+	l, err := s.Lifecycle(context.Background(), someStep.ID)
 	if err != nil || len(l.Steps) != 2 || l.Answer != trail.Found {
 		t.Errorf("%v %+v", err, l.Steps)
 	}
@@ -417,7 +417,7 @@ func TestLifecycleWithWrongClientClock(t *testing.T) {
 		m.AppendedMicros, m.ReconsumeTimes, m.Topic = time.Now().UnixMicro(), 1, "%RETRY%billing"
 		b.Message(&m)
 	})
-	if l, err := s.Life(context.Background(), id); err != nil || len(l.Messages) != 2 {
+	if l, err := s.Lifecycle(context.Background(), id); err != nil || len(l.Messages) != 2 {
 		t.Errorf("%v %+v", err, l.Messages)
 	}
 }
@@ -446,7 +446,7 @@ func TestLifecyclePerBrokerGroup(t *testing.T) {
 		if broker == "broker-c" {
 			want = 0
 		}
-		l, err := s.Life(context.Background(), fmt.Sprintf("ID%06d", i))
+		l, err := s.Lifecycle(context.Background(), fmt.Sprintf("ID%06d", i))
 		if err != nil || len(l.Messages) != 1 || len(l.Deliveries) != want || len(l.Settlements) != want {
 			t.Fatalf("%s: %v: %+v", broker, err, l)
 		}
@@ -532,15 +532,15 @@ func TestEventsNewestFirst(t *testing.T) {
 		for i := range 5 {
 			h := someEvent
 			h.AtMicros = at + int64(i)
-			b.Happening(&h)
+			b.Event(&h)
 		}
 	})
-	got, err := s.Happenings(context.Background(), at+1, at+4, 2)
+	got, err := s.Events(context.Background(), at+1, at+4, 2)
 	if err != nil || len(got) != 2 || got[0].AtMicros != at+3 || got[1].AtMicros != at+2 ||
 		!reflect.DeepEqual(got[0].Detail, someEvent.Detail) {
 		t.Errorf("%v %+v", err, got)
 	}
-	if got, err := s.Happenings(context.Background(), at, at+5, 9, "connect", someEvent.Kind); err != nil ||
+	if got, err := s.Events(context.Background(), at, at+5, 9, "connect", someEvent.Kind); err != nil ||
 		len(got) != 0 {
 		t.Errorf("%v %+v", err, got)
 	}
@@ -549,7 +549,7 @@ func TestEventsNewestFirst(t *testing.T) {
 func TestRejectionsAreMerged(t *testing.T) {
 	s := openPooled(t)
 	refusal := func(b trail.Sink, after int64, topic, client, text string) {
-		b.Happening(&trail.Happening{AtMicros: at + after, Kind: trail.KindRefusal, Topic: topic, Client: client,
+		b.Event(&trail.Event{AtMicros: at + after, Kind: trail.KindRefusal, Topic: topic, Client: client,
 			Addr: "a", Node: "n", Text: text, Count: 2, Detail: map[string]string{"requestCode": "310"}})
 	}
 	write(t, s, "t", func(b trail.Sink) {
@@ -562,10 +562,10 @@ func TestRejectionsAreMerged(t *testing.T) {
 		refusal(b, 3, "orders", "one", "topic [a1] not exist")
 		refusal(b, 4, "orders", "one", "topic [a2] not exist")
 		refusal(b, 5, "other", "one", "topic [a2] not exist")
-		b.Happening(&trail.Happening{AtMicros: at + 6, Kind: trail.KindRefusal, Topic: "orders", Client: "one",
+		b.Event(&trail.Event{AtMicros: at + 6, Kind: trail.KindRefusal, Topic: "orders", Client: "one",
 			Addr: "a", Node: "n", Text: "topic [a2] not exist", Count: 2,
 			Detail: map[string]string{"requestCode": "310", trail.DetailKeys: "k1 k2"}})
-		b.Happening(&someEvent)
+		b.Event(&someEvent)
 	})
 	got, err := s.Refusals(context.Background(), at, at+100, 9, "", "")
 	if err != nil {

@@ -58,7 +58,7 @@ func TestRefill(t *testing.T) {
 		b.Delivery(&someDelivery)
 		b.Settlement(&someSettlement)
 		b.Step(&someStep)
-		b.Happening(&someEvent)
+		b.Event(&someEvent)
 	})
 	record(from, "all", trail.Shipped{Source: trail.SourceLog, ToMicros: end},
 		trail.Shipped{Source: trail.SourceJournal, ToMicros: end},
@@ -89,8 +89,8 @@ func TestRefill(t *testing.T) {
 	if err != nil || len(gaps) != 1 || !gaps[0].Final() {
 		t.Errorf("gaps after the refill: %+v, %v", gaps, err)
 	}
-	want, _ := from.Life(t.Context(), "ID000001")
-	got, _ := to.Life(t.Context(), "ID000001")
+	want, _ := from.Lifecycle(t.Context(), "ID000001")
+	got, _ := to.Lifecycle(t.Context(), "ID000001")
 	if got.Answer != trail.Found || !slices.Equal(got.Coverage.Gaps, want.Coverage.Gaps) {
 		t.Errorf("%s with gaps %+v, want %+v", got.Answer, got.Coverage.Gaps, want.Coverage.Gaps)
 	}

@@ -86,7 +86,7 @@ func scanStep(rows driver.Rows) (s trail.Step, err error) {
 var eventColumns = strings.Join([]string{micros("at"), "kind", "topic", "group_name", "client", "addr", "node",
 	"text", "count", "detail"}, ", ")
 
-func scanEvent(rows driver.Rows) (h trail.Happening, err error) {
+func scanEvent(rows driver.Rows) (h trail.Event, err error) {
 	err = rows.Scan(&h.AtMicros, &h.Kind, &h.Topic, &h.Group, &h.Client, &h.Addr, &h.Node, &h.Text, &h.Count, &h.Detail)
 	return h, err
 }

@@ -37,7 +37,7 @@ func (s *Store) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tra
 	drawn := fmt.Sprintf("FROM %s.messages WHERE %s ORDER BY intHash64(position), broker LIMIT %d", s.o.Database,
 		f.where(), maxSampledCopies)
 	var err error
-	out.Looked = trail.Looked{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Share: 1, Moments: 1}
+	out.Looked = trail.SampleInfo{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Share: 1, Moments: 1}
 	out.Messages, err = collect(ctx, s, scanMessage, "SELECT "+messageColumns+" "+drawn, f.args...)
 	out.Looked.Messages = uint64(len(out.Messages))
 	out.Looked.Stored = out.Looked.Messages

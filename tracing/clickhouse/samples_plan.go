@@ -89,13 +89,13 @@ const userTopics = "NOT startsWith(topic, '%') AND NOT startsWith(lower(topic), 
 type plan struct {
 	where filter
 	slots []trail.SamplePart
-	info  trail.Looked
+	info  trail.SampleInfo
 }
 
 func (s *Store) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) {
 	from := max(q.FromMicros, time.Now().Add(-s.o.KeepFor).UnixMicro())
 	to := max(q.ToMicros, from+1)
-	p := &plan{info: trail.Looked{FromMicros: from, ToMicros: to, Share: 1}}
+	p := &plan{info: trail.SampleInfo{FromMicros: from, ToMicros: to, Share: 1}}
 	parts := q.Parts
 	if parts == 0 {
 		parts = defaultWindows

@@ -175,5 +175,5 @@ func reason(err error) string {
 			return fmt.Sprintf("the query exceeded its limit of %d MiB or %d rows: narrow the time range or add a filter", queryMemory>>20, queryRows)
 		}
 	}
-	return trail.Why(err)
+	return trail.ErrorText(err)
 }

@@ -99,7 +99,7 @@ var (
 			1000, DurationMicros: 15_000, Attempt: 1,
 		Status: "Error", Error: "TIME_OUT", Source: "client", Detail: "REQ", Position: 99,
 	}}
-	someEvent = trail.Happening{AtMicros: at + 10,
+	someEvent = trail.Event{AtMicros: at + 10,
 		Kind: "rebalance", Topic: "orders", Group: "billing", Client: "c1", Addr: "a", Node: "node-1", Text: "t",
 		Count: 2, Detail: map[string]string{"k": "v", "": "x"}}
 )
@@ -119,16 +119,16 @@ func TestRowRoundTrip(t *testing.T) {
 		b.Delivery(&someDelivery)
 		b.Settlement(&someSettlement)
 		b.Step(&someStep)
-		b.Happening(&someEvent)
+		b.Event(&someEvent)
 	})
-	l, err := s.Life(context.Background(), "ID000001")
+	l, err := s.Lifecycle(context.Background(), "ID000001")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := trail.Life{
+	want := trail.Lifecycle{
 		Answer: trail.Found, Messages: []trail.Message{one.Message},
 		Deliveries: []trail.Delivery{someDelivery.Delivery}, Settlements: []trail.Settlement{someSettlement.Settlement},
-		Steps: []trail.Step{someStep.Step}, Happenings: []trail.Happening{someEvent},
+		Steps: []trail.Step{someStep.Step}, Events: []trail.Event{someEvent},
 		NotRecorded: []trail.Shipped{}, TraceID: one.TraceIn,
 		Coverage: trail.Coverage{FromMicros: one.AppendedMicros, ToMicros: l.Coverage.ToMicros,
 			Brokers: []string{one.Broker}},
@@ -136,7 +136,7 @@ func TestRowRoundTrip(t *testing.T) {
 	if !reflect.DeepEqual(l, want) {
 		t.Errorf("got  %+v\nwant %+v", l, want)
 	}
-	l, err = s.Life(context.Background(), "EMPTY")
+	l, err = s.Lifecycle(context.Background(), "EMPTY")
 	if err != nil || len(l.Messages) != 1 || !reflect.DeepEqual(l.Messages[0], empty.Message) {
 		t.Errorf("%v: got  %+v\nwant %+v", err, l.Messages, empty.Message)
 	}
@@ -340,10 +340,10 @@ func TestUnreachableStore(t *testing.T) {
 		!strings.Contains(m.Reason, "the engine is down") {
 		t.Errorf("search: %+v %v", m, err)
 	}
-	if l, err := s.Life(ctx, "X"); err != nil || l.Answer != trail.Failed || l.Reason == "" {
+	if l, err := s.Lifecycle(ctx, "X"); err != nil || l.Answer != trail.Failed || l.Reason == "" {
 		t.Errorf("life: %+v %v", l, err)
 	}
-	if _, err := s.Happenings(ctx, 1, 2, 10); err == nil {
+	if _, err := s.Events(ctx, 1, 2, 10); err == nil {
 		t.Error("happenings: no error")
 	}
 	if st := s.Status(); st.StoreUp || !strings.Contains(st.StoreText, "the engine is down") {

@@ -377,7 +377,7 @@ func newEvents() *events {
 	return h
 }
 
-func (t *events) add(h *trail.Happening) {
+func (t *events) add(h *trail.Event) {
 	t.rows++
 	t.atTime.int64(h.AtMicros)
 	t.kind_.put(h.Kind)

@@ -180,7 +180,7 @@ func TestScheduledOrder(t *testing.T) {
 func TestScheduledLifecycle(t *testing.T) {
 	s := openPooled(t)
 	timed(t, s)
-	l, err := s.Life(context.Background(), "ID000000")
+	l, err := s.Lifecycle(context.Background(), "ID000000")
 	if err != nil || len(l.Messages) != 5 || len(l.Deliveries) != 2 || len(l.Steps) != 0 {
 		t.Fatalf("%v: %d copies, %d deliveries, %+v", err, len(l.Messages), len(l.Deliveries), l.Steps)
 	}
@@ -194,7 +194,7 @@ func TestScheduledLifecycle(t *testing.T) {
 	}
 	// The cancel at position 2000 belongs to another broker group's log.
 	for id, want := range map[string]int{"ID000002": 1, "ID000001": 0, "ID000005": 1} {
-		l, err := s.Life(context.Background(), id)
+		l, err := s.Lifecycle(context.Background(), id)
 		if err != nil || len(l.Steps) != want {
 			t.Fatalf("%s: %v %+v", id, err, l.Steps)
 		}

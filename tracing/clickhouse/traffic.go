@@ -67,7 +67,7 @@ func (c *trafficQuery) sql(database string) string {
 	return fmt.Sprintf("SELECT toString(%s) AS t, toString(%s) AS g, toString(%s) AS c, toString(any(%s)), toUInt64(%s) AS n"+
 		" FROM %s.%s WHERE %s AND %s GROUP BY t, g, c HAVING n > 0 ORDER BY n DESC, t, g, c LIMIT %d",
 		c.topic, c.group, c.client, c.addr, c.count, database, c.table, inTimeRange(c.at, "from"), c.filter,
-		trail.TrafficMax)
+		trail.MaxTrafficRows)
 }
 
 func scanClientCount(rows driver.Rows) (f trail.ClientCount, err error) {

@@ -31,7 +31,7 @@ func TestTraffic(t *testing.T) {
 		back.Outcome, back.From, back.To, back.AtMicros = "sent-back", 3, 5, at
 		b.Settlement(&back)
 		for _, code := range []string{"310", "11"} {
-			b.Happening(&trail.Happening{AtMicros: at, Kind: trail.KindRefusal, Topic: "orders", Client: "p1",
+			b.Event(&trail.Event{AtMicros: at, Kind: trail.KindRefusal, Topic: "orders", Client: "p1",
 				Addr:  "a",
 				Count: 4, Detail: map[string]string{"requestCode": code}})
 		}

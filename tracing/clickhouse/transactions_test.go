@@ -64,7 +64,7 @@ func TestTransactionLifecycle(t *testing.T) {
 		"ID000003": {[]string{trail.HalfTopic}, nil},
 		"ID000004": {[]string{trail.HalfTopic, trail.WheelTopic, "orders"}, []string{"commit"}},
 	} {
-		l, err := s.Life(context.Background(), id)
+		l, err := s.Lifecycle(context.Background(), id)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -259,7 +259,7 @@ func TestEventRow(t *testing.T) {
 		AtMicros: 4, Kind: "rebalance", Group: "g", Client: "c", Addr: "a", Text: "t", Count: 3,
 		Detail: map[string]string{"k": "v"},
 	}}, rows)
-	want := []trail.Happening{{AtMicros: 4,
+	want := []trail.Event{{AtMicros: 4,
 		Kind: "rebalance", Group: "g", Client: "c", Addr: "a", Node: "node-1", Text: "t", Count: 3,
 		Detail: map[string]string{"k": "v"}}}
 	if !reflect.DeepEqual(rows.Happenings, want) {
@@ -290,7 +290,7 @@ func (discard) Message(*trail.StoredMessage)       {}
 func (discard) Delivery(*trail.StoredDelivery)     {}
 func (discard) Settlement(*trail.StoredSettlement) {}
 func (discard) Step(*trail.StoredStep)             {}
-func (discard) Happening(*trail.Happening)         {}
+func (discard) Event(*trail.Event)                 {}
 
 // A deriver that is saved and restored at any point produces the same rows as one that runs without
 // interruption.

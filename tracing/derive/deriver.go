@@ -59,7 +59,7 @@ type Deriver struct {
 	entryMicros  int64           // time of the entry, in microseconds
 	out          trail.Sink
 	row          trail.StoredMessage
-	traceProps   trail.Carried
+	traceProps   trail.ContextProperties
 	rolled       bool // the current message has TIMER_ROLL_TIMES
 	keys         []string
 	offsetID     []byte
@@ -74,7 +74,7 @@ type Deriver struct {
 	revival      entry.PopRevive
 	delivered    trail.StoredDelivery
 	step         trail.StoredStep
-	event        trail.Happening
+	event        trail.Event
 	untracked    progress // scratch value for queues whose progress is not tracked
 	inflater     message.Inflater
 }
@@ -345,12 +345,12 @@ func (d *Deriver) Journal(n *journal.Record, out trail.Sink) {
 		d.delivery(&n.Delivery, out)
 	case journal.KindEvent:
 		h := &n.Event
-		d.event = trail.Happening{
+		d.event = trail.Event{
 			AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Client: h.Client, Addr: h.Addr,
 			Node: d.o.Node,
 			Text: h.Text, Count: h.Count, Detail: h.Detail,
 		}
-		out.Happening(&d.event)
+		out.Event(&d.event)
 	}
 }
 

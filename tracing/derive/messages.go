@@ -102,7 +102,7 @@ func (d *Deriver) properties(v message.View) {
 	m.ID, m.Tag, m.OriginID, m.Type = "", "", "", TypeNormal
 	m.Timing, m.RealTopic, m.RealQueueID, m.DueMicros, m.OriginTopic, d.rolled = "", "", 0, 0, "", false
 	m.ResentFrom, m.ResentBy, m.ResentChange, m.PopGroup = "", "", "", ""
-	d.keys, d.traceProps = d.keys[:0], trail.Carried{}
+	d.keys, d.traceProps = d.keys[:0], trail.ContextProperties{}
 	lite := ""
 	if m.SysFlag&message.FlagTxMask != 0 {
 		m.Type = TypeTransaction
@@ -165,7 +165,7 @@ func (d *Deriver) properties(v message.View) {
 				m.Type = TypePriority
 			}
 		default:
-			d.traceProps.Take(name, value)
+			d.traceProps.Add(name, value)
 		}
 	}
 	if lite != "" {

@@ -40,15 +40,15 @@ func (d *Deriver) timer(k entry.Kind, body []byte) error {
 // properties of earlier copies.
 func (d *Deriver) timing(o entry.Origin) {
 	m := &d.row.Message
-	m.TakePopGroup()
-	if m.OriginTopic != "" && m.Owner() == "" && !trail.Parks(m.Topic) {
+	m.ResolvePopGroup()
+	if m.OriginTopic != "" && m.Owner() == "" && !trail.IsParkingTopic(m.Topic) {
 		m.OriginTopic = "" // a consumer forwarded a retry along with its properties
 	}
 	if m.ReconsumeTimes > 0 || m.Owner() == "" || m.Dead() {
 		m.ResentFrom, m.ResentBy, m.ResentChange = "", "", "" // later retries inherit these properties from the resent copy
 	}
 	switch {
-	case trail.Parks(m.Topic) && m.RealTopic != "" && m.DueMicros > 0:
+	case trail.IsParkingTopic(m.Topic) && m.RealTopic != "" && m.DueMicros > 0:
 		m.Timing = trail.TimingParked
 		if d.rolled && o.ProducerRef == 0 {
 			m.Timing = trail.TimingRolled

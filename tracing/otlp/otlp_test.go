@@ -114,7 +114,7 @@ func ship(t *testing.T, address string, change func(*Options), rows func(trail.S
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(ctx) }()
-	rows(derivetest.Fleeting(s))
+	rows(derivetest.Transient(s))
 	cancel() // Run exports the queued spans before it returns
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
@@ -361,7 +361,7 @@ func runWith(t *testing.T, o Options, rows func(trail.Sink)) *Sink {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows(derivetest.Fleeting(s))
+	rows(derivetest.Transient(s))
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := s.Run(ctx); !errors.Is(err, context.Canceled) {

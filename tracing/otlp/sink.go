@@ -305,7 +305,7 @@ func (s *Sink) Step(r *trail.StoredStep) {
 }
 
 // Event creates no span.
-func (s *Sink) Happening(*trail.Happening) {}
+func (s *Sink) Event(*trail.Event) {}
 
 func (s *Sink) send(st *tracetest.SpanStub) {
 	select {

@@ -65,8 +65,8 @@ func loadCheckpoint(f vfs.FS, path string) (checkpoint, error) {
 	return c, nil
 }
 
-// Place is a position in the log at which shipping starts. Everything before it is already in the store.
-type Place struct {
+// StartPosition is a position in the log at which shipping starts. Everything before it is already in the store.
+type StartPosition struct {
 	Next     uint64 // index of the next entry
 	Position int64  // log position of that entry
 	Term     uint64 // term of the previous entry
@@ -75,7 +75,7 @@ type Place struct {
 
 // Begin writes a checkpoint that makes the shipper of a log that is new on this node start at the given
 // position. In a replicated broker group, the position also becomes the first cut if the log has none.
-func Begin(f vfs.FS, dir string, at Place) error {
+func Begin(f vfs.FS, dir string, at StartPosition) error {
 	err := f.MkdirAll(dir)
 	if err != nil {
 		return fmt.Errorf("ship: %w", err)

@@ -63,7 +63,7 @@ func TestEndToEnd(t *testing.T) {
 		best, worst = min(best, took), max(worst, took)
 	}
 	t.Logf("visible after %s to %s", best, worst)
-	l, err := store.Life(context.Background(), "ID000002") // queue 0, offset 1
+	l, err := store.Lifecycle(context.Background(), "ID000002") // queue 0, offset 1
 	if err != nil || l.Answer != trail.Found || len(l.Messages) != 1 || len(l.Deliveries) != 1 ||
 		len(l.Settlements) != 1 || l.ShippedTo == 0 {
 		t.Fatalf("%v %+v", err, l)
@@ -71,7 +71,7 @@ func TestEndToEnd(t *testing.T) {
 	if m := l.Messages[0]; m.SyncedMicros != m.AppendedMicros+10 || m.QueueOffset != 1 || l.Settlements[0].From != 1 {
 		t.Errorf("%+v", l)
 	}
-	if l, err := store.Life(context.Background(), "NEVER"); err != nil || l.Answer != trail.Nothing {
+	if l, err := store.Lifecycle(context.Background(), "NEVER"); err != nil || l.Answer != trail.Nothing {
 		t.Errorf("%v %+v", err, l)
 	}
 }

@@ -67,7 +67,7 @@ func (s *Shipper) flushDue(drained bool, pollStart time.Time) bool {
 	if wanted <= s.shippedTo() || time.Since(s.wrote) < s.pace() {
 		return false
 	}
-	return s.through(drained, pollStart) >= wanted || time.Since(time.UnixMicro(wanted)) > s.o.Patience
+	return s.through(drained, pollStart) >= wanted || time.Since(time.UnixMicro(wanted)) > s.o.EntryTimesTimeout
 }
 
 // updateHeld records the time up to which rows are either stored or ready to be written on the next Flush.

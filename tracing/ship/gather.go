@@ -499,7 +499,7 @@ func (s *Shipper) record(r *entry.Record, now time.Time) error {
 	micros, messages, _ := derive.EntryMicros(r)
 	times, resolved := s.times.take(r.Index)
 	if !resolved && messages > 0 && s.o.Journal != nil {
-		young := s.redoing == nil && now.UnixMicro()-micros < s.o.Patience.Microseconds()
+		young := s.redoing == nil && now.UnixMicro()-micros < s.o.EntryTimesTimeout.Microseconds()
 		if young || s.journalAt < s.journalEnd() {
 			return errWait
 		}
@@ -567,4 +567,4 @@ func (discardSink) Message(*trail.StoredMessage)       {}
 func (discardSink) Delivery(*trail.StoredDelivery)     {}
 func (discardSink) Settlement(*trail.StoredSettlement) {}
 func (discardSink) Step(*trail.StoredStep)             {}
-func (discardSink) Happening(*trail.Happening)         {}
+func (discardSink) Event(*trail.Event)                 {}

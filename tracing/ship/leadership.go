@@ -413,5 +413,5 @@ func (s *sharedSink) Settlement(r *trail.StoredSettlement) {
 	defer s.Unlock()
 	s.to.Settlement(r)
 }
-func (s *sharedSink) Step(r *trail.StoredStep)     { s.Lock(); defer s.Unlock(); s.to.Step(r) }
-func (s *sharedSink) Happening(r *trail.Happening) { s.Lock(); defer s.Unlock(); s.to.Happening(r) }
+func (s *sharedSink) Step(r *trail.StoredStep) { s.Lock(); defer s.Unlock(); s.to.Step(r) }
+func (s *sharedSink) Event(r *trail.Event)     { s.Lock(); defer s.Unlock(); s.to.Event(r) }

@@ -61,10 +61,10 @@ type Options struct {
 	Linger     time.Duration
 	// Hold, if set, returns how long rows may wait when that is longer than Linger. Use it only if
 	// queries call Flush first. Its result may change at any time.
-	Hold     func() time.Duration
-	Patience time.Duration // how long an entry waits for its times in the journal; default 400 ms
-	Poll     time.Duration // how often the log and journal are polled; default 50 ms
-	Logger   *slog.Logger
+	Hold              func() time.Duration
+	EntryTimesTimeout time.Duration // how long an entry waits for its times in the journal; default 400 ms
+	Poll              time.Duration // how often the log and journal are polled; default 50 ms
+	Logger            *slog.Logger
 
 	// Shipped, if set, is called for each block that was written or abandoned. The tries argument
 	// counts the write attempts, and err says why the block was abandoned.
@@ -79,7 +79,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.BlockBytes = 64 << 20
 	}
 	for d, v := range map[*time.Duration]time.Duration{&o.Linger: 700 * time.Millisecond,
-		&o.Patience: 400 * time.Millisecond, &o.Poll: 50 * time.Millisecond} {
+		&o.EntryTimesTimeout: 400 * time.Millisecond, &o.Poll: 50 * time.Millisecond} {
 		if *d == 0 {
 			*d = v
 		}
@@ -336,7 +336,7 @@ const warnInterval = time.Minute
 
 func (s *Shipper) failed(err error) {
 	s.held.Store(0)
-	why := trail.Why(err)
+	why := trail.ErrorText(err)
 	if now := time.Now(); now.Sub(s.lastWarning) >= warnInterval {
 		s.lastWarning = now
 		s.o.Logger.Warn("cannot ship the trail; retrying", "err", why)
@@ -436,10 +436,10 @@ func (c *countingSink) Delivery(r *trail.StoredDelivery) {
 	}
 }
 
-func (c *countingSink) Happening(r *trail.Happening) {
+func (c *countingSink) Event(r *trail.Event) {
 	c.journal++
-	c.to.Happening(r)
+	c.to.Event(r)
 	if c.tee != nil {
-		c.tee.Happening(r)
+		c.tee.Event(r)
 	}
 }

@@ -14,14 +14,14 @@ type ChangesQuery struct {
 
 // Limits on the result of [Changes.Changes].
 const (
-	ChangesMax   = 5000 // rows in total
-	ChangesAlike = 200  // rows per set of similar events; the newest are kept
+	MaxChanges        = 5000 // rows in total
+	MaxSimilarChanges = 200  // rows per set of similar events; the newest are kept
 )
 
 // Repeated is an event with the number of similar events. An event that several ports or nodes
 // recorded counts once.
 type Repeated struct {
-	Happening
+	Event
 	Times       uint64 // similar events in the query's range, including this one
 	SinceMicros int64  // time of the first of them
 }
@@ -47,5 +47,5 @@ type Changes interface {
 // TopicEvents reports when topics were created, changed and deleted.
 type TopicEvents interface {
 	// TopicEvents returns those events for the given topics, newest first.
-	TopicEvents(ctx context.Context, topics []string, fromMicros int64) ([]Happening, error)
+	TopicEvents(ctx context.Context, topics []string, fromMicros int64) ([]Event, error)
 }

@@ -11,14 +11,14 @@ type SenderClock struct {
 	SpanMicros  int64  `json:"spanMicros"` // time between the first and the last of those messages
 }
 
-// ClockDoubtMicros is the longest plausible time for a message to travel from its producer to the broker.
-const ClockDoubtMicros = 2_000_000
+// MaxPlausibleTransitMicros is the longest plausible time for a message to travel from its producer to the broker.
+const MaxPlausibleTransitMicros = 2_000_000
 
 // HasSuspectClock reports whether the message's timestamps suggest that the producer's clock is wrong.
-func (m *Message) DoubtsClock() bool {
+func (m *Message) HasSuspectClock() bool {
 	if m.BornMicros <= 0 || m.ReceivedMicros <= 0 {
 		return false
 	}
 	took := m.ReceivedMicros - m.BornMicros
-	return took < 0 || took > ClockDoubtMicros
+	return took < 0 || took > MaxPlausibleTransitMicros
 }

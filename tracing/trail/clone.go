@@ -48,7 +48,7 @@ func (s *StoredStep) Clone() *StoredStep {
 }
 
 // Clone returns a deep copy of the row.
-func (h *Happening) Clone() *Happening {
+func (h *Event) Clone() *Event {
 	c := *h
 	cloneStrings(&c.Kind, &c.Topic, &c.Group, &c.Client, &c.Addr, &c.Node, &c.Text)
 	c.Detail = maps.Clone(h.Detail)

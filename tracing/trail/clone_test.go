@@ -14,7 +14,7 @@ func TestCloneIsDeep(t *testing.T) {
 	var d StoredDelivery
 	var s StoredSettlement
 	var p StoredStep
-	var h Happening
+	var h Event
 	for _, c := range []struct {
 		row   any
 		clone func() any

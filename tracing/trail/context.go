@@ -12,12 +12,12 @@ type Carrier string
 
 // Carriers, in order of precedence.
 const (
-	CarrierW3C    Carrier = "traceparent"
-	CarrierGRPC   Carrier = "TRACE_CONTEXT" // W3C format in RocketMQ's own property
-	CarrierB3     Carrier = "b3"
-	CarrierB3Many Carrier = "X-B3"
-	CarrierJaeger Carrier = "uber-trace-id"
-	CarrierSW8    Carrier = "sw8"
+	CarrierW3C     Carrier = "traceparent"
+	CarrierGRPC    Carrier = "TRACE_CONTEXT" // W3C format in RocketMQ's own property
+	CarrierB3      Carrier = "b3"
+	CarrierB3Multi Carrier = "X-B3"
+	CarrierJaeger  Carrier = "uber-trace-id"
+	CarrierSW8     Carrier = "sw8"
 )
 
 // Context is a message's incoming trace context. The broker reads it but never modifies it.
@@ -32,7 +32,7 @@ type Context struct {
 
 // ContextProperties collects the properties that may hold a trace context while the caller iterates
 // over a message's properties. The zero value is ready to use. Values are not copied.
-type Carried struct {
+type ContextProperties struct {
 	traceparent, traceContext, b3, jaeger, sw8 []byte
 	b3Trace, b3Span, b3Sampled, b3Flags        []byte
 	any                                        bool
@@ -42,21 +42,21 @@ type Carried struct {
 // because they come from HTTP headers and propagators capitalize them differently.
 var carriers = [...]struct {
 	name string
-	of   func(*Carried) *[]byte
+	of   func(*ContextProperties) *[]byte
 }{
-	{"traceparent", func(c *Carried) *[]byte { return &c.traceparent }},
-	{"TRACE_CONTEXT", func(c *Carried) *[]byte { return &c.traceContext }},
-	{"b3", func(c *Carried) *[]byte { return &c.b3 }},
-	{"X-B3-TraceId", func(c *Carried) *[]byte { return &c.b3Trace }},
-	{"X-B3-SpanId", func(c *Carried) *[]byte { return &c.b3Span }},
-	{"X-B3-Sampled", func(c *Carried) *[]byte { return &c.b3Sampled }},
-	{"X-B3-Flags", func(c *Carried) *[]byte { return &c.b3Flags }},
-	{"uber-trace-id", func(c *Carried) *[]byte { return &c.jaeger }},
-	{"sw8", func(c *Carried) *[]byte { return &c.sw8 }},
+	{"traceparent", func(c *ContextProperties) *[]byte { return &c.traceparent }},
+	{"TRACE_CONTEXT", func(c *ContextProperties) *[]byte { return &c.traceContext }},
+	{"b3", func(c *ContextProperties) *[]byte { return &c.b3 }},
+	{"X-B3-TraceId", func(c *ContextProperties) *[]byte { return &c.b3Trace }},
+	{"X-B3-SpanId", func(c *ContextProperties) *[]byte { return &c.b3Span }},
+	{"X-B3-Sampled", func(c *ContextProperties) *[]byte { return &c.b3Sampled }},
+	{"X-B3-Flags", func(c *ContextProperties) *[]byte { return &c.b3Flags }},
+	{"uber-trace-id", func(c *ContextProperties) *[]byte { return &c.jaeger }},
+	{"sw8", func(c *ContextProperties) *[]byte { return &c.sw8 }},
 }
 
 // Add retains the value if the property may hold a trace context.
-func (c *Carried) Take(name, value []byte) {
+func (c *ContextProperties) Add(name, value []byte) {
 	for i := range carriers {
 		k := &carriers[i]
 		if len(name) == len(k.name) && strings.EqualFold(string(name), k.name) {
@@ -67,7 +67,7 @@ func (c *Carried) Take(name, value []byte) {
 }
 
 // Context returns the first valid trace context in the carriers' order of precedence.
-func (c *Carried) Context() (Context, bool) {
+func (c *ContextProperties) Context() (Context, bool) {
 	if !c.any {
 		return Context{}, false
 	}
@@ -132,9 +132,9 @@ func parseB3(b []byte) (x Context, ok bool) {
 	return x, ok
 }
 
-func (c *Carried) parseB3Multi() (x Context, ok bool) {
+func (c *ContextProperties) parseB3Multi() (x Context, ok bool) {
 	x, ok = b3(c.b3Trace, c.b3Span)
-	x.Carrier = CarrierB3Many
+	x.Carrier = CarrierB3Multi
 	if s := string(c.b3Sampled); s == "1" || s == "true" || string(c.b3Flags) == "1" {
 		x.Flags = 1
 	}

@@ -32,7 +32,7 @@ const (
 )
 
 // IsParkingTopic reports whether the topic holds messages until they are due.
-func Parks(topic string) bool { return topic == ScheduleTopic || topic == WheelTopic }
+func IsParkingTopic(topic string) bool { return topic == ScheduleTopic || topic == WheelTopic }
 
 // Prefixes of a consumer group's retry and dead-letter topics.
 const (
@@ -97,7 +97,7 @@ const typeLite = "lite" // Message.Type of messages in lite topics
 // OriginTopic. Otherwise it clears PopGroup, because the property survives when a consumer forwards
 // a retry to another topic. The exception is a dead letter that was resent to its lite topic, which
 // still belongs to the group.
-func (m *Message) TakePopGroup() {
+func (m *Message) ResolvePopGroup() {
 	if m.PopGroup == "" || m.Type == typeLite && m.ResentFrom != "" && m.UserTopic() == m.Topic {
 		return
 	}
@@ -144,7 +144,7 @@ func (m *Message) LateMicros() int64 {
 // NotFor reports whether a range of a queue holds copies of the message and all of them belong to
 // other groups. That happens when another group's dead letter is resent to a lite topic: the given
 // group skips it.
-func (l *Life) NotFor(group, broker, topic string, queue int32, from, to int64) bool {
+func (l *Lifecycle) NotFor(group, broker, topic string, queue int32, from, to int64) bool {
 	others := false
 	for i := range l.Messages {
 		m := &l.Messages[i]

@@ -4,7 +4,7 @@ import "testing"
 
 // NotFor is true only for ranges whose copies were all resent to another group.
 func TestNotFor(t *testing.T) {
-	l := Life{Messages: []Message{
+	l := Lifecycle{Messages: []Message{
 		{Broker: "b", Topic: "chats", QueueID: 7, QueueOffset: 1, Type: typeLite},
 		{Broker: "b", Topic: DeadPrefix + "agents", QueueOffset: 0, Type: typeLite},
 		{Broker: "b", Topic: "chats", QueueID: 7, QueueOffset: 3, Type: typeLite, ResentFrom: "A", PopGroup: "agents"},

@@ -55,8 +55,8 @@ func Uncovered(code, reason string) Coverage {
 }
 
 // FailedLifecycle returns the result of a lifecycle query that failed.
-func FailedLife(reason string) Life {
-	return Life{Answer: Failed, Reason: reason, Coverage: Uncovered(GapFailed, reason)}
+func FailedLifecycle(reason string) Lifecycle {
+	return Lifecycle{Answer: Failed, Reason: reason, Coverage: Uncovered(GapFailed, reason)}
 }
 
 // FailedMatches returns the result of a search that failed.

@@ -11,7 +11,7 @@ const handshakePrefix = "failed to query server hello: failed to query server he
 
 // ErrorText returns a store error's message for display, without the driver's request URL and
 // handshake prefix.
-func Why(err error) string {
+func ErrorText(err error) string {
 	text := err.Error()
 	var u *url.Error
 	if errors.As(err, &u) {

@@ -34,11 +34,11 @@ const (
 var Codes = journal.Codes
 
 // Code returns the event's code, or "" if it has none.
-func (h *Happening) Code() string { return h.Fields()[DetailCode] }
+func (h *Event) Code() string { return h.Fields()[DetailCode] }
 
 // Fields returns the event's details, including its code. The caller must not modify them. For an event stored by an
 // earlier version, the code and its fields are recovered where possible.
-func (h *Happening) Fields() map[string]string {
+func (h *Event) Fields() map[string]string {
 	if h.Detail[DetailCode] != "" {
 		return h.Detail
 	}
@@ -79,7 +79,7 @@ var (
 
 // legacyEvent recovers the code and fields of an event for which an earlier version stored only English text. It is the
 // only function that interprets an event's text. Events that it does not recognize are displayed as they were stored.
-func legacyEvent(h *Happening) (code string, fields []any) {
+func legacyEvent(h *Event) (code string, fields []any) {
 	switch h.Kind {
 	case KindRefusal:
 		return RequestRejected, nil

@@ -32,7 +32,7 @@ func TestLegacyEventFields(t *testing.T) {
 		{"deploy", "topic deleted", nil, "code:change-posted"},
 		{"topic", "topic deleted", map[string]string{DetailCode: TopicCreated}, "code:topic-created"},
 	} {
-		h, stored := Happening{Kind: c.kind, Text: c.text, Detail: c.detail}, len(c.detail)
+		h, stored := Event{Kind: c.kind, Text: c.text, Detail: c.detail}, len(c.detail)
 		if got := fmt.Sprint(h.Fields()); got != "map["+c.want+"]" || len(h.Detail) != stored {
 			t.Errorf("%s %q: got %s, want map[%s]; details are now %v", c.kind, c.text, got, c.want, h.Detail)
 		}

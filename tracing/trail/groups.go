@@ -12,7 +12,7 @@ type GroupQuery struct {
 }
 
 // MaxGroupTopics is the maximum number of topics in a GroupQuery.
-const GroupTopicsMax = 100
+const MaxGroupTopics = 100
 
 // Groups reports the activity of consumer groups and their consumers.
 type Groups interface {
@@ -40,9 +40,9 @@ type GroupWork struct {
 	Taken       []TakenStep
 	Settled     []SettledStep
 	Arrived     []ArrivedStep
-	Changes     []Happening // consumers joining and leaving, oldest first
-	Stalls      []Stall     // stalls of any node since SampleMicros, ordered by end time
-	Holes       []Shipped   // parts of the range in which rows are known to be missing
+	Changes     []Event   // consumers joining and leaving, oldest first
+	Stalls      []Stall   // stalls of any node since SampleMicros, ordered by end time
+	Holes       []Shipped // parts of the range in which rows are known to be missing
 }
 
 // MemberWork summarizes the activity of one consumer in a group.

@@ -47,8 +47,8 @@ type Period struct {
 	Tallies     []Tally
 	Deliveries  []StoredDelivery
 	Settlements []Settlement
-	Steps       []Step      // only the checks and decisions of transactions, by the time they were recorded
-	Events      []Happening // only those about consumers, groups, leaders, stalls and topics
+	Steps       []Step  // only the checks and decisions of transactions, by the time they were recorded
+	Events      []Event // only those about consumers, groups, leaders, stalls and topics
 }
 
 // A Tally counts the messages of one bucket that are in one queue and have the same producer, tag and timing. The

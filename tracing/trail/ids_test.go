@@ -14,9 +14,9 @@ const (
 
 // contextOf parses the trace context from properties given as name, value pairs.
 func contextOf(pairs ...string) (Context, bool) {
-	var c Carried
+	var c ContextProperties
 	for i := 0; i+1 < len(pairs); i += 2 {
-		c.Take([]byte(pairs[i]), []byte(pairs[i+1]))
+		c.Add([]byte(pairs[i]), []byte(pairs[i+1]))
 	}
 	return c.Context()
 }
@@ -40,13 +40,13 @@ func TestParseCarriers(t *testing.T) {
 		{"b3 single, debug", []string{"b3", traceHex + "-" + spanHex + "-d"}, CarrierB3, traceHex, spanHex, 1},
 		{"b3 single of 64 bits is padded on the left", []string{"b3", "a3ce929d0e0e4736-" + spanHex}, CarrierB3,
 			"0000000000000000a3ce929d0e0e4736", spanHex, 0},
-		{"b3 multi", []string{"X-B3-TraceId", traceHex, "X-B3-SpanId", spanHex, "X-B3-Sampled", "1"}, CarrierB3Many,
+		{"b3 multi", []string{"X-B3-TraceId", traceHex, "X-B3-SpanId", spanHex, "X-B3-Sampled", "1"}, CarrierB3Multi,
 			traceHex, spanHex, 1},
 		{"jaeger", []string{"uber-trace-id", traceHex + ":f067aa0ba902b7:0:3"}, CarrierJaeger, traceHex, spanHex, 1},
 		{"jaeger, escaped", []string{"uber-trace-id", traceHex + "%3Af067aa0ba902b7%3A0%3A1"}, CarrierJaeger, traceHex,
 			spanHex, 1},
 		{"b3 multi, lower case", []string{"x-b3-traceid", traceHex, "x-b3-spanid", spanHex, "x-b3-sampled", "1"},
-			CarrierB3Many, traceHex, spanHex, 1},
+			CarrierB3Multi, traceHex, spanHex, 1},
 		{"b3 single, upper case", []string{"B3", traceHex + "-" + spanHex + "-1"}, CarrierB3, traceHex, spanHex, 1},
 		{"w3c, header case", []string{"Traceparent", w3c}, CarrierW3C, traceHex, spanHex, 1},
 		{"jaeger, header case", []string{"Uber-Trace-Id", traceHex + ":" + spanHex + ":0:1"}, CarrierJaeger,

@@ -19,10 +19,10 @@ const (
 
 // States of a replica in a leader change event.
 const (
-	StateLeads   = "leads"   // it now serves as the leader
-	StateStops   = "stops"   // it led in this term and has stepped down
-	StateFollows = "follows" // it follows a known leader
-	StateNobody  = "nobody"  // it knows of no leader
+	StateLeads    = "leads"   // it now serves as the leader
+	StateStops    = "stops"   // it led in this term and has stepped down
+	StateFollows  = "follows" // it follows a known leader
+	StateNoLeader = "nobody"  // it knows of no leader
 )
 
 // LeaderChange returns the details of a leader change event.
@@ -54,7 +54,7 @@ type Leaders interface {
 // be oldest first. If a leader did not record that it stepped down, Leaderships calls last to
 // estimate when it stopped. The callback returns the time of the last message known to have been
 // acknowledged in that term, or 0 if there is none.
-func Leaderships(broker string, changes []Happening, last func(l *Leadership, next int64) int64) []Leadership {
+func Leaderships(broker string, changes []Event, last func(l *Leadership, next int64) int64) []Leadership {
 	list := []Leadership{}
 	stops := map[uint64]int64{}
 	for i := range changes {
@@ -85,7 +85,7 @@ func Leaderships(broker string, changes []Happening, last func(l *Leadership, ne
 }
 
 // end sets the end of a leadership whose successor started at time next.
-func (l *Leadership) end(next int64, changes []Happening, last func(*Leadership, int64) int64) {
+func (l *Leadership) end(next int64, changes []Event, last func(*Leadership, int64) int64) {
 	if !l.Stopped {
 		l.ToMicros = max(last(l, next), l.FromMicros)
 		if lost := l.lostAt(next, changes); lost > 0 && l.ToMicros == l.FromMicros {
@@ -97,10 +97,10 @@ func (l *Leadership) end(next int64, changes []Happening, last func(*Leadership,
 }
 
 // lostAt returns when another replica first noticed that the leader was gone, or 0.
-func (l *Leadership) lostAt(next int64, changes []Happening) int64 {
+func (l *Leadership) lostAt(next int64, changes []Event) int64 {
 	for i := range changes {
 		h := &changes[i]
-		if h.Detail[DetailBroker] == l.Broker && h.Detail[DetailState] == StateNobody && h.AtMicros >= l.FromMicros &&
+		if h.Detail[DetailBroker] == l.Broker && h.Detail[DetailState] == StateNoLeader && h.AtMicros >= l.FromMicros &&
 			h.AtMicros <= next {
 			return h.AtMicros
 		}

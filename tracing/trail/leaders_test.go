@@ -5,24 +5,24 @@ import (
 	"testing"
 )
 
-func change(at int64, node, state string, term uint64) Happening {
-	return Happening{AtMicros: at, Kind: KindLeaderChange, Node: node,
+func change(at int64, node, state string, term uint64) Event {
+	return Event{AtMicros: at, Kind: KindLeaderChange, Node: node,
 		Detail: LeaderChange("broker-a", state, "", term)}
 }
 
 func TestLeaderships(t *testing.T) {
-	changes := []Happening{
+	changes := []Event{
 		change(100, "a", StateLeads, 2),
 		change(110, "b", StateFollows, 2),
-		change(150, "c", StateNobody, 2), // a partitioned follower does not end the leadership
+		change(150, "c", StateNoLeader, 2), // a partitioned follower does not end the leadership
 		change(160, "c", StateFollows, 2),
 		change(300, "a", StateStops, 2), // an orderly transfer
 		change(310, "b", StateLeads, 3),
-		change(500, "c", StateNobody, 3), // b died
-		change(520, "a", StateLeads, 5),  // term 4 had no leader
-		change(530, "a", StateLeads, 5),  // a duplicate event
-		change(700, "c", StateLeads, 6),  // a was frozen
-		change(900, "a", StateStops, 5),  // a resumed
+		change(500, "c", StateNoLeader, 3), // b died
+		change(520, "a", StateLeads, 5),    // term 4 had no leader
+		change(530, "a", StateLeads, 5),    // a duplicate event
+		change(700, "c", StateLeads, 6),    // a was frozen
+		change(900, "a", StateStops, 5),    // a resumed
 		{AtMicros: 950, Kind: KindLeaderChange, Node: "x", Detail: LeaderChange("broker-b", StateLeads, "", 9)},
 		{AtMicros: 960, Kind: KindLeaderChange, Node: "x", Text: "from an older version"},
 	}

@@ -66,14 +66,14 @@ type Bucket struct {
 }
 
 // Lifecycle is everything that the trail recorded about one message.
-type Life struct {
+type Lifecycle struct {
 	Answer      Answer       `json:"answer"`           // found, nothing, failed or not-recorded
 	Reason      string       `json:"reason,omitempty"` // why the query failed or evidence is missing
 	Messages    []Message    `json:"messages"`         // stored copies of the message, oldest first
 	Deliveries  []Delivery   `json:"deliveries"`       // deliveries that included a copy
 	Settlements []Settlement `json:"settlements"`      // acks and other outcomes that included a copy
 	Steps       []Step       `json:"steps"`            // other steps, such as client trace reports
-	Happenings  []Happening  `json:"happenings"`       // related events, such as rebalances of its groups
+	Events      []Event      `json:"happenings"`       // related events, such as rebalances of its groups
 	NotRecorded []Shipped    `json:"notRecorded"`      // holes in the trail during the lifecycle
 	TraceID     string       `json:"traceId"`          // incoming trace ID, or one derived from the message ID
 	// time up to which the trail is complete, in Unix microseconds
@@ -101,7 +101,7 @@ type Reset = journal.Reset
 const AboutReset = journal.AboutReset
 
 // ResetOf returns the offset reset that an event describes, if any.
-func ResetOf(h *Happening) (Reset, bool) {
+func ResetOf(h *Event) (Reset, bool) {
 	if h.Kind != AboutReset {
 		return Reset{}, false
 	}
@@ -110,9 +110,9 @@ func ResetOf(h *Happening) (Reset, bool) {
 
 // UnreadMicros returns when retention deleted a copy that the group had not consumed, or 0 if no
 // such deletion is recorded.
-func (l *Life) UnreadMicros(m *Message, group string) int64 {
-	for i := range l.Happenings {
-		h := &l.Happenings[i]
+func (l *Lifecycle) UnreadMicros(m *Message, group string) int64 {
+	for i := range l.Events {
+		h := &l.Events[i]
 		if h.Kind != DeletedUnread || h.Group != group || h.Topic != m.Topic || h.AtMicros < m.AppendedMicros {
 			continue
 		}
@@ -135,9 +135,9 @@ func (l *Life) UnreadMicros(m *Message, group string) int64 {
 }
 
 // DeletedMicros returns when the copy was removed by the deletion of its topic, or 0 if it was not.
-func (l *Life) DeletedMicros(m *Message) int64 {
-	for i := range l.Happenings {
-		if h := &l.Happenings[i]; h.Kind == AboutTopic && h.Code() == TopicDeleted && h.Topic == m.Topic &&
+func (l *Lifecycle) DeletedMicros(m *Message) int64 {
+	for i := range l.Events {
+		if h := &l.Events[i]; h.Kind == AboutTopic && h.Code() == TopicDeleted && h.Topic == m.Topic &&
 			h.AtMicros > m.AppendedMicros {
 			return h.AtMicros
 		}
@@ -191,12 +191,12 @@ type Schedule interface {
 // Reader queries the trail.
 type Reader interface {
 	Search(ctx context.Context, q Query) (Matches, error)
-	Life(ctx context.Context, id string) (Life, error) // by UNIQ_KEY or offset message ID
-	Happenings(ctx context.Context, fromMicros, toMicros int64, limit int, without ...string) ([]Happening, error)
+	Lifecycle(ctx context.Context, id string) (Lifecycle, error) // by UNIQ_KEY or offset message ID
+	Events(ctx context.Context, fromMicros, toMicros int64, limit int, without ...string) ([]Event, error)
 	// Refusals returns rejected requests, newest first. Rejections that differ only in IDs, numbers
 	// and client are merged into one event, which has the time of the newest and a DetailSince
 	// detail. An empty topic or group does not filter.
-	Refusals(ctx context.Context, fromMicros, toMicros int64, limit int, topic, group string) ([]Happening, error)
+	Refusals(ctx context.Context, fromMicros, toMicros int64, limit int, topic, group string) ([]Event, error)
 	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]Rate, error)
 	// Coverage describes the evidence for a time range. A failure is reported as a gap.
 	Coverage(ctx context.Context, fromMicros, toMicros int64) Coverage

@@ -139,7 +139,7 @@ type Step struct {
 const KindRefusal = "refusal"
 
 // Event is something that happened to the broker or a client (a row of the happenings table).
-type Happening struct {
+type Event struct {
 	AtMicros int64             `json:"atMicros"` // time of the event, in Unix microseconds
 	Kind     string            `json:"kind"`     // category, such as connect, rebalance, refusal, topic or retention
 	Topic    string            `json:"topic"`    // topic concerned, if any

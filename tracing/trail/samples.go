@@ -21,7 +21,7 @@ type Sample struct {
 	Answer   Answer
 	Reason   string
 	Messages []Message // only the fields that comparisons use are set
-	Looked   Looked
+	Looked   SampleInfo
 	// Deliveries and Settlements cover both Messages and First.
 	Deliveries  []Delivery
 	Settlements []Settlement
@@ -34,7 +34,7 @@ type Sample struct {
 type SamplePart struct{ FromMicros, ToMicros, LookedMicros, BehindMicros int64 }
 
 // SampleInfo describes how a sample was taken.
-type Looked struct {
+type SampleInfo struct {
 	FromMicros int64 `json:"fromMicros"` // start of the range, in Unix microseconds
 	ToMicros   int64 `json:"toMicros"`   // end of the range, in Unix microseconds
 	// messages stored in the sampled topics during the range, counted in whole minutes

@@ -12,7 +12,7 @@ const KindStall = "held-up"
 type Stall struct{ From, To int64 }
 
 // StallOf returns the stall that an event of KindStall describes. The event is recorded when the stall ends.
-func StallOf(h *Happening) (Stall, bool) {
+func StallOf(h *Event) (Stall, bool) {
 	d, err := time.ParseDuration(h.Fields()["duration"])
 	if err != nil || d <= 0 {
 		return Stall{}, false

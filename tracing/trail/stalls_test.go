@@ -10,7 +10,7 @@ func TestStallOf(t *testing.T) {
 		"the loop was held up for 780ms: a slow disk, or too little CPU": 780_000, // as the first release wrote it
 		"the broker stalled": 0,
 	} {
-		s, ok := StallOf(&Happening{AtMicros: at, Kind: KindStall, Text: text})
+		s, ok := StallOf(&Event{AtMicros: at, Kind: KindStall, Text: text})
 		if ok != (micros > 0) || ok && s != (Stall{at - micros, at}) {
 			t.Errorf("%s: %+v %v", text, s, ok)
 		}

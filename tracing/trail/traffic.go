@@ -12,7 +12,7 @@ type ClientCount struct {
 }
 
 // MaxTrafficRows limits each list in Traffic. The largest counts are kept.
-const TrafficMax = 10_000
+const MaxTrafficRows = 10_000
 
 // Traffic counts the messages that clients sent to and received from each topic. It excludes
 // internal topics.

@@ -35,7 +35,7 @@ type Sink interface {
 	Delivery(*StoredDelivery)
 	Settlement(*StoredSettlement)
 	Step(*StoredStep)
-	Happening(*Happening)
+	Event(*Event)
 }
 
 // A TallySink is a Sink that also accepts messages in bulk.

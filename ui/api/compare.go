@@ -10,21 +10,21 @@ import (
 // Comparison reports the attributes that distinguish a selection of messages from a baseline.
 type Comparison struct {
 	// Result of the trail query: found, nothing, failed or not-recorded.
-	Answer         trail.Answer    `json:"answer"`
-	Reason         string          `json:"reason"`         // why the result is missing or incomplete
-	Text           string          `json:"text"`           // one-sentence summary
-	Set            string          `json:"set"`            // the requested selection
-	Outcome        compare.Outcome `json:"outcome"`        // different, alike or too-few
-	Findings       []CompareFound  `json:"findings"`       // distinguishing attributes, strongest first
-	ChosenCompared int             `json:"chosenCompared"` // number of selected messages compared
-	OthersCompared int             `json:"othersCompared"` // number of baseline messages compared
-	ChosenFound    uint64          `json:"chosenFound"`    // number of selected messages in the sample
-	OthersFound    uint64          `json:"othersFound"`    // number of baseline messages in the sample
-	Looked         trail.Looked    `json:"looked"`         // how the range was sampled
-	Earlier        *trail.Looked   `json:"earlier"`        // how the baseline was sampled, if it is an earlier range
-	LeastMicros    int64           `json:"leastMicros"`    // latency threshold of the selection in µs
-	Properties     CompareReadFrom `json:"properties"`     // how many messages had their user properties compared
-	Coverage       trail.Coverage  `json:"coverage"`       // how completely the trail covers the requested range
+	Answer         trail.Answer      `json:"answer"`
+	Reason         string            `json:"reason"`         // why the result is missing or incomplete
+	Text           string            `json:"text"`           // one-sentence summary
+	Set            string            `json:"set"`            // the requested selection
+	Outcome        compare.Outcome   `json:"outcome"`        // different, alike or too-few
+	Findings       []CompareFound    `json:"findings"`       // distinguishing attributes, strongest first
+	ChosenCompared int               `json:"chosenCompared"` // number of selected messages compared
+	OthersCompared int               `json:"othersCompared"` // number of baseline messages compared
+	ChosenFound    uint64            `json:"chosenFound"`    // number of selected messages in the sample
+	OthersFound    uint64            `json:"othersFound"`    // number of baseline messages in the sample
+	Looked         trail.SampleInfo  `json:"looked"`         // how the range was sampled
+	Earlier        *trail.SampleInfo `json:"earlier"`        // how the baseline was sampled, if it is an earlier range
+	LeastMicros    int64             `json:"leastMicros"`    // latency threshold of the selection in µs
+	Properties     CompareReadFrom   `json:"properties"`     // how many messages had their user properties compared
+	Coverage       trail.Coverage    `json:"coverage"`       // how completely the trail covers the requested range
 }
 
 // CompareFound is an attribute value that is more frequent among the selected messages.

@@ -12,7 +12,7 @@ const statusUnreported = -1
 // stored copy, SubBefore for each delivery, SubAfter for each processing result that a client reported, Ack
 // for each settlement, Recall for a cancellation, and EndTransaction for each transaction decision. Retries
 // are listed under the original topic, as RocketMQ clients report them.
-func Records(life *trail.Life, storeHost string) []TraceRecord {
+func Records(life *trail.Lifecycle, storeHost string) []TraceRecord {
 	out := []TraceRecord{}
 	for i := range life.Messages {
 		out = append(out, copyRecords(&life.Messages[i], storeHost)...)
@@ -52,7 +52,7 @@ func Records(life *trail.Life, storeHost string) []TraceRecord {
 
 // recordInRange returns the record and retry count of the copy that lies in an offset range of a
 // queue. If no copy does, it returns last.
-func recordInRange(life *trail.Life, last TraceRecord, storeHost, broker, topic string, queue int32,
+func recordInRange(life *trail.Lifecycle, last TraceRecord, storeHost, broker, topic string, queue int32,
 	from, to int64) (TraceRecord, int) {
 	for i := range life.Messages {
 		if m := &life.Messages[i]; m.In(broker, topic, queue, from, to) {

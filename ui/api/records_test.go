@@ -13,7 +13,7 @@ func TestRecordsAfterRollback(t *testing.T) {
 		ID: "ID", Type: "transaction", Topic: trail.HalfTopic, RealTopic: "orders", Timing: trail.TimingHalf,
 		ProducerGroup: "shop", ProducerAddr: "10.0.0.9:1",
 	}
-	life := &trail.Life{Messages: []trail.Message{half}, Steps: []trail.Step{
+	life := &trail.Lifecycle{Messages: []trail.Message{half}, Steps: []trail.Step{
 		{Name: trail.StepCheck, Client: "shop-1", AtMicros: 5000, Status: "Ok"},
 		{Name: trail.StepRollback, Client: "shop-1", AtMicros: 7000, Status: "Ok", Detail: "check"},
 	}}

@@ -39,14 +39,14 @@ type Overview struct {
 	Clients int                      `json:"clients"`     // number of client connections
 	Lag     int64                    `json:"lagMessages"` // backlog of all non-system groups
 	// Up to 20 groups with the largest or oldest backlogs, largest first.
-	Worst        []inspect.Group   `json:"worst"`
-	Odd          []OddMember       `json:"oddMembers"`   // hung, slow or failing consumers of those groups
-	Unread       []string          `json:"unread"`       // up to 10 topics with messages but no consumer group
-	UnreadTopics int               `json:"unreadTopics"` // total number of such topics
-	Firing       int               `json:"alarmsFiring"` // number of firing alerts
-	Alarms       []AlarmLine       `json:"alarms"`       // up to 5 firing alerts, most severe first
-	Series       []Point           `json:"series"`       // throughput and backlog over the last 15 minutes
-	Happenings   []trail.Happening `json:"happened"`     // recent events, newest first
+	Worst        []inspect.Group `json:"worst"`
+	Odd          []OddMember     `json:"oddMembers"`   // hung, slow or failing consumers of those groups
+	Unread       []string        `json:"unread"`       // up to 10 topics with messages but no consumer group
+	UnreadTopics int             `json:"unreadTopics"` // total number of such topics
+	Firing       int             `json:"alarmsFiring"` // number of firing alerts
+	Alarms       []AlarmLine     `json:"alarms"`       // up to 5 firing alerts, most severe first
+	Series       []Point         `json:"series"`       // throughput and backlog over the last 15 minutes
+	Happenings   []trail.Event   `json:"happened"`     // recent events, newest first
 	// Result of the query for events: found, nothing, failed or not-recorded.
 	Answer trail.Answer `json:"answer"`
 	Reason string       `json:"reason"` // why the events are missing or incomplete
@@ -54,7 +54,7 @@ type Overview struct {
 
 // MessageLife is the lifecycle of one message.
 type MessageLife struct {
-	Life trail.Life `json:"life"` // what the trail recorded about the message
+	Life trail.Lifecycle `json:"life"` // what the trail recorded about the message
 	// The message in the broker's log; null if it was deleted.
 	Stored *trail.Message `json:"stored"`
 	// Number of steps that should have been recorded by now.
@@ -148,8 +148,8 @@ type Clients struct {
 
 // Happenings is a list of broker and client events.
 type Happenings struct {
-	Happenings []trail.Happening `json:"happenings"` // the events, newest first
-	Coverage   trail.Coverage    `json:"coverage"`   // how completely the trail covers the requested range
+	Happenings []trail.Event  `json:"happenings"` // the events, newest first
+	Coverage   trail.Coverage `json:"coverage"`   // how completely the trail covers the requested range
 }
 
 // Rates is a time series of message counts and latencies.

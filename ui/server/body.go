@@ -88,7 +88,7 @@ func (s *messageService) requestedMessage(c echo.Context) (message.View, error) 
 		if v, ok := s.store.at(ctx, id, position); ok {
 			return v, nil
 		}
-		return nil, gone(id, &trail.Life{})
+		return nil, gone(id, &trail.Lifecycle{})
 	}
 	if v, ok := s.store.stored(ctx, id, nil); ok { // most messages can be found without the trail
 		return v, nil

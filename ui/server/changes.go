@@ -25,7 +25,7 @@ const (
 // changeService serves the events that may have changed message flow, and records posted ones.
 type changeService struct {
 	broker Broker
-	post   func(trail.Happening) // may be nil
+	post   func(trail.Event) // may be nil
 	trail  trail.Reader
 	gate   *actionGate
 	slots  *querySlots

@@ -35,12 +35,12 @@ func (s *changeService) postChange(c echo.Context) error {
 	h.Detail = map[string]string{trail.DetailCode: trail.ChangePosted, "by": actor(c)}
 	s.post(h)
 	s.gate.audit(c, "post change", nil, "text", b.Text, "topic", b.Topic, "group", b.Group)
-	return writeJSON(c, changes.Fold(asRepeated([]trail.Happening{h}))[0])
+	return writeJSON(c, changes.Fold(asRepeated([]trail.Event{h}))[0])
 }
 
 // postedEvent validates a posted change and converts it to an event. Unknown names are rejected,
 // because no page would show such an event.
-func (s *changeService) postedEvent(b *api.PostChange, now time.Time) (h trail.Happening, err error) {
+func (s *changeService) postedEvent(b *api.PostChange, now time.Time) (h trail.Event, err error) {
 	if err := required("text", b.Text); err != nil {
 		return h, err
 	}
@@ -59,6 +59,6 @@ func (s *changeService) postedEvent(b *api.PostChange, now time.Time) (h trail.H
 			fmt.Sprintf("Unix ms from %d days ago until now (%d)", int(maxPostedAge.Hours()/24),
 				now.UnixMilli()))
 	}
-	return trail.Happening{AtMicros: min(at.UnixMicro(), now.UnixMicro()), Kind: trail.KindDeploy, Topic: b.Topic,
+	return trail.Event{AtMicros: min(at.UnixMicro(), now.UnixMicro()), Kind: trail.KindDeploy, Topic: b.Topic,
 		Group: b.Group, Text: b.Text, Count: 1}, nil
 }

@@ -42,9 +42,9 @@ func TestChangesAndOnsets(t *testing.T) {
 	now := time.Now().UnixMicro()
 	stopped := (now/1e6 - 20*60) * 1e6
 	h := func(before int64, kind, client, text string) trail.Repeated {
-		one := trail.Happening{AtMicros: stopped - before*1e6, Kind: kind, Group: "billing", Client: client, Text: text,
+		one := trail.Event{AtMicros: stopped - before*1e6, Kind: kind, Group: "billing", Client: client, Text: text,
 			Count: 1, Detail: map[string]string{"version": "GO 5.1.4"}}
-		return trail.Repeated{Happening: one, Times: 1, SinceMicros: one.AtMicros}
+		return trail.Repeated{Event: one, Times: 1, SinceMicros: one.AtMicros}
 	}
 	f := &flowingTrail{stopped: stopped, events: []trail.Repeated{
 		h(-400, "alarm", "", "A consumer group is late"), h(8, "rebalance", "billing-3@7", "a consumer joined"),
@@ -124,12 +124,12 @@ func (f *youngTrail) Flow(_ context.Context, q trail.FlowQuery) (all []trail.Rat
 func TestChangesIncludeRejections(t *testing.T) {
 	now := time.Now().UnixMicro()
 	c := newConsole(t, nil)
-	refusal := func(topic string, at int64) trail.Happening {
-		return trail.Happening{AtMicros: at, Kind: trail.KindRefusal, Topic: topic, Text: "too large", Count: 3,
+	refusal := func(topic string, at int64) trail.Event {
+		return trail.Event{AtMicros: at, Kind: trail.KindRefusal, Topic: topic, Text: "too large", Count: 3,
 			Detail: map[string]string{trail.DetailKeys: "order-8841", trail.DetailSince: fmt.Sprint(at - 9e6)}}
 	}
-	c.trail.refusals = []trail.Happening{refusal("orders", now-60e6), refusal("other", now-70e6)}
-	c.trail.happenings = []trail.Happening{{AtMicros: now - 30e6, Kind: "topic", Topic: "orders",
+	c.trail.refusals = []trail.Event{refusal("orders", now-60e6), refusal("other", now-70e6)}
+	c.trail.happenings = []trail.Event{{AtMicros: now - 30e6, Kind: "topic", Topic: "orders",
 		Text: "topic changed"},
 		{AtMicros: now - 90e6, Kind: "topic", Topic: "orders", Text: "topic created"}}
 	got := decode[api.WhatChanged](t, c.get(t, "/api/v1/changes?topic=orders"))
@@ -164,9 +164,9 @@ func TestChangesParameters(t *testing.T) {
 
 // A posted change becomes an event with the given time, and invalid ones are rejected.
 func TestPostChange(t *testing.T) {
-	var kept []trail.Happening
+	var kept []trail.Event
 	c := newConsole(t, func(o *Options) {
-		o.Operator, o.Post = &fakeOperator{}, func(h trail.Happening) { kept = append(kept, h) }
+		o.Operator, o.Post = &fakeOperator{}, func(h trail.Event) { kept = append(kept, h) }
 	})
 	at := time.Now().Add(-time.Hour).UnixMilli()
 	w := post(c, "/changes", fmt.Sprintf(`{"text":"billing <b>5.3.1</b>","group":"billing","time":%d}`, at))

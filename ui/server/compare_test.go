@@ -31,7 +31,7 @@ func (f *sampledTrail) Sample(_ context.Context, q trail.SampleQuery) (trail.Sam
 // consumedSample returns n messages that were delivered to the group billing, at log positions
 // starting from at.
 func consumedSample(n int, at int64, tag string) trail.Sample {
-	s := trail.Sample{Answer: trail.Found, Looked: trail.Looked{Stored: 9000, Moments: 1}}
+	s := trail.Sample{Answer: trail.Found, Looked: trail.SampleInfo{Stored: 9000, Moments: 1}}
 	for i := range n {
 		s.Messages = append(s.Messages, trail.Message{ID: fmt.Sprint("ID", at+int64(i)), Topic: "orders", Tag: tag,
 			Position: at + int64(i), QueueOffset: int64(i), Broker: "broker-a", AppendedMicros: 15})

@@ -21,7 +21,7 @@ func addOmitted(omitted func() []string, c *trail.Coverage) {
 
 // addUnrecorded adds a gap for a message that is in the log but not in the trail, since its other
 // records may be missing too.
-func addUnrecorded(l *trail.Life, m *trail.Message) {
+func addUnrecorded(l *trail.Lifecycle, m *trail.Message) {
 	gap := trail.Gap{Code: trail.GapUnrecorded, Broker: m.Broker}
 	if time.Since(time.UnixMicro(m.AppendedMicros)) < trail.UsualLag {
 		gap.Code = trail.GapBehind
@@ -31,7 +31,7 @@ func addUnrecorded(l *trail.Life, m *trail.Message) {
 }
 
 // gapsOf describes the gaps that affect a lifecycle, other than the usual lag.
-func gapsOf(l *trail.Life) (all []verdict.Evidence) {
+func gapsOf(l *trail.Lifecycle) (all []verdict.Evidence) {
 	seen := map[string]bool{}
 	for _, source := range []string{"", trail.SourceState} {
 		for i := range l.Messages {

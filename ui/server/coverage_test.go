@@ -79,7 +79,7 @@ func TestRejectedPullAndLiteVerdicts(t *testing.T) {
 	g := c.broker.groups["billing"]
 	g.Members = []inspect.Member{{ClientID: "c1"}}
 	c.broker.groups["billing"] = g
-	c.trail.refusals = []trail.Happening{{AtMicros: time.Now().UnixMicro(), Topic: "orders", Group: "billing",
+	c.trail.refusals = []trail.Event{{AtMicros: time.Now().UnixMicro(), Topic: "orders", Group: "billing",
 		Text: "no permission"}}
 	c.trail.life = lifeWith(trail.Message{ID: "ID1", Topic: "orders", QueueOffset: 2})
 	v := decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1")).Verdicts[0]

@@ -41,7 +41,7 @@ type eventCache struct {
 	tasks *taskGroup
 
 	mu      sync.Mutex
-	all     []trail.Happening
+	all     []trail.Event
 	proof   trail.Proof // whether the trail is complete for the queried range
 	err     error
 	at      time.Time     // when all and err were set
@@ -51,7 +51,7 @@ type eventCache struct {
 
 // recent returns the overview's events within eventWait. If the trail takes longer it returns the
 // previous result, with errEventsSlow if that is too old to rely on.
-func (l *eventCache) recent(ctx context.Context, now time.Time) ([]trail.Happening, trail.Proof, error) {
+func (l *eventCache) recent(ctx context.Context, now time.Time) ([]trail.Event, trail.Proof, error) {
 	l.mu.Lock()
 	if l.running == nil && (l.err != nil || now.Sub(l.at) >= eventTTL) {
 		l.refresh(now)
@@ -68,7 +68,7 @@ func (l *eventCache) recent(ctx context.Context, now time.Time) ([]trail.Happeni
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if time.Since(l.at) > eventMaxAge {
-		return append([]trail.Happening{}, l.all...), trail.Proof{}, errEventsSlow
+		return append([]trail.Event{}, l.all...), trail.Proof{}, errEventsSlow
 	}
 	return l.all, l.proof, l.err
 }
@@ -96,15 +96,15 @@ func (l *eventCache) refresh(now time.Time) {
 
 // overviewEvents queries the overview's events. Rejections have their own limit, so that they
 // cannot crowd out other events.
-func (l *eventCache) overviewEvents(ctx context.Context, now time.Time) ([]trail.Happening, error) {
+func (l *eventCache) overviewEvents(ctx context.Context, now time.Time) ([]trail.Event, error) {
 	from, to := now.Add(-overviewEventRange).UnixMicro(), now.UnixMicro()
 	events, err := queryEvents(ctx, l.trail, trail.ChangesQuery{FromMicros: from, ToMicros: to})
 	if err != nil {
-		return []trail.Happening{}, err
+		return []trail.Event{}, err
 	}
 	rejections, err := l.trail.Refusals(ctx, from, to, maxOverviewRejections, "", "")
 	all := append(folded(events, maxOverviewEvents), rejections...)
-	slices.SortStableFunc(all, func(a, b trail.Happening) int { return cmp.Compare(b.AtMicros, a.AtMicros) })
+	slices.SortStableFunc(all, func(a, b trail.Event) int { return cmp.Compare(b.AtMicros, a.AtMicros) })
 	return all, err
 }
 
@@ -113,31 +113,31 @@ func queryEvents(ctx context.Context, t trail.Reader, q trail.ChangesQuery) ([]t
 	if reader, ok := t.(trail.Changes); ok {
 		return reader.Changes(ctx, q)
 	}
-	found, err := t.Happenings(ctx, q.FromMicros, q.ToMicros, maxEventsRead, excludedKinds...)
+	found, err := t.Events(ctx, q.FromMicros, q.ToMicros, maxEventsRead, excludedKinds...)
 	return asRepeated(found), err
 }
 
 // asRepeated wraps each notable event as a single occurrence.
-func asRepeated(all []trail.Happening) []trail.Repeated {
+func asRepeated(all []trail.Event) []trail.Repeated {
 	events := make([]trail.Repeated, 0, len(all))
 	for _, h := range all {
 		if isNotable(&h) {
-			events = append(events, trail.Repeated{Happening: h, Times: 1, SinceMicros: h.AtMicros})
+			events = append(events, trail.Repeated{Event: h, Times: 1, SinceMicros: h.AtMicros})
 		}
 	}
 	return events
 }
 
 // notableEvents merges repeated events and returns at most limit. Input and result are newest first.
-func notableEvents(all []trail.Happening, limit int) []trail.Happening {
+func notableEvents(all []trail.Event, limit int) []trail.Event {
 	return folded(asRepeated(all), limit)
 }
 
 // folded merges repeated events and returns the newest. Without merging, a consumer that restarts
 // every few seconds would crowd out everything else.
-func folded(events []trail.Repeated, limit int) []trail.Happening {
+func folded(events []trail.Repeated, limit int) []trail.Event {
 	merged := changes.Fold(events)
-	out := make([]trail.Happening, 0, min(len(merged), limit))
+	out := make([]trail.Event, 0, min(len(merged), limit))
 	for i := range merged[:min(len(merged), limit)] {
 		out = append(out, eventOf(&merged[i]))
 	}
@@ -150,8 +150,8 @@ const (
 )
 
 // eventOf converts a change to the event type of the overview's response.
-func eventOf(c *changes.Change) trail.Happening {
-	h := trail.Happening{AtMicros: c.ToMicros, Kind: c.Kind, Topic: c.Topic, Group: c.Group, Client: c.Client,
+func eventOf(c *changes.Change) trail.Event {
+	h := trail.Event{AtMicros: c.ToMicros, Kind: c.Kind, Topic: c.Topic, Group: c.Group, Client: c.Client,
 		Node: c.Node, Text: c.Text, Count: uint32(min(c.Count, math.MaxUint32)), Detail: c.Detail}
 	switch c.Kind {
 	case changes.Joined, changes.Left, changes.Restarts:
@@ -174,7 +174,7 @@ func eventOf(c *changes.Change) trail.Happening {
 
 // isNotable excludes a replica's transitions to following or to having no leader, which matter only
 // for that node.
-func isNotable(h *trail.Happening) bool {
+func isNotable(h *trail.Event) bool {
 	state := h.Detail[trail.DetailState]
-	return h.Kind != trail.KindLeaderChange || state != trail.StateFollows && state != trail.StateNobody
+	return h.Kind != trail.KindLeaderChange || state != trail.StateFollows && state != trail.StateNoLeader
 }

@@ -17,13 +17,13 @@ type slowEvents struct {
 	queries atomic.Int64
 }
 
-func (s *slowEvents) Happenings(context.Context, int64, int64, int, ...string) ([]trail.Happening, error) {
+func (s *slowEvents) Events(context.Context, int64, int64, int, ...string) ([]trail.Event, error) {
 	s.queries.Add(1)
 	time.Sleep(5 * time.Second)
-	return []trail.Happening{{AtMicros: time.Now().UnixMicro(), Kind: "reset", Topic: "orders", Count: 1}}, nil
+	return []trail.Event{{AtMicros: time.Now().UnixMicro(), Kind: "reset", Topic: "orders", Count: 1}}, nil
 }
 
-func (*slowEvents) Refusals(context.Context, int64, int64, int, string, string) ([]trail.Happening, error) {
+func (*slowEvents) Refusals(context.Context, int64, int64, int, string, string) ([]trail.Event, error) {
 	return nil, nil
 }
 

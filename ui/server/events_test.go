@@ -12,16 +12,16 @@ import (
 
 // A consumer that restarts every 20 s must not crowd other events out of the overview.
 func TestNotableEvents(t *testing.T) {
-	joined := func(at int64, group, client string) trail.Happening {
-		return trail.Happening{AtMicros: at * 1e6, Kind: "rebalance", Group: group, Client: client,
+	joined := func(at int64, group, client string) trail.Event {
+		return trail.Event{AtMicros: at * 1e6, Kind: "rebalance", Group: group, Client: client,
 			Text: "a consumer joined", Count: 1}
 	}
-	all := []trail.Happening{{AtMicros: 5000e6, Kind: "topic", Text: "made", Count: 1}}
+	all := []trail.Event{{AtMicros: 5000e6, Kind: "topic", Text: "made", Count: 1}}
 	for i := range int64(200) {
 		all = append(all, joined(4990-20*i, "billing", fmt.Sprint("10.0.0.7@", i)))
 	}
 	all = append(all, joined(900, "audit", "one"), joined(890, "audit", "two"),
-		trail.Happening{AtMicros: 880e6, Kind: "topic", Text: "older", Count: 1})
+		trail.Event{AtMicros: 880e6, Kind: "topic", Text: "older", Count: 1})
 	var got []string
 	for _, h := range notableEvents(all, 3) {
 		got = append(got, fmt.Sprintf("%d %s %s%s %s×%d %s", h.AtMicros/1e6, h.Kind, h.Text, h.Group, h.Client, h.Count,
@@ -35,11 +35,11 @@ func TestNotableEvents(t *testing.T) {
 }
 
 func TestSimultaneousAlertsAreMerged(t *testing.T) {
-	alert := func(at int64, kind, id, group string) trail.Happening {
-		return trail.Happening{AtMicros: at * 1e6, Kind: kind, Group: group, Text: "offline", Count: 1,
+	alert := func(at int64, kind, id, group string) trail.Event {
+		return trail.Event{AtMicros: at * 1e6, Kind: kind, Group: group, Text: "offline", Count: 1,
 			Detail: map[string]string{"alarm": id, "rule": "group-offline"}}
 	}
-	got := notableEvents([]trail.Happening{
+	got := notableEvents([]trail.Event{
 		alert(500, "alarm-over", "a", "billing"), alert(110, "alarm", "a", "billing"),
 		alert(109, "alarm", "b", "audit"), alert(20, "alarm", "c", "shop"),
 	}, 9)
@@ -52,8 +52,8 @@ func TestSimultaneousAlertsAreMerged(t *testing.T) {
 // One client's rejected requests must not crowd other events out of the overview.
 func TestRejectionsHaveOwnLimit(t *testing.T) {
 	now := time.Now().UnixMicro()
-	refusal := func(i int) trail.Happening {
-		return trail.Happening{AtMicros: now - int64(i), Kind: trail.KindRefusal, Text: fmt.Sprint("no message ", i),
+	refusal := func(i int) trail.Event {
+		return trail.Event{AtMicros: now - int64(i), Kind: trail.KindRefusal, Text: fmt.Sprint("no message ", i),
 			Count: 1}
 	}
 	c := newConsole(t, nil)
@@ -62,7 +62,7 @@ func TestRejectionsHaveOwnLimit(t *testing.T) {
 	}
 	for i := range maxOverviewEvents {
 		c.trail.happenings = append(c.trail.happenings,
-			trail.Happening{AtMicros: now - 1e6 - int64(i), Kind: "reset", Topic: fmt.Sprint("t", i), Count: 1})
+			trail.Event{AtMicros: now - 1e6 - int64(i), Kind: "reset", Topic: fmt.Sprint("t", i), Count: 1})
 	}
 	for i := range 2 * maxOverviewRejections {
 		c.trail.refusals = append(c.trail.refusals, refusal(i))

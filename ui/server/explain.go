@@ -93,7 +93,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			return
 		}
 	}
-	var byID *trail.Life
+	var byID *trail.Lifecycle
 	if kind == "" || kind == kindMessage {
 		life := x.s.messages.lifecycle(ctx, parse.ID(x.What))
 		if len(life.Life.Messages) > 0 {
@@ -253,7 +253,7 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 	var w api.WhatChanged
 	err = x.s.changes.findChanges(ctx, &w, about, now.Add(-changedRange).UnixMicro(), now.UnixMicro(), maxExplainedChanges)
 	if err != nil {
-		x.add(x.groupText("changes-unknown", "reason", clip(trail.Why(err))), "")
+		x.add(x.groupText("changes-unknown", "reason", clip(trail.ErrorText(err))), "")
 		return
 	}
 	var lines []string

@@ -35,7 +35,7 @@ func optional(code, value string) string {
 
 // notFound explains that nothing matches the name. life is the result of the message ID lookup, if
 // one was made.
-func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Life) {
+func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lifecycle) {
 	code := map[string]string{kindGroup: "no-such-group", kindMessage: "no-such-message", kindKey: "no-such-key"}[kind]
 	if _, ok := x.s.broker.InspectTopic(x.What); ok {
 		code = cmp.Or(code, "topic")

@@ -21,15 +21,15 @@ func TestExplanations(t *testing.T) {
 		ProducerClient: "shop-7"}
 	evil := m
 	evil.ID, evil.Tag = "ID2", "paid\nbilling: consumed\x1b[2J"
-	lives := map[string]trail.Life{
+	lives := map[string]trail.Lifecycle{
 		"ID1": {Answer: trail.Found, Messages: []trail.Message{m}},
 		"ID2": {Answer: trail.Found, Messages: []trail.Message{evil}},
 	}
-	c.trail.lifeOf = func(id string) trail.Life {
+	c.trail.lifeOf = func(id string) trail.Lifecycle {
 		if l, ok := lives[id]; ok {
 			return l
 		}
-		return trail.Life{Answer: trail.Nothing}
+		return trail.Lifecycle{Answer: trail.Nothing}
 	}
 	c.trail.search = func(q trail.Query) (trail.Matches, error) {
 		if q.Key != "k1" {

@@ -286,7 +286,7 @@ func (s *deadLetterService) letterLifecycle(ctx context.Context, d *inspect.Dead
 	if id == "" {
 		id = d.Origin
 	}
-	l, err := s.trail.Life(ctx, id)
+	l, err := s.trail.Lifecycle(ctx, id)
 	if err != nil {
 		return map[string]string{"answer": "failed", "reason": clip(err.Error())}
 	}

@@ -69,7 +69,7 @@ func TestExportXLSX(t *testing.T) {
 func TestExportLifecycles(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(1, "broker-a")}
 	c := newConsole(t, withOperator(o))
-	c.trail.life = trail.Life{Answer: trail.Found, TraceID: "4711"}
+	c.trail.life = trail.Lifecycle{Answer: trail.Found, TraceID: "4711"}
 	got := c.get(t, "/api/v1/dead-letters/billing/export?format=jsonl&stories=1").Body.String()
 	if !strings.Contains(got, `"traceId":"4711"`) || strings.Contains(got, `"body"`) {
 		t.Error(got)

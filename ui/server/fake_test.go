@@ -170,17 +170,17 @@ func newMessage(topic string, sysFlag int32, body []byte, properties []string) m
 
 // fakeTrail returns fixed results and records its queries.
 type fakeTrail struct {
-	lifeOf  func(id string) trail.Life // if nil, life is returned for every ID
+	lifeOf  func(id string) trail.Lifecycle // if nil, life is returned for every ID
 	mu      sync.Mutex
 	queries []trail.Query
 	ids     []string
 	search  func(trail.Query) (trail.Matches, error)
-	life    trail.Life
+	life    trail.Lifecycle
 	err     error
 	status  trail.Status
 	gaps    []trail.Gap
 
-	happenings, refusals []trail.Happening // newest first; refusals holds the deduplicated rejections
+	happenings, refusals []trail.Event // newest first; refusals holds the deduplicated rejections
 
 	leaders    []trail.Leadership
 	leadersErr error
@@ -211,7 +211,7 @@ func complete(c *trail.Coverage, a trail.Answer, reason string) {
 	}
 }
 
-func (f *fakeTrail) Life(_ context.Context, id string) (trail.Life, error) {
+func (f *fakeTrail) Lifecycle(_ context.Context, id string) (trail.Lifecycle, error) {
 	f.mu.Lock()
 	f.ids = append(f.ids, id)
 	f.mu.Unlock()
@@ -223,15 +223,15 @@ func (f *fakeTrail) Life(_ context.Context, id string) (trail.Life, error) {
 	return life, err
 }
 
-func (f *fakeTrail) Happenings(_ context.Context, _, _ int64, limit int, without ...string) ([]trail.Happening, error) {
+func (f *fakeTrail) Events(_ context.Context, _, _ int64, limit int, without ...string) ([]trail.Event, error) {
 	all := slices.DeleteFunc(slices.Clone(f.happenings),
-		func(h trail.Happening) bool { return slices.Contains(without, h.Kind) })
+		func(h trail.Event) bool { return slices.Contains(without, h.Kind) })
 	return all[:min(limit, len(all))], f.err
 }
 
-func (f *fakeTrail) Refusals(_ context.Context, _, _ int64, limit int, topic, _ string) ([]trail.Happening, error) {
+func (f *fakeTrail) Refusals(_ context.Context, _, _ int64, limit int, topic, _ string) ([]trail.Event, error) {
 	all := slices.DeleteFunc(slices.Clone(f.refusals),
-		func(h trail.Happening) bool { return topic != "" && h.Topic != topic })
+		func(h trail.Event) bool { return topic != "" && h.Topic != topic })
 	return all[:min(limit, len(all))], f.err
 }
 

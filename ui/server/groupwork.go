@@ -121,7 +121,7 @@ func (s *groupService) groupSnapshot(ctx context.Context, g inspect.Group, from,
 	case errors.Is(err, errNoTrail):
 		l.NoTrail, l.TrailOff = noTrailText, true
 	case err != nil:
-		l.NoTrail = clip(trail.Why(err))
+		l.NoTrail = clip(trail.ErrorText(err))
 	}
 	return l
 }

@@ -123,9 +123,9 @@ type topicsTrail struct {
 	named []string
 }
 
-func (f *topicsTrail) TopicEvents(_ context.Context, topics []string, _ int64) ([]trail.Happening, error) {
+func (f *topicsTrail) TopicEvents(_ context.Context, topics []string, _ int64) ([]trail.Event, error) {
 	f.named = append(f.named, topics...)
-	return []trail.Happening{{Kind: trail.AboutTopic, Topic: "stock_levels", Text: "topic created",
+	return []trail.Event{{Kind: trail.AboutTopic, Topic: "stock_levels", Text: "topic created",
 		AtMicros: time.Now().Add(-2*time.Hour - 9*time.Second).UnixMicro()}}, nil
 }
 

@@ -78,18 +78,18 @@ func (s *keyService) journeyOf(ctx context.Context, key string, from, to int64) 
 	}
 	out.Answer, out.Reason, out.More, out.Coverage = m.Answer, m.Reason, m.Next != "", m.Coverage
 	addOmitted(s.omitted, &out.Coverage)
-	var rejected []trail.Happening
+	var rejected []trail.Event
 	if r, ok := s.trail.(trail.RefusedMessages); ok && m.Answer != trail.Failed {
 		rejected, err = r.RefusedMessages(ctx, key, from, to, journeyRejections)
 		if err != nil {
-			out.Answer, out.Reason = trail.Failed, clip(trail.Why(err))
+			out.Answer, out.Reason = trail.Failed, clip(trail.ErrorText(err))
 			out.Coverage.Add(trail.Gap{Code: trail.GapFailed, Source: trail.SourceJournal, Reason: out.Reason})
 		} else if len(rejected) == journeyRejections {
 			out.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal,
 				FromMicros: rejected[journeyRejections-1].AtMicros})
 		}
 	}
-	rejected = slices.DeleteFunc(rejected, func(h trail.Happening) bool { return !canRead(ctx, h.Topic) })
+	rejected = slices.DeleteFunc(rejected, func(h trail.Event) bool { return !canRead(ctx, h.Topic) })
 	s.store.addBodySums(ctx, m.Messages)
 	j := journey.Of(m.Messages, rejected)
 	if len(rejected) > 0 && out.Answer == trail.Nothing {

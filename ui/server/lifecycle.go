@@ -83,9 +83,9 @@ func (s *messageService) lifecycle(ctx context.Context, id string) api.MessageLi
 	s.addRejections(ctx, &out)
 	verdict.PlaceSteps(&out.Life, out.Sends)
 	verdict.TellSkipped(&out.Life)
-	slices.Reverse(out.Life.Happenings) // notableEvents expects newest first
-	out.Life.Happenings = notableEvents(out.Life.Happenings, maxEventsRead)
-	slices.Reverse(out.Life.Happenings)
+	slices.Reverse(out.Life.Events) // notableEvents expects newest first
+	out.Life.Events = notableEvents(out.Life.Events, maxEventsRead)
+	slices.Reverse(out.Life.Events)
 	s.addOvertaken(ctx, &out)
 	out.Clock = verdict.ClockOf(&out.Life)
 	out.Expected, out.Recorded = steps(&out)
@@ -99,10 +99,10 @@ func (s *messageService) lifecycle(ctx context.Context, id string) api.MessageLi
 
 // recorded returns the trail's records of a message. A query error becomes a result with the answer
 // trail.Failed.
-func (s *messageService) recorded(ctx context.Context, id string) trail.Life {
-	life, err := s.trail.Life(ctx, id)
+func (s *messageService) recorded(ctx context.Context, id string) trail.Lifecycle {
+	life, err := s.trail.Lifecycle(ctx, id)
 	if err != nil {
-		return trail.FailedLife(clip(err.Error()))
+		return trail.FailedLifecycle(clip(err.Error()))
 	}
 	return life
 }
@@ -121,7 +121,7 @@ func rebuild(out *api.MessageLife, m trail.Message) {
 }
 
 // groupsOf returns the consumer groups that subscribe to or have handled a message, with their queues.
-func (s *messageService) groupsOf(life *trail.Life) []inspect.Group {
+func (s *messageService) groupsOf(life *trail.Lifecycle) []inspect.Group {
 	var names []string
 	for i := range life.Messages {
 		m := &life.Messages[i]
@@ -220,7 +220,7 @@ func implied(s verdict.State) (delivery, settlement bool) {
 
 // recordedOf returns 1 or 0 for whether a delivery and a settlement are recorded for the copy that
 // a verdict is about.
-func recordedOf(life *trail.Life, v *verdict.Verdict) (delivered, settled int) {
+func recordedOf(life *trail.Lifecycle, v *verdict.Verdict) (delivered, settled int) {
 	for i := range life.Deliveries {
 		if d := &life.Deliveries[i]; d.Group == v.Group &&
 			inRange(&v.Where, d.Broker, d.Topic, d.QueueID, d.From, d.To) {
@@ -243,7 +243,7 @@ func inRange(at *verdict.Place, broker, topic string, queue int32, from, to int6
 
 // gone returns the error for a message that is not in the log: 410 if the trail shows that it once
 // was, and 404 otherwise.
-func gone(id string, life *trail.Life) error {
+func gone(id string, life *trail.Lifecycle) error {
 	p := &problem{Status: http.StatusNotFound, Title: "the message is not in the broker's log",
 		Detail: "ID \"" + clip(id) + "\"", Next: "check the ID"}
 	if len(life.Messages) > 0 {

@@ -37,7 +37,7 @@ func localize(part any, l catalog.Locale) {
 	switch v := part.(type) {
 	case catalog.Localizer:
 		v.Localize(l)
-	case *trail.Happening:
+	case *trail.Event:
 		v.Text = changes.EventText(l, v)
 	case *inspect.ChangeProgress:
 		if changes.Events.Has(v.Code) {

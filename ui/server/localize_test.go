@@ -10,7 +10,7 @@ import (
 
 func TestEventsAreLocalized(t *testing.T) {
 	c, at := newConsole(t, nil), time.Now().Add(-time.Minute).UnixMicro()
-	c.trail.happenings = []trail.Happening{
+	c.trail.happenings = []trail.Event{
 		{AtMicros: at + 2, Kind: "alarm", Text: "Sends fail", Detail: map[string]string{"rule": "sends-fail"}},
 		{AtMicros: at + 1, Kind: "rebalance", Client: "b-1@7", Text: "a consumer left: it unregistered"},
 		{AtMicros: at, Kind: "snapshot", Text: "from a later version", Detail: map[string]string{"code": "unknown"}},

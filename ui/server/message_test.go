@@ -83,8 +83,8 @@ func TestMessageBody(t *testing.T) {
 	}
 }
 
-func lifeWith(messages ...trail.Message) trail.Life {
-	return trail.Life{Answer: trail.Found, Messages: messages}
+func lifeWith(messages ...trail.Message) trail.Lifecycle {
+	return trail.Lifecycle{Answer: trail.Found, Messages: messages}
 }
 
 // A lifecycle has the trail's records, a verdict for each group, and the numbers of expected and
@@ -149,7 +149,7 @@ func TestLifecycleFromLog(t *testing.T) {
 		t.Errorf("%+v", l)
 	}
 	wantProblem(t, c.get(t, "/api/v1/messages/ID1/body"), 410, "retention")
-	c.trail.life = trail.Life{Answer: trail.Nothing}
+	c.trail.life = trail.Lifecycle{Answer: trail.Nothing}
 	l = decode[api.MessageLife](t, c.get(t, "/api/v1/messages/ID1"))
 	if l.Life.Answer != trail.Nothing || len(l.Life.Messages) != 0 || l.Verdicts == nil {
 		t.Errorf("%+v", l)

@@ -111,7 +111,7 @@ func (l *onsetFinder) backlog(f flows) changes.Onset {
 	in.Values, out.Values = slices.Clone(in.Values), slices.Clone(out.Values)
 	for i := range l.resets {
 		c := &l.resets[i]
-		r, ok := trail.ResetOf(&trail.Happening{Kind: c.Kind, Detail: c.Detail})
+		r, ok := trail.ResetOf(&trail.Event{Kind: c.Kind, Detail: c.Detail})
 		at := (c.AtMicros - in.FromMicros) / in.StepMicros
 		if ok && c.AtMicros >= in.FromMicros && at < int64(len(in.Values)) {
 			in.Values[at] += float64(r.Again)

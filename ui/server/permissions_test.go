@@ -27,11 +27,11 @@ func TestKeysRequireReadPermission(t *testing.T) {
 	c := deniedConsole(t, &fakeOperator{letters: map[string][]inspect.DeadLetter{
 		"broker-a": {{Broker: "broker-a", Group: "billing", Topic: "orders", Keys: secret, Tags: secret}}}})
 	found := []trail.Message{{ID: "ID1", Topic: "orders", Keys: []string{secret}, Tag: secret}}
-	c.trail.life = trail.Life{Answer: trail.Found, Messages: found}
+	c.trail.life = trail.Lifecycle{Answer: trail.Found, Messages: found}
 	c.trail.search = func(trail.Query) (trail.Matches, error) {
 		return trail.Matches{Answer: trail.Found, Messages: found}, nil
 	}
-	c.trail.happenings = []trail.Happening{
+	c.trail.happenings = []trail.Event{
 		{Kind: trail.KindRefusal, Topic: "orders", Detail: map[string]string{trail.DetailKeys: secret}}}
 	c.trail.refusals = c.trail.happenings
 	for _, path := range []string{"/messages", "/messages?topic=orders", "/messages/ID1", "/overview",

@@ -51,7 +51,7 @@ func TestLifecyclePriorities(t *testing.T) {
 		c.trail.taken[0] != want {
 		t.Errorf("%q, queries %+v", got, c.trail.taken)
 	}
-	c.trail.lifeOf = func(string) trail.Life { return c.trail.life }
+	c.trail.lifeOf = func(string) trail.Lifecycle { return c.trail.life }
 	c.trail.err = errors.New("no connection")
 	if got := evidence(); got != "" {
 		t.Errorf("without the trail: %q", got)

@@ -50,13 +50,13 @@ func visible(ctx context.Context, all []trail.Message) []trail.Message {
 }
 
 // hideCopies removes the copies that the user may not see, and reports whether that left none.
-func hideCopies(ctx context.Context, l *trail.Life) (all bool) {
+func hideCopies(ctx context.Context, l *trail.Lifecycle) (all bool) {
 	if len(l.Messages) == 0 {
 		return false
 	}
 	l.Messages = visible(ctx, l.Messages)
 	if len(l.Messages) == 0 {
-		*l = trail.Life{Answer: trail.Failed, Reason: messageHidden}
+		*l = trail.Lifecycle{Answer: trail.Failed, Reason: messageHidden}
 		return true
 	}
 	return false
@@ -155,7 +155,7 @@ func redactor(ctx context.Context) func(any) {
 			}
 		case *engine.Example:
 			hide(v.Topic, &v.Keys)
-		case *trail.Happening:
+		case *trail.Event:
 			hideDetail(v.Topic, &v.Detail)
 		case *changes.Change:
 			hideDetail(v.Topic, &v.Detail)

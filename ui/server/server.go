@@ -48,17 +48,17 @@ type Broker interface {
 // Options configures a Server. Only Broker is required.
 type Options struct {
 	Broker   Broker
-	Flow     func() inspect.Flow   // cluster-wide traffic counters; defaults to Broker's
-	Cluster  Cluster               // if nil, the topology cannot be changed
-	Operator Operator              // if nil, there are no actions on messages and groups
-	Trail    trail.Reader          // nil if the trail is disabled
-	Alarms   Alerts                // nil if alerting is disabled
-	Post     func(trail.Happening) // records a posted event; if nil, posting fails
-	Reports  Reports               // if nil, check reports are not saved
-	People   People                // if nil, no sign-in is required
-	Access   Access                // nil if access control is off
-	Static   fs.FS                 // the built web application; if nil, only the API is served
-	Metrics  http.Handler          // if nil, /metrics is not served
+	Flow     func() inspect.Flow // cluster-wide traffic counters; defaults to Broker's
+	Cluster  Cluster             // if nil, the topology cannot be changed
+	Operator Operator            // if nil, there are no actions on messages and groups
+	Trail    trail.Reader        // nil if the trail is disabled
+	Alarms   Alerts              // nil if alerting is disabled
+	Post     func(trail.Event)   // records a posted event; if nil, posting fails
+	Reports  Reports             // if nil, check reports are not saved
+	People   People              // if nil, no sign-in is required
+	Access   Access              // nil if access control is off
+	Static   fs.FS               // the built web application; if nil, only the API is served
+	Metrics  http.Handler        // if nil, /metrics is not served
 	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.
 	Findings func() *findings.Report
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
@@ -290,16 +290,16 @@ func (noTrail) Search(context.Context, trail.Query) (trail.Matches, error) {
 		Coverage: trail.Uncovered(trail.GapOff, noTrailText)}, nil
 }
 
-func (noTrail) Life(context.Context, string) (trail.Life, error) {
-	return trail.Life{Answer: trail.NotRecorded, Reason: noTrailText,
+func (noTrail) Lifecycle(context.Context, string) (trail.Lifecycle, error) {
+	return trail.Lifecycle{Answer: trail.NotRecorded, Reason: noTrailText,
 		Coverage: trail.Uncovered(trail.GapOff, noTrailText)}, nil
 }
 
-func (noTrail) Happenings(context.Context, int64, int64, int, ...string) ([]trail.Happening, error) {
+func (noTrail) Events(context.Context, int64, int64, int, ...string) ([]trail.Event, error) {
 	return nil, errNoTrail
 }
 
-func (noTrail) Refusals(context.Context, int64, int64, int, string, string) ([]trail.Happening, error) {
+func (noTrail) Refusals(context.Context, int64, int64, int, string, string) ([]trail.Event, error) {
 	return nil, errNoTrail
 }
 

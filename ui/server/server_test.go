@@ -110,7 +110,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 			"billing")}}}
 	})
 	v := full.broker.store(1000, 0, 0, []byte(`{"a":1}`), "UNIQ_KEY", "ID1", "KEYS", "k1 k2")
-	full.trail.life = trail.Life{Answer: trail.Found, Messages: []trail.Message{fromLog(v, full.broker.node)}}
+	full.trail.life = trail.Lifecycle{Answer: trail.Found, Messages: []trail.Message{fromLog(v, full.broker.node)}}
 	full.trail.search = func(trail.Query) (trail.Matches, error) {
 		return trail.Matches{Answer: trail.Found, Messages: full.trail.life.Messages}, nil
 	}

@@ -141,7 +141,7 @@ func answerOf(n int, proof trail.Proof, err error) (trail.Answer, string) {
 	case errors.Is(err, errNoTrail):
 		return trail.NotRecorded, noTrailText
 	case err != nil:
-		return trail.Failed, clip(trail.Why(err))
+		return trail.Failed, clip(trail.ErrorText(err))
 	case n == 0:
 		return proof.Absence()
 	}
@@ -206,7 +206,7 @@ func (s *stateService) listEvents(c echo.Context) error {
 		return err
 	}
 	defer done()
-	found, err := s.trail.Happenings(ctx, from, to, limit)
+	found, err := s.trail.Events(ctx, from, to, limit)
 	if err != nil {
 		return trailFailed(err)
 	}
@@ -238,5 +238,5 @@ func (s *stateService) rates(c echo.Context) error {
 // trailFailed converts a trail error to a problem, for responses that have no answer field.
 func trailFailed(err error) error {
 	return &problem{Status: http.StatusServiceUnavailable, Title: "the trail is unavailable",
-		Detail: clip(trail.Why(err)), Next: "check the trail's status; message delivery is not affected", Cause: err}
+		Detail: clip(trail.ErrorText(err)), Next: "check the trail's status; message delivery is not affected", Cause: err}
 }

@@ -180,7 +180,7 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 	if m.SysFlag&message.FlagTxMask != 0 {
 		m.Type = "transaction"
 	}
-	var carried trail.Carried
+	var carried trail.ContextProperties
 	for run := v.Properties(); ; {
 		name, value, rest, ok := message.NextProperty(run)
 		if !ok {
@@ -188,7 +188,7 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 		}
 		run = rest
 		applyProperty(&m, string(name), string(value))
-		carried.Take(name, value)
+		carried.Add(name, value)
 	}
 	if lite := string(message.Property(v.Properties(), message.PropLiteTopic)); lite != "" { // the trail indexes lite topics as keys
 		m.Keys = append(m.Keys, "lite:"+lite)
@@ -216,11 +216,11 @@ func setTiming(m *trail.Message) {
 	if m.ReconsumeTimes > 0 || m.Owner() == "" || m.Dead() {
 		m.ResentFrom, m.ResentBy, m.ResentChange = "", "", ""
 	}
-	m.TakePopGroup()
+	m.ResolvePopGroup()
 	switch {
 	case m.TransactionTiming() != "":
 		m.Timing, m.DueMicros = m.TransactionTiming(), 0
-	case trail.Parks(m.Topic) && m.RealTopic != "" && m.DueMicros > 0:
+	case trail.IsParkingTopic(m.Topic) && m.RealTopic != "" && m.DueMicros > 0:
 		m.Timing = trail.TimingParked
 	case m.Topic == m.RealTopic && m.DueMicros > 0 && m.DueMicros <= m.AppendedMicros:
 		m.Timing = trail.TimingFired

@@ -25,7 +25,7 @@ func guard(t *testing.T, changes ...Change) *Guard {
 			t.Fatal(err)
 		}
 	}
-	if failed := g.Take(r); failed != nil {
+	if failed := g.SetRules(r); failed != nil {
 		t.Fatal(failed)
 	}
 	return g
@@ -129,36 +129,36 @@ func signed(key, secret string, fields ...wire.Field) *wire.Frame {
 func TestAuthenticate(t *testing.T) {
 	g := guard(t, user("root", true), user("ann", false))
 	var s Signed
-	if as, denial := g.Who(&s,
+	if as, denial := g.Authenticate(&s,
 		signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")})); denial != nil ||
 		as.Name != "ann" {
 		t.Fatalf("%v %v", as, denial)
 	}
 	// Another user signs on the same connection.
-	if as, denial := g.Who(&s, signed("root", "root secret")); denial != nil || !as.Super {
+	if as, denial := g.Authenticate(&s, signed("root", "root secret")); denial != nil || !as.Super {
 		t.Fatalf("%v %v", as, denial)
 	}
-	_, wrongSecret := g.Who(&s, signed("ann", "root secret"))
-	_, nobody := g.Who(&s, signed("bob", "root secret"))
+	_, wrongSecret := g.Authenticate(&s, signed("ann", "root secret"))
+	_, nobody := g.Authenticate(&s, signed("bob", "root secret"))
 	if wrongSecret == nil || nobody == nil || strings.ReplaceAll(wrongSecret.Text, "ann", "bob") != nobody.Text {
 		t.Errorf("%v\n%v", wrongSecret, nobody)
 	}
 	f := signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")})
 	f.Fields[0].Value = []byte("payments")
-	if _, denial := g.Who(&s, f); denial == nil {
+	if _, denial := g.Authenticate(&s, f); denial == nil {
 		t.Error("a changed field is accepted")
 	}
 	f = signed("ann", "ann secret")
 	f.Body = []byte("another")
-	if _, denial := g.Who(&s, f); denial == nil {
+	if _, denial := g.Authenticate(&s, f); denial == nil {
 		t.Error("a changed body is accepted")
 	}
 	f = signed("ann", "ann secret", wire.Field{Name: []byte("topic"), Value: []byte("orders")},
 		wire.Field{Name: []byte("topic"), Value: []byte("payments")})
-	if _, denial := g.Who(&s, f); denial == nil {
+	if _, denial := g.Authenticate(&s, f); denial == nil {
 		t.Error("a duplicate field with a different value is accepted")
 	}
-	if _, denial := g.Who(&s, &wire.Frame{}); denial != errUnsigned {
+	if _, denial := g.Authenticate(&s, &wire.Frame{}); denial != errUnsigned {
 		t.Error(denial)
 	}
 }
@@ -171,7 +171,7 @@ func TestNodeSignature(t *testing.T) {
 			Fields: []wire.Field{{Name: []byte("a"), Value: []byte("xy")}, {Name: []byte("b"), Value: []byte("z")}}}
 		f.Fields = append(f.Fields, g.Identity().Sign(f.Code, f.Fields, f.Body)...)
 		change(f)
-		as, denial := g.Who(&Signed{}, f)
+		as, denial := g.Authenticate(&Signed{}, f)
 		return denial == nil && as.IsNode()
 	}
 	if !ask(func(*wire.Frame) {}) {
@@ -207,14 +207,14 @@ func TestAuthenticateGRPC(t *testing.T) {
 		{"20261130T120000Z", false}, {"20261202T120000Z", false}, {"yesterday", false}, {"", false},
 	} {
 		mac := hmacOf("ann secret", c.at)
-		if _, denial := g.WhoCalls(now, "ann", mac, c.at); (denial == nil) != c.ok {
+		if _, denial := g.AuthenticateGRPC(now, "ann", mac, c.at); (denial == nil) != c.ok {
 			t.Errorf("%s: %v", c.at, denial)
 		}
 	}
-	if _, denial := g.WhoCalls(now, "ann", hex.EncodeToString([]byte("wrong")), "20261201T120000Z"); denial == nil {
+	if _, denial := g.AuthenticateGRPC(now, "ann", hex.EncodeToString([]byte("wrong")), "20261201T120000Z"); denial == nil {
 		t.Error("a wrong signature is accepted")
 	}
-	if _, denial := g.WhoCalls(now, Node, hmacOf(string(g.node.key), "20261201T120000Z"),
+	if _, denial := g.AuthenticateGRPC(now, Node, hmacOf(string(g.node.key), "20261201T120000Z"),
 		"20261201T120000Z"); denial == nil {
 		t.Error("a client may call as a node")
 	}
@@ -326,10 +326,10 @@ func TestSecretsAreSealed(t *testing.T) {
 		t.Error("the encoded rules contain the secret")
 	}
 	other, _ := NewGuard(Enforce, []byte("another key"))
-	if failed := other.Take(g.Rules()); len(failed) != 1 || !strings.Contains(failed[0].Error(), "root") {
+	if failed := other.SetRules(g.Rules()); len(failed) != 1 || !strings.Contains(failed[0].Error(), "root") {
 		t.Errorf("%v", failed)
 	}
-	if _, denial := other.Who(&Signed{}, signed("root", "root secret")); denial == nil {
+	if _, denial := other.Authenticate(&Signed{}, signed("root", "root secret")); denial == nil {
 		t.Error("a user whose secret cannot be decrypted was authenticated")
 	}
 }
@@ -338,7 +338,7 @@ func TestSecretsAreSealed(t *testing.T) {
 func TestOldRulesDoNotComeBack(t *testing.T) {
 	g := guard(t, user("root", true), user("ann", false))
 	old := Rules{Version: 1}
-	g.Take(old)
+	g.SetRules(old)
 	if len(g.Rules().Users) != 2 {
 		t.Error("older rules replaced newer ones")
 	}
@@ -377,7 +377,7 @@ func TestRepeatedFieldIsSignedOnce(t *testing.T) {
 	topic := wire.Field{Name: []byte("topic"), Value: []byte("orders")}
 	f := signed("ann", "ann secret", topic)
 	f.Fields = append([]wire.Field{topic}, f.Fields...)
-	if _, denial := g.Who(&Signed{}, f); denial != nil {
+	if _, denial := g.Authenticate(&Signed{}, f); denial != nil {
 		t.Error(denial)
 	}
 }

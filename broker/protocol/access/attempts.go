@@ -16,7 +16,7 @@ const (
 	maxWindows      = 100_000
 )
 
-var errTooManyAttempts = &Refusal{unknown: true,
+var errTooManyAttempts = &Denial{unknown: true,
 	Text: "too many wrong secrets from this address; correct the secret and try again in a minute"}
 
 // attempts counts failed authentication attempts. The zero value is ready to use.

@@ -37,22 +37,22 @@ type Guard struct {
 	table  atomic.Pointer[Table]
 	// Refresh, if not nil, is called before a request is denied. It loads any newer rules that this
 	// node has applied, which may allow the request.
-	Fresh func()
+	Refresh func()
 	// OnChange, if not nil, is called when new rules take effect, so that long polls of users who
 	// have lost a permission can be ended.
-	Changed func()
+	OnChange func()
 	// Unknown and Forbidden count authentication failures and authorization failures.
 	Unknown, Forbidden atomic.Int64
 
 	attempts attempts
 
 	mu       sync.Mutex
-	recent   map[recentKey]*Refused
+	recent   map[recentKey]*RecentDenial
 	recorded map[recentKey]time.Time // when each address and reason was last recorded in the trail
 }
 
 // A RecentDenial counts the denials of one client address for one reason.
-type Refused struct {
+type RecentDenial struct {
 	At    time.Time // time of the latest denial
 	Addr  netip.Addr
 	Text  string
@@ -71,14 +71,14 @@ const (
 
 // remember adds a denial to the list that Recent returns. It reports whether the denial should also
 // be recorded in the trail, which is rate-limited per address and reason.
-func (g *Guard) remember(from netip.Addr, r *Refusal) (record bool) {
+func (g *Guard) remember(from netip.Addr, r *Denial) (record bool) {
 	now := time.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	k := recentKey{from, r.Text}
 	entry := g.recent[k]
 	if entry == nil {
-		entry = &Refused{Addr: from, Text: r.Text}
+		entry = &RecentDenial{Addr: from, Text: r.Text}
 		g.recent = put(g.recent, k, entry)
 	}
 	entry.At = now
@@ -108,7 +108,7 @@ func put[V any](m map[recentKey]V, k recentKey, v V) map[recentKey]V {
 
 // HasSuperUser reports whether an enabled super user can authenticate. That is not the case before
 // the first one is created, or if the secrets were encrypted with a different cluster key.
-func (g *Guard) Governed() bool {
+func (g *Guard) HasSuperUser() bool {
 	for _, a := range g.table.Load().users {
 		if a.Super && !a.disabled {
 			return true
@@ -118,13 +118,13 @@ func (g *Guard) Governed() bool {
 }
 
 // Recent returns this node's recent denials, newest first.
-func (g *Guard) Recent() (all []Refused) {
+func (g *Guard) Recent() (all []RecentDenial) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, r := range g.recent {
 		all = append(all, *r)
 	}
-	slices.SortFunc(all, func(a, b Refused) int { return b.At.Compare(a.At) })
+	slices.SortFunc(all, func(a, b RecentDenial) int { return b.At.Compare(a.At) })
 	return all
 }
 
@@ -163,7 +163,7 @@ func (g *Guard) Rules() Rules { return g.table.Load().rules }
 
 // SetRules puts r into effect, unless the current rules are at least as new. It returns an error
 // for each user whose secret cannot be decrypted; those users cannot authenticate.
-func (g *Guard) Take(r Rules) []error {
+func (g *Guard) SetRules(r Rules) []error {
 	t, failed := newTable(r, g.sealer)
 	for {
 		old := g.table.Load()
@@ -172,8 +172,8 @@ func (g *Guard) Take(r Rules) []error {
 		}
 		if g.table.CompareAndSwap(old, t) {
 			close(old.replaced)
-			if g.Changed != nil {
-				g.Changed()
+			if g.OnChange != nil {
+				g.OnChange()
 			}
 			return failed
 		}
@@ -191,13 +191,13 @@ func (g *Guard) Replaced() <-chan struct{} {
 // Decide runs the access check allowed for a client, and returns its denial, or nil. Before
 // denying, it refreshes the rules and repeats the check if they have changed. record reports
 // whether the caller should record the denial in the trail.
-func (g *Guard) Decide(from netip.Addr, allowed func() *Refusal) (denial *Refusal, record bool) {
+func (g *Guard) Decide(from netip.Addr, allowed func() *Denial) (denial *Denial, record bool) {
 	denial = allowed()
 	if denial == nil {
 		return nil, false
 	}
-	if old := g.table.Load(); g.Fresh != nil {
-		g.Fresh()
+	if old := g.table.Load(); g.Refresh != nil {
+		g.Refresh()
 		if g.table.Load() != old {
 			denial = allowed()
 		}
@@ -218,16 +218,16 @@ func (g *Guard) Decide(from netip.Addr, allowed func() *Refusal) (denial *Refusa
 
 // Authentication errors. No error distinguishes a wrong secret from an unknown user.
 var (
-	errUnsigned = &Refusal{unknown: true,
+	errUnsigned = &Denial{unknown: true,
 		Text: "the request is not signed: this broker has access control on; configure the client with an access key and a secret key"}
-	errNoUsers = &Refusal{unknown: true, Text: "this node has not loaded any users yet because the cluster is starting; try again"}
-	errStale   = &Refusal{unknown: true,
+	errNoUsers = &Denial{unknown: true, Text: "this node has not loaded any users yet because the cluster is starting; try again"}
+	errStale   = &Denial{unknown: true,
 		Text: "the signature's timestamp is off by more than 14 hours and 15 minutes; check the client's clock"}
 )
 
-func badSignature(key []byte) *Refusal {
-	r := Refuse("check signature failed: user %.80q does not exist or the secret is wrong", key)
-	r.unknown, r.guessed = true, string(key[:min(len(key), NameMax)])
+func badSignature(key []byte) *Denial {
+	r := Deny("check signature failed: user %.80q does not exist or the secret is wrong", key)
+	r.unknown, r.guessed = true, string(key[:min(len(key), MaxNameBytes)])
 	return r
 }
 
@@ -242,7 +242,7 @@ type Signed struct {
 }
 
 // Authenticate verifies the signature of a remoting request and returns the account that signed it.
-func (g *Guard) Who(s *Signed, f *wire.Frame) (*Account, *Refusal) {
+func (g *Guard) Authenticate(s *Signed, f *wire.Frame) (*Account, *Denial) {
 	key, signature := f.Get(wire.AccessKeyField), f.Get(wire.SignatureField)
 	if len(key) == 0 || len(signature) == 0 {
 		return nil, errUnsigned
@@ -281,16 +281,16 @@ func (s *Signed) knowsSecretOf(a *Account) bool {
 
 // Blocked returns a denial if an address has sent too many wrong secrets for a user. Callers of
 // AuthenticateGRPC must check it for each client that has not authenticated before.
-func (g *Guard) Blocked(now time.Time, from netip.Addr, user string) *Refusal {
+func (g *Guard) Blocked(now time.Time, from netip.Addr, user string) *Denial {
 	if g.attempts.blocked(now, from, user) {
 		return errTooManyAttempts
 	}
 	return nil
 }
 
-func (a *Account) enabled() (*Account, *Refusal) {
+func (a *Account) enabled() (*Account, *Denial) {
 	if a.disabled {
-		return nil, Refuse("User:%s is disabled.", a.Name)
+		return nil, Deny("User:%s is disabled.", a.Name)
 	}
 	return a, nil
 }
@@ -304,7 +304,7 @@ const (
 
 // AuthenticateGRPC verifies the signature of a gRPC call, which is the hexadecimal HMAC-SHA1 of its
 // x-mq-date-time header, and returns the account that signed it.
-func (g *Guard) WhoCalls(now time.Time, key, signature, dateTime string) (*Account, *Refusal) {
+func (g *Guard) AuthenticateGRPC(now time.Time, key, signature, dateTime string) (*Account, *Denial) {
 	if key == "" || signature == "" || dateTime == "" {
 		return nil, errUnsigned
 	}
@@ -332,22 +332,22 @@ func (g *Guard) Account(name string) (*Account, bool) {
 }
 
 // Fingerprint returns a value that changes when the account's secret does, without revealing the secret.
-func (a *Account) Mark() string { return hex.EncodeToString(derive(a.secret, "mark")[:8]) }
+func (a *Account) Fingerprint() string { return hex.EncodeToString(derive(a.secret, "mark")[:8]) }
 
 // IsNode reports whether a is the account that the cluster's nodes use.
 func (a *Account) IsNode() bool { return a != nil && a.Name == Node }
 
 // Check verifies a user name and secret that were entered directly, as on the console's sign-in page.
-func (g *Guard) Check(name, secret string) (*Account, *Refusal) {
+func (g *Guard) Check(name, secret string) (*Account, *Denial) {
 	a := g.table.Load().users[name]
 	given := derive([]byte(secret), "")
 	// Do the same work as for an existing user, so that timing does not reveal which users exist.
 	if a == nil {
 		subtle.ConstantTimeCompare(given, derive(nil, ""))
-		return nil, Refuse("incorrect user name or secret")
+		return nil, Deny("incorrect user name or secret")
 	}
 	if subtle.ConstantTimeCompare(given, derive(a.secret, "")) != 1 {
-		return nil, Refuse("incorrect user name or secret")
+		return nil, Deny("incorrect user name or secret")
 	}
 	return a.enabled()
 }

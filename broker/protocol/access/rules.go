@@ -10,12 +10,12 @@ import (
 
 // Limits on users and policies.
 const (
-	UsersMax      = 2000
-	PoliciesMax   = 500 // per user
-	NameMax       = 64  // bytes in a user name
-	SecretMin     = 6
-	SecretMax     = 255
-	maxRulesBytes = 700 << 10 // encoded size, in bytes; the rules must fit in one log command
+	MaxUsers       = 2000
+	MaxPolicies    = 500 // per user
+	MaxNameBytes   = 64  // bytes in a user name
+	MinSecretBytes = 6
+	MaxSecretBytes = 255
+	maxRulesBytes  = 700 << 10 // encoded size, in bytes; the rules must fit in one log command
 )
 
 // Node is the reserved user name with which nodes authenticate to each other.
@@ -74,16 +74,16 @@ func checkName(name string) error {
 		return !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' ||
 			strings.ContainsRune("-_.@", c))
 	})
-	if name == "" || len(name) > NameMax || bad || name == Node {
-		return fmt.Errorf("invalid user name %.80q: must have 1 to %d letters, digits or the characters - _ . @, and must not be reserved", name, NameMax)
+	if name == "" || len(name) > MaxNameBytes || bad || name == Node {
+		return fmt.Errorf("invalid user name %.80q: must have 1 to %d letters, digits or the characters - _ . @, and must not be reserved", name, MaxNameBytes)
 	}
 	return nil
 }
 
 // CheckSecret returns an error if the secret is too short or too long.
 func CheckSecret(secret string) error {
-	if n := len(secret); n < SecretMin || n > SecretMax {
-		return fmt.Errorf("secret has %d bytes: must have %d to %d", n, SecretMin, SecretMax)
+	if n := len(secret); n < MinSecretBytes || n > MaxSecretBytes {
+		return fmt.Errorf("secret has %d bytes: must have %d to %d", n, MinSecretBytes, MaxSecretBytes)
 	}
 	return nil
 }
@@ -104,8 +104,8 @@ func (r Rules) PutUser(u User) (Rules, error) {
 	switch {
 	case u.Secret == nil:
 		return r, fmt.Errorf("user %s: a secret is required", u.Name)
-	case !exists && len(r.Users) >= UsersMax:
-		return r, fmt.Errorf("cannot create user %s: the limit of %d users has been reached", u.Name, UsersMax)
+	case !exists && len(r.Users) >= MaxUsers:
+		return r, fmt.Errorf("cannot create user %s: the limit of %d users has been reached", u.Name, MaxUsers)
 	case exists && !(u.Super && !u.Disabled) && r.lastSuper(u.Name):
 		return r, fmt.Errorf("user %s is the last enabled super user and cannot be disabled or demoted",
 			u.Name)
@@ -170,8 +170,8 @@ func (r Rules) PutPolicies(name string, defaults bool, changed []Policy, add boo
 		}
 		list[k] = p
 	}
-	if len(list) > PoliciesMax {
-		return r, fmt.Errorf("user %s: %d policies exceed the limit of %d", name, len(list), PoliciesMax)
+	if len(list) > MaxPolicies {
+		return r, fmt.Errorf("user %s: %d policies exceed the limit of %d", name, len(list), MaxPolicies)
 	}
 	*u.list(defaults) = list
 	return r.with(i, true, u)

@@ -138,31 +138,31 @@ var allowedByDefault = map[string]Action{"TBW102": Get, "RMQ_SYS_TRACE_TOPIC": P
 
 // May returns nil if the account satisfies need n from the given address, and otherwise the reason
 // for the denial.
-func (a *Account) May(n *Need, from netip.Addr) *Refusal {
+func (a *Account) May(n *Need, from netip.Addr) *Denial {
 	if a.Super {
 		return nil
 	}
 	r, n := a.match(n, from)
 	switch {
 	case n.readsOtherTopics() && (r == nil || r.prefix && !r.deny) && !a.readsAllTopics(n.Actions, from):
-		return Refuse("User:%s has no permission to access %s%s, which holds data of all topics: a policy must name it",
+		return Deny("User:%s has no permission to access %s%s, which holds data of all topics: a policy must name it",
 			a.Name, n, fromSuffix(from))
 	case r != nil && !r.deny:
 		return nil
 	case r == nil && n.Traced && a.mayInSomeNamespace(n, from):
 		return nil
 	case r != nil:
-		return Refuse("User:%s has no permission to access %s%s, the policy for %s denies %s", a.Name, n, fromSuffix(from),
+		return Deny("User:%s has no permission to access %s%s, the policy for %s denies %s", a.Name, n, fromSuffix(from),
 			r, r.actions&n.Actions)
 	case n.Kind == Topic && allowedByDefault[string(n.Name)]&n.Actions != 0:
 		return nil
 	}
-	return Refuse("User:%s has no permission to access %s%s, no policy allows %s", a.Name, n, fromSuffix(from), n.Actions)
+	return Deny("User:%s has no permission to access %s%s, no policy allows %s", a.Name, n, fromSuffix(from), n.Actions)
 }
 
 // Denies returns a denial only if a policy explicitly denies n. It is for actions that a
 // cluster-wide permission otherwise allows.
-func (a *Account) Denies(n *Need, from netip.Addr) *Refusal {
+func (a *Account) Denies(n *Need, from netip.Addr) *Denial {
 	if r, _ := a.match(n, from); r == nil || !r.deny {
 		return nil
 	}
@@ -257,7 +257,7 @@ func ParseNeed(resource, action string) (n Need, err error) {
 }
 
 // A Denial explains why a request is not allowed. Its Text is returned to the client.
-type Refusal struct {
+type Denial struct {
 	Text    string
 	unknown bool   // authentication failed, as opposed to authorization
 	guessed string // the user name for which a wrong secret was given
@@ -266,11 +266,11 @@ type Refusal struct {
 
 // About returns a copy of the denial that also names the requested resources. They help an operator
 // identify an unauthenticated client.
-func (r *Refusal) About(what string) *Refusal {
-	return &Refusal{Text: r.Text + " (" + what + ")", unknown: r.unknown, guessed: r.guessed, reason: r.Text}
+func (r *Denial) About(what string) *Denial {
+	return &Denial{Text: r.Text + " (" + what + ")", unknown: r.unknown, guessed: r.guessed, reason: r.Text}
 }
 
 // Deny returns a Denial with a formatted text.
-func Refuse(format string, args ...any) *Refusal { return &Refusal{Text: fmt.Sprintf(format, args...)} }
+func Deny(format string, args ...any) *Denial { return &Denial{Text: fmt.Sprintf(format, args...)} }
 
-func (r *Refusal) Error() string { return r.Text }
+func (r *Denial) Error() string { return r.Text }

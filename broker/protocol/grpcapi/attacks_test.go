@@ -159,14 +159,14 @@ func TestConcurrentStreamLimit(t *testing.T) {
 	r := b.raw()
 	var streams, rejection atomic.Uint32
 	go r.watch(func(n uint32) { streams.Store(n) }, func() { rejection.Add(1) })
-	for i := range uint32(h2.StreamsMax + 100) {
+	for i := range uint32(h2.MaxStreams + 100) {
 		if err := r.request(2*i + 1); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.serves()
 	eventually(t, "the limit is announced and 100 streams are refused",
-		func() bool { return streams.Load() == h2.StreamsMax && rejection.Load() == 100 })
+		func() bool { return streams.Load() == h2.MaxStreams && rejection.Load() == 100 })
 }
 
 // Telemetry streams are limited per client, without affecting other clients.

@@ -143,7 +143,7 @@ func (d *direct) consumer(r *h2.Request, p topicGroup) *caller {
 // is missing.
 func (d *direct) account(signed, dateTime string, needs []access.Need) *access.Account {
 	a, _ := parseAuthorization(signed)
-	as, denial := d.s.o.Guard.WhoCalls(d.readAt, a.accessKey, a.signature, dateTime)
+	as, denial := d.s.o.Guard.AuthenticateGRPC(d.readAt, a.accessKey, a.signature, dateTime)
 	if denial != nil {
 		return nil
 	}

@@ -95,7 +95,7 @@ func TestDirectAckMatchesHandler(t *testing.T) {
 func TestDirectSendMatchesHandler(t *testing.T) {
 	b := start(t)
 	var recorded atomic.Int32
-	b.member.Refused = func(_ *service.Client, a Asked, err *service.Error) { recorded.Add(1) }
+	b.member.OnReject = func(_ *service.Client, a CallInfo, err *service.Error) { recorded.Add(1) }
 	b.send(normal("orders", "ID", "x"))
 	if err := b.svc.Close(); err != nil {
 		t.Fatal(err)

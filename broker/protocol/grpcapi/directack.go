@@ -299,14 +299,14 @@ func (d *direct) respondAcks() {
 	d.conn.Reply(func() {
 		for _, k := range all {
 			if !k.needsForward() {
-				d.conn.Answer(k.stream, k.append)
+				d.conn.Respond(k.stream, k.append)
 			}
 		}
 	})
 	for _, k := range all {
 		// Acks are idempotent, so the regular handler can repeat the whole call.
 		if k.needsForward() {
-			d.conn.Again(k.stream, k.raw)
+			d.conn.Fallback(k.stream, k.raw)
 			continue
 		}
 		d.s.recordCall(ackPath, time.Since(k.start))

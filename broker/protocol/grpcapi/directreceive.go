@@ -168,7 +168,7 @@ func (k *receiveCall) received(r *pop.Result) {
 	case r.Messages == 0:
 		r.Release()
 		k.respondStatus(statusNoMessages)
-	case len(r.Body) > sendThreshold || k.conn.Crowded():
+	case len(r.Body) > sendThreshold || k.conn.Congested():
 		if !k.conn.Stream(k.stream, func(ctx context.Context, to h2.Writer) error {
 			defer r.Release()
 			k.flush()
@@ -205,7 +205,7 @@ func (k *receiveCall) deliver(r *pop.Result) {
 	defer encoders.Put(e)
 	o := k.s.handout(k.c, k.m, k.w, r)
 	o.addAll(e)
-	if !k.conn.AnswerAll(k.stream, e.out) {
+	if !k.conn.RespondAll(k.stream, e.out) {
 		o.nack(r.Body)
 		return
 	}
@@ -217,7 +217,7 @@ func (k *receiveCall) respondStatus(st *pb.Status) {
 	e := newEncoder()
 	defer encoders.Put(e)
 	e.addRaw(appendMessage(nil, responseStatus, appendStatus(nil, st)))
-	if k.conn.AnswerAll(k.stream, e.out) {
+	if k.conn.RespondAll(k.stream, e.out) {
 		k.s.recordCall(receivePath, time.Since(k.start))
 	}
 }

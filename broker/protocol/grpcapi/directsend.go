@@ -191,7 +191,7 @@ func (l *sendBatch) stored(p *service.Batch) {
 	l.conn.Reply(func() {
 		for i := range p.Results {
 			if r := &p.Results[i]; !l.needsForward(i, r) {
-				l.conn.Answer(l.streams[i], func(dst []byte) []byte { return appendSent(dst, r, l.items[i].id(l)) })
+				l.conn.Respond(l.streams[i], func(dst []byte) []byte { return appendSent(dst, r, l.items[i].id(l)) })
 			}
 		}
 	})
@@ -199,12 +199,12 @@ func (l *sendBatch) stored(p *service.Batch) {
 	for i := range p.Results {
 		r, item := &p.Results[i], &l.items[i]
 		if l.needsForward(i, r) {
-			l.conn.Again(l.streams[i], slices.Clone(l.text[item.keysEnd:item.end]))
+			l.conn.Fallback(l.streams[i], slices.Clone(l.text[item.keysEnd:item.end]))
 			continue
 		}
 		l.s.recordSend(int32(codeOf(r)), took)
-		if r.Code != service.CodeSuccess && !r.NotLed && l.m.Refused != nil {
-			l.s.recordRejection(item.by, l.m, Asked{Call: "SendMessage", Topic: item.topic, Keys: item.keys(l)}, errorOf(r))
+		if r.Code != service.CodeSuccess && !r.NotLed && l.m.OnReject != nil {
+			l.s.recordRejection(item.by, l.m, CallInfo{Call: "SendMessage", Topic: item.topic, Keys: item.keys(l)}, errorOf(r))
 		}
 	}
 	p.Release()

@@ -74,12 +74,12 @@ func (s *Server) authorize(ctx context.Context, md metadata.MD, id string, needs
 	// Use a temporary client, so that the check sees this call's address rather than that of an
 	// earlier client with the same ID.
 	c := s.newClient(ctx, md, clientKey{id: id})
-	st = s.decide(c, func() *access.Refusal {
+	st = s.decide(c, func() *access.Denial {
 		a, _ := parseAuthorization(first(md, authorizationKey))
 		if denial := g.Blocked(time.Now(), c.addr.Addr(), a.accessKey); denial != nil && !s.knows(a.accessKey, id) {
 			return denial
 		}
-		as, denial := g.WhoCalls(time.Now(), a.accessKey, a.signature, first(md, dateTimeKey))
+		as, denial := g.AuthenticateGRPC(time.Now(), a.accessKey, a.signature, first(md, dateTimeKey))
 		if denial != nil {
 			return denial
 		}
@@ -103,16 +103,16 @@ func (s *Server) authorizeMore(c *client, needs []access.Need) *pb.Status {
 	if !g.On() {
 		return nil
 	}
-	return s.decide(c, func() *access.Refusal {
+	return s.decide(c, func() *access.Denial {
 		as, ok := g.Account(c.user)
 		if !ok {
-			return access.Refuse("User:%s does not exist or is disabled.", c.user)
+			return access.Deny("User:%s does not exist or is disabled.", c.user)
 		}
 		return mayAll(as, c, needs)
 	})
 }
 
-func mayAll(as *access.Account, c *client, needs []access.Need) *access.Refusal {
+func mayAll(as *access.Account, c *client, needs []access.Need) *access.Denial {
 	for i := range needs {
 		if denial := as.May(&needs[i], c.addr.Addr()); denial != nil {
 			return denial
@@ -121,7 +121,7 @@ func mayAll(as *access.Account, c *client, needs []access.Need) *access.Refusal 
 	return nil
 }
 
-func (s *Server) decide(c *client, allowed func() *access.Refusal) *pb.Status {
+func (s *Server) decide(c *client, allowed func() *access.Denial) *pb.Status {
 	g := s.o.Guard
 	denial, record := g.Decide(c.addr.Addr(), allowed)
 	if denial == nil {

@@ -46,7 +46,7 @@ func TestAccessUsesCallAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.Take(r)
+	g.SetRules(r)
 	inside, outside := b.from("127.0.0.2"), b.from("127.0.0.3")
 	for i, c := range []struct {
 		from pb.MessagingServiceClient

@@ -38,7 +38,7 @@ func guarded(t *testing.T) *broker {
 			t.Fatal(err)
 		}
 	}
-	g.Take(r)
+	g.SetRules(r)
 	return start(t, func(o *Options) { o.Guard = g })
 }
 
@@ -164,7 +164,7 @@ func TestTelemetryStreamEndsWhenItsUserIsDisabled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.Take(r)
+	g.SetRules(r)
 	if _, err := stream.Recv(); status.Code(err) != codes.PermissionDenied {
 		t.Errorf("got %v", err)
 	}

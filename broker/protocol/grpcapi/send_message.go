@@ -66,7 +66,7 @@ func (s *Server) send(ctx context.Context, r *pb.SendMessageRequest, received in
 
 // recordRejectedSend records in the trail a send that was rejected as a whole.
 func (s *Server) recordRejectedSend(c *client, topic string, list []*pb.Message, st *pb.Status) {
-	a := Asked{Call: "SendMessage", Topic: topic}
+	a := CallInfo{Call: "SendMessage", Topic: topic}
 	if len(list) > 0 {
 		a.Keys = keysOf(list[0])
 	}
@@ -262,8 +262,8 @@ func (s *Server) sendResponse(c *client, m *Member, topic string, list []*pb.Mes
 			e.Status = statusOf(err)
 			if r.NotLed {
 				notLeader++
-			} else if m.Refused != nil {
-				s.recordRejection(c, m, Asked{Call: "SendMessage", Topic: topic, Keys: keysOf(list[i])}, err)
+			} else if m.OnReject != nil {
+				s.recordRejection(c, m, CallInfo{Call: "SendMessage", Topic: topic, Keys: keysOf(list[i])}, err)
 			}
 			a.Status = e.Status
 		}
@@ -277,7 +277,7 @@ func (s *Server) sendResponse(c *client, m *Member, topic string, list []*pb.Mes
 
 // recordStatus records in the trail a rejection that was made by this package rather than the
 // service. If m is nil, it uses the first broker group.
-func (s *Server) recordStatus(c *client, m *Member, a Asked, st *pb.Status) {
+func (s *Server) recordStatus(c *client, m *Member, a CallInfo, st *pb.Status) {
 	if m == nil {
 		all := s.o.Members()
 		if len(all) == 0 {
@@ -288,12 +288,12 @@ func (s *Server) recordStatus(c *client, m *Member, a Asked, st *pb.Status) {
 	s.recordRejection(c, m, a, &service.Error{Code: int(st.GetCode()), Text: st.GetMessage()})
 }
 
-func (s *Server) recordRejection(c *client, m *Member, a Asked, err *service.Error) {
-	if m.Refused == nil {
+func (s *Server) recordRejection(c *client, m *Member, a CallInfo, err *service.Error) {
+	if m.OnReject == nil {
 		return
 	}
 	h := c.acquire(m)
-	m.Refused(h, a, err)
+	m.OnReject(h, a, err)
 	c.release(m, h)
 }
 

@@ -39,7 +39,7 @@ type Member struct {
 	// no leader.
 	Leader func() (string, bool)
 	// OnReject records a rejected call in the trail.
-	Refused func(c *service.Client, a Asked, err *service.Error)
+	OnReject func(c *service.Client, a CallInfo, err *service.Error)
 	// Copied returns a copy of the broker group's catalog if this node has no replica of the group,
 	// and otherwise nil. The field itself may be nil.
 	Copied func() *catalog.State
@@ -78,12 +78,14 @@ func (m *Member) catalogVersion() catalogVersion {
 }
 
 // CallInfo describes a rejected call.
-type Asked struct {
+type CallInfo struct {
 	Call, Topic, Group string
 	Keys               string // keys of a rejected message, separated by spaces
 }
 
-func callInfo(call, topic, group string) Asked { return Asked{Call: call, Topic: topic, Group: group} }
+func callInfo(call, topic, group string) CallInfo {
+	return CallInfo{Call: call, Topic: topic, Group: group}
+}
 
 // keysOf returns a message's keys separated by spaces, truncated to maxRejectedKeys.
 func keysOf(m *pb.Message) string {

@@ -72,9 +72,9 @@ func (c *Conn) localAddr() net.Addr { return c.nc.LocalAddr() }
 func (c *Conn) run(f func()) {
 	c.mu.Lock()
 	// Handlers of canceled calls keep running until they notice, so they can outnumber the open streams.
-	many := c.running >= StreamsMax
+	many := c.running >= MaxStreams
 	c.mu.Unlock()
-	if many && !c.pauseUntil(func() bool { return c.running < StreamsMax }) {
+	if many && !c.pauseUntil(func() bool { return c.running < MaxStreams }) {
 		return
 	}
 	c.mu.Lock()
@@ -136,7 +136,7 @@ func (c *Conn) runUnary(st *Stream, p []byte) {
 
 // Fallback passes a direct call to its method's regular handler. Any goroutine may call it instead
 // of Respond. The caller must not modify message, the call's request, afterward.
-func (c *Conn) Again(st *Stream, message []byte) {
+func (c *Conn) Fallback(st *Stream, message []byte) {
 	c.spawn(st, func() {
 		k, err := c.newCall(st)
 		if err != nil {
@@ -158,7 +158,7 @@ func (c *Conn) Again(st *Stream, message []byte) {
 // gets only the remainder.
 func (c *Conn) Resume(st *Stream, message []byte, spent time.Duration) {
 	st.spent = spent
-	c.Again(st, message)
+	c.Fallback(st, message)
 }
 
 // Stream runs f on a goroutine to write the response of a direct call, so f may block on a slow

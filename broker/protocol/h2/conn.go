@@ -132,7 +132,7 @@ func (c *Conn) read() {
 func (c *Conn) sendSettings() {
 	c.write(func() {
 		b := appendHead(c.out, 18, typeSettings, 0, 0)
-		b = appendSetting(b, settingStreams, StreamsMax)
+		b = appendSetting(b, settingStreams, MaxStreams)
 		b = appendSetting(b, settingWindow, windowBytes)
 		b = appendSetting(b, settingHeaderMax, maxHeaderBytes)
 		c.out = appendWord(b, typeWindow, 0, windowBytes-defaultWindow)

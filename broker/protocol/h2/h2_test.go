@@ -161,7 +161,7 @@ func (e *echo) Call(r *Request) bool {
 	for _, f := range r.Fields() {
 		if f.Name == again {
 			st, message := r.Stream, bytes.Clone(r.Message)
-			go e.c.Again(st, message)
+			go e.c.Fallback(st, message)
 			return true
 		}
 	}
@@ -193,7 +193,7 @@ func (e *echo) stream(r *Request) bool {
 		st, once := r.Stream, f.Value == "at once"
 		e.c.Run(func() {
 			if once {
-				e.c.AnswerAll(st, all)
+				e.c.RespondAll(st, all)
 				return
 			}
 			e.c.Stream(st, func(_ context.Context, w Writer) error {
@@ -222,7 +222,7 @@ func (e *echo) Flush() {
 	e.calls, e.bodies = nil, nil
 	go e.c.Reply(func() {
 		for i, st := range calls {
-			e.c.Answer(st, func(dst []byte) []byte {
+			e.c.Respond(st, func(dst []byte) []byte {
 				dst = protowire.AppendTag(dst, 1, protowire.BytesType) // the payload field
 				dst = protowire.AppendVarint(dst, uint64(protowire.SizeTag(2)+protowire.SizeBytes(len(bodies[i]))))
 				return protowire.AppendBytes(protowire.AppendTag(dst, 2, protowire.BytesType), bodies[i])

@@ -18,7 +18,7 @@ import (
 
 // Server limits. Sizes are in bytes.
 const (
-	StreamsMax        = 2000               // concurrent calls per connection
+	MaxStreams        = 2000               // concurrent calls per connection
 	maxHeaderBytes    = 16 << 10           // decoded headers of one call
 	maxHeaderBlock    = 3 * maxHeaderBytes // encoded header block of one call
 	windowBytes       = 1 << 20            // receive window, per stream and per connection

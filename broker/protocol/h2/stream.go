@@ -142,7 +142,7 @@ func (c *Conn) begin(f *frame) {
 	h, end := &st.header, f.has(flagEndStream)
 	st.halfClosed = end
 	// REFUSED_STREAM tells the client that it can safely retry.
-	if c.open.Add(1) > StreamsMax || c.refuseNew {
+	if c.open.Add(1) > MaxStreams || c.refuseNew {
 		c.resetStream(st, codeRefused)
 		return
 	}

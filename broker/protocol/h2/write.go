@@ -15,7 +15,7 @@ func (c *Conn) Reply(f func()) { c.write(f) }
 
 // Respond completes a direct call with the message that encode appends. It must be called from
 // within Reply, once per call.
-func (c *Conn) Answer(st *Stream, encode func(dst []byte) []byte) {
+func (c *Conn) Respond(st *Stream, encode func(dst []byte) []byte) {
 	if st.closed {
 		return
 	}
@@ -27,7 +27,7 @@ func (c *Conn) Answer(st *Stream, encode func(dst []byte) []byte) {
 // RespondAll completes a direct call with messages that were framed with BeginMessage and
 // EndMessage. It never blocks, and buffers whatever the client cannot accept yet. It returns false
 // if the call has been canceled.
-func (c *Conn) AnswerAll(st *Stream, messages []byte) (answered bool) {
+func (c *Conn) RespondAll(st *Stream, messages []byte) (answered bool) {
 	c.write(func() {
 		if st.closed {
 			return
@@ -42,7 +42,7 @@ func (c *Conn) AnswerAll(st *Stream, messages []byte) (answered bool) {
 
 // Congested reports whether so much output is pending that further responses should use Stream,
 // which can block.
-func (c *Conn) Crowded() bool { return c.full.Load() }
+func (c *Conn) Congested() bool { return c.full.Load() }
 
 // writeHeaders appends the response headers, unless they were already sent. c.mu must be held.
 func (c *Conn) writeHeaders(st *Stream, fields []string) {

@@ -16,7 +16,7 @@ func (s *Server) authorize(c *rpc.Conn, call *rpc.Call, f *wire.Frame) bool {
 	if !g.On() || f.Code == wire.RouteInfo {
 		return true
 	}
-	denial, _ := g.Decide(c.Addr.Addr(), func() *access.Refusal { return s.checkAccess(g, c, f) })
+	denial, _ := g.Decide(c.Addr.Addr(), func() *access.Denial { return s.checkAccess(g, c, f) })
 	if denial == nil || !g.Enforces() {
 		return true
 	}
@@ -24,8 +24,8 @@ func (s *Server) authorize(c *rpc.Conn, call *rpc.Call, f *wire.Frame) bool {
 	return false
 }
 
-func (s *Server) checkAccess(g *access.Guard, c *rpc.Conn, f *wire.Frame) *access.Refusal {
-	as, denial := g.Who(c.Data.(*access.Signed), f)
+func (s *Server) checkAccess(g *access.Guard, c *rpc.Conn, f *wire.Frame) *access.Denial {
+	as, denial := g.Authenticate(c.Data.(*access.Signed), f)
 	if denial != nil {
 		return denial
 	}
@@ -38,7 +38,7 @@ func (s *Server) checkAccess(g *access.Guard, c *rpc.Conn, f *wire.Frame) *acces
 	}
 	switch {
 	case need.Actions == 0:
-		denial = access.Refuse("User:%s is not a super user, which request %d requires", as.Name, f.Code)
+		denial = access.Deny("User:%s is not a super user, which request %d requires", as.Name, f.Code)
 	case need.Kind == access.Cluster:
 		need.Name = []byte(s.opts.Cluster)
 		denial = as.May(&need, c.Addr.Addr())

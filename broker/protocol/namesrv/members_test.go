@@ -148,10 +148,10 @@ func TestRemoveOneReplica(t *testing.T) {
 
 func TestMembersOfOneGroupAreBounded(t *testing.T) {
 	n := NewTable()
-	for i := range MembersMax {
+	for i := range MaxReplicas {
 		register(t, n, member(int64(i), string(rune('a'+i)), 0))
 	}
-	if err := n.Register(1, member(MembersMax, "more", 0), nil, nil); err == nil ||
+	if err := n.Register(1, member(MaxReplicas, "more", 0), nil, nil); err == nil ||
 		!strings.Contains(err.Error(), "limit") {
 		t.Fatalf("one more: %v", err)
 	}

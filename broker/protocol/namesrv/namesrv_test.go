@@ -83,11 +83,11 @@ func TestSilentAndClosedBrokersAreForgotten(t *testing.T) {
 
 func TestLimits(t *testing.T) {
 	n := NewTable()
-	if err := n.PutKV("n", "k", strings.Repeat("x", KVBytesMax)); err == nil ||
+	if err := n.PutKV("n", "k", strings.Repeat("x", MaxKVBytes)); err == nil ||
 		!strings.Contains(err.Error(), "65536") {
 		t.Fatalf("large value: %v", err)
 	}
-	for i := range KVMax {
+	for i := range MaxKVEntries {
 		if err := n.PutKV("n", string(rune(i+1000)), "v"); err != nil {
 			t.Fatal(i, err)
 		}

@@ -35,9 +35,9 @@ type Options struct {
 	TLSOnly bool
 	Nodes   func(netip.Addr) bool
 	// Guard authenticates and authorizes requests. If it is nil, everything is allowed.
-	Guard    *access.Guard
-	Cluster  string // cluster name for permission checks
-	Answered func(code, response int32, micros int64, held bool, n int)
+	Guard      *access.Guard
+	Cluster    string // cluster name for permission checks
+	OnResponse func(code, response int32, micros int64, held bool, n int)
 }
 
 // A Server is a name server that listens on a port.
@@ -55,7 +55,7 @@ func Start(o Options) (*Server, error) {
 	s := &Server{opts: o, table: NewTable()}
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{Name: "name server", Listen: o.Listen, Handler: s, Log: o.Log,
-		Answered: o.Answered, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes})
+		OnResponse: o.OnResponse, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes})
 	if err != nil {
 		return nil, err
 	}

@@ -14,11 +14,11 @@ import (
 // Limits and timeouts.
 const (
 	ExpireAfterMillis = 120_000
-	BrokersMax        = 1000
-	MembersMax        = 100     // per broker group
-	TopicsMax         = 200_000 // per broker group
-	KVMax             = 10_000  // across all namespaces
-	KVBytesMax        = 64 << 10
+	MaxBrokers        = 1000
+	MaxReplicas       = 100     // per broker group
+	MaxTopics         = 200_000 // per broker group
+	MaxKVEntries      = 10_000  // across all namespaces
+	MaxKVBytes        = 64 << 10
 )
 
 // A Member is a registered replica of a broker group, identified by RocketMQ's broker name and
@@ -71,14 +71,14 @@ func NewTable() *Table {
 func (t *Table) Register(now int64, m Member, topics []catalog.Topic, owner any) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(topics) > TopicsMax {
+	if len(topics) > MaxTopics {
 		return fmt.Errorf("cannot register broker %s: its %d topics exceed the limit of %d", m.Broker, len(topics),
-			TopicsMax)
+			MaxTopics)
 	}
 	g := t.groups[m.Broker]
-	if g == nil && len(t.groups) >= BrokersMax {
+	if g == nil && len(t.groups) >= MaxBrokers {
 		return fmt.Errorf("cannot register broker %s: the limit of %d broker names has been reached", m.Broker,
-			BrokersMax)
+			MaxBrokers)
 	}
 	if g == nil {
 		g = &brokerGroup{addrs: map[int64]*registered{}, topics: map[string]catalog.Topic{}}
@@ -149,9 +149,9 @@ func (g *brokerGroup) place(m Member, r *registered) error {
 		return fmt.Errorf("cannot register broker %s at %s as the leader: its term %d is stale, the current term is %d",
 			m.Broker, m.Addr, m.Term, g.term)
 	}
-	if g.addrs[m.ID] == nil && len(g.addrs) >= MembersMax {
+	if g.addrs[m.ID] == nil && len(g.addrs) >= MaxReplicas {
 		return fmt.Errorf("cannot register broker %s at %s: the group has reached the limit of %d replicas", m.Broker,
-			m.Addr, MembersMax)
+			m.Addr, MaxReplicas)
 	}
 	for id, old := range g.addrs {
 		if old.addr == m.Addr {
@@ -193,7 +193,7 @@ func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 	for _, c := range changed {
 		if c.ReadQueues+c.WriteQueues == 0 {
 			t.dropLocked(m.Broker, g, c.Name)
-		} else if len(g.topics) < TopicsMax {
+		} else if len(g.topics) < MaxTopics {
 			t.putLocked(m.Broker, g, c)
 		}
 	}
@@ -404,12 +404,12 @@ func (t *Table) Names() (names []string, addr string) {
 func (t *Table) PutKV(namespace, key, value string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if n := len(namespace) + len(key) + len(value); n > KVBytesMax {
-		return fmt.Errorf("KV entry of %d bytes exceeds the limit of %d", n, KVBytesMax)
+	if n := len(namespace) + len(key) + len(value); n > MaxKVBytes {
+		return fmt.Errorf("KV entry of %d bytes exceeds the limit of %d", n, MaxKVBytes)
 	}
 	if _, old := t.kv[namespace][key]; !old {
-		if t.kvCount >= KVMax {
-			return fmt.Errorf("the limit of %d KV entries has been reached", KVMax)
+		if t.kvCount >= MaxKVEntries {
+			return fmt.Errorf("the limit of %d KV entries has been reached", MaxKVEntries)
 		}
 		t.kvCount++
 	}

@@ -37,7 +37,7 @@ func queryMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 		{Name: "indexLastUpdatePhyoffset", Value: strconv.FormatInt(position, 10)},
 	}
 	if err != nil {
-		call.Answer(err.Code, err.Text, nil, fields...)
+		call.Respond(err.Code, err.Text, nil, fields...)
 		return
 	}
 	call.OK(body, fields...)

@@ -35,7 +35,7 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.resume(o.Group, "")
 	}
 	if !call.Oneway && c.s.svc.Offsets.ResetWaits(o.Group, o.Topic, o.QueueID) {
-		call.Answer(service.CodeSuccess, "Offset has been previously reset", nil)
+		call.Respond(service.CodeSuccess, "Offset has been previously reset", nil)
 		return
 	}
 	if call.Oneway {
@@ -43,7 +43,7 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	k, origin, relayed, frame := *call, c.origin, c.relayed, c.copyForRelay(f)
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	c.s.svc.Offsets.Commit(o, func(err *service.Error) {
 		switch {
 		case err == nil:
@@ -56,7 +56,7 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 			fail(&k, err)
 			c.recordRejection(origin, int(k.Code), o.Topic, o.Group, err)
 		}
-		c.rpc.Owe(-1)
+		c.rpc.AddPending(-1)
 	})
 }
 

@@ -28,7 +28,7 @@ func updateTopic(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	t, _ := c.s.svc.Admin.Topic(f.String("topic"))
-	call.Answer(service.CodeSuccess, strings.Join(t.IgnoredAttributes(), "; "), nil)
+	call.Respond(service.CodeSuccess, strings.Join(t.IgnoredAttributes(), "; "), nil)
 }
 
 func (c *conn) changeTopic(f *wire.Frame) *service.Error {

@@ -26,7 +26,7 @@ var equivalentSettings = map[string]string{
 
 // EquivalentSetting returns the Contrail setting that corresponds to a RocketMQ broker setting, or
 // "" if there is none.
-func SettingHere(name string) string { return equivalentSettings[name] }
+func EquivalentSetting(name string) string { return equivalentSettings[name] }
 
 // updateBrokerConfig handles UPDATE_BROKER_CONFIG, whose body has key=value lines. It always fails, because
 // settings cannot change while a node is running. The error names the Contrail setting for each key.
@@ -38,7 +38,7 @@ func updateBrokerConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 		if !ok || name == "" || name[0] == '#' {
 			continue
 		}
-		setting := SettingHere(name)
+		setting := EquivalentSetting(name)
 		if setting == "" {
 			setting = "not supported"
 		}

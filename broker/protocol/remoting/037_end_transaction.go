@@ -33,7 +33,7 @@ func endTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	c.s.clients.Transacts(c, e.Group)
 	k, origin := *call, c.origin
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	c.s.svc.Transactions.End(&e, func(err *service.Error) {
 		if err == nil {
 			k.OK(nil)
@@ -41,7 +41,7 @@ func endTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 			fail(&k, err)
 			c.recordRejection(origin, int(k.Code), "", e.Group, err)
 		}
-		c.rpc.Owe(-1)
+		c.rpc.AddPending(-1)
 	})
 }
 

@@ -96,7 +96,7 @@ func (l *deferredCall) respondPop(r *pop.Result) {
 	default:
 		l.c.rpc.ReplyWith(write, r.Body)
 	}
-	l.c.rpc.Answered(l.call.Code, int32(r.Code), l.call.Took(), r.WaitedMicros > 0)
+	l.c.rpc.RecordResponse(l.call.Code, int32(r.Code), l.call.Took(), r.WaitedMicros > 0)
 	r.Release()
 	l.addPending(-1)
 }

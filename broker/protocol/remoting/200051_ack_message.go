@@ -68,7 +68,7 @@ func (c *conn) flushAcks() {
 		return dst
 	})
 	for _, l := range calls {
-		c.rpc.Answered(l.call.Code, service.CodeSuccess, l.call.Took(), false)
+		c.rpc.RecordResponse(l.call.Code, service.CodeSuccess, l.call.Took(), false)
 		l.addPending(-1)
 	}
 }

@@ -39,7 +39,7 @@ func consumerStatus(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	g := &statuses{conn: c, call: *call, left: len(members), tables: make([][]byte, len(members)), members: members}
 	fields := []rpc.Field{{Name: "topic", Value: f.String("topic")}, {Name: "group", Value: name}}
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	for i, m := range members {
 		if to, ok := asRequestTarget(m.Conn); ok {
 			to.request(wire.ClientConsumerStatus, fields, nil, statusTimeout, func(r *reply, _ *service.Error) { g.collect(i, r) })
@@ -86,7 +86,7 @@ func (g *statuses) collect(i int, r *reply) {
 		body = append(append(append(body, id...), ':'), table...)
 	}
 	g.call.OK(append(body, `},"messageQueueTable":{}}`...))
-	g.conn.rpc.Owe(-1)
+	g.conn.rpc.AddPending(-1)
 }
 
 // queueTable extracts the messageQueueTable from a GetConsumerStatusBody. The table's keys are

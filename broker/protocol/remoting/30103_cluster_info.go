@@ -24,9 +24,9 @@ var errNoCluster = service.Refuse(service.CodeNotSupported, "cluster requests ar
 // clusterInfo handles a Contrail extension that returns an inspect.Cluster: the nodes, the broker groups
 // with their replicas' addresses, and the changes in progress, as this node sees them. It is never relayed.
 func clusterInfo(c *conn, call *rpc.Call, _ *wire.Frame) {
-	if c.s.opts.Whole == nil {
+	if c.s.opts.Node == nil {
 		c.reject(call, errNoCluster)
 		return
 	}
-	call.JSON(c.s.opts.Whole.Cluster())
+	call.JSON(c.s.opts.Node.Cluster())
 }

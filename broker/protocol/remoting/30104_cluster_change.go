@@ -17,13 +17,13 @@ import (
 // The request fails with SERVICE_NOT_AVAILABLE if the meta group has no leader, and with
 // SYSTEM_BUSY if maxAsyncCalls requests are already in progress.
 func clusterChange(c *conn, call *rpc.Call, f *wire.Frame) {
-	if c.s.opts.Whole == nil {
+	if c.s.opts.Node == nil {
 		c.reject(call, errNoCluster)
 		return
 	}
 	change, user := bytes.Clone(f.Body), c.userName(f)
 	c.runAsync(call, func(resp *rpc.Call) {
-		body, err := c.s.opts.Whole.ClusterChange(change)
+		body, err := c.s.opts.Node.ClusterChange(change)
 		if err != nil {
 			fail(resp, err)
 			return
@@ -47,9 +47,9 @@ func (c *conn) runAsync(call *rpc.Call, do func(resp *rpc.Call)) {
 		return
 	}
 	resp := *call
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	go func() {
-		defer func() { <-c.s.asyncSlots; c.rpc.Owe(-1) }()
+		defer func() { <-c.s.asyncSlots; c.rpc.AddPending(-1) }()
 		do(&resp)
 	}()
 }

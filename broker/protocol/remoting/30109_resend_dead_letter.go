@@ -39,7 +39,7 @@ func resendLetter(c *conn, call *rpc.Call, f *wire.Frame, change *inspect.Letter
 		return
 	}
 	k, origin := *call, c.origin
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	c.s.svc.DeadLetters.ResendAs(group, offset, change, again, c.actor(f), func(r inspect.Resent, err *service.Error) {
 		if err == nil {
 			k.JSON(r)
@@ -47,6 +47,6 @@ func resendLetter(c *conn, call *rpc.Call, f *wire.Frame, change *inspect.Letter
 			fail(&k, err)
 			c.recordRejection(origin, int(k.Code), "", group, err)
 		}
-		c.rpc.Owe(-1)
+		c.rpc.AddPending(-1)
 	})
 }

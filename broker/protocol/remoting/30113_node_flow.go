@@ -8,9 +8,9 @@ import (
 // nodeFlow handles a Contrail extension that returns an inspect.NodeFlow: this node's version, and
 // the traffic it has served as a leader. It is never relayed.
 func nodeFlow(c *conn, call *rpc.Call, _ *wire.Frame) {
-	if c.s.opts.Whole == nil {
+	if c.s.opts.Node == nil {
 		c.reject(call, errNoCluster)
 		return
 	}
-	call.JSON(c.s.opts.Whole.Flow())
+	call.JSON(c.s.opts.Node.Flow())
 }

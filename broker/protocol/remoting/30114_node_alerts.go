@@ -11,14 +11,14 @@ import (
 // include a user's action on an alert. If this node is the alert coordinator, it responds with the
 // current alerts. The request is never relayed.
 func nodeAlerts(c *conn, call *rpc.Call, f *wire.Frame) {
-	if c.s.opts.Alarms == nil {
+	if c.s.opts.Alerts == nil {
 		c.reject(call, errNoCluster)
 		return
 	}
 	report := bytes.Clone(f.Body)
 	// An action on an alert may block.
 	c.runAsync(call, func(resp *rpc.Call) {
-		body, err := c.s.opts.Alarms(report)
+		body, err := c.s.opts.Alerts(report)
 		if err != nil {
 			fail(resp, err)
 			return

@@ -90,7 +90,7 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 const maxBackupErrorBytes = 1000 // bytes
 
 func (c *conn) backupEnded(call *rpc.Call, f *wire.Frame) {
-	if c.s.opts.Whole == nil {
+	if c.s.opts.Node == nil {
 		c.reject(call, errNoCluster)
 		return
 	}
@@ -110,7 +110,7 @@ func (c *conn) backupEnded(call *rpc.Call, f *wire.Frame) {
 	if why := f.String("error"); why != "" {
 		outcome = inspect.Backups{Failed: now - age, Why: inspect.Cut(why, maxBackupErrorBytes)}
 	}
-	err := c.s.opts.Whole.BackupEnded(outcome)
+	err := c.s.opts.Node.BackupEnded(outcome)
 	if err != nil {
 		call.Fail(service.CodeSystemError, "%v", err)
 		return

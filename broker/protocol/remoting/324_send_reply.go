@@ -65,7 +65,7 @@ func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 	p.Add(h, f.Body, service.Token{Request: f.Code})
 	fields := pushFields(h, c.origin.AddrText(), p.Results[0].StoreHost.String())
 	body, id := bytes.Clone(f.Body), string(message.Property(h.Properties, propReplyTo))
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	p.Submit(r.stored)
 	if id == "" {
 		r.pushed("reply message properties[REPLY_TO_CLIENT] is null")
@@ -139,7 +139,7 @@ func (r *pendingReply) finishAndUnlock() {
 		r.call.Fail(service.CodeSystemError, "%s", r.pushErr)
 		r.conn.recordRejection(r.origin, int(r.call.Code), "", "", service.Refuse(service.CodeSystemError, "%s", r.pushErr))
 	}
-	r.conn.rpc.Owe(-1)
+	r.conn.rpc.AddPending(-1)
 }
 
 // pushFields returns the header of PUSH_REPLY_MESSAGE_TO_CLIENT (ReplyMessageRequestHeader).

@@ -21,7 +21,7 @@ func (c *backupRecorder) BackupEnded(b inspect.Backups) error {
 
 func TestBackupEnded(t *testing.T) {
 	b, recorder := start(t), &backupRecorder{}
-	b.server.opts.Whole = recorder
+	b.server.opts.Node = recorder
 	c := b.client()
 	for _, age := range []string{"", "-1", "soon", "9000000000000000000"} {
 		fields := []string{"what", "ended", "age", age}

@@ -23,7 +23,7 @@ func (s slowCluster) ClusterChange(body []byte) ([]byte, *service.Error) {
 
 func TestClusterChangeLimit(t *testing.T) {
 	b, slow := start(t), slowCluster{make(chan struct{})}
-	b.server.opts.Whole = slow
+	b.server.opts.Node = slow
 	var waiting sync.WaitGroup
 	for range maxAsyncCalls {
 		c := b.client()

@@ -247,15 +247,15 @@ func (c *conn) relayOrReject(call *rpc.Call, f *wire.Frame, err *service.Error) 
 // in more override those of f.
 func (c *conn) forwardToClient(to requestTarget, call *rpc.Call, f *wire.Frame, body []byte, more ...rpc.Field) {
 	k, origin := *call, c.origin
-	c.rpc.Owe(1)
+	c.rpc.AddPending(1)
 	to.request(f.Code, clientFields(f, more), body, clientTimeout, func(r *reply, err *service.Error) {
 		if err != nil {
 			fail(&k, err)
 			c.recordRejection(origin, int(k.Code), "", "", err)
 		} else {
-			k.Answer(int(r.code), r.remark, r.body, r.fields...)
+			k.Respond(int(r.code), r.remark, r.body, r.fields...)
 		}
-		c.rpc.Owe(-1)
+		c.rpc.AddPending(-1)
 	})
 }
 

@@ -174,10 +174,10 @@ func (c *conn) reject(call *rpc.Call, err *service.Error) {
 // fail responds with err, including its machine-readable reason if it has one.
 func fail(call *rpc.Call, err *service.Error) {
 	if err.Reason == "" {
-		call.Refuse(err.Code, err.Text)
+		call.Reject(err.Code, err.Text)
 		return
 	}
-	call.Refuse(err.Code, err.Text, rpc.Field{Name: service.ReasonField, Value: err.Reason})
+	call.Reject(err.Code, err.Text, rpc.Field{Name: service.ReasonField, Value: err.Reason})
 }
 
 func (c *conn) rejectFor(call *rpc.Call, topic, group string, err *service.Error) {
@@ -194,8 +194,8 @@ func (c *conn) recordRejection(client *service.Client, request int, topic, group
 		service.CodePullOffsetMoved:
 		return
 	}
-	if f := c.s.opts.Refused; f != nil && client == c.client {
-		f(Refusal{Request: request, Client: client.Identity().ClientID, Addr: client.AddrText(), Topic: topic,
+	if f := c.s.opts.OnReject; f != nil && client == c.client {
+		f(Rejection{Request: request, Client: client.Identity().ClientID, Addr: client.AddrText(), Topic: topic,
 			Group: group, Text: err.Error()})
 	}
 }
@@ -203,12 +203,12 @@ func (c *conn) recordRejection(client *service.Client, request int, topic, group
 // recordRejectedSend reports a rejected message to Options.OnReject, with its topic and keys so
 // that users can search for it.
 func (c *conn) recordRejectedSend(r *service.Result) {
-	f := c.s.opts.Refused
+	f := c.s.opts.OnReject
 	if f == nil {
 		return
 	}
 	err := service.Error{Code: r.Code, Text: r.Remark}
-	f(Refusal{Request: int(r.Token.Request), Client: c.client.Identity().ClientID, Addr: c.client.AddrText(),
+	f(Rejection{Request: int(r.Token.Request), Client: c.client.Identity().ClientID, Addr: c.client.AddrText(),
 		Topic: r.Topic, Keys: r.Keys, Text: err.Error()})
 }
 

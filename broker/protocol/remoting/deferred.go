@@ -32,7 +32,7 @@ func (c *conn) deferCall(call *rpc.Call, f *wire.Frame, topic, group string) *de
 
 func (l *deferredCall) addPending(n int) {
 	if !isLongPoll(l.call.Code) {
-		l.c.rpc.Owe(n)
+		l.c.rpc.AddPending(n)
 	}
 }
 

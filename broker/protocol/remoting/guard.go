@@ -23,7 +23,7 @@ func (c *conn) authorize(f *wire.Frame) bool {
 	if !g.On() {
 		return true
 	}
-	denial, record := g.Decide(c.rpc.Addr.Addr(), func() *access.Refusal { return c.checkAccess(g, f) })
+	denial, record := g.Decide(c.rpc.Addr.Addr(), func() *access.Denial { return c.checkAccess(g, f) })
 	if denial == nil {
 		return true
 	}
@@ -43,8 +43,8 @@ func (c *conn) authorize(f *wire.Frame) bool {
 // userField names the user on whose behalf a node sends a request.
 const userField = "_ctrlUser"
 
-func (c *conn) checkAccess(g *access.Guard, f *wire.Frame) *access.Refusal {
-	as, denial := g.Who(&c.signed, f)
+func (c *conn) checkAccess(g *access.Guard, f *wire.Frame) *access.Denial {
+	as, denial := g.Authenticate(&c.signed, f)
 	if denial != nil {
 		return denial.About(c.describeResources(f))
 	}
@@ -56,7 +56,7 @@ func (c *conn) checkAccess(g *access.Guard, f *wire.Frame) *access.Refusal {
 		user, ok := g.Account(name)
 		// Reject the request: with c.user unset, topicChecker would allow everything.
 		if !ok {
-			return access.Refuse("User:%.80s does not exist or is disabled", name)
+			return access.Deny("User:%.80s does not exist or is disabled", name)
 		}
 		c.user = user
 		return nil
@@ -105,16 +105,16 @@ func (c *conn) describeResources(f *wire.Frame) string {
 }
 
 // check applies the restrictions that no policy can override.
-func (n *needs) check(as *access.Account, f *wire.Frame) *access.Refusal {
+func (n *needs) check(as *access.Account, f *wire.Frame) *access.Denial {
 	switch {
 	case n.node:
-		return access.Refuse("request %d may only be sent by nodes of the cluster", f.Code)
+		return access.Deny("request %d may only be sent by nodes of the cluster", f.Code)
 	case n.super && !as.Super:
-		return access.Refuse("User:%s is not a super user, which request %d requires", as.Name, f.Code)
+		return access.Deny("User:%s is not a super user, which request %d requires", as.Name, f.Code)
 	case n.parseErr != nil:
-		return access.Refuse("cannot determine the resources of request %d: %v", f.Code, n.parseErr)
+		return access.Deny("cannot determine the resources of request %d: %v", f.Code, n.parseErr)
 	case slices.ContainsFunc(f.Fields, func(k wire.Field) bool { return isNodeField(k.Name) }):
-		return access.Refuse("the request has a field that only nodes of a cluster may send")
+		return access.Deny("the request has a field that only nodes of a cluster may send")
 	}
 	return nil
 }

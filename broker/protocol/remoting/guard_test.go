@@ -28,7 +28,7 @@ func (u testUsers) MakeChange(_ context.Context, c *access.Change) *service.Erro
 	if err != nil {
 		return service.Refuse(service.CodeInvalidParameter, "%v", err)
 	}
-	u.Take(r)
+	u.SetRules(r)
 	return nil
 }
 
@@ -46,7 +46,7 @@ func guarded(t *testing.T, mode access.Mode) *broker {
 		t.Fatal(rejection)
 	}
 	b := start(t, func(o *Options) { o.Guard, o.Users = g, u })
-	g.Changed = b.svc.ReleasePolls
+	g.OnChange = b.svc.ReleasePolls
 	return b
 }
 

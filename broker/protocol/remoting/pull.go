@@ -137,7 +137,7 @@ func (c *conn) respondPull(req *service.PullRequest, r *service.PullResult, code
 		c.rpc.ReplyWith(write, r.Body)
 	}
 	took := time.Duration(time.Now().UnixMicro()-req.ReceivedMicros) * time.Microsecond
-	c.rpc.Answered(code, int32(r.Code), took, r.WaitedMicros > 0)
+	c.rpc.RecordResponse(code, int32(r.Code), took, r.WaitedMicros > 0)
 	if r.Code != service.CodeSuccess && !stopping {
 		c.recordRejection(req.Client, int(code), req.Topic, req.Group, &service.Error{Code: r.Code, Text: r.Remark})
 	}

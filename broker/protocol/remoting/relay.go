@@ -124,7 +124,7 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 // rejectNotLeader rejects a relayed request with a marker that tells the relaying replica that the
 // request had no effect and can be retried.
 func (c *conn) rejectNotLeader(call *rpc.Call) {
-	call.Answer(service.CodeServiceNotAvailable, c.s.relay.noLeader(), nil, rpc.Field{Name: notLedField, Value: "true"})
+	call.Respond(service.CodeServiceNotAvailable, c.s.relay.noLeader(), nil, rpc.Field{Name: notLedField, Value: "true"})
 }
 
 // leadershipLost passes on a request that this replica could not complete because it lost
@@ -177,7 +177,7 @@ func (c *conn) relay(f *wire.Frame) {
 		return
 	}
 	if e.blocksShutdown() {
-		c.rpc.Owe(1)
+		c.rpc.AddPending(1)
 	}
 	c.s.relay.submit(e)
 }
@@ -198,10 +198,10 @@ func (c *conn) encodeRelayed(f *wire.Frame) ([]byte, *service.Error) {
 	}
 	w := wire.Forward(make([]byte, 0, len(f.Raw)+512), c.countersigned(&own), 0)
 	head := w.End(len(f.Body))
-	if header, all := len(head)-8, len(head)+len(f.Body)-4; header > wire.HeaderMax || all > wire.FrameMax {
+	if header, all := len(head)-8, len(head)+len(f.Body)-4; header > wire.MaxHeader || all > wire.MaxFrame {
 		return nil, service.Refuse(service.CodeMessageIllegal,
 			"the message is illegal: too large to relay (header %d bytes, frame %d bytes; the limits are %d and %d)",
-			header, all, wire.HeaderMax, wire.FrameMax)
+			header, all, wire.MaxHeader, wire.MaxFrame)
 	}
 	return append(head, f.Body...), nil
 }
@@ -236,7 +236,7 @@ func (e *relayedCall) respond(f *wire.Frame) {
 			return append(w.End(len(f.Body)), f.Body...)
 		})
 	}
-	c.rpc.Answered(e.call.Code, f.Code, e.call.Took(), e.pull != nil)
+	c.rpc.RecordResponse(e.call.Code, f.Code, e.call.Took(), e.pull != nil)
 	if f.Code != service.CodeSuccess {
 		e.recordRejection(&service.Error{Code: int(f.Code), Text: string(f.Remark)})
 	}
@@ -257,7 +257,7 @@ func (e *relayedCall) reject(err *service.Error) {
 
 func (e *relayedCall) finish() {
 	if e.blocksShutdown() {
-		e.conn.rpc.Owe(-1)
+		e.conn.rpc.AddPending(-1)
 	}
 }
 
@@ -282,7 +282,7 @@ func (e *relayedCall) pullLocally() {
 		e.reject(err)
 		return
 	}
-	c.s.relay.stats.PullsHere.Add(1)
+	c.s.relay.stats.LocalPulls.Add(1)
 	e.pull.Follower = true
 	// There is a leader, but it is not serving this pull. Hold the pull briefly: an immediate
 	// response would make the client poll in a tight loop.

@@ -189,7 +189,7 @@ func (l *link) read(conn net.Conn) error {
 			return err
 		}
 		n := int(binary.BigEndian.Uint32(head[:]))
-		if n < 4 || n > wire.FrameMax {
+		if n < 4 || n > wire.MaxFrame {
 			return fmt.Errorf("invalid response length of %d bytes", n)
 		}
 		if cap(buf) < n || cap(buf) > 4*linkReadBuffer && n < linkReadBuffer {

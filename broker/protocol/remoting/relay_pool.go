@@ -25,9 +25,9 @@ const (
 
 // RelayStats counts the leader-only requests that a replica received as a follower.
 type RelayStats struct {
-	Relayed   atomic.Int64 // requests that the leader responded to
-	Failed    atomic.Int64 // requests that failed without a response from the leader
-	PullsHere atomic.Int64 // pulls served from this replica's own state
+	Relayed    atomic.Int64 // requests that the leader responded to
+	Failed     atomic.Int64 // requests that failed without a response from the leader
+	LocalPulls atomic.Int64 // pulls served from this replica's own state
 }
 
 // relay manages the links to current and former leaders, and the requests that are waiting for a leader.

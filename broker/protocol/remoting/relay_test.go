@@ -109,7 +109,7 @@ func TestOffsetsPullsAndLocksThroughAFollower(t *testing.T) {
 	if got := string(atLeader.ok(wire.LockBatch, lock("two")).Body); !strings.Contains(got, "orders") {
 		t.Fatalf("an unlocked queue was not granted: %s", got)
 	}
-	if n := f.server.Relay().PullsHere.Load(); n != 0 {
+	if n := f.server.Relay().LocalPulls.Load(); n != 0 {
 		t.Fatalf("%d pulls were served by a follower that knows the leader", n)
 	}
 }
@@ -359,8 +359,8 @@ func TestPullWithoutLeader(t *testing.T) {
 	if took := time.Since(start); took > 5*time.Second {
 		t.Fatalf("rejected after %v", took)
 	}
-	if n := fs[0].server.Relay(); n.PullsHere.Load() == 0 || n.Failed.Load() == 0 {
-		t.Fatalf("counted %d pulls, %d failures", n.PullsHere.Load(), n.Failed.Load())
+	if n := fs[0].server.Relay(); n.LocalPulls.Load() == 0 || n.Failed.Load() == 0 {
+		t.Fatalf("counted %d pulls, %d failures", n.LocalPulls.Load(), n.Failed.Load())
 	}
 }
 
@@ -490,7 +490,7 @@ func TestRelayRejectsOversizedRequest(t *testing.T) {
 	t.Parallel()
 	g := startTrio(t)
 	c := g.followers()[0].client()
-	long := strings.Repeat("x", wire.HeaderMax-400)
+	long := strings.Repeat("x", wire.MaxHeader-400)
 	if a := c.do(wire.SendMessageV2, "x", sendFields("orders", "i", long)...); a.Code != service.CodeMessageIllegal {
 		t.Fatalf("code %d %s", a.Code, a.Remark)
 	}

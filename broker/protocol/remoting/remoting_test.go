@@ -47,7 +47,7 @@ func start(t *testing.T, with ...func(*Options)) *broker {
 	}
 	o := Options{
 		Cluster: "DefaultCluster", Broker: "broker-a", Listen: "127.0.0.1:0", Log: slog.New(slog.DiscardHandler),
-		Refused: func(r Refusal) {
+		OnReject: func(r Rejection) {
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.rejections = append(b.rejections, fmt.Sprint(r))

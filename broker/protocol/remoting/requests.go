@@ -149,7 +149,7 @@ func init() {
 			needs: ofGroup("consumerGroup", access.Get), slow: true},
 		wire.NodeFlow:      {do: nodeFlow, by: anyReplica, needs: nodeOnly},
 		wire.NodeSignals:   {do: nodeSignals, by: anyReplica, needs: nodeOnly},
-		wire.NodeAlarms:    {do: nodeAlerts, by: anyReplica, needs: nodeOnly},
+		wire.NodeAlerts:    {do: nodeAlerts, by: anyReplica, needs: nodeOnly},
 		wire.Rules:         {do: rules, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.ChangeRules:   {do: storeRules, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.InspectTopics: {do: inspectTopics, by: leader, needs: inspectTopicsNeeds, slow: true},

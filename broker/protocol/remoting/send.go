@@ -102,7 +102,7 @@ func (c *conn) submit() {
 		frames := c.batchFrames
 		c.batch, c.batchFrames = nil, nil
 		received := c.readAt
-		c.rpc.Owe(1)
+		c.rpc.AddPending(1)
 		p.Submit(func(p *service.Batch) { c.respondBatch(p, frames, received) })
 	}
 }
@@ -134,16 +134,16 @@ func (c *conn) respondBatch(p *service.Batch, frames *savedFrames, received int6
 		case r.Code == service.CodeSuccess && r.Token.Request == first:
 			succeeded++
 		default:
-			c.rpc.Answered(r.Token.Request, int32(r.Code), took, false)
+			c.rpc.RecordResponse(r.Token.Request, int32(r.Code), took, false)
 			if r.Code != service.CodeSuccess && r.Token.Flags&tokenRelayed == 0 {
 				c.recordRejectedSend(r)
 			}
 		}
 	}
 	if succeeded > 0 {
-		c.rpc.AnsweredAll(first, service.CodeSuccess, took, succeeded)
+		c.rpc.RecordResponses(first, service.CodeSuccess, took, succeeded)
 	}
-	c.rpc.Owe(-1)
+	c.rpc.AddPending(-1)
 	if frames != nil {
 		frames.release()
 	}

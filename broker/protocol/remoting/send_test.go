@@ -16,7 +16,7 @@ func TestSendMetricsByCode(t *testing.T) {
 	var mu sync.Mutex
 	counted := map[kind]int{}
 	b := start(t, func(o *Options) {
-		o.Answered = func(code, response int32, _ int64, _ bool, n int) {
+		o.OnResponse = func(code, response int32, _ int64, _ bool, n int) {
 			mu.Lock()
 			defer mu.Unlock()
 			counted[kind{code, response}] += n
@@ -72,7 +72,7 @@ func TestSendResponsesShareAWrite(t *testing.T) {
 		<-free
 	})
 	b := start(t, func(o *Options) {
-		o.Answered = func(code, _ int32, _ int64, _ bool, _ int) {
+		o.OnResponse = func(code, _ int32, _ int64, _ bool, _ int) {
 			if code == wire.SendMessageV2 {
 				hold()
 			}

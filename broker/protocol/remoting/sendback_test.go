@@ -102,7 +102,7 @@ func TestSendBackErrorsAreWithheldFromTheGoClient(t *testing.T) {
 	var warnings warningCounter
 	b := start(t, func(o *Options) {
 		o.Log = slog.New(slog.NewTextHandler(&warnings, nil))
-		o.Answered = func(code, response int32, _ int64, _ bool, n int) {
+		o.OnResponse = func(code, response int32, _ int64, _ bool, n int) {
 			if code == wire.SendMessageBack && response != service.CodeSuccess {
 				failures.Add(int32(n))
 			}

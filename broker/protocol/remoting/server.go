@@ -34,16 +34,16 @@ type Options struct {
 	// BeforeWrite is called before a response that delivers messages is written, so that the
 	// delivery journal can be written first.
 	BeforeWrite func()
-	Answered    func(code, response int32, micros int64, held bool, n int)
+	OnResponse  func(code, response int32, micros int64, held bool, n int)
 	// OnEvent is called for changes to consumer groups and connections.
-	Happened func(journal.Event)
+	OnEvent func(journal.Event)
 	// OnReject is called for each rejected request.
-	Refused func(Refusal)
+	OnReject func(Rejection)
 	// Leader returns the remoting address of the broker group's leader, which may be this replica, or false
 	// if no leader is known. It must not block. It is nil if the group has a single replica.
 	Leader func() (addr string, ok bool)
 	// Node serves requests about the whole node or cluster. If it is nil, they are rejected.
-	Whole Cluster
+	Node Cluster
 	// Trail serves backup requests for the trail. It is nil if the node has no trail.
 	Trail TrailCopies
 	// TLS, TLSOnly and Nodes are passed to rpc.Options. Peers configures outgoing connections to
@@ -58,7 +58,7 @@ type Options struct {
 	// reported as off.
 	Users Users
 	// Alerts serves alert requests from other nodes. If it is nil, they are rejected.
-	Alarms func(body []byte) ([]byte, *service.Error)
+	Alerts func(body []byte) ([]byte, *service.Error)
 	// Signals serves requests from other nodes for diagnostic signals. If it is nil, they are rejected.
 	Signals func(body []byte) ([]byte, *service.Error)
 	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.
@@ -67,7 +67,7 @@ type Options struct {
 
 // A Rejection describes a rejected request. Topic and Group are empty if the request has none, or
 // was rejected before they were parsed.
-type Refusal struct {
+type Rejection struct {
 	Request                          int // request code
 	Client, Addr, Topic, Group, Text string
 	Keys                             string // keys of a rejected message, separated by spaces
@@ -103,7 +103,7 @@ const (
 func Start(svc *service.Service, o Options) (*Server, error) {
 	s := &Server{opts: o, svc: svc, clients: group.New(), startedAt: time.Now(), asyncSlots: make(chan struct{}, maxAsyncCalls),
 		routeSlots: make(chan struct{}, maxRouteLookups), warnings: limitlog.New(o.Log, "")}
-	s.clients.Happened = o.Happened
+	s.clients.Happened = o.OnEvent
 	if o.Recall != nil {
 		s.clients.Recall(s.startedAt.UnixMilli(), o.Recall)
 		s.crashed = !o.Recall.Stopped && o.Leader == nil
@@ -116,7 +116,7 @@ func Start(svc *service.Service, o Options) (*Server, error) {
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{
 		Name: "broker", Listen: o.Listen, Also: vipOf(o), Handler: s, Log: o.Log, BeforeWrite: o.BeforeWrite,
-		Answered: o.Answered, Ending: s.endPolls, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes,
+		OnResponse: o.OnResponse, OnDrained: s.endPolls, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes,
 	})
 	if err != nil {
 		if s.relay != nil {

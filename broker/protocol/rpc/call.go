@@ -43,7 +43,7 @@ func (c *Call) Fail(code int, format string, args ...any) {
 }
 
 // Reject responds with an error code, a remark and header fields.
-func (c *Call) Refuse(code int, reason string, fields ...Field) { c.respond(code, reason, nil, fields) }
+func (c *Call) Reject(code int, reason string, fields ...Field) { c.respond(code, reason, nil, fields) }
 
 // OK responds with success.
 func (c *Call) OK(body []byte, fields ...Field) { c.respond(0, "", body, fields) }
@@ -55,7 +55,7 @@ func (c *Call) JSON(v any, fields ...Field) {
 		c.Fail(1, "cannot encode response: %v", err)
 		return
 	}
-	if limit := wire.FrameMax - wire.HeaderMax; len(body) > limit {
+	if limit := wire.MaxFrame - wire.MaxHeader; len(body) > limit {
 		c.Fail(1, "response of %d bytes exceeds the limit of %d", len(body), limit)
 		return
 	}
@@ -63,7 +63,7 @@ func (c *Call) JSON(v any, fields ...Field) {
 }
 
 // Respond sends a response with any code, remark, body and fields.
-func (c *Call) Answer(code int, remark string, body []byte, fields ...Field) {
+func (c *Call) Respond(code int, remark string, body []byte, fields ...Field) {
 	c.respond(code, remark, body, fields)
 }
 
@@ -93,17 +93,17 @@ func (c *Call) respond(code int, remark string, body []byte, fields []Field) {
 
 // RecordResponse reports to Options.OnResponse a response that was written with Reply or Delivery
 // rather than through a Call.
-func (c *Conn) Answered(code, response int32, took time.Duration, held bool) {
+func (c *Conn) RecordResponse(code, response int32, took time.Duration, held bool) {
 	c.s.recordResponses(code, response, took, held, 1)
 }
 
 // RecordResponses is like RecordResponse for n requests that were not long polls.
-func (c *Conn) AnsweredAll(code, response int32, took time.Duration, n int) {
+func (c *Conn) RecordResponses(code, response int32, took time.Duration, n int) {
 	c.s.recordResponses(code, response, took, false, n)
 }
 
 func (s *Server) recordResponses(code, response int32, took time.Duration, held bool, n int) {
-	if f := s.opts.Answered; f != nil {
+	if f := s.opts.OnResponse; f != nil {
 		f(code, response, took.Microseconds(), held, n)
 	}
 }

@@ -106,7 +106,7 @@ func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent, qu
 	} else {
 		c.out = append(c.out, body...)
 	}
-	over := len(c.out) > OutboundEnd
+	over := len(c.out) > OutboundClose
 	if c.backlogged() {
 		c.full.Store(true)
 	}
@@ -114,7 +114,7 @@ func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent, qu
 	c.mu.Unlock()
 	if over {
 		c.s.stats.OverBudget.Add(1)
-		c.s.warn("connection closed: the client is not reading its responses", "peer", c.Addr, "limit", OutboundEnd)
+		c.s.warn("connection closed: the client is not reading its responses", "peer", c.Addr, "limit", OutboundClose)
 		c.End()
 	}
 	return !over
@@ -130,7 +130,7 @@ func (c *Conn) hold(n int) {
 // backlogged reports whether reading must pause, either because this connection has too much pending
 // output, or because all connections together do and this one exceeds its share. mu must be held.
 func (c *Conn) backlogged() bool {
-	return len(c.out) > OutboundMax || c.held > outboundShare && c.s.stats.Outbound.Load() > OutboundAll
+	return len(c.out) > OutboundPause || c.held > outboundShare && c.s.stats.Outbound.Load() > MaxOutboundTotal
 }
 
 // cork holds back responses until uncork, so that the responses to one read are sent in one write.
@@ -192,7 +192,7 @@ func (c *Conn) writeDirect(fd uintptr) bool {
 
 // AddPending counts n requests that will get their response after Frame has returned, so that
 // Shutdown waits for them. Call it with -n after responding.
-func (c *Conn) Owe(n int) { c.inFlight.Add(int64(n)) }
+func (c *Conn) AddPending(n int) { c.inFlight.Add(int64(n)) }
 
 // pending reports whether closing the connection could lose a response. That includes the time before the
 // reader has stopped, because it may be handling a request that has not been counted yet.
@@ -320,7 +320,7 @@ func (c *Conn) read() {
 		if buf == nil {
 			c.s.stats.OverBudget.Add(1)
 			c.s.warn("connection closed: incomplete frames of all connections exceed the memory limit", "peer", c.Addr,
-				"limit", InboundMax)
+				"limit", MaxInbound)
 			return
 		}
 		if filled && len(buf) < readBytes {
@@ -403,7 +403,7 @@ func (c *Conn) compact(buf, rest []byte, need int) ([]byte, int) {
 // reserve sets the connection's share of the MaxInbound budget to n bytes, and reports whether that
 // was possible.
 func (c *Conn) reserve(n int64) bool {
-	if c.s.stats.Inbound.Add(n-c.reserved) > InboundMax && n > c.reserved {
+	if c.s.stats.Inbound.Add(n-c.reserved) > MaxInbound && n > c.reserved {
 		c.s.stats.Inbound.Add(c.reserved - n)
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 const bigResponse = 8 << 20
 
 // zeros backs all big responses. It is never written.
-var zeros [OutboundEnd + 2*bigResponse]byte
+var zeros [OutboundClose + 2*bigResponse]byte
 
 // appendBig appends bigResponse zero bytes to dst, which holds only zeros. It avoids copying: under
 // the race detector, growing buffers of this size can take longer than the server's write timeout.
@@ -69,14 +69,14 @@ func TestOutboundLimit(t *testing.T) {
 		return c.ended || c.writing && c.backlogged() && s.Stats().Stalled.Load() > 0
 	})
 	most = max(most, c.waiting())
-	if most > OutboundMax+bigResponse || most < OutboundMax {
-		t.Errorf("%d bytes waited, the limit is %d", most, OutboundMax)
+	if most > OutboundPause+bigResponse || most < OutboundPause {
+		t.Errorf("%d bytes waited, the limit is %d", most, OutboundPause)
 	}
 	for range 40 { // simulate many long polls that complete at once
 		c.Reply(appendBig)
 		most = max(most, c.waiting())
 	}
-	if most > 2*OutboundMax+bigResponse {
+	if most > 2*OutboundPause+bigResponse {
 		t.Errorf("%d bytes waited", most)
 	}
 	eventually(t, "the connection is closed", func() bool { return s.Stats().Conns.Load() == 0 })
@@ -118,7 +118,7 @@ func TestTotalOutboundLimit(t *testing.T) {
 		most = max(most, s.Stats().Outbound.Load())
 		return blocked && s.Stats().Stalled.Load() >= peers
 	})
-	if limit := int64(OutboundAll + peers*(outboundShare+bigResponse)); most > limit || most < OutboundAll {
+	if limit := int64(MaxOutboundTotal + peers*(outboundShare+bigResponse)); most > limit || most < MaxOutboundTotal {
 		t.Errorf("%d bytes waited, the limit is %d", most, limit)
 	}
 	for _, peer := range deaf {

@@ -21,17 +21,17 @@ import (
 
 // Timeouts and limits. Sizes are in bytes.
 const (
-	IdleTimeout  = 120 * time.Second
-	FrameTimeout = 30 * time.Second
-	warnInterval = time.Second // between warnings of the same kind
-	WriteTimeout = 30 * time.Second
-	ConnsMax     = 20_000
-	InboundMax   = 256 << 20 // incomplete frames, across all connections
-	OutboundMax  = 64 << 20  // pending output at which reading from a connection pauses
-	OutboundEnd  = 128 << 20 // pending output at which a connection is closed
+	IdleTimeout   = 120 * time.Second
+	FrameTimeout  = 30 * time.Second
+	warnInterval  = time.Second // between warnings of the same kind
+	WriteTimeout  = 30 * time.Second
+	MaxConns      = 20_000
+	MaxInbound    = 256 << 20 // incomplete frames, across all connections
+	OutboundPause = 64 << 20  // pending output at which reading from a connection pauses
+	OutboundClose = 128 << 20 // pending output at which a connection is closed
 	// MaxOutboundTotal limits the pending output of all connections. Beyond it, reading pauses on
 	// each connection that has more than outboundShare.
-	OutboundAll      = 256 << 20
+	MaxOutboundTotal = 256 << 20
 	initialReadBytes = 4 << 10 // initial read buffer; it grows to readBytes once a read fills it
 	readBytes        = 64 << 10
 	maxRetainedOut   = 1 << 20
@@ -72,11 +72,11 @@ type Options struct {
 	BeforeWrite func()
 	// OnResponse is called for n responses that have the same request code, response code and
 	// latency. held reports whether they were long polls.
-	Answered func(code, response int32, micros int64, held bool, n int)
+	OnResponse func(code, response int32, micros int64, held bool, n int)
 	// OnDrained, if not nil, is called by Shutdown after reading has stopped and all pending
 	// requests have their responses. It must respond to any remaining long polls, because the
 	// connections are closed next.
-	Ending func()
+	OnDrained func()
 }
 
 // Stats holds a server's counters.
@@ -165,8 +165,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	s.mu.Unlock()
 	s.awaitResponses(ctx)
-	if s.opts.Ending != nil {
-		s.opts.Ending()
+	if s.opts.OnDrained != nil {
+		s.opts.OnDrained()
 		s.awaitResponses(ctx)
 	}
 	err := s.Close()
@@ -222,7 +222,7 @@ func (s *Server) accept(l net.Listener) {
 func (s *Server) start(nc net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.conns) >= ConnsMax {
+	if s.closed || len(s.conns) >= MaxConns {
 		s.stats.Refused.Add(1)
 		nc.Close()
 		return

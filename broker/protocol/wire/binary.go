@@ -52,8 +52,8 @@ func (f *Frame) readFields(ext []byte) error {
 			return badStringLength(end-value, len(ext)-value)
 		}
 		n := len(fields)
-		if n == FieldsMax {
-			return fmt.Errorf("%w: more than %d ext fields", ErrFrame, FieldsMax)
+		if n == MaxFields {
+			return fmt.Errorf("%w: more than %d ext fields", ErrFrame, MaxFields)
 		}
 		if n == cap(fields) {
 			fields = slices.Grow(fields, 1)

@@ -127,7 +127,7 @@ const (
 	ClientGone          = 30111
 	InspectGroup        = 30112
 	NodeFlow            = 30113
-	NodeAlarms          = 30114
+	NodeAlerts          = 30114
 	Rules               = 30115
 	ChangeRules         = 30116
 	InspectTopics       = 30117

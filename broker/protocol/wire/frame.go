@@ -9,11 +9,11 @@ import (
 
 // Frame limits. Sizes are in bytes.
 const (
-	FrameMax = 16 << 20
+	MaxFrame = 16 << 20
 	// MaxHeader limits outgoing headers. Longer incoming headers are still decoded, so that the
 	// request can be rejected without closing the connection.
-	HeaderMax = 64 << 10
-	FieldsMax = 128
+	MaxHeader = 64 << 10
+	MaxFields = 128
 )
 
 // Serialize types.
@@ -127,8 +127,8 @@ func Split(b []byte) (frame, rest []byte, need int, err error) {
 		return nil, b, 0, nil
 	}
 	n := binary.BigEndian.Uint32(b)
-	if n < 4 || n > FrameMax {
-		return nil, b, 0, fmt.Errorf("%w: invalid length %d: must be between 4 and %d", ErrFrame, n, FrameMax)
+	if n < 4 || n > MaxFrame {
+		return nil, b, 0, fmt.Errorf("%w: invalid length %d: must be between 4 and %d", ErrFrame, n, MaxFrame)
 	}
 	if len(b) < 4+int(n) {
 		return nil, b, 4 + int(n), nil

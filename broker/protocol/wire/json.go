@@ -53,8 +53,8 @@ func (p *parser) extFields() error {
 		return nil
 	}
 	return p.object(func(name []byte) error {
-		if len(p.f.Fields) == FieldsMax {
-			return fmt.Errorf("%w: more than %d ext fields", ErrFrame, FieldsMax)
+		if len(p.f.Fields) == MaxFields {
+			return fmt.Errorf("%w: more than %d ext fields", ErrFrame, MaxFields)
 		}
 		n := len(p.f.Fields)
 		p.f.Fields = slices.Grow(p.f.Fields, 1)[:n+1]
@@ -71,7 +71,7 @@ func (p *parser) extFields() error {
 // ,"name":"value" with no spaces or escapes. It stops after a value.
 func (p *parser) plainFields() {
 	b, at, fields := p.b, p.at, p.f.Fields
-	for n := len(fields); n < min(cap(fields), FieldsMax) && at+2 <= len(b) && string(b[at:at+2]) == `,"`; n++ {
+	for n := len(fields); n < min(cap(fields), MaxFields) && at+2 <= len(b) && string(b[at:at+2]) == `,"`; n++ {
 		named := plainUntil(b, at+2, '"')
 		if named+3 > len(b) || string(b[named:named+3]) != `":"` {
 			break

@@ -114,7 +114,7 @@ func FuzzDecode(f *testing.F) {
 	for n := range len(header) + 1 {
 		f.Add(jsonFrame(header[:n])[4:])
 	}
-	full := jsonFrame(`{"remark":"old","extFields":{` + strings.Repeat(`"old":"\u0001",`, FieldsMax) + `}}`)[4:]
+	full := jsonFrame(`{"remark":"old","extFields":{` + strings.Repeat(`"old":"\u0001",`, MaxFields) + `}}`)[4:]
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var fr, used Frame // a connection reuses one Frame for every decode
 		if err := used.Decode(full); err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // Offloader moves old segments to tiered storage. They remain readable through Options.FS.
-type Away interface {
+type Offloader interface {
 	Move(ctx context.Context, name string, size int64) error
 }
 
@@ -46,7 +46,7 @@ func (s *Shard) StoreFailure() string {
 // while the local log exceeds RetentionBytes. It reports whether it stopped at a segment that holds
 // parked messages.
 func (s *offloader) schedule(segs []seglog.SegmentInfo, now time.Time) (held bool) {
-	if s.opts.Away == nil || s.busy.Load() {
+	if s.opts.Offloader == nil || s.busy.Load() {
 		return false
 	}
 	limit := now.Add(-s.opts.KeepLocal).UnixMilli()
@@ -130,7 +130,7 @@ func (s *offloader) move(ctx context.Context, seg seglog.SegmentInfo) error {
 	if err != nil {
 		return err
 	}
-	err = s.opts.Away.Move(ctx, seg.Name, end)
+	err = s.opts.Offloader.Move(ctx, seg.Name, end)
 	if err != nil {
 		return err
 	}
@@ -138,4 +138,4 @@ func (s *offloader) move(ctx context.Context, seg seglog.SegmentInfo) error {
 }
 
 // Offloaded reports whether pos is in tiered storage, where reads may be slow.
-func (s *Shard) Distant(pos int64) bool { return s.opts.Away != nil && s.log.Elsewhere(pos) }
+func (s *Shard) Offloaded(pos int64) bool { return s.opts.Offloader != nil && s.log.Elsewhere(pos) }

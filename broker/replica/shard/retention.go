@@ -22,7 +22,7 @@ func (s *Shard) retain(now time.Time) error {
 	n, held := 0, false
 	for n < len(segs)-1 && (segs[n].Seq < s.sealedSeq.Load() || s.opts.Bug.Is(inject.DropUnsaved)) {
 		old := segs[n+1].CreatedMillis < limit
-		large := s.opts.Away == nil && s.opts.RetentionBytes > 0 && bytes > s.opts.RetentionBytes
+		large := s.opts.Offloader == nil && s.opts.RetentionBytes > 0 && bytes > s.opts.RetentionBytes
 		if !old && !large {
 			break
 		}
@@ -100,7 +100,7 @@ func (s *Shard) DeletesAt(stored int64, now time.Time) int64 {
 		created[i] = segs[i].CreatedMillis
 	}
 	maxSegments := int64(0)
-	if s.opts.RetentionBytes > 0 && s.opts.Away == nil {
+	if s.opts.RetentionBytes > 0 && s.opts.Offloader == nil {
 		maxSegments = s.opts.RetentionBytes / max(s.log.Bytes()/int64(len(segs)), 1)
 	}
 	return deletesAt(stored, now.UnixMilli(), created, s.opts.RetentionAge.Milliseconds(), maxSegments)

@@ -43,7 +43,7 @@ type Options struct {
 	KeepLetters time.Duration
 	// Offloader moves segments older than KeepLocal to tiered storage. If it is nil, all segments
 	// stay local.
-	Away      Away
+	Offloader Offloader
 	KeepLocal time.Duration
 	Log       *slog.Logger
 	// Send delivers raft messages to the other replicas, and PeerMessage delivers the shard's own

@@ -28,7 +28,7 @@ type Options struct {
 	RetentionBytes                   int64
 	KeepLetters                      time.Duration // dead letters, when that is longer than RetentionAge
 	// Away takes segments that are older than KeepLocal off the disk; nil: none
-	Away         shard.Away
+	Away         shard.Offloader
 	KeepLocal    time.Duration
 	MaxMessage   int             // longest body; default MaxMessageDefault
 	PullMessages int             // that one pull gives at most; default PullMessagesDefault

@@ -223,7 +223,7 @@ func (r *restoring) group(cmd *cobra.Command, g *backup.ChosenGroup) error {
 		return nil
 	}
 	r.until.Positions[g.Name] = end.Pos
-	next := ship.Place{Next: end.Index + 1, Position: end.Pos, Term: end.Term, Micros: end.Micros}
+	next := ship.StartPosition{Next: end.Index + 1, Position: end.Pos, Term: end.Term, Micros: end.Micros}
 	err = ship.Begin(vfs.OS{}, r.conf.ShipDir(g.Name), next)
 	for _, standby := range r.conf.TrailNodes()[1:] {
 		err = errors.Join(err, ship.Begin(vfs.OS{}, r.conf.StandbyShipDir(standby, g.Name), next))

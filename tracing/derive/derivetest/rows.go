@@ -8,7 +8,7 @@ type Rows struct {
 	Deliveries  []trail.StoredDelivery
 	Settlements []trail.StoredSettlement
 	Steps       []trail.StoredStep
-	Happenings  []trail.Happening
+	Happenings  []trail.Event
 }
 
 // Rows implements trail.Block.
@@ -36,5 +36,5 @@ func (r *Rows) Settlement(s *trail.StoredSettlement) {
 // Step implements trail.Sink.
 func (r *Rows) Step(s *trail.StoredStep) { r.Steps = append(r.Steps, *s.Clone()) }
 
-// Happening implements trail.Sink.
-func (r *Rows) Happening(h *trail.Happening) { r.Happenings = append(r.Happenings, *h.Clone()) }
+// Event implements trail.Sink.
+func (r *Rows) Event(h *trail.Event) { r.Happenings = append(r.Happenings, *h.Clone()) }

@@ -12,7 +12,7 @@ const Overwritten = 0xFF
 
 // Transient returns a sink that passes rows to another sink and overwrites their strings after each
 // call, as a Deriver may. It exposes sinks that retain a string without copying it.
-func Fleeting(to trail.Sink) trail.Sink { return transient{to} }
+func Transient(to trail.Sink) trail.Sink { return transient{to} }
 
 type transient struct{ to trail.Sink }
 
@@ -20,7 +20,7 @@ func (f transient) Message(m *trail.StoredMessage)       { lend(m.Clone(), f.to.
 func (f transient) Delivery(d *trail.StoredDelivery)     { lend(d.Clone(), f.to.Delivery) }
 func (f transient) Settlement(s *trail.StoredSettlement) { lend(s.Clone(), f.to.Settlement) }
 func (f transient) Step(s *trail.StoredStep)             { lend(s.Clone(), f.to.Step) }
-func (f transient) Happening(h *trail.Happening)         { lend(h.Clone(), f.to.Happening) }
+func (f transient) Event(h *trail.Event)                 { lend(h.Clone(), f.to.Event) }
 
 // lend moves the row's strings into temporary buffers, calls f, and then overwrites the buffers.
 func lend[T any](row *T, f func(*T)) {

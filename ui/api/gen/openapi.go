@@ -166,6 +166,18 @@ var schemaPrefixes = map[string]string{
 	"diagnostics/traffic":  "Flow",
 }
 
+// releasedNames keeps the published schema names of Go types that were renamed, because generated
+// API clients use them as type names.
+var releasedNames = map[string]string{
+	"TrailEvent":      "TrailHappening",
+	"TrailLifecycle":  "TrailLife",
+	"TrailSampleInfo": "TrailLooked",
+}
+
 func schemaName(t reflect.Type) string {
-	return schemaPrefixes[strings.TrimPrefix(t.PkgPath(), module)] + t.Name()
+	name := schemaPrefixes[strings.TrimPrefix(t.PkgPath(), module)] + t.Name()
+	if released, ok := releasedNames[name]; ok {
+		return released
+	}
+	return name
 }

@@ -65,7 +65,7 @@ func (u *Users) SignIn(name, secret string, from netip.Addr) (server.User, error
 	}
 	p, ok := u.person(a, from)
 	if !ok {
-		return p, access.Refuse("User:%s has no permission to access Cluster:%s, which this page needs (Get)", name,
+		return p, access.Deny("User:%s has no permission to access Cluster:%s, which this page needs (Get)", name,
 			u.Conf.Cluster)
 	}
 	return p, nil
@@ -107,7 +107,7 @@ func (u *Users) MayChangeMessages(name, topic string, from netip.Addr) error {
 func (u *Users) notDenied(name string, need access.Need, from netip.Addr) error {
 	a, ok := u.Guard.Account(name)
 	if !ok {
-		return access.Refuse("User:%s is gone or disabled", name)
+		return access.Deny("User:%s is gone or disabled", name)
 	}
 	if refusal := a.Denies(&need, from); refusal != nil {
 		return refusal
@@ -118,7 +118,7 @@ func (u *Users) notDenied(name string, need access.Need, from netip.Addr) error 
 func (u *Users) may(name string, topic []byte, what access.Action, from netip.Addr) error {
 	a, ok := u.Guard.Account(name)
 	if !ok {
-		return access.Refuse("User:%s is gone or disabled", name)
+		return access.Deny("User:%s is gone or disabled", name)
 	}
 	need := access.OfTopic(topic, what)
 	if refusal := a.May(&need, from); refusal != nil {
@@ -131,7 +131,7 @@ func (u *Users) person(a *access.Account, from netip.Addr) (p server.User, ok bo
 	may := func(what access.Action) bool {
 		return a.May(&access.Need{Kind: access.Cluster, Name: []byte(u.Conf.Cluster), Actions: what}, from) == nil
 	}
-	return server.User{Name: a.Name, MayChange: may(access.Update), Super: a.Super, Mark: a.Mark()}, may(access.Get)
+	return server.User{Name: a.Name, MayChange: may(access.Update), Super: a.Super, Mark: a.Fingerprint()}, may(access.Get)
 }
 
 // Rules and the like implement remoting.Users.
@@ -160,7 +160,7 @@ func (u *Users) take(stored []byte) {
 		u.Log.Error("users of the cluster not taken", "err", err)
 		return
 	}
-	for _, err := range u.Guard.Take(r) {
+	for _, err := range u.Guard.SetRules(r) {
 		u.Log.Error("a user cannot connect", "err", err)
 	}
 }
@@ -266,7 +266,7 @@ func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error
 // First makes the super user that a cluster begins with. It gives him his secret again when no super user can sign,
 // because the key with which secrets are sealed was lost.
 func (u *Users) First(ctx context.Context) error {
-	if u.Guard.Governed() || !u.Home().Svc.Leads() {
+	if u.Guard.HasSuperUser() || !u.Home().Svc.Leads() {
 		return nil
 	}
 	name := u.Conf.Access.Admin

@@ -34,9 +34,9 @@ func (n *node) startAccess() error {
 		return err
 	}
 	n.guard, n.users = g, &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Home: n.meta}
-	g.Fresh = n.users.Follow
+	g.Refresh = n.users.Follow
 	if g.Enforces() {
-		g.Changed = n.releasePolls
+		g.OnChange = n.releasePolls
 	}
 	return nil
 }

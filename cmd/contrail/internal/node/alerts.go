@@ -288,7 +288,7 @@ func (a *alarms) Copy(_ context.Context, act *engine.Action) ([]byte, error) {
 	}
 	c := admin.BrokerAt(a.n.memberAddr(a.n.home().name, a.n.conf.Replication.Nodes[i].ID), alarmsAnswer)
 	defer c.Close()
-	f, err := c.Do(wire.NodeAlarms, nil, body)
+	f, err := c.Do(wire.NodeAlerts, nil, body)
 	if err != nil {
 		return nil, fmt.Errorf("the alert coordinator, %s, is not responding: %w", speaker, err)
 	}

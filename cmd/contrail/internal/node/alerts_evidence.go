@@ -94,7 +94,7 @@ func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
 				Limit: examplesAsked})
 		switch {
 		case err != nil:
-			f.ExamplesReason = trail.Why(err)
+			f.ExamplesReason = trail.ErrorText(err)
 			return
 		case m.Answer == trail.Failed || m.Answer == trail.NotRecorded:
 			f.ExamplesReason = m.Reason
@@ -125,9 +125,9 @@ func waits(g *inspect.Group, m *trail.Message) bool {
 
 // before adds to f the recent events about the alert's group or topic, and those about the cluster itself.
 func (a *alarms) before(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
-	all, err := a.n.trail.store.Happenings(ctx, f.HappeningsSince*1000, f.At*1000, happenedAsked)
+	all, err := a.n.trail.store.Events(ctx, f.HappeningsSince*1000, f.At*1000, happenedAsked)
 	if err != nil {
-		f.HappeningsText = trail.Why(err)
+		f.HappeningsText = trail.ErrorText(err)
 		return
 	}
 	group, topic := x.Labels["consumer_group"], x.Labels["topic"]

@@ -157,8 +157,8 @@ func (n *node) startFront(b *broker) error {
 	front, err := remoting.Start(b.svc, remoting.Options{
 		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
-		BeforeWrite: b.notes.Flush, Answered: n.latency.ObserveAll, Happened: b.record, Refused: refused,
-		Whole: n, Trail: &n.copies, Alarms: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
+		BeforeWrite: b.notes.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: refused,
+		Node: n, Trail: &n.copies, Alerts: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.toPeers(),
@@ -242,7 +242,7 @@ func (b *broker) times(index uint64, formed, synced, committed, answered int64, 
 // record writes an event to the journal, with the current time and its English text.
 func (b *broker) record(e journal.Event) {
 	e.AtMicros = time.Now().UnixMicro()
-	e.Text = changes.EventText(catalog.Locale{}, &trail.Happening{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
+	e.Text = changes.EventText(catalog.Locale{}, &trail.Event{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
 	b.notes.AddEvent(&e)
 }
 

@@ -155,9 +155,9 @@ func (n *node) frontNumbers() (sum metrics.Front) {
 	for _, b := range n.brokers.all() {
 		s := b.portStats()
 		sum.Connections += s.Conns.Load()
-		sum.ConnectionsMax += rpc.ConnsMax
+		sum.ConnectionsMax += rpc.MaxConns
 		sum.InboundBytes += s.Inbound.Load()
-		sum.InboundBytesMax += rpc.InboundMax
+		sum.InboundBytesMax += rpc.MaxInbound
 		sum.HeldPulls += int64(b.svc.Held())
 		sum.HeldPullsMax += service.PollsMax
 		sum.PendingBytes += int64(b.svc.Shard().Pending())

@@ -75,12 +75,12 @@ func (n *node) grpcMembers() []*grpcapi.Member {
 }
 
 // grpcMember returns the gRPC server's view of a replica.
-func (n *node) grpcMember(b *broker, refused func(remoting.Refusal)) *grpcapi.Member {
+func (n *node) grpcMember(b *broker, refused func(remoting.Rejection)) *grpcapi.Member {
 	return &grpcapi.Member{
 		Name: b.name, Service: b.svc, Clients: b.front.Load().Clients(), Flush: b.notes.Flush, Leader: n.grpcLeader(b),
 		Copied: b.copiedCatalog,
-		Refused: func(c *service.Client, a grpcapi.Asked, err *service.Error) {
-			refused(remoting.Refusal{Request: err.Code, Client: c.Identity().ClientID, Addr: c.AddrText(),
+		OnReject: func(c *service.Client, a grpcapi.CallInfo, err *service.Error) {
+			refused(remoting.Rejection{Request: err.Code, Client: c.Identity().ClientID, Addr: c.AddrText(),
 				Topic: a.Topic, Group: a.Group, Keys: a.Keys, Text: a.Call + ": " + err.Text})
 		},
 	}

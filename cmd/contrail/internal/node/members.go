@@ -219,7 +219,7 @@ func (b *broker) leaderChanged(r *config.Replication, st shard.Status) {
 		b.noteLeader(journal.LeaderElected, trail.StateLeads, own, own, st.Term)
 	case st.Lead == st.ID: // elected, but not ready to serve yet
 	case st.Lead == 0:
-		b.noteLeader(journal.LeaderUnknown, trail.StateNobody, own, "", st.Term)
+		b.noteLeader(journal.LeaderUnknown, trail.StateNoLeader, own, "", st.Term)
 	default:
 		b.noteLeader(journal.LeaderFollowed, trail.StateFollows, own, r.NodeName(st.Lead), st.Term)
 	}

@@ -6,11 +6,11 @@ import (
 )
 
 // post returns a function that records an event posted to the API, or nil if the trail is off.
-func (n *node) post() func(trail.Happening) {
+func (n *node) post() func(trail.Event) {
 	if n.trail == nil {
 		return nil
 	}
-	return func(h trail.Happening) {
+	return func(h trail.Event) {
 		notes := n.home().notes
 		notes.AddEvent(&journal.Event{AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Text: h.Text,
 			Count: 1, Detail: h.Detail})

@@ -27,7 +27,7 @@ func TestRefusalsAreFolded(t *testing.T) {
 			defer mu.Unlock()
 			return slices.Clone(events)
 		}
-		x := remoting.Refusal{Request: 10, Client: "shop-1", Topic: "orders", Keys: "order-1", Text: "too long"}
+		x := remoting.Rejection{Request: 10, Client: "shop-1", Topic: "orders", Keys: "order-1", Text: "too long"}
 		r.refused(x)
 		x.Keys = "order-2"
 		r.refused(x)

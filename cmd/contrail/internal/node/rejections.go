@@ -26,7 +26,7 @@ type refusalKey struct {
 
 // refusal holds the rejections that have not been reported yet.
 type refusal struct {
-	last  remoting.Refusal
+	last  remoting.Rejection
 	count uint32
 	keys  []string // keys of the rejected messages
 }
@@ -42,7 +42,7 @@ func newRefusals(tell func(*journal.Event)) *refusals {
 	return &refusals{tell: tell, rows: map[refusalKey]*refusal{}}
 }
 
-func (r *refusals) refused(x remoting.Refusal) {
+func (r *refusals) refused(x remoting.Rejection) {
 	k := refusalKey{x.Request, x.Client, x.Topic}
 	if x.Client == "" {
 		k.client = x.Addr
@@ -84,7 +84,7 @@ func (r *refusals) over(k refusalKey) {
 	}
 }
 
-func refusalEvent(x *remoting.Refusal, count uint32, keys string) *journal.Event {
+func refusalEvent(x *remoting.Rejection, count uint32, keys string) *journal.Event {
 	detail := map[string]string{journal.DetailCode: journal.RequestRejected, "requestCode": strconv.Itoa(x.Request)}
 	if keys != "" {
 		detail["keys"] = keys

@@ -222,5 +222,5 @@ func takeSliceBack(ctx context.Context, store *clickhouse.Store, name string, un
 		return err
 	}
 	defer z.Close()
-	return store.TakeBack(ctx, of, until, z)
+	return store.Restore(ctx, of, until, z)
 }

@@ -46,7 +46,7 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 		}
 		// nothing was committed: what is handed out is the first message again
 		sent := time.Now().Add(-time.Second).UnixMicro()
-		var m struct{ Life trail.Life }
+		var m struct{ Life trail.Lifecycle }
 		err := json.NewDecoder(get(t, n, "/api/v1/messages/"+id).Body).Decode(&m)
 		if err != nil || len(m.Life.Messages) != 1 || len(m.Life.Deliveries) != 1-i || m.Life.ShippedTo < sent {
 			t.Errorf("%s: %v; life %+v", id, err, m.Life)

@@ -41,7 +41,7 @@ func StartBroker(t *testing.T) (addr string, svc *service.Service) {
 	o := &oneBroker{}
 	o.front, err = remoting.Start(svc,
 		remoting.Options{Cluster: "DefaultCluster", Broker: "broker-a", Listen: "127.0.0.1:0",
-			Log: slog.New(slog.DiscardHandler), Whole: o})
+			Log: slog.New(slog.DiscardHandler), Node: o})
 	if err != nil {
 		t.Fatal(err)
 	}
