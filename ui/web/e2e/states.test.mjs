@@ -1,4 +1,5 @@
-// States that a healthy broker does not show, against mock/server.mjs: empty, failing, 10 000 rows. It starts the mock itself.
+// Browser tests for states that a healthy broker does not produce, such as empty pages, errors and
+// 10,000 rows. They start mock/server.mjs themselves.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { after, before, describe, it } from 'node:test'
@@ -430,9 +431,11 @@ describe('states', () => {
       page.on('request', (r) => r.method() === 'POST' && sent++)
       const button = page.locator('[data-test=resend-all]')
       await button.waitFor()
-      await page.locator('[data-test=resend-all][title*="console.actions is false"]').waitFor() // it is off before it is known why
+      // The button is disabled before the reason has loaded.
+      await page.locator('[data-test=resend-all][title*="console.actions is false"]').waitFor()
       assert.equal(await button.getAttribute('aria-disabled'), 'true')
-      await button.click({ force: true }) // it can be reached, and says why
+      // The disabled button still responds with the reason.
+      await button.click({ force: true })
       await page.locator('.toast', { hasText: 'console.actions is false' }).waitFor()
       assert.equal(await page.locator('[data-test=dialog]').count(), 0)
       assert.equal(sent, 0)
@@ -469,7 +472,8 @@ describe('states', () => {
         const { frames, slow } = await page.evaluate(scroll)
         console.log(`${url}: ${frames} frames while scrolling, slowest ${Math.round(slow)} ms`)
         assert.ok((await page.locator('.vt-body [role=row]').count()) < 120, 'only what is seen is drawn')
-        if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`) // means something on an idle machine only
+        // Frame timings are only meaningful on an idle machine.
+        if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`)
         await shot(page, 'many-' + url.slice(1).split('?')[0])
       })
     }
