@@ -8,14 +8,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Answers of RocketMQ to what is refused (org.apache.rocketmq.remoting.protocol.ResponseCode).
+// RocketMQ response codes for rejected requests
+// (org.apache.rocketmq.remoting.protocol.ResponseCode).
 const (
 	CodeSystemBusy     = 2
 	CodeMessageIllegal = 13
 	CodeNoMessage      = 208
 )
 
-// Refusal is why something may not be applied.
+// Refusal is the error for a rejected request. It carries the RocketMQ response code and remark.
 type Refusal struct {
 	Code int
 	Text string
@@ -23,18 +24,19 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Text }
 
-func refuse(code int, format string, args ...any) *Refusal {
+func reject(code int, format string, args ...any) *Refusal {
 	return &Refusal{code, fmt.Sprintf(format, args...)}
 }
 
-// Room is what a pop may take.
+// Room describes where a pop starts and how many messages it may take.
 type Room struct {
-	From     int64 // where to read, if Known; else at the group's consumer offset
+	From     int64 // offset to read from, if Known; otherwise use the group's consumer offset
 	Known    bool
-	Messages int // at most; 0 when too much is in flight
+	Messages int // maximum number of messages; 0 if the in-flight limit is reached
 }
 
-// CanPop says what a pop of n messages may take. The error is a *Refusal.
+// CanPop returns the starting offset and message limit for a pop of up to n messages. The error is
+// a *Refusal.
 func (t *Table) CanPop(k Key, n int) (Room, error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -47,7 +49,7 @@ func (t *Table) CanPop(k Key, n int) (Room, error) {
 		return r, nil
 	}
 	if q.ordered != nil {
-		return Room{}, refuse(CodeSystemBusy, "%s: an ordered batch is in flight", k)
+		return Room{}, reject(CodeSystemBusy, "%s: an ordered batch is in flight", k)
 	}
 	r.From, r.Known = q.next, true
 	r.Messages = max(min(r.Messages, t.inFlightMax-q.inFlight), 0)
@@ -56,30 +58,30 @@ func (t *Table) CanPop(k Key, n int) (Room, error) {
 
 func (t *Table) leasesFull() error {
 	if t.leases >= LeasesMax {
-		return refuse(CodeSystemBusy, "%d leases are in flight, the limit is %d", t.leases, LeasesMax)
+		return reject(CodeSystemBusy, "%d leases are in flight, the limit is %d", t.leases, LeasesMax)
 	}
 	return nil
 }
 
-// Again is a message that an ordered pop gets that was popped before.
+// Again is a message that an ordered pop redelivers.
 type Again struct {
 	Offset int64
-	Times  int // its consume count in this pop
+	Times  int // consume count to report in this pop
 }
 
-// Ordered is what an ordered pop may take.
+// Ordered is the plan for an ordered pop.
 type Ordered struct {
-	Blocked bool // nothing, until UntilMillis
-	Room         // of new messages: none while any is in flight
+	Blocked bool // nothing can be popped until UntilMillis
+	Room         // limit for new messages; 0 while the queue has messages to redeliver
 	Again   []Again
 
 	UntilMillis int64
-	PopMillis   int64 // the record's: later than the last one, so that the old handle is void
+	PopMillis   int64 // pop time to record; later than the previous one, which invalidates the old handle
 }
 
-// PlanOrdered says what an ordered pop of n messages may take: what was popped before and is not acknowledged or,
-// when there is none, new messages. kept is the first offset that retention left in the queue. The error is a
-// *Refusal.
+// PlanOrdered plans an ordered pop of up to n messages. The pop redelivers unacked messages if
+// there are any, and otherwise takes new ones. kept is the first offset that retention has not
+// deleted. The error is a *Refusal.
 func (t *Table) PlanOrdered(now int64, k Key, attempt string, n int, kept int64) (Ordered, error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -90,16 +92,16 @@ func (t *Table) PlanOrdered(now int64, k Key, attempt string, n int, kept int64)
 	case q == nil || !q.popped():
 		return o, t.leasesFull()
 	case q.ordered == nil:
-		return Ordered{}, refuse(CodeSystemBusy, "%s: %d messages are in flight that were not popped in order", k,
+		return Ordered{}, reject(CodeSystemBusy, "%s: %d messages are in flight that were not popped in order", k,
 			q.inFlight)
 	}
 	b := q.ordered
 	blocked := b.blocked(now)
-	if blocked && !b.same(attempt) {
-		return Ordered{Blocked: true, UntilMillis: b.free()}, nil
+	if blocked && !b.sameAttempt(attempt) {
+		return Ordered{Blocked: true, UntilMillis: b.unblockedAt()}, nil
 	}
 	o.PopMillis = max(now, t.slots[b.slot].pop+1)
-	o.Again = b.next(n, blocked, b.same(attempt), kept)
+	o.Again = b.next(n, blocked, b.sameAttempt(attempt), kept)
 	o.Room = (Room{q.next, true, n})
 	if blocked || len(o.Again) > 0 {
 		o.Messages = 0
@@ -107,7 +109,9 @@ func (t *Table) PlanOrdered(now int64, k Key, attempt string, n int, kept int64)
 	return o, nil
 }
 
-// next is the first n messages from kept on; those of the last pop only, if it is the same batch again.
+// next returns up to n messages to redeliver, skipping offsets below kept. leasedOnly restricts
+// them to the messages of the last pop. same means that the client repeated its attempt, so consume
+// counts do not increase.
 func (b *batch) next(n int, leasedOnly, same bool, kept int64) (out []Again) {
 	for i := range b.items {
 		it := &b.items[i]
@@ -126,9 +130,10 @@ func (b *batch) next(n int, leasedOnly, same bool, kept int64) (out []Again) {
 	return out
 }
 
-// CanAck says whether an ack may be applied. again: it has no effect, because the message was acked, revived or leased
-// anew before: who asks is told that all is well (AckMessageProcessor). low is the group's consumer offset, 0 if it has
-// none. The error is a *Refusal: the message was never popped, or not with this handle.
+// CanAck checks whether an ack can be applied. again is true if the ack has no effect because the
+// message was already acked, revived or leased again; the client still gets a success response
+// (AckMessageProcessor). low is the group's consumer offset, or 0 if it has none. The error is a
+// *Refusal and means that the message was never popped, or not with this handle.
 func (t *Table) CanAck(k Key, a entry.PopAck, low int64) (again bool, err error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -136,7 +141,7 @@ func (t *Table) CanAck(k Key, a entry.PopAck, low int64) (again bool, err error)
 	return t.canAck(q, k, a, low)
 }
 
-// canAck is CanAck; q is the queue k, nil if nothing is known of it.
+// canAck implements CanAck. q is the state for k, or nil if there is none.
 func (t *Table) canAck(q *queue, k Key, a entry.PopAck, low int64) (again bool, err error) {
 	next := low
 	if q != nil && q.popped() {
@@ -144,23 +149,24 @@ func (t *Table) canAck(q *queue, k Key, a entry.PopAck, low int64) (again bool, 
 	}
 	switch {
 	case a.Start < 0 || a.Offset < a.Start || a.PopMillis <= 0 || a.Offset >= next:
-		return false, refuse(CodeNoMessage, "offset is illegal, key:%s@%s@%d, commit:%d, popped up to:%d", k.Topic,
+		return false, reject(CodeNoMessage, "offset is illegal, key:%s@%s@%d, commit:%d, popped up to:%d", k.Topic,
 			k.Group, k.QueueID, a.Offset, next)
 	case q == nil || !q.popped():
 		return true, nil
-	case t.inFlightBy(q, a):
+	case t.isInFlight(q, a):
 		return false, nil
-	case t.forged(q, a):
-		return false, refuse(CodeMessageIllegal, "%s: offset %d was not popped at %d from offset %d", k, a.Offset,
+	case t.neverIssued(q, a):
+		return false, reject(CodeMessageIllegal, "%s: offset %d was not popped at %d from offset %d", k, a.Offset,
 			a.PopMillis, a.Start)
 	}
 	return true, nil
 }
 
-// forged says that a handle can never have been given for a message in flight: one that is void is older than the one
-// that holds now. Of what is not in flight nothing can be said: leaders' clocks differ, and the handle of an older pop
-// may be of a later time.
-func (t *Table) forged(q *queue, a entry.PopAck) bool {
+// neverIssued reports whether the handle in a cannot have been issued for its message. A stale
+// handle is always older than the message's current one, so a newer one is invalid. This cannot be
+// decided for a message that is no longer in flight: leaders' clocks differ, so an earlier pop may
+// have a later timestamp.
+func (t *Table) neverIssued(q *queue, a entry.PopAck) bool {
 	if b := q.ordered; b != nil {
 		s := &t.slots[b.slot]
 		it := b.find(a.Offset)
@@ -181,8 +187,8 @@ func (t *Table) forged(q *queue, a entry.PopAck) bool {
 	return false
 }
 
-// find gives a message of a batch, nil if it is not in it.
-func (b *batch) find(offset int64) *ordered {
+// find returns the message at offset, or nil if it is not in the batch.
+func (b *batch) find(offset int64) *orderedItem {
 	for i := range b.items {
 		if b.items[i].offset == offset {
 			return &b.items[i]
@@ -191,7 +197,8 @@ func (b *batch) find(offset int64) *ordered {
 	return nil
 }
 
-// CanLease says whether a pop may be applied. The error says what changed since it was planned.
+// CanLease checks whether a pop can be applied. The error describes what has changed since the pop
+// was planned.
 func (t *Table) CanLease(r *entry.PopLease) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -218,8 +225,8 @@ func (t *Table) CanLease(r *entry.PopLease) error {
 	return nil
 }
 
-// StillOver takes those messages out of a revival that are not in flight any more, and says whether any are left. It is
-// asked when nothing on its way touches the queue.
+// StillOver removes the messages that are no longer in flight from r, and reports whether the rest
+// is a valid, non-empty revival. Call it only when no unapplied record affects the queue.
 func (t *Table) StillOver(r *entry.PopRevive) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -229,13 +236,14 @@ func (t *Table) StillOver(r *entry.PopRevive) bool {
 		return false
 	}
 	r.Messages = slices.DeleteFunc(r.Messages, func(v entry.Revived) bool {
-		_, _, ok := t.held(q, entry.PopAck{Start: r.Start, PopMillis: r.PopMillis, Offset: v.Offset})
+		_, _, ok := t.findInFlight(q, entry.PopAck{Start: r.Start, PopMillis: r.PopMillis, Offset: v.Offset})
 		return !ok
 	})
 	return len(r.Messages) > 0 && t.canReviveLocked(q, r) == nil
 }
 
-// CanRevive says whether a revival may be applied: the lease is over, and its messages are in flight.
+// CanRevive checks whether a revival can be applied: the lease must have expired and the messages
+// must be in flight.
 func (t *Table) CanRevive(r *entry.PopRevive) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

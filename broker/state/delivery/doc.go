@@ -1,24 +1,28 @@
-// Package delivery is what a broker group knows of messages on their way to consumers: leases of pop, and messages that
-// were sent back.
+// Package delivery tracks the messages that a broker group has handed to consumers: pop leases, and
+// messages that consumers sent back for a retry.
 //
-// Words: a pop leases messages of a queue to a client of a group until the invisible time is over; the lease's handle
-// is where the pop began to read (start) and when it was (pop time). A message of a lease is in flight until it is
-// acked, changed (given another time, and with it a new lease and handle) or revived: after its time a record says that
-// it was copied to the pop retry topic or to the dead-letter queue, or is gone. The low offset of a queue is the lowest
-// one in flight, or the next to pop: the group's consumer offset. An ordered queue has one batch: nothing is popped
-// while the time of one of its messages is not over; afterwards what is in flight is popped again in place, and new
-// messages only when nothing is. An attempt is a client's name for its request: the same one gets the same batch. The
-// sent-back set of a queue is the offsets of which the group's retry topic holds a copy (code 36) and which the group
-// has not committed past.
+// A pop leases messages from one queue to one client until the invisible time ends. The lease is
+// identified by its handle: the offset at which the pop started reading (start) and the time of the
+// pop. A leased message is in flight until it is acked or revived. A revival records, after the
+// lease has expired, that the message was copied to the pop retry topic or the dead-letter queue,
+// or that it no longer exists. Changing a message's invisible time moves it to a new lease with a
+// new handle. The group's consumer offset, called low here, is the lowest offset in flight, or the
+// next offset to pop if there is none.
 //
-// Invariants: a record of the log is applied exactly or is an error: the leader asks CanLease, CanAck, Settle,
-// StillOver and CanSendBack on a state with everything earlier applied that touches the same queue. Each offset below
-// next is in flight in one lease, or settled. Save depends on nothing but what was applied. A queue with nothing in
-// flight and nothing sent back is not kept: the group's consumer offset says all.
+// An ordered queue has a single batch in flight instead of leases. The queue is blocked until the
+// invisible time of every message in the last pop has ended. Unacked messages are then redelivered
+// from the same queue, and new messages are popped only when none remain. A client may tag a pop
+// with an attempt ID; repeating the ID returns the same batch.
 //
-// Goroutines: none; safe for concurrent use. One goroutine applies.
+// The sent-back set of a queue holds the offsets that were copied to the group's retry topic or
+// dead-letter queue (request code 36) and that the group has not yet committed past.
 //
-// Files: table.go (queues and slots), lease.go (normal leases), ordered.go, sentback.go, decide.go and settle.go (what
-// may be applied), due.go (what expired), retry.go (when again, and whether), save.go, restore.go. DESIGN.md says why
-// leases are in the log.
+// A log record either applies exactly or is an error. The leader therefore validates each record with
+// CanLease, CanAck, Settle, StillOver or CanSendBack, after all earlier records for the same queue have
+// been applied. Every offset below a queue's next offset is either in exactly one lease or finished. The
+// output of Save depends only on the applied records. A queue with nothing in flight and nothing sent back
+// is removed from the table, because the consumer offset describes it fully.
+//
+// A Table is safe for concurrent use, but only one goroutine may apply records. DESIGN.md explains
+// why leases are stored in the log.
 package delivery

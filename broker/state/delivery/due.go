@@ -2,47 +2,49 @@ package delivery
 
 import "github.com/contrailmq/contrail/broker/state/dueheap"
 
-// AgainMillis is when Due names a lease again of which nothing was revived meanwhile.
+// AgainMillis is how long Due waits before it returns an expired lease again.
 const AgainMillis = 5_000
 
-// leftOversMax is how many left-overs the plan may have besides as many as there are leases.
-const leftOversMax = 1024
+// maxStaleItems is how far the heap may grow beyond twice the number of leases before stale items
+// are removed.
+const maxStaleItems = 1024
 
-// plan is when each lease is over. An item whose time is not its slot's wake is a left-over.
-type plan struct{ heap dueheap.Heap }
+// schedule orders slots by expiry time. Items are not removed when a slot changes; an item is stale
+// if its time differs from the slot's wake time.
+type schedule struct{ heap dueheap.Heap }
 
-// Lease is messages in flight.
+// Lease describes the in-flight messages of one pop.
 type Lease struct {
 	Key
-	Start, PopMillis int64 // the handle
+	Start, PopMillis int64 // the lease's handle
 	InvisibleMillis  int64
 	Client           string
-	Offsets          []int64 // in flight
+	Offsets          []int64 // offsets still in flight
 }
 
-// Due gives what is over, at most limit of both: leases, whose messages are to be revived, and ordered queues that
-// nothing blocks any more: who waits for them may pop. next is when something is over after that (0: never); it is not
-// after now when limit cut the answer short. A lease is given again after AgainMillis unless it ended; a queue is given
-// once.
+// Due returns the expired leases, whose messages must be revived, and the ordered queues that have
+// become unblocked, up to limit in total. next is the time of the next expiry, or 0 if there is
+// none; it is at or before now if limit truncated the result. A lease that still exists after
+// AgainMillis is returned again. An unblocked queue is returned only once.
 func (t *Table) Due(now int64, limit int) (over []Lease, free []Key, next int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.plan == nil {
-		t.plan = &plan{}
-		t.replanLocked()
+	if t.schedule == nil {
+		t.schedule = &schedule{}
+		t.rescheduleLocked()
 	}
 	for {
-		top, ok := t.plan.heap.Top()
+		top, ok := t.schedule.heap.Top()
 		switch {
 		case !ok:
 			return over, free, 0
 		case t.slots[top.ID].wake != top.At:
-			t.plan.heap.Pop()
+			t.schedule.heap.Pop()
 			continue
 		case top.At > now || len(over)+len(free) >= limit:
 			return over, free, top.At
 		}
-		t.plan.heap.Pop()
+		t.schedule.heap.Pop()
 		s := &t.slots[top.ID]
 		if s.count == 0 {
 			s.wake = 0
@@ -70,7 +72,8 @@ func (t *Table) leaseOf(i int32) Lease {
 	return l
 }
 
-// Over counts the leases whose time is over at a time, ms, and says since when the first one's is; 0: there is none.
+// Over returns the number of leases that have expired at now, and the earliest of their expiry
+// times (0 if there are none). Times are Unix milliseconds.
 func (t *Table) Over(now int64) (leases, since int64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -87,7 +90,8 @@ func (t *Table) Over(now int64) (leases, since int64) {
 	return leases, since
 }
 
-// Leases gives at most limit leases of a group in a queue by their first offset; of an ordered queue the batch.
+// Leases returns up to limit leases of a group in a queue, ordered by start offset. An ordered
+// queue's batch is returned as one lease.
 func (t *Table) Leases(k Key, limit int) []Lease {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -106,26 +110,27 @@ func (t *Table) Leases(k Key, limit int) []Lease {
 	return out
 }
 
-// Forget drops what only a leader needs.
+// Forget discards the expiry schedule, which only the leader needs. Due rebuilds it.
 func (t *Table) Forget() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.plan = nil
+	t.schedule = nil
 }
 
-// over is when a slot's lease is over, or its ordered queue free. Never 0: that is the wake of nothing.
-func (t *Table) over(i int32) int64 {
+// expiry returns the time at which slot i's lease expires or its ordered queue becomes unblocked.
+// It never returns 0, which means "not scheduled".
+func (t *Table) expiry(i int32) int64 {
 	s := &t.slots[i]
 	if s.count > 0 {
 		return s.until()
 	}
-	return max(t.queues[s.queue].ordered.free(), 1)
+	return max(t.queues[s.queue].ordered.unblockedAt(), 1)
 }
 
-// planLocked notes when a slot is due.
-func (t *Table) planLocked(i int32) {
-	if t.plan != nil {
-		t.wakeLocked(i, t.over(i))
+// scheduleLocked schedules slot i's expiry, if there is a schedule.
+func (t *Table) scheduleLocked(i int32) {
+	if t.schedule != nil {
+		t.wakeLocked(i, t.expiry(i))
 	}
 }
 
@@ -134,13 +139,13 @@ func (t *Table) wakeLocked(i int32, at int64) {
 		return
 	}
 	t.slots[i].wake = at
-	t.plan.heap.Push(dueheap.Item{At: at, ID: i})
-	if t.plan.heap.Len() > 2*t.leases+leftOversMax {
+	t.schedule.heap.Push(dueheap.Item{At: at, ID: i})
+	if t.schedule.heap.Len() > 2*t.leases+maxStaleItems {
 		t.sweepLocked()
 	}
 }
 
-// sweepLocked drops left-overs.
+// sweepLocked rebuilds the heap without its stale items.
 func (t *Table) sweepLocked() {
 	var items []dueheap.Item
 	for i := range t.slots {
@@ -148,13 +153,13 @@ func (t *Table) sweepLocked() {
 			items = append(items, dueheap.Item{At: wake, ID: int32(i)})
 		}
 	}
-	t.plan.heap = dueheap.Make(items)
+	t.schedule.heap = dueheap.Make(items)
 }
 
-func (t *Table) replanLocked() {
+func (t *Table) rescheduleLocked() {
 	items := make([]dueheap.Item, 0, t.leases)
 	add := func(i int32) {
-		at := t.over(i)
+		at := t.expiry(i)
 		t.slots[i].wake = at
 		items = append(items, dueheap.Item{At: at, ID: i})
 	}
@@ -169,5 +174,5 @@ func (t *Table) replanLocked() {
 			add(q.ordered.slot)
 		}
 	}
-	t.plan.heap = dueheap.Make(items)
+	t.schedule.heap = dueheap.Make(items)
 }

@@ -9,7 +9,7 @@ func (t *Table) ForgetSentBack() {
 	for n, q := range t.queues {
 		if q != nil {
 			q.sent = nil
-			t.settle(q, int32(n))
+			t.dropIfEmpty(q, int32(n))
 		}
 	}
 	t.sent.Store(0)

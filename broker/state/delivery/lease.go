@@ -10,30 +10,30 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Lease applies a pop, and gives the group's consumer offset. An error means that the log contradicts itself.
+// Lease applies a pop and returns the group's consumer offset. An error means that the log is inconsistent.
 func (t *Table) Lease(r *entry.PopLease) (low int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err := checkLease(r); err != nil {
 		return 0, err
 	}
-	q, n := t.need(r.Group, r.Topic, r.QueueID)
+	q, n := t.findOrCreate(r.Group, r.Topic, r.QueueID)
 	if r.Order {
 		err = t.leaseOrdered(q, n, r)
 	} else {
 		err = t.lease(q, n, r)
 	}
 	if err != nil {
-		t.settle(q, n)
+		t.dropIfEmpty(q, n)
 		return 0, fmt.Errorf("lease of %s: %w", q.key, err)
 	}
 	t.counts.Popped += int64(len(r.Offsets))
 	low = t.low(q)
-	t.settle(q, n)
+	t.dropIfEmpty(q, n)
 	return low, nil
 }
 
-// checkLease looks at what does not depend on the state.
+// checkLease validates the parts of r that do not depend on the table's state.
 func checkLease(r *entry.PopLease) error {
 	n := len(r.Offsets)
 	switch {
@@ -69,18 +69,19 @@ func (t *Table) lease(q *queue, n int32, r *entry.PopLease) error {
 	q.next = r.Next
 	if len(r.Offsets) > 0 {
 		i := t.newSlot(slot{
-			start: r.From, pop: r.PopMillis, invisible: r.InvisibleMillis, queue: n, client: t.clients.take(r.Client),
+			start: r.From, pop: r.PopMillis, invisible: r.InvisibleMillis, queue: n, client: t.clients.acquire(r.Client),
 			count: uint8(len(r.Offsets)),
 		})
 		t.setOffsets(i, r.Offsets)
 		q.leases = append(q.leases, i)
 		q.inFlight += len(r.Offsets)
-		t.planLocked(i)
+		t.scheduleLocked(i)
 	}
 	return nil
 }
 
-// setOffsets keeps a lease's offsets only if they are not simply one after the other.
+// setOffsets records the offsets of slot i. They are stored explicitly only if they are not
+// consecutive from the slot's start.
 func (t *Table) setOffsets(i int32, offsets []int64) {
 	s := &t.slots[i]
 	s.sparse = offsets[len(offsets)-1] != s.start+int64(len(offsets))-1
@@ -94,7 +95,8 @@ func (t *Table) setOffsets(i int32, offsets []int64) {
 	t.sparse[i] = deltas
 }
 
-// search finds a lease of a queue by its handle: where it is among q.leases, or would be.
+// search looks up a lease by its handle. It returns the lease's index in q.leases, or the index at
+// which to insert it.
 func (t *Table) search(q *queue, start, pop int64) (at int, ok bool) {
 	at, end := 0, len(q.leases)
 	for at < end {
@@ -113,8 +115,9 @@ func (t *Table) search(q *queue, start, pop int64) (at int, ok bool) {
 	return at, s.start == start && s.pop == pop
 }
 
-// held finds a message in flight by its handle.
-func (t *Table) held(q *queue, a entry.PopAck) (at, m int, ok bool) {
+// findInFlight returns the index in q.leases of the lease that a names, and the message's index in
+// that lease. ok is false if the message is not in flight under that handle.
+func (t *Table) findInFlight(q *queue, a entry.PopAck) (at, m int, ok bool) {
 	at, ok = t.search(q, a.Start, a.PopMillis)
 	if !ok {
 		return 0, 0, false
@@ -124,9 +127,10 @@ func (t *Table) held(q *queue, a entry.PopAck) (at, m int, ok bool) {
 	return at, m, m >= 0 && t.slots[i].acked>>m&1 == 0
 }
 
-// heldRun finds the first n of acks that name messages in flight of one lease, by ascending offset. Bit m of messages
-// is the lease's message m.
-func (t *Table) heldRun(q *queue, acks []entry.PopAck) (at int, messages uint64, n int) {
+// matchAcks finds the longest prefix of acks that names in-flight messages of a single lease in
+// ascending order. It returns the lease's index in q.leases, a bit mask of those messages, and the
+// length of the prefix.
+func (t *Table) matchAcks(q *queue, acks []entry.PopAck) (at int, messages uint64, n int) {
 	start, pop := acks[0].Start, acks[0].PopMillis
 	at, ok := t.search(q, start, pop)
 	if !ok {
@@ -143,8 +147,9 @@ func (t *Table) heldRun(q *queue, acks []entry.PopAck) (at int, messages uint64,
 	return at, messages, n
 }
 
-// takeOut ends the flight of a lease's messages, one for each bit, and the lease's when they were the last ones.
-func (t *Table) takeOut(q *queue, at int, messages uint64) {
+// finishMessages marks the messages in the bit mask as no longer in flight, and removes the lease
+// if none remain.
+func (t *Table) finishMessages(q *queue, at int, messages uint64) {
 	i := q.leases[at]
 	s := &t.slots[i]
 	s.acked |= messages
@@ -156,7 +161,7 @@ func (t *Table) takeOut(q *queue, at int, messages uint64) {
 	}
 }
 
-// Ack applies acknowledgements, and gives the group's consumer offset. An error means that the log contradicts itself.
+// Ack applies acks and returns the group's consumer offset. An error means that the log is inconsistent.
 func (t *Table) Ack(r *entry.PopAcks) (low int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -172,11 +177,12 @@ func (t *Table) Ack(r *entry.PopAcks) (low int64, err error) {
 	}
 	t.counts.Acked += int64(len(r.Acks))
 	low = t.low(q)
-	t.settle(q, n)
+	t.dropIfEmpty(q, n)
 	return low, nil
 }
 
-// checkAcks: they ascend by handle and offset, so that none is there twice.
+// checkAcks verifies that every ack names an in-flight message and that the acks are strictly
+// ascending, which rules out duplicates.
 func (t *Table) checkAcks(q *queue, acks []entry.PopAck) error {
 	for i := 0; i < len(acks); {
 		a, n := acks[i], 1
@@ -184,8 +190,8 @@ func (t *Table) checkAcks(q *queue, acks []entry.PopAck) error {
 			return fmt.Errorf("acks of %s: offset %d does not come after %d", q.key, a.Offset, acks[i-1].Offset)
 		}
 		if q.ordered == nil {
-			_, _, n = t.heldRun(q, acks[i:])
-		} else if !t.inFlightBy(q, a) {
+			_, _, n = t.matchAcks(q, acks[i:])
+		} else if !t.isInFlight(q, a) {
 			n = 0
 		}
 		if n == 0 {
@@ -197,7 +203,7 @@ func (t *Table) checkAcks(q *queue, acks []entry.PopAck) error {
 	return nil
 }
 
-// CompareAcks is the order of acks in a record.
+// CompareAcks orders acks by handle and then by offset, as they must appear in a record.
 func CompareAcks(a, b entry.PopAck) int {
 	if a.Start != b.Start {
 		return cmp.Compare(a.Start, b.Start)
@@ -208,29 +214,29 @@ func CompareAcks(a, b entry.PopAck) int {
 	return cmp.Compare(a.Offset, b.Offset)
 }
 
-// inFlightBy says that a handle's message is in flight.
-func (t *Table) inFlightBy(q *queue, a entry.PopAck) (ok bool) {
+// isInFlight reports whether the message that a names is in flight under a's handle.
+func (t *Table) isInFlight(q *queue, a entry.PopAck) (ok bool) {
 	if q.ordered != nil {
 		_, ok = t.inBatch(q, a)
 		return ok
 	}
-	_, _, ok = t.held(q, a)
+	_, _, ok = t.findInFlight(q, a)
 	return ok
 }
 
-// ack applies the first n of acks, which were checked.
+// ack applies a prefix of acks, which must have passed checkAcks, and returns its length.
 func (t *Table) ack(q *queue, acks []entry.PopAck) (n int) {
 	if q.ordered != nil {
 		t.ackOrdered(q, acks[0])
 		return 1
 	}
-	at, messages, n := t.heldRun(q, acks)
-	t.takeOut(q, at, messages)
+	at, messages, n := t.matchAcks(q, acks)
+	t.finishMessages(q, at, messages)
 	return n
 }
 
-// Change applies another time for one message, and gives the group's consumer offset. An error means that the log
-// contradicts itself.
+// Change applies a new invisible time to one message and returns the group's consumer offset. An
+// error means that the log is inconsistent.
 func (t *Table) Change(r *entry.PopChange) (low int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -255,24 +261,25 @@ func (t *Table) Change(r *entry.PopChange) (low int64, err error) {
 	return t.low(q), nil
 }
 
-// change moves a message to a lease of its own: the old handle is void.
+// change moves a message to a lease of its own, which invalidates its old handle. It reports
+// whether r was valid.
 func (t *Table) change(q *queue, n int32, r *entry.PopChange) bool {
-	at, m, ok := t.held(q, r.PopAck)
+	at, m, ok := t.findInFlight(q, r.PopAck)
 	if !ok || r.AtMillis <= r.PopMillis {
 		return false
 	}
-	t.takeOut(q, at, 1<<m)
+	t.finishMessages(q, at, 1<<m)
 	i := t.newSlot(slot{start: r.Offset, pop: r.AtMillis, invisible: r.InvisibleMillis, queue: n,
-		client: t.clients.take(r.Client), count: 1})
+		client: t.clients.acquire(r.Client), count: 1})
 	at, _ = t.search(q, r.Offset, r.AtMillis)
 	q.leases = slices.Insert(q.leases, at, i)
 	q.inFlight++
-	t.planLocked(i)
+	t.scheduleLocked(i)
 	return true
 }
 
-// Revive applies that messages of an expired lease are somewhere else now, and gives the group's consumer offset. An
-// error means that the log contradicts itself.
+// Revive removes messages from an expired lease, because they were retried, dead-lettered or
+// deleted, and returns the group's consumer offset. An error means that the log is inconsistent.
 func (t *Table) Revive(r *entry.PopRevive) (low int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -281,8 +288,8 @@ func (t *Table) Revive(r *entry.PopRevive) (low int64, err error) {
 		return 0, err
 	}
 	for _, v := range r.Messages {
-		at, m, _ := t.held(q, entry.PopAck{Start: r.Start, PopMillis: r.PopMillis, Offset: v.Offset})
-		t.takeOut(q, at, 1<<m)
+		at, m, _ := t.findInFlight(q, entry.PopAck{Start: r.Start, PopMillis: r.PopMillis, Offset: v.Offset})
+		t.finishMessages(q, at, 1<<m)
 		switch v.To {
 		case entry.ToRetry:
 			t.counts.Retried++
@@ -293,7 +300,7 @@ func (t *Table) Revive(r *entry.PopRevive) (low int64, err error) {
 		}
 	}
 	low = t.low(q)
-	t.settle(q, n)
+	t.dropIfEmpty(q, n)
 	return low, nil
 }
 

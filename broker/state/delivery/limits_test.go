@@ -285,7 +285,7 @@ func seed(n int) *Table {
 	return table
 }
 
-// TestLeftOversAreSwept: leases that ended leave no more behind than leftOversMax, and what is in flight still comes
+// TestLeftOversAreSwept: leases that ended leave no more behind than maxStaleItems, and what is in flight still comes
 // due.
 func TestLeftOversAreSwept(t *testing.T) {
 	table := New(0)
@@ -293,7 +293,7 @@ func TestLeftOversAreSwept(t *testing.T) {
 	if _, err := table.Lease(one(7, 0, 1)); err != nil {
 		t.Fatal(err)
 	}
-	for i := range int64(3 * leftOversMax) {
+	for i := range int64(3 * maxStaleItems) {
 		if _, err := table.Lease(one(0, i, 1)); err != nil {
 			t.Fatal(err)
 		}
@@ -301,7 +301,7 @@ func TestLeftOversAreSwept(t *testing.T) {
 			Acks: []entry.PopAck{{Start: i, PopMillis: 1 + i, Offset: i}}}); err != nil {
 			t.Fatal(err)
 		}
-		if n := table.plan.heap.Len(); n > leftOversMax+4 {
+		if n := table.schedule.heap.Len(); n > maxStaleItems+4 {
 			t.Fatalf("%d items for one lease", n)
 		}
 	}

@@ -9,22 +9,23 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// batch is what an ordered queue has in flight (org.apache.rocketmq.broker.offset.ConsumerOrderInfoManager). What was
-// acked is not in it; unlike Apache's, what was acked of a batch is not popped again with the rest.
+// batch holds the in-flight messages of an ordered queue
+// (org.apache.rocketmq.broker.offset.ConsumerOrderInfoManager). Acked messages are removed from it,
+// so unlike in Apache RocketMQ they are not redelivered with the rest of the batch.
 type batch struct {
-	slot    int32 // holds start, pop time, invisible time and client
+	slot    int32 // slot that holds the start offset, pop time, invisible time and client
 	attempt string
-	items   []ordered // by ascending offset, never none, at most LeaseMessagesMax: a pop takes them before new ones
+	items   []orderedItem // 1 to LeaseMessagesMax messages, by ascending offset; popped before any new ones
 }
 
-type ordered struct {
+type orderedItem struct {
 	offset int64
-	until  int64  // its time is over then
-	times  uint16 // how often it was popped before: its consume count
-	leased bool   // is in the last pop; those that are come first
+	until  int64  // end of the invisible time, in Unix milliseconds
+	times  uint16 // consume count: the number of earlier pops
+	leased bool   // part of the last pop; such items come first in the batch
 }
 
-// blocked says that a batch keeps its queue from being popped.
+// blocked reports whether a message of the last pop is still invisible at now.
 func (b *batch) blocked(now int64) bool {
 	for i := range b.items {
 		if b.items[i].leased && now < b.items[i].until {
@@ -34,8 +35,8 @@ func (b *batch) blocked(now int64) bool {
 	return false
 }
 
-// free is when nothing blocks any more.
-func (b *batch) free() (at int64) {
+// unblockedAt returns the time at which the batch stops blocking its queue.
+func (b *batch) unblockedAt() (at int64) {
 	for i := range b.items {
 		if b.items[i].leased {
 			at = max(at, b.items[i].until)
@@ -44,15 +45,15 @@ func (b *batch) free() (at int64) {
 	return at
 }
 
-// Head is the first message in flight of an ordered queue: those behind it wait for it.
+// Head is the first in-flight message of an ordered queue. Later messages wait for it.
 type Head struct {
 	Offset      int64
-	UntilMillis int64  // it is given to its client alone until then
-	Times       int    // how often it was popped before
-	Client      string // that popped last
+	UntilMillis int64  // end of the client's exclusive lease
+	Times       int    // number of earlier pops
+	Client      string // client that popped it last
 }
 
-// Head gives what keeps a group in an ordered queue; false: nothing does.
+// Head returns the first in-flight message of an ordered queue, or false if there is none.
 func (t *Table) Head(k Key) (Head, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -64,9 +65,9 @@ func (t *Table) Head(k Key) (Head, bool) {
 	return Head{it.offset, it.until, int(it.times), t.clients.all[t.slots[q.ordered.slot].client].name}, true
 }
 
-func (b *batch) same(attempt string) bool { return attempt != "" && attempt == b.attempt }
+func (b *batch) sameAttempt(attempt string) bool { return attempt != "" && attempt == b.attempt }
 
-// leaseOrdered pops messages in flight again, in order, and then new ones.
+// leaseOrdered applies an ordered pop, replacing the queue's batch.
 func (t *Table) leaseOrdered(q *queue, n int32, r *entry.PopLease) error {
 	if len(q.leases) > 0 {
 		return errors.New("messages are in flight that were not popped in order")
@@ -89,15 +90,15 @@ func (t *Table) leaseOrdered(q *queue, n int32, r *entry.PopLease) error {
 	}
 	b := &batch{attempt: r.Attempt, items: items}
 	b.slot = t.newSlot(slot{start: r.From, pop: r.PopMillis, invisible: r.InvisibleMillis, queue: n,
-		client: t.clients.take(r.Client)})
+		client: t.clients.acquire(r.Client)})
 	q.ordered = b
 	t.ordered++
 	t.inFlight += len(items)
-	t.planLocked(b.slot)
+	t.scheduleLocked(b.slot)
 	return nil
 }
 
-// endBatch forgets a batch.
+// endBatch removes the queue's batch.
 func (t *Table) endBatch(q *queue) {
 	t.inFlight -= len(q.ordered.items)
 	t.ordered--
@@ -105,27 +106,28 @@ func (t *Table) endBatch(q *queue) {
 	q.ordered = nil
 }
 
-// merge is what is in flight after an ordered pop.
-func (t *Table) merge(q *queue, r *entry.PopLease) (items []ordered, err error) {
+// merge returns the messages that are in flight after the ordered pop r. It does not modify the table.
+func (t *Table) merge(q *queue, r *entry.PopLease) (items []orderedItem, err error) {
 	offsets, until := r.Offsets, r.PopMillis+r.InvisibleMillis
 	if b := q.ordered; b != nil {
-		items, offsets, err = t.again(q, b, r)
+		items, offsets, err = t.redeliver(q, b, r)
 		if err != nil {
 			return nil, err
 		}
 	}
 	for _, offset := range offsets {
-		items = append(items, ordered{offset: offset, until: until, leased: true})
+		items = append(items, orderedItem{offset: offset, until: until, leased: true})
 	}
 	return items, nil
 }
 
-// again is what was in flight before, and which offsets are new.
-func (t *Table) again(q *queue, b *batch, r *entry.PopLease) (items []ordered, fresh []int64, err error) {
+// redeliver checks r against the current batch. It returns the batch's items as updated by r, and
+// the offsets that r pops for the first time.
+func (t *Table) redeliver(q *queue, b *batch, r *entry.PopLease) (items []orderedItem, fresh []int64, err error) {
 	blocked := b.blocked(r.PopMillis)
 	switch {
-	case blocked && !b.same(r.Attempt):
-		return nil, nil, fmt.Errorf("it is blocked until %d", b.free())
+	case blocked && !b.sameAttempt(r.Attempt):
+		return nil, nil, fmt.Errorf("it is blocked until %d", b.unblockedAt())
 	case r.PopMillis <= t.slots[b.slot].pop:
 		return nil, nil, fmt.Errorf("at %d, after a pop at %d", r.PopMillis, t.slots[b.slot].pop)
 	case r.Next < q.next || blocked && r.Next > q.next:
@@ -134,11 +136,11 @@ func (t *Table) again(q *queue, b *batch, r *entry.PopLease) (items []ordered, f
 	fresh = r.Offsets
 	for _, it := range b.items {
 		switch {
-		case it.offset < r.From: // retention dropped it
+		case it.offset < r.From: // deleted by retention
 			continue
 		case len(fresh) > 0 && fresh[0] == it.offset:
 			fresh = fresh[1:]
-			if it.leased && !b.same(r.Attempt) {
+			if it.leased && !b.sameAttempt(r.Attempt) {
 				it.times = min(it.times, math.MaxUint16-1) + 1
 			}
 			it.until, it.leased = r.PopMillis+r.InvisibleMillis, true
@@ -155,14 +157,15 @@ func (t *Table) again(q *queue, b *batch, r *entry.PopLease) (items []ordered, f
 	return items, fresh, nil
 }
 
-// inBatch finds a message of the last pop.
+// inBatch returns the index of the message that a names. ok is false unless the message and handle
+// belong to the last pop.
 func (t *Table) inBatch(q *queue, a entry.PopAck) (at int, ok bool) {
 	b := q.ordered
 	if s := &t.slots[b.slot]; s.pop != a.PopMillis || s.start != a.Start {
 		return 0, false
 	}
 	at, ok = slices.BinarySearchFunc(b.items, a.Offset,
-		func(it ordered, offset int64) int { return int(min(max(it.offset-offset, -1), 1)) })
+		func(it orderedItem, offset int64) int { return int(min(max(it.offset-offset, -1), 1)) })
 	return at, ok && b.items[at].leased
 }
 
@@ -174,10 +177,10 @@ func (t *Table) ackOrdered(q *queue, a entry.PopAck) {
 	at, _ := t.inBatch(q, a)
 	q.ordered.items = slices.Delete(q.ordered.items, at, at+1)
 	t.inFlight--
-	t.planLocked(q.ordered.slot)
+	t.scheduleLocked(q.ordered.slot)
 }
 
-// changeOrdered keeps the handle: only the message's time is another one.
+// changeOrdered changes the invisible time of one message in an ordered batch. The handle stays the same.
 func (t *Table) changeOrdered(q *queue, r *entry.PopChange) bool {
 	at, ok := t.inBatch(q, r.PopAck)
 	if !ok || r.AtMillis < r.PopMillis {
@@ -185,9 +188,11 @@ func (t *Table) changeOrdered(q *queue, r *entry.PopChange) bool {
 	}
 	it := &q.ordered.items[at]
 	it.until = r.AtMillis + r.InvisibleMillis
-	if _, ok := r.Suspended(); ok { // the next pop counts this one (MemoryConsumerOrderInfoManager.suspendQueue)
+	// A suspension is not a failed attempt, so cancel out the increment that the next pop will make
+	// (MemoryConsumerOrderInfoManager.suspendQueue).
+	if _, ok := r.Suspended(); ok {
 		it.times = max(it.times, 1) - 1
 	}
-	t.planLocked(q.ordered.slot)
+	t.scheduleLocked(q.ordered.slot)
 	return true
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Least bytes of what is saved of one thing.
+// Minimum encoded sizes, in bytes, used to validate counts.
 const (
-	queueBytesMin = 4
-	leaseBytesMin = 6
-	itemBytesMin  = 3
+	minQueueBytes = 4
+	minLeaseBytes = 6
+	minItemBytes  = 3
 )
 
-// Restore makes the table what Save gave. After an error it is empty.
+// Restore replaces the table's state with the output of Save. On error, the table is left empty.
 func (t *Table) Restore(b []byte) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -50,7 +50,7 @@ func (r *reader) all() {
 	r.names = r.Names("names")
 	r.used = make([]bool, len(r.names))
 	last := Key{}
-	for i := range r.Count(queueBytesMin, "queues") {
+	for i := range r.Count(minQueueBytes, "queues") {
 		k := Key{r.name(), r.name(), int32(uint32(r.Upto(math.MaxUint32, "a queue id")))}
 		if i > 0 && compareKeys(last, k) >= 0 {
 			r.Failf("%s does not come after %s", k, last)
@@ -81,8 +81,8 @@ func (r *reader) name() string {
 	return r.names[i]
 }
 
-// after reads a gap and gives the offset behind it.
-func (r *reader) after(last int64) int64 {
+// nextOffset reads a gap and returns the offset that follows last by that gap.
+func (r *reader) nextOffset(last int64) int64 {
 	gap := r.Uint()
 	if gap >= uint64(math.MaxInt64-last) {
 		r.Failf("an offset %d after %d", gap, last)
@@ -97,7 +97,7 @@ func (r *reader) queue(k Key) {
 		r.Failf("%s: what is known of it is %d", k, what)
 		return
 	}
-	q, n := r.t.need(k.Group, k.Topic, k.QueueID)
+	q, n := r.t.findOrCreate(k.Group, k.Topic, k.QueueID)
 	if what&(hasLeases|hasOrdered) > 0 {
 		q.next = r.number("the next offset")
 	}
@@ -119,14 +119,14 @@ func (r *reader) sent(q *queue) {
 		return
 	}
 	for range count {
-		last = r.after(last)
+		last = r.nextOffset(last)
 		q.sent = append(q.sent, last)
 	}
 	r.t.sent.Add(int64(len(q.sent)))
 }
 
-// times reads a pop time and an invisible time.
-func (r *reader) times(pop int64) (invisible int64) {
+// invisibleTime reads an invisible time and validates it together with the pop time.
+func (r *reader) invisibleTime(pop int64) (invisible int64) {
 	invisible = int64(r.Upto(InvisibleMaxMillis, "an invisible time"))
 	if err := checkTimes(pop, invisible); err != nil {
 		r.Failf("%v", err)
@@ -135,7 +135,7 @@ func (r *reader) times(pop int64) (invisible int64) {
 }
 
 func (r *reader) leases(q *queue, n int32) {
-	count := r.Count(leaseBytesMin, "leases")
+	count := r.Count(minLeaseBytes, "leases")
 	if count == 0 {
 		r.Failf("%s: no lease", q.key)
 	}
@@ -147,7 +147,7 @@ func (r *reader) leases(q *queue, n int32) {
 			r.Failf("%s: the lease %d of %d does not come after %d of %d", q.key, s.start, s.pop, last.start, last.pop)
 			return
 		}
-		s.invisible = r.times(s.pop)
+		s.invisible = r.invisibleTime(s.pop)
 		client := r.name()
 		deltas := r.deltas(&s)
 		s.acked = r.Uint()
@@ -157,13 +157,13 @@ func (r *reader) leases(q *queue, n int32) {
 		if r.Err() != nil {
 			return
 		}
-		s.queue, s.client = n, r.t.clients.take(client)
+		s.queue, s.client = n, r.t.clients.acquire(client)
 		r.lease(q, s, deltas)
 		last = s
 	}
 }
 
-// lease puts a lease where it was.
+// lease adds a decoded lease to q.
 func (r *reader) lease(q *queue, s slot, deltas []uint32) {
 	t := r.t
 	i := t.newSlot(s)
@@ -183,7 +183,8 @@ func (r *reader) lease(q *queue, s slot, deltas []uint32) {
 	}
 }
 
-// deltas reads how many messages a lease has and, if they are not simply one after the other, where.
+// deltas reads a lease's message count into s. For a sparse lease, it also returns the offsets
+// relative to s.start.
 func (r *reader) deltas(s *slot) []uint32 {
 	n := r.Upto(entry.LeaseMessagesMax*2+1, "messages of a lease")
 	s.count, s.sparse = uint8(n/2), n%2 == 1
@@ -192,7 +193,7 @@ func (r *reader) deltas(s *slot) []uint32 {
 	}
 	out, last := make([]uint32, 0, s.count), int64(-1)
 	for range s.count {
-		last = r.after(last)
+		last = r.nextOffset(last)
 		if last > entry.LeaseSpanMax {
 			r.Failf("a lease over %d offsets", last)
 			return nil
@@ -207,20 +208,20 @@ func (r *reader) deltas(s *slot) []uint32 {
 
 func (r *reader) ordered(q *queue, n int32) {
 	s := slot{start: r.number("a start"), pop: r.number("a pop time"), queue: n}
-	s.invisible = r.times(s.pop)
+	s.invisible = r.invisibleTime(s.pop)
 	client := r.name()
 	b := &batch{attempt: r.name()}
-	count := r.Count(itemBytesMin, "ordered messages")
+	count := r.Count(minItemBytes, "ordered messages")
 	if count == 0 || count > entry.LeaseMessagesMax {
 		r.Failf("%s: %d ordered messages, the limit is %d", q.key, count, entry.LeaseMessagesMax)
 		return
 	}
 	last, until := int64(-1), s.pop
 	for i := range count {
-		last = r.after(last)
+		last = r.nextOffset(last)
 		until += r.Int()
 		times := r.Upto(math.MaxUint16*2+1, "a consume count")
-		it := ordered{last, until, uint16(times / 2), times%2 == 1}
+		it := orderedItem{last, until, uint16(times / 2), times%2 == 1}
 		if it.leased && i > 0 && !b.items[i-1].leased {
 			r.Failf("%s: offset %d was popped and the one before it was not", q.key, last)
 		}
@@ -232,7 +233,7 @@ func (r *reader) ordered(q *queue, n int32) {
 	if r.Err() != nil {
 		return
 	}
-	s.client = r.t.clients.take(client)
+	s.client = r.t.clients.acquire(client)
 	b.slot = r.t.newSlot(s)
 	q.ordered = b
 	r.t.ordered++

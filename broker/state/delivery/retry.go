@@ -10,19 +10,20 @@ import (
 // LevelMax is the highest delay level of RocketMQ's default messageDelayLevel.
 const LevelMax = 18
 
-// RetryTimesDefault is a group's retryMaxTimes unless it says otherwise.
+// RetryTimesDefault is the default for a group's retryMaxTimes.
 const RetryTimesDefault = 16
 
-// levelMillis are the times of the delay levels 1 to LevelMax, and the retry policy of a group that has none.
+// levelMillis holds the delays of levels 1 to LevelMax. It is also the default retry policy.
 var levelMillis = [LevelMax]int64{
 	1_000, 5_000, 10_000, 30_000, 60_000, 120_000, 180_000, 240_000, 300_000, 360_000, 420_000, 480_000, 540_000,
 	600_000,
 	1_200_000, 1_800_000, 3_600_000, 7_200_000,
 }
 
-// Route is where a message goes that could not be consumed: level is the one that its consumer asked for, negative for
-// the dead-letter queue; reconsumeTimes is the message's own before this time; max is how often it may be retried
-// (AbstractSendMessageProcessor.consumerSendMsgBack).
+// Route decides whether a message that failed to be consumed is retried or dead-lettered
+// (AbstractSendMessageProcessor.consumerSendMsgBack). reconsumeTimes is the number of retries so
+// far and maxTimes the limit. level is the delay level that the consumer requested; a negative
+// level requests the dead-letter queue.
 func Route(reconsumeTimes, maxTimes, level int32) entry.PopTo {
 	if level < 0 || reconsumeTimes >= maxTimes {
 		return entry.ToDeadLetter
@@ -30,9 +31,9 @@ func Route(reconsumeTimes, maxTimes, level int32) entry.PopTo {
 	return entry.ToRetry
 }
 
-// RouteOwn is where a copy goes that a consumer sends to its retry topic itself: times is how often the message was
-// retried, this time included; the consumers of an ordered group send only what they give up
-// (SendMessageProcessor.handleRetryAndDLQ).
+// RouteOwn is like Route for a copy that a consumer sends to its retry topic itself
+// (SendMessageProcessor.handleRetryAndDLQ). times includes the current retry. Ordered consumers
+// send such a copy only after their last attempt, so it is always dead-lettered.
 func RouteOwn(times, maxTimes int32, ordered bool) entry.PopTo {
 	if times > maxTimes || ordered {
 		return entry.ToDeadLetter
@@ -40,25 +41,25 @@ func RouteOwn(times, maxTimes int32, ordered bool) entry.PopTo {
 	return entry.ToRetry
 }
 
-// Level is the delay level of the next retry: what the consumer asked for or, with 0, three more than the retries so
-// far.
-func Level(reconsumeTimes, asked int32) int32 {
-	if asked > 0 {
-		return min(asked, LevelMax)
+// Level returns the delay level of the next retry, at most LevelMax. It is the requested level if
+// that is positive, and otherwise the number of retries so far plus 3.
+func Level(reconsumeTimes, requested int32) int32 {
+	if requested > 0 {
+		return min(requested, LevelMax)
 	}
 	return min(max(reconsumeTimes, 0), LevelMax-firstRetry) + firstRetry
 }
 
-// orderedMillis is how long an ordered queue waits before its first message is tried again (DefaultMQPushConsumer's
-// suspendTimeMillis).
+// orderedMillis is the default delay before an ordered queue's first message is retried
+// (DefaultMQPushConsumer's suspendTimeMillis).
 const orderedMillis = 1_000
 
 // firstRetry is the delay level of a message's first retry.
 const firstRetry = 3
 
-// Waits is how long a group's consumers wait before each attempt but the first, ms; the last one stays for all that
-// follow. It is the group's own list, or RocketMQ's default: an ordered queue waits for its first message, other
-// messages wait by the delay levels.
+// Waits returns the delay before each of a group's retries, in milliseconds. The last value applies
+// to all further retries. Unless the group has a customized policy, RocketMQ's defaults apply: a
+// fixed delay for ordered groups and the delay levels for others.
 func Waits(g *catalog.Group) []int64 {
 	if p := g.RetryPolicy; p != nil && p.Type == "CUSTOMIZED" && p.Customized != nil {
 		if own := withoutUnused(p.Customized.NextMillis); len(own) > 0 {
@@ -71,8 +72,8 @@ func Waits(g *catalog.Group) []int64 {
 	return levelMillis[firstRetry-1:]
 }
 
-// withoutUnused: the first release of `contrail group create --backoff` put two waits of 0 before those that were
-// asked for.
+// withoutUnused strips the two zero delays that the first release of `contrail group create
+// --backoff` put before the requested ones.
 func withoutUnused(next []int64) []int64 {
 	if len(next) > 2 && next[0] == 0 && next[1] == 0 {
 		return next[2:]
@@ -80,8 +81,8 @@ func withoutUnused(next []int64) []int64 {
 	return next
 }
 
-// Exponential gives a group's exponential policy, with RocketMQ's defaults for what it does not say
-// (ExponentialRetryPolicy); false: it has none.
+// Exponential returns a group's exponential retry policy, with RocketMQ's defaults for unset fields
+// (ExponentialRetryPolicy). ok is false if the group has no such policy.
 func Exponential(g *catalog.Group) (p catalog.ExponentialRetryPolicy, ok bool) {
 	if g.RetryPolicy == nil || g.RetryPolicy.Type != "EXPONENTIAL" || g.RetryPolicy.Exponential == nil {
 		return p, false

@@ -9,22 +9,24 @@ import (
 
 const saveVersion = 1
 
-// What is known of a queue.
+// Flags that indicate which sections are saved for a queue.
 const (
 	hasLeases  = 1
 	hasOrdered = 2
 	hasSent    = 4
 )
 
-// Save gives the state in its only form (package codec); nil if there is nothing and never was.
+// Save returns the canonical encoding of the table (see package codec), or nil if the table has
+// never been used.
 //
 //	version 1 | popped acked changed retried deadLettered gone sentBacks | names: count, ascending
-//	queues: count, each by key: group | topic | queue id | what is known of it [| next [| leases] [| ordered]] [| sent back]
+//	queues: count, each by key: group | topic | queue id | flags [| next [| leases] [| ordered]] [| sent back]
 //	leases: count, each by handle: ±start | ±pop | invisible | client | messages*2+sparse [| gap of each] | acked
 //	ordered: start | pop | invisible | client | attempt | messages, each: gap | ±until | times*2+leased
 //	sent back: count, gap of each
 //
-// ± is the difference to the one before, a gap what lies between an offset and the one before it.
+// ± marks a signed difference from the previous value. A gap is the number of offsets skipped since
+// the previous one.
 func (t *Table) Save() []byte {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -53,7 +55,7 @@ type writer struct {
 	t       *Table
 	b       []byte
 	at      map[string]uint64
-	clients []uint64 // a client's number here to its saved one
+	clients []uint64 // maps a client's index in the table to its index in the saved names
 }
 
 func (w *writer) uints(vs ...int64) {
@@ -66,7 +68,7 @@ func (w *writer) int(v int64) { w.b = binary.AppendVarint(w.b, v) }
 
 func (w *writer) name(s string) { w.b = binary.AppendUvarint(w.b, w.at[s]) }
 
-// names writes every name that is used, once.
+// names writes a sorted list of all names in use and records the index of each.
 func (w *writer) names(all []*queue) {
 	for _, q := range all {
 		w.at[q.key.Group], w.at[q.key.Topic] = 0, 0

@@ -9,16 +9,17 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Limits of what was sent back.
+// Limits on the number of sent-back offsets that are remembered.
 const (
-	SentBackQueueMax = 1 << 16 // offsets of one group in one queue
-	SentBackMax      = 1 << 20 // in all
+	SentBackQueueMax = 1 << 16 // per group and queue
+	SentBackMax      = 1 << 20 // across all queues
 )
 
-// ErrSentBack is what was sent back before: success without any effect.
+// ErrSentBack indicates that the message was already sent back. The request succeeds without any effect.
 var ErrSentBack = errors.New("it was sent back before")
 
-// BackOf is the record of a message that a consumer of a group sends back; maxTimes and level are Route's.
+// BackOf returns the record for a message that a consumer sends back. maxTimes and level are passed
+// to Route.
 func BackOf(v message.View, group string, maxTimes, level int32) entry.SentBack {
 	return entry.SentBack{
 		Group: group, Topic: string(v.Topic()), QueueID: v.QueueID(), Offset: v.QueueOffset(),
@@ -26,7 +27,7 @@ func BackOf(v message.View, group string, maxTimes, level int32) entry.SentBack 
 	}
 }
 
-// CanSendBack says whether a message may be sent back: ErrSentBack, or nil.
+// CanSendBack returns ErrSentBack if the message was already sent back, and nil otherwise.
 func (t *Table) CanSendBack(r *entry.SentBack) error {
 	if t.IsSentBack(Key{r.Group, r.Topic, r.QueueID}, r.Offset) {
 		return ErrSentBack
@@ -34,9 +35,9 @@ func (t *Table) CanSendBack(r *entry.SentBack) error {
 	return nil
 }
 
-// SendBack applies that a message was sent back. low is the group's consumer offset as applied, 0 if it has none: what
-// lies before it is not remembered, nor is what comes when the set is full. Then a message may be delivered twice,
-// never lost. An error means that the log contradicts itself.
+// SendBack records that a message was sent back. low is the group's applied consumer offset, or 0
+// if it has none. The offset is not remembered if it is below low or the set is full; the message
+// may then be delivered twice, but is never lost. An error means that the log is inconsistent.
 func (t *Table) SendBack(r *entry.SentBack, low int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -50,7 +51,7 @@ func (t *Table) SendBack(r *entry.SentBack, low int64) error {
 	if r.Offset < low || t.sent.Load() >= SentBackMax {
 		return nil
 	}
-	q, _ := t.need(r.Group, r.Topic, r.QueueID)
+	q, _ := t.findOrCreate(r.Group, r.Topic, r.QueueID)
 	if len(q.sent) >= SentBackQueueMax {
 		return nil
 	}
@@ -65,8 +66,8 @@ func (q *queue) sentBack(offset int64) bool {
 	return ok
 }
 
-// IsSentBack says that the group's retry topic or dead-letter queue holds a copy of a message: another one is not made,
-// and the message is not delivered again from its own queue.
+// IsSentBack reports whether a message is recorded as copied to the group's retry topic or
+// dead-letter queue. Such a message is neither copied again nor redelivered from its own queue.
 func (t *Table) IsSentBack(k Key, offset int64) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -74,10 +75,10 @@ func (t *Table) IsSentBack(k Key, offset int64) bool {
 	return q != nil && q.sentBack(offset)
 }
 
-// AnySentBack says whether anything is remembered that was sent back. It takes no lock.
+// AnySentBack reports whether any queue has sent-back offsets. It does not take the lock.
 func (t *Table) AnySentBack() bool { return t.sent.Load() > 0 }
 
-// SentBackIn appends the offsets from from to to that were sent back.
+// SentBackIn appends the sent-back offsets in [from, to) to dst.
 func (t *Table) SentBackIn(dst []int64, k Key, from, to int64) []int64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -92,7 +93,7 @@ func (t *Table) SentBackIn(dst []int64, k Key, from, to int64) []int64 {
 	return dst
 }
 
-// Passed applies that a group committed an offset: what was sent back before it is forgotten.
+// Passed discards the sent-back offsets below offset, which the group has committed.
 func (t *Table) Passed(k Key, offset int64) {
 	if !t.AnySentBack() {
 		return
@@ -109,5 +110,5 @@ func (t *Table) Passed(k Key, offset int64) {
 	if len(q.sent) == 0 {
 		q.sent = nil
 	}
-	t.settle(q, n)
+	t.dropIfEmpty(q, n)
 }

@@ -8,26 +8,28 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// ErrSettled is what a client says of a message that is not in flight any more by its handle: success without any
-// effect.
+// ErrSettled indicates that the message is no longer in flight under the given handle. The request
+// succeeds without any effect.
 var ErrSettled = errors.New("acknowledged before")
 
-// Settle is what a client says of one message that it popped: an ack or, with VisibleMillis, another time.
+// Settle is a client's request for one popped message: an ack or, if VisibleMillis is set, a change
+// of its invisible time.
 type Settle struct {
 	Ack           entry.PopAck
 	Client        string
-	VisibleMillis int64 // > 0: a change, for so many ms
-	AtMillis      int64 // of a change: when, part of the new handle
-	Err           error // why it has no effect: ErrSettled or a *Refusal
+	VisibleMillis int64 // new invisible time; 0 for an ack
+	AtMillis      int64 // time of the change, set by Table.Settle; part of the new handle
+	Err           error // why the request has no effect: ErrSettled or a *Refusal
 }
 
-// Records are what Table.Settle makes: acks of each client, then changes. Their memory is used again.
+// Records holds the output of Table.Settle: one ack record per client, and the changes. Its memory
+// is reused between calls.
 type Records struct {
 	Acks    []entry.PopAcks
 	Changes []entry.PopChange
 }
 
-// nextAcks adds a record without acks.
+// nextAcks appends an empty ack record and returns it.
 func (r *Records) nextAcks(k Key, client string, now int64) *entry.PopAcks {
 	n := len(r.Acks)
 	r.Acks = slices.Grow(r.Acks, 1)[:n+1]
@@ -36,9 +38,10 @@ func (r *Records) nextAcks(k Key, client string, now int64) *entry.PopAcks {
 	return &r.Acks[n]
 }
 
-// Settle turns what clients say of messages of one queue into records, and puts them in r. now is ms, low the group's
-// consumer offset, 0 if it has none. What has no effect gets an Err, as does what is said twice of one message. Nothing
-// with an Err is recorded. Settle sorts all.
+// Settle converts the requests for one queue into log records and stores them in r. now is in Unix
+// milliseconds, and low is the group's consumer offset, or 0 if it has none. Requests that are
+// invalid, duplicated or without effect get their Err set. Requests with an Err produce no record.
+// Settle may reorder all.
 func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 	r.Acks, r.Changes = r.Acks[:0], r.Changes[:0]
 	t.mu.RLock()
@@ -47,7 +50,7 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 	if t.settleLease(q, now, all, r) {
 		return
 	}
-	var acks *entry.PopAcks // the last record
+	var acks *entry.PopAcks // the record being filled
 	order := func(a, b *Settle) int {
 		if a.Client != b.Client {
 			return strings.Compare(a.Client, b.Client)
@@ -57,7 +60,7 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 	if !slices.IsSortedFunc(all, order) {
 		slices.SortStableFunc(all, order)
 	}
-	var seen map[entry.PopAck]bool // nil: all are one client's, so that what is said twice stands side by side
+	var seen map[entry.PopAck]bool // nil if there is only one client, because duplicates are then adjacent
 	if n := len(all); n > 0 && all[0].Client != all[n-1].Client {
 		seen = make(map[entry.PopAck]bool, n)
 	}
@@ -93,8 +96,8 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 	}
 }
 
-// settleLease is Settle for the usual case: a client acknowledges messages in flight of one lease, in their order.
-// In any other case it gives false, and leaves r empty.
+// settleLease is the fast path of Settle, for one client that acks in-flight messages of one lease
+// in order. In any other case it returns false and leaves r empty.
 func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool {
 	if q == nil || q.ordered != nil || len(all) == 0 || len(all) > entry.LeaseMessagesMax {
 		return false
@@ -109,7 +112,7 @@ func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool
 	}
 	record.Acks = acks
 	if len(acks) == len(all) {
-		if _, _, n := t.heldRun(q, acks); n == len(all) {
+		if _, _, n := t.matchAcks(q, acks); n == len(all) {
 			return true
 		}
 	}
@@ -117,8 +120,8 @@ func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool
 	return false
 }
 
-// Again gives ErrSettled to those at the front of all that have no effect because of what was said before. It says
-// whether each of all has an Err now; CanAck says more.
+// Again sets Err to ErrSettled on the leading requests whose messages were already settled. It
+// reports whether every request now has an Err. Use CanAck for details about the others.
 func (t *Table) Again(k Key, low int64, all []Settle) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

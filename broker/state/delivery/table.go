@@ -10,15 +10,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Limits.
+// Limits on leases.
 const (
-	LeasesMax = 1 << 20 // in all
-	// messages of one group in one queue, unless New says otherwise (RocketMQ's popInflightMessageThreshold)
+	LeasesMax = 1 << 20 // across all queues
+	// InFlightMax is the default limit on in-flight messages per group and queue (RocketMQ's
+	// popInflightMessageThreshold).
 	InFlightMax        = 10_000
 	InvisibleMaxMillis = 366 * 86_400_000
 )
 
-// Key names a group's place in one queue.
+// Key identifies a consumer group and a queue.
 type Key struct {
 	Group, Topic string
 	QueueID      int32
@@ -30,57 +31,59 @@ func compareKeys(a, b Key) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.QueueID, b.QueueID))
 }
 
-// queue is what is known of a group in a queue.
+// queue is the delivery state of one group in one queue.
 type queue struct {
 	key      Key
-	next     int64   // to pop; holds while something is in flight
-	leases   []int32 // slots by (start, pop time)
-	inFlight int     // messages of leases
+	next     int64   // next offset to pop; valid only while messages are in flight
+	leases   []int32 // slot indexes, sorted by (start, pop time)
+	inFlight int     // number of in-flight messages in leases
 	ordered  *batch
 	sent     []int64 // sent-back offsets, ascending
 }
 
 func (q *queue) popped() bool { return len(q.leases) > 0 || q.ordered != nil }
 
-// slot is a lease. Slots refer to what else there is by number: a million of them is no work for the garbage collector.
+// slot stores one lease. It uses indexes instead of pointers, so the garbage collector does not
+// have to scan the slots.
 type slot struct {
 	start, pop, invisible int64
-	acked                 uint64 // messages that are not in flight any more
-	wake                  int64  // when it is due; 0: not planned. A leader's alone, not saved
+	acked                 uint64 // bit mask of the messages that are no longer in flight
+	wake                  int64  // scheduled expiry time, or 0; used only by the leader and not saved
 	queue, client         int32
-	count                 uint8 // messages; 0: the slot is free, or an ordered queue's
-	sparse                bool  // offsets are in Table.sparse; else they are start, start+1 …
+	count                 uint8 // number of messages; 0 if the slot is free or belongs to an ordered batch
+	sparse                bool  // offsets are in Table.sparse instead of being consecutive from start
 }
 
 func (s *slot) until() int64 { return s.pop + s.invisible }
 
-// Counts since the beginning of the log, and of now.
+// Counts holds current sizes (the int fields) and totals since the start of the log (the int64 fields).
 type Counts struct {
 	Leases, InFlight, Ordered, SentBack                            int
 	Popped, Acked, Changed, Retried, DeadLettered, Gone, SentBacks int64
 }
 
-// Table is the state of all groups. The zero value is not ready: use New.
+// Table holds the delivery state of all consumer groups. Use New to create one.
 type Table struct {
 	inFlightMax int
 
 	mu       sync.RWMutex
 	at       map[Key]int32
 	queues   []*queue
-	spare    []int32 // of queues
+	spare    []int32 // unused indexes in queues
 	slots    []slot
-	free     []int32 // of slots
+	free     []int32 // unused indexes in slots
 	sparse   map[int32][]uint32
 	clients  names
 	inFlight int
 	ordered  int
-	sent     atomic.Int64 // offsets that were sent back; changed under mu
+	sent     atomic.Int64 // number of sent-back offsets; written under mu
 	leases   int
 	counts   Counts
-	plan     *plan // nil: nobody asks what is due
+	schedule *schedule // nil until Due is called
 }
 
-// New is an empty table; inFlightMax bounds what is in flight in one queue, 0 is InFlightMax.
+// New returns an empty table. inFlightMax limits the in-flight messages per group and queue; 0
+// selects InFlightMax.
 func New(inFlightMax int) *Table {
 	t := &Table{inFlightMax: cmp.Or(inFlightMax, InFlightMax)}
 	t.resetLocked()
@@ -90,11 +93,11 @@ func New(inFlightMax int) *Table {
 func (t *Table) resetLocked() {
 	t.at, t.queues, t.spare, t.slots, t.free = map[Key]int32{}, nil, nil, nil, nil
 	t.sparse, t.clients = map[int32][]uint32{}, names{at: map[string]int32{}}
-	t.inFlight, t.ordered, t.leases, t.counts, t.plan = 0, 0, 0, Counts{}, nil
+	t.inFlight, t.ordered, t.leases, t.counts, t.schedule = 0, 0, 0, Counts{}, nil
 	t.sent.Store(0)
 }
 
-// names are client ids, each once while somebody refers to it.
+// names interns client IDs, with reference counting.
 type names struct {
 	at   map[string]int32
 	all  []named
@@ -106,7 +109,7 @@ type named struct {
 	refs int
 }
 
-func (n *names) take(name string) int32 {
+func (n *names) acquire(name string) int32 {
 	i, ok := n.at[name]
 	if !ok {
 		i = int32(len(n.all))
@@ -121,7 +124,7 @@ func (n *names) take(name string) int32 {
 	return i
 }
 
-func (n *names) give(i int32) {
+func (n *names) release(i int32) {
 	c := &n.all[i]
 	c.refs--
 	if c.refs == 0 {
@@ -131,7 +134,7 @@ func (n *names) give(i int32) {
 	}
 }
 
-// find gives a queue and its number; nil if nothing is known of it.
+// find returns a queue's state and index, or nil if the table has no state for it.
 func (t *Table) find(group, topic string, id int32) (*queue, int32) {
 	n, ok := t.at[Key{group, topic, id}]
 	if !ok {
@@ -140,7 +143,7 @@ func (t *Table) find(group, topic string, id int32) (*queue, int32) {
 	return t.queues[n], n
 }
 
-func (t *Table) need(group, topic string, id int32) (*queue, int32) {
+func (t *Table) findOrCreate(group, topic string, id int32) (*queue, int32) {
 	if q, n := t.find(group, topic, id); q != nil {
 		return q, n
 	}
@@ -155,8 +158,8 @@ func (t *Table) need(group, topic string, id int32) (*queue, int32) {
 	return q, n
 }
 
-// settle forgets a queue of which there is nothing to say.
-func (t *Table) settle(q *queue, n int32) {
+// dropIfEmpty removes q, whose index is n, if it has no in-flight or sent-back messages.
+func (t *Table) dropIfEmpty(q *queue, n int32) {
 	if !q.popped() && len(q.sent) == 0 {
 		delete(t.at, q.key)
 		t.queues[n] = nil
@@ -177,19 +180,19 @@ func (t *Table) newSlot(s slot) int32 {
 	return i
 }
 
-// drop frees a slot with nothing in flight.
+// dropSlot frees slot i. The caller adjusts the in-flight counts.
 func (t *Table) dropSlot(i int32) {
 	s := &t.slots[i]
 	if s.sparse {
 		delete(t.sparse, i)
 	}
-	t.clients.give(s.client)
+	t.clients.release(s.client)
 	*s = slot{}
 	t.free = append(t.free, i)
 	t.leases--
 }
 
-// low is the group's consumer offset.
+// low returns the group's consumer offset: the lowest offset in flight, or q.next if there is none.
 func (t *Table) low(q *queue) int64 {
 	if q.ordered != nil {
 		return q.ordered.items[0].offset
@@ -210,7 +213,7 @@ func (t *Table) low(q *queue) int64 {
 	return low
 }
 
-// offset is where message m of a lease stands in its queue.
+// offset returns the queue offset of message m in slot i.
 func (t *Table) offset(i int32, m int) int64 {
 	s := &t.slots[i]
 	if s.sparse {
@@ -219,7 +222,7 @@ func (t *Table) offset(i int32, m int) int64 {
 	return s.start + int64(m)
 }
 
-// message is which one of a lease has an offset; -1 for none.
+// message returns the index in slot i of the message at offset, or -1 if the lease does not include it.
 func (t *Table) message(i int32, offset int64) int {
 	s := &t.slots[i]
 	if offset < s.start || offset-s.start > entry.LeaseSpanMax {
@@ -238,14 +241,14 @@ func (t *Table) message(i int32, offset int64) int {
 	return -1
 }
 
-// Reset forgets everything.
+// Reset empties the table.
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.resetLocked()
 }
 
-// ResetQueue forgets what a group has in flight in a queue, and what it sent back: its offset there was reset.
+// ResetQueue discards a group's in-flight and sent-back messages in a queue, after its offset was reset.
 func (t *Table) ResetQueue(k Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -254,12 +257,12 @@ func (t *Table) ResetQueue(k Key) {
 	}
 }
 
-// DropGroup forgets a group that was deleted.
+// DropGroup discards the state of a deleted group.
 func (t *Table) DropGroup(group string) {
 	t.forgetAll(func(k Key) bool { return k.Group == group })
 }
 
-// DropTopic forgets a topic that was deleted.
+// DropTopic discards the state of a deleted topic.
 func (t *Table) DropTopic(topic string) {
 	t.forgetAll(func(k Key) bool { return k.Topic == topic })
 }
@@ -285,10 +288,10 @@ func (t *Table) forgetLocked(n int32) {
 	}
 	t.sent.Add(-int64(len(q.sent)))
 	q.leases, q.inFlight, q.sent = nil, 0, nil
-	t.settle(q, n)
+	t.dropIfEmpty(q, n)
 }
 
-// Counts gives the numbers.
+// Counts returns the table's current sizes and totals.
 func (t *Table) Counts() Counts {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -297,17 +300,17 @@ func (t *Table) Counts() Counts {
 	return c
 }
 
-// State is what is known of a group in a queue.
+// State summarizes the delivery state of one group in one queue.
 type State struct {
 	Key
-	Next     int64 // to pop; 0 when nothing is in flight: then the group's consumer offset is
-	Low      int64 // the same, or the lowest offset in flight
+	Next     int64 // next offset to pop; 0 if nothing is in flight (use the consumer offset instead)
+	Low      int64 // lowest offset in flight; 0 if nothing is in flight
 	Leases   int
 	InFlight int
 	SentBack int
 }
 
-// Get gives what is known of a group in a queue.
+// Get returns the state of a group in a queue, or false if the table has none.
 func (t *Table) Get(k Key) (State, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -329,7 +332,7 @@ func (t *Table) state(q *queue) State {
 	return s
 }
 
-// Group lists what is known of a group, by topic and queue.
+// Group returns a group's state in each queue, sorted by topic and queue ID.
 func (t *Table) Group(group string) []State {
 	t.mu.RLock()
 	var out []State
