@@ -5,16 +5,17 @@ import (
 	"sort"
 )
 
-// chunkMax is how many places a chunk of a set holds at most.
-const chunkMax = 512
+// maxChunkLen is the maximum number of cursors in one chunk of a set.
+const maxChunkLen = 512
 
-// set is a sorted set of places, in chunks: what is added moves only one chunk, and the beginning is cut off at once.
+// set is a sorted set of cursors. It is split into chunks so that an insertion shifts only one
+// chunk and a prefix can be removed cheaply.
 type set struct {
-	chunks [][]Cursor // none is empty
+	chunks [][]Cursor // no chunk is empty
 	n      int
 }
 
-// find says in which chunk a place is or belongs, and where in it.
+// find returns the chunk and the index within it at which c is stored or would be inserted.
 func (s *set) find(c Cursor) (chunk, at int, found bool) {
 	chunk = sort.Search(len(s.chunks), func(i int) bool { return c.Before(s.chunks[i][0]) }) - 1
 	if chunk < 0 {
@@ -32,7 +33,7 @@ func (s *set) has(c Cursor) bool {
 	return found
 }
 
-// add takes a place that is not in the set.
+// add inserts c, which must not be in the set.
 func (s *set) add(c Cursor) {
 	s.n++
 	if len(s.chunks) == 0 {
@@ -40,16 +41,16 @@ func (s *set) add(c Cursor) {
 		return
 	}
 	i, at, _ := s.find(c)
-	if len(s.chunks[i]) == chunkMax {
-		half := slices.Clone(s.chunks[i][chunkMax/2:])
-		s.chunks[i] = s.chunks[i][:chunkMax/2]
+	if len(s.chunks[i]) == maxChunkLen {
+		half := slices.Clone(s.chunks[i][maxChunkLen/2:])
+		s.chunks[i] = s.chunks[i][:maxChunkLen/2]
 		s.chunks = slices.Insert(s.chunks, i+1, half)
 		i, at, _ = s.find(c)
 	}
 	s.chunks[i] = slices.Insert(s.chunks[i], at, c)
 }
 
-// dropThrough forgets all places up to c.
+// dropThrough removes all cursors up to and including c.
 func (s *set) dropThrough(c Cursor) {
 	n := 0
 	for n < len(s.chunks) && !c.Before(s.chunks[n][len(s.chunks[n])-1]) {
@@ -68,7 +69,7 @@ func (s *set) dropThrough(c Cursor) {
 	s.n -= at
 }
 
-// dropBefore forgets all places with a lower position.
+// dropBefore removes all cursors whose log position is below pos.
 func (s *set) dropBefore(pos int64) {
 	var kept set
 	s.each(func(c Cursor) {
@@ -79,19 +80,19 @@ func (s *set) dropBefore(pos int64) {
 	*s = kept
 }
 
-// floor is the last place up to c.
+// floor returns the greatest cursor that is at or before c.
 func (s *set) floor(c Cursor) (Cursor, bool) {
 	i, at, found := s.find(c)
 	if found {
 		return c, true
 	}
-	if at == 0 { // c is before all: elsewhere the chunk that find gives begins before c
+	if at == 0 { // c precedes the whole set; otherwise find returns a chunk that starts before c
 		return Cursor{}, false
 	}
 	return s.chunks[i][at-1], true
 }
 
-// each calls f in order.
+// each calls f for every cursor in ascending order.
 func (s *set) each(f func(Cursor)) {
 	for _, chunk := range s.chunks {
 		for _, c := range chunk {

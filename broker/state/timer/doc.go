@@ -1,25 +1,42 @@
-// Package timer is what a broker group knows of its delayed and scheduled messages: which of them are parked, which is
-// due next, what was fired and what was cancelled. Messages themselves are in the log.
+// Package timer tracks a broker group's delayed and scheduled messages: which are waiting, which is
+// due next, and which were fired or canceled. The messages themselves are in the log.
 //
-// Words: a message is parked when it is stored in a parking topic (SCHEDULE_TOPIC_XXXX, rmq_sys_wheel_timer) with its
-// real topic and its due time, ms, as properties. An Entry is what is kept of it. Entries are ordered by due time, then
-// by position. To fire is to store messages again in their real topics, in the order of their entries; the Cursor is
-// the last entry that was fired or passed over. A cancelled entry is passed over. To repark is to park again, at the
-// log's end, what is pending before a position; all entries before it are void then. A Run is all entries of one
-// segment, in order; Open is the run of a segment that still grows. An entry is pending when it is after the cursor and
-// neither cancelled nor void.
+// # How timers work
 //
-// Invariants: what Park, Fire, Cancel and Restore make of the state depends on the log alone, and not on what is sealed
-// or was dropped: Save gives the same bytes on every member. No entry is parked at or before the cursor: that would
-// never fire, and is an error. Every fire begins at the cursor, every repark where the last one ended. The entries of a
-// run never change once its segment is sealed. The due times that Due and Next give are those of the log: whether they
-// have come is for the caller to know, and that nothing which was formed and is not applied yet is due before them.
+// A delayed message is first parked: it is stored in a parking topic (SCHEDULE_TOPIC_XXXX or
+// rmq_sys_wheel_timer), with its real topic and due time as properties. The table indexes it with a
+// small [Entry]. Entries are ordered by due time and then by log position.
 //
-// Goroutines: none. Park, Fire, Repark, Cancel, Due, Next, Attach, Replace, DropBefore, Restore and Reset belong to the
-// goroutine that applies the log; Seal may be called by the one that writes sidecars, the rest by any. Due, Next, Held,
-// OldestPending and Segment read the disk while they hold the lock, in which Park waits for it; Find and Oldest do not.
+// When entries come due, the leader fires them: it writes one raft entry that contains copies of
+// the messages in their real topics and a command that advances the table's [Cursor]. Everything at
+// or before the cursor is finished, so fired entries need no state of their own. Canceling a
+// message adds its entry to a set, and the cursor skips it.
 //
-// Files: entry.go (entries, due times in messages), open.go (a segment that grows), run.go (one sorted run and the
-// place in it), cancelled.go (the set), table.go (the state), due.go (what is due), repark.go, save.go (its binary
-// form). DESIGN.md says why it is so.
+// Each log segment has its own sorted run of entries. The run is in memory ([Open]) while the
+// segment grows, and in the segment's sidecar file ([Run]) once it is sealed. Due finds the next
+// entries by merging these runs.
+//
+// A message with a long delay would keep retention from deleting its segment. The leader can
+// therefore repark: it copies the pending messages before some position to the end of the log,
+// which makes all entries before that position void. An entry is pending if it is after the cursor
+// and neither canceled nor void.
+//
+// # Invariants
+//
+// The state depends only on the log, not on which segments a replica has sealed or deleted, so Save
+// returns the same bytes on every replica. Parking an entry at or before the cursor is an error,
+// because it would never fire. Each fire starts at the cursor, and each repark where the previous
+// one ended. The entries of a sealed run never change.
+//
+// The package has no clock. The caller decides whether a due time has arrived, and must make sure
+// that no proposed but unapplied message is due before the entries it fires.
+//
+// # Concurrency
+//
+// Only the goroutine that applies the log may call Park, Fire, Repark, Cancel, Due, Next, Attach,
+// Replace, DropBefore, Restore and Reset. The goroutine that writes sidecars may call Seal, and any
+// goroutine may call the other methods. Due, Next, Held, OldestPending and Segment read from disk
+// while holding the lock, which blocks Park; Find and Oldest read without it.
+//
+// DESIGN.md gives the reasons for this design.
 package timer

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// merged is where the merge stands in one source: on entry number i.
-type merged struct {
+// mergeItem is one source's current entry in a merge: e is entry i of s.
+type mergeItem struct {
 	e Entry
 	s *source
 	i int
 }
 
-// Next is the due time of the first pending entry, ms; it is not ok when nothing is pending.
+// Next returns the due time of the first pending entry, in Unix milliseconds. ok is false if
+// nothing is pending.
 func (t *Table) Next() (due int64, ok bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -38,9 +39,10 @@ func (t *Table) Next() (due int64, ok bool, err error) {
 	return next, next != 0, nil
 }
 
-// Due appends to dst, in order, at most limit pending entries that are due up to a time, ms. A fire of them goes from
-// the cursor to `to`, which covers the cancelled entries between and behind them, too. When nothing is due `to` may
-// still be behind the cursor: a fire of nothing would take cancelled entries out of memory.
+// Due appends to dst, in order, up to limit pending entries that are due at or before upTo (Unix
+// milliseconds). to is the cursor after firing them; it also covers canceled entries among and
+// after them. Even if nothing is due, to may be past the current cursor, so that an empty fire can
+// free canceled entries.
 func (t *Table) Due(dst []Entry, upTo int64, limit int) (due []Entry, to Cursor, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -59,14 +61,13 @@ func (t *Table) Due(dst []Entry, upTo int64, limit int) (due []Entry, to Cursor,
 	return dst, to, nil
 }
 
-// Held says whether something in a segment is pending: retention must not take it.
+// Held reports whether segment seq has pending entries, in which case retention must not delete it.
 func (t *Table) Held(seq uint64) (bool, error) {
 	pending, err := t.OldestPending(nil, seq, 1)
 	return len(pending) > 0, err
 }
 
-// OldestPending appends to dst, in the order in which they are due, at most limit pending entries of one segment: who
-// parks them anew lets retention have it.
+// OldestPending appends up to limit pending entries of segment seq to dst, in due order.
 func (t *Table) OldestPending(dst []Entry, seq uint64, limit int) ([]Entry, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -79,7 +80,7 @@ func (t *Table) OldestPending(dst []Entry, seq uint64, limit int) ([]Entry, erro
 	return dst, nil
 }
 
-// Segment is how many entries are pending in a segment whose messages lie at positions [from, to).
+// Segment returns the number of pending entries in segment seq, which spans the log positions [from, to).
 func (t *Table) Segment(seq uint64, from, to int64) (pending int, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -92,7 +93,7 @@ func (t *Table) Segment(seq uint64, from, to int64) (pending int, err error) {
 			if err != nil {
 				return 0, err
 			}
-			void, err := t.voidLocked(s, n, from)
+			void, err := t.countVoidLocked(s, n, from)
 			if err != nil {
 				return 0, err
 			}
@@ -107,8 +108,9 @@ func (t *Table) Segment(seq uint64, from, to int64) (pending int, err error) {
 	return pending, nil
 }
 
-// voidLocked counts the void entries of a source from number n on; its messages lie at `from` and behind.
-func (t *Table) voidLocked(s *source, n int, from int64) (void int, err error) {
+// countVoidLocked counts the void entries of s, starting at index n. from is the first log position
+// of its segment.
+func (t *Table) countVoidLocked(s *source, n int, from int64) (void int, err error) {
 	voids := t.voidsLocked()
 	if !voids.reach(from) {
 		return 0, nil
@@ -125,8 +127,8 @@ func (t *Table) voidLocked(s *source, n int, from int64) (void int, err error) {
 	return void, nil
 }
 
-// mergeLocked appends pending entries of segments in order; complete says that there are no more of them up to that
-// time.
+// mergeLocked appends to dst, in order, up to limit pending entries of segments that are due at or
+// before upTo. complete reports whether it found all such entries.
 func (t *Table) mergeLocked(dst []Entry, segments []*segment, upTo int64, limit int) (_ []Entry, complete bool,
 	err error) {
 	h := t.heap[:0]
@@ -138,12 +140,12 @@ func (t *Table) mergeLocked(dst []Entry, segments []*segment, upTo int64, limit 
 				return dst, false, err
 			}
 			if ok && e.Due <= upTo {
-				h = append(h, merged{e, s, s.next})
+				h = append(h, mergeItem{e, s, s.next})
 			}
 		}
 	}
 	for i := len(h)/2 - 1; i >= 0; i-- {
-		sink(h, i)
+		siftDown(h, i)
 	}
 	for n := 0; len(h) > 0 && n < limit; n++ {
 		dst = append(dst, h[0].e)
@@ -155,28 +157,28 @@ func (t *Table) mergeLocked(dst []Entry, segments []*segment, upTo int64, limit 
 			h[0] = h[len(h)-1]
 			h = h[:len(h)-1]
 		}
-		sink(h, 0)
+		siftDown(h, 0)
 	}
 	return dst, len(h) == 0, nil
 }
 
-// advance moves to the source's next entry that is not cancelled. The source's own place stays: who asked may come to
-// nothing.
-func (t *Table) advance(m *merged) (ok bool, err error) {
+// advance moves m to the next entry of its source that is neither canceled nor void. It leaves
+// source.next unchanged, because the merged entries may never be fired.
+func (t *Table) advance(m *mergeItem) (ok bool, err error) {
 	for m.i++; m.i < m.s.len(); m.i++ {
 		m.e, err = t.at(m.s, m.i)
 		if err != nil {
 			return false, err
 		}
-		if !t.passesLocked(m.e.Place()) {
+		if !t.skippedLocked(m.e.Place()) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// sink restores the heap below i.
-func sink(h []merged, i int) {
+// siftDown restores the heap order below index i.
+func siftDown(h []mergeItem, i int) {
 	for {
 		least := i
 		for _, child := range [...]int{2*i + 1, 2*i + 2} {
@@ -192,22 +194,23 @@ func sink(h []merged, i int) {
 	}
 }
 
-// Find gives the pending entries with a due time, ms, and a key hash, in order, and those that are cancelled:
-// candidates, to be verified against their messages. It reads all entries of that due time. Any goroutine may ask; what
-// changes meanwhile is seen or not.
+// Find returns the pending and the canceled entries with the given due time (Unix milliseconds) and
+// key hash, in order. Hashes can collide, so the caller must check the entries against their
+// messages. Find reads all entries with that due time. It may be called from any goroutine and may
+// miss concurrent changes.
 func (t *Table) Find(due int64, key uint64) (pending, cancelled []Entry, err error) {
 	var found []Entry
 	from := Cursor{due, math.MinInt64}
 	t.mu.Lock()
 	var sealed []*segment
-	var runs []Run // of sealed: they are read without the lock
+	var runs []Run // runs of the sealed segments, read without the lock
 	for _, g := range t.segments {
 		if g.open == nil {
 			sealed, runs = append(sealed, g), append(runs, g.sealed[0].run)
 			continue
 		}
 		for _, s := range g.open.pieces {
-			found, _ = pick(found, s.mem[search(s.mem, from):], due, key)
+			found, _ = appendMatches(found, s.mem[search(s.mem, from):], due, key)
 		}
 	}
 	t.mu.Unlock()
@@ -232,9 +235,9 @@ func (t *Table) Find(due int64, key uint64) (pending, cancelled []Entry, err err
 	return pending, cancelled, nil
 }
 
-// pick appends those of sorted entries, which begin at or behind a due time, that have it and the key; done says that
-// later ones are seen.
-func pick(dst, sorted []Entry, due int64, key uint64) (_ []Entry, done bool) {
+// appendMatches appends the entries of sorted that have the given due time and key. done reports
+// whether it reached a later due time.
+func appendMatches(dst, sorted []Entry, due int64, key uint64) (_ []Entry, done bool) {
 	for _, e := range sorted {
 		if e.Due > due {
 			return dst, true
@@ -256,12 +259,12 @@ func findIn(dst []Entry, r Run, due int64, key uint64) ([]Entry, error) {
 		if err != nil {
 			return dst, err
 		}
-		dst, _ = pick(dst, entries, due, key)
+		dst, _ = appendMatches(dst, entries, due, key)
 	}
 	return dst, nil
 }
 
-// has says that a segment was not dropped meanwhile.
+// has reports whether g is still in the table.
 func (t *Table) has(g *segment) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

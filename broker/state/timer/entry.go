@@ -9,35 +9,35 @@ import (
 // org.apache.rocketmq.store.timer.TimerMessageStore).
 const (
 	ScheduleTopic = "SCHEDULE_TOPIC_XXXX" // delay levels; queue = level - 1
-	WheelTopic    = "rmq_sys_wheel_timer" // every other due time
+	WheelTopic    = "rmq_sys_wheel_timer" // all other delayed messages
 )
 
-// A parked message has its due time, ms, as a property of a fixed width, so that the leader can raise it in place when
-// it forms the entry.
+// A parked message stores its due time, in Unix milliseconds, in a fixed-width property, so that
+// the leader can increase it in place while it builds the raft entry.
 const (
 	DueDigits = 13
-	DueMax    = 9_999_999_999_999 // ms; the year 2286
+	DueMax    = 9_999_999_999_999 // in the year 2286
 )
 
-// Parks says whether messages of a topic are parked.
+// Parks reports whether topic is a parking topic.
 func Parks(topic string) bool { return topic == ScheduleTopic || topic == WheelTopic }
 
-// Entry is what is kept of one parked message.
+// Entry is the index entry of one parked message.
 type Entry struct {
-	Due  int64  // ms
-	Pos  int64  // physical offset
-	Key  uint64 // KeyHash of its real topic and UNIQ_KEY
-	Size uint32 // bytes as stored
-	Sum  uint32 // CRC-32C of them: they are stored again, and must be what they were
+	Due  int64  // due time, in Unix milliseconds
+	Pos  int64  // log position (RocketMQ's physical offset)
+	Key  uint64 // KeyHash of the real topic and UNIQ_KEY
+	Size uint32 // stored size, in bytes
+	Sum  uint32 // CRC-32C of the stored message, to detect corruption before it is copied
 }
 
-// Cursor is the place of an entry in the order in which they fire.
+// Cursor identifies a point in the firing order: by due time, then by log position.
 type Cursor struct {
-	Due int64 // ms
+	Due int64 // Unix milliseconds
 	Pos int64
 }
 
-// Place is where the entry stands.
+// Place returns the entry's point in the firing order.
 func (e *Entry) Place() Cursor { return Cursor{e.Due, e.Pos} }
 
 // Compare orders by due time, then by position.
@@ -45,13 +45,14 @@ func (c Cursor) Compare(d Cursor) int {
 	return cmp.Or(cmp.Compare(c.Due, d.Due), cmp.Compare(c.Pos, d.Pos))
 }
 
-// Before says that c comes before d.
+// Before reports whether c sorts before d.
 func (c Cursor) Before(d Cursor) bool { return c.Due < d.Due || c.Due == d.Due && c.Pos < d.Pos }
 
 func (c Cursor) String() string { return fmt.Sprintf("due %d at position %d", c.Due, c.Pos) }
 
-// KeyHash is FNV-1a over real topic, '+' and UNIQ_KEY, finished with a mix: fixed, because it is on disk. RocketMQ
-// names a message to be recalled in the same way (TimerMessageStore.buildDeleteKey).
+// KeyHash returns the FNV-1a hash of topic, '+' and uniqKey, with a final mixing step. The hash is
+// stored on disk and must not change. RocketMQ identifies a message to recall by the same fields
+// (TimerMessageStore.buildDeleteKey).
 func KeyHash(topic, uniqKey []byte) uint64 {
 	h := uint64(14695981039346656037)
 	for _, c := range topic {
@@ -65,7 +66,7 @@ func KeyHash(topic, uniqKey []byte) uint64 {
 	return h * 0x9E3779B97F4A7C15
 }
 
-// AppendDue appends a due time's digits. due is between 1 and DueMax: callers refuse others.
+// AppendDue appends due to dst as DueDigits decimal digits. due must be between 1 and DueMax.
 func AppendDue(dst []byte, due int64) []byte {
 	n := len(dst)
 	dst = append(dst, "0000000000000"...)
@@ -81,7 +82,7 @@ func PutDue(b []byte, due int64) {
 	}
 }
 
-// ParseDue reads what AppendDue wrote; nothing else is ok, nor is a due time of 0.
+// ParseDue parses the output of AppendDue. ok is false for any other input and for a due time of 0.
 func ParseDue(b []byte) (due int64, ok bool) {
 	if len(b) != DueDigits {
 		return 0, false

@@ -5,33 +5,34 @@ import (
 	"slices"
 )
 
-// Sizes of the pieces of a growing run. A piece is merged with the one before it when that is not larger: like the
-// digits of a number that is counted up. Pieces of more than mergeMax are left alone, so that no park waits long.
+// Sizes of the pieces of an open run, in entries. New entries go into a piece of up to maxNewPiece. When it
+// is full, it is merged with its predecessor as long as that is no larger, like carries in a binary
+// counter. No merge produces more than maxMergedPiece entries, which bounds the latency of Park.
 const (
-	freshMax = 256
-	mergeMax = 1 << 16
+	maxNewPiece    = 256
+	maxMergedPiece = 1 << 16
 )
 
-// Open is the run of a segment that grows: sorted pieces, the newest last. Once its segment is whole it does not change
-// any more.
+// Open is the in-memory run of a segment that is not yet sealed. It consists of sorted pieces,
+// newest last, and no longer changes once the segment is complete.
 type Open struct {
 	pieces  []*source
 	n       int
 	lastPos int64
 }
 
-// Len is how many entries there are.
+// Len returns the number of entries.
 func (o *Open) Len() int { return o.n }
 
-// Add takes the entry of a message that stands behind all before.
+// Add inserts e, whose log position must be greater than that of every earlier entry.
 func (o *Open) Add(e Entry) error {
 	if o.n > 0 && e.Pos <= o.lastPos {
 		return fmt.Errorf("timer: a message at position %d is parked behind one at %d", e.Pos, o.lastPos)
 	}
 	last := len(o.pieces) - 1
-	if last < 0 || len(o.pieces[last].mem) == freshMax {
+	if last < 0 || len(o.pieces[last].mem) == maxNewPiece {
 		o.merge()
-		o.pieces = append(o.pieces, &source{mem: make([]Entry, 0, freshMax), headAt: -1})
+		o.pieces = append(o.pieces, &source{mem: make([]Entry, 0, maxNewPiece), headAt: -1})
 		last = len(o.pieces) - 1
 	}
 	p := o.pieces[last]
@@ -43,11 +44,11 @@ func (o *Open) Add(e Entry) error {
 	return nil
 }
 
-// merge joins pieces from the end.
+// merge repeatedly combines the last two pieces while their sizes allow it.
 func (o *Open) merge() {
 	for n := len(o.pieces); n > 1; n-- {
 		a, b := o.pieces[n-2], o.pieces[n-1]
-		if len(a.mem) > len(b.mem) || len(a.mem)+len(b.mem) > mergeMax {
+		if len(a.mem) > len(b.mem) || len(a.mem)+len(b.mem) > maxMergedPiece {
 			return
 		}
 		o.pieces = append(o.pieces[:n-2], &source{mem: mergeTwo(a.mem, b.mem), headAt: -1})
@@ -66,7 +67,7 @@ func mergeTwo(a, b []Entry) []Entry {
 	return append(append(out, a...), b...)
 }
 
-// Sorted is a copy of all entries in order.
+// Sorted returns a sorted copy of all entries.
 func (o *Open) Sorted() []Entry {
 	if o == nil || o.n == 0 {
 		return nil
@@ -75,7 +76,7 @@ func (o *Open) Sorted() []Entry {
 	for _, p := range o.pieces {
 		lists = append(lists, p.mem)
 	}
-	for len(lists) > 1 { // neighbours, so that each entry is copied as often as there are rounds
+	for len(lists) > 1 { // merge adjacent pairs, so that each entry is copied once per round
 		joined := lists[:0:0]
 		for i := 0; i < len(lists); i += 2 {
 			if i+1 == len(lists) {

@@ -6,15 +6,17 @@ import (
 	"slices"
 )
 
-// Reparked is the position up to which parked messages are void: those that were pending are parked again behind it.
+// Reparked returns the log position before which all entries are void. Those that were pending have
+// been parked again later in the log.
 func (t *Table) Reparked() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.reparked
 }
 
-// Repark makes void what is parked before position `to`: n messages that were pending in [from, to) are parked again by
-// the same entry, after this. It must begin where the one before ended: ErrPast.
+// Repark voids all entries before log position to. The same raft entry then parks the n messages
+// that were pending in [from, to) again. Repark returns ErrPast unless the range is non-empty and
+// starts where the previous one ended.
 func (t *Table) Repark(from, to, n int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -27,24 +29,23 @@ func (t *Table) Repark(from, to, n int64) error {
 	return nil
 }
 
-// passesLocked says that what is parked at a place is cancelled or void.
-func (t *Table) passesLocked(c Cursor) bool {
+// skippedLocked reports whether the entry at c is canceled or void.
+func (t *Table) skippedLocked(c Cursor) bool {
 	return c.Pos < t.reparked || t.cancelled.has(c) || t.rewinds.passed(c)
 }
 
-// Pending says whether what is parked at a place is still to be fired. Whether something is parked there is not looked
-// up.
+// Pending reports whether an entry at c would still fire. It does not check that such an entry exists.
 func (t *Table) Pending(c Cursor) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.pendingLocked(c)
 }
 
-func (t *Table) pendingLocked(c Cursor) bool { return t.cursor.Before(c) && !t.passesLocked(c) }
+func (t *Table) pendingLocked(c Cursor) bool { return t.cursor.Before(c) && !t.skippedLocked(c) }
 
-// Oldest gives, in the order of positions, the pending entries with the lowest positions among those of the segments up
-// to seq; at most limit. It reads these segments' entries, without the lock where they are sealed; any goroutine may
-// ask. What changes meanwhile is seen or not.
+// Oldest returns up to limit pending entries with the lowest log positions in the segments up to
+// and including seq, sorted by position. It reads sealed runs without holding the lock. It may be
+// called from any goroutine and may miss concurrent changes.
 func (t *Table) Oldest(seq uint64, limit int) ([]Entry, error) {
 	o := oldest{limit: limit}
 	t.mu.Lock()
@@ -72,7 +73,7 @@ func (t *Table) Oldest(seq uint64, limit int) ([]Entry, error) {
 	return o.byPosition(), nil
 }
 
-// oldestIn looks at the blocks of a run behind a cursor.
+// oldestIn adds the pending entries of r to o, skipping the blocks that cursor has passed.
 func (t *Table) oldestIn(o *oldest, r Run, cursor Cursor) (err error) {
 	fences := r.Fences()
 	var entries []Entry
@@ -91,21 +92,22 @@ func (t *Table) oldestIn(o *oldest, r Run, cursor Cursor) (err error) {
 	return nil
 }
 
-// oldest keeps the entries with the lowest positions: it lets twice as many come together, and then the later half go.
+// oldest collects the limit entries with the lowest log positions. Whenever it holds twice that
+// many, it discards the later half.
 type oldest struct {
 	limit   int
 	entries []Entry
-	beyond  int64 // entries behind this position are not among them; 0: not known yet
+	cutoff  int64 // entries after this position cannot qualify; 0 if not yet known
 }
 
 func (o *oldest) add(t *Table, entries []Entry) {
 	for _, e := range entries {
-		if o.beyond != 0 && e.Pos > o.beyond || !t.pendingLocked(e.Place()) {
+		if o.cutoff != 0 && e.Pos > o.cutoff || !t.pendingLocked(e.Place()) {
 			continue
 		}
 		if len(o.entries) == 2*o.limit {
 			o.entries = o.byPosition()
-			o.beyond = o.entries[o.limit-1].Pos
+			o.cutoff = o.entries[o.limit-1].Pos
 		}
 		o.entries = append(o.entries, e)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// RewindsMax is the number of rewinds that the cursor may have yet to catch up with.
+// RewindsMax is the maximum number of rewinds that the cursor has not yet caught up with.
 const RewindsMax = 256
 
 // rewind records where the cursor stood when it was moved back. The entries that it had passed stay fired.

@@ -2,29 +2,30 @@ package timer
 
 import "sort"
 
-// BlockEntries is how many entries of a sealed run are read at once.
+// BlockEntries is the number of entries in a block, the unit in which sealed runs are read.
 const BlockEntries = 256
 
-// Run is all entries of one sealed segment, in order. It never changes, and is safe for all goroutines.
+// Run is the sorted list of entries in one sealed segment. It is immutable and safe for concurrent use.
 type Run interface {
 	Len() int
-	// Fences are the places of the first entry of each block, and Last that of the last entry of all.
+	// Fences returns the cursor of the first entry in each block. Last returns the cursor of the
+	// run's last entry.
 	Fences() []Cursor
 	Last() Cursor
 	// Read appends the entries of a block to dst.
 	Read(dst []Entry, block int) ([]Entry, error)
 }
 
-// source is a sorted run, in memory or sealed, and the place in it up to which nothing is pending any more.
+// source is a sorted run, in memory or sealed, together with a read position.
 type source struct {
-	mem  []Entry // in memory: all entries
-	run  Run     // sealed: where they are
-	next int     // the entries before it are fired, cancelled or void
+	mem  []Entry // the entries, if they are in memory
+	run  Run     // the entries, if they are sealed
+	next int     // all entries before this index are fired, canceled or void
 
-	head    Entry // entry number headAt of a sealed run
-	headAt  int   // -1: none
+	head    Entry // cached entry at index headAt of a sealed run
+	headAt  int   // -1 if head is not set
 	block   []Entry
-	blockAt int // its number
+	blockAt int // index of the cached block
 }
 
 func sealedSource(r Run) *source { return &source{run: r, headAt: -1, blockAt: -1} }
@@ -36,7 +37,7 @@ func (s *source) len() int {
 	return len(s.mem)
 }
 
-// at is entry number i.
+// at returns entry i of s, reading it from disk if necessary.
 func (t *Table) at(s *source, i int) (Entry, error) {
 	if s.run == nil {
 		return s.mem[i], nil
@@ -50,13 +51,13 @@ func (t *Table) at(s *source, i int) (Entry, error) {
 	return s.block[i%BlockEntries], nil
 }
 
-// load reads a block of a sealed run. At most blocksMax are kept.
+// load reads a block of a sealed run into s.block. After maxCachedBlocks loads, it drops all cached blocks.
 func (t *Table) load(s *source, block int) error {
 	if s.blockAt == block {
 		return nil
 	}
 	t.blocks++
-	if t.blocks > blocksMax {
+	if t.blocks > maxCachedBlocks {
 		t.forgetBlocks()
 	}
 	b, err := s.run.Read(s.block[:0], block)
@@ -77,7 +78,7 @@ func (t *Table) forgetBlocks() {
 	t.blocks = 1
 }
 
-// after is the number of the first entry behind c.
+// after returns the index of the first entry of s that sorts after c.
 func (t *Table) after(s *source, c Cursor) (int, error) {
 	if s.run == nil {
 		return search(s.mem, c), nil
@@ -96,12 +97,12 @@ func (t *Table) after(s *source, c Cursor) (int, error) {
 	return block*BlockEntries + search(s.block, c), nil
 }
 
-// search is the number of the first of sorted entries behind c.
+// search returns the index of the first entry in sorted that sorts after c.
 func search(sorted []Entry, c Cursor) int {
 	return sort.Search(len(sorted), func(i int) bool { return c.Before(sorted[i].Place()) })
 }
 
-// firstPending moves to the first pending entry of a source and gives it; it is not ok when there is none.
+// firstPending advances s to its first pending entry and returns it. ok is false if there is none.
 func (t *Table) firstPending(s *source) (e Entry, ok bool, err error) {
 	for n := s.len(); s.next < n; s.next++ {
 		e, err = t.at(s, s.next)
@@ -112,10 +113,10 @@ func (t *Table) firstPending(s *source) (e Entry, ok bool, err error) {
 			if err := t.seek(s); err != nil {
 				return e, false, err
 			}
-			s.next-- // the loop adds one
+			s.next-- // compensate for the loop's increment
 			continue
 		}
-		if !t.passesLocked(e.Place()) {
+		if !t.skippedLocked(e.Place()) {
 			s.head, s.headAt = e, s.next
 			return e, true, nil
 		}

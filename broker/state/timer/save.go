@@ -6,24 +6,26 @@ import (
 	"fmt"
 )
 
-// Saved state, little endian:
+// The saved state is little endian, with sizes in bytes:
 //
-//	version 1 | cursor: due 8, position 8 | scheduled 8 | fired 8 | cancelled 8 | n 4 | n places of cancelled entries, in order: due 8, position 8
+//	version 1 | cursor: due 8, position 8 | scheduled 8 | fired 8 | canceled 8 | n 4 | n canceled entries, in order: due 8, position 8
 //
-// Entries are not in it: they are in the segments' sidecars. A group that never parked a message saves nothing. Version
-// 2 has, before n, the position up to which all is reparked 8, and reparked 8; it is written when something was.
-// Version 3 is version 2 followed by the rewinds, each: due 8, position 8, position of the rewind 8. It is written
-// while there are any.
+// The entries themselves are in the segments' sidecars. A broker group that never parked a message
+// saves nothing.
+//
+// Version 2 is written once there has been a repark. Before n, it adds the repark position (8) and
+// the reparked count (8). Version 3 is written while there are rewinds. It is version 2 followed by
+// each rewind: due 8, position 8, position of the rewind 8.
 const (
 	saveVersion  = 1
 	saveReparked = 2
 	saveRewound  = 3
 	rewindBytes  = 24
-	savedNumbers = 5 // of version 1
+	savedNumbers = 5 // 8-byte fields in the version 1 header
 	placeBytes   = 16
 )
 
-// savedHeader is the length of what comes before the places.
+// savedHeader returns the number of bytes before the canceled entries.
 func savedHeader(version byte) int {
 	if version >= saveReparked {
 		return 1 + (savedNumbers+2)*8 + 4
@@ -31,10 +33,10 @@ func savedHeader(version byte) int {
 	return 1 + savedNumbers*8 + 4
 }
 
-// ErrSaved is state that Save did not write.
+// ErrSaved indicates that the input to Restore is malformed.
 var ErrSaved = errors.New("timer: saved state is malformed")
 
-// Save is the state without the runs: equal bytes mean equal states. Nil: nothing was ever parked.
+// Save returns the canonical encoding of the table without its runs, or nil if nothing was ever parked.
 func (t *Table) Save() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -65,7 +67,7 @@ func (t *Table) Save() []byte {
 	return b
 }
 
-// Restore takes what Save gave, into an empty table; runs are attached afterwards.
+// Restore loads the output of Save into an empty table. The caller attaches the runs afterward.
 func (t *Table) Restore(b []byte) error {
 	if len(b) == 0 {
 		return nil
@@ -89,7 +91,7 @@ func (t *Table) Restore(b []byte) error {
 		counts.Cancelled < int64(n) || reparked < 0 || reparked == 0 && b[0] == saveReparked {
 		return fmt.Errorf("%w: counts %+v, reparked up to %d", ErrSaved, counts, reparked)
 	}
-	cancelled, err := restorePlaces(b[header:end], cursor, reparked)
+	cancelled, err := restoreCanceled(b[header:end], cursor, reparked)
 	if err != nil {
 		return err
 	}
@@ -118,8 +120,8 @@ func restoreRewinds(b []byte, cursor Cursor) (all rewinds, err error) {
 	return all, nil
 }
 
-// restorePlaces reads places that are in order, behind the cursor, and not void.
-func restorePlaces(b []byte, cursor Cursor, reparked int64) (cancelled set, err error) {
+// restoreCanceled decodes the canceled set. Its entries must be ascending, after the cursor and not void.
+func restoreCanceled(b []byte, cursor Cursor, reparked int64) (cancelled set, err error) {
 	le, last := binary.LittleEndian, cursor
 	for ; len(b) > 0; b = b[placeBytes:] {
 		c := Cursor{int64(le.Uint64(b)), int64(le.Uint64(b[8:]))}

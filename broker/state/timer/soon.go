@@ -6,12 +6,15 @@ import (
 	"sort"
 )
 
-// Soon counts the pending entries that are due after a time and up to each of some others, ms, all sorted: what is due
-// between two of them. first is the position at which a segment begins. It reads a block of a sealed run for each time
-// at most, without the lock; any goroutine may ask. What changes meanwhile is seen or not.
+// Soon returns a histogram of pending entries by due time. Element i counts those due in
+// (until[i-1], until[i]], with after as the first lower bound. The times are ascending Unix
+// milliseconds. first returns the first log position of a segment.
+//
+// Soon reads sealed runs without holding the lock, at most one block per bound unless the run has
+// void entries. It may be called from any goroutine and may miss concurrent changes.
 func (t *Table) Soon(after int64, until []int64, first func(seq uint64) int64) ([]int64, error) {
 	times := append([]int64{after}, until...)
-	upTo := make([]int64, len(times)) // entries up to each
+	upTo := make([]int64, len(times)) // cumulative count for each time
 	t.mu.Lock()
 	var sealed []*segment
 	var runs []Run
@@ -28,7 +31,7 @@ func (t *Table) Soon(after int64, until []int64, first func(seq uint64) int64) (
 		kept := first(t.segments[0].seq)
 		t.cancelled.each(func(c Cursor) {
 			for i, at := range times {
-				if c.Pos >= kept && c.Due <= at { // retention may have taken others
+				if c.Pos >= kept && c.Due <= at { // earlier segments were dropped, so their entries are not counted
 					upTo[i]--
 				}
 			}
@@ -58,10 +61,11 @@ func (t *Table) countLocked(upTo []int64, sorted []Entry, times []int64, from in
 	}
 }
 
-// countIn counts the entries of a sealed run, whose messages lie at `from` and behind.
+// countIn adds to upTo[i] the number of non-void entries in r that are due at or before times[i].
+// from is the first log position of r's segment.
 func countIn(upTo []int64, r Run, times []int64, voids voids, from int64) error {
 	fences := r.Fences()
-	if voids.reach(from) { // some are void, as long as retention has not taken the segment
+	if voids.reach(from) { // the run may have void entries, so each one must be checked
 		return countValid(upTo, r, times, voids)
 	}
 	var block []Entry

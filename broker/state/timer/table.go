@@ -6,58 +6,61 @@ import (
 	"sync"
 )
 
-// Limits.
+// Memory limits.
 const (
-	CancelledMax = 1 << 20 // entries that are cancelled and that the cursor has not passed
-	blocksMax    = 1024    // blocks of sealed runs in memory, 8 KiB each
+	CancelledMax    = 1 << 20 // canceled entries that the cursor has not yet passed
+	maxCachedBlocks = 1024    // cached blocks of sealed runs, 8 KiB each
 )
 
-// Why a cancel changes nothing. What was reparked is cancelled, and may be pending elsewhere.
+// Errors returned by Cancel. A reparked entry counts as canceled, although its message may be
+// pending at a new position.
 var (
 	ErrTooLate   = errors.New("timer: it was fired or passed over already")
 	ErrCancelled = errors.New("timer: it is cancelled already")
 	ErrFull      = errors.New("timer: too many cancelled messages wait for their due time")
 )
 
-// ErrPast is a parked message that would never fire, or a fire or a repark that does not begin where the last one
-// ended: the log and the state do not agree.
+// ErrPast indicates that the log is inconsistent with the table: a parked message would never fire,
+// or a fire, repark or rewind does not start where the previous one ended.
 var ErrPast = errors.New("timer: the log contradicts the cursor")
 
-// Counts are totals since the group began. A message that is reparked is scheduled anew. What was scheduled and neither
-// fired nor cancelled nor reparked is pending.
+// Counts holds totals since the broker group was created. A reparked message is counted in
+// Scheduled again.
 type Counts struct {
 	Scheduled, Fired, Cancelled, Reparked int64
 }
 
-// Pending is how many messages are parked and still to be fired.
+// Pending returns the number of parked messages that have yet to fire.
 func (c Counts) Pending() int64 { return c.Scheduled - c.Fired - c.Cancelled - c.Reparked }
 
-// Table is the timer's state.
+// Table holds the timer state of a broker group.
 //
-// One message's way: Park takes its entry when the message is applied. Next says when the leader shall look; Due gives
-// entries up to a time, and the cursor behind them. The leader stores the messages again and a command that says from
-// which cursor to which; Fire applies that. Between the two nothing changes, so that a leader that steps down has
-// done nothing. Cancel puts an entry into a set, out of which the cursor's passing takes it. Repark makes everything
-// before a position void, so that retention may have it.
+// Park adds an entry when a parked message is applied. The leader calls Next to learn when to wake
+// up, and then Due to get the due entries and the new cursor. It proposes copies of the messages
+// together with a command that holds the old and new cursors, which Fire applies. The table does
+// not change between Due and Fire, so a leader that steps down has nothing to undo.
+//
+// Cancel adds an entry to the canceled set, where it stays until the cursor passes it. Repark voids
+// all entries before a log position, so that retention can delete their segments.
 type Table struct {
 	mu        sync.Mutex
 	cursor    Cursor
-	reparked  int64   // what is parked before this position is void
+	reparked  int64   // entries before this log position are void
 	rewinds   rewinds // oldest first
-	cancelled set     // nothing at or before the cursor, or void
+	cancelled set     // excludes void entries and those at or before the cursor
 	counts    Counts
-	segments  []*segment // oldest first
-	blocks    int        // loaded since they were forgotten
-	next      int64      // due time of the first pending entry; 0: none
-	known     bool       // next is right
-	heap      []merged   // Due's
+	segments  []*segment  // oldest first
+	blocks    int         // blocks loaded since the cache was last cleared
+	next      int64       // cached due time of the first pending entry, or 0 if there is none
+	known     bool        // whether next is up to date
+	heap      []mergeItem // scratch space for mergeLocked
 }
 
-// segment is the entries of one segment of the log: those of an open one, or one sealed run.
+// segment holds the entries of one log segment, either in memory or as a sealed run.
 type segment struct {
 	seq    uint64
 	open   *Open
-	sealed []*source // of one
+	sealed []*source // exactly one element if open is nil
 }
 
 func (g *segment) sources() []*source {
@@ -67,25 +70,25 @@ func (g *segment) sources() []*source {
 	return g.sealed
 }
 
-// New is an empty table.
+// New returns an empty table.
 func New() *Table { return &Table{} }
 
-// Cursor is the last entry that was fired or passed over.
+// Cursor returns the point in the firing order up to which all entries have been fired or skipped.
 func (t *Table) Cursor() Cursor {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.cursor
 }
 
-// Counts are the totals as applied.
+// Counts returns the applied totals.
 func (t *Table) Counts() Counts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.counts
 }
 
-// Park takes the entry of a message that was stored in segment seq. An entry that is not after the cursor would never
-// fire: ErrPast.
+// Park adds the entry of a message stored in segment seq. It returns ErrPast if the entry is not
+// after the cursor, because it would never fire.
 func (t *Table) Park(seq uint64, e Entry) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -117,8 +120,8 @@ func (t *Table) lastLocked() *segment {
 	return nil
 }
 
-// Fire moves the cursor: the n pending entries between the two were stored again. It must begin where the one before
-// ended: ErrPast.
+// Fire advances the cursor and records that the n pending entries in (from, to] were copied to
+// their real topics. It returns ErrPast unless from is the current cursor and to is after it.
 func (t *Table) Fire(from, to Cursor, n int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,7 +142,7 @@ func (t *Table) Fire(from, to Cursor, n int64) error {
 	return nil
 }
 
-// MayCancel says whether Cancel would change something, or why not.
+// MayCancel returns the error that Cancel would return.
 func (t *Table) MayCancel(c Cursor) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -147,7 +150,7 @@ func (t *Table) MayCancel(c Cursor) error {
 }
 
 func (t *Table) mayCancelLocked(c Cursor) error {
-	switch { // first whether it is parked again: with the same due time, and perhaps not fired
+	switch { // check for a repark first: the cursor may have passed c while the copy is still pending
 	case c.Pos < t.reparked || t.cancelled.has(c):
 		return ErrCancelled
 	case !t.cursor.Before(c) || t.rewinds.passed(c):
@@ -158,9 +161,9 @@ func (t *Table) mayCancelLocked(c Cursor) error {
 	return nil
 }
 
-// Cancel has the entry at a place passed over. Whether there is one is not looked up: who proposes the cancel got the
-// place from Find. An error says why nothing changed; it is no damage, because the order of the log decides between a
-// cancel and a fire.
+// Cancel marks the entry at c so that it is skipped. It does not check that the entry exists; the
+// proposer gets c from Find. An error explains why nothing changed. It does not indicate
+// corruption, because a cancel can race with a fire and the log order decides which wins.
 func (t *Table) Cancel(c Cursor) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -175,8 +178,8 @@ func (t *Table) Cancel(c Cursor) error {
 	return nil
 }
 
-// Open is the run of a segment that is not sealed; nil when nothing is parked there. When the segment is whole it may
-// be read.
+// Open returns the in-memory run of segment seq, or nil if there is none. The run may be read once
+// the segment is complete.
 func (t *Table) Open(seq uint64) *Open {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -188,7 +191,8 @@ func (t *Table) Open(seq uint64) *Open {
 	return nil
 }
 
-// Attach takes the run of a sealed segment, after those of older ones. Nil is a segment without parked messages.
+// Attach adds the run of a sealed segment. Segments must be attached oldest first. r is nil if the
+// segment has no parked messages.
 func (t *Table) Attach(seq uint64, r Run) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -203,7 +207,7 @@ func (t *Table) Attach(seq uint64, r Run) error {
 	return nil
 }
 
-// Seal puts the run of a sealed segment in the place of the one in memory. It holds the same.
+// Seal replaces the in-memory run of segment seq with r, which must hold the same entries.
 func (t *Table) Seal(seq uint64, r Run) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -224,7 +228,7 @@ func (t *Table) Seal(seq uint64, r Run) error {
 	return nil
 }
 
-// Replace puts entries in memory in the place of a sealed run that cannot be read. They are the same.
+// Replace replaces the unreadable sealed run of segment seq with o, which must hold the same entries.
 func (t *Table) Replace(seq uint64, o *Open) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -240,9 +244,9 @@ func (t *Table) Replace(seq uint64, o *Open) error {
 	return nil
 }
 
-// DropBefore forgets the runs of the segments before seq, which retention takes: there is nothing pending in them. What
-// was cancelled there stays known until the cursor passes: members take segments away at different times and must have
-// the same state all the same.
+// DropBefore discards the runs of the segments before seq, which retention is deleting and which
+// have no pending entries. Their canceled entries stay in the set until the cursor passes them,
+// because replicas delete segments at different times but must have identical state.
 func (t *Table) DropBefore(seq uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -254,7 +258,7 @@ func (t *Table) DropBefore(seq uint64) {
 	t.known = false
 }
 
-// Reset forgets everything.
+// Reset empties the table.
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -237,10 +237,10 @@ func TestCancelledAreBounded(t *testing.T) {
 	}
 }
 
-// At most blocksMax blocks are in memory, however many runs there are.
+// At most maxCachedBlocks blocks are in memory, however many runs there are.
 func TestBlocksAreBounded(t *testing.T) {
 	tab := New()
-	const runs = 3 * blocksMax
+	const runs = 3 * maxCachedBlocks
 	for i := range uint64(runs) {
 		if err := tab.Attach(i+1, seal([]Entry{{Due: int64(i), Pos: 1}, {Due: int64(i) + runs, Pos: 2}})); err != nil {
 			t.Fatal(err)
@@ -255,7 +255,7 @@ func TestBlocksAreBounded(t *testing.T) {
 			kept++
 		}
 	}
-	if kept == 0 || kept > blocksMax {
+	if kept == 0 || kept > maxCachedBlocks {
 		t.Errorf("%d blocks are kept", kept)
 	}
 }
