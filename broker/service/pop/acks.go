@@ -13,70 +13,74 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Acknowledgements (org.apache.rocketmq.broker.processor.AckMessageProcessor, ChangeInvisibleTimeProcessor).
+// This file handles acks and changes of the invisible time
+// (org.apache.rocketmq.broker.processor.AckMessageProcessor, ChangeInvisibleTimeProcessor). It
+// validates the requests; settling.go writes them to the raft log.
 
-// Limits of acknowledgements.
+// Limits on batch acks.
 const (
-	batchAcksMax = 4096 // messages of one batch ack
-	bitsMax      = entry.LeaseSpanMax/8 + 1
+	maxBatchAcks      = 4096 // messages per request
+	maxAckBitmapBytes = entry.LeaseSpanMax/8 + 1
 )
 
 // AckRequest acknowledges one popped message (code 200051).
 type AckRequest struct {
 	Client       *core.Client
-	Group, Topic string // Topic is the one in which the message stands: perhaps a retry topic
+	Group, Topic string // Topic is where the message is stored, possibly a retry topic
 	QueueID      int32
 	Offset       int64
-	Handle       string  // extraInfo
-	Read         *Handle // the same, of who has read it already; nil: Handle is to be read
-	// Flush is called when done was called for this request, and for others of the same client that were recorded with
-	// it; nil: nothing hangs on it.
+	Handle       string  // the request's extraInfo header
+	Read         *Handle // Handle in parsed form; if nil, Handle is parsed
+	// Flush, if not nil, is called after the done callbacks of this request and of the client's
+	// other acks in the same proposal, so that their responses can be written together.
 	Flush func()
 }
 
-// AckRun acknowledges popped messages of one queue, which are recorded together. It may be used again after Done, and
-// keeps its memory.
+// AckRun is a set of acks for one queue that are committed together. It can be reused after Done is
+// called, which avoids allocations.
 type AckRun struct {
 	Client       *core.Client
 	Group, Topic string // as in AckRequest
 	QueueID      int32
 	Ordered      bool // the messages were popped in order
-	// Done is called once, as Ack's done is, with an outcome for each message; nil: all are acknowledged.
+	// Done is called once, under the same rules as the callback of Ack, with one result per
+	// message. A nil slice means that all acks succeeded.
 	Done  func([]*core.Error)
 	Flush func() // as in AckRequest
 
-	s      *Service
-	settle settle
+	s  *Service
+	op ackOp
 }
 
-// Clear leaves nothing of the run but its memory and Done.
+// Clear resets r for reuse, keeping Done and the allocated memory.
 func (r *AckRun) Clear() {
-	*r = AckRun{Done: r.Done, settle: settle{said: r.settle.said[:0], done: r.settle.done}}
+	*r = AckRun{Done: r.Done, op: ackOp{acks: r.op.acks[:0], done: r.op.done}}
 }
 
-// Add adds the message of a handle with an offset.
+// Add adds an ack for the message that h identifies. The handle must include an offset.
 func (r *AckRun) Add(h *Handle) {
-	n := len(r.settle.said)
-	r.settle.said = slices.Grow(r.settle.said, 1)[:n+1]
-	a := &r.settle.said[n].Ack // filled in place: docs/adr/0016-small-costs-of-each-message.md
+	n := len(r.op.acks)
+	r.op.acks = slices.Grow(r.op.acks, 1)[:n+1]
+	a := &r.op.acks[n].Ack // filled in place: docs/adr/0016-small-costs-of-each-message.md
 	a.Start, a.PopMillis, a.Offset = h.Start, h.PopMillis, h.Offset
 }
 
-func (r *AckRun) done(said []delivery.Settle) {
+func (r *AckRun) done(acks []delivery.Settle) {
 	var outcomes []*core.Error
-	for i := range said {
-		if said[i].Err == nil {
+	for i := range acks {
+		if acks[i].Err == nil {
 			continue
 		}
 		if outcomes == nil {
-			outcomes = make([]*core.Error, len(said))
+			outcomes = make([]*core.Error, len(acks))
 		}
-		outcomes[i] = r.s.refuseAck(said[i].Err)
+		outcomes[i] = r.s.ackError(acks[i].Err)
 	}
 	r.Done(outcomes)
 }
 
-// BatchAck acknowledges messages of one lease (code 200151). Topic is the one that was asked for.
+// BatchAck acknowledges several messages of one lease (code 200151). Topic is the topic that the
+// client popped from, even if the messages came from its retry topic.
 type BatchAck struct {
 	Group     string `json:"c"`
 	Topic     string `json:"t"`
@@ -86,59 +90,64 @@ type BatchAck struct {
 	Revive    int32  `json:"rq"`
 	PopMillis int64  `json:"pt"`
 	Invisible int64  `json:"it"`
-	Bits      []byte `json:"b"` // bit n: the message at Start+n
+	Bits      []byte `json:"b"` // bit n acknowledges the message at offset Start+n
 }
 
-// ChangeRequest gives a popped message another time to be acknowledged (code 200053).
+// ChangeRequest changes the invisible time of a popped message (code 200053).
 type ChangeRequest struct {
 	AckRequest
 	InvisibleMillis int64
-	Suspend         bool // of a lite topic: the try does not count
-	// Ending is why the message was not consumed if nobody acknowledges it within this time: message.DeadTimeout, or
-	// message.DeadFailed when the consumer says so by it; "": not known.
+	Suspend         bool // lite topics only: do not count this delivery as an attempt
+	// Ending is the dead-letter reason to use if the new lease expires: message.DeadTimeout, or
+	// message.DeadFailed if the consumer is using this request to report a failure. It is empty if
+	// the reason is unknown.
 	Ending string
 }
 
-// Changed is the new part of a message's handle.
+// Changed holds the new values of a message's handle after ChangeInvisible.
 type Changed struct {
 	PopMillis, InvisibleMillis int64
 	Revive                     int32
 }
 
-// Ack acknowledges a message; done is called once, perhaps at once, by any goroutine, and must not block.
+// Ack acknowledges a popped message. It calls done(nil) once the ack is durable: its raft entry has
+// been committed, which by default means fsynced on a majority of the replicas, and applied. An ack
+// that has no effect, such as a duplicate, also succeeds but is not written to the log.
+//
+// done is called exactly once, from any goroutine and possibly before Ack returns. It must not block.
 func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
-	k, ack, h, refused := s.checkAck(r)
-	if refused != nil {
-		done(refused)
+	k, ack, h, rerr := s.checkAck(r)
+	if rerr != nil {
+		done(rerr)
 		if r.Flush != nil {
 			r.Flush()
 		}
 		return
 	}
-	e := settleOf(delivery.Settle{Ack: ack, Client: clientID(r.Client)}, h.Ordered(),
-		func(said []delivery.Settle) { done(s.refuseAck(said[0].Err)) })
+	e := newAckOp(delivery.Settle{Ack: ack, Client: clientID(r.Client)}, h.Ordered(),
+		func(acks []delivery.Settle) { done(s.ackError(acks[0].Err)) })
 	e.from, e.flush = r.Client, r.Flush
-	s.settle(k, e)
+	s.enqueueAcks(k, e)
 }
 
-// AckAll acknowledges messages together. r belongs to the service until Done.
+// AckAll is like Ack for all the messages in r. The caller must not touch r until r.Done is called.
 func (s *Service) AckAll(r *AckRun) {
-	e := &r.settle
-	refused := s.store.LeaderOnly()
-	if refused == nil && len(e.said) > entry.AcksMax {
-		refused = core.Refuse(core.CodeInvalidParameter, "%d acks of one queue, the limit is %d", len(e.said),
+	e := &r.op
+	rerr := s.store.LeaderOnly()
+	if rerr == nil && len(e.acks) > entry.AcksMax {
+		rerr = core.Refuse(core.CodeInvalidParameter, "%d acks of one queue, the limit is %d", len(e.acks),
 			entry.AcksMax)
 	}
-	var may ackOffsets
-	if refused == nil {
-		may, refused = s.ackOffsets(r.Group, r.Topic, r.QueueID)
+	var valid ackOffsets
+	if rerr == nil {
+		valid, rerr = s.ackOffsets(r.Group, r.Topic, r.QueueID)
 	}
 	client := clientID(r.Client)
-	for i := range e.said {
-		m, why := &e.said[i], refused
+	for i := range e.acks {
+		m, why := &e.acks[i], rerr
 		m.Client, m.Err = client, nil
 		if why == nil {
-			why = may.check(m.Ack.Offset)
+			why = valid.check(m.Ack.Offset)
 		}
 		if why != nil {
 			m.Err = why
@@ -150,7 +159,7 @@ func (s *Service) AckAll(r *AckRun) {
 	r.s = s
 	e.ordered = r.Ordered
 	e.from, e.flush = r.Client, r.Flush
-	s.settle(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, e)
+	s.enqueueAcks(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, e)
 }
 
 func (r *AckRequest) handle() (Handle, *core.Error) {
@@ -160,23 +169,23 @@ func (r *AckRequest) handle() (Handle, *core.Error) {
 	return ParseHandle(r.Handle)
 }
 
-// checkAck reads a handle, and compares it with what else the request says.
-func (s *Service) checkAck(r *AckRequest) (k delivery.Key, ack entry.PopAck, h Handle, refused *core.Error) {
-	refused = s.store.LeaderOnly()
-	if refused != nil {
-		return k, ack, h, refused
+// checkAck parses the request's handle and checks that it matches the request's queue and offset.
+func (s *Service) checkAck(r *AckRequest) (k delivery.Key, ack entry.PopAck, h Handle, rerr *core.Error) {
+	rerr = s.store.LeaderOnly()
+	if rerr != nil {
+		return k, ack, h, rerr
 	}
 	h, illegal := r.handle()
 	place := *r
 	if _, own := message.OwnerOf(r.Topic); illegal == nil && h.Type == kindRetry && !own {
-		place.Topic = RetryTopic(r.Topic, r.Group) // Java's clients before 5.2 do not know this type
+		place.Topic = RetryTopic(r.Topic, r.Group) // Java clients before 5.2 do not know this handle type
 	}
-	refused = s.checkAckPlace(&place)
-	if refused == nil {
-		refused = illegal
+	rerr = s.checkAckOffset(&place)
+	if rerr == nil {
+		rerr = illegal
 	}
-	if refused != nil {
-		return k, ack, h, refused
+	if rerr != nil {
+		return k, ack, h, rerr
 	}
 	if h.QueueID != r.QueueID || h.Offset >= 0 && h.Offset != r.Offset {
 		return k, ack, h, core.Refuse(core.CodeMessageIllegal,
@@ -187,31 +196,31 @@ func (s *Service) checkAck(r *AckRequest) (k delivery.Key, ack entry.PopAck, h H
 	return k, entry.PopAck{Start: h.Start, PopMillis: h.PopMillis, Offset: r.Offset}, h, nil
 }
 
-func (s *Service) checkAckPlace(r *AckRequest) *core.Error {
-	may, refused := s.ackOffsets(r.Group, r.Topic, r.QueueID)
-	if refused != nil {
-		return refused
+func (s *Service) checkAckOffset(r *AckRequest) *core.Error {
+	valid, rerr := s.ackOffsets(r.Group, r.Topic, r.QueueID)
+	if rerr != nil {
+		return rerr
 	}
-	return may.check(r.Offset)
+	return valid.check(r.Offset)
 }
 
-// ackOffsets are those of a queue that can be acknowledged.
+// ackOffsets is the range of offsets in a queue that can be acknowledged.
 type ackOffsets struct {
-	topic, lite string // lite: the lite topic's name
+	topic, lite string // lite is the name of the lite topic, if any
 	queue       int32
 	from, end   int64
 }
 
-func (s *Service) ackOffsets(group, topic string, id int32) (may ackOffsets, refused *core.Error) {
+func (s *Service) ackOffsets(group, topic string, id int32) (valid ackOffsets, rerr *core.Error) {
 	e, ok := s.store.Catalog.Topic(topic)
 	if !ok {
-		return may, core.TopicMissing(topic)
+		return valid, core.TopicMissing(topic)
 	}
 	if message.IsLite(id) {
 		return s.liteOffsets(topic, id)
 	}
 	if id < 0 || id >= e.ReadQueues {
-		return may, core.Refuse(core.CodeMessageIllegal,
+		return valid, core.Refuse(core.CodeMessageIllegal,
 			"queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]", id, topic, e.ReadQueues,
 			group)
 	}
@@ -227,8 +236,9 @@ func (o *ackOffsets) check(at int64) *core.Error {
 		cmp.Or(o.lite, strconv.Itoa(int(o.queue))), at, o.from, o.end)
 }
 
-// BatchAck acknowledges messages of several leases; done is told when all are recorded. What cannot be acknowledged is
-// passed over, as RocketMQ does; only when nothing could be, it is an error.
+// BatchAck acknowledges messages of several leases and calls done when all the acks have completed.
+// As in RocketMQ, invalid acks are skipped, and cause an error only if no ack succeeded. Other
+// failures, such as a lost leadership, are always reported.
 func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Error)) {
 	if err := s.store.LeaderOnly(); err != nil {
 		done(err)
@@ -238,9 +248,9 @@ func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Erro
 	for i := range acks {
 		more, err := s.unpack(&acks[i])
 		all = append(all, more...)
-		if err == nil && len(all) > batchAcksMax {
+		if err == nil && len(all) > maxBatchAcks {
 			err = core.Refuse(core.CodeInvalidParameter, "a batch of %d acks or more, the limit is %d", len(all),
-				batchAcksMax)
+				maxBatchAcks)
 		}
 		if err != nil {
 			done(err)
@@ -252,10 +262,10 @@ func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Erro
 		return
 	}
 	b := &batchDone{left: len(all), done: done}
-	one := func(said []delivery.Settle) { b.one(s.refuseAck(said[0].Err)) }
+	one := func(acks []delivery.Settle) { b.one(s.ackError(acks[0].Err)) }
 	for i := range all {
 		a := &all[i]
-		s.settle(a.key, settleOf(delivery.Settle{Ack: a.ack, Client: clientID(c)}, a.ordered, one))
+		s.enqueueAcks(a.key, newAckOp(delivery.Settle{Ack: a.ack, Client: clientID(c)}, a.ordered, one))
 	}
 }
 
@@ -265,24 +275,25 @@ type batched struct {
 	ordered bool
 }
 
-// unpack lists the messages of a batch ack.
-func (s *Service) unpack(a *BatchAck) (out []batched, refused *core.Error) {
-	topic, refused := RealTopic(a.Topic, a.Group, a.Retry)
-	if refused != nil {
-		return nil, refused
+// unpack expands the bitmap of a batch ack into individual acks, skipping those with an invalid
+// queue or offset.
+func (s *Service) unpack(a *BatchAck) (out []batched, rerr *core.Error) {
+	topic, rerr := RealTopic(a.Topic, a.Group, a.Retry)
+	if rerr != nil {
+		return nil, rerr
 	}
 	k := delivery.Key{Group: a.Group, Topic: topic, QueueID: a.QueueID}
-	for i, bits := range a.Bits[:min(len(a.Bits), bitsMax)] {
+	for i, bits := range a.Bits[:min(len(a.Bits), maxAckBitmapBytes)] {
 		for bit := range 8 {
 			if bits>>bit&1 == 0 {
 				continue
 			}
-			if len(out) == batchAcksMax {
+			if len(out) == maxBatchAcks {
 				return nil, core.Refuse(core.CodeInvalidParameter, "a batch of more than %d acks of one lease",
-					batchAcksMax)
+					maxBatchAcks)
 			}
 			ack := entry.PopAck{Start: a.Start, PopMillis: a.PopMillis, Offset: a.Start + int64(8*i+bit)}
-			if s.checkAckPlace(&AckRequest{Group: a.Group, Topic: topic, QueueID: a.QueueID,
+			if s.checkAckOffset(&AckRequest{Group: a.Group, Topic: topic, QueueID: a.QueueID,
 				Offset: ack.Offset}) == nil {
 				out = append(out, batched{k, ack, a.Revive == reviveOrdered})
 			}
@@ -291,7 +302,7 @@ func (s *Service) unpack(a *BatchAck) (out []batched, refused *core.Error) {
 	return out, nil
 }
 
-// batchDone answers when all acks of a batch are.
+// batchDone collects the results of a batch's acks and calls done after the last one.
 type batchDone struct {
 	mu       sync.Mutex
 	left     int
@@ -306,7 +317,7 @@ func (b *batchDone) one(err *core.Error) {
 	if err == nil {
 		b.recorded = true
 	} else if b.err == nil || err.Code != core.CodeNoMessage && err.Code != core.CodeMessageIllegal {
-		b.err = err // what may be tried again says more than what never can be
+		b.err = err // prefer a retryable error to a permanent one
 	}
 	left, answer := b.left, b.err
 	if answer != nil && b.recorded && (answer.Code == core.CodeNoMessage || answer.Code == core.CodeMessageIllegal) {
@@ -318,27 +329,28 @@ func (b *batchDone) one(err *core.Error) {
 	}
 }
 
-// ChangeInvisible gives a message another time; done as Ack's.
+// ChangeInvisible sets a new invisible time for an in-flight message. The change is committed like
+// an ack, and done follows the same rules as in Ack.
 func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Error)) {
-	k, ack, h, refused := s.checkAck(&r.AckRequest)
+	k, ack, h, rerr := s.checkAck(&r.AckRequest)
 	visible := max(r.InvisibleMillis, 1)
-	if refused == nil && visible > delivery.InvisibleMaxMillis {
-		refused = core.Refuse(core.CodeInvalidParameter, "an invisible time of %d ms: at most %d are possible", visible,
+	if rerr == nil && visible > delivery.InvisibleMaxMillis {
+		rerr = core.Refuse(core.CodeInvalidParameter, "an invisible time of %d ms: at most %d are possible", visible,
 			int64(delivery.InvisibleMaxMillis))
 	}
-	if refused != nil {
-		done(Changed{}, refused)
+	if rerr != nil {
+		done(Changed{}, rerr)
 		return
 	}
-	s.endings.ask(k, ack.Offset, r.Ending)
+	s.reasons.startChange(k, ack.Offset, r.Ending)
 	e := delivery.Settle{Ack: ack, Client: clientID(r.Client), VisibleMillis: visible}
 	if r.Suspend && message.IsLite(k.QueueID) {
 		e.Client = entry.SuspendedBy(e.Client)
 	}
-	s.settle(k, settleOf(e, h.Ordered(), func(said []delivery.Settle) {
-		at, err := said[0].AtMillis, said[0].Err
+	s.enqueueAcks(k, newAckOp(e, h.Ordered(), func(acks []delivery.Settle) {
+		at, err := acks[0].AtMillis, acks[0].Err
 		if err != nil {
-			s.endings.told(k, ack.Offset, r.Ending, 0)
+			s.reasons.finishChange(k, ack.Offset, r.Ending, 0)
 		}
 		if errors.Is(err, delivery.ErrSettled) {
 			done(Changed{}, core.Refuse(core.CodeNoMessage,
@@ -347,13 +359,13 @@ func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Err
 			return
 		}
 		c := Changed{at, visible, h.Revive}
-		if h.Ordered() { // its handle stays
+		if h.Ordered() { // an ordered message keeps its pop time
 			c.PopMillis, c.InvisibleMillis = ack.PopMillis, at+visible-ack.PopMillis
 		}
 		if err == nil {
-			s.endings.told(k, ack.Offset, r.Ending, c.PopMillis)
+			s.reasons.finishChange(k, ack.Offset, r.Ending, c.PopMillis)
 		}
-		done(c, s.refuseAck(err))
+		done(c, s.ackError(err))
 	}))
 }
 
@@ -364,20 +376,21 @@ func clientID(c *core.Client) string {
 	return c.Identity().ClientID
 }
 
-// refuseAck answers what was not recorded: what had no effect is success.
-func (s *Service) refuseAck(err error) *core.Error {
+// ackError converts the result of an ack to the error for the client. An ack that had no effect
+// counts as a success.
+func (s *Service) ackError(err error) *core.Error {
 	if err == nil || errors.Is(err, delivery.ErrSettled) {
 		return nil
 	}
-	if refused, ok := errors.AsType[*core.Error](err); ok {
-		return refused
+	if rerr, ok := errors.AsType[*core.Error](err); ok {
+		return rerr
 	}
 	var r *delivery.Refusal
 	switch {
 	case errors.Is(err, errTooMany):
 		return core.Refuse(core.CodeSystemBusy,
 			"[TOO MANY ACKS WAIT] %d acknowledgements wait, the limit is %d, try again",
-			settlesMax, settlesMax)
+			maxPendingAcks, maxPendingAcks)
 	case errors.As(err, &r):
 		return core.Refuse(r.Code, "%s", r.Text)
 	}

@@ -8,17 +8,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Bury makes a dead letter of a popped message that its consumer gives up after attempts attempts, and acknowledges it;
-// done as Ack's. It waits for the log when the group has no retry topic yet.
+// Bury dead-letters a popped message that its consumer failed to process in the given number of
+// attempts, and then acknowledges it. done follows the same rules as in Ack. If the group has no
+// retry topic yet, Bury blocks while the topic is created.
 func (s *Service) Bury(r *AckRequest, attempts int32, done func(*core.Error)) {
-	s.bury(r, attempts, message.DeadGivenUp, done)
+	s.deadLetter(r, attempts, message.DeadGivenUp, done)
 }
 
-// bury stores the copy first: if the acknowledgement behind it is lost, the copy is known and not made twice.
-func (s *Service) bury(r *AckRequest, attempts int32, reason string, done func(*core.Error)) {
-	position, refused := s.store.PositionOf(r.Topic, r.QueueID, r.Offset)
-	if refused != nil {
-		done(refused)
+// deadLetter stores the dead letter first and acknowledges the message afterwards. If the ack is
+// lost, a repeated call detects the existing dead letter and does not store a second one.
+func (s *Service) deadLetter(r *AckRequest, attempts int32, reason string, done func(*core.Error)) {
+	position, rerr := s.store.PositionOf(r.Topic, r.QueueID, r.Offset)
+	if rerr != nil {
+		done(rerr)
 		return
 	}
 	// Create the pop retry topic, so that a later resend uses it even if no consumer is online.
@@ -39,11 +41,12 @@ func (s *Service) bury(r *AckRequest, attempts int32, reason string, done func(*
 	})
 }
 
-// setAside settles those messages in flight of an ordered queue that a pop is not to get again, and says whether
-// there are any: the queue goes on when they are acknowledged, and who waits for it is told. A message that does not
-// match any more, because the group subscribes to something else now, is done. One that the group was given as often
-// as it allows becomes a dead letter (org.apache.rocketmq.proxy.grpc.v2.consumer.PopMessageResultFilterImpl).
-func (p *popping) setAside(t *take, again []delivery.Again) bool {
+// discardUndeliverable removes the in-flight messages of an ordered queue that must not be redelivered, and
+// reports whether there were any. A message that no longer matches the group's subscription is
+// acknowledged. With Request.GiveUp, a message that has no retries left is dead-lettered
+// (org.apache.rocketmq.proxy.grpc.v2.consumer.PopMessageResultFilterImpl). Both happen asynchronously; when
+// the acks are applied, the queue is unblocked and waiting pops are woken.
+func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Again) bool {
 	g, _ := p.s.store.Catalog.Group(t.lease.Group)
 	var dead, passed []delivery.Again
 	for _, a := range again {
@@ -57,12 +60,12 @@ func (p *popping) setAside(t *take, again []delivery.Again) bool {
 		return false
 	}
 	last := p.s.store.Deliveries.Leases(t.key(), 1)
-	if len(last) == 0 { // it was settled meanwhile
+	if len(last) == 0 { // acknowledged in the meantime
 		return true
 	}
 	c := core.NewClient(p.req.Client.Addr, p.req.Client.Protocol)
 	c.SetIdentity(p.identity)
-	l := t.key() // t is used again while messages are buried
+	l := t.key() // copied because t is reused while the goroutine below runs
 	request := func(offset int64) *AckRequest {
 		h := Handle{
 			Start: last[0].Start, PopMillis: last[0].PopMillis, InvisibleMillis: last[0].InvisibleMillis,
@@ -73,18 +76,19 @@ func (p *popping) setAside(t *take, again []delivery.Again) bool {
 	}
 	for _, a := range passed {
 		l := entry.PopLease{Topic: t.lease.Topic, QueueID: t.lease.QueueID, From: a.Offset, Next: a.Offset + 1}
-		p.delivered(&take{lease: l, filtered: 1, skipped: []int64{a.Offset}}, 0)
+		p.delivered(&queuePlan{lease: l, filtered: 1, skipped: []int64{a.Offset}}, 0)
 		p.s.Ack(request(a.Offset), func(*core.Error) {})
 	}
 	go func() {
 		for _, a := range dead {
-			p.s.buryOne(request(a.Offset), int32(a.Times))
+			p.s.deadLetterSync(request(a.Offset), int32(a.Times))
 		}
 	}()
 	return true
 }
 
-// passes says whether the message at an offset matches; one that cannot be read does: who reads it next says why.
+// passes reports whether the message at offset matches f. An unreadable message counts as a match,
+// so that the next read reports the error.
 func (s *Service) passes(f *core.Filter, q *queue.Queue, offset int64) bool {
 	if f.All() {
 		return true
@@ -100,12 +104,13 @@ func (s *Service) passes(f *core.Filter, q *queue.Queue, offset int64) bool {
 	return f.Passes(v)
 }
 
-// buryOne waits until it is done: a client sends one message at a time.
-func (s *Service) buryOne(r *AckRequest, attempts int32) {
+// deadLetterSync dead-letters one message and waits for the result, because a core.Client must not
+// be used for concurrent sends.
+func (s *Service) deadLetterSync(r *AckRequest, attempts int32) {
 	done := make(chan *core.Error, 1)
 	k := delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}
-	reason, _ := s.endings.of(k, r.Offset, r.Read.PopMillis)
-	s.bury(r, attempts, reason, func(err *core.Error) { done <- err })
+	reason, _ := s.reasons.lookup(k, r.Offset, r.Read.PopMillis)
+	s.deadLetter(r, attempts, reason, func(err *core.Error) { done <- err })
 	if err := <-done; err != nil && !err.NotLed() {
 		s.store.Opts.Log.Warn("an ordered message could not become a dead letter; the next receive tries again",
 			"group", r.Group, "topic", r.Topic, "queue", r.QueueID, "offset", r.Offset, "err", err)

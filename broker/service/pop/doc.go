@@ -1,20 +1,33 @@
-// Package pop serves consumers that pop: they take messages of any queue of a topic, and acknowledge each.
+// Package pop implements pop consumption, in which a consumer receives messages from any queue of a
+// topic and acknowledges each one individually.
 //
-// What a consumer group takes of a queue is leased to it before it is answered. A lease that ends without an
-// acknowledgement gives the message out again. Each change of a group's place in a queue is a proposal to the log that
-// is guarded by that place.
+// # Leases
 //
-//   - pop.go: what a client asks and gets; request.go: the way of one request; read.go: which messages it gets.
-//   - waits.go: requests that wait for messages, and who may plan on which queue; notify.go: requests that only ask.
-//   - priority.go: topics whose queues are popped by priority.
-//   - handle.go: what clients hold in their hands.
-//   - acks.go: what clients say of a message; settling.go: how that is recorded.
-//   - revive.go: leases that ended; retry.go: the topics for what comes again.
-//   - pullretries.go: retries that pull consumers left behind.
-//   - bury.go: what an ordered queue gives up.
+// A lease records that some messages of one queue were handed to a consumer group at a given time
+// (the pop time). The messages are then in flight: the group does not receive them again until the
+// lease's invisible time has passed. Leases are stored in the raft log, and a pop returns its
+// messages only after their leases are committed and applied, so leases survive a change of leader.
+// The client refers to a leased message by its Handle.
 //
-// Needs names what this package takes from the service's other areas; it imports none of them.
+// A message leaves its lease in one of three ways:
+//   - The client acknowledges it.
+//   - The client changes its invisible time, which moves it to a new lease with a new handle.
+//   - The lease expires. The leader then revives the message: it copies it to the group's retry
+//     topic, or to the dead-letter topic if no retries are left.
 //
-// Goroutines: the workers and the sweeper of those that wait, and the one that looks for leases that ended. Call-backs
-// must not block.
+// Ordered pops differ. A queue has one lease at a time and is blocked while a message of that lease
+// is invisible. Expired messages are redelivered from the same queue instead of a retry topic.
+//
+// # Durability
+//
+// Leases, acks and revivals are raft proposals, each guarded by a precondition on the group's state
+// in the queue. An ack becomes durable when its raft entry is committed, which by default means
+// that the entry has been fsynced on a majority of the replicas. The client gets its response after
+// that; see ackQueue.onDone.
+//
+// # Concurrency
+//
+// The package runs a few workers that resume pops, a sweeper that times out long polls, and a
+// goroutine that revives expired leases. Callbacks may run on these or on the shard's goroutine and
+// must not block. The package reaches the rest of the service through Needs.
 package pop

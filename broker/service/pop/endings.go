@@ -8,33 +8,36 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// endingsMax bounds what is noted; when it is full, all is forgotten.
-const endingsMax = 1 << 17
+// maxExpiryNotes limits the size of expiryReasons.notes. When it is reached, all notes are dropped.
+const maxExpiryNotes = 1 << 17
 
-// endings are what this member heard, since it leads, of messages in flight: a consumer that could not consume one
-// gives it a time after which it comes again, so that its lease runs out as one that nobody acknowledged. The log does
-// not tell the two apart. The zero value is ready.
-type endings struct {
-	mu    sync.Mutex
-	term  uint64
-	since int64 // ms; of messages that were popped before, nothing is known but what is noted
-	notes map[endingKey]ending
+// expiryReasons remembers why in-flight messages were not consumed, so that a dead letter can state
+// the reason. A consumer reports a failure by changing the message's invisible time and letting the
+// new lease expire, which in the log looks the same as a timeout. The leader therefore keeps the
+// reason in memory, for its current term only. The zero value is ready to use.
+type expiryReasons struct {
+	mu   sync.Mutex
+	term uint64
+	// since is when notes was last cleared, in Unix ms. For a message popped earlier, a missing
+	// note does not imply a timeout.
+	since int64
+	notes map[expiryKey]expiryNote
 }
 
-type endingKey struct {
+type expiryKey struct {
 	delivery.Key
 	offset int64
 }
 
-// ending is why a message was not consumed if its lease of pop, ms, runs out.
-type ending struct {
-	reason string
-	pop    int64
-	asked  int // changes that are being recorded: their leases may run out first
+// expiryNote holds the reason to report if the lease with pop time pop (Unix ms) expires.
+type expiryNote struct {
+	reason  string
+	pop     int64
+	pending int // uncommitted changes; their leases may expire before finishChange runs
 }
 
-// begin forgets what was heard in another term: others may have led since.
-func (e *endings) begin(term uint64) {
+// begin drops all notes if the term has changed, because another node may have been the leader in between.
+func (e *expiryReasons) begin(term uint64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.notes == nil || e.term != term {
@@ -43,27 +46,30 @@ func (e *endings) begin(term uint64) {
 	}
 }
 
-func (e *endings) forgetLocked() { e.since, e.notes = time.Now().UnixMilli(), map[endingKey]ending{} }
+func (e *expiryReasons) forgetLocked() {
+	e.since, e.notes = time.Now().UnixMilli(), map[expiryKey]expiryNote{}
+}
 
-// ask says that a change of a message's time is about to be recorded; told follows. What means DeadTimeout needs no
-// note.
-func (e *endings) ask(k delivery.Key, offset int64, reason string) {
+// startChange records that a change of a message's invisible time is about to be proposed. It must
+// be followed by finishChange. DeadTimeout is the default reason and needs no note.
+func (e *expiryReasons) startChange(k delivery.Key, offset int64, reason string) {
 	if reason == message.DeadTimeout {
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.notes == nil || len(e.notes) >= endingsMax {
+	if e.notes == nil || len(e.notes) >= maxExpiryNotes {
 		e.forgetLocked()
 	}
-	key := endingKey{k, offset}
+	key := expiryKey{k, offset}
 	n := e.notes[key]
-	n.asked++
+	n.pending++
 	e.notes[key] = n
 }
 
-// told says what came of it: the message's new lease is that of pop, ms; 0: it was refused.
-func (e *endings) told(k delivery.Key, offset int64, reason string, pop int64) {
+// finishChange records the result of a change. pop is the pop time of the new lease in Unix ms, or
+// 0 if the change failed.
+func (e *expiryReasons) finishChange(k delivery.Key, offset int64, reason string, pop int64) {
 	if reason == message.DeadTimeout {
 		return
 	}
@@ -72,38 +78,38 @@ func (e *endings) told(k delivery.Key, offset int64, reason string, pop int64) {
 	if e.notes == nil {
 		e.forgetLocked()
 	}
-	key := endingKey{k, offset}
+	key := expiryKey{k, offset}
 	n := e.notes[key]
-	n.asked = max(n.asked-1, 0)
+	n.pending = max(n.pending-1, 0)
 	if pop != 0 {
 		n.reason, n.pop = reason, pop
 	}
-	if n.asked == 0 && n.pop == 0 {
+	if n.pending == 0 && n.pop == 0 {
 		delete(e.notes, key)
 		return
 	}
 	e.notes[key] = n
 }
 
-// of says why a message was not consumed whose lease ran out; "": not known. noted: forget is to be told of it when the
-// message is elsewhere.
-func (e *endings) of(k delivery.Key, offset, popMillis int64) (reason string, noted bool) {
+// lookup returns why a message with an expired lease was not consumed, or "" if that is unknown. If
+// noted is true, the caller should call forget once the message has been revived.
+func (e *expiryReasons) lookup(k delivery.Key, offset, popMillis int64) (reason string, noted bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	n, noted := e.notes[endingKey{k, offset}]
+	n, noted := e.notes[expiryKey{k, offset}]
 	switch {
 	case noted && n.pop == popMillis:
 		return n.reason, true
-	case e.notes == nil || popMillis < e.since || n.asked > 0:
+	case e.notes == nil || popMillis < e.since || n.pending > 0:
 		return "", noted
 	}
 	return message.DeadTimeout, noted
 }
 
-func (e *endings) forget(k delivery.Key, offsets []int64) {
+func (e *expiryReasons) forget(k delivery.Key, offsets []int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, offset := range offsets {
-		delete(e.notes, endingKey{k, offset})
+		delete(e.notes, expiryKey{k, offset})
 	}
 }

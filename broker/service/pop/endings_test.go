@@ -10,11 +10,11 @@ import (
 
 // What another leader may have heard is not known, and what nobody said is a time that ran out.
 func TestWhyALeaseRanOut(t *testing.T) {
-	var e endings
+	var e expiryReasons
 	k := delivery.Key{Group: "g", Topic: "orders"}
 	is := func(what string, offset, pop int64, want string) {
 		t.Helper()
-		if got, _ := e.of(k, offset, pop); got != want {
+		if got, _ := e.lookup(k, offset, pop); got != want {
 			t.Errorf("%s: %q, expected %q", what, got, want)
 		}
 	}
@@ -24,21 +24,21 @@ func TestWhyALeaseRanOut(t *testing.T) {
 	is("popped before this member led", 1, now-1000, "")
 	is("nobody said anything", 1, now, message.DeadTimeout)
 
-	e.ask(k, 1, message.DeadFailed)
+	e.startChange(k, 1, message.DeadFailed)
 	is("a change is being recorded", 1, now, "")
-	e.told(k, 1, message.DeadFailed, now+5)
+	e.finishChange(k, 1, message.DeadFailed, now+5)
 	is("the consumer failed", 1, now+5, message.DeadFailed)
 	is("another lease of the message", 1, now+9, message.DeadTimeout)
-	e.ask(k, 1, message.DeadFailed) // the same again, with the old handle
-	e.told(k, 1, message.DeadFailed, 0)
+	e.startChange(k, 1, message.DeadFailed) // the same again, with the old handle
+	e.finishChange(k, 1, message.DeadFailed, 0)
 	is("a change that was refused says nothing", 1, now+5, message.DeadFailed)
 	e.begin(7)
 	is("the same term", 1, now+5, message.DeadFailed)
 
-	e.ask(k, 2, message.DeadTimeout)
-	e.told(k, 2, message.DeadTimeout, now+5)
-	e.ask(k, 3, "")
-	e.told(k, 3, "", now+5)
+	e.startChange(k, 2, message.DeadTimeout)
+	e.finishChange(k, 2, message.DeadTimeout, now+5)
+	e.startChange(k, 3, "")
+	e.finishChange(k, 3, "", now+5)
 	is("a consumer that wanted more time", 2, now+5, message.DeadTimeout)
 	is("a client that may have meant either", 3, now+5, "")
 
@@ -46,13 +46,13 @@ func TestWhyALeaseRanOut(t *testing.T) {
 	if len(e.notes) != 0 {
 		t.Errorf("%d notes are left", len(e.notes))
 	}
-	for i := range int64(endingsMax + 1) {
-		e.ask(k, i, message.DeadFailed)
+	for i := range int64(maxExpiryNotes + 1) {
+		e.startChange(k, i, message.DeadFailed)
 	}
 	if len(e.notes) != 1 {
-		t.Errorf("%d notes, the limit is %d", len(e.notes), endingsMax)
+		t.Errorf("%d notes, the limit is %d", len(e.notes), maxExpiryNotes)
 	}
 	is("forgotten for want of room", 0, now-1, "")
 	e.begin(8)
-	is("another term", endingsMax, now-1, "")
+	is("another term", maxExpiryNotes, now-1, "")
 }

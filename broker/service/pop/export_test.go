@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	BatchAcksMax = batchAcksMax
-	ReviveMax    = reviveMax
+	BatchAcksMax = maxBatchAcks
+	ReviveMax    = maxReviveMessages
 )
 
 // Unpack gives the offsets that a batch ack names.
-func (s *Service) Unpack(a *BatchAck) (offsets []int64, refused *core.Error) {
-	all, refused := s.unpack(a)
+func (s *Service) Unpack(a *BatchAck) (offsets []int64, rerr *core.Error) {
+	all, rerr := s.unpack(a)
 	for i := range all {
 		offsets = append(offsets, all[i].ack.Offset)
 	}
-	return offsets, refused
+	return offsets, rerr
 }
 
 // Revival is what one proposal takes of leases, and those that are left.

@@ -10,31 +10,33 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Words of pop's header fields (org.apache.rocketmq.remoting.protocol.header.ExtraInfoUtil, KeyBuilder).
+// Values used in handles and pop headers
+// (org.apache.rocketmq.remoting.protocol.header.ExtraInfoUtil, KeyBuilder). The kind says which
+// topic stores the message.
 const (
-	kindNormal    = "0" // a message of the topic itself
-	kindRetryOld  = "1" // of its group's retry topic, with the first form of its name
-	kindRetry     = "2" // of its group's retry topic
-	kindPullRetry = "3" // of the retry topic of its group's pull consumers; only gRPC clients get these
-	reviveQueues  = 8   // numbers that clients hand back; nothing hangs on them
-	reviveOrdered = 999 // the number that says that the pop was ordered
-	handleMax     = 1024
-	handleParts   = 8
+	kindNormal     = "0" // the topic itself
+	kindRetryOld   = "1" // the group's pop retry topic, version 1 name
+	kindRetry      = "2" // the group's pop retry topic, version 2 name
+	kindPullRetry  = "3" // the retry topic of the group's pull consumers; gRPC clients only
+	reviveQueues   = 8   // number of revive queue IDs; clients echo them, but they have no effect
+	reviveOrdered  = 999 // revive queue ID that marks an ordered pop
+	maxHandleBytes = 1024
+	handleParts    = 8
 )
 
-// Handle is what a client gives back to acknowledge a message: its extraInfo, "start popTime invisibleTime reviveQueue
-// type broker queue offset".
+// Handle identifies a leased message. Clients send it back as extraInfo to acknowledge the message,
+// in the form "start popTime invisibleTime reviveQueue type broker queue offset".
 type Handle struct {
 	Start, PopMillis, InvisibleMillis int64
 	Revive                            int32
 	Type, Broker                      string
 	QueueID                           int32
-	Offset                            int64 // -1: it was not in it
+	Offset                            int64 // -1 if the handle has no offset
 }
 
 func (h Handle) String() string { return string(h.AppendTo(nil)) }
 
-// AppendTo appends what String gives.
+// AppendTo appends the string form of h to b.
 func (h *Handle) AppendTo(b []byte) []byte {
 	b = strconv.AppendInt(b, h.Start, 10)
 	for _, n := range [...]int64{h.PopMillis, h.InvisibleMillis, int64(h.Revive)} {
@@ -48,16 +50,16 @@ func (h *Handle) AppendTo(b []byte) []byte {
 	return b
 }
 
-// Ordered says that it is of an ordered pop.
+// Ordered reports whether the handle is from an ordered pop.
 func (h Handle) Ordered() bool { return h.Revive == reviveOrdered }
 
-// ParseHandle is the inverse of String.
-func ParseHandle(text string) (h Handle, refused *core.Error) {
+// ParseHandle parses the format produced by Handle.String.
+func ParseHandle(text string) (h Handle, rerr *core.Error) {
 	fail := func(why string) (Handle, *core.Error) {
 		return Handle{}, core.Refuse(core.CodeMessageIllegal, "extraInfo %s is illegal: %s", quoted(text), why)
 	}
-	if len(text) > handleMax {
-		return fail("it has " + strconv.Itoa(len(text)) + " bytes, the limit is " + strconv.Itoa(handleMax))
+	if len(text) > maxHandleBytes {
+		return fail("it has " + strconv.Itoa(len(text)) + " bytes, the limit is " + strconv.Itoa(maxHandleBytes))
 	}
 	var all [handleParts]string
 	n := 0
@@ -94,24 +96,24 @@ func ParseHandle(text string) (h Handle, refused *core.Error) {
 	return h, nil
 }
 
-// quoted is what a refusal repeats of what a client sent: at most 100 bytes of it, which are 400 when none of them can
-// be shown.
+// quoted quotes client input for an error message. It keeps the first 100 bytes, which escaping can
+// expand to 400.
 func quoted(text string) string { return strconv.Quote(text[:min(len(text), 100)]) }
 
-// leaseStart is where the lease of a queue begins.
+// leaseStart is the start offset of the lease on one queue.
 type leaseStart struct {
 	queue int32
 	from  int64
 }
 
-// poppedAgain is an ordered message that was popped before.
-type poppedAgain struct {
+// redelivery is an ordered message that has been popped before.
+type redelivery struct {
 	queue int32
 	delivery.Again
 }
 
-// Retries is how often one of the result's messages was delivered before. A message that stays in its ordered queue
-// does not tell itself.
+// Retries returns how many times v, a message of the result, was delivered before. Ordered messages
+// are redelivered in place, so their count comes from the lease and not from the stored message.
 func (r *Result) Retries(v message.View) int32 {
 	if r.retried && message.Property(v.Properties(), message.PropPopCheckpoint) != nil {
 		return v.ReconsumeTimes()
@@ -124,12 +126,13 @@ func (r *Result) Retries(v message.View) int32 {
 	return v.ReconsumeTimes()
 }
 
-// Handle is the handle of one of the result's messages; false: it is none of them.
+// Handle returns the handle of v, a message of the result. It returns false if the result has no
+// lease for v.
 func (r *Result) Handle(v message.View) (Handle, bool) {
 	if r.retried {
 		if text := message.Property(v.Properties(), message.PropPopCheckpoint); text != nil {
-			h, refused := ParseHandle(string(text))
-			return h, refused == nil
+			h, rerr := ParseHandle(string(text))
+			return h, rerr == nil
 		}
 	}
 	for _, s := range r.starts {
@@ -141,13 +144,15 @@ func (r *Result) Handle(v message.View) (Handle, bool) {
 	return Handle{}, false
 }
 
-// Follows says that v has the handle h but for the offset, which is the next one. It may say false all the same.
+// Follows reports whether the handle of v is h with the offset increased by one. It is a fast path
+// and may return false negatives.
 func (r *Result) Follows(v message.View, h *Handle) bool {
 	return !r.retried && v.QueueID() == h.QueueID && v.QueueOffset() == h.Offset+1
 }
 
-// infos are the header fields of a pop's answer that say where its messages stand.
-type infos struct{ starts, offsets, counts []byte }
+// popHeaders builds the response headers that give the queue offsets and redelivery counts of the
+// popped messages.
+type popHeaders struct{ starts, offsets, counts []byte }
 
 func appendInfo(b []byte, kind string, queue int32) []byte {
 	if len(b) > 0 {
@@ -157,9 +162,8 @@ func appendInfo(b []byte, kind string, queue int32) []byte {
 	return append(strconv.AppendInt(b, int64(queue), 10), ' ')
 }
 
-// add tells of one queue's messages: of which kind they are, their lease, and with what consume counts an ordered pop
-// gets again.
-func (p *infos) add(kind string, l *entry.PopLease, again []delivery.Again) {
+// add appends the offsets of one lease and, for an ordered pop, its redelivery counts.
+func (p *popHeaders) add(kind string, l *entry.PopLease, again []delivery.Again) {
 	p.starts = strconv.AppendInt(appendInfo(p.starts, kind, l.QueueID), l.From, 10)
 	p.offsets = appendInfo(p.offsets, kind, l.QueueID)
 	for i, offset := range l.Offsets {
@@ -173,9 +177,10 @@ func (p *infos) add(kind string, l *entry.PopLease, again []delivery.Again) {
 	}
 }
 
-// count is "type qo<queue>%<offset> times" of each message that was popped before, and the least of all for clients
-// that know no better (ConsumerOrderInfoManager.update).
-func (p *infos) count(l *entry.PopLease, kind string, again []delivery.Again) {
+// count appends "type qo<queue>%<offset> times" for each redelivered message, followed by the
+// minimum count in the lease for clients that only read a per-queue count
+// (ConsumerOrderInfoManager.update).
+func (p *popHeaders) count(l *entry.PopLease, kind string, again []delivery.Again) {
 	least, counted := 0, 0
 	for _, a := range again {
 		if a.Times <= 0 {

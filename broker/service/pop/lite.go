@@ -9,17 +9,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Ready knows which lite topics may have something for a client, so that a pop looks at those alone.
+// Ready tracks which lite topics may have messages for a client, so that a pop reads only those.
 type Ready interface {
-	// Take gives one that is looked at now, nil: there is none.
+	// Take removes and returns the next ready lite topic, or nil if there is none.
 	Take() *queue.Queue
-	// Back takes one back that may still have something.
+	// Back puts back a lite topic that may still have messages.
 	Back(*queue.Queue)
-	// Scope names who is woken together.
+	// Scope identifies the set of pops that are woken together.
 	Scope() string
 }
 
-// liteScope is what pops of one client wait for: what comes to other lite topics of the parent does not wake them.
+// liteScope returns the scope in which one client's lite pops wait. Messages sent to lite topics
+// that the client does not subscribe to do not wake them.
 func liteScope(group, parent, scope string) scopeKey { return scopeKey{group, parent + "\x00" + scope} }
 
 func (r *Request) scope() scopeKey {
@@ -29,18 +30,18 @@ func (r *Request) scope() scopeKey {
 	return scopeKey{r.Group, r.Topic}
 }
 
-// TellLite has a client's pop of lite topics look again.
+// TellLite wakes a client's waiting pop of lite topics.
 func (s *Service) TellLite(group, parent, scope string) {
 	p := &s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if in := p.scopes[liteScope(group, parent, scope)]; in != nil {
-		p.tellLocked(in, AnyQueue)
+		p.notifyLocked(in, AnyQueue)
 	}
 }
 
-// free says that nothing blocks an ordered queue any more.
-func (s *Service) free(k delivery.Key) {
+// notifyUnblocked wakes the pops that wait for an ordered queue that is no longer blocked.
+func (s *Service) notifyUnblocked(k delivery.Key) {
 	if message.IsLite(k.QueueID) {
 		if s.needs.FreeLite != nil {
 			s.needs.FreeLite(k)
@@ -50,11 +51,11 @@ func (s *Service) free(k delivery.Key) {
 	s.Tell(k.Group, k.Topic)
 }
 
-// planReady takes messages of the lite topics that are ready.
-func (p *popping) planReady() {
-	p.millis, p.refused = time.Now().UnixMilli(), nil
+// planReady plans leases on the lite topics that are ready.
+func (p *popOp) planReady() {
+	p.millis, p.planErr = time.Now().UnixMilli(), nil
 	var later []*queue.Queue
-	for !p.full() && p.refused == nil {
+	for !p.full() && p.planErr == nil {
 		q := p.req.Ready.Take()
 		if q == nil {
 			break
@@ -63,7 +64,7 @@ func (p *popping) planReady() {
 		free := p.planQueue(q, kindNormal)
 		if len(p.takes) > n {
 			p.ready = append(p.ready, q)
-		} else if p.refused != nil || !free { // another request of the client has it at hand
+		} else if p.planErr != nil || !free { // failed, or locked by another pop
 			later = append(later, q)
 		}
 	}
@@ -75,15 +76,16 @@ func (p *popping) planReady() {
 	}
 }
 
-// backReady gives back what a plan took that was not leased.
-func (p *popping) backReady() {
+// requeueReady puts back the lite topics that were planned but not leased.
+func (p *popOp) requeueReady() {
 	for _, q := range p.ready {
 		p.req.Ready.Back(q)
 	}
 	p.ready = nil
 }
 
-// resentTo says which messages of a lite topic are for a group: all but dead letters that were resent to another one.
+// resentTo returns a predicate that selects a group's messages in a lite topic: all except dead
+// letters that were resent to another group.
 func resentTo(group string) func(message.View) bool {
 	return func(v message.View) bool {
 		run := v.Properties()
@@ -92,8 +94,8 @@ func resentTo(group string) func(message.View) bool {
 	}
 }
 
-// liteOffsets are those of a lite topic that can be acknowledged.
-func (s *Service) liteOffsets(topic string, id int32) (may ackOffsets, refused *core.Error) {
+// liteOffsets returns the range of offsets in a lite topic that can be acknowledged.
+func (s *Service) liteOffsets(topic string, id int32) (may ackOffsets, rerr *core.Error) {
 	l, ok := s.store.Shard.Lite().Queue(topic, id)
 	if !ok {
 		return may, core.Refuse(core.CodeNoMessage,

@@ -8,18 +8,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/delivery"
 )
 
-// NotifyRequest asks whether a group has something to pop of a topic (code 200054).
+// NotifyRequest asks whether a topic has messages for a group to pop (code 200054).
 type NotifyRequest struct {
 	Client       *core.Client
 	Group, Topic string
-	QueueID      int32 // < 0: any
+	QueueID      int32 // negative for any queue
 	PollMillis   int64
 	BornMillis   int64
 	Order        bool
 	Attempt      string
 }
 
-// notification is one request on its way.
+// notification is the state of a NotifyRequest in progress.
 type notification struct {
 	s    *Service
 	req  *NotifyRequest
@@ -27,15 +27,16 @@ type notification struct {
 	done func(has, full bool, err *core.Error)
 }
 
-// Notify answers when a group has something to pop, or its time is up
-// (org.apache.rocketmq.broker.processor.NotificationProcessor). full: it could not be held. done as Pop's.
+// Notify calls done when the group has messages to pop or the long poll times out
+// (org.apache.rocketmq.broker.processor.NotificationProcessor). full is true if the request could
+// not wait because too many are waiting. done follows the same rules as in Receive.
 func (s *Service) Notify(req *NotifyRequest, done func(has, full bool, err *core.Error)) {
 	if req.BornMillis == 0 {
 		req.BornMillis = time.Now().UnixMilli()
 	}
 	err := s.store.LeaderOnly()
 	if err == nil {
-		err = s.checkPlace(req.Group, req.Topic, req.QueueID)
+		err = s.checkSource(req.Group, req.Topic, req.QueueID)
 	}
 	if err != nil {
 		done(false, false, err)
@@ -44,13 +45,13 @@ func (s *Service) Notify(req *NotifyRequest, done func(has, full bool, err *core
 	n := &notification{s: s, req: req, done: done}
 	n.wait.begin(s, req.Client, scopeKey{req.Group, req.Topic}, req.QueueID, pollUntil(req.BornMillis, req.PollMillis))
 	n.wait.again = func() { n.try() }
-	n.wait.over = func(code int) { n.answer(false, code == core.CodePollingFull) }
+	n.wait.over = func(code int) { n.respond(false, code == core.CodePollingFull) }
 	n.try()
 }
 
-func (n *notification) answer(has, full bool) {
-	if has { // it does not take what there is
-		n.wait.pass()
+func (n *notification) respond(has, full bool) {
+	if has { // a notification consumes nothing, so wake the next waiter
+		n.wait.wakeNext()
 	}
 	n.wait.end()
 	n.done(has, full, nil)
@@ -61,13 +62,13 @@ func (n *notification) try() {
 		n.wait.end()
 		return
 	}
-	n.wait.look()
+	n.wait.startAttempt()
 	if n.s.Available(n.req) {
-		n.answer(true, false)
+		n.respond(true, false)
 		return
 	}
 	if code := n.wait.hold(); code != 0 {
-		n.answer(false, code == core.CodePollingFull)
+		n.respond(false, code == core.CodePollingFull)
 	}
 }
 
@@ -136,9 +137,9 @@ func (s *Service) hasMessage(r *NotifyRequest, k delivery.Key, bounds func() (fi
 	return max(s.store.Shard.PopPosition(k).Offset, first) < end
 }
 
-// Polling is how many pops of a group wait for a topic's queue (code 200055).
+// Polling returns the number of a group's requests that are waiting on a queue (code 200055).
 func (s *Service) Polling(group, topic string, queue int32) (int, *core.Error) {
-	if err := s.checkPlace(group, topic, queue); err != nil {
+	if err := s.checkSource(group, topic, queue); err != nil {
 		return 0, err
 	}
 	p := &s.waits

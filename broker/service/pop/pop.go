@@ -10,137 +10,144 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Pop (org.apache.rocketmq.broker.processor.PopMessageProcessor). A request takes messages of the queues of a topic,
-// one queue after the other, until it has enough: it locks a queue, plans what to take on what is applied, reads the
-// messages, and proposes the leases of all queues as one proposal. When the proposal is applied, the messages go out.
-// What changed meanwhile refuses the proposal, and the request plans anew. A queue that another request has locked is
-// passed over; who found nothing is held, and looks again when there may be something.
+// A pop (org.apache.rocketmq.broker.processor.PopMessageProcessor) visits the queues of a topic
+// until it has enough messages. For each queue it takes an in-memory lock, plans a lease based on
+// the applied state, and reads the messages. It then submits all the leases as one proposal, and
+// responds when that is applied. If the state has changed in the meantime, the proposal is rejected
+// and the pop plans again. Queues that another pop has locked are skipped. A pop that finds nothing
+// waits (long polling) and tries again when messages may be available.
 
-// Limits of a pop.
+// Limits on pops.
 const (
-	messagesMax  = 32      // messages
-	triesMax     = 4       // plans of one request in a row that something else came before
-	pollMax      = 120_000 // ms
-	topicMax     = 255     // bytes of a retry topic's name
-	noRetryShare = 0.8     // of pops that look into the retry topic last; the others look there first
-	lateMax      = 500     // ms by which a pop may be late and is tried all the same
+	maxPopMessages     = 32      // messages per pop
+	maxReplans         = 4       // consecutive retries after a stale plan
+	maxPollMillis      = 120_000 // longest long poll, in ms
+	maxRetryTopicBytes = 255     // length of a retry topic's name
+	retryLastFraction  = 0.8     // fraction of pops that read the retry topic last instead of first
+	maxLateMillis      = 500     // how long after its deadline a pop is still served, in ms
 )
 
-// Request asks for messages of a topic, whichever queue they are in (code 200050).
+// Request is a request to pop messages from a topic (code 200050).
 type Request struct {
 	Client          *core.Client
 	Group, Topic    string
-	QueueID         int32 // < 0: any
+	QueueID         int32 // negative for any queue
 	MaxMessages     int32
 	InvisibleMillis int64
-	PollMillis      int64 // how long it may be held after BornMillis
-	BornMillis      int64 // the client's clock; 0: now
-	FromEnd         bool  // a group that never consumed begins at the last message, not at the first
+	PollMillis      int64 // how long to wait for messages, counted from BornMillis
+	BornMillis      int64 // creation time by the client's clock; 0 means now
+	FromEnd         bool  // a new group starts at the last message if retention has trimmed the queue
 	ExpressionType  string
-	Expression      string // "": all
+	Expression      string // empty matches all messages
 	Order           bool
-	Attempt         string // an ordered client's name of the request: the same one gets the same messages
+	Attempt         string // attempt ID of an ordered pop; a retry with the same ID gets the same messages
 	ReceivedMicros  int64
-	Handles         bool // Result.Handle will be asked, and not the texts that say the same
-	// Ready makes it a request for lite topics of Topic; nil: for its queues.
+	Handles         bool // the caller uses Result.Handle instead of the offset and count strings
+	// Ready, if not nil, makes the request read the lite topics of Topic instead of its queues.
 	Ready Ready
-	// GiveUp makes dead letters of ordered messages that were delivered as often as their group allows; clients of
-	// remoting do it themselves.
+	// GiveUp dead-letters ordered messages that have no retries left. Remoting clients do that themselves.
 	GiveUp bool
 }
 
-// Result answers a pop.
+// Result is the response to a pop.
 type Result struct {
 	Code            int
 	Remark          string
 	PopMillis       int64
 	InvisibleMillis int64
 	ReviveQueue     int32
-	Rest            int64 // messages that are left in the queues that were looked at
+	Rest            int64 // messages remaining in the queues that were leased from
 	StartOffsets    string
 	MessageOffsets  string
 	OrderCounts     string
 	core.Run        // the messages
 	WaitedMicros    int64
-	Refused         *core.Error // why nothing was tried; nil: the request was served
+	Refused         *core.Error // set if the request was rejected or failed
 	broker          string
-	starts          []leaseStart  // of the topic's own queues, with Request.Handles
-	again           []poppedAgain // ordered messages that were popped before, likewise
-	retried         bool          // some are of the retry topic: those have their handle with them
+	starts          []leaseStart // leases on the topic's own queues; only with Request.Handles
+	again           []redelivery // redelivered ordered messages; only with Request.Handles
+	retried         bool         // some messages are retries, which carry their handle in a property
 }
 
-// Needs is what popping uses of the service's other areas.
+// Needs holds the functions of the rest of the service that this package depends on.
 type Needs struct {
-	// Group gives a consumer group's settings, and makes it if it is new; nil: that takes too long to wait for.
+	// Group returns a consumer group's settings, creating the group if necessary. It returns nil,
+	// nil if the creation does not finish in time.
 	Group func(name string) (*catalog.Group, *core.Error)
-	// OwnQueue is where a consumer group's retries or dead letters go. It makes the topic if it is new.
+	// OwnQueue returns the queue of a group's retry or dead-letter topic, creating the topic if necessary.
 	OwnQueue func(topic string) (*queue.Queue, error)
-	// OwnQueueLike is the queue id of such a topic that has at least n queues.
+	// OwnQueueLike is like OwnQueue, but ensures that the topic has at least n queues and returns queue id.
 	OwnQueueLike func(topic string, id, n int32) (*queue.Queue, error)
-	// Resets are the places whose consumers do not know yet that they were reset. TakeReset says that they do.
+	// Resets returns the queues with an offset reset that no consumer has picked up yet. TakeReset
+	// marks a reset as picked up.
 	Resets    func() []offset.Key
 	TakeReset func(delivery.Key)
-	// Resetting says that a reset of a place is being stored: it takes away all that is in flight there.
+	// Resetting reports whether an offset reset of the queue is being committed. A reset drops all
+	// of the queue's leases.
 	Resetting func(delivery.Key) bool
-	// FreeLite is told that nothing blocks a group's lite topic any more; nil: nobody is.
+	// FreeLite, if not nil, is called when a lite topic is no longer blocked for a group.
 	FreeLite func(delivery.Key)
-	// Bury makes a dead letter of a message.
+	// Bury dead-letters a message.
 	Bury func(c *core.Client, b Burial, done func(*core.Error))
 }
 
-// Burial says which message becomes a dead letter of a group.
+// Burial describes a message to dead-letter for a group.
 type Burial struct {
 	Group    string
 	Position int64
-	Attempts int32  // how often it was tried
-	Reason   string // message.DeadFailed …; "": not known
+	Attempts int32  // number of delivery attempts
+	Reason   string // such as message.DeadFailed; empty if unknown
 }
 
 // Service serves consumers that pop messages.
 type Service struct {
-	store    *core.Store
-	needs    Needs
-	waits    waits
-	settling settling
-	endings  endings
+	store   *core.Store
+	needs   Needs
+	waits   waits
+	pending pendingAcks
+	reasons expiryReasons
 }
 
-// New gives the part of a service that pops.
+// New returns a Service that pops from st.
 func New(st *core.Store, needs Needs) *Service {
 	s := &Service{store: st, needs: needs}
 	s.waits.init(s)
 	return s
 }
 
-// Start begins to answer who waits, and to give out again what was not acknowledged. The store's shard is open.
+// Start starts the goroutines that serve long polls and revive expired leases. The store's shard
+// must be open.
 func (s *Service) Start() {
 	s.waits.start()
 	s.store.Workers.Add(1)
 	go s.revive()
 }
 
-// Close answers all that is held, and holds nothing from then on.
+// Close responds to all waiting requests and stops the workers. Later requests do not wait.
 func (s *Service) Close() { s.waits.close() }
 
-// Stored says that a queue got messages. It does not block.
+// Stored wakes the pops that wait for q, which has new messages. It does not block.
 func (s *Service) Stored(q *queue.Queue) { s.waits.stored(q) }
 
-// Release answers all that is held, as if its time were over.
+// Release responds to all waiting requests as if they had timed out.
 func (s *Service) Release() { s.waits.release() }
 
-// ReleaseClient answers the held pops of one client as if they had timed out, and reports whether there were any.
+// ReleaseClient responds to one client's waiting requests as if they had timed out, and reports
+// whether there were any.
 func (s *Service) ReleaseClient(c *core.Client) bool { return s.waits.releaseClient(c) }
 
-// Cancel forgets what a closed connection waits for.
+// Cancel drops the waiting requests of a closed connection without responding.
 func (s *Service) Cancel(c *core.Client) { s.waits.cancel(c) }
 
-// Tell has somebody of a group look for messages of a topic again, or of the topic whose retries it has.
-func (s *Service) Tell(group, topic string) { s.waits.tell(group, originOf(topic, group)) }
+// Tell wakes a waiting pop of the group on topic. If topic is a pop retry topic, it wakes a pop on
+// the original topic.
+func (s *Service) Tell(group, topic string) { s.waits.notify(group, originOf(topic, group)) }
 
-// Receive answers through done, at once or after long polling; done is called exactly once, perhaps by another
-// goroutine. A request of a connection that was closed is not answered.
+// Receive pops messages and passes the result to done, either right away or after long polling.
+// Messages are returned only after their leases are committed and applied. done is called once,
+// possibly from another goroutine, but may never be called if the client's connection closes.
 func (s *Service) Receive(req *Request, done func(*Result)) {
-	s.endings.begin(s.store.Shard.Term())
+	s.reasons.begin(s.store.Shard.Term())
 	p, err := s.check(req)
 	if err != nil {
 		r := &Result{Code: err.Code, Remark: err.Text}
@@ -153,27 +160,27 @@ func (s *Service) Receive(req *Request, done func(*Result)) {
 	p.done = done
 	p.wait.begin(s, req.Client, req.scope(), req.QueueID, pollUntil(req.BornMillis, req.PollMillis))
 	p.wait.again = p.begin
-	p.wait.over = func(code int) { p.answer(&Result{Code: code}) }
+	p.wait.over = func(code int) { p.respond(&Result{Code: code}) }
 	p.begin()
 }
 
-// check is PopMessageProcessor's order of checks.
-func (s *Service) check(req *Request) (*popping, *core.Error) {
+// check validates a request, in the same order as PopMessageProcessor, and returns its initial state.
+func (s *Service) check(req *Request) (*popOp, *core.Error) {
 	now := time.Now().UnixMilli()
 	if req.BornMillis == 0 {
 		req.BornMillis = now
 	}
-	if now-req.BornMillis-req.PollMillis > lateMax {
+	if now-req.BornMillis-req.PollMillis > maxLateMillis {
 		return nil, core.Refuse(core.CodePollingTimeout, "the broker[%s] pop message is timeout too much",
 			s.store.Opts.Broker)
 	}
 	if err := s.store.LeaderOnly(); err != nil {
 		return nil, err
 	}
-	if req.MaxMessages > messagesMax {
+	if req.MaxMessages > maxPopMessages {
 		return nil, core.Refuse(core.CodeInvalidParameter,
 			"the broker[%s] pop message's num is greater than %d: it is %d",
-			s.store.Opts.Broker, messagesMax, req.MaxMessages)
+			s.store.Opts.Broker, maxPopMessages, req.MaxMessages)
 	}
 	if req.InvisibleMillis <= 0 || req.InvisibleMillis > delivery.InvisibleMaxMillis {
 		return nil, core.Refuse(core.CodeInvalidParameter,
@@ -181,7 +188,7 @@ func (s *Service) check(req *Request) (*popping, *core.Error) {
 			req.InvisibleMillis, int64(delivery.InvisibleMaxMillis))
 	}
 	req.MaxMessages = max(req.MaxMessages, 1)
-	if err := s.checkPlace(req.Group, req.Topic, req.QueueID); err != nil {
+	if err := s.checkSource(req.Group, req.Topic, req.QueueID); err != nil {
 		return nil, err
 	}
 	f, err := s.store.Filters.Of(req.ExpressionType, req.Expression)
@@ -191,7 +198,7 @@ func (s *Service) check(req *Request) (*popping, *core.Error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &popping{s: s, req: req, filter: f, revive: s.waits.revive(req.Order)}
+	p := &popOp{s: s, req: req, filter: f, revive: s.waits.revive(req.Order)}
 	p.takes = p.oneTake[:0]
 	if req.Client != nil {
 		p.identity = req.Client.Identity()
@@ -199,13 +206,15 @@ func (s *Service) check(req *Request) (*popping, *core.Error) {
 	return p, nil
 }
 
-// pollUntil is until when a request may be held, ms, that was born then by its client's clock.
+// pollUntil returns the deadline of a long poll in Unix ms. born is by the client's clock, so it is
+// capped at the current time.
 func pollUntil(born, poll int64) int64 {
-	return core.Deadline(min(born, time.Now().UnixMilli()), min(max(poll, 0), pollMax))
+	return core.Deadline(min(born, time.Now().UnixMilli()), min(max(poll, 0), maxPollMillis))
 }
 
-// checkPlace says whether a group may pop from a topic; queue < 0 is any.
-func (s *Service) checkPlace(group, topic string, queue int32) *core.Error {
+// checkSource checks that a group may pop from a topic, and creates the group if necessary. A
+// negative queue means any queue.
+func (s *Service) checkSource(group, topic string, queue int32) *core.Error {
 	e, ok := s.store.Catalog.Topic(topic)
 	switch {
 	case !ok:
@@ -217,10 +226,10 @@ func (s *Service) checkPlace(group, topic string, queue int32) *core.Error {
 			"queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]", queue, topic,
 			e.ReadQueues, group)
 	}
-	if n := retryTopicBytes(topic, group); n > topicMax {
+	if n := retryTopicBytes(topic, group); n > maxRetryTopicBytes {
 		return core.Refuse(core.CodeInvalidParameter,
 			"the name of the retry topic of group [%s] and topic [%s] has %d bytes, the limit is %d", group, topic, n,
-			topicMax)
+			maxRetryTopicBytes)
 	}
 	g, known := s.store.Catalog.Group(group)
 	if !known {

@@ -8,16 +8,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Priority topics (org.apache.rocketmq.broker.processor.PopMessageProcessor). A pop takes messages of the queue that
-// comes first by priority, and goes on to the next one when there are no more. Retries come last, or first for a
-// percentage of the pops.
+// A pop on a priority topic (org.apache.rocketmq.broker.processor.PopMessageProcessor) drains the
+// queues in order of priority. It reads retries last, except for a configured percentage of pops,
+// which read them first.
 //
-// A pop has a queue until its lease is stored. RocketMQ's broker, which has one for microseconds, passes a queue over
-// that another request has; here messages of low priority would often be delivered while others wait. So a pop that
-// comes to such a queue takes nothing behind it, unless the other one takes all that is there.
+// RocketMQ skips a queue that another pop has locked, but it holds the lock for only microseconds.
+// Here the lock is held until the lease is committed, so skipping would often deliver low-priority
+// messages ahead of high-priority ones. A pop therefore stops at a locked queue, unless the lock
+// holder is taking all of that queue's messages.
 
-// ranks decides whether a pop of a priority topic goes by priority, and whether it takes retries first.
-func (p *popping) ranks(retryFirst bool) bool {
+// choosePriorityOrder decides whether this pop reads the queues in priority order, and returns
+// whether it reads retries first.
+func (p *popOp) choosePriorityOrder(retryFirst bool) bool {
 	g, _ := p.s.store.Catalog.Group(p.req.Group)
 	p.ranked = rand.IntN(100) < priority.Factor(g.Attributes)
 	if !p.ranked {
@@ -26,30 +28,30 @@ func (p *popping) ranks(retryFirst bool) bool {
 	return rand.IntN(100) < p.s.store.Opts.Priorities.RetriesFirst
 }
 
-// planRanked takes of n queues by priority.
-func (p *popping) planRanked(queues *queue.Topic, n int32, kind string) {
+// planRanked plans leases on n queues in priority order.
+func (p *popOp) planRanked(queues *queue.Topic, n int32, kind string) {
 	for i := range n {
 		if p.full() || p.barred {
 			return
 		}
 		q, had := queues.Queue(p.s.store.Opts.Priorities.At(i, n)), len(p.takes)
 		if !p.planQueue(q, kind) {
-			p.barred = p.leaves(q)
+			p.barred = p.leavesBacklog(q)
 		} else if len(p.takes) > had {
 			p.wait.claim(q, p.takes[had].lease.Next)
 		}
 	}
 }
 
-// leaves says that another pop has a queue and does not take all of it, as far as is known. If it is done meanwhile,
-// this one looks again.
-func (p *popping) leaves(q *queue.Queue) bool {
+// leavesBacklog reports whether the pop that has locked q may leave messages in it. This pop is
+// woken when the lock is released.
+func (p *popOp) leavesBacklog(q *queue.Queue) bool {
 	at := p.s.store.Shard.PopPosition(delivery.Key{Group: p.req.Group, Topic: q.Topic, QueueID: q.ID}).Offset
 	first, end, _ := q.Bounds()
 	return priority.Bars(max(at, first), p.wait.claimed(q), end)
 }
 
-// claim notes up to where w takes a queue that it has locked.
+// claim records that w's lease on the locked queue q will end at offset next.
 func (w *waiter) claim(q *queue.Queue, next int64) {
 	p := &w.s.waits
 	p.mu.Lock()
@@ -61,7 +63,7 @@ func (w *waiter) claim(q *queue.Queue, next int64) {
 	}
 }
 
-// claimed is up to where the pop that has a queue takes it; 0: not known.
+// claimed returns the offset at which the lock holder's lease on q will end, or 0 if that is unknown.
 func (w *waiter) claimed(q *queue.Queue) int64 {
 	p := &w.s.waits
 	p.mu.Lock()
@@ -69,8 +71,9 @@ func (w *waiter) claimed(q *queue.Queue) int64 {
 	return w.scope.locks[queueKey{q.Topic, q.ID}].next
 }
 
-// retryQueue is where a message goes that was popped of a queue and not acknowledged. Those of priority topics may keep
-// their queue there (PopReviveService.getRetryQueueId).
+// retryQueue returns the retry queue for an expired message from queue from of topic origin. With
+// SeparateRetries, messages of a priority topic keep their queue ID
+// (PopReviveService.getRetryQueueId).
 func (s *Service) retryQueue(group, origin string, from int32) (*queue.Queue, error) {
 	topic := RetryTopic(origin, group)
 	if s.store.Opts.Priorities.SeparateRetries {

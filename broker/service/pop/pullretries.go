@@ -16,7 +16,7 @@ import (
 // too. Remoting pops do not, because their clients derive the topic from the handle type and know only three types.
 
 // planPullRetries takes retries that pull consumers left behind, unless one of those consumers is still online.
-func (p *popping) planPullRetries() {
+func (p *popOp) planPullRetries() {
 	if !p.req.Handles || p.full() {
 		return
 	}
@@ -48,8 +48,8 @@ func (s *Service) hasPullConsumers(group string) bool {
 
 // takePullRetries takes up to n messages, and stops at the first retry of another topic. The queue has one offset for
 // all topics, so skipping that message would lose it; a receive for its own topic takes it.
-func (p *popping) takePullRetries(t *take, n int) error {
-	t.lease.From = p.beginOf(t)
+func (p *popOp) takePullRetries(t *queuePlan, n int) error {
+	t.lease.From = p.startOffset(t)
 	t.lease.Next = t.lease.From
 	reader := p.s.store.Shard.StoredReader()
 	for ; n > 0 && p.size() < core.ScanBytes; n-- {

@@ -17,19 +17,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// plan takes messages of one queue after the other: of the retry topic first or last, of the topic from a random
-// queue on, or by priority. An ordered pop has nothing in a retry topic but dead letters that were resent; those come
-// in no order.
-func (p *popping) plan() {
+// plan chooses the messages to lease and reads them. It visits the topic's queues by priority or
+// from a random start, and the retry topics either before or after them. For an ordered pop the
+// retry topics hold only resent dead letters, which are delivered unordered.
+func (p *popOp) plan() {
 	if p.req.Ready != nil {
 		p.planReady()
 		return
 	}
-	p.millis, p.refused, p.ranked, p.barred = time.Now().UnixMilli(), nil, false, false
+	p.millis, p.planErr, p.ranked, p.barred = time.Now().UnixMilli(), nil, false, false
 	e, ok := p.s.store.Catalog.Topic(p.req.Topic)
-	retryFirst := !p.req.Order && rand.Float64() >= noRetryShare
+	retryFirst := !p.req.Order && rand.Float64() >= retryLastFraction
 	if ok && !p.req.Order && e.ByPriority() {
-		retryFirst = p.ranks(retryFirst)
+		retryFirst = p.choosePriorityOrder(retryFirst)
 	}
 	if retryFirst {
 		p.planRetries()
@@ -46,7 +46,7 @@ func (p *popping) plan() {
 	p.finishRetries()
 }
 
-func (p *popping) planRetries() {
+func (p *popOp) planRetries() {
 	if p.full() {
 		return
 	}
@@ -59,7 +59,7 @@ func (p *popping) planRetries() {
 	p.planPullRetries()
 }
 
-func (p *popping) planTopic(e *catalog.Entry, id int32, kind string) {
+func (p *popOp) planTopic(e *catalog.Entry, id int32, kind string) {
 	if p.barred || e.Perm&catalog.PermRead == 0 || e.ReadQueues <= 0 {
 		return
 	}
@@ -81,9 +81,9 @@ func (p *popping) planTopic(e *catalog.Entry, id int32, kind string) {
 	}
 }
 
-// planQueue takes what a pop may have of one queue, and keeps the queue's lock if it is something. false: another pop
-// has the queue.
-func (p *popping) planQueue(q *queue.Queue, kind string) bool {
+// planQueue plans a lease on one queue, and keeps the queue locked if there is anything to lease.
+// It returns false if another pop holds the lock.
+func (p *popOp) planQueue(q *queue.Queue, kind string) bool {
 	if p.full() {
 		return true
 	}
@@ -91,17 +91,17 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 	if !p.wait.lock(k.Topic, k.QueueID) {
 		return false
 	}
-	if p.s.needs.Resetting(k) { // who is held looks again when it is stored
+	if p.s.needs.Resetting(k) { // waiting pops are woken once the reset is applied
 		p.wait.unlock(k.Topic, k.QueueID)
 		return true
 	}
 	p.s.needs.TakeReset(k)
-	t := p.nextTake()
+	t := p.nextPlan()
 	t.queue, t.kind, t.position = q, kind, p.s.store.Shard.PopPosition(k)
-	p.asked(t, offset.Key(k))
+	p.recordPull(t, offset.Key(k))
 	if !t.position.Known && !p.s.store.Offsets.Room(offset.Key(k)) {
 		p.blocked(k, inspect.OffsetLimit)
-		p.refused = &delivery.Refusal{Code: core.CodeSystemError,
+		p.planErr = &delivery.Refusal{Code: core.CodeSystemError,
 			Text: fmt.Sprintf("group [%s] cannot begin to pop of %s queue %d: there are %d offsets, which is the limit",
 				k.Group, k.Topic, k.QueueID, offset.Max)}
 		p.wait.unlock(k.Topic, k.QueueID)
@@ -120,16 +120,16 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 		err = p.planNormal(t)
 	}
 	if err != nil {
-		p.refused = err
-		p.blocked(k, p.obstacle(err))
-		if t.bytes > 0 { // what was read before the error is not leased
+		p.planErr = err
+		p.blocked(k, p.blockReason(err))
+		if t.bytes > 0 { // discard what was read before the error
 			*p.body = (*p.body)[:p.size()-t.bytes]
 		}
 	}
 	if err != nil || len(t.lease.Offsets) == 0 && t.filtered == 0 {
-		if err == nil && !t.position.Known { // from here on it counts what comes: it is behind by that
+		if err == nil && !t.position.Known { // store the starting offset, so that later messages count as lag
 			p.s.store.Shard.NoteOffset(&entry.Offset{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID,
-				Offset: p.beginOf(t), Client: entry.BegunBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro()})
+				Offset: p.startOffset(t), Client: entry.BegunBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro()})
 		}
 		p.wait.unlock(k.Topic, k.QueueID)
 		return true
@@ -141,21 +141,21 @@ func (p *popping) planQueue(q *queue.Queue, kind string) bool {
 	return true
 }
 
-// asked keeps who asked last, as pulls do.
-func (p *popping) asked(t *take, k offset.Key) {
-	if message.IsLite(k.QueueID) { // there may be millions
+// recordPull records the pop as the group's latest request for the queue, as a pull does.
+func (p *popOp) recordPull(t *queuePlan, k offset.Key) {
+	if message.IsLite(k.QueueID) { // there may be millions of lite topics
 		return
 	}
-	p.s.store.LastPulls.Set(k, core.LastPull{Client: p.identity.ClientID, Offset: p.beginOf(t), Millis: p.millis})
+	p.s.store.LastPulls.Set(k, core.LastPull{Client: p.identity.ClientID, Offset: p.startOffset(t), Millis: p.millis})
 }
 
 // blocked records, for diagnosis, why the pop took nothing from a queue.
-func (p *popping) blocked(k delivery.Key, reason string) {
+func (p *popOp) blocked(k delivery.Key, reason string) {
 	p.s.store.LastPulls.Finish(offset.Key(k), 0, reason)
 }
 
-// obstacle classifies an error from planning a queue.
-func (p *popping) obstacle(err error) string {
+// blockReason classifies an error from planning a queue.
+func (p *popOp) blockReason(err error) string {
 	var r *delivery.Refusal
 	switch {
 	case !errors.As(err, &r):
@@ -166,7 +166,7 @@ func (p *popping) obstacle(err error) string {
 	return inspect.PopModeConflict
 }
 
-func (p *popping) planNormal(t *take) error {
+func (p *popOp) planNormal(t *queuePlan) error {
 	room, err := p.s.store.Deliveries.CanPop(t.key(), int(p.req.MaxMessages)-p.messages)
 	if err != nil {
 		return err
@@ -178,12 +178,13 @@ func (p *popping) planNormal(t *take) error {
 	if t.kind == kindPullRetry {
 		return p.takePullRetries(t, room.Messages)
 	}
-	return p.takeRun(t, p.beginOf(t), room.Messages)
+	return p.takeRun(t, p.startOffset(t), room.Messages)
 }
 
-// beginOf is the offset from which a pop reads, within the queue's bounds. A group that never consumed begins at the
-// beginning of a young queue, else where the request says; that place is kept, also when there is nothing to take.
-func (p *popping) beginOf(t *take) int64 {
+// startOffset returns the offset to read from, clamped to the queue's bounds. A group without an
+// offset starts at the first message, or at the last one if the request has FromEnd and retention
+// has trimmed the queue. Retry queues always start at the first message.
+func (p *popOp) startOffset(t *queuePlan) int64 {
 	from, end, _ := t.queue.Bounds()
 	if t.position.Known {
 		return min(max(t.position.Offset, from), end)
@@ -194,8 +195,8 @@ func (p *popping) beginOf(t *take) int64 {
 	return max(end-1, from)
 }
 
-// takeRun reads at most n matching messages from an offset on, behind what the pop has.
-func (p *popping) takeRun(t *take, from int64, n int) error {
+// takeRun reads up to n matching messages, starting at offset from, and appends them to the response.
+func (p *popOp) takeRun(t *queuePlan, from int64, n int) error {
 	t.lease.From, t.lease.Next = from, from
 	if _, end, _ := t.queue.Bounds(); from >= end || n <= 0 {
 		return nil
@@ -205,13 +206,13 @@ func (p *popping) takeRun(t *take, from int64, n int) error {
 		Exact: true, Next: from,
 	}, &core.Run{}
 	if t.kind == kindRetryOld {
-		u.Mine = p.s.poppedOf(p.req.Topic, t.lease.Group)
+		u.Mine = p.s.ownsOldRetry(p.req.Topic, t.lease.Group)
 	} else if message.IsLite(t.lease.QueueID) {
 		u.Mine = resentTo(t.lease.Group)
 	}
 	if err := p.s.store.Scan(u, r); err != nil {
 		r.Release()
-		// retention took it while it was read: the next try begins behind it
+		// Retention deleted the messages during the read. The next attempt starts after them.
 		if now, _, _ := t.queue.Bounds(); u.Next < now {
 			return nil
 		}
@@ -227,20 +228,21 @@ func (p *popping) takeRun(t *take, from int64, n int) error {
 	return nil
 }
 
-// full says that the answer has room for nothing more.
-func (p *popping) full() bool {
+// full reports whether the response has reached its message or byte limit.
+func (p *popOp) full() bool {
 	return p.messages >= int(p.req.MaxMessages) || p.size() >= core.ScanBytes
 }
 
-func (p *popping) size() int {
+func (p *popOp) size() int {
 	if p.body == nil {
 		return 0
 	}
 	return len(*p.body)
 }
 
-// append adds messages of a queue to the answer; the first ones stay where they were read.
-func (p *popping) append(t *take, r *core.Run) {
+// append adds messages of one queue to the response. The first run's buffer becomes the response
+// body, which avoids a copy.
+func (p *popOp) append(t *queuePlan, r *core.Run) {
 	at := p.size()
 	if p.body == nil {
 		p.body = r.Take()
@@ -258,19 +260,20 @@ func (p *popping) append(t *take, r *core.Run) {
 	t.bytes += p.size() - at
 }
 
-// planOrdered takes what is to be popped again, or else new messages.
-func (p *popping) planOrdered(t *take) error {
+// planOrdered plans a lease on an ordered queue: the messages to redeliver if there are any, and
+// otherwise new ones.
+func (p *popOp) planOrdered(t *queuePlan) error {
 	first, _, _ := t.queue.Bounds()
 	o, err := p.s.store.Deliveries.PlanOrdered(p.millis, t.key(), p.req.Attempt, int(p.req.MaxMessages)-p.messages,
 		first)
 	if err != nil || o.Blocked {
 		return err
 	}
-	if p.setAside(t, o.Again) {
+	if p.discardUndeliverable(t, o.Again) {
 		return nil
 	}
 	p.millis = max(p.millis, o.PopMillis)
-	from := p.beginOf(t)
+	from := p.startOffset(t)
 	t.lease.From = from
 	for _, a := range o.Again {
 		if len(t.again) == 0 {
@@ -283,7 +286,7 @@ func (p *popping) planOrdered(t *take) error {
 		if got {
 			t.again = append(t.again, a)
 		}
-		if !got || p.size() >= core.ScanBytes { // the others keep their place
+		if !got || p.size() >= core.ScanBytes { // the rest are redelivered later
 			break
 		}
 	}
@@ -294,8 +297,8 @@ func (p *popping) planOrdered(t *take) error {
 	return p.takeRun(t, from, o.Messages)
 }
 
-// takeOne reads the message at an offset.
-func (p *popping) takeOne(t *take, at int64) (got bool, err error) {
+// takeOne appends the message at offset at to the response, and reports whether it exists.
+func (p *popOp) takeOne(t *queuePlan, at int64) (got bool, err error) {
 	rows, err := t.queue.Rows(nil, at, 1)
 	if err != nil || len(rows) == 0 {
 		return false, err
@@ -313,10 +316,10 @@ func (p *popping) takeOne(t *take, at int64) (got bool, err error) {
 	return true, nil
 }
 
-// finishRetries gives messages of the retry topic their own topic's name, and the handle that clients cannot make of
-// the answer's fields.
-func (p *popping) finishRetries() {
-	if !slices.ContainsFunc(p.takes, func(t *take) bool { return t.retry() && t.bytes > 0 }) {
+// finishRetries rewrites the retried messages in the response. Each gets the name of its original
+// topic and a property with its handle, which clients cannot derive from the response headers.
+func (p *popOp) finishRetries() {
+	if !slices.ContainsFunc(p.takes, func(t *queuePlan) bool { return t.retry() && t.bytes > 0 }) {
 		return
 	}
 	old := p.body
@@ -340,11 +343,11 @@ func (p *popping) finishRetries() {
 	core.PutBody(old)
 }
 
-// appendRetried appends a message of the retry topic as its consumers know it. Its place stays the one in the retry
-// topic.
-func (p *popping) appendRetried(dst []byte, t *take, v message.View) []byte {
+// appendRetried appends a message from a retry topic in the form that consumers expect. It keeps
+// its queue ID and offset in the retry topic.
+func (p *popOp) appendRetried(dst []byte, t *queuePlan, v message.View) []byte {
 	revive := p.revive
-	if revive == reviveOrdered { // the pop is, this message is not
+	if revive == reviveOrdered { // retries are unordered, even in an ordered pop
 		revive = 0
 	}
 	h := Handle{

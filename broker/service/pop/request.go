@@ -11,8 +11,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// popping is one request on its way.
-type popping struct {
+// popOp is the state of a pop in progress.
+type popOp struct {
 	s        *Service
 	req      *Request
 	done     func(*Result)
@@ -21,70 +21,71 @@ type popping struct {
 	wait     waiter
 	tries    int
 
-	// of the plan
-	takes    []*take
+	// The current plan.
+	takes    []*queuePlan
 	body     *[]byte
-	sums     core.Sums // of body
+	sums     core.Sums // checksums of the messages in body
 	messages int
-	millis   int64 // pop time
-	revive   int32 // number of a revive queue
+	millis   int64 // pop time, in Unix ms
+	revive   int32 // revive queue ID
 	rest     int64
-	refused  error          // why something could not be taken
-	ready    []*queue.Queue // lite topics that the plan took
-	ranked   bool           // by priority
-	barred   bool           // another pop has a queue that comes before those that were not looked at
+	planErr  error          // why a queue could not be leased from
+	ready    []*queue.Queue // lite topics in the plan
+	ranked   bool           // queues are read in priority order
+	barred   bool           // stopped at a higher-priority queue that another pop has locked
 
-	// Memory of the first queue that a plan takes of: with a backlog it is the only one.
-	first   take
-	oneTake [1]*take
+	// Inline storage for the first queuePlan. When there is a backlog, one queue usually fills the
+	// response.
+	first   queuePlan
+	oneTake [1]*queuePlan
 }
 
-// nextTake gives an empty take, which the plan keeps or not.
-func (p *popping) nextTake() *take {
+// nextPlan returns an empty queuePlan. The caller appends it to p.takes if it is used.
+func (p *popOp) nextPlan() *queuePlan {
 	if len(p.takes) > 0 {
-		return &take{}
+		return &queuePlan{}
 	}
-	p.first = take{}
+	p.first = queuePlan{}
 	return &p.first
 }
 
-// take is what a pop has of one queue, which it has locked.
-type take struct {
+// queuePlan is the planned lease on one queue, which the pop has locked.
+type queuePlan struct {
 	queue    *queue.Queue
 	lease    entry.PopLease
 	again    []delivery.Again
-	kind     string // of its handles
+	kind     string // handle type, such as kindNormal
 	position shard.PopPosition
 	filtered int
 	skipped  []int64
 	bytes    int
 }
 
-func (t *take) retry() bool { return t.kind != kindNormal }
+func (t *queuePlan) retry() bool { return t.kind != kindNormal }
 
-func (t *take) key() delivery.Key {
+func (t *queuePlan) key() delivery.Key {
 	return delivery.Key{Group: t.lease.Group, Topic: t.lease.Topic, QueueID: t.lease.QueueID}
 }
 
-// begin tries. Where messages may be in a store elsewhere it does so on a goroutine of its own: whoever calls has
-// others to serve.
-func (p *popping) begin() {
+// begin starts an attempt. With tiered storage a read may be slow, so the attempt runs on its own
+// goroutine to avoid blocking the caller.
+func (p *popOp) begin() {
 	switch {
 	case p.s.store.Opts.Away == nil:
 		p.try()
-	case !p.s.waits.apart(p.try): // its client asks again
-		p.answer(&Result{Code: core.CodePollingTimeout})
+	case !p.s.waits.spawn(p.try): // the client will retry
+		p.respond(&Result{Code: core.CodePollingTimeout})
 	}
 }
 
-// try plans, and proposes what it planned.
-func (p *popping) try() {
+// try plans leases and proposes them.
+func (p *popOp) try() {
 	if p.wait.gone() {
-		p.wait.pass()
+		p.wait.wakeNext()
 		p.wait.end()
 		return
 	}
-	p.wait.look()
+	p.wait.startAttempt()
 	p.plan()
 	if len(p.takes) == 0 {
 		p.foundNothing()
@@ -93,33 +94,33 @@ func (p *popping) try() {
 	p.propose()
 }
 
-// foundNothing holds a request, or answers it.
-func (p *popping) foundNothing() {
+// foundNothing handles an attempt that leased nothing: it either starts waiting or responds.
+func (p *popOp) foundNothing() {
 	p.s.store.Missed.Add(1)
 	p.drop()
 	var r *delivery.Refusal
 	full := p.s.store.Deliveries.Counts().Leases >= delivery.LeasesMax
-	// else a queue is popped in another way, and will be free
-	if errors.As(p.refused, &r) && (full || r.Code == core.CodeSystemError) {
-		p.answer(&Result{Code: r.Code, Remark: r.Text, Refused: core.Refuse(r.Code, "%s", r.Text)})
+	// Other rejections are temporary conflicts between ordered and unordered pops, so the pop waits.
+	if errors.As(p.planErr, &r) && (full || r.Code == core.CodeSystemError) {
+		p.respond(&Result{Code: r.Code, Remark: r.Text, Refused: core.Refuse(r.Code, "%s", r.Text)})
 		return
 	}
-	if p.refused != nil && !errors.As(p.refused, &r) {
+	if p.planErr != nil && !errors.As(p.planErr, &r) {
 		e := core.Refuse(core.CodeSystemError, "the broker could not read the messages, see its log")
-		p.answer(&Result{Code: e.Code, Remark: e.Text, Refused: e})
+		p.respond(&Result{Code: e.Code, Remark: e.Text, Refused: e})
 		return
 	}
 	if code := p.wait.hold(); code != 0 {
-		p.answer(&Result{Code: code})
+		p.respond(&Result{Code: code})
 	}
 }
 
-// drop gives back what a plan holds.
-func (p *popping) drop() {
+// drop discards the plan, releasing its queue locks and its buffer.
+func (p *popOp) drop() {
 	for _, t := range p.takes {
 		p.wait.unlock(t.lease.Topic, t.lease.QueueID)
 	}
-	p.backReady()
+	p.requeueReady()
 	p.takes, p.messages, p.rest = p.oneTake[:0], 0, 0
 	if p.body != nil {
 		core.PutBody(p.body)
@@ -127,7 +128,7 @@ func (p *popping) drop() {
 	}
 }
 
-func (p *popping) propose() {
+func (p *popOp) propose() {
 	planned := make([]shard.PlannedLease, len(p.takes))
 	for i, t := range p.takes {
 		planned[i] = shard.PlannedLease{Lease: &t.lease, Position: t.position}
@@ -143,41 +144,42 @@ func (p *popping) propose() {
 		return holds(now)
 	}
 	p.s.store.Shard.Submit(&shard.Batch{Proposal: d,
-		Done: func(b *shard.Batch) { p.s.waits.run(func() { p.popped(b.Err) }) }})
+		Done: func(b *shard.Batch) { p.s.waits.run(func() { p.onProposalDone(b.Err) }) }})
 }
 
-// popped goes on when the leases are applied, or refused.
-func (p *popping) popped(err error) {
+// onProposalDone continues the pop after its leases were applied or rejected.
+func (p *popOp) onProposalDone(err error) {
 	switch {
 	case err == nil:
 		p.leased()
-	case errors.Is(err, shard.ErrPlanOver) && p.tries < triesMax:
+	case errors.Is(err, shard.ErrPlanOver) && p.tries < maxReplans:
 		p.tries++
 		p.drop()
 		p.begin()
 	case errors.Is(err, shard.ErrPlanOver):
 		p.tries = 0
-		p.refused = nil
-		p.wait.changed()
+		p.planErr = nil
+		p.wait.forceRetry()
 		p.foundNothing()
-	case errors.Is(err, shard.ErrNotLeader): // its client asks again, and is answered by who leads
+	case errors.Is(err, shard.ErrNotLeader): // the client will retry with the new leader
 		p.drop()
-		p.answer(&Result{Code: core.CodePollingTimeout, Remark: p.s.store.Refuse(err).Text})
+		p.respond(&Result{Code: core.CodePollingTimeout, Remark: p.s.store.Refuse(err).Text})
 	default:
 		p.drop()
 		e := p.s.store.Refuse(err)
-		p.answer(&Result{Code: e.Code, Remark: e.Text, Refused: e})
+		p.respond(&Result{Code: e.Code, Remark: e.Text, Refused: e})
 	}
 }
 
-// leased answers with the messages; a pop to which only what does not match was leased goes on waiting.
-func (p *popping) leased() {
+// leased responds with the leased messages. If the leases covered only messages that were filtered
+// out, it starts another attempt instead.
+func (p *popOp) leased() {
 	r := &Result{broker: p.s.store.Opts.Broker, PopMillis: p.millis, InvisibleMillis: p.req.InvisibleMillis,
 		ReviveQueue: p.revive, Run: core.Run{Messages: p.messages, Sums: p.sums}, Rest: p.rest}
 	if p.wait.since > 0 {
 		r.WaitedMicros = time.Now().UnixMicro() - p.wait.since
 	}
-	var infos infos
+	var infos popHeaders
 	for _, t := range p.takes {
 		if len(t.lease.Offsets) > 0 {
 			if !p.req.Handles {
@@ -190,7 +192,7 @@ func (p *popping) leased() {
 			if p.req.Handles && !t.retry() {
 				r.starts = append(r.starts, leaseStart{t.lease.QueueID, t.lease.From})
 				for _, a := range t.again {
-					r.again = append(r.again, poppedAgain{t.lease.QueueID, a})
+					r.again = append(r.again, redelivery{t.lease.QueueID, a})
 				}
 			}
 		}
@@ -208,13 +210,13 @@ func (p *popping) leased() {
 	more := p.full() || p.rest > 0
 	p.drop()
 	if more {
-		p.wait.pass()
+		p.wait.wakeNext()
 	}
-	p.answer(r)
+	p.respond(r)
 }
 
-// delivered notes what one queue handed out, and what was passed over in it.
-func (p *popping) delivered(t *take, waited int64) {
+// delivered reports the messages that were delivered from one queue and those that were filtered out.
+func (p *popOp) delivered(t *queuePlan, waited int64) {
 	p.s.store.Delivered(&core.Delivery{
 		Client: p.req.Client, Identity: p.identity, Group: p.req.Group, Topic: t.lease.Topic,
 		Subscription: p.req.Expression, QueueID: t.lease.QueueID,
@@ -223,7 +225,7 @@ func (p *popping) delivered(t *take, waited int64) {
 	})
 }
 
-func (p *popping) answer(r *Result) {
+func (p *popOp) respond(r *Result) {
 	if r.Remark == "" && r.Code == core.CodeSuccess {
 		r.Remark = "FOUND"
 	} else if r.Remark == "" {

@@ -7,26 +7,28 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// What a group popped of a topic and did not acknowledge in time goes to a retry topic of the two: %RETRY%group+topic
-// (KeyBuilder.buildPopRetryTopicV2). Logs may have topics of version 1 of the name, too (docs/formats.md):
-// %RETRY%group_topic does not say where the group's name ends, so that a group G with the topic Order_Topic, a group
-// G_Order with the topic Topic and the group G_Order_Topic for its own retries have the same one. What stands there
-// is delivered from there, to the group that popped it, and nothing is added.
+// Messages with an expired lease go to a retry topic for the group and topic, named
+// %RETRY%group+topic (KeyBuilder.buildPopRetryTopicV2).
+//
+// A log may also contain topics with the version 1 name, %RETRY%group_topic (docs/formats.md). That
+// name is ambiguous: group G with topic Order_Topic, group G_Order with topic Topic, and the pull
+// retries of group G_Order_Topic all share one. Messages in such a topic are still delivered to the
+// group that popped them, but no new pop retries are written to it.
 
-// PopRetryTopic is the retry topic of a group that pops of a topic.
+// RetryTopic returns the name of a group's pop retry topic for topic.
 func RetryTopic(topic, group string) string {
 	return message.RetryPrefix + group + string(message.PopRetryMark) + topic
 }
 
-// retryTopicBytes is the length of RetryTopic.
+// retryTopicBytes returns len(RetryTopic(topic, group)) without allocating.
 func retryTopicBytes(topic, group string) int {
 	return len(message.RetryPrefix) + len(group) + 1 + len(topic)
 }
 
-// OldRetryTopic is its name in the first form.
+// OldRetryTopic returns the version 1 name of the pop retry topic.
 func OldRetryTopic(topic, group string) string { return message.RetryPrefix + group + "_" + topic }
 
-// RealTopic is the topic in which a popped message stands, by the type of its handle.
+// RealTopic returns the topic that stores a popped message, given the type of its handle.
 func RealTopic(topic, group, kind string) (string, *core.Error) {
 	switch kind {
 	case kindNormal:
@@ -42,7 +44,7 @@ func RealTopic(topic, group, kind string) (string, *core.Error) {
 		kindPullRetry)
 }
 
-// originOf is the topic of which a pop retry topic is.
+// originOf returns the original topic of a group's pop retry topic. Any other topic is returned unchanged.
 func originOf(topic, group string) string {
 	rest, ok := strings.CutPrefix(topic, message.RetryPrefix+group)
 	if ok && len(rest) > 1 && (rest[0] == message.PopRetryMark || rest[0] == '_') {
@@ -51,10 +53,11 @@ func originOf(topic, group string) string {
 	return topic
 }
 
-// poppedOf says which messages in the old retry topic of a group and a topic are theirs: those that the group popped,
-// unless it did so only because the topic was shared. Then they began in another topic, whose name gives the same
-// with the other group's.
-func (s *Service) poppedOf(topic, group string) func(message.View) bool {
+// ownsOldRetry returns a predicate that selects the messages in a version 1 retry topic that belong
+// to group and topic. These are the messages that the group popped, except those it received only
+// because of a name collision. The exceptions are recognized by their original topic, which forms
+// the same retry topic name with another group.
+func (s *Service) ownsOldRetry(topic, group string) func(message.View) bool {
 	return func(v message.View) bool {
 		if string(message.Property(v.Properties(), PropOriginGroup)) != group {
 			return false
@@ -64,7 +67,7 @@ func (s *Service) poppedOf(topic, group string) func(message.View) bool {
 			return true
 		}
 		first, err := s.store.MessageAt(position)
-		if err != nil { // retention took it
+		if err != nil { // probably deleted by retention
 			return true
 		}
 		began := string(first.Topic())
@@ -72,8 +75,9 @@ func (s *Service) poppedOf(topic, group string) func(message.View) bool {
 	}
 }
 
-// RetriesOf says which messages of a topic its reader may have; nil: all. A group's own retry topic may have the name
-// of an old one of pop's, in which another group's messages stand.
+// RetriesOf returns a predicate that selects the messages in topic that group may read, or nil if
+// it may read all. The name of a group's pull retry topic can collide with the version 1 pop retry
+// topic of another group, whose messages must be skipped.
 func RetriesOf(topic, group string) func(message.View) bool {
 	if own, ok := strings.CutPrefix(topic, message.RetryPrefix); !ok || own != group || !strings.Contains(group, "_") {
 		return nil
@@ -84,7 +88,7 @@ func RetriesOf(topic, group string) func(message.View) bool {
 		if by == "" || !ok {
 			return true
 		}
-		from := string(message.Property(v.Properties(), message.PropRetryTopic)) // of what was sent back, or resent
+		from := string(message.Property(v.Properties(), message.PropRetryTopic)) // set if sent back or resent
 		return from != "" && from != of
 	}
 }

@@ -18,27 +18,29 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Revivals (org.apache.rocketmq.broker.processor.PopReviveService). The leader copies messages that were popped and not
-// acknowledged in time into the pop retry topic of their group, at once, or to its dead letters when they were popped
-// too often. One proposal takes what is over in one queue; the copies and the record that takes the messages out of
-// their leases stand in one entry.
+// Reviving handles expired leases (org.apache.rocketmq.broker.processor.PopReviveService). The
+// leader copies each unacknowledged message to the group's pop retry topic, without a backoff
+// delay, or to its dead-letter topic if no retries are left. Each proposal covers one queue. The
+// copies and the record that removes the messages from their leases are in the same log entry, so
+// they take effect atomically.
 
-// Limits of revivals.
+// Intervals and limits for reviving.
 const (
-	reviveEvery  = 100 * time.Millisecond
-	reviveIdle   = time.Second // while nothing is in flight
-	reviveLeases = 256         // that one look at the plan gives
-	revivesMax   = 4           // on their way: the messages of more are not read yet
-	reviveMax    = 1000        // messages of one proposal
+	reviveEvery       = 100 * time.Millisecond
+	reviveIdle        = time.Second // interval while nothing is in flight
+	reviveLeases      = 256         // expired leases fetched at a time
+	maxRevivals       = 4           // proposals in flight; bounds the memory used by copies
+	maxReviveMessages = 1000        // messages per proposal
 )
 
-// Properties of copies in a pop retry topic (MessageConst).
+// Properties of the copies in a pop retry topic (MessageConst).
 const (
-	propFirstPop    = "1ST_POP_TIME" // when the message was popped first, ms
-	PropOriginGroup = "ORIGIN_GROUP" // which group popped it
+	propFirstPop    = "1ST_POP_TIME" // time of the first pop, in Unix ms
+	PropOriginGroup = "ORIGIN_GROUP" // group that popped the message
 )
 
-// revive looks for leases that are over, while this member leads, until the service ends.
+// revive periodically revives expired leases while this replica is the leader. It runs until the
+// service stops.
 func (s *Service) revive() {
 	defer s.store.Workers.Done()
 	tick := ticker.NewTicker(reviveEvery)
@@ -67,12 +69,13 @@ func (s *Service) revive() {
 	}
 }
 
-// reviveDue makes one round; flying: something is in flight.
-func (s *Service) reviveDue() (flying bool) {
+// reviveDue revives all expired leases and wakes the pops on unblocked ordered queues. It reports
+// whether any lease is yet to expire.
+func (s *Service) reviveDue() (inFlight bool) {
 	for {
 		over, free, next := s.store.Deliveries.Due(time.Now().UnixMilli(), reviveLeases)
 		for _, k := range free {
-			s.free(k)
+			s.notifyUnblocked(k)
 		}
 		slices.SortStableFunc(over, func(a, b delivery.Lease) int {
 			return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic),
@@ -86,13 +89,13 @@ func (s *Service) reviveDue() (flying bool) {
 			s.reviveIn(over[:n])
 			over = over[n:]
 		}
-		if ended(s.store.Stop) || next == 0 || next > time.Now().UnixMilli() {
+		if isClosed(s.store.Stop) || next == 0 || next > time.Now().UnixMilli() {
 			return next != 0
 		}
 	}
 }
 
-func ended(stop chan struct{}) bool {
+func isClosed(stop chan struct{}) bool {
 	select {
 	case <-stop:
 		return true
@@ -101,11 +104,11 @@ func ended(stop chan struct{}) bool {
 	}
 }
 
-// reviveIn revives what is over in one queue.
+// reviveIn revives expired leases, which must all belong to one group and queue.
 func (s *Service) reviveIn(leases []delivery.Lease) {
 	k := leases[0].Key
 	g, ok := s.store.Catalog.Group(k.Group)
-	if !ok { // its leases go with it
+	if !ok { // deleting a group also deletes its leases
 		return
 	}
 	for len(leases) > 0 {
@@ -126,31 +129,31 @@ func (s *Service) reviveIn(leases []delivery.Lease) {
 	}
 }
 
-// revival is one proposal.
+// revival is one proposal that revives messages of one queue.
 type revival struct {
-	s     *Service
-	key   delivery.Key
-	group catalog.Group
-	out   shard.Revival
-	from  *shard.StoredReader
-	noted []int64 // offsets of which endings knows something
-	tried int64   // messages that go to the retry topic
+	s       *Service
+	key     delivery.Key
+	group   catalog.Group
+	out     shard.Revival
+	from    *shard.StoredReader
+	noted   []int64 // offsets that have a note in expiryReasons
+	retried int64   // number of messages copied to the retry topic
 
-	origins []string // topics whose pops are woken afterwards
+	origins []string // topics whose waiting pops are woken afterwards
 }
 
-// fill takes leases up to the limits of a proposal, and gives those that are left.
+// fill adds leases to the proposal until it is full, and returns the remaining ones.
 func (r *revival) fill(leases []delivery.Lease) ([]delivery.Lease, error) {
 	messages := 0
 	for i := range leases {
 		l := &leases[i]
 		messages += len(l.Offsets)
-		if i > 0 && (messages > reviveMax || len(r.out.Buf) >= shard.EntryBytes) {
+		if i > 0 && (messages > maxReviveMessages || len(r.out.Buf) >= shard.EntryBytes) {
 			return leases[i:], nil
 		}
 		r.out.Lease(l)
 		for m, offset := range l.Offsets {
-			// the rest of the lease comes with the next proposal
+			// The rest of the lease goes into the next proposal.
 			if len(r.out.Buf) >= shard.EntryBytes && len(r.out.Items) > 0 {
 				l.Offsets = l.Offsets[m:]
 				return leases[i:], nil
@@ -163,15 +166,15 @@ func (r *revival) fill(leases []delivery.Lease) ([]delivery.Lease, error) {
 	return nil, nil
 }
 
-// copyOf appends the copy of a message.
+// copyOf adds a retry or dead-letter copy of the message at offset to the proposal.
 func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 	v, err := r.read(offset)
 	if err != nil {
 		return err
 	}
 	origin := originOf(r.key.Topic, r.key.Group)
-	foreign := v != nil && r.key.Topic == OldRetryTopic(origin, r.key.Group) && !r.s.poppedOf(origin, r.key.Group)(v)
-	if v == nil || foreign { // retention dropped it, or another group's retries have the same name
+	foreign := v != nil && r.key.Topic == OldRetryTopic(origin, r.key.Group) && !r.s.ownsOldRetry(origin, r.key.Group)(v)
+	if v == nil || foreign { // deleted by retention, or belongs to another group (name collision)
 		r.out.Drop(offset)
 		return nil
 	}
@@ -181,7 +184,7 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 	if !slices.Contains(r.origins, origin) {
 		r.origins = append(r.origins, origin)
 	}
-	reason, noted := r.s.endings.of(r.key, offset, l.PopMillis)
+	reason, noted := r.s.reasons.lookup(r.key, offset, l.PopMillis)
 	if noted {
 		r.noted = append(r.noted, offset)
 	}
@@ -199,7 +202,7 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 		return err
 	}
 	if to != entry.ToDeadLetter {
-		r.tried++
+		r.retried++
 	}
 	d := message.DraftOf(v)
 	d.Topic, d.QueueID, d.Properties, d.More, d.SysFlag = []byte(q.Topic), q.ID, run, r.s.store.More,
@@ -209,7 +212,7 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 	return nil
 }
 
-// read gives a message of the queue, nil when it is gone.
+// read returns the message at offset, or nil if it has been deleted.
 func (r *revival) read(offset int64) (message.View, error) {
 	t := r.s.store.Index.Lookup(r.key.Topic)
 	if t == nil {
@@ -233,7 +236,8 @@ func (r *revival) read(offset int64) (message.View, error) {
 	return nil, err
 }
 
-// revivedProperties are those of a copy in the retry topic: the message's own, and of which message it is a copy.
+// revivedProperties returns the properties for a copy in the retry topic: those of v, plus the
+// first pop time, the group and the original message ID.
 func (s *Service) revivedProperties(v message.View, l *delivery.Lease) []byte {
 	run := message.Without(v.Properties(), s.store.MoreNames...)
 	run = message.Without(run, message.PropPopCheckpoint, message.PropDeadReason)
@@ -249,13 +253,14 @@ func (s *Service) revivedProperties(v message.View, l *delivery.Lease) []byte {
 	return run
 }
 
-// deadProperties are those of a dead letter. A message that came from the retry topic has its own topic's name.
+// deadProperties returns the properties for a dead letter. They name the original topic, even if v
+// came from a retry topic.
 func (s *Service) deadProperties(v message.View, origin, reason string) []byte {
 	run := message.Without(s.store.BackProperties(v, 0, true), message.PropRetryTopic, message.PropPopCheckpoint)
 	return s.store.WithReason(message.AppendProperty(run, message.PropRetryTopic, origin), reason)
 }
 
-// submit proposes what is still to do when the proposal is formed.
+// submit submits the proposal. Messages that are acknowledged before the log entry is formed are left out.
 func (r *revival) submit() {
 	d := r.s.store.Shard.Revive(r.key, &r.out)
 	holds := d.Precondition
@@ -265,21 +270,21 @@ func (r *revival) submit() {
 		}
 		return holds(now)
 	}
-	r.out.Done = func(b *shard.Batch) { r.ended(b.Err) }
+	r.out.Done = func(b *shard.Batch) { r.onDone(b.Err) }
 	r.s.store.Shard.Submit(&r.out.Batch)
 }
 
-// ended wakes who waits for what came back. What could not be stored is tried again when the plan names the lease
-// again.
-func (r *revival) ended(err error) {
+// onDone wakes the pops that wait for the revived messages. If the proposal failed, the leases
+// remain, and a later round retries them.
+func (r *revival) onDone(err error) {
 	<-r.s.waits.reviving
 	if err == nil {
-		r.s.store.Out.Of(r.key.Topic, r.key.Group).Revived.Add(r.tried)
-		r.s.endings.forget(r.key, r.noted)
-		r.s.waits.tell(r.key.Group, originOf(r.key.Topic, r.key.Group))
+		r.s.store.Out.Of(r.key.Topic, r.key.Group).Revived.Add(r.retried)
+		r.s.reasons.forget(r.key, r.noted)
+		r.s.waits.notify(r.key.Group, originOf(r.key.Topic, r.key.Group))
 		for _, topic := range r.origins {
 			if topic != originOf(r.key.Topic, r.key.Group) {
-				r.s.waits.tell(r.key.Group, topic)
+				r.s.waits.notify(r.key.Group, topic)
 			}
 		}
 		return

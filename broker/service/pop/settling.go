@@ -12,99 +12,108 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// What clients say of messages that a group popped of a queue becomes a record when a proposal is formed that touches
-// the queue: all that came until then goes into it. So a queue has one proposal on its way however many messages are
-// acknowledged one by one, and its records hold up to thousands of acks.
+// Acks and changes of the invisible time are batched per consumer group and queue. At most one raft
+// proposal per batch is in flight; acks that arrive in the meantime are merged into the next
+// one. A proposal collects its acks as late as possible, when the shard forms the log entry. One
+// proposal per ack would be much slower: proposals for the same queue wait for each other, so each
+// ack would need its own entry.
 //
-// Rejected: a proposal for each ack. Proposals of one queue wait for each other, so that each would take an entry of
-// the log.
+// An ack takes these steps:
+//   - enqueueAcks adds it to an ackQueue. It is only in memory, and the client has no response yet.
+//   - ackQueue.form moves it into a proposal, which raft appends to the log and replicates.
+//   - The raft entry is committed. This is the point at which the ack becomes durable: by default,
+//     a commit requires the entry to be fsynced on a majority of the replicas.
+//   - The shard applies the entry and calls ackQueue.onDone, which responds to the client.
 
-// Limits, in messages.
+// Limits on ack batching.
 const (
-	settlesMax = 1_000_000 // that wait, of all queues
-	// that one proposal takes, as many as an entry may have commands; only a single settle may have more
-	settlesEntry = 1000
-	settlesKept  = 128 // that a spare settleQueue has room for
-	queuesSpare  = 64  // settleQueues
+	maxPendingAcks = 1_000_000 // across all queues
+	// maxAcksPerProposal matches the number of commands that an entry may hold. Only a single ackOp
+	// may exceed it.
+	maxAcksPerProposal = 1000
+	maxSpareAckCap     = 128 // largest slice capacity of an ackQueue that is kept for reuse
+	maxSpareAckQueues  = 64  // ackQueues kept for reuse
 )
 
-// settle is what a client says of messages of one queue with one request.
-type settle struct {
-	said    []delivery.Settle
+// ackOp holds the acks or invisible-time changes that one request makes in one queue.
+type ackOp struct {
+	acks    []delivery.Settle
 	ordered bool
 	from    *core.Client
-	flush   func()                  // nil: none
-	done    func([]delivery.Settle) // gets said with the outcomes; the settle may be used again from then on
+	flush   func()                  // may be nil
+	done    func([]delivery.Settle) // receives acks with their results; the ackOp may then be reused
 }
 
-// settleOf is what a client says of one message.
-func settleOf(said delivery.Settle, ordered bool, done func([]delivery.Settle)) *settle {
+// newAckOp returns an ackOp for a single message, using one allocation.
+func newAckOp(acks delivery.Settle, ordered bool, done func([]delivery.Settle)) *ackOp {
 	e := &struct {
-		settle
+		ackOp
 		one [1]delivery.Settle
-	}{settle{ordered: ordered, done: done}, [1]delivery.Settle{said}}
-	e.said = e.one[:]
-	return &e.settle
+	}{ackOp{ordered: ordered, done: done}, [1]delivery.Settle{acks}}
+	e.acks = e.one[:]
+	return &e.ackOp
 }
 
-// fail gives all messages the same outcome, but for those that AckAll has refused.
-func (e *settle) fail(err error) {
-	for i := range e.said {
-		if _, refused := errors.AsType[*core.Error](e.said[i].Err); !refused {
-			e.said[i].Err = err
+// fail sets err as the result of every ack, except those that AckAll has already rejected.
+func (e *ackOp) fail(err error) {
+	for i := range e.acks {
+		if _, rerr := errors.AsType[*core.Error](e.acks[i].Err); !rerr {
+			e.acks[i].Err = err
 		}
 	}
 }
 
-// settling is what waits to be recorded. The zero value is ready.
-type settling struct {
+// pendingAcks holds the acks that are not yet committed. The zero value is ready to use.
+type pendingAcks struct {
 	mu     sync.Mutex
-	queues map[delivery.Key]*settleQueue // each has a proposal on its way
-	spare  []*settleQueue
-	count  int // messages that wait
+	queues map[delivery.Key]*ackQueue // each has a proposal in flight
+	spare  []*ackQueue
+	count  int // acks not yet taken by a proposal
 }
 
-// settleQueue is the settles of a group in a queue.
-type settleQueue struct {
+// ackQueue batches the acks of one consumer group in one queue.
+type ackQueue struct {
 	s       *Service
 	key     delivery.Key
-	waiting []*settle // under settling.mu
+	waiting []*ackOp // guarded by pendingAcks.mu
 
-	// of the proposal on its way
-	taken   []*settle
-	said    []*delivery.Settle // of taken
+	// State of the proposal in flight.
+	taken   []*ackOp
+	acks    []*delivery.Settle // the acks in taken
 	settler *shard.Settler
 	batch   shard.Batch
-	done    func(*shard.Batch) // settled, bound once
+	done    func(*shard.Batch) // onDone, bound once to avoid allocations
 }
 
 var errTooMany = errors.New("too many acknowledgements wait")
 
-// settle has recorded what a client says of messages of one queue. What was all done before is answered at once; a
-// refusal comes when it is certain that this member leads.
-func (s *Service) settle(k delivery.Key, e *settle) {
+// enqueueAcks queues acks for one queue, and calls e.done once they are committed and applied or
+// have failed. If the applied state shows that none of them has any effect, or too many acks are
+// pending, it calls e.done immediately. Other rejections come from the proposal, so that they are
+// never based on the state of a deposed leader.
+func (s *Service) enqueueAcks(k delivery.Key, e *ackOp) {
 	low, _ := s.store.Offsets.Applied(offset.Key(k))
-	if s.store.Deliveries.Again(k, max(low.Offset, 0), e.said) {
+	if s.store.Deliveries.Again(k, max(low.Offset, 0), e.acks) {
 		late := func(m delivery.Settle) bool { return errors.Is(m.Err, delivery.ErrSettled) }
-		if slices.ContainsFunc(e.said, late) {
-			s.store.Out.Answered(k.Group, time.Now().UnixMilli()) // too late, and yet a sign of life
+		if slices.ContainsFunc(e.acks, late) {
+			s.store.Out.Answered(k.Group, time.Now().UnixMilli()) // late, but the consumer is alive
 		}
-		answer([]*settle{e}, atOnce)
+		completeAcks([]*ackOp{e}, runNow)
 		return
 	}
-	g := &s.settling
+	g := &s.pending
 	g.mu.Lock()
-	if g.count+len(e.said) > settlesMax {
+	if g.count+len(e.acks) > maxPendingAcks {
 		g.mu.Unlock()
 		e.fail(errTooMany)
-		answer([]*settle{e}, atOnce)
+		completeAcks([]*ackOp{e}, runNow)
 		return
 	}
 	q, proposed := g.queues[k]
 	if !proposed {
-		q = s.newSettleQueueLocked(k)
+		q = s.newAckQueueLocked(k)
 	}
-	g.count += len(e.said)
+	g.count += len(e.acks)
 	q.waiting = append(q.waiting, e)
 	g.mu.Unlock()
 	if !proposed {
@@ -112,24 +121,24 @@ func (s *Service) settle(k delivery.Key, e *settle) {
 	}
 }
 
-func (s *Service) newSettleQueueLocked(k delivery.Key) (q *settleQueue) {
-	g := &s.settling
+func (s *Service) newAckQueueLocked(k delivery.Key) (q *ackQueue) {
+	g := &s.pending
 	if n := len(g.spare); n > 0 {
 		q, g.spare = g.spare[n-1], g.spare[:n-1]
 	} else {
-		q = &settleQueue{s: s}
+		q = &ackQueue{s: s}
 		q.settler = s.store.Shard.NewSettler(q.form)
-		q.done = q.settled
+		q.done = q.onDone
 	}
 	if g.queues == nil {
-		g.queues = map[delivery.Key]*settleQueue{}
+		g.queues = map[delivery.Key]*ackQueue{}
 	}
 	q.key, g.queues[k] = k, q
 	return q
 }
 
-// answer gives each settle its outcomes. Then it hands the clients' flushes to run.
-func answer(all []*settle, run func(flush func())) {
+// completeAcks calls the done callback of each op, and then passes the clients' flush functions to run.
+func completeAcks(all []*ackOp, run func(flush func())) {
 	flushes := make([]func(), 0, 8)
 	var last *core.Client
 	for _, e := range all {
@@ -137,44 +146,44 @@ func answer(all []*settle, run func(flush func())) {
 			flushes = append(flushes, e.flush)
 			last = e.from
 		}
-		e.done(e.said)
+		e.done(e.acks)
 	}
-	for _, flush := range flushes { // a client's first flush writes all its answers; the others find nothing
+	for _, flush := range flushes { // a client's first flush writes all its responses; later ones are no-ops
 		run(flush)
 	}
 }
 
-func atOnce(f func()) { f() }
+func runNow(f func()) { f() }
 
-// propose makes a proposal of what will wait when it is formed.
-func (q *settleQueue) propose() {
+// propose submits a proposal. Its acks are chosen later, by form.
+func (q *ackQueue) propose() {
 	q.batch = shard.Batch{Proposal: q.settler.Proposal(q.key), Done: q.done}
 	q.s.store.Shard.Submit(&q.batch)
 }
 
-// form gives the proposal what waits.
-func (q *settleQueue) form() []*delivery.Settle {
+// form returns the acks for the proposal. The shard calls it when it forms the log entry.
+func (q *ackQueue) form() []*delivery.Settle {
 	q.take()
-	reset := q.s.needs.Resetting(q.key) // it takes away what is in flight
+	reset := q.s.needs.Resetting(q.key) // a reset drops all leases
 	for _, e := range q.taken {
-		for i := range e.said {
-			if reset && e.said[i].Err == nil {
-				e.said[i].Err = delivery.ErrSettled
+		for i := range e.acks {
+			if reset && e.acks[i].Err == nil {
+				e.acks[i].Err = delivery.ErrSettled
 			}
-			q.said = append(q.said, &e.said[i])
+			q.acks = append(q.acks, &e.acks[i])
 		}
 	}
-	return q.said
+	return q.acks
 }
 
-// take takes what waits, up to a proposal's limit.
-func (q *settleQueue) take() {
-	g := &q.s.settling
+// take moves waiting ops to q.taken, up to maxAcksPerProposal acks but at least one op.
+func (q *ackQueue) take() {
+	g := &q.s.pending
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	n, messages := 0, 0
-	for ; n < len(q.waiting) && (n == 0 || messages+len(q.waiting[n].said) <= settlesEntry); n++ {
-		messages += len(q.waiting[n].said)
+	for ; n < len(q.waiting) && (n == 0 || messages+len(q.waiting[n].acks) <= maxAcksPerProposal); n++ {
+		messages += len(q.waiting[n].acks)
 	}
 	q.taken = append(q.taken, q.waiting[:n]...)
 	clear(q.waiting[:n])
@@ -186,11 +195,13 @@ func (q *settleQueue) take() {
 	g.count -= messages
 }
 
-// settled answers what a proposal took, and has the next proposal take what came meanwhile. The outcomes are given
-// first, and are written when the whole entry is done.
-func (q *settleQueue) settled(b *shard.Batch) {
+// onDone is called by the shard when the proposal has completed. If b.Err is nil, the raft entry has been
+// committed and applied, so its acks are durable: by default, they have been fsynced on a majority of the
+// replicas. Only now are they confirmed to the clients. The responses are flushed after all batches of the
+// entry have completed. If more acks have arrived, onDone submits the next proposal.
+func (q *ackQueue) onDone(b *shard.Batch) {
 	s, k := q.s, q.key
-	if len(q.taken) == 0 && b.Err != nil { // it was not looked at: what waits is answered as it is
+	if len(q.taken) == 0 && b.Err != nil { // failed before form was called: fail the waiting acks
 		q.take()
 	}
 	if len(q.taken) > 0 && b.Err == nil {
@@ -202,28 +213,29 @@ func (q *settleQueue) settled(b *shard.Batch) {
 		}
 	}
 	free := q.count()
-	answer(q.taken, b.Later)
+	completeAcks(q.taken, b.Later)
 	clear(q.taken)
-	clear(q.said)
-	q.taken, q.said = q.taken[:0], q.said[:0]
-	if q.goesOn() {
+	clear(q.acks)
+	q.taken, q.acks = q.taken[:0], q.acks[:0]
+	if q.continueOrRelease() {
 		q.propose()
 	}
 	if free {
-		s.free(k)
+		s.notifyUnblocked(k)
 	}
 }
 
-// count counts what was recorded. free says that an ordered queue may go on.
-func (q *settleQueue) count() (free bool) {
+// count updates the metrics for the committed acks, and reports whether an ordered queue may have
+// been unblocked.
+func (q *ackQueue) count() (free bool) {
 	var acks, leases int64
 	for _, e := range q.taken {
-		for i := range e.said {
-			switch m := &e.said[i]; {
+		for i := range e.acks {
+			switch m := &e.acks[i]; {
 			case m.Err != nil:
 			case e.ordered:
 				free = true
-			case m.VisibleMillis > 0: // another time is another lease
+			case m.VisibleMillis > 0: // changing the invisible time ends one lease and starts another
 				acks++
 				leases++
 			default:
@@ -239,16 +251,17 @@ func (q *settleQueue) count() (free bool) {
 	return free
 }
 
-// goesOn says that more waits. If not, q may be another queue's when it returns.
-func (q *settleQueue) goesOn() bool {
-	g := &q.s.settling
+// continueOrRelease reports whether more acks are waiting. If not, it releases q for reuse, and the
+// caller must not touch q again.
+func (q *ackQueue) continueOrRelease() bool {
+	g := &q.s.pending
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(q.waiting) > 0 {
 		return true
 	}
 	delete(g.queues, q.key)
-	if len(g.spare) < queuesSpare && max(cap(q.said), cap(q.taken)) <= settlesKept {
+	if len(g.spare) < maxSpareAckQueues && max(cap(q.acks), cap(q.taken)) <= maxSpareAckCap {
 		g.spare = append(g.spare, q)
 	}
 	return false

@@ -12,90 +12,92 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Limits of held pops (BrokerConfig.popPollingSize, maxPopPollingSize).
+// Limits on long polling (BrokerConfig.popPollingSize, maxPopPollingSize).
 const (
-	pollsMax      = 100_000 // of all
-	pollsPerQueue = 1024    // of a topic, group and queue
-	workers       = 2
-	apartMax      = 10_000 // pops that look for messages on a goroutine of their own
-	scopesSpare   = 64     // that are kept for the next pops
-	AnyQueue      = -1
+	maxPolls       = 100_000 // waiting requests in total
+	pollsPerQueue  = 1024    // waiting requests per group, topic and queue
+	workers        = 2
+	maxSpawned     = 10_000 // pops running on their own goroutine
+	maxSpareScopes = 64     // scopes kept for reuse
+	AnyQueue       = -1
 )
 
-// scopeKey is what pops wait for together.
+// scopeKey identifies a scope.
 type scopeKey struct{ group, topic string }
 
-// scope is there while a pop of its group and topic is on its way. While it is, its topic's queues tell of new
-// messages.
+// scope is the state shared by all pops of one group on one topic. It exists while at least one
+// such pop is in progress, and is notified of new messages in the topic's queues during that time.
 type scope struct {
 	scopeKey
 	refs    int
 	locks   map[queueKey]lockState
-	waiting map[int32]*list.List // of *waiter, by queue
+	waiting map[int32]*list.List // lists of *waiter, by queue ID
 	watched *watched
-	// What came since: a pop that found nothing and was told of something meanwhile looks again.
+	// Notification counters. news counts notifications for all queues, newsOf those for a single
+	// queue, and newsOfAll both kinds. A pop that finds nothing tries again instead of waiting if
+	// its count changed during the attempt, so no wakeup is lost.
 	news, newsOfAll uint64
 	newsOf          map[int32]uint64
 }
 
-// queueKey is a queue that a pop has planned to take from.
+// queueKey identifies a queue that a pop has locked.
 type queueKey struct {
 	topic string
 	queue int32
 }
 
 type lockState struct {
-	wanted bool  // somebody else passed the queue over
-	next   int64 // up to where it is taken; 0: not known. Of priority topics only
+	wanted bool  // another pop skipped the queue because of this lock
+	next   int64 // end offset of the planned lease, or 0 if unknown; priority topics only
 }
 
-// watched is a topic of which scopes are told.
+// watched is a topic whose new messages are reported to scopes.
 type watched struct {
 	topic  *queue.Topic
 	queues []*queue.Queue
 	scopes map[*scope]struct{}
 }
 
-// pops is the pops on their way, and those that are held.
+// waits tracks the pops in progress, including those that are waiting for messages.
 type waits struct {
 	s        *Service
-	revives  atomic.Int64  // numbers of revive queues given out
-	reviving chan struct{} // a token for each revival on its way
+	revives  atomic.Int64  // counter for assigning revive queue IDs
+	reviving chan struct{} // semaphore that limits the revivals in flight
 
 	mu       sync.Mutex
 	scopes   map[scopeKey]*scope
-	spare    []*scope // without locks or waiters
+	spare    []*scope // unused scopes, without locks or waiters
 	topics   map[string]*watched
 	byClient map[*core.Client]map[*waiter]struct{}
 	heap     core.WaitHeap[*waiter]
 	ready    []func()
 	cond     sync.Cond
 	closed   bool
-	looking  int // on goroutines of their own
+	spawned  int // pops running on their own goroutine
 	kick     chan struct{}
 	stop     chan struct{}
 	workers  sync.WaitGroup
 }
 
-// waiter is one request's part in it.
+// waiter is the long-polling state of one request.
 type waiter struct {
 	s      *Service
-	scope  *scope // nil: over
+	scope  *scope // nil after end
 	client *core.Client
 	queue  int32
 	core.Held
-	since int64          // µs, when it was held first; 0: it was not
-	seen  uint64         // news that the last look knew of
-	place *list.Element  // in its scope's list
-	again func()         // looks again
-	over  func(code int) // answers without messages
+	since int64          // when the request first waited, in Unix µs; 0 if it never did
+	seen  uint64         // notification count at the start of the last attempt
+	elem  *list.Element  // element in scope.waiting
+	again func()         // makes another attempt
+	over  func(code int) // responds without messages
 }
 
 func (p *waits) init(s *Service) {
 	p.s, p.scopes, p.topics, p.byClient = s, map[scopeKey]*scope{}, map[string]*watched{},
 		map[*core.Client]map[*waiter]struct{}{}
 	p.cond.L, p.kick, p.stop, p.reviving = &p.mu, make(chan struct{}, 1), make(chan struct{}),
-		make(chan struct{}, revivesMax)
+		make(chan struct{}, maxRevivals)
 }
 
 func (p *waits) start() {
@@ -106,7 +108,8 @@ func (p *waits) start() {
 	go p.sweep()
 }
 
-// close answers what is held. What is on its way is answered by who refuses its proposal.
+// close responds to all waiting requests and stops the workers. A pop with a proposal in flight
+// gets its response when the proposal completes or fails.
 func (p *waits) close() {
 	p.mu.Lock()
 	p.closed = true
@@ -117,7 +120,7 @@ func (p *waits) close() {
 	p.workers.Wait()
 }
 
-// run has a worker do something; after the workers ended the caller does.
+// run runs f on a worker, or on the calling goroutine after close.
 func (p *waits) run(f func()) {
 	p.mu.Lock()
 	if p.closed {
@@ -129,18 +132,18 @@ func (p *waits) run(f func()) {
 	p.mu.Unlock()
 }
 
-// apart runs f on a goroutine of its own; false: there are too many, or the service ends.
-func (p *waits) apart(f func()) bool {
+// spawn runs f on a new goroutine. It returns false if too many are running or p is closed.
+func (p *waits) spawn(f func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.closed || p.looking >= apartMax {
+	if p.closed || p.spawned >= maxSpawned {
 		return false
 	}
-	p.looking++
+	p.spawned++
 	p.workers.Go(func() {
 		f()
 		p.mu.Lock()
-		p.looking--
+		p.spawned--
 		p.mu.Unlock()
 	})
 	return true
@@ -173,7 +176,7 @@ func (p *waits) work() {
 	}
 }
 
-// revive is the number of a revive queue that an answer names.
+// revive returns the revive queue ID for a response.
 func (p *waits) revive(ordered bool) int32 {
 	if ordered {
 		return reviveOrdered
@@ -181,14 +184,15 @@ func (p *waits) revive(ordered bool) int32 {
 	return int32(uint64(p.revives.Add(1)) % reviveQueues)
 }
 
-// Held is how many pops wait.
+// Held returns the number of requests that are waiting for messages.
 func (s *Service) Held() int {
 	s.waits.mu.Lock()
 	defer s.waits.mu.Unlock()
 	return len(s.waits.heap)
 }
 
-// begin makes w part of its scope. It hears of news from its first look on.
+// begin adds w to its scope, creating the scope if necessary. Notifications start with the first
+// call to startAttempt.
 func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, deadline int64) {
 	w.s, w.client, w.queue, w.At = s, c, max(queue, AnyQueue), -1
 	w.Deadline = deadline
@@ -203,8 +207,9 @@ func (w *waiter) begin(s *Service, c *core.Client, in scopeKey, queue int32, dea
 	w.scope.refs++
 }
 
-// newScopeLocked gives a scope without locks or waiters; its counts of news may go on from an earlier use. With a
-// backlog, most scopes live for one pop.
+// newScopeLocked returns a scope without locks or waiters. A reused scope keeps its old
+// notification totals, which is harmless because only changes matter. Scopes are reused because
+// with a backlog most of them last for only one pop.
 func (p *waits) newScopeLocked(k scopeKey) *scope {
 	n := len(p.spare)
 	if n == 0 {
@@ -217,12 +222,12 @@ func (p *waits) newScopeLocked(k scopeKey) *scope {
 	return in
 }
 
-// end takes w out. It may be called again.
+// end removes w from its scope. It is idempotent.
 func (w *waiter) end() {
 	p := &w.s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.takeOutLocked(w)
+	p.removeLocked(w)
 	in := w.scope
 	w.scope = nil
 	if in == nil {
@@ -234,21 +239,22 @@ func (w *waiter) end() {
 	}
 	p.unwatchLocked(in)
 	delete(p.scopes, in.scopeKey)
-	if len(p.spare) < scopesSpare {
+	if len(p.spare) < maxSpareScopes {
 		clear(in.locks)
 		clear(in.newsOf)
 		p.spare = append(p.spare, in)
 	}
 }
 
-// watchLocked has the queues of a scope's topic tell of new messages: also those that the topic got since.
+// watchLocked subscribes a scope to new messages in its topic's queues, including queues added
+// since the last call.
 func (p *waits) watchLocked(in *scope) {
 	e, ok := p.s.store.Catalog.Topic(in.topic)
 	if !ok {
 		return
 	}
 	t := p.s.store.TopicQueues(e)
-	if in.watched != nil && in.watched.topic != t { // it was made anew
+	if in.watched != nil && in.watched.topic != t { // the topic was recreated
 		p.unwatchLocked(in)
 	}
 	w := p.topics[in.topic]
@@ -282,11 +288,12 @@ func (p *waits) unwatchLocked(in *scope) {
 	}
 }
 
-// gone says that nobody waits for the answer any more.
+// gone reports whether the client has disconnected.
 func (w *waiter) gone() bool { return w.client != nil && w.client.Gone() }
 
-// look begins to look for messages: what comes from now on is news.
-func (w *waiter) look() {
+// startAttempt saves the notification count, so that hold can detect messages that arrive during
+// the attempt.
+func (w *waiter) startAttempt() {
 	p := &w.s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -294,8 +301,8 @@ func (w *waiter) look() {
 	w.seen = w.scope.newsFor(w.queue)
 }
 
-// changed makes sure that w looks again before it is held.
-func (w *waiter) changed() { w.seen-- }
+// forceRetry makes the next call to hold schedule another attempt instead of waiting.
+func (w *waiter) forceRetry() { w.seen-- }
 
 func (in *scope) newsFor(queue int32) uint64 {
 	if queue == AnyQueue {
@@ -304,7 +311,8 @@ func (in *scope) newsFor(queue int32) uint64 {
 	return in.news + in.newsOf[queue]
 }
 
-// lock takes a queue for a plan; false: another request has it, and wakes somebody when it is done.
+// lock tries to lock a queue for planning. It returns false if another pop holds the lock, in which
+// case unlock will wake a waiter.
 func (w *waiter) lock(topic string, queue int32) bool {
 	p, k := &w.s.waits, queueKey{topic, queue}
 	p.mu.Lock()
@@ -322,22 +330,23 @@ func (w *waiter) unlock(topic string, queue int32) {
 	l := w.scope.locks[k]
 	delete(w.scope.locks, k)
 	if l.wanted {
-		p.tellLocked(w.scope, AnyQueue)
+		p.notifyLocked(w.scope, AnyQueue)
 	}
 }
 
-// pass wakes the next one: there is more.
-func (w *waiter) pass() {
+// wakeNext wakes the next waiters in the scope, because messages may remain.
+func (w *waiter) wakeNext() {
 	p := &w.s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if w.scope != nil {
-		p.tellLocked(w.scope, AnyQueue)
+		p.notifyLocked(w.scope, AnyQueue)
 	}
 }
 
-// tellLocked has somebody look who waits in a scope, for one queue or, with anyQueue, for each.
-func (p *waits) tellLocked(in *scope, id int32) {
+// notifyLocked wakes the first waiter for queue id and the first waiter for any queue. If id is
+// AnyQueue, it wakes the first waiter of every list.
+func (p *waits) notifyLocked(in *scope, id int32) {
 	in.newsOfAll++
 	if id == AnyQueue {
 		in.news++
@@ -351,35 +360,36 @@ func (p *waits) tellLocked(in *scope, id int32) {
 	p.wakeLocked(in.waiting[id])
 }
 
-// wakeLocked has the first of a list look again.
+// wakeLocked schedules another attempt for the first waiter in the list.
 func (p *waits) wakeLocked(waiting *list.List) {
 	if waiting == nil || waiting.Len() == 0 {
 		return
 	}
 	w := waiting.Front().Value.(*waiter)
-	p.takeOutLocked(w)
+	p.removeLocked(w)
 	p.readyLocked(w.again)
 }
 
-// takeOutLocked ends that w is held.
-func (p *waits) takeOutLocked(w *waiter) {
+// removeLocked removes w from the wait lists and the deadline heap, if it is waiting.
+func (p *waits) removeLocked(w *waiter) {
 	if w.At < 0 {
 		return
 	}
 	heap.Remove(&p.heap, w.At)
 	waiting := w.scope.waiting[w.queue]
-	waiting.Remove(w.place)
+	waiting.Remove(w.elem)
 	if waiting.Len() == 0 {
 		delete(w.scope.waiting, w.queue)
 	}
-	w.place = nil
+	w.elem = nil
 	delete(p.byClient[w.client], w)
 	if len(p.byClient[w.client]) == 0 {
 		delete(p.byClient, w.client)
 	}
 }
 
-// hold keeps w until there is news or its time is up; the code says why it cannot, 0: it is held.
+// hold makes w wait until it is notified or its deadline passes. If a notification has already arrived, it
+// schedules another attempt instead. It returns 0 in both cases, or a response code if w cannot wait.
 func (w *waiter) hold() (code int) {
 	now := time.Now().UnixMicro()
 	p := &w.s.waits
@@ -393,7 +403,7 @@ func (w *waiter) hold() (code int) {
 	case in.newsFor(w.queue) != w.seen:
 		p.readyLocked(w.again)
 		return 0
-	case len(p.heap) >= pollsMax, waiting != nil && waiting.Len() >= pollsPerQueue,
+	case len(p.heap) >= maxPolls, waiting != nil && waiting.Len() >= pollsPerQueue,
 		len(p.byClient[w.client]) >= core.PollsPerClient:
 		return core.CodePollingFull
 	}
@@ -404,7 +414,7 @@ func (w *waiter) hold() (code int) {
 		waiting = list.New()
 		in.waiting[w.queue] = waiting
 	}
-	w.place = waiting.PushBack(w)
+	w.elem = waiting.PushBack(w)
 	if p.byClient[w.client] == nil {
 		p.byClient[w.client] = map[*waiter]struct{}{}
 	}
@@ -419,7 +429,7 @@ func (w *waiter) hold() (code int) {
 	return 0
 }
 
-// stored is called by the shard's goroutine when a queue got messages.
+// stored is called on the shard's goroutine when q has new messages.
 func (p *waits) stored(q *queue.Queue) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -428,20 +438,21 @@ func (p *waits) stored(q *queue.Queue) {
 		return
 	}
 	for in := range w.scopes {
-		p.tellLocked(in, q.ID)
+		p.notifyLocked(in, q.ID)
 	}
 }
 
-// tell has somebody of a group look: messages came back, or an ordered queue is free.
-func (p *waits) tell(group, topic string) {
+// notify wakes waiting pops of a group on a topic, for example after messages were revived or an
+// ordered queue was unblocked.
+func (p *waits) notify(group, topic string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if in := p.scopes[scopeKey{group, topic}]; in != nil {
-		p.tellLocked(in, AnyQueue)
+		p.notifyLocked(in, AnyQueue)
 	}
 }
 
-// release answers all that is held.
+// release responds to all waiting requests as if they had timed out.
 func (p *waits) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -452,7 +463,7 @@ func (p *waits) releaseClient(c *core.Client) (released bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for w := range p.byClient[c] {
-		p.takeOutLocked(w)
+		p.removeLocked(w)
 		p.readyLocked(func() { w.over(core.CodePollingTimeout) })
 		released = true
 	}
@@ -462,12 +473,12 @@ func (p *waits) releaseClient(c *core.Client) (released bool) {
 func (p *waits) expireLocked(which func(first *waiter) bool) {
 	for len(p.heap) > 0 && which(p.heap[0]) {
 		w := p.heap[0]
-		p.takeOutLocked(w)
+		p.removeLocked(w)
 		p.readyLocked(func() { w.over(core.CodePollingTimeout) })
 	}
 }
 
-// cancel forgets what a closed connection waits for.
+// cancel drops the waiting requests of a closed connection.
 func (p *waits) cancel(c *core.Client) {
 	p.mu.Lock()
 	var held []*waiter
@@ -475,7 +486,7 @@ func (p *waits) cancel(c *core.Client) {
 		held = append(held, w)
 	}
 	for _, w := range held {
-		p.takeOutLocked(w)
+		p.removeLocked(w)
 	}
 	p.mu.Unlock()
 	for _, w := range held {
@@ -483,7 +494,7 @@ func (p *waits) cancel(c *core.Client) {
 	}
 }
 
-// sweep answers those whose time is up.
+// sweep periodically responds to the requests whose deadline has passed.
 func (p *waits) sweep() {
 	defer p.workers.Done()
 	tick := ticker.NewTicker(core.SweepEvery)
@@ -497,7 +508,7 @@ func (p *waits) sweep() {
 		case <-p.stop:
 			return
 		}
-		p.tellResets()
+		p.notifyResets()
 		p.mu.Lock()
 		p.expireLocked(func(w *waiter) bool { return w.Deadline <= now.UnixMilli() })
 		wait := core.SweepIdle
@@ -509,9 +520,10 @@ func (p *waits) sweep() {
 	}
 }
 
-// tellResets has those look who wait where their group was reset: their pop takes the mark away.
-func (p *waits) tellResets() {
+// notifyResets wakes the pops that wait on a queue whose offset was reset. Their next attempt picks
+// up the reset.
+func (p *waits) notifyResets() {
 	for _, k := range p.s.needs.Resets() {
-		p.tell(k.Group, originOf(k.Topic, k.Group))
+		p.notify(k.Group, originOf(k.Topic, k.Group))
 	}
 }
