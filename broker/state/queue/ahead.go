@@ -2,13 +2,14 @@ package queue
 
 import "io"
 
-// aheadMax is how many sidecars are open before they are asked for: each has its directory in memory.
-const aheadMax = 4
+// maxPrefetch is the number of opened sidecars that may wait to be loaded. Each holds its directory
+// in memory.
+const maxPrefetch = 4
 
-// ahead opens sidecars on another goroutine, while their owner loads those before them.
-type ahead struct {
+// prefetcher opens sidecars in the background while earlier ones are being loaded.
+type prefetcher struct {
 	opened chan openedSidecar
-	free   chan directories // whose memory is used again: fresh memory is most of what reading them takes
+	free   chan directories // buffers for reuse; allocation dominates the cost of reading a directory
 	stop   chan struct{}
 }
 
@@ -19,10 +20,10 @@ type openedSidecar struct {
 	err  error
 }
 
-// Ahead begins to open the sidecars of segments that will be loaded in this order. Load goes without what was not
-// opened. The caller calls end when it has loaded them.
+// Ahead starts opening the sidecars of segments in the background, in the order in which they will be
+// loaded. Load opens any other sidecar itself. The caller must call end when it has finished loading.
 func (x *Index) Ahead(segments []uint64) (end func()) {
-	a := &ahead{opened: make(chan openedSidecar, aheadMax), free: make(chan directories, aheadMax),
+	a := &prefetcher{opened: make(chan openedSidecar, maxPrefetch), free: make(chan directories, maxPrefetch),
 		stop: make(chan struct{})}
 	go func() {
 		defer close(a.opened)
@@ -41,9 +42,9 @@ func (x *Index) Ahead(segments []uint64) (end func()) {
 			}
 		}
 	}()
-	x.ahead = a
+	x.prefetch = a
 	return func() {
-		x.ahead = nil
+		x.prefetch = nil
 		close(a.stop)
 		for o := range a.opened {
 			o.close()
@@ -57,10 +58,10 @@ func (o *openedSidecar) close() {
 	}
 }
 
-// opened is a sidecar that was opened ahead, or is opened now.
-func (x *Index) opened(seq uint64) (side *sidecar, dirs directories, err error) {
-	if x.ahead != nil {
-		for o := range x.ahead.opened {
+// takeSidecar returns the prefetched sidecar of segment seq, or opens it now.
+func (x *Index) takeSidecar(seq uint64) (side *sidecar, dirs directories, err error) {
+	if x.prefetch != nil {
+		for o := range x.prefetch.opened {
 			if o.seq == seq {
 				return o.side, o.dirs, o.err
 			}
@@ -74,13 +75,13 @@ func (x *Index) opened(seq uint64) (side *sidecar, dirs directories, err error) 
 	return side, dirs, err
 }
 
-// done gives back what opened gave: nothing may refer to it any more.
-func (x *Index) done(dirs directories) {
-	if x.ahead == nil {
+// recycle releases the buffers returned by takeSidecar. The caller must no longer refer to them.
+func (x *Index) recycle(dirs directories) {
+	if x.prefetch == nil {
 		return
 	}
 	select {
-	case x.ahead.free <- dirs:
+	case x.prefetch.free <- dirs:
 	default:
 	}
 }

@@ -63,7 +63,7 @@ func TestRowsOfManyReaders(t *testing.T) {
 
 	// A damaged row is told of, and is no longer damaged when the disk gives the right one again.
 	name := sidecarName("log", 1, ".idx")
-	x.segment(1).side.forget()
+	x.segment(1).side.evictBlocks()
 	for _, damaged := range []bool{true, false} {
 		if err := files.Flip(name, sidecarHeader+500*rowBytes, 2); err != nil {
 			t.Fatal(err)

@@ -1,13 +1,16 @@
-// Package queue is the index of the log: which position each queue offset has, and where a key occurs. Everything in it
-// is derived from the log and can be rebuilt by reading the log.
+// Package queue indexes the log by queue offset and by message key. The index is derived from the
+// log and can be rebuilt from it.
 //
-// Words: a row says where one message is (position, size, tag hash, store time). A run is a piece of a queue whose
-// messages lie in one segment. The open run's rows are in memory; a sealed run's rows are in its segment's sidecar
-// (NNN.idx), which also holds the segment's parked messages (timers.go; package timer has the words) and its key index:
-// pairs of key hash and position, sorted. Hits are candidates: callers verify them against the message.
+// A row locates one message and holds its log position, size, tag hash and store time. A run is the
+// consecutive rows of one queue whose messages are in one segment. Rows stay in memory until their
+// segment is sealed, and then move to the segment's sidecar file (NNN.idx). The sidecar also holds
+// the segment's timer entries (see package timer) and its key index, a sorted list of key hashes
+// and positions. Hashes can collide, so callers must check key lookups against the message.
 //
-// Invariants: offsets of a queue are dense: a run begins where the one before ended. Rows appear in log order, so
-// positions and store times never fall within a queue. A queue keeps its end when all its rows are gone.
+// A queue's offsets have no gaps: each run starts where the previous one ended. Rows are in log
+// order, so positions and store times never decrease within a queue. A queue remembers its end
+// offset even after all its rows are deleted.
 //
-// Goroutines: Add, Seal, Drop belong to one goroutine (the shard's); reading is safe for all.
+// Only the shard's goroutine may add rows or drop segments. [Index.Seal] may run in the background,
+// and any goroutine may read.
 package queue

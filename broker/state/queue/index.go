@@ -19,41 +19,41 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Index is all queues of a broker group and the keys of its messages.
+// Index holds the queues and the message key index of a broker group.
 type Index struct {
 	fs  vfs.FS
 	dir string
-	ext string // of the sidecars' names
+	ext string // file name extension of the sidecars
 	log *slog.Logger
 
 	damage chan uint64
 
-	apart Apart
-	ahead *ahead // of who loads the segments; nil: nothing is opened ahead
+	apart    Apart
+	prefetch *prefetcher // used by the goroutine that loads segments; nil unless Ahead is active
 
 	mu       sync.RWMutex
 	topics   map[string]*Topic
 	segments []*segmentIndex // oldest first; the last one is open
-	kept     []*segmentIndex // older than those; see kept.go
+	kept     []*segmentIndex // kept segments, all older than segments; see kept.go
 }
 
-// Topic is the queues of one topic.
+// Topic holds the queues of one topic.
 type Topic struct {
 	Name       string
 	CreatedPos int64 // messages before this position belong to a deleted topic of the same name
 
-	// Messages and Bytes were stored since the start.
+	// Messages and Bytes count the messages stored since startup or the last ForgetCounts.
 	Messages, Bytes atomic.Int64
 	Sizes           Sizes
 
-	mu     sync.RWMutex
-	queues map[int32]*Queue
-	dead   bool
-	apart  Apart
-	keys   uint64 // hash of the name and '#', with which those of all its keys begin
+	mu      sync.RWMutex
+	queues  map[int32]*Queue
+	dead    bool
+	apart   Apart
+	keySeed uint64 // hash state after the name and '#', the common prefix of the topic's keys
 }
 
-// Count counts messages that were stored. One goroutine does.
+// Count adds rows to the topic's counters and returns their total size. Only one goroutine may call it.
 func (t *Topic) Count(rows []Row) (bytes int64) {
 	var sizes [len(SizeBounds) + 1]uint64
 	for i := range rows {
@@ -66,18 +66,18 @@ func (t *Topic) Count(rows []Row) (bytes int64) {
 	return bytes
 }
 
-// ForgetCounts sets what was counted to zero.
+// ForgetCounts resets the topic's counters to zero.
 func (t *Topic) ForgetCounts() {
 	t.Messages.Store(0)
 	t.Bytes.Store(0)
 	t.Sizes.Forget()
 }
 
-// Gone is a deleted topic: what holds it reads nothing and stores nothing.
+// Gone returns a placeholder for a deleted topic. It has no messages and accepts none.
 func Gone(name string) *Topic { return &Topic{Name: name, queues: map[int32]*Queue{}, dead: true} }
 
-// Kill marks all queues of a deleted topic, also those that somebody who still holds it asks for later. The shard's
-// goroutine calls it.
+// Kill marks the topic and its queues as deleted, including queues that are created later through a
+// stale reference. Only the shard's goroutine may call it.
 func (t *Topic) Kill() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -87,22 +87,22 @@ func (t *Topic) Kill() {
 	}
 }
 
-// Live says that the topic was not deleted.
+// Live reports whether the topic has not been deleted.
 func (t *Topic) Live() bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return !t.dead
 }
 
-// segmentIndex is what the index holds of one segment.
+// segmentIndex is the part of the index that covers one segment.
 type segmentIndex struct {
 	seq  uint64
 	mu   sync.RWMutex
-	keys keyList   // while open
-	runs []openRun // begun in this segment, to be written at the seal
+	keys keyList   // in memory until the segment is sealed
+	runs []openRun // runs to write to the sidecar when the segment is sealed
 	side *sidecar
 
-	timers *timer.Open // from when the segment is whole until it is sealed; nil: nothing is parked in it
+	timers *timer.Open // set from completion until sealing; nil if there are no parked messages
 }
 
 type openRun struct {
@@ -110,20 +110,21 @@ type openRun struct {
 	r *run
 }
 
-// New is an empty index whose sidecars are in dir, next to the segments.
+// New returns an empty index that stores its sidecars in dir, next to the segments.
 func New(fs vfs.FS, dir string, log *slog.Logger) *Index {
 	return &Index{fs: fs, dir: dir, ext: ".idx", log: log, damage: make(chan uint64, 1), topics: map[string]*Topic{}}
 }
 
-// Lookup finds a topic's queues, or nil. Readers use it: what they read in the catalog may have been deleted since, and
-// must not come back.
+// Lookup returns the named topic, or nil. Readers must use it instead of Topic, which would
+// recreate a topic that was deleted after they saw it in the catalog.
 func (x *Index) Lookup(name string) *Topic {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	return x.topics[name]
 }
 
-// Topic finds or makes a topic's queues. Only the goroutine that applies the log may make one.
+// Topic returns the named topic, creating it if necessary. Only the goroutine that applies the log
+// may create topics.
 func (x *Index) Topic(name string, createdPos int64) *Topic {
 	x.mu.RLock()
 	t := x.topics[name]
@@ -136,20 +137,20 @@ func (x *Index) Topic(name string, createdPos int64) *Topic {
 	t = x.topics[name]
 	if t == nil {
 		t = &Topic{Name: name, CreatedPos: createdPos, queues: map[int32]*Queue{}, apart: x.apart,
-			keys: keysOf(name)}
+			keySeed: topicKeySeed(name)}
 		x.topics[name] = t
 	}
 	return t
 }
 
-// DropTopic forgets a topic's queues.
+// DropTopic removes a topic and its queues from the index.
 func (x *Index) DropTopic(name string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	delete(x.topics, name)
 }
 
-// Topics lists all by name.
+// Topics returns all topics, sorted by name.
 func (x *Index) Topics() []*Topic {
 	x.mu.RLock()
 	out := make([]*Topic, 0, len(x.topics))
@@ -161,8 +162,8 @@ func (x *Index) Topics() []*Topic {
 	return out
 }
 
-// Reset forgets everything; who holds a topic reads what it had and stores nothing. The goroutine that applies the log
-// may call it.
+// Reset empties the index. Existing Topic references are marked as deleted and accept no more
+// messages. Only the goroutine that applies the log may call it.
 func (x *Index) Reset() {
 	for _, t := range x.Topics() {
 		t.Kill()
@@ -177,7 +178,7 @@ func (x *Index) Reset() {
 	x.topics, x.segments, x.kept = map[string]*Topic{}, nil, nil
 }
 
-// Queue finds or makes a queue.
+// Queue returns the queue with the given ID, creating it if necessary.
 func (t *Topic) Queue(id int32) *Queue {
 	if message.IsLite(id) && t.apart != nil {
 		return t.Lite(id, 0)
@@ -195,14 +196,14 @@ func (t *Topic) Queue(id int32) *Queue {
 	return q
 }
 
-// Find is a queue that has or had messages, or nil.
+// Find returns the queue with the given ID, or nil if it has not been created.
 func (t *Topic) Find(id int32) *Queue {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.queues[id]
 }
 
-// Queues lists the queues that exist, by id.
+// Queues returns the existing queues, sorted by ID.
 func (t *Topic) Queues() []*Queue { return t.From(math.MinInt32) }
 
 // From returns the existing queues whose ID is at least first, sorted by ID.
@@ -219,7 +220,7 @@ func (t *Topic) From(first int32) []*Queue {
 	return out
 }
 
-// Kept is how many messages the topic has, those of lite topics left out.
+// Kept returns the number of messages that the topic currently retains, excluding those of lite topics.
 func (t *Topic) Kept() (n int64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -230,14 +231,14 @@ func (t *Topic) Kept() (n int64) {
 	return n
 }
 
-// Restore sets a queue's end as a checkpoint says it.
+// Restore sets the queue's end offset and last store time from a checkpoint.
 func (q *Queue) Restore(end, lastMillis int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.end, q.last, q.Next = end, lastMillis, end
 }
 
-// open is the index of segment seq, which becomes the open one.
+// open returns the index of segment seq, adding it as the newest segment if necessary.
 func (x *Index) open(seq uint64) *segmentIndex {
 	x.mu.RLock()
 	n := len(x.segments)
@@ -254,16 +255,16 @@ func (x *Index) open(seq uint64) *segmentIndex {
 	return s
 }
 
-// Writer adds the rows of one segment's messages. It belongs to the shard's goroutine.
+// Writer adds the messages of one segment to the index. Only the shard's goroutine may use it.
 type Writer struct {
 	x   *Index
 	seg *segmentIndex
 }
 
-// Writer begins or goes on with segment seq.
+// Writer returns a Writer that starts or continues segment seq.
 func (x *Index) Writer(seq uint64) Writer { return Writer{x, x.open(seq)} }
 
-// Seq is the segment; 0 for the zero Writer.
+// Seq returns the segment's sequence number, or 0 for the zero Writer.
 func (w Writer) Seq() uint64 {
 	if w.seg == nil {
 		return 0
@@ -271,9 +272,10 @@ func (w Writer) Seq() uint64 {
 	return w.seg.seq
 }
 
-// Add appends messages to their queue, one at least. offset is the first one's, and must be the queue's end.
+// Add appends one or more rows to q. offset is the first row's offset and must equal the queue's
+// end offset.
 func (w Writer) Add(q *Queue, offset int64, rows ...Row) error {
-	if offset != q.end { // which nobody else changes
+	if offset != q.end { // no lock needed: only this goroutine writes q.end
 		return fmt.Errorf("queue %s/%d: message at position %d has offset %d, the queue ends at %d", q.Topic, q.ID,
 			rows[0].Pos, offset, q.end)
 	}
@@ -285,14 +287,15 @@ func (w Writer) Add(q *Queue, offset int64, rows ...Row) error {
 	return nil
 }
 
-// AddKey notes that the message at pos can be found by key (a UNIQ_KEY or one of its KEYS).
+// AddKey indexes the message at pos under key, which is its UNIQ_KEY or one of its KEYS.
 func (w Writer) AddKey(t *Topic, key []byte, pos int64) {
-	w.seg.keys.add(keyEntry{keyHash(t.keys, key), pos}, &w.seg.mu)
+	w.seg.keys.add(keyEntry{keyHash(t.keySeed, key), pos}, &w.seg.mu)
 }
 
-// Find gives candidate positions for a key, newest first, at most limit of those that accept takes.
+// Find calls accept with the position of each message that may have the key, newest first. It stops
+// once accept has taken limit positions or returns false for more.
 func (x *Index) Find(topic, key string, limit int, accept func(pos int64) (take, more bool)) error {
-	h := keyHash(keysOf(topic), []byte(key))
+	h := keyHash(topicKeySeed(topic), []byte(key))
 	x.mu.RLock()
 	segs := x.segments
 	if len(x.kept) > 0 {
@@ -303,7 +306,7 @@ func (x *Index) Find(topic, key string, limit int, accept func(pos int64) (take,
 	for i := len(segs) - 1; i >= 0; i-- {
 		positions, err := segs[i].find(h)
 		if errors.Is(err, fs.ErrClosed) {
-			continue // retention took the segment meanwhile
+			continue // retention deleted the segment concurrently
 		}
 		if err != nil {
 			return err
@@ -341,8 +344,8 @@ func (s *segmentIndex) find(h uint64) ([]int64, error) {
 	return out, nil
 }
 
-// Seal writes the sidecar of segment seq, which has no further messages, and gives its memory back. It may run on any
-// goroutine while the writer works on a later segment.
+// Seal writes the sidecar of the complete segment seq and frees its in-memory index. It may run on
+// any goroutine while the writer works on a later segment.
 func (x *Index) Seal(seq uint64) error {
 	seg := x.segment(seq)
 	if seg == nil || seg.side != nil {
@@ -375,7 +378,7 @@ func (x *Index) seal(seg *segmentIndex) error {
 		return err
 	}
 	for i, o := range seg.runs {
-		o.q.sealed(o.r, side, places[i])
+		o.q.markSealed(o.r, side, places[i])
 	}
 	seg.mu.Lock()
 	seg.keys.free()
@@ -384,18 +387,19 @@ func (x *Index) seal(seg *segmentIndex) error {
 	return nil
 }
 
-// Load takes segment seq from its sidecar; fs.ErrNotExist or ErrSidecar say that it must be built from the log. fired
-// is the timer's cursor: only timers behind it matter. created gives a topic's CreatedPos and whether the topic exists.
+// Load adds segment seq to the index from its sidecar. If it returns fs.ErrNotExist or ErrSidecar,
+// the segment's index must be rebuilt from the log. fired is the timer cursor; only the timers
+// after it are verified. created returns a topic's CreatedPos and whether the topic exists.
 func (x *Index) Load(seq uint64, fired timer.Cursor, created func(topic string) (int64, bool)) error {
-	side, dirs, err := x.opened(seq)
+	side, dirs, err := x.takeSidecar(seq)
 	if err != nil {
 		return err
 	}
 	if err := side.timers.verify(fired); err != nil {
 		return errors.Join(err, side.file.Close())
 	}
-	defer x.done(dirs)
-	runs := make([]run, len(dirs.all)) // they go together, with their segment
+	defer x.recycle(dirs)
+	runs := make([]run, len(dirs.all)) // one allocation, because the runs are dropped together with their segment
 	var (
 		topic  *Topic
 		before []byte
@@ -406,7 +410,7 @@ func (x *Index) Load(seq uint64, fired timer.Cursor, created func(topic string) 
 		d := &dirs.all[i]
 		if i == 0 || !bytes.Equal(d.topic, before) {
 			before = d.topic
-			topic, at, known = x.loading(d.topic, created)
+			topic, at, known = x.topicForLoad(d.topic, created)
 		}
 		if !known || d.firstPos < at || message.IsLite(d.queue) {
 			continue
@@ -416,7 +420,7 @@ func (x *Index) Load(seq uint64, fired timer.Cursor, created func(topic string) 
 		}
 		r := &runs[i]
 		r.seq, r.first, r.count, r.at = seq, d.first, d.count, d.at
-		r.place.Store(side)
+		r.side.Store(side)
 		if !topic.Queue(d.queue).load(r, d.lastMillis) {
 			return fmt.Errorf("%w: queue %s/%d goes on at %d", ErrSidecar, d.topic, d.queue, d.first)
 		}
@@ -427,8 +431,9 @@ func (x *Index) Load(seq uint64, fired timer.Cursor, created func(topic string) 
 	return nil
 }
 
-// loading gives a topic that is there already, nil if it is not, and where it was created; false: it was deleted.
-func (x *Index) loading(name []byte, created func(string) (int64, bool)) (t *Topic, at int64, known bool) {
+// topicForLoad returns the named topic, or nil if it is not in the index yet, and its creation
+// position. known is false if the topic was deleted.
+func (x *Index) topicForLoad(name []byte, created func(string) (int64, bool)) (t *Topic, at int64, known bool) {
 	x.mu.RLock()
 	t = x.topics[string(name)]
 	x.mu.RUnlock()
@@ -439,11 +444,11 @@ func (x *Index) loading(name []byte, created func(string) (int64, bool)) (t *Top
 	return nil, at, known
 }
 
-// load takes the next run; false: it does not follow the last one.
+// load appends r to the queue. It returns false if r does not start where the last run ends.
 func (q *Queue) load(r *run, lastMillis int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.follow(r.first)
+	q.dropKeptIfGap(r.first)
 	if n := len(q.runs); n > 0 && q.runs[n-1].first+q.runs[n-1].count != r.first {
 		return false
 	}
@@ -453,7 +458,7 @@ func (q *Queue) load(r *run, lastMillis int64) bool {
 	return true
 }
 
-// DropBefore forgets the segments before seq and removes their sidecars.
+// DropBefore removes the segments before seq from the index and deletes their sidecars.
 func (x *Index) DropBefore(seq uint64) error {
 	for _, t := range x.Topics() {
 		for _, q := range t.Queues() {

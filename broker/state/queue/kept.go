@@ -9,22 +9,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Messages may outlive their segment (package kept). Then the index keeps their rows and keys: a kept segment has a
-// sidecar of its own, NNN.dlx, with nothing else in it. Kept segments are older than those of the log. All messages of
-// a queue are kept, or none, so that its offsets stay dense; where a segment is missing between them, what is older
-// than it goes.
+// Some messages outlive their log segment (see package kept). Their rows and keys stay in the index
+// as a kept segment, which has its own sidecar (NNN.dlx) covering only those messages. Kept
+// segments are older than all log segments. Either all messages of a queue are kept or none are, so
+// its offsets have no gaps. If a kept segment is missing, the queue drops the rows before the gap.
 
-// KeptExt ends the names of the sidecars of kept segments.
+// KeptExt is the file name extension of kept segments' sidecars.
 const KeptExt = ".dlx"
 
-// NewKept is an empty index that makes the sidecars of kept segments.
+// NewKept returns an empty index for building the sidecars of kept segments.
 func NewKept(from *Index) *Index {
 	x := New(from.fs, from.dir, from.log)
 	x.ext = KeptExt
 	return x
 }
 
-// Any says that a topic whose name begins so has messages.
+// Any reports whether any topic whose name starts with prefix has messages.
 func (x *Index) Any(prefix string) bool {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -41,7 +41,7 @@ func (x *Index) Any(prefix string) bool {
 	return false
 }
 
-// Span is which offsets of a queue lie in a segment.
+// Span returns the range of the queue's offsets that segment seq holds.
 func (q *Queue) Span(seq uint64) (first, count int64) {
 	q.mu.RLock()
 	defer q.mu.RUnlock()
@@ -53,8 +53,8 @@ func (q *Queue) Span(seq uint64) (first, count int64) {
 	return 0, 0
 }
 
-// Keep takes the rows of a segment's messages that outlive it from an index that was made of these alone; the rest goes
-// with DropBefore. The shard's goroutine calls it.
+// Keep turns segment seq into a kept segment, using the sidecar from made, an index of only the messages to
+// keep. DropBefore later removes the segment's other rows. Only the shard's goroutine may call it.
 func (x *Index) Keep(seq uint64, made *Index) error {
 	fresh := made.segment(seq)
 	if fresh == nil || fresh.side == nil {
@@ -87,14 +87,16 @@ func (q *Queue) keep(side *sidecar, d directory) {
 	defer q.mu.Unlock()
 	for i, r := range q.runs {
 		if r.seq == side.seq && r.first == d.first && r.count == d.count {
-			// a run of its own: the old one holds the memory of all runs of its segment (Load)
+			// Allocate a new run: the old one would pin the array that Load allocated for the whole
+			// segment.
 			q.runs[i] = &run{seq: r.seq, first: r.first, count: r.count, at: d.at, kept: true}
-			q.runs[i].place.Store(side)
+			q.runs[i].side.Store(side)
 		}
 	}
 }
 
-// LoadKept takes a kept segment from its sidecar, as Load does; oldest first, and before those of the log.
+// LoadKept is like Load for a kept segment. Kept segments must be loaded oldest first, before any
+// log segment.
 func (x *Index) LoadKept(seq uint64, created func(topic string) (int64, bool)) error {
 	made := NewKept(x)
 	var dirs directories
@@ -108,10 +110,10 @@ func (x *Index) LoadKept(seq uint64, created func(topic string) (int64, bool)) e
 			continue
 		}
 		r := &run{seq: seq, first: d.first, count: d.count, at: d.at, kept: true}
-		r.place.Store(side)
+		r.side.Store(side)
 		q := x.Topic(string(d.topic), at).Queue(d.queue)
 		q.mu.Lock()
-		q.follow(d.first)
+		q.dropKeptIfGap(d.first)
 		q.runs = append(q.runs, r)
 		q.end, q.last = max(q.end, d.first+d.count), max(q.last, d.lastMillis)
 		q.Next = q.end
@@ -121,14 +123,14 @@ func (x *Index) LoadKept(seq uint64, created func(topic string) (int64, bool)) e
 	return nil
 }
 
-// follow forgets kept runs that a run which begins with an offset does not follow.
-func (q *Queue) follow(first int64) {
+// dropKeptIfGap discards the queue's kept runs unless they end at offset first.
+func (q *Queue) dropKeptIfGap(first int64) {
 	if n := len(q.runs); n > 0 && q.runs[n-1].kept && q.runs[n-1].first+q.runs[n-1].count != first {
 		q.runs = nil
 	}
 }
 
-// DropKept forgets the kept segments before seq and removes their sidecars.
+// DropKept removes the kept segments before seq from the index and deletes their sidecars.
 func (x *Index) DropKept(seq uint64) error {
 	for _, t := range x.Topics() {
 		for _, q := range t.Queues() {
@@ -162,7 +164,7 @@ func (q *Queue) dropKept(seq uint64) {
 	}
 }
 
-// RemoveKept removes the sidecar of a kept segment that is in no index.
+// RemoveKept deletes the sidecar of a kept segment that is not in any index.
 func RemoveKept(fs vfs.FS, dir string, seq uint64) error {
 	return fs.Remove(sidecarName(dir, seq, KeptExt))
 }

@@ -13,8 +13,8 @@ type keyEntry struct {
 	pos  int64
 }
 
-// keyList grows in pieces: a slice of a million keys would be copied over and over. Its writer takes the segment's lock
-// only for a new piece; readers, who hold it, see the entries that n counts.
+// keyList is an append-only list of keys, stored in chunks so that growing it copies nothing. The writer
+// takes the segment's lock only to add a chunk. Readers hold the lock and see the first n entries.
 type keyList struct {
 	chunks []*[keyChunk]keyEntry
 	n      atomic.Int64
@@ -22,7 +22,8 @@ type keyList struct {
 
 const keyChunk = 4096
 
-// keyChunks are the pieces of sealed segments. They are not cleared: nobody reads beyond a list's count.
+// keyChunks recycles the chunks of sealed segments. They need no clearing, because entries beyond a
+// list's count are never read.
 var keyChunks = sync.Pool{New: func() any { return new([keyChunk]keyEntry) }}
 
 func (l *keyList) add(k keyEntry, mu *sync.RWMutex) {
@@ -37,7 +38,7 @@ func (l *keyList) add(k keyEntry, mu *sync.RWMutex) {
 	l.n.Store(n + 1)
 }
 
-// all calls f with the entries, piece by piece.
+// all calls f with the entries of each chunk.
 func (l *keyList) all(f func([]keyEntry)) {
 	left := l.n.Load()
 	for _, c := range l.chunks {
@@ -46,7 +47,7 @@ func (l *keyList) all(f func([]keyEntry)) {
 	}
 }
 
-// free empties the list, and gives its pieces to later lists. The caller holds the segment's lock.
+// free empties the list and returns its chunks to the pool. The caller must hold the segment's lock.
 func (l *keyList) free() {
 	for _, c := range l.chunks {
 		keyChunks.Put(c)
@@ -55,15 +56,15 @@ func (l *keyList) free() {
 	l.n.Store(0)
 }
 
-// keySorter keeps the memory of a sort for the next one.
+// keySorter sorts key lists, reusing its buffers between calls.
 type keySorter struct {
 	sorted []keyEntry
-	ends   []int32 // of buckets
+	ends   []int32 // end index of each bucket
 }
 
-// sort gives a copy of a list, sorted by hash; it is good until the next call. Entries of one hash stay in the order of
-// the log. Hashes are spread evenly: as many buckets by their first bits as there are entries hold one or two each.
-// That takes a fifth of the time of sorting by comparisons.
+// sort returns a copy of l that is stably sorted by hash and valid until the next call. Hashes are
+// uniformly distributed, so a bucket sort on their top bits, with about one bucket per entry,
+// leaves very few entries in each bucket. It is about five times as fast as a comparison sort.
 func (s *keySorter) sort(l *keyList) []keyEntry {
 	n := int(l.n.Load())
 	shift := 64 - bits.Len(uint(n))
@@ -86,14 +87,14 @@ func (s *keySorter) sort(l *keyList) []keyEntry {
 		}
 	})
 	for i := 1; i < n; i++ {
-		if sorted[i-1].hash > sorted[i].hash { // so both are of one bucket
+		if sorted[i-1].hash > sorted[i].hash { // only possible within one bucket
 			i = sortBucket(sorted, ends, sorted[i].hash>>shift) - 1
 		}
 	}
 	return sorted
 }
 
-// sortBucket sorts a bucket that is out of order, and gives where it ends.
+// sortBucket sorts a bucket that is known to be out of order and returns its end index.
 func sortBucket(all []keyEntry, ends []int32, bucket uint64) (end int) {
 	from := int32(0)
 	if bucket > 0 {
@@ -107,11 +108,11 @@ func sortBucket(all []keyEntry, ends []int32, bucket uint64) (end int) {
 	return int(ends[bucket])
 }
 
-// resized is a slice of n elements with any values, in the memory of s if they fit.
+// resized returns a slice of length n with unspecified contents, reusing s if it has the capacity.
 func resized[T any](s []T, n int) []T { return slices.Grow(s[:0], n)[:n] }
 
-// keysOf is FNV-1a over a topic's name and '#', the state from which the hashes of its keys go on.
-func keysOf(topic string) uint64 {
+// topicKeySeed returns the FNV-1a state after hashing topic and '#'. keyHash continues from it.
+func topicKeySeed(topic string) uint64 {
 	h := uint64(14695981039346656037)
 	for i := range len(topic) {
 		h = (h ^ uint64(topic[i])) * 1099511628211
@@ -119,9 +120,10 @@ func keysOf(topic string) uint64 {
 	return (h ^ '#') * 1099511628211
 }
 
-// keyHash is FNV-1a over topic, '#', key, finished with a mix: fixed, because it is on disk.
-func keyHash(keys uint64, key []byte) uint64 {
-	h := keys
+// keyHash returns the FNV-1a hash of the topic, '#' and key, with a final mixing step. seed comes
+// from topicKeySeed. The hash is stored on disk and must not change.
+func keyHash(seed uint64, key []byte) uint64 {
+	h := seed
 	for _, c := range key {
 		h = (h ^ uint64(c)) * 1099511628211
 	}

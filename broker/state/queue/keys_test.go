@@ -67,8 +67,8 @@ func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
 			}
 		}
 	}
-	if err := x.Seal(8); err != nil || q.room != nil {
-		t.Errorf("a queue without new messages keeps room for %d rows; %v", cap(q.room), err)
+	if err := x.Seal(8); err != nil || q.spareRows != nil {
+		t.Errorf("a queue without new messages keeps room for %d rows; %v", cap(q.spareRows), err)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestRowsKeepTheMemoryThatTheirQueueNeeds(t *testing.T) {
 	for range 3 {
 		segment(1)
 	}
-	if kept := cap(q.room) + cap(q.runs[len(q.runs)-1].rows); kept > 4 {
+	if kept := cap(q.spareRows) + cap(q.runs[len(q.runs)-1].rows); kept > 4 {
 		t.Errorf("room for %d rows, three segments after a burst", kept)
 	}
 }

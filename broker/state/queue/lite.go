@@ -9,42 +9,44 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Apart keeps the queues of lite topics, of which there may be millions: this index has no Queue for them and no rows,
-// only their keys. A Queue that Topic.Queue gives for one reads there, and is made anew for each who asks.
+// Apart is the separate index for the queues of lite topics. There can be millions of them, so
+// Index stores only their keys. For a lite topic, Topic.Queue returns a new Queue on each call that
+// reads from the Apart.
 type Apart interface {
 	Bounds(topic string, id int32) (minOffset, maxOffset, lastMillis int64)
 	Rows(dst []Row, topic string, id int32, offset int64, n int) ([]Row, error)
 }
 
-// SetApart says who keeps the queues of lite topics. It is called once, before the index is used.
+// SetApart sets the index for lite topics. Call it once, before x is used.
 func (x *Index) SetApart(a Apart) { x.apart = a }
 
-// Lite makes the queue of a lite topic that the shard forms messages for: next is its next offset.
+// Lite returns a temporary Queue for a lite topic, with next as the next offset to assign.
 func (t *Topic) Lite(id int32, next int64) *Queue {
 	return &Queue{Topic: t.Name, ID: id, Head: -1, Tail: -1, Next: next, Dead: !t.Live(), apart: t.apart}
 }
 
-// LiteRun is how many offsets of a lite topic have a key together.
+// LiteRun is the number of consecutive offsets of a lite topic that share an index key.
 const LiteRun = 16
 
-// LiteKey is the key of the messages of a lite topic around an offset: those of the same LiteRun.
+// LiteKey returns the index key for the group of LiteRun offsets that contains offset.
 func LiteKey(id int32, offset int64) []byte {
 	b := binary.LittleEndian.AppendUint32(make([]byte, 0, 12), uint32(id))
 	return binary.LittleEndian.AppendUint64(b, uint64(offset/LiteRun))
 }
 
-// AddLite notes where a message of a lite topic is. Other messages have no such key.
+// AddLite indexes a lite topic's message under its LiteKey. It ignores other messages.
 func (w Writer) AddLite(t *Topic, v message.View, pos int64) {
 	if id := v.QueueID(); message.IsLite(id) {
 		w.AddKey(t, LiteKey(id, v.QueueOffset()), pos)
 	}
 }
 
-// ResentKey is what all dead letters have that were resent to lite topics of a parent: the queues of lite topics do not
-// say what of them is in a segment.
+// ResentKey is the index key of all dead letters that were resent to the lite topics of a parent
+// topic. It is needed because lite queues cannot list their messages by segment.
 var ResentKey = []byte("\x00resent")
 
-// AddResent notes where a copy of a dead letter is.
+// AddResent indexes a resent copy of a dead letter under the key letter and, in a lite topic, under
+// ResentKey.
 func (w Writer) AddResent(t *Topic, v message.View, letter []byte, pos int64) {
 	w.AddKey(t, letter, pos)
 	if message.IsLite(v.QueueID()) {
@@ -52,10 +54,10 @@ func (w Writer) AddResent(t *Topic, v message.View, letter []byte, pos int64) {
 	}
 }
 
-// FindSealed gives candidate positions for a key in segments that have a sidecar, up to one, newest first, until accept
-// says that it has enough.
+// FindSealed calls accept with the position of each message that may have the key, newest first, until
+// accept returns false or an error. It searches only the sealed segments up to and including upTo.
 func (x *Index) FindSealed(topic string, key []byte, upTo uint64, accept func(pos int64) (more bool, err error)) error {
-	h := keyHash(keysOf(topic), key)
+	h := keyHash(topicKeySeed(topic), key)
 	x.mu.RLock()
 	segs := x.segments
 	x.mu.RUnlock()
@@ -69,7 +71,7 @@ func (x *Index) FindSealed(topic string, key []byte, upTo uint64, accept func(po
 		}
 		positions, err := side.find(h)
 		if errors.Is(err, fs.ErrClosed) {
-			return nil // retention took it, and those before
+			return nil // retention deleted this segment and all older ones
 		}
 		if err != nil {
 			return err

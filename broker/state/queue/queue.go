@@ -8,50 +8,51 @@ import (
 	"sync/atomic"
 )
 
-// Row is one message's place.
+// Row is the index entry of one message.
 type Row struct {
-	Pos     int64 // physical offset
+	Pos     int64 // log position (RocketMQ's physical offset)
 	Size    uint32
 	TagHash int32
-	Millis  int64  // store time
+	Millis  int64  // store time, in Unix milliseconds
 	Sum     uint32 // message.View.EnvelopeSum
 }
 
-// run is consecutive rows whose messages lie in one segment.
+// run is a range of consecutive rows whose messages are in one segment.
 type run struct {
-	seq   uint64 // segment
+	seq   uint64 // sequence number of the segment
 	first int64
 	count int64
-	rows  []Row                   // in memory, until sealed is set
-	place atomic.Pointer[sidecar] // where the rows are once the segment is sealed
+	rows  []Row                   // in memory until the segment is sealed
+	side  atomic.Pointer[sidecar] // holds the rows once the segment is sealed
 	at    int64                   // file offset of the rows in the sidecar
-	kept  bool                    // its messages outlive their segment
+	kept  bool                    // the messages outlive their segment; see kept.go
 }
 
-// Queue is one queue of a topic: offsets [Min, Max).
+// Queue is the index of one queue of a topic.
 type Queue struct {
 	Topic string
 	ID    int32
 
-	mu   sync.RWMutex
-	runs []*run
-	end  int64 // next offset as applied
-	last int64 // store time of the newest row, ms
-	room []Row // memory of a sealed run, for the next one
+	mu        sync.RWMutex
+	runs      []*run
+	end       int64 // offset after the last applied message
+	last      int64 // store time of the newest row, in Unix milliseconds
+	spareRows []Row // buffer of a sealed run, for reuse by the next run
 
-	// Next is the next offset to give; the shard's goroutine owns it and what follows.
+	// Next is the next offset to assign. The shard's goroutine owns Next, Head, Tail and Dead.
 	Next       int64
-	Head, Tail int32 // the shard's list of this queue's messages in the entry that is being formed
-	Dead       bool  // the topic was deleted: nothing more is stored here
+	Head, Tail int32 // ends of the shard's list of this queue's messages in the raft entry being built
+	Dead       bool  // the topic was deleted, so the queue accepts no more messages
 
-	// Waiters is how many long polls wait for this queue.
+	// Waiters is the number of long polls waiting on this queue.
 	Waiters atomic.Int32
 
-	apart  Apart                  // of a lite topic's
-	waited atomic.Pointer[waited] // see WaitsSince
+	apart      Apart                          // set only for the queue of a lite topic
+	storeTimes atomic.Pointer[storeTimeCache] // see WaitsSince
 }
 
-// Bounds gives the queue's first offset, the one behind its last, and the newest store time (ms, 0: never).
+// Bounds returns the queue's first offset, the offset after its last message, and the newest store
+// time in Unix milliseconds (0 if it never had a message).
 func (q *Queue) Bounds() (minOffset, maxOffset, lastMillis int64) {
 	if q.apart != nil {
 		return q.apart.Bounds(q.Topic, q.ID)
@@ -68,7 +69,7 @@ func (q *Queue) minLocked() int64 {
 	return q.runs[0].first
 }
 
-// add appends rows that lie in segment seq; it returns the run when a new one was begun.
+// add appends rows from segment seq. If that starts a new run, it returns the run.
 func (q *Queue) add(seq uint64, rows []Row) *run {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -76,19 +77,20 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	n := len(q.runs)
 	if n == 0 || q.runs[n-1].seq != seq {
 		begun = &run{seq: seq, first: q.end}
-		if n > 0 && q.runs[n-1].seq == seq-1 { // most queues get about as many rows as in the segment before
+		if n > 0 && q.runs[n-1].seq == seq-1 { // expect about as many rows as in the previous segment
 			before := q.runs[n-1].count
-			begun.rows = q.room
-			if room := int64(cap(q.room)); room < before || room > 2*before { // the memory of a burst is not kept
+			begun.rows = q.spareRows
+			if room := int64(cap(q.spareRows)); room < before || room > 2*before { // don't hold on to an oversized buffer after a burst
 				begun.rows = make([]Row, 0, before+before/8)
 			}
 		}
-		q.room = nil
+		q.spareRows = nil
 		q.runs = append(q.runs, begun)
 		n++
 	}
 	open := q.runs[n-1]
-	if had := len(open.rows); had+len(rows) > cap(open.rows) { // append grows by 25%, and copies each row four times
+	// Double the capacity: append grows by 25%, which would copy each row four times.
+	if had := len(open.rows); had+len(rows) > cap(open.rows) {
 		open.rows = append(make([]Row, 0, had+max(had, len(rows))), open.rows...)
 	}
 	open.rows = append(open.rows, rows...)
@@ -98,21 +100,22 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	return begun
 }
 
-// sealed says that a run's rows are in a sidecar now, from file offset at on. A queue that goes on in a later segment
-// keeps their memory for its next run.
-func (q *Queue) sealed(r *run, side *sidecar, at int64) {
+// markSealed records that r's rows are now in side, at file offset at. If the queue continues in a
+// later segment, it keeps r's buffer for its next run.
+func (q *Queue) markSealed(r *run, side *sidecar, at int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.room = nil
+	q.spareRows = nil
 	if n := len(q.runs); n > 0 && q.runs[n-1].seq > r.seq {
-		q.room = r.rows[:0]
+		q.spareRows = r.rows[:0]
 	}
 	r.at, r.rows = at, nil
-	r.place.Store(side)
+	r.side.Store(side)
 }
 
-// Rows appends to dst up to n rows from offset on; an offset outside the bounds gives none, also when retention takes
-// it meanwhile. It stops at the end of a run: callers ask again.
+// Rows appends up to n rows to dst, starting at offset. It appends nothing if offset is out of
+// bounds or retention deletes it concurrently. Rows stops at the end of a run, so callers must call
+// it again for more.
 func (q *Queue) Rows(dst []Row, offset int64, n int) ([]Row, error) {
 	if q.apart != nil {
 		return q.apart.Rows(dst, q.Topic, q.ID, offset, n)
@@ -126,7 +129,7 @@ func (q *Queue) Rows(dst []Row, offset int64, n int) ([]Row, error) {
 	r := q.runs[i]
 	from := offset - r.first
 	to := min(from+int64(n), r.count)
-	if s, at := r.place.Load(), r.at; s != nil {
+	if s, at := r.side.Load(), r.at; s != nil {
 		q.mu.RUnlock()
 		rows, err := s.rows(dst, at, from, to)
 		if errors.Is(err, fs.ErrClosed) {
@@ -151,7 +154,7 @@ func (q *Queue) OffsetByTime(millis int64, upper bool) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		if len(row) == 0 { // dropped meanwhile
+		if len(row) == 0 { // deleted by retention during the search
 			lo = mid + 1
 			continue
 		}
@@ -164,11 +167,12 @@ func (q *Queue) OffsetByTime(millis int64, upper bool) (int64, error) {
 	if upper {
 		lo--
 	}
-	first, end, _ := q.Bounds() // retention may have moved the first one
+	first, end, _ := q.Bounds() // retention may have advanced the first offset
 	return max(first, min(lo, end)), nil
 }
 
-// dropBefore removes the runs of segments before seq, but for those that are kept and have no gap behind them.
+// dropBefore removes the runs of the segments before seq. Kept runs remain unless that would leave
+// a gap after them.
 func (q *Queue) dropBefore(seq uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -7,19 +7,20 @@ import (
 	"io"
 )
 
-// Damage gives segments whose sidecars turned out to be damaged when they were read. Who is told makes them again
-// (Adopt).
+// Damage returns a channel that reports segments whose sidecars were found to be corrupt. The
+// receiver should rebuild the sidecar and pass it to Adopt.
 func (x *Index) Damage() <-chan uint64 { return x.damage }
 
 func (s *sidecar) damaged() error {
 	select {
 	case s.damage <- s.seq:
-	default: // one that is told of is repaired first
+	default: // a report is already pending; a later read will report this one again
 	}
 	return fmt.Errorf("%w: checksum of a row of segment %d", ErrSidecar, s.seq)
 }
 
-// Verify reads the rows and keys of a sealed segment's sidecar. Other segments have none, which is no error.
+// Verify checks the checksum of the rows and keys in the sidecar of segment seq. It returns nil if
+// the segment has no sidecar.
 func (x *Index) Verify(seq uint64) error {
 	seg := x.segment(seq)
 	if seg == nil {
@@ -54,8 +55,9 @@ func (s *sidecar) verify() error {
 	return nil
 }
 
-// Adopt takes the sidecar of segment seq from an index that was made from that segment alone, instead of the damaged
-// one. The old file stays open: who reads it now, and the timers, which have checksums of their own, go on with it.
+// Adopt replaces the corrupt sidecar of segment seq with the one in made, an index rebuilt from
+// that segment alone. The old file stays open for current readers and for the timers, which have
+// their own checksums.
 func (x *Index) Adopt(seq uint64, made *Index) error {
 	seg, fresh := x.segment(seq), made.segment(seq)
 	if seg == nil || fresh == nil || fresh.side == nil {
@@ -86,7 +88,7 @@ func (q *Queue) replace(side *sidecar, d directory) {
 	for _, r := range q.runs {
 		if r.seq == side.seq && r.first == d.first && r.count == d.count {
 			r.at = d.at
-			r.place.Store(side)
+			r.side.Store(side)
 		}
 	}
 }

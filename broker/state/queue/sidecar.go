@@ -12,54 +12,54 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Sidecar file (NNN.idx), little endian:
+// A sidecar file (NNN.idx) is little endian, with sizes in bytes:
 //
 //	magic 8 | segment 8 | runs 4 | keys 4 | directory length 4 | CRC-32C of header and directory 4 | CRC-32C of rows and keys 4 | timers 4
-//	rows: { position 8 | size 4 | tag hash 4 | store time, ms 8 | envelope sum 4 | CRC-32C of these 4 } of all runs, one run after the other
-//	timers: see timers.go; a segment without parked messages has none
+//	rows: { position 8 | size 4 | tag hash 4 | store time, ms 8 | envelope sum 4 | CRC-32C of the row 4 } grouped by run
+//	timers: see timers.go; absent if the segment has no parked messages
 //	keys: { hash 8 | position 8 } sorted by hash, then position
 //	directory: { topic length 2, topic | queue 4 | first offset 8 | count 8 | file offset of rows 8 | first position 8 | last store time 8 }
 //
-// The directory stands last so that rows have fixed places; its place follows from the counts. A row is checked each
-// time it is read: one with another tag hash would keep its message from a group for good. The rest is checked when the
-// segment is scrubbed.
+// The directory comes last so that the rows have fixed offsets; it is located using the lengths in
+// the header. Each row is verified on every read, because a corrupt tag hash would make a consumer
+// group skip the message permanently. The keys are verified when the segment is scrubbed.
 const (
-	sidecarMagic  = 0x3258444952544e43
-	sidecarHeader = 40
-	rowBytes      = 32
-	keyBytes      = 16
-	directoryMax  = 256 << 20
+	sidecarMagic      = 0x3258444952544e43
+	sidecarHeader     = 40
+	rowBytes          = 32
+	keyBytes          = 16
+	maxDirectoryBytes = 256 << 20
 )
 
-// ErrSidecar says that a sidecar is damaged; the log has all it needs to be made again.
+// ErrSidecar indicates a corrupt sidecar. It can be rebuilt from the log.
 var ErrSidecar = errors.New("queue: damaged sidecar")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 type sidecar struct {
 	file    vfs.File
-	rowsEnd int64 // rows lie one run after the other
+	rowsEnd int64 // file offset at which the rows end
 	dirAt   int64
 	keysAt  int64
 	keys    int64
-	timers  *timers // nil: none
+	timers  *timers // nil if the segment has no parked messages
 	seq     uint64
-	damage  chan<- uint64 // takes seq when a row is found to be damaged
+	damage  chan<- uint64 // receives seq when a corrupt row is found
 }
 
-// directories are read from one sidecar.
+// directories holds the directory of one sidecar, with one element per run.
 type directories struct {
-	text []byte // as they are in the file
+	text []byte // encoded form
 	all  []directory
 }
 
 type directory struct {
-	topic                                  []byte // a part of the text
+	topic                                  []byte // aliases directories.text
 	queue                                  int32
 	first, count, at, firstPos, lastMillis int64
 }
 
-// sidecarEncoder keeps its memory for the next segment: each fresh page costs a page fault.
+// sidecarEncoder encodes sidecars. It reuses its buffers to avoid the page faults of fresh memory.
 type sidecarEncoder struct {
 	file []byte
 	keys keySorter
@@ -67,7 +67,8 @@ type sidecarEncoder struct {
 
 var sidecarEncoders = sync.Pool{New: func() any { return &sidecarEncoder{} }}
 
-// encode gives the file, which is good until the next call, and where the rows of each run are.
+// encode returns the contents of seg's sidecar, valid until the next call, and the file offset of
+// each run's rows.
 func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64) {
 	le := binary.LittleEndian
 	parked := seg.timers.Sorted()
@@ -100,7 +101,7 @@ func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64)
 	sum := crc32.Checksum(b[sidecarHeader:], castagnoli)
 	b = appendTimers(b, parked)
 	keys := len(b)
-	for _, k := range e.keys.sort(&seg.keys) { // a copy: readers still look through the original
+	for _, k := range e.keys.sort(&seg.keys) { // sorts a copy, because readers still use the original
 		b = le.AppendUint64(le.AppendUint64(b, k.hash), uint64(k.pos))
 	}
 	sum = crc32.Update(sum, castagnoli, b[keys:])
@@ -116,7 +117,8 @@ func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64)
 	return b, places
 }
 
-// openSidecar also gives the sidecar's directories, which nobody needs any more once the queues know their runs.
+// openSidecar opens the sidecar of segment seq and reads its directory into dirs. The directory is
+// needed only until the runs are added to their queues.
 func (x *Index) openSidecar(seq uint64, dirs *directories) (*sidecar, error) {
 	name := x.sidecarName(seq)
 	f, err := x.fs.OpenRead(name)
@@ -143,7 +145,7 @@ func readSidecar(f vfs.File, seq uint64, dirs *directories) (*sidecar, error) {
 	}
 	le := binary.LittleEndian
 	runs, keys, dirLen := int(le.Uint32(h[16:])), int64(le.Uint32(h[20:])), int64(le.Uint32(h[24:]))
-	if le.Uint64(h) != sidecarMagic || le.Uint64(h[8:]) != seq || dirLen > directoryMax ||
+	if le.Uint64(h) != sidecarMagic || le.Uint64(h[8:]) != seq || dirLen > maxDirectoryBytes ||
 		dirLen+keys*keyBytes+sidecarHeader > size {
 		return nil, fmt.Errorf("%w: header", ErrSidecar)
 	}
@@ -164,23 +166,23 @@ func readSidecar(f vfs.File, seq uint64, dirs *directories) (*sidecar, error) {
 		s.rowsEnd += dirs.all[i].count * rowBytes
 	}
 	n := int64(le.Uint32(h[36:]))
-	if s.rowsEnd+timersSize(n) != s.keysAt { // the count of timers has no other checksum when it is 0
+	if s.rowsEnd+timersSize(n) != s.keysAt { // the only check of the timer count when it is 0
 		return nil, fmt.Errorf("%w: %d timers do not fill the place between rows and keys", ErrSidecar, n)
 	}
 	s.timers, err = readTimers(f, seq, n, s.keysAt)
 	return s, err
 }
 
-// directory reads the directories again.
+// directory rereads the sidecar's directory from the file.
 func (s *sidecar) directory() ([]directory, error) {
 	var dirs directories
 	_, err := readSidecar(s.file, s.seq, &dirs)
 	return dirs.all, err
 }
 
-// decode reads the directories of so many runs.
+// decode parses the given number of runs from dirs.text into dirs.all.
 func (s *sidecar) decode(dirs *directories, runs int) error {
-	const fixed = 44 // bytes behind a topic
+	const fixed = 44 // bytes after the topic name
 	b := dirs.text
 	if runs > len(b)/(2+fixed) {
 		return fmt.Errorf("%w: directory is cut", ErrSidecar)
@@ -203,10 +205,10 @@ func (s *sidecar) decode(dirs *directories, runs int) error {
 	return nil
 }
 
-// rowBuffers hold rows as they are in the file.
+// rowBuffers pools buffers for encoded rows.
 var rowBuffers = sync.Pool{New: func() any { return new([64 * rowBytes]byte) }}
 
-// rows appends rows [from, to) of the run that begins at file offset at.
+// rows appends rows [from, to) of the run that starts at file offset at.
 func (s *sidecar) rows(dst []Row, at, from, to int64) ([]Row, error) {
 	fixed := rowBuffers.Get().(*[64 * rowBytes]byte)
 	defer rowBuffers.Put(fixed)
@@ -220,7 +222,7 @@ func (s *sidecar) rows(dst []Row, at, from, to int64) ([]Row, error) {
 		b := fixed[:n]
 		for ; len(b) > 0; b = b[rowBytes:] {
 			if checksum.Castagnoli(0, b[:rowBytes-4]) != le.Uint32(b[rowBytes-4:]) {
-				s.forget()
+				s.evictBlocks()
 				return dst, s.damaged()
 			}
 			dst = append(dst, Row{int64(le.Uint64(b)), le.Uint32(b[8:]), int32(le.Uint32(b[12:])),
@@ -230,7 +232,7 @@ func (s *sidecar) rows(dst []Row, at, from, to int64) ([]Row, error) {
 	return dst, nil
 }
 
-// find gives the positions of a hash: interpolation search, because hashes are spread evenly.
+// find returns the positions stored under hash h, in ascending order.
 func (s *sidecar) find(h uint64) ([]int64, error) {
 	lo, err := s.lowerBound(h)
 	if err != nil {
@@ -254,7 +256,7 @@ func (s *sidecar) lowerBound(h uint64) (int64, error) {
 	lo, hi := int64(0), s.keys
 	for step := 0; lo < hi; step++ {
 		mid := lo + (hi-lo)/2
-		if step == 0 { // the first guess saves most of the reads
+		if step == 0 { // hashes are uniformly distributed, so interpolate the first probe
 			mid = min(hi-1, int64(float64(h)/float64(1<<63)/2*float64(s.keys)))
 		}
 		k, err := s.key(mid)

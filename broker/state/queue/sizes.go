@@ -2,15 +2,16 @@ package queue
 
 import "sync/atomic"
 
-// SizeBounds are the upper bounds of Sizes' buckets, bytes: RocketMQ's of rocketmq_message_size.
+// SizeBounds holds the upper bounds of the Sizes buckets, in bytes. They match RocketMQ's
+// rocketmq_message_size metric.
 var SizeBounds = [...]int64{1 << 10, 4 << 10, 512 << 10, 1 << 20, 2 << 20, 4 << 20}
 
-// Sizes counts messages by size. One goroutine adds, any may read.
+// Sizes is a histogram of message sizes. One goroutine may add to it while others read.
 type Sizes struct {
 	counts [len(SizeBounds) + 1]atomic.Uint64
 }
 
-// bucket is that of a message. Most are small: the walk ends at the first or second bound.
+// bucket returns the bucket index for size. A linear search is enough, because most messages are small.
 func bucket(size int64) (i int) {
 	for i < len(SizeBounds) && size > SizeBounds[i] {
 		i++
@@ -26,7 +27,7 @@ func (s *Sizes) add(counts *[len(SizeBounds) + 1]uint64) {
 	}
 }
 
-// Counts are the messages of each bucket; the last one has no bound.
+// Counts returns the number of messages in each bucket. The last bucket has no upper bound.
 func (s *Sizes) Counts() (counts [len(SizeBounds) + 1]uint64) {
 	for i := range s.counts {
 		counts[i] = s.counts[i].Load()
@@ -34,7 +35,7 @@ func (s *Sizes) Counts() (counts [len(SizeBounds) + 1]uint64) {
 	return counts
 }
 
-// Forget sets all counts to zero.
+// Forget resets all counts to zero.
 func (s *Sizes) Forget() {
 	for i := range s.counts {
 		s.counts[i].Store(0)

@@ -9,14 +9,15 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// The timers of a sidecar are the parked messages of its segment, fired or not: they follow from the log alone. Little
-// endian:
+// The timer section of a sidecar lists all parked messages of the segment, whether fired or not, so
+// it depends only on the log. It is little endian, with sizes in bytes:
 //
 //	entries: { due, ms 8 | position 8 | key hash 8 | size 4 | CRC-32C of the message 4 } sorted by due time, then position
-//	fences:  { due 8 | position 8 of its first entry | CRC-32C 4 } of each block of timer.BlockEntries entries
+//	fences: { first entry's due 8, position 8 | CRC-32C of the block 4 } for each block of timer.BlockEntries entries
 //	last entry: due 8, position 8 | CRC-32C of count, fences and last entry 4
 //
-// A block is checked each time it is read, and all that may still fire when the sidecar is loaded.
+// A block is verified on every read. Blocks with entries that may still fire are also verified when
+// the sidecar is loaded.
 const (
 	timerBytes = 32
 	fenceBytes = 20
@@ -26,7 +27,7 @@ const (
 
 func timerBlocks(n int64) int64 { return (n + timer.BlockEntries - 1) / timer.BlockEntries }
 
-// timersSize is the length of the section of n timers.
+// timersSize returns the size in bytes of a timer section with n entries.
 func timersSize(n int64) int64 {
 	if n == 0 {
 		return 0
@@ -59,7 +60,7 @@ func timersCRC(n int, index []byte) uint32 {
 	return crc32.Update(crc32.Checksum(binary.LittleEndian.AppendUint32(nil, uint32(n)), castagnoli), castagnoli, index)
 }
 
-// timers is the run of parked messages in a sidecar.
+// timers implements timer.Run for the timer section of a sidecar.
 type timers struct {
 	seq    uint64
 	file   vfs.File
@@ -70,7 +71,7 @@ type timers struct {
 	last   timer.Cursor
 }
 
-// readTimers reads the fences of the n timers that end at file offset end.
+// readTimers reads the fences of a timer section that has n entries and ends at file offset end.
 func readTimers(f vfs.File, seq uint64, n, end int64) (*timers, error) {
 	if n == 0 {
 		return nil, nil
@@ -83,15 +84,15 @@ func readTimers(f vfs.File, seq uint64, n, end int64) (*timers, error) {
 	if le.Uint32(index[tail:]) != timersCRC(int(n), index[:tail]) {
 		return nil, fmt.Errorf("%w: checksum of the timers' fences", ErrSidecar)
 	}
-	t := &timers{seq: seq, file: f, at: end - timersSize(n), n: int(n), last: place(index[tail-16:])}
+	t := &timers{seq: seq, file: f, at: end - timersSize(n), n: int(n), last: decodeCursor(index[tail-16:])}
 	for range timerBlocks(n) {
-		t.fences, t.sums = append(t.fences, place(index)), append(t.sums, le.Uint32(index[16:]))
+		t.fences, t.sums = append(t.fences, decodeCursor(index)), append(t.sums, le.Uint32(index[16:]))
 		index = index[fenceBytes:]
 	}
 	return t, nil
 }
 
-func place(b []byte) timer.Cursor {
+func decodeCursor(b []byte) timer.Cursor {
 	return timer.Cursor{Due: int64(binary.LittleEndian.Uint64(b)), Pos: int64(binary.LittleEndian.Uint64(b[8:]))}
 }
 
@@ -116,9 +117,9 @@ func (t *timers) Read(dst []timer.Entry, block int) ([]timer.Entry, error) {
 	return dst, nil
 }
 
-// TimersError is a block of timers that is damaged; it is an ErrSidecar.
+// TimersError reports a corrupt block of timers. It wraps ErrSidecar.
 type TimersError struct {
-	Seq   uint64 // segment
+	Seq   uint64 // sequence number of the segment
 	Block int
 }
 
@@ -126,10 +127,10 @@ func (e *TimersError) Error() string {
 	return fmt.Sprintf("%v: checksum of block %d of the timers of segment %d", ErrSidecar, e.Block, e.Seq)
 }
 
-// Unwrap makes it an ErrSidecar.
+// Unwrap returns ErrSidecar.
 func (e *TimersError) Unwrap() error { return ErrSidecar }
 
-// verify reads every block that holds an entry behind the cursor.
+// verify checks every block that may hold an entry after the cursor fired.
 func (t *timers) verify(fired timer.Cursor) error {
 	if t == nil {
 		return nil
@@ -152,14 +153,15 @@ func (t *timers) verify(fired timer.Cursor) error {
 	return nil
 }
 
-// SetTimers gives the segment what is parked in it, when it is whole and not sealed yet.
+// SetTimers sets the timer entries to write to the segment's sidecar. Call it after the segment is
+// complete and before it is sealed.
 func (w Writer) SetTimers(o *timer.Open) {
 	w.seg.mu.Lock()
 	w.seg.timers = o
 	w.seg.mu.Unlock()
 }
 
-// Timers are the parked messages of a sealed segment; nil: it has none.
+// Timers returns the timer entries of a sealed segment, or nil if it has none.
 func (x *Index) Timers(seq uint64) timer.Run {
 	seg := x.segment(seq)
 	if seg == nil {

@@ -1,17 +1,19 @@
 package queue
 
-// waited is the last store times that WaitsSince looked up, the newest first. A consumer group is asked about at two
-// offsets: its first message in flight and its first ready one. So two consumer groups of a queue fit.
-type waited [4]struct{ offset, millis int64 }
+// storeTimeCache holds the most recent results of WaitsSince, newest first. It has space for two
+// consumer groups, each of which is queried at two offsets: its first in-flight message and its
+// first ready one.
+type storeTimeCache [4]struct{ offset, millis int64 }
 
-// WaitsSince is the store time, ms, of a message at which a consumer group stands; 0: it is gone. Each scrape asks it
-// of each queue with a backlog. A stalled consumer group stands in a sealed segment, so the last answers are kept.
+// WaitsSince returns the store time of the message at offset, in Unix milliseconds, or 0 if there
+// is no such message. Every metrics scrape calls it for each queue with a backlog. Results are
+// cached, because a stalled consumer group would otherwise cause the same disk read each time.
 func (q *Queue) WaitsSince(offset int64) (int64, error) {
 	if first, _, _ := q.Bounds(); offset < first {
 		return 0, nil
 	}
-	var known waited
-	if p := q.waited.Load(); p != nil {
+	var known storeTimeCache
+	if p := q.storeTimes.Load(); p != nil {
 		known = *p
 	}
 	for _, k := range known {
@@ -23,8 +25,8 @@ func (q *Queue) WaitsSince(offset int64) (int64, error) {
 	if err != nil || len(rows) == 0 {
 		return 0, err
 	}
-	next := &waited{{offset, rows[0].Millis}}
+	next := &storeTimeCache{{offset, rows[0].Millis}}
 	copy(next[1:], known[:])
-	q.waited.Store(next)
+	q.storeTimes.Store(next)
 	return rows[0].Millis, nil
 }
