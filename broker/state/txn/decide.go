@@ -6,13 +6,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Answers of RocketMQ to an end that is refused (org.apache.rocketmq.remoting.protocol.ResponseCode).
+// RocketMQ response codes for rejected requests
+// (org.apache.rocketmq.remoting.protocol.ResponseCode).
 const (
 	CodeSystemError      = 1
 	CodeIllegalOperation = 604
 )
 
-// Refusal is why a decision may not be applied.
+// Refusal is the error for a rejected request. It carries the RocketMQ response code and remark.
 type Refusal struct {
 	Code int
 	Text string
@@ -20,29 +21,32 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Text }
 
-// Texts are EndTransactionProcessor's where it has one.
-func refuse(code int, format string, args ...any) *Refusal {
+// reject returns a Refusal. Callers use the remark from RocketMQ's EndTransactionProcessor where
+// there is one.
+func reject(code int, format string, args ...any) *Refusal {
 	return &Refusal{code, fmt.Sprintf(format, args...)}
 }
 
-// Wish is a decision as somebody asks for it.
+// Wish is a request to end a transaction.
 type Wish struct {
-	// of the half message; a client knows the position from the id that its send was answered with
+	// Offset and Position identify the half message. A client gets the position from the message ID
+	// in the send response.
 	Offset, Position int64
-	Group            string // the producer's; an admin names none
+	Group            string // producer group; not required of an administrator
 	Decision         entry.TxnDecision
 	How              entry.TxnHow
-	// NotBefore is when it may become an end at the earliest, ms, however early it is wished: clocks step back. 0: at
-	// any time.
+	// NotBefore is the earliest time at which the request is valid, in Unix milliseconds, or 0 for
+	// any time. It guards against the clock stepping back.
 	NotBefore int64
 }
 
-// CanEnd says whether a wish may become an end. again: the same was decided before, which is success without any
-// effect. The error is a
-// *Refusal, or ErrClock. now and timeout (the time before the first check) are ms: a producer that set a time of its
-// own before the first check is
-// refused when it decides later than that without having been asked (EndTransactionProcessor.rejectCommitOrRollback).
-// The time counts from when the message was stored; Apache's counts from the producer's clock.
+// CanEnd checks whether w can be applied and returns the half message. again is true if the same decision
+// was already made, in which case the request succeeds without any effect. The error is a *Refusal or wraps
+// ErrClock. now and timeout, the default delay before the first check, are in milliseconds.
+//
+// If the message has its own check immunity time, the producer's unsolicited decision is rejected
+// once both that time and timeout have passed (EndTransactionProcessor.rejectCommitOrRollback). The
+// time is measured from the store time, whereas Apache RocketMQ uses the producer's clock.
 func (t *Table) CanEnd(now, timeout int64, w *Wish) (h Half, again bool, err error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -54,22 +58,23 @@ func (t *Table) CanEnd(now, timeout int64, w *Wish) (h Half, again bool, err err
 	h = t.halfLocked(i)
 	if w.How == entry.TxnByProducer && h.ImmunityMillis > 0 && now-h.StoredMillis > max(h.ImmunityMillis, timeout) {
 		const text = "the transaction of half message %d was decided after the %d ms before its first check: wait for the check"
-		return Half{}, false, refuse(CodeIllegalOperation, text, w.Offset, max(h.ImmunityMillis, timeout))
+		return Half{}, false, reject(CodeIllegalOperation, text, w.Offset, max(h.ImmunityMillis, timeout))
 	}
 	if now < w.NotBefore {
 		return Half{}, false, fmt.Errorf("half message %d may not be ended before %d, and it is %d now: %w", w.Offset,
 			w.NotBefore, now, ErrClock)
 	}
-	return h, false, w.names(h.Group, h.Position)
+	return h, false, w.checkTarget(h.Group, h.Position)
 }
 
-// names says that a wish means a half message that has its offset.
-func (w *Wish) names(group string, position int64) error {
+// checkTarget verifies that w matches the producer group and log position of the half message at
+// its offset.
+func (w *Wish) checkTarget(group string, position int64) error {
 	switch {
 	case w.How != entry.TxnByAdmin && w.How != entry.TxnByLastCheck && w.Group != group:
-		return refuse(CodeSystemError, "The producer group wrong")
+		return reject(CodeSystemError, "The producer group wrong")
 	case w.Position != position:
-		return refuse(CodeSystemError, "The commit log offset wrong")
+		return reject(CodeSystemError, "The commit log offset wrong")
 	}
 	return nil
 }
@@ -77,19 +82,19 @@ func (w *Wish) names(group string, position int64) error {
 func (t *Table) wasEndedLocked(w *Wish) (again bool, err error) {
 	d := t.decided.find(w.Offset)
 	if d == nil {
-		return false, refuse(CodeSystemError, "Find prepared transaction message failed")
+		return false, reject(CodeSystemError, "Find prepared transaction message failed")
 	}
-	if err := w.names(d.Group, d.Position); err != nil {
+	if err := w.checkTarget(d.Group, d.Position); err != nil {
 		return false, err
 	}
 	if d.Decision != w.Decision {
-		return false, refuse(CodeIllegalOperation, "the transaction of half message %d was %s already", w.Offset,
-			word(d.Decision))
+		return false, reject(CodeIllegalOperation, "the transaction of half message %d was %s already", w.Offset,
+			describeDecision(d.Decision))
 	}
 	return true, nil
 }
 
-func word(d entry.TxnDecision) string {
+func describeDecision(d entry.TxnDecision) string {
 	switch d {
 	case entry.TxnCommit:
 		return "committed"
@@ -101,8 +106,8 @@ func word(d entry.TxnDecision) string {
 	return fmt.Sprintf("ended with %d", d)
 }
 
-// CanCheck says whether a check may be applied: the half message is open, its group is the one that was asked, and no
-// other check came between.
+// CanCheck returns an error unless c can be applied: the half message must be open, belong to
+// c.Group, and have had exactly c.Times-1 checks.
 func (t *Table) CanCheck(c *entry.TxnCheck) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -124,19 +129,19 @@ func (t *Table) canCheckLocked(c *entry.TxnCheck) error {
 	return nil
 }
 
-// Room says whether n more half messages may be stored. What is on its way is not counted: the limit is passed by that
-// at most.
+// Room returns an error if n more half messages would exceed OpenMax. Messages that are proposed
+// but not yet applied are not counted, so the limit can be exceeded by that many.
 func (t *Table) Room(n int) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if t.all.n+n > OpenMax {
-		return refuse(CodeSystemError, "%d transactions are open, and %d more would be more than %d", t.all.n, n,
+		return reject(CodeSystemError, "%d transactions are open, and %d more would be more than %d", t.all.n, n,
 			OpenMax)
 	}
 	return nil
 }
 
-// Decided gives what a transaction ended with, if it is one of the last DecidedMax.
+// Decided returns the outcome of a transaction, if it is among the last DecidedMax to end.
 func (t *Table) Decided(offset int64) (Decided, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

@@ -2,24 +2,24 @@ package txn
 
 import "github.com/contrailmq/contrail/broker/state/entry"
 
-// DecidedMax is how many of the last decisions are remembered, so that who says the same again is told that it is so,
-// and who says otherwise what was decided.
+// DecidedMax is the number of recent decisions that are remembered, so that a repeated request
+// succeeds and a conflicting one is rejected with the actual outcome.
 const DecidedMax = 1 << 16
 
 // Decided is a transaction that has ended.
 type Decided struct {
 	Offset, Position int64
 	AtMillis         int64
-	Group            string // the producer's
+	Group            string // producer group
 	Decision         entry.TxnDecision
 	How              entry.TxnHow
 }
 
-// ring is the last decisions in the order of the log.
+// ring is a circular buffer of the most recent decisions, in log order.
 type ring struct {
 	all   []Decided
-	first int             // the oldest, once the ring is full
-	at    map[int64]int32 // by offset
+	first int             // index of the oldest decision, once the ring is full
+	at    map[int64]int32 // maps a half message's offset to its index in all
 }
 
 func newRing() ring { return ring{at: map[int64]int32{}} }
@@ -44,7 +44,7 @@ func (r *ring) find(offset int64) *Decided {
 	return &r.all[i]
 }
 
-// each calls f for all, the oldest first.
+// each calls f for every decision, oldest first.
 func (r *ring) each(f func(*Decided)) {
 	for i := range r.all {
 		f(&r.all[(r.first+i)%len(r.all)])

@@ -1,18 +1,18 @@
-// Package txn is the transactions of a broker group: which half messages are open, and how the last ones were decided.
+// Package txn tracks a broker group's transactions: the open half messages and the most recent decisions.
 //
-// Words: a half message is stored in RMQ_SYS_TRANS_HALF_TOPIC and waits for its producer's decision; it is open until
-// an end is applied. An end commits, rolls back or parks it (moved to TRANS_CHECK_MAX_TIME_TOPIC: nobody answered). A
-// check asks a producer of the group (code 39). How an end came about is the producer itself, its answer to a check,
-// the last check, or an admin. Halves are named by their offset in the half queue; unlike Apache's, a checked half
-// message keeps its offset and position, because it is not stored anew.
+// A half message is stored in RMQ_SYS_TRANS_HALF_TOPIC and stays open until an end record is
+// applied. The end commits it, rolls it back, or discards it by moving it to
+// TRANS_CHECK_MAX_TIME_TOPIC ([entry.TxnParked]). While it is open, the broker periodically checks
+// with a producer of the same group (request code 39). A transaction can be ended by its producer,
+// by the reply to a check, by the broker after the last check, or by an administrator. A half
+// message is identified by its offset in the half queue. Unlike Apache RocketMQ, a check does not
+// store the message again, so its offset and position never change.
 //
-// Invariants: the table changes by Put, End and Check in log order only. The first decision wins: an end or a check of
-// what is not open is an error, because the leader asks CanEnd and CanCheck on a state with everything earlier applied.
-// Save depends on nothing but what was applied: what a leader alone keeps (when to check) is made anew from the table,
-// and is not saved, nor are checksums.
+// Put, End and Check apply records in log order. The first decision wins. Applying an end or a
+// check to a transaction that is not open is an error, because the leader validates each record
+// with CanEnd or CanCheck after all earlier records have been applied. The output of Save depends
+// only on the applied records. It omits checksums and the leader's check schedule, which is rebuilt
+// from the table.
 //
-// Goroutines: none; safe for concurrent use. One goroutine applies.
-//
-// Files: table.go (apply), decided.go (the last decisions), decide.go (what may be applied), ended.go (what becomes of
-// a half message), due.go (what is due), list.go (halves by offset, of all and of each group), save.go.
+// A Table is safe for concurrent use, but only one goroutine may apply records.
 package txn

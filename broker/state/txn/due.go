@@ -5,57 +5,59 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Settings of checks, ms (RocketMQ's transactionTimeOut, transactionCheckInterval, transactionCheckMax,
-// fileReservedTime).
+// Settings configures transaction checks. The fields correspond to RocketMQ's transactionTimeOut,
+// transactionCheckInterval, transactionCheckMax and fileReservedTime.
 type Settings struct {
-	TimeoutMillis  int64 // before the first check of a message that sets no time of its own
-	IntervalMillis int64 // between two checks, and between the last one and giving up
+	TimeoutMillis  int64 // minimum delay before the first check
+	IntervalMillis int64 // delay between checks, and between the last check and discarding
 	ChecksMax      int32
-	MaxAgeMillis   int64 // a half message that is older is given up, however often it was checked
+	MaxAgeMillis   int64 // age at which a half message is discarded, regardless of its checks
 }
 
-// DefaultSettings are RocketMQ's.
+// DefaultSettings returns RocketMQ's defaults.
 func DefaultSettings() Settings {
 	return Settings{TimeoutMillis: 6_000, IntervalMillis: 30_000, ChecksMax: 15, MaxAgeMillis: 72 * 3_600_000}
 }
 
-// AgainMillis is when Due names a half message again whose check or end was not applied meanwhile.
+// AgainMillis is how long Due waits before it returns a half message again if no check or end was applied.
 const AgainMillis = 5_000
 
-// plan is when each open half message is due. An item whose time is not its slot's wake is a left-over.
-type plan struct {
+// schedule orders the open half messages by due time. Items are not removed when a slot changes; an
+// item is stale if its time differs from the slot's wake time.
+type schedule struct {
 	settings Settings
 	heap     dueheap.Heap
 }
 
-// leftOversMax is how many left-overs there may be besides as many as there are open half messages.
-const leftOversMax = 1024
+// maxStaleItems is how far the heap may grow beyond twice the number of open half messages before
+// stale items are removed.
+const maxStaleItems = 1024
 
-// Due gives what is to be done now, at most limit half messages: check are to be asked about, give are to be given up.
-// next is when something is due after that (0: nothing is open); it is not after now when limit cut the answer short.
-// What was given is given again after AgainMillis unless it was applied. All is planned on the first call, and again
-// when the settings change.
-func (t *Table) Due(now int64, s Settings, limit int) (check, give []Half, next int64) {
+// Due returns the half messages that should be checked or discarded at now, up to limit in total.
+// next is the next due time, or 0 if no transaction is open; it is at or before now if limit
+// truncated the result. A half message is returned again after AgainMillis unless a check or end
+// has been applied. Due builds the schedule on the first call and whenever the settings change.
+func (t *Table) Due(now int64, s Settings, limit int) (check, discard []Half, next int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.plan == nil || t.plan.settings != s {
-		t.plan = &plan{settings: s}
-		t.replanLocked()
+	if t.schedule == nil || t.schedule.settings != s {
+		t.schedule = &schedule{settings: s}
+		t.rescheduleLocked()
 	}
 	for {
-		top, ok := t.plan.heap.Top()
+		top, ok := t.schedule.heap.Top()
 		switch {
 		case !ok:
-			return check, give, 0
+			return check, discard, 0
 		case t.slots[top.ID].wake != top.At:
-			t.plan.heap.Pop()
+			t.schedule.heap.Pop()
 			continue
-		case top.At > now || len(check)+len(give) >= limit:
-			return check, give, top.At
+		case top.At > now || len(check)+len(discard) >= limit:
+			return check, discard, top.At
 		}
-		t.plan.heap.Pop()
-		if h := t.halfLocked(top.ID); s.over(now, &h) {
-			give = append(give, h)
+		t.schedule.heap.Pop()
+		if h := t.halfLocked(top.ID); s.shouldDiscard(now, &h) {
+			discard = append(discard, h)
 		} else {
 			check = append(check, h)
 		}
@@ -63,12 +65,12 @@ func (t *Table) Due(now int64, s Settings, limit int) (check, give []Half, next 
 	}
 }
 
-// over says that a half message is given up.
-func (s *Settings) over(now int64, h *Half) bool {
+// shouldDiscard reports whether h has used up its checks or reached the maximum age.
+func (s *Settings) shouldDiscard(now int64, h *Half) bool {
 	return h.Checks >= s.ChecksMax || now-h.StoredMillis >= s.MaxAgeMillis
 }
 
-// GiveUp is the wish to end a half message that nobody decided.
+// GiveUp returns the request that discards an undecided half message.
 func (s *Settings) GiveUp(h *Half) *Wish {
 	w := &Wish{Offset: h.Offset, Position: h.Position, Group: h.Group, Decision: entry.TxnParked,
 		How: entry.TxnByLastCheck}
@@ -78,62 +80,63 @@ func (s *Settings) GiveUp(h *Half) *Wish {
 	return w
 }
 
-// at is when a half message is due.
-func (s *Settings) at(h *slot) int64 { return s.after(h.stored, h.immunity, h.checked, h.checks) }
+// dueAt returns the time at which h is next checked or discarded.
+func (s *Settings) dueAt(h *slot) int64 { return s.dueTime(h.stored, h.immunity, h.checked, h.checks) }
 
-func (s *Settings) after(stored, immunity, checked int64, checks int32) int64 {
+func (s *Settings) dueTime(stored, immunity, checked int64, checks int32) int64 {
 	at := stored + max(s.TimeoutMillis, immunity)
 	if checks > 0 {
 		at = checked + s.IntervalMillis
 	}
-	return max(min(at, stored+s.MaxAgeMillis), 1) // 0 is the wake of nothing
+	return max(min(at, stored+s.MaxAgeMillis), 1) // 0 means "not scheduled"
 }
 
-// Next is when an open half message is due, ms, and whether it is given up then instead of being asked about.
+// Next returns the time at which h is next due, in Unix milliseconds, and whether it will then be
+// discarded instead of checked.
 func (s *Settings) Next(h *Half) (at int64, giveUp bool) {
-	at = s.after(h.StoredMillis, h.ImmunityMillis, h.LastCheckMillis, h.Checks)
-	return at, s.over(at, h)
+	at = s.dueTime(h.StoredMillis, h.ImmunityMillis, h.LastCheckMillis, h.Checks)
+	return at, s.shouldDiscard(at, h)
 }
 
-// Forget drops what only a leader needs.
+// Forget discards the check schedule, which only the leader needs. Due rebuilds it.
 func (t *Table) Forget() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.plan = nil
+	t.schedule = nil
 }
 
-// planLocked notes when a slot is due.
-func (t *Table) planLocked(i int32) {
-	if t.plan != nil {
-		t.wakeLocked(i, t.plan.settings.at(&t.slots[i]))
+// scheduleLocked schedules slot i, if there is a schedule.
+func (t *Table) scheduleLocked(i int32) {
+	if t.schedule != nil {
+		t.wakeLocked(i, t.schedule.settings.dueAt(&t.slots[i]))
 	}
 }
 
 func (t *Table) wakeLocked(i int32, at int64) {
 	t.slots[i].wake = at
-	t.plan.heap.Push(dueheap.Item{At: at, ID: i})
-	if t.plan.heap.Len() > 2*t.all.n+leftOversMax {
+	t.schedule.heap.Push(dueheap.Item{At: at, ID: i})
+	if t.schedule.heap.Len() > 2*t.all.n+maxStaleItems {
 		t.sweepLocked()
 	}
 }
 
-// sweepLocked drops left-overs.
+// sweepLocked rebuilds the heap without its stale items.
 func (t *Table) sweepLocked() {
 	items := make([]dueheap.Item, 0, t.all.n)
 	for i := t.all.head; i != none; i = t.slots[i].all.next {
-		if wake := t.slots[i].wake; wake != 0 { // 0: about to be planned
+		if wake := t.slots[i].wake; wake != 0 { // 0 if the slot is not scheduled yet
 			items = append(items, dueheap.Item{At: wake, ID: i})
 		}
 	}
-	t.plan.heap = dueheap.Make(items)
+	t.schedule.heap = dueheap.Make(items)
 }
 
-func (t *Table) replanLocked() {
+func (t *Table) rescheduleLocked() {
 	items := make([]dueheap.Item, 0, t.all.n)
 	for i := t.all.head; i != none; i = t.slots[i].all.next {
-		at := t.plan.settings.at(&t.slots[i])
+		at := t.schedule.settings.dueAt(&t.slots[i])
 		t.slots[i].wake = at
 		items = append(items, dueheap.Item{At: at, ID: i})
 	}
-	t.plan.heap = dueheap.Make(items)
+	t.schedule.heap = dueheap.Make(items)
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// ErrDecided is an end of what was decided the same before: success without any effect.
+// ErrDecided indicates that the same decision was already made. The request succeeds without any effect.
 var ErrDecided = errors.New("it was decided the same before")
 
-// ErrClock is a wish that may not be an end yet, though it might have been a moment ago.
+// ErrClock indicates that the clock stepped back to before a request's NotBefore time.
 var ErrClock = errors.New("the clock went back")
 
-// MayEnd is CanEnd with ErrDecided for what was decided the same before.
+// MayEnd is like CanEnd, but returns ErrDecided if the same decision was already made.
 func (t *Table) MayEnd(now, timeout int64, w *Wish) error {
 	_, again, err := t.CanEnd(now, timeout, w)
 	if err == nil && again {
@@ -24,8 +24,9 @@ func (t *Table) MayEnd(now, timeout int64, w *Wish) error {
 	return err
 }
 
-// Ended is what becomes of a half message that is not rolled back: with a commit the message that its producer sent, in
-// its real topic and queue; given up, the half message as it is in ParkTopic. The draft aliases v.
+// Ended returns the message to store when the half message v is committed or discarded. A commit
+// yields the original message in its real topic and queue; a discard yields the half message in
+// ParkTopic. The draft aliases v.
 func Ended(v message.View, d entry.TxnDecision) (message.Draft, error) {
 	draft := message.DraftOf(v)
 	draft.SysFlag, draft.PreparedOffset = v.SysFlag()&^message.FlagTxMask, v.QueueOffset()

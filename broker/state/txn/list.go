@@ -1,24 +1,24 @@
 package txn
 
-// none is no slot.
+// none is the slot index that ends a list.
 const none = int32(-1)
 
-// slot is an open half message. Slots refer to one another by their number: a million of them is no work for the
-// garbage collector.
+// slot stores an open half message. It uses indexes instead of pointers, so the garbage collector
+// does not have to scan the slots.
 type slot struct {
 	offset, position int64
-	stored, checked  int64 // ms; checked is 0 before the first check
-	immunity         int64 // ms
-	wake             int64 // ms: when it is due; 0: not planned. A leader's alone, not saved
+	stored, checked  int64 // Unix milliseconds; checked is 0 before the first check
+	immunity         int64 // milliseconds
+	wake             int64 // scheduled due time, or 0; used only by the leader and not saved
 	size, checks     int32
 	group            int32
-	sum              uint32 // not saved: what is saved depends on the log only, and old checkpoints have none
-	all, own         link   // in the lists of all, and of the group
+	sum              uint32 // not saved: the saved form must depend only on the log, and old checkpoints lack it
+	all, own         link   // links in the table's list and in the producer group's list
 }
 
 type link struct{ prev, next int32 }
 
-// list is slots by ascending offset: each new one is the newest.
+// list is a doubly linked list of slots, in ascending offset order.
 type list struct {
 	head, tail int32
 	n          int
@@ -26,13 +26,13 @@ type list struct {
 
 func newList() list { return list{none, none, 0} }
 
-// pick says which of a slot's links a list uses.
-type pick func(*slot) *link
+// linkFunc selects which of a slot's links a list uses.
+type linkFunc func(*slot) *link
 
-func ofAll(s *slot) *link { return &s.all }
-func ofOwn(s *slot) *link { return &s.own }
+func tableLink(s *slot) *link { return &s.all }
+func groupLink(s *slot) *link { return &s.own }
 
-func (l *list) push(slots []slot, i int32, p pick) {
+func (l *list) push(slots []slot, i int32, p linkFunc) {
 	*p(&slots[i]) = link{l.tail, none}
 	if l.tail == none {
 		l.head = i
@@ -43,7 +43,7 @@ func (l *list) push(slots []slot, i int32, p pick) {
 	l.n++
 }
 
-func (l *list) remove(slots []slot, i int32, p pick) {
+func (l *list) remove(slots []slot, i int32, p linkFunc) {
 	k := *p(&slots[i])
 	if k.prev == none {
 		l.head = k.next

@@ -315,7 +315,7 @@ func BenchmarkSaveOpen(b *testing.B) {
 	}
 }
 
-// TestLeftOversAreSwept: transactions that ended leave no more behind than leftOversMax, and what is open still comes
+// TestLeftOversAreSwept: transactions that ended leave no more behind than maxStaleItems, and what is open still comes
 // due.
 func TestLeftOversAreSwept(t *testing.T) {
 	table, s := New(), DefaultSettings()
@@ -323,12 +323,12 @@ func TestLeftOversAreSwept(t *testing.T) {
 	if err := table.Put(&Half{Offset: 0, Group: "g"}); err != nil {
 		t.Fatal(err)
 	}
-	for i := range int64(3 * leftOversMax) {
+	for i := range int64(3 * maxStaleItems) {
 		end := entry.TxnEnd{Offset: 1 + i, Decision: entry.TxnCommit, How: entry.TxnByProducer}
 		if err := errors.Join(table.Put(&Half{Offset: 1 + i, Group: "g"}), table.End(&end)); err != nil {
 			t.Fatal(err)
 		}
-		if n := table.plan.heap.Len(); n > leftOversMax+4 {
+		if n := table.schedule.heap.Len(); n > maxStaleItems+4 {
 			t.Fatalf("%d items for one transaction", n)
 		}
 	}

@@ -11,19 +11,20 @@ import (
 
 const saveVersion = 1
 
-// Least bytes of what is saved of one open and one decided transaction.
+// Minimum encoded sizes of an open and a decided transaction, in bytes.
 const (
-	openBytesMin    = 7
-	decidedBytesMin = 5
+	minOpenBytes    = 7
+	minDecidedBytes = 5
 )
 
-// Save gives the state in its only form (package codec); nil if there never was a transaction.
+// Save returns the canonical encoding of the table (see package codec), or nil if there has never
+// been a transaction.
 //
 //	version 1 | next | put committed rolledBack parked checks | groups: count, names ascending
 //	open: count, each by ascending offset: offset-previous-1 | ±position | size | group | ±stored | immunity | checks [| last check-stored]
-//	decided: count, each in the log's order: ±offset | ±position | ±at | group | decision*8+how
+//	decided: count, each in log order: ±offset | ±position | ±at | group | decision*8+how
 //
-// ± is the difference to the one before.
+// ± marks a signed difference from the previous value.
 func (t *Table) Save() []byte {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -43,7 +44,8 @@ func (t *Table) Save() []byte {
 	return t.saveDecidedLocked(t.saveOpenLocked(b, at), at)
 }
 
-// namesLocked lists the groups of all that is saved, and their numbers.
+// namesLocked returns the sorted producer groups of all open and decided transactions, and the
+// index of each.
 func (t *Table) namesLocked() (names []string, at map[string]int) {
 	at = map[string]int{}
 	for name := range t.groupAt {
@@ -61,7 +63,7 @@ func (t *Table) namesLocked() (names []string, at map[string]int) {
 }
 
 func (t *Table) saveOpenLocked(b []byte, at map[string]int) []byte {
-	numbers := make([]uint64, len(t.groups)) // a group's number here to its saved one
+	numbers := make([]uint64, len(t.groups)) // maps a group's index in the table to its index in the saved names
 	for name, g := range t.groupAt {
 		numbers[g] = uint64(at[name])
 	}
@@ -98,7 +100,7 @@ func (t *Table) saveDecidedLocked(b []byte, at map[string]int) []byte {
 	return b
 }
 
-// Restore makes the table what Save gave. After an error it is empty.
+// Restore replaces the table's state with the output of Save. On error, the table is left empty.
 func (t *Table) Restore(b []byte) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -147,7 +149,7 @@ func (t *Table) restoreLocked(r *codec.Reader) {
 
 func (t *Table) restoreOpenLocked(r *codec.Reader, group func() string) {
 	h := Half{Offset: -1}
-	for range r.Count(openBytesMin, "open transactions") {
+	for range r.Count(minOpenBytes, "open transactions") {
 		gap := r.Uint()
 		if gap >= uint64(t.next-1-h.Offset) {
 			r.Failf("an open transaction at or after offset %d", t.next)
@@ -171,7 +173,7 @@ func (t *Table) restoreOpenLocked(r *codec.Reader, group func() string) {
 }
 
 func (t *Table) restoreDecidedLocked(r *codec.Reader, group func() string) {
-	n := r.Count(decidedBytesMin, "decided transactions")
+	n := r.Count(minDecidedBytes, "decided transactions")
 	if n > DecidedMax {
 		r.Failf("%d decided transactions, the limit is %d", n, DecidedMax)
 	}

@@ -12,34 +12,34 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// HalfTopic is where half messages are, in queue 0; ParkTopic where those go that were given up.
+// HalfTopic stores half messages, in queue 0. ParkTopic stores those that were discarded.
 const (
 	HalfTopic = "RMQ_SYS_TRANS_HALF_TOPIC"
 	ParkTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
 )
 
-// Limits.
+// Limits and properties of half messages.
 const (
-	// half messages that are open; whoever would store more is refused (Room)
+	// OpenMax is the maximum number of open half messages; see Table.Room.
 	OpenMax           = 1 << 20
-	ImmunityMaxMillis = 366 * 86_400_000                 // the longest time before the first check
-	PropImmunity      = "CHECK_IMMUNITY_TIME_IN_SECONDS" // a half message's own time before its first check
+	ImmunityMaxMillis = 366 * 86_400_000                 // maximum delay before the first check
+	PropImmunity      = "CHECK_IMMUNITY_TIME_IN_SECONDS" // property that sets the delay before the first check
 )
 
 // Half is an open half message.
 type Half struct {
-	Offset          int64  // in the half queue
-	Position        int64  // in the log
-	Size            int32  // bytes
-	Group           string // the producer's
+	Offset          int64  // offset in the half queue
+	Position        int64  // log position
+	Size            int32  // stored size, in bytes
+	Group           string // producer group
 	StoredMillis    int64
-	ImmunityMillis  int64  // before the first check; 0: as the broker is set
-	Checks          int32  // that were made
-	LastCheckMillis int64  // 0 before the first
-	Sum             uint32 // CRC-32C of all of the message as it was stored; 0: not known, as after a restart
+	ImmunityMillis  int64  // the message's own delay before the first check; 0 for the broker's default
+	Checks          int32  // number of checks so far
+	LastCheckMillis int64  // 0 before the first check
+	Sum             uint32 // CRC-32C of the stored message; 0 if unknown, such as after a restart
 }
 
-// Counts since the beginning of the log, and of now.
+// Counts holds the current number of open transactions and totals since the start of the log.
 type Counts struct {
 	Open                                            int
 	Put, Committed, RolledBack, Parked, ChecksAsked int64
@@ -57,35 +57,35 @@ func (c *Counts) of(d entry.TxnDecision) *int64 {
 	return nil
 }
 
-// GroupOpen is how many half messages of a producer group are open.
+// GroupOpen summarizes the open half messages of a producer group.
 type GroupOpen struct {
 	Group              string
 	Open               int
 	OldestStoredMillis int64
 }
 
-// Table is all transactions. The zero value is not ready: use New.
+// Table holds the transactions of a broker group. Use New to create one.
 type Table struct {
-	mu      sync.RWMutex
-	next    int64 // a half message must have this offset or a later one
-	open    map[int64]int32
-	slots   []slot
-	free    []int32
-	all     list
-	groups  []ofGroup
-	groupAt map[string]int32
-	spare   []int32 // of groups
-	decided ring
-	counts  Counts
-	plan    *plan // nil: nobody asks what is due
+	mu       sync.RWMutex
+	next     int64 // lowest valid offset for the next half message
+	open     map[int64]int32
+	slots    []slot
+	free     []int32
+	all      list
+	groups   []producerGroup
+	groupAt  map[string]int32
+	spare    []int32 // unused indexes in groups
+	decided  ring
+	counts   Counts
+	schedule *schedule // nil until Due is called
 }
 
-type ofGroup struct {
+type producerGroup struct {
 	name string
 	list list
 }
 
-// New is an empty table.
+// New returns an empty table.
 func New() *Table {
 	t := &Table{}
 	t.resetLocked()
@@ -95,24 +95,25 @@ func New() *Table {
 func (t *Table) resetLocked() {
 	t.next, t.open, t.slots, t.free = 0, map[int64]int32{}, nil, nil
 	t.all, t.groups, t.groupAt, t.spare = newList(), nil, map[string]int32{}, nil
-	t.decided, t.counts, t.plan = newRing(), Counts{}, nil
+	t.decided, t.counts, t.schedule = newRing(), Counts{}, nil
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// HalfOf is what a stored half message says of itself.
+// HalfOf returns the Half for a stored half message.
 func HalfOf(v message.View) Half {
 	run := v.Properties()
 	return Half{
 		Offset: v.QueueOffset(), Position: v.Position(), Size: int32(len(v)), StoredMillis: v.StoreTime(),
 		Group:          string(message.Property(run, message.PropProducerGroup)),
-		ImmunityMillis: immunity(message.Property(run, PropImmunity)),
+		ImmunityMillis: parseImmunity(message.Property(run, PropImmunity)),
 		Sum:            crc32.Checksum(v, castagnoli),
 	}
 }
 
-// immunity is 0 for what is no positive number (TransactionalMessageUtil.getImmunityTime).
-func immunity(seconds []byte) int64 {
+// parseImmunity converts a PropImmunity value to milliseconds, capped at ImmunityMaxMillis. It
+// returns 0 unless the value is a positive integer (TransactionalMessageUtil.getImmunityTime).
+func parseImmunity(seconds []byte) int64 {
 	n, err := strconv.ParseInt(string(seconds), 10, 64)
 	if err != nil || n <= 0 {
 		return 0
@@ -120,7 +121,7 @@ func immunity(seconds []byte) int64 {
 	return min(n, ImmunityMaxMillis/1000) * 1000
 }
 
-// Put takes a half message that was stored. It is not refused for want of room: it is in the log already.
+// Put adds a stored half message. It does not enforce OpenMax, because the message is already in the log.
 func (t *Table) Put(h *Half) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -150,9 +151,9 @@ func (t *Table) addLocked(h *Half) {
 		checks: h.Checks, checked: h.LastCheckMillis, group: g, sum: h.Sum,
 	}
 	t.open[h.Offset] = i
-	t.all.push(t.slots, i, ofAll)
-	t.groups[g].list.push(t.slots, i, ofOwn)
-	t.planLocked(i)
+	t.all.push(t.slots, i, tableLink)
+	t.groups[g].list.push(t.slots, i, groupLink)
+	t.scheduleLocked(i)
 }
 
 func (t *Table) groupLocked(name string) int32 {
@@ -163,14 +164,14 @@ func (t *Table) groupLocked(name string) int32 {
 	if n := len(t.spare); n > 0 {
 		g, t.spare = t.spare[n-1], t.spare[:n-1]
 	} else {
-		t.groups = append(t.groups, ofGroup{})
+		t.groups = append(t.groups, producerGroup{})
 	}
-	t.groups[g] = ofGroup{name, newList()}
+	t.groups[g] = producerGroup{name, newList()}
 	t.groupAt[name] = g
 	return g
 }
 
-// End applies a decision. An error means that the log contradicts itself.
+// End applies a decision. An error means that the log is inconsistent.
 func (t *Table) End(e *entry.TxnEnd) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -198,20 +199,20 @@ func (t *Table) End(e *entry.TxnEnd) error {
 
 func (t *Table) dropLocked(i int32) {
 	s := &t.slots[i]
-	t.all.remove(t.slots, i, ofAll)
+	t.all.remove(t.slots, i, tableLink)
 	g := &t.groups[s.group]
-	g.list.remove(t.slots, i, ofOwn)
+	g.list.remove(t.slots, i, groupLink)
 	if g.list.n == 0 {
 		delete(t.groupAt, g.name)
 		t.spare = append(t.spare, s.group)
-		*g = ofGroup{}
+		*g = producerGroup{}
 	}
 	delete(t.open, s.offset)
 	*s = slot{}
 	t.free = append(t.free, i)
 }
 
-// Check applies that a producer was asked. An error means that the log contradicts itself.
+// Check records that a producer was asked about a transaction. An error means that the log is inconsistent.
 func (t *Table) Check(c *entry.TxnCheck) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -222,7 +223,7 @@ func (t *Table) Check(c *entry.TxnCheck) error {
 	s := &t.slots[i]
 	s.checks, s.checked = c.Times, c.AtMillis
 	t.counts.ChecksAsked++
-	t.planLocked(i)
+	t.scheduleLocked(i)
 	return nil
 }
 
@@ -231,7 +232,7 @@ func (t *Table) halfLocked(i int32) Half {
 	return Half{s.offset, s.position, s.size, t.groups[s.group].name, s.stored, s.immunity, s.checks, s.checked, s.sum}
 }
 
-// Find gives an open half message.
+// Find returns the open half message at offset.
 func (t *Table) Find(offset int64) (Half, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -242,7 +243,7 @@ func (t *Table) Find(offset int64) (Half, bool) {
 	return t.halfLocked(i), true
 }
 
-// Oldest is the open half message that was stored first: no segment from its position on may be dropped.
+// Oldest returns the oldest open half message. Retention must keep its segment and all later ones.
 func (t *Table) Oldest() (Half, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -252,17 +253,18 @@ func (t *Table) Oldest() (Half, bool) {
 	return t.halfLocked(t.all.head), true
 }
 
-// Open gives at most limit open half messages by age, of one producer group or, with "", of all.
+// Open returns up to limit open half messages of a producer group, oldest first. An empty group
+// selects all groups.
 func (t *Table) Open(group string, limit int) []Half {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	l, p := &t.all, pick(ofAll)
+	l, p := &t.all, linkFunc(tableLink)
 	if group != "" {
 		g, ok := t.groupAt[group]
 		if !ok {
 			return nil
 		}
-		l, p = &t.groups[g].list, ofOwn
+		l, p = &t.groups[g].list, groupLink
 	}
 	var out []Half
 	for i := l.head; i != none && len(out) < limit; i = p(&t.slots[i]).next {
@@ -271,7 +273,7 @@ func (t *Table) Open(group string, limit int) []Half {
 	return out
 }
 
-// Groups lists the producer groups with open half messages by name.
+// Groups returns the producer groups that have open half messages, sorted by name.
 func (t *Table) Groups() []GroupOpen {
 	t.mu.RLock()
 	out := make([]GroupOpen, 0, len(t.groupAt))
@@ -284,7 +286,7 @@ func (t *Table) Groups() []GroupOpen {
 	return out
 }
 
-// Counts gives the numbers.
+// Counts returns the number of open transactions and the totals.
 func (t *Table) Counts() Counts {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -293,7 +295,7 @@ func (t *Table) Counts() Counts {
 	return c
 }
 
-// Reset forgets everything.
+// Reset empties the table.
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
