@@ -4,20 +4,20 @@ import (
 	"encoding/binary"
 )
 
-// Builder forms one payload. Commands come first, then Start, then messages; Reset makes it ready again.
-// The zero value is ready. Not safe for concurrent use: the shard's goroutine owns it.
+// Builder builds one payload. Add the commands, call Start, and then append the messages. The zero
+// value is ready to use. A Builder is not safe for concurrent use.
 type Builder struct {
 	commands []byte
 	count    int
 }
 
-// Reset forgets everything.
+// Reset empties the builder for reuse.
 func (b *Builder) Reset() { b.commands, b.count = b.commands[:0], 0 }
 
-// Commands is the number of commands so far.
+// Commands returns the number of commands added so far.
 func (b *Builder) Commands() int { return b.count }
 
-// CommandBytes is the encoded length of the commands so far.
+// CommandBytes returns the encoded size of the commands added so far.
 func (b *Builder) CommandBytes() int { return len(b.commands) }
 
 // Command adds one command.
@@ -29,11 +29,11 @@ func (b *Builder) Command(k Kind, body []byte) {
 	b.count++
 }
 
-// Size is the length of the payload before its first message when it holds n messages.
+// Size returns the number of bytes before the first message in a payload with n messages.
 func (b *Builder) Size(n int) int { return HeaderSize + len(b.commands) + n*OriginSize }
 
-// Start appends to dst everything before the first message of n; the caller fills origins with SetOrigin and
-// appends n stored messages.
+// Start appends the header, the commands and n zeroed origins to dst. The caller then fills in the
+// origins with SetOrigin and appends n stored messages.
 func (b *Builder) Start(dst []byte, nowMicros int64, n int) []byte {
 	var h [HeaderSize]byte
 	h[0] = Version
@@ -50,7 +50,7 @@ func (b *Builder) Start(dst []byte, nowMicros int64, n int) []byte {
 	return dst
 }
 
-// SetOrigin fills the i-th origin of a payload that Start began; payload[0] is its first byte.
+// SetOrigin sets the origin of message i. payload must begin with the header that Start wrote.
 func (b *Builder) SetOrigin(payload []byte, i int, o Origin) {
 	at := HeaderSize + len(b.commands) + i*OriginSize
 	binary.LittleEndian.PutUint32(payload[at:], o.ProducerRef)

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Bounds of what one producer and one offset commit take, as services limit their names.
+// Upper bounds on the encoded size of one Producer and one Offset, in bytes. They rely on the
+// services limiting name lengths.
 const (
 	ProducerMax = 1 << 10
 	OffsetMax   = 1 << 10
@@ -16,14 +17,15 @@ const (
 type Producer struct {
 	Ref      uint32
 	Group    string
-	ClientID string // as its heartbeat said; empty before the first one
-	Addr     string // ip:port as the broker saw it
+	ClientID string // from the heartbeat; empty before the first one
+	Addr     string // ip:port as seen by the broker
 	Language string
-	Version  string // RocketMQ's name of the version, V5_5_0
+	Version  string // RocketMQ version name, such as V5_5_0
 	Protocol string // remoting or grpc
 }
 
-// AppendProducer appends p's binary form: ref 4, then six strings, each length 2 and bytes.
+// AppendProducer appends the encoding of p to dst: a 4-byte ref, then six strings with 2-byte
+// length prefixes.
 func AppendProducer(dst []byte, p *Producer) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, p.Ref)
 	for _, s := range []string{p.Group, p.ClientID, p.Addr, p.Language, p.Version, p.Protocol} {
@@ -55,22 +57,24 @@ type Offset struct {
 	QueueID      int32
 	Offset       int64  // next offset to consume: everything before it is acknowledged
 	Client       string // client id, or "" when unknown
-	AtMicros     int64  // when the broker received the commit
+	AtMicros     int64  // time the broker received the commit, in Unix microseconds
 }
 
-// begunBy begins the Client of a commit that only tells where a group begins: it consumed nothing of what lies before.
+// begunBy is the Client prefix of a commit that only sets a group's starting offset. The group did
+// not consume the earlier messages.
 const begunBy = "begun by "
 
-// BegunBy is the Client of such a commit; who is the client that began there, or what had the group begin.
-func BegunBy(who string) string { return begunBy + who }
+// BegunBy returns the Client value for a commit that only sets a group's starting offset. initiator
+// is the client or operation that chose the offset.
+func BegunBy(initiator string) string { return begunBy + initiator }
 
-// Begins says that a commit's Client is of BegunBy's form.
+// Begins reports whether o only sets a group's starting offset; see BegunBy.
 func (o *Offset) Begins() bool { return strings.HasPrefix(o.Client, begunBy) }
 
-// Begun is who began, of a commit that Begins.
+// Begun returns the initiator of a commit for which Begins is true.
 func (o *Offset) Begun() string { return strings.TrimPrefix(o.Client, begunBy) }
 
-// AppendOffset appends o's binary form; a KindOffsets body is any number of them.
+// AppendOffset appends the encoding of o to dst. A KindOffsets body is a sequence of these.
 func AppendOffset(dst []byte, o *Offset) []byte {
 	dst = appendString(dst, o.Group)
 	dst = appendString(dst, o.Topic)

@@ -7,52 +7,53 @@ import (
 	"slices"
 )
 
-// Limits of one record.
+// Limits on a single record.
 const (
-	LeaseMessagesMax = 64      // messages of one lease, one revival
-	AcksMax          = 1 << 12 // acks of one record
+	LeaseMessagesMax = 64      // messages per lease or revival
+	AcksMax          = 1 << 12 // acks per record
 	LeaseSpanMax     = math.MaxInt32
 )
 
-// PopTo is where a message went whose lease expired, or that was sent back.
+// PopTo is the destination of a message that was sent back or whose lease expired.
 type PopTo uint8
 
-// Where a message goes.
+// Values of PopTo.
 const (
-	ToRetry      PopTo = 1 // a copy is in the retry topic
-	ToDeadLetter PopTo = 2 // a copy is in the dead-letter queue
-	ToNothing    PopTo = 3 // it is gone: retention dropped it, or its topic
+	ToRetry      PopTo = 1 // copied to the retry topic
+	ToDeadLetter PopTo = 2 // copied to the dead-letter queue
+	ToNothing    PopTo = 3 // not copied: the message or its topic was deleted
 )
 
-// PopLease says that a client of a group got messages of a queue and has a time to acknowledge them.
+// PopLease records that a client popped messages from a queue and has InvisibleMillis to ack them.
 type PopLease struct {
 	Group, Topic, Client string
-	Attempt              string // ordered: the client's name of the request, or ""
+	Attempt              string // client's attempt ID for an ordered pop, or ""
 	QueueID              int32
 	Order                bool
-	From                 int64 // the first offset that was looked at: part of the client's handle
-	Next                 int64 // the first one that was not
-	PopMillis            int64 // when: part of the client's handle
+	From                 int64 // first offset scanned; part of the handle
+	Next                 int64 // first offset not scanned
+	PopMillis            int64 // time of the pop; part of the handle
 	InvisibleMillis      int64
-	Offsets              []int64 // of the messages, ascending and each once; others from From to Next did not match
+	Offsets              []int64 // popped offsets, strictly ascending; the others in [From, Next) did not match the filter
 }
 
 const popLeaseSize = 1 + 4 + 4*8 + 2
 
-// Bits of a lease's first byte.
+// Flags in the first byte of an encoded lease.
 const (
 	leaseOrder  = 1
-	leaseSparse = 2 // offsets are written; else the messages are from, from+1 …
+	leaseSparse = 2 // offsets are listed instead of being consecutive from From
 )
 
-// sparse says that the messages are not simply one after the other.
+// sparse reports whether the offsets are anything other than From, From+1, and so on.
 func (r *PopLease) sparse() bool {
 	n := len(r.Offsets)
 	return n > 0 && (r.Offsets[0] != r.From || r.Offsets[n-1] != r.From+int64(n)-1)
 }
 
-// AppendPopLease appends r's binary form, a KindPopLease body: bits 1, queue 4, from 8, next 8, pop 8, invisible 8,
-// messages 2, group, topic, client, attempt and, if it is sparse, offset-from 4 of each message.
+// AppendPopLease appends a KindPopLease body to dst: flags 1, queue 4, from 8, next 8, pop time 8,
+// invisible time 8, message count 2, group, topic, client, attempt. A sparse lease ends with each
+// message's offset relative to From, in 4 bytes.
 func AppendPopLease(dst []byte, r *PopLease) []byte {
 	dst = slices.Grow(dst, popLeaseSize+4*2+len(r.Group)+len(r.Topic)+len(r.Client)+len(r.Attempt))
 	bits := byte(0)
@@ -76,8 +77,8 @@ func AppendPopLease(dst []byte, r *PopLease) []byte {
 	return dst
 }
 
-// DecodePopLease is the inverse of AppendPopLease. It reuses what r holds: decoding the same names again allocates
-// nothing.
+// DecodePopLease is the inverse of AppendPopLease. It reuses r's memory, so decoding the same names
+// again does not allocate.
 func DecodePopLease(b []byte, r *PopLease) error {
 	if len(b) < popLeaseSize || b[0] > leaseOrder|leaseSparse {
 		return fmt.Errorf("%w: lease of %d bytes", ErrFormat, len(b))
@@ -108,14 +109,14 @@ func DecodePopLease(b []byte, r *PopLease) error {
 	return nil
 }
 
-// PopAck is one acknowledged message and the handle that says so.
+// PopAck identifies a popped message by its lease's handle and its offset.
 type PopAck struct {
-	Start     int64 // the lease's From
-	PopMillis int64 // the lease's
+	Start     int64 // PopLease.From of the lease
+	PopMillis int64 // PopLease.PopMillis of the lease
 	Offset    int64
 }
 
-// PopAcks is acknowledgements of one group in one queue.
+// PopAcks records one client's acks for a group and queue.
 type PopAcks struct {
 	Group, Topic, Client string
 	QueueID              int32
@@ -128,8 +129,8 @@ const (
 	popAckSize  = 3 * 8
 )
 
-// AppendPopAcks appends r's binary form, a KindPopAck body: queue 4, at 8, acks 2, group, topic, client, then start 8,
-// pop 8, offset 8 of each.
+// AppendPopAcks appends a KindPopAck body to dst: queue 4, time 8, ack count 2, group, topic,
+// client, then for each ack start 8, pop time 8, offset 8.
 func AppendPopAcks(dst []byte, r *PopAcks) []byte {
 	dst = slices.Grow(dst, popAcksSize+3*2+len(r.Group)+len(r.Topic)+len(r.Client)+popAckSize*len(r.Acks))
 	dst = binary.LittleEndian.AppendUint16(appendInts(append32(dst, r.QueueID), r.AtMillis), uint16(len(r.Acks)))
@@ -142,7 +143,7 @@ func AppendPopAcks(dst []byte, r *PopAcks) []byte {
 	return dst
 }
 
-// DecodePopAcks is the inverse of AppendPopAcks. It reuses what r holds.
+// DecodePopAcks is the inverse of AppendPopAcks. It reuses r's memory.
 func DecodePopAcks(b []byte, r *PopAcks) error {
 	if len(b) < popAcksSize {
 		return fmt.Errorf("%w: acks of %d bytes", ErrFormat, len(b))
@@ -163,19 +164,19 @@ func DecodePopAcks(b []byte, r *PopAcks) error {
 	return nil
 }
 
-// PopChange gives one message another time to be acknowledged.
+// PopChange changes the invisible time of one popped message.
 type PopChange struct {
 	Group, Topic, Client string
 	QueueID              int32
-	PopAck                     // the handle until now
-	AtMillis             int64 // the new pop time; of an ordered message only the beginning of its new time
+	PopAck                     // the message and its current handle
+	AtMillis             int64 // start of the new invisible time; also the new handle's pop time, unless the queue is ordered
 	InvisibleMillis      int64
 }
 
 const popChangeSize = 4 + 5*8
 
-// AppendPopChange appends r's binary form, a KindPopChange body: queue 4, start 8, pop 8, offset 8, at 8, invisible 8,
-// group, topic, client.
+// AppendPopChange appends a KindPopChange body to dst: queue 4, start 8, pop time 8, offset 8, time
+// 8, invisible time 8, group, topic, client.
 func AppendPopChange(dst []byte, r *PopChange) []byte {
 	dst = appendInts(append32(dst, r.QueueID), r.Start, r.PopMillis, r.Offset, r.AtMillis, r.InvisibleMillis)
 	for _, s := range []string{r.Group, r.Topic, r.Client} {
@@ -184,7 +185,7 @@ func AppendPopChange(dst []byte, r *PopChange) []byte {
 	return dst
 }
 
-// DecodePopChange is the inverse of AppendPopChange. It reuses what r holds.
+// DecodePopChange is the inverse of AppendPopChange. It reuses r's memory.
 func DecodePopChange(b []byte, r *PopChange) error {
 	if len(b) < popChangeSize {
 		return fmt.Errorf("%w: change of a lease of %d bytes", ErrFormat, len(b))
@@ -204,12 +205,13 @@ type Revived struct {
 	To     PopTo
 }
 
-// PopRevive takes messages out of a lease that expired; where they are copied to, the copies stand in the same entry.
+// PopRevive removes messages from an expired lease. Any retry or dead-letter copies are stored in
+// the same raft entry.
 type PopRevive struct {
 	Group, Topic string
 	QueueID      int32
-	Start        int64 // the lease's From
-	PopMillis    int64 // the lease's
+	Start        int64 // PopLease.From of the lease
+	PopMillis    int64 // PopLease.PopMillis of the lease
 	AtMillis     int64
 	Messages     []Revived // by ascending offset
 }
@@ -219,8 +221,8 @@ const (
 	revivedSize   = 8 + 1
 )
 
-// AppendPopRevive appends r's binary form, a KindPopRevive body: queue 4, start 8, pop 8, at 8, messages 2, group,
-// topic, then offset 8 and to 1 of each.
+// AppendPopRevive appends a KindPopRevive body to dst: queue 4, start 8, pop time 8, time 8,
+// message count 2, group, topic, then for each message offset 8, destination 1.
 func AppendPopRevive(dst []byte, r *PopRevive) []byte {
 	dst = appendInts(append32(dst, r.QueueID), r.Start, r.PopMillis, r.AtMillis)
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(len(r.Messages)))
@@ -231,7 +233,7 @@ func AppendPopRevive(dst []byte, r *PopRevive) []byte {
 	return dst
 }
 
-// DecodePopRevive is the inverse of AppendPopRevive. It reuses what r holds.
+// DecodePopRevive is the inverse of AppendPopRevive. It reuses r's memory.
 func DecodePopRevive(b []byte, r *PopRevive) error {
 	if len(b) < popReviveSize {
 		return fmt.Errorf("%w: revival of %d bytes", ErrFormat, len(b))
@@ -257,7 +259,8 @@ func DecodePopRevive(b []byte, r *PopRevive) error {
 	return nil
 }
 
-// SentBack says that a consumer could not consume a message and a copy was made (code 36).
+// SentBack records that a consumer failed to consume a message and sent it back (request code 36),
+// and where it was copied.
 type SentBack struct {
 	Group, Topic, Client string
 	QueueID              int32
@@ -268,8 +271,8 @@ type SentBack struct {
 
 const sentBackSize = 4 + 2*8 + 1
 
-// AppendSentBack appends r's binary form: queue 4, offset 8, at 8, to 1, group, topic, client. A KindSentBack body is
-// any number of them.
+// AppendSentBack appends the encoding of r to dst: queue 4, offset 8, time 8, destination 1, group,
+// topic, client. A KindSentBack body is a sequence of these.
 func AppendSentBack(dst []byte, r *SentBack) []byte {
 	dst = append(appendInts(append32(dst, r.QueueID), r.Offset, r.AtMillis), byte(r.To))
 	for _, s := range []string{r.Group, r.Topic, r.Client} {
@@ -278,7 +281,7 @@ func AppendSentBack(dst []byte, r *SentBack) []byte {
 	return dst
 }
 
-// DecodeSentBacks calls f for each of a KindSentBack body and stops at the first error.
+// DecodeSentBacks calls f for each record in a KindSentBack body and stops at the first error.
 func DecodeSentBacks(b []byte, f func(*SentBack) error) error {
 	for len(b) > 0 {
 		if len(b) < sentBackSize || PopTo(b[20]) < ToRetry || PopTo(b[20]) > ToDeadLetter {
@@ -297,7 +300,8 @@ func DecodeSentBacks(b []byte, f func(*SentBack) error) error {
 	return nil
 }
 
-// takeNames reads strings; one that is already there is not made again.
+// takeNames decodes strings into names and returns the rest of b. It does not allocate for a string
+// that already has the decoded value.
 func takeNames(b []byte, names ...*string) ([]byte, error) {
 	for _, s := range names {
 		if len(b) < 2 {

@@ -8,19 +8,20 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Version of the payload format.
+// Version is the version of the payload format.
 const Version = 1
 
-// HeaderSize is the fixed part before commands; OriginSize one message's origin.
+// Sizes in bytes of the payload header and of one message's origin.
 const (
 	HeaderSize = 24
 	OriginSize = 8
 )
 
-// EpochBytes is the span of positions within which a producer ref is defined at least once before its first use.
+// EpochBytes is the length of an epoch, in log positions. A producer ref is defined again in each
+// epoch before its first use there.
 const EpochBytes = 64 << 20
 
-// Record is one committed raft entry as the log returns it. Data is only valid until the reader goes on.
+// Record is one committed raft entry, as read from the log. Data is valid only until the next read.
 type Record struct {
 	Index, Term uint64
 	Pos         int64 // logical position of the record's frame
@@ -28,10 +29,10 @@ type Record struct {
 	Data        []byte
 }
 
-// Kind of a command.
+// Kind is the type of a command.
 type Kind uint16
 
-// Commands. Bodies: JSON for rare ones, the named binary form for frequent ones.
+// Command kinds and their bodies. Rare commands use JSON and frequent ones a binary encoding.
 const (
 	KindProducer    Kind = 1 // Producer, binary
 	KindOffsets     Kind = 2 // offset commits, binary: see AppendOffset
@@ -39,7 +40,7 @@ const (
 	KindTopicDelete Kind = 4 // topic name
 	KindGroupPut    Kind = 5 // JSON catalog.Group
 	KindGroupDelete Kind = 6 // group name
-	KindOffsetReset Kind = 7 // as KindOffsets, but may go backwards and marks a reset
+	KindOffsetReset Kind = 7 // like KindOffsets, but marks a reset and may move offsets backward
 	KindQueueLocks  Kind = 8 // JSON locks.Record
 
 	KindTimerFire   Kind = 9  // binary: see AppendTimerFire
@@ -56,13 +57,13 @@ const (
 	KindTimerRewind Kind = 20 // binary: as KindTimerFire, with a count of 0
 )
 
-// Origin says who sent a message and how long before the batch's now it had been received.
+// Origin records a message's producer and how long before Batch.NowMicros it was received.
 type Origin struct {
 	ProducerRef  uint32
 	WaitedMicros uint32
 }
 
-// Batch is a decoded payload in place.
+// Batch is a decoded payload. It aliases the encoded bytes.
 type Batch struct {
 	NowMicros    int64
 	MessageCount int
@@ -73,10 +74,10 @@ type Batch struct {
 	messagesAt   int
 }
 
-// ErrFormat is wrapped by all that Decode refuses.
+// ErrFormat is wrapped by the errors for malformed payloads and commands.
 var ErrFormat = errors.New("entry: malformed payload")
 
-// Decode takes a payload apart without copying. An empty payload gives an empty batch.
+// Decode splits a payload into its sections without copying. An empty payload yields an empty batch.
 func Decode(data []byte) (Batch, error) {
 	if len(data) == 0 {
 		return Batch{}, nil
@@ -121,7 +122,8 @@ func (b *Batch) Commands(f func(Kind, []byte) error) error {
 	return nil
 }
 
-// Messages calls f for each message in order: its offset within the payload, the message and its origin.
+// Messages calls f for each message in order, with its byte offset in the payload and its origin.
+// It stops at the first error.
 func (b *Batch) Messages(f func(at int, v message.View, o Origin) error) error {
 	rest, at := b.messages, b.messagesAt
 	for i := 0; i < b.MessageCount; i++ {

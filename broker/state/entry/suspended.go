@@ -2,14 +2,14 @@ package entry
 
 import "strings"
 
-// suspendedBy begins the Client of a change that is no failure: the consumer wants the message later, and the try does
-// not count. Only messages of lite topics are suspended.
+// suspendedBy is the Client prefix of a PopChange that postpones a message without counting a
+// failed attempt. Only messages of lite topics can be suspended.
 const suspendedBy = "suspended by "
 
-// SuspendedBy is the Client of such a change.
+// SuspendedBy returns the Client value for a PopChange by which client suspends a message.
 func SuspendedBy(client string) string { return suspendedBy + client }
 
-// Suspended says that a change is one, and by which client.
+// Suspended reports whether c suspends its message and, if so, which client requested it.
 func (c *PopChange) Suspended() (client string, ok bool) {
 	return strings.CutPrefix(c.Client, suspendedBy)
 }

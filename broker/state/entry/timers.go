@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// TimerFire says that the parked messages between two cursors of the timer, without those that were cancelled, are
-// stored again in their real topics by the same entry: Count of them.
+// TimerFire records that the Count pending timers in (From, To] have fired. The same raft entry
+// stores their messages in the real topics.
 type TimerFire struct {
 	From, To timer.Cursor
 	Count    int64
@@ -19,10 +19,12 @@ const (
 	timerFireBytes = 2*cursorBytes + 8
 )
 
-// CancelClientMax bounds the name of who cancelled, bytes; a longer one is cut.
+// CancelClientMax is the maximum length of the client ID in a timer cancellation, in bytes. Longer
+// IDs are truncated.
 const CancelClientMax = 255
 
-// AppendTimerFire appends a KindTimerFire body, little endian: from, to, due time 8 and position 8 each, and count 8.
+// AppendTimerFire appends a KindTimerFire body to dst: the cursors from and to (each due time 8,
+// position 8), then count 8.
 func AppendTimerFire(dst []byte, from, to timer.Cursor, count int64) []byte {
 	return binary.LittleEndian.AppendUint64(appendCursor(appendCursor(dst, from), to), uint64(count))
 }
@@ -35,14 +37,14 @@ func DecodeTimerFire(b []byte) (TimerFire, error) {
 	return TimerFire{cursorAt(b), cursorAt(b[cursorBytes:]), int64(binary.LittleEndian.Uint64(b[2*cursorBytes:]))}, nil
 }
 
-// AppendTimerCancel appends a KindTimerCancel body, little endian: the parked message's due time, ms 8, and position 8,
-// then the client id of who cancelled it, if that is known. The command changes nothing when that message was fired, or
-// cancelled, before.
+// AppendTimerCancel appends a KindTimerCancel body to dst: the parked message's due time 8 and
+// position 8, then the ID of the canceling client, if known. The command has no effect if the
+// message was already fired or canceled.
 func AppendTimerCancel(dst []byte, place timer.Cursor, client string) []byte {
 	return append(appendCursor(dst, place), client[:min(len(client), CancelClientMax)]...)
 }
 
-// DecodeTimerCancel is the inverse of AppendTimerCancel; client is part of b.
+// DecodeTimerCancel is the inverse of AppendTimerCancel. client aliases b.
 func DecodeTimerCancel(b []byte) (place timer.Cursor, client []byte, err error) {
 	if len(b) < cursorBytes || len(b) > cursorBytes+CancelClientMax {
 		return place, nil, fmt.Errorf("%w: a timer's cancel of %d bytes", ErrFormat, len(b))
@@ -50,8 +52,8 @@ func DecodeTimerCancel(b []byte) (place timer.Cursor, client []byte, err error) 
 	return cursorAt(b), b[cursorBytes:], nil
 }
 
-// TimerRepark says that what was pending at positions [From, To), Count messages, is parked again by the same entry,
-// and that everything that was parked before To is void.
+// TimerRepark voids all timers parked before log position To. The same raft entry parks the Count
+// messages that were pending in [From, To) again.
 type TimerRepark struct {
 	From, To, Count int64
 }

@@ -8,38 +8,38 @@ import (
 // TxnDecision is how a transaction ended.
 type TxnDecision uint8
 
-// Decisions.
+// Values of TxnDecision.
 const (
 	TxnCommit   TxnDecision = 1 // the message was stored in its real topic
 	TxnRollback TxnDecision = 2
-	TxnParked   TxnDecision = 3 // given up: the message was moved to TRANS_CHECK_MAX_TIME_TOPIC
+	TxnParked   TxnDecision = 3 // discarded: the message was moved to TRANS_CHECK_MAX_TIME_TOPIC
 )
 
-// TxnHow is who decided.
+// TxnHow identifies what ended a transaction.
 type TxnHow uint8
 
-// Who decides.
+// Values of TxnHow.
 const (
-	TxnByProducer  TxnHow = 1 // code 37 on its own account
-	TxnByCheck     TxnHow = 2 // code 37 as the answer to a check
-	TxnByLastCheck TxnHow = 3 // nobody: the checks are used up, or the message is too old
+	TxnByProducer  TxnHow = 1 // the producer, on its own initiative (request code 37)
+	TxnByCheck     TxnHow = 2 // the producer, in reply to a check (request code 37)
+	TxnByLastCheck TxnHow = 3 // the broker, because the checks ran out or the message is too old
 	TxnByAdmin     TxnHow = 4
 )
 
-// TxnEnd is the decision of one transaction.
+// TxnEnd records the outcome of one transaction.
 type TxnEnd struct {
-	Offset   int64 // of the half message in its queue
-	Position int64 // of the half message in the log
-	AtMillis int64 // when the leader decided
+	Offset   int64 // queue offset of the half message
+	Position int64 // log position of the half message
+	AtMillis int64 // time of the decision, by the leader's clock
 	Decision TxnDecision
 	How      TxnHow
-	Client   string // client id of who decided, or ""
+	Client   string // ID of the client that decided, or ""
 }
 
 const txnEndSize = 8 + 8 + 8 + 1 + 1
 
-// AppendTxnEnd appends e's binary form: offset 8, position 8, at 8, decision 1, how 1, client. A KindTxnEnd body is any
-// number of them.
+// AppendTxnEnd appends the encoding of e to dst: offset 8, position 8, time 8, decision 1, how 1,
+// client. A KindTxnEnd body is a sequence of these.
 func AppendTxnEnd(dst []byte, e *TxnEnd) []byte {
 	for _, v := range []int64{e.Offset, e.Position, e.AtMillis} {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(v))
@@ -70,20 +70,20 @@ func DecodeTxnEnds(b []byte, f func(*TxnEnd) error) error {
 	return nil
 }
 
-// TxnCheck says that a producer was asked what became of a transaction.
+// TxnCheck records that the broker asked a producer for the outcome of a transaction.
 type TxnCheck struct {
-	Offset   int64 // of the half message in its queue
-	Position int64 // of the half message in the log
-	AtMillis int64 // when the leader asked
-	Times    int32 // checks of this half message, this one included
+	Offset   int64 // queue offset of the half message
+	Position int64 // log position of the half message
+	AtMillis int64 // time of the check, by the leader's clock
+	Times    int32 // number of checks so far, including this one
 	Group    string
-	Client   string // client id of the producer that was asked; "" when none of the group is connected
+	Client   string // ID of the producer that was asked; "" if none of the group was connected
 }
 
 const txnCheckSize = 8 + 8 + 8 + 4
 
-// AppendTxnCheck appends c's binary form: offset 8, position 8, at 8, times 4, group, client. A KindTxnCheck body is
-// any number of them.
+// AppendTxnCheck appends the encoding of c to dst: offset 8, position 8, time 8, check count 4,
+// group, client. A KindTxnCheck body is a sequence of these.
 func AppendTxnCheck(dst []byte, c *TxnCheck) []byte {
 	dst = append32(appendInts(dst, c.Offset, c.Position, c.AtMillis), c.Times)
 	return appendString(appendString(dst, c.Group), c.Client)
