@@ -18,7 +18,7 @@ import (
 // damageRows change a member's files.
 func damageRows() []*Row {
 	w := "W1 W2 W7"
-	said := []string{"is damaged", "put aside"}
+	said := []string{"is damaged", "is corrupt", "moving it aside"}
 	row := func(n int, fault string, run func(*Round)) *Row {
 		return &Row{Number: n, Fault: fault, Workload: w, Body: 8 << 10, Pause: 10 * time.Millisecond, Allowed: said,
 			Run: run}
@@ -29,7 +29,7 @@ func damageRows() []*Row {
 	torn.Allowed = append(said, forgot)
 	wiped := row(30, "a node loses its data folder and comes back under its id", wipe)
 	wiped.Body, wiped.Pause = 200, 2*time.Millisecond
-	wiped.Allowed = append(said, "lost its data folder")
+	wiped.Allowed = append(said, "lost its data directory")
 	old := row(29, "an old copy of a data folder is put back", oldCopy)
 	old.Allowed = append(said, forgot)
 	old.Body, old.Pause = 200, 2*time.Millisecond
@@ -368,7 +368,7 @@ func wipe(r *Round) {
 	for r.More(time.Second) {
 	}
 	for _, o := range r.Nodes[:2] {
-		if !strings.Contains(o.Log(), "lost its data folder") {
+		if !strings.Contains(o.Log(), "lost its data directory") {
 			r.Fail("node %d does not say that it refuses the node that lost its data", o.ID)
 		}
 	}

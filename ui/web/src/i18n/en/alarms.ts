@@ -91,7 +91,7 @@ export const alarms = {
   } as Record<string, string>,
   timeline: "Timeline",
   moments: { began: "condition first met", fired: "alert fired", notified: 'notification sent', acknowledged: 'acknowledged', muted: 'muted', unmuted: 'unmuted', resolved: "resolved" } as Record<string, string>,
-  toldState: (state: string) => state === 'firing' ? 'firing' : 'resolved',
+  toldState: (state: string): string => state === 'firing' ? 'firing' : 'resolved',
   related: "Related alerts",
   noRelated: "None in the last 30 days.",
   dialog: {

@@ -11,7 +11,7 @@ export const analysis = {
   metric: 'Duration',
   metrics: { total: "Store to ack", wait: "Store to delivery", hold: "Delivery to ack", store: "Send to store" } as Record<string, string>,
   alikeText: "These messages have the same distribution of tags, keys, queues, clients, producers, sizes and properties as the others. The cause may be elsewhere, so check the consumer group and the events at that time.",
-  tooFewText: (least: number) => `A comparison needs at least 3 selected messages and ${least} messages in total. Choose a longer time range.`,
+  tooFewText: (least: number) => `A comparison needs at least 3 selected messages and ${counted(least, 'message')} in total. Choose a longer time range.`,
   noneOfSetText: (n: string) => `${counted(n, 'other message was', 'other messages were')} examined.`,
   nothing: "No messages were stored in this time range",
   notRecorded: "No trail data for this time range",

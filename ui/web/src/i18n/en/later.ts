@@ -4,7 +4,7 @@ export const scheduled = {
   title: 'Scheduled',
   tabs: { next: "Pending", fired: 'Delivered', cancelled: "Canceled" },
   find: "exact key",
-  sentence: (n: string, more: boolean) => more ? `Showing the next ${n} messages due` : counted(n, 'pending message'),
+  sentence: (n: string, more: boolean) => more ? `Showing the next ${counted(n, 'message')} due` : counted(n, 'pending message'),
   due: 'Due',
   dueIn: "Due in",
   stored: 'Stored',

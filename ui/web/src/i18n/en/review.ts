@@ -1,3 +1,5 @@
+import { counted } from './counted'
+
 export const review = {
   title: 'Review',
   about: "Problems in the selected time range",
