@@ -7,61 +7,62 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// Identity is what a client said of itself in its heartbeat or request headers.
+// Identity is what a client reported about itself in a heartbeat or in request headers.
 type Identity struct {
 	ClientID string
-	Language string // JAVA, GO …
-	Version  string // V5_5_0 …
+	Language string // such as JAVA or GO
+	Version  string // such as V5_5_0
 }
 
-// Client is one connection as a front knows it. The front creates it at accept and closes it once.
+// Client is one client connection. A protocol frontend creates it when it accepts the connection,
+// and calls End when the connection closes.
 type Client struct {
 	Addr      netip.AddrPort
 	Protocol  string // remoting or grpc
 	addrText  string
 	identity  atomic.Pointer[Identity]
 	closed    atomic.Bool
-	producers map[string]*producer // by group; used by the connection's reading goroutine only
-	last      *producer            // of the last message; likewise
-	// Target is what sending keeps of the last message's topic.
+	producers map[string]*producer // by group; used only by the connection's read goroutine
+	last      *producer            // producer of the last message; read goroutine only
+	// Target is the send path's cache for the topic of the last message.
 	Target any
 }
 
-// producer is one producer group of a connection; it is defined anew when the client tells another identity.
+// producer is one producer group on a connection. It is replaced when the client's identity changes.
 type producer struct {
 	shard.Producer
 	identity *Identity
 }
 
-const producersMax = 1000 // groups of one connection
+const maxProducers = 1000 // producer groups cached per connection
 
-// NewClient is a connection that has not said who it is.
+// NewClient returns a Client with an empty identity.
 func NewClient(addr netip.AddrPort, protocol string) *Client {
 	c := &Client{Addr: addr, addrText: addr.String(), Protocol: protocol, producers: map[string]*producer{}}
 	c.identity.Store(&Identity{})
 	return c
 }
 
-// Gone says that its connection ended.
+// Gone reports whether the connection has closed.
 func (c *Client) Gone() bool { return c.closed.Load() }
 
-// End says that its connection ended.
+// End marks the connection as closed.
 func (c *Client) End() { c.closed.Store(true) }
 
-// AddrText is the client's ip:port.
+// AddrText returns the client's address as ip:port.
 func (c *Client) AddrText() string { return c.addrText }
 
-// Identity is the latest one told.
+// Identity returns the identity that the client reported last.
 func (c *Client) Identity() Identity { return *c.identity.Load() }
 
-// SetIdentity stores what the client said of itself.
+// SetIdentity records the identity that the client reported.
 func (c *Client) SetIdentity(id Identity) {
 	if *c.identity.Load() != id {
 		c.identity.Store(&id)
 	}
 }
 
-// Name is what the trail calls a client: its id, or its address before it told one.
+// Name returns the client's name in the trail: its ID, or its address if it has not reported an ID.
 func (c *Client) Name() string {
 	if id := c.Identity().ClientID; id != "" {
 		return id
@@ -69,7 +70,8 @@ func (c *Client) Name() string {
 	return c.addrText
 }
 
-// Producer finds or makes the trail's name of a producer group of this connection.
+// Producer returns the record that identifies a producer group of connection c in the trail,
+// creating it if necessary.
 func (s *Store) Producer(c *Client, group []byte) *shard.Producer {
 	id := c.identity.Load()
 	if c.last == nil || c.last.Group != string(group) {
@@ -78,7 +80,7 @@ func (s *Store) Producer(c *Client, group []byte) *shard.Producer {
 	if p := c.last; p != nil && p.identity == id {
 		return &p.Producer
 	}
-	if len(c.producers) >= producersMax {
+	if len(c.producers) >= maxProducers {
 		clear(c.producers)
 	}
 	p := &producer{identity: id}

@@ -7,15 +7,15 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// outPairsMax bounds the pairs of topic and group that are counted apart; what comes later is counted together, as
-// RocketMQ does with series beyond its limit.
-const outPairsMax = 50_000
+// maxOutPairs limits the number of (topic, group) pairs with their own counters. Further pairs
+// share one counter, as in RocketMQ.
+const maxOutPairs = 50_000
 
-// OtherOut stands for topic and group of what is counted together.
+// OtherOut is the topic and group name of the shared overflow counter.
 const OtherOut = "_other"
 
-// OutCounters count what answers hand out: per topic and group, and per group. The zero value is ready. A counter that
-// exists is found under the read lock, without making a key, so that an answer costs two look-ups and no allocation.
+// OutCounters counts delivered messages per (topic, group) pair and per group. Updating an existing
+// counter takes only the read lock and does not allocate. The zero value is ready to use.
 type OutCounters struct {
 	mu     sync.RWMutex
 	pairs  map[OutPair]*OutCount
@@ -23,37 +23,37 @@ type OutCounters struct {
 	rest   OutCount
 }
 
-// groupCount is about a group, whatever the topic.
+// groupCount holds a group's counters across all topics.
 type groupCount struct {
-	messages atomic.Int64 // that it was handed
-	answered atomic.Int64 // ms: when it settled messages last
+	messages atomic.Int64 // messages delivered
+	answered atomic.Int64 // time of the last ack or invisible-time change, in Unix ms
 }
 
-// OutPair is what is counted apart.
+// OutPair identifies an OutCount.
 type OutPair struct{ Topic, Group string }
 
-// OutCount is what was handed out of one pair.
+// OutCount holds the delivery counters of one topic and group.
 type OutCount struct {
 	Messages, Bytes atomic.Int64
-	SentBack        atomic.Int64 // messages that a consumer sent back to be retried
-	// Of pops that are not in order: leases, acknowledgements, and messages that came to the retry topic because nobody
-	// acknowledged them.
+	SentBack        atomic.Int64 // messages that consumers sent back for a retry
+	// Counters for unordered pops: leases granted, acks, and messages moved to the retry topic
+	// because their lease expired.
 	Leases, Acks, Revived atomic.Int64
 	group                 *groupCount
 }
 
-// Of is the counter of a pair.
+// Of returns the counters of a topic and group, creating them if necessary.
 func (o *OutCounters) Of(topic, group string) *OutCount {
 	o.mu.RLock()
 	c := o.pairs[OutPair{topic, group}]
 	o.mu.RUnlock()
 	if c == nil {
-		c = o.first(OutPair{topic, group})
+		c = o.create(OutPair{topic, group})
 	}
 	return c
 }
 
-// Each visits the counters of all pairs.
+// Each calls visit for every pair while holding the read lock.
 func (o *OutCounters) Each(visit func(OutPair, *OutCount)) {
 	o.mu.RLock()
 	defer o.mu.RUnlock()
@@ -62,7 +62,7 @@ func (o *OutCounters) Each(visit func(OutPair, *OutCount)) {
 	}
 }
 
-// add counts one answer.
+// add counts the messages of one response.
 func (o *OutCounters) add(topic, group string, messages, bytes int) {
 	c := o.Of(topic, group)
 	c.Messages.Add(int64(messages))
@@ -72,14 +72,14 @@ func (o *OutCounters) add(topic, group string, messages, bytes int) {
 	}
 }
 
-// first gives the counter of a pair that had none.
-func (o *OutCounters) first(k OutPair) *OutCount {
+// create adds counters for a new pair, or returns the overflow counter if the limit is reached.
+func (o *OutCounters) create(k OutPair) *OutCount {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if c := o.pairs[k]; c != nil {
-		return c // another goroutine was first
+		return c // another goroutine created it
 	}
-	if len(o.pairs) >= outPairsMax {
+	if len(o.pairs) >= maxOutPairs {
 		return &o.rest
 	}
 	if o.pairs == nil {
@@ -102,14 +102,14 @@ func (o *OutCounters) groupLocked(name string) *groupCount {
 	return g
 }
 
-// Answered keeps that a group settled messages: it acknowledged them, or wants more time for them.
+// Answered records the time at which a group acknowledged messages or changed their invisible time.
 func (o *OutCounters) Answered(group string, millis int64) {
 	o.mu.RLock()
 	g := o.groups[group]
 	o.mu.RUnlock()
 	if g == nil {
 		o.mu.Lock()
-		if len(o.groups) >= outPairsMax {
+		if len(o.groups) >= maxOutPairs {
 			o.mu.Unlock()
 			return
 		}
@@ -119,7 +119,8 @@ func (o *OutCounters) Answered(group string, millis int64) {
 	g.answered.Store(millis)
 }
 
-// LastAnswer is when a group settled messages last, ms; 0: not since this process's start.
+// LastAnswer returns the time last recorded by Answered, in Unix ms, or 0 if there is none since
+// the process started.
 func (o *OutCounters) LastAnswer(group string) int64 {
 	o.mu.RLock()
 	defer o.mu.RUnlock()
@@ -129,7 +130,7 @@ func (o *OutCounters) LastAnswer(group string) int64 {
 	return 0
 }
 
-// OfGroup is how many messages a group was handed.
+// OfGroup returns the number of messages delivered to a group.
 func (o *OutCounters) OfGroup(name string) int64 {
 	o.mu.RLock()
 	defer o.mu.RUnlock()
@@ -139,8 +140,8 @@ func (o *OutCounters) OfGroup(name string) int64 {
 	return 0
 }
 
-// List gives all counters, but those that are gone: they are forgotten, which makes room for others. A group that has
-// none left is forgotten with them.
+// List returns a snapshot of the counters. It omits and deletes the pairs for which gone returns
+// true, along with any groups that have no pairs left.
 func (o *OutCounters) List(gone func(OutPair) bool) []inspect.Out {
 	var dead []OutPair
 	o.mu.RLock()
@@ -150,11 +151,11 @@ func (o *OutCounters) List(gone func(OutPair) bool) []inspect.Out {
 			dead = append(dead, k)
 			continue
 		}
-		out = append(out, c.told(k))
+		out = append(out, c.snapshot(k))
 	}
 	o.mu.RUnlock()
 	if o.rest.Messages.Load() > 0 {
-		out = append(out, o.rest.told(OutPair{OtherOut, OtherOut}))
+		out = append(out, o.rest.snapshot(OutPair{OtherOut, OtherOut}))
 	}
 	if len(dead) > 0 {
 		o.forget(dead)
@@ -162,7 +163,7 @@ func (o *OutCounters) List(gone func(OutPair) bool) []inspect.Out {
 	return out
 }
 
-func (c *OutCount) told(k OutPair) inspect.Out {
+func (c *OutCount) snapshot(k OutPair) inspect.Out {
 	return inspect.Out{Topic: k.Topic, Group: k.Group, Messages: c.Messages.Load(), Bytes: c.Bytes.Load(),
 		Leases: c.Leases.Load(), Acks: c.Acks.Load(), Revived: c.Revived.Load()}
 }

@@ -11,14 +11,14 @@ import (
 
 func TestOutIsBounded(t *testing.T) {
 	var o OutCounters
-	for i := range outPairsMax + 10 {
+	for i := range maxOutPairs + 10 {
 		o.add("t", fmt.Sprint("g", i), 2, 5)
 	}
 	o.add("t", "g0", 1, 1)
 	got := o.List(func(OutPair) bool { return false })
 	i := slices.IndexFunc(got, func(v inspect.Out) bool { return v.Topic == OtherOut })
-	if len(got) != outPairsMax+1 || i < 0 || got[i].Messages != 20 || got[i].Bytes != 50 || o.OfGroup("g0") != 3 ||
-		len(o.groups) != outPairsMax {
+	if len(got) != maxOutPairs+1 || i < 0 || got[i].Messages != 20 || got[i].Bytes != 50 || o.OfGroup("g0") != 3 ||
+		len(o.groups) != maxOutPairs {
 		t.Errorf("%d counters, %d groups", len(got), len(o.groups))
 	}
 }

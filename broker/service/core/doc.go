@@ -1,12 +1,9 @@
-// Package core is what all parts of the service stand on.
+// Package core holds the types that all parts of the broker service share.
 //
-//   - Store (store.go): the log and the tables of this broker group, and how they are read. It turns the shard's errors
-//     into answers.
-//   - Error (errors.go): a refusal with RocketMQ's response code.
-//   - Client (client.go): one connection as a front knows it.
-//   - Scan (scan.go): reads the messages of a queue that match a Filter (filter.go). Pull and pop share it.
-//   - OutCounters (counters.go): what consumer groups were handed.
-//   - WaitHeap (waitheap.go): requests that wait, by deadline.
+// Store gives access to a broker group's log and tables, and converts shard errors to an Error,
+// which carries a RocketMQ response code. Client represents a client connection. Scan reads the
+// messages of a queue that match a Filter, and WaitHeap orders long polls by deadline; both are
+// used by pull and pop.
 //
-// Nothing here starts a goroutine.
+// The package starts no goroutines.
 package core

@@ -40,24 +40,24 @@ const (
 	CodeLiteSubscriptionQuota    = 2018
 )
 
-// Error is a refusal that reaches the client.
+// Error is an error that is sent to the client, with a RocketMQ response code.
 type Error struct {
 	Code   int
 	Text   string
-	Reason string // tells refusals apart that share a code; "": the code says enough
-	Cause  error  // for the broker's log; never sent
+	Reason string // distinguishes errors with the same code; may be empty
+	Cause  error  // for the broker's log; never sent to the client
 }
 
-// Reasons. A response has its reason in the field ReasonField.
+// Values of Error.Reason, and ReasonField, the response field that carries them.
 const (
 	ReasonField = "reason"
 
-	RecallTooLate = "too-late" // the message is delivered
-	RecallAlready = "already"  // it was cancelled before
-	RecallUnknown = "unknown"  // no such message is scheduled, or was delivered
+	RecallTooLate = "too-late" // the message has already been delivered
+	RecallAlready = "already"  // the message has already been canceled
+	RecallUnknown = "unknown"  // no such message is scheduled or known to be delivered
 )
 
-// RecallCancelled is the outcome of a cancel that is not refused.
+// RecallCancelled is the outcome of a successful recall.
 const RecallCancelled = "cancelled"
 
 func (e *Error) Error() string {
@@ -69,45 +69,46 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Cause }
 
-// NotLed says that nothing was done, because this member does not lead its broker group: the leader may be asked.
+// NotLed reports whether the request had no effect because this replica is not the leader. It is
+// safe to retry on the leader.
 func (e *Error) NotLed() bool { return e != nil && errors.Is(e.Cause, shard.ErrNotLeader) }
 
-// Uncertain says that what was asked may be done or not.
+// Uncertain reports whether the outcome is unknown: the request may or may not have taken effect.
 func (e *Error) Uncertain() bool {
 	return e != nil && (errors.Is(e.Cause, shard.ErrUncertain) || errors.Is(e.Cause, context.Canceled) ||
 		errors.Is(e.Cause, context.DeadlineExceeded))
 }
 
-// Refuse makes an Error.
+// Refuse returns an Error with the given code and formatted text.
 func Refuse(code int, format string, args ...any) *Error {
 	return &Error{Code: code, Text: fmt.Sprintf(format, args...)}
 }
 
-// RefuseFor is Refuse with a reason.
+// RefuseFor is like Refuse but also sets Reason.
 func RefuseFor(reason string, code int, format string, args ...any) *Error {
 	e := Refuse(code, format, args...)
 	e.Reason = reason
 	return e
 }
 
-// TopicMissing is the answer for a topic that there is not.
+// TopicMissing returns the error for a topic that does not exist.
 func TopicMissing(name string) *Error {
 	return Refuse(CodeTopicNotExist,
 		"topic[%s] not exist, apply first please! See https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.",
 		name)
 }
 
-// OutcomeUnknown begins the answer to what may have been stored or not. Its code is SYSTEM_ERROR: that is one with
-// which RocketMQ's producers send again, to another broker group if there is one
-// (DefaultMQProducer.retryResponseCodes).
+// OutcomeUnknown is the prefix of the error text for a write that may or may not have been stored.
+// The error has the code SYSTEM_ERROR, which makes RocketMQ producers retry, on another broker
+// group if there is one (DefaultMQProducer.retryResponseCodes).
 const OutcomeUnknown = "[OUTCOME NOT KNOWN]"
 
-// Refuse gives the answer for what the shard says.
+// Refuse converts an error from the shard to an Error for the client. It returns nil if err is nil.
 func (s *Store) Refuse(err error) *Error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, shard.ErrUncertain): // it may wrap why
+	case errors.Is(err, shard.ErrUncertain): // checked first because it may wrap one of the errors below
 		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the leader of the broker group " + s.Opts.Broker +
 			" changed or stopped while it was stored: it may be stored or not, and who sends it again may store it twice",
 			Cause: err}
@@ -134,7 +135,8 @@ func (s *Store) Refuse(err error) *Error {
 		Text: "service not available now: the log failed, see the broker's log", Cause: err}
 }
 
-// Unreadable gives the answer for an index that cannot be read.
+// Unreadable logs a failure to read the index and returns the Error for the client. It returns nil
+// if err is nil.
 func (s *Store) Unreadable(err error) *Error {
 	if err == nil {
 		return nil

@@ -9,31 +9,32 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Filter is a subscription's expression as the broker evaluates it. Tags are compared by their hash, which the queue
-// index has; different tags may have the same. Java's and Go's remoting clients compare the texts themselves; for
-// others the broker does. SQL92 needs the message's properties. With neither, all pass.
+// Filter is a compiled subscription expression. A tag filter first compares the tag hashes in the
+// queue index. Hashes can collide, so the tags themselves must also be compared: the Java and Go
+// remoting clients do that on their side, and the broker does it for other clients. An SQL92 filter
+// is evaluated on the message's properties. The zero Filter matches all messages.
 type Filter struct {
 	hashes map[int32]struct{}
-	tags   map[string]struct{} // the texts
+	tags   map[string]struct{}
 	sql    *sql92.Filter
 }
 
-// Kinds of expressions (org.apache.rocketmq.common.filter.ExpressionType).
+// Expression types (org.apache.rocketmq.common.filter.ExpressionType).
 const (
 	ExpressionTag = "TAG"
 	ExpressionSQL = "SQL92"
 )
 
 const (
-	expressionMax = 64 << 10 // bytes of a subscription
-	filtersMax    = 10_000   // compiled tag expressions kept
-	filterKeep    = 1 << 10  // bytes of a tag expression that is kept; a longer one is compiled each time
-	sqlKeep       = 1 << 20  // bytes of all SQL92 expressions that are kept compiled
+	maxExpressionBytes = 64 << 10 // length of a tag expression
+	maxCachedFilters   = 10_000   // cached tag filters
+	maxCachedTagBytes  = 1 << 10  // longest tag expression that is cached
+	maxCachedSQLBytes  = 1 << 20  // total length of the cached SQL92 expressions
 )
 
 const parseFailed = "parse the consumer's subscription failed: "
 
-// matches says whether a message with this tag passes; it knows nothing of SQL92.
+// matches reports whether a tag hash passes the filter. It is always true for an SQL92 filter.
 func (f *Filter) matches(tagHash int32) bool {
 	if f.hashes == nil {
 		return true
@@ -42,7 +43,7 @@ func (f *Filter) matches(tagHash int32) bool {
 	return ok
 }
 
-// tagged says whether a message passes that matches.
+// tagged reports whether the message's tag passes the filter, comparing the tag itself and not its hash.
 func (f *Filter) tagged(v message.View) bool {
 	if f.tags == nil {
 		return true
@@ -51,7 +52,7 @@ func (f *Filter) tagged(v message.View) bool {
 	return ok
 }
 
-// Passes says whether a message matches.
+// Passes reports whether a message matches the filter.
 func (f *Filter) Passes(v message.View) bool {
 	if f.sql == nil {
 		return f.tagged(v)
@@ -61,17 +62,17 @@ func (f *Filter) Passes(v message.View) bool {
 	return f.sql.Match(v.Properties(), scratch)
 }
 
-// All says that all messages match.
+// All reports whether the filter matches every message.
 func (f *Filter) All() bool { return f.tags == nil && f.sql == nil }
 
-// Filters are the compiled subscriptions. The zero value is ready.
+// Filters is a cache of compiled filters. The zero value is ready to use.
 type Filters struct {
 	tags  sync.Map // expression → *Filter
 	count atomic.Int64
 	sql   sqlFilters
 }
 
-// Of compiles a subscription, or finds it compiled.
+// Of returns the filter for an expression of the given type, compiling it if it is not cached.
 func (s *Filters) Of(kind, expression string) (*Filter, *Error) {
 	switch kind {
 	case "", ExpressionTag:
@@ -86,15 +87,15 @@ func (s *Filters) ofTags(expression string) (*Filter, *Error) {
 	if f, ok := s.tags.Load(expression); ok {
 		return f.(*Filter), nil
 	}
-	if len(expression) > expressionMax {
+	if len(expression) > maxExpressionBytes {
 		return nil, Refuse(CodeSubscriptionParseFailed, parseFailed+"it has %d bytes, the limit is %d", len(expression),
-			expressionMax)
+			maxExpressionBytes)
 	}
 	f := parseTags(expression)
-	if len(expression) > filterKeep {
+	if len(expression) > maxCachedTagBytes {
 		return f, nil
 	}
-	if s.count.Add(1) > filtersMax {
+	if s.count.Add(1) > maxCachedFilters {
 		s.tags.Clear()
 		s.count.Store(1)
 	}
@@ -102,7 +103,8 @@ func (s *Filters) ofTags(expression string) (*Filter, *Error) {
 	return f, nil
 }
 
-// parseTags reads `a || b`; empty and * take all (org.apache.rocketmq.remoting.protocol.filter.FilterAPI).
+// parseTags parses an expression of the form "a || b". An empty expression or "*" matches all
+// messages (org.apache.rocketmq.remoting.protocol.filter.FilterAPI).
 func parseTags(expression string) *Filter {
 	if e := strings.TrimSpace(expression); e == "" || e == "*" {
 		return &Filter{}
@@ -118,15 +120,16 @@ func parseTags(expression string) *Filter {
 	return f
 }
 
-// sqlFilters keeps compiled SQL92 expressions; when they are too many, all are forgotten and compiled as they are asked
-// for. The zero value is ready.
+// sqlFilters caches compiled SQL92 expressions. The cache is cleared when it is full. The zero
+// value is ready to use.
 type sqlFilters struct {
 	mu    sync.RWMutex
 	by    map[string]*Filter
-	bytes int // of expressions in by
+	bytes int // total length of the keys of by
 }
 
-// of compiles an expression, or finds it compiled. The error's text names the place in the expression.
+// of returns the filter for an expression, compiling it if it is not cached. The error text gives
+// the position of a syntax error.
 func (c *sqlFilters) of(expression string) (*Filter, *Error) {
 	c.mu.RLock()
 	f := c.by[expression]
@@ -149,7 +152,7 @@ func (c *sqlFilters) keep(expression string, f *Filter) {
 	if c.by[expression] != nil {
 		return
 	}
-	if c.by == nil || c.bytes+len(expression) > sqlKeep {
+	if c.by == nil || c.bytes+len(expression) > maxCachedSQLBytes {
 		c.by, c.bytes = map[string]*Filter{}, 0
 	}
 	c.by[strings.Clone(expression)] = f

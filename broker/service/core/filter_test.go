@@ -14,7 +14,7 @@ func TestCompiledExpressionsAreBounded(t *testing.T) {
 		if _, err := c.of(fmt.Sprintf("a = '%s%d'", pad, i)); err != nil {
 			t.Fatal(err)
 		}
-		if c.bytes > sqlKeep || len(c.by) > sqlKeep/len(pad) {
+		if c.bytes > maxCachedSQLBytes || len(c.by) > maxCachedSQLBytes/len(pad) {
 			t.Fatalf("%d expressions of %d bytes are kept", len(c.by), c.bytes)
 		}
 	}

@@ -9,10 +9,11 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// histogramsMax bounds what is told apart; what comes later is counted together, as OtherOut.
-const histogramsMax = 10_000
+// maxHistogramSeries limits the label combinations of a Histogram. Further ones are counted under OtherOut.
+const maxHistogramSeries = 10_000
 
-// Histogram counts values by what they are of. Its bounds are set before it is used.
+// Histogram counts values in buckets, separately for each combination of up to two labels. Bounds
+// must be set before use.
 type Histogram struct {
 	Bounds []int64
 
@@ -25,29 +26,30 @@ type counts struct {
 	sum     atomic.Int64
 }
 
-// Bounds are RocketMQ's (org.apache.rocketmq.store.metrics.DefaultStoreMetricsManager,
+// The bucket bounds match RocketMQ's (org.apache.rocketmq.store.metrics.DefaultStoreMetricsManager,
 // org.apache.rocketmq.broker.metrics.BrokerMetricsManager).
 var (
-	delayBounds  = []int64{60, 600, 3600, 12 * 3600, 24 * 3600, 3 * 24 * 3600} // s
-	commitBounds = []int64{5, 60, 600, 3600, 12 * 3600, 24 * 3600}             // s
-	makeBounds   = []int64{10, 100, 1000, 3000, 5000}                          // ms
+	delayBounds  = []int64{60, 600, 3600, 12 * 3600, 24 * 3600, 3 * 24 * 3600} // seconds
+	commitBounds = []int64{5, 60, 600, 3600, 12 * 3600, 24 * 3600}             // seconds
+	createBounds = []int64{10, 100, 1000, 3000, 5000}                          // milliseconds
 )
 
-// Histograms are those of a broker group since the process began.
+// Histograms holds a broker group's histograms since the process started: the delays of scheduled
+// messages, the time until transactions commit, and the time taken to create topics and groups.
 type Histograms struct{ Delays, Commits, Topics, Groups Histogram }
 
 func (h *Histograms) init() {
-	h.Delays.Bounds, h.Commits.Bounds, h.Topics.Bounds, h.Groups.Bounds = delayBounds, commitBounds, makeBounds,
-		makeBounds
+	h.Delays.Bounds, h.Commits.Bounds, h.Topics.Bounds, h.Groups.Bounds = delayBounds, commitBounds, createBounds,
+		createBounds
 }
 
-// List gives them all.
+// List returns a snapshot of all histograms.
 func (h *Histograms) List() inspect.Histograms {
 	return inspect.Histograms{Delays: h.Delays.list(), Commits: h.Commits.list(), Topics: h.Topics.list(),
 		Groups: h.Groups.list()}
 }
 
-// Observe counts a value.
+// Observe records a value under the given labels. A negative value counts as 0.
 func (h *Histogram) Observe(value int64, of ...string) {
 	var k [2]string
 	copy(k[:], of)
@@ -55,7 +57,7 @@ func (h *Histogram) Observe(value int64, of ...string) {
 	c := h.all[k]
 	h.mu.RUnlock()
 	if c == nil {
-		c = h.first(k)
+		c = h.create(k)
 	}
 	value = max(value, 0)
 	at, _ := slices.BinarySearch(h.Bounds, value)
@@ -63,13 +65,13 @@ func (h *Histogram) Observe(value int64, of ...string) {
 	c.sum.Add(value)
 }
 
-func (h *Histogram) first(k [2]string) *counts {
+func (h *Histogram) create(k [2]string) *counts {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.all == nil {
 		h.all = map[[2]string]*counts{}
 	}
-	if h.all[k] == nil && len(h.all) >= histogramsMax {
+	if h.all[k] == nil && len(h.all) >= maxHistogramSeries {
 		k = [2]string{OtherOut}
 	}
 	c := h.all[k]

@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// LastPull is the newest request for a queue of a consumer group, for the console.
+// LastPull describes a consumer group's latest pull or pop of a queue. The console shows it.
 type LastPull struct {
 	Client string
 	Offset int64
@@ -19,10 +19,12 @@ type LastPull struct {
 	Blocked string
 }
 
-// LastPulls has one for each queue and consumer group. The zero value is ready, and safe for concurrent use.
+// LastPulls holds a LastPull for each consumer group and queue. It is safe for concurrent use, and
+// the zero value is ready to use.
 type LastPulls [64]pullStripe
 
-// pullStripe has a lock of its own, because every pull and pop takes one.
+// pullStripe is one stripe of LastPulls. Striping reduces lock contention, since every pull and pop
+// updates an entry.
 type pullStripe struct {
 	mu  sync.Mutex
 	all map[offset.Key]LastPull
@@ -34,7 +36,7 @@ func (l *LastPulls) stripe(k offset.Key) *pullStripe {
 	return &l[(maphash.String(stripeSeed, k.Group)+uint64(k.QueueID))%uint64(len(l))]
 }
 
-// Get is false for a queue that the consumer group has not asked for.
+// Get returns the latest request for k, or false if there has been none.
 func (l *LastPulls) Get(k offset.Key) (LastPull, bool) {
 	s := l.stripe(k)
 	s.mu.Lock()
@@ -43,7 +45,7 @@ func (l *LastPulls) Get(k offset.Key) (LastPull, bool) {
 	return p, ok
 }
 
-// Set allocates nothing for a key that is known.
+// Set records p as the latest request for k. It does not allocate if k is already present.
 func (l *LastPulls) Set(k offset.Key, p LastPull) {
 	s := l.stripe(k)
 	s.mu.Lock()
@@ -65,7 +67,8 @@ func (l *LastPulls) Finish(k offset.Key, next int64, blocked string) {
 	}
 }
 
-// Forget drops the requests of deleted topics or consumer groups. Pulls wait meanwhile, so gone must be quick.
+// Forget deletes the entries for which gone returns true. gone is called with a lock held that
+// pulls need, so it must be fast.
 func (l *LastPulls) Forget(gone func(offset.Key) bool) {
 	for i := range l {
 		s := &l[i]

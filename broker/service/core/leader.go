@@ -7,10 +7,10 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// Grouped says whether the broker group has, or may get, more than this member.
+// Grouped reports whether the broker group has, or may later have, more than one replica.
 func (s *Store) Grouped() bool { return s.Opts.Send != nil }
 
-// Leads says whether this member may answer as the leader of its broker group.
+// Leads reports whether this replica may serve requests as the leader of its broker group.
 func (s *Store) Leads() bool {
 	if s.Grouped() {
 		return s.Shard.Leads()
@@ -18,8 +18,8 @@ func (s *Store) Leads() bool {
 	return s.Shard.Failed() == nil
 }
 
-// Leader is the member that leads the broker group as far as this one knows; 0: nobody does yet. A member that was
-// voted in and has not found its place in the log is not there yet.
+// Leader returns the ID of the leader as known to this replica, or 0 if there is none. It also
+// returns 0 if this replica has been elected but is not yet ready to serve.
 func (s *Store) Leader() uint64 {
 	st := s.Shard.Status()
 	if st.Lead == st.ID && !st.Leads {
@@ -28,8 +28,8 @@ func (s *Store) Leader() uint64 {
 	return st.Lead
 }
 
-// LeaderOnly is the answer of a member that does not lead its group to what only the leader may do; nil for one that
-// does.
+// LeaderOnly guards operations that only the leader may perform. It returns nil on the leader, and
+// otherwise the error for the client.
 func (s *Store) LeaderOnly() *Error {
 	if !s.Grouped() || s.Shard.Leads() {
 		return nil
@@ -37,16 +37,18 @@ func (s *Store) LeaderOnly() *Error {
 	return s.Refuse(shard.ErrNotLeader)
 }
 
-// readPatience is how long a read waits for a majority to confirm that this member still leads.
-const readPatience = 2 * time.Second
+// readBarrierTimeout is how long a read waits for a majority to confirm that this replica is still
+// the leader.
+const readBarrierTimeout = 2 * time.Second
 
-// AsLeader reads when it is certain that no other member has been voted in since, and answered something newer: a
-// majority says so after the read was asked for. A group of one is always certain.
+// AsLeader performs a linearizable read. It calls read only after a majority has confirmed that
+// this replica is still the leader, so no newer leader can have served later data. A single replica
+// needs no confirmation.
 func (s *Store) AsLeader(read func() (int64, *Error)) (int64, *Error) {
 	if !s.Grouped() {
 		return read()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), readPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), readBarrierTimeout)
 	defer cancel()
 	if err := s.Shard.Barrier(ctx); err != nil {
 		return 0, s.Refuse(err)

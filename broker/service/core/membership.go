@@ -2,21 +2,23 @@ package core
 
 import "github.com/contrailmq/contrail/broker/observe/inspect"
 
-// Membership is what the fronts know of clients; the console's views join it.
+// Membership provides the protocol frontends' view of the connected clients.
 type Membership interface {
-	// Group gives Online, Model, ConsumeType, Members, LastSeen, Subscriptions and Consistent.
+	// Group returns a consumer group with the fields Online, Model, ConsumeType, Members, LastSeen,
+	// Subscriptions and Consistent filled in.
 	Group(name string) (inspect.Group, bool)
 	Groups() []string
 	TopicGroups(topic string) []string
 	Clients() []inspect.Client
-	// Client is one connection with what it told; addr "": of several with the id, the one that was heard last.
+	// Client returns the details of the connection with the given client ID and address. If addr is
+	// empty, it picks the connection with the latest heartbeat.
 	Client(id, addr string) (inspect.ClientDetail, bool)
 }
 
-// SetMembership tells who knows the clients.
+// SetMembership sets the source of information about connected clients.
 func (s *Store) SetMembership(m Membership) { s.members.Store(&m) }
 
-// Membership is what the fronts know of clients.
+// Membership returns the value set by SetMembership, or Nobody if there is none.
 func (s *Store) Membership() Membership {
 	if m := s.members.Load(); m != nil {
 		return *m
@@ -24,7 +26,7 @@ func (s *Store) Membership() Membership {
 	return Nobody{}
 }
 
-// Nobody is the membership before a front told who is there.
+// Nobody is a Membership without clients.
 type Nobody struct{}
 
 func (Nobody) Group(string) (inspect.Group, bool) { return inspect.Group{}, false }

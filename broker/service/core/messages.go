@@ -39,7 +39,7 @@ func (s *Store) MessageAt(position int64) (message.View, error) {
 	if err != nil || v.Position() != position {
 		return nil, ErrMoved
 	}
-	return v, s.really(index, position)
+	return v, s.verifyMessageStart(index, position)
 }
 
 // TopicDeleted reports whether v belongs to a topic that has been deleted, even if a new one has its name. The bytes
@@ -53,8 +53,9 @@ func (s *Store) TopicDeleted(v message.View) bool {
 	return !ok || e.CreatedPos > v.Position()
 }
 
-// really checks that a message begins at position: bytes inside a body may look like one.
-func (s *Store) really(index uint64, position int64) error {
+// verifyMessageStart checks that a message of log entry index starts at position. Bytes inside a
+// message body could otherwise pass for a message.
+func (s *Store) verifyMessageStart(index uint64, position int64) error {
 	found := errors.New("found")
 	err := s.Shard.ReadEntry(index, func(r entry.Record) error {
 		b, err := entry.Decode(r.Data)
@@ -74,8 +75,8 @@ func (s *Store) really(index uint64, position int64) error {
 	return ErrMoved
 }
 
-// Stored reads a message whose place and size are known. It may be stored again, under a fresh checksum: one that
-// decayed is refused, and the log is mended.
+// Stored reads and verifies the message with a known position and size. Callers may write it to the log
+// again under a new checksum, so a corrupt message is an error, and triggers a repair of the log.
 func (s *Store) Stored(position int64, size int) (message.View, error) {
 	v, err := s.Shard.StoredReader().Message(position, int32(size))
 	if err != nil {
@@ -84,7 +85,7 @@ func (s *Store) Stored(position int64, size int) (message.View, error) {
 	return v, err
 }
 
-// PositionOf is where a queue's message stands in the log.
+// PositionOf returns the log position of the message at a queue offset.
 func (s *Store) PositionOf(topic string, queueID int32, offset int64) (int64, *Error) {
 	q, refused := s.Queue(topic, queueID)
 	if refused != nil {
@@ -100,7 +101,8 @@ func (s *Store) PositionOf(topic string, queueID int32, offset int64) (int64, *E
 	return rows[0].Pos, nil
 }
 
-// StoreTime is the store time, ms, of one offset; 0 when it is gone.
+// StoreTime returns the store time of the message at offset at, in Unix ms, or 0 if there is no
+// such message.
 func (s *Store) StoreTime(q *queue.Queue, at int64) (int64, *Error) {
 	rows, err := q.Rows(nil, at, 1)
 	if err != nil || len(rows) == 0 {

@@ -14,72 +14,74 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Options of a broker.
+// Options configures the service of one broker group.
 type Options struct {
 	Cluster, Broker, NodeID, Version string
 	Roles                            []string
-	NameServer                       string // what the console shows
+	NameServer                       string // shown in the console
 	StoreHost                        netip.AddrPort
 	FS                               vfs.FS
-	Dir                              string // of the log
+	Dir                              string // directory of the log
 	SegmentBytes                     int64
 	Durable                          bool
 	RetentionAge                     time.Duration
 	RetentionBytes                   int64
-	KeepLetters                      time.Duration // dead letters, when that is longer than RetentionAge
-	// Away takes segments that are older than KeepLocal off the disk; nil: none
+	KeepLetters                      time.Duration // retention of dead letters, if longer than RetentionAge
+	// Away, if not nil, offloads segments older than KeepLocal to tiered storage.
 	Away         shard.Offloader
 	KeepLocal    time.Duration
-	MaxMessage   int             // longest body; default MaxMessageDefault
-	PullMessages int             // that one pull gives at most; default PullMessagesDefault
-	DelayLevels  []time.Duration // of DELAY; default DefaultDelayLevels
-	// how far ahead messages may be scheduled; default MaxDelayDefault
+	MaxMessage   int             // maximum body size in bytes; default MaxMessageDefault
+	PullMessages int             // maximum messages per pull; default PullMessagesDefault
+	DelayLevels  []time.Duration // delays for the DELAY property; default DefaultDelayLevels
+	// MaxDelay is how far ahead a message may be scheduled. The default is MaxDelayDefault.
 	MaxDelay      time.Duration
-	LiteTopicsMax int               // lite topics of all topics; default LiteTopicsMaxDefault
-	Aliases       map[string]string // of property names, see Aliased; nil: DefaultAliases
-	// when half messages are asked about; default txn.DefaultSettings
+	LiteTopicsMax int               // limit across all parent topics; default LiteTopicsMaxDefault
+	Aliases       map[string]string // property name aliases, see Aliased; default DefaultAliases
+	// Transactions controls when producers are asked about undecided half messages. The default is
+	// txn.DefaultSettings.
 	Transactions    txn.Settings
-	Priorities      priority.Settings // of topics of type PRIORITY
-	AutoCreateTopic bool              // through TBW102
+	Priorities      priority.Settings // for topics of type PRIORITY
+	AutoCreateTopic bool              // create topics on first send, from the template TBW102
 	AutoCreateGroup bool
-	TraceTopic      bool // RMQ_SYS_TRACE_TOPIC is there
+	TraceTopic      bool // provide the topic RMQ_SYS_TRACE_TOPIC
 	Log             *slog.Logger
 
-	// MemberID is this member of the broker group (default 1), and Voters are all members at the group's first start.
-	// Send and PeerMessage hand over what the members tell each other, see shard.Options; Send is nil in a group of
-	// one.
+	// MemberID is the ID of this replica (default 1), and Voters lists the broker group's initial
+	// replicas. Send and PeerMessage deliver messages to the other replicas; see shard.Options.
+	// Send is nil if there is only one replica.
 	MemberID    uint64
 	Voters      []uint64
-	Nodes       []uint64 // all of the cluster, of which members can be made; empty: not known
+	Nodes       []uint64 // all cluster nodes that can host a replica; empty if unknown
 	Send        func([]*pb.Message)
 	PeerMessage func(to uint64, kind shard.PeerMessageKind, body []byte)
-	// Understood is as in shard.Options.
+	// Understood is passed on to the shard; see shard.Options.
 	Understood func(format int, nodes []uint64) bool
-	// Led is told when leader or term changed, or this member began or ceased to serve as the leader; it must not
-	// block, and may be called before Open returns.
+	// Led is called when the leader or term changes, or when this replica starts or stops serving
+	// as the leader. It must not block, and may be called before Open returns.
 	Led func(shard.Status)
 
-	// Delivered is told of each answer with messages; it must not block.
+	// Delivered is called for each range of a queue that a pull or pop delivers. It must not block.
 	Delivered func(Delivery)
-	// Times is told when an entry was formed, synced (0: not recorded), committed and answered, µs, and which member
-	// was the slowest (0: there is one).
+	// Times is called with the times, in Unix µs, at which a log entry was formed, fsynced (0 if
+	// not recorded), committed and responded to, and with the ID of the slowest replica (0 if there
+	// is only one).
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
 	// Happened receives the events that the console shows.
 	Happened func(journal.Event)
 	// Digest makes the leader keep a digest of its log; see shard.Shard.SwapDigest.
 	Digest bool
-	// Sealed is told of each try to write a segment's sidecar and the checkpoint.
+	// Sealed is called after each attempt to write a segment's sidecar and the checkpoint.
 	Sealed func(began time.Time, segment uint64, err error)
 }
 
-// Delivery is what one answer to a pull handed out.
+// Delivery describes the messages that one pull or pop delivered from one queue.
 type Delivery struct {
 	Client          *Client
 	Identity        Identity
 	Group, Topic    string
 	Subscription    string
 	QueueID         int32
-	From, To        int64 // queue offsets; To is one behind the last
+	From, To        int64 // queue offsets; To is exclusive
 	Messages        int
 	Filtered        int
 	Skipped         []int64 // offsets in the range that were filtered out, at most 64

@@ -13,56 +13,58 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Limits of one scan.
+// Limits on a scan.
 const (
-	ScanBytes   = 256 << 10 // of an answer's messages; a first message may be larger
-	ScanRows    = 16_000    // looked at when a filter lets little through
-	EvaluateMax = 4 << 20   // bytes of messages that are looked at with SQL92; one message may be larger
-	evaluateRun = 256 << 10 // of them read at a time
-	rowsAtATime = 64
-	bodyKeep    = 1 << 20
-	skippedMax  = 64
+	ScanBytes     = 256 << 10 // message bytes per response; the first message may exceed it
+	ScanRows      = 16_000    // index rows examined per scan
+	EvaluateMax   = 4 << 20   // message bytes evaluated with SQL92; the last read may exceed it
+	evaluateRun   = 256 << 10 // message bytes read at a time for SQL92 evaluation
+	rowsAtATime   = 64
+	maxPooledBody = 1 << 20
+	maxSkipped    = 64
 )
 
-// Scan reads matching messages of one queue for a consumer group. It may be gone on with.
+// Scan is a cursor that reads a queue's matching messages for a consumer group. It can be passed to
+// Store.Scan repeatedly.
 type Scan struct {
 	Queue       *queue.Queue
 	Filter      *Filter
-	Mine        func(message.View) bool // nil: all that match are for the group
-	Group       string                  // it gets copies of what it sent back; "": nobody asks for himself
+	Mine        func(message.View) bool // additional predicate; may be nil
+	Group       string                  // if set, skip messages that this group sent back; it gets their retry copies
 	MaxMessages int
 	MaxBytes    int
-	Exact       bool    // compares the tags' texts, not only their hashes
-	Next        int64   // first offset not looked at
-	Filtered    int     // messages passed over
-	Skipped     []int64 // their offsets, at most skippedMax
-	Looked      int     // bytes of messages evaluated for this answer
+	Exact       bool    // compare the tags themselves, not only their hashes
+	Next        int64   // next offset to examine
+	Filtered    int     // number of messages skipped
+	Skipped     []int64 // their offsets, up to maxSkipped
+	Looked      int     // message bytes evaluated with SQL92 in the last scan
 
-	rows []queue.Row // while it scans
-	sent []int64     // offsets from Next on that the group sent back
+	rows []queue.Row // only valid during a scan
+	sent []int64     // offsets at or after Next that the group sent back
 }
 
-// Run is messages as they are stored, one after the other. Call Release when the body was written.
+// Run is a sequence of messages in their stored encoding. Call Release when Body is no longer needed.
 type Run struct {
 	Messages int
 	Body     []byte
 	Sums     Sums
 	buffer   *[]byte
-	tail     seglog.Span // the end of Body that lies in the log in one piece, as Scan left it
+	tail     seglog.Span // suffix of Body that is contiguous in the log; set by Scan
 }
 
-// Fewer than tailMin bytes cost less to copy into a socket than another system call does.
-const tailMin = 16 << 10
+// minTailBytes is the size below which copying to a socket is cheaper than an extra system call.
+const minTailBytes = 16 << 10
 
-// TailOf is the end of a run that Scan has just made, as it lies in the log; empty when that is not worth knowing.
+// TailOf returns the file extent that holds the end of a run just produced by Scan, so that it can
+// be sent directly from the file. The extent is empty if the tail is too small to benefit.
 func (s *Store) TailOf(r *Run) vfs.Extent {
-	if r.tail.Size < tailMin {
+	if r.tail.Size < minTailBytes {
 		return vfs.Extent{}
 	}
 	return s.Shard.Log().Extent(r.tail)
 }
 
-// tailOf is the last rows that lie side by side in the log.
+// tailOf returns the span of the last rows that are contiguous in the log.
 func tailOf(rows []queue.Row) seglog.Span {
 	last := len(rows) - 1
 	tail := seglog.Span{Pos: rows[last].Pos, Size: int(rows[last].Size)}
@@ -72,7 +74,7 @@ func tailOf(rows []queue.Row) seglog.Span {
 	return tail
 }
 
-// Release gives the body's memory back, which must not be used after it.
+// Release returns the body's buffer to the pool. The body must not be used afterwards.
 func (r *Run) Release() {
 	if b := r.buffer; b != nil {
 		r.buffer, r.Body = nil, nil
@@ -80,33 +82,33 @@ func (r *Run) Release() {
 	}
 }
 
-// Take gives the body's memory away: who takes it puts it back.
+// Take transfers ownership of the body's buffer to the caller, who must pass it to PutBody.
 func (r *Run) Take() *[]byte {
 	b := r.buffer
 	r.buffer = nil
 	return b
 }
 
-// Own makes b the body of the run, which puts it back.
+// Own makes b the run's body and takes ownership of it.
 func (r *Run) Own(b *[]byte) { r.buffer, r.Body = b, *b }
 
 var bodies = sync.Pool{New: func() any { b := make([]byte, 0, 64<<10); return &b }}
 
-// Body is memory for messages.
+// Body returns an empty message buffer from a pool.
 func Body() *[]byte { return bodies.Get().(*[]byte) }
 
-// PutBody takes back what Body gave.
+// PutBody returns a buffer from Body to the pool, unless it has grown too large.
 func PutBody(b *[]byte) {
-	if cap(*b) <= bodyKeep {
+	if cap(*b) <= maxPooledBody {
 		*b = (*b)[:0]
 		bodies.Put(b)
 	}
 }
 
-// rowLists are the memory of Scan.rows.
+// rowLists pools the slices used for Scan.rows.
 var rowLists = sync.Pool{New: func() any { return new([]queue.Row) }}
 
-// Scan reads messages from p.Next on into r, which is empty.
+// Scan reads messages starting at p.Next into r, which must be empty, and advances p.Next.
 func (s *Store) Scan(p *Scan, r *Run) error {
 	list := rowLists.Get().(*[]queue.Row)
 	defer func() {
@@ -114,7 +116,7 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 		rowLists.Put(list)
 	}()
 	p.rows = *list
-	s.sentBackOf(p)
+	s.loadSentBack(p)
 	body := Body()
 	r.buffer = body
 	scanned := 0
@@ -129,7 +131,7 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 			break
 		}
 		scanned += len(p.rows)
-		if len(p.sent) > 0 && p.passSent() {
+		if len(p.sent) > 0 && p.skipSentBack() {
 			continue
 		}
 		var full bool
@@ -152,7 +154,8 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 	return nil
 }
 
-// rowsNext is how many rows are looked at next: those that are taken, or more where a filter lets little through.
+// rowsNext returns how many index rows to fetch next. Without a filter it fetches no more than are
+// still needed.
 func (p *Scan) rowsNext(taken int) int {
 	if p.Filter.hashes == nil && p.Filter.sql == nil {
 		return min(rowsAtATime, p.MaxMessages-taken)
@@ -160,7 +163,7 @@ func (p *Scan) rowsNext(taken int) int {
 	return rowsAtATime
 }
 
-// copyRows appends the matching ones of p.rows to the body.
+// copyRows appends the messages in p.rows that match the tag filter to the body.
 func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 	rows := p.rows
 	for i := 0; i < len(rows); {
@@ -188,11 +191,11 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 		}
 		p.take(r, body, from, j-i)
 		r.tail = seglog.Span{}
-		if r.Messages-some == j-i { // else take has moved messages
+		if r.Messages-some == j-i { // otherwise take dropped some messages and moved the rest
 			r.tail = tailOf(rows[i:j])
 			r.Sums.Put(some, sums)
 		}
-		full = full && r.Messages-some == j-i // else there is room again
+		full = full && r.Messages-some == j-i // dropped messages free up space
 		i = j
 		if full || r.Messages >= p.MaxMessages {
 			return true, nil
@@ -201,7 +204,8 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 	return false, nil
 }
 
-// take counts n messages that were read, and takes those out of the body that only seemed to match.
+// take counts the n messages just read into the body at from, and removes those that fail the exact
+// tag comparison or p.Mine.
 func (p *Scan) take(r *Run, body *[]byte, from, n int) {
 	if p.Mine == nil && (!p.Exact || p.Filter.tags == nil) {
 		r.Messages += n
@@ -211,7 +215,7 @@ func (p *Scan) take(r *Run, body *[]byte, from, n int) {
 	b, kept := *body, from
 	for rest := b[from:]; len(rest) > 0; {
 		v, err := message.Parse(rest)
-		if err != nil { // it was parsed when it was read
+		if err != nil { // cannot happen: ReadRun has already parsed it
 			break
 		}
 		rest = rest[len(v):]
@@ -226,8 +230,8 @@ func (p *Scan) take(r *Run, body *[]byte, from, n int) {
 	*body = b[:kept]
 }
 
-// sentBackOf looks up what the request's group sent back of what it is about to look at.
-func (s *Store) sentBackOf(p *Scan) {
+// loadSentBack loads into p.sent the offsets in the upcoming range that the group sent back.
+func (s *Store) loadSentBack(p *Scan) {
 	p.sent = p.sent[:0]
 	if s.Deliveries.AnySentBack() && p.Group != "" {
 		k := delivery.Key{Group: p.Group, Topic: p.Queue.Topic, QueueID: p.Queue.ID}
@@ -235,9 +239,9 @@ func (s *Store) sentBackOf(p *Scan) {
 	}
 }
 
-// passSent passes over the next message if it was sent back; true: it was. Else the rows end before the next one that
-// was.
-func (p *Scan) passSent() bool {
+// skipSentBack skips the next message and returns true if the group sent it back. Otherwise it
+// truncates p.rows before the first message that was sent back.
+func (p *Scan) skipSentBack() bool {
 	for len(p.sent) > 0 && p.sent[0] < p.Next {
 		p.sent = p.sent[1:]
 	}
@@ -256,7 +260,7 @@ func (p *Scan) passSent() bool {
 
 func (p *Scan) skip() {
 	p.Filtered++
-	if len(p.Skipped) < skippedMax {
+	if len(p.Skipped) < maxSkipped {
 		p.Skipped = append(p.Skipped, p.Next)
 	}
 	p.Next++
@@ -264,7 +268,8 @@ func (p *Scan) skip() {
 
 var ErrMoved = errors.New("what lies at the position is not the message")
 
-// ReadRun appends the messages of the rows to the body and checks that each is where its row says.
+// ReadRun appends the messages of rows, size bytes in total, to the body, and verifies their
+// positions and checksums.
 func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) (sums Sums, err error) {
 	at := len(*body)
 	if err := s.readRows(rows, size, body); err != nil {
@@ -272,7 +277,7 @@ func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) (sums Sums, er
 	}
 	b := *body
 	for i, row := range rows {
-		v := stands(b[at:at+int(row.Size)], row)
+		v := verifyEnvelope(b[at:at+int(row.Size)], row)
 		if v == nil {
 			return sums, s.damaged(row.Pos)
 		}
@@ -286,7 +291,7 @@ func (s *Store) ReadRun(rows []queue.Row, size int, body *[]byte) (sums Sums, er
 	return sums, nil
 }
 
-// readRows appends the messages of the rows, size bytes together, to the body. It does not check them.
+// readRows is like ReadRun but does not verify the messages.
 func (s *Store) readRows(rows []queue.Row, size int, body *[]byte) error {
 	spans := make([]seglog.Span, 0, rowsAtATime)
 	for _, row := range rows {
@@ -306,9 +311,9 @@ func (s *Store) readRows(rows []queue.Row, size int, body *[]byte) error {
 	return nil
 }
 
-// stands is m as the message of which the row speaks, nil if it is another or anything of it but its body is not what
-// was stored: clients check neither.
-func stands(m []byte, row queue.Row) message.View {
+// verifyEnvelope parses m. It returns nil if m is not the message that row refers to, or if
+// anything outside its body is corrupt. Clients check neither.
+func verifyEnvelope(m []byte, row queue.Row) message.View {
 	v, err := message.Parse(m)
 	if err != nil || len(v) != len(m) || v.Position() != row.Pos || v.EnvelopeSum() != row.Sum {
 		return nil
@@ -321,7 +326,8 @@ func (s *Store) damaged(pos int64) error {
 	return &seglog.CorruptError{Segment: s.Opts.Dir, Offset: pos, Reason: ErrMoved.Error()}
 }
 
-// suspect has the entry at pos read with its checksum: a log that is damaged is mended from the other members.
+// suspect rereads the log entry at pos to verify its checksum. If the entry is corrupt, that
+// triggers a repair from the other replicas.
 func (s *Store) suspect(pos int64) {
 	index, _, err := s.Shard.Contains(pos)
 	if err == nil {
@@ -330,11 +336,12 @@ func (s *Store) suspect(pos int64) {
 	s.Opts.Log.Error("a message cannot be read", "position", pos, "entry", index, "err", err)
 }
 
-// scratches is the memory of evaluations.
+// scratches pools the scratch space for SQL92 evaluation.
 var scratches = sync.Pool{New: func() any { return &sql92.Scratch{} }}
 
-// copyEvaluated does what copyRows does for a filter that needs the messages themselves: it reads a run of the log, and
-// leaves in the body what passes. full also says that the pull has looked at enough.
+// copyEvaluated is like copyRows for an SQL92 filter, which needs the messages themselves. It reads
+// them into the body and then removes those that do not match. full is also true once EvaluateMax
+// bytes have been evaluated.
 func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 	scratch := scratches.Get().(*sql92.Scratch)
 	defer scratches.Put(scratch)
@@ -357,8 +364,8 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	return false, nil
 }
 
-// runOf is how many rows from the first on are read and evaluated together, and their bytes. Beyond the wanted number
-// it takes only rows that cost no other read.
+// runOf returns how many leading rows to read and evaluate together, and their total size. Beyond the
+// wanted number, it includes only rows that are contiguous in the log and so need no extra read.
 func runOf(rows []queue.Row, wanted int) (n, size int) {
 	for n < len(rows) {
 		if n > 0 && size+int(rows[n].Size) > evaluateRun {
@@ -373,7 +380,8 @@ func runOf(rows []queue.Row, wanted int) (n, size int) {
 	return n, size
 }
 
-// evaluate keeps those of the messages at from in the body that pass, and cuts the rest off.
+// evaluate applies the filter to the messages that start at index from of the body, and keeps only
+// those that match and fit.
 func (s *Store) evaluate(p *Scan, r *Run, rows []queue.Row, body *[]byte, from int,
 	scratch *sql92.Scratch) (full bool, err error) {
 	b := *body
@@ -382,7 +390,7 @@ func (s *Store) evaluate(p *Scan, r *Run, rows []queue.Row, body *[]byte, from i
 	for _, row := range rows {
 		m := b[at : at+int(row.Size)]
 		at += len(m)
-		v := stands(m, row)
+		v := verifyEnvelope(m, row)
 		if v == nil {
 			return false, s.damaged(row.Pos)
 		}

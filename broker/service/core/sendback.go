@@ -7,7 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// BackProperties are those of the next copy of a message.
+// BackProperties returns the properties for the retry or dead-letter copy of v. A level of 0
+// selects the delay level from the number of retries so far.
 func (s *Store) BackProperties(v message.View, level int32, dead bool) []byte {
 	run := v.Properties()
 	origin, first := message.Property(run, message.PropRetryTopic), message.Property(run, message.PropOriginMsgID)
@@ -32,8 +33,8 @@ func (s *Store) BackProperties(v message.View, level int32, dead bool) []byte {
 	return message.AppendProperty(run, message.PropDelay, strconv.Itoa(int(level)))
 }
 
-// WithReason says in a dead letter's properties why it is one, if that is known and there is room: a letter without its
-// reason is better than none.
+// WithReason adds the reason to a dead letter's properties. It omits the reason if it is empty or
+// would exceed the size limit, so that the dead letter can still be stored.
 func (s *Store) WithReason(run []byte, reason string) []byte {
 	full := len(run) + len(message.PropDeadReason) + len(reason) + 2 + len(s.More) + 1
 	if reason == "" || full > message.MaxProperties {
@@ -42,5 +43,5 @@ func (s *Store) WithReason(run []byte, reason string) []byte {
 	return message.AppendProperty(run, message.PropDeadReason, reason)
 }
 
-// firstRetryLevel is the delay level of a message's first retry; each further one waits a level longer.
+// firstRetryLevel is the delay level of a message's first retry. Each further retry uses the next level.
 const firstRetryLevel = 3

@@ -20,10 +20,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Store is the broker group's log and tables, as every area of the service reads and changes them.
+// Store holds a broker group's log and tables. All parts of the service share it.
 type Store struct {
 	Opts Options
-	// The shard and its parts. A snapshot changes what the parts hold; none is replaced while the shard runs.
+	// The shard and its tables. Installing a snapshot changes the contents of the tables, but these
+	// pointers stay valid.
 	Shard      *shard.Shard
 	Catalog    *catalog.State
 	Index      *queue.Index
@@ -33,54 +34,54 @@ type Store struct {
 	Txn        *txn.Table
 	Locks      *locks.Table
 
-	More      []byte // properties that every stored message gets
+	More      []byte // encoded properties added to every stored message
 	MoreNames []string
 	Filters   Filters
 
 	Histograms Histograms
 
-	// What was handed out, and to whom.
+	// Delivery statistics.
 	Out        OutCounters
 	MessageOut atomic.Int64
 	BytesOut   atomic.Int64
-	Missed     atomic.Int64 // looks that found no message
+	Missed     atomic.Int64 // reads that found no message
 
-	LongestRead atomic.Int64 // ns, of one pull
+	LongestRead atomic.Int64 // longest read by one pull, in ns
 	LastPulls   LastPulls
 
-	Stop    chan struct{}  // closed when the service ends
-	Workers sync.WaitGroup // goroutines that end then
+	Stop    chan struct{}  // closed when the service stops
+	Workers sync.WaitGroup // goroutines that exit when Stop is closed
 	members atomic.Pointer[Membership]
 }
 
-// NewStore has no shard yet: see Opened.
+// NewStore returns a Store without a shard. Call Opened before using it.
 func NewStore(o Options) *Store {
 	s := &Store{Opts: o, Stop: make(chan struct{})}
 	s.Histograms.init()
-	s.always(message.PropCluster, o.Cluster)
-	s.always(message.PropMsgRegion, "DefaultRegion")
-	s.always(message.PropTraceOn, "true")
+	s.addDefaultProperty(message.PropCluster, o.Cluster)
+	s.addDefaultProperty(message.PropMsgRegion, "DefaultRegion")
+	s.addDefaultProperty(message.PropTraceOn, "true")
 	return s
 }
 
-// Delivered counts and tells what an answer hands out.
+// Delivered counts a delivery and passes it to Options.Delivered.
 func (s *Store) Delivered(d *Delivery) {
 	s.Peeked(d.Messages, d.Bytes)
 	if d.Messages > 0 {
 		s.Out.add(d.Topic, d.Group, d.Messages, d.Bytes)
 	}
 	if s.Opts.Delivered != nil {
-		s.Opts.Delivered(*d) // a pointer would move d to the heap
+		s.Opts.Delivered(*d) // passing the pointer would make d escape to the heap
 	}
 }
 
-// Peeked counts what is handed out to nobody's group.
+// Peeked adds to the outgoing totals without attributing the messages to a consumer group.
 func (s *Store) Peeked(messages, bytes int) {
 	s.MessageOut.Add(int64(messages))
 	s.BytesOut.Add(int64(bytes))
 }
 
-// ReadTook notes how long a pull read messages.
+// ReadTook records how long a pull spent reading, keeping the maximum in LongestRead.
 func (s *Store) ReadTook(d time.Duration) {
 	for {
 		longest := s.LongestRead.Load()
@@ -90,12 +91,12 @@ func (s *Store) ReadTook(d time.Duration) {
 	}
 }
 
-// always gives every stored message a property.
-func (s *Store) always(name, value string) {
+// addDefaultProperty adds a property to those that every stored message gets.
+func (s *Store) addDefaultProperty(name, value string) {
 	s.More, s.MoreNames = message.AppendProperty(s.More, name, value), append(s.MoreNames, name)
 }
 
-// Opened takes the shard's parts.
+// Opened attaches an open shard and its tables to s.
 func (s *Store) Opened(from *shard.Shard) {
 	s.Shard, s.Catalog, s.Index, s.Offsets = from, from.Catalog(), from.Index(), from.Offsets()
 	s.Deliveries, s.Timers, s.Txn, s.Locks = from.Deliveries(), from.Timers(), from.Txn(), from.Locks()
@@ -108,7 +109,7 @@ func (s *Store) Event(e journal.Event) {
 	}
 }
 
-// Do has a command applied.
+// Do proposes a command with the JSON encoding of v as its body, and waits until it is applied.
 func (s *Store) Do(ctx context.Context, kind entry.Kind, v any) *Error {
 	body, err := json.Marshal(v)
 	if err != nil {

@@ -10,13 +10,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// Names of topics with a meaning (org.apache.rocketmq.common.topic.TopicValidator).
+// Names of special topics (org.apache.rocketmq.common.topic.TopicValidator).
 const (
 	DefaultTopic = "TBW102"
 	TraceTopic   = "RMQ_SYS_TRACE_TOPIC"
 )
 
-// TopicQueues is the index of a topic that the catalog had; it may have been deleted since.
+// TopicQueues returns the queue index of a topic. If the topic was deleted after e was looked up,
+// it returns an empty placeholder.
 func (s *Store) TopicQueues(e catalog.Entry) *queue.Topic {
 	if t := s.Index.Lookup(e.Name); t != nil {
 		return t
@@ -24,7 +25,8 @@ func (s *Store) TopicQueues(e catalog.Entry) *queue.Topic {
 	return queue.Gone(e.Name)
 }
 
-// Queue finds a queue of an existing topic.
+// Queue returns a queue of a topic, or an error if the topic does not exist or the queue ID is out
+// of range.
 func (s *Store) Queue(topic string, queueID int32) (*queue.Queue, *Error) {
 	e, ok := s.Catalog.Topic(topic)
 	if !ok {
@@ -46,7 +48,7 @@ var systemTopics = map[string]bool{
 	"OFFSET_MOVED_EVENT": true, "SELF_TEST_TOPIC": true, "CHECKPOINT_TOPIC": true,
 }
 
-// IsSystemTopic says whether a topic belongs to the broker rather than to a user.
+// IsSystemTopic reports whether a topic belongs to the broker rather than to a user.
 func (s *Store) IsSystemTopic(name string) bool {
 	if systemTopics[name] || name == s.Opts.Cluster || name == s.Opts.Broker {
 		return true

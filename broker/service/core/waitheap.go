@@ -2,20 +2,22 @@ package core
 
 import "time"
 
-// Limits of requests that wait.
+// Limits and intervals for long polling.
 const (
-	PollsPerClient = 10_000 // of one connection
+	PollsPerClient = 10_000 // waiting requests per connection
 	SweepEvery     = 100 * time.Millisecond
-	SweepIdle      = time.Second // while none is held
+	SweepIdle      = time.Second // sweep interval while no request is waiting
 )
 
-// Held is a request that waits: until when, ms, and where it stands in its heap (-1: nowhere).
+// Held is embedded in a waiting request. Deadline is in Unix ms, and At is the request's index in
+// its WaitHeap, or -1.
 type Held struct {
 	Deadline int64
 	At       int
 }
 
-// Deadline is when a wait ends, ms. fromMillis is rounded down, so 1 ms is added. A wait of 0 ends at once.
+// Deadline returns the end of a wait, in Unix ms. It adds 1 ms because fromMillis is rounded down,
+// except that a wait of 0 ends immediately.
 func Deadline(fromMillis, waitMillis int64) int64 {
 	if waitMillis == 0 {
 		return fromMillis
@@ -25,7 +27,7 @@ func Deadline(fromMillis, waitMillis int64) int64 {
 
 func (h *Held) wait() *Held { return h }
 
-// WaitHeap is requests that wait, ordered by deadline, for package heap.
+// WaitHeap is a heap.Interface of waiting requests, ordered by deadline.
 type WaitHeap[W interface{ wait() *Held }] []W
 
 func (h WaitHeap[W]) Len() int           { return len(h) }
@@ -35,7 +37,7 @@ func (h WaitHeap[W]) Swap(i, j int) {
 	h[i].wait().At, h[j].wait().At = i, j
 }
 
-// Push and Pop implement heap.Interface.
+// Push implements heap.Interface.
 func (h *WaitHeap[W]) Push(x any) {
 	w := x.(W)
 	w.wait().At = len(*h)
