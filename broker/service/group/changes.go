@@ -9,20 +9,20 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Details of events.
+// Keys of event details.
 const (
-	// DetailVersion is the SDK and its version of a consumer that joined, DetailOthers those of the members that were
-	// there, when they have another one.
+	// DetailVersion is the SDK language and version of a consumer that joined. DetailOthers lists
+	// the versions of the existing members, if none of them matches.
 	DetailVersion = "version"
 	DetailOthers  = "others"
-	// DetailFrom and DetailTo are what was subscribed to before and since.
+	// DetailFrom and DetailTo are the subscription expressions before and after a change.
 	DetailFrom = "from"
 	DetailTo   = "to"
 )
 
 const (
-	othersMax   = 3   // versions that are named
-	subShownMax = 200 // bytes of an expression
+	maxOtherVersions        = 3   // versions listed in DetailOthers
+	maxEventExpressionBytes = 200 // length of an expression in an event
 )
 
 func versionOf(id *Identity) string { return strings.TrimSpace(id.Language + " " + id.Version) }
@@ -35,7 +35,7 @@ func (g *consumers) joined(c Conn, id *Identity) []any {
 	}
 	others := map[string]bool{}
 	for k, m := range g.members {
-		if v := versionOf(&m.id); k != c && v != "" && m.id.ClientID != id.ClientID && len(others) < othersMax {
+		if v := versionOf(&m.id); k != c && v != "" && m.id.ClientID != id.ClientID && len(others) < maxOtherVersions {
 			others[v] = true
 		}
 	}
@@ -46,28 +46,29 @@ func (g *consumers) joined(c Conn, id *Identity) []any {
 	return fields
 }
 
-// subscribes tells of subscriptions that are not what they were: of a member that goes on, its own; of one that has
-// just joined, those that the group had last. Call it before m has its new ones.
-func (g *consumers) subscribes(m *member, cl *client, d *ConsumerData, e *effects) {
+// recordSubscriptionChanges records an event for each subscription in d that has changed. It
+// compares with the member's previous subscription or, if there is none, with the last one seen in
+// the group. It must be called before m.subs is updated.
+func (g *consumers) recordSubscriptionChanges(m *member, cl *client, d *ConsumerData, e *effects) {
 	for _, s := range d.Subscriptions[:min(len(d.Subscriptions), subsPerGroup)] {
-		before, known := g.told[s.Topic]
+		before, known := g.lastExpr[s.Topic]
 		if own, ok := m.subs[s.Topic]; ok {
 			before, known = own.Expression, true
 		}
 		if known && before == s.Expression {
 			continue
 		}
-		if g.told == nil {
-			g.told = map[string]string{}
+		if g.lastExpr == nil {
+			g.lastExpr = map[string]string{}
 		}
-		if _, there := g.told[s.Topic]; !there && len(g.told) >= subsPerGroup {
+		if _, there := g.lastExpr[s.Topic]; !there && len(g.lastExpr) >= subsPerGroup {
 			continue
 		}
-		g.told[s.Topic] = s.Expression
+		g.lastExpr[s.Topic] = s.Expression
 		if !known {
 			continue
 		}
-		e.record(&cl.id, journal.NewEvent(journal.SubscriptionChanged, DetailFrom, inspect.Cut(before, subShownMax),
-			DetailTo, inspect.Cut(s.Expression, subShownMax)).About(s.Topic, d.Group))
+		e.record(&cl.id, journal.NewEvent(journal.SubscriptionChanged, DetailFrom, inspect.Cut(before, maxEventExpressionBytes),
+			DetailTo, inspect.Cut(s.Expression, maxEventExpressionBytes)).About(s.Topic, d.Group))
 	}
 }

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	wordMax       = 64      // bytes of a heartbeat's words that are kept for each member; RocketMQ's have up to 30
-	expressionMax = 1 << 10 // bytes of an expression that are shown
+	maxEnumBytes       = 64      // length of a heartbeat's enum values; RocketMQ's have up to 30 bytes
+	maxExpressionBytes = 1 << 10 // length of an expression in client details
 )
 
-// Client is one connection with what it told: the one from addr; addr "": of several with the id, the one that was
-// heard last.
+// Client returns the details of the connection with the given client ID and address. If addr is
+// empty, it picks the connection with the latest heartbeat.
 func (r *Registry) Client(id, addr string) (inspect.ClientDetail, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -46,7 +46,7 @@ func (r *Registry) consumesLocked(c Conn, cl *client) []inspect.Consuming {
 
 func shortened(all []inspect.Subscription) []inspect.Subscription {
 	for i := range all {
-		all[i].Expression = inspect.Cut(all[i].Expression, expressionMax)
+		all[i].Expression = inspect.Cut(all[i].Expression, maxExpressionBytes)
 	}
 	return all
 }

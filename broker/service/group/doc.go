@@ -1,13 +1,14 @@
-// Package group is who is connected: producers and consumers by group, their subscriptions. That is in memory: clients
-// say it again every 30 s. Until they did, a broker that has just started goes by a recollection (recall.go).
+// Package group tracks the connected producers and consumers by group, along with their
+// subscriptions. The state is kept in memory, since clients resend it in a heartbeat every 30
+// seconds. Until those heartbeats arrive, a broker that has just started relies on a saved
+// snapshot; see Recollection.
 //
-// Words: a Conn is one connection; a member is a consumer on it; a group's subscription of a topic is the newest
-// version that any member told (org.apache.rocketmq.broker.client.ConsumerManager).
+// A member is a consumer on one connection. A group's subscription to a topic is the newest version
+// that any member has reported (org.apache.rocketmq.broker.client.ConsumerManager). When a group's
+// members or subscriptions change, all its members are notified (code 40). A connection is removed
+// from its groups when it closes or sends no heartbeat for ExpireAfterMillis. Producers are tracked
+// so that the broker can choose one for a transaction check.
 //
-// Producers are known by group, too: producers.go picks the one to ask what became of a transaction.
-//
-// Invariants: every change of a group's members or subscriptions notifies all its members (code 40). A connection that
-// closed or was silent for ExpireAfter is in no group. Methods take now; nothing here reads a clock.
-//
-// Goroutines: none; safe for concurrent use. Conn.Notify and Options call-backs are called without a lock held.
+// The package starts no goroutines and never reads the clock; callers pass the time in Unix ms. A Registry
+// is safe for concurrent use, and calls Conn.Notify and Registry.Happened without holding its lock.
 package group

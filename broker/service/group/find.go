@@ -11,7 +11,7 @@ type Member struct {
 	ID   Identity
 }
 
-// Members lists a group's connections by client id.
+// Members returns a group's connections, sorted by client ID.
 func (r *Registry) Members(name string) []Member {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -32,7 +32,7 @@ func (r *Registry) Members(name string) []Member {
 	return out
 }
 
-// Member finds a client in a group.
+// Member returns the member of a group with the given client ID.
 func (r *Registry) Member(name, clientID string) (Member, bool) {
 	for _, m := range r.Members(name) {
 		if m.ID.ClientID == clientID {
@@ -42,36 +42,38 @@ func (r *Registry) Member(name, clientID string) (Member, bool) {
 	return Member{}, false
 }
 
-// Call has a client known by its id before its first heartbeat told it: a request message says to whom the reply goes.
-// It takes nothing from a connection that is known by the same id.
+// Call associates a client ID with c before its first heartbeat, so that the reply to a request
+// message can be routed to it. It does nothing and returns false if c is unknown or already has an
+// ID, or if the ID is in use.
 func (r *Registry) Call(c Conn, clientID string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	cl := r.conns[c]
-	if cl == nil || cl.called != "" || r.byID[clientID] != nil {
+	if cl == nil || cl.boundID != "" || r.byID[clientID] != nil {
 		return false
 	}
-	r.callLocked(c, cl, clientID)
+	r.bindIDLocked(c, cl, clientID)
 	return true
 }
 
-// callLocked makes c the connection of the client; of several with one id, the last that told it.
-func (r *Registry) callLocked(c Conn, cl *client, clientID string) {
-	if cl.called == clientID && r.byID[clientID] != nil {
+// bindIDLocked indexes c under clientID. If several connections use the same ID, the one that
+// reported it most recently for the first time wins.
+func (r *Registry) bindIDLocked(c Conn, cl *client, clientID string) {
+	if cl.boundID == clientID && r.byID[clientID] != nil {
 		return
 	}
-	r.uncallLocked(c, cl)
-	cl.called = clientID
+	r.unbindIDLocked(c, cl)
+	cl.boundID = clientID
 	r.byID[clientID] = c
 }
 
-func (r *Registry) uncallLocked(c Conn, cl *client) {
-	if r.byID[cl.called] == c {
-		delete(r.byID, cl.called)
+func (r *Registry) unbindIDLocked(c Conn, cl *client) {
+	if r.byID[cl.boundID] == c {
+		delete(r.byID, cl.boundID)
 	}
 }
 
-// Called finds the connection of a client.
+// Called returns the connection with the given client ID.
 func (r *Registry) Called(clientID string) (Conn, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()

@@ -5,30 +5,32 @@ import "cmp"
 // Sender is the producer that sent a half message.
 type Sender struct {
 	Group    string
-	ClientID string // "": it had not told one yet
-	Addr     string // ip:port of the connection over which the message came
+	ClientID string // empty if the client had not reported one yet
+	Addr     string // ip:port of the connection that sent the message
 }
 
-// producer is what is known of a connection's producer of one group. A heartbeat does not tell whether it knows
-// transactions. One that does answers each check (code 39), also when it does not know the outcome yet; a plain one
-// logs an error and says nothing
+// producer is the state of one producer group on a connection. A heartbeat does not say whether a
+// producer is transactional, so that is inferred from its behavior. A transactional producer
+// responds to every check (code 39), even if the outcome is still unknown, while a plain producer
+// only logs an error
 // (org.apache.rocketmq.client.impl.producer.DefaultMQProducerImpl.checkTransactionState).
 type producer struct {
-	transacts bool   // it decided a transaction, or answered a check
-	turn      uint64 // when it was picked last, as a number of Registry.turns
-	waiting   int64  // ms, the first check since its last answer; 0: it owes none
+	transacts bool   // has ended a transaction or responded to a check
+	turn      uint64 // value of Registry.turns when it was last picked
+	waiting   int64  // time of the oldest unanswered check, in Unix ms; 0 if none
 }
 
-// answerMillis is how long a check's answer may take: producers look into their databases.
-const answerMillis = 10_000
+// checkTimeoutMillis is how long a producer may take to respond to a check, which often involves a
+// database query.
+const checkTimeoutMillis = 10_000
 
-// silent says that checks were not answered in time. A gRPC producer says nothing while it does not know the outcome,
-// so its silence tells nothing.
+// silent reports whether the producer has failed to respond to a check in time. It is always false
+// for gRPC producers, which do not respond while the outcome is unknown.
 func (p *producer) silent(now int64, id *Identity) bool {
-	return id.Protocol != "grpc" && p.waiting != 0 && now-p.waiting >= answerMillis
+	return id.Protocol != "grpc" && p.waiting != 0 && now-p.waiting >= checkTimeoutMillis
 }
 
-func (r *Registry) producesLocked(c Conn, cl *client, name string) {
+func (r *Registry) addProducerLocked(c Conn, cl *client, name string) {
 	if cl.producers[name] != nil || len(cl.producers) >= groupsPerConn {
 		return
 	}
@@ -40,7 +42,7 @@ func (r *Registry) producesLocked(c Conn, cl *client, name string) {
 	r.producers[name][c] = p
 }
 
-func (r *Registry) producesNoMoreLocked(c Conn, cl *client, name string) {
+func (r *Registry) removeProducerLocked(c Conn, cl *client, name string) {
 	delete(cl.producers, name)
 	delete(r.producers[name], c)
 	if len(r.producers[name]) == 0 {
@@ -48,7 +50,7 @@ func (r *Registry) producesNoMoreLocked(c Conn, cl *client, name string) {
 	}
 }
 
-// Asked notes that a connection's producer is asked what became of a half message.
+// Asked records that a transaction check was sent to the producer of group name on c.
 func (r *Registry) Asked(now int64, c Conn, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,7 +59,7 @@ func (r *Registry) Asked(now int64, c Conn, name string) {
 	}
 }
 
-// Transacts notes that a connection's producer decided a transaction of its group, or answered a check.
+// Transacts records that the producer of group name on c ended a transaction or responded to a check.
 func (r *Registry) Transacts(c Conn, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,13 +68,13 @@ func (r *Registry) Transacts(c Conn, name string) {
 	}
 }
 
-// Whom to ask what became of a half message, the best first.
+// Ranks of the candidates for a transaction check, best first.
 const (
-	askSender    = iota // it alone may know what it keeps in memory
-	askTransacts        // it answered before
-	askUnknown          // it may know transactions or not
-	askSilent           // it knows transactions, and does not answer at the moment
-	askNobody           // it did not answer, and never showed that it knows transactions
+	askSender    = iota // the sender, which may hold the outcome only in memory
+	askTransacts        // known to be transactional
+	askUnknown          // may or may not be transactional
+	askSilent           // transactional, but currently not responding
+	askNobody           // not responding and never seen to be transactional; not asked
 )
 
 func (p *producer) rank(now int64, id *Identity, s *Sender) int {
@@ -90,8 +92,10 @@ func (p *producer) rank(now int64, id *Identity, s *Sender) int {
 	return askUnknown
 }
 
-// Answerer picks the producer to ask what became of a half message: the one that sent it, else others of its group that
-// can answer, each in turn. sent says that it is the sender; !ok: there is nobody to ask. Who asks it calls Asked.
+// Answerer picks the producer for a transaction check. It prefers the sender of the half message,
+// and otherwise rotates among the best-ranked producers of the group. sent reports whether it
+// picked the sender and the sender is responsive. ok is false if there is no candidate. The caller
+// must call Asked when it sends the check.
 func (r *Registry) Answerer(now int64, s Sender) (m Member, sent, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

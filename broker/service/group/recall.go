@@ -5,51 +5,54 @@ import (
 	"strings"
 )
 
-// A broker that starts knows no consumers until their next heartbeats, which are 30 s apart. Apache RocketMQ refuses
-// their pulls until then, and Go's client gives all its queues up for 20 s when it is told that its group has no
-// consumers. So a broker goes for a while by a recollection: who was connected before it stopped, or whom another
-// member of its group hears.
+// After a start, a broker does not know its consumers until their next heartbeats, which are 30 seconds
+// apart. Apache RocketMQ rejects their pulls until then, and the Go client releases all its queues for 20
+// seconds when it is told that its group has no consumers. To avoid this, the broker temporarily relies on
+// a Recollection, either saved before it stopped or received from another replica.
 
 const (
-	// RecallMillis is for how long a recollection counts: a little longer than the time between two heartbeats.
+	// RecallMillis is how long a Recollection is used: slightly longer than the heartbeat interval.
 	RecallMillis = 35_000
-	// HeardMillis is after how long a broker has heard every client: they learn its address within 30 s, and beat
-	// within 30 more.
+	// HeardMillis is how long after its start a broker can expect to have heard from every client.
+	// Clients take up to 30 seconds to learn its address, and up to 30 more to send a heartbeat.
 	HeardMillis = 65_000
 )
 
-// Recollection is who is connected, as it is written down and told to others.
+// Recollection is a snapshot of the connected consumers, in the form that is saved to disk and sent
+// to other replicas.
 type Recollection struct {
 	AtMillis int64 `json:"atMillis"`
-	// Complete says that whoever tells it has been there long enough to hear all clients.
+	// Complete reports whether the source had been running long enough to hear from all clients.
 	Complete bool `json:"complete"`
-	Now      bool `json:"-"` // it is how things are, not how they were
-	// Stopped says that the broker ended in order after it: it answered what clients had asked.
+	Now      bool `json:"-"` // live state, as opposed to a saved snapshot
+	// Stopped reports whether the broker shut down cleanly after the snapshot, having responded to
+	// all pending requests.
 	Stopped bool               `json:"stopped,omitempty"`
 	Groups  []RecollectedGroup `json:"groups"`
 }
 
-// RecollectedGroup is a consumer group with members.
+// RecollectedGroup is a consumer group in a Recollection.
 type RecollectedGroup struct {
-	ConsumerData          // as one of its members told it last, with the subscriptions of all
+	ConsumerData          // latest settings, with the subscriptions of all members
 	ClientIDs    []string `json:"clientIds"`
 }
 
-// recall is what a registry goes by besides what it hears itself.
+// recall is the Recollection that a registry currently uses in addition to heartbeats.
 type recall struct {
-	until  int64 // ms
+	until  int64 // expiry time, in Unix ms
 	now    bool
 	groups map[string]*recalled
 }
 
 type recalled struct {
 	ConsumerData
-	ids   map[string]bool // that were not heard since
+	ids   map[string]bool // clients that have not been heard from yet
 	subs  map[string]Subscription
-	heard bool // one of ids was
+	heard bool // at least one recalled client has been heard from
 }
 
-// Recollect gives who is connected, with those who are only remembered so far.
+// Recollect returns a snapshot of the consumers, including recalled ones that have not sent a
+// heartbeat yet.
 func (r *Registry) Recollect(now int64) *Recollection {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -66,7 +69,7 @@ func (r *Registry) Recollect(now int64) *Recollection {
 		}
 		if old := r.rememberedLocked(name); old != nil {
 			for topic, s := range old.subs {
-				if _, told := g.subs[topic]; !told {
+				if _, snapshot := g.subs[topic]; !snapshot {
 					d.Subscriptions = append(d.Subscriptions, s)
 				}
 			}
@@ -83,14 +86,14 @@ func (r *Recollection) add(ids []string, d ConsumerData) {
 	}
 }
 
-// Recall goes by a recollection until RecallMillis from now on, in the place of an earlier one. One that is as old as a
-// client may be silent tells nothing any more.
-func (r *Registry) Recall(now int64, told *Recollection) {
-	if now-told.AtMillis >= ExpireAfterMillis {
+// Recall uses a snapshot for the next RecallMillis, replacing any earlier one. It ignores a
+// snapshot that is at least ExpireAfterMillis old.
+func (r *Registry) Recall(now int64, snapshot *Recollection) {
+	if now-snapshot.AtMillis >= ExpireAfterMillis {
 		return
 	}
-	next := recall{now + RecallMillis, told.Now, map[string]*recalled{}}
-	for _, g := range told.Groups {
+	next := recall{now + RecallMillis, snapshot.Now, map[string]*recalled{}}
+	for _, g := range snapshot.Groups {
 		k := &recalled{ConsumerData: g.ConsumerData, ids: map[string]bool{}, subs: map[string]Subscription{}}
 		for _, id := range g.ClientIDs {
 			k.ids[id] = true
@@ -100,11 +103,11 @@ func (r *Registry) Recall(now int64, told *Recollection) {
 		}
 		next.groups[g.Group] = k
 	}
-	r.recallInstead(next)
+	r.replaceRecall(next)
 }
 
-// recallInstead tells the members of the groups that it changes.
-func (r *Registry) recallInstead(next recall) {
+// replaceRecall installs next, and notifies the groups whose list of consumers changes as a result.
+func (r *Registry) replaceRecall(next recall) {
 	var e effects
 	r.mu.Lock()
 	before := map[string][]string{}
@@ -121,10 +124,11 @@ func (r *Registry) recallInstead(next recall) {
 		}
 	}
 	r.mu.Unlock()
-	r.do(&e)
+	r.runEffects(&e)
 }
 
-// rememberedLocked is a group of which some members are only remembered; nil: none is.
+// rememberedLocked returns the recalled state of a group, or nil if the group has no recalled
+// clients left to hear from.
 func (r *Registry) rememberedLocked(name string) *recalled {
 	if k := r.recall.groups[name]; k != nil && len(k.ids) > 0 {
 		return k
@@ -132,7 +136,8 @@ func (r *Registry) rememberedLocked(name string) *recalled {
 	return nil
 }
 
-// Awaits says that a client is remembered in a consumer group and was not heard since; "": that any is.
+// Awaits reports whether client id is a recalled member of the group that has not been heard from
+// yet. If id is empty, it reports whether there is any such member.
 func (r *Registry) Awaits(name, id string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -140,7 +145,8 @@ func (r *Registry) Awaits(name, id string) bool {
 	return k != nil && (id == "" || k.ids[id])
 }
 
-// heardLocked: a client speaks for itself from now on. known says that it was remembered until now.
+// heardLocked removes a client from the recalled members, because its actual state is now known. It
+// reports whether the client was one of them.
 func (r *Registry) heardLocked(name, id string) (known bool) {
 	k := r.recall.groups[name]
 	if k == nil || !k.ids[id] {
@@ -151,15 +157,16 @@ func (r *Registry) heardLocked(name, id string) (known bool) {
 	return true
 }
 
-// doubtLocked: somebody new joined. When nobody of those who were remembered has come yet, they were probably started
-// again together with the broker, under new ids, and the queues must not wait for the old ones.
-func (r *Registry) doubtLocked(name string) {
+// dropStaleRecallLocked is called when an unknown consumer joins a group. If no member from a saved
+// snapshot has reconnected yet, the consumers were probably restarted along with the broker and
+// have new IDs. The recalled members are then dropped, so that no queues are assigned to them.
+func (r *Registry) dropStaleRecallLocked(name string) {
 	if k := r.recall.groups[name]; k != nil && !k.heard && !r.recall.now {
 		delete(r.recall.groups, name)
 	}
 }
 
-// idsLocked are the ids of a group's members, sorted.
+// idsLocked returns the sorted client IDs of a group's members, including recalled ones.
 func (r *Registry) idsLocked(name string) (ids []string) {
 	if g := r.groups[name]; g != nil {
 		for _, m := range g.members {

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Limits and times.
+// The heartbeat timeout and the registry's size limits.
 const (
 	ExpireAfterMillis = 120_000
 	groupsPerConn     = 1000
@@ -19,17 +19,18 @@ const (
 	GroupsMax         = 200_000
 )
 
-// Conn is one connection of a client; a pointer, because it is a key.
+// Conn is a client connection. It is used as a map key, so implementations should be pointers.
 type Conn interface {
-	// Notify tells the client that a group's members changed, as soon as it can take it. It must not block.
+	// Notify tells the client, as soon as the connection allows, that a group's members have
+	// changed. It must not block.
 	Notify(group string)
 }
 
-// Identity is what is known of a client besides its groups.
+// Identity describes a client, apart from its groups.
 type Identity struct {
 	ClientID, Addr, Protocol, Language, Version string
-	// Settings are those that a gRPC client was given; nil: none. A front makes new ones when they change, and sees to
-	// their size.
+	// Settings holds the settings sent to a gRPC client, or nil. The frontend limits their size,
+	// and replaces the value instead of modifying it.
 	Settings *inspect.ClientSettings
 }
 
@@ -54,8 +55,8 @@ type ConsumerData struct {
 	Subscriptions []Subscription `json:"subscriptionDataSet"`
 }
 
-// Subscription is RocketMQ's SubscriptionData. Its tagsSet and codeSet are not read: clients write them in different
-// forms, and the expression says the same.
+// Subscription is RocketMQ's SubscriptionData. The fields tagsSet and codeSet are ignored: clients
+// encode them inconsistently, and they can be derived from the expression.
 type Subscription struct {
 	ClassFilter bool   `json:"classFilterMode"`
 	Topic       string `json:"topic"`
@@ -77,7 +78,7 @@ type consumers struct {
 	members                       map[Conn]*member
 	subs                          map[string]Subscription
 	lastSeen                      int64
-	told                          map[string]string // by topic: what a member subscribed to last; it outlives members
+	lastExpr                      map[string]string // last expression seen for each topic; kept after members leave
 }
 
 type client struct {
@@ -86,48 +87,49 @@ type client struct {
 	beat      int64
 	producers map[string]*producer // by group
 	consumers map[string]bool
-	called    string // id under which byID has it
+	boundID   string // key of this connection in Registry.byID
 }
 
-// Registry is all connections' groups.
+// Registry tracks the producer and consumer groups of all connections.
 type Registry struct {
 	mu     sync.RWMutex
 	conns  map[Conn]*client
 	groups map[string]*consumers
-	byID   map[string]Conn // by client id
-	// producers are the connections of each producer group.
+	byID   map[string]Conn // by client ID
+	// producers holds the connections of each producer group.
 	producers map[string]map[Conn]*producer
-	turns     uint64 // how often a producer was picked to be asked
+	turns     uint64 // number of times a producer was picked for a transaction check
 	recall    recall
 	quiet     atomic.Bool
-	// changes counts what another recollection follows from.
+	// changes counts the changes that make an earlier Recollection out of date.
 	changes atomic.Int64
-	// Happened is told of changes; set before use, may be nil.
+	// Happened, if not nil, receives an event for each change. It must be set before use.
 	Happened func(journal.Event)
 }
 
-// New is empty.
+// New returns an empty Registry.
 func New() *Registry {
 	return &Registry{conns: map[Conn]*client{}, groups: map[string]*consumers{}, byID: map[string]Conn{},
 		producers: map[string]map[Conn]*producer{}}
 }
 
-// effects are done after the lock is given back.
+// effects collects the notifications and events to send after the lock is released.
 type effects struct {
 	notify map[string][]Conn
 	events []journal.Event
 }
 
-// changed has all members told, also who joined: a client that starts slowly leaves its own first rebalance out,
-// because its first heartbeat is sent by another thread at that moment
-// (org.apache.rocketmq.client.impl.factory.MQClientInstance.sendHeartbeatToAllBrokerWithLock), and would look again
-// after 20 s.
+// changed schedules a notification to all members of a group, including one that has just joined. A
+// client that starts slowly skips its first rebalance, because another thread is sending its first
+// heartbeat at that moment
+// (org.apache.rocketmq.client.impl.factory.MQClientInstance.sendHeartbeatToAllBrokerWithLock).
+// Without the notification, it would not rebalance for 20 seconds.
 func (e *effects) changed(name string, g *consumers) {
 	conns := make([]Conn, 0, len(g.members))
 	for c := range g.members {
 		conns = append(conns, c)
 	}
-	e.tell(name, conns...)
+	e.addNotify(name, conns...)
 }
 
 // record adds an event about a client.
@@ -136,14 +138,14 @@ func (e *effects) record(id *Identity, event journal.Event) {
 	e.events = append(e.events, event)
 }
 
-func (e *effects) tell(name string, conns ...Conn) {
+func (e *effects) addNotify(name string, conns ...Conn) {
 	if e.notify == nil {
 		e.notify = map[string][]Conn{}
 	}
 	e.notify[name] = conns
 }
 
-func (r *Registry) do(e *effects) {
+func (r *Registry) runEffects(e *effects) {
 	if r.quiet.Load() {
 		return
 	}
@@ -162,7 +164,7 @@ func (r *Registry) do(e *effects) {
 	}
 }
 
-// Connected notes a connection that has said nothing yet.
+// Connected registers a new connection, before its first heartbeat.
 func (r *Registry) Connected(now int64, c Conn, id Identity) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -170,9 +172,9 @@ func (r *Registry) Connected(now int64, c Conn, id Identity) {
 		consumers: map[string]bool{}}
 }
 
-// Beat takes a heartbeat; changed says that a subscription changed. tell notifies members and is to be called when the
-// heartbeat was answered.
-func (r *Registry) Beat(now int64, c Conn, id Identity, hb *Heartbeat) (changed bool, tell func()) {
+// Beat processes a heartbeat and reports whether a subscription changed. The caller must call
+// notify after responding to the heartbeat; it notifies the affected members.
+func (r *Registry) Beat(now int64, c Conn, id Identity, hb *Heartbeat) (changed bool, notify func()) {
 	var e effects
 	r.mu.Lock()
 	cl := r.conns[c]
@@ -184,9 +186,9 @@ func (r *Registry) Beat(now int64, c Conn, id Identity, hb *Heartbeat) (changed 
 		e.record(&id, journal.NewEvent(journal.ClientConnected, DetailVersion, versionOf(&id)))
 	}
 	cl.id, cl.beat = id, now
-	r.callLocked(c, cl, id.ClientID)
+	r.bindIDLocked(c, cl, id.ClientID)
 	for _, p := range hb.Producers {
-		r.producesLocked(c, cl, p.Group)
+		r.addProducerLocked(c, cl, p.Group)
 	}
 	for i := range hb.Consumers {
 		d := &hb.Consumers[i]
@@ -196,7 +198,7 @@ func (r *Registry) Beat(now int64, c Conn, id Identity, hb *Heartbeat) (changed 
 		changed = r.consumerLocked(now, c, cl, d, &e) || changed
 	}
 	r.mu.Unlock()
-	return changed, func() { r.do(&e) }
+	return changed, func() { r.runEffects(&e) }
 }
 
 func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData, e *effects) (changed bool) {
@@ -214,14 +216,14 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		cl.consumers[d.Group], joined = true, true
 		known = r.heardLocked(d.Group, cl.id.ClientID)
 		if !known {
-			r.doubtLocked(d.Group)
+			r.dropStaleRecallLocked(d.Group)
 			e.record(&cl.id, journal.NewEvent(journal.ConsumerJoined, g.joined(c, &cl.id)...).About("", d.Group))
 		}
 	}
-	g.subscribes(m, cl, d, e)
+	g.recordSubscriptionChanges(m, cl, d, e)
 	m.id, m.beat = cl.id, now
-	m.model, m.consumeType, m.fromWhere = inspect.Cut(d.Model, wordMax), inspect.Cut(d.ConsumeType, wordMax),
-		inspect.Cut(d.FromWhere, wordMax)
+	m.model, m.consumeType, m.fromWhere = inspect.Cut(d.Model, maxEnumBytes), inspect.Cut(d.ConsumeType, maxEnumBytes),
+		inspect.Cut(d.FromWhere, maxEnumBytes)
 	m.subs = make(map[string]Subscription, len(d.Subscriptions))
 	for _, s := range d.Subscriptions[:min(len(d.Subscriptions), subsPerGroup)] {
 		if s.Type == "" {
@@ -243,12 +245,12 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 	case changed, joined && !known:
 		e.changed(d.Group, g)
 	case joined:
-		e.tell(d.Group, c)
+		e.addNotify(d.Group, c)
 	}
 	return changed
 }
 
-// forgetTopics drops subscriptions that no member has any more.
+// forgetTopics drops the subscriptions that no member has anymore.
 func (g *consumers) forgetTopics() (changed bool) {
 	for topic := range g.subs {
 		if !slices.ContainsFunc(values(g.members), func(m *member) bool { _, ok := m.subs[topic]; return ok }) {
@@ -274,7 +276,7 @@ func (r *Registry) leaveLocked(now int64, c Conn, cl *client, name string, e *ef
 	}
 	delete(g.members, c)
 	delete(cl.consumers, name)
-	r.heardLocked(name, cl.id.ClientID) // another member may have told of it meanwhile
+	r.heardLocked(name, cl.id.ClientID) // a snapshot from another replica may still list it
 	g.lastSeen = now
 	g.forgetTopics()
 	e.changed(name, g)
@@ -289,11 +291,11 @@ func (r *Registry) Unregister(now int64, c Conn, clientID, producer, consumer st
 		e.changed(consumer, g)
 	}
 	if cl := r.conns[c]; cl != nil {
-		r.producesNoMoreLocked(c, cl, producer)
+		r.removeProducerLocked(c, cl, producer)
 		r.leaveLocked(now, c, cl, consumer, &e, journal.Unregistered)
 	}
 	r.mu.Unlock()
-	r.do(&e)
+	r.runEffects(&e)
 }
 
 // Close removes a connection.
@@ -302,7 +304,7 @@ func (r *Registry) Close(now int64, c Conn) {
 	r.mu.Lock()
 	r.closeLocked(now, c, &e, journal.ConnectionClosed)
 	r.mu.Unlock()
-	r.do(&e)
+	r.runEffects(&e)
 }
 
 func (r *Registry) closeLocked(now int64, c Conn, e *effects, why string) {
@@ -314,16 +316,17 @@ func (r *Registry) closeLocked(now int64, c Conn, e *effects, why string) {
 		r.leaveLocked(now, c, cl, name, e, why)
 	}
 	for name := range cl.producers {
-		r.producesNoMoreLocked(c, cl, name)
+		r.removeProducerLocked(c, cl, name)
 	}
 	delete(r.conns, c)
-	r.uncallLocked(c, cl)
+	r.unbindIDLocked(c, cl)
 	if cl.id.ClientID != "" {
 		e.record(&cl.id, journal.NewEvent(journal.ClientDisconnected, "reason", why))
 	}
 }
 
-// Expire removes from their groups the connections that were silent for too long.
+// Expire removes connections without a recent heartbeat from their groups, and drops the
+// Recollection once it has expired.
 func (r *Registry) Expire(now int64) {
 	var e effects
 	r.mu.Lock()
@@ -335,34 +338,36 @@ func (r *Registry) Expire(now int64) {
 			r.leaveLocked(now, c, cl, name, &e, journal.HeartbeatTimeout)
 		}
 		for name := range cl.producers {
-			r.producesNoMoreLocked(c, cl, name)
+			r.removeProducerLocked(c, cl, name)
 		}
 	}
-	if len(r.groups) > GroupsMax/2 { // when groups were seen last is worth less than room for new ones
+	if len(r.groups) > GroupsMax/2 { // make space for new groups, at the cost of the empty groups' last-seen times
 		maps.DeleteFunc(r.groups, func(_ string, g *consumers) bool { return len(g.members) == 0 })
 	}
 	over := r.recall.groups != nil && now >= r.recall.until
 	r.mu.Unlock()
-	r.do(&e)
+	r.runEffects(&e)
 	if over {
-		r.recallInstead(recall{})
+		r.replaceRecall(recall{})
 	}
 }
 
-// Quiet is the end: that connections end from now on is nothing that their clients did.
+// Quiet suppresses all further notifications and events. It is called at shutdown, when it is the
+// broker that closes the connections.
 func (r *Registry) Quiet() { r.quiet.Store(true) }
 
-// Changes is another number after each change of a group's members or subscriptions.
+// Changes returns a counter that increases whenever a group's members or subscriptions change.
 func (r *Registry) Changes() int64 { return r.changes.Load() }
 
-// ConsumerIDs lists a group's client ids, sorted.
+// ConsumerIDs returns the sorted client IDs of a group's members, including recalled ones.
 func (r *Registry) ConsumerIDs(name string) []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.idsLocked(name)
 }
 
-// Subscription is a group's newest subscription of a topic; online says that the group has members.
+// Subscription returns a group's newest subscription to a topic. online reports whether the group
+// has members, including recalled ones.
 func (r *Registry) Subscription(name, topic string) (s Subscription, found, online bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -381,9 +386,9 @@ func (r *Registry) Subscription(name, topic string) (s Subscription, found, onli
 	return s, found, true
 }
 
-// OwnTags is the tag expression that a member itself told for a topic, when it is another one than the group's; "" when
-// it is the same or the member told none.
-func (r *Registry) OwnTags(c Conn, name, topic, groups string) string {
+// OwnTags returns the member's own tag expression for a topic if it differs from groupExpr, the
+// group's expression. Otherwise it returns "".
+func (r *Registry) OwnTags(c Conn, name, topic, groupExpr string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	g := r.groups[name]
@@ -394,13 +399,14 @@ func (r *Registry) OwnTags(c Conn, name, topic, groups string) string {
 	if m == nil {
 		return ""
 	}
-	if own := m.subs[topic]; own.Type == "TAG" && own.Expression != groups {
+	if own := m.subs[topic]; own.Type == "TAG" && own.Expression != groupExpr {
 		return own.Expression
 	}
 	return ""
 }
 
-// Group gives Online, Model, ConsumeType, Members, LastSeen, Subscriptions and Consistent.
+// Group returns a consumer group's members, subscriptions and related state. It returns false if
+// the group is unknown.
 func (r *Registry) Group(name string) (inspect.Group, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -435,8 +441,9 @@ func (r *Registry) Group(name string) (inspect.Group, bool) {
 	return out, true
 }
 
-// sharedIDs are client IDs of two members that both live: each was heard after the other one had connected. A client
-// that dialled again is not two, because its old connection says nothing any more. members are sorted by ID.
+// sharedIDs returns the client IDs that two live members use at once, meaning that each sent a
+// heartbeat after the other connected. A client that reconnected does not count, because its old
+// connection sends no more heartbeats. members must be sorted by ID.
 func sharedIDs(members []inspect.Member) (shared []string) {
 	for i := 1; i < len(members); i++ {
 		for j := i - 1; j >= 0 && members[j].ClientID == members[i].ClientID; j-- {
@@ -450,7 +457,7 @@ func sharedIDs(members []inspect.Member) (shared []string) {
 	return shared
 }
 
-// FromWhere is where a new consumer of the group begins, as its members said.
+// FromWhere returns the group's consumeFromWhere setting, as last reported by a member.
 func (r *Registry) FromWhere(name string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()

@@ -91,7 +91,7 @@ func TestAClientIsShownAsItToldLast(t *testing.T) {
 	tell(3, b, Identity{ClientID: "c", Addr: "2:2"}, ConsumerData{Group: "billing", Model: "CLUSTERING"})
 
 	d, _ := r.Client("c", "1:1")
-	if len(d.Consumes) != 2 || d.Consumes[0].Group != "audit" || len(d.Consumes[0].ConsumeType) > wordMax+len("…") {
+	if len(d.Consumes) != 2 || d.Consumes[0].Group != "audit" || len(d.Consumes[0].ConsumeType) > maxEnumBytes+len("…") {
 		t.Fatalf("%+v", d.Consumes)
 	}
 	if got := d.Consumes[1]; got.Model != "BROADCASTING" || got.ConsumeType != "CONSUME_PASSIVELY" ||
