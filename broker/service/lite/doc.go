@@ -1,19 +1,21 @@
-// Package lite knows which client subscribes to which lite topics (RocketMQ's RIP-83), and which of them are ready: may
-// have messages for it.
+// Package lite tracks which clients subscribe to which lite topics (RocketMQ's RIP-83), and which
+// of those topics are ready, meaning that they may have messages for the client.
 //
-// Words: a session is one client of a consumer group, with the lite topics that it subscribes to. A group is bound to
-// one parent topic by its attributes (group.go). The clients of a wildcard group subscribe to all lite topics of the
-// parent; they share one session.
+// A session holds the subscriptions of one client in a consumer group. The group's attributes bind
+// it to one parent topic. The clients of a wildcard group subscribe to all lite topics of the
+// parent and share one session.
 //
-// A message makes its lite topic ready in the sessions that subscribe to it, and wakes their pops: both cost what the
-// subscribers cost, not what exists. A pop takes ready ones, and finds by itself whether there is something: one that
-// is blocked, because a client of the group has messages of it, is ready again when these are acknowledged or their
-// time is over. So nothing is lost when a lite topic is ready too often, and no session has to be asked what it holds.
+// A new message marks its lite topic as ready in the subscribing sessions and wakes their pops. The
+// cost depends on the number of subscribers, not on the number of lite topics. Readiness is only a
+// hint: a pop takes ready topics and checks them for messages, so a false positive is harmless. A
+// lite topic is blocked while the group has messages of it in flight, and becomes ready again when
+// they are acknowledged or their lease expires.
 //
-// Subscriptions are no state of the log. Clients tell all of theirs every 30 seconds, and nodes tell each other at once
-// what clients tell: every member knows them, and looks through them when it begins to lead. A node that restarts gets
-// them from the others (restore.go).
+// Subscriptions are not stored in the log. Clients resend all of theirs every 30 seconds, and nodes
+// forward changes to each other immediately. Every replica therefore knows them, and rescans them
+// when it becomes the leader. A node that restarts fetches them from the others; see
+// Service.Restore.
 //
-// Goroutines: one takes what the log's goroutine tells, one counts what retention took (unread.go). The rest is safe
-// for concurrent use.
+// One goroutine processes new-message notifications from the shard, and another counts the unread
+// messages that retention deleted. A Service is safe for concurrent use.
 package lite

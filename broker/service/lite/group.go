@@ -22,21 +22,22 @@ const (
 
 const (
 	clientQuota = 2000
-	// so many more than its quota a client may have: it counts them itself, and may be late (ClientProcessor)
+	// quotaSlack is how far a client may exceed its quota. Clients enforce the quota themselves,
+	// and their count may lag (ClientProcessor).
 	quotaSlack = 300
 )
 
-// Group is what a consumer group's attributes say of lite topics.
+// Group holds the lite topic settings from a consumer group's attributes.
 type Group struct {
-	Parent             string // to whose lite topics it subscribes; "": it is a group as others
-	Exclusive          bool   // a lite topic has one client: the one that subscribed last
+	Parent             string // parent topic that the group is bound to; empty for an ordinary group
+	Exclusive          bool   // each lite topic has one consumer, the last to subscribe
 	Wildcard           bool
-	Quota              int // lite topics of one client
+	Quota              int // maximum number of lite topics per client
 	ResetOnExclude     bool
 	ResetOnUnsubscribe bool
 }
 
-// GroupOf reads them.
+// GroupOf parses the lite topic settings of g.
 func GroupOf(g *catalog.Group) Group {
 	a := g.Attributes
 	_, wildcard := a[Wildcard]
@@ -53,10 +54,11 @@ func GroupOf(g *catalog.Group) Group {
 
 func isTrue(text string) bool { return strings.EqualFold(text, "true") }
 
-// Names of lite topics (org.apache.rocketmq.proxy.grpc.v2.common.GrpcValidator.validateLiteTopic).
-const NameMax = 64 // bytes
+// NameMax is the maximum length of a lite topic's name, in bytes
+// (org.apache.rocketmq.proxy.grpc.v2.common.GrpcValidator.validateLiteTopic).
+const NameMax = 64
 
-// CheckName says why a lite topic cannot have a name; "": it can.
+// CheckName returns the reason why name is not a valid lite topic name, or "" if it is valid.
 func CheckName(name string) string {
 	if strings.TrimSpace(name) == "" {
 		return "lite topic cannot be the char sequence of whitespace"

@@ -14,17 +14,17 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Counts are numbers of now.
+// Counts holds the current totals for lite topics.
 type Counts struct{ Topics, Subscriptions, Clients, InFlight int }
 
-// Counts gives them.
+// Counts returns the current totals.
 func (s *Service) Counts() Counts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Counts{s.store.Shard.Lite().Total(), s.count, len(s.sessions), s.store.Deliveries.Counts().Ordered}
 }
 
-// Groups are the consumer groups that are bound to a topic, by name; with "" to any.
+// Groups returns the names of the consumer groups bound to parent, or to any topic if parent is empty.
 func (s *Service) Groups(parent string) (names []string) {
 	for _, g := range s.store.Catalog.Groups() {
 		if of := GroupOf(&g).Parent; of != "" && (parent == "" || of == parent) {
@@ -34,10 +34,10 @@ func (s *Service) Groups(parent string) (names []string) {
 	return names
 }
 
-// Subscriber is a client of a group; "*" stands for all of a wildcard group.
+// Subscriber identifies a client in a group. The client "*" stands for all clients of a wildcard group.
 type Subscriber struct{ Client, Group string }
 
-// Subscribers are those of a lite topic.
+// Subscribers returns the subscribers of a lite topic.
 func (s *Service) Subscribers(parent, liteTopic string) (all []Subscriber) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,8 +49,8 @@ func (s *Service) Subscribers(parent, liteTopic string) (all []Subscriber) {
 	return all
 }
 
-// Subscriptions gives at most limit lite topics of a client, how many it has, and when it was heard of, ms; -1: it is
-// not known.
+// Subscriptions returns up to limit of a client's lite topics, their total number, and when the
+// client was last seen, in Unix ms. count and seen are -1 for an unknown client.
 func (s *Service) Subscriptions(group, client string, limit int) (names []string, count int, seen int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,43 +68,44 @@ func (s *Service) Subscriptions(group, client string, limit int) (names []string
 	return names, len(c.topics), c.seen
 }
 
-// Dispatch looks again for all that is ready for a client of a group, or with "" for all of its clients.
+// Dispatch rescans a client's subscriptions for unconsumed messages and wakes its pops. If client
+// is empty, it does so for all clients of the group.
 func (s *Service) Dispatch(group, client string) {
 	s.mu.Lock()
-	var told []*session
+	var toWake []*session
 	for k, c := range s.sessions {
 		if k.group == group && (client == "" || k.client == client || k.client == shared) {
-			c.lookLocked()
-			told = append(told, c)
+			c.rescanLocked()
+			toWake = append(toWake, c)
 		}
 	}
 	s.mu.Unlock()
-	for _, c := range told {
+	for _, c := range toWake {
 		s.needs.Tell(c.key.group, c.parent, c.key.client)
 	}
 }
 
-// Lag is what a group has not consumed of a lite topic.
+// Lag is a group's backlog in one lite topic.
 type Lag struct {
 	Name          string
 	Messages      int64
-	SinceMillis   int64 // when the first of them was stored
+	SinceMillis   int64 // store time of the oldest unconsumed message
 	End, Consumed int64
-	CommitMillis  int64 // 0: the group never consumed of it
+	CommitMillis  int64 // time of the last offset commit; 0 if there was none
 }
 
-// Lags is what a group has not consumed of all lite topics.
+// Lags is a group's backlog across the lite topics of a parent.
 type Lags struct {
 	Topics, Messages int64
-	SinceMillis      int64 // when the first message was stored that it has not consumed; 0: it has consumed all
-	Most, Oldest     []Lag // lite topics with the most, and with the oldest
+	SinceMillis      int64 // store time of the oldest unconsumed message; 0 if there is none
+	Most, Oldest     []Lag // lite topics with the largest and the oldest backlog
 }
 
-// sinceMax is of how many lite topics the first message is looked for that was not consumed, from those on that were
-// written to longest ago. Of others with several such messages the newest one's time counts.
-const sinceMax = 1000
+// maxLagLookups limits how many lite topics Lags looks up the oldest unconsumed message for,
+// starting with the least recently written. For the rest it uses the time of the newest message.
+const maxLagLookups = 1000
 
-// Lag gives a group's place in one lite topic; false: there is no such lite topic.
+// Lag returns a group's backlog in one lite topic, or false if the lite topic does not exist.
 func (s *Service) Lag(group, parent, liteTopic string) (Lag, bool) {
 	l, ok := s.store.Shard.Lite().Find(parent, liteTopic)
 	if !ok {
@@ -116,11 +117,11 @@ func (s *Service) Lag(group, parent, liteTopic string) (Lag, bool) {
 	}
 	g := lagOf(l, c.Offset, c.AtMicros)
 	g.Messages = max(l.End-max(c.Offset, s.first(parent, l)), 0)
-	g.SinceMillis = s.firstOf(parent, l, c.Offset)
+	g.SinceMillis = s.oldestUnconsumedMillis(parent, l, c.Offset)
 	return g, true
 }
 
-// first is the offset of the first message of a lite topic that retention left.
+// first returns the offset of a lite topic's first message that retention has not deleted.
 func (s *Service) first(parent string, l lite.Topic) int64 {
 	kept := s.store.Shard.Log().FirstPos()
 	t := s.store.Index.Lookup(parent)
@@ -140,8 +141,9 @@ func lagOf(l lite.Topic, consumed, micros int64) Lag {
 		CommitMillis: micros / 1000}
 }
 
-// firstOf is when the first message was stored that a group has not consumed, ms; 0: there is none.
-func (s *Service) firstOf(parent string, l lite.Topic, consumed int64) int64 {
+// oldestUnconsumedMillis returns the store time of the first message at or after offset consumed, in Unix
+// ms, or 0 if there is none. It falls back to the time of the newest message if the lookup fails.
+func (s *Service) oldestUnconsumedMillis(parent string, l lite.Topic, consumed int64) int64 {
 	switch t := s.store.Index.Lookup(parent); {
 	case consumed >= l.End:
 		return 0
@@ -158,7 +160,7 @@ func (s *Service) firstOf(parent string, l lite.Topic, consumed int64) int64 {
 	}
 }
 
-// HasSubscriber reports whether a consumer of a group subscribes to a lite topic. Only the leader has subscriptions.
+// HasSubscriber reports whether a consumer of a group subscribes to a lite topic.
 func (s *Service) HasSubscriber(group, parent, liteTopic string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -178,30 +180,30 @@ func (s *Service) Consumed(group, parent string) iter.Seq[int32] {
 	}
 }
 
-// lagsKept is how long the answer to LagsLately is given again: it is asked for by each scrape.
-const lagsKept = 10 * time.Second
+// lagsTTL is how long LagsLately caches a result. Every metrics scrape calls it.
+const lagsTTL = 10 * time.Second
 
-type keptLags struct {
+type cachedLags struct {
 	Lags
 	at time.Time
 }
 
-// LagsLately is Lags without the single lite topics, as of a few seconds ago.
+// LagsLately is like Lags without the Most and Oldest lists. The result may be up to lagsTTL old.
 func (s *Service) LagsLately(group, parent string) Lags {
 	k := [2]string{group, parent}
-	if v, ok := s.lags.Load(k); ok && time.Since(v.(keptLags).at) < lagsKept {
-		return v.(keptLags).Lags
+	if v, ok := s.lags.Load(k); ok && time.Since(v.(cachedLags).at) < lagsTTL {
+		return v.(cachedLags).Lags
 	}
 	began := time.Now()
 	all := s.Lags(group, parent, 0)
-	if time.Since(began) > lagsKept/1000 { // few lite topics are looked at each time
-		s.lags.Store(k, keptLags{all, time.Now()})
+	if time.Since(began) > lagsTTL/1000 { // cache only results that were slow to compute
+		s.lags.Store(k, cachedLags{all, time.Now()})
 	}
 	return all
 }
 
-// Lags gives a group's places in the lite topics of its parent that it ever consumed or subscribes to. It looks at each
-// lite topic.
+// Lags returns a group's backlog in the lite topics of parent that it has consumed or subscribes
+// to, with up to top entries in each list. It scans all lite topics of parent.
 func (s *Service) Lags(group, parent string, top int) (all Lags) {
 	looked, kept := 0, s.store.Shard.Log().FirstPos()
 	for l, places := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
@@ -214,24 +216,24 @@ func (s *Service) Lags(group, parent string, top int) (all Lags) {
 		if g.Messages == 0 || l.NewestPos < kept || at < 0 && !s.HasSubscriber(group, parent, l.Name) {
 			continue
 		}
-		if g.Messages > 1 && looked < sinceMax {
+		if g.Messages > 1 && looked < maxLagLookups {
 			looked++
 			g.Messages = l.End - max(consumed, s.first(parent, l))
-			g.SinceMillis = s.firstOf(parent, l, consumed)
+			g.SinceMillis = s.oldestUnconsumedMillis(parent, l, consumed)
 		}
 		all.Topics++
 		all.Messages += g.Messages
 		if all.SinceMillis == 0 || g.SinceMillis < all.SinceMillis {
 			all.SinceMillis = g.SinceMillis
 		}
-		all.Most = keep(all.Most, g, top, func(a, b Lag) int { return cmp.Compare(b.Messages, a.Messages) })
-		all.Oldest = keep(all.Oldest, g, top, func(a, b Lag) int { return cmp.Compare(a.SinceMillis, b.SinceMillis) })
+		all.Most = insertTop(all.Most, g, top, func(a, b Lag) int { return cmp.Compare(b.Messages, a.Messages) })
+		all.Oldest = insertTop(all.Oldest, g, top, func(a, b Lag) int { return cmp.Compare(a.SinceMillis, b.SinceMillis) })
 	}
 	return all
 }
 
-// keep inserts a lag where it belongs, if it is among the first.
-func keep(list []Lag, g Lag, top int, compare func(a, b Lag) int) []Lag {
+// insertTop inserts g into a sorted list and truncates the list to top entries.
+func insertTop(list []Lag, g Lag, top int, compare func(a, b Lag) int) []Lag {
 	at, _ := slices.BinarySearchFunc(list, g, compare)
 	if at >= top {
 		return list
@@ -240,7 +242,7 @@ func keep(list []Lag, g Lag, top int, compare func(a, b Lag) int) []Lag {
 	return list[:min(len(list), top)]
 }
 
-// Newest lists the lite topics that were written to last.
+// Newest returns up to limit lite topics of parent, most recently written first.
 func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 	e, _ := s.store.Catalog.Topic(parent)
 	stays := shard.LiteTTL(&e.Topic)
@@ -253,7 +255,7 @@ func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 			LastStored: l.LastMillis}
 		if stays > 0 {
 			t.ExpiresAt = l.LastMillis + stays
-			if t.ExpiresAt < time.Now().UnixMilli() { // it goes with the next entry of the log
+			if t.ExpiresAt < time.Now().UnixMilli() { // expired; the next log entry removes it
 				break
 			}
 		}
@@ -272,7 +274,7 @@ func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 	return list
 }
 
-// Room says whether a lite topic may get a message: one that is new counts against the limit.
+// Room returns an error if a message to liteTopic would create a lite topic beyond the limit.
 func (s *Service) Room(parent, liteTopic string) *core.Error {
 	table, limit := s.store.Shard.Lite(), s.store.Opts.LiteTopicsMax
 	if table.Total() < limit {
@@ -286,7 +288,7 @@ func (s *Service) Room(parent, liteTopic string) *core.Error {
 		liteTopic)
 }
 
-// Parent says whether a topic is of type LITE.
+// Parent returns the named topic, or an error if it does not exist or is not of type LITE.
 func (s *Service) Parent(name string) (catalog.Topic, *core.Error) {
 	e, ok := s.store.Catalog.Topic(name)
 	switch {

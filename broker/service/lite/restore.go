@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Subscribed gives the lite topics to which a client subscribes by name, without names that no lite topic can have.
+// Subscribed returns the lite topics that a client explicitly subscribes to, omitting invalid names.
 func (s *Service) Subscribed(group, client string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -17,7 +17,8 @@ func (s *Service) Subscribed(group, client string) []string {
 	return slices.DeleteFunc(slices.Collect(maps.Keys(c.topics)), func(n string) bool { return CheckName(n) != "" })
 }
 
-// noteLeft keeps a restore from bringing back a lite topic. A client that leaves more than its quota is not restored.
+// noteLeft records an unsubscribe, so that Restore does not undo it. If a client unsubscribes from
+// more lite topics than its quota, restoring is disabled for the session instead.
 func (c *session) noteLeft(g Group, liteTopic string) {
 	switch {
 	case c.whole || CheckName(liteTopic) != "":
@@ -30,8 +31,9 @@ func (c *session) noteLeft(g Group, liteTopic string) {
 	}
 }
 
-// Restore takes what another node knows of a client's subscriptions. That may be partial, and older than what clients
-// told this node. So it only adds, moves no offset, and yields to all that came from clients.
+// Restore merges another node's copy of a client's subscriptions. The copy may be incomplete or
+// stale, so Restore only adds subscriptions, never moves offsets, and never overrides what clients
+// have told this node.
 func (s *Service) Restore(g Group, group, client string, names []string) {
 	if len(names) == 0 {
 		return

@@ -13,42 +13,44 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Limits.
+// Limits and intervals.
 const (
-	// SubscriptionsMax is how many lite topics all clients subscribe to; one with two clients counts twice.
+	// SubscriptionsMax limits the subscriptions of all clients together. A lite topic with two
+	// subscribers counts twice.
 	SubscriptionsMax = 5_000_000
-	sessionsMax      = 200_000
-	// a wildcard group looks for what else is ready when so many were
-	readyMax = 100_000
-	// SilentMillis is how long a session is kept of which nothing was heard (liteSubscriptionCheckTimeoutMills)
+	maxSessions      = 200_000
+	// maxReady limits the ready list of a wildcard session. After an overflow, the session rescans
+	// once the list is empty.
+	maxReady = 100_000
+	// SilentMillis is how long an inactive session is kept (liteSubscriptionCheckTimeoutMills).
 	SilentMillis = 180_000
 	sweepEvery   = 10 * time.Second
-	shared       = "*" // the session of a wildcard group
+	shared       = "*" // client name of a wildcard group's session
 )
 
-// Needs is what this package uses of the service's other areas.
+// Needs holds the functions of the rest of the service that this package depends on.
 type Needs struct {
-	// Tell has a client's pop look again.
+	// Tell wakes a client's waiting pop.
 	Tell func(group, parent, client string)
-	// Reset stores where a group goes on.
+	// Reset stores new consumer offsets.
 	Reset func([]entry.Offset) *core.Error
-	// Unread is told of what retention took before a group consumed it.
+	// Unread reports messages that retention deleted before a group consumed them.
 	Unread func(Unread)
 }
 
-// Service is the subscriptions to lite topics of one broker group.
+// Service manages the lite topic subscriptions of one broker group.
 type Service struct {
 	store *core.Store
 	needs Needs
 
 	mu       sync.Mutex
 	sessions map[sessionKey]*session
-	topics   map[string]map[string][]*session // that subscribe, by parent and name
-	wild     map[string][]*session            // of wildcard groups, by parent
-	count    int                              // of subscriptions
-	lags     sync.Map                         // group and parent → keptLags
-	any      atomic.Bool                      // there was a session once
-	term     uint64                           // in which all that was ready was looked for
+	topics   map[string]map[string][]*session // subscribing sessions, by parent and lite topic
+	wild     map[string][]*session            // wildcard sessions, by parent
+	count    int                              // number of subscriptions
+	lags     sync.Map                         // group and parent → cachedLags
+	any      atomic.Bool                      // set when the first session is created
+	term     uint64                           // raft term in which all sessions were last rescanned
 
 	taken taken
 
@@ -63,24 +65,24 @@ type sessionKey struct{ group, client string }
 
 type name struct{ parent, name string }
 
-// session is a client's subscriptions, and what is ready of them.
+// session holds a client's subscriptions and tracks which of them are ready.
 type session struct {
 	s      *Service
 	key    sessionKey
 	parent string
 	topics map[string]struct{}
-	seen   int64 // ms
+	seen   int64 // time of the last activity, in Unix ms
 
-	whole bool                // nothing is restored: the client told all of its subscriptions, or left too many
-	left  map[string]struct{} // until then: the lite topics that it left
+	whole bool                // Restore is disabled: the client sent its full list, or unsubscribed too often
+	left  map[string]struct{} // lite topics unsubscribed from while whole is false
 
-	ready []string // from first on; in the order in which they became ready
-	first int
-	is    map[string]struct{} // those in ready
-	more  bool                // there were too many: all are looked at again when none is left
+	ready      []string // FIFO queue of ready lite topics; its head is at index first
+	first      int
+	inReady    map[string]struct{} // the queued lite topics, as a set
+	overflowed bool                // ready overflowed; rescan when it is empty
 }
 
-// New gives a service that has heard nothing.
+// New returns a Service without subscriptions.
 func New(st *core.Store, needs Needs) *Service {
 	s := &Service{store: st, needs: needs, sessions: map[sessionKey]*session{},
 		topics: map[string]map[string][]*session{}, wild: map[string][]*session{}}
@@ -88,14 +90,15 @@ func New(st *core.Store, needs Needs) *Service {
 	return s
 }
 
-// Start begins to tell clients of messages.
+// Start starts the background goroutines.
 func (s *Service) Start() {
 	s.store.Workers.Add(2)
 	go s.work()
 	go s.countTaken()
 }
 
-// Stored says that a lite topic got a message. The log's goroutine calls it.
+// Stored reports that a lite topic has a new message. It is called on the shard's goroutine and
+// does not block.
 func (s *Service) Stored(parent, liteTopic string) {
 	if !s.any.Load() {
 		return
@@ -135,37 +138,39 @@ func (s *Service) work() {
 	}
 }
 
-// wake makes a lite topic ready for who subscribes to it, of one group or, with "", of all.
+// wake marks a lite topic as ready for its subscribers in group, or in all groups if group is
+// empty, and wakes their pops.
 func (s *Service) wake(n name, group string) {
 	s.mu.Lock()
-	var told []*session
+	var toWake []*session
 	for _, list := range [][]*session{s.topics[n.parent][n.name], s.wild[n.parent]} {
 		for _, c := range list {
 			if group == "" || c.key.group == group {
-				c.addLocked(n.name)
-				told = append(told, c)
+				c.markReadyLocked(n.name)
+				toWake = append(toWake, c)
 			}
 		}
 	}
 	s.mu.Unlock()
-	for _, c := range told {
+	for _, c := range toWake {
 		s.needs.Tell(c.key.group, c.parent, c.key.client)
 	}
 }
 
-func (c *session) addLocked(liteTopic string) {
-	if _, ok := c.is[liteTopic]; ok {
+func (c *session) markReadyLocked(liteTopic string) {
+	if _, ok := c.inReady[liteTopic]; ok {
 		return
 	}
-	if len(c.is) >= readyMax && c.key.client == shared {
-		c.more = true
+	if len(c.inReady) >= maxReady && c.key.client == shared {
+		c.overflowed = true
 		return
 	}
-	c.is[liteTopic] = struct{}{}
+	c.inReady[liteTopic] = struct{}{}
 	c.ready = append(c.ready, liteTopic)
 }
 
-// Free says that nothing blocks a group's lite topic any more.
+// Free is called when a lite topic is no longer blocked for a group. It wakes the group's
+// subscribers if messages remain.
 func (s *Service) Free(k delivery.Key) {
 	l, ok := s.store.Shard.Lite().Queue(k.Topic, k.QueueID)
 	if !ok {
@@ -177,7 +182,8 @@ func (s *Service) Free(k delivery.Key) {
 	s.wake(name{k.Topic, l.Name}, k.Group)
 }
 
-// Client gives the session of a client that receives; it subscribes to nothing before it says so.
+// Client returns the Receiver for a client's session, creating the session if necessary. It returns
+// nil if the session limit is reached.
 func (s *Service) Client(g Group, group, client string) *Receiver {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,7 +192,7 @@ func (s *Service) Client(g Group, group, client string) *Receiver {
 		return nil
 	}
 	c.seen = time.Now().UnixMilli()
-	s.leadLocked()
+	s.rescanIfNewLeaderLocked()
 	return &Receiver{c}
 }
 
@@ -196,49 +202,50 @@ func (s *Service) sessionLocked(g Group, group, client string) *session {
 		k.client = shared
 	}
 	c := s.sessions[k]
-	if c != nil && c.parent != g.Parent { // the group was bound to another topic
+	if c != nil && c.parent != g.Parent { // the group has been rebound to another parent
 		s.endLocked(c)
 		c = nil
 	}
 	if c == nil {
-		if len(s.sessions) >= sessionsMax {
+		if len(s.sessions) >= maxSessions {
 			return nil
 		}
-		c = &session{s: s, key: k, parent: g.Parent, topics: map[string]struct{}{}, is: map[string]struct{}{}}
+		c = &session{s: s, key: k, parent: g.Parent, topics: map[string]struct{}{}, inReady: map[string]struct{}{}}
 		s.sessions[k] = c
 		s.any.Store(true)
 		if g.Wildcard {
 			s.wild[g.Parent] = append(s.wild[g.Parent], c)
-			c.lookLocked()
+			c.rescanLocked()
 		}
 	}
 	return c
 }
 
-// leadLocked looks for all that is ready when this member has begun to lead: nobody told it before.
-func (s *Service) leadLocked() {
+// rescanIfNewLeaderLocked rescans all sessions once per term as the leader, because their ready
+// lists may be incomplete after a change of leader.
+func (s *Service) rescanIfNewLeaderLocked() {
 	term := s.store.Shard.Term()
 	if s.term == term || !s.store.Leads() {
 		return
 	}
 	s.term = term
 	for _, c := range s.sessions {
-		c.lookLocked()
+		c.rescanLocked()
 	}
 }
 
-// lookLocked makes all lite topics ready that have something for the group.
-func (c *session) lookLocked() {
+// rescanLocked marks as ready every subscribed lite topic that has unconsumed messages.
+func (c *session) rescanLocked() {
 	table := c.s.store.Shard.Lite()
 	if c.key.client != shared {
 		for n := range c.topics {
 			if l, ok := table.Find(c.parent, n); ok && c.s.behind(c.key.group, c.parent, l.ID, l.End) {
-				c.addLocked(n)
+				c.markReadyLocked(n)
 			}
 		}
 		return
 	}
-	c.more = false
+	c.overflowed = false
 	for l, places := range table.Snapshot().Newest(c.parent) {
 		consumed := int64(0)
 		for _, p := range places {
@@ -247,9 +254,9 @@ func (c *session) lookLocked() {
 			}
 		}
 		if consumed < l.End {
-			c.addLocked(l.Name)
+			c.markReadyLocked(l.Name)
 		}
-		if c.more {
+		if c.overflowed {
 			return
 		}
 	}
@@ -260,7 +267,7 @@ func (s *Service) behind(group, parent string, id int32, end int64) bool {
 	return !ok || c.Offset < end
 }
 
-// Receiver is a session as a pop asks it.
+// Receiver adapts a session to pop.Ready.
 type Receiver struct{ c *session }
 
 // Scope implements pop.Ready.
@@ -274,10 +281,10 @@ func (r *Receiver) Take() *queue.Queue {
 	for {
 		if c.first == len(c.ready) {
 			c.ready, c.first = nil, 0
-			if !c.more {
+			if !c.overflowed {
 				return nil
 			}
-			c.lookLocked()
+			c.rescanLocked()
 			if len(c.ready) == 0 {
 				return nil
 			}
@@ -285,7 +292,7 @@ func (r *Receiver) Take() *queue.Queue {
 		n := c.ready[c.first]
 		c.ready[c.first] = ""
 		c.first++
-		delete(c.is, n)
+		delete(c.inReady, n)
 		if l, ok := s.store.Shard.Lite().Find(c.parent, n); ok && c.subscribesLocked(n) {
 			if t := s.store.Index.Lookup(c.parent); t != nil {
 				return t.Queue(l.ID)
@@ -308,10 +315,11 @@ func (r *Receiver) Back(q *queue.Queue) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r.c.addLocked(l.Name)
+	r.c.markReadyLocked(l.Name)
 }
 
-// sweep forgets the sessions of clients that are silent: they tell their subscriptions every 30 seconds.
+// sweep removes the sessions that have been inactive for SilentMillis. Live clients resend their
+// subscriptions every 30 seconds.
 func (s *Service) sweep(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -322,7 +330,7 @@ func (s *Service) sweep(now int64) {
 	}
 }
 
-// endLocked forgets a session.
+// endLocked removes a session and its subscriptions.
 func (s *Service) endLocked(c *session) {
 	for n := range c.topics {
 		s.removeLocked(c, n)

@@ -11,37 +11,37 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Action is what a client says of its subscriptions.
+// Action is the kind of change that a client makes to its subscriptions.
 type Action int
 
 // Actions (org.apache.rocketmq.common.lite.LiteSubscriptionAction).
 const (
-	Add       Action = iota // these, too
-	Remove                  // not these any more
-	SetAll                  // these and no others
-	RemoveAll               // none any more: the client goes
+	Add       Action = iota // subscribe to the named lite topics
+	Remove                  // unsubscribe from the named lite topics
+	SetAll                  // replace all subscriptions
+	RemoveAll               // end the session
 )
 
-// Begin says where a group is to begin with a lite topic; the zero value: where it was.
+// Begin specifies where a group starts consuming a lite topic. The zero value keeps the current offset.
 type Begin struct {
 	Kind  BeginKind
 	Value int64
 }
 
-// BeginKind is how Begin is meant.
+// BeginKind selects how a Begin is interpreted.
 type BeginKind int
 
-// Kinds (org.apache.rocketmq.common.lite.OffsetOption).
+// Values of BeginKind (org.apache.rocketmq.common.lite.OffsetOption).
 const (
 	BeginLast BeginKind = iota
 	BeginFirst
 	BeginEnd
-	BeginOffset // Value
-	BeginTail   // Value messages before where it was
-	BeginTime   // with the first message since Value, ms
+	BeginOffset // at offset Value
+	BeginTail   // Value messages before the group's current offset
+	BeginTime   // at the first message stored at or after Value, in Unix ms
 )
 
-// Subscription is what a client says.
+// Subscription is a client's request to change its subscriptions.
 type Subscription struct {
 	Client, Group, Parent string
 	Action                Action
@@ -49,10 +49,11 @@ type Subscription struct {
 	Begin                 Begin
 }
 
-// Excluded is a client that lost a lite topic to another one.
+// Excluded identifies a client that lost an exclusive lite topic to another client.
 type Excluded struct{ Client, Name string }
 
-// Subscribe takes what a client says. Where the group begins is stored by the member that leads.
+// Subscribe applies a subscription change and returns the clients that it displaced. Only the
+// leader stores the resulting offset resets.
 func (s *Service) Subscribe(g Group, sub *Subscription) (out []Excluded, err *core.Error) {
 	if g.Parent != sub.Parent {
 		return nil, core.Refuse(core.CodeInvalidParameter,
@@ -115,7 +116,7 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 	c := s.sessionLocked(g, sub.Group, sub.Client)
 	if c == nil {
 		return nil, nil, core.Refuse(core.CodeSystemBusy, "%d clients subscribe to lite topics, which is the limit",
-			sessionsMax)
+			maxSessions)
 	}
 	c.seen = time.Now().UnixMilli()
 	if g.Wildcard {
@@ -205,11 +206,12 @@ func (s *Service) addAllLocked(c *session, g Group, sub *Subscription) (out []Ex
 func (c *session) readyIfBehind(n string) {
 	l, ok := c.s.store.Shard.Lite().Find(c.parent, n)
 	if ok && c.s.behind(c.key.group, c.parent, l.ID, l.End) {
-		c.addLocked(n)
+		c.markReadyLocked(n)
 	}
 }
 
-// reset appends where a group goes on with a lite topic, if that is not where it was.
+// reset appends the offset reset that b calls for in lite topic n, if this replica is the leader
+// and the offset would change.
 func (s *Service) reset(resets []entry.Offset, sub *Subscription, n string, b Begin) []entry.Offset {
 	l, ok := s.store.Shard.Lite().Find(sub.Parent, n)
 	if b == (Begin{}) || !ok || !s.store.Leads() {
@@ -233,7 +235,7 @@ func (s *Service) beginOf(b Begin, parent string, l lite.Topic, at int64, known 
 		return l.End, true
 	case BeginOffset:
 		return min(max(b.Value, 0), l.End), true
-	case BeginTail: // only where the group was there before
+	case BeginTail: // only if the group already has an offset
 		return max(at-b.Value, 0), known
 	case BeginTime:
 		return s.since(b.Value, parent, l)
@@ -241,7 +243,7 @@ func (s *Service) beginOf(b Begin, parent string, l lite.Topic, at int64, known 
 	return 0, false
 }
 
-// since is the offset of the first message that was not stored before a time, ms.
+// since returns the offset of the first message stored at or after millis.
 func (s *Service) since(millis int64, parent string, l lite.Topic) (int64, bool) {
 	t := s.store.Index.Lookup(parent)
 	if t == nil || l.LastMillis < millis {
@@ -251,7 +253,7 @@ func (s *Service) since(millis int64, parent string, l lite.Topic) (int64, bool)
 	return at, err == nil
 }
 
-// Remove forgets a client that went.
+// Remove ends a client's session.
 func (s *Service) Remove(group, client string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,30 +6,32 @@ import (
 	"github.com/contrailmq/contrail/broker/state/lite"
 )
 
-// What retention takes of lite topics before a group consumed it. There may be millions of them: a goroutine of its own
-// counts, on a snapshot, and tells one number for each group and parent.
+// This file counts the messages that retention deletes from lite topics before a group has consumed
+// them. There may be millions of lite topics, so a separate goroutine counts on a snapshot and
+// reports one total per group and parent.
 
-// Unread is messages that retention took from lite topics before a group had consumed them.
+// Unread counts the messages that retention deleted from lite topics before a group consumed them.
 type Unread struct {
 	Group, Parent    string
 	Messages, Topics int64
-	AtLeast          bool  // of some lite topics it is not known how much of them went before
-	Before           int64 // position at which the log begins since then
+	AtLeast          bool  // the totals are lower bounds, because some lite topics could not be counted
+	Before           int64 // first log position after the deletion
 }
 
-// searchesMax bounds the lite topics of which a part was taken, and whose first message is looked for.
-const searchesMax = 10_000
+// maxSearches limits, per count, how many partly deleted lite topics have their first remaining
+// message looked up.
+const maxSearches = 10_000
 
-// taken is what retention took and nobody counted yet, and what is known from counting before.
+// taken holds the deleted log range that has not been counted yet, and the results of the previous count.
 type taken struct {
 	mu       sync.Mutex
-	from, to int64 // positions
+	from, to int64 // log positions
 	kick     chan struct{}
 
-	// the counter's own
+	// The remaining fields belong to the counting goroutine.
 	term   uint64
-	known  map[queueKey]int64 // where lite topics began after the last time, of which not all was consumed
-	missed bool               // known does not have all of them
+	known  map[queueKey]int64 // first remaining offset of each partly deleted lite topic with a backlog
+	missed bool               // known is incomplete
 }
 
 type queueKey struct {
@@ -37,7 +39,7 @@ type queueKey struct {
 	id     int32
 }
 
-// Taken says that retention took the log between two positions. It does not block.
+// Taken reports that retention deleted the log between two positions. It does not block.
 func (s *Service) Taken(from, to int64) {
 	t := &s.taken
 	t.mu.Lock()
@@ -71,10 +73,10 @@ func (s *Service) countTaken() {
 	}
 }
 
-// unread counts what was taken.
+// unread counts the unconsumed messages in the deleted log range.
 func (s *Service) unread(from, to int64) (all []Unread) {
 	t := &s.taken
-	if term := s.store.Shard.Term(); t.known == nil || t.term != term { // another member counted before
+	if term := s.store.Shard.Term(); t.known == nil || t.term != term { // another replica may have done the previous count
 		t.term, t.known, t.missed = term, nil, true
 	}
 	c := counter{s: s, from: from, to: to, next: map[queueKey]int64{}}
@@ -83,7 +85,7 @@ func (s *Service) unread(from, to int64) (all []Unread) {
 	for parent := range table.Parents() {
 		c.parent, c.groups = parent, map[string]*Unread{}
 		for l, places := range snapshot.Oldest(parent) {
-			c.look(l, places)
+			c.visit(l, places)
 		}
 		for _, u := range c.groups {
 			if u.Messages > 0 {
@@ -95,7 +97,7 @@ func (s *Service) unread(from, to int64) (all []Unread) {
 	return all
 }
 
-// counter is one look at all lite topics.
+// counter is the state of one pass over all lite topics.
 type counter struct {
 	s        *Service
 	from, to int64
@@ -105,9 +107,9 @@ type counter struct {
 	groups   map[string]*Unread
 }
 
-const never = -1 // the group subscribes, and has consumed nothing
+const never = -1 // offset of a group that subscribes but has consumed nothing
 
-func (c *counter) look(l lite.Topic, places []lite.Consumed) {
+func (c *counter) visit(l lite.Topic, places []lite.Consumed) {
 	if l.NewestPos < c.from || l.BornPos >= c.to {
 		return
 	}
@@ -126,12 +128,12 @@ func (c *counter) look(l lite.Topic, places []lite.Consumed) {
 		return
 	}
 	k, t := queueKey{c.parent, l.ID}, &c.s.taken
-	first, was := t.known[k] // of what was there before
+	first, was := t.known[k] // first offset before this deletion
 	whole := l.BornPos >= c.from
-	known := whole || was || !t.missed // what was there and is not known was consumed
+	known := whole || was || !t.missed // if t.known is complete, a lite topic missing from it had no backlog
 	kept := l.End
 	if l.NewestPos >= c.to {
-		if len(c.next) >= searchesMax {
+		if len(c.next) >= maxSearches {
 			c.missed, known = true, false
 		} else {
 			kept = c.s.first(c.parent, l)
