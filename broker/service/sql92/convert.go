@@ -5,8 +5,9 @@ import (
 	"strconv"
 )
 
-// parseWhole reads text as java.lang.Long.valueOf does: a sign, digits, nothing else, within the given number of bits.
-func parseWhole(b []byte, bits uint) (int64, bool) {
+// parseInt parses b like java.lang.Long.valueOf: an optional sign followed by digits. The value
+// must fit in a signed integer of the given number of bits.
+func parseInt(b []byte, bits uint) (int64, bool) {
 	negative := false
 	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
 		negative = b[0] == '-'
@@ -31,8 +32,8 @@ func parseWhole(b []byte, bits uint) (int64, bool) {
 	return int64(n), n < limit
 }
 
-// parseDouble reads text as java.lang.Double.valueOf does: blanks around it, NaN, Infinity, a suffix f or d,
-// hexadecimal with an exponent. What is too large is infinite.
+// parseDouble parses b like java.lang.Double.valueOf. It accepts surrounding whitespace, NaN, Infinity, an
+// f or d suffix, and hexadecimal with an exponent. Values that are too large become infinite.
 func parseDouble(b []byte) (float64, bool) {
 	b = trim(b)
 	sign, rest := 1.0, b
@@ -54,7 +55,7 @@ func parseDouble(b []byte) (float64, bool) {
 	if !isDecimal(rest) && !isHexadecimal(rest) {
 		return 0, false
 	}
-	f, _ := strconv.ParseFloat(string(rest), 64) // the form is right: only the range can be wrong, and f says so
+	f, _ := strconv.ParseFloat(string(rest), 64) // the syntax is valid; on overflow f is +Inf
 	return sign * f, true
 }
 
@@ -68,7 +69,7 @@ func trim(b []byte) []byte {
 	return b
 }
 
-// isDecimal: digits with at most one point and perhaps an exponent.
+// isDecimal reports whether b consists of digits with at most one point and an optional exponent.
 func isDecimal(b []byte) bool {
 	b, n := mantissa(b, isDigit)
 	if n == 0 {
@@ -80,7 +81,7 @@ func isDecimal(b []byte) bool {
 	return b[0]|0x20 == 'e' && isExponent(b[1:])
 }
 
-// isHexadecimal: 0x, digits with at most one point, and always a binary exponent.
+// isHexadecimal reports whether b consists of 0x, hex digits with at most one point, and a binary exponent.
 func isHexadecimal(b []byte) bool {
 	if len(b) < 3 || b[0] != '0' || b[1]|0x20 != 'x' {
 		return false
@@ -89,7 +90,7 @@ func isHexadecimal(b []byte) bool {
 	return n > 0 && len(b) > 0 && b[0]|0x20 == 'p' && isExponent(b[1:])
 }
 
-// mantissa passes digits and at most one point; n counts the digits.
+// mantissa skips digits and at most one point, and returns the rest of b and the number of digits.
 func mantissa(b []byte, digit func(byte) bool) (rest []byte, n int) {
 	point := false
 	for len(b) > 0 && (digit(b[0]) || b[0] == '.' && !point) {
@@ -115,12 +116,13 @@ func isExponent(b []byte) bool {
 	return len(b) > 0
 }
 
-// isTrue reads text as java.lang.Boolean.valueOf does.
+// isTrue parses b like java.lang.Boolean.valueOf.
 func isTrue(b []byte) bool {
 	return len(b) == 4 && b[0]|0x20 == 't' && b[1]|0x20 == 'r' && b[2]|0x20 == 'u' && b[3]|0x20 == 'e'
 }
 
-// compareDoubles orders as java.lang.Double.compareTo: NaN is the largest and equal to itself, -0.0 is less than 0.0.
+// compareDoubles compares like java.lang.Double.compareTo: NaN is the largest value and equals
+// itself, and -0.0 is less than 0.0.
 func compareDoubles(a, b float64) int {
 	switch {
 	case a < b:
@@ -130,10 +132,10 @@ func compareDoubles(a, b float64) int {
 	case a == b && a != 0:
 		return 0
 	}
-	return compareWhole(rank(a), rank(b))
+	return compareInts(rank(a), rank(b))
 }
 
-// rank orders what < and > do not: negative zero, zero, NaN.
+// rank orders the values that < and > cannot: negative zero, zero and NaN.
 func rank(f float64) int64 {
 	switch {
 	case f != f:
@@ -146,7 +148,7 @@ func rank(f float64) int64 {
 	return 1
 }
 
-func compareWhole(a, b int64) int {
+func compareInts(a, b int64) int {
 	switch {
 	case a < b:
 		return -1

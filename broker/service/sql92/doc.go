@@ -1,35 +1,40 @@
-// Package sql92 is RocketMQ's SQL92 message filter: an expression is compiled once and then evaluated over the encoded
-// property run of each message, in place.
+// Package sql92 implements RocketMQ's SQL92 message filter. An expression is compiled once, to a
+// program for a small stack machine, and then evaluated directly on the encoded properties of each
+// message. The grammar is:
 //
-//	expr    = and { OR and }              and   = equal { AND equal }
+//	expr    = and { OR and }
+//	and     = equal { AND equal }
 //	equal   = compare { (=|<>) compare | IS [NOT] NULL }
 //	compare = unary { (>|>=|<|<=) unary | [NOT] BETWEEN unary AND unary | [NOT] IN ('a', …)
 //	          | [NOT] (CONTAINS|STARTSWITH|ENDSWITH) 'a' }
 //	unary   = (+|-|NOT) unary | literal | name | ( expr )
 //
-// Words: a Filter is a compiled expression, a program of a small stack machine; it is immutable. A Scratch is the
-// memory that an evaluation needs; it belongs to one goroutine. An Outcome is Yes, No, Unknown (the NULL of
-// three-valued logic) or Failed (a value could not be compared): only Yes lets the message through.
+// Evaluation uses three-valued logic, and a message matches only if the Outcome is Yes.
 //
-// What a value is (org.apache.rocketmq.filter.expression.ComparisonExpression): a property is text or absent. A literal
-// is text, a 32-bit number, a 64-bit one when it does not fit, a double, or a boolean. Text meets another type by being
-// read as that type, exactly: `a > 5` with a = "5.5" or "3000000000" fails, because 5 is a 32-bit number; write 5.0 or
-// 5000000000 to compare as those. A failure ends the evaluation, also inside OR. Text is ordered as doubles, never as
-// text. `a = b` with both absent is true; `a = 1` with a absent is unknown. A bare name is false when it is there.
-// -name is unknown. NOT CONTAINS of an absent name is false.
+// # Types and comparisons
 //
-// Where this deviates from the Java grammar, which stops reading at the first token that it cannot use: what follows a
-// complete expression is an error here, never ignored. `0L` is 0, a comment may end with the expression. An expression
-// is refused when it is longer than MaxLength, nested deeper than MaxDepth or names more than MaxNames properties.
+// The rules follow org.apache.rocketmq.filter.expression.ComparisonExpression. A property is either
+// a string or absent. A literal is a string, a 32-bit integer (64-bit if it does not fit), a double
+// or a boolean.
+//   - A string compared with another type is parsed strictly as that type. `a > 5` fails if a is
+//     "5.5" or "3000000000", because 5 is a 32-bit integer. A literal such as 5.0 or 5000000000
+//     selects a wider type.
+//   - A failure ends the whole evaluation, even inside OR.
+//   - Two strings are ordered as doubles, never lexically.
+//   - `a = b` is true if both are absent. `a = 1` is unknown if a is absent.
+//   - A bare name is false if the property is present, and -name is unknown.
+//   - NOT CONTAINS is false for an absent property.
 //
-// Invariants: Compile's time and memory are linear in the expression. Eval's work is bounded by Budget whatever
-// expression and message are; it allocates nothing once its Scratch has grown. Neither panics on any input. No
-// goroutines, no clock.
+// # Differences from Java
 //
-// How it is used: service compiles an expression when a subscription or a pull names it (Error gives the text for code
-// 23), keeps it beside the tag filters, and evaluates it per message after the tag hash. Nothing of it is in the log or
-// in a checkpoint.
+// The Java parser stops at the first token that it cannot use; here, trailing input is an error.
+// `0L` is accepted as 0, and a line comment may end at the end of the input. Expressions that
+// exceed MaxLength, MaxDepth or MaxNames are rejected. testdata/java.txt records the results of the
+// Java filter in RocketMQ 5.5.0 for generated expressions.
 //
-// Files: lexer.go, parser.go (grammar to program), rules.go (what the grammar allows but Java refuses), eval.go,
-// convert.go (Java's numbers). testdata/java.txt holds what the Java filter of 5.5.0 answered to generated expressions.
+// # Resource use
+//
+// Compile takes time and memory linear in the length of the expression. Eval is limited to Budget
+// steps and does not allocate once its Scratch has grown. Neither panics on any input. Compiled
+// filters are never stored in the log or in a checkpoint.
 package sql92

@@ -7,14 +7,14 @@ import (
 	"unicode/utf8"
 )
 
-// Error is an expression that cannot be used, and where.
+// Error describes an invalid expression and the position of the problem.
 type Error struct {
-	Offset       int // bytes from the expression's start
-	Line, Column int // characters, from 1
+	Offset       int // byte offset in the expression
+	Line, Column int // 1-based; Column counts characters
 	Reason       string
 }
 
-// Error gives the place and the reason, as the client shows it.
+// Error returns the position and the reason. Clients show this text.
 func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Reason)
 }
@@ -30,15 +30,15 @@ func newError(src string, at int, reason string) *Error {
 
 func (l *lexer) fail(at int, reason string) *Error { return newError(l.src, at, reason) }
 
-// shownMax is how much of a token an error repeats.
-const shownMax = 40
+// maxTokenShown is how many bytes of a token an error message quotes.
+const maxTokenShown = 40
 
 func (t token) String() string {
 	if t.kind == tokEnd {
 		return "the end"
 	}
-	if len(t.text) > shownMax {
-		return strconv.Quote(t.text[:shownMax]) + "…"
+	if len(t.text) > maxTokenShown {
+		return strconv.Quote(t.text[:maxTokenShown]) + "…"
 	}
 	return strconv.Quote(t.text)
 }

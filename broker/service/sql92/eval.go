@@ -7,64 +7,65 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Outcome of an evaluation.
+// Outcome is the result of an evaluation.
 type Outcome uint8
 
-// Outcomes. Only Yes lets a message through.
+// Values of Outcome. Only Yes is a match.
 const (
 	No      Outcome = iota
 	Yes             // the expression is true
-	Unknown         // it is NULL: a property that it needs is absent
-	Failed          // a value could not be read as the type it is compared with, or the budget was used up
+	Unknown         // the expression is NULL, typically because a property is absent
+	Failed          // a type conversion failed, or Budget was exceeded
 )
 
-// Budget is how many steps one evaluation may take: one for each operation, one for every stepBytes of text that it
-// looks at.
+// Budget is the maximum number of steps in one evaluation. Each instruction costs one step, and IN
+// and the string searches cost one more per stepBytes of input.
 const (
 	Budget    = 1 << 16
 	stepBytes = 64
 )
 
-// types of a value.
+// typ is the type of a value.
 type typ uint8
 
 const (
 	typNull typ = iota
 	typBool
-	typInt // 32 bits; kept in whole
+	typInt // 32 bits; stored in value.integer
 	typLong
 	typDouble
 	typText
 )
 
 type value struct {
-	typ   typ
-	whole int64 // numbers; 1 for true
-	real  float64
-	text  []byte
+	typ     typ
+	integer int64 // integer value; for a boolean, 1 if true
+	real    float64
+	text    []byte
 }
 
 func boolean(b bool) value {
 	if b {
-		return value{typ: typBool, whole: 1}
+		return value{typ: typBool, integer: 1}
 	}
 	return value{typ: typBool}
 }
 
-func (v *value) isTrue() bool  { return v.typ == typBool && v.whole == 1 }
-func (v *value) isFalse() bool { return v.typ == typBool && v.whole == 0 }
+func (v *value) isTrue() bool  { return v.typ == typBool && v.integer == 1 }
+func (v *value) isFalse() bool { return v.typ == typBool && v.integer == 0 }
 
-// Scratch is the memory of evaluations; the zero value is ready. It belongs to one goroutine.
+// Scratch is reusable memory for evaluations. The zero value is ready to use. It is not safe for
+// concurrent use.
 type Scratch struct {
 	properties [][]byte
 	stack      []value
 	steps      int
 }
 
-// Match says whether the message with these encoded properties passes.
+// Match reports whether a message with the encoded properties run matches f.
 func (f *Filter) Match(run []byte, s *Scratch) bool { return f.Eval(run, s) == Yes }
 
-// Eval evaluates f over a message's encoded property run (package message). The run is only read.
+// Eval evaluates f on a message's properties, encoded as in package message. It does not modify run.
 func (f *Filter) Eval(run []byte, s *Scratch) Outcome {
 	s.steps = Budget
 	f.load(run, s)
@@ -96,7 +97,8 @@ func outcome(v *value) Outcome {
 	return No
 }
 
-// load finds the properties that f names: one walk, the last of equal names wins.
+// load extracts the properties that f refers to, in one pass. If a name occurs more than once, the
+// last value wins.
 func (f *Filter) load(run []byte, s *Scratch) {
 	if cap(s.properties) < len(f.names) {
 		s.properties = make([][]byte, len(f.names))
@@ -118,7 +120,8 @@ func (f *Filter) load(run []byte, s *Scratch) {
 	}
 }
 
-// find is the slot of a name; few names are compared, many looked up.
+// find returns the slot of a property name. It uses a map if f has many names, and a linear search
+// otherwise.
 func (f *Filter) find(name []byte) (int, bool) {
 	if f.slots != nil {
 		at, ok := f.slots[string(name)]
@@ -132,7 +135,8 @@ func (f *Filter) find(name []byte) (int, bool) {
 	return 0, false
 }
 
-// step runs one operation. jump says that the next one is in.arg; !ok that the evaluation fails.
+// step executes one instruction. If jump is true, execution continues at in.arg. If ok is false,
+// the evaluation has failed.
 func (f *Filter) step(in *instruction, s *Scratch) (jump, ok bool) {
 	top := len(s.stack) - 1
 	switch in.op {
@@ -169,7 +173,8 @@ func (f *Filter) step(in *instruction, s *Scratch) (jump, ok bool) {
 	return false, true
 }
 
-// high is the second half of BETWEEN: value, first half's result, bound -> value, result.
+// high evaluates the upper bound of [NOT] BETWEEN. It changes the stack from (value, lower result,
+// upper bound) to (value, result).
 func (s *Scratch) high(op op) bool {
 	top := len(s.stack) - 1
 	how := opLessEqual
@@ -182,14 +187,14 @@ func (s *Scratch) high(op op) bool {
 	return ok
 }
 
-// unary is an operation on the topmost value.
+// unary returns the result of a unary instruction on v.
 func (f *Filter) unary(in *instruction, s *Scratch, v *value) value {
 	switch in.op {
 	case opNot:
 		if v.typ == typNull {
 			return value{}
 		}
-		return boolean(v.whole == 0)
+		return boolean(v.integer == 0)
 	case opNegate:
 		return negate(v)
 	case opIsNull:
@@ -210,7 +215,8 @@ func (f *Filter) unary(in *instruction, s *Scratch, v *value) value {
 	return f.search(in, v)
 }
 
-// search: an empty pattern and what is no text are in nothing, and not in nothing either.
+// search evaluates CONTAINS, STARTSWITH, ENDSWITH and their negations. If the pattern is empty or v
+// is not a string, the result is false, even for the negations.
 func (f *Filter) search(in *instruction, v *value) value {
 	pattern := f.constants[in.arg].text
 	if v.typ != typText || len(pattern) == 0 {
@@ -228,21 +234,21 @@ func (f *Filter) search(in *instruction, v *value) value {
 func negate(v *value) value {
 	switch v.typ {
 	case typInt:
-		return value{typ: typInt, whole: int64(int32(-v.whole))}
+		return value{typ: typInt, integer: int64(int32(-v.integer))}
 	case typLong:
-		return value{typ: typLong, whole: -v.whole}
+		return value{typ: typLong, integer: -v.integer}
 	case typDouble:
 		return value{typ: typDouble, real: -v.real}
 	}
 	return value{}
 }
 
-// combine is three-valued AND, or OR.
+// combine returns the three-valued OR of a and b if or is true, and their AND otherwise.
 func combine(or bool, a, b *value) value {
 	switch {
-	case a.typ == typBool && (a.whole == 1) == or:
+	case a.typ == typBool && (a.integer == 1) == or:
 		return boolean(or)
-	case b.typ == typBool && (b.whole == 1) == or:
+	case b.typ == typBool && (b.integer == 1) == or:
 		return boolean(or)
 	case a.typ == typNull || b.typ == typNull:
 		return value{}
@@ -250,7 +256,8 @@ func combine(or bool, a, b *value) value {
 	return boolean(!or)
 }
 
-// compare is one of = < <= > >=; !ok when a text cannot be read as the other side's type.
+// compare evaluates =, <, <=, > or >=. Its second result is false if a string cannot be converted
+// for the comparison.
 func compare(op op, a, b *value) (value, bool) {
 	if a.typ == typNull {
 		if op == opEqual && b.typ == typNull {
@@ -278,7 +285,7 @@ func compare(op op, a, b *value) (value, bool) {
 	return boolean(n == 0), ok
 }
 
-// order compares two values that are there; types that nothing connects give -1, as in Java.
+// order compares two non-null values. As in Java, it returns -1 for incompatible types.
 func order(op op, a, b *value) (int, bool) {
 	if a.typ == typText && b.typ == typText {
 		if op == opEqual {
@@ -289,7 +296,7 @@ func order(op op, a, b *value) (int, bool) {
 		return compareDoubles(x, y), okx && oky
 	}
 	if a.typ == typBool && b.typ == typText {
-		return 0, false // Java fails there, and only in this order
+		return 0, false // Java fails here, but only for this operand order
 	}
 	x, okx := as(a, b.typ)
 	y, oky := as(b, a.typ)
@@ -298,7 +305,7 @@ func order(op op, a, b *value) (int, bool) {
 		return 0, false
 	case x.typ == typBool && y.typ == typBool, x.typ <= typLong && y.typ <= typLong && x.typ != typBool &&
 		y.typ != typBool:
-		return compareWhole(x.whole, y.whole), true
+		return compareInts(x.integer, y.integer), true
 	case x.typ == typBool || y.typ == typBool:
 		return -1, true
 	}
@@ -309,10 +316,10 @@ func (v *value) double() float64 {
 	if v.typ == typDouble {
 		return v.real
 	}
-	return float64(v.whole)
+	return float64(v.integer)
 }
 
-// as reads a text as another type; what is no text stays as it is.
+// as converts a string to type to. Other values are returned unchanged.
 func as(v *value, to typ) (value, bool) {
 	if v.typ != typText {
 		return *v, true
@@ -323,26 +330,26 @@ func as(v *value, to typ) (value, bool) {
 	case typBool:
 		return boolean(isTrue(v.text)), true
 	case typInt:
-		out.whole, ok = parseWhole(v.text, 32)
+		out.integer, ok = parseInt(v.text, 32)
 	case typLong:
-		out.whole, ok = parseWhole(v.text, 64)
+		out.integer, ok = parseInt(v.text, 64)
 	default:
 		out.real, ok = parseDouble(v.text)
 	}
 	return out, ok
 }
 
-// list is what IN names.
+// list is the set of strings on the right side of IN.
 type list struct {
 	few  []string
 	many map[string]struct{}
 }
 
-// fewMax is up to where comparing one by one is faster than hashing.
-const fewMax = 8
+// maxLinearSearch is the largest set for which a linear search is faster than a map.
+const maxLinearSearch = 8
 
 func newList(items []string) list {
-	if len(items) <= fewMax {
+	if len(items) <= maxLinearSearch {
 		return list{few: items}
 	}
 	l := list{many: make(map[string]struct{}, len(items))}
@@ -362,5 +369,5 @@ func (l *list) has(text []byte) bool {
 	return ok
 }
 
-// String is the expression.
+// String returns the source of the expression.
 func (f *Filter) String() string { return strings.Clone(f.source) }

@@ -5,14 +5,14 @@ import (
 	"unicode/utf8"
 )
 
-// kind of a token.
+// kind is the type of a token.
 type kind uint8
 
 const (
 	tokEnd kind = iota
 	tokName
 	tokString  // text is the literal with its quotes
-	tokDecimal // text without suffix
+	tokDecimal // text omits the L suffix
 	tokFloat
 	tokSymbol  // text is one of = <> < <= > >= ( ) , + -
 	tokKeyword // word is its upper-case name
@@ -31,7 +31,7 @@ var keywords = map[string]bool{
 	"CONTAINS": true, "STARTSWITH": true, "ENDSWITH": true,
 }
 
-// longestKeyword: a longer word is a name, and is not made upper-case to find out.
+// longestKeyword is the length of the longest keyword. Longer words are names and need no case conversion.
 const longestKeyword = len("STARTSWITH")
 
 type lexer struct {
@@ -59,7 +59,7 @@ func (l *lexer) next() (token, *Error) {
 	}
 }
 
-// skip passes blanks and comments.
+// skip skips whitespace and comments.
 func (l *lexer) skip() *Error {
 	for l.at < len(l.src) {
 		rest := l.src[l.at:]
@@ -99,7 +99,7 @@ func (l *lexer) name() token {
 	return t
 }
 
-// quoted reads '…', in which two quotes stand for one.
+// quoted reads a single-quoted string, in which a doubled quote stands for one quote.
 func (l *lexer) quoted() (token, *Error) {
 	from := l.at
 	for l.at++; l.at < len(l.src); l.at++ {
@@ -118,7 +118,7 @@ func unquote(literal string) string {
 	return strings.ReplaceAll(literal[1:len(literal)-1], "''", "'")
 }
 
-// number reads 5, 5L, 5.5, 5., .5, 5E10 and their like.
+// number reads a numeric literal such as 5, 5L, 5.5, 5., .5 or 5E10.
 func (l *lexer) number() (token, *Error) {
 	from, t := l.at, token{kind: tokDecimal, at: l.at}
 	l.digits()
@@ -149,7 +149,8 @@ func (l *lexer) digits() {
 	}
 }
 
-// exponent reads E5, E+5 or E-5; without a digit the E is no part of the number.
+// exponent reads an exponent such as E5, E+5 or E-5, and reports whether there was one. An E
+// without digits is not consumed.
 func (l *lexer) exponent() bool {
 	at := l.at
 	if at == len(l.src) || l.src[at]|0x20 != 'e' {

@@ -6,21 +6,21 @@ import (
 	"strconv"
 )
 
-// Limits of an expression; a Java broker has none and dies of a deep one.
+// Limits on an expression. The Java broker has none, and overflows its stack on a deeply nested expression.
 const (
 	MaxLength = 64 << 10 // bytes
-	MaxDepth  = 256      // parentheses and signs inside each other
-	MaxNames  = 256      // different properties
+	MaxDepth  = 256      // nesting of parentheses and unary operators
+	MaxNames  = 256      // distinct property names
 )
 
 type op uint8
 
-// Operations. Those that jump leave the value that they looked at.
+// Opcodes. Conditional jumps leave the tested value on the stack.
 const (
 	opConstant op = iota // push constants[arg]
 	opProperty           // push properties[arg]
 	opDup
-	opNip // drop the second
+	opNip // drop the value below the top
 	opJumpTrue
 	opJumpFalse
 	opAnd
@@ -35,7 +35,7 @@ const (
 	opNot
 	opNegate
 	opIsNull
-	opCast // what is no boolean is false
+	opCast // convert to boolean; NULL stays NULL, other types become false
 	opIn
 	opNotIn
 	opContains
@@ -58,10 +58,10 @@ type Filter struct {
 	constants []value
 	lists     []list
 	names     []string
-	slots     map[string]int // nil while there are few
+	slots     map[string]int // index into names; nil if there are only a few
 }
 
-// Compile reads an expression. The error is always an *Error.
+// Compile compiles an expression. A non-nil error is always an *Error.
 func Compile(expression string) (*Filter, error) {
 	if len(expression) > MaxLength {
 		return nil, newError(expression, 0,
@@ -71,7 +71,7 @@ func Compile(expression string) (*Filter, error) {
 	if err := p.all(); err != nil {
 		return nil, err
 	}
-	if len(p.f.names) > fewMax {
+	if len(p.f.names) > maxLinearSearch {
 		p.f.slots = p.slots
 	}
 	return p.f, nil
@@ -81,25 +81,25 @@ type parser struct {
 	lexer
 	f     *Filter
 	slots map[string]int
-	tok   token // the next one
-	ahead token // and the one behind it, when peeked
+	tok   token // current token, not yet consumed
+	ahead token // token after tok, set by peek
 	has   bool  // ahead is valid
 	depth int
 }
 
-// operand is what the code emitted last leaves on the stack.
+// operand describes the value that the most recently emitted code leaves on the stack.
 type operand struct {
 	class class
-	value value // of a constant
-	at    int   // where it stands
+	value value // set for constants
+	at    int   // byte offset in the expression
 }
 
 type class uint8
 
 const (
 	classOther    class = iota // -x
-	classConstant              // text or number
-	classTruth                 // TRUE, FALSE, NULL: constant and boolean
+	classConstant              // string or number
+	classTruth                 // TRUE, FALSE or NULL
 	classProperty
 	classBoolean
 )
@@ -132,7 +132,7 @@ func (p *parser) advance() *Error {
 	return err
 }
 
-// peek is the token behind the next one.
+// peek returns the token after p.tok without consuming anything.
 func (p *parser) peek() (token, *Error) {
 	var err *Error
 	if !p.has {
@@ -149,8 +149,8 @@ func (p *parser) unexpected(want string) *Error {
 func (p *parser) isKeyword(word string) bool { return p.tok.kind == tokKeyword && p.tok.word == word }
 func (p *parser) isSymbol(text string) bool  { return p.tok.kind == tokSymbol && p.tok.text == text }
 
-// take passes a symbol or keyword that must be there.
-func (p *parser) take(what string) *Error {
+// expect consumes the given symbol or keyword, or returns an error.
+func (p *parser) expect(what string) *Error {
 	if !p.isKeyword(what) && !p.isSymbol(what) {
 		return p.unexpected(what)
 	}
@@ -167,7 +167,7 @@ func (p *parser) constant(v value) int {
 func (p *parser) or() (operand, *Error)  { return p.chain("OR", opJumpTrue, opOr, p.and) }
 func (p *parser) and() (operand, *Error) { return p.chain("AND", opJumpFalse, opAnd, p.equality) }
 
-// chain is `part { word part }`: code that jumps over the right side when the left one decides.
+// chain parses `part { word part }` and emits short-circuit code.
 func (p *parser) chain(word string, jump, join op, part func() (operand, *Error)) (operand, *Error) {
 	left, err := part()
 	for err == nil && p.isKeyword(word) {
@@ -220,7 +220,7 @@ func (p *parser) equal(left *operand, not bool) *Error {
 	if err != nil {
 		return err
 	}
-	if err := p.mayEqual(left, &right); err != nil {
+	if err := p.checkEqual(left, &right); err != nil {
 		return err
 	}
 	p.emit(opEqual, 0)
@@ -254,7 +254,7 @@ func (p *parser) isNull(left *operand) *Error {
 
 var inequalities = map[string]op{">": opGreater, ">=": opGreaterEqual, "<": opLess, "<=": opLessEqual}
 
-// searches: the operation, and the one of NOT.
+// searches maps each string search keyword to its opcode and its negated opcode.
 var searches = map[string][2]op{
 	"CONTAINS": {opContains, opNotContains}, "STARTSWITH": {opStarts, opNotStarts}, "ENDSWITH": {opEnds, opNotEnds},
 }
@@ -266,21 +266,22 @@ func (p *parser) comparison() (operand, *Error) {
 			err = p.inequality(&left, how)
 			continue
 		}
-		word, not, ok := p.test()
+		word, not, ok := p.peekPredicate()
 		if !ok {
 			return left, nil
 		}
-		err = p.pass(not)
+		err = p.skipPredicate(not)
 		if err != nil {
 			break
 		}
-		err = p.tested(&left, word, not)
+		err = p.predicate(&left, word, not)
 	}
 	return left, err
 }
 
-// test looks whether [NOT] BETWEEN, IN, CONTAINS … comes next.
-func (p *parser) test() (word string, not, ok bool) {
+// peekPredicate reports whether the next tokens are an optional NOT followed by BETWEEN, IN or a
+// string search keyword.
+func (p *parser) peekPredicate() (word string, not, ok bool) {
 	if p.tok.kind != tokKeyword {
 		return "", false, false
 	}
@@ -296,7 +297,7 @@ func (p *parser) test() (word string, not, ok bool) {
 	return word, not, search || word == "IN" || word == "BETWEEN"
 }
 
-func (p *parser) pass(not bool) *Error {
+func (p *parser) skipPredicate(not bool) *Error {
 	if not {
 		if err := p.advance(); err != nil {
 			return err
@@ -305,7 +306,7 @@ func (p *parser) pass(not bool) *Error {
 	return p.advance()
 }
 
-func (p *parser) tested(left *operand, word string, not bool) *Error {
+func (p *parser) predicate(left *operand, word string, not bool) *Error {
 	var err *Error
 	switch word {
 	case "BETWEEN":
@@ -320,7 +321,7 @@ func (p *parser) tested(left *operand, word string, not bool) *Error {
 }
 
 func (p *parser) inequality(left *operand, how op) *Error {
-	if err := p.mayOrder(left); err != nil {
+	if err := p.checkOrdered(left); err != nil {
 		return err
 	}
 	if err := p.advance(); err != nil {
@@ -330,7 +331,7 @@ func (p *parser) inequality(left *operand, how op) *Error {
 	if err != nil {
 		return err
 	}
-	if err := p.mayOrder(&right); err != nil {
+	if err := p.checkOrdered(&right); err != nil {
 		return err
 	}
 	p.emit(how, 0)
@@ -338,7 +339,7 @@ func (p *parser) inequality(left *operand, how op) *Error {
 	return nil
 }
 
-// between is `left >= low AND left <= high`, or its opposite; the value is computed once.
+// between compiles `left >= low AND left <= high`, or its negation, evaluating left only once.
 func (p *parser) between(left *operand, not bool) *Error {
 	how, jump, join := opGreaterEqual, opJumpFalse, opBetweenHigh
 	if not {
@@ -352,7 +353,7 @@ func (p *parser) between(left *operand, not bool) *Error {
 	p.emit(how, 0)
 	from := len(p.f.code)
 	p.emit(jump, 0)
-	if err := p.take("AND"); err != nil {
+	if err := p.expect("AND"); err != nil {
 		return err
 	}
 	high, err := p.unary()
@@ -362,14 +363,14 @@ func (p *parser) between(left *operand, not bool) *Error {
 	p.emit(join, 0)
 	p.f.code[from].arg = int32(len(p.f.code))
 	p.emit(opNip, 0)
-	return p.mayBeBounds(left, &low, &high, not)
+	return p.checkBounds(left, &low, &high, not)
 }
 
 func (p *parser) in(left *operand, not bool) *Error {
 	if left.class != classProperty {
 		return p.fail(left.at, "IN needs the name of a property on its left")
 	}
-	if err := p.take("("); err != nil {
+	if err := p.expect("("); err != nil {
 		return err
 	}
 	var items []string
@@ -392,7 +393,7 @@ func (p *parser) in(left *operand, not bool) *Error {
 		how = opNotIn
 	}
 	p.emit(how, len(p.f.lists)-1)
-	return p.take(")")
+	return p.expect(")")
 }
 
 func (p *parser) search(how [2]op, not bool) *Error {
@@ -408,7 +409,7 @@ func (p *parser) search(how [2]op, not bool) *Error {
 	return nil
 }
 
-// text passes a string literal.
+// text consumes a string literal and returns its value.
 func (p *parser) text() (string, *Error) {
 	if p.tok.kind != tokString {
 		return "", p.unexpected("a string in single quotes")
@@ -462,7 +463,7 @@ func (p *parser) primary() (operand, *Error) {
 	case t.kind == tokString:
 		return p.literal(classConstant, value{typ: typText, text: []byte(unquote(t.text))})
 	case t.kind == tokDecimal:
-		return p.whole(t)
+		return p.integer(t)
 	case t.kind == tokFloat:
 		return p.float(t)
 	case p.isKeyword("TRUE"), p.isKeyword("FALSE"):
@@ -481,7 +482,7 @@ func (p *parser) group() (operand, *Error) {
 	if err != nil {
 		return o, err
 	}
-	return o, p.take(")")
+	return o, p.expect(")")
 }
 
 func (p *parser) literal(class class, v value) (operand, *Error) {
@@ -504,19 +505,19 @@ func (p *parser) property(t token) (operand, *Error) {
 	return operand{class: classProperty, at: t.at}, p.advance()
 }
 
-func (p *parser) whole(t token) (operand, *Error) {
+func (p *parser) integer(t token) (operand, *Error) {
 	n, err := strconv.ParseInt(t.text, 10, 64)
 	if err != nil {
 		return operand{}, p.fail(t.at, fmt.Sprintf("%v is beyond 64 bits", t))
 	}
-	v := value{typ: typInt, whole: n}
+	v := value{typ: typInt, integer: n}
 	if n > math.MaxInt32 {
 		v.typ = typLong
 	}
 	return p.literal(classConstant, v)
 }
 
-// float refuses what Java refuses: zero written as a double, too.
+// float parses a floating-point literal. Like Java, it rejects zero and values out of range.
 func (p *parser) float(t token) (operand, *Error) {
 	f, _ := strconv.ParseFloat(t.text, 64)
 	if math.IsInf(f, 1) || f == 0 {

@@ -1,9 +1,10 @@
 package sql92
 
-// What the grammar allows and Java's expression classes refuse when they are made
-// (org.apache.rocketmq.filter.expression).
+// This file rejects expressions that are grammatical but that the constructors of Java's expression
+// classes reject (org.apache.rocketmq.filter.expression).
 
-// boolean makes the operand one that AND, OR and NOT take: a bare name is cast, another value refused.
+// boolean ensures that o is a valid operand of AND, OR and NOT. It casts a bare property name and
+// rejects other non-boolean values.
 func (p *parser) boolean(o *operand) *Error {
 	switch o.class {
 	case classBoolean, classTruth:
@@ -16,16 +17,18 @@ func (p *parser) boolean(o *operand) *Error {
 	return p.fail(o.at, "this is no condition: it is neither true nor false")
 }
 
-// mayOrder: < and > take numbers, names and negated values.
-func (p *parser) mayOrder(o *operand) *Error {
+// checkOrdered checks that o is a valid operand of <, <=, > and >=: a number, a property or a
+// negated value.
+func (p *parser) checkOrdered(o *operand) *Error {
 	if o.class == classConstant && o.value.typ != typText || o.class == classProperty || o.class == classOther {
 		return nil
 	}
 	return p.fail(o.at, "only numbers and names can be compared by <, <=, >, >= and BETWEEN")
 }
 
-// mayEqual: NULL is equal to nothing, and a boolean literal to no text and no number.
-func (p *parser) mayEqual(left, right *operand) *Error {
+// checkEqual checks the operands of = and <>. Neither may be NULL, and a boolean literal on the
+// left cannot be compared with a string or numeric literal.
+func (p *parser) checkEqual(left, right *operand) *Error {
 	for _, o := range []*operand{left, right} {
 		if o.class == classTruth && o.value.typ == typNull {
 			return p.fail(o.at, "NULL cannot be compared: write IS NULL")
@@ -37,10 +40,11 @@ func (p *parser) mayEqual(left, right *operand) *Error {
 	return nil
 }
 
-// mayBeBounds: BETWEEN's literals stand in their order; those of NOT BETWEEN may stand in any.
-func (p *parser) mayBeBounds(left, low, high *operand, not bool) *Error {
+// checkBounds checks the operands of BETWEEN. Literal bounds must be in ascending order, except for
+// NOT BETWEEN.
+func (p *parser) checkBounds(left, low, high *operand, not bool) *Error {
 	for _, o := range []*operand{left, low, high} {
-		if err := p.mayOrder(o); err != nil {
+		if err := p.checkOrdered(o); err != nil {
 			return err
 		}
 	}
