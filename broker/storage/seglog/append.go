@@ -9,15 +9,15 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Entry is one numbered record.
+// Entry is a numbered record in the log.
 type Entry struct {
 	Index, Term uint64
 	Type        uint8
 	Data        []byte
 }
 
-// Append stages the next entry and returns its position. Its index must be LastIndex+1. It is written by Flush or Sync
-// at the latest, until when its data must not be changed, and durable after Sync.
+// Append buffers an entry and returns its position. The entry's index must be LastIndex()+1. The
+// caller must not modify e.Data until the next Flush or Sync. The entry is durable after Sync.
 func (l *Log) Append(e Entry) (int64, error) {
 	if err := l.writable(); err != nil {
 		return 0, err
@@ -28,7 +28,7 @@ func (l *Log) Append(e Entry) (int64, error) {
 	if want := l.active.mu.last + 1; e.Index != want {
 		return 0, fmt.Errorf("append entry %d: the next index is %d", e.Index, want)
 	}
-	if err := l.room(len(e.Data), true); err != nil {
+	if err := l.makeRoom(len(e.Data), true); err != nil {
 		return 0, err
 	}
 	pos, at := l.active.mu.endPos, l.active.mu.end
@@ -43,13 +43,13 @@ func (l *Log) Append(e Entry) (int64, error) {
 	return pos, nil
 }
 
-// SetHardState stages the member's hard state as a local record.
+// SetHardState buffers the replica's hard state as a local record. It is durable after Sync.
 func (l *Log) SetHardState(h HardState) error {
 	if err := l.writable(); err != nil {
 		return err
 	}
 	data := h.encode()
-	if err := l.room(len(data), false); err != nil {
+	if err := l.makeRoom(len(data), false); err != nil {
 		return err
 	}
 	l.hard = h
@@ -57,9 +57,9 @@ func (l *Log) SetHardState(h HardState) error {
 	return nil
 }
 
-// Mark writes a local record behind the newest entry once that is synced, and does not sync it: it proves later that
-// the entry was, so that corruption of the log's end is not taken for a torn tail and truncated. The log's owner calls
-// it when it has nothing to do.
+// Mark writes a local record after the newest entry if that entry has been synced. The record
+// proves that the entry was durable, so recovery reports corruption at the end of the log instead
+// of truncating it as a torn tail. Mark does not sync. The writer calls it when idle.
 func (l *Log) Mark() error {
 	if err := l.writable(); err != nil || !l.unmarked || l.Dirty() {
 		return err
@@ -82,7 +82,7 @@ func (l *Log) putLocal(data []byte) {
 	s.mu.Unlock()
 }
 
-// put stages one record at the end of the active segment.
+// put buffers one record at the end of the active segment.
 func (l *Log) put(kind, typ uint8, term, index uint64, pos int64, data []byte) {
 	h := recordHeader{
 		chain: l.chain, length: uint32(len(data)), dataCRC: crc32.Checksum(data, castagnoli),
@@ -92,11 +92,11 @@ func (l *Log) put(kind, typ uint8, term, index uint64, pos int64, data []byte) {
 	var zero [RecordHeaderSize]byte
 	l.stage = append(l.stage, zero[:]...)
 	h.encode(l.stage[at:], l.active.seed())
-	if len(data) < lendMin {
+	if len(data) < minBorrowBytes {
 		l.stage = append(l.stage, data...)
 	} else {
-		l.lent = append(l.lent, lent{len(l.stage), data})
-		l.lentBytes += len(data)
+		l.borrowed = append(l.borrowed, borrowed{len(l.stage), data})
+		l.borrowedBytes += len(data)
 	}
 	l.stage = append(l.stage, zero[:(8-len(data)&7)&7]...)
 	l.chain, l.proven = h.crc, l.synced
@@ -112,22 +112,23 @@ func (l *Log) writable() error {
 	return l.Failed()
 }
 
-// room rolls to the next segment when n bytes of data do not belong into this one, and writes a full stage.
-func (l *Log) room(n int, entry bool) error {
+// makeRoom prepares to append a record with n bytes of data. It flushes the write buffer if it is
+// full, and rolls to a new segment if the record does not belong in the active one.
+func (l *Log) makeRoom(n int, entry bool) error {
 	if l.staged() >= stageBytes {
 		if err := l.Flush(); err != nil {
 			return err
 		}
 	}
-	if l.active.mu.end <= SegmentHeaderSize+2*RecordHeaderSize { // nothing but the hard state yet
+	if l.active.mu.end <= SegmentHeaderSize+2*RecordHeaderSize { // the segment holds only its initial hard state
 		return nil
 	}
 	if int64(l.active.mu.end)+RecordSize(n) > l.opts.SegmentBytes {
 		return l.roll()
 	}
 	if s := l.active; entry && s.mu.last >= s.firstIndex {
-		// The span in which an entry ends decides its segment, so that segments end with the same entries on every
-		// member although their local records differ.
+		// An entry's segment is chosen by the span in which the entry ends. Segment boundaries are
+		// then the same on every replica, even though their local records differ.
 		if span := l.span(); (s.mu.endPos+RecordSize(n)-1)/span > (s.mu.endPos-1)/span {
 			return l.roll()
 		}
@@ -135,33 +136,37 @@ func (l *Log) room(n int, entry bool) error {
 	return nil
 }
 
-// span is how many positions one segment holds; the rest of its file is for local records.
+// span returns the number of positions that one segment covers. The rest of the file is reserved
+// for local records.
 func (l *Log) span() int64 { return l.opts.SegmentBytes - l.opts.SegmentBytes/localShare }
 
-// localShare of a segment's bytes is kept for local records: a member's term and vote, 72 bytes for each change.
+// One in localShare bytes of a segment is reserved for local records. Each change of term or vote
+// takes 72 bytes.
 const localShare = 64
 
-// lent is data that is written from where it is, behind the first at bytes of the stage.
-type lent struct {
+// borrowed is caller-owned data that is written without being copied. It follows the first at bytes
+// of Log.stage.
+type borrowed struct {
 	at   int
 	data []byte
 }
 
-const lendMin = 4096 // shorter data is rather copied than given a place of its own in the write
+// minBorrowBytes is the smallest data size that is borrowed. Smaller data is copied into the write buffer.
+const minBorrowBytes = 4096
 
-// staged is how many bytes wait to be written.
-func (l *Log) staged() int { return len(l.stage) + l.lentBytes }
+// staged returns the number of buffered bytes that have not been written yet.
+func (l *Log) staged() int { return len(l.stage) + l.borrowedBytes }
 
-// Unread says whether anybody is going to read soon what is appended from now on: the page cache need not keep it if
-// not.
+// Unread sets whether data appended from now on is unlikely to be read soon. Such data need not
+// stay in the page cache.
 func (l *Log) Unread(unread bool) {
 	if l.unread != unread {
 		l.unread = unread
-		l.past.Forget()
+		l.uncached.Forget()
 	}
 }
 
-// Flush writes what is staged to the page cache.
+// Flush writes the buffered records to the file without syncing it.
 func (l *Log) Flush() error {
 	if err := l.writable(); err != nil {
 		return err
@@ -174,23 +179,23 @@ func (l *Log) Flush() error {
 		return l.fail("write "+l.active.name, err)
 	}
 	l.stageAt += uint32(n)
-	clear(l.bufs) // it may be long until the next write
-	clear(l.lent)
-	l.bufs, l.lent, l.lentBytes = l.bufs[:0], l.lent[:0], 0
+	clear(l.bufs) // release the data now; the next write may be a long time away
+	clear(l.borrowed)
+	l.bufs, l.borrowed, l.borrowedBytes = l.bufs[:0], l.borrowed[:0], 0
 	if cap(l.stage) > 4*stageBytes {
 		l.stage = nil
 	}
 	l.stage = l.stage[:0]
-	l.askNext()
+	l.maybePrepareNext()
 	return nil
 }
 
-// write hands what is staged to the file system. A write that found no space is made again as a whole: nobody has read
-// what it left.
+// write writes the buffered records to the file. If the disk is full and Options.Full asks for a
+// retry, it repeats the whole write, which is safe because the partial data has not been read.
 func (l *Log) write() error {
 	write := vfs.WriteAll
 	if l.unread {
-		write = l.past.WriteAll
+		write = l.uncached.WriteAll
 	}
 	for {
 		err := write(l.active.file(), l.pieces(), int64(l.stageAt))
@@ -199,15 +204,15 @@ func (l *Log) write() error {
 		}
 		clear(l.bufs)
 		l.bufs = l.bufs[:0]
-		l.past.Forget()
+		l.uncached.Forget()
 	}
 }
 
-// pieces are what is staged, in order, and its padding.
+// pieces returns the buffered data in file order, followed by padding.
 func (l *Log) pieces() [][]byte {
 	from := 0
-	l.bufs = append(l.bufs, nil) // vfs.Unread's
-	for _, d := range l.lent {
+	l.bufs = append(l.bufs, nil) // vfs.Unread needs an empty first piece
+	for _, d := range l.borrowed {
 		l.bufs = append(l.bufs, l.stage[from:d.at], d.data)
 		from = d.at
 	}
@@ -237,7 +242,7 @@ func (l *Log) Sync() error {
 	return nil
 }
 
-// Roll ends the active segment early, when it holds an entry.
+// Roll seals the active segment early. It does nothing if the segment has no entries.
 func (l *Log) Roll() error {
 	if err := l.writable(); err != nil || l.active.mu.last < l.active.firstIndex {
 		return err
@@ -245,8 +250,8 @@ func (l *Log) Roll() error {
 	return l.roll()
 }
 
-// roll seals the active segment and makes the prepared file the next one. Its first record is the hard state, so that
-// older segments can be dropped.
+// roll seals the active segment and starts a new one in the prepared file. The new segment starts
+// with the hard state, so that older segments can be dropped.
 func (l *Log) roll() error {
 	if err := l.Sync(); err != nil {
 		return err
@@ -270,10 +275,11 @@ func (l *Log) roll() error {
 	return nil
 }
 
-// begin makes s active; its header is staged with the hard state so that both become durable together.
+// begin makes s the active segment. It buffers the segment header and the hard state so that one
+// sync covers both.
 func (l *Log) begin(s *segment) {
 	l.active, l.synced, l.stageAt = s, 0, 0
-	l.seen = sample{0, l.syncs.Count.Load()}
+	l.sampleStart = sample{0, l.syncs.Count.Load()}
 	l.stage = append(l.stage[:0], make([]byte, SegmentHeaderSize)...)
 	s.encode(l.stage)
 	l.putLocal(l.hard.encode())
@@ -287,7 +293,8 @@ func (l *Log) lastTerm() uint64 {
 	return s.mu.table.term(s.mu.last)
 }
 
-// TruncateFrom removes the entries from index on (a follower's conflict). It is durable when it returns.
+// TruncateFrom removes the entry at index and all later ones, which a follower does when its log
+// conflicts with the leader's. The truncation is durable when TruncateFrom returns.
 func (l *Log) TruncateFrom(index uint64) error {
 	if err := l.Sync(); err != nil {
 		return err
@@ -313,10 +320,10 @@ func (l *Log) TruncateFrom(index uint64) error {
 		s.mu.last, s.mu.endPos, s.mu.end = index-1, h.pos, at
 	}
 	s.mu.Unlock()
-	if unread(err) {
+	if isReadError(err) {
 		return l.fail("truncate "+s.name, err)
 	}
-	if err != nil { // the log was not touched: its owner begins anew
+	if err != nil { // the log is not marked as failed; the caller rebuilds it
 		return damageAt(s, int64(at), err)
 	}
 	l.chain = h.chain
@@ -331,10 +338,10 @@ func (l *Log) TruncateFrom(index uint64) error {
 	return l.endTruncation()
 }
 
-// truncate zeroes a segment behind end and keeps its space.
+// truncate zeroes the segment from offset end onward and keeps its space allocated.
 func (l *Log) truncate(s *segment, end uint32) error {
 	l.stage, l.stageAt, l.synced, l.proven = l.stage[:0], end, end, 0
-	l.past.Forget()
+	l.uncached.Forget()
 	if err := s.file().Truncate(int64(end)); err != nil {
 		return l.fail("truncate "+s.name, err)
 	}
@@ -347,7 +354,7 @@ func (l *Log) truncate(s *segment, end uint32) error {
 	return nil
 }
 
-// dropActive removes the newest segment whole; the one before becomes active again.
+// dropActive removes the newest segment and makes the previous one active again.
 func (l *Log) dropActive() error {
 	segs := *l.segments.Load()
 	gone, s := segs[len(segs)-1], segs[len(segs)-2]

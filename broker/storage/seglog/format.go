@@ -13,7 +13,7 @@ import (
 //	+--------------------+----------------+----------------+-----+---------------+
 //
 // Segment header: magic 8 | number 8 | first index 8 | first position 8 | term before 8 | chain before 4 |
-// end of the segment before 4 | created, ms 8 | salt 4 (0: made before there was one) | CRC-32C of the 60 bytes 4
+// end of the segment before 4 | created, ms 8 | salt 4 (0 in segments that predate salts) | CRC-32C of the 60 bytes 4
 //
 // Record header:
 //
@@ -40,7 +40,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// RecordSize is what an entry with n bytes of data adds to positions.
+// RecordSize returns the size of a record with n bytes of data, including its header and padding.
 func RecordSize(n int) int64 { return RecordHeaderSize + int64(n+7)&^7 }
 
 type segmentHeader struct {
@@ -50,8 +50,8 @@ type segmentHeader struct {
 	prevChain       uint32
 	prevEnd         uint32
 	createdMillis   int64
-	// salt is drawn for each segment and never leaves it, so that nobody can send data that looks like its record
-	// headers.
+	// salt is a random value chosen for each segment. Clients never see it, so they cannot craft
+	// data that looks like a valid record header.
 	salt uint32
 }
 
@@ -112,10 +112,11 @@ func headerCRC(b []byte, seed uint32) uint32 {
 	return crc32.Update(seed, castagnoli, b[4:RecordHeaderSize])
 }
 
-// seed is what the checksums of the segment's record headers begin with.
+// seed returns the initial CRC value for the segment's record headers.
 func (h *segmentHeader) seed() uint32 { return uint32(h.seq*0x9E3779B1) ^ h.salt }
 
-// decodeRecordHeader reads a header; ok says that its own checksum fits (the chain is the caller's to check).
+// decodeRecordHeader decodes a record header and reports whether its checksum and kind are valid.
+// The caller must check the chain.
 func decodeRecordHeader(b []byte, seed uint32) (h recordHeader, ok bool) {
 	le := binary.LittleEndian
 	h = recordHeader{
@@ -126,7 +127,7 @@ func decodeRecordHeader(b []byte, seed uint32) (h recordHeader, ok bool) {
 	return h, h.crc == headerCRC(b, seed) && (h.kind == kindEntry || h.kind == kindHardState)
 }
 
-// HardState is what a member must remember besides its entries.
+// HardState is the raft state that a replica must persist in addition to its entries.
 type HardState struct {
 	Term, Vote, Commit uint64
 }
@@ -147,7 +148,8 @@ func decodeHardState(b []byte) (HardState, error) {
 	return HardState{le.Uint64(b), le.Uint64(b[8:]), le.Uint64(b[16:])}, nil
 }
 
-// CorruptError is damage below bytes that were once synced: not a torn tail. The log must not be used as it is.
+// CorruptError reports corruption in data that had been synced, as opposed to a torn tail. The log
+// must be repaired before it is used.
 type CorruptError struct {
 	Segment string
 	Offset  int64

@@ -13,34 +13,37 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A member that lags behind the first kept entry gets the sealed segments of another one, and what its owner keeps
-// beside them. They gather in the folder incoming; Install takes them in place of everything that is here. A crash at
-// any moment leaves the old log or the new one: the file install is written when all that is new is durable, and names
-// what goes and what comes, so that Open can go on where Install was. All space that Install needs is taken by
-// CheckIncoming: a disk that is full is found while the old log can still be gone on with.
+// A replica that has fallen behind the first retained entry receives another replica's sealed
+// segments and their accompanying files. They are collected in the "incoming" directory, and
+// Install then replaces the local log with them.
+//
+// A crash leaves either the old log or the new one. Once all new files are durable, Install writes
+// a marker file that lists the files to add and remove, so Open can finish an interrupted install.
+// CheckIncoming reserves all the space that Install needs, so a full disk is detected while the old
+// log is still usable.
 const (
-	incomingDir  = "incoming"
-	markerName   = "install"
-	markerMax    = 16 << 20
-	markerSlack  = 64 << 10          // for files that are made between CheckIncoming and Install
-	nextReserved = "reserved.next"   // becomes the active segment
-	markReserved = "reserved.marker" // becomes the file install
-	prepared     = "next.prepared"
-	lockFile     = "LOCK"
+	incomingDir    = "incoming"
+	markerName     = "install"
+	maxMarkerBytes = 16 << 20
+	markerSlack    = 64 << 10          // extra bytes for files created between CheckIncoming and Install
+	nextReserved   = "reserved.next"   // becomes the active segment
+	markReserved   = "reserved.marker" // becomes the marker file
+	prepared       = "next.prepared"
+	lockFile       = "LOCK"
 )
 
 type installMarker struct {
-	Files  []string `json:"files"`  // come from incoming
-	Remove []string `json:"remove"` // go, unless they came
+	Files  []string `json:"files"`  // files to move in from the incoming directory
+	Remove []string `json:"remove"` // files to remove, unless already replaced
 }
 
-// IncomingDir is where files gather before Install.
+// IncomingDir returns the directory in which received files are collected before Install.
 func (l *Log) IncomingDir() string { return filepath.Join(l.dir, incomingDir) }
 
-// SegmentFile names the file of a segment, within the log's folder or IncomingDir.
+// SegmentFile returns the base name of the file for segment seq.
 func SegmentFile(seq uint64) string { return filepath.Base(segmentName("", seq)) }
 
-// SegmentEnd is how many bytes of a sealed segment's file are records; what follows is zeros.
+// SegmentEnd returns the file offset at which the records of a sealed segment end. Only zeros follow.
 func (l *Log) SegmentEnd(seq uint64) (int64, error) {
 	s, err := l.bySeq(seq)
 	if err != nil {
@@ -51,14 +54,15 @@ func (l *Log) SegmentEnd(seq uint64) (int64, error) {
 	return int64(s.mu.end), nil
 }
 
-// ReadSegment reads bytes of a sealed segment's file. A segment that retention took gives ErrCompacted.
+// ReadSegment fills p from offset off of a sealed segment's file. It returns ErrCompacted if
+// retention has removed the segment.
 func (l *Log) ReadSegment(seq uint64, p []byte, off int64) error {
 	s, err := l.bySeq(seq)
 	if err != nil {
 		return err
 	}
 	if _, err := s.file().ReadAt(p, off); err != nil {
-		return fmt.Errorf("read %d bytes at %d of %s: %w", len(p), off, s.name, l.gone(s, err))
+		return fmt.Errorf("read %d bytes at %d of %s: %w", len(p), off, s.name, l.compactedOr(s, err))
 	}
 	return nil
 }
@@ -74,27 +78,29 @@ func (l *Log) bySeq(seq uint64) (*segment, error) {
 	return nil, ErrUnavailable
 }
 
-// Incoming is segments in IncomingDir of which every record was checked.
+// Incoming is a range of segments in IncomingDir whose records have all been verified.
 type Incoming struct {
 	first, last uint64
-	next        segmentHeader // of the segment that follows them
+	next        segmentHeader // header of the segment that will follow them
 }
 
-// Segments are the first and the last.
+// Segments returns the numbers of the first and last segments.
 func (in *Incoming) Segments() (first, last uint64) { return in.first, in.last }
 
-// ErrAbandoned ends a check that nobody waits for any more.
+// ErrAbandoned is returned by CheckIncoming when Check.Stop cancels it.
 var ErrAbandoned = errors.New("seglog: given up")
 
-// Check is what CheckIncoming tells and asks while it reads; each may be nil.
+// Check holds optional callbacks for CheckIncoming.
 type Check struct {
-	Entry func(seq uint64, r Record) error // each entry, in order; its data is valid within the call
-	Stop  func() bool                      // asked before each segment
+	// Entry is called for each entry, in order. The data is valid only during the call.
+	Entry func(seq uint64, r Record) error
+	// Stop is called before each segment. Returning true cancels the check.
+	Stop func() bool
 }
 
-// CheckIncoming takes the space that Install needs, then reads every record of the segments first to last in
-// IncomingDir. Damage gives a
-// *CorruptError. It may run on any goroutine, one at a time, while the log is used.
+// CheckIncoming reserves the space that Install needs, then verifies every record of segments first
+// through last in IncomingDir. It returns a *CorruptError if it finds corruption. It may run on any
+// goroutine while the log is in use, but only one call may run at a time.
 func (l *Log) CheckIncoming(first, last uint64, c Check) (*Incoming, error) {
 	if err := l.reserve(first, last); err != nil {
 		return nil, fmt.Errorf("space for another member's segments: %w", err)
@@ -103,7 +109,7 @@ func (l *Log) CheckIncoming(first, last uint64, c Check) (*Incoming, error) {
 	return &Incoming{first, last, next}, err
 }
 
-// reserve takes the space of the next segment and of the marker.
+// reserve allocates space for the next segment and the marker file.
 func (l *Log) reserve(first, last uint64) error {
 	names, err := l.fs.List(l.dir)
 	if err != nil {
@@ -113,15 +119,15 @@ func (l *Log) reserve(first, last uint64) error {
 	if err != nil {
 		return err
 	}
-	each := int64(len(SegmentFile(last))+3) * 2 // a segment and what its owner keeps of it; JSON
-	if err := l.take(markReserved, int64(len(b))+int64(last-first+2)*each+markerSlack); err != nil {
+	each := int64(len(SegmentFile(last))+3) * 2 // two JSON file names: a segment and its companion file
+	if err := l.reserveFile(markReserved, int64(len(b))+int64(last-first+2)*each+markerSlack); err != nil {
 		return err
 	}
-	return l.take(nextReserved, l.opts.SegmentBytes)
+	return l.reserveFile(nextReserved, l.opts.SegmentBytes)
 }
 
-// take makes a file of so many bytes in IncomingDir; what is left of an earlier one goes.
-func (l *Log) take(name string, size int64) error {
+// reserveFile creates a zero-filled file of the given size in IncomingDir, replacing any existing one.
+func (l *Log) reserveFile(name string, size int64) error {
 	full := filepath.Join(l.IncomingDir(), name)
 	f, err := l.fs.Create(full)
 	if err != nil {
@@ -136,13 +142,14 @@ func (l *Log) take(name string, size int64) error {
 	}
 	err = errors.Join(err, f.Close())
 	if err != nil {
-		_ = l.fs.Remove(full) // give the space back
+		_ = l.fs.Remove(full) // free the space
 	}
 	return err
 }
 
-// Install replaces the log by what was checked and the other named files in IncomingDir; all must be synced. The hard
-// state stays this member's own. An error means that the log must not be used any more.
+// Install replaces the log with the verified segments and the files in IncomingDir that others
+// names. All of these files must be synced. The replica keeps its own hard state. If Install fails,
+// the log must not be used again.
 func (l *Log) Install(in *Incoming, others []string) error {
 	if err := l.writable(); err != nil {
 		return err
@@ -172,7 +179,7 @@ func (l *Log) Install(in *Incoming, others []string) error {
 
 func (l *Log) writeMarker(m *installMarker) error {
 	if l.opts.Bug.Is(inject.ForgetMarker) {
-		return l.takeIn(m)
+		return l.applyMarker(m)
 	}
 	b, err := json.Marshal(m)
 	if err != nil {
@@ -194,7 +201,8 @@ func (l *Log) writeMarker(m *installMarker) error {
 	return errors.Join(l.fs.SyncDir(l.dir), l.fs.SyncDir(l.IncomingDir()))
 }
 
-// replaced lists the files that an install removes: segments with their sidecars, and what the caller brings itself.
+// replaced lists the existing files that an install removes: segments, their sidecars, and the
+// files named in others.
 func (l *Log) replaced(others []string) ([]string, error) {
 	names, err := l.fs.List(l.dir)
 	if err != nil {
@@ -209,7 +217,8 @@ func (l *Log) replaced(others []string) ([]string, error) {
 	}), nil
 }
 
-// checkIncoming reads every record of the segments and gives the header of the segment that follows them.
+// checkIncoming verifies every record of the segments and returns the header for the segment that
+// will follow them.
 func (l *Log) checkIncoming(first, last uint64, c Check) (segmentHeader, error) {
 	segs := make([]*segment, 0, last-first+1)
 	defer func() {
@@ -243,7 +252,8 @@ func (l *Log) checkIncoming(first, last uint64, c Check) (segmentHeader, error) 
 	return next, nil
 }
 
-// scanIncoming reads one whole segment: its file ends with its last record.
+// scanIncoming verifies one received segment, whose file must end with its last record. It returns
+// the header for the following segment.
 func scanIncoming(s *segment, trust bool, entry func(uint64, Record) error) (segmentHeader, error) {
 	size, err := s.file().Size()
 	if err != nil {
@@ -254,8 +264,8 @@ func scanIncoming(s *segment, trust bool, entry func(uint64, Record) error) (seg
 		sc.entry = func(r Record) error { return entry(s.seq, r) }
 	}
 	err = sc.run()
-	if refused := new(refusedError); errors.As(err, &refused) {
-		return segmentHeader{}, refused.error
+	if cbErr := new(callbackError); errors.As(err, &cbErr) {
+		return segmentHeader{}, cbErr.error
 	}
 	if err == nil && sc.at != size {
 		err = fmt.Errorf("records end at byte %d of %d", sc.at, size)
@@ -271,7 +281,7 @@ func scanIncoming(s *segment, trust bool, entry func(uint64, Record) error) (seg
 	return h, nil
 }
 
-// continueIncoming makes the segment that will be active: header and the member's own hard state.
+// continueIncoming creates the future active segment, containing header h and this replica's hard state.
 func (l *Log) continueIncoming(h segmentHeader) error {
 	h.salt = l.opts.Salt()
 	name := filepath.Join(l.IncomingDir(), SegmentFile(h.seq))
@@ -296,20 +306,21 @@ func (l *Log) continueIncoming(h segmentHeader) error {
 	return errors.Join(f.Sync(), l.fs.SyncDir(l.IncomingDir()))
 }
 
-// reopen ends an install that has its marker, and recovers from the files that are then there.
+// reopen completes an install whose marker has been written, and recovers the log from the
+// resulting files.
 func (l *Log) reopen() error {
 	defer l.prepare.hold()()
 	l.closeFiles()
 	return l.recover()
 }
 
-// finishInstall moves what an install brought; it may have been begun before a crash. Without a marker, what gathers in
-// incoming stays: its transfer may go on.
+// finishInstall completes the install that the marker file describes, which a crash may have interrupted.
+// If there is no marker, the incoming directory is left alone so that a transfer can resume.
 func (l *Log) finishInstall() error {
 	name := filepath.Join(l.dir, markerName)
-	b, err := vfs.ReadFile(l.fs, name, markerMax)
+	b, err := vfs.ReadFile(l.fs, name, maxMarkerBytes)
 	if errors.Is(err, fs.ErrNotExist) {
-		return l.forgetMarker()
+		return l.syncMarkerRemoval()
 	}
 	var m installMarker
 	if err == nil {
@@ -321,36 +332,38 @@ func (l *Log) finishInstall() error {
 	if l.opts.ReadOnly {
 		return errors.New("an install of another member's segments was not finished: start the broker first")
 	}
-	if err := l.takeIn(&m); err != nil {
+	if err := l.applyMarker(&m); err != nil {
 		return err
 	}
 	return errors.Join(l.fs.Remove(name), l.fs.SyncDir(l.dir))
 }
 
-// forgetMarker makes durable that there is no marker. A process that was killed just behind the end of an install may
-// have removed it only in memory: it would come back with a power loss, and take in what gathers for the next install.
-func (l *Log) forgetMarker() error {
+// syncMarkerRemoval makes the absence of the marker durable. A process killed right after an
+// install may have removed the marker without syncing the directory. A power loss could then
+// restore the marker, and recovery would move in files that belong to the next install.
+func (l *Log) syncMarkerRemoval() error {
 	if l.opts.ReadOnly {
 		return nil
 	}
 	return l.fs.SyncDir(l.dir)
 }
 
-// takeIn removes what goes and moves what comes; it may be called again after it was interrupted.
-func (l *Log) takeIn(m *installMarker) error {
-	come, err := l.fs.List(l.IncomingDir())
+// applyMarker removes the old files and moves the new ones into place. It can be called again after
+// an interruption.
+func (l *Log) applyMarker(m *installMarker) error {
+	incoming, err := l.fs.List(l.IncomingDir())
 	if err != nil {
 		return err
 	}
 	for _, n := range m.Remove {
-		if slices.Contains(m.Files, n) && !slices.Contains(come, n) {
-			continue // it came already
+		if slices.Contains(m.Files, n) && !slices.Contains(incoming, n) {
+			continue // already replaced by the new file
 		}
 		if err := l.fs.Remove(filepath.Join(l.dir, n)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	for _, n := range come {
+	for _, n := range incoming {
 		if !slices.Contains(m.Files, n) {
 			continue
 		}

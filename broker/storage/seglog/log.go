@@ -14,43 +14,47 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Options of a log. The zero value of a field takes the default.
+// Options configures a Log. Fields left at zero take their defaults.
 type Options struct {
-	SegmentBytes int64        // size of a segment file; default 128 MiB. Smaller: faster recovery, more files.
-	Foreground   bool         // no preparer goroutine: the next segment is made when it is needed (tests, tools)
-	ReadOnly     bool         // tools: never writes, never repairs
-	PadAhead     bool         // writes zeros ahead of the log's end; see Padding
-	Log          *slog.Logger // default: discards
-	// Full is told of a write for which there was no space, and says when to try it again; false: the log fails. File
-	// systems that copy on write (btrfs after a snapshot, ZFS) need space also for what was allocated. nil: the log
-	// fails.
+	// SegmentBytes is the size of a segment file (default 128 MiB). Smaller segments mean faster
+	// recovery but more files.
+	SegmentBytes int64
+	// Foreground creates each segment on demand instead of in a background goroutine. It is meant
+	// for tests and tools.
+	Foreground bool
+	ReadOnly   bool         // never write or repair; for tools
+	PadAhead   bool         // write zeros past the end of the log; see Padding
+	Log        *slog.Logger // by default, output is discarded
+	// Full is called when a write fails for lack of space. The write is retried if Full returns
+	// true. If it returns false or is nil, the log fails. Copy-on-write file systems (ZFS, or btrfs
+	// after a snapshot) can run out of space even within a preallocated file.
 	Full func(err error) (again bool)
-	// Begin is where a log begins that is made anew; default: with segment 1 and entry 1, at position 0.
+	// Begin is the starting point of a newly created log. The default is segment 1, entry 1, position 0.
 	Begin Begin
-	// Now and Salt are for simulators, which must repeat a run exactly. Defaults: the clock, and chance.
+	// Now and Salt let simulators make runs reproducible. They default to time.Now and rand.Uint32.
 	Now  func() time.Time
 	Salt func() uint32
 	// Bug is the injected bug. Only builds with the injectbugs tag can select one.
 	Bug inject.Switch
 }
 
-// Begin is the place of a log's first entry.
+// Begin describes where a log's first entry goes.
 type Begin struct {
-	Seq        uint64 // of its first segment
+	Seq        uint64 // number of the first segment
 	Index      uint64
 	Pos        int64
-	TermBefore uint64 // of the entry before
+	TermBefore uint64 // term of the preceding entry
 }
 
-// Limits.
+// Size limits and defaults, in bytes.
 const (
 	SegmentBytesDefault = 128 << 20
 	SegmentBytesMin     = 64 << 10
-	DataMax             = 32 << 20 // longest data of one entry
-	stageBytes          = 1 << 20  // staged bytes that are written without waiting for Flush
+	DataMax             = 32 << 20 // maximum data size of one entry
+	stageBytes          = 1 << 20  // buffer size that triggers an automatic Flush
 )
 
-// Errors.
+// Errors returned by Log methods.
 var (
 	ErrCompacted   = errors.New("seglog: entry is no longer kept")
 	ErrUnavailable = errors.New("seglog: no such entry yet")
@@ -58,39 +62,40 @@ var (
 	ErrReadOnly    = errors.New("seglog: opened for reading only")
 )
 
-// Log is a segment log. See the package's words on which goroutine may call what.
+// Log is a segment log. See the package documentation for its concurrency rules.
 type Log struct {
 	fs   vfs.FS
 	dir  string
 	opts Options
 	lock io.Closer
 
-	segments atomic.Pointer[[]*segment] // oldest first; replaced, never changed
+	segments atomic.Pointer[[]*segment] // oldest first; copy-on-write
 
-	// writer's
-	active      *segment
-	chain       uint32
-	stage       []byte // what is to be written next, but for what is lent
-	lent        []lent
-	bufs        [][]byte // scratch of Flush
-	stageAt     uint32   // file offset of stage[0]
-	synced      uint32   // of the active segment
-	proven      uint32   // of it: the newest record says that this much was synced
-	unmarked    bool     // an entry is the newest record
-	lentBytes   int
-	unread      bool // nobody is going to read what is appended
-	past        vfs.Unread
-	syncing     *Syncing // begun, and its result is not taken yet
-	truncations int      // how often entries were removed from the end
-	seen        sample   // what decides whether the next segment is filled
-	hard        HardState
-	failed      atomic.Pointer[error]
+	// The following fields are owned by the writer goroutine.
+	active        *segment
+	chain         uint32
+	stage         []byte // write buffer; excludes borrowed data
+	borrowed      []borrowed
+	bufs          [][]byte // scratch space for Flush
+	stageAt       uint32   // file offset of stage[0]
+	synced        uint32   // bytes of the active segment that are synced
+	proven        uint32   // synced offset stored in the newest record
+	unmarked      bool     // the newest record is an entry; see Mark
+	borrowedBytes int
+	unread        bool // appended data is unlikely to be read soon
+	uncached      vfs.Unread
+	syncing       *Syncing // started sync whose result is not yet collected
+	truncations   int      // incremented when the log is truncated or reopened
+	sampleStart   sample   // baseline for deciding whether to zero-fill the next segment
+	hard          HardState
+	failed        atomic.Pointer[error]
 
 	prepare preparer
 	syncs   SyncStats
 }
 
-// SyncStats counts fdatasync; Micros is a coarse histogram: bucket i counts syncs under 2^i µs.
+// SyncStats counts fdatasync calls. Micros is a latency histogram: bucket i counts the syncs that
+// took less than 2^i µs and do not fit a lower bucket.
 type SyncStats struct {
 	Count  atomic.Int64
 	Micros [24]atomic.Int64
@@ -105,7 +110,7 @@ func (s *SyncStats) add(d time.Duration) {
 	s.Micros[b].Add(1)
 }
 
-// Quantile gives the upper bound, µs, of the bucket in which the q-quantile lies.
+// Quantile returns the upper bound, in microseconds, of the bucket that contains the q-quantile.
 func (s *SyncStats) Quantile(q float64) float64 {
 	total := s.Count.Load()
 	if total == 0 {
@@ -121,10 +126,10 @@ func (s *SyncStats) Quantile(q float64) float64 {
 	return float64(int64(1) << len(s.Micros))
 }
 
-// Syncs gives the log's sync statistics.
+// Syncs returns the log's sync statistics.
 func (l *Log) Syncs() *SyncStats { return &l.syncs }
 
-// Failed is the write or sync error that stopped the log, or nil.
+// Failed returns the write or sync error that stopped the log, or nil.
 func (l *Log) Failed() error {
 	if p := l.failed.Load(); p != nil {
 		return *p
@@ -138,30 +143,30 @@ func (l *Log) fail(what string, err error) error {
 	return err
 }
 
-// HardState is the latest one set.
+// HardState returns the most recently set hard state.
 func (l *Log) HardState() HardState { return l.hard }
 
-// FirstIndex is the oldest entry kept; one behind LastIndex when there is none.
+// FirstIndex returns the index of the oldest retained entry, or LastIndex()+1 if the log is empty.
 func (l *Log) FirstIndex() uint64 { return (*l.segments.Load())[0].firstIndex }
 
-// FirstPos is the position of the oldest entry kept.
+// FirstPos returns the position of the oldest retained entry.
 func (l *Log) FirstPos() int64 { return (*l.segments.Load())[0].firstPos }
 
-// LastIndex is the newest entry written (not necessarily synced).
+// LastIndex returns the index of the newest entry, which may not be flushed or synced yet.
 func (l *Log) LastIndex() uint64 {
 	segs := *l.segments.Load()
 	last, _ := segs[len(segs)-1].bounds()
 	return last
 }
 
-// EndPos is the position behind the last entry.
+// EndPos returns the position just past the last entry.
 func (l *Log) EndPos() int64 {
 	segs := *l.segments.Load()
 	_, end := segs[len(segs)-1].bounds()
 	return end
 }
 
-// Bytes is the size of all segment files on this machine's disk.
+// Bytes returns the total size of the segment files on the local disk.
 func (l *Log) Bytes() (sum int64) {
 	for _, s := range *l.segments.Load() {
 		if !s.elsewhere() {
@@ -175,11 +180,11 @@ func (l *Log) Bytes() (sum int64) {
 type SegmentInfo struct {
 	Seq                   uint64
 	Name                  string
-	FirstIndex, LastIndex uint64 // LastIndex is FirstIndex-1 when empty
+	FirstIndex, LastIndex uint64 // LastIndex is FirstIndex-1 if the segment is empty
 	FirstPos, EndPos      int64
 	CreatedMillis         int64
 	Sealed                bool
-	Elsewhere             bool // not on this machine's disk
+	Elsewhere             bool // offloaded to tiered storage
 }
 
 // Segments lists all segments, oldest first.
@@ -194,7 +199,7 @@ func (l *Log) Segments() []SegmentInfo {
 	return out
 }
 
-// byIndex finds the segment of an entry.
+// byIndex returns the segment that contains the entry at index.
 func (l *Log) byIndex(index uint64) (*segment, error) {
 	segs := *l.segments.Load()
 	i := sort.Search(len(segs), func(i int) bool { return segs[i].firstIndex > index })
@@ -217,7 +222,7 @@ func (l *Log) byPos(pos int64) (*segment, error) {
 	return segs[i-1], nil
 }
 
-// SeqAt is the segment that holds a position.
+// SeqAt returns the number of the segment that contains position pos.
 func (l *Log) SeqAt(pos int64) (uint64, error) {
 	s, err := l.byPos(pos)
 	if err != nil {
@@ -242,7 +247,7 @@ func (l *Log) Close() error {
 	return err
 }
 
-// load makes sure that a sealed segment's table is in memory.
+// load reads a sealed segment's entry table into memory if it is not already loaded.
 func (l *Log) load(s *segment) error {
 	s.mu.RLock()
 	loaded := s.mu.loaded
@@ -290,20 +295,21 @@ func (o *Options) defaults() error {
 	return nil
 }
 
-// ActiveSeq is the number of the segment that is written to. The log's own goroutine may ask.
+// ActiveSeq returns the number of the active segment. Only the writer goroutine may call it.
 func (l *Log) ActiveSeq() uint64 { return l.active.seq }
 
-// Proven is how many bytes of the active segment corruption cannot touch unnoticed: a record behind them says that they
-// were synced. What follows cannot be told from what a power loss leaves. The log's own goroutine may ask.
+// Proven returns how many bytes of the active segment a later record proves were synced. Recovery
+// detects corruption in those bytes; beyond them, corruption looks like a torn tail. Only the
+// writer goroutine may call it.
 func (l *Log) Proven() int64 { return int64(l.proven) }
 
-// SegmentRoom is how many bytes the active segment still takes. The log's own goroutine may ask.
+// SegmentRoom returns how many more bytes fit in the active segment. Only the writer goroutine may call it.
 func (l *Log) SegmentRoom() int64 {
 	span := l.span()
 	return max(0, min(l.opts.SegmentBytes-int64(l.active.mu.end), span-l.active.mu.endPos%span))
 }
 
-// SeqOf is the number of the segment that holds an entry.
+// SeqOf returns the number of the segment that contains the entry at index.
 func (l *Log) SeqOf(index uint64) (uint64, error) {
 	s, err := l.byIndex(index)
 	if err != nil {

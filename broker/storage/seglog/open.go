@@ -14,8 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Open opens or makes the log in dir. Damage below synced bytes gives a *CorruptError; a torn tail is truncated and
-// logged.
+// Open opens the log in dir, creating it if necessary. It truncates a torn tail and logs a warning.
+// If synced data is corrupt, it returns an error that wraps a *CorruptError.
 func Open(fs vfs.FS, dir string, opts Options) (*Log, error) {
 	if err := opts.defaults(); err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (l *Log) open() error {
 	return l.recover()
 }
 
-// recover reads what the folder holds.
+// recover loads the log's state from its directory, or creates a new log if there are no segments.
 func (l *Log) recover() error {
 	if err := l.finishInstall(); err != nil {
 		return err
@@ -71,7 +71,7 @@ func (l *Log) create() error {
 	if l.opts.ReadOnly {
 		return errors.New("there is no segment")
 	}
-	// The preparer does not run yet, or Restart keeps it out.
+	// No lock is needed: either the preparer has not started, or the caller has paused it.
 	b := l.opts.Begin
 	s, err := l.newSegmentLocked(segmentHeader{seq: b.Seq, firstIndex: b.Index, firstPos: b.Pos, prevTerm: b.TermBefore,
 		createdMillis: l.opts.Now().UnixMilli()})
@@ -85,8 +85,8 @@ func (l *Log) create() error {
 	return l.Sync()
 }
 
-// findSegments opens all segment files in order. A newest file without a valid header was made but never used: it is
-// removed. A file "next.prepared" is left from before and removed, too.
+// findSegments opens all segment files in order. Unless the log is read-only, it removes a leftover
+// "next.prepared" file, and the newest segment if its header was never written.
 func (l *Log) findSegments() (segs []*segment, err error) {
 	names, err := l.fs.List(l.dir)
 	if err != nil {
@@ -115,7 +115,7 @@ func (l *Log) findSegments() (segs []*segment, err error) {
 			continue
 		}
 		if newest := !anySegment(names[i+1:]); newest && errors.Is(err, errNoHeader) {
-			if l.opts.ReadOnly { // its broker may be about to write to it
+			if l.opts.ReadOnly { // a running broker may be about to write to it
 				continue
 			}
 			l.opts.Log.Info("newest segment was never written to; removed", "segment", full)
@@ -180,8 +180,8 @@ func (l *Log) openSegment(name string, seq uint64) (*segment, error) {
 	return s, nil
 }
 
-// checkSealed gives each sealed segment its end from the header of the next one, and checks that they follow each
-// other.
+// checkSealed checks that the segments are consecutive, and sets the end of each sealed segment
+// from the header of the next one.
 func (l *Log) checkSealed(segs []*segment) error {
 	for i, s := range segs[:len(segs)-1] {
 		next := segs[i+1]
@@ -193,7 +193,7 @@ func (l *Log) checkSealed(segs []*segment) error {
 	return nil
 }
 
-// recoverLast scans the newest segment and truncates a torn tail.
+// recoverLast finishes any interrupted truncation, scans the newest segment and truncates a torn tail.
 func (l *Log) recoverLast(s *segment) error {
 	note, err := l.readTruncation(s)
 	if err != nil {
@@ -236,14 +236,14 @@ func (l *Log) scanLast(s *segment) error {
 			"reason", torn.reason)
 		return l.truncate(s, uint32(sc.at))
 	}
-	// Bytes that a killed process left in the page cache are only as durable as this sync makes them.
+	// A killed process may have left data only in the page cache. Make it durable now.
 	if err := s.file().Sync(); err != nil {
 		return l.fail("sync "+s.name, err)
 	}
 	return nil
 }
 
-// scanner walks the records of one segment and checks everything.
+// scanner reads and verifies the records of one segment.
 type scanner struct {
 	s     *segment
 	size  int64
@@ -254,14 +254,14 @@ type scanner struct {
 	hard  HardState
 	table table
 	buf   []byte
-	trust bool // set by an injected bug: data is not checked
+	trust bool // skip data checksums; set only by an injected bug
 	entry func(Record) error
 }
 
-// refusedError is that of scanner.entry.
-type refusedError struct{ error }
+// callbackError wraps an error returned by scanner.entry.
+type callbackError struct{ error }
 
-// tornError says where valid records end although bytes follow.
+// tornError reports the offset at which valid records end and a torn tail starts.
 type tornError struct {
 	offset int64
 	reason string
@@ -269,8 +269,8 @@ type tornError struct {
 
 func (e *tornError) Error() string { return fmt.Sprintf("torn at byte %d: %s", e.offset, e.reason) }
 
-// run reads to the end of the records: nil when only zeros follow, *tornError for a torn tail, *CorruptError for
-// damage.
+// run scans to the end of the records. It returns nil if only zeros follow, a *tornError for a torn
+// tail, and a *CorruptError for corruption.
 func (c *scanner) run() error {
 	c.at = SegmentHeaderSize
 	for {
@@ -279,18 +279,18 @@ func (c *scanner) run() error {
 		if err == nil {
 			err = c.check(h, data)
 		}
-		if unread(err) {
+		if isReadError(err) {
 			return err
 		}
 		if err != nil {
-			return c.judge(err)
+			return c.classifyEnd(err)
 		}
 		if c.entry != nil && h.kind == kindEntry {
 			if err := c.entry(Record{Entry{h.index, h.term, h.typ, data}, h.pos}); err != nil {
-				return &refusedError{err}
+				return &callbackError{err}
 			}
 		}
-		c.take(h, data)
+		c.advance(h, data)
 	}
 }
 
@@ -308,7 +308,7 @@ func (c *scanner) check(h recordHeader, data []byte) error {
 	return nil
 }
 
-func (c *scanner) take(h recordHeader, data []byte) {
+func (c *scanner) advance(h recordHeader, data []byte) {
 	size := RecordSize(int(h.length))
 	if h.kind == kindHardState {
 		if hs, err := decodeHardState(data); err == nil {
@@ -323,9 +323,10 @@ func (c *scanner) take(h recordHeader, data []byte) {
 	c.at += size
 }
 
-// judge tells the clean end, a torn tail and damage apart: a later record that was written when this place had already
-// been synced proves that these bytes were once good. cause io.EOF means that zeros stand here.
-func (c *scanner) judge(cause error) error {
+// classifyEnd decides whether the unreadable record at c.at is the clean end of the log, a torn
+// tail or corruption. It is corruption if a later record was written after this offset had been
+// synced. A cause of io.EOF means that the header at c.at is all zeros.
+func (c *scanner) classifyEnd(cause error) error {
 	step := max(min(1<<20, c.size-c.at), 0)
 	buf := make([]byte, step+RecordHeaderSize)
 	clean := errors.Is(cause, io.EOF)
@@ -338,7 +339,7 @@ func (c *scanner) judge(cause error) error {
 			continue
 		}
 		clean = false
-		if at, ok := c.proof(buf[:n], int(step)); ok {
+		if at, ok := c.findSyncProof(buf[:n], int(step)); ok {
 			return &CorruptError{c.s.name, c.at,
 				fmt.Sprintf("%v; the record at byte %d proves that this was synced", cause, from+at)}
 		}
@@ -349,8 +350,8 @@ func (c *scanner) judge(cause error) error {
 	return &tornError{c.at, cause.Error()}
 }
 
-// proof looks for a record header that was written when c.at had been synced.
-func (c *scanner) proof(b []byte, limit int) (int64, bool) {
+// findSyncProof searches b for a record header that was written after offset c.at had been synced.
+func (c *scanner) findSyncProof(b []byte, limit int) (int64, bool) {
 	for i := 0; i+RecordHeaderSize <= len(b) && i < limit; i += 8 {
 		if b[i+44] != kindEntry && b[i+44] != kindHardState {
 			continue
@@ -375,7 +376,8 @@ func allZero(b []byte) bool {
 	return true
 }
 
-// readRecord reads one record into buf (grown when needed). io.EOF means zeros: no record was ever written here.
+// readRecord reads the record at offset at into buf, growing buf if necessary. It returns io.EOF if
+// no record was ever written there.
 func readRecord(s *segment, at int64, buf []byte) (recordHeader, []byte, error) {
 	h, err := readHeader(s, at)
 	if err != nil {
@@ -388,7 +390,7 @@ func readRecord(s *segment, at int64, buf []byte) (recordHeader, []byte, error) 
 	if len(buf) == 0 {
 		return h, buf, nil
 	}
-	// not to be taken for the clean end of the log
+	// Do not pass on io.EOF here: callers would take it for the clean end of the log.
 	if _, err := s.file().ReadAt(buf, at+RecordHeaderSize); errors.Is(err, io.EOF) {
 		return h, buf, fmt.Errorf("data of %d bytes: the file ends inside the record", h.length)
 	} else if err != nil {
@@ -397,7 +399,7 @@ func readRecord(s *segment, at int64, buf []byte) (recordHeader, []byte, error) 
 	return h, buf, nil
 }
 
-// readHeader reads what stands before a record's data.
+// readHeader reads and verifies the record header at offset at.
 func readHeader(s *segment, at int64) (recordHeader, error) {
 	var b [RecordHeaderSize]byte
 	if _, err := s.file().ReadAt(b[:], at); err != nil {
@@ -419,7 +421,7 @@ func readHeader(s *segment, at int64) (recordHeader, error) {
 	return h, nil
 }
 
-// readError is a disk that does not answer. It says nothing about the bytes: they are neither damaged nor a torn tail.
+// readError is an I/O error during a read. It does not imply corruption or a torn tail.
 type readError struct {
 	name string
 	err  error
@@ -427,10 +429,10 @@ type readError struct {
 
 func (e *readError) Error() string { return fmt.Sprintf("read %s: %v", e.name, e.err) }
 
-// Unwrap gives the disk's error.
+// Unwrap returns the underlying I/O error.
 func (e *readError) Unwrap() error { return e.err }
 
-func unread(err error) bool {
+func isReadError(err error) bool {
 	var e *readError
 	return errors.As(err, &e)
 }

@@ -9,55 +9,58 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// preparer makes the file of the next segment ahead of need: allocated, and filled with zeros when the log's syncs are
-// small, because a write into unwritten space makes every fdatasync pay the file system's journal.
+// preparer allocates the next segment file ahead of time. If each sync covers little data, it also
+// fills the file with zeros, because writing to unwritten extents makes every fdatasync commit the
+// file system's journal.
 type preparer struct {
-	kick  chan struct{}
-	done  chan struct{}
-	asked atomic.Int32 // a preparing: none is wanted yet, or a file with zeros, or one without
-	ready atomic.Bool  // the file is there
-	mu    sync.Mutex   // held while the file is made or taken
-	hurry atomic.Bool  // the file is wanted now, filled or not
-	quit  sync.Once
-	file  vfs.File
+	kick      chan struct{}
+	done      chan struct{}
+	requested atomic.Int32 // notRequested, zeroFilled or allocatedOnly
+	ready     atomic.Bool  // the file is ready
+	mu        sync.Mutex   // held while the file is created or claimed
+	hurry     atomic.Bool  // stop zero-filling: the file is needed now
+	quit      sync.Once
+	file      vfs.File
 }
 
 const (
-	notYet int32 = iota
-	filled
-	bare
+	notRequested int32 = iota
+	zeroFilled
+	allocatedOnly
 )
 
-// prepareShare of the active segment is written before the next one is prepared, so that its syncs tell what to
-// prepare.
+// The next segment is prepared once 1/prepareShare of the active one has been written. By then
+// there are enough syncs to decide whether to zero-fill it.
 const prepareShare = 8
 
-// largeSync is the mean bytes of a sync from which zeros are not worth writing: the journal's price is paid once per
-// sync, that of the zeros once per byte. At 20 KiB a sync a log without zeros takes a tenth more CPU and time; at
-// hundreds of KiB it takes no more of either, and half the writes. Between the two there is little to win.
+// largeSync is the mean number of bytes per sync at which zero-filling stops paying off. A journal
+// commit costs once per sync, whereas zeros cost per byte. At 20 KiB per sync, skipping the zeros
+// takes about 10% more CPU and time. At hundreds of KiB it takes no more of either and halves the
+// bytes written. In between, the difference is small.
 const largeSync = 64 << 10
 
-// sample is where the count of bytes and syncs that decides begins: at the active segment's begin, or when the log was
-// opened.
+// sample is the baseline for measuring bytes per sync. It is taken when a segment becomes active or
+// the log is opened.
 type sample struct {
-	at    uint32 // of the file
+	at    uint32 // file offset
 	syncs int64
 }
 
-// wanted decides whether the next segment is filled, from the bytes and the syncs that the active one was seen to have.
-func wanted(bytes, syncs int64) int32 {
+// prepareMode decides whether to zero-fill the next segment, given the bytes and syncs observed in
+// the active one.
+func prepareMode(bytes, syncs int64) int32 {
 	if bytes < largeSync*max(syncs, 1) {
-		return filled
+		return zeroFilled
 	}
-	return bare
+	return allocatedOnly
 }
 
-// askNext has the next segment prepared when it is time for it.
-func (l *Log) askNext() {
-	if int64(l.stageAt) < l.opts.SegmentBytes/prepareShare || l.prepare.asked.Load() != notYet {
+// maybePrepareNext wakes the preparer once enough of the active segment has been written.
+func (l *Log) maybePrepareNext() {
+	if int64(l.stageAt) < l.opts.SegmentBytes/prepareShare || l.prepare.requested.Load() != notRequested {
 		return
 	}
-	l.prepare.asked.Store(wanted(int64(l.stageAt)-int64(l.seen.at), l.syncs.Count.Load()-l.seen.syncs))
+	l.prepare.requested.Store(prepareMode(int64(l.stageAt)-int64(l.sampleStart.at), l.syncs.Count.Load()-l.sampleStart.syncs))
 	l.prepare.wake()
 }
 
@@ -68,9 +71,9 @@ func (l *Log) startPreparer() {
 		return
 	}
 	l.prepare.kick, l.prepare.done = make(chan struct{}, 1), make(chan struct{})
-	l.seen.at = l.stageAt
+	l.sampleStart.at = l.stageAt
 	go l.prepareLoop()
-	l.askNext()
+	l.maybePrepareNext()
 }
 
 func (p *preparer) wake() {
@@ -92,7 +95,7 @@ func (p *preparer) stop() {
 	<-p.done
 }
 
-// hold ends a filling that is under way, and keeps the preparer from its work until what it returns is called.
+// hold interrupts any zero-filling in progress and pauses the preparer until release is called.
 func (p *preparer) hold() (release func()) {
 	p.hurry.Store(true)
 	p.mu.Lock()
@@ -100,14 +103,15 @@ func (p *preparer) hold() (release func()) {
 	return p.mu.Unlock
 }
 
-const sayEvery = time.Minute // that the disk is still full
+const warnInterval = time.Minute // minimum time between warnings that preparation failed
 
-// prepareLoop makes one file per kick and tries again every second while the disk is full.
+// prepareLoop prepares the next segment file on request. After a failure, such as a full disk, it
+// retries every second.
 func (l *Log) prepareLoop() {
 	defer close(l.prepare.done)
 	retry := time.NewTicker(time.Second)
 	defer retry.Stop()
-	var said time.Time
+	var lastWarning time.Time
 	for {
 		select {
 		case _, ok := <-l.prepare.kick:
@@ -116,15 +120,15 @@ func (l *Log) prepareLoop() {
 			}
 		case <-retry.C:
 		}
-		asked := l.prepare.asked.Load()
-		if asked == notYet || l.prepare.ready.Load() {
+		mode := l.prepare.requested.Load()
+		if mode == notRequested || l.prepare.ready.Load() {
 			continue
 		}
 		l.prepare.mu.Lock()
-		err := l.makePrepared(asked == filled)
+		err := l.makePrepared(mode == zeroFilled)
 		l.prepare.mu.Unlock()
-		if err != nil && time.Since(said) > sayEvery {
-			said = time.Now()
+		if err != nil && time.Since(lastWarning) > warnInterval {
+			lastWarning = time.Now()
 			l.opts.Log.Warn("next segment cannot be prepared; sends are refused when the active one is full",
 				"err", err)
 		}
@@ -148,7 +152,7 @@ func (l *Log) makePrepared(zeros bool) error {
 	}
 	if err != nil {
 		f.Close()
-		_ = l.fs.Remove(l.preparedName()) // give the space back; the next try makes it anew
+		_ = l.fs.Remove(l.preparedName()) // free the space; the next attempt recreates the file
 		return err
 	}
 	l.prepare.file = f
@@ -156,26 +160,28 @@ func (l *Log) makePrepared(zeros bool) error {
 	return nil
 }
 
-// restShare is how many times as long as a write of zeros took the disk is left to others before the next one: filled
-// at once, a segment holds up every sync meanwhile. A rest is short, because who wants the file waits for it.
+// After each chunk of zeros, writeZeros sleeps restShare times as long as the write took, so that
+// it does not stall the log's syncs. The sleep is capped at maxRest because the writer may be
+// waiting for the file.
 const (
 	restShare = 2
-	restMax   = 20 * time.Millisecond
+	maxRest   = 20 * time.Millisecond
 )
 
-// writeZeros writes them until the file has so many bytes, or its maker is hurried.
+// writeZeros fills the first size bytes of f with zeros. It stops early if hurried returns true.
 func writeZeros(f vfs.File, size int64, hurried func() bool) error {
 	for at := int64(0); at < size && !hurried(); at += vfs.ZeroChunk {
 		began := time.Now()
 		if err := f.Zero(at, min(at+vfs.ZeroChunk, size)); err != nil {
 			return err
 		}
-		time.Sleep(min(restShare*time.Since(began), restMax))
+		time.Sleep(min(restShare*time.Since(began), maxRest))
 	}
 	return nil
 }
 
-// newSegment takes the prepared file (or makes one) under its final name. The header is not written yet.
+// newSegment renames the prepared file to its final name, creating it first if necessary. It does
+// not write the header.
 func (l *Log) newSegment(h segmentHeader) (*segment, error) {
 	defer l.prepare.hold()()
 	return l.newSegmentLocked(h)
@@ -189,7 +195,7 @@ func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
 	s := newSegment(h, segmentName(l.dir, h.seq), l.prepare.file)
 	l.prepare.file = nil
 	l.prepare.ready.Store(false)
-	l.prepare.asked.Store(notYet)
+	l.prepare.requested.Store(notRequested)
 	if err := l.fs.Rename(l.preparedName(), s.name); err != nil {
 		return nil, err
 	}
@@ -200,8 +206,9 @@ func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
 	return s, nil
 }
 
-// HasRoom says whether an entry of n bytes can be appended: it fits into the active segment, or the next one is
-// prepared, or the file system has space for it and a quarter more. The log's own goroutine may ask.
+// HasRoom reports whether an entry of n bytes can be appended: it fits in the active segment, the
+// next segment is prepared, or the file system has space for 1.25 segments. Only the writer
+// goroutine may call it.
 func (l *Log) HasRoom(n int64) bool {
 	if l.SegmentRoom() >= n || l.prepare.ready.Load() {
 		return true

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/inject"
 )
 
-// Term is the term of an entry; the entry before the first one kept has a term, too.
+// Term returns the term of the entry at index. It also works for the entry just before FirstIndex.
 func (l *Log) Term(index uint64) (uint64, error) {
 	segs := *l.segments.Load()
 	if index+1 == segs[0].firstIndex {
@@ -32,21 +32,22 @@ func (l *Log) Term(index uint64) (uint64, error) {
 	return s.mu.table.term(index), nil
 }
 
-// Record is an entry with its place.
+// Record is an entry together with its position.
 type Record struct {
 	Entry
-	Pos int64 // of its header; its data begins RecordHeaderSize later
+	Pos int64 // position of the header; the data starts RecordHeaderSize bytes later
 }
 
-// Read calls f for entries from index on until f fails, about maxBytes were read, or the last written entry; it returns
-// the next index. Data is valid only within f. Every checksum is checked.
+// Read calls f for each entry starting at index, until f returns an error, about maxBytes have been
+// read or the log ends. It returns the next index to read. The data is valid only during the call
+// to f. All checksums are verified.
 func (l *Log) Read(index uint64, maxBytes int, f func(Record) error) (uint64, error) {
 	return l.ReadThrough(index, math.MaxUint64, maxBytes, f)
 }
 
-// ReadOne reads one entry, whose data is the caller's.
+// ReadOne reads one entry. The caller owns the returned data.
 func (l *Log) ReadOne(index uint64) (r Record, err error) {
-	next, err := l.Read(index, 1, func(one Record) error { // what it read into is not used again
+	next, err := l.Read(index, 1, func(one Record) error { // Read does not reuse its buffer after returning
 		r = one
 		return nil
 	})
@@ -56,8 +57,9 @@ func (l *Log) ReadOne(index uint64) (r Record, err error) {
 	return r, err
 }
 
-// ReadThrough is Read that ends with entry last. Other goroutines than the log's own must not read beyond what was
-// flushed: what is staged has a number already, but its bytes are not in the file, or half of them.
+// ReadThrough is like Read but stops after the entry at index last. Goroutines other than the
+// writer must not read past the last flushed entry, because buffered entries may be missing from
+// the file or partly written.
 func (l *Log) ReadThrough(index, last uint64, maxBytes int, f func(Record) error) (uint64, error) {
 	var buf []byte
 	for read := 0; read < maxBytes && index <= last; {
@@ -69,7 +71,7 @@ func (l *Log) ReadThrough(index, last uint64, maxBytes int, f func(Record) error
 			return index, err
 		}
 		if err := l.load(s); err != nil {
-			return index, l.gone(s, err)
+			return index, l.compactedOr(s, err)
 		}
 		s.mu.RLock()
 		at := int64(s.mu.table.offsets[index-s.firstIndex])
@@ -77,7 +79,7 @@ func (l *Log) ReadThrough(index, last uint64, maxBytes int, f func(Record) error
 		var h recordHeader
 		h, buf, err = l.readEntry(s, at, index, buf)
 		if err != nil {
-			return index, l.gone(s, err)
+			return index, l.compactedOr(s, err)
 		}
 		if err := f(Record{Entry{h.index, h.term, h.typ, buf}, h.pos}); err != nil {
 			return index, err
@@ -88,8 +90,9 @@ func (l *Log) ReadThrough(index, last uint64, maxBytes int, f func(Record) error
 	return index, nil
 }
 
-// gone says that a read failed because its segment was dropped meanwhile, which closes its file.
-func (l *Log) gone(s *segment, err error) error {
+// compactedOr returns ErrCompacted if err is not nil and s has been dropped, which closes its file.
+// Otherwise it returns err.
+func (l *Log) compactedOr(s *segment, err error) error {
 	if err != nil && s.firstIndex < l.FirstIndex() {
 		return ErrCompacted
 	}
@@ -99,10 +102,10 @@ func (l *Log) gone(s *segment, err error) error {
 func (l *Log) readEntry(s *segment, at int64, index uint64, buf []byte) (recordHeader, []byte, error) {
 	h, data, err := readRecord(s, at, buf)
 	if errors.Is(err, io.EOF) {
-		// Staged, not written yet: the caller asks for what the writer has not flushed.
+		// The entry is still buffered: the writer has not flushed it yet.
 		return h, data, ErrUnavailable
 	}
-	if unread(err) {
+	if isReadError(err) {
 		return h, data, err
 	}
 	if err == nil && crc32.Checksum(data, castagnoli) != h.dataCRC && !l.opts.Bug.Is(inject.TrustDamage) {
@@ -117,15 +120,16 @@ func (l *Log) readEntry(s *segment, at int64, index uint64, buf []byte) (recordH
 	return h, data, nil
 }
 
-// ReadAt fills p with the bytes at a position; they must lie within one segment. Checksums are not checked: callers
-// check what they read against what they expected (a message carries its own position and size).
+// ReadAt fills p with the bytes at position pos, which must lie within one segment. It does not
+// verify checksums. Callers validate what they read; for example, a message contains its own
+// position and size.
 func (l *Log) ReadAt(p []byte, pos int64) error {
 	s, err := l.byPos(pos)
 	if err != nil {
 		return err
 	}
 	if err := l.load(s); err != nil {
-		return l.gone(s, err)
+		return l.compactedOr(s, err)
 	}
 	s.mu.RLock()
 	at := s.offsetOfLocked(pos)
@@ -135,12 +139,13 @@ func (l *Log) ReadAt(p []byte, pos int64) error {
 		return ErrUnavailable
 	}
 	if _, err := s.file().ReadAt(p, at); err != nil {
-		return fmt.Errorf("read %d bytes at position %d of %s: %w", len(p), pos, s.name, l.gone(s, err))
+		return fmt.Errorf("read %d bytes at position %d of %s: %w", len(p), pos, s.name, l.compactedOr(s, err))
 	}
 	return nil
 }
 
-// Contains finds the entry that holds a position: its index, and the position where its data begins.
+// Contains returns the index of the entry that contains position pos, and the position at which
+// that entry's data starts.
 func (l *Log) Contains(pos int64) (index uint64, dataPos int64, err error) {
 	s, err := l.byPos(pos)
 	if err != nil {
@@ -160,11 +165,13 @@ func (l *Log) Contains(pos int64) (index uint64, dataPos int64, err error) {
 	if i < 0 {
 		return 0, 0, ErrUnavailable
 	}
-	// Local records lie between entries, so the distance within the entry is the same in file and positions.
+	// Local records occur only between entries, so within an entry file offsets and positions
+	// advance together.
 	return s.firstIndex + uint64(i), pos - int64(at-t.offsets[i]) + RecordHeaderSize, nil
 }
 
-// PositionOf is the position of an entry's record, which must have been flushed. The log's own goroutine may ask.
+// PositionOf returns the position of the entry at index, which must have been flushed. Only the
+// writer goroutine may call it.
 func (l *Log) PositionOf(index uint64) (int64, error) {
 	s, err := l.byIndex(index)
 	if err != nil {
@@ -177,13 +184,13 @@ func (l *Log) PositionOf(index uint64) (int64, error) {
 	at := int64(s.mu.table.offsets[index-s.firstIndex])
 	s.mu.RUnlock()
 	h, err := readHeader(s, at)
-	return h.pos, l.gone(s, damageAt(s, at, err))
+	return h.pos, l.compactedOr(s, damageAt(s, at, err))
 }
 
-// damageAt says that a record that is known to be there cannot be one: it is corrupt. A disk that does not answer is no
-// damage.
+// damageAt converts an error from reading a record that is known to exist into a *CorruptError. It
+// returns nil and I/O errors unchanged.
 func damageAt(s *segment, at int64, err error) error {
-	if err == nil || unread(err) {
+	if err == nil || isReadError(err) {
 		return err
 	}
 	return &CorruptError{s.name, at, err.Error()}

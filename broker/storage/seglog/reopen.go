@@ -2,7 +2,7 @@ package seglog
 
 import "fmt"
 
-// Elsewhere is a file that is not on this machine's disk, as its file system says: reading it may take long.
+// Elsewhere is implemented by files that are not on the local disk and may be slow to read.
 type Elsewhere interface{ Elsewhere() }
 
 func (s *segment) elsewhere() bool {
@@ -10,14 +10,16 @@ func (s *segment) elsewhere() bool {
 	return is
 }
 
-// Elsewhere says that a position lies in a segment which is not on this machine's disk. Any goroutine may ask.
+// Elsewhere reports whether position pos is in a segment that is not on the local disk. It is safe
+// to call from any goroutine.
 func (l *Log) Elsewhere(pos int64) bool {
 	s, err := l.byPos(pos)
 	return err == nil && s.elsewhere()
 }
 
-// Reopen takes the file of a sealed segment anew when what stands behind its name has moved. Any goroutine may call it.
-// The file before is not closed, because others may be reading it: it goes with its last reader.
+// Reopen reopens the file of a sealed segment after its data has moved, for example to tiered
+// storage. It is safe to call from any goroutine. The old file is not closed, because reads may be
+// in progress; it is released once it is no longer referenced.
 func (l *Log) Reopen(seq uint64) error {
 	s, err := l.bySeq(seq)
 	if err != nil {
@@ -25,7 +27,7 @@ func (l *Log) Reopen(seq uint64) error {
 	}
 	again, err := l.openSegment(s.name, seq)
 	if err != nil {
-		return l.gone(s, err)
+		return l.compactedOr(s, err)
 	}
 	if again.segmentHeader != s.segmentHeader {
 		again.file().Close()

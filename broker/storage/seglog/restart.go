@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Restart closes all files, lets f change the folder, and recovers from what is there then, with the given hard state.
-// It is how a member whose log is damaged begins anew.
+// Restart closes all files, calls f to modify the directory, recovers the log from the result and
+// sets the given hard state. A replica uses it to start over when its log is corrupt.
 func (l *Log) Restart(hard HardState, f func() error) error {
 	defer l.prepare.hold()()
 	l.closeFiles()
@@ -30,7 +30,7 @@ func (l *Log) Restart(hard HardState, f func() error) error {
 	return l.Sync()
 }
 
-// closeFiles gives up all segments and the prepared one; a sync that is under way counts for nothing.
+// closeFiles closes all segments and the prepared file. The result of any sync in flight will be ignored.
 func (l *Log) closeFiles() {
 	if l.prepare.file != nil {
 		l.prepare.file.Close()
@@ -44,18 +44,20 @@ func (l *Log) closeFiles() {
 	}
 }
 
-// Salvaged is what a damaged log's newest segment still says.
+// Salvaged is the state recovered from the newest segment of a corrupt log.
 type Salvaged struct {
-	Hard        HardState
-	Index, Term uint64 // of the newest entry, or more; Known is false when it cannot be told
+	Hard HardState
+	// Index (an upper bound) and Term describe the newest entry. They are valid only if Known is true.
+	Index, Term uint64
 	Known       bool
 }
 
-// nobody is a vote for no member: in a term in which a vote may have been lost, none is given.
-const nobody = math.MaxUint64
+// blockedVote is a vote that matches no replica. It keeps a replica from voting again in a term
+// whose recorded vote may have been lost.
+const blockedVote = math.MaxUint64
 
-// Salvage reads what record headers it can in the newest segment of a log that does not open. Headers are checksummed
-// with the segment's salt, so what it finds was written by this member.
+// Salvage reads the intact record headers in the newest segment of a log that cannot be opened. Header
+// checksums include the segment's salt, so any header that it finds was written by this replica.
 func Salvage(fs vfs.FS, dir string) (Salvaged, error) {
 	names, err := fs.List(dir)
 	if err != nil {
@@ -84,32 +86,33 @@ func Salvage(fs vfs.FS, dir string) (Salvaged, error) {
 	return salvage(s)
 }
 
-// walk takes what can be read, and gives how many entries may have stood behind the newest of it.
+// walk collects every readable record in b. It returns the maximum number of entries that may have
+// been lost after the newest readable entry.
 func (o *Salvaged) walk(s *segment, b []byte) (lost int) {
 	written := len(bytes.TrimRight(b, "\x00"))
-	read := SegmentHeaderSize // behind the newest record that can be read
+	read := SegmentHeaderSize // end of the newest readable record
 	for at := read; at+RecordHeaderSize <= len(b) && at < written; {
 		h, ok := decodeRecordHeader(b[at:], s.seed())
 		if !ok {
 			at += 8
 			continue
 		}
-		lost += mayHold(at - read)
-		o.take(h, b[at+RecordHeaderSize:])
+		lost += maxEntriesIn(at - read)
+		o.add(h, b[at+RecordHeaderSize:])
 		if h.kind == kindEntry {
-			lost = 0 // it says its number itself
+			lost = 0 // its index accounts for all earlier entries
 		}
 		at += int(RecordSize(int(min(h.length, DataMax))))
 		read = at
 	}
-	return lost + mayHold(written-read)
+	return lost + maxEntriesIn(written-read)
 }
 
-// mayHold is how many entries may have begun in bytes in which no header can be read. What this member had must not be
-// said to be less than it was, or it would vote for one that lacks it.
-func mayHold(gap int) int { return (max(gap, 0) + RecordHeaderSize - 1) / RecordHeaderSize }
+// maxEntriesIn returns how many entries could start in gap unreadable bytes. It must not
+// underestimate, or the replica could vote for a candidate that lacks some of those entries.
+func maxEntriesIn(gap int) int { return (max(gap, 0) + RecordHeaderSize - 1) / RecordHeaderSize }
 
-func (o *Salvaged) take(h recordHeader, data []byte) {
+func (o *Salvaged) add(h recordHeader, data []byte) {
 	if h.kind == kindEntry {
 		o.Index, o.Term = max(o.Index, h.index), max(o.Term, h.term)
 	} else if int(h.length) <= len(data) {
@@ -131,6 +134,6 @@ func salvage(s *segment) (Salvaged, error) {
 	}
 	out.Index += uint64(out.walk(s, b))
 	out.Hard.Term = max(out.Hard.Term, out.Term)
-	out.Hard.Vote = nobody // what is damaged may have been the record of a vote
+	out.Hard.Vote = blockedVote // the corrupt record may have held a vote
 	return out, nil
 }

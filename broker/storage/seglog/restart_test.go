@@ -42,7 +42,7 @@ func TestSalvageDoesNotVoteInATermOfWhichItMayHaveForgotten(t *testing.T) {
 	if err := disk.Flip(l.active.name, at+4, 1); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := Salvage(disk, l.dir); err != nil || got.Hard.Term != 5 || got.Hard.Vote != nobody {
+	if got, err := Salvage(disk, l.dir); err != nil || got.Hard.Term != 5 || got.Hard.Vote != blockedVote {
 		t.Fatalf("salvaged %+v, %v", got, err)
 	}
 }

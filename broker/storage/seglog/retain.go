@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// DropBefore removes whole segments all of whose entries lie below index, oldest first, and returns how many went. The
-// active segment stays. Only the log's own goroutine may call it.
+// DropBefore removes the segments whose entries are all below index, oldest first, and returns how
+// many it removed. It never removes the active segment. Only the writer goroutine may call it.
 func (l *Log) DropBefore(index uint64) (int, error) {
 	if err := l.writable(); err != nil {
 		return 0, err
@@ -21,13 +21,13 @@ func (l *Log) DropBefore(index uint64) (int, error) {
 	if n == 0 {
 		return 0, nil
 	}
-	// What says where the log goes on must be on the disk before what it followed is gone.
+	// The active segment's header must be durable before the earlier segments are removed.
 	if err := l.Sync(); err != nil {
 		return 0, err
 	}
 	rest := append([]*segment(nil), segs[n:]...)
 	l.segments.Store(&rest)
-	// The entry tables go first, and for good: one that is there without its segment says that the segment was lost.
+	// Durably remove the entry tables first. Recovery treats a table without its segment as a lost segment.
 	for _, s := range segs[:n] {
 		l.removeTable(s)
 	}
@@ -38,7 +38,8 @@ func (l *Log) DropBefore(index uint64) (int, error) {
 	return n, errors.Join(errs, l.fs.SyncDir(l.dir))
 }
 
-// checkFirst looks for a segment before the oldest one that retention did not take: its entry table is still there.
+// checkFirst reports corruption if there is an entry table for a segment older than first.
+// Retention removes tables before segments, so that segment must have been lost.
 func checkFirst(names []string, first *segment) error {
 	for _, n := range names {
 		seq, err := strconv.ParseUint(strings.TrimSuffix(n, ".ent"), 10, 64)

@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// segment is one file. Its header fields never change; the table grows only while it is active.
+// segment is one file of the log. Its header fields never change, and its table grows only while it
+// is active.
 type segment struct {
 	segmentHeader
 	name string
@@ -20,9 +21,9 @@ type segment struct {
 		sync.RWMutex
 		table  table
 		loaded bool
-		end    uint32 // file offset behind the last record
+		end    uint32 // file offset just past the last record
 		endPos int64
-		last   uint64 // last index; firstIndex-1 when there is no entry
+		last   uint64 // index of the last entry; firstIndex-1 if the segment is empty
 	}
 }
 
@@ -32,20 +33,20 @@ func newSegment(h segmentHeader, name string, f vfs.File) *segment {
 	return s
 }
 
-// file may be another one later: see Reopen.
+// file returns the segment's current file, which Reopen may replace.
 func (s *segment) file() vfs.File { return *s.held.Load() }
 
-// table finds the entries of one segment.
+// table maps the entries of one segment to their file offsets and terms.
 type table struct {
 	offsets []uint32 // file offset of entry firstIndex+i
 	terms   []termRun
 	locals  []localRun
 }
 
-// termRun says that entries from index on have the term.
+// termRun records the term of a run of entries that starts at index.
 type termRun struct{ index, term uint64 }
 
-// localRun says how many file bytes of local records lie before positions from pos on.
+// localRun records the total size of the local records that precede position pos in the file.
 type localRun struct {
 	pos   int64
 	bytes uint32
@@ -75,7 +76,7 @@ func (t *table) addLocal(pos int64, size uint32) {
 	t.locals = append(t.locals, localRun{pos, before + size})
 }
 
-// localBefore is the number of local bytes before position pos.
+// localBefore returns the total size of the local records before position pos.
 func (t *table) localBefore(pos int64) uint32 {
 	i := sort.Search(len(t.locals), func(i int) bool { return t.locals[i].pos > pos })
 	if i == 0 {
@@ -89,7 +90,7 @@ func (t *table) term(index uint64) uint64 {
 	return t.terms[i-1].term
 }
 
-// truncate forgets entries from index on, which begin at position pos.
+// truncate removes the entry at index, whose position is pos, and all later entries.
 func (t *table) truncate(first, index uint64, pos int64) {
 	t.offsets = t.offsets[:index-first]
 	for n := len(t.terms); n > 0 && t.terms[n-1].index >= index; n-- {
@@ -100,12 +101,12 @@ func (t *table) truncate(first, index uint64, pos int64) {
 	}
 }
 
-// offsetOf is the file offset of position pos.
+// offsetOfLocked returns the file offset of position pos. The caller must hold s.mu.
 func (s *segment) offsetOfLocked(pos int64) int64 {
 	return SegmentHeaderSize + pos - s.firstPos + int64(s.mu.table.localBefore(pos))
 }
 
-// lastIndex and bounds are snapshots.
+// bounds returns the segment's current last index and end position.
 func (s *segment) bounds() (last uint64, endPos int64) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -16,28 +16,29 @@ type Span struct {
 }
 
 const (
-	// spansMax is the most spans that one ReadSpans reads.
-	spansMax = 64
-	// gapMax bytes cost less to copy than another system call does (BenchmarkSpans).
-	gapMax      = 8 << 10
-	windowBytes = 128 << 10 // of a read with gaps
+	// maxSpans is the maximum number of spans that one ReadSpans call reads.
+	maxSpans = 64
+	// maxGap is the largest gap between spans that is cheaper to read through than to skip with
+	// another system call (see BenchmarkSpans).
+	maxGap      = 8 << 10
+	windowBytes = 128 << 10 // maximum size of a read that includes gaps
 )
 
 var windows = sync.Pool{New: func() any { return new([windowBytes]byte) }}
 
-// ReadSpans reads the first span, and the following ones that lie close behind it, with one read of the file. It puts
-// them side by side into p, which has room for all spans. Without an error n is at least 1. Like ReadAt it checks no
-// checksums.
+// ReadSpans reads the first span, and any that closely follow it, with a single file read. It packs
+// them into p, which must be large enough for all spans, and returns the number of spans read. If
+// err is nil, n is at least 1. Like ReadAt, it does not verify checksums.
 func (l *Log) ReadSpans(p []byte, spans []Span) (n int, err error) {
 	s, err := l.byPos(spans[0].Pos)
 	if err != nil {
 		return 0, err
 	}
 	if err := l.load(s); err != nil {
-		return 0, l.gone(s, err)
+		return 0, l.compactedOr(s, err)
 	}
-	var offsets [spansMax]int64
-	n, size := s.locate(spans[:min(len(spans), spansMax)], &offsets)
+	var offsets [maxSpans]int64
+	n, size := s.locate(spans[:min(len(spans), maxSpans)], &offsets)
 	if n == 0 {
 		return 0, ErrUnavailable
 	}
@@ -53,7 +54,7 @@ func (l *Log) ReadSpans(p []byte, spans []Span) (n int, err error) {
 		return l.ReadSpans(p, spans[:1])
 	}
 	if err != nil {
-		return 0, fmt.Errorf("read %d bytes at position %d of %s: %w", length, spans[0].Pos, s.name, l.gone(s, err))
+		return 0, fmt.Errorf("read %d bytes at position %d of %s: %w", length, spans[0].Pos, s.name, l.compactedOr(s, err))
 	}
 	if length > size {
 		for i, span := range spans[:n] {
@@ -64,14 +65,15 @@ func (l *Log) ReadSpans(p []byte, spans []Span) (n int, err error) {
 	return n, nil
 }
 
-// locate finds the file offsets of the first n spans, which one read covers. size is their bytes without the gaps.
-func (s *segment) locate(spans []Span, offsets *[spansMax]int64) (n, size int) {
+// locate stores the file offsets of the first n spans, as many as one read can cover. It returns n
+// and their total size, excluding gaps.
+func (s *segment) locate(spans []Span, offsets *[maxSpans]int64) (n, size int) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	var end, endPos int64 // of the span before
+	var end, endPos int64 // end of the previous span
 	for i, span := range spans {
 		at := end
-		if i == 0 || span.Pos != endPos { // local records lie between entries: they take bytes, but no positions
+		if i == 0 || span.Pos != endPos { // local records may lie between spans that are not adjacent
 			at = s.offsetOfLocked(span.Pos)
 		}
 		next := at + int64(span.Size)
@@ -81,7 +83,7 @@ func (s *segment) locate(spans []Span, offsets *[spansMax]int64) (n, size int) {
 		if i > 0 {
 			length := next - offsets[0]
 			gapless := length == int64(size+span.Size)
-			if at < end || at-end > gapMax || !gapless && length > windowBytes {
+			if at < end || at-end > maxGap || !gapless && length > windowBytes {
 				return i, size
 			}
 		}
@@ -92,14 +94,15 @@ func (s *segment) locate(spans []Span, offsets *[spansMax]int64) (n, size int) {
 	return len(spans), size
 }
 
-// Extent names a span of a committed entry that was just read, for a socket. It is empty when the span is not on this
-// disk.
+// Extent returns the file range of a span so that it can be sent to a socket without copying. The
+// span must be in a committed entry that was just read. The result is empty if the span is not on
+// the local disk.
 func (l *Log) Extent(span Span) vfs.Extent {
 	s, err := l.byPos(span.Pos)
 	if err != nil || l.load(s) != nil {
 		return vfs.Extent{}
 	}
-	var offsets [spansMax]int64
+	var offsets [maxSpans]int64
 	if n, _ := s.locate([]Span{span}, &offsets); n == 0 {
 		return vfs.Extent{}
 	}

@@ -75,10 +75,10 @@ func TestOneReadCoversSpansThatLieClose(t *testing.T) {
 	entries(t, l, 1, 1<<20)
 	p := make([]byte, 1<<20)
 	for name, c := range map[string]struct{ size, gap, want int }{
-		"side by side, beyond the window": {8192, 0, spansMax},
-		"small gaps":                      {100, 300, spansMax},
+		"side by side, beyond the window": {8192, 0, maxSpans},
+		"small gaps":                      {100, 300, maxSpans},
 		"gaps fill the window":            {4096, 4096, windowBytes / 8192},
-		"large gaps":                      {100, gapMax + 1, 1},
+		"large gaps":                      {100, maxGap + 1, 1},
 	} {
 		spans := make([]Span, 100)
 		for i := range spans {

@@ -7,30 +7,30 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Dirty says whether something was written or staged since the last sync that ended.
+// Dirty reports whether the log has buffered or written data that is not yet synced.
 func (l *Log) Dirty() bool { return len(l.stage) > 0 || l.synced != l.stageAt }
 
-// Unsynced is how many bytes were written and are not known to be durable.
+// Unsynced returns the number of bytes that have been written but are not known to be durable.
 func (l *Log) Unsynced() int64 { return int64(l.stageAt - l.synced) }
 
-// Syncing is one fdatasync on its way.
+// Syncing is an fdatasync in flight.
 type Syncing struct {
-	Yield bool // Run waits with vfs.SyncYielding
+	Yield bool // makes Run use vfs.SyncYielding
 
 	log         *Log
 	seg         *segment
 	upto        uint32
 	truncations int
-	once        sync.Once // taken by Run, or by joinSync before Run began
+	once        sync.Once // consumed by Run, or by joinSync if Run has not started
 	err         error
 	took        time.Duration
 }
 
-// Took is how long Run took.
+// Took returns how long Run took.
 func (s *Syncing) Took() time.Duration { return s.took }
 
-// BeginSync flushes, and returns a sync to Run on another goroutine. Meanwhile the log's own goroutine goes on writing;
-// EndSync takes the result there, before the next BeginSync.
+// BeginSync flushes the log and returns a sync to Run on another goroutine while the writer
+// continues to append. The writer must pass it to EndSync before calling BeginSync again.
 func (l *Log) BeginSync() (*Syncing, error) {
 	if err := l.Flush(); err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (l *Log) BeginSync() (*Syncing, error) {
 	return l.syncing, nil
 }
 
-// Run makes durable what was written before BeginSync. It may run on any goroutine.
+// Run makes everything written before BeginSync durable. It may be called from any goroutine.
 func (s *Syncing) Run() { s.once.Do(s.run) }
 
 func (s *Syncing) run() {
@@ -52,8 +52,9 @@ func (s *Syncing) run() {
 	s.took = time.Since(began)
 }
 
-// joinSync waits for a Run that has begun, and cancels one that has not: the caller syncs in its place. Linux reports
-// a failed write-back only once, so a second fdatasync succeeds although bytes are lost.
+// joinSync waits for a Run that has started, or cancels one that has not, in which case the caller
+// must sync instead. The result of Run must not be dropped: Linux reports a failed writeback only
+// once, so a second fdatasync would succeed even though data was lost.
 func (l *Log) joinSync() error {
 	s := l.syncing
 	if s == nil {
@@ -61,15 +62,15 @@ func (l *Log) joinSync() error {
 	}
 	l.syncing = nil
 	s.once.Do(func() {})
-	if s.err != nil && s.truncations == l.truncations { // else its file was closed and replaced
+	if s.err != nil && s.truncations == l.truncations { // otherwise the file has been truncated or replaced
 		return l.fail("sync "+s.seg.name, s.err)
 	}
 	return nil
 }
 
-// EndSync takes the result of a Run. An error stops the log.
+// EndSync records the result of Run. If the sync failed, the log fails.
 func (l *Log) EndSync(s *Syncing) error {
-	if s != l.syncing { // Sync has taken its result, or its place
+	if s != l.syncing { // Sync has already collected or canceled it
 		return l.Failed()
 	}
 	if err := l.joinSync(); err != nil || s.truncations != l.truncations {

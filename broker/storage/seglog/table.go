@@ -90,7 +90,7 @@ func (l *Log) readTable(s *segment) (table, error) {
 	return t, err
 }
 
-// scanSealed rebuilds a sealed segment's table from its records; anything amiss is damage.
+// scanSealed rebuilds a sealed segment's table from its records. Any invalid record counts as corruption.
 func (l *Log) scanSealed(s *segment) (table, error) {
 	sc := scanner{s: s, chain: s.prevChain, pos: s.firstPos, index: s.firstIndex - 1, size: int64(s.mu.end)}
 	err := sc.run()

@@ -11,11 +11,12 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A crash during a truncation may leave any mixture of old bytes and zeros, which looks like damage. So a file notes
-// the truncation until it is complete. The newest hard state may be among the truncated bytes: the file holds it, too.
+// A crash during truncation can leave any mix of old bytes and zeros, which looks like corruption.
+// A marker file therefore records the truncation until it is complete. The marker also holds the
+// hard state, because the newest copy may be in the truncated range.
 const (
-	truncationFile = "cut"
-	truncationMax  = 4 << 10
+	truncationFile     = "cut"
+	maxTruncationBytes = 4 << 10
 )
 
 type truncation struct {
@@ -34,7 +35,8 @@ func (l *Log) beginTruncation(s *segment, end uint32) error {
 	return vfs.WriteFileAtomic(l.fs, l.truncationFile(), b)
 }
 
-// endTruncation writes the hard state again and forgets the note. Both are durable when it returns.
+// endTruncation rewrites the hard state and removes the marker file. Both changes are durable when
+// it returns.
 func (l *Log) endTruncation() error {
 	if err := l.SetHardState(l.hard); err != nil {
 		return err
@@ -51,9 +53,9 @@ func (l *Log) endTruncation() error {
 	return nil
 }
 
-// readTruncation gives the note of a truncation that a crash interrupted, or nil.
+// readTruncation returns the truncation that a crash interrupted, or nil if there is none.
 func (l *Log) readTruncation(last *segment) (*truncation, error) {
-	b, err := vfs.ReadFile(l.fs, l.truncationFile(), truncationMax)
+	b, err := vfs.ReadFile(l.fs, l.truncationFile(), maxTruncationBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

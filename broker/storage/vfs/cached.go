@@ -1,9 +1,9 @@
 package vfs
 
-// Bytes in the page cache are read and sent with calls that do not wake the runtime's monitor thread
-// (docs/adr/0017-pulls-leave-from-the-page-cache.md).
+// This file reads and sends data from the page cache with raw system calls, which do not wake the
+// runtime's monitor thread (docs/adr/0017-pulls-leave-from-the-page-cache.md).
 
-// ReadLikelyCached is f.ReadAt for bytes that are mostly in the page cache.
+// ReadLikelyCached is like f.ReadAt, but is optimized for data that is probably in the page cache.
 func ReadLikelyCached(f File, p []byte, off int64) (int, error) {
 	o, ok := f.(osFile)
 	if !ok {
@@ -17,30 +17,33 @@ func ReadLikelyCached(f File, p []byte, off int64) (int, error) {
 	return n + rest, err
 }
 
-// Extent is a range of a file that a socket can take from the page cache without a copy. The zero Extent is empty.
+// Extent is a range of a file that can be sent from the page cache to a socket without copying. The
+// zero Extent is empty.
 type Extent struct {
 	file osFile
 	off  int64
 	size int
-	// Growing says that the file is still written. On XFS a reader then waits for the writer, so the scheduler is told.
+	// Growing indicates that the file is still being written. On XFS a read may then block on the
+	// writer, so SendTo uses an ordinary system call that notifies the Go scheduler.
 	Growing bool
 }
 
-// ExtentOf names bytes that ReadLikelyCached has just read, and that never change: the socket refers to their pages
-// until its peer has them. The Extent is empty unless the last such read, of any file, was from the page cache.
+// ExtentOf returns the Extent for bytes that ReadLikelyCached has just read. The bytes must never
+// change, because the socket references their pages until the peer has received them. The Extent is
+// empty unless the most recent cached read, of any file, hit the page cache.
 func ExtentOf(f File, off int64, size int) Extent {
 	o, ok := f.(osFile)
-	if !ok || !cacheAnswers() {
+	if !ok || !lastReadCached() {
 		return Extent{}
 	}
 	return Extent{file: o, off: off, size: size}
 }
 
-// Len is the number of bytes.
+// Len returns the size of e in bytes.
 func (e Extent) Len() int { return e.size }
 
-// SendTo writes the start of e to a non-blocking socket, and gives the bytes written. It reports no error, not even
-// that the file was closed: the caller writes the rest from its own copy.
+// SendTo writes as much of e as possible to a non-blocking socket and returns the number of bytes written.
+// It reports no errors, even if the file is closed; the caller writes the remainder from its own copy.
 func (e Extent) SendTo(socket uintptr) int {
 	if e.size == 0 {
 		return 0

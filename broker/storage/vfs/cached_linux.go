@@ -11,22 +11,22 @@ import (
 )
 
 const (
-	// cachedMax bounds the copy that a pause of the collector has to wait for.
-	cachedMax = 512 << 10
-	// missPause is how many reads are ordinary ones after a miss. A miss may start the disk's work, and costs a second
-	// call. A file system without RWF_NOWAIT misses always.
+	// maxCachedRead limits the size of a raw read, because a garbage collector pause has to wait for it.
+	maxCachedRead = 512 << 10
+	// missPause is the number of reads that skip the fast path after a cache miss. A miss may start disk
+	// I/O and costs a second system call. On a file system without RWF_NOWAIT, every attempt misses.
 	missPause = 64
 )
 
 var (
-	ordinaryReads atomic.Int32 // left until the page cache is tried again
-	cacheHit      atomic.Bool  // by the last try
+	ordinaryReads atomic.Int32 // reads left until the fast path is tried again
+	cacheHit      atomic.Bool  // whether the last attempt hit the page cache
 )
 
-// readCached copies as much of p as the page cache has, with a call that the scheduler is not told of. It never waits
-// for data and reports no error: the ordinary read of the rest does both.
+// readCached reads as much of p as is in the page cache, using a raw system call that bypasses the Go
+// scheduler. It never waits for the disk and reports no errors; the caller reads the remainder normally.
 func (f osFile) readCached(p []byte, off int64) (n int) {
-	if len(p) == 0 || len(p) > cachedMax || off < 0 {
+	if len(p) == 0 || len(p) > maxCachedRead || off < 0 {
 		return 0
 	}
 	if ordinaryReads.Load() > 0 {
@@ -37,7 +37,7 @@ func (f osFile) readCached(p []byte, off int64) (n int) {
 	if err != nil {
 		return 0
 	}
-	_ = raw.Control(func(fd uintptr) { // the file stays open meanwhile
+	_ = raw.Control(func(fd uintptr) { // Control keeps the file open during the call
 		vector := syscall.Iovec{Base: &p[0], Len: uint64(len(p))}
 		got, _, errno := syscall.RawSyscall6(unix.SYS_PREADV2, fd, uintptr(unsafe.Pointer(&vector)), 1, uintptr(off), 0,
 			unix.RWF_NOWAIT)
@@ -49,14 +49,14 @@ func (f osFile) readCached(p []byte, off int64) (n int) {
 	if !hit {
 		ordinaryReads.Store(missPause)
 	}
-	if cacheHit.Load() != hit { // a store by every read would move the cache line between processors
+	if cacheHit.Load() != hit { // storing on every read would bounce the cache line between CPUs
 		cacheHit.Store(hit)
 	}
 	return n
 }
 
-// cacheAnswers says that the last reads were served by the page cache.
-func cacheAnswers() bool { return cacheHit.Load() }
+// lastReadCached reports whether the most recent fast-path read hit the page cache.
+func lastReadCached() bool { return cacheHit.Load() }
 
 func (e Extent) send(socket uintptr) (n int) {
 	raw, err := e.file.SyscallConn()
@@ -72,5 +72,5 @@ func (e Extent) send(socket uintptr) (n int) {
 			uintptr(e.size), 0, 0)
 		n = int(sent)
 	})
-	return max(n, 0) // -1 after an error
+	return max(n, 0) // n is -1 after an error
 }

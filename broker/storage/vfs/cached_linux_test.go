@@ -35,7 +35,7 @@ func TestCachedReadsAreOrdinaryReads(t *testing.T) {
 	const size = 8 << 20
 	f, _ := randomFile(t, size)
 	for _, evictFrom := range []int64{size, size / 2, 0} {
-		for _, c := range []struct{ off, n int64 }{{0, 0}, {1, 1}, {size/2 - 5000, 40_000}, {7, cachedMax + 1},
+		for _, c := range []struct{ off, n int64 }{{0, 0}, {1, 1}, {size/2 - 5000, 40_000}, {7, maxCachedRead + 1},
 			{size - 10, 10}, {size - 10, 11}, {size, 1}, {size + 1, 1}, {-1, 1}} {
 			err := unix.Fadvise(int(f.Fd()), evictFrom, 0, unix.FADV_DONTNEED)
 			if err != nil {

@@ -2,8 +2,9 @@
 
 package vfs
 
-// Here ordinary reads and writes do all. The race detector would not see what a raw call does.
+// These stubs make callers fall back to ordinary reads and writes. Race builds use them too,
+// because the race detector cannot see memory accesses by raw system calls.
 
 func (osFile) readCached([]byte, int64) int { return 0 }
 func (Extent) send(uintptr) int             { return 0 }
-func cacheAnswers() bool                    { return false }
+func lastReadCached() bool                  { return false }

@@ -2,17 +2,18 @@ package vfs
 
 import "time"
 
-// Copied writes a file that grows at its end by many small writes. A copy into the page cache costs a tenth of a system
-// call, and outlives the process like a write. The file is longer than what was written, by zeros, until End. The zero
-// value is ready; not safe for concurrent use.
+// Copied appends many small writes to a file by copying them into a memory mapping. A copy costs
+// about a tenth as much as a system call and, like a write, survives a process crash. Until End is
+// called, the file may have trailing zeros. The zero value is ready to use. Copied is not safe for
+// concurrent use.
 type Copied struct {
-	window []byte    // of the file in memory; nil: none
-	at     int64     // file offset of the window
-	looked time.Time // when the window was made ready, or could not be
-	longer bool      // the file has zeros at its end
+	window     []byte    // mapped part of the file, or nil
+	at         int64     // file offset of the window
+	preparedAt time.Time // time of the last attempt to prepare the window
+	padded     bool      // the file has trailing zeros
 }
 
-// WriteAt writes p, which follows what was written before.
+// WriteAt writes p at offset off, which must be the end of the previous write.
 func (c *Copied) WriteAt(f File, p []byte, off int64) error {
 	if c.ready(f, off, len(p)) {
 		return c.copy(p, off)
@@ -21,12 +22,13 @@ func (c *Copied) WriteAt(f File, p []byte, off int64) error {
 	return err
 }
 
-// End is called before the file is closed, or another one written: what was written has size bytes.
+// End unmaps the file and truncates it to size, the number of bytes written. Call it before closing
+// the file or writing to another one.
 func (c *Copied) End(f File, size int64) error {
 	c.unmap()
-	longer := c.longer
+	padded := c.padded
 	*c = Copied{}
-	if !longer {
+	if !padded {
 		return nil
 	}
 	return f.Truncate(size)

@@ -14,23 +14,24 @@ const (
 	windowFresh = time.Second
 )
 
-var cannotCopy atomic.Bool // the system is older than Linux 5.14
+var cannotCopy atomic.Bool // set if the kernel is older than Linux 5.14
 
-// ready makes sure that n bytes at off can be copied without waiting for the disk. A goroutine that waits for a page
-// holds up a processor of the Go runtime; one that waits in a system call does not. So the kernel is asked to make all
-// pages writable, and again every second: it takes that back when it writes them to the disk.
+// ready prepares the window and reports whether n bytes can be copied to offset off without waiting
+// for the disk. A page fault blocks one of the Go scheduler's Ps, whereas a system call releases
+// it. ready therefore prefaults the whole window for writing, and repeats that every second because
+// writeback makes pages read-only again.
 func (c *Copied) ready(f File, off int64, n int) bool {
 	o, ok := f.(osFile)
 	if !ok || n > windowBytes/2 || cannotCopy.Load() {
 		return false
 	}
 	now := time.Now()
-	fresh := now.Sub(c.looked) < windowFresh
+	fresh := now.Sub(c.preparedAt) < windowFresh
 	inside := off >= c.at && off+int64(n) <= c.at+int64(len(c.window))
 	if fresh && (inside || c.window == nil) {
-		return inside // without a window: it could not be made
+		return inside // false if the last attempt to map a window failed
 	}
-	c.looked = now
+	c.preparedAt = now
 	if !inside && !c.slide(o, off) {
 		return false
 	}
@@ -43,10 +44,11 @@ func (c *Copied) ready(f File, off int64, n int) bool {
 	return false
 }
 
-// slide maps the part of the file that begins at off. Its blocks are reserved: a full disk is an error of Allocate.
+// slide maps a window that contains offset off. It allocates the blocks first, so that a full disk
+// causes an error here instead of a fault later.
 func (c *Copied) slide(o osFile, off int64) bool {
 	c.unmap()
-	c.longer = true
+	c.padded = true
 	at := off &^ int64(unix.Getpagesize()-1)
 	if o.Allocate(at+windowBytes) != nil {
 		return false
@@ -66,7 +68,7 @@ func (c *Copied) unmap() {
 	}
 }
 
-// copy gives an error where the disk does, which is a signal here.
+// copy copies p into the window. A disk error arrives as a memory fault, which copy converts to an error.
 func (c *Copied) copy(p []byte, off int64) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

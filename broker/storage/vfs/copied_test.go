@@ -25,7 +25,7 @@ func TestWhatIsCopiedIsInTheFile(t *testing.T) {
 			p = bytes.Repeat(p, 1000)
 		}
 		if i%1500 == 1499 {
-			c.looked = time.Time{} // a second has gone by
+			c.preparedAt = time.Time{} // a second has gone by
 		}
 		if err := c.WriteAt(f, p, int64(len(want))); err != nil {
 			t.Fatal(err)

@@ -1,12 +1,14 @@
-// Package vfs is the seam through which the broker touches disk, so that a test can crash it, tear it and fill it.
+// Package vfs abstracts the broker's disk access so that tests can simulate crashes, torn writes
+// and full disks.
 //
-// Words: Sync of a File is fdatasync: the file's bytes and its length are on stable storage when it returns nil.
-// SyncDir makes names durable: files made, renamed or removed in the directory. Allocate reserves space and sets the
-// length, so that later writes inside it need no journal.
+// File.Sync is fdatasync: when it returns nil, the file's contents and length are durable. After a failed
+// Sync the caller must stop using the file, because the kernel may have discarded the dirty pages.
+// FS.SyncDir makes the creation, renaming and removal of files in a directory durable. File.Allocate
+// reserves space and sets the length, so that later writes do not have to grow the file.
 //
-// Implementations: OS (the real thing), Mem (bytes in memory that remembers what was synced; Crash gives the disk as a
-// power loss would leave it) and Fault (wraps one and fails by a hook). All are safe for concurrent use.
+// There are three implementations, all safe for concurrent use. OS is the real file system. Mem is
+// an in-memory file system that tracks what was synced and can simulate a power loss. Fault wraps
+// another FS and injects errors.
 //
-// Invariants: only this package and cmd use os for files (a test enforces it). After a failed Sync the caller must stop
-// using the file: the kernel may have dropped the dirty pages and marked them clean.
+// Only this package and cmd may access files through package os. A test enforces this.
 package vfs

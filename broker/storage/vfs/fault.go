@@ -1,6 +1,6 @@
 package vfs
 
-// Op names what a Fault is asked about.
+// Op identifies the operation passed to Fault.Hook.
 type Op string
 
 // Operations that can be made to fail.
@@ -17,8 +17,8 @@ const (
 	OpTruncate Op = "truncate"
 )
 
-// Fault wraps a file system; Hook is asked before each operation and fails it by returning an error.
-// Hook may be called from several goroutines at once.
+// Fault wraps a file system to inject errors. Hook is called before each operation and can fail it
+// by returning an error. Hook may be called concurrently.
 type Fault struct {
 	FS
 	Hook func(op Op, name string) error
@@ -30,7 +30,7 @@ type faultFile struct {
 	name  string
 }
 
-func (f *Fault) ask(op Op, name string) error {
+func (f *Fault) runHook(op Op, name string) error {
 	if f.Hook == nil {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (f *Fault) ask(op Op, name string) error {
 }
 
 func (f *Fault) wrap(op Op, name string, open func(string) (File, error)) (File, error) {
-	if err := f.ask(op, name); err != nil {
+	if err := f.runHook(op, name); err != nil {
 		return nil, err
 	}
 	file, err := open(name)
@@ -59,7 +59,7 @@ func (f *Fault) OpenRead(name string) (File, error) { return f.wrap(OpOpen, name
 
 // Rename implements FS.
 func (f *Fault) Rename(from, to string) error {
-	if err := f.ask(OpRename, from); err != nil {
+	if err := f.runHook(OpRename, from); err != nil {
 		return err
 	}
 	return f.FS.Rename(from, to)
@@ -67,7 +67,7 @@ func (f *Fault) Rename(from, to string) error {
 
 // Remove implements FS.
 func (f *Fault) Remove(name string) error {
-	if err := f.ask(OpRemove, name); err != nil {
+	if err := f.runHook(OpRemove, name); err != nil {
 		return err
 	}
 	return f.FS.Remove(name)
@@ -75,50 +75,50 @@ func (f *Fault) Remove(name string) error {
 
 // SyncDir implements FS.
 func (f *Fault) SyncDir(dir string) error {
-	if err := f.ask(OpSyncDir, dir); err != nil {
+	if err := f.runHook(OpSyncDir, dir); err != nil {
 		return err
 	}
 	return f.FS.SyncDir(dir)
 }
 
 func (f *faultFile) ReadAt(p []byte, off int64) (int, error) {
-	if err := f.fault.ask(OpRead, f.name); err != nil {
+	if err := f.fault.runHook(OpRead, f.name); err != nil {
 		return 0, err
 	}
 	return f.File.ReadAt(p, off)
 }
 
 func (f *faultFile) WriteAt(p []byte, off int64) (int, error) {
-	if err := f.fault.ask(OpWrite, f.name); err != nil {
-		n, _ := f.File.WriteAt(p[:len(p)/2], off) // a short write, as a failing disk leaves it
+	if err := f.fault.runHook(OpWrite, f.name); err != nil {
+		n, _ := f.File.WriteAt(p[:len(p)/2], off) // simulate a short write
 		return n, err
 	}
 	return f.File.WriteAt(p, off)
 }
 
 func (f *faultFile) Truncate(size int64) error {
-	if err := f.fault.ask(OpTruncate, f.name); err != nil {
+	if err := f.fault.runHook(OpTruncate, f.name); err != nil {
 		return err
 	}
 	return f.File.Truncate(size)
 }
 
 func (f *faultFile) Sync() error {
-	if err := f.fault.ask(OpSync, f.name); err != nil {
+	if err := f.fault.runHook(OpSync, f.name); err != nil {
 		return err
 	}
 	return f.File.Sync()
 }
 
 func (f *faultFile) Allocate(size int64) error {
-	if err := f.fault.ask(OpAllocate, f.name); err != nil {
+	if err := f.fault.runHook(OpAllocate, f.name); err != nil {
 		return err
 	}
 	return f.File.Allocate(size)
 }
 
 func (f *faultFile) Zero(from, to int64) error {
-	if err := f.fault.ask(OpWrite, f.name); err != nil {
+	if err := f.fault.runHook(OpWrite, f.name); err != nil {
 		return err
 	}
 	return f.File.Zero(from, to)

@@ -8,8 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// LargeFolios says whether the page cache keeps a large write to a file in dir as one folio. Linux has no call that
-// tells, so the answer goes by file system and version. A wrong answer costs only CPU. dir need not be there yet.
+// LargeFolios reports whether the page cache uses large folios for writes to files in dir, which
+// need not exist yet. Linux has no API for this, so the result is inferred from the file system
+// type and the kernel version. A wrong guess only costs CPU.
 func LargeFolios(fs FS, dir string) bool {
 	if _, ok := fs.(OS); !ok {
 		return false
@@ -26,7 +27,8 @@ func LargeFolios(fs FS, dir string) bool {
 	return largeFolios(int64(system.Type), unix.ByteSliceToString(name.Release[:]))
 }
 
-// foliosSince is the minor version of Linux 6 from which a file system's buffered writes make large folios.
+// foliosSince maps a file system type to the first Linux 6.x minor version in which its buffered
+// writes use large folios.
 var foliosSince = map[int64]int{unix.XFS_SUPER_MAGIC: 6, unix.EXT4_SUPER_MAGIC: 16}
 
 func largeFolios(system int64, release string) bool {

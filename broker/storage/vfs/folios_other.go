@@ -2,5 +2,5 @@
 
 package vfs
 
-// LargeFolios is false: folios are Linux's.
+// LargeFolios returns false, because folios exist only on Linux.
 func LargeFolios(FS, string) bool { return false }

@@ -14,36 +14,38 @@ import (
 // sector is the unit that a torn write keeps or loses.
 const sector = 512
 
-// Mem is a file system in memory that remembers what is durable. Names become durable by SyncDir, bytes by Sync.
+// Mem is an in-memory file system that tracks which changes are durable. SyncDir makes directory
+// entries durable, and Sync makes file contents durable.
 type Mem struct {
 	mu struct {
 		sync.Mutex
-		names   map[string]*memNode // what is visible
-		durable map[string]*memNode // what a crash keeps of the names
+		names   map[string]*memNode // current directory entries
+		durable map[string]*memNode // directory entries that survive a crash
 		locks   map[string]bool
 	}
-	// Capacity limits the sum of all files' bytes; 0 is no limit. Beyond it writes fail with ErrNoSpace.
+	// Capacity limits the total size of all files, in bytes; 0 means no limit. Writes that would
+	// exceed it fail with ErrNoSpace.
 	Capacity int64
 }
 
-// ErrNoSpace is Mem's full disk.
+// ErrNoSpace is returned when a write would exceed Mem.Capacity.
 var ErrNoSpace = fmt.Errorf("vfs: no space left on device")
 
 type memNode struct {
 	data   []byte
-	synced []byte       // as of the last Sync
-	dirty  map[int]bool // sectors written since
+	synced []byte       // contents as of the last Sync
+	dirty  map[int]bool // sectors written since the last Sync
 }
 
-// NewMem is an empty disk.
+// NewMem returns an empty in-memory file system.
 func NewMem() *Mem {
 	m := &Mem{}
 	m.mu.names, m.mu.durable, m.mu.locks = map[string]*memNode{}, map[string]*memNode{}, map[string]bool{}
 	return m
 }
 
-// Crash is the disk as a power loss now would leave it: names that were not synced to their directory are gone (or came
-// back, when their removal was not synced); of the sectors written since a file's last Sync, rng keeps some.
+// Crash returns a copy of m as a power loss would leave it. Directory changes that were not synced are
+// undone. Of the sectors written since a file's last Sync, a random subset chosen by rng survives.
 func (m *Mem) Crash(rng *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,8 +58,9 @@ func (m *Mem) Crash(rng *rand.Rand) *Mem {
 	return after
 }
 
-// Kill is the disk after its process was killed: everything that was written is still there, as durable as it was, and
-// no lock is held. The two disks share their files, so the old one must not be written to afterwards.
+// Kill returns m as it would be after the process was killed: all writes are still visible,
+// unsynced data is still unsynced, and no locks are held. The result shares its files with m, so m
+// must not be written to afterward.
 func (m *Mem) Kill() *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -105,7 +108,7 @@ func (n *memNode) crash(rng *rand.Rand) *memNode {
 	return &memNode{data: out, synced: append([]byte(nil), out...), dirty: map[int]bool{}}
 }
 
-// sync makes what is visible durable: the sectors that were written since, and the length.
+// sync makes the file's dirty sectors and length durable.
 func (n *memNode) sync() {
 	size := len(n.data)
 	if size < len(n.synced) {
@@ -124,7 +127,7 @@ func (n *memNode) sync() {
 type memFile struct {
 	m      *Mem
 	n      *memNode
-	closed bool // held with m.mu
+	closed bool // guarded by m.mu
 }
 
 // Create implements FS.
@@ -249,7 +252,7 @@ func (u unlock) Close() error {
 	return nil
 }
 
-// Used is the sum of all files' bytes.
+// Used returns the total size of all files, in bytes.
 func (m *Mem) Used() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -269,7 +272,7 @@ func (m *Mem) Names(dir string) []string {
 	return names
 }
 
-// Flip inverts one bit of a file, as corruption would: durable and visible bytes alike.
+// Flip simulates corruption by inverting one bit in both the current and the durable contents of a file.
 func (m *Mem) Flip(name string, offset int64, bit uint) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -325,13 +328,13 @@ func (f *memFile) growLocked(size int64) error {
 		return ErrNoSpace
 	}
 	for s := len(f.n.data) / sector; int64(s*sector) < size; s++ {
-		f.n.dirty[s] = true // zeros now, whatever stood there before the file was cut
+		f.n.dirty[s] = true // these zeros replace any data from before a truncation
 	}
 	f.n.data = append(f.n.data, make([]byte, more)...)
 	return nil
 }
 
-// Close is the end, as for a real file: who still reads gets an error.
+// Close closes the file. As with a real file, later operations fail.
 func (f *memFile) Close() error {
 	f.m.mu.Lock()
 	defer f.m.mu.Unlock()
@@ -383,5 +386,5 @@ func (f *memFile) Allocate(size int64) error {
 	return f.growLocked(size)
 }
 
-// Zero is Allocate: new space is zeros here.
+// Zero only allocates, because new space in a memFile is already zeroed.
 func (f *memFile) Zero(_, to int64) error { return f.Allocate(to) }

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// NoSpace says that a write failed because the disk or its user's quota is full.
+// NoSpace reports whether err means that the disk is full or a quota is exceeded.
 func NoSpace(err error) bool {
 	return errors.Is(err, ErrNoSpace) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
 }
 
-// OS is the machine's file system.
+// OS is the operating system's file system.
 type OS struct{}
 
 type osFile struct{ *os.File }
@@ -27,7 +27,7 @@ func (f osFile) Size() (int64, error) {
 	return st.Size(), nil
 }
 
-// ZeroChunk is how much Zero writes at once.
+// ZeroChunk is the number of bytes that File.Zero writes at a time.
 const ZeroChunk = 1 << 20
 
 func zero(f *os.File, zeros []byte, from, to int64) error {
@@ -52,7 +52,7 @@ func (OS) OpenRead(name string) (File, error) { return openOS(name, os.O_RDONLY)
 
 func openOS(name string, flag int) (File, error) {
 	f, err := os.OpenFile(name, flag|noAccessTime, 0o640)
-	if noAccessTime != 0 && errors.Is(err, unix.EPERM) { // only a file's owner may ask for it
+	if noAccessTime != 0 && errors.Is(err, unix.EPERM) { // only the file's owner may use O_NOATIME
 		f, err = os.OpenFile(name, flag, 0o640)
 	}
 	if err != nil {
@@ -104,8 +104,8 @@ func (OS) Usage(dir string) (total, free int64, err error) {
 	return total * int64(st.Bsize), free * int64(st.Bsize), nil
 }
 
-// usable leaves out the blocks that only the superuser may have, as df does for its percentage: they are neither used
-// nor free for us.
+// usable returns the total and free block counts, excluding blocks reserved for the superuser, as
+// df does for its percentage.
 func usable(blocks, free, available uint64) (total, left int64) {
 	return int64(blocks - free + available), int64(available)
 }

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// noAccessTime keeps a read from writing the inode, which may wait for the file system's journal.
+// noAccessTime stops reads from updating the inode, which can block on the file system's journal.
 const noAccessTime = unix.O_NOATIME
 
 func (f osFile) Sync() error {
@@ -19,7 +19,7 @@ func (f osFile) Sync() error {
 }
 
 func (f osFile) Allocate(size int64) error {
-	f.inPlace()
+	f.disableCopyOnWrite()
 	err := unix.Fallocate(int(f.Fd()), 0, 0, size)
 	if errors.Is(err, unix.EOPNOTSUPP) {
 		return f.Truncate(size)
@@ -30,10 +30,11 @@ func (f osFile) Allocate(size int64) error {
 // noCopyOnWrite is FS_NOCOW_FL of linux/fs.h.
 const noCopyOnWrite = 0x00800000
 
-// inPlace has btrfs write an empty file's blocks where they are. Otherwise each write needs new space, also into what
-// was allocated, and fails when the disk is full. Other file systems do not know the flag; who takes snapshots of btrfs
-// has writes copied once after each.
-func (f osFile) inPlace() {
+// disableCopyOnWrite tells btrfs to overwrite the file's blocks in place. It works only on an empty
+// file. Without it, every write needs new space, even in a preallocated range, and fails when the
+// disk is full. After a snapshot, btrfs still copies each block once. Other file systems do not
+// support the flag.
+func (f osFile) disableCopyOnWrite() {
 	if size, err := f.Size(); err != nil || size > 0 {
 		return
 	}
@@ -43,10 +44,10 @@ func (f osFile) inPlace() {
 	}
 }
 
-// Zero writes with O_DIRECT: it costs a third of the CPU and drives no page out of the cache. Files that cannot be
-// written so (tmpfs) are written as usual.
+// Zero writes zeros with O_DIRECT, which takes a third of the CPU and evicts nothing from the page
+// cache. It falls back to ordinary writes where O_DIRECT is unsupported, as on tmpfs.
 func (f osFile) Zero(from, to int64) error {
-	zeros, err := unix.Mmap(-1, 0, ZeroChunk, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE) // aligned
+	zeros, err := unix.Mmap(-1, 0, ZeroChunk, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE) // page-aligned
 	if err != nil {
 		return err
 	}
@@ -62,13 +63,13 @@ func (f osFile) Zero(from, to int64) error {
 	return zero(f.File, zeros, from, to)
 }
 
-const vectorMax = 1024 // IOV_MAX
+const maxIovecs = 1024 // IOV_MAX
 
-// writeSome writes as much of pieces at off as one system call takes.
+// writeSome writes as much of pieces at offset off as one system call accepts.
 func (f osFile) writeSome(pieces [][]byte, off int64, flags int) (int, error) {
-	pieces = pieces[:min(len(pieces), vectorMax)]
+	pieces = pieces[:min(len(pieces), maxIovecs)]
 	if flags == 0 {
-		return unix.Pwritev(int(f.Fd()), pieces, off) // emulators and sandboxes lack the newer call
+		return unix.Pwritev(int(f.Fd()), pieces, off) // some emulators and sandboxes lack pwritev2
 	}
 	return unix.Pwritev2(int(f.Fd()), pieces, off, flags)
 }

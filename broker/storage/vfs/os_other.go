@@ -4,19 +4,20 @@ package vfs
 
 import "golang.org/x/sys/unix"
 
-// Other systems than Linux are for development: what they have in common is enough there.
+// Systems other than Linux are supported only for development, so portable calls are good enough.
 
 const noAccessTime = 0
 
-// Sync is F_FULLFSYNC on macOS: its fsync leaves the data in the disk's cache.
+// Sync uses F_FULLFSYNC on macOS, where a plain fsync leaves data in the disk's cache.
 func (f osFile) Sync() error { return f.File.Sync() }
 
-// Allocate reserves no blocks: a full disk is noticed when they are written.
+// Allocate only sets the length and reserves no blocks, so a full disk is not detected until the
+// data is written.
 func (f osFile) Allocate(size int64) error { return f.Truncate(size) }
 
 func (f osFile) Zero(from, to int64) error { return zero(f.File, make([]byte, ZeroChunk), from, to) }
 
-// writeSome writes the first of pieces. Flags are Linux's.
+// writeSome writes only the first piece. Flags are supported only on Linux.
 func (f osFile) writeSome(pieces [][]byte, off int64, flags int) (int, error) {
 	if flags != 0 {
 		return 0, unix.EOPNOTSUPP

@@ -5,9 +5,9 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// SyncYielding is f.Sync that gives its processor back to the Go scheduler before it waits. An ordinary system call
-// keeps the processor, and the runtime's monitor thread polls it every 20 µs meanwhile. Yielding costs a wake-up
-// instead (docs/adr/0016-small-costs-of-each-message.md).
+// SyncYielding is like f.Sync, but hands its P back to the Go scheduler before blocking. An
+// ordinary system call keeps the P, and the runtime's monitor thread polls it every 20 µs. Yielding
+// costs one wakeup instead (docs/adr/0016-small-costs-of-each-message.md).
 func SyncYielding(f File) error {
 	o, ok := f.(osFile)
 	if !ok {
@@ -35,7 +35,8 @@ func fdatasync(fd uintptr) syscall.Errno {
 	return errno
 }
 
-// The runtime keeps both functions and their signatures for other modules: see their comments in runtime/proc.go.
+// The Go runtime keeps both functions and their signatures stable for linkname users; see
+// runtime/proc.go.
 
 //go:linkname entersyscallblock runtime.entersyscallblock
 func entersyscallblock()

@@ -7,16 +7,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Unread writes a file that grows at its end and that nobody will read soon: the page cache lets go of what the disk
-// has. Its pages are then used again and again, which costs a half to a quarter of the CPU of always taking new ones,
-// and what is read keeps the memory. Linux does so since 6.16 (RWF_DONTCACHE); elsewhere it writes as WriteAll does.
-// The zero value is ready; not safe for concurrent use.
+// Unread appends data that will not be read soon, and lets the kernel drop it from the page cache
+// after writeback. Reusing the same pages takes a quarter to a half of the CPU of allocating new
+// ones, and leaves the cache to data that is being read. This needs RWF_DONTCACHE (Linux 6.16 or
+// later); otherwise Unread behaves like the WriteAll function. The zero value is ready to use.
+// Unread is not safe for concurrent use.
 type Unread struct {
 	file osFile
-	// The block in which the last write ended is written again from its begin, or it would have to be read from the
-	// disk first.
+	// at is the offset of the block in which the last write ended. The next write rewrites that
+	// block from its start, so that the kernel does not have to read it back from disk.
 	at    int64
-	block [2][blockSize]byte // by turns: the next write needs the one while the other is filled
+	block [2][blockSize]byte // double buffer: a write uses one while the other is filled
 	turn  int
 	known bool
 }
@@ -26,32 +27,33 @@ const (
 	rwfDontCache = 0x80
 )
 
-var cachesAll atomic.Bool // the system knows no other way
+var dontCacheUnsupported atomic.Bool // set if RWF_DONTCACHE is unsupported
 
-// Forget is called when something else wrote the file.
+// Forget discards the saved block. Call it after the file has been modified by other means.
 func (u *Unread) Forget() { u.known = false }
 
-// WriteAll writes pieces one behind the other at off. It changes pieces, whose first one must be empty.
+// WriteAll writes pieces consecutively at offset off. It modifies pieces, and pieces[0] must be empty.
 func (u *Unread) WriteAll(f File, pieces [][]byte, off int64) error {
 	o, ok := f.(osFile)
-	if !ok || cachesAll.Load() {
+	if !ok || dontCacheUnsupported.Load() {
 		return WriteAll(f, pieces, off)
 	}
 	if begin := off &^ (blockSize - 1); u.known && u.file == o && u.at == begin {
 		pieces[0] = u.block[u.turn][:off-begin]
 		off = begin
 	}
-	u.keep(o, pieces, off)
+	u.saveLastBlock(o, pieces, off)
 	err := o.writeAll(pieces, off, rwfDontCache)
 	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS) {
-		cachesAll.Store(true)
+		dontCacheUnsupported.Store(true)
 		err = o.writeAll(pieces, off, 0)
 	}
 	return err
 }
 
-// keep remembers the last block of what is written at off, if all of it is written.
-func (u *Unread) keep(o osFile, pieces [][]byte, off int64) {
+// saveLastBlock saves the last block of a write at offset off, provided that the write includes the
+// start of that block.
+func (u *Unread) saveLastBlock(o osFile, pieces [][]byte, off int64) {
 	end := off
 	for _, p := range pieces {
 		end += int64(len(p))

@@ -8,8 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// WriteAll writes pieces one behind the other at off: the operating system's files take them with one system call, from
-// where they lie. For others, whose writes tests count, fail and tear, they are made one write, too.
+// WriteAll writes pieces consecutively at offset off. For OS files it uses a vectored write, which
+// avoids copying. For other files it concatenates the pieces, so that tests that count, fail or
+// tear writes also see a single write.
 func WriteAll(f File, pieces [][]byte, off int64) error {
 	if o, ok := f.(osFile); ok {
 		return o.writeAll(pieces, off, 0)
@@ -35,13 +36,13 @@ func (f osFile) writeAll(pieces [][]byte, off int64, flags int) error {
 			return io.ErrShortWrite
 		}
 		off += int64(n)
-		left = behind(left, n)
+		left = skipBytes(left, n)
 	}
 	return nil
 }
 
-// behind is what is left of pieces when their first n bytes were written. It changes pieces.
-func behind(pieces [][]byte, n int) [][]byte {
+// skipBytes returns pieces without its first n bytes. It modifies pieces.
+func skipBytes(pieces [][]byte, n int) [][]byte {
 	for n > 0 && n >= len(pieces[0]) {
 		n -= len(pieces[0])
 		pieces = pieces[1:]

@@ -33,7 +33,7 @@ func TestPiecesAreOneWrite(t *testing.T) {
 			}
 		}
 		n := rapid.IntRange(0, len(want)-int(off)).Draw(t, "written")
-		if rest := bytes.Join(behind(append([][]byte(nil), pieces...), n), nil); !bytes.Equal(rest, want[int(off)+n:]) {
+		if rest := bytes.Join(skipBytes(append([][]byte(nil), pieces...), n), nil); !bytes.Equal(rest, want[int(off)+n:]) {
 			t.Fatalf("behind %d bytes: %q, want %q", n, rest, want[int(off)+n:])
 		}
 	})

@@ -14,14 +14,14 @@ type File interface {
 	io.Closer
 	Sync() error               // fdatasync
 	Size() (int64, error)      // length in bytes
-	Truncate(size int64) error // cuts or extends with zeros
-	Allocate(size int64) error // reserves and sets the length to at least size
-	Zero(from, to int64) error // fills a part of a new file with zeros, past the page cache where that is possible
+	Truncate(size int64) error // shrinks the file, or extends it with zeros
+	Allocate(size int64) error // reserves space and grows the file to at least size
+	Zero(from, to int64) error // zero-fills part of a new file, bypassing the page cache if possible
 }
 
 // FS is a file system.
 type FS interface {
-	Create(name string) (File, error) // read-write, emptied when it exists
+	Create(name string) (File, error) // read-write; truncates an existing file
 	Open(name string) (File, error)   // read-write, must exist
 	OpenRead(name string) (File, error)
 	Remove(name string) error
@@ -29,13 +29,14 @@ type FS interface {
 	MkdirAll(dir string) error
 	List(dir string) ([]string, error) // base names, sorted
 	SyncDir(dir string) error
-	// Usage is the size of the file system that holds dir and what is free for us, bytes.
+	// Usage returns the total and available bytes of the file system that contains dir.
 	Usage(dir string) (total, free int64, err error)
-	// Lock takes an exclusive lock on a file that dies with the process; a second taker gets ErrLocked.
+	// Lock takes an exclusive lock on a file, or returns ErrLocked if it is already locked. The
+	// lock is released when the process exits.
 	Lock(name string) (io.Closer, error)
 }
 
-// ErrLocked says that another process holds the lock.
+// ErrLocked is returned when another process holds the lock.
 var ErrLocked = errors.New("vfs: locked by another process")
 
 // ReadFile reads a whole file of at most limit bytes.
@@ -59,7 +60,8 @@ func ReadFile(fs FS, name string, limit int64) ([]byte, error) {
 	return b, nil
 }
 
-// WriteFileAtomic replaces a file as a whole: after a crash it holds the old bytes or the new ones.
+// WriteFileAtomic atomically and durably replaces a file. After a crash, the file has either the
+// old or the new contents.
 func WriteFileAtomic(fs FS, name string, data []byte) error {
 	if err := replace(fs, name, data, true); err != nil {
 		return err
@@ -67,8 +69,8 @@ func WriteFileAtomic(fs FS, name string, data []byte) error {
 	return fs.SyncDir(filepath.Dir(name))
 }
 
-// ReplaceFile does so without waiting for the disk: a process that is killed leaves the old bytes or the new ones, a
-// machine that loses power may leave neither.
+// ReplaceFile is like WriteFileAtomic but does not sync. The replacement is atomic if the process
+// is killed, but a power loss may lose both the old and the new contents.
 func ReplaceFile(fs FS, name string, data []byte) error { return replace(fs, name, data, false) }
 
 func replace(fs FS, name string, data []byte, synced bool) error {
