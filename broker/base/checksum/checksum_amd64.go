@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	foldMin  = 128 // bytes: four registers
-	shortMax = 512 // bytes; from here on the library interleaves three sums, which is faster
+	foldMin  = 128 // minimum input for fold, in bytes: four 256-bit registers
+	shortMax = 512 // from this many bytes, hash/crc32 is faster because it interleaves three sums
 )
 
 var (
@@ -19,7 +19,7 @@ var (
 	folds      = cpuid.CPU.Supports(cpuid.AVX2, cpuid.CLMUL, cpuid.VPCLMULQDQ) && !cpuid.CPU.Supports(cpuid.AVX512F)
 )
 
-// IEEE is the CRC-32 of b.
+// IEEE returns the CRC-32 of b, using the IEEE polynomial.
 func IEEE(b []byte) uint32 {
 	if !folds || len(b) < foldMin {
 		return crc32.ChecksumIEEE(b)
@@ -32,7 +32,7 @@ func IEEE(b []byte) uint32 {
 	return crc32.Update(sum, crc32.IEEETable, b[whole:])
 }
 
-// Castagnoli continues the CRC-32C sum with b. The sum of no bytes is 0.
+// Castagnoli returns the CRC-32C sum updated with b. The initial sum is 0.
 func Castagnoli(sum uint32, b []byte) uint32 {
 	if !hasCRC32C || len(b) >= shortMax {
 		return crc32.Update(sum, castagnoli, b)
@@ -40,11 +40,13 @@ func Castagnoli(sum uint32, b []byte) uint32 {
 	return short(sum, b)
 }
 
-// factors are the multipliers of fold: polynomials over GF(2) of 33 bits, the highest power in the lowest bit.
+// factors holds the constants for fold. Each is a 33-bit polynomial over GF(2), with the highest
+// power in the lowest bit.
 type factors struct {
-	by128, by64, by32, by16 [2]uint64 // each pair moves 16 bytes ahead by so many bytes, and keeps their remainder
-	narrow                  [2]uint64 // from 128 bits to 96, and from 96 to 64
-	barrett                 [2]uint64 // the quotient of x^64 by the polynomial, and the polynomial
+	// Each pair folds a 16-byte block forward by the named number of bytes.
+	by128, by64, by32, by16 [2]uint64
+	narrow                  [2]uint64 // reduces 128 bits to 96, then 96 to 64
+	barrett                 [2]uint64 // x^64 divided by the polynomial, and the polynomial itself
 }
 
 var ieee = factors{
@@ -55,7 +57,7 @@ var ieee = factors{
 
 func ahead(bytes int) [2]uint64 { return [2]uint64{power(8*bytes + 32), power(8*bytes - 32)} }
 
-// power is x^n modulo the IEEE polynomial.
+// power returns x^n modulo the IEEE polynomial.
 func power(n int) uint64 {
 	r := uint32(1) << 31
 	for range n {
@@ -64,12 +66,13 @@ func power(n int) uint64 {
 	return uint64(r) << 1
 }
 
-// fold is the CRC-32 of b by carry-less multiplication. The length of b is a multiple of 16, and at least foldMin.
+// fold computes the CRC-32 of b by carry-less multiplication. The length of b must be a multiple
+// of 16 and at least foldMin.
 //
 //go:noescape
 func fold(b []byte, k *factors) uint32
 
-// short continues a CRC-32C with the processor's instruction for it.
+// short updates a CRC-32C using the SSE4.2 CRC32 instruction.
 //
 //go:noescape
 func short(sum uint32, b []byte) uint32

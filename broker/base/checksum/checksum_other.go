@@ -6,8 +6,8 @@ import "hash/crc32"
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// IEEE is the CRC-32 of b.
+// IEEE returns the CRC-32 of b, using the IEEE polynomial.
 func IEEE(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
 
-// Castagnoli continues the CRC-32C sum with b. The sum of no bytes is 0.
+// Castagnoli returns the CRC-32C sum updated with b. The initial sum is 0.
 func Castagnoli(sum uint32, b []byte) uint32 { return crc32.Update(sum, castagnoli, b) }

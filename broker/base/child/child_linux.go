@@ -2,5 +2,6 @@ package child
 
 import "syscall"
 
-// Bound has the kernel kill the process when the thread that started it ends, however that happens.
+// Bound returns process attributes that make the kernel kill the child when the thread that started
+// it exits for any reason.
 func Bound() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

@@ -4,5 +4,5 @@ package child
 
 import "syscall"
 
-// Bound does nothing here: who is killed leaves its children behind.
+// Bound returns nil on this platform, so children outlive a parent that is killed.
 func Bound() *syscall.SysProcAttr { return nil }

@@ -1,2 +1,2 @@
-// Package child says how a process that is started ends: with the one that started it.
+// Package child ties the lifetime of a child process to its parent.
 package child

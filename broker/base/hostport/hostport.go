@@ -1,5 +1,5 @@
-// Package hostport is addresses that clients and nodes are told to dial: ip:port, or name:port where the ip may become
-// another one. Whoever dials a name looks it up each time.
+// Package hostport handles the addresses advertised to clients and other nodes. An address is
+// ip:port, or name:port if the IP address may change. Names are resolved on every dial.
 package hostport
 
 import (
@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Check refuses what is no such address.
+// Check returns an error unless addr is a valid ip:port or name:port.
 func Check(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	n, bad := strconv.ParseUint(port, 10, 16)
@@ -25,9 +25,10 @@ func isIP(host string) bool {
 	return err == nil
 }
 
-const nameMax = 253
+const maxNameLen = 253
 
-// isName: a name has a letter, or it is a mistyped ip.
+// isName reports whether host is a valid host name. It requires at least one letter, so that a
+// mistyped IP address is rejected.
 func isName(host string) bool {
 	letters := false
 	for _, label := range strings.Split(strings.TrimSuffix(host, "."), ".") {
@@ -42,17 +43,17 @@ func isName(host string) bool {
 			}
 		}
 	}
-	return letters && len(host) <= nameMax
+	return letters && len(host) <= maxNameLen
 }
 
-// Named says that an address has a name.
+// Named reports whether addr has a host name instead of an IP address.
 func Named(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && !isIP(host)
 }
 
-// Listen is where who has an address listens: at a name that is on all interfaces, because the name may not be known
-// yet, or still mean an older address.
+// Listen returns the listen address for the advertised address addr. For a host name it uses all
+// interfaces, because the name may not resolve yet or may still resolve to an old address.
 func Listen(addr string) string {
 	if !Named(addr) {
 		return addr
@@ -72,7 +73,7 @@ func Overlap(a, b string) bool {
 	return hostA == hostB || all(hostA) || all(hostB)
 }
 
-// At is an address with its ip; own is that of a name.
+// At parses addr as an IP address and port. If addr has a host name, own is used as the IP address.
 func At(addr string, own netip.Addr) (netip.AddrPort, error) {
 	if !Named(addr) {
 		return netip.ParseAddrPort(addr)

@@ -1,6 +1,6 @@
-// Package limitlog bounds how often a line of one kind is logged: a flood of bad peers, or a leader that is dialled
-// every few milliseconds, must not become a flood of lines. What was left out is counted in the next line of its kind.
+// Package limitlog rate-limits log messages, so that many misbehaving peers or a rapid reconnect
+// loop cannot flood the log. Each message reports how many similar ones were suppressed before it.
 //
-// A kind is a key that its users choose; up to 256 of them are told apart, all beyond are one. Safe for concurrent use;
-// it has no goroutine.
+// Messages are grouped by a key that the caller chooses. Up to 256 keys are tracked separately, and
+// any further keys share one limit. A Log is safe for concurrent use and starts no goroutines.
 package limitlog

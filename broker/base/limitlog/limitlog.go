@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	kindsMax = 256 // that are told apart
-	others   = ""  // all beyond them are one
+	maxKinds = 256 // number of keys tracked separately
+	others   = ""  // key shared by all further keys
 )
 
-// Log is a log that says one thing only now and then.
+// Log is a rate-limited logger.
 type Log struct {
 	log    *slog.Logger
 	prefix string
@@ -22,48 +22,48 @@ type Log struct {
 }
 
 type kind struct {
-	last   time.Time
-	untold int // lines since then
+	last       time.Time
+	suppressed int // messages suppressed since the last one logged
 }
 
-// New writes to log, each line behind prefix.
+// New returns a Log that writes to log and prepends prefix to each message.
 func New(log *slog.Logger, prefix string) *Log {
 	return &Log{log: log, prefix: prefix, kinds: map[string]*kind{}}
 }
 
-// Warn logs, unless it did for this key less than every ago. A line behind others that were left out says how many, as
-// "untold".
+// Warn logs a warning, at most once per interval every for each key. If earlier warnings were
+// suppressed, their count is added as the "untold" attribute.
 func (l *Log) Warn(key string, every time.Duration, msg string, args ...any) {
-	untold, due := l.due(key, every, time.Now())
+	suppressed, due := l.due(key, every, time.Now())
 	if !due {
 		return
 	}
-	if untold > 0 {
-		args = append(slices.Clip(args), "untold", untold)
+	if suppressed > 0 {
+		args = append(slices.Clip(args), "untold", suppressed)
 	}
 	l.log.Warn(l.prefix+msg, args...)
 }
 
-func (l *Log) due(key string, every time.Duration, now time.Time) (untold int, due bool) {
+func (l *Log) due(key string, every time.Duration, now time.Time) (suppressed int, due bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.dueLocked(key, every, now)
 }
 
-func (l *Log) dueLocked(key string, every time.Duration, now time.Time) (untold int, due bool) {
+func (l *Log) dueLocked(key string, every time.Duration, now time.Time) (suppressed int, due bool) {
 	k := l.kinds[key]
 	if k != nil && now.Sub(k.last) < every {
-		k.untold++
+		k.suppressed++
 		return 0, false
 	}
-	if k == nil && len(l.kinds) >= kindsMax && key != others {
+	if k == nil && len(l.kinds) >= maxKinds && key != others {
 		return l.dueLocked(others, every, now)
 	}
 	if k == nil {
 		k = &kind{}
 		l.kinds[key] = k
 	}
-	untold = k.untold
-	k.last, k.untold = now, 0
-	return untold, true
+	suppressed = k.suppressed
+	k.last, k.suppressed = now, 0
+	return suppressed, true
 }

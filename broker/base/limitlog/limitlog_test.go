@@ -29,15 +29,15 @@ func TestFloodIsOneLine(t *testing.T) {
 func TestKindsAreBounded(t *testing.T) {
 	l, now := New(slog.New(slog.DiscardHandler), ""), time.Unix(0, 0)
 	told := 0
-	for i := range 10 * kindsMax {
+	for i := range 10 * maxKinds {
 		if _, due := l.due(fmt.Sprint("kind ", i), time.Minute, now); due {
 			told++
 		}
 	}
-	if told != kindsMax+1 || len(l.kinds) != kindsMax+1 {
+	if told != maxKinds+1 || len(l.kinds) != maxKinds+1 {
 		t.Fatalf("%d lines of %d kinds", told, len(l.kinds))
 	}
-	if untold, due := l.due("another", time.Minute, now.Add(time.Minute)); !due || untold != 9*kindsMax-1 {
+	if untold, due := l.due("another", time.Minute, now.Add(time.Minute)); !due || untold != 9*maxKinds-1 {
 		t.Fatalf("a minute later: %d left out, %v", untold, due)
 	}
 }

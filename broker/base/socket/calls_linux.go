@@ -7,7 +7,7 @@ import (
 	"unsafe"
 )
 
-// The calls for sockets skip the checks that read and writev make of files.
+// These functions use recvfrom and sendmsg, which skip the file checks that read and writev perform.
 
 func read(fd uintptr, b []byte) (int, error) {
 	n, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)),
@@ -23,7 +23,7 @@ func write(fd uintptr, pieces [][]byte, more bool) int {
 	if more {
 		flags |= syscall.MSG_MORE
 	}
-	var vector [piecesMax]syscall.Iovec
+	var vector [maxPieces]syscall.Iovec
 	for i, p := range pieces {
 		vector[i] = syscall.Iovec{Base: unsafe.SliceData(p), Len: uint64(len(p))}
 	}

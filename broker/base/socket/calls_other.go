@@ -4,7 +4,8 @@ package socket
 
 import "syscall"
 
-// The race detector sees buffers, and the order of a write and its read, only through these two calls.
+// This fallback uses syscall.Read and syscall.Write. Race builds need them, because they tell the
+// race detector about buffer accesses and the ordering between a write and its read.
 
 func read(fd uintptr, b []byte) (int, error) { return syscall.Read(int(fd), b) }
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// Wrap gives c with a cheaper Read. Anything but a TCP connection is returned as it is.
+// Wrap returns c with a cheaper Read method. Connections other than *net.TCPConn are returned unchanged.
 func Wrap(c net.Conn) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
@@ -29,13 +29,13 @@ type conn struct {
 	raw syscall.RawConn
 	try func(fd uintptr) bool // tryRead, bound once so that a read allocates nothing
 
-	mu  sync.Mutex // held during a Read, whose argument and results follow
+	mu  sync.Mutex // held during Read; guards the fields below
 	buf []byte
 	n   int
 	err error
 }
 
-// Read has the results and errors of net.TCPConn's.
+// Read behaves like net.TCPConn.Read, including its errors.
 func (c *conn) Read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return c.TCPConn.Read(b)
@@ -47,16 +47,16 @@ func (c *conn) Read(b []byte) (int, error) {
 	c.buf = nil
 	switch {
 	case err != nil:
-		return 0, c.failed(err)
+		return 0, c.opError(err)
 	case c.err != nil:
-		return 0, c.failed(os.NewSyscallError("read", c.err))
+		return 0, c.opError(os.NewSyscallError("read", c.err))
 	case c.n == 0:
 		return 0, io.EOF
 	}
 	return c.n, nil
 }
 
-// tryRead is false when the poller must wait for bytes.
+// tryRead attempts a read. It returns false if the poller must wait for data.
 func (c *conn) tryRead(fd uintptr) bool {
 	for {
 		c.n, c.err = read(fd, c.buf)
@@ -66,23 +66,25 @@ func (c *conn) tryRead(fd uintptr) bool {
 	}
 }
 
-func (c *conn) failed(err error) error {
+func (c *conn) opError(err error) error {
 	if raw, ok := errors.AsType[*net.OpError](err); ok {
 		err = raw.Err
 	}
 	return &net.OpError{Op: "read", Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
 }
 
-// piecesMax is how many pieces one TryWrite looks at.
-const piecesMax = 16
+// maxPieces is the maximum number of pieces that one TryWrite call writes.
+const maxPieces = 16
 
-// TryWrite writes the start of pieces to a socket, and gives the bytes written. Call it within syscall.RawConn.Write.
-// It never waits and reports no error: the ordinary write of the rest does both.
+// TryWrite writes as much of pieces as the socket accepts and returns the number of bytes written.
+// Call it from within syscall.RawConn.Write. It never blocks and reports no errors; the caller
+// writes the remainder normally.
 func TryWrite(fd uintptr, pieces ...[]byte) int {
-	return write(fd, pieces[:min(len(pieces), piecesMax)], false)
+	return write(fd, pieces[:min(len(pieces), maxPieces)], false)
 }
 
-// TryWriteStart is TryWrite for bytes that the caller's next write continues: the kernel may hold them back until then.
+// TryWriteStart is like TryWrite, but signals that more data follows, so the kernel may delay
+// sending until the next write.
 func TryWriteStart(fd uintptr, pieces ...[]byte) int {
-	return write(fd, pieces[:min(len(pieces), piecesMax)], true)
+	return write(fd, pieces[:min(len(pieces), maxPieces)], true)
 }

@@ -45,7 +45,7 @@ func TestWhatAFullSocketTookArrivesInOrder(t *testing.T) {
 	var sent []byte
 	for n := 1; n > 0; {
 		pieces := [][]byte{nil}
-		for range 1 + random.Uint64()%(2*piecesMax) {
+		for range 1 + random.Uint64()%(2*maxPieces) {
 			p := make([]byte, 1+random.Uint64()%5000)
 			_, _ = random.Read(p)
 			pieces = append(pieces, p)

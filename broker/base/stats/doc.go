@@ -1,11 +1,10 @@
-// Package stats tells what counters did over the last minute, hour and day, and how long storing took, for tools that
-// ask a RocketMQ broker for it (VIEW_BROKER_STATS_DATA and GET_BROKER_RUNTIME_INFO).
+// Package stats tracks counter activity over the last minute, hour and day, and store latency, for
+// RocketMQ's VIEW_BROKER_STATS_DATA and GET_BROKER_RUNTIME_INFO requests.
 //
-// Words: a counter has a name and a key, as in org.apache.rocketmq.common.stats.Stats; its total only grows. A sample
-// is the totals of all counters at one time.
+// A counter has a name and a key, as in org.apache.rocketmq.common.stats.Stats. A sample records
+// the totals of all counters at one time. A counter that has never been incremented is reported as
+// absent, not as zero. A counter that first appears between two samples is assumed to have started
+// at zero. If a total decreases, as when a topic is deleted and recreated, the counter starts over.
 //
-// Invariants: a counter that was never counted is not there, and is not told as zero. One that begins between two
-// samples had the total zero before. A total that fell was counted anew, after a topic was deleted and made again.
-//
-// Goroutines: Sample and Over may be called from anywhere. The package has none.
+// Sample and Over are safe for concurrent use. The package starts no goroutines.
 package stats

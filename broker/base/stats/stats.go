@@ -6,27 +6,29 @@ import (
 	"time"
 )
 
-// Every is how far two samples lie apart at least.
+// Every is the minimum interval between samples.
 const Every = 10 * time.Second
 
-// spans are the windows that tools ask for, each with the distance of the totals that are kept for it.
+// spans gives the sampling interval and the number of retained samples for the minute, hour and day
+// windows.
 var spans = [...]struct {
 	every time.Duration
 	kept  int
 }{{Every, 6}, {10 * time.Minute, 6}, {time.Hour, 24}}
 
-const keptMax = 24
+const maxSamples = 24
 
-// Key is a counter: a name of RocketMQ's Stats, and whose it is.
+// Key identifies a counter by its RocketMQ Stats name and its subject, such as a topic.
 type Key struct{ Name, Key string }
 
-// Window is what a counter did over the last minute, hour or day, as far as the process is that old.
+// Window is a counter's increase over the last minute, hour or day. For is shorter if the process
+// has not run that long.
 type Window struct {
 	Sum int64
 	For time.Duration
 }
 
-// PerSecond is 0 for a window without length.
+// PerSecond returns the average rate, or 0 if the window has no duration.
 func (w Window) PerSecond() float64 {
 	if w.For <= 0 {
 		return 0
@@ -34,21 +36,22 @@ func (w Window) PerSecond() float64 {
 	return float64(w.Sum) / w.For.Seconds()
 }
 
-// Data is a counter's last minute, hour and day.
+// Data holds a counter's windows for the last minute, hour and day.
 type Data struct{ Minute, Hour, Day Window }
 
-// Mornings are a counter's totals when today and yesterday began; 0 where the process began later.
+// Mornings holds a counter's totals at the start of today and of yesterday. A total is 0 if the
+// process started later.
 type Mornings struct{ Today, Yesterday int64 }
 
-// ring is when the totals of one span were kept; those of a counter lie at the same places.
+// ring holds the sample times for one window. Each counter stores its totals at the same indexes.
 type ring struct {
-	at   [keptMax]time.Time
-	next int // place of the oldest, which is written next
+	at   [maxSamples]time.Time
+	next int // index to write next; the oldest sample once the ring is full
 }
 
 type counter struct {
 	total    int64
-	kept     [len(spans)][keptMax]int64
+	kept     [len(spans)][maxSamples]int64
 	mornings Mornings
 }
 
@@ -60,7 +63,7 @@ type Stats struct {
 	counters map[Key]*counter
 }
 
-// New begins with nothing counted.
+// New returns a Stats with no counters.
 func New(now time.Time) *Stats {
 	s := &Stats{last: now, counters: map[Key]*counter{}}
 	for i := range s.rings {
@@ -69,19 +72,19 @@ func New(now time.Time) *Stats {
 	return s
 }
 
-// Sample takes the totals, when the last sample is old enough: each calls count once for each counter. Those that are
-// missing are forgotten.
+// Sample records the current totals, unless the previous sample is less than Every old. The
+// function each must call count once per counter. Counters that it omits are removed.
 func (s *Stats) Sample(now time.Time, each func(count func(name, key string, total int64))) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if now.Sub(s.last) < Every {
 		return
 	}
-	turned := now.Local().YearDay() != s.last.Local().YearDay()
+	newDay := now.Local().YearDay() != s.last.Local().YearDay()
 	s.last = now
-	var places [len(spans)]int // where this sample is kept; -1: it is not
+	var slots [len(spans)]int // index for this sample in each ring, or -1 to skip that ring
 	for i := range s.rings {
-		places[i] = s.rings[i].place(now, spans[i].every, spans[i].kept)
+		slots[i] = s.rings[i].claimSlot(now, spans[i].every, spans[i].kept)
 	}
 	seen := make(map[*counter]bool, len(s.counters))
 	each(func(name, key string, total int64) {
@@ -95,21 +98,22 @@ func (s *Stats) Sample(now time.Time, each func(count func(name, key string, tot
 			s.counters[k] = c
 		}
 		seen[c] = true
-		if turned {
+		if newDay {
 			c.mornings = Mornings{Today: total, Yesterday: c.mornings.Today}
 		}
 		c.total = total
-		for i, place := range places {
-			if place >= 0 {
-				c.kept[i][place] = total
+		for i, slot := range slots {
+			if slot >= 0 {
+				c.kept[i][slot] = total
 			}
 		}
 	})
 	maps.DeleteFunc(s.counters, func(_ Key, c *counter) bool { return !seen[c] })
 }
 
-// place is where a sample is kept; -1: the last one that is kept is too young.
-func (r *ring) place(now time.Time, every time.Duration, kept int) int {
+// claimSlot returns the index at which to store a sample taken now, or -1 if the previous sample is
+// too recent.
+func (r *ring) claimSlot(now time.Time, every time.Duration, kept int) int {
 	if newest := (r.next + kept - 1) % kept; now.Sub(r.at[newest]) < every {
 		return -1
 	}
@@ -118,7 +122,7 @@ func (r *ring) place(now time.Time, every time.Duration, kept int) int {
 	return at
 }
 
-// oldest is the place of the first total that is kept.
+// oldest returns the index of the oldest retained sample.
 func (r *ring) oldest() int {
 	if r.at[r.next].IsZero() {
 		return 0
@@ -126,7 +130,8 @@ func (r *ring) oldest() int {
 	return r.next
 }
 
-// Over is what a counter did; !ok: it never counted anything, or is too young to have been seen.
+// Over returns a counter's windows. ok is false if the counter has never been incremented or has
+// not been sampled yet.
 func (s *Stats) Over(name, key string) (d Data, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +146,7 @@ func (s *Stats) Over(name, key string) (d Data, ok bool) {
 	return d, true
 }
 
-// Mornings are zero for a counter that never counted anything.
+// Mornings returns a counter's start-of-day totals, or zeros if the counter is unknown.
 func (s *Stats) Mornings(name, key string) Mornings {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// bounds are the upper ends of what Times tells apart; what took longer is counted behind them.
+// bounds are the exclusive upper bounds of the histogram's buckets. One extra bucket counts longer
+// durations.
 var bounds = [...]time.Duration{
 	250 * time.Microsecond, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond,
 	10 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 200 * time.Millisecond,
@@ -14,13 +15,13 @@ var bounds = [...]time.Duration{
 	10 * time.Second,
 }
 
-// Times counts how long something took. The zero value is ready.
+// Times is a latency histogram. The zero value is ready to use.
 type Times struct {
 	counts [len(bounds) + 1]atomic.Int64
-	max    atomic.Int64 // ns; one goroutine observes
+	max    atomic.Int64 // nanoseconds; written by a single goroutine
 }
 
-// Observe counts n that took as long. One goroutine calls it.
+// Observe records n operations with the given duration. It must not be called concurrently.
 func (t *Times) Observe(took time.Duration, n int) {
 	t.counts[sort.Search(len(bounds), func(i int) bool { return took < bounds[i] })].Add(int64(n))
 	if int64(took) > t.max.Load() {
@@ -28,10 +29,11 @@ func (t *Times) Observe(took time.Duration, n int) {
 	}
 }
 
-// Max is the longest.
+// Max returns the longest observed duration.
 func (t *Times) Max() time.Duration { return time.Duration(t.max.Load()) }
 
-// Between counts what took from lo until less than hi, both of which are bounds, 0, or for hi 0: without end.
+// Between returns the number of observations in [lo, hi). Each limit must be a bucket bound or 0. A
+// hi of 0 means no upper limit.
 func (t *Times) Between(lo, hi time.Duration) (n int64) {
 	for i := range t.counts {
 		from := time.Duration(0)
@@ -45,7 +47,7 @@ func (t *Times) Between(lo, hi time.Duration) (n int64) {
 	return n
 }
 
-// Quantile is what a share of all took at most, to the next bound; the longest where that is less.
+// Quantile returns the upper bound of the bucket that contains the given quantile, capped at Max.
 func (t *Times) Quantile(share float64) time.Duration {
 	var all int64
 	for i := range t.counts {

@@ -1,5 +1,5 @@
-// Package ticker lets what a process does now and then happen at common moments, the multiples of its period in the
-// time of the day: so an idle process with many timers wakes up seldom, and so do nodes that tell each other something
-// at each of them. A time.Ticker begins whenever its owner did, and each wakes the process by itself. A clock that is
-// set moves the next moment by less than the period.
+// Package ticker aligns periodic work to wall-clock multiples of its period. Timers then fire
+// together, so an idle process wakes up less often, as do nodes that exchange periodic messages. By
+// contrast, each time.Ticker has its own phase and causes its own wakeups. A change to the system
+// clock shifts the next tick by less than one period.
 package ticker

@@ -5,20 +5,20 @@ import (
 	"sync"
 )
 
-// CacheBytes is what a node keeps of blocks that were read.
+// CacheBytes is the default size of a node's block cache.
 const CacheBytes = 64 << 20
 
-// loadsMax bounds how many blocks are on their way.
-const loadsMax = 16
+// maxLoads is the maximum number of block downloads in flight.
+const maxLoads = 16
 
-// Cache keeps blocks that were read last. Whoever wants one that is on its way waits for it.
+// Cache is an LRU cache of downloaded blocks. Concurrent requests for a block share one download.
 type Cache struct {
-	most  int
-	loads chan struct{}
+	maxBlocks int
+	loads     chan struct{}
 
 	mu     sync.Mutex
-	blocks map[key]*list.Element // of *block
-	recent list.List             // the one that was used last is in front
+	blocks map[key]*list.Element // element values are *block
+	recent list.List             // most recently used first
 }
 
 type key struct {
@@ -33,14 +33,14 @@ type block struct {
 	err  error
 }
 
-// NewCache keeps about so many bytes, four blocks at least.
+// NewCache returns a cache of about the given size. It holds at least four blocks.
 func NewCache(bytes int64) *Cache {
-	return &Cache{most: max(4, int(bytes/blockBytes)), blocks: map[key]*list.Element{},
-		loads: make(chan struct{}, loadsMax)}
+	return &Cache{maxBlocks: max(4, int(bytes/blockBytes)), blocks: map[key]*list.Element{},
+		loads: make(chan struct{}, maxLoads)}
 }
 
 func (c *Cache) get(k key, load func() ([]byte, error)) ([]byte, error) {
-	b, mine := c.take(k)
+	b, mine := c.getOrCreate(k)
 	if mine {
 		c.loads <- struct{}{}
 		c.fill(b, load)
@@ -49,14 +49,14 @@ func (c *Cache) get(k key, load func() ([]byte, error)) ([]byte, error) {
 	return b.data, b.err
 }
 
-// prepare loads a block that will be wanted, if it is not there and nothing must wait for it.
-func (c *Cache) prepare(k key, load func() ([]byte, error)) {
+// prefetch loads a block in the background, unless it is already cached or all download slots are in use.
+func (c *Cache) prefetch(k key, load func() ([]byte, error)) {
 	select {
 	case c.loads <- struct{}{}:
 	default:
 		return
 	}
-	b, mine := c.take(k)
+	b, mine := c.getOrCreate(k)
 	if !mine {
 		<-c.loads
 		return
@@ -64,8 +64,8 @@ func (c *Cache) prepare(k key, load func() ([]byte, error)) {
 	go c.fill(b, load)
 }
 
-// take gives the block, and whether the caller must fill it.
-func (c *Cache) take(k key) (b *block, mine bool) {
+// getOrCreate returns the block for k. mine reports that the block is new and that the caller must fill it.
+func (c *Cache) getOrCreate(k key) (b *block, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if e := c.blocks[k]; e != nil {
@@ -74,7 +74,7 @@ func (c *Cache) take(k key) (b *block, mine bool) {
 	}
 	b = &block{key: k, done: make(chan struct{})}
 	c.blocks[k] = c.recent.PushFront(b)
-	for c.recent.Len() > c.most {
+	for c.recent.Len() > c.maxBlocks {
 		oldest := c.recent.Back()
 		delete(c.blocks, oldest.Value.(*block).key)
 		c.recent.Remove(oldest)
@@ -82,7 +82,8 @@ func (c *Cache) take(k key) (b *block, mine bool) {
 	return b, true
 }
 
-// fill has a place in loads, and gives it back. What could not be loaded is tried again by the next one who wants it.
+// fill loads b and releases the download slot that the caller acquired. A block that fails to load
+// is evicted, so the next request retries it.
 func (c *Cache) fill(b *block, load func() ([]byte, error)) {
 	b.data, b.err = load()
 	<-c.loads

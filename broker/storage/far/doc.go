@@ -1,16 +1,14 @@
-// Package far keeps sealed segments of a log in an object store, as if they were files of the log's folder.
+// Package far implements tiered storage. It offloads sealed log segments to an object store while
+// presenting them as files in the log's directory.
 //
-// Words: a segment is away when the store has it and the disk does not. Its note, NNN.away, stands in its place: it
-// names the object, and has the segment's header and a checksum of each block of it. A segment that retention took
-// leaves its note as NNN-….gone until the object is deleted.
+// An offloaded segment is replaced on disk by a stub file, NNN.away, which holds the object's name, the
+// segment's header and a checksum for each block (see note.go). When retention removes the segment, the
+// stub is renamed to NNN-CHECKSUM.gone until a background goroutine has deleted the object.
 //
-// Invariants: a segment leaves the disk only when the store has given all of it back as it was, and its note is
-// durable. A crash at any moment leaves the file, the note, or both; then the file counts. What the store gives is
-// compared with the note before anybody gets it. Names of objects hold a checksum of what is in them, so neither an
-// older copy nor another log's can be taken for one.
+// A segment is removed from disk only after it has been read back from the store and verified, and
+// its stub is durable. A crash leaves the file, the stub or both; if both exist, the file is used.
+// Every block read from the store is verified against the stub. Object names include a checksum of
+// the contents, so an older copy or another log's segment cannot be mistaken for the right one.
 //
-// Goroutines: one that deletes objects. An FS may be used by any; Move by one at a time.
-//
-// Files: far.go (the file system), move.go (from the disk to the store), remote.go (reading), cache.go (blocks that
-// were read), note.go, mark.go (is it still the same store?). FORMAT: see note.go.
+// An FS is safe for concurrent use, except that only one Move may run at a time.
 package far

@@ -13,27 +13,27 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Options of an FS.
+// Options configures an FS.
 type Options struct {
 	Disk  vfs.FS
-	Dir   string        // the log's folder
-	Store objects.Store // nil: what is away cannot be read
-	Into  string        // folder in the store
-	Cache *Cache        // may be that of several logs; nil: an own one
-	Log   *slog.Logger  // default: discards
+	Dir   string        // the log's directory
+	Store objects.Store // if nil, offloaded segments cannot be read
+	Into  string        // directory within the store
+	Cache *Cache        // may be shared between logs; if nil, a new one is created
+	Log   *slog.Logger  // by default, output is discarded
 }
 
-// FS is the disk, with the segments that are away in their places.
+// FS is a vfs.FS in which offloaded segments appear as read-only files.
 type FS struct {
 	vfs.FS
-	o      Options
-	mu     sync.Mutex    // held while a segment's file or note takes the place of the other, or goes
-	went   chan struct{} // an object is to be deleted
-	stop   context.CancelFunc
-	ending sync.WaitGroup
+	o           Options
+	mu          sync.Mutex    // held while a segment's file or stub is opened, replaced or removed
+	wakeDeleter chan struct{} // wakes the deleter
+	stop        context.CancelFunc
+	wg          sync.WaitGroup
 }
 
-// New begins to delete what is to be deleted.
+// New returns an FS. If a store is set, it starts a goroutine that deletes the objects of removed segments.
 func New(o Options) *FS {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -41,19 +41,19 @@ func New(o Options) *FS {
 	if o.Cache == nil {
 		o.Cache = NewCache(CacheBytes)
 	}
-	f := &FS{FS: o.Disk, o: o, went: make(chan struct{}, 1)}
+	f := &FS{FS: o.Disk, o: o, wakeDeleter: make(chan struct{}, 1)}
 	ctx, stop := context.WithCancel(context.Background())
 	f.stop = stop
 	if o.Store != nil {
-		f.ending.Go(func() { f.deleter(ctx) })
+		f.wg.Go(func() { f.deleter(ctx) })
 	}
 	return f
 }
 
-// Close ends the deleting; files stay open.
+// Close stops the background deletion. It does not close open files.
 func (f *FS) Close() error {
 	f.stop()
-	f.ending.Wait()
+	f.wg.Wait()
 	return nil
 }
 
@@ -77,7 +77,7 @@ func (f *FS) List(dir string) ([]string, error) {
 	return slices.Compact(all), nil
 }
 
-// Open implements vfs.FS. Nobody writes a sealed segment, so one that is away refuses it.
+// Open implements vfs.FS. An offloaded segment can be opened, but rejects writes.
 func (f *FS) Open(name string) (vfs.File, error) { return f.open(name, f.FS.Open) }
 
 // OpenRead implements vfs.FS.
@@ -93,17 +93,18 @@ func (f *FS) open(name string, open func(string) (vfs.File, error)) (vfs.File, e
 	if !missing(err) {
 		return file, err
 	}
-	n, noted := readNote(f.FS, noteOf(name))
-	if missing(noted) {
+	n, stubErr := readStub(f.FS, stubName(name))
+	if missing(stubErr) {
 		return nil, err
 	}
-	if noted != nil {
-		return nil, noted
+	if stubErr != nil {
+		return nil, stubErr
 	}
-	return &remote{name: name, note: n, fs: f}, nil
+	return &remote{name: name, stub: n, fs: f}, nil
 }
 
-// Remove implements vfs.FS. The object of a segment that is away is deleted later: the store may not answer.
+// Remove implements vfs.FS. An offloaded segment's object is deleted in the background, because the
+// store may be unavailable.
 func (f *FS) Remove(name string) error {
 	if !isSegment(name) {
 		return f.FS.Remove(name)
@@ -114,28 +115,28 @@ func (f *FS) Remove(name string) error {
 	if err != nil && !missing(err) {
 		return err
 	}
-	noted := f.forget(name)
-	if missing(noted) {
+	stubErr := f.scheduleDelete(name)
+	if missing(stubErr) {
 		return err
 	}
-	return noted
+	return stubErr
 }
 
-// forget leaves the note of a segment to the deleter.
-func (f *FS) forget(name string) error {
-	n, err := readNote(f.FS, noteOf(name))
+// scheduleDelete renames a segment's stub to a .gone file and wakes the deleter.
+func (f *FS) scheduleDelete(name string) error {
+	n, err := readStub(f.FS, stubName(name))
 	if err != nil {
 		return err
 	}
 	base := strings.TrimSuffix(filepath.Base(n.Object), segmentExt)
-	err = f.FS.Rename(noteOf(name), filepath.Join(filepath.Dir(name), base+goneExt))
+	err = f.FS.Rename(stubName(name), filepath.Join(filepath.Dir(name), base+goneExt))
 	f.wake()
 	return err
 }
 
 func (f *FS) wake() {
 	select {
-	case f.went <- struct{}{}:
+	case f.wakeDeleter <- struct{}{}:
 	default:
 	}
 }
@@ -151,19 +152,19 @@ func (f *FS) Rename(from, to string) error {
 	if !missing(err) {
 		return err
 	}
-	noted := f.FS.Rename(noteOf(from), noteOf(to))
-	if missing(noted) {
+	stubErr := f.FS.Rename(stubName(from), stubName(to))
+	if missing(stubErr) {
 		return err
 	}
-	return noted
+	return stubErr
 }
 
-func (f *FS) object(name string, n *note, sum uint32) string {
+func (f *FS) object(name string, n *stub, sum uint32) string {
 	base := strings.TrimSuffix(filepath.Base(name), segmentExt)
 	return strings.TrimPrefix(fmt.Sprintf("%s/%s-%08x%s", f.o.Into, base, sum, segmentExt), "/")
 }
 
-// Away counts the segments of a log's folder that are in a store.
+// Away returns the number of offloaded segments in a log's directory.
 func Away(disk vfs.FS, dir string) (n int, err error) {
 	names, err := disk.List(dir)
 	if missing(err) {

@@ -290,7 +290,7 @@ func TestAnExpiredMarkIsStoredAgain(t *testing.T) {
 	if err := fs.Move(t.Context(), first.Name, end); err != nil {
 		t.Fatal(err)
 	}
-	mark, err := vfs.ReadFile(w.disk, "log/"+markFile, markMax)
+	mark, err := vfs.ReadFile(w.disk, "log/"+markFile, maxMarkBytes)
 	if err == nil {
 		err = w.store.Delete(t.Context(), fs.mark(mark))
 	}
@@ -300,7 +300,7 @@ func TestAnExpiredMarkIsStoredAgain(t *testing.T) {
 	if n, err := moveAll(fs, l); n == 0 || err != nil {
 		t.Fatalf("%d segments were offloaded: %v", n, err)
 	}
-	if _, err := objects.Read(t.Context(), w.store, fs.mark(mark), markMax); err != nil {
+	if _, err := objects.Read(t.Context(), w.store, fs.mark(mark), maxMarkBytes); err != nil {
 		t.Error(err)
 	}
 }

@@ -16,21 +16,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A log puts a mark into its store before the first segment, and looks for it before each other one. Where a disk is
-// not mounted, or another bucket is named, an empty folder is in the store's place, and segments would be lost in it.
+// A log writes a marker object to its store before offloading the first segment, and checks for it
+// before each later one. Without this check, an unmounted disk or a wrong bucket would look like an
+// empty store, and segments offloaded there would be lost.
 const (
-	markFile = "store.mark" // in the log's folder: the mark's name
-	marksDir = "marks"
-	markMax  = 100
+	markFile     = "store.mark" // file in the log's directory that holds the marker's name
+	marksDir     = "marks"
+	maxMarkBytes = 100
 )
 
-// ErrNotTheStore says that segments went to another place before.
+// ErrNotTheStore indicates that earlier segments were offloaded to a different store.
 var ErrNotTheStore = errors.New("the store has neither this log's mark nor its newest offloaded segment: " +
 	"mount the disk or correct log.store; to accept the store as it is, delete store.mark in the log's directory")
 
 func (f *FS) checkMark(ctx context.Context) error {
 	name := filepath.Join(f.o.Dir, markFile)
-	b, err := vfs.ReadFile(f.FS, name, markMax)
+	b, err := vfs.ReadFile(f.FS, name, maxMarkBytes)
 	if missing(err) {
 		b = []byte(rand.Text())
 		err = f.o.Store.Put(ctx, f.mark(b), strings.NewReader(string(b)), int64(len(b)))
@@ -54,8 +55,8 @@ func (f *FS) checkMark(ctx context.Context) error {
 	return err
 }
 
-// restoreMark stores the mark again if the store is evidently the right one. A bucket's expiry rule deletes the mark
-// sooner or later, because it is the oldest object.
+// restoreMark rewrites a missing marker if isOwnStore confirms the store. The marker is the oldest
+// object, so a bucket's expiry rule eventually deletes it.
 func (f *FS) restoreMark(ctx context.Context, mark []byte) error {
 	right, err := f.isOwnStore(ctx)
 	if err == nil && !right {
@@ -82,7 +83,7 @@ func (f *FS) isOwnStore(ctx context.Context) (bool, error) {
 	if len(names) == 0 {
 		return strings.HasPrefix(f.o.Store.String(), "s3://"), nil
 	}
-	n, err := readNote(f.FS, filepath.Join(f.o.Dir, slices.Max(names)))
+	n, err := readStub(f.FS, filepath.Join(f.o.Dir, slices.Max(names)))
 	if err != nil {
 		return false, err
 	}

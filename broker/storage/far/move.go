@@ -16,13 +16,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-const deleteAgain = time.Minute // after the store did not delete something
+const deleteRetryDelay = time.Minute // delay before retrying a failed deletion
 
-// ErrChanged says that the segment went, or became another one, while it was copied.
+// ErrChanged indicates that the segment was removed or replaced while it was being uploaded.
 var ErrChanged = errors.New("far: the segment is not there any more")
 
-// Move copies the first size bytes of a sealed segment to the store, has them back for comparison, and takes the file
-// off the disk. Who has the file open still reads it. An error leaves the segment where it is.
+// Move uploads the first size bytes of a sealed segment, reads them back to verify them, and then
+// removes the local file. Readers that have the file open can continue to use it. If the upload or
+// verification fails, the segment stays on disk.
 func (f *FS) Move(ctx context.Context, name string, size int64) error {
 	if f.o.Store == nil {
 		return errors.New("no store is known")
@@ -31,9 +32,9 @@ func (f *FS) Move(ctx context.Context, name string, size int64) error {
 	if err != nil {
 		return err
 	}
-	n, err := f.describe(name, size)
-	if missing(err) && f.away(name) {
-		return nil // by a call before, whose caller did not get so far as to read it there
+	n, err := f.buildStub(name, size)
+	if missing(err) && f.isOffloaded(name) {
+		return nil // already offloaded by an earlier call
 	}
 	if err != nil {
 		return err
@@ -42,22 +43,22 @@ func (f *FS) Move(ctx context.Context, name string, size int64) error {
 	if err != nil {
 		return fmt.Errorf("%s to %s: %w", filepath.Base(name), f.o.Store, err)
 	}
-	return f.exchange(name, n)
+	return f.replaceWithStub(name, n)
 }
 
-func (f *FS) away(name string) bool {
-	_, err := readNote(f.FS, noteOf(name))
+func (f *FS) isOffloaded(name string) bool {
+	_, err := readStub(f.FS, stubName(name))
 	return err == nil
 }
 
-// describe makes the note.
-func (f *FS) describe(name string, size int64) (*note, error) {
+// buildStub reads the segment and returns its stub.
+func (f *FS) buildStub(name string, size int64) (*stub, error) {
 	file, err := f.FS.OpenRead(name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	n := &note{Size: size, Head: make([]byte, headBytes)}
+	n := &stub{Size: size, Head: make([]byte, headBytes)}
 	_, err = file.ReadAt(n.Head, 0)
 	buf := make([]byte, blockBytes)
 	sum := crc32.Checksum(binary.LittleEndian.AppendUint64(nil, uint64(size)), castagnoli)
@@ -74,9 +75,9 @@ func (f *FS) describe(name string, size int64) (*note, error) {
 	return n, nil
 }
 
-// copy puts the segment into the store and compares what that gives back. An object that is there already may be of a
-// try before; one that is wrong is replaced once.
-func (f *FS) copy(ctx context.Context, name string, n *note) error {
+// copy uploads the segment and verifies it by reading it back. The object may already exist from an
+// earlier attempt. If verification fails, copy deletes the object and tries once more.
+func (f *FS) copy(ctx context.Context, name string, n *stub) error {
 	for try := 0; ; try++ {
 		err := f.put(ctx, name, n)
 		if err != nil && !errors.Is(err, objects.ErrExists) {
@@ -93,7 +94,7 @@ func (f *FS) copy(ctx context.Context, name string, n *note) error {
 	}
 }
 
-func (f *FS) put(ctx context.Context, name string, n *note) error {
+func (f *FS) put(ctx context.Context, name string, n *stub) error {
 	file, err := f.FS.OpenRead(name)
 	if err != nil {
 		return err
@@ -102,7 +103,7 @@ func (f *FS) put(ctx context.Context, name string, n *note) error {
 	return f.o.Store.Put(ctx, n.Object, io.NewSectionReader(file, 0, n.Size), n.Size)
 }
 
-func (f *FS) compare(ctx context.Context, n *note) error {
+func (f *FS) compare(ctx context.Context, n *stub) error {
 	r, err := f.o.Store.Get(ctx, n.Object, 0, n.Size)
 	if err != nil {
 		return err
@@ -122,24 +123,25 @@ func (f *FS) compare(ctx context.Context, n *note) error {
 	return nil
 }
 
-// exchange puts the note in the place of the file, if that is still the one that was copied.
-func (f *FS) exchange(name string, n *note) error {
+// replaceWithStub replaces the segment's file with its stub, provided that it is still the file
+// that was uploaded.
+func (f *FS) replaceWithStub(name string, n *stub) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.stands(name, n) {
+	if !f.unchanged(name, n) {
 		base := strings.TrimSuffix(filepath.Base(n.Object), segmentExt)
 		err := n.write(f.FS, filepath.Join(filepath.Dir(name), base+goneExt))
 		f.wake()
 		return errors.Join(ErrChanged, err)
 	}
-	err := n.write(f.FS, noteOf(name))
+	err := n.write(f.FS, stubName(name))
 	if err != nil {
 		return err
 	}
 	return errors.Join(f.FS.Remove(name), f.FS.SyncDir(filepath.Dir(name)))
 }
 
-func (f *FS) stands(name string, n *note) bool {
+func (f *FS) unchanged(name string, n *stub) bool {
 	file, err := f.FS.OpenRead(name)
 	if err != nil {
 		return false
@@ -150,10 +152,10 @@ func (f *FS) stands(name string, n *note) bool {
 	return err == nil && bytes.Equal(head, n.Head)
 }
 
-// deleter deletes the objects of segments that are gone.
+// deleter deletes the objects of removed segments until ctx is canceled.
 func (f *FS) deleter(ctx context.Context) {
 	for {
-		again := time.NewTimer(deleteAgain)
+		again := time.NewTimer(deleteRetryDelay)
 		err := f.deleteGone(ctx)
 		if err != nil && ctx.Err() == nil {
 			f.o.Log.Warn("objects of old segments are not deleted yet", "store", f.o.Store.String(), "err", err)
@@ -164,7 +166,7 @@ func (f *FS) deleter(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-f.went:
+		case <-f.wakeDeleter:
 		case <-again.C:
 		}
 		again.Stop()
@@ -181,8 +183,8 @@ func (f *FS) deleteGone(ctx context.Context) error {
 			continue
 		}
 		full := filepath.Join(f.o.Dir, name)
-		var n *note
-		n, err = readNote(f.FS, full)
+		var n *stub
+		n, err = readStub(f.FS, full)
 		if err == nil {
 			err = f.o.Store.Delete(ctx, n.Object)
 		}

@@ -12,36 +12,36 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// note is the content of NNN.away and NNN-….gone, as JSON.
-type note struct {
-	Object string   `json:"object"` // its name in the store
+// stub describes an offloaded segment. It is stored as JSON in NNN.away and NNN-CHECKSUM.gone files.
+type stub struct {
+	Object string   `json:"object"` // name in the store
 	Size   int64    `json:"size"`
-	Head   []byte   `json:"head"`   // the first headBytes of it
-	Blocks []uint32 `json:"blocks"` // CRC-32C of each blockBytes
+	Head   []byte   `json:"head"`   // first headBytes bytes of the segment
+	Blocks []uint32 `json:"blocks"` // CRC-32C of each block
 }
 
 const (
-	segmentExt = ".seg"
-	awayExt    = ".away"
-	goneExt    = ".gone"
-	headBytes  = 64 // a segment's header: a start needs no more of it
-	blockBytes = 2 << 20
-	noteMax    = 1 << 20
+	segmentExt   = ".seg"
+	awayExt      = ".away"
+	goneExt      = ".gone"
+	headBytes    = 64 // the segment header, which is all that startup reads
+	blockBytes   = 2 << 20
+	maxStubBytes = 1 << 20
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// noteOf names the note of a segment.
-func noteOf(name string) string { return strings.TrimSuffix(name, segmentExt) + awayExt }
+// stubName returns the name of a segment's stub file.
+func stubName(name string) string { return strings.TrimSuffix(name, segmentExt) + awayExt }
 
 func isSegment(name string) bool { return filepath.Ext(name) == segmentExt }
 
-func readNote(disk vfs.FS, name string) (*note, error) {
-	b, err := vfs.ReadFile(disk, name, noteMax)
+func readStub(disk vfs.FS, name string) (*stub, error) {
+	b, err := vfs.ReadFile(disk, name, maxStubBytes)
 	if err != nil {
 		return nil, err
 	}
-	n := new(note)
+	n := new(stub)
 	err = json.Unmarshal(b, n)
 	if err == nil && (len(n.Head) != headBytes || len(n.Blocks) != blocksOf(n.Size)) {
 		err = errors.New("its parts do not fit together")
@@ -54,7 +54,7 @@ func readNote(disk vfs.FS, name string) (*note, error) {
 
 func blocksOf(size int64) int { return int((size + blockBytes - 1) / blockBytes) }
 
-func (n *note) write(disk vfs.FS, name string) error {
+func (n *stub) write(disk vfs.FS, name string) error {
 	b, err := json.Marshal(n)
 	if err != nil {
 		return err
@@ -62,8 +62,8 @@ func (n *note) write(disk vfs.FS, name string) error {
 	return vfs.WriteFileAtomic(disk, name, b)
 }
 
-// block is where block i lies.
-func (n *note) block(i int) (from, size int64) {
+// block returns the offset and size of block i.
+func (n *stub) block(i int) (from, size int64) {
 	from = int64(i) * blockBytes
 	return from, min(blockBytes, n.Size-from)
 }

@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// readPatience is how long the store may take for a block.
-const readPatience = 10 * time.Second
+// readTimeout is the time limit for downloading one block.
+const readTimeout = 10 * time.Second
 
-// remote is a segment that is away.
+// remote is a read-only vfs.File for an offloaded segment.
 type remote struct {
 	name string
-	note *note
+	stub *stub
 	fs   *FS
-	last atomic.Int64 // block that was read last, and one more
+	last atomic.Int64 // number of the last block read, plus one
 }
 
 // Elsewhere implements seglog.Elsewhere.
@@ -27,10 +27,10 @@ func (*remote) Elsewhere() {}
 // ReadAt implements vfs.File.
 func (r *remote) ReadAt(p []byte, off int64) (n int, err error) {
 	if off >= 0 && off+int64(len(p)) <= headBytes {
-		return copy(p, r.note.Head[off:]), nil
+		return copy(p, r.stub.Head[off:]), nil
 	}
 	for len(p) > 0 {
-		if off < 0 || off >= r.note.Size {
+		if off < 0 || off >= r.stub.Size {
 			return n, io.EOF
 		}
 		b, err := r.block(int(off / blockBytes))
@@ -43,57 +43,57 @@ func (r *remote) ReadAt(p []byte, off int64) (n int, err error) {
 	return n, nil
 }
 
-// block gives a block. Who reads one after the other finds the next one there.
+// block returns block i. If reads are sequential, it also prefetches the next block.
 func (r *remote) block(i int) ([]byte, error) {
 	if r.fs.o.Store == nil {
 		return nil, errors.New("the store is not known here")
 	}
 	b, err := r.fs.o.Cache.get(r.key(i), func() ([]byte, error) { return r.load(i) })
 	inOrder := r.last.Swap(int64(i)+1) == int64(i)
-	if err == nil && inOrder && i+1 < len(r.note.Blocks) {
-		r.fs.o.Cache.prepare(r.key(i+1), func() ([]byte, error) { return r.load(i + 1) })
+	if err == nil && inOrder && i+1 < len(r.stub.Blocks) {
+		r.fs.o.Cache.prefetch(r.key(i+1), func() ([]byte, error) { return r.load(i + 1) })
 	}
 	return b, err
 }
 
-func (r *remote) key(i int) key { return key{r.note.Object, i} }
+func (r *remote) key(i int) key { return key{r.stub.Object, i} }
 
 func (r *remote) load(i int) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), readPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 	defer cancel()
-	from, size := r.note.block(i)
-	body, err := r.fs.o.Store.Get(ctx, r.note.Object, from, size)
+	from, size := r.stub.block(i)
+	body, err := r.fs.o.Store.Get(ctx, r.stub.Object, from, size)
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
 	b := make([]byte, size)
 	_, err = io.ReadFull(body, b)
-	if err == nil && crc32.Checksum(b, castagnoli) != r.note.Blocks[i] {
-		err = fmt.Errorf("bytes %d to %d of %s are not what was put there", from, from+size, r.note.Object)
+	if err == nil && crc32.Checksum(b, castagnoli) != r.stub.Blocks[i] {
+		err = fmt.Errorf("bytes %d to %d of %s are not what was put there", from, from+size, r.stub.Object)
 	}
 	return b, err
 }
 
 // Size implements vfs.File.
-func (r *remote) Size() (int64, error) { return r.note.Size, nil }
+func (r *remote) Size() (int64, error) { return r.stub.Size, nil }
 
 // Close implements vfs.File.
 func (*remote) Close() error { return nil }
 
-// Sync implements vfs.File: there is nothing to sync.
+// Sync implements vfs.File. It does nothing.
 func (*remote) Sync() error { return nil }
 
 var errSealed = errors.New("far: a segment that is away does not change")
 
-// WriteAt implements vfs.File, as do the others.
+// WriteAt always fails, because offloaded segments are read-only.
 func (*remote) WriteAt([]byte, int64) (int, error) { return 0, errSealed }
 
-// Truncate refuses.
+// Truncate always fails.
 func (*remote) Truncate(int64) error { return errSealed }
 
-// Allocate refuses.
+// Allocate always fails.
 func (*remote) Allocate(int64) error { return errSealed }
 
-// Zero refuses.
+// Zero always fails.
 func (*remote) Zero(int64, int64) error { return errSealed }

@@ -1,21 +1,25 @@
-// Package journal is the delivery journal: the node-local log of what no replicated record says. It holds the ranges
-// that were delivered to each client, the times at which an entry was appended, synced and acknowledged here, and
-// events of clients and of the broker. The trail reads it.
+// Package journal implements the delivery journal, a node-local log of facts that are not in the
+// replicated log. It records the offset ranges delivered to each client, the times at which each
+// entry was appended, synced and acknowledged on this node, and client and broker events. The trail
+// is built from it.
 //
-// FORMAT, little endian. Files <base, 20 digits>.notes, each: magic 8 | records. A record:
+// The journal is a series of files named <base>.notes, where base is the 20-digit sequence number
+// of the file's first record. Each file has an 8-byte magic followed by records. The record format
+// is little endian, with sizes in bytes:
 //
 //	length of kind and body 4 | CRC-32C of kind and body 4 | kind 1 | body
 //
-// Bodies are varints; strings are numbers that a String record of the same file defined before. Every record, String
-// records too, takes one sequence number; base is the first one of the file.
+// Bodies are encoded with varints. Deliveries refer to strings by number, and each number is
+// defined by an earlier KindString record in the same file. Every record, including KindString
+// records, has a sequence number.
 //
-// Words: pending records are in memory, flushed ones in the file. A gap is a run of sequence numbers that cannot be
-// read any more: dropped by the size cap, not written, or damaged.
+// Records are buffered in memory until they are flushed. Memory is bounded, because the call that fills the
+// buffer to MaxPending also flushes it. Flushed records survive kill -9, but they are not synced, so a
+// machine crash can lose the newest journal records. That never loses messages. Each process starts a new
+// file, so torn records and preallocated zeros occur only at the end of a file.
 //
-// Invariants: flushed records survive kill -9 (they are in the page cache, not synced: a crash of the machine may cost
-// the last records, never a message). A process starts a new file, so a torn tail is only ever the end of a file, and
-// so are the zeros of space that was reserved. Memory is bounded: the caller whose record exceeds MaxPending flushes. A
-// caller never gets an error: what cannot be written is a gap.
+// Adding a record never returns an error. Records that could not be written, are corrupt or were
+// dropped by the size limit appear to readers as a Gap.
 //
-// Goroutines: none. Log is safe for concurrent use; a Reader belongs to one goroutine.
+// The package starts no goroutines. A Log is safe for concurrent use; a Reader is not.
 package journal

@@ -16,10 +16,10 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ErrFormat is wrapped by all that decoding refuses.
+// ErrFormat is wrapped by all decoding errors.
 var ErrFormat = errors.New("delivery journal: malformed record")
 
-// seal fills the frame of the record that starts at b[at].
+// seal fills in the length and checksum of the record that starts at b[at].
 func seal(b []byte, at int) {
 	body := b[at+frameSize:]
 	binary.LittleEndian.PutUint32(b[at:], uint32(len(body)))
@@ -30,7 +30,7 @@ func begin(b []byte, k Kind) []byte {
 	return append(b, 0, 0, 0, 0, 0, 0, 0, 0, byte(k))
 }
 
-// appendDelivery encodes d whose strings have the given numbers.
+// appendDelivery appends the encoding of d to b. s holds the interned numbers of d's strings.
 func appendDelivery(b []byte, d *Delivery, s *[8]uint32) []byte {
 	for _, n := range s {
 		b = binary.AppendUvarint(b, uint64(n))
@@ -64,7 +64,7 @@ func appendTimes(b []byte, t *EntryTimes) []byte {
 		b = binary.AppendUvarint(b, uint64(max(at-t.AppendedMicros, 0))+1)
 	}
 	if t.Slowest == 0 {
-		return b // as older versions wrote it
+		return b // Slowest is optional; older versions never wrote it
 	}
 	return binary.AppendUvarint(b, t.Slowest)
 }
@@ -92,7 +92,7 @@ func appendEvent(b []byte, h *Event) []byte {
 	return b
 }
 
-// decoder takes varints off a body; its first error sticks.
+// decoder reads fields from a record body and keeps the first error.
 type decoder struct {
 	b   []byte
 	err error

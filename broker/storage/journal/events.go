@@ -2,7 +2,8 @@ package journal
 
 import "fmt"
 
-// DetailCode is the detail of an event that identifies what happened. Its other details are the fields of that code.
+// DetailCode is the key in Event.Detail that holds the event's code. The other keys are the fields
+// for that code.
 const DetailCode = "code"
 
 // Codes of events about clients and consumer groups.

@@ -12,39 +12,39 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Options bound a Log.
+// Options configures a Log.
 type Options struct {
 	FS         vfs.FS
 	Dir        string
-	FileBytes  int64 // a file is closed when it is this long; 0: 64 MiB
-	TotalBytes int64 // the oldest files are dropped beyond it; 0: 1 GiB
-	MaxPending int   // records in memory, bytes; 0: 1 MiB
-	MaxStrings int   // strings per file; 0: 65536
+	FileBytes  int64 // size at which a new file is started; default 64 MiB
+	TotalBytes int64 // total size above which the oldest files are removed; default 1 GiB
+	MaxPending int   // buffered bytes that trigger a flush; default 1 MiB
+	MaxStrings int   // interned strings at which a new file is started; default 65536
 }
 
 // Log is the delivery journal of one node.
 type Log struct {
 	o Options
 
-	mu      sync.Mutex // guards what is pending
+	mu      sync.Mutex // guards pending, next and strings
 	pending []byte
 	next    uint64 // sequence number of the next record
 	strings map[string]uint32
 
-	writing sync.Mutex // guards the file; taken before mu
+	writing sync.Mutex // guards the open file; acquired before mu
 	spare   []byte
 	file    vfs.File
-	copied  vfs.Copied // writes it
-	broken  bool       // a file could not be opened: what is pending belongs to none
+	copied  vfs.Copied // writer for file
+	broken  bool       // creating a new file failed; the next flush drops pending records
 
-	state   sync.Mutex // guards what readers see; taken last
-	files   []file     // oldest first; the last one is written to
-	flushed uint64     // every record before it is in a file, or lost
-	lost    uint64     // records that could not be written, or were dropped by the cap
+	state   sync.Mutex // guards the fields that readers use; acquired last
+	files   []file     // oldest first; the last one is being written
+	flushed uint64     // all earlier records are either written or lost
+	lost    uint64     // records that failed to write or were dropped by the size limit
 	lastErr error
 }
 
-// file is one file on disk.
+// file describes one journal file.
 type file struct {
 	base uint64
 	size int64
@@ -52,7 +52,7 @@ type file struct {
 
 func name(base uint64) string { return fmt.Sprintf("%020d.notes", base) }
 
-// Open starts a new file behind what Dir holds.
+// Open opens the journal in o.Dir and starts a new file after the existing ones.
 func Open(o Options) (*Log, error) {
 	setDefault(&o.FileBytes, 64<<20)
 	setDefault(&o.TotalBytes, 1<<30)
@@ -82,7 +82,7 @@ func setDefault(v *int64, to int64) {
 	}
 }
 
-// scan finds the files and where the last one ends.
+// scan lists the journal's files and determines the next sequence number.
 func (l *Log) scan() error {
 	names, err := l.o.FS.List(l.o.Dir)
 	if err != nil {
@@ -124,10 +124,11 @@ func (l *Log) findEnd() error {
 	return nil
 }
 
-// rotate opens the file whose first record is base. writing is held, or nobody else knows l.
+// rotate starts a new file whose first record has sequence number base. The caller must hold
+// l.writing, unless l is not shared yet.
 func (l *Log) rotate(base uint64) error {
 	if l.file != nil {
-		_ = l.endFile() // readers know where it ends, and stop at zeros
+		_ = l.endFile() // not fatal: readers stop at trailing zeros
 	}
 	f, err := l.o.FS.Create(filepath.Join(l.o.Dir, name(base)))
 	if err != nil {
@@ -144,14 +145,14 @@ func (l *Log) rotate(base uint64) error {
 	l.state.Lock()
 	defer l.state.Unlock()
 	if n := len(l.files); n > 0 && l.files[n-1].base == base {
-		l.files = l.files[:n-1] // it held nothing
+		l.files = l.files[:n-1] // the previous file had no records and was overwritten
 	}
 	l.files = append(l.files, file{base, int64(len(magic))})
 	l.capSize()
 	return nil
 }
 
-// endFile cuts off what was reserved behind the last record. writing is held.
+// endFile truncates the preallocated space after the last record. The caller must hold l.writing.
 func (l *Log) endFile() error {
 	l.state.Lock()
 	size := l.files[len(l.files)-1].size
@@ -159,7 +160,7 @@ func (l *Log) endFile() error {
 	return l.copied.End(l.file, size)
 }
 
-// capSize drops the oldest files beyond TotalBytes. state is held.
+// capSize removes the oldest files until the total is within TotalBytes. The caller must hold l.state.
 func (l *Log) capSize() {
 	var total int64
 	for _, f := range l.files {
@@ -188,7 +189,7 @@ func (l *Log) DropBefore(seq uint64) {
 	}
 }
 
-// intern gives s its number, defining it first. mu is held.
+// intern returns the number for s, first adding a KindString record if s is new. The caller must hold l.mu.
 func (l *Log) intern(s string) uint32 {
 	s = s[:min(len(s), MaxString)]
 	if n, ok := l.strings[s]; ok {
@@ -199,46 +200,47 @@ func (l *Log) intern(s string) uint32 {
 	at := len(l.pending)
 	l.pending = begin(l.pending, KindString)
 	l.pending = append(binary.AppendUvarint(l.pending, uint64(n)), s...)
-	l.close(at)
+	l.finishRecord(at)
 	return n
 }
 
-// close seals the record at l.pending[at] and gives it its sequence number. mu is held.
-func (l *Log) close(at int) {
+// finishRecord seals the record at l.pending[at] and advances the sequence number. The caller must
+// hold l.mu.
+func (l *Log) finishRecord(at int) {
 	seal(l.pending, at)
 	l.next++
 }
 
-// AddDelivery adds a delivery. It does not allocate when its strings are known.
+// AddDelivery records a delivery. It does not allocate if all of d's strings are already interned.
 func (l *Log) AddDelivery(d *Delivery) {
 	l.mu.Lock()
 	s := [8]uint32{l.intern(d.Topic), l.intern(d.Group), l.intern(d.Client), l.intern(d.Addr), l.intern(d.Language),
 		l.intern(d.Version), l.intern(d.Protocol), l.intern(d.Subscription)}
 	at := len(l.pending)
 	l.pending = appendDelivery(begin(l.pending, KindDelivery), d, &s)
-	l.close(at)
+	l.finishRecord(at)
 	l.release()
 }
 
-// AddEntryTimes adds an entry's times.
+// AddEntryTimes records the timestamps of a log entry.
 func (l *Log) AddEntryTimes(t EntryTimes) {
 	l.mu.Lock()
 	at := len(l.pending)
 	l.pending = appendTimes(begin(l.pending, KindEntryTimes), &t)
-	l.close(at)
+	l.finishRecord(at)
 	l.release()
 }
 
-// AddEvent adds an event.
+// AddEvent records an event.
 func (l *Log) AddEvent(h *Event) {
 	l.mu.Lock()
 	at := len(l.pending)
 	l.pending = appendEvent(begin(l.pending, KindEvent), h)
-	l.close(at)
+	l.finishRecord(at)
 	l.release()
 }
 
-// release unlocks mu and flushes when too much is pending.
+// release unlocks l.mu and flushes if the buffer has reached MaxPending.
 func (l *Log) release() {
 	full := len(l.pending) >= l.o.MaxPending
 	l.mu.Unlock()
@@ -247,7 +249,8 @@ func (l *Log) release() {
 	}
 }
 
-// Flush writes what is pending at once. Who calls while another flush runs is served by that one or the next.
+// Flush writes all pending records to the file. If another flush is in progress, Flush waits for it
+// and then writes any that remain.
 func (l *Log) Flush() {
 	l.mu.Lock()
 	if len(l.pending) == 0 {
@@ -266,7 +269,7 @@ func (l *Log) Flush() {
 
 func (l *Log) write() {
 	if l.broken {
-		l.reopen(l.forget())
+		l.reopen(l.dropPending())
 		return
 	}
 	l.mu.Lock()
@@ -289,13 +292,13 @@ func (l *Log) write() {
 	l.wrote(buf, next, err)
 	if err != nil || full {
 		if err != nil && !full {
-			next = l.forget()
+			next = l.dropPending()
 		}
 		l.reopen(next)
 	}
 }
 
-// reopen goes on in a new file, or tries again at the next flush.
+// reopen starts a new file. If that fails, the next flush tries again.
 func (l *Log) reopen(base uint64) {
 	err := l.rotate(base)
 	l.broken = err != nil
@@ -306,8 +309,9 @@ func (l *Log) reopen(base uint64) {
 	}
 }
 
-// forget drops what is pending: its strings may have been defined in a write that failed.
-func (l *Log) forget() uint64 {
+// dropPending discards the pending records, which may refer to strings defined in a failed write.
+// It returns the next sequence number.
+func (l *Log) dropPending() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.strings)
@@ -331,30 +335,30 @@ func (l *Log) wrote(buf []byte, next uint64, err error) {
 	l.flushed = next
 }
 
-// Flushed is the sequence number behind the last flushed record.
+// Flushed returns the sequence number that follows the last flushed record.
 func (l *Log) Flushed() uint64 {
 	l.state.Lock()
 	defer l.state.Unlock()
 	return l.flushed
 }
 
-// First is the oldest sequence number kept.
+// First returns the oldest retained sequence number.
 func (l *Log) First() uint64 {
 	l.state.Lock()
 	defer l.state.Unlock()
 	return l.files[0].base
 }
 
-// Stats is a Log's own account.
+// Stats describes the size and health of a Log.
 type Stats struct {
 	First, Flushed uint64
 	Bytes          int64
 	Files          int
-	Lost           uint64 // records dropped by the cap or failed to be written
-	Err            error  // last failure
+	Lost           uint64 // records that failed to write or were dropped by the size limit
+	Err            error  // most recent error
 }
 
-// Stats says how the log does.
+// Stats returns the log's current statistics.
 func (l *Log) Stats() Stats {
 	l.state.Lock()
 	defer l.state.Unlock()

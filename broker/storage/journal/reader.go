@@ -11,14 +11,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Reader goes through flushed records in order.
+// Reader reads flushed records in order.
 type Reader struct {
 	l       *Log
-	seq     uint64 // of the record at buf[at]
-	wanted  uint64 // records before it are not given
-	base    uint64 // of the open file
+	seq     uint64 // sequence number of the record at buf[at]
+	wanted  uint64 // earlier records are skipped
+	base    uint64 // first sequence number of the open file
 	file    vfs.File
-	offset  int64 // file offset behind buf
+	offset  int64 // file offset of the end of buf
 	buf     []byte
 	at      int
 	strings []string
@@ -27,7 +27,7 @@ type Reader struct {
 
 const chunk = 256 << 10
 
-// NewReader starts at sequence number from.
+// NewReader returns a Reader that starts at sequence number from.
 func (l *Log) NewReader(from uint64) *Reader { return &Reader{l: l, wanted: from} }
 
 // Close closes the open file.
@@ -38,7 +38,8 @@ func (r *Reader) Close() {
 	}
 }
 
-// view is what a reader must know of the log: the file that holds seq or, when there is none, the first one behind it.
+// view returns the file that contains seq, or the oldest file if seq precedes it. It also returns
+// the following file, if any, and the log's flushed sequence number.
 func (r *Reader) view(seq uint64) (f, after file, hasAfter bool, flushed uint64) {
 	l := r.l
 	l.state.Lock()
@@ -54,9 +55,12 @@ func (r *Reader) view(seq uint64) (f, after file, hasAfter bool, flushed uint64)
 	return f, after, hasAfter, l.flushed
 }
 
-// Read gives records to f until about maxBytes were read or the flushed ones end. gap hears of each run that cannot be
-// read. next is where a new Reader would go on: further than before, or there is nothing left. Records that
-// lie before the reader's begin in its file do not count. An error of f or gap stops it before that record counts.
+// Read calls f for each record until it has read about maxBytes or reaches the last flushed record.
+// It calls gap for each range that cannot be read. Records skipped to reach the reader's starting
+// point do not count toward maxBytes.
+//
+// Read returns the sequence number at which to resume, which advances unless there is nothing left
+// to read. If f or gap returns an error, Read stops without consuming that record or gap.
 func (r *Reader) Read(maxBytes int, f func(*Record) error, gap func(Gap) error) (next uint64, err error) {
 	for read := 0; read < maxBytes; {
 		cur, after, hasAfter, flushed := r.view(r.wanted)
@@ -83,7 +87,7 @@ func (r *Reader) Read(maxBytes int, f func(*Record) error, gap func(Gap) error) 
 		if !hasAfter {
 			break
 		}
-		if r.seq < after.base { // torn or damaged: the rest of this file is gone
+		if r.seq < after.base { // the rest of this file is torn or corrupt
 			if err := gap(Gap{max(r.seq, r.wanted), after.base}); err != nil {
 				return r.wanted, err
 			}
@@ -107,7 +111,8 @@ func (r *Reader) open(base uint64) error {
 	return nil
 }
 
-// drain reads records of the open file, whose valid length is size. ended: there is none left, or what follows is torn.
+// drain reads records from the open file, whose valid length is size. ended reports that the file
+// has no more valid records.
 func (r *Reader) drain(size int64, maxBytes int, f func(*Record) error) (read int, ended bool, err error) {
 	for read < maxBytes {
 		rec, ok, err := r.next(size)
@@ -117,16 +122,16 @@ func (r *Reader) drain(size int64, maxBytes int, f func(*Record) error) (read in
 		if !ok {
 			return read, true, nil
 		}
-		give, err := r.decode(rec)
+		emit, err := r.decode(rec)
 		if err != nil {
-			return read, true, nil // damage that its checksum does not show: as torn
+			return read, true, nil // malformed despite a valid checksum; treat it as torn
 		}
 		if r.seq < r.wanted {
-			give = false
+			emit = false
 		} else {
 			read += frameSize + len(rec)
 		}
-		if give {
+		if emit {
 			r.record.Seq = r.seq
 			if err := f(&r.record); err != nil {
 				r.Close() // the next Read starts over at wanted
@@ -140,16 +145,16 @@ func (r *Reader) drain(size int64, maxBytes int, f func(*Record) error) (read in
 	return read, false, nil
 }
 
-// next is the kind and body of the record at r.at, without taking it.
+// next returns the kind and body of the record at r.at without consuming it.
 func (r *Reader) next(size int64) (rec []byte, ok bool, err error) {
-	if ok, err := r.have(frameSize, size); !ok {
+	if ok, err := r.fill(frameSize, size); !ok {
 		return nil, false, err
 	}
 	n := int(binary.LittleEndian.Uint32(r.buf[r.at:]))
 	if n == 0 || n > maxRecord {
 		return nil, false, nil
 	}
-	if ok, err := r.have(frameSize+n, size); !ok {
+	if ok, err := r.fill(frameSize+n, size); !ok {
 		return nil, false, err
 	}
 	rec = r.buf[r.at+frameSize : r.at+frameSize+n]
@@ -159,8 +164,8 @@ func (r *Reader) next(size int64) (rec []byte, ok bool, err error) {
 	return rec, true, nil
 }
 
-// have makes n bytes at r.at available; not ok when the file ends before.
-func (r *Reader) have(n int, size int64) (bool, error) {
+// fill ensures that n bytes are buffered at r.at. It returns false if the file ends first.
+func (r *Reader) fill(n int, size int64) (bool, error) {
 	if len(r.buf)-r.at >= n {
 		return true, nil
 	}
@@ -183,7 +188,7 @@ func (r *Reader) have(n int, size int64) (bool, error) {
 	return len(r.buf) >= n, nil
 }
 
-// decode fills r.record; false for records that only define a string, or are of an unknown kind.
+// decode decodes rec into r.record. It returns false for string definitions and unknown kinds.
 func (r *Reader) decode(rec []byte) (bool, error) {
 	d := decoder{b: rec[1:]}
 	n := &r.record
@@ -202,7 +207,7 @@ func (r *Reader) decode(rec []byte) (bool, error) {
 	case KindEvent:
 		d.event(&n.Event)
 	default:
-		return false, nil // a newer version's kind
+		return false, nil // written by a newer version
 	}
 	return true, d.err
 }

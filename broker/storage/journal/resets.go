@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// AboutReset is the kind of events that tell of a consumer group's offsets that a person or a tool moved.
+// AboutReset is the kind of event recorded when a user or tool resets a consumer group's offsets.
 const AboutReset = "reset"
 
-// Reset is what an event of this kind says in its details.
+// Reset holds the details of an offset reset event.
 type Reset struct {
 	By      string
-	From    string // the group whose offsets were taken over; "": none
+	From    string // group whose offsets were copied, if any
 	Queues  int64
-	Again   int64 // messages that were consumed, and come again
-	Skipped int64 // messages that were not consumed, and never come
-	Fresh   int64 // queues in which the group had no offset before
+	Again   int64 // consumed messages that will be delivered again
+	Skipped int64 // unconsumed messages that will be skipped
+	Fresh   int64 // queues in which the group had no previous offset
 	Offsets string
-	AtLeast bool // there were more resets than this one is the sum of
+	AtLeast bool // the totals are lower bounds, because some resets are not included
 }
 
-// Details of these events.
+// Keys of a reset event's details.
 const (
 	resetBy      = "by"
 	resetEffect  = "effect"
@@ -32,10 +32,10 @@ const (
 	resetFresh   = "queuesWithoutOffset"
 	resetOffsets = "offsets"
 	resetAtLeast = "atLeast"
-	offsetsBytes = 3000 // of all offsets: a record's texts have their limit
+	offsetsBytes = 3000 // size limit for Reset.Offsets; below MaxString
 )
 
-// Moved adds a queue. before is -1 where the group had no offset.
+// Moved records that a queue's offset was reset. before is -1 if the group had no offset.
 func (r *Reset) Moved(broker string, queue int32, before, to int64) {
 	was := strconv.FormatInt(before, 10)
 	if before < 0 {
@@ -43,17 +43,17 @@ func (r *Reset) Moved(broker string, queue int32, before, to int64) {
 		r.Fresh++
 	}
 	r.Queues++
-	r.list(fmt.Sprintf("%s/%d %s→%d", broker, queue, was, to))
+	r.appendOffsets(fmt.Sprintf("%s/%d %s→%d", broker, queue, was, to))
 }
 
-// Add puts another reset to this one: tools move queue by queue.
+// Add merges o into r. Tools reset offsets one queue at a time, so one operation can produce many resets.
 func (r *Reset) Add(o *Reset) {
 	r.Queues, r.Again, r.Skipped, r.Fresh = r.Queues+o.Queues, r.Again+o.Again, r.Skipped+o.Skipped, r.Fresh+o.Fresh
-	r.list(o.Offsets)
+	r.appendOffsets(o.Offsets)
 }
 
-// list adds offsets as long as there is room. What does not fit is said with an ellipsis.
-func (r *Reset) list(offsets string) {
+// appendOffsets appends to r.Offsets. Once the size limit is reached, it ends the list with an ellipsis.
+func (r *Reset) appendOffsets(offsets string) {
 	switch {
 	case r.Offsets == "":
 		r.Offsets = offsets
@@ -65,7 +65,7 @@ func (r *Reset) list(offsets string) {
 	}
 }
 
-// Detail is the reset as an event's details.
+// Detail encodes r as event details.
 func (r *Reset) Detail() map[string]string {
 	d := map[string]string{DetailCode: OffsetsReset, resetEffect: r.effect(), resetBy: r.By, resetOffsets: r.Offsets}
 	if r.From != "" {
@@ -81,7 +81,8 @@ func (r *Reset) Detail() map[string]string {
 	return d
 }
 
-// ResetOf reads an event's details; events of older versions have none.
+// ResetOf decodes a Reset from event details. It returns false for events from older versions,
+// which lack them.
 func ResetOf(detail map[string]string) (r Reset, ok bool) {
 	n := func(name string) int64 {
 		v, err := strconv.ParseInt(detail[name], 10, 64)

@@ -1,9 +1,9 @@
 package journal
 
-// Kind of a record.
+// Kind is the type of a record.
 type Kind byte
 
-// Kinds.
+// Record kinds.
 const (
 	KindString     Kind = 1
 	KindDelivery   Kind = 2
@@ -11,34 +11,34 @@ const (
 	KindEvent      Kind = 4
 )
 
-// Kinds of events that other packages query for. Codes has all of them.
+// Event kinds that other packages query for. Codes lists all kinds.
 const (
 	AboutTopic    = "topic"
 	DeletedUnread = "deleted-unread" // retention deleted messages that a consumer group had not consumed
 )
 
-// UnreadLiteDeleted covers all lite topics of a parent. These details name the broker group and the position at which
-// its log now starts.
+// Detail keys of an UnreadLiteDeleted event, which covers all lite topics of a parent topic. They
+// hold the broker group and the position at which its log now starts.
 const (
 	DetailBroker = "broker"
 	DetailBefore = "logBeginsAt"
 )
 
-// MaxSkipped is how many filtered-out offsets one Delivery keeps.
+// MaxSkipped is the maximum number of filtered-out offsets stored in one Delivery.
 const MaxSkipped = 64
 
-// MaxString is the longest string that a record keeps; longer ones are truncated.
+// MaxString is the maximum length of a string in a record, in bytes. Longer strings are truncated.
 const MaxString = 4096
 
-// Delivery is a contiguous range of a queue handed to one client of one group.
+// Delivery is a contiguous range of a queue that was delivered to one client of a consumer group.
 type Delivery struct {
 	Topic, Group, Client, Addr, Language, Version, Protocol, Subscription string
 
 	QueueID         int32
-	From, To        int64 // queue offsets; To is one behind the last
-	RequestedMicros int64 // request read
-	SentMicros      int64 // answer handed to the connection
-	WaitedMicros    int64 // held by long polling
+	From, To        int64 // queue offsets; To is exclusive
+	RequestedMicros int64 // when the request was read
+	SentMicros      int64 // when the response was passed to the connection
+	WaitedMicros    int64 // time spent waiting in a long poll
 	Messages        uint32
 	Filtered        uint32
 	Bytes           uint64
@@ -46,27 +46,28 @@ type Delivery struct {
 	Skipped         []int64 // queue offsets in the range that were filtered out, at most MaxSkipped
 }
 
-// EntryTimes says when one entry reached its stages on this node, µs since the epoch; 0 unknown. Committed is when a
-// majority of the members had it.
+// EntryTimes records when a log entry reached each stage on this node, in microseconds since the
+// epoch, or 0 if unknown. An entry is committed once a majority of replicas have it.
 type EntryTimes struct {
 	Index                                                      uint64
 	AppendedMicros, SyncedMicros, CommittedMicros, AckedMicros int64
 
-	// the member that had it last, or had it not yet, when it was committed; 0 unknown, or there is one member
+	// Slowest is the replica that was furthest behind when the entry was committed. It is 0 if
+	// unknown or if there is only one replica.
 	Slowest uint64
 }
 
 // Event is something that happened to the broker or to a client.
 type Event struct {
 	AtMicros                         int64
-	Kind                             string // connect, disconnect, rebalance, refusal, …
+	Kind                             string // a key of Codes, such as "connect" or "rebalance"
 	Topic, Group, Client, Addr, Text string
 	Count                            uint32
-	Detail                           map[string]string // at most 16
+	Detail                           map[string]string // at most 16 entries
 }
 
-// Record is one record as a Reader gives it. Only the part that Kind names is set. The Skipped slice is only valid
-// until the reader goes on.
+// Record is a record returned by a Reader. Only the field that corresponds to Kind is valid.
+// Delivery.Skipped is valid only until the next record is read.
 type Record struct {
 	Seq      uint64
 	Kind     Kind
@@ -75,7 +76,7 @@ type Record struct {
 	Event    Event
 }
 
-// Gap is a run of sequence numbers that cannot be read.
+// Gap is a range of sequence numbers that cannot be read.
 type Gap struct {
-	From, To uint64 // To is one behind the last
+	From, To uint64 // To is exclusive
 }

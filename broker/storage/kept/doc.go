@@ -1,8 +1,8 @@
-// Package kept is files of messages that outlive their segment of the log: the dead letters that are kept longer than
-// other messages. It knows bytes and positions; who writes a file says which messages it holds.
+// Package kept stores messages that outlive their log segment, namely dead letters with a longer retention
+// than other messages. It treats messages as opaque bytes, and the caller chooses which ones to keep.
 //
-// A file is written once, as a whole, and never changes. Its messages keep their positions, so that whatever named one
-// still finds it.
+// Each file is written once and never modified. Messages keep their log positions, so existing
+// references to them stay valid.
 //
-// Goroutines: a File may be read by any; a Writer belongs to one.
+// A File is safe for concurrent reads. A Writer is not safe for concurrent use.
 package kept

@@ -11,45 +11,46 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A file, little endian:
+// File format, little endian, with sizes in bytes:
 //
-//	the messages, one behind the other, by position
-//	table: { position 8 | size 4 | CRC-32C of the message 4 } of each
-//	tail:  magic 8 | segment 8 | when the segment ended, ms 8 | messages 8 | CRC-32C of table and tail 4 | 0 4
+//	messages: concatenated in position order
+//	table:    { position 8 | size 4 | CRC-32C of the message 4 } per message
+//	tail:     magic 8 | segment 8 | segment end time, ms 8 | message count 8 |
+//	          CRC-32C of table and tail 4 | zero 4
 const (
-	magic      = 0x315450454b525443
-	placeBytes = 16
-	tailBytes  = 40
-	bufferMax  = 1 << 20
-	// MessagesMax is how many messages a file may hold: a segment has no room for more.
+	magic           = 0x315450454b525443
+	tableEntryBytes = 16
+	tailBytes       = 40
+	maxBufferBytes  = 1 << 20
+	// MessagesMax is the maximum number of messages in a file. No segment can hold more.
 	MessagesMax = 1 << 26
 )
 
-// ErrNone says that a file does not hold a position.
+// ErrNone indicates that the file has no message at the requested position.
 var ErrNone = errors.New("kept: no message there")
 
-// ErrDamaged says that a file is not what was written.
+// ErrDamaged indicates that a file is corrupt.
 var ErrDamaged = errors.New("kept: damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-type place struct {
-	pos int64 // in the log
-	at  int64 // in the file
+type location struct {
+	pos int64 // log position
+	at  int64 // file offset
 	sum uint32
 }
 
-// Writer makes a file.
+// Writer writes a new file.
 type Writer struct {
-	fs     vfs.FS
-	name   string
-	file   vfs.File
-	buffer []byte
-	at     int64 // file offset of the buffer
-	places []place
+	fs        vfs.FS
+	name      string
+	file      vfs.File
+	buffer    []byte
+	at        int64 // file offset of the buffer
+	locations []location
 }
 
-// Create begins a file; it has its name when Finish has returned.
+// Create starts writing to a temporary file, which Finish renames to name.
 func Create(fs vfs.FS, name string) (*Writer, error) {
 	f, err := fs.Create(name + ".tmp")
 	if err != nil {
@@ -58,18 +59,18 @@ func Create(fs vfs.FS, name string) (*Writer, error) {
 	return &Writer{fs: fs, name: name, file: f}, nil
 }
 
-// Add appends a message; positions must grow.
+// Add appends a message. Positions must be increasing.
 func (w *Writer) Add(pos int64, message []byte) error {
-	w.places = append(w.places, place{pos, w.at + int64(len(w.buffer)), crc32.Checksum(message, castagnoli)})
+	w.locations = append(w.locations, location{pos, w.at + int64(len(w.buffer)), crc32.Checksum(message, castagnoli)})
 	w.buffer = append(w.buffer, message...)
-	if len(w.buffer) < bufferMax {
+	if len(w.buffer) < maxBufferBytes {
 		return nil
 	}
 	return w.flush()
 }
 
-// Len is how many messages were added.
-func (w *Writer) Len() int { return len(w.places) }
+// Len returns the number of messages added.
+func (w *Writer) Len() int { return len(w.locations) }
 
 func (w *Writer) flush() error {
 	_, err := w.file.WriteAt(w.buffer, w.at)
@@ -78,19 +79,20 @@ func (w *Writer) flush() error {
 	return err
 }
 
-// Write writes what is left and waits for the disk. ended is when the segment ended, ms.
+// Write writes the remaining messages, the table and the tail, and syncs the file. ended is the
+// segment's end time, in Unix milliseconds.
 func (w *Writer) Write(segment uint64, ended int64) error {
 	le := binary.LittleEndian
 	end := w.at + int64(len(w.buffer))
-	table := make([]byte, 0, len(w.places)*placeBytes+tailBytes)
-	for i, p := range w.places {
+	table := make([]byte, 0, len(w.locations)*tableEntryBytes+tailBytes)
+	for i, p := range w.locations {
 		next := end
-		if i+1 < len(w.places) {
-			next = w.places[i+1].at
+		if i+1 < len(w.locations) {
+			next = w.locations[i+1].at
 		}
 		table = le.AppendUint32(le.AppendUint32(le.AppendUint64(table, uint64(p.pos)), uint32(next-p.at)), p.sum)
 	}
-	for _, v := range []uint64{magic, segment, uint64(ended), uint64(len(w.places))} {
+	for _, v := range []uint64{magic, segment, uint64(ended), uint64(len(w.locations))} {
 		table = le.AppendUint64(table, v)
 	}
 	table = le.AppendUint64(table, uint64(crc32.Checksum(table, castagnoli)))
@@ -102,7 +104,7 @@ func (w *Writer) Write(segment uint64, ended int64) error {
 	return w.file.Sync()
 }
 
-// Finish gives the file its name.
+// Finish closes the file and durably renames it to its final name. Call it after Write.
 func (w *Writer) Finish() error {
 	err := errors.Join(w.file.Close(), w.fs.Rename(w.name+".tmp", w.name))
 	if err != nil {
@@ -111,22 +113,22 @@ func (w *Writer) Finish() error {
 	return w.fs.SyncDir(filepath.Dir(w.name))
 }
 
-// Abandon removes what was written.
+// Abandon closes and removes the temporary file.
 func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+".tmp")) }
 
-// File is an open one.
+// File is an open file of retained messages.
 type File struct {
 	Segment uint64
-	Ended   int64 // ms, when the segment did
+	Ended   int64 // the segment's end time, in Unix milliseconds
 	Bytes   int64
-	Sum     uint32 // of the table, which has a checksum of each message: it tells files apart
+	Sum     uint32 // checksum of the table and tail; identifies the file's contents
 
-	file   vfs.File
-	places []place
-	end    int64 // of the messages
+	file      vfs.File
+	locations []location
+	end       int64 // file offset at which the messages end
 }
 
-// Open reads a file's table. What is no such file gives ErrDamaged.
+// Open opens a file and reads its table. It returns ErrDamaged if the table or tail is invalid.
 func Open(fs vfs.FS, name string) (*File, error) {
 	f, err := fs.OpenRead(name)
 	if err != nil {
@@ -154,11 +156,11 @@ func (f *File) read() (err error) {
 		return err
 	}
 	n := int64(le.Uint64(tail[24:]))
-	f.end = f.Bytes - tailBytes - n*placeBytes
+	f.end = f.Bytes - tailBytes - n*tableEntryBytes
 	if le.Uint64(tail) != magic || n < 0 || n > MessagesMax || f.end < 0 {
 		return fmt.Errorf("%w: tail", ErrDamaged)
 	}
-	table := make([]byte, n*placeBytes, n*placeBytes+tailBytes)
+	table := make([]byte, n*tableEntryBytes, n*tableEntryBytes+tailBytes)
 	_, err = f.file.ReadAt(table, f.end)
 	if err != nil && n > 0 {
 		return err
@@ -168,12 +170,12 @@ func (f *File) read() (err error) {
 		return fmt.Errorf("%w: checksum of the table", ErrDamaged)
 	}
 	f.Segment, f.Ended = le.Uint64(tail[8:]), int64(le.Uint64(tail[16:]))
-	f.places = make([]place, n)
+	f.locations = make([]location, n)
 	at := int64(0)
-	for i := range f.places {
-		f.places[i] = place{int64(le.Uint64(table)), at, le.Uint32(table[12:])}
+	for i := range f.locations {
+		f.locations[i] = location{int64(le.Uint64(table)), at, le.Uint32(table[12:])}
 		at += int64(le.Uint32(table[8:]))
-		table = table[placeBytes:]
+		table = table[tableEntryBytes:]
 	}
 	if at != f.end {
 		return fmt.Errorf("%w: its messages have %d bytes, the table says %d", ErrDamaged, f.end, at)
@@ -181,27 +183,27 @@ func (f *File) read() (err error) {
 	return nil
 }
 
-// Close closes it; who reads gets fs.ErrClosed.
+// Close closes the file. Later reads return fs.ErrClosed.
 func (f *File) Close() error { return f.file.Close() }
 
-// First is the position of the first message; ok false: there is none.
+// First returns the position of the first message, or false if the file has none.
 func (f *File) First() (pos int64, ok bool) {
-	if len(f.places) == 0 {
+	if len(f.locations) == 0 {
 		return 0, false
 	}
-	return f.places[0].pos, true
+	return f.locations[0].pos, true
 }
 
-// Len is how many messages it has.
-func (f *File) Len() int { return len(f.places) }
+// Len returns the number of messages in the file.
+func (f *File) Len() int { return len(f.locations) }
 
-// find is the message that holds a position.
-func (f *File) find(pos int64) (p place, size int64, err error) {
-	i := sort.Search(len(f.places), func(i int) bool { return f.places[i].pos > pos }) - 1
+// find returns the location and size of the message that contains position pos.
+func (f *File) find(pos int64) (p location, size int64, err error) {
+	i := sort.Search(len(f.locations), func(i int) bool { return f.locations[i].pos > pos }) - 1
 	if i < 0 {
 		return p, 0, ErrNone
 	}
-	p = f.places[i]
+	p = f.locations[i]
 	size = f.size(i)
 	if pos >= p.pos+size {
 		return p, 0, ErrNone
@@ -210,14 +212,14 @@ func (f *File) find(pos int64) (p place, size int64, err error) {
 }
 
 func (f *File) size(i int) int64 {
-	if i+1 < len(f.places) {
-		return f.places[i+1].at - f.places[i].at
+	if i+1 < len(f.locations) {
+		return f.locations[i+1].at - f.locations[i].at
 	}
-	return f.end - f.places[i].at
+	return f.end - f.locations[i].at
 }
 
-// ReadAt fills p with the log's bytes at a position. They may reach over messages that stood side by side in the log.
-// Checksums are not checked.
+// ReadAt fills p with the bytes at log position pos. The range may span messages that were adjacent
+// in the log. ReadAt does not verify checksums.
 func (f *File) ReadAt(p []byte, pos int64) error {
 	if len(p) == 0 {
 		return nil
@@ -231,13 +233,13 @@ func (f *File) ReadAt(p []byte, pos int64) error {
 		return err
 	}
 	if last.pos-first.pos != last.at-first.at {
-		return ErrNone // something between them is gone
+		return ErrNone // part of the range was not retained
 	}
 	_, err = f.file.ReadAt(p, first.at+pos-first.pos)
 	return err
 }
 
-// Message reads the message that begins at a position, and checks it.
+// Message reads the message that starts at position pos and verifies its checksum.
 func (f *File) Message(pos int64) ([]byte, error) {
 	p, size, err := f.find(pos)
 	if err != nil {
@@ -249,7 +251,7 @@ func (f *File) Message(pos int64) ([]byte, error) {
 	return f.message(p, size)
 }
 
-func (f *File) message(p place, size int64) ([]byte, error) {
+func (f *File) message(p location, size int64) ([]byte, error) {
 	b := make([]byte, size)
 	_, err := f.file.ReadAt(b, p.at)
 	if err != nil {
@@ -261,9 +263,9 @@ func (f *File) message(p place, size int64) ([]byte, error) {
 	return b, nil
 }
 
-// Each calls do for all messages by position.
+// Each calls do for every message, in position order.
 func (f *File) Each(do func(pos int64, message []byte) error) error {
-	for i, p := range f.places {
+	for i, p := range f.locations {
 		b, err := f.message(p, f.size(i))
 		if err == nil {
 			err = do(p.pos, b)
@@ -275,7 +277,7 @@ func (f *File) Each(do func(pos int64, message []byte) error) error {
 	return nil
 }
 
-// Raw reads the file's own bytes.
+// Raw fills p from file offset off, as opposed to a log position.
 func (f *File) Raw(p []byte, off int64) error {
 	_, err := f.file.ReadAt(p, off)
 	return err

@@ -1,10 +1,9 @@
-// Package objects keeps files that never change in a folder or in a store with the S3 API.
+// Package objects stores immutable objects in a directory or an S3-compatible bucket.
 //
-// Words: an object has a name like folder/name, and bytes. A store may be slow, wrong, or show an older state; whoever
-// keeps objects there notes their sizes and checksums elsewhere and compares them.
+// Object names are slash-separated paths. A store may be slow, or return stale or incorrect data,
+// so callers should record sizes and checksums elsewhere and verify what they read.
 //
-// Invariants: an object is there as a whole or not at all. Put never replaces one. Two that put the same name at once
-// must put the same bytes: which of them the store keeps is not said.
-//
-// Goroutines: a Store may be used by any.
+// Writes are atomic, and Put never replaces an existing object. Concurrent Puts of the same name
+// must write the same bytes, because it is unspecified which one wins. A Store is safe for
+// concurrent use.
 package objects

@@ -15,14 +15,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Folder keeps objects as files.
+// Folder is a Store that keeps objects as files in a directory.
 type Folder struct {
 	fs  vfs.FS
 	dir string
 	now func() time.Time
 }
 
-// NewFolder makes nothing yet.
+// NewFolder returns a Store for dir. The directory is created on the first write.
 func NewFolder(fs vfs.FS, dir string) *Folder { return &Folder{fs, dir, time.Now} }
 
 // String implements Store.
@@ -30,12 +30,12 @@ func (f *Folder) String() string { return f.dir }
 
 func (f *Folder) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
-// An object is written beside its place, under a name that says when that began: NAME.SECONDS-CHANCE.part. What a
-// process that was killed has left goes after a day.
+// An object is first written to a temporary file named NAME.SECONDS-RANDOM.part, where SECONDS is the Unix
+// time at which the write started. List removes temporary files that are more than a day old.
 const (
-	partExt  = ".part"
-	partLife = 24 * time.Hour
-	atOnce   = 1 << 20
+	partExt         = ".part"
+	maxPartAge      = 24 * time.Hour
+	copyBufferBytes = 1 << 20
 )
 
 // Put implements Store.
@@ -44,7 +44,7 @@ func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) 
 	if f.has(to) {
 		return ErrExists
 	}
-	err := f.makeFolder(filepath.Dir(to))
+	err := f.makeDir(filepath.Dir(to))
 	if err != nil {
 		return fmt.Errorf("%s: %w", to, err)
 	}
@@ -57,7 +57,7 @@ func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) 
 		err = f.fs.Rename(part, to)
 	}
 	if err != nil {
-		_ = f.fs.Remove(part) // give the space back
+		_ = f.fs.Remove(part) // free the space
 		if vfs.NoSpace(err) {
 			err = fmt.Errorf("%w: %w", ErrFull, err)
 		}
@@ -66,8 +66,8 @@ func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) 
 	return f.fs.SyncDir(filepath.Dir(to))
 }
 
-// makeFolder makes it and has its name last.
-func (f *Folder) makeFolder(dir string) error {
+// makeDir creates dir if necessary and syncs its parents so that it is durable.
+func (f *Folder) makeDir(dir string) error {
 	_, err := f.fs.List(dir)
 	if err == nil || !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -102,7 +102,7 @@ func (f *Folder) write(ctx context.Context, path string, r io.Reader, size int64
 }
 
 func copyTo(ctx context.Context, file vfs.File, r io.Reader, size int64) error {
-	buf := make([]byte, min(size+1, atOnce))
+	buf := make([]byte, min(size+1, copyBufferBytes))
 	at := int64(0)
 	for ctx.Err() == nil {
 		n, err := io.ReadFull(r, buf)
@@ -174,7 +174,7 @@ func (f *Folder) List(ctx context.Context, folder string) ([]Object, error) {
 			continue
 		}
 		size, err := f.size(filepath.Join(dir, n))
-		if errors.Is(err, fs.ErrNotExist) { // deleted meanwhile
+		if errors.Is(err, fs.ErrNotExist) { // deleted since it was listed
 			continue
 		}
 		if err != nil {
@@ -185,12 +185,12 @@ func (f *Folder) List(ctx context.Context, folder string) ([]Object, error) {
 	return out, nil
 }
 
-// abandoned says that nobody writes a part any more.
+// abandoned reports whether the temporary file is old enough to be considered abandoned.
 func (f *Folder) abandoned(name string) bool {
 	name = strings.TrimSuffix(name, partExt)
 	began, _, _ := strings.Cut(name[strings.LastIndexByte(name, '.')+1:], "-")
 	seconds, err := strconv.ParseInt(began, 10, 64)
-	return err == nil && f.now().Sub(time.Unix(seconds, 0)) > partLife
+	return err == nil && f.now().Sub(time.Unix(seconds, 0)) > maxPartAge
 }
 
 func (f *Folder) size(path string) (int64, error) {

@@ -10,39 +10,39 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Store keeps objects.
+// Store is a store of immutable objects.
 type Store interface {
-	// Put stores size bytes. It gives ErrExists when there is an object of that name, which stays as it is.
+	// Put stores size bytes from r. If the object exists, Put leaves it unchanged and returns ErrExists.
 	Put(ctx context.Context, name string, r io.Reader, size int64) error
-	// Get reads size bytes from an offset on; a size below 0 means all that follow. It gives ErrNone when there is no
-	// such object.
+	// Get reads size bytes starting at offset from, or to the end if size is negative. It returns
+	// ErrNone if the object does not exist.
 	Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error)
-	// List gives the objects of a folder, by name, without those of folders in it.
+	// List returns the objects directly inside a directory, sorted by name.
 	List(ctx context.Context, folder string) ([]Object, error)
-	// Delete removes an object; one that is not there is no error.
+	// Delete removes an object. Deleting a missing object is not an error.
 	Delete(ctx context.Context, name string) error
-	// String names the store for people.
+	// String returns a human-readable name for the store.
 	String() string
 }
 
-// Object is one of a list. Its name is within the folder.
+// Object is an entry returned by List. Its name is relative to the listed directory.
 type Object struct {
 	Name string
 	Size int64
 }
 
-// Errors.
+// Errors returned by a Store.
 var (
 	ErrExists = errors.New("there is such an object already")
 	ErrNone   = errors.New("there is no such object")
-	// ErrFull says that the store has no room.
+	// ErrFull indicates that the store is out of space.
 	ErrFull = errors.New("there is no space left")
 )
 
-// Open opens the store at a place: a directory, which is created on the first write, or s3://BUCKET/PREFIX with the
-// optional query parameters endpoint, region and addressing.
-func Open(place string, o S3) (Store, error) {
-	if rest, ok := strings.CutPrefix(place, "s3://"); ok {
+// Open opens the store at the given location: either a directory, which is created on the first
+// write, or s3://BUCKET/PREFIX with the optional query parameters endpoint, region and addressing.
+func Open(location string, o S3) (Store, error) {
+	if rest, ok := strings.CutPrefix(location, "s3://"); ok {
 		path, query, _ := strings.Cut(rest, "?")
 		if !strings.Contains(query, "=") { // the ? is part of the prefix
 			path, query = rest, ""
@@ -53,13 +53,13 @@ func Open(place string, o S3) (Store, error) {
 		}
 		return OpenS3(o)
 	}
-	if scheme, _, ok := strings.Cut(place, "://"); ok {
-		return nil, fmt.Errorf("%s: a folder or s3://BUCKET/PREFIX is possible, not %s", place, scheme)
+	if scheme, _, ok := strings.Cut(location, "://"); ok {
+		return nil, fmt.Errorf("%s: a folder or s3://BUCKET/PREFIX is possible, not %s", location, scheme)
 	}
-	if place == "" {
+	if location == "" {
 		return nil, errors.New("no folder is named")
 	}
-	return NewFolder(vfs.OS{}, place), nil
+	return NewFolder(vfs.OS{}, location), nil
 }
 
 // Read reads a whole object of at most limit bytes.

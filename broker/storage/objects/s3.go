@@ -19,18 +19,20 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// S3 says where a bucket is. Keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the files and the
-// profile that the AWS tools use. The addresses at which machines of a cloud ask for keys are not asked.
+// S3 configures access to a bucket. Credentials come from AWS_ACCESS_KEY_ID and
+// AWS_SECRET_ACCESS_KEY, or from the AWS credentials file and profile. Cloud instance metadata
+// services are never queried.
 type S3 struct {
 	Bucket, Prefix string
-	// Endpoint is the server's URL; default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon's.
+	// Endpoint is the server's URL. It defaults to AWS_ENDPOINT_URL_S3, then AWS_ENDPOINT_URL, then
+	// Amazon S3.
 	Endpoint string
 	// Region is the region that requests are signed for. By default it comes from AWS_REGION, AWS_DEFAULT_REGION, the
 	// endpoint's name or the AWS config file.
 	Region string
 	// Addressing is path (endpoint/bucket), virtual (bucket.endpoint) or auto, which is the default.
 	Addressing string
-	// Patience is how long the server may say nothing; default: a minute.
+	// Patience is how long a connection may stall before it times out. The default is one minute.
 	Patience time.Duration
 }
 
@@ -41,20 +43,20 @@ type s3Store struct {
 }
 
 const (
-	patience = time.Minute
-	amazon   = "https://s3.amazonaws.com"
-	// larger objects are sent in parts of this size, each with its checksum
+	defaultTimeout = time.Minute
+	amazon         = "https://s3.amazonaws.com"
+	// Objects larger than partSize are uploaded in parts of this size, each with a checksum.
 	partSize = 16 << 20
 	tries    = 5
 )
 
-// OpenS3 does not ask the server yet.
+// OpenS3 returns a Store for a bucket. It does not contact the server.
 func OpenS3(o S3) (Store, error) {
 	if o.Bucket == "" {
 		return nil, errors.New("s3://BUCKET/PREFIX: no bucket is named")
 	}
 	if o.Patience == 0 {
-		o.Patience = patience
+		o.Patience = defaultTimeout
 	}
 	o.Prefix = strings.Trim(o.Prefix, "/")
 	o.Endpoint = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), amazon)
@@ -81,38 +83,38 @@ func OpenS3(o S3) (Store, error) {
 	return &s3Store{client, minio.Core{Client: client}, o}, nil
 }
 
-// transport gives up a connection on which nothing moves.
+// transport returns an HTTP transport that times out stalled connections.
 func (o *S3) transport(secure bool) (*http.Transport, error) {
 	t, err := minio.DefaultTransport(secure)
 	if err != nil {
 		return nil, err
 	}
-	dial, still := t.DialContext, o.Patience
-	t.ResponseHeaderTimeout = still
+	dial, timeout := t.DialContext, o.Patience
+	t.ResponseHeaderTimeout = timeout
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
-		return &patient{c, still}, nil
+		return &idleTimeoutConn{c, timeout}, nil
 	}
 	return t, nil
 }
 
-// patient is a connection on which something must move.
-type patient struct {
+// idleTimeoutConn is a connection that fails if it makes no progress for the timeout.
+type idleTimeoutConn struct {
 	net.Conn
-	still time.Duration
+	timeout time.Duration
 }
 
-func (c *patient) Read(b []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(c.still))
+func (c *idleTimeoutConn) Read(b []byte) (int, error) {
+	_ = c.SetDeadline(time.Now().Add(c.timeout))
 	return c.Conn.Read(b)
 }
 
-// Write also gives the answer more time, for which somebody waits meanwhile.
-func (c *patient) Write(b []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(c.still))
+// Write extends the read deadline too, because a Read may already be waiting for the response.
+func (c *idleTimeoutConn) Write(b []byte) (int, error) {
+	_ = c.SetDeadline(time.Now().Add(c.timeout))
 	return c.Conn.Write(b)
 }
 
@@ -121,8 +123,8 @@ func (s *s3Store) String() string { return "s3://" + path.Join(s.Bucket, s.Prefi
 
 func (s *s3Store) key(name string) string { return path.Join(s.Prefix, name) }
 
-// explain makes the store's answer one of ours.
-func (s *s3Store) explain(name string, err error) error {
+// translateError converts an S3 error to one of this package's errors, or adds context to it.
+func (s *s3Store) translateError(name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -140,20 +142,20 @@ func (s *s3Store) explain(name string, err error) error {
 	return fmt.Errorf("%s at %s: %w", name, s.Endpoint, err)
 }
 
-// Put implements Store. The server checks what it got.
+// Put implements Store. The server verifies the upload against its MD5 checksum.
 func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64) error {
 	_, err := s.client.StatObject(ctx, s.Bucket, s.key(name), minio.StatObjectOptions{})
 	if err == nil {
 		return ErrExists
 	}
-	err = s.explain(name, err)
+	err = s.translateError(name, err)
 	if !errors.Is(err, ErrNone) {
 		return err
 	}
 	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
 	if size > partSize {
 		_, err = s.client.PutObject(ctx, s.Bucket, s.key(name), r, size, opts)
-		return s.explain(name, err)
+		return s.translateError(name, err)
 	}
 	b, err := io.ReadAll(io.LimitReader(r, size+1))
 	if err != nil {
@@ -164,11 +166,11 @@ func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64)
 	}
 	opts.SetMatchETagExcept("*")
 	_, err = s.client.PutObject(ctx, s.Bucket, s.key(name), bytes.NewReader(b), size, opts)
-	if minio.ToErrorResponse(err).StatusCode == http.StatusNotImplemented { // a store that knows no conditions
+	if minio.ToErrorResponse(err).StatusCode == http.StatusNotImplemented { // the server does not support conditional writes
 		opts = minio.PutObjectOptions{ContentType: opts.ContentType, SendContentMd5: true}
 		_, err = s.client.PutObject(ctx, s.Bucket, s.key(name), bytes.NewReader(b), size, opts)
 	}
-	return s.explain(name, err)
+	return s.translateError(name, err)
 }
 
 // Get implements Store.
@@ -189,7 +191,7 @@ func (s *s3Store) Get(ctx context.Context, name string, from, size int64) (io.Re
 	}
 	body, info, _, err := s.core.GetObject(ctx, s.Bucket, s.key(name), opts)
 	if err != nil {
-		return nil, s.explain(name, err)
+		return nil, s.translateError(name, err)
 	}
 	if size > 0 && info.Size != size {
 		return nil, errors.Join(fmt.Errorf("%s: %s answers with %d bytes, wanted are %d", name, s.Endpoint, info.Size,
@@ -206,7 +208,7 @@ func (s *s3Store) List(ctx context.Context, folder string) ([]Object, error) {
 	prefix := s.key(folder) + "/"
 	for o := range s.client.ListObjectsIter(ctx, s.Bucket, minio.ListObjectsOptions{Prefix: prefix}) {
 		if o.Err != nil {
-			return nil, s.explain(folder, o.Err)
+			return nil, s.translateError(folder, o.Err)
 		}
 		name := strings.TrimPrefix(o.Key, prefix)
 		if name != "" && !strings.HasSuffix(name, "/") {
@@ -218,7 +220,7 @@ func (s *s3Store) List(ctx context.Context, folder string) ([]Object, error) {
 
 // Delete implements Store.
 func (s *s3Store) Delete(ctx context.Context, name string) error {
-	err := s.explain(name, s.client.RemoveObject(ctx, s.Bucket, s.key(name), minio.RemoveObjectOptions{}))
+	err := s.translateError(name, s.client.RemoveObject(ctx, s.Bucket, s.key(name), minio.RemoveObjectOptions{}))
 	if errors.Is(err, ErrNone) {
 		return nil
 	}

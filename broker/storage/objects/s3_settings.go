@@ -59,8 +59,8 @@ func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, 
 	return region, style, nil
 }
 
-// awsProfile returns the settings of the active profile in the AWS config file. A missing
-// file has none.
+// awsProfile returns the settings of the active profile in the AWS config file, or nil if the file
+// cannot be opened.
 func awsProfile() map[string]string {
 	home, _ := os.UserHomeDir()
 	f, err := os.Open(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")))

@@ -1,12 +1,12 @@
-// Package portable is runs of a log's entries in a form that is the same whichever member writes it: for backups, and
-// for any store that several members share.
+// Package portable encodes ranges of log entries in a format that is identical on every replica,
+// for backups and other shared storage. See format.go for the format.
 //
-// The files of a member's log are its own: they hold its votes, a salt, and a chain through all of them. Their numbers
-// are its own, too, because a leader sometimes ends a segment early and the others do not. So a portable segment is
-// named by its entries, not by a member's file. It may hold any committed entries that follow each other.
+// A replica's own segment files are unsuitable for this. They contain its votes, a salt and a
+// checksum chain, and even their numbering can differ, because a leader sometimes seals a segment
+// early. A portable segment is instead named after its entries, and may hold any consecutive range
+// of committed entries.
 //
-// Invariants: the bytes follow from the entries alone. An entry lies at Segment.Offset of its position, so that whoever
-// knows a message's position reads it with one range. A segment says how long it is: one that was cut short is found.
-//
-// FORMAT: see format.go.
+// The encoding depends only on the entries. Segment.Offset maps a log position to a file offset, so
+// a message can be fetched with one range read. The header records the segment's length, so
+// truncation is detected.
 package portable

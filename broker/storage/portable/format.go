@@ -9,47 +9,52 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// A portable segment, version 1, little endian: a header, then the entries as in a segment of the log (seglog's
-// format.go), each with its data padded to 8 bytes, without records between them.
+// Portable segment format, version 1, little endian, with sizes in bytes. A header is followed by the
+// entries, laid out as in seglog's format.go with their data padded to 8 bytes. There are no local records.
 //
-// Header: magic 8 | first index 8 | last index 8 | first position 8 | end position 8 | term of the entry before 8 |
-// zero 12 | CRC-32C of the 60 bytes 4
+// Header:
 //
-// Record header: header CRC 4 | chain 4 | data length 4 | data CRC 4 | term 8 | index 8 | position 8 | zero 4 |
-// kind 1 | type 1 | zero 2
+//	magic 8 | first index 8 | last index 8 | first position 8 | end position 8 |
+//	term of the preceding entry 8 | zero 12 | CRC-32C of the first 60 bytes 4
 //
-// The header CRC is that of bytes 4 to 48, seeded with the segment header's CRC. The chain is the header CRC of the
-// record before; that of the first record is the segment header's CRC.
+// Record header:
+//
+//	header CRC 4 | chain 4 | data length 4 | data CRC 4 | term 8 | index 8 |
+//	position 8 | zero 4 | kind 1 | type 1 | zero 2
+//
+// The header CRC covers bytes 4 to 48 and is seeded with the segment header's CRC. The chain is the
+// previous record's header CRC or, for the first record, the segment header's CRC.
 const (
 	HeaderSize = 64
 	magic      = 0x3147455350544e43 // "CNTPSEG1"
 	kindEntry  = 1
 )
 
-// ErrDamaged says that bytes are not what was written.
+// ErrDamaged indicates that a portable segment is corrupt.
 var ErrDamaged = errors.New("portable segment is damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Segment is a run of entries.
+// Segment describes a consecutive range of log entries.
 type Segment struct {
-	First      uint64 `json:"first"` // index
+	First      uint64 `json:"first"` // index of the first entry
 	Last       uint64 `json:"last"`
-	Pos        int64  `json:"position"` // of the first entry
-	End        int64  `json:"end"`      // position behind the last one
+	Pos        int64  `json:"position"` // position of the first entry
+	End        int64  `json:"end"`      // position just past the last entry
 	TermBefore uint64 `json:"termBefore,omitempty"`
 }
 
-// Name is a file name that sorts by entries.
+// Name returns the segment's file name. Names sort in index order.
 func (s Segment) Name() string { return fmt.Sprintf("%016d-%016d.seg", s.First, s.Last) }
 
-// Size is how many bytes it has.
+// Size returns the encoded size of the segment, in bytes.
 func (s Segment) Size() int64 { return HeaderSize + s.End - s.Pos }
 
-// Offset is where a position of the log lies.
+// Offset returns the offset of log position pos within the encoded segment.
 func (s Segment) Offset(pos int64) int64 { return HeaderSize + pos - s.Pos }
 
-// Begin is where a log begins whose first segment has the number seq, and whose first entry is this one's.
+// Begin returns the starting point for a new log whose first segment has number seq and whose first
+// entry is s.First.
 func (s Segment) Begin(seq uint64) seglog.Begin {
 	return seglog.Begin{Seq: seq, Index: s.First, Pos: s.Pos, TermBefore: s.TermBefore}
 }
@@ -66,7 +71,7 @@ func (s Segment) header() []byte {
 	return b
 }
 
-// Parse reads the first HeaderSize bytes of a segment.
+// Parse decodes a segment header from the first HeaderSize bytes of b.
 func Parse(b []byte) (Segment, error) {
 	le := binary.LittleEndian
 	if len(b) < HeaderSize || le.Uint64(b) != magic {
@@ -79,14 +84,14 @@ func Parse(b []byte) (Segment, error) {
 		End: int64(le.Uint64(b[32:])), TermBefore: le.Uint64(b[40:])}, nil
 }
 
-// seed is the checksum of the header.
+// seed returns the segment header's checksum.
 func (s Segment) seed() uint32 { return binary.LittleEndian.Uint32(s.header()[60:]) }
 
 func headerSum(b []byte, seed uint32) uint32 {
 	return crc32.Update(seed, castagnoli, b[4:seglog.RecordHeaderSize])
 }
 
-// encode writes the header of an entry's record into b, and gives its checksum.
+// encode writes the record header for r into b and returns its checksum.
 func encode(b []byte, r seglog.Record, chain, seed uint32) uint32 {
 	le := binary.LittleEndian
 	clear(b[:seglog.RecordHeaderSize])
@@ -102,7 +107,7 @@ func encode(b []byte, r seglog.Record, chain, seed uint32) uint32 {
 	return sum
 }
 
-// recordHeader is what encode wrote.
+// recordHeader is a decoded record header.
 type recordHeader struct {
 	seglog.Record
 	sum, chain, length, dataSum uint32

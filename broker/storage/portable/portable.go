@@ -12,9 +12,10 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-const readAtOnce = 1 << 20
+const readChunkBytes = 1 << 20
 
-// Of describes entries of a log, which must be committed. Any goroutine may ask.
+// Of returns the Segment for entries first through last, which must be committed. It is safe to
+// call from any goroutine.
 func Of(log *seglog.Log, first, last uint64) (Segment, error) {
 	if first == 0 || last < first {
 		return Segment{}, fmt.Errorf("entries %d to %d are no segment", first, last)
@@ -38,7 +39,8 @@ func Of(log *seglog.Log, first, last uint64) (Segment, error) {
 	return s, err
 }
 
-// termBefore also knows the term of the entry that retention took last.
+// termBefore returns the term of the entry before first. It works even if first is the oldest
+// retained entry.
 func termBefore(log *seglog.Log, first uint64) (uint64, error) {
 	term, err := log.Term(first - 1)
 	if err != nil {
@@ -47,12 +49,13 @@ func termBefore(log *seglog.Log, first uint64) (uint64, error) {
 	return term, nil
 }
 
-// Write writes the segment. A log that lost some of it meanwhile gives seglog.ErrCompacted. Any goroutine may write.
+// Write writes the entries of s from log to w. It returns seglog.ErrCompacted if retention has
+// removed any of them. It is safe to call from any goroutine.
 func Write(w io.Writer, log *seglog.Log, s Segment) error {
 	o, err := NewWriter(w, s)
 	for next := s.First; err == nil && next <= s.Last; {
 		before := next
-		next, err = log.ReadThrough(next, s.Last, readAtOnce, o.Entry)
+		next, err = log.ReadThrough(next, s.Last, readChunkBytes, o.Entry)
 		if err == nil && next == before {
 			err = seglog.ErrUnavailable
 		}
@@ -63,7 +66,8 @@ func Write(w io.Writer, log *seglog.Log, s Segment) error {
 	return o.End()
 }
 
-// Piece is a segment of the entries from first on, as far as last, of about so many bytes, but one entry at least.
+// Piece returns an encoded segment that starts at entry first and ends at entry last or after
+// roughly about bytes, whichever comes first. It contains at least one entry.
 func Piece(log *seglog.Log, first, last uint64, about int) ([]byte, error) {
 	var some []seglog.Record
 	next, err := log.ReadThrough(first, last, about, func(r seglog.Record) error {
@@ -93,23 +97,23 @@ func Piece(log *seglog.Log, first, last uint64, about int) ([]byte, error) {
 	return out.Bytes(), errors.Join(err, w.End())
 }
 
-// Writer writes a segment of entries that come from elsewhere.
+// Writer encodes a segment one entry at a time.
 type Writer struct {
 	w           io.Writer
 	s           Segment
 	seed, chain uint32
-	index       uint64 // of the next entry
+	index       uint64 // index of the next entry
 	pos         int64
 	buf         []byte
 }
 
-// NewWriter writes the header.
+// NewWriter writes the header of s to w and returns a Writer for its entries.
 func NewWriter(w io.Writer, s Segment) (*Writer, error) {
 	_, err := w.Write(s.header())
 	return &Writer{w: w, s: s, seed: s.seed(), chain: s.seed(), index: s.First, pos: s.Pos}, err
 }
 
-// Entry writes the next one.
+// Entry writes the next entry.
 func (o *Writer) Entry(r seglog.Record) error {
 	if r.Index != o.index || r.Pos != o.pos {
 		return fmt.Errorf("entry %d at position %d comes, expected is %d at %d", r.Index, r.Pos, o.index, o.pos)
@@ -125,7 +129,7 @@ func (o *Writer) Entry(r seglog.Record) error {
 	return err
 }
 
-// End says whether the segment is whole.
+// End returns an error unless exactly the segment's entries have been written.
 func (o *Writer) End() error {
 	if o.index != o.s.Last+1 || o.pos != o.s.End {
 		return fmt.Errorf("entries %d to %d should end at position %d; written are those before %d, up to position %d",
@@ -134,12 +138,13 @@ func (o *Writer) End() error {
 	return nil
 }
 
-// Read checks a whole segment, and calls entry for each of its entries; nil: it only checks. Data is valid within the
-// call. What is not as it was written gives ErrDamaged, and so does what is too short or too long.
+// Read verifies a whole segment and calls entry, if it is not nil, for each entry. The data is
+// valid only during the call. Read returns ErrDamaged if the segment is corrupt, truncated or
+// followed by extra bytes.
 func Read(r io.Reader, entry func(seglog.Record) error) (Segment, error) {
-	in := bufio.NewReaderSize(r, readAtOnce)
+	in := bufio.NewReaderSize(r, readChunkBytes)
 	var head [HeaderSize]byte
-	err := full(in, head[:])
+	err := readFull(in, head[:])
 	if err != nil {
 		return Segment{}, err
 	}
@@ -180,7 +185,7 @@ type reader struct {
 
 func (c *reader) next(index uint64) (seglog.Record, error) {
 	var b [seglog.RecordHeaderSize]byte
-	err := full(c.in, b[:])
+	err := readFull(c.in, b[:])
 	if err != nil {
 		return seglog.Record{}, err
 	}
@@ -194,7 +199,7 @@ func (c *reader) next(index uint64) (seglog.Record, error) {
 	size := seglog.RecordSize(int(h.length))
 	padded := int(size) - seglog.RecordHeaderSize
 	c.buf = slices.Grow(c.buf[:0], padded)[:padded]
-	err = full(c.in, c.buf)
+	err = readFull(c.in, c.buf)
 	if err != nil {
 		return h.Record, err
 	}
@@ -215,8 +220,8 @@ func (h *recordHeader) check() error {
 	return nil
 }
 
-// full fills b: an end inside a segment is damage.
-func full(r io.Reader, b []byte) error {
+// readFull is like io.ReadFull, but reports a premature end of input as ErrDamaged.
+func readFull(r io.Reader, b []byte) error {
 	_, err := io.ReadFull(r, b)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: it ends too early", ErrDamaged)
@@ -224,13 +229,13 @@ func full(r io.Reader, b []byte) error {
 	return err
 }
 
-// Entry reads the one entry whose record begins at a position, with two ranges of the segment.
+// Entry reads the entry whose record starts at position pos, using two range reads.
 func (s Segment) Entry(r io.ReaderAt, pos int64) (seglog.Record, error) {
 	if pos < s.Pos || pos >= s.End {
 		return seglog.Record{}, fmt.Errorf("position %d is not in entries %d to %d", pos, s.First, s.Last)
 	}
 	var b [seglog.RecordHeaderSize]byte
-	err := full(io.NewSectionReader(r, s.Offset(pos), int64(len(b))), b[:])
+	err := readFull(io.NewSectionReader(r, s.Offset(pos), int64(len(b))), b[:])
 	if err != nil {
 		return seglog.Record{}, err
 	}
@@ -242,20 +247,20 @@ func (s Segment) Entry(r io.ReaderAt, pos int64) (seglog.Record, error) {
 		return h.Record, err
 	}
 	h.Data = make([]byte, h.length)
-	err = full(io.NewSectionReader(r, s.Offset(pos)+seglog.RecordHeaderSize, int64(h.length)), h.Data)
+	err = readFull(io.NewSectionReader(r, s.Offset(pos)+seglog.RecordHeaderSize, int64(h.length)), h.Data)
 	if err != nil {
 		return h.Record, err
 	}
 	return h.Record, h.check()
 }
 
-// Append appends an entry that Read gave to a member's log. The log is made with Segment.Begin of the first segment;
-// entries that it has already are passed over.
+// Append appends an entry from Read to a replica's log, unless the log already has it. The log must
+// have been created with the first segment's Begin.
 func Append(log *seglog.Log, r seglog.Record) error {
 	if r.Index <= log.LastIndex() {
 		return nil
 	}
-	r.Data = slices.Clone(r.Data) // the log may write it later
+	r.Data = slices.Clone(r.Data) // the log may hold the data until its next flush
 	pos, err := log.Append(r.Entry)
 	if err == nil && pos != r.Pos {
 		err = fmt.Errorf("entry %d came to position %d, and was at %d", r.Index, pos, r.Pos)

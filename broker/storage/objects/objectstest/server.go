@@ -1,5 +1,5 @@
-// Package objectstest is a server with as much of the S3 API as package objects uses, for tests. It can be told to
-// answer wrongly.
+// Package objectstest provides a fake S3 server for tests. It implements the subset of the API that
+// package objects uses, and supports fault injection.
 package objectstest
 
 import (
@@ -22,7 +22,7 @@ import (
 	"testing"
 )
 
-// Server has one bucket, "backups".
+// Server is a fake S3 server with a single bucket, "backups".
 type Server struct {
 	URL string
 
@@ -32,20 +32,21 @@ type Server struct {
 	parts   map[string]map[int][]byte
 }
 
-// Fault may answer a request itself, or change it.
+// Fault intercepts a request. It may modify the request, or write a response and return true.
 type Fault func(w http.ResponseWriter, r *http.Request) (answered bool)
 
-// SetFault is for the requests from now on.
+// SetFault sets the Fault for subsequent requests.
 func (s *Server) SetFault(f Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.fault = f
 }
 
-// Bucket is the one that it has.
+// Bucket is the name of the server's only bucket.
 const Bucket = "backups"
 
-// New listens on loopback until the test ends, and points AWS's variables there.
+// New starts a server on loopback for the duration of the test, and points the AWS environment
+// variables at it.
 func New(t *testing.T) *Server {
 	t.Helper()
 	s := &Server{objects: map[string][]byte{}, parts: map[string]map[int][]byte{}}
@@ -59,14 +60,14 @@ func New(t *testing.T) *Server {
 	return s
 }
 
-// Names lists its objects.
+// Names returns the names of all objects, sorted.
 func (s *Server) Names() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Sorted(maps.Keys(s.objects))
 }
 
-// Change gives an object other bytes.
+// Change replaces an object's contents with the result of f.
 func (s *Server) Change(name string, f func([]byte) []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,7 +120,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	case r.Method == http.MethodPost && q.Has("uploads"):
 		id := strconv.Itoa(len(s.parts) + 1)
 		s.parts[id] = map[int][]byte{}
-		return answer(w, "InitiateMultipartUploadResult", map[string]string{"Bucket": bucket, "Key": name,
+		return writeXML(w, "InitiateMultipartUploadResult", map[string]string{"Bucket": bucket, "Key": name,
 			"UploadId": id})
 	case r.Method == http.MethodPut && q.Has("partNumber"):
 		n, _ := strconv.Atoi(q.Get("partNumber"))
@@ -132,7 +133,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 			whole = append(whole, parts[n]...)
 		}
 		s.objects[name] = whole
-		return answer(w, "CompleteMultipartUploadResult", map[string]string{"Bucket": bucket, "Key": name,
+		return writeXML(w, "CompleteMultipartUploadResult", map[string]string{"Bucket": bucket, "Key": name,
 			"ETag": tag(whole)})
 	case r.Method == http.MethodPut:
 		if _, ok := s.objects[name]; ok && r.Header.Get("If-None-Match") == "*" {
@@ -153,7 +154,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 
 func tag(b []byte) string { return fmt.Sprintf("%q", fmt.Sprintf("%x", md5.Sum(b))) }
 
-func answer(w http.ResponseWriter, name string, fields map[string]string) error {
+func writeXML(w http.ResponseWriter, name string, fields map[string]string) error {
 	w.Header().Set("Content-Type", "application/xml")
 	fmt.Fprintf(w, "<%s>", name)
 	for k, v := range fields {
@@ -204,7 +205,7 @@ func (s *Server) list(w http.ResponseWriter, prefix string) error {
 	return err
 }
 
-// payload reads what came, also in signed chunks, and checks its MD5.
+// payload reads the request body, decodes signed chunks if they are used, and verifies the MD5 checksum.
 func payload(r *http.Request) ([]byte, error) {
 	b, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -223,7 +224,8 @@ func payload(r *http.Request) ([]byte, error) {
 	return b, nil
 }
 
-// unchunk: LENGTH;chunk-signature=…\r\n BYTES \r\n, until a length of 0.
+// unchunk decodes a body of chunks in the form "LENGTH;chunk-signature=...\r\nBYTES\r\n". A length
+// of 0 ends the body.
 func unchunk(b []byte) (out []byte, err error) {
 	in := bufio.NewReader(bytes.NewReader(b))
 	for {
