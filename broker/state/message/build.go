@@ -10,12 +10,13 @@ import (
 	"github.com/contrailmq/contrail/broker/base/checksum"
 )
 
-// Draft is a message before the log gave it its place. Slices are read, not kept.
+// Draft is a message that has no queue offset, log position or store time yet. Append copies its
+// slices and does not retain them.
 type Draft struct {
 	Topic          []byte
 	Body           []byte
 	Properties     []byte
-	More           []byte // properties appended behind Properties
+	More           []byte // additional properties, appended after Properties
 	QueueID        int32
 	Flag           int32
 	SysFlag        int32
@@ -26,7 +27,7 @@ type Draft struct {
 	PreparedOffset int64
 }
 
-// DraftOf is a stored message as a draft of another copy of it: all of it but its place. Slices are v's.
+// DraftOf returns a draft for storing another copy of v. Its slices alias v.
 func DraftOf(v View) Draft {
 	return Draft{
 		Topic: v.Topic(), Body: v.Body(), Properties: v.Properties(), QueueID: v.QueueID(), Flag: v.Flag(),
@@ -36,8 +37,9 @@ func DraftOf(v View) Draft {
 	}
 }
 
-// Append appends the stored form of d to buf; queue offset, position and store time are zero until Place. Topic must be
-// at most 255 bytes and Properties with More at most MaxProperties-1: callers refuse longer ones with their own code.
+// Append appends the stored form of d to buf. The queue offset, position and store time are zero
+// until Place sets them. The caller must ensure that Topic is at most 255 bytes, and that
+// Properties and More total at most MaxProperties-1.
 func Append(buf []byte, d *Draft) []byte {
 	magic, width := uint32(MagicV1), 1
 	if len(d.Topic) > 127 {
@@ -104,7 +106,7 @@ func grow(buf []byte, n int) []byte {
 	return append(buf, make([]byte, n)...)
 }
 
-// Place writes what the log decides into a stored message: its queue, queue offset, position and store time (ms).
+// Place sets the queue ID, queue offset, log position and store time of a stored message.
 func Place(v View, queueID int32, queueOffset, position, storeMillis int64) {
 	be := binary.BigEndian
 	be.PutUint32(v[offQueueID:], uint32(queueID))
@@ -113,7 +115,8 @@ func Place(v View, queueID int32, queueOffset, position, storeMillis int64) {
 	be.PutUint64(v[v.storeTimeAt():], uint64(storeMillis))
 }
 
-// AppendOffsetID appends the offset message id: upper-case hex of store host, port and position.
+// AppendOffsetID appends an offset message ID to dst: the store host, port and log position in
+// upper-case hex.
 func AppendOffsetID(dst []byte, store netip.AddrPort, position int64) []byte {
 	var host [20]byte
 	for b := host[:putHost(host[:], store)]; len(b) > 0; b = b[4:] {
@@ -122,18 +125,19 @@ func AppendOffsetID(dst []byte, store netip.AddrPort, position int64) []byte {
 	return appendHex(appendHex(dst, uint32(position>>32)), uint32(position))
 }
 
-// appendHex appends eight upper-case digits, all made at once.
+// appendHex appends n as eight upper-case hex digits, computed in parallel in one 64-bit word.
 func appendHex(dst []byte, n uint32) []byte {
 	const each = 0x0101010101010101
 	x := uint64(n)
 	x = (x | x<<16) & 0x0000ffff0000ffff
 	x = (x | x<<8) & 0x00ff00ff00ff00ff
-	x = (x | x<<4) & (15 * each) // a digit's value in each byte
+	x = (x | x<<4) & (15 * each) // each byte now holds one nibble
 	letters := (x + 6*each) >> 4 & each
 	return binary.BigEndian.AppendUint64(dst, x+'0'*each+letters*('A'-'0'-10))
 }
 
-// ParseOffsetID takes an offset message id apart: 32 hex digits (IPv4) or 56 (IPv6).
+// ParseOffsetID returns the store host and log position in an offset message ID, which has 32 hex
+// digits for IPv4 or 56 for IPv6.
 func ParseOffsetID(id string) (netip.AddrPort, int64, error) {
 	raw, err := hex.DecodeString(strings.ToLower(id))
 	if err != nil || (len(raw) != 16 && len(raw) != 28) {

@@ -11,9 +11,9 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Compression is how clients compressed a body: "lz4", "zstd" or "zlib"
-// (org.apache.rocketmq.common.compression.CompressionType; bits that it does not know are zlib, too), or "gzip" for
-// gRPC clients. "": they did not.
+// Compression returns the algorithm with which the client compressed the body: "lz4", "zstd",
+// "zlib", "gzip" (used by gRPC clients), or "" for none. Unknown types are treated as zlib
+// (org.apache.rocketmq.common.compression.CompressionType).
 func (v View) Compression() string { return compression(v.Body(), v.SysFlag()) }
 
 func compression(body []byte, flags int32) string {
@@ -30,7 +30,7 @@ func compression(body []byte, flags int32) string {
 	return "zlib"
 }
 
-// Inflater gives plain bodies. Its readers and its buffer are used again; the zero value is ready.
+// Inflater decompresses message bodies, reusing its readers and buffer. The zero value is ready to use.
 type Inflater struct {
 	in   bytes.Reader
 	out  bytes.Buffer
@@ -40,25 +40,26 @@ type Inflater struct {
 	zstd *zstd.Decoder
 }
 
-const windowMax = 8 << 20 // of zstd, which asks for as much memory as its sender says
+const maxZstdWindow = 8 << 20 // limits zstd's memory use, which the sender would otherwise control
 
-// Plain is a message's body, inflated when its flags say that it is compressed, and cut after limit bytes: a body may
-// be compressed a thousandfold. Beside an error stands what was read before it. It is valid until the next call.
+// Plain returns v's body, decompressed if necessary and truncated to limit bytes, because a body
+// can expand a thousandfold. cut reports whether it was truncated. On error, plain holds the bytes
+// decoded so far. It is valid until the next call.
 func (f *Inflater) Plain(v View, limit int) (plain []byte, cut bool, err error) {
 	return f.PlainBody(v.Body(), v.SysFlag(), limit)
 }
 
-// wholeMax limits how far Whole decompresses a body.
-const wholeMax = 64 << 20
+// maxWholeBytes limits how far Whole decompresses a body.
+const maxWholeBytes = 64 << 20
 
 // Whole returns the complete body as the producer gave it to its client. If it cannot be decompressed, Whole returns
 // the stored bytes and a note that says so. The body is valid until the next call.
 func (f *Inflater) Whole(v View) (body []byte, note string) {
-	plain, cut, err := f.Plain(v, wholeMax)
+	plain, cut, err := f.Plain(v, maxWholeBytes)
 	switch {
 	case cut:
 		return v.Body(), fmt.Sprintf("still compressed (%s) because it expands to more than %d MiB", v.Compression(),
-			wholeMax>>20)
+			maxWholeBytes>>20)
 	case err != nil:
 		return v.Body(), fmt.Sprintf("as stored: it is marked as compressed (%s) but cannot be decompressed",
 			v.Compression())
@@ -102,8 +103,8 @@ func (f *Inflater) reader(kind string) (io.Reader, error) {
 		f.lz4.Reset(&f.in)
 		return f.lz4, nil
 	case "zstd":
-		if f.zstd == nil { // with a concurrency of 1 it has no goroutines, and needs no Close
-			f.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowMax),
+		if f.zstd == nil { // with a concurrency of 1, the decoder starts no goroutines and needs no Close
+			f.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow),
 				zstd.WithDecoderLowmem(true))
 		}
 		if err == nil {

@@ -1,10 +1,11 @@
 package message
 
-// PropLiteTopic names a message's lite topic: one of the many small queues of a topic of type LITE.
+// PropLiteTopic is the property that names a message's lite topic, one of the many small queues in
+// a topic of type LITE.
 const PropLiteTopic = "__LITE_TOPIC"
 
-// LiteQueues is the first queue id of lite topics. Those below it are a topic's own queues.
+// LiteQueues is the lowest queue ID used for lite topics. Lower IDs are regular queues.
 const LiteQueues = 1 << 20
 
-// IsLite says that a queue is a lite topic.
+// IsLite reports whether queueID belongs to a lite topic.
 func IsLite(queueID int32) bool { return queueID >= LiteQueues }

@@ -1,17 +1,18 @@
 package message
 
-// A consumer group's own topics begin so (org.apache.rocketmq.common.MixAll): what it is given again, and what it gave
-// up.
+// Name prefixes of a consumer group's retry and dead-letter topics
+// (org.apache.rocketmq.common.MixAll).
 const (
 	RetryPrefix = "%RETRY%"
 	DeadPrefix  = "%DLQ%"
 )
 
-// PopRetryMark stands between group and topic in the name of a pop retry topic, and in no other name
-// (org.apache.rocketmq.common.KeyBuilder.buildPopRetryTopicV2).
+// PopRetryMark separates the group from the topic in the name of a pop retry topic
+// (org.apache.rocketmq.common.KeyBuilder.buildPopRetryTopicV2). No other name contains it.
 const PopRetryMark = '+'
 
-// OwnerOf is the consumer group whose own a topic is; not ok: it is nobody's.
+// OwnerOf returns the consumer group that owns a retry or dead-letter topic. ok is false for any
+// other topic.
 func OwnerOf[T ~string | ~[]byte](topic T) (group T, ok bool) {
 	for _, prefix := range []string{RetryPrefix, DeadPrefix} {
 		if len(topic) > len(prefix) && string(topic[:len(prefix)]) == prefix {

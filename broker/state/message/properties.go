@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// Property names that clients and the broker give a meaning to (org.apache.rocketmq.common.message.MessageConst).
+// Names of the properties that clients or the broker interpret
+// (org.apache.rocketmq.common.message.MessageConst).
 const (
 	PropKeys          = "KEYS"
 	PropTags          = "TAGS"
@@ -27,47 +28,49 @@ const (
 	PropTransactionID = "__transactionId__"
 	PropOriginMsgID   = "ORIGIN_MESSAGE_ID"
 	PropTraceContext  = "TRACE_CONTEXT"
-	PropReconsumeTime = "RECONSUME_TIME"      // of a message that a consumer sends to its retry topic itself
-	PropMaxReconsume  = "MAX_RECONSUME_TIMES" // likewise
+	PropReconsumeTime = "RECONSUME_TIME"      // retry count, set by a consumer that sends its own retry
+	PropMaxReconsume  = "MAX_RECONSUME_TIMES" // retry limit, set along with PropReconsumeTime
 	PropTraceparent   = "traceparent"
 
 	PropTimerDelaySec      = "TIMER_DELAY_SEC"
 	PropTimerDelayMillis   = "TIMER_DELAY_MS"
 	PropTimerDeliverMillis = "TIMER_DELIVER_MS"
-	PropTimerOutMillis     = "TIMER_OUT_MS"         // when it is due, ms, 13 digits: the broker's
-	PropTimerDelUniqKey    = "TIMER_DEL_UNIQKEY"    // cancels the scheduled message of that key
-	PropResentFrom         = "CONTRAIL_RESENT_FROM" // offset message id of the dead letter that this is a copy of
+	PropTimerOutMillis     = "TIMER_OUT_MS"         // due time in Unix milliseconds, 13 digits; set by the broker
+	PropTimerDelUniqKey    = "TIMER_DEL_UNIQKEY"    // cancels the scheduled message with this key
+	PropResentFrom         = "CONTRAIL_RESENT_FROM" // offset message ID of the dead letter that was resent
 	PropResentBy           = "CONTRAIL_RESENT_BY"
-	PropResentChange       = "CONTRAIL_RESENT_CHANGE" // what that copy has instead of the letter's own
-	PropTxnClient          = "CONTRAIL_TXN_CLIENT"    // of a half message: id of the client that sent it
-	PropDeadReason         = "CONTRAIL_DEAD_REASON"   // of a dead letter: why it is one, as below
+	PropResentChange       = "CONTRAIL_RESENT_CHANGE" // what was changed when the dead letter was resent
+	PropTxnClient          = "CONTRAIL_TXN_CLIENT"    // ID of the client that sent a half message
+	PropDeadReason         = "CONTRAIL_DEAD_REASON"   // why a message was dead-lettered; see DeadFailed
 	PropPopCheckpoint      = "POP_CK"
 )
 
-// Why a message became a dead letter: what came of its last delivery. A letter that does not say so is older than the
-// property, or its broker did not know.
+// Values of PropDeadReason, which describe the last delivery. The property is absent if the dead
+// letter predates it or the broker did not know the reason.
 const (
-	DeadFailed  = "failed"   // the consumer said that it could not consume it, and its attempts were used up
-	DeadTimeout = "timeout"  // nobody acknowledged it within its invisible time, and its attempts were used up
-	DeadGivenUp = "given-up" // the consumer asked for it
+	DeadFailed  = "failed"   // the consumer reported a failure on the last attempt
+	DeadTimeout = "timeout"  // the invisible time of the last attempt expired without an ack
+	DeadGivenUp = "given-up" // the consumer asked for the message to be dead-lettered
 )
 
-// Separators of the property run.
+// Separators in encoded properties.
 const (
 	NameEnd  = 0x01
 	ValueEnd = 0x02
 )
 
-// MaxProperties is the longest property run: its length is a signed 16-bit number on the wire.
+// MaxProperties is the maximum size of the encoded properties, in bytes. Their length is a signed
+// 16-bit integer on the wire.
 const MaxProperties = 32767
 
-// NextProperty splits the first property off an encoded run. ok is false at the end; a run without separator is its
-// end. A piece without a name's end is no property and is passed over, as Java does: it must not hide the name behind
-// it.
+// NextProperty decodes the first property in run and returns the remaining bytes. ok is false if
+// there are no more properties. The final ValueEnd is optional. As in Java, an item without a
+// NameEnd is skipped, so it does not become part of the next name.
 func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
 	from, named := 0, -1
 	for i := 0; i < len(run); i++ {
-		// Eight bytes at a time, up to the first one below 3. Names and values are too short for bytes.IndexByte.
+		// Scan eight bytes at a time for a byte below 3. Names and values are too short for
+		// bytes.IndexByte to pay off.
 		for ; i+8 < len(run); i += 8 {
 			word := binary.LittleEndian.Uint64(run[i : i+8])
 			if low := (word - 0x0303030303030303) &^ word & 0x8080808080808080; low != 0 {
@@ -90,7 +93,8 @@ func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
 	return run[from:named], run[named+1:], nil, true
 }
 
-// CutEnd takes the properties of end off a run that has others before them; false: it ends otherwise, and stays whole.
+// CutEnd removes the trailing properties end from run. If run does not consist of other properties
+// followed by end, CutEnd returns it unchanged and false.
 func CutEnd(run, end []byte) (before []byte, ok bool) {
 	n := len(run) - len(end)
 	if len(end) == 0 || n <= 0 || run[n-1] != ValueEnd || string(run[n:]) != string(end) {
@@ -99,7 +103,8 @@ func CutEnd(run, end []byte) (before []byte, ok bool) {
 	return run[:n], true
 }
 
-// Property finds one property in an encoded run; nil if it is absent. The last of equal names wins, as in Java's map.
+// Property returns the value of the named property in run, or nil if it is absent. If the name is
+// repeated, the last value wins, as in Java.
 func Property(run []byte, name string) []byte {
 	var found []byte
 	for {
@@ -114,7 +119,7 @@ func Property(run []byte, name string) []byte {
 	}
 }
 
-// AppendProperty appends one property to an encoded run, closing an open last value first.
+// AppendProperty appends a property to run, first terminating the previous value if necessary.
 func AppendProperty(run []byte, name, value string) []byte {
 	if n := len(run); n > 0 && run[n-1] != ValueEnd {
 		run = append(run, ValueEnd)
@@ -125,7 +130,7 @@ func AppendProperty(run []byte, name, value string) []byte {
 	return append(run, ValueEnd)
 }
 
-// Without is a property run without some names.
+// Without returns a copy of run without the named properties.
 func Without(run []byte, names ...string) []byte {
 	kept, rest := run[:0:0], run
 	for {
@@ -140,7 +145,8 @@ func Without(run []byte, names ...string) []byte {
 	}
 }
 
-// PropertyMap decodes a run. It allocates: for tools and pages only.
+// PropertyMap decodes run into a map. It allocates, so it is meant for tools and the console rather
+// than the hot path.
 func PropertyMap(run []byte) map[string]string {
 	m := map[string]string{}
 	for {
@@ -153,8 +159,8 @@ func PropertyMap(run []byte) map[string]string {
 	}
 }
 
-// Keys are the keys in a value of KEYS: a blank divides them, and nothing else does
-// (org.apache.rocketmq.common.message.MessageConst.KEY_SEPARATOR).
+// Keys yields the non-empty keys in the value of a KEYS property. Only the space character
+// separates keys (org.apache.rocketmq.common.message.MessageConst.KEY_SEPARATOR).
 func Keys[T ~string | ~[]byte](value T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for from, at := 0, 0; at <= len(value); at++ {
@@ -169,7 +175,7 @@ func Keys[T ~string | ~[]byte](value T) iter.Seq[T] {
 	}
 }
 
-// HasKey says whether a value of KEYS has a key.
+// HasKey reports whether the value of a KEYS property contains key.
 func HasKey(value, key string) bool {
 	for k := range Keys(value) {
 		if k == key {
@@ -179,7 +185,8 @@ func HasKey(value, key string) bool {
 	return false
 }
 
-// TagHash is Java's String.hashCode of a tag: 31-polynomial over UTF-16 units; 0 for no tag.
+// TagHash returns Java's String.hashCode of tag, which is computed over UTF-16 code units. It is 0
+// for an empty tag.
 func TagHash(tag []byte) int32 {
 	var h int32
 	ascii := true

@@ -2,9 +2,9 @@ package message
 
 import "strings"
 
-// Reserved are the names that the broker gives a meaning to
-// (org.apache.rocketmq.common.message.MessageConst.STRING_HASH_SET). __SHARDINGKEY and __transactionId__ are not among
-// them: SDKs read those.
+// Reserved is the set of system property names
+// (org.apache.rocketmq.common.message.MessageConst.STRING_HASH_SET). It omits __SHARDINGKEY and
+// __transactionId__, because SDKs read them.
 var Reserved = nameSet("TRACE_ON MSG_REGION KEYS TAGS WAIT DELAY RETRY_TOPIC REAL_TOPIC REAL_QID TRAN_MSG PGROUP MIN_OFFSET MAX_OFFSET BUYER_ID ORIGIN_MESSAGE_ID " +
 	"TRANSFER_FLAG CORRECTION_FLAG MQ2_FLAG RECONSUME_TIME UNIQ_KEY MAX_RECONSUME_TIMES CONSUME_START_TIME POP_CK POP_CK_OFFSET 1ST_POP_TIME TRAN_PREPARED_QUEUE_OFFSET DUP_INFO " +
 	"EXTEND_UNIQ_INFO INSTANCE_ID CORRELATION_ID REPLY_TO_CLIENT TTL ARRIVE_TIME PUSH_REPLY_TIME CLUSTER MSG_TYPE INNER_MULTI_QUEUE_OFFSET TIMER_DELAY_MS TIMER_DELAY_SEC TIMER_DELIVER_MS " +

@@ -31,7 +31,7 @@ const (
 	knownFlags          = 0x7FF
 )
 
-// Offsets of fixed fields.
+// Byte offsets of the fixed fields, and the minimum size of a message.
 const (
 	offMagic       = 4
 	offBodyCRC     = 8
@@ -45,13 +45,13 @@ const (
 	minSize        = 48 + 8 + 8 + 8 + 4 + 8 + 4 + 1 + 2
 )
 
-// ErrTruncated is returned for bytes that end inside a message.
+// ErrTruncated indicates that the input ends in the middle of a message.
 var ErrTruncated = errors.New("message: bytes end inside the message")
 
-// View is one stored message in place.
+// View is an encoded stored message. Its methods read fields in place, without copying.
 type View []byte
 
-// Parse returns the message at the start of b, cut to its length, after checking every length in it.
+// Parse returns the message at the start of b, after validating all its lengths. The result aliases b.
 func Parse(b []byte) (View, error) {
 	if len(b) < minSize {
 		return nil, ErrTruncated
@@ -84,7 +84,7 @@ func Parse(b []byte) (View, error) {
 	return v, nil
 }
 
-// First splits the first message off a run whose messages were parsed before.
+// First splits the first message off a sequence of messages that have already been validated.
 func First(run []byte) (v View, rest []byte) {
 	total := binary.BigEndian.Uint32(run)
 	return View(run[:total:total]), run[total:]
@@ -117,74 +117,76 @@ func (v View) topicLen(at int) int {
 }
 func (v View) topicAt() int { at := v.bodyAt(); return at + 4 + v.BodySize() }
 
-// Magic is MagicV1 or MagicV2.
+// Magic returns MagicV1 or MagicV2.
 func (v View) Magic() uint32 { return binary.BigEndian.Uint32(v[offMagic:]) }
 
-// BodyCRC is CRC-32 (IEEE) of the body without its top bit.
+// BodyCRC returns the stored CRC-32 (IEEE) of the body, which has its top bit cleared.
 func (v View) BodyCRC() uint32 { return binary.BigEndian.Uint32(v[offBodyCRC:]) }
 
-// EnvelopeSum is CRC-32C of all but the body: with BodyCRC it covers the message.
+// EnvelopeSum computes the CRC-32C of everything except the body. Together with BodyCRC, it covers
+// the whole message.
 func (v View) EnvelopeSum() uint32 {
 	body := v.bodyAt() + 4
 	return checksum.Castagnoli(checksum.Castagnoli(0, v[:body]), v[body+v.BodySize():])
 }
 
-// Whole says that the body is the one that was stored.
+// Whole reports whether the body matches its stored checksum.
 func (v View) Whole() bool {
 	_, whole := v.CheckBody()
 	return whole
 }
 
-// CheckBody is Whole, and gives all bits of the body's CRC-32.
+// CheckBody is like Whole, but also returns the full 32-bit CRC of the body.
 func (v View) CheckBody() (sum uint32, whole bool) {
 	sum = checksum.IEEE(v.Body())
 	return sum, sum&0x7fffffff == v.BodyCRC()
 }
 
-// QueueID is the queue within the topic.
+// QueueID returns the ID of the message's queue within its topic.
 func (v View) QueueID() int32 { return int32(binary.BigEndian.Uint32(v[offQueueID:])) }
 
-// Flag is the user's flag.
+// Flag returns the application-defined flag.
 func (v View) Flag() int32 { return int32(binary.BigEndian.Uint32(v[offFlag:])) }
 
-// QueueOffset is the message's number within its queue.
+// QueueOffset returns the message's offset in its queue.
 func (v View) QueueOffset() int64 { return int64(binary.BigEndian.Uint64(v[offQueueOffset:])) }
 
-// Position is the message's physical offset: its logical position in the log.
+// Position returns the message's logical position in the log, which RocketMQ calls the physical offset.
 func (v View) Position() int64 { return int64(binary.BigEndian.Uint64(v[offPosition:])) }
 
-// SysFlag holds the system's flags.
+// SysFlag returns the system flags, such as FlagCompressed.
 func (v View) SysFlag() int32 { return int32(binary.BigEndian.Uint32(v[offSysFlag:])) }
 
-// BornTime is the producer's clock, ms.
+// BornTime returns the creation time by the producer's clock, in Unix milliseconds.
 func (v View) BornTime() int64 { return int64(binary.BigEndian.Uint64(v[offBornTime:])) }
 
-// StoreTime is the leader's clock at append, ms.
+// StoreTime returns the time at which the leader appended the message, in Unix milliseconds.
 func (v View) StoreTime() int64 { return int64(binary.BigEndian.Uint64(v[v.storeTimeAt():])) }
 
-// BornHost is the producer's address as the broker saw it.
+// BornHost returns the producer's address as seen by the broker.
 func (v View) BornHost() netip.AddrPort {
 	return readHost(v[offBornHost:], v.SysFlag()&FlagBornHostV6 != 0)
 }
 
-// StoreHost is the broker's advertised address.
+// StoreHost returns the broker's advertised address.
 func (v View) StoreHost() netip.AddrPort {
 	return readHost(v[v.storeHostAt():], v.SysFlag()&FlagStoreHostV6 != 0)
 }
 
-// ReconsumeTimes counts the retries before this copy.
+// ReconsumeTimes returns the message's retry count.
 func (v View) ReconsumeTimes() int32 { return int32(binary.BigEndian.Uint32(v[v.afterHosts():])) }
 
-// PreparedOffset is the position of the half message that this one commits, or 0.
+// PreparedOffset returns the queue offset of the half message from which this message was made, or
+// 0 if there is none.
 func (v View) PreparedOffset() int64 { return int64(binary.BigEndian.Uint64(v[v.afterHosts()+4:])) }
 
-// BodySize is the length of the stored (perhaps compressed) body.
+// BodySize returns the size of the stored body, which may be compressed.
 func (v View) BodySize() int { return int(binary.BigEndian.Uint32(v[v.bodyAt():])) }
 
-// Body is the stored body.
+// Body returns the stored body.
 func (v View) Body() []byte { at := v.bodyAt() + 4; return v[at : at+v.BodySize()] }
 
-// Topic is the topic's name.
+// Topic returns the topic name.
 func (v View) Topic() []byte {
 	at := v.topicAt()
 	n := v.topicLen(at)
@@ -192,7 +194,7 @@ func (v View) Topic() []byte {
 	return v[at : at+n]
 }
 
-// Properties is the encoded property run.
+// Properties returns the encoded properties.
 func (v View) Properties() []byte {
 	at := v.topicAt()
 	at += v.topicWidth() + v.topicLen(at)
