@@ -6,17 +6,17 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// place is how far a consumer group has consumed a lite topic.
-type place struct {
+// groupOffset is a consumer group's committed offset in a lite topic.
+type groupOffset struct {
 	offset, micros int64
 	group          int32
-	next           int32 // of the lite topic's places; none: the last one
+	next           int32 // next element in the lite topic's list, or none
 }
 
-// eachPlace calls f with the places of groups that are there.
-func (t *Table) eachPlace(l *topic, f func(group string, p *place)) {
-	for k := l.place; k != none; {
-		p := t.places.at(k)
+// eachOffset calls f with each offset in l, skipping deleted groups.
+func (t *Table) eachOffset(l *topic, f func(group string, p *groupOffset)) {
+	for k := l.firstOffset; k != none; {
+		p := t.offsets.at(k)
 		if group := t.groups[p.group]; group != "" {
 			f(group, p)
 		}
@@ -24,14 +24,14 @@ func (t *Table) eachPlace(l *topic, f func(group string, p *place)) {
 	}
 }
 
-// findPlace gives the number of a group's place; none: it has none.
-func (t *Table) findPlace(l *topic, group string) int32 {
+// findOffset returns the index of group's offset in l, or none.
+func (t *Table) findOffset(l *topic, group string) int32 {
 	number, ok := t.numbers[group]
 	if !ok {
 		return none
 	}
-	for k := l.place; k != none; {
-		p := t.places.at(k)
+	for k := l.firstOffset; k != none; {
+		p := t.offsets.at(k)
 		if p.group == number {
 			return k
 		}
@@ -40,7 +40,7 @@ func (t *Table) findPlace(l *topic, group string) int32 {
 	return none
 }
 
-// Place implements offset.Apart: the offset that a group committed in a lite topic.
+// Place implements offset.Apart. It returns the offset that a group committed in a lite topic.
 func (t *Table) Place(k offset.Key) (offset.Commit, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -48,15 +48,16 @@ func (t *Table) Place(k offset.Key) (offset.Commit, bool) {
 	if !ok {
 		return offset.Commit{}, false
 	}
-	n := t.findPlace(t.topics.at(i), k.Group)
+	n := t.findOffset(t.topics.at(i), k.Group)
 	if n == none {
 		return offset.Commit{}, false
 	}
-	p := t.places.at(n)
+	p := t.offsets.at(n)
 	return offset.Commit{Offset: p.offset, AtMicros: p.micros}, true
 }
 
-// Commit implements offset.Apart. A commit in a lite topic that is gone is one that was on its way when it went.
+// Commit implements offset.Apart. It ignores commits to unknown lite topics, which can expire while
+// a commit is in flight.
 func (t *Table) Commit(k offset.Key, c offset.Commit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,43 +65,44 @@ func (t *Table) Commit(k offset.Key, c offset.Commit) {
 	if !ok {
 		return
 	}
-	n := t.findPlace(t.topics.at(i), k.Group)
+	n := t.findOffset(t.topics.at(i), k.Group)
 	if n == none {
-		n = t.places.take()
-		*t.places.edit(n) = place{group: t.number(k.Group), next: none}
-		t.appendPlace(i, n)
+		n = t.offsets.alloc()
+		*t.offsets.edit(n) = groupOffset{group: t.groupNumber(k.Group), next: none}
+		t.appendOffset(i, n)
 	}
-	p := t.places.edit(n)
+	p := t.offsets.edit(n)
 	p.offset, p.micros = c.Offset, c.AtMicros
 }
 
-// appendPlace puts a place behind the others, so that their order follows from the log. Those of deleted groups go.
-func (t *Table) appendPlace(i, n int32) {
+// appendOffset appends offset n to the list of lite topic i, so that the list's order depends only
+// on the log. It also frees the offsets of deleted groups.
+func (t *Table) appendOffset(i, n int32) {
 	var live []int32
-	for k := t.topics.at(i).place; k != none; {
-		p := t.places.at(k)
+	for k := t.topics.at(i).firstOffset; k != none; {
+		p := t.offsets.at(k)
 		next := p.next
 		if t.groups[p.group] == "" {
-			t.places.give(k)
+			t.offsets.release(k)
 		} else {
 			live = append(live, k)
 		}
 		k = next
 	}
 	live = append(live, n)
-	t.topics.edit(i).place = live[0]
+	t.topics.edit(i).firstOffset = live[0]
 	for at, k := range live {
 		next := int32(none)
 		if at+1 < len(live) {
 			next = live[at+1]
 		}
-		if t.places.at(k).next != next {
-			t.places.edit(k).next = next
+		if t.offsets.at(k).next != next {
+			t.offsets.edit(k).next = next
 		}
 	}
 }
 
-func (t *Table) number(group string) int32 {
+func (t *Table) groupNumber(group string) int32 {
 	n, ok := t.numbers[group]
 	if !ok {
 		n = int32(len(t.groups))
@@ -111,12 +113,12 @@ func (t *Table) number(group string) int32 {
 	return n
 }
 
-// DropGroup forgets a group that was deleted.
+// DropGroup discards the offsets of a deleted group.
 func (t *Table) DropGroup(group string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n, ok := t.numbers[group]; ok {
-		t.groups = append([]string(nil), t.groups...) // snapshots keep what they have
+		t.groups = append([]string(nil), t.groups...) // copy, because snapshots share the slice
 		t.groups[n] = ""
 		delete(t.numbers, group)
 	}

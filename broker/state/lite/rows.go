@@ -6,16 +6,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// rows are the places of messages whose segments have no sidecar yet, in the order of the log. A message refers to the
-// one before it in its lite topic, and to one further back, so that any offset is found in steps that grow as the
-// logarithm of how far it is (Myers, An applicative random-access stack, 1983).
+// rows indexes the messages whose segments have no sidecar yet, in log order. Each row links to the
+// previous row of its lite topic and to one further back, so that finding an offset takes a
+// logarithmic number of steps (Myers, "An applicative random-access stack", 1983).
 type rows struct {
-	segments []*rowsOf // oldest first
-	next     int64     // number of the next row; the first one is 1
+	segments []*segmentRows // oldest first
+	next     int64          // number of the next row; numbering starts at 1
 }
 
-// rowsOf is the rows of one segment. They grow in pieces: nothing is copied, and nobody waits for a copy.
-type rowsOf struct {
+// segmentRows holds the rows of one segment. They are stored in chunks, so growing never copies them.
+type segmentRows struct {
 	seq    uint64
 	first  int64 // number of its first row
 	n      int64
@@ -29,18 +29,18 @@ type row struct {
 	size                uint32
 	tag                 int32
 	sum                 uint32
-	before, jump        uint32 // how many rows back; 0: there is none
+	before, jump        uint32 // distance back to the linked rows; 0 if there is none
 }
 
-// segment begins the rows of a segment, or goes on with them.
+// segment makes seq the segment to which rows are added.
 func (s *rows) segment(seq uint64) {
 	if n := len(s.segments); n > 0 && s.segments[n-1].seq == seq {
 		return
 	}
-	s.segments = append(s.segments, &rowsOf{seq: seq, first: s.next})
+	s.segments = append(s.segments, &segmentRows{seq: seq, first: s.next})
 }
 
-// at gives a row; nil: its segment has a sidecar.
+// at returns the row with the given number, or nil if it is no longer in memory.
 func (s *rows) at(number int64) *row {
 	for i := len(s.segments) - 1; i >= 0; i-- {
 		if g := s.segments[i]; number >= g.first {
@@ -51,7 +51,7 @@ func (s *rows) at(number int64) *row {
 	return nil
 }
 
-// add appends a row behind the lite topic's newest one, and gives its number.
+// add appends a row and returns its number. before is the number of the lite topic's previous row.
 func (s *rows) add(r queue.Row, offset, before int64) int64 {
 	if len(s.segments) == 0 {
 		s.segment(0)
@@ -84,7 +84,8 @@ func (s *rows) add(r queue.Row, offset, before int64) int64 {
 	return number
 }
 
-// find gives the number of the row with an offset, from a later row of the same lite topic on; 0: it is not here.
+// find searches backward from row number from for the same lite topic's row at offset. It returns
+// the row's number, or 0 if it is not in memory.
 func (s *rows) find(from, offset int64) int64 {
 	for number := from; number > 0; {
 		r := s.at(number)
@@ -106,22 +107,23 @@ func (s *rows) find(from, offset int64) int64 {
 	return 0
 }
 
-// Segment says that what Store is given from here on lies in a segment of the log.
+// Segment sets the log segment for subsequent calls to Store.
 func (t *Table) Segment(seq uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.rows.segment(seq)
 }
 
-// Sealed forgets the rows of segments up to one: their sidecars are written.
+// Sealed discards the rows of the segments up to and including seq, whose sidecars have been written.
 func (t *Table) Sealed(seq uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.rows.segments = slices.DeleteFunc(t.rows.segments, func(g *rowsOf) bool { return g.seq != 0 && g.seq <= seq })
+	t.rows.segments = slices.DeleteFunc(t.rows.segments, func(g *segmentRows) bool { return g.seq != 0 && g.seq <= seq })
 }
 
-// Rows appends to dst up to n rows of a lite topic from an offset on, as far as they are here. first is the lowest
-// offset that is; its end when none is.
+// Rows appends up to n rows of a lite topic to dst, starting at offset, and returns offset as
+// first. If that row is not in memory, Rows appends nothing, and first is the lowest offset that is
+// in memory, or the topic's end offset if none is.
 func (t *Table) Rows(dst []queue.Row, parentName string, id int32, offset int64, n int) (all []queue.Row,
 	first int64) {
 	t.mu.RLock()
@@ -151,13 +153,13 @@ func (t *Table) Rows(dst []queue.Row, parentName string, id int32, offset int64,
 		number -= int64(r.before)
 	}
 	slices.Reverse(dst[at:])
-	if first > offset { // those before are in sidecars: who asks begins there
+	if first > offset { // the caller must read the earlier rows from the sidecars first
 		return dst[:at], first
 	}
 	return dst, first
 }
 
-// firstRow is the lowest offset of a lite topic that is here.
+// firstRow returns the lowest offset of l that is in memory, or l.end if none is.
 func (t *Table) firstRow(l *topic) int64 {
 	number, r := l.row, t.rows.at(l.row)
 	if l.row <= 0 || r == nil {

@@ -10,23 +10,23 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Saved state, varints and length-prefixed names:
+// The saved state consists of varints and length-prefixed names:
 //
-//	version 1 | parents: n, by name: { name | next id | lite topics: n, those first that were written to longest ago:
-//	{ name | id - id before | end | newest position - that before | newest - first position | store time - that before |
-//	places: n, { group's number, its name when it is a new one | end - offset | µs - store time } } }
+//	version 1 | parents: n, by name: { name | next id | lite topics: n, least recently written first:
+//	{ name | ±id | end | ±newest position | newest - first position | ±store time |
+//	offsets: n, { group number, and name on first use | end - offset | commit time - store time, in µs } } }
 //
-// Nothing is saved as long as there never was a lite topic.
+// ± marks the difference from the previous lite topic. Nothing is saved while the table has no parents.
 const saveVersion = 1
 
-// ErrSaved is state that Encode did not write.
+// ErrSaved indicates that the input to Restore is malformed.
 var ErrSaved = errors.New("lite: saved state is malformed")
 
-// Snapshot is the table as it was. It is read without a lock.
+// Snapshot is an immutable copy of a Table. It can be read without locking.
 type Snapshot struct {
 	parents []savedParent
 	topics  slab[topic]
-	places  slab[place]
+	offsets slab[groupOffset]
 	groups  []string
 }
 
@@ -35,11 +35,11 @@ type savedParent struct {
 	next, oldest, newest, n int32
 }
 
-// Snapshot gives the table as it is. It costs a pointer for 256 lite topics.
+// Snapshot returns the table's current state. It copies only one pointer per 256 lite topics.
 func (t *Table) Snapshot() *Snapshot {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s := &Snapshot{topics: t.topics.freeze(), places: t.places.freeze(), groups: t.groups[:len(t.groups):len(t.groups)]}
+	s := &Snapshot{topics: t.topics.freeze(), offsets: t.offsets.freeze(), groups: t.groups[:len(t.groups):len(t.groups)]}
 	for name, p := range t.parents {
 		s.parents = append(s.parents, savedParent{name, p.next, p.oldest, p.newest, int32(len(p.byID))})
 	}
@@ -47,7 +47,7 @@ func (t *Table) Snapshot() *Snapshot {
 	return s
 }
 
-// Encode writes a snapshot down: equal bytes mean equal tables. Nil: there never was a lite topic.
+// Encode returns the canonical encoding of the snapshot, or nil if it has no parents.
 func (s *Snapshot) Encode() []byte {
 	if len(s.parents) == 0 {
 		return nil
@@ -64,23 +64,23 @@ func (s *Snapshot) Encode() []byte {
 			b = appendName(b, l.name)
 			b = appendNumbers(b, int64(l.id)-int64(last.id), l.end, l.newest-last.newest, l.newest-l.born,
 				l.millis-last.millis)
-			b = s.appendPlaces(b, l, known)
+			b = s.appendOffsets(b, l, known)
 			last = l
 		}
 	}
 	return b
 }
 
-func (s *Snapshot) appendPlaces(b []byte, l *topic, known map[int32]uint64) []byte {
+func (s *Snapshot) appendOffsets(b []byte, l *topic, known map[int32]uint64) []byte {
 	n := 0
-	for k := l.place; k != none; k = s.places.at(k).next {
-		if s.groups[s.places.at(k).group] != "" {
+	for k := l.firstOffset; k != none; k = s.offsets.at(k).next {
+		if s.groups[s.offsets.at(k).group] != "" {
 			n++
 		}
 	}
 	b = binary.AppendUvarint(b, uint64(n))
-	for k := l.place; k != none; k = s.places.at(k).next {
-		p := s.places.at(k)
+	for k := l.firstOffset; k != none; k = s.offsets.at(k).next {
+		p := s.offsets.at(k)
 		group := s.groups[p.group]
 		if group == "" {
 			continue
@@ -110,7 +110,7 @@ func appendNumbers(b []byte, all ...int64) []byte {
 	return b
 }
 
-// decoder reads what Encode wrote; after the first error it gives zeros.
+// decoder reads the output of Encode. After the first error, it returns zero values.
 type decoder struct {
 	b   []byte
 	bad bool
@@ -149,7 +149,7 @@ func (d *decoder) name() string {
 	return s
 }
 
-// Restore takes what Encode gave, into an empty table.
+// Restore loads the output of Encode into an empty table.
 func (t *Table) Restore(b []byte) error {
 	if len(b) == 0 {
 		return nil
@@ -170,7 +170,7 @@ func (t *Table) Restore(b []byte) error {
 		t.parents[name] = p
 		last := topic{}
 		for range n {
-			l := topic{name: d.name(), row: none, place: none}
+			l := topic{name: d.name(), row: none, firstOffset: none}
 			l.id, l.end = last.id+int32(d.number()), d.number()
 			l.newest = last.newest + d.number()
 			l.born = l.newest - d.number()
@@ -182,11 +182,11 @@ func (t *Table) Restore(b []byte) error {
 			}
 			last = l
 			var ok bool
-			l.place, groups, ok = t.restorePlaces(d, &l, groups)
+			l.firstOffset, groups, ok = t.restoreOffsets(d, &l, groups)
 			if !ok {
 				return fmt.Errorf("%w: places of queue %d of %.100q", ErrSaved, l.id, name)
 			}
-			i := t.topics.take()
+			i := t.topics.alloc()
 			*t.topics.edit(i) = l
 			p.byName[l.name], p.byID[l.id] = i, i
 			p.messages += l.end
@@ -200,24 +200,25 @@ func (t *Table) Restore(b []byte) error {
 	return nil
 }
 
-// restorePlaces reads the places of a lite topic. groups are the numbers of the groups that were named so far.
-func (t *Table) restorePlaces(d *decoder, l *topic, groups []int32) (first int32, all []int32, ok bool) {
+// restoreOffsets decodes the consumer offsets of l and returns the head of their list. groups maps
+// the saved group numbers seen so far to the table's; all is groups with any new ones appended.
+func (t *Table) restoreOffsets(d *decoder, l *topic, groups []int32) (first int32, all []int32, ok bool) {
 	first, last := int32(none), int32(none)
 	for range d.count() {
 		n := d.count()
 		if n == len(groups) {
-			groups = append(groups, t.number(d.name()))
+			groups = append(groups, t.groupNumber(d.name()))
 		}
 		if d.bad || n >= len(groups) {
 			return none, groups, false
 		}
-		k := t.places.take()
-		*t.places.edit(k) = place{group: groups[n], next: none, offset: l.end - d.number(),
+		k := t.offsets.alloc()
+		*t.offsets.edit(k) = groupOffset{group: groups[n], next: none, offset: l.end - d.number(),
 			micros: l.millis*1000 + d.number()}
 		if last == none {
 			first = k
 		} else {
-			t.places.edit(last).next = k
+			t.offsets.edit(last).next = k
 		}
 		last = k
 	}

@@ -2,12 +2,12 @@ package lite
 
 import "slices"
 
-// A slab is items in pages. Freezing it costs a pointer for each page: a page that a frozen copy shares is copied when
-// one of its items changes first.
+// A slab stores items in copy-on-write pages. Freezing it copies only the page pointers; a shared
+// page is copied the first time one of its items is modified.
 type slab[T any] struct {
 	pages []*page[T]
 	free  []int32
-	n     int32 // items that were ever in use
+	n     int32 // number of items ever allocated, including free ones
 	epoch uint32
 }
 
@@ -22,8 +22,8 @@ type page[T any] struct {
 	items [pageItems]T
 }
 
-// take gives a free item's number.
-func (s *slab[T]) take() int32 {
+// alloc returns the index of an unused item.
+func (s *slab[T]) alloc() int32 {
 	if n := len(s.free); n > 0 {
 		i := s.free[n-1]
 		s.free = s.free[:n-1]
@@ -37,17 +37,17 @@ func (s *slab[T]) take() int32 {
 	return i
 }
 
-// give takes an item back.
-func (s *slab[T]) give(i int32) {
+// release clears item i and makes it available for reuse.
+func (s *slab[T]) release(i int32) {
 	var zero T
 	*s.edit(i) = zero
 	s.free = append(s.free, i)
 }
 
-// at gives an item to be read.
+// at returns item i for reading.
 func (s *slab[T]) at(i int32) *T { return &s.pages[i>>pageBits].items[i&(pageItems-1)] }
 
-// edit gives an item to be changed, before the next call of freeze.
+// edit returns item i for writing. The pointer must not be used after the next call to freeze.
 func (s *slab[T]) edit(i int32) *T {
 	p := s.pages[i>>pageBits]
 	if p.epoch != s.epoch {
@@ -59,7 +59,7 @@ func (s *slab[T]) edit(i int32) *T {
 	return &p.items[i&(pageItems-1)]
 }
 
-// freeze gives a copy that never changes.
+// freeze returns an immutable copy of the slab.
 func (s *slab[T]) freeze() slab[T] {
 	f := slab[T]{pages: slices.Clone(s.pages), n: s.n}
 	s.epoch++

@@ -9,42 +9,42 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// unknown is the position of a first message of which nothing is known.
+// unknown is the value of topic.born if the first message's position is not known.
 const unknown = -1
 
 // topic is a lite topic.
 type topic struct {
 	name         string
-	born, newest int64 // positions of its first and its newest message
+	born, newest int64 // log positions of the first and the newest message
 	end          int64 // next offset
 	millis       int64 // store time of the newest message
-	row          int64 // of the newest message; none: it is in a sidecar
+	row          int64 // row number of the newest message, or none after a restore
 	id           int32
-	older, newer int32 // lite topics of the parent by when they were written to last; none: there is no such
-	place        int32 // of the first consumer group; none: nobody consumes it
+	older, newer int32 // neighbors in the parent's list, ordered by last write; none at the ends
+	firstOffset  int32 // head of the list of consumer offsets, or none
 }
 
-// parent is the lite topics of one topic.
+// parent holds the lite topics of one topic.
 type parent struct {
 	byName         map[string]int32
 	byID           map[int32]int32
-	next           int32 // id of the next new one
+	next           int32 // queue ID for the next new lite topic
 	oldest, newest int32
-	messages       int64 // that were written to those that are there
+	messages       int64 // total messages written to the existing lite topics
 }
 
-// Table is all lite topics of a broker group. The zero value is not ready: use New.
+// Table holds all lite topics of a broker group. Use New to create one.
 type Table struct {
 	mu      sync.RWMutex
 	parents map[string]*parent
 	topics  slab[topic]
-	places  slab[place]
-	groups  []string // by number; "": a group that was deleted
+	offsets slab[groupOffset]
+	groups  []string // names by group number; "" for a deleted group
 	numbers map[string]int32
 	rows    rows
 }
 
-// New is an empty table.
+// New returns an empty table.
 func New() *Table {
 	t := &Table{}
 	t.resetLocked()
@@ -53,32 +53,32 @@ func New() *Table {
 
 func (t *Table) resetLocked() {
 	t.parents, t.numbers, t.groups = map[string]*parent{}, map[string]int32{}, nil
-	t.topics, t.places, t.rows = slab[topic]{}, slab[place]{}, rows{next: 1}
+	t.topics, t.offsets, t.rows = slab[topic]{}, slab[groupOffset]{}, rows{next: 1}
 }
 
-// Reset forgets everything.
+// Reset empties the table.
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.resetLocked()
 }
 
-// Topic is what is known of a lite topic.
+// Topic describes a lite topic.
 type Topic struct {
 	Name               string
 	ID                 int32
 	End                int64 // next offset
-	BornPos, NewestPos int64 // positions of the first (-1: not known) and the newest message
+	BornPos, NewestPos int64 // log positions of the first message (-1 if unknown) and the newest
 	LastMillis         int64 // store time of the newest message
 }
 
-func (t *Table) shown(i int32) Topic { return t.topics.at(i).shown() }
+func (t *Table) infoAt(i int32) Topic { return t.topics.at(i).info() }
 
-func (l *topic) shown() Topic {
+func (l *topic) info() Topic {
 	return Topic{Name: l.name, ID: l.id, End: l.end, BornPos: l.born, NewestPos: l.newest, LastMillis: l.millis}
 }
 
-// Find gives the lite topic of a name.
+// Find returns the lite topic with the given name.
 func (t *Table) Find(parentName, name string) (Topic, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -90,10 +90,10 @@ func (t *Table) Find(parentName, name string) (Topic, bool) {
 	if !ok {
 		return Topic{}, false
 	}
-	return t.shown(i), true
+	return t.infoAt(i), true
 }
 
-// Queue gives the lite topic of a queue id.
+// Queue returns the lite topic with the given queue ID.
 func (t *Table) Queue(parentName string, id int32) (Topic, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -101,7 +101,7 @@ func (t *Table) Queue(parentName string, id int32) (Topic, bool) {
 	if !ok {
 		return Topic{}, false
 	}
-	return t.shown(i), true
+	return t.infoAt(i), true
 }
 
 func (t *Table) slot(parentName string, id int32) (int32, bool) {
@@ -113,8 +113,8 @@ func (t *Table) slot(parentName string, id int32) (int32, bool) {
 	return i, ok
 }
 
-// NextID is the queue id of a parent's next new lite topic, from an id on: those in use are passed over when all have
-// been given once.
+// NextID returns an unused queue ID for a new lite topic. The search starts at from, or at the
+// parent's next ID if from is 0. IDs wrap around, and those still in use are skipped.
 func (t *Table) NextID(parentName string, from int32) int32 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -127,7 +127,7 @@ func (t *Table) NextID(parentName string, from int32) int32 {
 		id = from
 	}
 	for {
-		if id < message.LiteQueues { // the number ran over
+		if id < message.LiteQueues { // the ID overflowed
 			id = message.LiteQueues
 		}
 		if _, used := p.byID[id]; !used {
@@ -137,7 +137,7 @@ func (t *Table) NextID(parentName string, from int32) int32 {
 	}
 }
 
-// Count is how many lite topics a parent has.
+// Count returns the number of lite topics under a parent.
 func (t *Table) Count(parentName string) int {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -147,14 +147,15 @@ func (t *Table) Count(parentName string) int {
 	return 0
 }
 
-// Total is how many lite topics there are.
+// Total returns the number of lite topics under all parents.
 func (t *Table) Total() int {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return int(t.topics.n) - len(t.topics.free)
 }
 
-// Store takes a message of the log. An error means that the log contradicts itself.
+// Store applies a message to its lite topic, creating the topic if necessary. An error means that
+// the log is inconsistent.
 func (t *Table) Store(parentName string, name []byte, id int32, offset int64, r queue.Row) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -180,17 +181,17 @@ func (t *Table) Store(parentName string, name []byte, id int32, offset int64, r 
 	return nil
 }
 
-// add makes a lite topic. Another one of the name is not that of the newest message any more.
+// add creates a lite topic, replacing any older one with the same name.
 func (t *Table) add(p *parent, name string, id int32, offset, pos int64) int32 {
 	if old, ok := p.byName[name]; ok {
 		t.remove(p, old)
 	}
-	if offset > 0 { // those before are somewhere, or gone
+	if offset > 0 { // recreated after expiry, so this is not its first message
 		pos = unknown
 	}
-	i := t.topics.take()
+	i := t.topics.alloc()
 	*t.topics.edit(i) = topic{name: name, id: id, end: offset, born: pos, row: none, older: none, newer: none,
-		place: none}
+		firstOffset: none}
 	p.byName[name], p.byID[id] = i, i
 	p.messages += offset
 	t.link(p, i)
@@ -200,7 +201,7 @@ func (t *Table) add(p *parent, name string, id int32, offset, pos int64) int32 {
 	return i
 }
 
-// link makes a lite topic the newest.
+// link adds lite topic i at the newest end of p's list.
 func (t *Table) link(p *parent, i int32) {
 	l := t.topics.edit(i)
 	l.older, l.newer = p.newest, none
@@ -239,16 +240,16 @@ func (t *Table) remove(p *parent, i int32) {
 	p.messages -= l.end
 	delete(p.byName, l.name)
 	delete(p.byID, l.id)
-	for k := l.place; k != none; {
-		next := t.places.at(k).next
-		t.places.give(k)
+	for k := l.firstOffset; k != none; {
+		next := t.offsets.at(k).next
+		t.offsets.release(k)
 		k = next
 	}
 	t.unlink(p, i)
-	t.topics.give(i)
+	t.topics.release(i)
 }
 
-// DropTopic forgets the lite topics of a parent that was deleted.
+// DropTopic discards the lite topics of a deleted parent.
 func (t *Table) DropTopic(parentName string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -262,17 +263,18 @@ func (t *Table) DropTopic(parentName string) {
 	delete(t.parents, parentName)
 }
 
-// ExpireMax is how many lite topics go with one call of Expire at most; the others go with the next.
+// ExpireMax is the maximum number of lite topics per parent that one call to Expire removes.
 const ExpireMax = 10_000
 
-// Gone is a lite topic that expired, and the groups that had consumed it.
+// Gone describes an expired lite topic and the groups that had offsets in it.
 type Gone struct {
 	Parent, Name string
 	ID           int32
 	Groups       []string
 }
 
-// Expire removes the lite topics that nobody wrote to since a time, which the parent's settings say; 0: they stay.
+// Expire removes and returns the lite topics that were last written before their parent's cutoff.
+// since returns that cutoff in Unix milliseconds, or 0 if the parent's lite topics never expire.
 func (t *Table) Expire(since func(parentName string) (millis int64)) (gone []Gone) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -281,7 +283,7 @@ func (t *Table) Expire(since func(parentName string) (millis int64)) (gone []Gon
 		for n := 0; n < ExpireMax && p.oldest != none && t.topics.at(p.oldest).millis < limit; n++ {
 			l := t.topics.at(p.oldest)
 			g := Gone{Parent: name, Name: l.name, ID: l.id}
-			t.eachPlace(l, func(group string, _ *place) { g.Groups = append(g.Groups, group) })
+			t.eachOffset(l, func(group string, _ *groupOffset) { g.Groups = append(g.Groups, group) })
 			gone = append(gone, g)
 			t.remove(p, p.oldest)
 		}

@@ -1,7 +1,7 @@
 package lite
 
-// Totals are how many lite topics a parent has, how many messages were written to them, and when the newest one was
-// stored, ms.
+// Totals returns the number of lite topics under a parent, the number of messages written to them,
+// and the newest store time in Unix milliseconds.
 func (t *Table) Totals(parentName string) (topics int, messages, lastMillis int64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

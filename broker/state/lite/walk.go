@@ -2,19 +2,20 @@ package lite
 
 import "iter"
 
-// Consumed is how far a group has consumed a lite topic.
+// Consumed is a consumer group's committed offset in a lite topic.
 type Consumed struct {
 	Group    string
 	Offset   int64
 	AtMicros int64
 }
 
-// Newest gives a parent's lite topics, those first that were written to last.
+// Newest yields a parent's lite topics with their consumer offsets, most recently written first.
+// The slice is reused between iterations.
 func (s *Snapshot) Newest(parentName string) iter.Seq2[Topic, []Consumed] {
 	return s.walk(parentName, func(p *savedParent) int32 { return p.newest }, func(l *topic) int32 { return l.older })
 }
 
-// Oldest gives them the other way round.
+// Oldest is like Newest, but in the opposite order.
 func (s *Snapshot) Oldest(parentName string) iter.Seq2[Topic, []Consumed] {
 	return s.walk(parentName, func(p *savedParent) int32 { return p.oldest }, func(l *topic) int32 { return l.newer })
 }
@@ -30,13 +31,13 @@ func (s *Snapshot) walk(parentName string, first func(*savedParent) int32,
 			for i := first(&p); i != none; {
 				l := s.topics.at(i)
 				places = places[:0]
-				for k := l.place; k != none; k = s.places.at(k).next {
-					p := s.places.at(k)
+				for k := l.firstOffset; k != none; k = s.offsets.at(k).next {
+					p := s.offsets.at(k)
 					if group := s.groups[p.group]; group != "" {
 						places = append(places, Consumed{group, p.offset, p.micros})
 					}
 				}
-				if !yield(l.shown(), places) {
+				if !yield(l.info(), places) {
 					return
 				}
 				i = next(l)
@@ -45,7 +46,7 @@ func (s *Snapshot) walk(parentName string, first func(*savedParent) int32,
 	}
 }
 
-// Parents are the topics that have or had lite topics, and how many there are.
+// Parents returns the current number of lite topics of each parent that has or had any.
 func (t *Table) Parents() map[string]int {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
