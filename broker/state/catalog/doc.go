@@ -1,7 +1,7 @@
-// Package catalog is the replicated metadata of a broker group: its topics and consumer groups, their settings and the
-// rules by which names are accepted. Words: TopicConfig and SubscriptionGroupConfig are RocketMQ's, with its field
-// names and defaults, because they travel as JSON in the same form that clients and mqadmin read.
+// Package catalog holds the replicated metadata of a broker group: its topics, consumer groups and
+// named settings. [Topic] and [Group] use the JSON field names and defaults of RocketMQ's
+// TopicConfig and SubscriptionGroupConfig, because clients and mqadmin read them in that form.
 //
-// Invariants: a Catalog is changed only by applying commands from the log, by one goroutine; readers see a consistent
-// entry (they get copies). Names never become paths. No clock.
+// A [State] changes only when one goroutine applies commands from the log. Entries are replaced
+// instead of modified, so readers always see a consistent one. Names are never used as file paths.
 package catalog

@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
-// Setting is something that a cluster keeps under a name, such as its users. What it means is its owner's.
+// Setting is a named value that the cluster replicates, such as its list of users. The catalog does
+// not interpret it.
 type Setting struct {
 	Name  string `json:"name"`
-	Value []byte `json:"value"` // never changed
+	Value []byte `json:"value"` // must not be modified
 }
 
-// PutSetting takes one.
+// PutSetting creates or replaces a setting from its JSON encoding.
 func (s *State) PutSetting(body []byte) error {
 	var k Setting
 	if err := json.Unmarshal(body, &k); err != nil {
@@ -21,26 +22,26 @@ func (s *State) PutSetting(body []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.said[k.Name] = &k
+	s.settings[k.Name] = &k
 	return nil
 }
 
-// Setting is the value under a name; nil: there is none.
+// Setting returns the value of the named setting, or nil if there is none.
 func (s *State) Setting(name string) []byte {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if k := s.said[name]; k != nil {
+	if k := s.settings[name]; k != nil {
 		return k.Value
 	}
 	return nil
 }
 
-// Settings lists all by name.
+// Settings returns all settings, sorted by name.
 func (s *State) Settings() []Setting {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	var out []Setting
-	for _, k := range s.said {
+	for _, k := range s.settings {
 		out = append(out, *k)
 	}
 	slices.SortFunc(out, func(a, b Setting) int { return strings.Compare(a.Name, b.Name) })

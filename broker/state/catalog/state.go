@@ -8,35 +8,36 @@ import (
 	"sync/atomic"
 )
 
-// Entry is a topic with the position of the record that created it: messages before it belong to an older topic of that
-// name.
+// Entry is a topic together with the log position at which it was created. Earlier messages belong
+// to a deleted topic of the same name.
 type Entry struct {
 	Topic
 	CreatedPos int64 `json:"createdPos"`
 }
 
-// State is the topics and groups as applied from the log. Apply methods belong to one goroutine; reading is safe for
-// all.
+// State holds the topics, groups and settings applied from the log. Only one goroutine may modify
+// it, but any may read it.
 type State struct {
-	mu     sync.RWMutex
-	topics map[string]*Entry // values are replaced, never changed
-	groups map[string]*Group
-	said   map[string]*Setting
+	mu       sync.RWMutex
+	topics   map[string]*Entry // values are replaced, never modified
+	groups   map[string]*Group
+	settings map[string]*Setting
 	// deleted holds the names of topics whose deletion this process has applied. It is a hint, and not in snapshots.
 	deleted map[string]bool
 
-	version atomic.Uint64 // grows with each change of a topic or group
+	version atomic.Uint64 // incremented on every change to a topic or group
 }
 
-// Version grows with each change of a topic or group: what was looked up before may be stale after.
+// Version returns a counter that increases on every change to a topic or group. Callers use it to
+// invalidate cached lookups.
 func (s *State) Version() uint64 { return s.version.Load() }
 
-// NewState is empty.
+// NewState returns an empty State.
 func NewState() *State {
-	return &State{topics: map[string]*Entry{}, groups: map[string]*Group{}, said: map[string]*Setting{}}
+	return &State{topics: map[string]*Entry{}, groups: map[string]*Group{}, settings: map[string]*Setting{}}
 }
 
-// PutTopic creates or changes a topic; pos is the position of the record that says so.
+// PutTopic creates or updates a topic from its JSON encoding. pos is the log position of the command.
 func (s *State) PutTopic(body []byte, pos int64) (Entry, error) {
 	e := Entry{CreatedPos: pos}
 	if err := json.Unmarshal(body, &e.Topic); err != nil {
@@ -57,14 +58,14 @@ func (s *State) DeleteTopic(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.topics, name)
-	if s.deleted == nil || len(s.deleted) >= deletedMax {
+	if s.deleted == nil || len(s.deleted) >= maxDeletedNames {
 		s.deleted = map[string]bool{}
 	}
 	s.deleted[name] = true
 	s.version.Add(1)
 }
 
-const deletedMax = 10_000
+const maxDeletedNames = 10_000
 
 // WasDeleted reports whether an earlier topic of this name is known to have been deleted.
 func (s *State) WasDeleted(name string) bool {
@@ -73,7 +74,7 @@ func (s *State) WasDeleted(name string) bool {
 	return s.deleted[name]
 }
 
-// PutGroup creates or changes a group.
+// PutGroup creates or updates a group from its JSON encoding.
 func (s *State) PutGroup(body []byte) (Group, error) {
 	var g Group
 	if err := json.Unmarshal(body, &g); err != nil {
@@ -94,7 +95,7 @@ func (s *State) DeleteGroup(name string) {
 	s.version.Add(1)
 }
 
-// Topic finds a topic.
+// Topic returns the named topic.
 func (s *State) Topic(name string) (Entry, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -104,7 +105,7 @@ func (s *State) Topic(name string) (Entry, bool) {
 	return Entry{}, false
 }
 
-// Group finds a group.
+// Group returns the named group.
 func (s *State) Group(name string) (Group, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -114,7 +115,7 @@ func (s *State) Group(name string) (Group, bool) {
 	return Group{}, false
 }
 
-// Topics lists all by name.
+// Topics returns all topics, sorted by name.
 func (s *State) Topics() []Entry {
 	s.mu.RLock()
 	out := make([]Entry, 0, len(s.topics))
@@ -126,7 +127,7 @@ func (s *State) Topics() []Entry {
 	return out
 }
 
-// All are all topics, in no order. They are not to be changed.
+// All returns all topics in unspecified order, without copying them. The caller must not modify them.
 func (s *State) All() []*Entry {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -137,7 +138,7 @@ func (s *State) All() []*Entry {
 	return out
 }
 
-// Groups lists all by name.
+// Groups returns all groups, sorted by name.
 func (s *State) Groups() []Group {
 	s.mu.RLock()
 	out := make([]Group, 0, len(s.groups))
@@ -149,7 +150,7 @@ func (s *State) Groups() []Group {
 	return out
 }
 
-// Restore takes what Topics, Groups and Settings gave.
+// Restore loads the output of Topics, Groups and Settings.
 func (s *State) Restore(topics []Entry, groups []Group, settings []Setting) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,27 +161,27 @@ func (s *State) Restore(topics []Entry, groups []Group, settings []Setting) {
 		s.groups[g.Name] = &g
 	}
 	for _, k := range settings {
-		s.said[k.Name] = &k
+		s.settings[k.Name] = &k
 	}
 	s.version.Add(1)
 }
 
-// Reset forgets everything.
+// Reset removes all topics, groups and settings.
 func (s *State) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.topics, s.groups, s.said = map[string]*Entry{}, map[string]*Group{}, map[string]*Setting{}
+	s.topics, s.groups, s.settings = map[string]*Entry{}, map[string]*Group{}, map[string]*Setting{}
 	s.version.Add(1)
 }
 
-// GroupCount is how many groups there are.
+// GroupCount returns the number of groups.
 func (s *State) GroupCount() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return len(s.groups)
 }
 
-// Count is how many topics there are.
+// Count returns the number of topics.
 func (s *State) Count() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

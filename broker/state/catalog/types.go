@@ -12,12 +12,12 @@ const (
 // Attributes of topics (org.apache.rocketmq.common.TopicAttributes).
 const (
 	MessageType    = "message.type"
-	TypeLite       = "LITE"                  // of MessageType
-	TypePriority   = "PRIORITY"              // likewise
-	LiteExpiration = "lite.topic.expiration" // minutes after a lite topic's last message; -1: it stays
+	TypeLite       = "LITE"                  // a value of MessageType
+	TypePriority   = "PRIORITY"              // a value of MessageType
+	LiteExpiration = "lite.topic.expiration" // idle minutes until a lite topic expires; -1 for never
 )
 
-// Topic is RocketMQ's TopicConfig; JSON field names are the wire's.
+// Topic is RocketMQ's TopicConfig, with the same JSON field names.
 type Topic struct {
 	Name        string            `json:"topicName"`
 	ReadQueues  int32             `json:"readQueueNums"`
@@ -29,7 +29,7 @@ type Topic struct {
 	Attributes  map[string]string `json:"attributes,omitempty"`
 }
 
-// Group is RocketMQ's SubscriptionGroupConfig; JSON field names are the wire's.
+// Group is RocketMQ's SubscriptionGroupConfig, with the same JSON field names.
 type Group struct {
 	Name                   string            `json:"groupName"`
 	ConsumeEnable          bool              `json:"consumeEnable"`
@@ -55,14 +55,15 @@ type RetryPolicy struct {
 	Customized  *CustomizedRetryPolicy  `json:"customizedRetryPolicy,omitempty"`
 }
 
-// ExponentialRetryPolicy waits initial*multiplier^n ms, at most max.
+// ExponentialRetryPolicy delays retry n by initial*multiplier^n milliseconds, up to max.
 type ExponentialRetryPolicy struct {
 	InitialMillis int64 `json:"initial"`
 	MaxMillis     int64 `json:"max"`
 	Multiplier    int64 `json:"multiplier"`
 }
 
-// CustomizedRetryPolicy waits next[n] ms, the last one for all further attempts.
+// CustomizedRetryPolicy delays retry n by next[n] milliseconds. The last value applies to all
+// further retries.
 type CustomizedRetryPolicy struct {
 	NextMillis []int64 `json:"next"`
 }
@@ -75,13 +76,13 @@ type GroupSubscribed struct {
 	Version        int64  `json:"version"`
 }
 
-// NewTopic is a topic with RocketMQ's defaults.
+// NewTopic returns a topic with RocketMQ's defaults.
 func NewTopic(name string, queues int32) Topic {
 	return Topic{Name: name, ReadQueues: queues, WriteQueues: queues, Perm: PermRead | PermWrite,
 		FilterType: "SINGLE_TAG"}
 }
 
-// NewGroup is a group with RocketMQ's defaults.
+// NewGroup returns a group with RocketMQ's defaults.
 func NewGroup(name string) Group {
 	return Group{
 		Name: name, ConsumeEnable: true, ConsumeFromMinEnable: true, ConsumeBroadcastEnable: true,
@@ -90,13 +91,13 @@ func NewGroup(name string) Group {
 	}
 }
 
-// ByPriority says that a topic's queues are popped by priority.
+// ByPriority reports whether the topic's queues are popped in priority order.
 func (t *Topic) ByPriority() bool {
 	return len(t.Attributes) > 0 && t.Attributes[MessageType] == TypePriority
 }
 
-// Served is how many queues are written and read: those before it. A topic that is closed for one of the two keeps the
-// others.
+// Served returns the number of queues that are both readable and writable. If the topic has no read
+// queues or no write queues, it returns the other count.
 func (t *Topic) Served() int32 {
 	if t.ReadQueues == 0 || t.WriteQueues == 0 {
 		return max(t.ReadQueues, t.WriteQueues)
@@ -104,7 +105,7 @@ func (t *Topic) Served() int32 {
 	return min(t.ReadQueues, t.WriteQueues)
 }
 
-// Equal says whether two topics have the same settings.
+// Equal reports whether two topics have the same settings.
 func (t Topic) Equal(o Topic) bool {
 	return t.Name == o.Name && t.ReadQueues == o.ReadQueues && t.WriteQueues == o.WriteQueues && t.Perm == o.Perm &&
 		t.FilterType == o.FilterType && t.SysFlag == o.SysFlag && t.Order == o.Order &&
