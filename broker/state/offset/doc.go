@@ -1,14 +1,13 @@
-// Package offset holds the committed offsets of consumer groups: the next offset that each group will consume in each
-// queue.
+// Package offset holds the committed offsets of consumer groups: the next offset that each group
+// will consume in each queue.
 //
-// Words: a commit is told by a client; it is noted at once (readers see it), proposed with one of the next entries, and
-// applied when that entry is committed. Only applied commits are in checkpoints.
+// A client's commit is first noted in memory, where readers see it immediately. It is then proposed
+// in a later raft entry and applied once that entry commits. A noted commit takes precedence over
+// the applied one until it is applied itself or replaced by a newer one. Commits are applied in log
+// order, and only applied commits are saved in checkpoints.
 //
-// A reset is a commit that somebody made in the group's place; its Client says so (resets.go), so it is known as one on
-// every member and after a restart, until the group commits itself.
+// A reset is a commit made on the group's behalf. It is marked in its Client field (see [ResetBy]),
+// so every replica recognizes it, even after a restart, until the group commits again.
 //
-// Invariants: applied commits change by Apply only, in log order. A noted commit hides the applied one until its entry
-// is applied or a newer one is noted.
-//
-// Goroutines: none; safe for concurrent use.
+// A Table is safe for concurrent use.
 package offset

@@ -2,17 +2,18 @@ package offset
 
 import "strings"
 
-// resetBy begins the Client of a commit that somebody made in the group's place.
+// resetBy is the Client prefix of a commit that resets a group's offset.
 const resetBy = "reset by "
 
-// ResetBy is the Client of such a commit; who is the one that asked for it.
-func ResetBy(who string) string { return resetBy + who }
+// ResetBy returns the Client value for an offset reset made by requester.
+func ResetBy(requester string) string { return resetBy + requester }
 
-// IsReset says that a commit's Client is of ResetBy's form.
+// IsReset reports whether client was produced by ResetBy.
 func IsReset(client string) bool { return strings.HasPrefix(client, resetBy) }
 
-// Resets lists the places that were reset and that their groups have not committed since: the groups may not know of
-// it. It follows from applied commits only, so a new leader finds what the old one had granted.
+// Resets returns the offsets that were reset and have not been committed since, so their consumers
+// may be unaware of the reset. It uses only applied commits, so a new leader sees the resets that
+// the old one made.
 func (t *Table) Resets() map[Key]int64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

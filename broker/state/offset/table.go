@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Key names a group's place in one queue.
+// Key identifies a consumer group and a queue.
 type Key struct {
 	Group, Topic string
 	QueueID      int32
@@ -21,37 +21,37 @@ type Commit struct {
 	Client   string
 }
 
-// Table is all groups' offsets. The zero value is not ready: use New.
+// Table holds the offsets of all consumer groups. Use New to create one.
 type Table struct {
 	mu      sync.RWMutex
 	applied map[Key]Commit
-	moved   map[Key]int64 // µs, of places that were committed again since they moved: when they moved
+	moved   map[Key]int64 // when the offset last changed (Unix µs), if it was committed again unchanged
 	noted   map[Key]Commit
-	dirty   []Key // noted, not proposed yet
+	dirty   []Key // noted but not yet proposed
 	queued  map[Key]bool
 	groups  map[string]map[Key]struct{} // keys of each group
 	apart   Apart
 }
 
-// Apart keeps the places in lite topics, of which there may be millions: they are in no list of this table. A commit
-// there counts from when it is applied.
+// Apart is the separate store for offsets in lite topics, of which there can be millions. Those offsets do
+// not appear in the Table's listings, and their commits become visible only once applied.
 type Apart interface {
 	Place(Key) (Commit, bool)
 	Commit(Key, Commit)
 }
 
-// SetApart says who keeps the places in lite topics. It is called once, before the table is used.
+// SetApart sets the store for offsets in lite topics. Call it once, before the table is used.
 func (t *Table) SetApart(a Apart) { t.apart = a }
 
 func (t *Table) isApart(k Key) bool { return message.IsLite(k.QueueID) && t.apart != nil }
 
-// New is an empty table.
+// New returns an empty table.
 func New() *Table {
 	return &Table{applied: map[Key]Commit{}, moved: map[Key]int64{}, noted: map[Key]Commit{}, queued: map[Key]bool{},
 		groups: map[string]map[Key]struct{}{}}
 }
 
-// Get is a group's committed offset, noted ones included.
+// Get returns a group's latest commit in a queue, whether noted or applied.
 func (t *Table) Get(k Key) (Commit, bool) {
 	if t.isApart(k) {
 		return t.apart.Place(k)
@@ -65,7 +65,7 @@ func (t *Table) Get(k Key) (Commit, bool) {
 	return c, ok
 }
 
-// Applied is a group's committed offset as the log has it; it is the same on every member.
+// Applied returns a group's latest applied commit in a queue, which is the same on every replica.
 func (t *Table) Applied(k Key) (Commit, bool) {
 	if t.isApart(k) {
 		return t.apart.Place(k)
@@ -76,9 +76,10 @@ func (t *Table) Applied(k Key) (Commit, bool) {
 	return c, ok
 }
 
-// Moved is when a group came to its committed offset, µs; 0 when it has none. Some clients commit every few seconds
-// whether they have consumed or not, and a message that is popped again commits, too. After a restart it is the time of
-// the last commit before it.
+// Moved returns the time at which a group's offset last changed, in Unix microseconds, or 0 if it
+// has none. This can be earlier than the last commit, because some clients commit periodically
+// without consuming, and popping a message again also commits. After a restart, Moved falls back to
+// the time of the last commit.
 func (t *Table) Moved(k Key) int64 {
 	if t.isApart(k) {
 		c, _ := t.apart.Place(k)
@@ -96,10 +97,11 @@ func (t *Table) Moved(k Key) int64 {
 	return c.AtMicros
 }
 
-// Max is how many offsets all groups have at most.
+// Max is the maximum number of offsets across all groups.
 const Max = 1_000_000
 
-// Room says whether k may be committed: it is known, or there are fewer than Max.
+// Room reports whether k can be committed: either it already has an offset, or the table holds
+// fewer than Max.
 func (t *Table) Room(k Key) bool {
 	if t.isApart(k) {
 		return true
@@ -109,10 +111,11 @@ func (t *Table) Room(k Key) bool {
 	if _, ok := t.groups[k.Group][k]; ok {
 		return true
 	}
-	return len(t.applied)+len(t.noted) < Max // a key that is in both counts twice, for a moment
+	return len(t.applied)+len(t.noted) < Max // a key in both maps briefly counts twice
 }
 
-// Note takes a client's commit; it returns true when it changes something and must be proposed.
+// Note records a client's commit in memory. It reports whether the offset changed and must be
+// proposed. It ignores commits to lite topics.
 func (t *Table) Note(o *entry.Offset) bool {
 	k := Key{o.Group, o.Topic, o.QueueID}
 	if t.isApart(k) {
@@ -145,7 +148,8 @@ func (t *Table) indexLocked(k Key) {
 	g[k] = struct{}{}
 }
 
-// Take gives at most limit noted commits that have not been proposed yet, encoded as a KindOffsets body.
+// Take appends up to limit noted commits that have not been proposed yet to dst, as a KindOffsets
+// body, and marks them as proposed.
 func (t *Table) Take(dst []byte, limit int) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -165,11 +169,11 @@ func (t *Table) Take(dst []byte, limit int) []byte {
 	return dst
 }
 
-// Untake makes commits that Take gave wait again: the entry that held them was refused.
+// Untake requeues the commits in body, which came from Take, after their proposal was rejected.
 func (t *Table) Untake(body []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	_ = entry.DecodeOffsets(body, func(o *entry.Offset) error { // what Take encoded
+	_ = entry.DecodeOffsets(body, func(o *entry.Offset) error { // cannot fail: Take encoded body
 		k := Key{o.Group, o.Topic, o.QueueID}
 		if _, ok := t.noted[k]; ok && !t.queued[k] {
 			t.queued[k] = true
@@ -179,14 +183,14 @@ func (t *Table) Untake(body []byte) {
 	})
 }
 
-// Waiting is how many commits Take could give.
+// Waiting returns the number of commits waiting to be proposed.
 func (t *Table) Waiting() int {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return len(t.dirty)
 }
 
-// Dirty says whether Take would give something.
+// Dirty reports whether any commits are waiting to be proposed.
 func (t *Table) Dirty() bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -213,16 +217,17 @@ func (t *Table) Apply(o *entry.Offset) {
 	}
 }
 
-// keepMovedLocked keeps when a place moved, if a commit that stays there is about to hide it.
-func (t *Table) keepMovedLocked(k Key, old Commit, stays bool) {
-	if !stays {
+// keepMovedLocked preserves the time at which k's offset last changed when a commit with the same
+// offset is about to overwrite it.
+func (t *Table) keepMovedLocked(k Key, old Commit, unchanged bool) {
+	if !unchanged {
 		delete(t.moved, k)
 	} else if _, known := t.moved[k]; !known {
 		t.moved[k] = old.AtMicros
 	}
 }
 
-// DropGroup and DropTopic forget applied and noted commits.
+// DropGroup discards a group's applied and noted commits.
 func (t *Table) DropGroup(group string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -232,7 +237,7 @@ func (t *Table) DropGroup(group string) {
 	delete(t.groups, group)
 }
 
-// DropTopic forgets all groups' commits in a topic.
+// DropTopic discards all groups' commits in a topic.
 func (t *Table) DropTopic(topic string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -252,13 +257,13 @@ func (t *Table) dropLocked(k Key) {
 	delete(t.noted, k)
 }
 
-// Saved is one applied commit as a checkpoint keeps it.
+// Saved is a commit together with its key, as stored in a checkpoint.
 type Saved struct {
 	Key
 	Commit
 }
 
-// Save lists the applied commits in a fixed order.
+// Save returns the applied commits, sorted by key.
 func (t *Table) Save() []Saved {
 	t.mu.RLock()
 	out := make([]Saved, 0, len(t.applied))
@@ -280,7 +285,7 @@ func less(a, b Key) bool {
 	return a.QueueID < b.QueueID
 }
 
-// Restore takes what Save gave.
+// Restore loads the output of Save.
 func (t *Table) Restore(saved []Saved) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -290,7 +295,7 @@ func (t *Table) Restore(saved []Saved) {
 	}
 }
 
-// Forget drops commits that were noted and are not in the log: a member that no longer leads does not know them.
+// Forget discards the commits that were noted but not applied. A replica calls it when it loses leadership.
 func (t *Table) Forget() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -309,7 +314,7 @@ func (t *Table) Forget() {
 	}
 }
 
-// Reset forgets everything.
+// Reset empties the table.
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -321,7 +326,7 @@ func (t *Table) Reset() {
 	t.dirty = nil
 }
 
-// Group lists a group's commits, noted ones included, in a fixed order.
+// Group returns a group's latest commits, whether noted or applied, sorted by key.
 func (t *Table) Group(group string) []Saved {
 	t.mu.RLock()
 	var out []Saved
@@ -339,7 +344,7 @@ func (t *Table) Group(group string) []Saved {
 	return out
 }
 
-// Groups lists all groups with commits.
+// Groups returns the sorted names of all groups that have commits.
 func (t *Table) Groups() []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -351,7 +356,7 @@ func (t *Table) Groups() []string {
 	return out
 }
 
-// OfTopic lists the groups with commits in a topic.
+// OfTopic returns the groups that have commits in a topic, in unspecified order.
 func (t *Table) OfTopic(topic string) []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -367,14 +372,14 @@ func (t *Table) OfTopic(topic string) []string {
 	return out
 }
 
-// ByTopic lists for all topics the groups with commits in them, in one pass.
+// ByTopic is like OfTopic for all topics at once.
 func (t *Table) ByTopic() map[string][]string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	out := map[string][]string{}
 	for g, keys := range t.groups {
 		for k := range keys {
-			if of := out[k.Topic]; len(of) == 0 || of[len(of)-1] != g { // a group has several queues of a topic
+			if of := out[k.Topic]; len(of) == 0 || of[len(of)-1] != g { // list each group once, not once per queue
 				out[k.Topic] = append(of, g)
 			}
 		}
