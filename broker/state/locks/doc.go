@@ -1,10 +1,6 @@
-// Package locks has which client holds which queue of an ordered consumer group. It comes from the log, so that a
-// failover neither loses a lock nor gives it twice.
+// Package locks tracks which client holds the lock on each queue of an ordered consumer group.
+// Locks are replicated through the log, so a failover neither loses a lock nor grants it twice.
 //
-// Words: a queue lock belongs to one client ID for ForMillis and is renewed by it.
-//
-// Invariants: a lock never ends before its time, whatever the clocks of leaders say. Methods take now; nothing here
-// reads a clock.
-//
-// Goroutines: none. One applies records; asking is safe for all.
+// A lock belongs to one client ID and lasts for ForMillis unless the client renews it. It never expires
+// early, even if leaders' clocks disagree. The package does not read a clock; callers pass in the time.
 package locks

@@ -8,36 +8,38 @@ import (
 	"sync"
 )
 
-// Times of a queue lock, ms.
+// Lock durations, in milliseconds.
 const (
-	ForMillis = 60_000 // it holds without being renewed (RebalanceLockManager)
-	// FreshMillis is how much of its time a lock must have left to be confirmed without a record: clients trust what
-	// they are told for 30 s (ProcessQueue.REBALANCE_LOCK_MAX_LIVE_TIME) and ask every 20 s, so every other time costs
-	// a record.
+	// ForMillis is how long a lock lasts without renewal (RebalanceLockManager).
+	ForMillis = 60_000
+	// FreshMillis is the remaining time that a lock needs for a renewal to be confirmed without
+	// writing a record. Clients trust a confirmation for 30 s
+	// (ProcessQueue.REBALANCE_LOCK_MAX_LIVE_TIME) and renew every 20 s, so every second renewal
+	// writes a record.
 	FreshMillis     = 38_000
-	lockPurgeMillis = 10_000 // locks that ended are forgotten once in that time
+	lockPurgeMillis = 10_000 // interval at which expired locks are removed
 )
 
-// Max is how many queues of all groups are locked at most; no client gets more.
+// Max is the maximum number of locks across all groups. No new locks are granted beyond it.
 const Max = 200_000
 
-// Queue names a queue.
+// Queue identifies a queue.
 type Queue struct {
 	Topic   string `json:"topic"`
 	Broker  string `json:"brokerName"`
 	QueueID int32  `json:"queueId"`
 }
 
-// Record is a client's wish as the log holds it (JSON). Now is the leader's clock of locks.
+// Record is a lock or unlock request, stored in the log as JSON. Now is the leader's lock clock; see Table.
 type Record struct {
 	Now    int64   `json:"now"`
-	For    int64   `json:"for"` // ms; 0: the client gives the queues back
+	For    int64   `json:"for"` // lock duration in milliseconds; 0 to unlock
 	Group  string  `json:"group"`
 	Client string  `json:"client"`
 	Queues []Queue `json:"queues"`
 }
 
-// Lock is one queue that a client holds.
+// Lock is a client's lock on one queue.
 type Lock struct {
 	Group  string `json:"group"`
 	Queue  Queue  `json:"queue"`
@@ -50,25 +52,28 @@ type lockKey struct {
 	queue Queue
 }
 
-type lockHeld struct {
+type heldLock struct {
 	client string
 	until  int64
 }
 
-// Table is the queue locks as applied from the log. Its clock is the newest Now of a record. A leader lets it go on
-// while it leads, never faster than time does; the next one goes on from the newest record. So a lock never ends before
-// its time, whatever clocks say. Apply, Restore and Reset belong to one goroutine; asking is safe for all.
+// Table holds the queue locks applied from the log.
+//
+// Expiry uses a logical clock, the highest Now of any record. The leader advances it no faster than real
+// time, and a new leader resumes from the last record, so clock skew never makes a lock expire early.
+//
+// Only one goroutine may call Apply, Restore and Reset. The other methods are safe for concurrent use.
 type Table struct {
-	mu    sync.RWMutex
-	clock int64
-	held  map[lockKey]lockHeld
-	of    map[string]int // how many of each group are held, ended ones included
+	mu           sync.RWMutex
+	clock        int64
+	held         map[lockKey]heldLock
+	countByGroup map[string]int // number of locks per group, including expired ones not yet purged
 }
 
-// New is empty.
-func New() *Table { return &Table{held: map[lockKey]lockHeld{}, of: map[string]int{}} }
+// New returns an empty table.
+func New() *Table { return &Table{held: map[lockKey]heldLock{}, countByGroup: map[string]int{}} }
 
-// Apply takes a record's body.
+// Apply applies a JSON-encoded Record.
 func (l *Table) Apply(body []byte) error {
 	var r Record
 	if err := json.Unmarshal(body, &r); err != nil {
@@ -76,7 +81,7 @@ func (l *Table) Apply(body []byte) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.goOnLocked(r.Now)
+	l.advanceClockLocked(r.Now)
 	for _, q := range r.Queues {
 		l.applyLocked(lockKey{r.Group, q}, r.Client, r.For)
 	}
@@ -86,19 +91,19 @@ func (l *Table) Apply(body []byte) error {
 func (l *Table) applyLocked(k lockKey, client string, millis int64) {
 	h, ok := l.held[k]
 	switch {
-	case ok && h.client != client && h.until > l.clock: // another's
+	case ok && h.client != client && h.until > l.clock: // held by another client
 	case millis == 0:
 		if h.client == client {
 			l.dropLocked(k)
 		}
 	case ok || len(l.held) < Max:
-		l.putLocked(k, lockHeld{client, l.clock + millis})
+		l.putLocked(k, heldLock{client, l.clock + millis})
 	}
 }
 
-func (l *Table) putLocked(k lockKey, h lockHeld) {
+func (l *Table) putLocked(k lockKey, h heldLock) {
 	if _, ok := l.held[k]; !ok {
-		l.of[k.group]++
+		l.countByGroup[k.group]++
 	}
 	l.held[k] = h
 }
@@ -108,14 +113,15 @@ func (l *Table) dropLocked(k lockKey) {
 		return
 	}
 	delete(l.held, k)
-	l.of[k.group]--
-	if l.of[k.group] == 0 {
-		delete(l.of, k.group)
+	l.countByGroup[k.group]--
+	if l.countByGroup[k.group] == 0 {
+		delete(l.countByGroup, k.group)
 	}
 }
 
-// goOnLocked moves the clock. What is forgotten when follows from the clock alone, so that members stay equal.
-func (l *Table) goOnLocked(now int64) {
+// advanceClockLocked advances the clock and periodically purges expired locks. Purging depends only
+// on the logical clock, so all replicas stay identical.
+func (l *Table) advanceClockLocked(now int64) {
 	before := l.clock
 	l.clock = max(l.clock, now)
 	if l.clock/lockPurgeMillis == before/lockPurgeMillis {
@@ -128,14 +134,14 @@ func (l *Table) goOnLocked(now int64) {
 	}
 }
 
-// Clock is the newest record's.
+// Clock returns the logical clock, in milliseconds.
 func (l *Table) Clock() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.clock
 }
 
-// Held is which of the queues a client holds.
+// Held returns the subset of queues that client has locked at now.
 func (l *Table) Held(now int64, group, client string, queues []Queue) []Queue {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -148,7 +154,7 @@ func (l *Table) Held(now int64, group, client string, queues []Queue) []Queue {
 	return held
 }
 
-// Holder is who holds a queue of a group; "": nobody does.
+// Holder returns the client that has locked q for group, or "" if there is none.
 func (l *Table) Holder(now int64, group string, q Queue) string {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -158,11 +164,11 @@ func (l *Table) Holder(now int64, group string, q Queue) string {
 	return ""
 }
 
-// Any says that somebody holds a queue of a group: its messages are consumed in order.
+// Any reports whether a group holds any lock, which indicates that it consumes in order.
 func (l *Table) Any(now int64, group string) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	if l.of[group] == 0 { // most groups are not ordered
+	if l.countByGroup[group] == 0 { // most groups are not ordered
 		return false
 	}
 	for k, h := range l.held {
@@ -173,8 +179,8 @@ func (l *Table) Any(now int64, group string) bool {
 	return false
 }
 
-// UpToDate says that a record would change nothing that matters: each queue is another's, or the client's for at least
-// fresh ms.
+// UpToDate reports whether a lock request can be answered without a record: each queue must be
+// locked either by another client, or by this client for at least fresh more milliseconds.
 func (l *Table) UpToDate(now, fresh int64, group, client string, queues []Queue) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -187,7 +193,7 @@ func (l *Table) UpToDate(now, fresh int64, group, client string, queues []Queue)
 	return true
 }
 
-// Save gives the clock and all locks in a fixed order.
+// Save returns the clock and all locks, sorted by group and queue.
 func (l *Table) Save() (clock int64, all []Lock) {
 	l.mu.RLock()
 	for k, h := range l.held {
@@ -202,19 +208,19 @@ func (l *Table) Save() (clock int64, all []Lock) {
 	return clock, all
 }
 
-// Restore takes what Save gave.
+// Restore loads the output of Save.
 func (l *Table) Restore(clock int64, all []Lock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.clock = clock
 	for _, h := range all {
-		l.putLocked(lockKey{h.Group, h.Queue}, lockHeld{h.Client, h.Until})
+		l.putLocked(lockKey{h.Group, h.Queue}, heldLock{h.Client, h.Until})
 	}
 }
 
-// Reset forgets everything.
+// Reset empties the table.
 func (l *Table) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.clock, l.held, l.of = 0, map[lockKey]lockHeld{}, map[string]int{}
+	l.clock, l.held, l.countByGroup = 0, map[lockKey]heldLock{}, map[string]int{}
 }

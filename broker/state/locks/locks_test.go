@@ -72,7 +72,7 @@ func TestLocksAreBounded(t *testing.T) {
 	// Encoding every queue as JSON is slow, so only the last ones go through Apply, except in the exhaustive tier.
 	filled := len(queues) - testenv.Size(100, 100, len(queues))
 	for _, q := range queues[:filled] {
-		l.putLocked(lockKey{"g", q}, lockHeld{"a", 1000 + ForMillis})
+		l.putLocked(lockKey{"g", q}, heldLock{"a", 1000 + ForMillis})
 	}
 	for range 2 {
 		if n := filled + len(apply(t, l, 1000, ForMillis, "a", queues[filled:])); n != Max || len(l.held) != Max {
@@ -119,7 +119,7 @@ func TestAnyLockOfAGroup(t *testing.T) {
 		t.Error("given back by who does not hold it")
 	}
 	apply(60, 0, "g", "one")
-	if l.Any(61, "g") || len(l.of) != 0 {
+	if l.Any(61, "g") || len(l.countByGroup) != 0 {
 		t.Error("after it was given back")
 	}
 }
