@@ -1,13 +1,11 @@
-// Package codec reads what the state's parts write into a checkpoint, whose bytes members compare.
+// Package codec decodes the state that other packages write to checkpoints.
 //
-// FORMAT: numbers are base-128 varints (encoding/binary: Uvarint, and Varint's zigzag for signed ones), names a length
-// and bytes.
+// Numbers are varints as in encoding/binary, zigzag encoded if signed. A name is a length followed
+// by its bytes.
 //
-// Invariants: there is one form of each value: a varint that is longer than it must be is refused. So what was read and
-// is written again gives the same bytes, if its reader checks the order of lists. The first error stays; after it every
-// value is zero.
-//
-// Goroutines: none; one owner.
+// Replicas compare checkpoints byte for byte, so each value has exactly one valid encoding and
+// overlong varints are rejected. Decoding and then encoding yields the same bytes, provided that
+// the caller checks the order of lists.
 package codec
 
 import (
@@ -16,7 +14,7 @@ import (
 	"fmt"
 )
 
-// ErrFormat is wrapped by all that a Reader refuses.
+// ErrFormat is wrapped by every error from a Reader.
 var ErrFormat = errors.New("malformed state")
 
 // AppendName appends a name: its length, then its bytes.
@@ -24,16 +22,17 @@ func AppendName(dst []byte, name string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(name))), name...)
 }
 
-// Reader takes values from the front of bytes.
+// Reader decodes values from a byte slice. After the first error, all reads return zero values. A
+// Reader is not safe for concurrent use.
 type Reader struct {
 	rest []byte
 	err  error
 }
 
-// NewReader reads b.
+// NewReader returns a Reader that reads from b.
 func NewReader(b []byte) *Reader { return &Reader{rest: b} }
 
-// Failf makes the reader fail, unless it did already.
+// Failf records an error, unless there already is one, and discards the remaining input.
 func (r *Reader) Failf(format string, args ...any) {
 	if r.err == nil {
 		r.err = fmt.Errorf("%w: "+format, append([]any{ErrFormat}, args...)...)
@@ -41,10 +40,10 @@ func (r *Reader) Failf(format string, args ...any) {
 	r.rest = nil
 }
 
-// Err is the first error.
+// Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
-// End is the first error, or one if something is left.
+// End returns the first error, or a new error if any input is unread.
 func (r *Reader) End() error {
 	if n := len(r.rest); r.err == nil && n > 0 {
 		r.Failf("%d bytes too many", n)
@@ -52,7 +51,7 @@ func (r *Reader) End() error {
 	return r.err
 }
 
-// Uint reads a number.
+// Uint reads an unsigned number.
 func (r *Reader) Uint() uint64 {
 	v, n := binary.Uvarint(r.rest)
 	if n <= 0 || n > 1 && r.rest[n-1] == 0 {
@@ -69,7 +68,7 @@ func (r *Reader) Int() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// Upto reads a number that is not above limit; what it is goes into the error.
+// Upto reads an unsigned number and fails if it exceeds limit. what describes the number in the error.
 func (r *Reader) Upto(limit uint64, what string) uint64 {
 	v := r.Uint()
 	if v > limit {
@@ -79,7 +78,8 @@ func (r *Reader) Upto(limit uint64, what string) uint64 {
 	return v
 }
 
-// Count reads how many things of at least size bytes follow: no more than there is room for.
+// Count reads the length of a list whose elements take at least size bytes each. It fails if the
+// remaining input is too short for that many.
 func (r *Reader) Count(size int, what string) int {
 	return int(r.Upto(uint64(len(r.rest)/max(size, 1)), what))
 }
@@ -96,7 +96,7 @@ func (r *Reader) Name() string {
 	return s
 }
 
-// Names reads a list of names in ascending order without equal ones.
+// Names reads a list of names, which must be strictly ascending.
 func (r *Reader) Names(what string) []string {
 	n := r.Count(1, what)
 	out := make([]string, 0, n)
