@@ -1,25 +1,22 @@
-// Package dueheap is when things are due: a heap of times and numbers.
+// Package dueheap implements a min-heap of IDs ordered by due time.
 //
-// Words: an item says when the thing with a number is due. An item that no longer holds is a left-over: whoever keeps
-// the things knows the only time that holds of each, and passes over left-overs when they come up. So a change costs a
-// push, never a search.
+// Items cannot be updated, and only the top one can be removed. To reschedule an ID, the caller
+// pushes a new item, remembers the current due time, and skips stale items when they reach the top.
+// A change therefore costs one push and no search.
 //
-// Invariants: Top is the earliest item, among equal times the one with the least number: equal histories give equal
-// answers.
-//
-// Goroutines: none; one owner.
+// Ties are broken by ID, so the order is deterministic. A Heap is not safe for concurrent use.
 package dueheap
 
-// Item is a time, ms, and the number of what is due then.
+// Item is a due time, in milliseconds, and the ID of the object that is due.
 type Item struct {
 	At int64
 	ID int32
 }
 
-// Heap is items; the zero value is empty.
+// Heap is a min-heap of items. The zero value is an empty heap.
 type Heap struct{ items []Item }
 
-// Make is a heap of items, which it keeps.
+// Make builds a heap from items and takes ownership of the slice.
 func Make(items []Item) Heap {
 	h := Heap{items}
 	for i := len(items)/2 - 1; i >= 0; i-- {
@@ -28,10 +25,10 @@ func Make(items []Item) Heap {
 	return h
 }
 
-// Len counts items, left-overs included.
+// Len returns the number of items, including stale ones.
 func (h *Heap) Len() int { return len(h.items) }
 
-// Top is the earliest item; ok is false when there is none.
+// Top returns the earliest item. ok is false if the heap is empty.
 func (h *Heap) Top() (top Item, ok bool) {
 	if len(h.items) == 0 {
 		return Item{}, false
@@ -52,7 +49,7 @@ func (h *Heap) Push(v Item) {
 	}
 }
 
-// Pop takes the earliest item away; there must be one.
+// Pop removes the earliest item. The heap must not be empty.
 func (h *Heap) Pop() {
 	n := len(h.items) - 1
 	h.items[0] = h.items[n]
