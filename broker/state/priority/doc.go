@@ -1,8 +1,7 @@
-// Package priority says in which queue of a priority topic (message.type PRIORITY) a message stands, and in which order
-// its queues are popped: org.apache.rocketmq.broker.processor.SendMessageProcessor and PopMessageProcessor.
+// Package priority maps messages to the queues of a priority topic (message.type PRIORITY) and
+// determines the order in which those queues are popped. It follows
+// org.apache.rocketmq.broker.processor.SendMessageProcessor and PopMessageProcessor.
 //
-// Words: a priority is a number from 0 on; the queue of a message is its priority, or the topic's last queue. Consumers
-// that pull read the queues as those of any other topic.
-//
-// Invariants: pure. Goroutines: none.
+// A priority is a non-negative integer. A message goes to the queue whose ID is its priority, or to
+// the last queue if there is no such queue. Pull consumers read a priority topic like any other.
 package priority

@@ -2,20 +2,22 @@ package priority
 
 import "strconv"
 
-// FactorAttribute of a consumer group is the percentage of its pops that go by priority; the others begin at any queue
-// (org.apache.rocketmq.common.SubscriptionGroupAttributes).
+// FactorAttribute is the consumer group attribute that sets the percentage of pops that follow
+// priority order (org.apache.rocketmq.common.SubscriptionGroupAttributes). The other pops start at
+// an arbitrary queue.
 const FactorAttribute = "priority.factor"
 
-const factorDefault = 100
+const defaultFactor = 100
 
-// Settings of a broker (org.apache.rocketmq.common.BrokerConfig). The zero value is RocketMQ's default.
+// Settings holds the broker's priority settings (org.apache.rocketmq.common.BrokerConfig). The zero
+// value matches RocketMQ's defaults.
 type Settings struct {
-	ZeroFirst       bool // 0 is the highest priority: priorityOrderAsc=false
-	RetriesFirst    int  // percentage of pops that take retries before all else: popFromRetryProbabilityForPriority
-	SeparateRetries bool // retries keep their priority among each other: useSeparateRetryQueue
+	ZeroFirst       bool // 0 is the highest priority (priorityOrderAsc=false)
+	RetriesFirst    int  // percentage of pops that try retries first (popFromRetryProbabilityForPriority)
+	SeparateRetries bool // retries are also ordered by priority (useSeparateRetryQueue)
 }
 
-// At is the queue that is popped i-th of n.
+// At returns the ID of the i-th queue in pop order, for a topic with n queues.
 func (s *Settings) At(i, n int32) int32 {
 	if s.ZeroFirst {
 		return i
@@ -23,7 +25,8 @@ func (s *Settings) At(i, n int32) int32 {
 	return n - 1 - i
 }
 
-// Of reads a priority; -1: it is none, and the message goes to any queue.
+// Of parses a priority. It returns -1 if value is not a valid priority, in which case the message
+// can go to any queue.
 func Of(value []byte) int32 {
 	n, err := strconv.ParseInt(string(value), 10, 32)
 	if err != nil {
@@ -32,18 +35,20 @@ func Of(value []byte) int32 {
 	return int32(max(n, -1))
 }
 
-// Queue is that of a priority in a topic with n queues.
+// Queue returns the queue ID for a priority in a topic with n queues.
 func Queue(priority, n int32) int32 { return max(min(priority, n-1), 0) }
 
-// Factor is a consumer group's percentage of pops that go by priority.
+// Factor returns the percentage of a consumer group's pops that follow priority order. The default is 100.
 func Factor(attributes map[string]string) int {
 	n, err := strconv.Atoi(attributes[FactorAttribute])
 	if err != nil {
-		return factorDefault
+		return defaultFactor
 	}
 	return n
 }
 
-// Bars says that a pop takes nothing of the queues behind one that another pop has: the group's next message there is
-// at from, and the other pop does not take all up to the queue's end. claimed is where it stops; 0: not known.
+// Bars reports whether a pop must stop at a queue that another pop is reading, instead of moving on
+// to lower priorities. That is the case if the other pop will leave messages in the queue. from is
+// the group's next offset, claimed is where the other pop stops (0 if unknown), and end is the
+// queue's end offset.
 func Bars(from, claimed, end int64) bool { return max(from, claimed) < end }
