@@ -17,30 +17,30 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// Shell is what the commands share with others.
+// Shell holds the dependencies that the main program provides to these commands.
 type Shell struct {
-	Args    cobra.PositionalArgs // wants what a command's Use names
+	Args    cobra.PositionalArgs // validates arguments against the command's Use line
 	Version string
 }
 
-// place is where backups are, and how fast they are read and written.
-type place struct {
+// storeFlags holds the flags shared by the backup and restore commands.
+type storeFlags struct {
 	endpoint, rate string
 	recheck        string
 	output         string
 	withoutTrail   bool
 }
 
-func (p *place) flags(f *pflag.FlagSet) {
+func (p *storeFlags) flags(f *pflag.FlagSet) {
 	f.StringVar(&p.endpoint, "endpoint", "",
 		"URL of the S3-compatible store (default $AWS_ENDPOINT_URL_S3, or Amazon S3)")
 }
 
-func (p *place) open(at string) (objects.Store, error) {
+func (p *storeFlags) open(at string) (objects.Store, error) {
 	return objects.Open(at, objects.S3{Endpoint: p.endpoint})
 }
 
-func (p *place) bytes() (int64, error) {
+func (p *storeFlags) rateLimit() (int64, error) {
 	if p.rate == "0" {
 		return 0, nil
 	}
@@ -54,9 +54,9 @@ func (p *place) bytes() (int64, error) {
 	return n, nil
 }
 
-// Backup is `backup`.
+// Backup returns the "contrail backup" command.
 func Backup(w *Shell) *cobra.Command {
-	p, a, keep := &place{}, &admin.Client{}, ""
+	p, a, keep := &storeFlags{}, &admin.Client{}, ""
 	c := &cobra.Command{
 		Use:   "backup PLACE",
 		Short: "Back up a running cluster incrementally to a directory or to s3://BUCKET/PREFIX",
@@ -86,14 +86,14 @@ func Backup(w *Shell) *cobra.Command {
 	return c
 }
 
-func (w *Shell) backup(cmd *cobra.Command, p *place, a *admin.Client, at, keep string) error {
+func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, keep string) error {
 	out, ctx := cmd.OutOrStdout(), cmd.Context()
 	store, err := p.open(at)
 	if err != nil {
 		return err
 	}
-	o := backup.Options{Store: store, Program: w.Version, Say: say(out)}
-	o.Rate, err = p.bytes()
+	o := backup.Options{Store: store, Program: w.Version, Say: linePrinter(out)}
+	o.Rate, err = p.rateLimit()
 	if err != nil {
 		return err
 	}
@@ -118,12 +118,12 @@ func (w *Shell) backup(cmd *cobra.Command, p *place, a *admin.Client, at, keep s
 	}
 	began := time.Now()
 	made, err := backup.Run(ctx, o)
-	trail.ended(time.Since(began), err, o.Say)
+	trail.reportResult(time.Since(began), err, o.Say)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "backup %s in %s: everything up to %s\n%s copied in %s, %s in all\n", made.Name, store,
-		clock(made.Moment()), size(made.Copied), time.Since(began).Round(time.Millisecond), size(made.Bytes()))
+		formatTime(made.Moment()), size(made.Copied), time.Since(began).Round(time.Millisecond), size(made.Bytes()))
 	if keep == "" {
 		return nil
 	}
@@ -137,11 +137,11 @@ func (w *Shell) backup(cmd *cobra.Command, p *place, a *admin.Client, at, keep s
 	return nil
 }
 
-func say(out io.Writer) func(string, ...any) {
+func linePrinter(out io.Writer) func(string, ...any) {
 	return func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) }
 }
 
-func clock(micros int64) string {
+func formatTime(micros int64) string {
 	return time.UnixMicro(micros).Format("2006-01-02T15:04:05.000Z07:00")
 }
 
@@ -152,17 +152,17 @@ func size(n int64) string {
 	return fmt.Sprintf("%d MiB", n>>20)
 }
 
-// listed is one line of `backup list`.
-type listed struct {
+// listEntry is one row of "contrail backup list".
+type listEntry struct {
 	Name    string `json:"name"`
 	Cluster string `json:"cluster"`
-	Until   string `json:"until"` // everything up to then is in it
+	Until   string `json:"until"` // the backup is complete up to this time
 	Groups  int    `json:"brokerGroups"`
 	Bytes   int64  `json:"bytes"`
 	Error   string `json:"error,omitempty"`
 }
 
-func (p *place) list(cmd *cobra.Command, at string) error {
+func (p *storeFlags) list(cmd *cobra.Command, at string) error {
 	store, err := p.open(at)
 	if err != nil {
 		return err
@@ -171,14 +171,14 @@ func (p *place) list(cmd *cobra.Command, at string) error {
 	if err != nil {
 		return err
 	}
-	all := []listed{}
+	all := []listEntry{}
 	for _, name := range names {
-		l := listed{Name: name}
+		l := listEntry{Name: name}
 		m, err := backup.Load(cmd.Context(), store, name)
 		if err != nil {
 			l.Error = err.Error()
 		} else {
-			l = listed{name, m.Cluster, clock(m.Moment()), len(m.Groups), m.Bytes(), ""}
+			l = listEntry{name, m.Cluster, formatTime(m.Moment()), len(m.Groups), m.Bytes(), ""}
 		}
 		all = append(all, l)
 	}
@@ -204,13 +204,13 @@ func (p *place) list(cmd *cobra.Command, at string) error {
 	return t.Flush()
 }
 
-func (p *place) verify(cmd *cobra.Command, at string) error {
+func (p *storeFlags) verify(cmd *cobra.Command, at string) error {
 	store, err := p.open(at)
 	if err != nil {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	c, err := backup.Verify(cmd.Context(), store, say(out))
+	c, err := backup.Verify(cmd.Context(), store, linePrinter(out))
 	if err != nil {
 		return err
 	}

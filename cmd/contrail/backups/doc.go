@@ -1,3 +1,4 @@
-// Package backups is the commands backup and restore: they find the members to ask, the store, and what a node's
-// configuration says of the folder to make. What a backup is, package broker/replica/backup knows.
+// Package backups implements the backup and restore commands. It locates the replicas and the
+// object store, and derives the data directory to restore from the node's configuration. The backup
+// format and logic are in broker/replica/backup.
 package backups

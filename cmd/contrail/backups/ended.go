@@ -13,21 +13,22 @@ import (
 )
 
 const (
-	endedPatience = 5 * time.Second // for nodes that are away
-	whyMax        = 1000            // bytes of the reason
+	reportTimeout = 5 * time.Second // short, because some nodes may be unreachable
+	maxErrorBytes = 1000            // maximum length of the reported error
 )
 
-// ended tells all nodes how a backup ended, also one that was interrupted: their alarms and metrics know it from here.
-func (t *trail) ended(age time.Duration, failed error, say func(string, ...any)) {
+// reportResult sends the outcome of a backup, even an interrupted one, to all nodes. They use it
+// for their alerts and metrics.
+func (t *trail) reportResult(age time.Duration, failed error, logf func(string, ...any)) {
 	fields := []rpc.Field{{Name: "what", Value: "ended"}, number("age", age.Milliseconds())}
 	if failed != nil {
-		fields = append(fields, rpc.Field{Name: "error", Value: inspect.Cut(failed.Error(), whyMax)})
+		fields = append(fields, rpc.Field{Name: "error", Value: inspect.Cut(failed.Error(), maxErrorBytes)})
 	}
 	errs := make([]error, len(t.nodes))
 	var wg sync.WaitGroup
 	for i, m := range t.nodes {
 		wg.Go(func() {
-			_, err := admin.DoWith(admin.BrokerAt(m.Addr, endedPatience), wire.Backup, nil, fields...)
+			_, err := admin.DoWith(admin.BrokerAt(m.Addr, reportTimeout), wire.Backup, nil, fields...)
 			if err != nil {
 				errs[i] = fmt.Errorf("%s: %w", m, err)
 			}
@@ -36,8 +37,8 @@ func (t *trail) ended(age time.Duration, failed error, say func(string, ...any))
 	wg.Wait()
 	for _, err := range errs {
 		if err == nil {
-			return // the nodes compare what they know
+			return // one is enough: the nodes share the result
 		}
 	}
-	say("no node took note of how this backup ended, so no alarm can tell it: %v", errors.Join(errs...))
+	logf("no node took note of how this backup ended, so no alarm can tell it: %v", errors.Join(errs...))
 }

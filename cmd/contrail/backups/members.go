@@ -18,15 +18,16 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// member asks one member by its port.
+// member is a client for one replica's broker port.
 type member struct {
 	name string
 	rpc.Client
 }
 
-const patience = 30 * time.Second // for one answer
+const requestTimeout = 30 * time.Second // per request
 
-// sources are the cluster's broker groups, and its trail. Any member that ran when the backup began tells who leads.
+// sources returns a backup source for each broker group, and one for the trail. A group's leader
+// can be looked up through any replica that was known when the backup started.
 func sources(a *admin.Client) ([]backup.Source, *trail, error) {
 	c, err := a.Cluster()
 	if err != nil {
@@ -42,7 +43,7 @@ func sources(a *admin.Client) ([]backup.Source, *trail, error) {
 			}
 			if m.Addr != "" && !nodes[m.ID] {
 				nodes[m.ID] = true
-				t.nodes = append(t.nodes, at("node", m))
+				t.nodes = append(t.nodes, newMember("node", m))
 			}
 		}
 	}
@@ -56,7 +57,8 @@ func sources(a *admin.Client) ([]backup.Source, *trail, error) {
 	return out, t, nil
 }
 
-// members asks one after the other who leads a group.
+// members queries the known addresses in turn until one reports a leader for the group. It also
+// returns the followers that are in sync.
 func members(known []string, group string) (leader backup.Member, others []backup.Member, err error) {
 	for _, addr := range known {
 		var groups []inspect.BrokerGroup
@@ -74,7 +76,7 @@ func members(known []string, group string) (leader backup.Member, others []backu
 			if m.Addr == "" {
 				continue
 			}
-			k := at("member", m)
+			k := newMember("member", m)
 			switch {
 			case m.ID == g.Leader:
 				leader = k
@@ -90,15 +92,15 @@ func members(known []string, group string) (leader backup.Member, others []backu
 	return nil, nil, err
 }
 
-func at(what string, m inspect.BrokerMember) *member {
-	return &member{fmt.Sprintf("%s %d (%s)", what, m.ID, m.Addr), admin.BrokerAt(m.Addr, patience)}
+func newMember(what string, m inspect.BrokerMember) *member {
+	return &member{fmt.Sprintf("%s %d (%s)", what, m.ID, m.Addr), admin.BrokerAt(m.Addr, requestTimeout)}
 }
 
 // String implements backup.Member.
 func (m *member) String() string { return m.name }
 
-// ask sends one request. The answer is good until the next one.
-func (m *member) ask(ctx context.Context, what string, fields ...rpc.Field) (*wire.Frame, error) {
+// request sends one request. The response is valid until the next request.
+func (m *member) request(ctx context.Context, what string, fields ...rpc.Field) (*wire.Frame, error) {
 	err := context.Cause(ctx)
 	if err != nil {
 		return nil, err
@@ -113,7 +115,7 @@ func (m *member) ask(ctx context.Context, what string, fields ...rpc.Field) (*wi
 		return nil, fmt.Errorf("%s runs a version that knows no backups: upgrade it first", m)
 	case f.Code == service.CodeNoPermission || f.Code == service.CodeInvalidParameter:
 		return nil, &admin.Refusal{Code: int(f.Code), Text: fmt.Sprintf("%s: %s", m, f.Remark)}
-	case f.Code != service.CodeSuccess: // it has just ended to lead, or its disk does not answer
+	case f.Code != service.CodeSuccess: // it has just lost leadership, or its disk is failing
 		return nil, fmt.Errorf("%w: %s: %s", backup.ErrAway, m, f.Remark)
 	}
 	return f, nil
@@ -125,17 +127,17 @@ func number[N int | int64 | uint32 | uint64](name string, n N) rpc.Field {
 
 // State implements backup.Member.
 func (m *member) State(ctx context.Context, entry uint64) (h backup.Holding, err error) {
-	f, err := m.ask(ctx, "state", number("entry", entry))
+	f, err := m.request(ctx, "state", number("entry", entry))
 	if err == nil {
 		err = json.Unmarshal(f.Body, &h)
 	}
 	return h, err
 }
 
-// Entries implements backup.Member. A single entry may need several answers.
+// Entries implements backup.Member. A single entry may span several responses.
 func (m *member) Entries(ctx context.Context, first, last uint64) (all []byte, err error) {
 	for size := int64(1); int64(len(all)) < size; {
-		f, err := m.ask(ctx, "entries", number("from", first), number("to", last), number("offset", len(all)))
+		f, err := m.request(ctx, "entries", number("from", first), number("to", last), number("offset", len(all)))
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +161,7 @@ func (m *member) Letters(ctx context.Context, of shard.HeldLetters, off int64, l
 }
 
 func (m *member) piece(ctx context.Context, what string, length int, fields ...rpc.Field) ([]byte, error) {
-	f, err := m.ask(ctx, what, append(fields, number("length", length))...)
+	f, err := m.request(ctx, what, append(fields, number("length", length))...)
 	if err != nil {
 		return nil, err
 	}
@@ -169,18 +171,18 @@ func (m *member) piece(ctx context.Context, what string, length int, fields ...r
 	return slices.Clone(f.Body), nil
 }
 
-// trail asks all nodes for their part of the trail.
+// trail implements backup.TrailSource by querying the cluster's nodes.
 type trail struct {
 	nodes []*member
-	from  *member // one that answered
+	from  *member // a node that responded to States
 }
 
-// States implements backup.TrailSource. A node that is down has nothing new; what it noted last comes into the trail
-// when it is back, and into the next backup.
+// States implements backup.TrailSource. It skips unreachable nodes. Their latest journal records
+// reach the trail when they return, and are included in the next backup.
 func (t *trail) States(ctx context.Context) (all []backup.TrailState, err error) {
 	for _, m := range t.nodes {
 		var s backup.TrailState
-		f, err := m.ask(ctx, "trail")
+		f, err := m.request(ctx, "trail")
 		if errors.Is(err, backup.ErrAway) {
 			continue
 		}
@@ -201,7 +203,7 @@ func (t *trail) States(ctx context.Context) (all []backup.TrailState, err error)
 
 // Slices implements backup.TrailSource.
 func (t *trail) Slices(ctx context.Context) (all []backup.TrailSlice, err error) {
-	f, err := t.from.ask(ctx, "trail-slices")
+	f, err := t.from.request(ctx, "trail-slices")
 	if err == nil {
 		err = json.Unmarshal(f.Body, &all)
 	}
@@ -210,7 +212,7 @@ func (t *trail) Slices(ctx context.Context) (all []backup.TrailSlice, err error)
 
 // Rows implements backup.TrailSource.
 func (t *trail) Rows(ctx context.Context, reader string, of backup.TrailSlice, off int64) ([]byte, error) {
-	f, err := t.from.ask(ctx, "trail-rows", rpc.Field{Name: "reader", Value: reader},
+	f, err := t.from.request(ctx, "trail-rows", rpc.Field{Name: "reader", Value: reader},
 		rpc.Field{Name: "table", Value: of.Table}, number("hour", of.Hour), number("rows", of.Rows),
 		number("offset", off))
 	if err != nil {

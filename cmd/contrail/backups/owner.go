@@ -7,8 +7,9 @@ import (
 	"syscall"
 )
 
-// giveAway gives all that root made in a folder to the folder's owner: the node that starts there is not root.
-func giveAway(dir string) error {
+// chownToDirOwner makes the owner of dir the owner of everything in it, so that a node that does
+// not run as root can use the files. It does nothing unless the process runs as root.
+func chownToDirOwner(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return err

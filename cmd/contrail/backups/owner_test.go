@@ -22,7 +22,7 @@ func TestTheServiceOwnsWhatRootRestored(t *testing.T) {
 		err = os.Chown(dir, service, service)
 	}
 	if err == nil {
-		err = giveAway(dir)
+		err = chownToDirOwner(dir)
 	}
 	if err != nil {
 		t.Fatal(err)

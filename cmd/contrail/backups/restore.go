@@ -23,9 +23,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
-// Restore is `restore`. load gives the configuration of the node that is restored.
+// Restore returns the "contrail restore" command. load returns the configuration of the node to restore.
 func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
-	p, to := &place{}, ""
+	p, to := &storeFlags{}, ""
 	c := &cobra.Command{
 		Use: "restore PLACE", Short: "Restore a node's data directory from a backup, before the node's first start", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,8 +33,8 @@ func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r := &restoring{out: cmd.OutOrStdout()}
-			r.rate, err = p.bytes()
+			r := &restorer{out: cmd.OutOrStdout()}
+			r.rate, err = p.rateLimit()
 			if err == nil {
 				r.conf, err = load()
 			}
@@ -69,29 +69,31 @@ func parseTime(text string) (time.Time, error) {
 	return at, nil
 }
 
-// restoring makes the folder of one node.
-type restoring struct {
+// restorer restores one node's data directory.
+type restorer struct {
 	out    io.Writer
 	conf   config.Config
 	store  objects.Store
 	chosen *backup.Chosen
 	rate   int64
 	meter  backup.Meter
-	trail  bool // the node's trail goes on where the backup's ends
+	trail  bool // whether the trail is restored too
 	until  clickhouse.Until
 }
 
-// Unfinished is a file in the data folder while a restore makes it: a node must not start with half of it.
+// Unfinished is the name of a marker file that exists in the data directory during a restore. It
+// keeps a node from starting with partial data.
 const Unfinished = "restoring"
 
-// mayBeThere are files that an empty folder may have: of its disk, of nodes, and the key that seals users' secrets.
-var mayBeThere = []string{"lost+found", "LOCK", "receipts.key"}
+// ignoredFiles may exist in a directory that counts as empty: the file system's lost+found, the
+// node's lock file and the key that encrypts user secrets.
+var ignoredFiles = []string{"lost+found", "LOCK", "receipts.key"}
 
-func (r *restoring) run(cmd *cobra.Command) error {
+func (r *restorer) run(cmd *cobra.Command) error {
 	dir, disk := r.conf.Dir, vfs.OS{}
 	err := r.checkGroups()
 	if err == nil {
-		err = empty(dir)
+		err = checkEmpty(dir)
 	}
 	if err == nil {
 		err = disk.MkdirAll(dir)
@@ -115,30 +117,30 @@ func (r *restoring) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	r.meter = backup.Meter{Say: say(r.out), What: "read", All: r.chosen.Bytes()}
+	r.meter = backup.Meter{Say: linePrinter(r.out), What: "read", All: r.chosen.Bytes()}
 	for i := range r.chosen.Groups {
 		err = r.group(cmd, &r.chosen.Groups[i])
 		if err != nil {
 			return fmt.Errorf("broker group %s: %w; empty %s before you try again", r.chosen.Groups[i].Name, err, dir)
 		}
 	}
-	err = r.takeTrail(cmd.Context())
+	err = r.restoreTrail(cmd.Context())
 	if err != nil {
 		return fmt.Errorf("trail: %w; empty %s before you try again", err, dir)
 	}
-	err = errors.Join(giveAway(dir), disk.Remove(filepath.Join(dir, Unfinished)), disk.SyncDir(dir))
+	err = errors.Join(chownToDirOwner(dir), disk.Remove(filepath.Join(dir, Unfinished)), disk.SyncDir(dir))
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.out, "%s holds cluster %s as of %s\n", dir, r.chosen.Cluster, clock(r.chosen.To))
+	fmt.Fprintf(r.out, "%s holds cluster %s as of %s\n", dir, r.chosen.Cluster, formatTime(r.chosen.To))
 	if n := len(r.members()); n > 1 {
 		fmt.Fprintf(r.out, "restore the other nodes of %v, too, to the same time; then start all of them\n", r.members())
 	}
 	return nil
 }
 
-// empty refuses a folder with anything that a restore would mix with.
-func empty(dir string) error {
+// checkEmpty returns an error if dir contains anything other than ignoredFiles.
+func checkEmpty(dir string) error {
 	names, err := vfs.OS{}.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -146,25 +148,26 @@ func empty(dir string) error {
 	if err != nil {
 		return err
 	}
-	names = slices.DeleteFunc(names, func(n string) bool { return slices.Contains(mayBeThere, n) })
+	names = slices.DeleteFunc(names, func(n string) bool { return slices.Contains(ignoredFiles, n) })
 	if slices.Contains(names, Unfinished) {
 		return fmt.Errorf("a restore into %s was interrupted: empty the folder first", dir)
 	}
 	if len(names) > 0 {
-		return fmt.Errorf("%s is not empty (%s): a restore needs a new or empty folder (dir)", dir, some(names))
+		return fmt.Errorf("%s is not empty (%s): a restore needs a new or empty folder (dir)", dir, abbreviate(names))
 	}
 	return nil
 }
 
-func some(names []string) string {
+func abbreviate(names []string) string {
 	if len(names) > 3 {
 		names = append(slices.Clone(names[:3]), "…")
 	}
 	return strings.Join(names, ", ")
 }
 
-// checkGroups compares the broker groups of backup and configuration.
-func (r *restoring) checkGroups() error {
+// checkGroups checks that this node is an initial member and that every broker group in the backup
+// is configured.
+func (r *restorer) checkGroups() error {
 	configured := []string{r.conf.Broker}
 	if c := &r.conf.Replication; c.On() {
 		configured = c.Groups()
@@ -191,21 +194,21 @@ func (r *restoring) checkGroups() error {
 	return nil
 }
 
-// members are those of each broker group.
-func (r *restoring) members() []uint64 {
+// members returns the IDs of the nodes that hold a replica of each broker group.
+func (r *restorer) members() []uint64 {
 	if c := &r.conf.Replication; c.On() {
 		return c.InitialMembers()
 	}
 	return []uint64{1}
 }
 
-func (r *restoring) group(cmd *cobra.Command, g *backup.ChosenGroup) error {
+func (r *restorer) group(cmd *cobra.Command, g *backup.ChosenGroup) error {
 	id := max(r.conf.Replication.ID, 1)
 	if !r.conf.Replication.On() {
 		id = 1
 	}
 	besides := ""
-	if r.trail { // a member without it would write it again
+	if r.trail { // a replica restored without the trail would write it again
 		besides = " with its trail"
 	}
 	began := time.Now()

@@ -27,7 +27,7 @@ func TestOnlyAnEmptyFolderIsRestoredInto(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := empty(dir)
+		err := checkEmpty(dir)
 		switch {
 		case says == "" && err != nil:
 			t.Errorf("%q: %v", name, err)
@@ -35,7 +35,7 @@ func TestOnlyAnEmptyFolderIsRestoredInto(t *testing.T) {
 			t.Errorf("%q: %v, expected %q and the folder", name, err, says)
 		}
 	}
-	err := empty(filepath.Join(t.TempDir(), "new"))
+	err := checkEmpty(filepath.Join(t.TempDir(), "new"))
 	if err != nil {
 		t.Error(err)
 	}
@@ -59,7 +59,7 @@ func TestBrokerGroupsMustMatch(t *testing.T) {
 		conf := config.Default()
 		c.change(&conf)
 		out := &bytes.Buffer{}
-		err := (&restoring{out: out, conf: conf, chosen: three}).checkGroups()
+		err := (&restorer{out: out, conf: conf, chosen: three}).checkGroups()
 		if c.says == "" && err == nil && strings.Contains(out.String(), "broker-c is not in the backup") {
 			continue
 		}
@@ -77,7 +77,7 @@ func TestWrongTimesAndRates(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"fast", "-1", ""} {
-		_, err := (&place{rate: text}).bytes()
+		_, err := (&storeFlags{rate: text}).rateLimit()
 		if err == nil || !strings.Contains(err.Error(), "--rate") {
 			t.Errorf("%q: %v", text, err)
 		}

@@ -19,7 +19,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// Salvage is `backup salvage`. load returns the configuration of the surviving node.
+// Salvage returns the "contrail backup salvage" command. load returns the configuration of the
+// surviving node.
 func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
 	return &cobra.Command{
 		Use: "salvage PLACE", Args: w.Args,
@@ -39,7 +40,7 @@ func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
 			}
 			s := salvage{conf: conf, out: cmd.OutOrStdout()}
 			defer s.close()
-			return s.run(cmd, backup.Options{Store: store, Program: w.Version, Say: say(s.out)})
+			return s.run(cmd, backup.Options{Store: store, Program: w.Version, Say: linePrinter(s.out)})
 		},
 	}
 }
@@ -57,7 +58,8 @@ func (s *salvage) close() {
 }
 
 func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
-	// Earlier backups may hold committed entries under the same names as uncommitted ones of this node.
+	// Require an empty store: an earlier backup could hold committed entries under the same object
+	// names as this node's uncommitted ones.
 	if names, err := backup.Names(cmd.Context(), o.Store); err != nil || len(names) > 0 {
 		return errors.Join(err, fmt.Errorf("%s must be reachable and hold no backups yet", o.Store))
 	}
@@ -86,7 +88,7 @@ func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
 		}
 	}
 	made, err := backup.Run(cmd.Context(), o)
-	err = errors.Join(err, giveAway(s.conf.Dir)) // opening a log may create files
+	err = errors.Join(err, chownToDirOwner(s.conf.Dir)) // opening a log may create files
 	if err != nil {
 		return err
 	}
@@ -95,14 +97,15 @@ func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
 		if newest := logs[group].NewestMicros; newest == 0 {
 			fmt.Fprintf(s.out, "broker group %s: LOST, because this node held no replica of it\n", group)
 		} else {
-			fmt.Fprintf(s.out, "broker group %s: complete up to %s\n", group, clock(roundUp(newest)))
+			fmt.Fprintf(s.out, "broker group %s: complete up to %s\n", group, formatTime(roundUp(newest)))
 		}
 	}
 	fmt.Fprint(s.out, salvageAdvice)
 	return nil
 }
 
-// roundUp rounds to the millisecond that is printed, so that restoring to the printed time includes the last entry.
+// roundUp rounds up to a whole millisecond, the precision that is printed, so that restoring to the
+// printed time includes the last entry.
 func roundUp(micros int64) int64 { return (micros + 999) / 1000 * 1000 }
 
 const salvageAdvice = `

@@ -17,16 +17,17 @@ import (
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 )
 
-// TrailBack is the folder, in that of the trail, from which a node takes back a backup's trail at its first start.
-// TrailUntil is a file in it: where the trail ends.
+// TrailBack is the subdirectory of the trail directory from which a node imports a restored trail
+// at its first start. TrailUntil is the file in it that records where the trail ends.
 const (
 	TrailBack  = "restored"
 	TrailUntil = "until.json"
 )
 
-// withTrail decides whether the trail comes with the log. If not, it begins with what the log still has.
-func (r *restoring) withTrail(without bool) {
-	r.conf.Own() // which node keeps the trail
+// withTrail decides whether to restore the trail along with the log. If not, the trail is rebuilt
+// from the retained log.
+func (r *restorer) withTrail(without bool) {
+	r.conf.Own() // determines which nodes store the trail
 	r.until = clickhouse.Until{Micros: r.chosen.To, Positions: map[string]int64{}}
 	r.trail = !without && len(r.chosen.Trail) > 0 && r.conf.Trail.Engine == config.TrailEmbedded
 	if !r.trail && !without && r.conf.Trail.Engine != config.TrailOff {
@@ -34,8 +35,8 @@ func (r *restoring) withTrail(without bool) {
 	}
 }
 
-// takeTrail reads the trail's objects, if this node keeps a replica of it.
-func (r *restoring) takeTrail(ctx context.Context) error {
+// restoreTrail downloads the trail's objects if this node stores a replica of the trail.
+func (r *restorer) restoreTrail(ctx context.Context) error {
 	c := &r.conf
 	if !r.trail || c.Replication.On() && !slices.Contains(c.TrailNodes(), c.Replication.ID) {
 		return nil
@@ -62,7 +63,7 @@ func (r *restoring) takeTrail(ctx context.Context) error {
 	return err
 }
 
-func (r *restoring) trailObject(ctx context.Context, t *backup.Trail, name string) error {
+func (r *restorer) trailObject(ctx context.Context, t *backup.Trail, name string) error {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// changeFlags say what the resent copies have instead of their letters' own.
+// changeFlags holds the flags that modify resent copies of dead letters.
 type changeFlags struct {
 	set        *pflag.FlagSet
 	body, tag  string
@@ -29,16 +29,16 @@ func (c *changeFlags) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&c.remove, "without-property", nil, "property to remove; repeatable")
 }
 
-// change is what was asked for; nil: nothing.
+// change returns the modifications that the flags request, or nil if there are none.
 func (c *changeFlags) change(in io.Reader, letters int) (*inspect.LetterChange, error) {
 	out := &inspect.LetterChange{Remove: c.remove}
-	asked := len(c.remove) > 0
+	changed := len(c.remove) > 0
 	if c.set.Changed("tag") {
-		out.Tags, asked = &c.tag, true
+		out.Tags, changed = &c.tag, true
 	}
 	if c.set.Changed("key") {
 		keys := strings.TrimSpace(strings.Join(c.keys, " "))
-		out.Keys, asked = &keys, true
+		out.Keys, changed = &keys, true
 	}
 	for _, p := range c.properties {
 		name, value, ok := strings.Cut(p, "=")
@@ -48,10 +48,10 @@ func (c *changeFlags) change(in io.Reader, letters int) (*inspect.LetterChange, 
 		if out.Properties == nil {
 			out.Properties = map[string]string{}
 		}
-		out.Properties[name], asked = value, true
+		out.Properties[name], changed = value, true
 	}
 	if !c.set.Changed("body") {
-		if !asked {
+		if !changed {
 			return nil, nil
 		}
 		return out, nil

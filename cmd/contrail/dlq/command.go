@@ -9,20 +9,20 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// Shell is what the command shares with others.
+// Shell holds the dependencies that the main program provides to the command.
 type Shell struct {
-	// Groups are the broker groups to ask.
+	// Groups returns the broker groups to query.
 	Groups func() ([]inspect.BrokerGroup, error)
-	// Show prints v as JSON, or a head line and a table.
+	// Show prints either v as JSON, or a heading and a table.
 	Show  func(out io.Writer, v any, head string, table func(io.Writer)) error
-	Limit *int                 // letters to list of each broker group
-	Args  cobra.PositionalArgs // wants what a command's Use names
+	Limit *int                 // maximum dead letters to list per broker group
+	Args  cobra.PositionalArgs // validates arguments against the command's Use line
 }
 
-// Command is `dlq` without the flags that say where to ask.
+// Command returns the "contrail dlq" command. The caller adds the connection flags.
 func Command(w *Shell) *cobra.Command {
 	c := &cobra.Command{Use: "dlq", Short: "List, export and resend dead letters"}
-	var l letters
+	var l listFilter
 	list := &cobra.Command{
 		Use: "list GROUP", Short: "List a consumer group's dead letters, oldest first", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error { return w.list(cmd.OutOrStdout(), args[0], l) },

@@ -1,4 +1,2 @@
-// Package dlq is the command `contrail dlq`: a consumer group's dead letters, listed and resent.
-//
-// Goroutines: none.
+// Package dlq implements "contrail dlq", which lists, exports and resends a consumer group's dead letters.
 package dlq

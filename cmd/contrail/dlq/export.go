@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 )
 
-// exportFilters are the flags that become API parameters of the same name.
+// exportFilters maps filter flags to their help text. Each flag becomes an API parameter of the same name.
 var exportFilters = map[string]string{
 	"topic":  "only dead letters from this topic",
 	"tag":    "only dead letters with this tag",
@@ -95,7 +95,7 @@ func (e *export) query(cmd *cobra.Command) (url.Values, error) {
 		if value == "" {
 			continue
 		}
-		if name == "from" || name == "to" { // in the user's time zone, which the server does not know
+		if name == "from" || name == "to" { // parse here: the server does not know the user's time zone
 			at, err := parse.Time(value, time.Now())
 			if err != nil {
 				return nil, fmt.Errorf("--%s: %w", name, err)

@@ -18,13 +18,13 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// letters says which dead letters are listed.
-type letters struct {
-	from   int64  // offset to begin at
-	reason string // one of reasons; "": any
+// listFilter selects the dead letters to list.
+type listFilter struct {
+	from   int64  // starting offset
+	reason string // one of reasons, or empty for any
 }
 
-// reasonUnknown takes the letters that do not say why they died.
+// reasonUnknown matches dead letters that have no recorded reason.
 const reasonUnknown = "unknown"
 
 var (
@@ -32,7 +32,7 @@ var (
 	reasonNames = strings.Join(reasons, ", ")
 )
 
-func (w *Shell) list(out io.Writer, group string, l letters) error {
+func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 	if l.reason != "" && !slices.Contains(reasons, l.reason) {
 		return fmt.Errorf("--reason %q; possible are %s", l.reason, reasonNames)
 	}
@@ -43,7 +43,7 @@ func (w *Shell) list(out io.Writer, group string, l letters) error {
 	found, total, deletes, known := []inspect.DeadLetter{}, int64(0), int64(0), false
 	var unknown error
 	for i := range groups {
-		list, err := l.of(&groups[i], group, *w.Limit)
+		list, err := l.fetch(&groups[i], group, *w.Limit)
 		var r *admin.Refusal
 		if errors.As(err, &r) && r.Code == service.CodeSubscriptionGroupMissing {
 			unknown = err
@@ -76,11 +76,11 @@ func (w *Shell) list(out io.Writer, group string, l letters) error {
 	})
 }
 
-// of gives up to limit letters of one broker group, oldest first.
-func (l letters) of(g *inspect.BrokerGroup, group string, limit int) (list inspect.DeadLetterList, err error) {
+// fetch returns up to limit matching dead letters from one broker group, oldest first.
+func (l listFilter) fetch(g *inspect.BrokerGroup, group string, limit int) (list inspect.DeadLetterList, err error) {
 	chunk := limit
 	if l.reason != "" && limit > 0 {
-		chunk = service.WaitingMax // the broker gives all: those that match are looked for here
+		chunk = service.WaitingMax // the broker does not filter by reason, so fetch full pages
 	}
 	found := []inspect.DeadLetter{}
 	for at := l.from; ; {

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// resend gives each letter to its group, and tells each outcome.
+// resend resends the dead letters at the given offsets and prints each outcome.
 func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Resend) error {
 	groups, err := w.Groups()
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 )
 
-// clusterFlags say where a topic is.
+// clusterFlags registers the flags used to locate a topic.
 func clusterFlags(c *cobra.Command, to *Cluster) {
 	c.Flags().StringVar(&to.Broker, "broker", "127.0.0.1:10911",
 		"address of any node's broker port")
@@ -27,7 +27,7 @@ func asJSON(output string) (bool, error) {
 	return output == "json", nil
 }
 
-// ProduceCommand is `contrail produce`.
+// ProduceCommand returns the "contrail produce" command.
 func ProduceCommand() *cobra.Command {
 	var p Produce
 	var delay, at, output string
@@ -41,7 +41,7 @@ func ProduceCommand() *cobra.Command {
 			var err error
 			p.JSON, err = asJSON(output)
 			if err == nil {
-				err = due(&p.Draft, delay, at, time.Now())
+				err = parseDeliveryTime(&p.Draft, delay, at, time.Now())
 			}
 			if err != nil {
 				return err
@@ -75,7 +75,7 @@ func ProduceCommand() *cobra.Command {
 	return c
 }
 
-// topicAnd takes a topic, and up to more arguments.
+// topicAnd returns a validator that requires a topic and allows the given number of further arguments.
 func topicAnd(more int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		switch {
@@ -90,8 +90,8 @@ func topicAnd(more int) cobra.PositionalArgs {
 	}
 }
 
-// due reads when messages are to be delivered.
-func due(d *Draft, delay, at string, now time.Time) (err error) {
+// parseDeliveryTime sets d's delivery time from the --delay and --at flags.
+func parseDeliveryTime(d *Draft, delay, at string, now time.Time) (err error) {
 	if delay != "" && at != "" {
 		return errors.New("pass --delay or --at, not both")
 	}
@@ -113,7 +113,7 @@ func due(d *Draft, delay, at string, now time.Time) (err error) {
 	return nil
 }
 
-// ConsumeCommand is `contrail consume`.
+// ConsumeCommand returns the "contrail consume" command.
 func ConsumeCommand() *cobra.Command {
 	var r Consume
 	var output string
@@ -129,7 +129,7 @@ func ConsumeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			signal.Ignore(syscall.SIGPIPE) // what was printed is acknowledged before the end
+			signal.Ignore(syscall.SIGPIPE) // survive a closed pipe long enough to acknowledge printed messages
 			r.Topic, r.Out, r.Err = args[0], cmd.OutOrStdout(), cmd.ErrOrStderr()
 			return r.Run(cmd.Context())
 		},

@@ -12,23 +12,24 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
-// Consume prints messages of a topic.
+// Consume prints the messages of a topic.
 type Consume struct {
 	Cluster
 	Topic    string
 	From     string
-	Group    string // "": it looks, and changes nothing
+	Group    string // if empty, messages are read without being consumed
 	Tag, Key string
 	Format   string
 	JSON     bool
 	Follow   bool
-	Count    int // 0: all
+	Count    int // maximum messages to print; 0 means no limit
 	Out, Err io.Writer
 
 	printed int
 }
 
-// Run prints until the queues' ends, or until ctx ends.
+// Run prints messages until ctx is canceled, Count is reached or, unless Follow is set, there are
+// none left.
 func (c *Consume) Run(ctx context.Context) error {
 	p := &printer{out: c.Out, warnings: c.Err, terminal: terminal.Is(c.Out)}
 	from, err := ParseStart(c.From, time.Now())
@@ -48,9 +49,9 @@ func (c *Consume) Run(ctx context.Context) error {
 	if c.Group != "" {
 		err = c.member(ctx, p, from, f)
 	} else {
-		err = c.look(ctx, p, from, f)
+		err = c.browse(ctx, p, from, f)
 	}
-	if errors.Is(err, syscall.EPIPE) { // as with | head: nobody wants more
+	if errors.Is(err, syscall.EPIPE) { // the reader closed the pipe, as "| head" does
 		return nil
 	}
 	return err
@@ -66,22 +67,22 @@ func tags(text string) (all []string) {
 	return all
 }
 
-func (c *Consume) look(ctx context.Context, p *printer, from Start, f Filter) error {
+func (c *Consume) browse(ctx context.Context, p *printer, from Start, f Filter) error {
 	t, err := NewTail(c.Cluster, c.Topic, from, f)
 	if err != nil {
 		return err
 	}
 	defer t.Close()
 	var output error
-	give := func(m *Message) bool {
+	handle := func(m *Message) bool {
 		output = p.print(m)
 		c.printed++
 		return output == nil && c.printed != c.Count
 	}
 	if c.Follow {
-		err = t.Follow(ctx, give, func(err error) { fmt.Fprintf(c.Err, "waiting for the broker: %v\n", err) })
+		err = t.Follow(ctx, handle, func(err error) { fmt.Fprintf(c.Err, "waiting for the broker: %v\n", err) })
 	} else {
-		err = t.Each(ctx, give)
+		err = t.Each(ctx, handle)
 	}
 	return errors.Join(output, err)
 }

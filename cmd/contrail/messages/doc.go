@@ -1,12 +1,10 @@
-// Package messages sends messages to a topic and reads them, as the commands produce and consume and the console do. It
-// speaks RocketMQ's remoting protocol to the brokers that have the topic's queues.
+// Package messages sends and reads messages for the produce and consume commands and the console.
+// It talks to brokers over RocketMQ's remoting protocol.
 //
-// Words: a place is a broker group with its part of a topic's queues. A Producer sends many messages without waiting
-// for each answer, and tells the outcomes in the order of the messages. A Tail looks: it changes no group's offset. A
-// Member takes messages in a consumer group's name by pop, and acknowledges what was printed.
+// A Producer pipelines sends and reports their outcomes in order. It reports a message as stored
+// only if the broker confirmed it; without a response, the outcome is unknown. A Tail reads a topic
+// without changing any consumer group's offsets. A Member pops messages on behalf of a consumer
+// group, and acknowledges each one only after it has been written out.
 //
-// Invariants: a message is told as stored only when its broker said so; one without an answer is told as not known. A
-// member acknowledges no message before it was written.
-//
-// Goroutines: none but the reader of standard input. Nothing here is safe for concurrent use.
+// None of these types is safe for concurrent use. The package's only goroutine reads standard input.
 package messages

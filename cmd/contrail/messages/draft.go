@@ -15,26 +15,26 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Draft is what messages have beside their bodies.
+// Draft holds the attributes of outgoing messages other than the body.
 type Draft struct {
 	Keys, Tag  string
-	OrderedBy  string   // messages with the same go to the same queue; "": any queue
-	LiteTopic  string   // of a topic of type LITE; which broker group has it follows from its name
-	Priority   *int32   // nil: none
+	OrderedBy  string   // message group; messages that share one go to the same queue
+	LiteTopic  string   // for topics of type LITE; its name determines the broker group
+	Priority   *int32   // nil if unset
 	Properties []string // name=value
 	Delay      time.Duration
-	At         time.Time // when it is to be delivered; zero: after Delay
+	At         time.Time // delivery time; if zero, Delay applies
 }
 
-// run is the properties as they are stored, all but the message's ID.
-func (d *Draft) run() (run []byte, err error) {
+// encodeProperties returns the properties in their stored form, without the message ID.
+func (d *Draft) encodeProperties() (props []byte, err error) {
 	add := func(name, value string) {
 		if i := strings.IndexAny(name+value, "\x01\x02"); i >= 0 && err == nil {
 			err = fmt.Errorf("property %q: the characters \\x01 and \\x02 are not possible in properties, keys and tags",
 				name)
 		}
 		if value != "" {
-			run = message.AppendProperty(run, name, value)
+			props = message.AppendProperty(props, name, value)
 		}
 	}
 	add(message.PropKeys, d.Keys)
@@ -65,13 +65,13 @@ func (d *Draft) run() (run []byte, err error) {
 	case d.Delay > 0:
 		add(message.PropTimerDelayMillis, strconv.FormatInt(max(d.Delay.Milliseconds(), 1), 10))
 	}
-	if n := len(run); err == nil && n > propertiesMax {
-		err = fmt.Errorf("keys, tag and properties have %d bytes; up to %d are possible", n, propertiesMax)
+	if n := len(props); err == nil && n > maxProperties {
+		err = fmt.Errorf("keys, tag and properties have %d bytes; up to %d are possible", n, maxProperties)
 	}
-	return run, err
+	return props, err
 }
 
-// checkPriority refuses with what a priority has no meaning, and what is none.
+// checkPriority rejects a negative priority, and a priority combined with ordering or delayed delivery.
 func (d *Draft) checkPriority() error {
 	switch {
 	case *d.Priority < 0:
@@ -82,33 +82,35 @@ func (d *Draft) checkPriority() error {
 	return nil
 }
 
-// propertiesMax leaves room for the message's ID and for what the broker adds.
-const propertiesMax = message.MaxProperties - 1024
+// maxProperties is the size limit for encoded properties, in bytes. It leaves space for the message
+// ID and for properties that the broker adds.
+const maxProperties = message.MaxProperties - 1024
 
-// names makes the IDs of messages as Java's clients do (org.apache.rocketmq.common.message.MessageClientIDSetter): the
-// address 4, the process 2, a number of its own 4, ms since the month began 4, a counter 2.
-type names struct {
+// idGenerator generates message IDs like the Java client
+// (org.apache.rocketmq.common.message.MessageClientIDSetter). An ID consists of the IP address (4 bytes),
+// process ID (2), a random number (4), milliseconds since the start of the month (4) and a counter (2).
+type idGenerator struct {
 	fixed   [10]byte
 	month   time.Time
 	counter uint16
 }
 
-func newNames(now time.Time) *names {
-	n := &names{month: time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, now.Location())}
+func newIDGenerator(now time.Time) *idGenerator {
+	n := &idGenerator{month: time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, now.Location())}
 	copy(n.fixed[:4], ownAddress())
 	binary.BigEndian.PutUint16(n.fixed[4:], uint16(os.Getpid()))
 	_, _ = rand.Read(n.fixed[6:]) // never fails
 	return n
 }
 
-func (n *names) next(now time.Time) string {
+func (n *idGenerator) next(now time.Time) string {
 	b := append(make([]byte, 0, 16), n.fixed[:]...)
 	b = binary.BigEndian.AppendUint32(b, uint32(now.Sub(n.month).Milliseconds()))
 	n.counter++
 	return strings.ToUpper(hex.EncodeToString(binary.BigEndian.AppendUint16(b, n.counter)))
 }
 
-// ownAddress is the first address of this machine that others may see.
+// ownAddress returns this machine's first non-loopback IPv4 address, or 127.0.0.1 if there is none.
 func ownAddress() []byte {
 	addrs, _ := net.InterfaceAddrs()
 	for _, a := range addrs {

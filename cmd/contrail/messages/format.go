@@ -17,20 +17,20 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
-// FormatHelp lists what a format may have.
+// FormatHelp lists the directives that --format accepts.
 const FormatHelp = `%b body, %k keys, %t tag, %i message ID, %T store time, %g broker group, %q queue, %o offset, %p properties, %s body size, %n topic, %% percent sign, \n newline, \t tab, \0 zero byte`
 
-// printer writes messages.
+// printer formats and writes messages.
 type printer struct {
 	out      io.Writer
 	warnings io.Writer
-	pieces   []piece // nil: JSON lines
-	terminal bool    // its cursor and colours are not the messages' to change
+	pieces   []piece // parsed format; nil means JSON lines
+	terminal bool    // out is a terminal, so control characters are escaped
 	inflater message.Inflater
 	buf      []byte
 }
 
-// piece is a field, or text when its field is 0.
+// piece is one element of a parsed format: a directive, or literal text if field is 0.
 type piece struct {
 	field byte
 	text  string
@@ -75,7 +75,7 @@ func parseFormat(format string) (all []piece, err error) {
 	return all, nil
 }
 
-// print writes one message with one Write.
+// print writes one message in a single Write call.
 func (p *printer) print(m *Message) (err error) {
 	body, note := p.inflater.Whole(m.View)
 	if note != "" {
@@ -125,7 +125,7 @@ func (p *printer) appendPiece(b []byte, at piece, m *Message, body []byte) []byt
 	case 'n':
 		value = m.Topic()
 	case 'p':
-		all := ownProperties(m)
+		all := userProperties(m)
 		for i, name := range sortedNames(all) {
 			if i > 0 {
 				value = append(value, ',')
@@ -139,10 +139,10 @@ func (p *printer) appendPiece(b []byte, at piece, m *Message, body []byte) []byt
 	return append(b, value...)
 }
 
-// readable says that a body is text, perhaps with control characters.
+// readable reports whether b is valid UTF-8 without NUL bytes.
 func readable(b []byte) bool { return utf8.Valid(b) && bytes.IndexByte(b, 0) < 0 }
 
-// idOf is the ID that its sender gave it, or where it is stored.
+// idOf returns the ID assigned by the producer, or the offset-based ID if there is none.
 func idOf(m *Message) string {
 	if id := message.Property(m.Properties(), message.PropUniqKey); id != nil {
 		return string(id)
@@ -150,8 +150,8 @@ func idOf(m *Message) string {
 	return string(message.AppendOffsetID(nil, m.StoreHost(), m.Position()))
 }
 
-// ownProperties are those that are neither shown by themselves nor the broker's.
-func ownProperties(m *Message) map[string]string {
+// userProperties returns m's properties, excluding those reserved by RocketMQ.
+func userProperties(m *Message) map[string]string {
 	all := message.PropertyMap(m.Properties())
 	for name := range all {
 		if message.Reserved[name] {
@@ -169,20 +169,20 @@ func sortedNames(all map[string]string) (names []string) {
 	return names
 }
 
-// Line is a message as JSON.
+// Line is the JSON representation of a message.
 type Line struct {
 	ID          string            `json:"id"`
 	Topic       string            `json:"topic"`
 	BrokerGroup string            `json:"brokerGroup"`
 	Queue       int32             `json:"queueId"`
 	Offset      int64             `json:"queueOffset"`
-	BornAt      int64             `json:"bornAt"`   // ms
-	StoredAt    int64             `json:"storedAt"` // ms
+	BornAt      int64             `json:"bornAt"`   // Unix milliseconds
+	StoredAt    int64             `json:"storedAt"` // Unix milliseconds
 	Keys        []string          `json:"keys,omitempty"`
 	Tag         string            `json:"tag,omitempty"`
 	Properties  map[string]string `json:"properties,omitempty"`
 	Body        *string           `json:"body,omitempty"`
-	BodyBase64  string            `json:"bodyBase64,omitempty"` // in place of Body when that is no text
+	BodyBase64  string            `json:"bodyBase64,omitempty"` // replaces Body if the body is not valid UTF-8
 	BodyNote    string            `json:"bodyNote,omitempty"`   // how the body differs from the one that was sent
 }
 
@@ -190,7 +190,7 @@ func appendJSON(b []byte, m *Message, body []byte, note string) ([]byte, error) 
 	l := Line{ID: idOf(m), Topic: string(m.Topic()), BrokerGroup: m.BrokerGroup, Queue: m.QueueID(),
 		Offset: m.QueueOffset(), BornAt: m.BornTime(), StoredAt: m.StoreTime(),
 		Keys: slices.Collect(message.Keys(string(message.Property(m.Properties(), message.PropKeys)))),
-		Tag:  string(message.Property(m.Properties(), message.PropTags)), Properties: ownProperties(m)}
+		Tag:  string(message.Property(m.Properties(), message.PropTags)), Properties: userProperties(m)}
 	l.BodyNote = note
 	if utf8.Valid(body) {
 		text := string(body)
@@ -203,7 +203,7 @@ func appendJSON(b []byte, m *Message, body []byte, note string) ([]byte, error) 
 	e.SetEscapeHTML(false)
 	err := e.Encode(l)
 	for _, r := range out.String() {
-		if r >= 0x7f && r <= 0x9f { // JSON leaves these control characters as they are
+		if r >= 0x7f && r <= 0x9f { // encoding/json does not escape these control characters
 			b = fmt.Appendf(b, `\u%04x`, r)
 			continue
 		}

@@ -23,21 +23,22 @@ import (
 
 const (
 	popMessages = 32
-	invisible   = time.Minute // for a message to be printed and acknowledged; then others get it
-	quiet       = time.Second // nothing came for so long: the queues are empty
+	invisible   = time.Minute // time to print and acknowledge a message before it is redelivered
+	idleTimeout = time.Second // time without messages after which the queues count as empty
 )
 
-// Member consumes in the name of a consumer group. It pops, so that members which pop, too (all of gRPC do), get the
-// other messages.
+// Member consumes on behalf of a consumer group. It uses pop, so it can share the messages with
+// other pop consumers, which include all gRPC consumers.
 type Member struct {
 	Filter
 	group, topic string
-	places       []*place
+	brokers      []*brokerGroup
 	ordered      bool
 }
 
-// Join finds the topic, and refuses a group whose members would get the same messages. A group that has no place in the
-// topic begins with its first message, or fromEnd.
+// Join returns a Member for the group and topic. It fails if the group has consumers that would
+// receive the same messages. A group without offsets in the topic starts at the first message, or
+// at the end if fromEnd is set.
 func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, error) {
 	if err := service.CheckGroupName(group); err != nil {
 		return nil, err
@@ -45,7 +46,7 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 	if service.IsSystemGroup(group) {
 		return nil, fmt.Errorf("consumer group %s is reserved", group)
 	}
-	all, err := c.places(topic)
+	all, err := c.brokerGroups(topic)
 	if err != nil {
 		return nil, err
 	}
@@ -54,9 +55,9 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 		if at.read == 0 {
 			continue
 		}
-		m.places = append(m.places, at)
-		placed, err := m.look(at)
-		if err == nil && fromEnd && !placed {
+		m.brokers = append(m.brokers, at)
+		hasOffsets, err := m.inspectGroup(at)
+		if err == nil && fromEnd && !hasOffsets {
 			err = m.toEnd(at)
 		}
 		if err != nil {
@@ -64,39 +65,41 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 			return nil, err
 		}
 	}
-	if len(m.places) == 0 {
+	if len(m.brokers) == 0 {
 		return nil, fmt.Errorf("topic %s gives no messages: it has no queue that may be read", topic)
 	}
 	return m, nil
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (m *Member) Close() {
-	for _, at := range m.places {
+	for _, at := range m.brokers {
 		at.client.Close()
 	}
 }
 
-// look reads the group's settings and who its members are, and says whether it has a place in the topic.
-func (m *Member) look(at *place) (placed bool, err error) {
+// inspectGroup loads the group's settings, checks for conflicting consumers and reports whether the
+// group has offsets in the topic.
+func (m *Member) inspectGroup(at *brokerGroup) (hasOffsets bool, err error) {
 	var settings catalog.Group
-	known, err := m.ask(at, wire.GroupConfig, "group", &settings)
+	known, err := m.queryGroup(at, wire.GroupConfig, "group", &settings)
 	if !known || err != nil {
 		return false, err
 	}
 	m.ordered = settings.ConsumeMessageOrderly
 	var g inspect.Group
-	_, err = m.ask(at, wire.InspectGroup, "consumerGroup", &g)
+	_, err = m.queryGroup(at, wire.InspectGroup, "consumerGroup", &g)
 	if err != nil {
 		return false, err
 	}
-	placed = slices.ContainsFunc(g.Queues,
+	hasOffsets = slices.ContainsFunc(g.Queues,
 		func(q inspect.GroupQueue) bool { return q.Topic == m.topic && q.Committed >= 0 })
-	return placed, m.alone(&g)
+	return hasOffsets, m.checkConflicts(&g)
 }
 
-// alone refuses to consume beside members to which the broker's clients assign whole queues.
-func (m *Member) alone(g *inspect.Group) error {
+// checkConflicts returns an error if the group has remoting consumers, which assign whole queues
+// among themselves.
+func (m *Member) checkConflicts(g *inspect.Group) error {
 	var others []string
 	for _, k := range g.Members {
 		if k.Protocol != "grpc" {
@@ -110,8 +113,8 @@ func (m *Member) alone(g *inspect.Group) error {
 	return nil
 }
 
-// toEnd gives the group its place behind all messages.
-func (m *Member) toEnd(at *place) error {
+// toEnd sets the group's offsets to the end of each queue.
+func (m *Member) toEnd(at *brokerGroup) error {
 	for id := range at.read {
 		queue := []rpc.Field{field("topic", m.topic), number("queueId", id)}
 		end, err := at.number(wire.MaxOffset, "offset", queue...)
@@ -130,7 +133,7 @@ func (m *Member) toEnd(at *place) error {
 	return nil
 }
 
-func (m *Member) ask(at *place, code int32, name string, into any) (known bool, err error) {
+func (m *Member) queryGroup(at *brokerGroup, code int32, name string, into any) (known bool, err error) {
 	f, err := at.do(code, nil, field(name, m.group))
 	switch {
 	case err != nil:
@@ -143,22 +146,23 @@ func (m *Member) ask(at *place, code int32, name string, into any) (known bool, 
 	return true, json.Unmarshal(f.Body, into)
 }
 
-// Each gives messages and acknowledges those for which give had no error. It ends with ctx, when more is false, and
-// without follow when nothing comes any more.
-func (m *Member) Each(ctx context.Context, follow bool, most int, give func(*Message) error) error {
-	given, last := 0, time.Now()
+// Each calls handle for each message and acknowledges those for which it succeeds. It returns when
+// ctx is canceled, an error occurs, a positive limit is reached or, unless follow is set, no more
+// messages arrive.
+func (m *Member) Each(ctx context.Context, follow bool, limit int, handle func(*Message) error) error {
+	handled, last := 0, time.Now()
 	for ctx.Err() == nil {
 		got := 0
-		for _, at := range m.places {
+		for _, at := range m.brokers {
 			want := popMessages
-			if most > 0 {
-				want = min(want, most-given)
+			if limit > 0 {
+				want = min(want, limit-handled)
 			}
 			if want == 0 || ctx.Err() != nil {
 				return nil
 			}
-			n, err := m.once(at, want, give)
-			got, given = got+n, given+n
+			n, err := m.popOnce(at, want, handle)
+			got, handled = got+n, handled+n
 			if err != nil {
 				return err
 			}
@@ -166,7 +170,7 @@ func (m *Member) Each(ctx context.Context, follow bool, most int, give func(*Mes
 		switch {
 		case got > 0:
 			last = time.Now()
-		case !follow && time.Since(last) >= quiet:
+		case !follow && time.Since(last) >= idleTimeout:
 			return nil
 		default:
 			wait(ctx, followEvery)
@@ -175,8 +179,8 @@ func (m *Member) Each(ctx context.Context, follow bool, most int, give func(*Mes
 	return nil
 }
 
-// once pops from one broker group.
-func (m *Member) once(at *place, want int, give func(*Message) error) (given int, err error) {
+// popOnce pops and handles one batch of messages from a broker group.
+func (m *Member) popOnce(at *brokerGroup, want int, handle func(*Message) error) (handled int, err error) {
 	f, err := at.do(wire.PopMessage, nil, field("consumerGroup", m.group), field("topic", m.topic),
 		field("queueId", "-1"), number("maxMsgNums", want), number("invisibleTime", invisible.Milliseconds()),
 		field("pollTime", "0"), number("bornTime", time.Now().UnixMilli()), field("initMode", "0"),
@@ -199,41 +203,41 @@ func (m *Member) once(at *place, want int, give func(*Message) error) (given int
 	for _, v := range views {
 		fields, e := m.ack(l, at.group, v)
 		if e != nil {
-			return given, e
+			return handled, e
 		}
 		if err == nil {
-			err = give(&Message{v, at.group})
+			err = handle(&Message{v, at.group})
 		}
-		if err != nil { // others need not wait until its time is over
-			at.giveBack(fields)
+		if err != nil { // release the message now instead of waiting for its lease to expire
+			at.release(fields)
 			continue
 		}
-		acks, given = append(acks, fields), given+1
+		acks, handled = append(acks, fields), handled+1
 	}
-	return given, errors.Join(err, at.acknowledge(acks))
+	return handled, errors.Join(err, at.acknowledge(acks))
 }
 
-func (p *place) giveBack(fields []rpc.Field) {
+func (p *brokerGroup) release(fields []rpc.Field) {
 	_, _ = p.do(wire.ChangeInvisibleTime, nil, append(fields, field("invisibleTime", "1"))...)
 }
 
-// leases are what an answer says of its messages.
+// leases holds the lease information from a pop response.
 type leases struct {
-	starts            map[int32]int64 // of each queue
+	starts            map[int32]int64 // start offset by queue ID
 	popped, invisible int64
 	revive            int32
-	unreadable        error
+	parseErr          error
 }
 
 func leasesOf(f *wire.Frame) *leases {
 	l := &leases{starts: map[int32]int64{}}
 	read := func(name string) int64 {
 		n, err := f.Int(name, 0)
-		l.unreadable = errors.Join(l.unreadable, err)
+		l.parseErr = errors.Join(l.parseErr, err)
 		return n
 	}
 	l.popped, l.invisible, l.revive = read("popTime"), read("invisibleTime"), int32(read("reviveQid"))
-	for one := range strings.SplitSeq(f.String("startOffsetInfo"), ";") { // kind queue start
+	for one := range strings.SplitSeq(f.String("startOffsetInfo"), ";") { // each element is "kind queue start"
 		var kind string
 		var queue int32
 		var start int64
@@ -244,7 +248,8 @@ func leasesOf(f *wire.Frame) *leases {
 	return l
 }
 
-// ack is what acknowledges a message. One of the retry topic brings its handle.
+// ack returns the request fields that acknowledge v. A message from the retry topic carries its own
+// receipt handle.
 func (m *Member) ack(l *leases, broker string, v message.View) ([]rpc.Field, error) {
 	h := pop.Handle{Start: l.starts[v.QueueID()], PopMillis: l.popped, InvisibleMillis: l.invisible, Revive: l.revive,
 		Type: "0", Broker: broker, QueueID: v.QueueID(), Offset: v.QueueOffset()}
@@ -263,10 +268,10 @@ func (m *Member) ack(l *leases, broker string, v message.View) ([]rpc.Field, err
 		h.Offset = v.QueueOffset()
 	}
 	return []rpc.Field{field("consumerGroup", m.group), field("topic", topic), number("queueId", h.QueueID),
-		field("extraInfo", h.String()), number("offset", h.Offset)}, l.unreadable
+		field("extraInfo", h.String()), number("offset", h.Offset)}, l.parseErr
 }
 
-func (p *place) acknowledge(acks [][]rpc.Field) error {
+func (p *brokerGroup) acknowledge(acks [][]rpc.Field) error {
 	for _, fields := range acks {
 		if _, err := p.client.Start(wire.AckMessage, fields, nil); err != nil {
 			return notAcknowledged(err)

@@ -52,9 +52,9 @@ func half(t *testing.T, n int) (addr string) {
 // A message without an answer is neither stored nor refused, and the others are told in their order.
 func TestABrokenConnectionIsNoAnswer(t *testing.T) {
 	var told []*Outcome
-	p := &Producer{topic: "orders", queues: 1, names: newNames(time.Now()),
-		places: []*place{{group: "broker-a", write: 1, addrs: []string{half(t, 3)}}},
-		told:   func(o *Outcome) { told = append(told, o) }}
+	p := &Producer{topic: "orders", queues: 1, ids: newIDGenerator(time.Now()),
+		brokers: []*brokerGroup{{group: "broker-a", write: 1, addrs: []string{half(t, 3)}}},
+		report:  func(o *Outcome) { told = append(told, o) }}
 	defer p.Close()
 	for n := range 4 {
 		p.Send(n+1, []byte("x"))
@@ -101,7 +101,7 @@ func TestAddedQueuesAreFollowed(t *testing.T) {
 		}
 	}
 	tail.found = time.Time{}
-	if err := tail.again(); err != nil {
+	if err := tail.refresh(); err != nil {
 		t.Fatal(err)
 	}
 	got := ""

@@ -7,20 +7,21 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// idCounting is how many characters at the end of a message's ID hold a time and a counter. The others name the
-// producer.
-const idCounting = 12
+// idSuffixLen is the number of trailing characters in a message ID that hold the time and counter.
+// The rest identifies the producer.
+const idSuffixLen = 12
 
-// nextOf is the queue whose first message comes next; nil: all are empty.
+// nextOf returns the queue whose first message should be delivered next, or nil if all queues are empty.
 //
-// Store times are in ms, so the log's order breaks their ties. But one entry of the log has its messages by queue, not
-// as they were sent. So a message waits for those that its producer sent earlier, as far as they are read already.
-func nextOf(queues []*tailed) *tailed {
+// Store times have millisecond resolution, so ties are broken by log position. Within one log
+// entry, however, messages are grouped by queue instead of in send order. A message therefore
+// yields to any buffered message that the same producer sent earlier.
+func nextOf(queues []*queueCursor) *queueCursor {
 	next := storedFirst(queues)
 	if next == nil {
 		return nil
 	}
-	for range queues { // a producer with several threads may contradict the queues' order
+	for range queues { // bounded, because a multithreaded producer's order may conflict with queue order
 		earlier := sentEarlier(queues, next)
 		if earlier == nil {
 			break
@@ -30,9 +31,10 @@ func nextOf(queues []*tailed) *tailed {
 	return next
 }
 
-// storedFirst is the queue with the oldest first message. Each broker group has its own log: in a tie the producers'
-// clocks choose the broker group, and its positions choose the queue.
-func storedFirst(queues []*tailed) (first *tailed) {
+// storedFirst returns the queue whose first message was stored earliest. Each broker group has its
+// own log, so a tie is broken by born time to choose the broker group, and then by log position to
+// choose the queue.
+func storedFirst(queues []*queueCursor) (first *queueCursor) {
 	for _, q := range queues {
 		if len(q.views) == 0 {
 			continue
@@ -44,16 +46,16 @@ func storedFirst(queues []*tailed) (first *tailed) {
 		}
 	}
 	for _, q := range queues {
-		if len(q.views) > 0 && q.at == first.at && q.views[0].Position() < first.views[0].Position() {
+		if len(q.views) > 0 && q.broker == first.broker && q.views[0].Position() < first.views[0].Position() {
 			first = q
 		}
 	}
 	return first
 }
 
-// sentEarlier is another queue with a message that has the producer and the store time of next's first message, and
-// that was sent before it. Of several it gives the one with the earliest; nil: there is none.
-func sentEarlier(queues []*tailed, next *tailed) (found *tailed) {
+// sentEarlier looks in the other queues for a message that has the same producer and store time as next's
+// first message but was sent before it. It returns the queue with the earliest such message, or nil.
+func sentEarlier(queues []*queueCursor, next *queueCursor) (found *queueCursor) {
 	earliest := next.views[0]
 	stored, id := earliest.StoreTime(), uniqKey(earliest)
 	for _, q := range queues {
@@ -78,6 +80,6 @@ func sentEarlier(queues []*tailed, next *tailed) (found *tailed) {
 func uniqKey(v message.View) []byte { return message.Property(v.Properties(), message.PropUniqKey) }
 
 func sameProducer(a, b []byte) bool {
-	n := len(a) - idCounting
+	n := len(a) - idSuffixLen
 	return n > 0 && len(a) == len(b) && bytes.Equal(a[:n], b[:n])
 }

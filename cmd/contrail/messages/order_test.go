@@ -29,7 +29,7 @@ func (m stored) view() message.View {
 }
 
 // bodies takes all messages.
-func bodies(queues []*tailed) (all string) {
+func bodies(queues []*queueCursor) (all string) {
 	for q := nextOf(queues); q != nil; q = nextOf(queues) {
 		all += string(q.views[0].Body())
 		q.views = q.views[1:]
@@ -58,12 +58,12 @@ func TestTheOrderOfSeveralQueues(t *testing.T) {
 			{"c", "7F000001CCCC00000000000000000001", 5, 5, 50, true}},
 		"messages without an ID": {{"a", "", 2, 1, 100, false}, {"b", "", 1, 1, 200, false}},
 	} {
-		places := map[bool]*place{false: {}, true: {}}
+		places := map[bool]*brokerGroup{false: {}, true: {}}
 		for turn := range all { // each queue is the first once
-			var queues []*tailed
+			var queues []*queueCursor
 			for i := range all {
 				m := all[(i+turn)%len(all)]
-				queues = append(queues, &tailed{at: places[m.elsewhere], views: []message.View{m.view()}})
+				queues = append(queues, &queueCursor{broker: places[m.elsewhere], views: []message.View{m.view()}})
 			}
 			if got := bodies(queues); got != "abc"[:len(all)] {
 				t.Errorf("%s: %s", name, got)
@@ -83,9 +83,9 @@ func TestEachProducerKeepsItsOrder(t *testing.T) {
 			byQueue[q] = append(byQueue[q], m)
 			sent[who] += m.body
 		}
-		var queues []*tailed
+		var queues []*queueCursor
 		for _, all := range byQueue {
-			q := &tailed{}
+			q := &queueCursor{}
 			for _, m := range all {
 				q.views = append(q.views, m.view())
 			}

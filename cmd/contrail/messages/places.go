@@ -17,33 +17,33 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// patience is how long a broker may take to answer.
-const patience = 10 * time.Second
+// requestTimeout is the time limit for one request to a broker.
+const requestTimeout = 10 * time.Second
 
-// Cluster is where a topic is looked for.
+// Cluster specifies how to find a topic's brokers.
 type Cluster struct {
-	Broker     string // address of any member
-	NameServer string // several with semicolons between them; "": Broker is asked
+	Broker     string // address of any node's broker port
+	NameServer string // semicolon-separated addresses; if empty, Broker is used
 }
 
-// place is a broker group with its queues of a topic.
-type place struct {
+// brokerGroup is a connection to one broker group, together with its queue counts for a topic.
+type brokerGroup struct {
 	group       string
 	read, write int32
-	addrs       []string // of its members, the leader first
+	addrs       []string // replica addresses, leader first
 	client      rpc.Client
-	failed      error // why it could not be reached
+	failed      error // connection error, if the group was unreachable
 }
 
-// places finds the broker groups that have a topic, by name.
-func (c Cluster) places(topic string) (all []*place, err error) {
+// brokerGroups returns the broker groups that have the topic, sorted by name.
+func (c Cluster) brokerGroups(topic string) (all []*brokerGroup, err error) {
 	if err := service.CheckTopicName(topic); err != nil {
 		return nil, err
 	}
 	if c.NameServer != "" {
-		all, err = c.routed(topic)
+		all, err = c.fromNameServer(topic)
 	} else {
-		all, err = c.told(topic)
+		all, err = c.fromBroker(topic)
 	}
 	if err != nil {
 		return nil, err
@@ -52,31 +52,32 @@ func (c Cluster) places(topic string) (all []*place, err error) {
 		return nil, &admin.Refusal{Code: service.CodeTopicNotExist,
 			Text: fmt.Sprintf("topic %s does not exist; create it with contrail topic create %s", topic, topic)}
 	}
-	slices.SortFunc(all, func(a, b *place) int { return cmp.Compare(a.group, b.group) })
+	slices.SortFunc(all, func(a, b *brokerGroup) int { return cmp.Compare(a.group, b.group) })
 	return all, nil
 }
 
-// told asks a broker for its cluster and the topic's settings, which needs the rights to see them.
-func (c Cluster) told(topic string) ([]*place, error) {
+// fromBroker looks up the topic through c.Broker. This needs permission to read the cluster and the
+// topic's settings.
+func (c Cluster) fromBroker(topic string) ([]*brokerGroup, error) {
 	at := admin.Client{Addr: c.Broker}
 	groups, err := at.Groups(nil)
 	if err != nil {
-		return nil, withoutRight(err)
+		return nil, addPermissionHint(err)
 	}
 	has, _, err := admin.TopicSettings(groups, topic)
 	if err != nil {
-		return nil, withoutRight(err)
+		return nil, addPermissionHint(err)
 	}
-	var all []*place
+	var all []*brokerGroup
 	for i := range groups {
 		if t, ok := has[groups[i].Name]; ok {
-			all = append(all, placeOf(&groups[i], t))
+			all = append(all, newBrokerGroup(&groups[i], t))
 		}
 	}
 	return all, nil
 }
 
-func withoutRight(err error) error {
+func addPermissionHint(err error) error {
 	var r *admin.Refusal
 	if errors.As(err, &r) && r.Code == service.CodeNoPermission {
 		return fmt.Errorf("%w; with --name-server the right to the topic is enough", err)
@@ -84,8 +85,8 @@ func withoutRight(err error) error {
 	return err
 }
 
-func placeOf(g *inspect.BrokerGroup, t catalog.Topic) *place {
-	p := &place{group: g.Name}
+func newBrokerGroup(g *inspect.BrokerGroup, t catalog.Topic) *brokerGroup {
+	p := &brokerGroup{group: g.Name}
 	if t.Perm&catalog.PermRead != 0 {
 		p.read = t.ReadQueues
 	}
@@ -104,7 +105,7 @@ func placeOf(g *inspect.BrokerGroup, t catalog.Topic) *place {
 	return p
 }
 
-// route is TopicRouteData.
+// route is RocketMQ's TopicRouteData.
 type route struct {
 	Brokers []struct {
 		Name  string            `json:"brokerName"`
@@ -118,12 +119,12 @@ type route struct {
 	} `json:"queueDatas"`
 }
 
-// routed asks the first name server that answers.
-func (c Cluster) routed(topic string) ([]*place, error) {
+// fromNameServer looks up the topic through the first name server that responds.
+func (c Cluster) fromNameServer(topic string) ([]*brokerGroup, error) {
 	err := fmt.Errorf("--name-server %q names no address", c.NameServer)
 	for _, addr := range admin.Addresses(c.NameServer) {
 		var b []byte
-		b, err = admin.DoWith(admin.BrokerAt(addr, patience), wire.RouteInfo, nil,
+		b, err = admin.DoWith(admin.BrokerAt(addr, requestTimeout), wire.RouteInfo, nil,
 			rpc.Field{Name: "topic", Value: topic}, rpc.Field{Name: "acceptStandardJsonOnly", Value: "true"})
 		var no *admin.Refusal
 		switch {
@@ -139,35 +140,36 @@ func (c Cluster) routed(topic string) ([]*place, error) {
 		if err := wire.Unmarshal(b, &r); err != nil {
 			return nil, fmt.Errorf("--name-server %s: the route of %s is not understood: %w", addr, topic, err)
 		}
-		return r.places(), nil
+		return r.brokerGroups(), nil
 	}
 	return nil, err
 }
 
-func (r *route) places() (all []*place) {
+func (r *route) brokerGroups() (all []*brokerGroup) {
 	for _, q := range r.Queues {
 		g := inspect.BrokerGroup{Name: q.Broker}
 		for _, b := range r.Brokers {
 			for id, addr := range b.Addrs {
 				n, err := strconv.ParseUint(id, 10, 64)
-				if b.Name == q.Broker && err == nil { // 0 leads
+				if b.Name == q.Broker && err == nil { // broker ID 0 is the leader
 					g.Members = append(g.Members, inspect.BrokerMember{ID: n, Addr: addr})
 				}
 			}
 		}
-		all = append(all, placeOf(&g, catalog.Topic{ReadQueues: q.Read, WriteQueues: q.Write, Perm: q.Perm}))
+		all = append(all, newBrokerGroup(&g, catalog.Topic{ReadQueues: q.Read, WriteQueues: q.Write, Perm: q.Perm}))
 	}
 	return all
 }
 
-// connect dials the leader, or else any member: it hands on what only the leader can do.
-func (p *place) connect() error {
+// connect dials the leader, falling back to any other replica, which forwards requests that need
+// the leader.
+func (p *brokerGroup) connect() error {
 	if p.client.Addr != "" && p.client.Connect() == nil {
 		return nil
 	}
 	err := errors.New("no member has an address")
 	for _, addr := range p.addrs {
-		p.client = admin.BrokerAt(addr, patience)
+		p.client = admin.BrokerAt(addr, requestTimeout)
 		err = p.client.Connect()
 		if err == nil {
 			return nil
@@ -176,8 +178,8 @@ func (p *place) connect() error {
 	return fmt.Errorf("broker group %s: %w", p.group, err)
 }
 
-// do asks for one thing.
-func (p *place) do(code int32, body []byte, fields ...rpc.Field) (*wire.Frame, error) {
+// do sends one request, connecting first if necessary.
+func (p *brokerGroup) do(code int32, body []byte, fields ...rpc.Field) (*wire.Frame, error) {
 	err := p.connect()
 	if err != nil {
 		return nil, err
@@ -185,8 +187,8 @@ func (p *place) do(code int32, body []byte, fields ...rpc.Field) (*wire.Frame, e
 	return p.client.Do(code, fields, body)
 }
 
-// number asks for one number about a queue.
-func (p *place) number(code int32, field string, fields ...rpc.Field) (int64, error) {
+// number sends a request and returns the named integer field of the response.
+func (p *brokerGroup) number(code int32, field string, fields ...rpc.Field) (int64, error) {
 	f, err := p.do(code, nil, fields...)
 	if err != nil {
 		return 0, err

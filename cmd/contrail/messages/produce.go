@@ -15,33 +15,33 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
-// producerGroup is as whom the command sends.
+// producerGroup is the producer group that the command uses.
 const producerGroup = "contrail-produce"
 
-// Produce sends what a shell gives.
+// Produce sends messages from the command line, a file or standard input.
 type Produce struct {
 	Cluster
 	Topic string
 	Draft
 	Body     string
-	File     string // with one body; "-": all of In; "": Body
-	Lines    bool   // of In, each a message, in place of Body and File
+	File     string // file that holds the body; "-" reads In; if empty, Body is used
+	Lines    bool   // send each line of In as a message, ignoring Body and File
 	JSON     bool
 	In       io.Reader
 	Out, Err io.Writer
 
 	sent, failed, empty, last int
-	output                    error // the first failure to write to Out
+	output                    error // first error from writing to Out
 	shown                     time.Time
 	progress                  bool
 }
 
-// Run sends everything, and tells of each message where it is. An error says that not all of it is stored.
+// Run sends the messages and prints where each one was stored. It returns an error unless all were stored.
 func (p *Produce) Run(ctx context.Context) error {
 	if p.Lines {
 		return p.lines(ctx)
 	}
-	body, err := p.one()
+	body, err := p.readBody()
 	if err != nil {
 		return err
 	}
@@ -52,10 +52,10 @@ func (p *Produce) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return p.tell(&Outcome{Stored: s})
+	return p.printOutcome(&Outcome{Stored: s})
 }
 
-func (p *Produce) one() ([]byte, error) {
+func (p *Produce) readBody() ([]byte, error) {
 	from := p.In
 	switch p.File {
 	case "":
@@ -79,7 +79,7 @@ func (p *Produce) one() ([]byte, error) {
 	return b, nil
 }
 
-// lines sends while lines come, and waits for answers while none does.
+// lines sends each input line as a message, and collects responses whenever no input is ready.
 func (p *Produce) lines(ctx context.Context) error {
 	to, err := NewProducer(p.Cluster, p.Topic, producerGroup, p.Draft, p.settled)
 	if err != nil {
@@ -110,7 +110,7 @@ func (p *Produce) lines(ctx context.Context) error {
 			p.finish(to)
 			return fmt.Errorf("standard input: %w; what was read until then is sent", l.err)
 		case l.err != nil:
-			for to.Settle() { // outcomes are told in the order of lines
+			for to.Settle() { // drain first, so that outcomes are reported in line order
 			}
 			p.settled(&Outcome{Line: l.n, Err: l.err})
 		case len(l.body) == 0:
@@ -123,7 +123,7 @@ func (p *Produce) lines(ctx context.Context) error {
 	return p.end(to.Stopped())
 }
 
-// next is the next line; while none is there, answers are waited for.
+// next returns the next input line. While none is ready, it collects outstanding responses.
 func next(ctx context.Context, to *Producer, all <-chan line) (l line, more bool, err error) {
 	for {
 		select {
@@ -169,7 +169,7 @@ func (p *Produce) end(stopped error) error {
 	return nil
 }
 
-// settled tells what became of a line.
+// settled reports the outcome for one line.
 func (p *Produce) settled(o *Outcome) {
 	p.sent++
 	if o.Err != nil {
@@ -177,7 +177,7 @@ func (p *Produce) settled(o *Outcome) {
 		fmt.Fprintf(p.Err, "line %d: %v\n", o.Line, o.Err)
 		return
 	}
-	err := p.tell(o)
+	err := p.printOutcome(o)
 	if err != nil && p.output == nil {
 		p.output = fmt.Errorf("the messages are sent up to line %d; where they are cannot be told: %w", o.Line, err)
 	}
@@ -189,7 +189,7 @@ func (p *Produce) settled(o *Outcome) {
 
 const progressEvery = 200 * time.Millisecond
 
-func (p *Produce) tell(o *Outcome) error {
+func (p *Produce) printOutcome(o *Outcome) error {
 	if p.JSON {
 		return json.NewEncoder(p.Out).Encode(o)
 	}
@@ -202,14 +202,15 @@ func (p *Produce) tell(o *Outcome) error {
 	return err
 }
 
-// line is one of standard input.
+// line is a line read from standard input.
 type line struct {
-	n    int // from 1; 0: the input failed
+	n    int // line number, starting at 1; 0 means that reading failed
 	body []byte
 	err  error
 }
 
-// readLines ends with the input, or when nobody takes lines any more and one more came.
+// readLines sends the lines of its input to a channel until the input ends or fails. It notices
+// that ctx is canceled only after the current read returns.
 func readLines(ctx context.Context, from io.Reader, all chan<- line) {
 	defer close(all)
 	r := bufio.NewReaderSize(from, 64<<10)
@@ -235,7 +236,7 @@ func readLines(ctx context.Context, from io.Reader, all chan<- line) {
 
 var errLong = fmt.Errorf("the body exceeds the maximum size of %d bytes", BodyMax)
 
-// readLine gives a line without its end, which is \n or \r\n.
+// readLine returns the next line without its trailing \n or \r\n.
 func readLine(r *bufio.Reader) (body []byte, err error) {
 	long := false
 	for {

@@ -13,97 +13,99 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Limits of a Producer.
+// Producer limits.
 const (
-	BodyMax        = 15 << 20 // bytes: no broker can be set to take more
-	windowMessages = 500      // without an answer yet
+	BodyMax        = 15 << 20 // largest body that a broker can be configured to accept, in bytes
+	windowMessages = 500      // maximum messages in flight
 	windowBytes    = 4 << 20
 )
 
-// ErrNoAnswer is of a message that may be stored or not.
+// ErrNoAnswer indicates that no response arrived, so the message may or may not have been stored.
 var ErrNoAnswer = errors.New("not known whether it is stored")
 
-// Stored is where a message is.
+// Stored describes where a message was stored.
 type Stored struct {
 	ID          string `json:"id"`
 	BrokerGroup string `json:"brokerGroup"`
 	Queue       int32  `json:"queueId"`
-	Offset      int64  `json:"queueOffset"` // -1: it waits for its time
-	// RecallHandle cancels it while it waits for its time.
+	Offset      int64  `json:"queueOffset"` // -1 for a scheduled message
+	// RecallHandle can be used to cancel a scheduled message before it is delivered.
 	RecallHandle string `json:"recallHandle,omitempty"`
 }
 
-// Outcome is what became of a message.
+// Outcome is the result of sending a message.
 type Outcome struct {
-	Line int `json:"line,omitempty"` // that it was given with
+	Line int `json:"line,omitempty"` // line number passed to Send
 	Stored
 	Err error `json:"-"`
 }
 
-// Producer sends to one topic.
+// Producer sends messages to one topic.
 type Producer struct {
-	topic   string
-	group   string // producer group
-	draft   Draft
-	run     []byte
-	places  []*place // that take messages
-	queues  int32    // of all
-	turn    int32
-	names   *names
-	pending []*sent
-	bytes   int
-	told    func(*Outcome)
-	// stopped is the first failure that the next messages would meet, too.
+	topic      string
+	group      string // producer group
+	draft      Draft
+	properties []byte
+	brokers    []*brokerGroup // broker groups with writable queues
+	queues     int32          // total number of writable queues
+	turn       int32
+	ids        *idGenerator
+	pending    []*pendingSend
+	bytes      int
+	report     func(*Outcome)
+	// stopped is the first error that would also affect later messages.
 	stopped error
 }
 
-// sent is a message without an answer, or with one that others are waited for before it is told.
-type sent struct {
+// pendingSend is a message that is awaiting its response, or whose outcome is waiting to be
+// reported in order.
+type pendingSend struct {
 	Outcome
-	place  *place
+	broker *brokerGroup
 	opaque int32
 	size   int
 	done   bool
 }
 
-// NewProducer finds the topic. told gets the outcomes in the order of Send.
-func NewProducer(c Cluster, topic, group string, d Draft, told func(*Outcome)) (*Producer, error) {
-	run, err := d.run()
+// NewProducer returns a Producer for the topic. It calls report with each message's outcome, in the
+// order of the Send calls.
+func NewProducer(c Cluster, topic, group string, d Draft, report func(*Outcome)) (*Producer, error) {
+	props, err := d.encodeProperties()
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.places(topic)
+	all, err := c.brokerGroups(topic)
 	if err != nil {
 		return nil, err
 	}
-	p := &Producer{topic: topic, group: group, draft: d, run: run, names: newNames(time.Now()), told: told}
+	p := &Producer{topic: topic, group: group, draft: d, properties: props, ids: newIDGenerator(time.Now()), report: report}
 	for _, at := range all {
 		if at.write > 0 {
-			p.places, p.queues = append(p.places, at), p.queues+at.write
+			p.brokers, p.queues = append(p.brokers, at), p.queues+at.write
 		}
 	}
 	if p.queues == 0 {
 		return nil, fmt.Errorf("topic %s takes no messages: it has no queue that may be written to", topic)
 	}
-	p.turn = int32(time.Now().UnixNano() % int64(p.queues)) // many that send one message each use all queues
+	p.turn = int32(time.Now().UnixNano() % int64(p.queues)) // start at an arbitrary queue, so that single sends spread evenly
 	return p, nil
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (p *Producer) Close() {
-	for _, at := range p.places {
+	for _, at := range p.brokers {
 		at.client.Close()
 	}
 }
 
-// Send sends a message and waits for answers while too many are missing. Its outcome is told later, by Settle at the
-// latest.
+// Send sends a message, first waiting for responses if too many are in flight. The outcome is
+// reported during a later call to Send or Settle.
 func (p *Producer) Send(line int, body []byte) {
 	for len(p.pending) > 0 && (len(p.pending) >= windowMessages || p.bytes+len(body) > windowBytes) {
 		p.Settle()
 	}
-	s := &sent{Outcome: Outcome{Line: line}, size: len(body)}
-	s.ID = p.names.next(time.Now())
+	s := &pendingSend{Outcome: Outcome{Line: line}, size: len(body)}
+	s.ID = p.ids.next(time.Now())
 	p.pending, p.bytes = append(p.pending, s), p.bytes+s.size
 	if len(body) > BodyMax {
 		s.fail(fmt.Errorf("it has %d bytes; brokers take at most %d", len(body), BodyMax))
@@ -111,9 +113,9 @@ func (p *Producer) Send(line int, body []byte) {
 	}
 	err := p.choose(s)
 	if err == nil {
-		s.opaque, err = s.place.client.Start(wire.SendMessageV2, p.fields(s), body)
+		s.opaque, err = s.broker.client.Start(wire.SendMessageV2, p.fields(s), body)
 		if err != nil {
-			p.broken(s.place, err)
+			p.connectionLost(s.broker, err)
 			return
 		}
 	}
@@ -123,84 +125,85 @@ func (p *Producer) Send(line int, body []byte) {
 	}
 }
 
-// choose finds a queue whose broker group can be reached: the next one in turn, or that of OrderedBy or the lite
-// topic.
-func (p *Producer) choose(s *sent) (err error) {
+// choose selects the queue for s and connects to its broker group. OrderedBy or LiteTopic determines the
+// queue if set; otherwise choose takes the next reachable queue in round-robin order.
+func (p *Producer) choose(s *pendingSend) (err error) {
 	if by := cmp.Or(p.draft.OrderedBy, p.draft.LiteTopic); by != "" {
-		s.place, s.Queue = p.queue(service.MessageGroupQueue(by, p.queues))
-		s.BrokerGroup = s.place.group
-		return s.place.connect()
+		s.broker, s.Queue = p.queue(service.MessageGroupQueue(by, p.queues))
+		s.BrokerGroup = s.broker.group
+		return s.broker.connect()
 	}
 	for range p.queues {
-		s.place, s.Queue = p.queue(p.turn)
-		s.BrokerGroup = s.place.group
+		s.broker, s.Queue = p.queue(p.turn)
+		s.BrokerGroup = s.broker.group
 		p.turn = (p.turn + 1) % p.queues
-		if s.place.failed != nil {
-			err = s.place.failed
+		if s.broker.failed != nil {
+			err = s.broker.failed
 			continue
 		}
-		err = s.place.connect()
+		err = s.broker.connect()
 		if err == nil {
 			return nil
 		}
-		s.place.failed = err
+		s.broker.failed = err
 	}
 	return err
 }
 
-// queue is the n-th of all queues.
-func (p *Producer) queue(n int32) (*place, int32) {
-	for _, at := range p.places {
+// queue maps an index over all writable queues to a broker group and a queue ID.
+func (p *Producer) queue(n int32) (*brokerGroup, int32) {
+	for _, at := range p.brokers {
 		if n < at.write {
 			return at, n
 		}
 		n -= at.write
 	}
-	return p.places[0], 0
+	return p.brokers[0], 0
 }
 
-func (p *Producer) fields(s *sent) []rpc.Field {
+func (p *Producer) fields(s *pendingSend) []rpc.Field {
 	return []rpc.Field{
 		field("a", p.group), field("b", p.topic), field("c", ""), field("d", "4"), number("e", s.Queue), field("f",
 			"0"),
 		number("g", time.Now().UnixMilli()), field("h", "0"),
-		field("i", string(message.AppendProperty(p.run[:len(p.run):len(p.run)], message.PropUniqKey, s.ID))),
+		field("i", string(message.AppendProperty(p.properties[:len(p.properties):len(p.properties)], message.PropUniqKey, s.ID))),
 		field("j", "0"), field("k", "false"), field("m", "false"),
 	}
 }
 
-// Settle waits until the oldest message without an answer has one, and tells its outcome. false: none is left.
+// Settle waits for the response to the oldest pending message and reports its outcome. It returns
+// false if no messages are pending.
 func (p *Producer) Settle() bool {
 	if len(p.pending) == 0 {
 		return false
 	}
 	s := p.pending[0]
 	for !s.done {
-		f, err := s.place.client.Next()
+		f, err := s.broker.client.Next()
 		if err != nil {
-			p.broken(s.place, err)
+			p.connectionLost(s.broker, err)
 			break
 		}
-		p.answered(s.place, f)
+		p.handleResponse(s.broker, f)
 	}
 	p.pending, p.bytes = p.pending[1:], p.bytes-s.size
-	p.told(&s.Outcome)
+	p.report(&s.Outcome)
 	return true
 }
 
-// broken is the end of a connection: nobody knows what became of the messages whose answers are missing.
-func (p *Producer) broken(at *place, err error) {
+// connectionLost fails all messages in flight on a connection with ErrNoAnswer, and stops the producer.
+func (p *Producer) connectionLost(at *brokerGroup, err error) {
 	for _, s := range p.pending {
-		if s.place == at && !s.done {
+		if s.broker == at && !s.done {
 			s.fail(fmt.Errorf("%w: %w", ErrNoAnswer, err))
 		}
 	}
 	p.stop(err)
 }
 
-func (p *Producer) answered(at *place, f *wire.Frame) {
+func (p *Producer) handleResponse(at *brokerGroup, f *wire.Frame) {
 	for _, s := range p.pending {
-		if s.place != at || s.done || s.opaque != f.Opaque {
+		if s.broker != at || s.done || s.opaque != f.Opaque {
 			continue
 		}
 		if f.Code != service.CodeSuccess {
@@ -213,7 +216,7 @@ func (p *Producer) answered(at *place, f *wire.Frame) {
 		}
 		s.done, s.RecallHandle = true, strings.Clone(f.String("recallHandle"))
 		s.Offset, s.Err = f.Int("queueOffset", 0)
-		if id, err := f.Int("queueId", int64(s.Queue)); err == nil { // the broker chooses it by the priority
+		if id, err := f.Int("queueId", int64(s.Queue)); err == nil { // in a priority topic, the broker chooses the queue
 			s.Queue = int32(id)
 		}
 		if s.RecallHandle != "" {
@@ -229,10 +232,10 @@ func (p *Producer) stop(err error) {
 	}
 }
 
-// Stopped is why it makes no sense to send more; nil: it does.
+// Stopped returns the error that makes further sends pointless, or nil.
 func (p *Producer) Stopped() error { return p.stopped }
 
-func (s *sent) fail(err error) { s.done, s.Err = true, err }
+func (s *pendingSend) fail(err error) { s.done, s.Err = true, err }
 
 // Send sends one message and waits until it is stored.
 func Send(c Cluster, topic, group string, d Draft, body []byte) (Stored, error) {

@@ -17,38 +17,39 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// lookingGroup is in whose name RocketMQ's tools look at messages. Nothing waits for it.
-const lookingGroup = "TOOLS_CONSUMER"
+// toolsGroup is the consumer group that RocketMQ's tools use to browse messages. No offsets are
+// committed for it.
+const toolsGroup = "TOOLS_CONSUMER"
 
 const (
-	pullMessages = 32
-	followEvery  = 200 * time.Millisecond
-	awayEvery    = time.Second
-	findEvery    = 30 * time.Second // as clients do
+	pullMessages  = 32
+	followEvery   = 200 * time.Millisecond
+	retryInterval = time.Second
+	findEvery     = 30 * time.Second // route refresh interval, as in RocketMQ clients
 )
 
-// Message is one that was read; its bytes are good until the next one is asked for.
+// Message is a message read from a broker. Its bytes are valid until the next message is requested.
 type Message struct {
 	message.View
 	BrokerGroup string
 }
 
-// Filter chooses messages; the zero value takes all.
+// Filter selects messages. The zero value matches all messages.
 type Filter struct {
-	Tags []string // one of them
+	Tags []string // a message must have one of these tags
 	Key  string
 }
 
-// Has says whether a message is chosen.
+// Has reports whether v matches the filter.
 func (f *Filter) Has(v message.View) bool {
-	run := v.Properties()
-	if len(f.Tags) > 0 && !slices.Contains(f.Tags, string(message.Property(run, message.PropTags))) {
+	props := v.Properties()
+	if len(f.Tags) > 0 && !slices.Contains(f.Tags, string(message.Property(props, message.PropTags))) {
 		return false
 	}
-	return f.Key == "" || message.HasKey(string(message.Property(run, message.PropKeys)), f.Key)
+	return f.Key == "" || message.HasKey(string(message.Property(props, message.PropKeys)), f.Key)
 }
 
-// expression is the tags as brokers choose by them.
+// expression returns the tags as a subscription expression.
 func (f *Filter) expression() string {
 	if len(f.Tags) == 0 {
 		return "*"
@@ -61,22 +62,22 @@ type Tail struct {
 	Filter
 	cluster Cluster
 	topic   string
-	places  []*place
-	queues  []*tailed
-	found   time.Time // when the queues were looked for
-	skip    int64     // messages that come before the last ones that are wanted
-	since   int64     // ms: older ones are not wanted
+	brokers []*brokerGroup
+	queues  []*queueCursor
+	found   time.Time // time of the last route lookup
+	skip    int64     // messages still to skip to reach the last Start.Last
+	since   int64     // older messages are skipped; Unix milliseconds
 }
 
-// tailed is a queue.
-type tailed struct {
-	at        *place
+// queueCursor is the read position in one queue.
+type queueCursor struct {
+	broker    *brokerGroup
 	id        int32
 	next, end int64
-	views     []message.View // read and not given yet
+	views     []message.View // fetched but not yet delivered
 }
 
-// NewTail finds the queues, and where to begin in each.
+// NewTail looks up the topic's queues and positions each one according to from.
 func NewTail(c Cluster, topic string, from Start, f Filter) (*Tail, error) {
 	t := &Tail{Filter: f, cluster: c, topic: topic}
 	if !from.Time.IsZero() {
@@ -89,7 +90,7 @@ func NewTail(c Cluster, topic string, from Start, f Filter) (*Tail, error) {
 	if len(t.queues) == 0 {
 		return nil, fmt.Errorf("topic %s gives no messages: it has no queue that may be read", topic)
 	}
-	err = t.ends()
+	err = t.fetchEnds()
 	for i := 0; err == nil && i < len(added); i++ {
 		err = t.begin(added[i], from)
 	}
@@ -99,57 +100,58 @@ func NewTail(c Cluster, topic string, from Start, f Filter) (*Tail, error) {
 	return t, err
 }
 
-// find adds the queues that are not known yet.
-func (t *Tail) find() (added []*tailed, err error) {
+// find looks up the topic and adds any new queues.
+func (t *Tail) find() (added []*queueCursor, err error) {
 	t.found = time.Now()
-	all, err := t.cluster.places(t.topic)
+	all, err := t.cluster.brokerGroups(t.topic)
 	if err != nil {
 		return nil, err
 	}
 	for _, at := range all {
-		i := slices.IndexFunc(t.places, func(k *place) bool { return k.group == at.group })
+		i := slices.IndexFunc(t.brokers, func(k *brokerGroup) bool { return k.group == at.group })
 		if i < 0 {
-			i = len(t.places)
-			t.places = append(t.places, &place{group: at.group})
+			i = len(t.brokers)
+			t.brokers = append(t.brokers, &brokerGroup{group: at.group})
 		}
-		known := t.places[i]
+		known := t.brokers[i]
 		known.addrs = at.addrs
 		for ; known.read < at.read; known.read++ {
-			added = append(added, &tailed{at: known, id: known.read})
+			added = append(added, &queueCursor{broker: known, id: known.read})
 		}
 	}
 	t.queues = append(t.queues, added...)
 	return added, nil
 }
 
-// again is ends for who follows. Queues that were added meanwhile are read from their first message.
-func (t *Tail) again() error {
+// refresh updates the queues' end offsets and periodically looks for new queues, which are read
+// from their first message.
+func (t *Tail) refresh() error {
 	if time.Since(t.found) >= findEvery {
 		if _, err := t.find(); err != nil {
 			return err
 		}
 	}
-	return t.ends()
+	return t.fetchEnds()
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (t *Tail) Close() {
-	for _, at := range t.places {
+	for _, at := range t.brokers {
 		at.client.Close()
 	}
 }
 
-// begin places a queue.
-func (t *Tail) begin(q *tailed, from Start) (err error) {
+// begin sets the starting offset of q.
+func (t *Tail) begin(q *queueCursor, from Start) (err error) {
 	topic, queue := field("topic", t.topic), number("queueId", q.id)
 	switch {
 	case from.End:
 		q.next = q.end
 	case !from.Time.IsZero():
-		q.next, err = q.at.number(wire.OffsetByTimestamp, "offset", topic, queue,
+		q.next, err = q.broker.number(wire.OffsetByTimestamp, "offset", topic, queue,
 			number("timestamp", from.Time.UnixMilli()))
 	default:
-		q.next, err = q.at.number(wire.MinOffset, "offset", topic, queue)
+		q.next, err = q.broker.number(wire.MinOffset, "offset", topic, queue)
 	}
 	if from.Last > 0 {
 		q.next = max(q.next, q.end-from.Last)
@@ -158,16 +160,17 @@ func (t *Tail) begin(q *tailed, from Start) (err error) {
 	return err
 }
 
-// ends asks where the queues end now; what is stored later is not given until it is asked again.
-func (t *Tail) ends() error {
-	for _, at := range t.places {
+// fetchEnds fetches each queue's current end offset. Messages stored later are not delivered until
+// the next call.
+func (t *Tail) fetchEnds() error {
+	for _, at := range t.brokers {
 		err := at.connect()
 		if err != nil {
 			return err
 		}
-		asked := map[int32]*tailed{}
+		asked := map[int32]*queueCursor{}
 		for _, q := range t.queues {
-			if q.at != at {
+			if q.broker != at {
 				continue
 			}
 			opaque, err := at.client.Start(wire.MaxOffset, []rpc.Field{field("topic", t.topic), number("queueId",
@@ -185,7 +188,7 @@ func (t *Tail) ends() error {
 			}
 			if f.Code != service.CodeSuccess {
 				err = refusalOf(f)
-				at.client.Close() // the other answers are not to be taken for those of the next question
+				at.client.Close() // discard the outstanding responses, so they are not mistaken for later ones
 				return err
 			}
 			if q := asked[f.Opaque]; q != nil {
@@ -199,49 +202,51 @@ func (t *Tail) ends() error {
 	return nil
 }
 
-// Each gives the messages up to the queues' ends, until ctx ends or give is false.
-func (t *Tail) Each(ctx context.Context, give func(*Message) (more bool)) error {
+// Each calls handle for each message up to the queues' end offsets. It stops early if ctx is
+// canceled or handle returns false.
+func (t *Tail) Each(ctx context.Context, handle func(*Message) (more bool)) error {
 	for {
 		m, err := t.oldest(ctx)
-		if m == nil || err != nil || !give(m) {
+		if m == nil || err != nil || !handle(m) {
 			return err
 		}
 	}
 }
 
-// Follow is Each, and goes on with what comes. A broker that is away is waited for, and trouble is told once.
-func (t *Tail) Follow(ctx context.Context, give func(*Message) (more bool), trouble func(error)) error {
-	more, away := true, false
+// Follow is like Each, but keeps waiting for new messages. It retries while a broker is
+// unavailable, and calls onError once per outage.
+func (t *Tail) Follow(ctx context.Context, handle func(*Message) (more bool), onError func(error)) error {
+	more, unavailable := true, false
 	for {
-		err := t.Each(ctx, func(m *Message) bool { more = give(m); return more })
+		err := t.Each(ctx, func(m *Message) bool { more = handle(m); return more })
 		if err == nil && more && wait(ctx, followEvery) {
-			t.skip = 0 // fewer than were counted: retention took some
-			err = t.again()
+			t.skip = 0 // retention may have deleted some of the counted messages
+			err = t.refresh()
 		}
 		switch {
 		case !more || ctx.Err() != nil:
 			return nil
 		case err == nil:
-			away = false
-		case !passes(err):
+			unavailable = false
+		case !isTransient(err):
 			return err
 		default:
-			if !away {
-				trouble(err)
+			if !unavailable {
+				onError(err)
 			}
-			away = true
-			wait(ctx, awayEvery)
+			unavailable = true
+			wait(ctx, retryInterval)
 		}
 	}
 }
 
-// passes says that an error is of a broker that is away or has no leader at the moment.
-func passes(err error) bool {
+// isTransient reports whether err means that a broker is unreachable, busy or without a leader.
+func isTransient(err error) bool {
 	var r *admin.Refusal
 	return !errors.As(err, &r) || r.Code == service.CodeServiceNotAvailable || r.Code == service.CodeSystemBusy
 }
 
-// wait is false when ctx ended.
+// wait sleeps for d. It returns false if ctx is canceled first.
 func wait(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -251,7 +256,7 @@ func wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// oldest is the next message of all queues; nil: all are at their ends.
+// oldest returns the next matching message across all queues, or nil if they are all exhausted.
 func (t *Tail) oldest(ctx context.Context) (*Message, error) {
 	for ctx.Err() == nil {
 		for _, q := range t.queues {
@@ -269,21 +274,21 @@ func (t *Tail) oldest(ctx context.Context) (*Message, error) {
 			t.skip--
 			continue
 		}
-		if v.StoreTime() >= t.since && t.Has(v) { // where all are older, brokers give the last one's offset
-			return &Message{v, first.at.group}, nil
+		if v.StoreTime() >= t.since && t.Has(v) { // if all messages are older than since, the broker returns the last one's offset
+			return &Message{v, first.broker.group}, nil
 		}
 	}
 	return nil, nil
 }
 
-// fill reads more of a queue when all that was read is given.
-func (t *Tail) fill(ctx context.Context, q *tailed) error {
+// fill pulls more messages for q if its buffer is empty.
+func (t *Tail) fill(ctx context.Context, q *queueCursor) error {
 	for len(q.views) == 0 && q.next < q.end && ctx.Err() == nil {
 		expression := t.expression()
-		if t.skip > 0 { // they are counted
+		if t.skip > 0 { // the skip count includes messages that do not match
 			expression = "*"
 		}
-		f, err := q.at.do(wire.PullMessage, nil, field("consumerGroup", lookingGroup), field("topic", t.topic),
+		f, err := q.broker.do(wire.PullMessage, nil, field("consumerGroup", toolsGroup), field("topic", t.topic),
 			number("queueId", q.id), number("queueOffset", q.next), number("maxMsgNums", pullMessages),
 			number("sysFlag", service.PullSubscription), field("commitOffset", "0"), field("suspendTimeoutMillis", "0"),
 			field("subscription", expression), field("subVersion", "0"), field("expressionType", "TAG"))
@@ -300,7 +305,7 @@ func (t *Tail) fill(ctx context.Context, q *tailed) error {
 				return err
 			}
 		case f.Code == service.CodePullNotFound:
-			q.end = q.next // a member that has not got it yet answered
+			q.end = q.next // the replica that responded does not have the message yet
 			return nil
 		case f.Code != service.CodePullRetryImmediately && f.Code != service.CodePullOffsetMoved:
 			return refusalOf(f)
@@ -310,7 +315,7 @@ func (t *Tail) fill(ctx context.Context, q *tailed) error {
 	return nil
 }
 
-// viewsOf copies the messages of an answer.
+// viewsOf copies a response body and splits it into messages.
 func viewsOf(body []byte) (all []message.View, err error) {
 	for rest := slices.Clone(body); len(rest) > 0; {
 		v, err := message.Parse(rest)
@@ -322,17 +327,17 @@ func viewsOf(body []byte) (all []message.View, err error) {
 	return all, nil
 }
 
-// Start is where reading begins; the zero value is the first message that is kept.
+// Start specifies where to start reading. The zero value is the oldest retained message.
 type Start struct {
 	End  bool
-	Last int64 // messages before the end
+	Last int64 // start this many messages before the end
 	Time time.Time
 }
 
 var errStart = errors.New("must be beginning, end, -100 (the last 100 messages) or a time such as " +
 	parse.TimeExamples)
 
-// ParseStart reads what --from says.
+// ParseStart parses the value of --from.
 func ParseStart(text string, now time.Time) (s Start, err error) {
 	switch text {
 	case "", "beginning", "begin", "start", "earliest":

@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// CancelScheduled asks the broker group that the handle names.
+// CancelScheduled cancels a scheduled message in the broker group named by its recall handle.
 func CancelScheduled(groups []inspect.BrokerGroup, topic, handle string, more ...rpc.Field) error {
 	name, err := service.RecallBroker(handle)
 	if err != nil {
@@ -29,6 +29,7 @@ func CancelScheduled(groups []inspect.BrokerGroup, topic, handle string, more ..
 	return err
 }
 
+// Decide applies an operator's decision to a pending transaction.
 func Decide(g *inspect.BrokerGroup, decision string, offset, position int64, more ...rpc.Field) error {
 	_, err := AskGroup(g, wire.DecideTransaction, nil, append(more, rpc.Field{Name: "decision", Value: decision},
 		rpc.Field{Name: "halfOffset", Value: strconv.FormatInt(offset, 10)},
@@ -36,13 +37,14 @@ func Decide(g *inspect.BrokerGroup, decision string, offset, position int64, mor
 	return err
 }
 
-// Resend is how dead letters are resent.
+// Resend holds the options for resending dead letters.
 type Resend struct {
 	Again  bool
 	By     string
-	Change *inspect.LetterChange // nil: the copy is as the letter
+	Change *inspect.LetterChange // if nil, the copy is unmodified
 }
 
+// ResendLetter resends the consumer group's dead letter at the given offset.
 func ResendLetter(g *inspect.BrokerGroup, group string, offset int64, r Resend) (one inspect.Resent, err error) {
 	code, body := int32(wire.ResendDeadLetter), []byte(nil)
 	fields := []rpc.Field{{Name: "consumerGroup", Value: group}, Number("offset", uint64(offset)),
@@ -62,12 +64,13 @@ func ResendLetter(g *inspect.BrokerGroup, group string, offset int64, r Resend) 
 	return one, err
 }
 
-// Moved is one queue as it is shown.
+// Moved describes the offset reset of one queue.
 type Moved struct {
 	BrokerGroup string `json:"brokerGroup"`
 	service.ResetPlace
 }
 
+// ResetFields returns the fields of an offset reset request.
 func ResetFields(group, topic string, queue int32, millis, offset int64) []rpc.Field {
 	return []rpc.Field{
 		{Name: "group", Value: group}, {Name: "topic", Value: topic}, {Name: "isForce", Value: "true"},
@@ -76,7 +79,8 @@ func ResetFields(group, topic string, queue int32, millis, offset int64) []rpc.F
 	}
 }
 
-// planReset asks all broker groups what would be done; with is those that have the topic and the group.
+// PreviewReset asks each broker group what an offset reset would do, without applying it. It also
+// returns the broker groups that have both the topic and the consumer group.
 func (a *Client) PreviewReset(groups []inspect.BrokerGroup, fields []rpc.Field) (plan []Moved,
 	with []inspect.BrokerGroup,
 	err error) {

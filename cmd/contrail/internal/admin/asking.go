@@ -9,21 +9,23 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// caller is as whom this process asks brokers, and how: a node as a node, a command as the user that it was given.
+// Identity is how this process authenticates to brokers: a node uses its node identity, and a
+// command uses the configured user.
 type Identity struct {
-	As   wire.Identity    // nil: nobody in particular
-	User wire.Credentials // as, of a command
-	TLS  *tls.Config      // nil: without
+	As   wire.Identity    // nil means anonymous
+	User wire.Credentials // a command's credentials; also used for the console
+	TLS  *tls.Config      // nil disables TLS
 }
 
-var Asking atomic.Pointer[Identity] // nil: as nobody
+var Asking atomic.Pointer[Identity] // this process's identity; nil means anonymous
 
-// AnyCertificate: certificates are for clients, and name what clients dial; who is asked is not proven by them.
+// AnyCertificate returns a TLS configuration that does not verify the server's certificate. Broker
+// certificates are issued for the names that clients dial, so they are not used to identify the peer here.
 func AnyCertificate() *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12} //nolint:gosec // see above
 }
 
-// BrokerAt asks a port.
+// BrokerAt returns a client for addr that uses this process's identity.
 func BrokerAt(addr string, timeout time.Duration) rpc.Client {
 	c := rpc.Client{Addr: addr, Timeout: timeout}
 	if as := Asking.Load(); as != nil {

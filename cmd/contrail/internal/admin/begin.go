@@ -11,8 +11,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// BeginIn has the consumer groups that read a topic in the broker group source begin with its first message in one that
-// got the topic just now. A group that is offline finds there what was stored meanwhile.
+// BeginIn initializes consumer offsets in a broker group to which the topic was just added. Each
+// consumer group that has offsets for the topic in the source broker group starts at offset 0, so
+// that a group that is offline does not miss messages stored in the meantime.
 func BeginIn(all []inspect.BrokerGroup, source string, to *inspect.BrokerGroup, t *catalog.Topic) error {
 	i := slices.IndexFunc(all, func(g inspect.BrokerGroup) bool { return g.Name == source })
 	if i < 0 {
@@ -46,7 +47,8 @@ func BeginIn(all []inspect.BrokerGroup, source string, to *inspect.BrokerGroup, 
 	return nil
 }
 
-// keepsOffsets says that a consumer group has an offset in a topic: broadcasting clients keep theirs themselves.
+// keepsOffsets reports whether the broker stores offsets for the consumer group in the topic.
+// Broadcasting clients store their own.
 func keepsOffsets(g *inspect.BrokerGroup, topic string, group rpc.Field) (bool, error) {
 	b, err := AskGroup(g, wire.InspectGroup, nil, group)
 	if err != nil {

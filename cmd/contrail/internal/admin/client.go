@@ -19,28 +19,29 @@ import (
 
 const AdminTimeout = 20 * time.Second
 
-// admin changes a cluster through the port of any of its members. The commands and the console's API use the same.
+// Client administers a cluster through the broker port of any node. The commands and the console's
+// API both use it.
 type Client struct {
 	Addr string
-	By   string // the console's user, for the record; empty in commands, whose own user signs
+	By   string // console user to record as the actor; empty for commands, which sign as their own user
 }
 
-// Actor returns the field that names a.By.
+// Actor returns the request field that identifies a.By as the actor.
 func (a *Client) Actor() rpc.Field { return rpc.Field{Name: "by", Value: a.By} }
 
-// refused is the answer of a broker.
+// Refusal is an error response from a broker.
 type Refusal struct {
 	Code   int
 	Text   string
-	Reason string // of package service's
+	Reason string // reason code defined by package service
 }
 
 func (r *Refusal) Error() string { return r.Text }
 
-// ResponseCode is RocketMQ's.
+// ResponseCode returns the RocketMQ response code.
 func (r *Refusal) ResponseCode() int { return r.Code }
 
-// Addresses splits a list of addresses as users write it: with semicolons, commas or blanks.
+// Addresses splits a list of addresses separated by semicolons, commas or spaces.
 func Addresses(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(";, ", r) })
 }
@@ -75,7 +76,7 @@ func (a *Client) Cluster() (c inspect.Cluster, err error) {
 	return c, err
 }
 
-// Change changes the cluster's plan.
+// Change changes the cluster's topology.
 func (a *Client) Change(c inspect.ClusterChange) error {
 	b, err := json.Marshal(c)
 	if err == nil {
@@ -84,7 +85,8 @@ func (a *Client) Change(c inspect.ClusterChange) error {
 	return err
 }
 
-// AskGroup asks a broker group: the member that leads it first, then any that answers.
+// AskGroup sends a request to a broker group. It tries the leader first, then the other replicas
+// until one responds.
 func AskGroup(g *inspect.BrokerGroup, code int32, body []byte, fields ...rpc.Field) ([]byte, error) {
 	members := slices.Clone(g.Members)
 	slices.SortStableFunc(members, func(a, b inspect.BrokerMember) int {
@@ -112,13 +114,13 @@ func boolInt(b bool) int {
 	return 0
 }
 
-// Groups finds broker groups by name; none named: all of them.
+// Groups returns the named broker groups, or all of them if names is empty.
 func (a *Client) Groups(names []string) ([]inspect.BrokerGroup, error) {
 	_, chosen, err := a.AllAnd(names)
 	return chosen, err
 }
 
-// AllAnd gives all broker groups, and those that are named.
+// AllAnd returns all broker groups, and also the named ones. If names is empty, all are chosen.
 func (a *Client) AllAnd(names []string) (all, chosen []inspect.BrokerGroup, err error) {
 	c, err := a.Cluster()
 	if err != nil || len(names) == 0 {
@@ -147,7 +149,7 @@ func Number(name string, n uint64) rpc.Field {
 	return rpc.Field{Name: name, Value: strconv.FormatUint(n, 10)}
 }
 
-// MoveLeader moves the leader, and lets it stay there.
+// MoveLeader makes a replica the preferred leader of its broker group and transfers leadership to it.
 func (a *Client) MoveLeader(name string, member uint64) error {
 	g, err := a.Groups([]string{name})
 	if err != nil {
@@ -169,15 +171,17 @@ func (a *Client) Members(name string, add, remove uint64) error {
 	return err
 }
 
-// Queues is how many queues a topic shall have in each of some broker groups; 0: as many as it has.
+// Queues specifies a topic's queue counts in each of the given broker groups. A count of 0 is left
+// unchanged.
 type Queues struct {
 	Read, Write int32
-	Grow        bool // refuses less than there is
+	Grow        bool // reject counts below the current ones
 	Groups      []string
 }
 
-// Topic changes the queues of a topic, one broker group after the other. Where it does not exist it is made with the
-// settings that it has elsewhere. It says where it was done; repeating it does no harm.
+// Topic changes a topic's queue counts, one broker group at a time. In a broker group that lacks
+// the topic, it is created with its settings from another group. Topic returns the names of the
+// groups that it updated, and is safe to repeat.
 func (a *Client) Topic(name string, q Queues) (done []string, err error) {
 	all, chosen, err := a.AllAnd(q.Groups)
 	if err != nil {
@@ -187,14 +191,14 @@ func (a *Client) Topic(name string, q Queues) (done []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if source == "" { // a name that is misspelt makes no topic
+	if source == "" { // do not create a topic from a misspelled name
 		return nil, &Refusal{Code: service.CodeTopicNotExist, Text: fmt.Sprintf("topic %s does not exist", name)}
 	}
 	for i := range chosen {
 		g := &chosen[i]
 		t, there := has[g.Name]
 		if !there && q.Grow && len(q.Groups) == 0 {
-			continue // more queues are no more places
+			continue // adding queues does not extend the topic to more broker groups
 		}
 		if !there {
 			t = has[source]
@@ -225,12 +229,13 @@ func (a *Client) Topic(name string, q Queues) (done []string, err error) {
 	return done, nil
 }
 
-// TopicSettings are those of a topic in the groups that have it, and one of those.
+// TopicSettings returns a topic's settings in each broker group that has it, and the name of one
+// such group.
 func TopicSettings(all []inspect.BrokerGroup, name string) (has map[string]catalog.Topic, source string, err error) {
 	return settings[catalog.Topic](all, wire.TopicConfig, rpc.Field{Name: "topic", Value: name})
 }
 
-// ConsumerSettings is topicSettings for a consumer group.
+// ConsumerSettings is like TopicSettings, but for a consumer group.
 func ConsumerSettings(all []inspect.BrokerGroup, name string) (has map[string]catalog.Group, source string, err error) {
 	return settings[catalog.Group](all, wire.GroupConfig, rpc.Field{Name: "group", Value: name})
 }
@@ -279,8 +284,9 @@ func PutTopic(g *inspect.BrokerGroup, t catalog.Topic, q Queues, more ...rpc.Fie
 	return err
 }
 
-// CopyGroups gives a broker group the consumer groups' settings that another one has: its consumers must be known
-// there, with the same limits, when messages come.
+// CopyGroups copies consumer group settings from the source broker group to another one, skipping
+// those that already exist there. The consumer groups must exist with the same limits before
+// messages arrive.
 func (a *Client) CopyGroups(all []inspect.BrokerGroup, source string, to *inspect.BrokerGroup) error {
 	i := slices.IndexFunc(all, func(g inspect.BrokerGroup) bool { return g.Name == source })
 	if i < 0 {
@@ -313,7 +319,7 @@ func groupConfigs(g *inspect.BrokerGroup) (map[string]catalog.Group, error) {
 	return DecodeGroups(b)
 }
 
-// DecodeGroups reads SubscriptionGroupWrapper; what a broker does not say is RocketMQ's default.
+// DecodeGroups decodes a SubscriptionGroupWrapper. Missing fields take RocketMQ's defaults.
 func DecodeGroups(body []byte) (map[string]catalog.Group, error) {
 	var all struct {
 		Table map[string]json.RawMessage `json:"subscriptionGroupTable"`

@@ -1,7 +1,5 @@
-// Package admin asks brokers as an operator does: commands and the console share it.
+// Package admin sends administrative requests to brokers. The commands and the console both use it.
 //
-// Words: a Client asks the cluster by the address of any member. A Refusal is an answer that is no success, with its
-// code.
-//
-// Goroutines: none. Asking is set before anything is asked.
+// A Client manages a cluster through the address of any node. Error responses are returned as a *Refusal
+// with the response code. Set Asking before sending any request. The package starts no goroutines.
 package admin

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// Merged adds up what has the same name, in the order of names.
+// Merged sorts all by name and uses add to combine elements that have the same name.
 func Merged[T any](all []T, name func(*T) string, add func(to, from *T)) []T {
 	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(name(&a), name(&b)) })
 	var out []T
@@ -52,7 +52,7 @@ func AddGroup(to, from *inspect.Group) {
 	to.MessagesOut += from.MessagesOut
 	to.Awaited = max(to.Awaited, from.Awaited)
 	to.Queues = append(to.Queues, from.Queues...)
-	for _, m := range from.Members { // a client is connected to every broker
+	for _, m := range from.Members { // a client connects to every broker group, so remove duplicates
 		if !slices.ContainsFunc(to.Members, func(k inspect.Member) bool { return k.ClientID == m.ClientID }) {
 			to.Members = append(to.Members, m)
 		}
@@ -74,7 +74,7 @@ func AddGroupLag(to, from *inspect.GroupLag) {
 	to.Dead = append(to.Dead, from.Dead...)
 }
 
-// Earlier of two times; 0 is none.
+// Earlier returns the earlier of two times, treating 0 as unset.
 func Earlier(a, b int64) int64 {
 	if a == 0 || b != 0 && b < a {
 		return b

@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
-// Line prints cells of one row; what users wrote is quoted when it could move the terminal's cursor.
+// Line prints one tab-separated row. Cells that contain control characters are quoted, so that they
+// cannot affect the terminal.
 func Line(w io.Writer, cells ...string) {
 	for i, s := range cells {
 		if strings.ContainsFunc(s, terminal.IsControl) {
@@ -20,7 +21,7 @@ func Line(w io.Writer, cells ...string) {
 	fmt.Fprintln(w, strings.Join(cells, "\t"))
 }
 
-// Millis is a time in ms for a person; "-" for none.
+// Millis formats a Unix time in milliseconds for display. It returns "-" if the time is unset.
 func Millis(at int64) string {
 	if at <= 0 {
 		return "-"

@@ -1,6 +1,7 @@
-// Package apiclient asks a running node's console as its page does.
+// Package apiclient is a client for the HTTP API of a running node's console.
 //
-// Invariants: an answer is bounded in time and size; a refusal becomes an error with its reason and what to do next.
+// Except for downloads, responses are limited in time and size. An error response becomes an error
+// that includes the reason and the suggested next step.
 package apiclient
 
 import (
@@ -21,65 +22,68 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits of one call.
+// Limits for one call.
 const (
-	timeout   = 30 * time.Second
-	answerMax = 64 << 20
+	timeout          = 30 * time.Second
+	maxResponseBytes = 64 << 20
 )
 
-// Console is a running node's.
+// Console is a client for one node's console.
 type Console struct {
 	Server string
 	// Timeout limits Get and Post. The default is 30 seconds.
 	Timeout time.Duration
 	// Language is the language of the text in responses: en, zh or a tag such as zh-CN. "" means English.
 	Language string
-	// Omitted lists the broker groups that the last response left out, because the node holds no replica of them.
+	// Omitted lists the broker groups missing from the last response because the node has no
+	// replica of them.
 	Omitted string
 }
 
-// Locale returns the locale for text that a command renders itself. An invalid language has failed the request before.
+// Locale returns the locale for text that a command renders itself. It ignores an invalid Language,
+// which requests already reject.
 func (c *Console) Locale() catalog.Locale {
 	l, _ := catalog.ParseLanguage(c.Language)
 	l.Zone = time.Local
 	return l
 }
 
-// refusal is the console's own answer to what it cannot do.
-type refusal struct {
+// apiError is an error response from the console.
+type apiError struct {
 	problem api.Problem
 	status  int
 }
 
-func (r *refusal) Error() string {
+func (r *apiError) Error() string {
 	return fmt.Sprintf("%s: %s (%s)", r.problem.Title, r.problem.Detail, r.problem.Next)
 }
 
-// Lacks says that the console answers that there is nothing at a path. Other failures prove nothing.
+// Lacks reports whether the console responds to path with a 404 API error. It returns false for any
+// other failure.
 func (c *Console) Lacks(ctx context.Context, path string) bool {
 	_, err := c.Get(ctx, path, nil)
-	r, refused := errors.AsType[*refusal](err)
-	return refused && r.status == http.StatusNotFound
+	r, ok := errors.AsType[*apiError](err)
+	return ok && r.status == http.StatusNotFound
 }
 
-// Get gives an answer's bytes.
+// Get sends a GET request and returns the response body.
 func (c *Console) Get(ctx context.Context, path string, query url.Values) ([]byte, error) {
 	if len(query) > 0 {
 		path += "?" + query.Encode()
 	}
-	return c.ask(ctx, http.MethodGet, path, nil)
+	return c.do(ctx, http.MethodGet, path, nil)
 }
 
-// Post asks for a change; body becomes JSON.
+// Post sends body as JSON in a POST request and returns the response body.
 func (c *Console) Post(ctx context.Context, path string, body any) ([]byte, error) {
 	b, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
-	return c.ask(ctx, http.MethodPost, path, bytes.NewReader(b))
+	return c.do(ctx, http.MethodPost, path, bytes.NewReader(b))
 }
 
-func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
+func (c *Console) do(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, timeout))
 	defer cancel()
 	a, err := c.open(ctx, method, path, body)
@@ -87,7 +91,7 @@ func (c *Console) ask(ctx context.Context, method, path string, body io.Reader) 
 		return nil, err
 	}
 	defer a.Body.Close()
-	return io.ReadAll(io.LimitReader(a.Body, answerMax))
+	return io.ReadAll(io.LimitReader(a.Body, maxResponseBytes))
 }
 
 // Download copies a response of any size to w and returns its trailer. Only ctx limits how long it takes.
@@ -106,7 +110,7 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	address := strings.TrimSuffix(c.Server, "/") + path
 	as := admin.Asking.Load()
 	signed := as != nil && as.User.AccessKey != ""
-	if !strings.Contains(c.Server, "://") { // written as the addresses of other flags are
+	if !strings.Contains(c.Server, "://") { // accept host:port, as other address flags do
 		if signed {
 			return nil, fmt.Errorf("--server %q must start with https:// or http://, because a secret is sent", c.Server)
 		}
@@ -138,8 +142,8 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	}
 	defer a.Body.Close()
 	var p api.Problem
-	if json.NewDecoder(io.LimitReader(a.Body, answerMax)).Decode(&p) == nil && p.Title != "" {
-		return nil, &refusal{p, a.StatusCode}
+	if json.NewDecoder(io.LimitReader(a.Body, maxResponseBytes)).Decode(&p) == nil && p.Title != "" {
+		return nil, &apiError{p, a.StatusCode}
 	}
 	return nil, fmt.Errorf("%s answered %s", address, a.Status)
 }

@@ -12,15 +12,15 @@ func TestTheNextPlanBeginsWithTheOneOnItsWay(t *testing.T) {
 	applied, way := topology.Topology{Version: 4}, topology.Topology{Version: 5}
 	for _, c := range []struct {
 		name  string
-		tried tried[topology.Topology]
+		tried lastProposal[topology.Topology]
 		old   topology.Topology
 		want  uint64
 	}{
-		{"nothing was tried", tried[topology.Topology]{}, applied, 4},
-		{"it is on its way", tried[topology.Topology]{7, 5, way}, applied, 5},
-		{"it was applied, and another one since", tried[topology.Topology]{7, 5, way}, topology.Topology{Version: 6},
+		{"nothing was tried", lastProposal[topology.Topology]{}, applied, 4},
+		{"it is on its way", lastProposal[topology.Topology]{7, 5, way}, applied, 5},
+		{"it was applied, and another one since", lastProposal[topology.Topology]{7, 5, way}, topology.Topology{Version: 6},
 			6},
-		{"it was of an earlier term, whose entries are applied or gone", tried[topology.Topology]{6, 5, way}, applied,
+		{"it was of an earlier term, whose entries are applied or gone", lastProposal[topology.Topology]{6, 5, way}, applied,
 			4},
 	} {
 		if got, _ := c.tried.Base(c.old, c.old.Version, 7); got.Version != c.want {

@@ -15,44 +15,46 @@ import (
 )
 
 const (
-	planFile = "plan" // in the data folder
-	planMax  = 1 << 20
-	// PlanTopic is the topic of the meta group whose attributes are the topology.
+	planFile     = "plan" // in the data directory
+	maxPlanBytes = 1 << 20
+	// PlanTopic is the topic in the meta group whose attributes store the topology.
 	PlanTopic = "rmq_sys_CONTRAIL_PLAN"
-	Patience  = 8 * time.Second // for a change to be stored
+	Patience  = 8 * time.Second // timeout for committing a change
 	Again     = 200 * time.Millisecond
 )
 
-// Agreement is the newest plan of the cluster that this node saw.
+// Agreement holds the newest cluster topology that this node has seen.
 type Agreement struct {
 	Newest   atomic.Pointer[topology.Topology]
-	Changing sync.Mutex               // one change at a time, by the leader of the meta group
-	Tried    tried[topology.Topology] // held with changing
+	Changing sync.Mutex                      // serializes changes on the meta group's leader
+	Tried    lastProposal[topology.Topology] // guarded by Changing
 	file     string
-	Failed   sync.Map // broker group → why this node's member of it could not be started
+	Failed   sync.Map // broker group name → reason that the local replica failed to start
 }
 
-// tried is what this node proposed last of something that has versions, and in which term. While it leads in that term,
-// what it proposed is stored before anything that it proposes later, even when nobody waits for it any more: the next
-// change must begin there.
-type tried[T any] struct {
+// lastProposal is this node's most recent proposal for a versioned value. While the node leads in
+// the same term, that proposal is committed before any later one, even if its caller has stopped
+// waiting. The next change must therefore build on it.
+type lastProposal[T any] struct {
 	term, version uint64
 	what          T
 }
 
-// Base is what the next change of this term begins with, when old is what was applied. waiting: it is not applied yet,
-// so who wants the same must propose it again.
-func (t *tried[T]) Base(old T, version, term uint64) (first T, waiting bool) {
+// Base returns the value on which the next change must build, given the applied value old and its
+// version. waiting reports that the result has been proposed but not applied, so a caller that
+// wants the same value must still propose it.
+func (t *lastProposal[T]) Base(old T, version, term uint64) (first T, waiting bool) {
 	if t.term == term && t.version > version {
 		return t.what, true
 	}
 	return old, false
 }
 
-// Propose stores what comes next. What was refused for certain is forgotten: the next change does not bring it back.
-func (t *tried[T]) Propose(term, version uint64, what T, put func() *service.Error) *service.Error {
+// Propose records a proposal and calls put to commit it. If put fails definitively, the proposal is
+// discarded so that the next change does not include it.
+func (t *lastProposal[T]) Propose(term, version uint64, what T, put func() *service.Error) *service.Error {
 	before := *t
-	*t = tried[T]{term, version, what}
+	*t = lastProposal[T]{term, version, what}
 	refused := put()
 	if refused != nil && !refused.Uncertain() {
 		*t = before
@@ -60,10 +62,10 @@ func (t *tried[T]) Propose(term, version uint64, what T, put func() *service.Err
 	return refused
 }
 
-// Load reads what this node knew when it ended.
+// Load reads the topology that this node last saved in dir, if any.
 func (a *Agreement) Load(dir string) error {
 	a.file = filepath.Join(dir, planFile)
-	b, err := vfs.ReadFile(vfs.OS{}, a.file, planMax)
+	b, err := vfs.ReadFile(vfs.OS{}, a.file, maxPlanBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -78,7 +80,8 @@ func (a *Agreement) Load(dir string) error {
 	return nil
 }
 
-// See keeps a plan that is newer than what is known. Only followPlan's goroutine calls it.
+// See saves and publishes p if it is newer than the current topology. It must be called from a
+// single goroutine.
 func (a *Agreement) See(p topology.Topology) error {
 	if old := a.Newest.Load(); old != nil && old.Version >= p.Version {
 		return nil

@@ -1,6 +1,7 @@
-// Package cluster is what the nodes of a cluster agree on while they run: its topology (agreement.go), its users
-// (users.go), and who should lead which broker group (leadership.go).
+// Package cluster manages the state that a cluster's nodes share at run time: the topology, the
+// users and the preferred leader of each broker group.
 //
-// What is agreed is kept in the log of the first broker group, the meta group. Its leader makes one change at a time;
-// each node goes by what it has applied or heard, and keeps the newest topology in a file for its next start.
+// Shared state is stored in the log of the first broker group, called the meta group, whose leader
+// makes one change at a time. Each node uses the newest state that it has applied or received, and
+// saves the topology to a file for its next start.
 package cluster

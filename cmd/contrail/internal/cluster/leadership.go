@@ -10,18 +10,19 @@ import (
 )
 
 const (
-	SettledFor = 5 * time.Second // that a node must be heard of before it gets its group back
-	termsMax   = 1000
-	triesMax   = 7 // then one in about ten minutes
+	SettledFor      = 5 * time.Second // how long a preferred leader must be ready before leadership moves back to it
+	maxTerms        = 1000
+	maxBackoffSteps = 7 // caps the backoff at about ten minutes
 )
 
-// Terms remember who led in which term, as far as this member knew; the newest termsMax of them.
+// Terms records the leader of each term, as observed by this replica. It keeps the newest maxTerms terms.
 type Terms struct {
 	mu     sync.Mutex
 	leader map[uint64]uint64
 	terms  []uint64
 }
 
+// Note records the leader of a term.
 func (r *Terms) Note(term, leader uint64) {
 	if term == 0 || leader == 0 {
 		return
@@ -35,25 +36,28 @@ func (r *Terms) Note(term, leader uint64) {
 		r.terms = append(r.terms, term)
 	}
 	r.leader[term] = leader
-	if len(r.terms) > termsMax {
+	if len(r.terms) > maxTerms {
 		delete(r.leader, r.terms[0])
 		r.terms = r.terms[1:]
 	}
 }
 
+// Of returns the leader of a term, or 0 if it is unknown.
 func (r *Terms) Of(term uint64) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.leader[term]
 }
 
-// Wish is that another node leads, as long as this one does. Each try holds up the group for an election time-out when
-// the other does not take the office, as one whose log was damaged does not: so tries become rarer.
+// Wish schedules attempts to transfer leadership to a preferred node. A failed attempt, for example to a
+// node whose log was corrupt, stalls the group for an election timeout, so attempts back off exponentially.
 type Wish struct {
-	ready time.Time // since when the other could
+	ready time.Time // when the target became able to lead
 	tries int
 }
 
+// Due reports whether to attempt a transfer now. The target must have been ready for the settled
+// duration, which doubles with each attempt.
 func (w *Wish) Due(now time.Time, settled time.Duration, ready bool) bool {
 	switch {
 	case !ready:
@@ -61,15 +65,16 @@ func (w *Wish) Due(now time.Time, settled time.Duration, ready bool) bool {
 	case w.ready.IsZero():
 		w.ready = now
 	case now.Sub(w.ready) >= settled<<w.tries:
-		w.ready, w.tries = time.Time{}, min(w.tries+1, triesMax)
+		w.ready, w.tries = time.Time{}, min(w.tries+1, maxBackoffSteps)
 		return true
 	}
 	return false
 }
 
-// Successor is the first of heirs that could lead now, one that is not drained if there is one; 0: none.
-func Successor(p topology.Topology, st *shard.Status, heirs []uint64) (to uint64) {
-	for _, id := range heirs {
+// Successor returns the first candidate that can lead now, preferring nodes that are not drained.
+// It returns 0 if there is none.
+func Successor(p topology.Topology, st *shard.Status, candidates []uint64) (to uint64) {
+	for _, id := range candidates {
 		if !st.CanLead(id) {
 			continue
 		}
@@ -83,13 +88,15 @@ func Successor(p topology.Topology, st *shard.Status, heirs []uint64) (to uint64
 	return to
 }
 
-// Watch is which nodes the leader of the meta group does not hear. A node that is killed says nothing of it itself.
+// Watch tracks which nodes the meta group's leader cannot reach. The leader reports them, because a
+// killed node cannot report itself.
 type Watch struct{ silent map[uint64]bool }
 
-// Look gives who is not heard any more, and who is heard again.
+// Look returns the nodes that have become unreachable, and those that have become reachable again,
+// since the last call.
 func (w *Watch) Look(st *shard.Status) (gone, back []uint64) {
 	if !st.Leads {
-		w.silent = nil // it is the next leader's to tell
+		w.silent = nil // reporting is now up to the next leader
 		return nil, nil
 	}
 	if w.silent == nil {

@@ -28,36 +28,36 @@ import (
 )
 
 const (
-	rulesSetting = "access"       // in the first broker group
-	AdminSecret  = "admin.secret" // in the data folder
+	rulesSetting = "access"       // key of the meta group setting that stores the rules
+	AdminSecret  = "admin.secret" // in the data directory
 )
 
-// Meta is this node's member of the first broker group, the meta group: its log keeps what the cluster agrees on.
+// Meta is this node's replica of the meta group, whose log stores the cluster's shared state.
 type Meta struct {
 	Svc        *service.Service
 	Name       string
-	LeaderAddr func() string // of the member that leads it; "": nobody does
+	LeaderAddr func() string // returns the leader's address, or "" if there is no leader
 	Happened   func(journal.Event)
 }
 
-// Users are the cluster's users and policies. They are kept in the log of the first broker group; each node goes by
-// what it has applied of it.
+// Users manages the cluster's users and policies. They are stored in the meta group's log, and each
+// node enforces the version that it has applied.
 type Users struct {
 	Guard *access.Guard
 	Conf  *config.Config
 	Log   *slog.Logger
 	Home  func() Meta
 
-	Open   atomic.Bool // the log of the first broker group is
-	seeing sync.Mutex
-	seen   []byte // the setting that was taken last
+	Open     atomic.Bool // set once the meta group's log is open
+	followMu sync.Mutex
+	seen     []byte // the setting that was loaded last
 
 	changing sync.Mutex
-	tried    tried[access.Rules] // held with changing
+	proposed lastProposal[access.Rules] // guarded by changing
 }
 
-// SignIn and Person implement server.People: who may see the cluster (Get) may look, who may administer it (Update) may
-// act.
+// SignIn implements server.People. Signing in requires the Get permission on the cluster, and
+// making changes requires Update.
 func (u *Users) SignIn(name, secret string, from netip.Addr) (server.User, error) {
 	a, refusal := u.Guard.Check(name, secret)
 	if refusal != nil {
@@ -79,12 +79,13 @@ func (u *Users) Person(name string, from netip.Addr) (server.User, bool) {
 	return u.person(a, from)
 }
 
-// MayRead implements server.People: who may read a topic with a client may read it here.
+// MayRead implements server.People. A user who may read a topic with a client may also read it in
+// the console.
 func (u *Users) MayRead(name string, topic []byte, from netip.Addr) error {
 	return u.may(name, topic, access.Sub|access.Get, from)
 }
 
-// MaySend implements server.People, likewise.
+// MaySend implements server.People. It requires the Pub permission on the topic.
 func (u *Users) MaySend(name string, topic []byte, from netip.Addr) error {
 	return u.may(name, topic, access.Pub, from)
 }
@@ -134,27 +135,27 @@ func (u *Users) person(a *access.Account, from netip.Addr) (p server.User, ok bo
 	return server.User{Name: a.Name, MayChange: may(access.Update), Super: a.Super, Mark: a.Fingerprint()}, may(access.Get)
 }
 
-// Rules and the like implement remoting.Users.
+// Rules implements remoting.Users.
 func (u *Users) Rules() access.Rules { return u.Guard.Rules() }
 
 func (u *Users) Seal(user, secret string) []byte { return u.Guard.Sealer().Seal(user, secret) }
 
-// Follow goes by what this node has applied of the first broker group.
+// Follow loads the rules from the local replica of the meta group if they have changed.
 func (u *Users) Follow() {
 	if !u.Open.Load() {
 		return
 	}
-	u.seeing.Lock()
-	defer u.seeing.Unlock()
+	u.followMu.Lock()
+	defer u.followMu.Unlock()
 	stored := u.Home().Svc.Admin.Setting(rulesSetting)
 	if len(stored) == 0 || len(u.seen) > 0 && &stored[0] == &u.seen[0] {
 		return
 	}
 	u.seen = stored
-	u.take(stored)
+	u.loadRules(stored)
 }
 
-func (u *Users) take(stored []byte) {
+func (u *Users) loadRules(stored []byte) {
 	r, err := access.Parse(stored)
 	if err != nil {
 		u.Log.Error("users of the cluster not taken", "err", err)
@@ -165,16 +166,17 @@ func (u *Users) take(stored []byte) {
 	}
 }
 
-// AskAround takes the rules of another node, for one that is no member of the first broker group.
+// AskAround fetches the rules from the node at addr. It is used by nodes that have no replica of
+// the meta group.
 func (u *Users) AskAround(addr string) {
 	c := admin.BrokerAt(addr, Patience)
 	defer c.Close()
 	if f, err := c.Do(wire.Rules, nil, nil); err == nil && f.Code == service.CodeSuccess {
-		u.take(slices.Clone(f.Body))
+		u.loadRules(slices.Clone(f.Body))
 	}
 }
 
-// ChangeRules makes a change, or hands it to who leads the first broker group.
+// ChangeRules applies a change, forwarding it to the meta group's leader if necessary.
 func (u *Users) ChangeRules(c *access.Change) *service.Error {
 	ctx, cancel := context.WithTimeout(context.Background(), Patience)
 	defer cancel()
@@ -183,7 +185,7 @@ func (u *Users) ChangeRules(c *access.Change) *service.Error {
 		if err == nil || err.Code != service.CodeServiceNotAvailable {
 			return err
 		}
-		select { // a leader that died is followed by another one soon
+		select { // retry: a new leader should be elected soon
 		case <-ctx.Done():
 			return err
 		case <-time.After(Again):
@@ -214,11 +216,12 @@ func (u *Users) changeHere(ctx context.Context, c *access.Change) *service.Error
 	if f.Code != service.CodeSuccess {
 		return service.Refuse(int(f.Code), "%s", f.Remark)
 	}
-	return u.arrived(ctx, f.Body)
+	return u.waitForVersion(ctx, f.Body)
 }
 
-// arrived waits until this node goes by rules that another one stored, so that who asked can use them here.
-func (u *Users) arrived(ctx context.Context, version []byte) *service.Error {
+// waitForVersion waits until this node enforces the given version of the rules, so that the caller
+// can rely on the change here.
+func (u *Users) waitForVersion(ctx context.Context, version []byte) *service.Error {
 	var v uint64
 	if err := json.Unmarshal(version, &v); err != nil {
 		return nil
@@ -226,14 +229,14 @@ func (u *Users) arrived(ctx context.Context, version []byte) *service.Error {
 	for u.Guard.Rules().Version < v {
 		select {
 		case <-ctx.Done():
-			return nil // it is stored; this node is behind
+			return nil // the change is committed; this node is just lagging
 		case <-time.After(Again / 10):
 		}
 	}
 	return nil
 }
 
-// MakeChange stores other rules, as the leader of the first broker group.
+// MakeChange commits a change to the rules. It must be called on the meta group's leader.
 func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error {
 	u.changing.Lock()
 	defer u.changing.Unlock()
@@ -243,7 +246,7 @@ func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error
 		return service.Refuse(service.CodeSystemError, "%v", err)
 	}
 	term := home.Svc.Term()
-	old, waiting := u.tried.Base(old, old.Version, term)
+	old, waiting := u.proposed.Base(old, old.Version, term)
 	next, err := old.Apply(c, u.Guard.Sealer())
 	if err != nil {
 		return service.Refuse(service.CodeInvalidParameter, "%v", err)
@@ -252,19 +255,19 @@ func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error
 		return nil
 	}
 	stored := next.Encode()
-	if refused := u.tried.Propose(term, next.Version, next,
+	if refused := u.proposed.Propose(term, next.Version, next,
 		func() *service.Error { return home.Svc.Admin.PutSetting(ctx, rulesSetting, stored) }); refused != nil {
 		return refused
 	}
-	u.take(stored)
+	u.loadRules(stored)
 	event := c.Event()
 	home.Happened(event)
 	u.Log.Info("access", "change", event.Detail[journal.DetailCode], "user", c.User, "by", c.By)
 	return nil
 }
 
-// First makes the super user that a cluster begins with. It gives him his secret again when no super user can sign,
-// because the key with which secrets are sealed was lost.
+// First creates the cluster's initial superuser. It also resets that user's secret if no superuser
+// can authenticate because the key that encrypts secrets was lost.
 func (u *Users) First(ctx context.Context) error {
 	if u.Guard.HasSuperUser() || !u.Home().Svc.Leads() {
 		return nil
@@ -292,7 +295,8 @@ func (u *Users) First(ctx context.Context) error {
 	return nil
 }
 
-// firstSecret reads the first user's secret, or makes one. made is the file in which it is then.
+// firstSecret reads the initial user's secret, or generates one. If it generates one, made is the
+// path of the file that holds it.
 func (u *Users) firstSecret() (secret, made string, err error) {
 	path := u.Conf.Access.SecretFile
 	if path == "" {
@@ -306,20 +310,20 @@ func (u *Users) firstSecret() (secret, made string, err error) {
 	return secret, path, os.WriteFile(path, []byte(secret+"\n"), 0o600)
 }
 
-// Access and the like implement server.Access.
+// Access implements server.Access.
 func (u *Users) Access() api.Access {
 	a := api.Access{Mode: u.Conf.Access.Mode, Users: []api.AccessUser{}, Unknown: u.Guard.Unknown.Load(),
 		Forbidden: u.Guard.Forbidden.Load(), Refused: []api.RefusedClient{}}
 	for _, k := range u.Guard.Rules().Users {
-		told := api.AccessUser{Name: k.Name, Super: k.Super, Disabled: k.Disabled, Policies: []api.AccessPolicy{}}
+		user := api.AccessUser{Name: k.Name, Super: k.Super, Disabled: k.Disabled, Policies: []api.AccessPolicy{}}
 		for i, list := range [][]access.Policy{k.Policies, k.Defaults} {
 			for _, p := range list {
-				told.Policies = append(told.Policies,
+				user.Policies = append(user.Policies,
 					api.AccessPolicy{Resource: p.Resource, Actions: p.Actions.Names(), From: p.From, Deny: p.Deny,
 						Default: i == 1})
 			}
 		}
-		a.Users = append(a.Users, told)
+		a.Users = append(a.Users, user)
 	}
 	for _, r := range u.Guard.Recent() {
 		a.Refused = append(a.Refused,

@@ -1,5 +1,5 @@
-// Package status is the text of `cluster status`: what nodes and broker groups do, as far as those that answer know.
+// Package status renders the output of "contrail cluster status".
 //
-// A member that knows no leader may be cut off from the one that there is. So the other members are asked before a
-// broker group is said to have none.
+// A replica that knows no leader may simply be partitioned from it. The other replicas are
+// therefore queried before a broker group is reported as leaderless.
 package status

@@ -17,17 +17,18 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// View is what one node knows of its cluster, and what others add.
+// View is one node's view of its cluster, supplemented by responses from other nodes.
 type View struct {
 	inspect.Cluster
 	Now time.Time
-	// Others are answers about broker groups of which the node knows no leader.
+	// Others holds other replicas' views of the broker groups for which the node knows no leader.
 	Others []inspect.BrokerGroup
 }
 
-const patience = 2 * time.Second // for members that may be away
+const queryTimeout = 2 * time.Second // short, because replicas may be unreachable
 
-// AskOthers asks the other members of broker groups that have no leader as far as the node knows.
+// AskOthers fills v.Others by querying the other replicas of each broker group for which the node
+// knows no leader.
 func (v *View) AskOthers() {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -37,14 +38,14 @@ func (v *View) AskOthers() {
 				continue
 			}
 			wg.Go(func() {
-				body, err := admin.DoWith(admin.BrokerAt(m.Addr, patience), wire.BrokerGroupInfo, nil)
-				var told inspect.BrokerGroup
-				if err != nil || json.Unmarshal(body, &told) != nil || told.Name != g.Name {
+				body, err := admin.DoWith(admin.BrokerAt(m.Addr, queryTimeout), wire.BrokerGroupInfo, nil)
+				var info inspect.BrokerGroup
+				if err != nil || json.Unmarshal(body, &info) != nil || info.Name != g.Name {
 					return
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				v.Others = append(v.Others, told)
+				v.Others = append(v.Others, info)
 			})
 		}
 	}
@@ -52,7 +53,8 @@ func (v *View) AskOthers() {
 	slices.SortFunc(v.Others, func(a, b inspect.BrokerGroup) int { return cmp.Compare(a.Member, b.Member) })
 }
 
-// Write shows nodes, broker groups and changes; group "": all broker groups.
+// Write prints the nodes, broker groups and cluster changes. If group is not empty, other broker
+// groups are omitted.
 func (v *View) Write(out io.Writer, group string) error {
 	w := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	v.nodes(w)
@@ -89,7 +91,7 @@ func (v *View) nodes(w io.Writer) {
 	}
 }
 
-// versions that nodes run, each with its nodes.
+// versions lists each running version together with the nodes that run it.
 func (v *View) versions() (all []string) {
 	var known []string
 	nodes := map[string][]string{}
@@ -113,12 +115,12 @@ func (v *View) state(n *inspect.ClusterNode) string {
 	if n.Drained {
 		parts = append(parts, "drained")
 	}
-	unled := v.unled(n.ID)
+	leaderless := v.leaderlessGroups(n.ID)
 	switch {
-	case v.away(n):
+	case v.unreachable(n):
 		parts = append(parts, "no answer")
-	case len(unled) > 0:
-		parts = append(parts, "no leader in "+strings.Join(unled, ", "))
+	case len(leaderless) > 0:
+		parts = append(parts, "no leader in "+strings.Join(leaderless, ", "))
 	case !n.Drained:
 		parts = append(parts, "serves")
 	}
@@ -128,9 +130,9 @@ func (v *View) state(n *inspect.ClusterNode) string {
 	return strings.Join(parts, ", ")
 }
 
-// away says that none of the groups that know a node as a member heard of it lately. A node without members is away
-// when it does not tell its version.
-func (v *View) away(n *inspect.ClusterNode) bool {
+// unreachable reports whether n is inactive in every broker group that it belongs to. A node
+// without replicas is unreachable if it did not report its version.
+func (v *View) unreachable(n *inspect.ClusterNode) bool {
 	known := false
 	for i := range v.Groups {
 		for _, m := range v.Groups[i].Members {
@@ -143,12 +145,12 @@ func (v *View) away(n *inspect.ClusterNode) bool {
 	return known || v.NodeVersion != "" && n.Version == ""
 }
 
-// unled are the broker groups for which a node can do nothing, because its member has no leader.
-func (v *View) unled(id uint64) (groups []string) {
+// leaderlessGroups returns the broker groups in which the node's replica has no leader.
+func (v *View) leaderlessGroups(id uint64) (groups []string) {
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		member := slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool { return m.ID == id })
-		cutOff := v.ledElsewhere(g) != nil // the node that was asked, and nobody else
+		cutOff := v.ledElsewhere(g) != nil // if so, only the queried node lacks a leader
 		if g.Leader == 0 && member && (!cutOff || id == g.Member) {
 			groups = append(groups, g.Name)
 		}
@@ -156,7 +158,7 @@ func (v *View) unled(id uint64) (groups []string) {
 	return groups
 }
 
-// ledElsewhere is the answer of a member that knows a leader; nil: none does.
+// ledElsewhere returns the view of another replica that knows a leader for g, or nil.
 func (v *View) ledElsewhere(g *inspect.BrokerGroup) *inspect.BrokerGroup {
 	i := slices.IndexFunc(v.Others, func(o inspect.BrokerGroup) bool { return o.Name == g.Name && o.Leader != 0 })
 	if i < 0 {
@@ -190,20 +192,21 @@ func (v *View) group(w io.Writer, g *inspect.BrokerGroup) {
 	}
 }
 
-// noLeader says what it means that the node that was asked knows no leader, and who says so.
+// noLeader explains why the queried node knows no leader for g: either it is partitioned, or the
+// group has none.
 func (v *View) noLeader(g *inspect.BrokerGroup) string {
 	if o := v.ledElsewhere(g); o != nil {
 		return fmt.Sprintf("member %d is cut off%s: member %d says that %d leads", g.Member, v.since(g.NoLeaderSince),
 			o.Member, o.Leader)
 	}
-	say, since := []string{strconv.FormatUint(g.Member, 10)}, g.NoLeaderSince
+	responders, since := []string{strconv.FormatUint(g.Member, 10)}, g.NoLeaderSince
 	for _, o := range v.Others {
 		if o.Name == g.Name {
-			say, since = append(say, strconv.FormatUint(o.Member, 10)), cmp.Or(since, o.NoLeaderSince)
+			responders, since = append(responders, strconv.FormatUint(o.Member, 10)), cmp.Or(since, o.NoLeaderSince)
 		}
 	}
 	return fmt.Sprintf("NO LEADER%s: nothing can be sent, and consumers get at most what is stored already (members that answered: %s)",
-		v.since(since), strings.Join(say, ", "))
+		v.since(since), strings.Join(responders, ", "))
 }
 
 func (v *View) since(ms int64) string {
