@@ -56,8 +56,8 @@ func (r *Registry) Call(c Conn, clientID string) bool {
 	return true
 }
 
-// bindIDLocked indexes c under clientID. If several connections use the same ID, the one that
-// reported it most recently for the first time wins.
+// bindIDLocked indexes c under clientID. If several connections use the same ID, the one
+// that was bound to it last wins.
 func (r *Registry) bindIDLocked(c Conn, cl *client, clientID string) {
 	if cl.boundID == clientID && r.byID[clientID] != nil {
 		return
