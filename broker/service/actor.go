@@ -8,7 +8,8 @@ import (
 
 type actorKey struct{}
 
-// WithActor returns a context that names who requests a change. The events of the change record the name.
+// WithActor returns a context that carries the name of the user requesting a change. The name is
+// recorded in the change's events.
 func WithActor(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, actorKey{}, name)
 }

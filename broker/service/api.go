@@ -7,58 +7,63 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// SendHeader is what a producer says of one message (or of a batch of them). Slices alias the frame and are not kept.
+// SendHeader is the header of a send request, for one message or a batch. Its slices alias the
+// request frame and are not retained.
 type SendHeader struct {
 	ProducerGroup         []byte
 	Topic                 []byte
 	DefaultTopic          []byte
 	DefaultTopicQueueNums int32
-	QueueID               int32 // < 0: the broker chooses
+	QueueID               int32 // if negative, the broker chooses
 	SysFlag               int32
-	BornTime              int64 // ms
+	BornTime              int64 // Unix ms
 	Flag                  int32
 	Properties            []byte
 	ReconsumeTimes        int32
-	MaxReconsumeTimes     int32 // < 0: the group's
-	Batch                 bool  // body is RocketMQ's batch body (code 320)
-	ReceivedMicros        int64 // when the frame had been read
-	// BornHost is who sent the message first, when it is a copy of another one; else not valid.
+	MaxReconsumeTimes     int32 // if negative, the group's setting applies
+	Batch                 bool  // the body is in RocketMQ's batch encoding (code 320)
+	ReceivedMicros        int64 // when the frame was read
+	// BornHost is the address of the original sender if the message is a copy. Otherwise it is the
+	// zero value.
 	BornHost netip.AddrPort
-	// Inner is set by the broker itself, which may store in any topic.
+	// Inner marks a send by the broker itself, which may write to any topic.
 	Inner bool
-	// MaySend checks another topic that the properties name. Nil allows all.
+	// MaySend authorizes access to another topic that the properties refer to. If it is nil, all
+	// topics are allowed.
 	MaySend func(topic []byte) *core.Error
 }
 
-// Token is the front's own mark of a request; it comes back in the Result.
+// Token is the frontend's identifier for a request. It is returned unchanged in the Result.
 type Token struct {
 	Opaque  int32
 	Flags   uint32
 	Request int32 // request code
 }
 
-// Result answers one Add of a Batch.
+// Result is the outcome of one call to Batch.Add.
 type Result struct {
 	Token  Token
 	Code   int
-	Remark string // "" on success
-	// of a message that was refused before it was stored: what finds it
+	Remark string // empty on success
+	// Topic and Keys identify a message that was rejected before it was submitted.
 	Topic, Keys string
-	// nothing was stored, because this member does not lead its broker group: the leader may be asked
+	// NotLed reports that nothing was stored because this replica is not the leader. It is safe to
+	// retry on the leader.
 	NotLed      bool
 	QueueID     int32
-	QueueOffset int64   // of the first message
+	QueueOffset int64   // queue offset of the first message
 	Position    int64   // physical offset of the first message
-	Positions   []int64 // of all messages of a batch; nil for a single one
+	Positions   []int64 // positions of all messages in a batch; nil for a single message
 	StoreHost   netip.AddrPort
-	Due         int64 // ms, when the message is to be delivered; 0: it was at once
-	// RecallHandle cancels a scheduled message; "": it is none.
+	Due         int64 // delivery time in Unix ms; 0 for immediate delivery
+	// RecallHandle can be used to cancel a scheduled message. It is empty for other messages and
+	// for delay levels.
 	RecallHandle string
-	// TransactionID is the message's UNIQ_KEY; it aliases the batch and is gone after Release.
+	// TransactionID is the message's UNIQ_KEY. It aliases the batch's memory and is invalid after Release.
 	TransactionID []byte
 }
 
-// PullRequest asks for messages of one queue (codes 11 and 361).
+// PullRequest is a request for messages from one queue (codes 11 and 361).
 type PullRequest struct {
 	Client         *core.Client
 	Group          string
@@ -66,28 +71,30 @@ type PullRequest struct {
 	QueueID        int32
 	Offset         int64
 	MaxMessages    int32
-	MaxBytes       int32 // 0: the broker's limit
-	SysFlag        int32 // 1 commit offset, 2 may suspend, 4 subscription given
+	MaxBytes       int32 // 0 means the broker's limit
+	SysFlag        int32 // PullCommitOffset, PullSuspend and PullSubscription bits
 	CommitOffset   int64
 	SuspendMillis  int64
 	Subscription   string
 	SubVersion     int64
 	ExpressionType string
 	ReceivedMicros int64
-	// ByClient lets all messages through, because the client chooses by its tags itself; Subscription is what they were
-	// last.
+	// ByClient disables filtering on the broker, because the client filters by tag itself.
+	// Subscription then holds the last known expression, for reporting only.
 	ByClient bool
-	// Own is what the client itself subscribes to, where a member of its group told something else later; Subscription
-	// is that. "": the same.
+	// Own is the client's own expression, if another consumer in the group has since replaced the
+	// group's, which is in Subscription. It is empty if the two are the same.
 	Own string
-	// Exact compares the tags' texts, not only their hashes: for clients that do not.
+	// Exact compares the tags themselves and not only their hashes, for clients that do not compare them.
 	Exact bool
-	// Peek is set by a console that looks without consuming: no group, no note, no long poll.
+	// Peek reads without consuming, as the console does. No group is involved and nothing is
+	// recorded in the delivery journal.
 	Peek bool
-	// Follower is set for a member that does not lead, while nobody does: it answers from what it has applied, stores
-	// no offset, makes no group, and holds the request no longer than until there is a leader.
+	// Follower lets a follower serve the pull while there is no leader. It reads its applied state,
+	// commits no offset, creates no group, and ends the long poll as soon as there is a leader.
 	Follower bool
-	// LeaderAway, with Follower, says that there is a leader and it cannot be asked: the request is held as it says.
+	// LeaderAway, with Follower, means that a leader exists but is unreachable. The long poll then
+	// runs for its full duration.
 	LeaderAway bool
 }
 
@@ -98,7 +105,7 @@ const (
 	PullSubscription = 4
 )
 
-// PullResult answers a pull.
+// PullResult is the response to a pull.
 type PullResult struct {
 	Code          int
 	Remark        string
@@ -106,23 +113,23 @@ type PullResult struct {
 	MinOffset     int64
 	MaxOffset     int64
 	SuggestBroker int64
-	WaitedMicros  int64      // how long the request was held by long polling
+	WaitedMicros  int64      // time spent in long polling
 	core.Run                 // the messages
-	Tail          vfs.Extent // the end of Body as it lies in the log; may be empty
+	Tail          vfs.Extent // file extent that holds the end of Body; may be empty
 }
 
-// QueueKey names a queue.
+// QueueKey identifies a queue in the cluster.
 type QueueKey struct {
 	Topic   string `json:"topic"`
 	Broker  string `json:"brokerName"`
 	QueueID int32  `json:"queueId"`
 }
 
-// QueryRequest finds messages by key (code 12).
+// QueryRequest is a request to find messages by key (code 12).
 type QueryRequest struct {
 	Topic       string
 	Key         string
-	Unique      bool // by UNIQ_KEY instead of KEYS
+	Unique      bool // match only UNIQ_KEY, not KEYS
 	MaxMessages int
 	BeginMillis int64
 	EndMillis   int64

@@ -22,7 +22,7 @@ func (s *Inspect) Group(name string) (inspect.Group, bool) {
 	g, _ := s.store.Membership().Group(name)
 	config, known := s.store.Catalog.Group(name)
 	saved := s.store.Offsets.Group(name)
-	if !known && !g.Online && len(saved) == 0 { // that it was seen once is no group
+	if !known && !g.Online && len(saved) == 0 { // a group that was only seen in the past does not count
 		return inspect.Group{}, false
 	}
 	if !known {
@@ -44,14 +44,15 @@ func (s *Inspect) Group(name string) (inspect.Group, bool) {
 	return g, true
 }
 
-// lockedAfter is how long a Java or Go consumer that listens in order may take until it has locked its queues.
-const lockedAfter = time.Minute
+// lockGrace is how long an ordered Java or Go consumer may take to lock its queues.
+const lockGrace = time.Minute
 
-// unordered are the FIFO topics that a group reads as if order did not matter: it is not set to, and none of its
-// members locks queues, which is how clients of remoting consume in order.
+// unordered returns the FIFO topics that a group consumes without ordering: the group is not
+// configured as ordered, and none of its consumers locks queues, which is how remoting clients
+// consume in order.
 func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) (topics []string) {
 	settled := slices.ContainsFunc(g.Members, func(m inspect.Member) bool {
-		return time.Since(time.UnixMilli(m.ConnectedAt)) > lockedAfter
+		return time.Since(time.UnixMilli(m.ConnectedAt)) > lockGrace
 	})
 	if config.ConsumeMessageOrderly || !settled || g.Model == "BROADCASTING" ||
 		s.store.Locks.Any(s.store.Shard.LockNow(), g.Name) {
@@ -117,7 +118,7 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 			row.Min, row.Max, _ = q.Bounds()
 		}
 		if q != nil && !unsubscribed {
-			s.waiting(g, &row, k, q)
+			s.countBacklog(g, &row, k, q)
 			if priorities && row.Lag > row.InFlight {
 				row.ReadySince = s.readySince(k, q)
 			}
@@ -159,7 +160,8 @@ func (s *Inspect) strandedRetries(g *inspect.Group, topic string) string {
 	return inspect.PopRetries
 }
 
-// groupLites is a group's place in all lite topics of its parent together: there may be millions.
+// groupLites adds one row that sums up the group's backlog in all lite topics of parent, since
+// there may be millions.
 func (s *Inspect) groupLites(g *inspect.Group, parent string) {
 	if _, ok := s.store.Catalog.Topic(parent); !ok {
 		return
@@ -174,10 +176,10 @@ func (s *Inspect) groupLites(g *inspect.Group, parent string) {
 	}
 }
 
-// waiting counts the messages of a queue that a group has not acknowledged, and those of them that its consumers hold.
-// Every backlog figure is derived from it. A broadcast group has no backlog here, because its clients store their own
-// offsets.
-func (s *Inspect) waiting(g *inspect.Group, row *inspect.GroupQueue, k offset.Key, q *queue.Queue) {
+// countBacklog counts the messages of a queue that a group has not acknowledged, and how many of
+// them are in flight. Every backlog figure is derived from it. A broadcast group has no backlog
+// here, because its clients store their own offsets.
+func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offset.Key, q *queue.Queue) {
 	if g.Model == "BROADCASTING" {
 		return
 	}
@@ -190,7 +192,7 @@ func (s *Inspect) waiting(g *inspect.Group, row *inspect.GroupQueue, k offset.Ke
 		at = begin
 	}
 	at = max(at, row.Min)
-	// what is behind the first of them may be acknowledged
+	// Messages from offset ready onward have not been delivered yet.
 	ready := max(at, row.LastPullOff)
 	if popped, ok := s.store.Deliveries.Get(delivery.Key(k)); ok && popped.InFlight > 0 {
 		row.InFlight, row.Next, ready = int64(popped.InFlight), popped.Next, max(popped.Next, row.Min)
@@ -210,7 +212,8 @@ func (s *Inspect) waiting(g *inspect.Group, row *inspect.GroupQueue, k offset.Ke
 	}
 }
 
-// oldest keeps when a message was stored, if that is before what is known.
+// oldest lowers *known to the time since which the message at offset has been waiting. A *known of
+// 0 counts as unset.
 func (s *Inspect) oldest(known *int64, q *queue.Queue, offset int64) {
 	stored, err := q.WaitsSince(offset)
 	if s.store.Unreadable(err) == nil && stored > 0 && (*known == 0 || stored < *known) {
@@ -218,7 +221,8 @@ func (s *Inspect) oldest(known *int64, q *queue.Queue, offset int64) {
 	}
 }
 
-// head is what holds up a queue that is consumed in order: by clients that lock it, or that pop it in order.
+// head describes the message at the head of a queue that is consumed in order, through a queue lock
+// or an ordered pop. It returns nil for other queues.
 func (s *Inspect) head(k offset.Key, row *inspect.GroupQueue, q *queue.Queue, at int64) *inspect.Head {
 	h := inspect.Head{Offset: at, Since: s.store.Offsets.Moved(k) / 1000}
 	popped, ok := s.store.Deliveries.Head(delivery.Key(k))

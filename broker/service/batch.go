@@ -17,35 +17,36 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// Batch is the messages of one read of one connection. Use: Add for each request, then Submit once; after done was
-// called read Results, then Release. Not safe for concurrent use.
+// Batch collects the send requests that one connection read at once. Call Add for each request and
+// then Submit. After the done callback has been called, read Results and call Release. A Batch is
+// not safe for concurrent use.
 type Batch struct {
 	Results []Result
 
-	s       *Service
-	client  *core.Client
-	batch   shard.Batch
-	spans   []span                         // of each result
-	late    []late                         // messages of topics that do not exist yet
-	cancels []cancels                      // of scheduled messages
-	maySend func(topic []byte) *core.Error // of the message that is being added
-	at      int                            // the result whose request is being put
-	inner   bool                           // it is the broker's own
-	topic   *target                        // that it is for
-	queue   int32                          // likewise
-	more    []byte                         // properties of the message that is being put, beside its own
-	ids     []byte                         // what Results' TransactionIDs are parts of
-	done    func(*Batch)
+	s        *Service
+	client   *core.Client
+	batch    shard.Batch
+	spans    []span                         // parallel to Results
+	deferred []deferredSend                 // requests whose topic does not exist yet
+	cancels  []cancelRequest                // requests to cancel scheduled messages
+	maySend  func(topic []byte) *core.Error // SendHeader.MaySend of the current request
+	at       int                            // index in Results of the current request
+	inner    bool                           // SendHeader.Inner of the current request
+	topic    *target                        // topic of the current request
+	queue    int32                          // queue ID of the current request
+	more     []byte                         // scratch space for the properties that the broker adds
+	ids      []byte                         // backing store of the TransactionIDs in Results
+	done     func(*Batch)
 }
 
-// span is the items of one result; none when it was refused.
+// span is the range of shard items that belongs to one Result. It is empty if the request stores nothing.
 type span struct {
 	from, n int
-	queue   int32 // that the messages are for
+	queue   int32 // destination queue ID
 }
 
-// late is a request whose topic must be made first.
-type late struct {
+// deferredSend is a request that waits for its topic to be created.
+type deferredSend struct {
 	h      SendHeader
 	client *core.Client
 	body   []byte
@@ -53,65 +54,67 @@ type late struct {
 	result int
 }
 
-// cancels is a request that is a message, and stores nothing.
-type cancels struct {
+// cancelRequest is a send request that cancels a scheduled message instead of storing one.
+type cancelRequest struct {
 	client *core.Client
 	recall recall
 	result int
 }
 
-// target is a topic as sending needs it.
+// target caches what the send path needs to know about a topic.
 type target struct {
 	of      *Service
 	version uint64
 	topic   catalog.Topic
 	queues  *queue.Topic
 	byID    []*queue.Queue
-	lite    bool // its messages are those of lite topics
+	lite    bool // the topic is of type LITE
 }
 
-// Limits of sending.
+// Limits on sends.
 const (
-	batchKeep = 1 << 20  // larger buffers are not kept for the next batch
-	batchMax  = 16_384   // messages of one request: each is stored with much that the request does not hold
-	lateMax   = 10_000   // requests that wait for their topic to be made; more are refused
-	lateBytes = 64 << 20 // of them
+	maxPooledBatchBytes = 1 << 20  // largest buffer that is kept for reuse, in bytes
+	maxBatchMessages    = 16_384   // messages per request; a stored message is much larger than its batch encoding
+	maxDeferred         = 10_000   // requests waiting for topic creation or to cancel a message
+	maxDeferredBytes    = 64 << 20 // total size of the requests waiting for topic creation
 )
 
-// Batch takes an empty batch from the pool.
+// Batch returns an empty Batch for client c from a pool.
 func (s *Service) Batch(c *core.Client) *Batch {
 	p := s.batches.Get().(*Batch)
 	p.client = c
 	return p
 }
 
-// From says whose the messages are that are added next: a connection may bring those of several clients.
+// From sets the client for subsequent calls to Add. One connection may carry the messages of
+// several clients.
 func (p *Batch) From(c *core.Client) { p.client = c }
 
 // Release returns the batch to the pool.
 func (p *Batch) Release() {
-	if cap(p.batch.Buf) > batchKeep {
+	if cap(p.batch.Buf) > maxPooledBatchBytes {
 		p.batch.Buf = nil
 	}
-	if cap(p.ids) > batchKeep {
+	if cap(p.ids) > maxPooledBatchBytes {
 		p.ids = nil
 	}
 	clear(p.Results)
 	clear(p.batch.Items)
-	clear(p.late)
-	p.Results, p.spans, p.late, p.cancels, p.client, p.done = p.Results[:0], p.spans[:0], p.late[:0], p.cancels[:0],
+	clear(p.deferred)
+	p.Results, p.spans, p.deferred, p.cancels, p.client, p.done = p.Results[:0], p.spans[:0], p.deferred[:0], p.cancels[:0],
 		nil, nil
 	p.topic = nil
 	p.batch.Buf, p.batch.Items, p.batch.Err, p.ids = p.batch.Buf[:0], p.batch.Items[:0], nil, p.ids[:0]
 	p.s.batches.Put(p)
 }
 
-// Add appends one message (or, with h.Batch, a batch). It never fails: what is refused gets its Result at once.
+// Add adds one message, or several if h.Batch is set, and appends a Result. If the request is
+// rejected, the error is reported in that Result.
 func (p *Batch) Add(h *SendHeader, body []byte, token Token) {
 	h.Inner = false
 	var err *core.Error
 	if bytes.HasPrefix(h.Topic, retryPrefix) {
-		err = p.s.retried(h)
+		err = p.s.routeRetry(h)
 	}
 	p.add(h, body, token, err)
 }
@@ -120,7 +123,7 @@ var retryPrefix = []byte(RetryPrefix)
 
 func (p *Batch) add(h *SendHeader, body []byte, token Token, err *core.Error) {
 	at := len(p.Results)
-	p.Results = slices.Grow(p.Results, 1)[:at+1] // Release has cleared it
+	p.Results = slices.Grow(p.Results, 1)[:at+1] // the slot was zeroed by Release
 	p.Results[at].Token, p.Results[at].StoreHost = token, p.s.store.Opts.StoreHost
 	p.spans = append(p.spans, span{len(p.batch.Items), 0, h.QueueID})
 	var t *target
@@ -131,30 +134,32 @@ func (p *Batch) add(h *SendHeader, body []byte, token Token, err *core.Error) {
 		err = checkProducer(h.ProducerGroup)
 	}
 	if err == nil {
-		who := p.s.store.Producer(p.client, h.ProducerGroup)
+		producer := p.s.store.Producer(p.client, h.ProducerGroup)
 		if t == nil {
-			err = p.wait(at, h, body, who)
+			err = p.deferSend(at, h, body, producer)
 		} else {
-			err = p.put(at, t, h, body, who)
+			err = p.put(at, t, h, body, producer)
 		}
 	}
 	if err != nil {
-		p.refused(at, err)
-		p.name(at, h, err)
+		p.reject(at, err)
+		p.describeRejected(at, h, err)
 	}
 }
 
-// name says which message was refused; only then it costs anything.
-func (p *Batch) name(at int, h *SendHeader, err *core.Error) {
+// describeRejected copies the topic and keys of a rejected message into its Result. Successful
+// sends avoid these allocations.
+func (p *Batch) describeRejected(at int, h *SendHeader, err *core.Error) {
 	if err != nil {
 		p.Results[at].Topic = string(h.Topic)
-		p.Results[at].Keys = inspect.Cut(string(message.Property(h.Properties, message.PropKeys)), refusedKeysMax)
+		p.Results[at].Keys = inspect.Cut(string(message.Property(h.Properties, message.PropKeys)), maxRejectedKeysBytes)
 	}
 }
 
-const refusedKeysMax = 1000 // bytes that are told of a refused message's keys
+const maxRejectedKeysBytes = 1000 // length of Result.Keys
 
-// checkProducer bounds a name that the trail writes down; RocketMQ leaves its form to the clients.
+// checkProducer limits the length of a producer group's name, because the trail stores it. RocketMQ
+// validates the name only in the client.
 func checkProducer(group []byte) *core.Error {
 	if len(group) > GroupMax {
 		return core.Refuse(core.CodeInvalidParameter, "the producer group [%.40s…] has %d bytes, the limit is %d",
@@ -164,34 +169,34 @@ func checkProducer(group []byte) *core.Error {
 	return nil
 }
 
-// wait keeps a request until its topic was made.
-func (p *Batch) wait(at int, h *SendHeader, body []byte, who *shard.Producer) *core.Error {
-	l := late{h: h.clone(), client: p.client, body: append([]byte(nil), body...), who: who, result: at}
-	requests, bytes := p.s.late.Add(1), p.s.lateBytes.Add(l.bytes())
-	if requests > lateMax || bytes > lateBytes {
-		p.s.lateEnded(&l)
+// deferSend saves a copy of a request until its topic has been created.
+func (p *Batch) deferSend(at int, h *SendHeader, body []byte, producer *shard.Producer) *core.Error {
+	l := deferredSend{h: h.clone(), client: p.client, body: append([]byte(nil), body...), who: producer, result: at}
+	requests, bytes := p.s.deferred.Add(1), p.s.deferredBytes.Add(l.bytes())
+	if requests > maxDeferred || bytes > maxDeferredBytes {
+		p.s.releaseDeferred(&l)
 		return core.Refuse(core.CodeSystemBusy,
 			"[TOO MANY MESSAGES WAIT] %d messages of %d bytes wait for new topics, the limits are %d and %d, try again",
-			requests, bytes, lateMax, lateBytes)
+			requests, bytes, maxDeferred, maxDeferredBytes)
 	}
-	p.late = append(p.late, l)
+	p.deferred = append(p.deferred, l)
 	return nil
 }
 
-func (l *late) bytes() int64 { return int64(len(l.body) + len(l.h.Properties)) }
+func (l *deferredSend) bytes() int64 { return int64(len(l.body) + len(l.h.Properties)) }
 
-func (s *Service) lateEnded(l *late) {
-	s.late.Add(-1)
-	s.lateBytes.Add(-l.bytes())
+func (s *Service) releaseDeferred(l *deferredSend) {
+	s.deferred.Add(-1)
+	s.deferredBytes.Add(-l.bytes())
 }
 
-func (p *Batch) refused(at int, err *core.Error) {
+func (p *Batch) reject(at int, err *core.Error) {
 	if err != nil {
 		p.Results[at].Code, p.Results[at].Remark, p.Results[at].NotLed = err.Code, err.Text, err.NotLed()
 	}
 }
 
-// clone keeps a header beyond its frame.
+// clone returns a copy of h that does not alias the request frame.
 func (h *SendHeader) clone() SendHeader {
 	c := *h
 	for _, b := range []*[]byte{&c.ProducerGroup, &c.Topic, &c.DefaultTopic, &c.Properties} {
@@ -200,7 +205,7 @@ func (h *SendHeader) clone() SendHeader {
 	return c
 }
 
-// target finds the topic of a message; nil without error: it must be created first.
+// target looks up the topic of a message. It returns nil, nil if the topic has to be created first.
 func (s *Service) target(c *core.Client, h *SendHeader) (*target, *core.Error) {
 	version := s.store.Catalog.Version()
 	if t, ok := c.Target.(*target); ok && t.of == s && t.version == version && string(h.Topic) == t.topic.Name {
@@ -243,7 +248,7 @@ func (t *target) queue(id int32) (*queue.Queue, *core.Error) {
 }
 
 // put encodes the message or messages of one request.
-func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, who *shard.Producer) *core.Error {
+func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *shard.Producer) *core.Error {
 	if len(body) > p.s.store.Opts.MaxMessage {
 		return core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal, maybe msg body or properties length not matched. msg body length limit %dB, this one has %dB",
@@ -268,9 +273,9 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, who *shard.Pr
 	from, bytes := len(p.batch.Items), len(p.batch.Buf)
 	p.at, p.inner, p.topic, p.queue, p.maySend = at, h.Inner, t, q.ID, h.MaySend
 	if h.Batch {
-		err = p.putBatch(&d, t, q, who, h.ReceivedMicros, body)
+		err = p.putBatch(&d, t, q, producer, h.ReceivedMicros, body)
 	} else {
-		err = p.putOne(&d, t, q, who, h.ReceivedMicros, false)
+		err = p.putOne(&d, t, q, producer, h.ReceivedMicros, false)
 	}
 	if err != nil {
 		p.batch.Items, p.batch.Buf = p.batch.Items[:from], p.batch.Buf[:bytes]
@@ -280,52 +285,53 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, who *shard.Pr
 	return nil
 }
 
-func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, who *shard.Producer, received int64,
+func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *shard.Producer, received int64,
 	batch bool) *core.Error {
-	var ask asked
-	err := p.s.Schedule.readProperties(&ask, d.Properties, len(d.More))
+	var props sendProps
+	err := p.s.Schedule.readProperties(&props, d.Properties, len(d.More))
 	if err != nil {
 		return err
 	}
-	if ask.cancel != nil {
-		return p.cancel(string(d.Topic), &ask, batch)
+	if props.cancel != nil {
+		return p.cancel(string(d.Topic), &props, batch)
 	}
-	if ask.priority != nil && !batch && !p.inner {
-		q = p.prioritize(d, q, &ask)
+	if props.priority != nil && !batch && !p.inner {
+		q = p.prioritize(d, q, &props)
 	}
-	item := shard.Item{Queue: q, Producer: who, ReceivedMicros: received}
-	if ask.foreign && !p.inner {
-		d.Properties = message.Without(d.Properties, brokersOwn...)
+	item := shard.Item{Queue: q, Producer: producer, ReceivedMicros: received}
+	if props.hasBrokerProps && !p.inner {
+		d.Properties = message.Without(d.Properties, brokerProperties...)
 	}
 	switch {
-	case !p.inner && (t.lite || len(ask.lite) > 0):
-		if ask.resent { // somebody consumed a resent copy and sent it on: it is for all groups
+	case !p.inner && (t.lite || len(props.lite) > 0):
+		if props.resent { // a consumer is republishing a resent copy; the new message is for all groups
 			d.Properties = message.Without(d.Properties, message.PropResentFrom, message.PropResentBy,
 				message.PropResentChange)
 		}
-		err = t.liteItem(&item, &ask, batch)
-	case ask.transaction && batch:
+		err = t.liteItem(&item, &props, batch)
+	case props.transaction && batch:
 		err = core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal: a message of a batch cannot be a half message")
-	case ask.transaction:
+	case props.transaction:
 		err = p.half(d, &item)
-	case ask.timed():
-		err = p.time(d, &item, &ask, batch)
+	case props.timed():
+		err = p.schedule(d, &item, &props, batch)
 	}
 	if err != nil {
 		return err
 	}
 	p.batch.Put(item, d)
-	// kept apart from the messages: when they are answered those are no longer in the processor's caches
+	// The IDs are copied to a compact buffer, because the messages are no longer in the CPU cache
+	// when the responses are written.
 	n := len(p.ids)
-	p.ids = append(p.ids, ask.uniqKey...)
+	p.ids = append(p.ids, props.uniqKey...)
 	p.Results[p.at].TransactionID = p.ids[n:]
 	return nil
 }
 
-// cancel keeps a request to cancel a scheduled message until the batch is submitted.
-func (p *Batch) cancel(topic string, ask *asked, batch bool) *core.Error {
-	r, err := cancelOf(topic, ask, time.Now().UnixMilli())
+// cancel validates a request to cancel a scheduled message, and saves it until the batch is submitted.
+func (p *Batch) cancel(topic string, props *sendProps, batch bool) *core.Error {
+	r, err := cancelOf(topic, props, time.Now().UnixMilli())
 	switch {
 	case err != nil, r.topic == topic:
 	case p.client.Protocol == protocolGRPC:
@@ -341,49 +347,50 @@ func (p *Batch) cancel(topic string, ask *asked, batch bool) *core.Error {
 		return core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal: a message of a batch cannot cancel another one")
 	}
-	if n := p.s.late.Add(1); n > lateMax {
-		p.s.late.Add(-1)
+	if n := p.s.deferred.Add(1); n > maxDeferred {
+		p.s.deferred.Add(-1)
 		return core.Refuse(core.CodeSystemBusy,
 			"[TOO MANY MESSAGES WAIT] %d requests wait for new topics or to cancel, the limit is %d, try again", n,
-			lateMax)
+			maxDeferred)
 	}
-	p.cancels = append(p.cancels, cancels{p.client, r, p.at})
+	p.cancels = append(p.cancels, cancelRequest{p.client, r, p.at})
 	return nil
 }
 
-// time has a message wait for its time, if that is not now.
-func (p *Batch) time(d *message.Draft, it *shard.Item, ask *asked, batch bool) *core.Error {
-	w, err := p.s.Schedule.planOf(ask, time.Now().UnixMilli())
+// schedule parks a message until its delivery time, unless it is already due.
+func (p *Batch) schedule(d *message.Draft, it *shard.Item, props *sendProps, batch bool) *core.Error {
+	w, err := p.s.Schedule.planOf(props, time.Now().UnixMilli())
 	if err != nil || w.due == 0 {
 		return err
 	}
 	if batch {
 		return core.Refuse(core.CodeMessageIllegal, "the message is illegal: a message of a batch cannot be delayed")
 	}
-	// a level wins over them
-	if w.topic == timer.ScheduleTopic && (ask.delaySec != nil || ask.delayMillis != nil || ask.deliverMillis != nil) {
+	// A delay level takes precedence over the timer properties.
+	if w.topic == timer.ScheduleTopic && (props.delaySec != nil || props.delayMillis != nil || props.deliverMillis != nil) {
 		d.Properties = message.Without(d.Properties, message.PropTimerDelaySec, message.PropTimerDelayMillis,
 			message.PropTimerDeliverMillis)
 	}
-	if p.inner && ask.foreign {
-		d.Properties = message.Without(d.Properties, brokersOwn...)
+	if p.inner && props.hasBrokerProps {
+		d.Properties = message.Without(d.Properties, brokerProperties...)
 	}
 	p.more, err = p.s.Schedule.park(d, it, w, p.more)
 	return err
 }
 
-// putBatch takes RocketMQ's batch body apart (rocketmq MessageDecoder.decodeMessages): per message total 4, magic 4,
-// CRC 4, flag 4, body length 4, body, properties length 2, properties.
-func (p *Batch) putBatch(d *message.Draft, t *target, q *queue.Queue, who *shard.Producer, received int64,
+// putBatch decodes RocketMQ's batch encoding (MessageDecoder.decodeMessages) and adds each message.
+// The fields of a message, with their sizes in bytes, are: total size (4), magic (4), CRC (4), flag
+// (4), body length (4), body, properties length (2), properties.
+func (p *Batch) putBatch(d *message.Draft, t *target, q *queue.Queue, producer *shard.Producer, received int64,
 	body []byte) *core.Error {
 	be := binary.BigEndian
 	if len(body) == 0 {
 		return core.Refuse(core.CodeMessageIllegal, "the message is illegal: an empty batch")
 	}
 	for n := 0; len(body) > 0; n++ {
-		if n == batchMax {
+		if n == maxBatchMessages {
 			return core.Refuse(core.CodeMessageIllegal, "the message is illegal: a batch of more than %d messages",
-				batchMax)
+				maxBatchMessages)
 		}
 		if len(body) < 22 {
 			return core.Refuse(core.CodeMessageIllegal, "the message is illegal: message %d of the batch is cut", n)
@@ -401,7 +408,7 @@ func (p *Batch) putBatch(d *message.Draft, t *target, q *queue.Queue, who *shard
 				props, total-22-size)
 		}
 		d.Flag, d.Body, d.Properties = int32(be.Uint32(body[12:])), body[20:20+size], body[22+size:total]
-		if err := p.putOne(d, t, q, who, received, true); err != nil {
+		if err := p.putOne(d, t, q, producer, received, true); err != nil {
 			return err
 		}
 		body = body[total:]
@@ -409,25 +416,27 @@ func (p *Batch) putBatch(d *message.Draft, t *target, q *queue.Queue, who *shard
 	return nil
 }
 
-// brokersOwn are properties that clients send because messages that they got and send again have them. The broker sets
-// its own.
-var brokersOwn = []string{message.PropRealTopic, message.PropRealQueueID, message.PropTimerOutMillis,
+// brokerProperties are set only by the broker. They are removed from incoming messages, which can
+// carry them when a client republishes a message that it received.
+var brokerProperties = []string{message.PropRealTopic, message.PropRealQueueID, message.PropTimerOutMillis,
 	message.PropPopCheckpoint}
 
-// Submit hands the batch over. done is called exactly once, perhaps before Submit returns, from another goroutine; it
-// must not block.
+// Submit submits the batch to the log. done is called exactly once, after the messages have been
+// committed and applied or have failed. It may be called from another goroutine or before Submit
+// returns, and must not block.
 func (p *Batch) Submit(done func(*Batch)) {
 	p.done = done
-	if len(p.late)+len(p.cancels) > 0 {
-		go p.submitLate()
+	if len(p.deferred)+len(p.cancels) > 0 {
+		go p.submitDeferred()
 		return
 	}
 	p.submit()
 }
 
-// Later calls f when the other batches of the same log entry are done, too. Only Submit's done may call it.
+// Later calls f after all batches of the same log entry have completed. It may only be called from
+// Submit's done callback.
 func (p *Batch) Later(f func()) {
-	if len(p.batch.Items) == 0 { // the shard has not seen it, and p.batch still names the entry of its last use
+	if len(p.batch.Items) == 0 { // never submitted to the shard, so p.batch still refers to an earlier entry
 		f()
 		return
 	}
@@ -443,10 +452,10 @@ func (p *Batch) submit() {
 	p.s.store.Shard.Submit(&p.batch)
 }
 
-// submitLate makes the topics that are missing, then goes on.
-func (p *Batch) submitLate() {
-	for i := range p.late {
-		l := &p.late[i]
+// submitDeferred creates the missing topics, performs the cancellations and then submits the batch.
+func (p *Batch) submitDeferred() {
+	for i := range p.deferred {
+		l := &p.deferred[i]
 		err := p.s.Admin.createFor(&l.h)
 		var t *target
 		if err == nil {
@@ -459,32 +468,32 @@ func (p *Batch) submitLate() {
 			p.client = l.client
 			err = p.put(l.result, t, &l.h, l.body, l.who)
 		}
-		p.refused(l.result, err)
-		p.name(l.result, &l.h, err)
-		p.s.lateEnded(l)
+		p.reject(l.result, err)
+		p.describeRejected(l.result, &l.h, err)
+		p.s.releaseDeferred(l)
 	}
 	p.cancelNow()
 	p.submit()
 }
 
-// cancelNow does what requests to cancel ask for, and answers them.
+// cancelNow performs the batch's cancellations and fills in their results.
 func (p *Batch) cancelNow() {
-	ctx, stop := context.WithTimeout(context.Background(), createPatience)
+	ctx, stop := context.WithTimeout(context.Background(), createTimeout)
 	defer stop()
 	for _, c := range p.cancels {
-		p.refused(c.result, p.s.Schedule.cancel(ctx, c.client, c.recall.topic, c.recall.uniqKey, c.recall.due))
+		p.reject(c.result, p.s.Schedule.cancel(ctx, c.client, c.recall.topic, c.recall.uniqKey, c.recall.due))
 		p.Results[c.result].TransactionID = []byte(c.recall.uniqKey)
-		p.s.late.Add(-1)
+		p.s.deferred.Add(-1)
 	}
 }
 
-// finish is called by the shard's goroutine.
+// finish fills in the results. It runs on the shard's goroutine.
 func (p *Batch) finish(b *shard.Batch) {
 	if b.Err != nil {
 		err := p.s.store.Refuse(b.Err)
 		for i := range p.Results {
 			if p.spans[i].n > 0 {
-				p.refused(i, err)
+				p.reject(i, err)
 			}
 		}
 		p.done(p)
@@ -504,7 +513,7 @@ func (p *Batch) fill(r *Result, items []shard.Item, queue int32) {
 		r.Code, r.Remark = core.CodeTopicNotExist, core.TopicMissing(first.Queue.Topic).Text
 		return
 	}
-	if message.IsLite(first.Queue.ID) { // it has got its lite topic's queue
+	if message.IsLite(first.Queue.ID) { // the shard has assigned the lite topic's queue
 		queue = first.Queue.ID
 	}
 	r.QueueID, r.QueueOffset, r.Position, r.Due = queue, first.Offset, first.Position, first.Due
@@ -528,5 +537,5 @@ func (p *Batch) fill(r *Result, items []shard.Item, queue int32) {
 	}
 }
 
-// Bytes is how much the batch holds.
+// Bytes returns the encoded size of the batch's messages.
 func (p *Batch) Bytes() int { return len(p.batch.Buf) }

@@ -14,46 +14,49 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// Asker asks a producer of a group what became of a half message (code 39). Clients known to a front are asked by it.
+// Asker finds a producer for a transaction check (code 39). It is implemented outside this package,
+// where the client connections are known.
 type Asker interface {
-	// Producer picks the sender of the half message, or else another one of its group that can answer: its client id,
-	// and how to ask it. sent: it is the sender; !ok: there is nobody to ask.
-	Producer(group.Sender) (client string, ask func(*Check), sent, ok bool)
+	// Producer picks the sender of a half message, or otherwise another producer of its group. It
+	// returns the producer's client ID and a function that sends it the check. sent reports whether
+	// it picked the sender. ok is false if no producer is available.
+	Producer(group.Sender) (client string, send func(*Check), sent, ok bool)
 }
 
-// Checker is a connection of a producer that can be asked.
+// Checker is a producer connection that can receive transaction checks.
 type Checker interface {
-	// Check asks, and does not wait: the answer is an EndTransaction.
+	// Check sends a check without waiting. The producer responds with an EndTransaction request.
 	Check(*Check)
 }
 
-// Check is the question about one half message.
+// Check asks a producer for the outcome of one half message.
 type Check struct {
 	Half    txn.Half
 	UniqKey string
-	Message []byte // as its producer sent it: in its real topic and queue
+	Message []byte // the encoded message, with its real topic and queue
 	sender  group.Sender
 }
 
 const (
-	checksMax       = 256 // halves that are looked at in one go
-	checkPatience   = 3 * time.Second
-	checkEveryMax   = time.Second
-	checkEveryLeast = 20 * time.Millisecond
+	maxChecksPerRound = 256 // half messages fetched at a time
+	checkTimeout      = 3 * time.Second
+	maxCheckInterval  = time.Second
+	minCheckInterval  = 20 * time.Millisecond
 )
 
-// SetAsker tells who asks producers.
+// SetAsker sets the Asker used for transaction checks.
 func (s *Transactions) SetAsker(a Asker) { s.asker.Store(&a) }
 
-// checkHalves asks about half messages that are undecided, while this member leads, until the service ends.
+// checkHalves periodically checks undecided half messages while this replica is the leader. It runs
+// until the service stops.
 func (s *Transactions) checkHalves() {
 	defer s.store.Workers.Done()
 	t := &s.store.Opts.Transactions
-	every := max(min(time.Duration(min(t.TimeoutMillis, t.IntervalMillis))*time.Millisecond/4, checkEveryMax),
-		checkEveryLeast)
+	every := max(min(time.Duration(min(t.TimeoutMillis, t.IntervalMillis))*time.Millisecond/4, maxCheckInterval),
+		minCheckInterval)
 	tick := ticker.NewTicker(every)
 	defer tick.Stop()
-	var led time.Time // since when; zero: it does not lead
+	var led time.Time // start of leadership; zero if not the leader
 	for {
 		switch leads := s.store.Shard.Leads(); {
 		case !leads && !led.IsZero():
@@ -74,23 +77,25 @@ func (s *Transactions) checkHalves() {
 	}
 }
 
-// checkDue makes one round; led is when this member began to lead.
+// checkDue sends all checks that are due and discards the transactions that have run out of checks.
+// led is when this replica became the leader.
 func (s *Transactions) checkDue(led time.Time) {
 	for {
-		check, give, _ := s.store.Txn.Due(time.Now().UnixMilli(), s.store.Opts.Transactions, checksMax)
+		check, give, _ := s.store.Txn.Due(time.Now().UnixMilli(), s.store.Opts.Transactions, maxChecksPerRound)
 		for i := range give {
-			s.giveUp(&give[i])
+			s.discard(&give[i])
 		}
-		s.askAbout(check, led)
-		if len(check)+len(give) < checksMax {
+		s.sendChecks(check, led)
+		if len(check)+len(give) < maxChecksPerRound {
 			return
 		}
 	}
 }
 
-// giveUp ends a transaction that nobody decided: its message goes where an operator finds it
-// (TransactionalMessageServiceImpl, DefaultTransactionalMessageCheckListener.resolveDiscardMsg).
-func (s *Transactions) giveUp(h *txn.Half) {
+// discard ends a transaction that was never decided, and moves its message to a topic where an
+// operator can find it (TransactionalMessageServiceImpl,
+// DefaultTransactionalMessageCheckListener.resolveDiscardMsg).
+func (s *Transactions) discard(h *txn.Half) {
 	s.end(s.store.Opts.Transactions.GiveUp(h), nil, func(err *core.Error) {
 		if err != nil && !err.NotLed() {
 			s.store.Opts.Log.Warn("a transaction that nobody decided could not be given up; it is tried again",
@@ -99,48 +104,49 @@ func (s *Transactions) giveUp(h *txn.Half) {
 	})
 }
 
-// unheard says that the sender of a half message may be there, though this leader has not heard of it yet: producers
-// tell only the leader that they are there. The half message is named again soon. A leader waits no longer than two
-// checks take.
-func (s *Transactions) unheard(h *txn.Half, led time.Time) bool {
-	patience := min(group.HeardMillis, 2*s.store.Opts.Transactions.IntervalMillis)
-	return h.StoredMillis < led.UnixMilli() && time.Since(led).Milliseconds() < patience
+// awaitingSender reports whether to postpone a check because the sender may be alive but unknown to
+// this new leader; producers send heartbeats only to the leader. The half message becomes due again
+// shortly. The grace period is at most two check intervals.
+func (s *Transactions) awaitingSender(h *txn.Half, led time.Time) bool {
+	grace := min(group.HeardMillis, 2*s.store.Opts.Transactions.IntervalMillis)
+	return h.StoredMillis < led.UnixMilli() && time.Since(led).Milliseconds() < grace
 }
 
-// askAbout records the checks, then asks: a check that was asked is one that is counted.
-func (s *Transactions) askAbout(halves []txn.Half, led time.Time) {
+// sendChecks records each check in the log and sends it only after the commit, so that every check
+// that is sent is counted.
+func (s *Transactions) sendChecks(halves []txn.Half, led time.Time) {
 	var asker Asker
 	if a := s.asker.Load(); a != nil {
 		asker = *a
 	}
 	for i := range halves {
 		h := &halves[i]
-		question, err := s.question(h)
+		question, err := s.newCheck(h)
 		if err != nil {
 			s.store.Opts.Log.Warn("a half message cannot be read; its producer is asked later", "half", h.Offset,
 				"group", h.Group, "err", err)
 			continue
 		}
 		c := entry.TxnCheck{Offset: h.Offset, Position: h.Position, Times: h.Checks + 1, Group: h.Group}
-		var ask func(*Check)
+		var send func(*Check)
 		sent := false
 		if asker != nil {
-			c.Client, ask, sent, _ = asker.Producer(question.sender)
+			c.Client, send, sent, _ = asker.Producer(question.sender)
 		}
-		if !sent && s.unheard(h, led) {
+		if !sent && s.awaitingSender(h, led) {
 			continue
 		}
 		b := &shard.Batch{Proposal: s.store.Shard.CheckProposal(c), Done: func(b *shard.Batch) {
-			if b.Err == nil && ask != nil {
-				ask(question)
+			if b.Err == nil && send != nil {
+				send(question)
 			}
 		}}
 		s.store.Shard.Submit(b)
 	}
 }
 
-// question is a half message as its producer knows it.
-func (s *Transactions) question(h *txn.Half) (*Check, error) {
+// newCheck builds the Check for a half message, restoring its real topic and queue.
+func (s *Transactions) newCheck(h *txn.Half) (*Check, error) {
 	v, err := s.store.Shard.HalfMessage(h)
 	if err != nil {
 		return nil, err
@@ -158,7 +164,7 @@ func (s *Transactions) question(h *txn.Half) (*Check, error) {
 	return &Check{*h, text(run, message.PropUniqKey), m, sender}, nil
 }
 
-// Decide ends a transaction on an operator's word.
+// Decide commits or rolls back a transaction on behalf of an operator.
 func (s *Transactions) Decide(ctx context.Context, offset, position int64, commit bool) *core.Error {
 	w := &txn.Wish{Offset: offset, Position: position, Decision: entry.TxnRollback, How: entry.TxnByAdmin}
 	if commit {

@@ -18,14 +18,14 @@ import (
 // Outcomes of a resend.
 const (
 	OutcomeResent  = "resent"
-	OutcomeAlready = "already" // somebody resent it before; its copy is there
-	OutcomeMissing = "missing" // there is no such dead letter, or not any more
+	OutcomeAlready = "already" // it was resent earlier, and that copy still exists
+	OutcomeMissing = "missing" // the dead letter does not exist or has been deleted
 )
 
-// resentMax bounds the copies of one letter that are looked at, the newest first.
-const resentMax = 64
+// maxResentCopies limits how many copies of one dead letter are examined, newest first.
+const maxResentCopies = 64
 
-// DeadLetters are the messages that a group could not consume.
+// DeadLetters lists and resends the messages that consumer groups failed to consume.
 type DeadLetters struct {
 	store *core.Store
 	admin *Admin
@@ -33,7 +33,7 @@ type DeadLetters struct {
 	lite  *lite.Service
 }
 
-// queue is the queue of a group's dead letters; nil: it has none.
+// queue returns a group's dead-letter queue, or nil if it has none.
 func (s *DeadLetters) queue(group string) *queue.Queue {
 	if t := s.store.Index.Lookup(DeadPrefix + group); t != nil {
 		return t.Find(0)
@@ -41,7 +41,7 @@ func (s *DeadLetters) queue(group string) *queue.Queue {
 	return nil
 }
 
-// List lists a group's dead letters of this broker group from an offset on.
+// List returns up to limit of a group's dead letters in this broker group, starting at offset from.
 func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.DeadLetterList, refused *core.Error) {
 	list.Letters = []inspect.DeadLetter{}
 	if _, ok := s.store.Catalog.Group(group); !ok {
@@ -66,7 +66,8 @@ func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.De
 	return list, nil
 }
 
-// deletesAt foresees when retention takes a queue's oldest letter, ms; 0: not foreseeable, or there is none.
+// deletesAt estimates when retention will delete the oldest dead letter in q, in Unix ms. It
+// returns 0 if q is empty or there is no estimate.
 func (s *DeadLetters) deletesAt(q *queue.Queue, now time.Time) int64 {
 	first, end, _ := q.Bounds()
 	if end == first {
@@ -79,7 +80,7 @@ func (s *DeadLetters) deletesAt(q *queue.Queue, now time.Time) int64 {
 	return s.store.Shard.LetterDeletesAt(at, now)
 }
 
-// letter reads one; nil: retention took it.
+// letter returns the message at offset, or nil if there is none.
 func (s *DeadLetters) letter(q *queue.Queue, offset int64) (message.View, error) {
 	if first, end, _ := q.Bounds(); offset < first || offset >= end {
 		return nil, nil
@@ -109,13 +110,13 @@ func (s *DeadLetters) view(group string, offset int64, v message.View) inspect.D
 	return d
 }
 
-// letterID names a dead letter on the copy that is resent: its offset message id.
+// letterID returns a dead letter's offset message ID, which resent copies use to refer to it.
 func letterID(v message.View) string {
 	return string(message.AppendOffsetID(nil, v.StoreHost(), v.Position()))
 }
 
-// resent finds the copy of a letter that was resent first; nil: there is none. Retries of that copy name the letter,
-// too.
+// resent returns the earliest copy of a resent dead letter that it finds, or nil. Retries of that
+// copy refer to the same dead letter, so there may be several.
 func (s *DeadLetters) resent(group string, letter message.View) (copied message.View) {
 	id := letterID(letter)
 	of := text(letter.Properties(), message.PropRetryTopic)
@@ -124,7 +125,7 @@ func (s *DeadLetters) resent(group string, letter message.View) (copied message.
 		topics = append(topics, of)
 	}
 	for _, topic := range topics {
-		_ = s.store.Index.Find(topic, id, resentMax, func(pos int64) (bool, bool) {
+		_ = s.store.Index.Find(topic, id, maxResentCopies, func(pos int64) (bool, bool) {
 			v, err := s.store.MessageAt(pos)
 			if err != nil || text(v.Properties(), message.PropResentFrom) != id {
 				return false, true
@@ -139,8 +140,9 @@ func (s *DeadLetters) resent(group string, letter message.View) (copied message.
 	return nil
 }
 
-// retryTopicOf is where a group looks for what is given to it again: that of the topic if it pops, else its own. What
-// it does now counts; while nobody is there, whether it has ever had one of the topic.
+// retryTopicOf returns the retry topic that a group reads: the pop retry topic for topic if the
+// group pops, and %RETRY%group otherwise. If the group is offline, it is assumed to pop if a pop
+// retry topic exists.
 func (s *DeadLetters) retryTopicOf(group, topic string) string {
 	popped := pop.RetryTopic(topic, group)
 	online := false
@@ -169,22 +171,24 @@ func (s *DeadLetters) retryTopicOf(group, topic string) string {
 }
 
 const (
-	protocolGRPC  = "grpc" // such clients pop
+	protocolGRPC  = "grpc" // gRPC clients always pop
 	consumesByPop = "CONSUME_POP"
 )
 
-// errResent ends a proposal whose letter was resent before.
+// errResent rejects the proposal for a dead letter that has already been resent.
 var errResent = errors.New("the dead letter was resent before")
 
-// Resend gives a dead letter to its group again, with all its attempts before it, and to nobody else: it goes to the
-// retry topic that the group reads, or back to its lite topic, where pops of other groups pass it over. A letter that
-// was resent before is not, unless again is set. by says who asked. done is called once, and must not block.
+// Resend redelivers a dead letter to its group only, with the retry count reset. The copy goes to
+// the retry topic that the group reads, or back to its lite topic, where other groups skip it. A
+// dead letter that has already been resent is resent only if again is true. by names the requesting
+// user. done is called once and must not block.
 func (s *DeadLetters) Resend(group string, offset int64, again bool, by string,
 	done func(inspect.Resent, *core.Error)) {
 	s.ResendAs(group, offset, nil, again, by, done)
 }
 
-// ResendAs is Resend with another body, tag, keys or properties; the letter stays as it is. change nil: none.
+// ResendAs is like Resend, but applies change, if not nil, to the body, tag, keys or properties of
+// the copy. The dead letter itself is not modified.
 func (s *DeadLetters) ResendAs(group string, offset int64, change *inspect.LetterChange, again bool, by string,
 	done func(inspect.Resent, *core.Error)) {
 	r := inspect.Resent{Broker: s.store.Opts.Broker, Offset: offset, Outcome: OutcomeMissing}
@@ -202,7 +206,7 @@ func (s *DeadLetters) ResendAs(group string, offset int64, change *inspect.Lette
 		done(r, s.store.Unreadable(err))
 		return
 	}
-	w := &resending{letter: v, change: change, again: again, by: by}
+	w := &resendOp{letter: v, change: change, again: again, by: by}
 	of := text(v.Properties(), message.PropRetryTopic)
 	w.lite = text(v.Properties(), message.PropLiteTopic)
 	if w.lite != "" {
@@ -211,7 +215,7 @@ func (s *DeadLetters) ResendAs(group string, offset int64, change *inspect.Lette
 	}
 	topic := s.retryTopicOf(group, of)
 	if _, ok := s.store.Catalog.Topic(topic); !ok {
-		go func() { // it waits for the log
+		go func() { // creating the topic blocks until it is committed
 			if _, err := s.admin.ownQueue(topic); err != nil {
 				done(r, s.store.Refuse(err))
 				return
@@ -223,17 +227,17 @@ func (s *DeadLetters) ResendAs(group string, offset int64, change *inspect.Lette
 	s.resend(group, topic, w, r, done)
 }
 
-// resending is a letter that is to be given to its group again.
-type resending struct {
-	letter message.View
-	change *inspect.LetterChange
-	again  bool
-	by     string
-	lite   string // the lite topic to which it goes; "": it goes to a retry topic
-	told   string // what is changed
+// resendOp is the state of one resend.
+type resendOp struct {
+	letter  message.View
+	change  *inspect.LetterChange
+	again   bool
+	by      string
+	lite    string // destination lite topic; empty for a retry topic
+	changes string // summary of the changes
 }
 
-func (s *DeadLetters) resend(group, topic string, w *resending, r inspect.Resent,
+func (s *DeadLetters) resend(group, topic string, w *resendOp, r inspect.Resent,
 	done func(inspect.Resent, *core.Error)) {
 	b, refused := s.resendBatch(group, topic, w)
 	if refused != nil {
@@ -257,7 +261,7 @@ func (s *DeadLetters) resend(group, topic string, w *resending, r inspect.Resent
 		default:
 			r.Outcome, r.At, r.CopyAt, r.Topic = OutcomeResent, time.Now().UnixMilli(), b.Items[0].Position,
 				b.Items[0].Queue.Topic
-			e := journal.NewEvent(journal.DeadLetterResent, "offset", r.Offset, "by", w.by, "changes", w.told)
+			e := journal.NewEvent(journal.DeadLetterResent, "offset", r.Offset, "by", w.by, "changes", w.changes)
 			s.store.Event(e.About(text(w.letter.Properties(), message.PropRetryTopic), group))
 			s.pop.Tell(group, topic)
 			done(r, nil)
@@ -266,7 +270,7 @@ func (s *DeadLetters) resend(group, topic string, w *resending, r inspect.Resent
 	s.store.Shard.Submit(b)
 }
 
-func (s *DeadLetters) resendBatch(group, topic string, w *resending) (*shard.Batch, *core.Error) {
+func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batch, *core.Error) {
 	if w.lite != "" {
 		if _, refused := s.lite.Parent(topic); refused != nil {
 			return nil, refused
@@ -281,7 +285,7 @@ func (s *DeadLetters) resendBatch(group, topic string, w *resending) (*shard.Bat
 	}
 	v := w.letter
 	run := message.Without(v.Properties(),
-		append(s.store.MoreNames[:len(s.store.MoreNames):len(s.store.MoreNames)], brokersOwn...)...)
+		append(s.store.MoreNames[:len(s.store.MoreNames):len(s.store.MoreNames)], brokerProperties...)...)
 	run = message.Without(run, message.PropDelay, message.PropWait, message.PropResentFrom, message.PropResentBy,
 		message.PropResentChange, message.PropDeadReason)
 	if w.lite != "" {
@@ -296,11 +300,11 @@ func (s *DeadLetters) resendBatch(group, topic string, w *resending) (*shard.Bat
 	d.Topic, d.Properties, d.More, d.StoreHost, d.ReconsumeTimes = []byte(t.Name), run, s.store.More,
 		s.store.Opts.StoreHost, 0
 	if w.change != nil {
-		told, refused := s.changed(&d, v, w.change)
+		told, refused := s.applyChange(&d, v, w.change)
 		if refused != nil {
 			return nil, refused
 		}
-		w.told = told
+		w.changes = told
 	}
 	b := &shard.Batch{}
 	b.Put(shard.Item{Queue: t.Queue(0), ReceivedMicros: time.Now().UnixMicro(), Lite: w.lite}, &d)

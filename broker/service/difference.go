@@ -10,11 +10,11 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// differenceMax is how many bytes tell what was changed.
-const differenceMax = 300
+// maxDifferenceBytes limits the length of the text that difference returns.
+const maxDifferenceBytes = 300
 
-// difference names the settings in which two versions of a topic or a group differ, as RocketMQ's tools call them:
-// "readQueueNums 8 (was 4)". "": they are the same.
+// difference describes the settings that differ between two versions of a topic or group, using
+// RocketMQ's field names, for example "readQueueNums 8 (was 4)". It returns "" if there are none.
 func difference(old, now any) string {
 	before, after := fieldsOf(old), fieldsOf(now)
 	names := maps.Clone(before)
@@ -25,13 +25,13 @@ func difference(old, now any) string {
 			parts = append(parts, fmt.Sprintf("%s %s (was %s)", name, orNone(is), orNone(was)))
 		}
 	}
-	return inspect.Cut(strings.Join(parts, ", "), differenceMax)
+	return inspect.Cut(strings.Join(parts, ", "), maxDifferenceBytes)
 }
 
 func fieldsOf(v any) map[string]json.RawMessage {
 	fields := map[string]json.RawMessage{}
 	if b, err := json.Marshal(v); err == nil {
-		_ = json.Unmarshal(b, &fields) // a struct is an object
+		_ = json.Unmarshal(b, &fields) // cannot fail: a struct encodes as an object
 	}
 	return fields
 }

@@ -1,30 +1,28 @@
-// Package service is what the broker can do, in RocketMQ's terms and without frames: the fronts (remoting, gRPC,
-// console) translate to and from it and decide nothing.
+// Package service implements the operations of one broker group, in RocketMQ's terms but
+// independent of any wire protocol. The frontends (remoting, gRPC and the console) translate
+// requests into calls to it.
 //
-// Service sends (batch.go), pulls (pull.go) and holds long polls (polls.go). Its other areas are parts with files of
-// their own, over one core.Store:
+// Service itself handles sends, pulls and long polling. Its other components share one core.Store:
+//   - Admin manages topics, consumer groups and request modes.
+//   - Offsets manages consumer offsets, resets and starting positions.
+//   - Transactions ends transactions and sends checks to producers.
+//   - Schedule handles scheduled messages and their recall.
+//   - DeadLetters lists and resends dead letters.
+//   - Pop and Lite implement pop consumption and lite topic subscriptions.
+//   - Members changes the replicas and the leader of the broker group.
+//   - Inspect provides the data for the console and the metrics.
 //
-//   - Admin: topics (topics.go), consumer groups (groups.go), how groups ask for messages (requestmode.go).
-//   - Offsets: offsets.go, resets.go, where a group begins (places.go).
-//   - Transactions: their ends (transactions.go) and the questions to producers (checks.go).
-//   - Schedule: delays (schedule.go) and their cancels (recall.go).
-//   - DeadLetters: deadletters.go.
-//   - Pop: package pop.
-//   - Members: members.go.
-//   - Inspect: what the console and scrapes see (inspect*.go, stats.go).
+// The messages that one connection reads at once form a Batch, which is written to the log and
+// responded to as a unit. Each send gets exactly one response, and succeeds only after its raft
+// entry is committed, which by default means fsynced on a majority of the replicas. Pulls never see
+// uncommitted messages. A failure is reported as an Error, with a RocketMQ response code, a text
+// for the client and a cause for the broker's log.
 //
-// Words: a Client is one connection as a front knows it. A Batch is the messages that one connection read in one go:
-// they are sealed into the log together and answered together, with one wake-up. A refusal is an Error with RocketMQ's
-// response code, a text for the client that names the value and the limit, and a cause for the broker's own log.
+// In a replicated broker group, operations must run on the leader. Other replicas reject them with
+// an Error whose NotLed method returns true. The exceptions are pulls with PullRequest.Follower set
+// and read-only views such as Inspect.
 //
-// Invariants: a send is answered exactly once, after its entry is committed (and, by default, on stable storage);
-// pulls never see past the commit index. Send and Pull never block their caller: they call back.
-//
-// A broker group of several members: every operation is the leader's, and is refused with an Error that is NotLed
-// elsewhere; only a pull that says so (Follower) is answered by a member that does not lead. leadership.go does what a
-// change of leader asks for.
-//
-// Goroutines: none of its own but the workers and sweepers of long polls and of pops, those that ask about half
-// messages and revive what was popped, and the one that follows the leader; calls come from the fronts' goroutines,
-// call-backs from the shard's goroutine or a reader's and must not block.
+// Sends and pulls report their results through callbacks, which may run on the shard's goroutine or
+// on a worker and must not block. Background goroutines serve long polls, revive expired leases,
+// check transactions and react to changes of leader.
 package service

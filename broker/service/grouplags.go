@@ -10,10 +10,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// deletedGroupsMax bounds the groups of which deleted messages are counted: there are no more groups.
-const deletedGroupsMax = GroupsMax
+// maxDeletedGroups limits the number of groups in deletedUnread.
+const maxDeletedGroups = GroupsMax
 
-// deletedUnread counts, for each consumer group, what retention took from it. The zero value is ready.
+// deletedUnread counts, for each consumer group, the messages that retention deleted before the
+// group consumed them. The zero value is ready to use.
 type deletedUnread struct {
 	mu     sync.Mutex
 	counts map[string]int64
@@ -25,7 +26,7 @@ func (d *deletedUnread) add(u shard.Unread) {
 	if d.counts == nil {
 		d.counts = map[string]int64{}
 	}
-	if _, known := d.counts[u.Group]; known || len(d.counts) < deletedGroupsMax {
+	if _, known := d.counts[u.Group]; known || len(d.counts) < maxDeletedGroups {
 		d.counts[u.Group] += u.To - u.From
 	}
 }
@@ -36,7 +37,8 @@ func (d *deletedUnread) of(group string) int64 {
 	return d.counts[group]
 }
 
-// GroupLags tells of all consumer groups what a scrape wants, in one pass over their queues.
+// GroupLags returns the metrics of all consumer groups, in one pass over their queues. Only the
+// leader reports backlogs.
 func (s *Inspect) GroupLags() []inspect.GroupLag {
 	names, leads, now := s.groupNames(), s.store.Leads(), time.Now()
 	out := make([]inspect.GroupLag, 0, len(names))
@@ -44,7 +46,7 @@ func (s *Inspect) GroupLags() []inspect.GroupLag {
 		st := inspect.GroupLag{Deleted: s.deleted.of(name)}
 		if leads {
 			g, ok := s.Group(name)
-			if !ok { // only its topics are gone
+			if !ok { // the group no longer exists
 				continue
 			}
 			g.Queues = slices.DeleteFunc(g.Queues, func(q inspect.GroupQueue) bool { return q.Unsubscribed })
@@ -65,8 +67,9 @@ func (s *Inspect) GroupLags() []inspect.GroupLag {
 	return out
 }
 
-// idleSince is when a group acknowledged something last, or its members came if that was later: who has just begun, or
-// came back, is not idle.
+// idleSince returns the later of the group's last ack and the time its longest-connected consumer
+// connected, so that a group that has just started is not considered idle. It returns 0 if the
+// group has no consumers.
 func idleSince(g *inspect.Group, answered int64) int64 {
 	if len(g.Members) == 0 {
 		return 0
@@ -85,7 +88,7 @@ func (s *Inspect) dead(group string, now time.Time) inspect.Dead {
 	if t == nil {
 		return d
 	}
-	for _, q := range t.Queues() { // there is one: deadQueues
+	for _, q := range t.Queues() { // there is only one; see deadQueues
 		first, end, _ := q.Bounds()
 		d.Total, d.Kept = d.Total+end, d.Kept+end-first
 		d.DeletesAt = s.deadLetters.deletesAt(q, now)
@@ -97,7 +100,8 @@ func (s *Inspect) dead(group string, now time.Time) inspect.Dead {
 	return d
 }
 
-// storedSince counts the messages that a queue received since a time. Most queues are answered by their last row.
+// storedSince counts the messages stored in q since the given time. It checks the last message
+// first, which usually avoids a search.
 func storedSince(q *queue.Queue, since time.Time) int64 {
 	first, end, _ := q.Bounds()
 	if first == end {

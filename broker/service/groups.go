@@ -57,7 +57,8 @@ func (s *Admin) DeleteGroup(ctx context.Context, name string) *core.Error {
 	return nil
 }
 
-// EnsureGroup is a group's settings; an unknown group is made when that is allowed.
+// EnsureGroup returns a group's settings. It creates a missing group if automatic creation is
+// enabled or the group is a system group.
 func (s *Admin) EnsureGroup(ctx context.Context, name string) (catalog.Group, *core.Error) {
 	if g, ok := s.store.Catalog.Group(name); ok {
 		return g, nil
@@ -70,15 +71,15 @@ func (s *Admin) EnsureGroup(ctx context.Context, name string) (catalog.Group, *c
 	return g, s.PutGroup(ctx, g)
 }
 
-// Group finds a consumer group's settings.
+// Group returns a consumer group's settings.
 func (s *Admin) Group(name string) (catalog.Group, bool) { return s.store.Catalog.Group(name) }
 
-// Groups lists all consumer groups by name.
+// Groups returns all consumer groups, sorted by name.
 func (s *Admin) Groups() []catalog.Group { return s.store.Catalog.Groups() }
 
-// EnsureRetryTopic makes a group's retry topic, also for one that keeps no retries, as a broadcasting one: tools find a
-// group's brokers by that topic's route
-// (org.apache.rocketmq.tools.admin.DefaultMQAdminExtImpl.examineConsumerConnectionInfo).
+// EnsureRetryTopic creates a group's retry topic if it is missing. Even groups without retries,
+// such as broadcast groups, need one, because tools find a group's brokers through that topic's
+// route (org.apache.rocketmq.tools.admin.DefaultMQAdminExtImpl.examineConsumerConnectionInfo).
 func (s *Admin) EnsureRetryTopic(ctx context.Context, g catalog.Group) *core.Error {
 	name := RetryPrefix + g.Name
 	if _, ok := s.store.Catalog.Topic(name); ok {
@@ -94,7 +95,7 @@ var systemGroups = []string{
 	"CID_ONSAPI_PERMISSION", "CID_ONSAPI_OWNER", "CID_ONSAPI_PULL", "CID_RMQ_SYS_TRANS",
 }
 
-// IsSystemGroup says that a group is the broker's own.
+// IsSystemGroup reports whether name is one of RocketMQ's built-in consumer groups.
 func IsSystemGroup(name string) bool {
 	for _, g := range systemGroups {
 		if g == name {
@@ -104,8 +105,8 @@ func IsSystemGroup(name string) bool {
 	return strings.HasPrefix(name, "CID_RMQ_SYS_")
 }
 
-// deleteRetries deletes the pop retry topics of a group or a topic that is deleted: one that is made again under its
-// name begins without them.
+// deleteRetries deletes the pop retry topics for which the predicate returns true. It is called when a
+// group or topic is deleted, so that a new one with the same name does not inherit the retries.
 func (s *Admin) deleteRetries(ctx context.Context, which func(group, topic string) bool) *core.Error {
 	for _, t := range s.Topics() {
 		rest, ok := strings.CutPrefix(t.Name, RetryPrefix)
@@ -119,7 +120,8 @@ func (s *Admin) deleteRetries(ctx context.Context, which func(group, topic strin
 	return nil
 }
 
-// ownQueue is where copies go; the topic is made when it is needed first.
+// ownQueue returns the first queue of a group's retry or dead-letter topic, creating the topic if
+// necessary.
 func (s *Admin) ownQueue(topic string) (*queue.Queue, error) {
 	if _, ok := s.store.Catalog.Topic(topic); !ok {
 		if err := s.createFor(&SendHeader{Topic: []byte(topic)}); err != nil {
@@ -133,28 +135,29 @@ func (s *Admin) ownQueue(topic string) (*queue.Queue, error) {
 	return t.Queue(0), nil
 }
 
-// makingFor is how long the pulls of a new group wait until the group is stored. A majority whose disks are full stores
-// nothing, and what is stored is read all the same.
-const makingFor = 500 * time.Millisecond
+// groupCreateWait is how long pulls wait for their new group to be committed. The wait is limited
+// so that reads keep working when nothing can be written, as when a majority of the disks are full.
+const groupCreateWait = 500 * time.Millisecond
 
-// making is a group that a pull asked for.
-type making struct {
+// groupCreation is the creation of a group that a pull or pop has triggered.
+type groupCreation struct {
 	began time.Time
 	done  chan struct{}
 	group catalog.Group
 	err   *core.Error
 }
 
-// makeGroup gives a new group's settings; nil when it takes long: the pull goes on without, and others do not wait
-// again.
+// makeGroup creates a group and returns its settings. Concurrent callers share one attempt. It
+// returns nil, nil once that attempt has taken longer than groupCreateWait; the attempt continues
+// in the background.
 func (s *Admin) makeGroup(name string) (*catalog.Group, *core.Error) {
-	m := &making{began: time.Now(), done: make(chan struct{})}
-	if old, under := s.making.LoadOrStore(name, m); under {
-		m = old.(*making)
+	m := &groupCreation{began: time.Now(), done: make(chan struct{})}
+	if old, under := s.creating.LoadOrStore(name, m); under {
+		m = old.(*groupCreation)
 	} else {
-		go s.makeInTime(name, m)
+		go s.runGroupCreation(name, m)
 	}
-	timer := time.NewTimer(makingFor - time.Since(m.began))
+	timer := time.NewTimer(groupCreateWait - time.Since(m.began))
 	defer timer.Stop()
 	select {
 	case <-m.done:
@@ -164,15 +167,16 @@ func (s *Admin) makeGroup(name string) (*catalog.Group, *core.Error) {
 	}
 }
 
-func (s *Admin) makeInTime(name string, m *making) {
-	ctx, cancel := context.WithTimeout(context.Background(), createPatience)
+func (s *Admin) runGroupCreation(name string, m *groupCreation) {
+	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
 	m.group, m.err = s.EnsureGroup(ctx, name)
-	s.making.Delete(name)
+	s.creating.Delete(name)
 	close(m.done)
 }
 
-// ownTopic makes a topic that belongs to a group: for its retries or its dead letters.
+// ownTopic returns the default settings for a group's retry or dead-letter topic, or false if name
+// is neither.
 func (s *Admin) ownTopic(name string) (catalog.Topic, bool) {
 	if group, ok := bytes.CutPrefix([]byte(name), []byte(RetryPrefix)); ok {
 		queues := int32(1)
@@ -187,4 +191,4 @@ func (s *Admin) ownTopic(name string) (catalog.Topic, bool) {
 	return catalog.Topic{}, false
 }
 
-const deadQueues = 1 // of a group's dead letters, as RocketMQ's DLQ_NUMS_PER_GROUP
+const deadQueues = 1 // queues per dead-letter topic, as in RocketMQ's DLQ_NUMS_PER_GROUP

@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Out is what each group was handed of each topic since the start, by topic and group. Counters of topics that
-// were deleted go with the first call after it.
+// Out returns the delivery counters since the process started, sorted by topic and group. It also
+// drops the counters of deleted topics.
 func (s *Inspect) Out() []inspect.Out {
 	out := s.store.Out.List(func(k core.OutPair) bool {
 		_, ok := s.store.Catalog.Topic(k.Topic)
@@ -26,7 +26,7 @@ func (s *Inspect) Out() []inspect.Out {
 	return out
 }
 
-// topicList is all topics, as long as none changes.
+// topicList caches the list of all topics for one catalog version.
 type topicList struct {
 	version uint64
 	all     []listedTopic
@@ -35,7 +35,7 @@ type topicList struct {
 
 type listedTopic struct {
 	*catalog.Entry
-	queues *queue.Topic // nil: it had none
+	queues *queue.Topic // nil if the topic had no index when the list was built
 	system bool
 }
 
@@ -56,8 +56,8 @@ func (s *Inspect) listed() *topicList {
 	return l
 }
 
-// EachTopic tells what was counted of each topic since the start, in no order. What visit is called with is not to be
-// kept.
+// EachTopic calls visit with each topic's counters since the process started, in no particular
+// order. visit must not retain its argument.
 func (s *Inspect) EachTopic(visit func(*inspect.TopicCount)) {
 	var c inspect.TopicCount
 	for _, e := range s.listed().all {

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Inspect gives the console's and the metrics' views.
+// Inspect provides read-only views for the console and the metrics.
 type Inspect struct {
 	store       *core.Store
 	offsets     *Offsets
@@ -30,7 +30,7 @@ type Inspect struct {
 	topics      atomic.Pointer[topicList]
 }
 
-// Node is this process for the console. The fronts' own figures (connections) are theirs to add.
+// Node describes this process. The caller adds the frontends' figures, such as connection counts.
 func (s *Inspect) Node() inspect.Node {
 	o, log := &s.store.Opts, s.store.Shard.Log()
 	mode := "page-cache"
@@ -60,7 +60,8 @@ func (s *Inspect) Node() inspect.Node {
 	return n
 }
 
-// Flow is what this member applied, its own and others', and what it handed out.
+// Flow returns the totals of the messages that this replica has applied, as leader or follower, and
+// of those it has delivered.
 func (s *Inspect) Flow() inspect.Flow {
 	system := s.listed().system
 	f := s.counted()
@@ -81,10 +82,10 @@ func (s *Inspect) counted() inspect.Flow {
 	}
 }
 
-// BrokerGroup is the part of Node that describes the broker group.
+// BrokerGroup returns the part of Node that describes the broker group.
 func (s *Inspect) BrokerGroup() inspect.BrokerGroup { return s.brokerGroup(&inspect.Node{}) }
 
-// brokerGroup tells the group's members; their addresses are the caller's to add.
+// brokerGroup describes the broker group and its replicas. The caller adds their addresses.
 func (s *Inspect) brokerGroup(n *inspect.Node) inspect.BrokerGroup {
 	st := s.store.Shard.Status()
 	g := inspect.BrokerGroup{
@@ -110,7 +111,7 @@ func inspectMember(id uint64, st *shard.Status) inspect.BrokerMember {
 	m := inspect.BrokerMember{ID: id, State: "unknown", LagEntries: -1}
 	if p, ok := st.Peer(id); ok {
 		m.State, m.Active, m.MatchIndex = p.State, p.Active, p.Match
-		if p.Match > 0 { // a new leader does not know yet what a dead member has
+		if p.Match > 0 { // a new leader does not know the progress of a replica that is down
 			m.LagEntries = int64(max(newest(st), p.Match) - p.Match)
 		}
 		if p.Learner {
@@ -126,8 +127,9 @@ func inspectMember(id uint64, st *shard.Status) inspect.BrokerMember {
 	return m
 }
 
-// newest is the entry that members are measured by. A follower's own commit index is none: it is small when this member
-// is behind itself, and newer than what its leader told of the others.
+// newest returns the log index that replica lag is measured against. A follower uses the leader's
+// last reported index instead of its own commit index, which may be behind, or may be newer than
+// the leader's report on the other replicas.
 func newest(st *shard.Status) uint64 {
 	if lead, ok := st.Peer(st.Lead); ok && st.Lead != st.ID {
 		return lead.Match
@@ -147,7 +149,7 @@ func (s *Inspect) Topics() []inspect.Topic {
 	return out
 }
 
-// Topic gives one topic with its queues.
+// Topic returns one topic with its queues.
 func (s *Inspect) Topic(name string) (inspect.Topic, bool) {
 	e, ok := s.store.Catalog.Topic(name)
 	if !ok {
@@ -160,10 +162,10 @@ func (s *Inspect) Topic(name string) (inspect.Topic, bool) {
 	return t, true
 }
 
-// Histograms are of what was counted since the process began.
+// Histograms returns the histograms collected since the process started.
 func (s *Inspect) Histograms() inspect.Histograms { return s.store.Histograms.List() }
 
-// Soon is how many scheduled messages are due in each part of the next day.
+// Soon returns how many scheduled messages are due in each interval of inspect.SoonBounds.
 func (s *Inspect) Soon(now int64) (soon inspect.Soon, err error) {
 	var until []int64
 	for _, seconds := range inspect.SoonBounds {
@@ -173,7 +175,7 @@ func (s *Inspect) Soon(now int64) (soon inspect.Soon, err error) {
 	n, err := s.store.Timers.Soon(now, until, func(seq uint64) int64 {
 		at, _ := slices.BinarySearchFunc(segments, seq,
 			func(g seglog.SegmentInfo, seq uint64) int { return cmp.Compare(g.Seq, seq) })
-		if at == len(segments) { // it has begun meanwhile
+		if at == len(segments) { // the segment was created after the list was taken
 			return math.MaxInt64
 		}
 		return segments[at].FirstPos
@@ -185,13 +187,13 @@ func (s *Inspect) Soon(now int64) (soon inspect.Soon, err error) {
 	return soon, err
 }
 
-// Over is what is to be revived.
+// Over describes the expired leases that have not been revived yet.
 func (s *Inspect) Over(now int64) (o inspect.ExpiredLeases) {
 	o.Leases, o.Since = s.store.Deliveries.Over(now)
 	return o
 }
 
-// Lite is the queue of a lite topic; false: there is none.
+// Lite returns the queue of a lite topic, or false if it does not exist.
 func (s *Inspect) Lite(parent, name string) (inspect.Queue, bool) {
 	l, ok := s.store.Shard.Lite().Find(parent, name)
 	t := s.store.Index.Lookup(parent)
@@ -203,10 +205,10 @@ func (s *Inspect) Lite(parent, name string) (inspect.Queue, bool) {
 	return q, true
 }
 
-// LitesShown is how many of a topic's lite topics are listed.
+// LitesShown is the maximum number of lite topics that Inspect.Topic lists.
 const LitesShown = 100
 
-// topic tells of one topic; readers are the groups that have offsets in it.
+// topic describes one topic. readers lists the groups that have offsets in it.
 func (s *Inspect) topic(e catalog.Entry, readers []string) inspect.Topic {
 	q := s.store.TopicQueues(e)
 	t := inspect.Topic{
@@ -217,7 +219,7 @@ func (s *Inspect) topic(e catalog.Entry, readers []string) inspect.Topic {
 	}
 	if lites := s.store.Shard.Lite(); e.Attributes[catalog.MessageType] == catalog.TypeLite {
 		t.LiteTopics, t.Messages, t.LastStored = lites.Totals(e.Name)
-		t.Groups = append(t.Groups, s.lites.Groups(e.Name)...) // whether they have begun or not
+		t.Groups = append(t.Groups, s.lites.Groups(e.Name)...) // including groups that have not consumed yet
 		slices.Sort(t.Groups)
 		t.Groups = slices.Compact(t.Groups)
 	}
@@ -236,7 +238,8 @@ func (s *Inspect) topic(e catalog.Entry, readers []string) inspect.Topic {
 	return t
 }
 
-// QueueRows are up to n entries of a queue from an offset on, and the queue's bounds; false: there is no such queue.
+// QueueRows returns up to n index rows of a queue, starting at offset from, and the queue's bounds.
+// ok is false if the queue does not exist.
 func (s *Inspect) QueueRows(topic string, queueID int32, from int64, n int) (rows []queue.Row, first, end int64,
 	ok bool) {
 	t := s.store.Index.Lookup(topic)
@@ -253,13 +256,14 @@ func (s *Inspect) QueueRows(topic string, queueID int32, from int64, n int) (row
 		var err error
 		rows, err = q.Rows(rows, at, n-had)
 		if err != nil || len(rows) == had {
-			break // retention takes them
+			break // probably deleted by retention
 		}
 	}
 	return rows, first, end, true
 }
 
-// TopicGroups are the groups that are online for the topic or have offsets in it (code 300).
+// TopicGroups returns the groups that are online and subscribe to the topic, or have offsets in it
+// (code 300).
 func (s *Inspect) TopicGroups(topic string) []string {
 	return s.readers(topic, s.store.Offsets.OfTopic(topic))
 }
@@ -270,7 +274,7 @@ func (s *Inspect) readers(topic string, withOffsets []string) []string {
 	return slices.Compact(groups)
 }
 
-// groupNames are those that are online, have offsets or are configured.
+// groupNames returns the sorted names of the groups that are online, have offsets or are configured.
 func (s *Inspect) groupNames() []string {
 	names := append(s.store.Membership().Groups(), s.store.Offsets.Groups()...)
 	for _, g := range s.store.Catalog.Groups() {
@@ -284,7 +288,7 @@ func (s *Inspect) groupNames() []string {
 func (s *Inspect) Groups() []inspect.Group {
 	var out []inspect.Group
 	for _, n := range s.groupNames() {
-		if g, ok := s.Group(n); ok { // else only its topics are gone
+		if g, ok := s.Group(n); ok { // otherwise the group no longer exists
 			g.Queues = nil
 			out = append(out, g)
 		}
@@ -295,13 +299,14 @@ func (s *Inspect) Groups() []inspect.Group {
 // Clients lists all connections.
 func (s *Inspect) Clients() []inspect.Client { return s.store.Membership().Clients() }
 
-// Client gives one client with its settings; addr "": of several with the id, the one that was heard last.
+// Client returns the details of the connection with the given client ID and address. If addr is
+// empty, it picks the connection with the latest heartbeat.
 func (s *Inspect) Client(id, addr string) (inspect.ClientDetail, bool) {
 	return s.store.Membership().Client(id, addr)
 }
 
-// Oldest gives when the next scheduled message is due, and when the oldest open half message was stored, both ms; 0:
-// there is none. It reads no message.
+// Oldest returns when the next scheduled message is due and when the oldest undecided half message
+// was stored. Each is in Unix ms, or 0 if there is none. It does not read any message.
 func (s *Inspect) Oldest() (due, half int64) {
 	due, _, err := s.store.Timers.Next()
 	if err != nil {

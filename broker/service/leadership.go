@@ -8,28 +8,29 @@ import (
 )
 
 const (
-	topicsPatience = 10 * time.Second       // of one try to make the system topics
-	topicsRetry    = 200 * time.Millisecond // between two tries
+	systemTopicsTimeout = 10 * time.Second       // per attempt to create the system topics
+	systemTopicsRetry   = 200 * time.Millisecond // delay between attempts
 )
 
-// leadership does what a change of leader asks for, on a goroutine of its own: the shard's loop, which tells of the
-// change, must not wait. A group of one has none.
+// leadership is the state of the goroutine that reacts to changes of leader. The work needs its own
+// goroutine because the shard's loop, which reports the changes, must not block. It is not started
+// for an unreplicated broker group.
 type leadership struct {
 	kick chan struct{}
-	led  bool   // as of the last look
-	made uint64 // term in which the system topics were found or made
+	led  bool   // this replica was the leader at the last check
+	made uint64 // last term in which the system topics were ensured
 }
 
-// Leads says whether this member may answer as the leader of its broker group.
+// Leads reports whether this replica may serve requests as the leader of its broker group.
 func (s *Service) Leads() bool { return s.store.Leads() }
 
-// Leader is the member that leads the broker group as far as this one knows; 0: nobody does yet.
+// Leader returns the ID of the leader as known to this replica, or 0 if there is none.
 func (s *Service) Leader() uint64 { return s.store.Leader() }
 
-// Term is raft's, as far as this member knows.
+// Term returns the raft term as known to this replica.
 func (s *Service) Term() uint64 { return s.store.Shard.Status().Term }
 
-// BrokerID is what RocketMQ calls this member: 0 while it leads, else its id in the group.
+// BrokerID returns this replica's RocketMQ broker ID: 0 for the leader, and otherwise its replica ID.
 func (s *Service) BrokerID() int64 {
 	if !s.store.Grouped() || s.store.Shard.Leads() {
 		return 0
@@ -37,7 +38,7 @@ func (s *Service) BrokerID() int64 {
 	return int64(s.store.Opts.MemberID)
 }
 
-// led is the shard's call.
+// led is the shard's callback for changes of leader.
 func (s *Service) led(st shard.Status) {
 	select {
 	case s.leads.kick <- struct{}{}:
@@ -53,7 +54,7 @@ func (s *Service) followLeader() {
 	s.store.Workers.Add(1)
 	go func() {
 		defer s.store.Workers.Done()
-		retry := time.NewTimer(0) // the shard may have told before this began
+		retry := time.NewTimer(0) // the shard may have reported a change before this goroutine started
 		defer retry.Stop()
 		for {
 			select {
@@ -62,19 +63,20 @@ func (s *Service) followLeader() {
 			case <-s.store.Stop:
 				return
 			}
-			if !s.look() {
-				retry.Reset(topicsRetry)
+			if !s.handleLeaderChange() {
+				retry.Reset(systemTopicsRetry)
 			}
 		}
 	}()
 }
 
-// look takes what changed; false: the system topics are still to be made.
-func (s *Service) look() bool {
+// handleLeaderChange releases long polls on a follower and creates the system topics on the leader.
+// It returns false if the creation has to be retried.
+func (s *Service) handleLeaderChange() bool {
 	l, st := &s.leads, s.store.Shard.Status()
 	if !st.Leads {
 		if l.led || st.Lead != 0 {
-			s.polls.release() // their clients ask again, and are answered by the leader
+			s.polls.release() // the clients will retry with the leader
 		}
 		l.led = false
 		return true
@@ -93,11 +95,11 @@ func (s *Service) look() bool {
 	return true
 }
 
-// makeSystemTopics makes what is missing, and has the name servers told.
+// makeSystemTopics creates the missing system topics and notifies the name servers.
 func (s *Service) makeSystemTopics() error {
-	ctx, cancel := context.WithTimeout(context.Background(), topicsPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), systemTopicsTimeout)
 	defer cancel()
-	go func() { // a member that stops does not wait for a majority that may never be there
+	go func() { // on shutdown, stop waiting for a majority that may never return
 		select {
 		case <-s.store.Stop:
 			cancel()

@@ -12,11 +12,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// changeTextMax bounds what a resent copy tells of its changes, in bytes.
-const changeTextMax = 256
+// maxChangeSummaryBytes limits the summary of changes that is stored in a resent copy.
+const maxChangeSummaryBytes = 256
 
-// changed applies a change to the copy of a letter that is resent, and gives what differs, for people.
-func (s *DeadLetters) changed(d *message.Draft, v message.View, c *inspect.LetterChange) (what string,
+// applyChange applies c to d, the copy of dead letter v, and returns a readable list of what changed.
+func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.LetterChange) (what string,
 	refused *core.Error) {
 	var names []string
 	if c.NewBody {
@@ -71,8 +71,8 @@ func (s *DeadLetters) changed(d *message.Draft, v message.View, c *inspect.Lette
 		return "", illegalChange("nothing is changed: the letter has all of that already")
 	}
 	what = strings.Join(names, ", ")
-	if len(what) > changeTextMax {
-		what = strings.ToValidUTF8(what[:changeTextMax], "") + "…"
+	if len(what) > maxChangeSummaryBytes {
+		what = strings.ToValidUTF8(what[:maxChangeSummaryBytes], "") + "…"
 	}
 	d.Properties = message.AppendProperty(d.Properties, message.PropResentChange, what)
 	if n, limit := len(d.Properties), message.MaxProperties-len(d.More)-1; n > limit {

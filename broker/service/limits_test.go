@@ -60,8 +60,8 @@ func TestPropertiesCannotBeHidden(t *testing.T) {
 	s := &Schedule{}
 	for _, run := range []string{"x\x02POP_CK\x011\x02", "\x02DELAY\x013\x02",
 		"a\x01b\x02x\x02y\x02TIMER_DEL_UNIQKEY\x01k"} {
-		var a asked
-		if err := s.readProperties(&a, []byte(run), 0); err != nil || !a.timed() && !a.foreign {
+		var a sendProps
+		if err := s.readProperties(&a, []byte(run), 0); err != nil || !a.timed() && !a.hasBrokerProps {
 			t.Errorf("%q: %+v %v", run, a, err)
 		}
 	}
@@ -96,7 +96,7 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 			p.Release()
 		})
 	}
-	if n := busy.Load(); n < sent-lateBytes>>20 || n == sent {
+	if n := busy.Load(); n < sent-maxDeferredBytes>>20 || n == sent {
 		t.Errorf("%d of %d refused with 1 MiB each", n, sent)
 	}
 	slow.Store(false)
@@ -105,7 +105,7 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 			t.Fatalf("%d of %d were answered", answered.Load(), sent)
 		}
 	}
-	if n, bytes := s.late.Load(), s.lateBytes.Load(); n != 0 || bytes != 0 {
+	if n, bytes := s.deferred.Load(), s.deferredBytes.Load(); n != 0 || bytes != 0 {
 		t.Errorf("%d requests of %d bytes are still counted", n, bytes)
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// LiteTopicsMaxDefault is how many lite topics a broker group has at most.
+// LiteTopicsMaxDefault is the default limit on the number of lite topics in a broker group.
 const LiteTopicsMaxDefault = 10_000_000
 
-// ReceiveLite answers a pop of lite topics as Pop.Receive does: of those to which the client subscribes.
+// ReceiveLite is like Pop.Receive, but pops from the lite topics that the client subscribes to.
 func (s *Service) ReceiveLite(g lite.Group, req *pop.Request, done func(*pop.Result)) {
 	r := s.Lite.Client(g, req.Group, req.Client.Identity().ClientID)
 	if r == nil {
@@ -24,32 +24,33 @@ func (s *Service) ReceiveLite(g lite.Group, req *pop.Request, done func(*pop.Res
 	s.Pop.Receive(req, done)
 }
 
-// resetLite stores where a group goes on with lite topics. It leaves no marks: their consumers pop, and need not be
-// told.
+// resetLite stores new offsets for lite topics. It leaves no reset marks, because lite consumers
+// pop and do not track offsets themselves.
 func (s *Offsets) resetLite(commits []entry.Offset) *core.Error {
 	s.resets.begin(commits)
 	defer s.resets.end(commits, false)
 	return s.storeCommits(entry.KindOffsetReset, commits)
 }
 
-// liteItem makes a message one of a lite topic. A topic of type LITE takes no others, and other topics take none.
-func (t *target) liteItem(item *shard.Item, ask *asked, batch bool) *core.Error {
+// liteItem assigns a message to its lite topic. A message must name a lite topic if and only if its
+// topic is of type LITE.
+func (t *target) liteItem(item *shard.Item, props *sendProps, batch bool) *core.Error {
 	if !t.lite {
 		return core.Refuse(core.CodeMessageIllegal,
-			"the message is illegal: it has the lite topic %.70q, and topic[%s] is not of type LITE", ask.lite,
+			"the message is illegal: it has the lite topic %.70q, and topic[%s] is not of type LITE", props.lite,
 			t.topic.Name)
 	}
-	if len(ask.lite) == 0 {
+	if len(props.lite) == 0 {
 		return core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal: topic[%s] of type LITE takes only messages with a lite topic (property %s)",
 			t.topic.Name,
 			message.PropLiteTopic)
 	}
-	name := string(ask.lite)
+	name := string(props.lite)
 	if text := lite.CheckName(name); text != "" {
 		return core.Refuse(core.CodeMessageIllegal, "the message is illegal: %s", text)
 	}
-	if batch || ask.transaction || ask.timed() {
+	if batch || props.transaction || props.timed() {
 		return core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal: one with a lite topic cannot be in a batch, in a transaction or delayed")
 	}

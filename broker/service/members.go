@@ -16,20 +16,21 @@ import (
 )
 
 const (
-	changePatience = 10 * time.Second // of one change of members, until a majority has it
-	movePatience   = time.Second
-	learnEvery     = 500 * time.Millisecond
-	learnSay       = 10 * time.Second // how often a learner's progress is told
-	learnMax       = 24 * time.Hour   // until a member that does not catch up is given up
+	confChangeTimeout = 10 * time.Second // time to commit one configuration change
+	moveTimeout       = time.Second
+	learnEvery        = 500 * time.Millisecond
+	learnReportEvery  = 10 * time.Second // interval between progress events for a learner
+	learnTimeout      = 24 * time.Hour   // how long a new replica may take to catch up
 )
 
-// Members are those of the broker group.
+// Members manages the replicas of the broker group.
 type Members struct {
 	store    *core.Store
 	changing atomic.Bool
 }
 
-// MoveLeader hands the leadership to another member. It waits up to movePatience for that member to have caught up.
+// MoveLeader starts a leadership transfer to another replica. It waits up to moveTimeout for that
+// replica to catch up.
 func (s *Members) MoveLeader(to uint64) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err
@@ -59,10 +60,11 @@ func (s *Members) MoveLeader(to uint64) *core.Error {
 	return nil
 }
 
-// awaitCaughtUp gives the status when a member leads, or can, or is no voter, or movePatience is over. The status tells
-// of the members only with each tick: in a new leader's first one it knows nothing of them.
+// awaitCaughtUp waits until replica id is the leader, has caught up or is not a voter, for at most
+// moveTimeout, and returns the status. Waiting is needed because peer progress is refreshed only
+// once per tick, so a new leader initially has none.
 func (s *Members) awaitCaughtUp(id uint64) shard.Status {
-	for end := time.Now().Add(movePatience); ; time.Sleep(shard.TickEvery / 5) {
+	for end := time.Now().Add(moveTimeout); ; time.Sleep(shard.TickEvery / 5) {
 		st := s.store.Shard.Status()
 		p, _ := st.Peer(id)
 		if st.Lead == id || st.Leads && p.CaughtUp(st.Commit) || !slices.Contains(st.Members.Voters, id) ||
@@ -72,8 +74,8 @@ func (s *Members) awaitCaughtUp(id uint64) shard.Status {
 	}
 }
 
-// Change begins to add a member, remove one, or let one take the other's place. It goes on by itself; its
-// progress is told as events. 0 is nobody.
+// Change starts adding a replica, removing one, or replacing one with another. An ID of 0 means
+// none. The change continues in the background and reports its progress as events.
 func (s *Members) Change(add, remove uint64) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err
@@ -135,8 +137,8 @@ func (s *Members) checkChange(add, remove uint64) *core.Error {
 	return nil
 }
 
-// changeMembers lets the new member learn first: while it votes without having what the others have, the group cannot
-// bear the loss of another member.
+// changeMembers adds the new replica as a learner first. A voter that has not caught up would leave
+// the group unable to tolerate the loss of another replica.
 func (s *Members) changeMembers(add, remove uint64) error {
 	if add != 0 {
 		if err := s.learn(add); err != nil {
@@ -150,19 +152,19 @@ func (s *Members) changeMembers(add, remove uint64) error {
 	if remove != 0 {
 		cc.Changes = append(cc.Changes, &pb.ConfChangeSingle{Type: pb.ConfChangeRemoveNode.Enum(), NodeId: &remove})
 	}
-	if len(cc.Changes) > 1 { // in two steps, of which the shard makes the second
+	if len(cc.Changes) > 1 { // joint consensus; the shard proposes the second step
 		cc.Transition = pb.ConfChangeTransitionJointExplicit.Enum()
 	}
 	return s.propose(cc)
 }
 
 func (s *Members) propose(cc *pb.ConfChangeV2) error {
-	ctx, cancel := context.WithTimeout(context.Background(), changePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), confChangeTimeout)
 	defer cancel()
 	return s.store.Shard.Change(ctx, cc)
 }
 
-// learn adds a member that does not vote yet, and waits until it has what the others have.
+// learn adds a replica as a non-voting learner and waits until it has caught up.
 func (s *Members) learn(id uint64) error {
 	if !slices.Contains(s.store.Shard.Status().Members.Learners, id) {
 		cc := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: pb.ConfChangeAddLearnerNode.Enum(), NodeId: &id}}}
@@ -170,8 +172,8 @@ func (s *Members) learn(id uint64) error {
 			return err
 		}
 	}
-	began, said := time.Now(), time.Time{}
-	for time.Since(began) < learnMax {
+	began, reported := time.Now(), time.Time{}
+	for time.Since(began) < learnTimeout {
 		st := s.store.Shard.Status()
 		if !st.Leads {
 			return shard.ErrNotLeader
@@ -180,12 +182,12 @@ func (s *Members) learn(id uint64) error {
 		if ok && p.CaughtUp(st.Commit) {
 			return nil
 		}
-		if time.Since(said) >= learnSay {
-			said = time.Now()
+		if time.Since(reported) >= learnReportEvery {
+			reported = time.Now()
 			s.progress(inspect.Running, int(100*p.Match/max(1, st.Commit)), journal.ReplicaCatchingUp,
 				"replica", id, "entry", p.Match, "entries", st.Commit)
 		}
 		time.Sleep(learnEvery)
 	}
-	return fmt.Errorf("member %d did not catch up in %s", id, learnMax)
+	return fmt.Errorf("member %d did not catch up in %s", id, learnTimeout)
 }

@@ -2,9 +2,10 @@ package service
 
 import "github.com/contrailmq/contrail/broker/state/message"
 
-// MessageGroupQueue is the queue of a message group among all that a topic has, from 0 on: those of the first broker
-// group by name, then those of the next. It is com.google.common.hash.Hashing.consistentHash of the name's Java hash,
-// by which RocketMQ's proxies choose: a queue more moves few message groups.
+// MessageGroupQueue returns the index of a message group's queue among all the queues of a topic,
+// ordered by broker group name and then by queue ID. Like RocketMQ's proxy, it applies
+// com.google.common.hash.Hashing.consistentHash to the Java hash of the name, so adding a queue
+// moves few message groups.
 func MessageGroupQueue(name string, queues int32) int32 {
 	state := uint64(int64(message.TagHash([]byte(name))))
 	candidate := int32(0)

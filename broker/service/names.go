@@ -6,7 +6,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/core"
 )
 
-// The fronts need one package for what they say: these are core's.
+// Aliases of types in package core, so that the frontends need to import only this package.
 type (
 	Options    = core.Options
 	Delivery   = core.Delivery
@@ -16,18 +16,18 @@ type (
 	Error      = core.Error
 )
 
-// NewClient is a connection that has not said who it is.
+// NewClient returns a Client with an empty identity.
 func NewClient(addr netip.AddrPort, protocol string) *Client { return core.NewClient(addr, protocol) }
 
-// Refuse makes an Error.
+// Refuse returns an Error with the given code and formatted text.
 func Refuse(code int, format string, args ...any) *Error { return core.Refuse(code, format, args...) }
 
-// RefuseFor is Refuse with a reason.
+// RefuseFor is like Refuse but also sets Reason.
 func RefuseFor(reason string, code int, format string, args ...any) *Error {
 	return core.RefuseFor(reason, code, format, args...)
 }
 
-// Names, kinds of expressions, reasons and response codes.
+// Constants re-exported from package core.
 const (
 	DefaultTopic   = core.DefaultTopic
 	ExpressionTag  = core.ExpressionTag

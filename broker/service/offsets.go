@@ -11,19 +11,22 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// Offsets are the places of consumer groups in queues, and what queues have to offer.
+// Offsets manages consumer offsets and looks up offsets in queues.
 type Offsets struct {
-	store     *core.Store
-	polls     *polls
-	lites     *lite.Service
-	resets    resets
-	placeless placeless
+	store   *core.Store
+	polls   *polls
+	lites   *lite.Service
+	resets  resets
+	missing missingOffsets
 }
 
-// Query is a group's committed offset (code 14). A group without one gets 0 in a young queue, so that it starts
-// at the beginning, and the first message kept in one whose messages all came after the group; else CodeQueryNotFound.
-// RocketMQ answers that for an empty queue, too: a consumer then asks for the queue's end, and skips what comes in
-// between, such as the first message of a queue that was added.
+// Query returns a group's committed offset (code 14). For a group without one, it returns 0 if
+// retention has not trimmed the queue and setZeroIfNotFound is set, or the first remaining offset
+// if the group was already reading the topic before that message was stored. Otherwise it returns
+// CodeQueryNotFound.
+//
+// RocketMQ also returns CodeQueryNotFound for an empty queue. The consumer then asks for the end of the
+// queue and skips whatever arrived in between, such as the first message of a newly added queue.
 func (s *Offsets) Query(group, topic string, queueID int32, setZeroIfNotFound bool) (int64, *core.Error) {
 	return s.store.AsLeader(func() (int64, *core.Error) { return s.query(group, topic, queueID, setZeroIfNotFound) })
 }
@@ -34,7 +37,7 @@ func (s *Offsets) query(group, topic string, queueID int32, setZeroIfNotFound bo
 		return c.Offset, nil
 	}
 	if q, err := s.store.Queue(topic, queueID); err == nil {
-		s.placeless.add(k)
+		s.missing.add(k)
 		if at, known := s.beginOf(group, q); known && (at > 0 || setZeroIfNotFound) {
 			return at, nil
 		}
@@ -42,15 +45,17 @@ func (s *Offsets) query(group, topic string, queueID int32, setZeroIfNotFound bo
 	return 0, core.Refuse(core.CodeQueryNotFound, "Not found, V3_0_6_SNAPSHOT maybe this group consumer boot first")
 }
 
-// Commit stores a group's offset (code 15, or a pull's piggy-back). With done it is answered when it is stored;
-// done may be nil (one-way), then it is stored soon.
+// Commit stores a group's offset (code 15, or piggybacked on a pull). done is called once the
+// offset is committed to the log, or has been rejected or ignored. If done is nil, the offset is
+// buffered and written shortly afterwards.
 func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
-	// a member that does not lead must not note it: it would be stored when it leads, after newer ones
+	// A follower must not buffer the offset: if it became the leader later, it would overwrite
+	// newer offsets.
 	err := s.store.LeaderOnly()
 	if err == nil {
 		err = s.checkCommit(&o)
 	}
-	if err != nil || s.ResetWaits(o.Group, o.Topic, o.QueueID) { // the latter is about messages from before the reset
+	if err != nil || s.ResetWaits(o.Group, o.Topic, o.QueueID) { // a commit during a pending reset is stale and is ignored
 		if done != nil {
 			done(err)
 		}
@@ -63,14 +68,15 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 		o.AtMicros = time.Now().UnixMicro()
 	}
 	before, known := s.store.Offsets.Get(offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID})
-	if !known || before.Offset != o.Offset { // clients repeat their commits
+	if !known || before.Offset != o.Offset { // a repeated commit is not progress
 		s.store.Out.Answered(o.Group, o.AtMicros/1000)
 	}
 	if done == nil {
 		s.store.Shard.NoteOffset(&o)
 		return
 	}
-	// Noted first, or an earlier one-way commit that still waits would be stored after this one.
+	// Buffer the offset too. Otherwise an earlier one-way commit that is still buffered would be
+	// stored after this one.
 	s.store.Shard.NoteOffset(&o)
 	go func() {
 		done(s.store.Refuse(s.store.Shard.Do(context.Background(), entry.KindOffsets, entry.AppendOffset(nil, &o))))
@@ -98,7 +104,7 @@ func (s *Offsets) checkCommit(o *entry.Offset) *core.Error {
 	return nil
 }
 
-// Max is the next offset that the queue will give (code 30).
+// Max returns the offset that the queue's next message will get (code 30).
 func (s *Offsets) Max(topic string, queueID int32) (int64, *core.Error) {
 	return s.store.AsLeader(func() (int64, *core.Error) { return s.max(topic, queueID) })
 }
@@ -112,7 +118,7 @@ func (s *Offsets) max(topic string, queueID int32) (int64, *core.Error) {
 	return end, nil
 }
 
-// Min is the first offset kept (code 31).
+// Min returns the offset of the queue's first remaining message (code 31).
 func (s *Offsets) Min(topic string, queueID int32) (int64, *core.Error) {
 	return s.store.AsLeader(func() (int64, *core.Error) { return s.min(topic, queueID) })
 }
@@ -126,7 +132,8 @@ func (s *Offsets) min(topic string, queueID int32) (int64, *core.Error) {
 	return from, nil
 }
 
-// ByTime finds the offset at a store time, ms (code 29). boundary is LOWER (default) or UPPER.
+// ByTime returns the offset for a store time in Unix ms (code 29). boundary is LOWER (the default)
+// or UPPER.
 func (s *Offsets) ByTime(topic string, queueID int32, millis int64, boundary string) (int64, *core.Error) {
 	return s.store.AsLeader(func() (int64, *core.Error) { return s.byTime(topic, queueID, millis, boundary) })
 }
@@ -144,7 +151,8 @@ func (s *Offsets) byTime(topic string, queueID int32, millis int64, boundary str
 	return at, s.store.Unreadable(e)
 }
 
-// EarliestStoreTime is the store time, ms, of the oldest message kept (code 32); -1 when there is none.
+// EarliestStoreTime returns the store time of the queue's first remaining message in Unix ms, or -1
+// if the queue is empty (code 32).
 func (s *Offsets) EarliestStoreTime(topic string, queueID int32) (int64, *core.Error) {
 	q, err := s.store.Queue(topic, queueID)
 	if err != nil {

@@ -12,33 +12,34 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Where a group is that has committed nothing. A consumer whose group has no place in a queue chooses one by itself,
-// its end say, and commits it only when it has consumed something, or when a pull that waited has ended. One that stops
-// before that would begin at a later end the next time, and never get what came between. So its first pull tells the
-// place, which is kept.
+// This file handles groups without a committed offset. A consumer in such a group chooses its own starting
+// offset, for example the end of the queue, but commits it only after it has consumed something or a long
+// poll has ended. If it stopped before that, it would start from a later end next time and miss the
+// messages in between. The broker therefore stores the offset of its first pull.
 
-// placelessMax bounds the places of which consumers were told that there is none.
-const placelessMax = 100_000
+// maxMissingOffsets limits the size of missingOffsets. The set is cleared when it is full.
+const maxMissingOffsets = 100_000
 
-// placeless are the places for which a consumer asked in vain, and has not pulled since. Only who asked relies on what
-// is kept here: others keep their places themselves. The zero value is ready.
-type placeless struct {
-	count atomic.Int64 // 0 costs a pull nothing more
+// missingOffsets is the set of queues for which a consumer queried its offset, found none, and has
+// not pulled since. Consumers that never query manage their own offsets and need no starting
+// offset. The zero value is ready to use.
+type missingOffsets struct {
+	count atomic.Int64 // len(keys); lets pulls skip the lock when it is 0
 	mu    sync.Mutex
 	keys  map[offset.Key]struct{}
 }
 
-func (p *placeless) add(k offset.Key) {
+func (p *missingOffsets) add(k offset.Key) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.keys == nil || len(p.keys) >= placelessMax {
+	if p.keys == nil || len(p.keys) >= maxMissingOffsets {
 		p.keys = map[offset.Key]struct{}{}
 	}
 	p.keys[k] = struct{}{}
 	p.count.Store(int64(len(p.keys)))
 }
 
-func (p *placeless) take(k offset.Key) bool {
+func (p *missingOffsets) take(k offset.Key) bool {
 	if p.count.Load() == 0 {
 		return false
 	}
@@ -50,9 +51,9 @@ func (p *placeless) take(k offset.Key) bool {
 	return ok
 }
 
-// begins keeps the place at which a group begins in a queue.
-func (s *Offsets) begins(p *pull) {
-	if p.req.Peek || p.req.Follower || !s.placeless.take(p.key()) {
+// recordStart stores the offset of a group's first pull from a queue as its starting offset.
+func (s *Offsets) recordStart(p *pull) {
+	if p.req.Peek || p.req.Follower || !s.missing.take(p.key()) {
 		return
 	}
 	if _, known := s.store.Offsets.Get(p.key()); known {
@@ -67,10 +68,10 @@ func (s *Offsets) begins(p *pull) {
 	}
 }
 
-// placesOfAdded are those of the groups that read a topic before queues were added: at the first message of each. A
-// group that is not there at the moment finds them when it comes back, though retention may have taken the first
-// messages by then.
-func (s *Offsets) placesOfAdded(old, t *catalog.Topic) (places []entry.Offset) {
+// offsetsForNewQueues returns an offset of 0 in each newly added queue for every group that already
+// reads the topic. A group that is offline then starts from the beginning of those queues, even if
+// retention has trimmed them by the time it returns.
+func (s *Offsets) offsetsForNewQueues(old, t *catalog.Topic) (places []entry.Offset) {
 	if t.ReadQueues <= old.ReadQueues {
 		return nil
 	}
@@ -88,9 +89,10 @@ func (s *Offsets) placesOfAdded(old, t *catalog.Topic) (places []entry.Offset) {
 	return places
 }
 
-// beginOf is where a group begins in a queue in which it has committed nothing: at the first message of a young one,
-// and at the first that is kept when all of these came after the group had read the topic, so that it misses none.
-// Versions before this one kept no place in queues that were added. Else it is the consumer's to choose.
+// beginOf returns where a group without a committed offset starts in q. That is offset 0 if
+// retention has not trimmed the queue. It is the first remaining message if the group committed in
+// the topic before that message was stored, which covers queues added by older versions that stored
+// no starting offsets. Otherwise known is false and the consumer chooses.
 func (s *Offsets) beginOf(group string, q *queue.Queue) (at int64, known bool) {
 	from, end, _ := q.Bounds()
 	if from == 0 || from == end {

@@ -10,18 +10,18 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Limits of long polling.
+// Limits on long polling.
 const (
-	PollsMax    = 200_000 // of all connections; more are answered at once
+	PollsMax    = 200_000 // waiting pulls in total; further ones get an immediate response
 	pollWorkers = 2
-	fetchesMax  = 10_000 // requests that wait for a store elsewhere; more are answered with nothing
+	maxFetches  = 10_000 // concurrent reads from tiered storage; further pulls get an empty response
 )
 
-// polls holds requests that wait for messages.
+// polls holds the pulls that are waiting for messages.
 type polls struct {
 	s  *Service
 	mu sync.Mutex
-	// byQueue and byClient find the same requests.
+	// byQueue and byClient index the same pulls.
 	byQueue  map[*queue.Queue]map[*pull]struct{}
 	byClient map[*core.Client]map[*pull]struct{}
 	heap     core.WaitHeap[*pull]
@@ -29,10 +29,10 @@ type polls struct {
 	cond     sync.Cond
 	closed   bool
 	ending   sync.Once
-	swept    bool          // closed, and what was held is ready
-	kick     chan struct{} // the first one is held, or all end
+	swept    bool          // closed, and all waiting pulls have been moved to ready
+	kick     chan struct{} // wakes the sweeper for the first waiting pull, or on close
 	workers  sync.WaitGroup
-	fetching int // requests for what is in a store elsewhere
+	fetching int // pulls that are reading from tiered storage
 }
 
 func (p *polls) init(s *Service) {
@@ -59,7 +59,7 @@ func (p *polls) close() {
 	p.s.Pop.Close()
 }
 
-// wake has the sweeper look now.
+// wake makes the sweeper run now.
 func (p *polls) wake() {
 	select {
 	case p.kick <- struct{}{}:
@@ -67,14 +67,14 @@ func (p *polls) wake() {
 	}
 }
 
-// Held is how many requests wait.
+// Held returns the number of pulls that are waiting for messages.
 func (s *Service) Held() int {
 	s.polls.mu.Lock()
 	defer s.polls.mu.Unlock()
 	return len(s.polls.heap)
 }
 
-// hold keeps r until its queue gets a message or its time is up.
+// hold makes r wait until its queue gets a message or its deadline passes.
 func (p *polls) hold(r *pull) {
 	if r.heldSince == 0 {
 		r.heldSince = time.Now().UnixMicro()
@@ -82,7 +82,7 @@ func (p *polls) hold(r *pull) {
 	}
 	c := r.req.Client
 	p.mu.Lock()
-	if p.closed { // the workers may be gone
+	if p.closed { // the workers may have exited
 		p.mu.Unlock()
 		r.due = true
 		r.done(p.s.try(r))
@@ -101,9 +101,9 @@ func (p *polls) hold(r *pull) {
 		p.wake()
 	}
 	r.Queue.Waiters.Add(1)
-	// A message, a leader or a reset may have come before the waiter was counted.
+	// A message, a new leader or a reset may have arrived before the waiter was registered.
 	_, end, _ := r.Queue.Bounds()
-	if end > r.Next || p.s.leaderCame(r) || p.s.Offsets.isReset(r) {
+	if end > r.Next || p.s.leaderAvailable(r) || p.s.Offsets.isReset(r) {
 		p.removeLocked(r)
 		p.readyLocked(r)
 	}
@@ -138,7 +138,8 @@ func (p *polls) readyLocked(r *pull) {
 	p.cond.Signal()
 }
 
-// stored is called by the shard's goroutine when a queue got messages that somebody waits for.
+// stored wakes the pulls and pops that wait for q. It is called on the shard's goroutine when q has
+// new messages.
 func (p *polls) stored(q *queue.Queue) {
 	p.mu.Lock()
 	for r := range p.byQueue[q] {
@@ -149,7 +150,7 @@ func (p *polls) stored(q *queue.Queue) {
 	p.s.Pop.Stored(q)
 }
 
-// release answers all that is held: this member no longer is, or no longer must be, the one to hold it.
+// release responds to all waiting pulls and pops as if they had timed out.
 func (p *polls) release() {
 	p.s.Pop.Release()
 	p.mu.Lock()
@@ -181,35 +182,35 @@ func (p *polls) work() {
 		p.ready = append(p.ready[:0], p.ready[len(batch):]...)
 		p.mu.Unlock()
 		for _, r := range batch {
-			p.again(r)
+			p.retry(r)
 		}
 	}
 }
 
-// fetch answers a request on a goroutine of its own.
+// fetch serves a pull on its own goroutine, because it reads from tiered storage.
 func (p *polls) fetch(r *pull) {
 	p.mu.Lock()
-	closed := p.closed || p.fetching >= fetchesMax
+	closed := p.closed || p.fetching >= maxFetches
 	if !closed {
 		p.fetching++
 		p.workers.Add(1)
 	}
 	p.mu.Unlock()
-	if closed { // its client asks again
+	if closed { // the client will retry
 		from, end, _ := r.Queue.Bounds()
 		r.done(&PullResult{Code: core.CodePullNotFound, MinOffset: from, MaxOffset: end, NextBegin: r.Next})
 		return
 	}
 	go func() {
 		defer p.workers.Done()
-		p.again(r)
+		p.retry(r)
 		p.mu.Lock()
 		p.fetching--
 		p.mu.Unlock()
 	}()
 }
 
-func (p *polls) again(r *pull) {
+func (p *polls) retry(r *pull) {
 	if answer := p.s.try(r); answer != nil {
 		r.done(answer)
 		return
@@ -217,7 +218,7 @@ func (p *polls) again(r *pull) {
 	p.hold(r)
 }
 
-// sweep answers those whose time is up.
+// sweep periodically responds to the pulls whose deadline has passed. It also samples the statistics.
 func (p *polls) sweep() {
 	defer p.workers.Done()
 	tick := ticker.NewTicker(core.SweepEvery)
@@ -252,10 +253,11 @@ func (p *polls) sweep() {
 	}
 }
 
-// ReleasePolls answers all that is held, as if its time were over: who still may asks again.
+// ReleasePolls responds to all waiting pulls and pops as if they had timed out, so that their
+// clients send new requests.
 func (s *Service) ReleasePolls() { s.polls.release() }
 
-// CancelPulls forgets the long polls of a closed connection; they are never answered.
+// CancelPulls marks c as closed and drops its waiting pulls and pops without responding.
 func (s *Service) CancelPulls(c *core.Client) {
 	c.End()
 	s.Pop.Cancel(c)

@@ -14,15 +14,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// prioritize gives a message with a priority the queue of that priority, whatever type its topic has. A message that is
-// of another type by its other properties loses its priority instead
-// (org.apache.rocketmq.broker.processor.SendMessageProcessor.sendMessage, TopicMessageType.parseFromMessageProperty).
-func (p *Batch) prioritize(d *message.Draft, q *queue.Queue, ask *asked) *queue.Queue {
-	n := priority.Of(ask.priority)
+// prioritize routes a message with a priority to the queue for that priority, regardless of the
+// topic's type. Transactional, scheduled and FIFO messages have their priority removed instead
+// (org.apache.rocketmq.broker.processor.SendMessageProcessor.sendMessage,
+// TopicMessageType.parseFromMessageProperty).
+func (p *Batch) prioritize(d *message.Draft, q *queue.Queue, props *sendProps) *queue.Queue {
+	n := priority.Of(props.priority)
 	if n < 0 {
 		return q
 	}
-	if ask.transaction || ask.timed() || message.Property(d.Properties, message.PropShardingKey) != nil {
+	if props.transaction || props.timed() || message.Property(d.Properties, message.PropShardingKey) != nil {
 		d.Properties = message.Without(d.Properties, message.PropPriority)
 		return q
 	}
@@ -31,8 +32,8 @@ func (p *Batch) prioritize(d *message.Draft, q *queue.Queue, ask *asked) *queue.
 	return q
 }
 
-// ownQueueLike is ownQueue for what stands in a queue of its own for each of n queues of another topic. The topic gets
-// more queues when the other one did, and never fewer: they may hold messages.
+// ownQueueLike is like ownQueue for a retry topic that mirrors the n queues of another topic, and
+// returns queue id. It adds queues as needed but never removes any, since they may hold messages.
 func (s *Admin) ownQueueLike(topic string, id, n int32) (*queue.Queue, error) {
 	t, ok := s.Topic(topic)
 	if !ok || min(t.ReadQueues, t.WriteQueues) < n {
@@ -53,7 +54,7 @@ func (s *Admin) ownQueueLike(topic string, id, n int32) (*queue.Queue, error) {
 }
 
 func (s *Admin) growOwnTopic(name string, n int32) error {
-	ctx, cancel := context.WithTimeout(context.Background(), createPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
 	s.topicMu.Lock()
 	defer s.unlockTopics()
@@ -68,7 +69,7 @@ func (s *Admin) growOwnTopic(name string, n int32) error {
 	return nil
 }
 
-// orderOfPriorities is that in which messages are delivered.
+// orderOfPriorities returns the configured delivery order of priorities.
 func (s *Inspect) orderOfPriorities() string {
 	if s.store.Opts.Priorities.ZeroFirst {
 		return inspect.ZeroFirst
@@ -76,7 +77,7 @@ func (s *Inspect) orderOfPriorities() string {
 	return inspect.HighestFirst
 }
 
-// hasPriorities says that a topic has priorities, or has a group's retries of such a one.
+// hasPriorities reports whether t is a priority topic, or the group's pop retry topic for one.
 func (s *Inspect) hasPriorities(t *catalog.Topic, group string) bool {
 	if t.ByPriority() {
 		return true
@@ -89,7 +90,8 @@ func (s *Inspect) hasPriorities(t *catalog.Topic, group string) bool {
 	return ok && e.ByPriority()
 }
 
-// readySince is when the first message of a queue was stored that a group was not handed, ms; 0: not known.
+// readySince returns the store time of the first message in q that the group has not popped, in
+// Unix ms. It returns 0 if there is none or the time is unknown.
 func (s *Inspect) readySince(k offset.Key, q *queue.Queue) int64 {
 	first, end, _ := q.Bounds()
 	at := max(s.store.Shard.PopPosition(delivery.Key(k)).Offset, first)

@@ -12,28 +12,30 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// Limits of Options.PullMessages (RocketMQ's maxTransferCountOnMessageInMemory and pullBatchMaxMessageCount).
+// The default and maximum of Options.PullMessages (RocketMQ's maxTransferCountOnMessageInMemory and
+// pullBatchMaxMessageCount).
 const (
 	PullMessagesDefault = 32
 	PullMessagesMax     = 160
 )
 
-const suspendMax = 120_000 // ms
+const maxSuspendMillis = 120_000 // longest long poll
 
-// pull is one request on its way; it may be held and tried again.
+// pull is the state of a pull in progress. It may wait and be retried several times.
 type pull struct {
 	req      *PullRequest
 	done     func(*PullResult)
 	identity core.Identity
 	core.Scan
 
-	heldSince int64 // µs; 0 not held
+	heldSince int64 // when it first waited, in Unix µs; 0 if it never did
 	core.Held
-	due bool // time is up
+	due bool // must not wait any longer
 }
 
-// Pull answers through done, at once or after long polling; done is called exactly once and must not block for long.
-// The request must not be changed after the call.
+// Pull reads messages and passes the result to done, either right away or after long polling. done
+// is called once, unless CancelPulls drops the request, and must not block for long. The caller
+// must not modify req after the call.
 func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 	p, err := s.checkPull(req)
 	if err != nil {
@@ -47,9 +49,9 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 			Client: p.identity.ClientID, AtMicros: time.Now().UnixMicro(),
 		}, nil)
 	}
-	s.Offsets.begins(p)
+	s.Offsets.recordStart(p)
 	s.pulled(p)
-	if s.distant(p) {
+	if s.offloaded(p) {
 		s.polls.fetch(p)
 		return
 	}
@@ -60,9 +62,9 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 	s.polls.hold(p)
 }
 
-// distant says that what is asked for is in a store elsewhere: reading it would hold up the other requests of the
-// connection, sends perhaps.
-func (s *Service) distant(p *pull) bool {
+// offloaded reports whether the next message is in tiered storage. Reading it inline would delay
+// the connection's other requests, including sends.
+func (s *Service) offloaded(p *pull) bool {
 	if s.store.Opts.Away == nil {
 		return false
 	}
@@ -70,7 +72,8 @@ func (s *Service) distant(p *pull) bool {
 	return err == nil && len(rows) > 0 && s.store.Shard.Offloaded(rows[0].Pos)
 }
 
-// checkPull is RocketMQ's order of checks (rocketmq.md 6.2).
+// checkPull validates a request, in the same order as RocketMQ (rocketmq.md 6.2), and returns its
+// initial state.
 func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 	if err := s.checkPullGroup(req); err != nil {
 		return nil, err
@@ -108,7 +111,7 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 	if req.MaxBytes <= 0 || req.MaxBytes > core.ScanBytes {
 		req.MaxBytes = core.ScanBytes
 	}
-	req.SuspendMillis = min(max(req.SuspendMillis, 0), suspendMax)
+	req.SuspendMillis = min(max(req.SuspendMillis, 0), maxSuspendMillis)
 	p := &pull{req: req, Held: core.Held{At: -1}, Scan: core.Scan{
 		Queue: s.store.TopicQueues(e).Queue(req.QueueID), Filter: f, Mine: pop.RetriesOf(req.Topic, req.Group),
 		Group: req.Group, MaxMessages: int(req.MaxMessages), MaxBytes: int(req.MaxBytes), Exact: req.Exact,
@@ -129,12 +132,12 @@ func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
 	}
 	g, known := s.Admin.Group(req.Group)
 	if !known && req.Follower && s.store.Opts.AutoCreateGroup {
-		return nil // the leader will make it
+		return nil // the leader will create it
 	}
 	if !known {
 		made, err := s.Admin.makeGroup(req.Group)
 		if made == nil && err == nil || err.NotLed() || err != nil && errors.Is(err.Cause, shard.ErrNoSpace) {
-			return nil // voted out a moment ago; or reads go on while nothing, and so no new group, can be stored
+			return nil // the group cannot be stored now (slow commit, lost leadership or full disk), but reads continue
 		}
 		if err != nil {
 			return err
@@ -153,7 +156,7 @@ func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
 	return nil
 }
 
-// try gives the answer, or nil when the request is to be held.
+// try makes one attempt to serve p. It returns nil if the pull should wait.
 func (s *Service) try(p *pull) *PullResult {
 	from, end, _ := p.Queue.Bounds()
 	r := &PullResult{MinOffset: from, MaxOffset: end, NextBegin: p.Next}
@@ -165,14 +168,14 @@ func (s *Service) try(p *pull) *PullResult {
 		return r
 	}
 	switch {
-	// this member lags, or began later than the leader: it must not move the client
+	// A follower's bounds may differ from the leader's, so it must not correct the client's offset.
 	case p.req.Follower && (p.Next < from || p.Next > end):
-		return s.nothing(p, r)
+		return s.noMessages(p, r)
 	case p.Next < from:
-		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, from, movedUp
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, from, remarkOffsetTooSmall
 		return r
-	case p.Next > end && s.Offsets.ResetWaits(p.req.Group, p.req.Topic, p.req.QueueID): // it is told in a moment
-		return s.nothing(p, r)
+	case p.Next > end && s.Offsets.ResetWaits(p.req.Group, p.req.Topic, p.req.QueueID): // the reset will correct the offset shortly
+		return s.noMessages(p, r)
 	case p.Next > end:
 		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, s.Offsets.beyond(p, from, end),
 			"the offset is beyond the end of the queue"
@@ -183,9 +186,9 @@ func (s *Service) try(p *pull) *PullResult {
 		err := s.store.Scan(&p.Scan, &r.Run)
 		s.store.ReadTook(time.Since(began))
 		if err != nil || r.Messages == 0 {
-			if now, end, _ := p.Queue.Bounds(); p.Next < now { // retention took it while it was read
+			if now, end, _ := p.Queue.Bounds(); p.Next < now { // deleted by retention during the read
 				r.Release()
-				return &PullResult{Code: core.CodePullOffsetMoved, Remark: movedUp, MinOffset: now, MaxOffset: end,
+				return &PullResult{Code: core.CodePullOffsetMoved, Remark: remarkOffsetTooSmall, MinOffset: now, MaxOffset: end,
 					NextBegin: now, WaitedMicros: r.WaitedMicros}
 			}
 		}
@@ -197,7 +200,7 @@ func (s *Service) try(p *pull) *PullResult {
 				s.store.LastPulls.Finish(p.key(), 0, inspect.ReadFailed)
 			}
 			remark := "the broker could not read the messages, see its log"
-			if s.distant(p) {
+			if s.offloaded(p) {
 				remark = "the messages are in the broker's store for old ones (log.store), which does not give them; see the broker's log"
 			}
 			return &PullResult{Code: core.CodeSystemError, Remark: remark,
@@ -211,29 +214,30 @@ func (s *Service) try(p *pull) *PullResult {
 		}
 	}
 	r.NextBegin = p.Next
-	// else its client asks again at once: who looks at much must not keep the poll workers
+	// A pull that has used up its evaluation budget does not wait, so that it cannot monopolize the
+	// poll workers. The client pulls again immediately.
 	if p.Looked < core.EvaluateMax {
-		r = s.nothing(p, r)
+		r = s.noMessages(p, r)
 	}
 	if r != nil && p.Next > p.req.Offset {
-		r.Code = core.CodePullRetryImmediately // the client goes on behind what was filtered out
-		s.delivered(p, r)                      // that nothing matched is why the group did not get it
+		r.Code = core.CodePullRetryImmediately // the client continues after the filtered messages
+		s.delivered(p, r)                      // record that the messages were filtered out
 	}
 	return r
 }
 
-// nothing holds the request, or says that there is nothing new.
-func (s *Service) nothing(p *pull, r *PullResult) *PullResult {
+// noMessages returns nil if the pull should wait, and otherwise r with CodePullNotFound.
+func (s *Service) noMessages(p *pull, r *PullResult) *PullResult {
 	s.store.Missed.Add(1)
-	if p.mayWait() && !s.leaderCame(p) {
+	if p.mayWait() && !s.leaderAvailable(p) {
 		return nil
 	}
 	r.Code = core.CodePullNotFound
 	return r
 }
 
-// leaderCame says that a request that is answered for want of a leader has one to be answered by.
-func (s *Service) leaderCame(p *pull) bool {
+// leaderAvailable reports whether a pull that a follower is serving could now go to a leader.
+func (s *Service) leaderAvailable(p *pull) bool {
 	return p.req.Follower && !p.req.LeaderAway && s.store.Leader() != 0
 }
 
@@ -241,7 +245,7 @@ func (p *pull) mayWait() bool {
 	return !p.due && p.req.SysFlag&PullSuspend != 0 && p.req.SuspendMillis > 0
 }
 
-const movedUp = "the offset is too small: messages before the first one kept are gone"
+const remarkOffsetTooSmall = "the offset is too small: messages before the first one kept are gone"
 
 func (s *Service) delivered(p *pull, r *PullResult) {
 	if p.req.Peek {
@@ -270,7 +274,7 @@ func (s *Service) pulled(p *pull) {
 	}
 }
 
-// CheckSubscription says whether an expression can be used.
+// CheckSubscription returns an error if a subscription expression is invalid.
 func (s *Service) CheckSubscription(kind, expression string) *core.Error {
 	_, err := s.store.Filters.Of(kind, expression)
 	return err

@@ -9,15 +9,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Limits of queries.
+// Limits on queries.
 const (
-	queryMessages = 32
-	queryMax      = 256
-	queryBytes    = 8 << 20
-	queryLooks    = 4096 // candidates looked at
+	queryMessages      = 32
+	maxQueryMessages   = 256
+	queryBytes         = 8 << 20
+	maxQueryCandidates = 4096 // index candidates examined per query
 )
 
-// ViewByPosition returns one stored message (code 33); topic, when not empty, must be the message's.
+// ViewByPosition returns the stored message at a log position (code 33). If topic is not empty, the
+// message must belong to it.
 func (s *Service) ViewByPosition(topic string, position int64) ([]byte, *core.Error) {
 	v, err := s.store.MessageAt(position)
 	if err == nil && s.store.TopicDeleted(v) {
@@ -33,22 +34,22 @@ func (s *Service) ViewByPosition(topic string, position int64) ([]byte, *core.Er
 	return v, nil
 }
 
-// Query returns concatenated stored messages by key (code 12), newest last, with the index's last update (ms,
-// position).
+// Query returns the messages with a key, concatenated with the newest last (code 12). It also
+// returns the time (Unix ms) and log position up to which the index is current.
 func (s *Service) Query(ctx context.Context, q QueryRequest) (body []byte, lastMillis, lastPosition int64,
 	refused *core.Error) {
 	limit := q.MaxMessages
 	if limit <= 0 {
 		limit = queryMessages
 	}
-	limit = min(limit, queryMax)
+	limit = min(limit, maxQueryMessages)
 	var found []message.View
-	size, looks := 0, 0
+	size, examined := 0, 0
 	err := s.store.Index.Find(q.Topic, q.Key, limit, func(pos int64) (bool, bool) {
-		looks++
+		examined++
 		v, err := s.store.MessageAt(pos)
 		if err != nil || !q.matches(v) {
-			return false, looks < queryLooks && ctx.Err() == nil
+			return false, examined < maxQueryCandidates && ctx.Err() == nil
 		}
 		found = append(found, v)
 		size += len(v)
@@ -67,7 +68,8 @@ func (s *Service) Query(ctx context.Context, q QueryRequest) (body []byte, lastM
 	return body, time.Now().UnixMilli(), s.store.Shard.Log().EndPos(), nil
 }
 
-// matches verifies a candidate: hashes may collide.
+// matches reports whether v satisfies the query. Index candidates must be verified because hashes
+// can collide.
 func (q *QueryRequest) matches(v message.View) bool {
 	if string(v.Topic()) != q.Topic || v.StoreTime() < q.BeginMillis || q.EndMillis > 0 && v.StoreTime() > q.EndMillis {
 		return false

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// rates keeps samples of the totals of the last ten minutes, taken when somebody asks and once every rateEvery.
+// rates keeps samples of the Totals over the last rateWindow, at most one per rateEvery.
 type rates struct {
 	mu      sync.Mutex
 	samples []rateSample // oldest first
@@ -16,19 +16,19 @@ type rateSample struct {
 	Totals
 }
 
-// Totals are what rates are told of, since the start.
+// Totals holds the counters, since the process started, from which Rates are computed.
 type Totals struct {
 	In, Out   int64 // messages
-	Missed    int64 // looks of consumers that found no message
+	Missed    int64 // reads that found no message
 	Scheduled int64
-	Fired     int64 // scheduled messages that came to their topics
+	Fired     int64 // scheduled messages delivered to their topics
 }
 
 func (t Totals) less(o Totals) Totals {
 	return Totals{t.In - o.In, t.Out - o.Out, t.Missed - o.Missed, t.Scheduled - o.Scheduled, t.Fired - o.Fired}
 }
 
-// Rates are per second over the last 10 s, 60 s and 600 s.
+// Rates holds per-second rates over the last 10, 60 and 600 seconds.
 type Rates struct{ In, Out, Missed, Scheduled, Fired [3]float64 }
 
 const (
@@ -48,8 +48,9 @@ func (r *rates) sample(now time.Time, all Totals) {
 	r.samples = append(r.samples, rateSample{now, all})
 }
 
-// since gives what came over about the last d, and over how many seconds that was; 0: not known yet.
-func (r *rates) since(now time.Time, d time.Duration, all Totals) (came Totals, seconds float64) {
+// since returns the increase of the totals over roughly the last d, and the actual length of that
+// period. seconds is 0 if there is no sample yet.
+func (r *rates) since(now time.Time, d time.Duration, all Totals) (delta Totals, seconds float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := len(r.samples) - 1; i >= 0; i-- {
@@ -58,7 +59,7 @@ func (r *rates) since(now time.Time, d time.Duration, all Totals) (came Totals, 
 			return all.less(s.Totals), age.Seconds()
 		}
 	}
-	return came, 0
+	return delta, 0
 }
 
 func (s *Inspect) totals() Totals {
@@ -67,25 +68,25 @@ func (s *Inspect) totals() Totals {
 		int64(n.Scheduled), int64(n.Fired)}
 }
 
-// Rates tells how much goes in and out.
+// Rates returns the current message rates.
 func (s *Inspect) Rates() (r Rates) {
 	now, all := time.Now(), s.totals()
 	for i, d := range []time.Duration{10 * time.Second, time.Minute, rateWindow} {
-		came, seconds := s.rates.since(now, d, all)
+		delta, seconds := s.rates.since(now, d, all)
 		if seconds == 0 {
 			continue
 		}
-		r.In[i], r.Out[i] = float64(came.In)/seconds, float64(came.Out)/seconds
-		r.Missed[i] = float64(came.Missed) / seconds
-		r.Scheduled[i], r.Fired[i] = float64(came.Scheduled)/seconds, float64(came.Fired)/seconds
+		r.In[i], r.Out[i] = float64(delta.In)/seconds, float64(delta.Out)/seconds
+		r.Missed[i] = float64(delta.Missed) / seconds
+		r.Scheduled[i], r.Fired[i] = float64(delta.Scheduled)/seconds, float64(delta.Fired)/seconds
 	}
 	return r
 }
 
-// LongestRead is how long a pull took at most to read its messages, since the start.
+// LongestRead returns the longest time that a pull has spent reading messages since the process started.
 func (s *Inspect) LongestRead() time.Duration { return time.Duration(s.store.LongestRead.Load()) }
 
-// EarliestMessage is when the oldest segment kept was begun, ms.
+// EarliestMessage returns the creation time of the oldest remaining segment, in Unix ms.
 func (s *Inspect) EarliestMessage() int64 {
 	if segs := s.store.Shard.Log().Segments(); len(segs) > 0 {
 		return segs[0].CreatedMillis

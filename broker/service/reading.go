@@ -7,12 +7,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// readBytesMax bounds what Read gives at a time; one message is always given.
-const readBytesMax = 4 << 20
+// maxReadBytes is the total size at which Read stops. The last message may exceed it.
+const maxReadBytes = 4 << 20
 
-// Read gives stored messages of a queue from an offset on to who looks and consumes nothing: no group, no note in the
-// journal. There are fewer than most where the queue ends or they are large.
-func (s *Inspect) Read(topic string, id int32, from int64, most int) (all []message.View, refused *core.Error) {
+// Read returns up to limit messages of a queue, starting at offset from. It does not affect any
+// consumer group or the delivery journal. It returns fewer messages at the end of the queue or when
+// maxReadBytes is reached.
+func (s *Inspect) Read(topic string, id int32, from int64, limit int) (all []message.View, refused *core.Error) {
 	t := s.store.Index.Lookup(topic)
 	if t == nil {
 		return nil, nil
@@ -27,12 +28,12 @@ func (s *Inspect) Read(topic string, id int32, from int64, most int) (all []mess
 	first, end, _ := q.Bounds()
 	from = max(from, first)
 	reader := s.store.Shard.StoredReader()
-	for bytes := 0; from < end && len(all) < most && bytes < readBytesMax; from++ {
+	for bytes := 0; from < end && len(all) < limit && bytes < maxReadBytes; from++ {
 		rows, err := q.Rows(nil, from, 1)
 		if err != nil {
 			return all, s.store.Unreadable(err)
 		}
-		if len(rows) == 0 { // retention took it meanwhile
+		if len(rows) == 0 { // deleted by retention in the meantime
 			break
 		}
 		v, err := reader.Message(rows[0].Pos, int32(rows[0].Size))

@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// Recall cancels a scheduled message by the handle that its send was answered with (code 370,
-// org.apache.rocketmq.broker.processor.RecallMessageProcessor), and gives its UNIQ_KEY.
+// Recall cancels a scheduled message, given the handle from its send response, and returns its
+// UNIQ_KEY (code 370, org.apache.rocketmq.broker.processor.RecallMessageProcessor).
 func (s *Schedule) Recall(ctx context.Context, c *core.Client, topic, handle string) (uniqKey string,
 	refused *core.Error) {
 	if _, ok := s.store.Catalog.Topic(topic); !ok {
@@ -35,7 +35,8 @@ func (s *Schedule) Recall(ctx context.Context, c *core.Client, topic, handle str
 	return r.uniqKey, s.cancel(ctx, c, r.topic, r.uniqKey, r.due)
 }
 
-// cancel tells each outcome apart: what is not cancelled is refused.
+// cancel cancels a scheduled message. It succeeds only if this call canceled the message; otherwise
+// the error says why not.
 func (s *Schedule) cancel(ctx context.Context, c *core.Client, topic, uniqKey string, due int64) *core.Error {
 	by := c.Name()
 	if user := actorOf(ctx); user != "" {
@@ -60,20 +61,20 @@ func (s *Schedule) cancel(ctx context.Context, c *core.Client, topic, uniqKey st
 	return s.store.Refuse(err)
 }
 
-// tooLate tells a message that was delivered from one that was cancelled before it was due, or never sent: of what is
-// over the timer knows nothing more, and who asks again after an answer that was lost must not be told that what it
-// cancelled is delivered.
+// tooLate returns the error for a recall after the due time. The timer no longer knows whether the
+// message was delivered, canceled or never sent, so tooLate looks for it in its topic. This keeps a
+// client that retries a successful recall from being told that the message was delivered.
 func (s *Schedule) tooLate(ctx context.Context, topic, uniqKey string, due int64) *core.Error {
-	delivered, looks := false, 0
+	delivered, examined := false, 0
 	err := s.store.Index.Find(topic, uniqKey, 1, func(pos int64) (take, more bool) {
-		looks++
+		examined++
 		v, err := s.store.MessageAt(pos)
-		if err == nil && v.StoreTime() < due { // the newest come first
+		if err == nil && v.StoreTime() < due { // results are newest first, so the rest are older too
 			return false, false
 		}
 		delivered = err == nil && string(v.Topic()) == topic &&
 			string(message.Property(v.Properties(), message.PropUniqKey)) == uniqKey
-		return delivered, looks < queryLooks && ctx.Err() == nil
+		return delivered, examined < maxQueryCandidates && ctx.Err() == nil
 	})
 	switch {
 	case err != nil:
@@ -89,9 +90,9 @@ func (s *Schedule) tooLate(ctx context.Context, topic, uniqKey string, due int64
 		uniqKey, topic, due)
 }
 
-// cancelOf is what a message with TIMER_DEL_UNIQKEY cancels: its value is the key, or from RocketMQ 5.3.2 on the real
-// topic, a plus and the key; its timer properties name the due time.
-func cancelOf(topic string, a *asked, now int64) (r recall, refused *core.Error) {
+// cancelOf returns the scheduled message that a message with TIMER_DEL_UNIQKEY cancels. The property's
+// value is the key or, since RocketMQ 5.3.2, "topic+key". The timer properties give the due time.
+func cancelOf(topic string, a *sendProps, now int64) (r recall, refused *core.Error) {
 	r = recall{topic: topic, uniqKey: string(a.cancel)}
 	if real, key, ok := strings.Cut(r.uniqKey, "+"); ok {
 		r.topic, r.uniqKey = real, key

@@ -9,17 +9,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
 
-// A topic that is deleted while clients run is made again by the next send. Its consumers notice nothing, and would go
-// on where they were in the old one: past the first messages of the new one. So they are told to begin anew, as if
-// somebody had reset them (resets.go).
+// A topic that is deleted while clients are running may be recreated by the next send. Its consumers do not
+// notice, and would continue at their old offsets, skipping the first messages of the new topic. Their
+// offsets are therefore reset to 0 when the topic is recreated (see resets.go).
 //
-// That is known to the member that deleted the topic. After a change of leader in between, a consumer that is beyond
-// the new topic's end begins anew (Service.beyond), and one that is not goes on where it was.
+// Only the replica that deleted the topic remembers those consumers. If the leader changes in
+// between, a consumer whose offset is past the end of the new topic starts over (Offsets.beyond),
+// and any other continues at its old offset.
 
-// readersMax bounds what is remembered of deleted topics.
-const readersMax = 100_000
+// maxReaders limits the number of (topic, group) pairs in readers.
+const maxReaders = 100_000
 
-// readers are the consumer groups that were online when a topic was deleted. The zero value is ready.
+// readers remembers the consumer groups that were online when a topic was deleted. The zero value
+// is ready to use.
 type readers struct {
 	mu      sync.Mutex
 	count   int
@@ -29,7 +31,7 @@ type readers struct {
 func (r *readers) remember(topic string, groups []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(groups) == 0 || r.count+len(groups) > readersMax {
+	if len(groups) == 0 || r.count+len(groups) > maxReaders {
 		return
 	}
 	if r.byTopic == nil {
@@ -48,8 +50,9 @@ func (r *readers) take(topic string) []string {
 	return groups
 }
 
-// beginAnew are the places of who read a topic of this name before.
-func (s *Admin) beginAnew(t *catalog.Topic) (places []entry.Offset) {
+// resetsForRecreated returns offset resets for the groups that were reading a deleted topic with
+// the same name as t.
+func (s *Admin) resetsForRecreated(t *catalog.Topic) (places []entry.Offset) {
 	for _, group := range s.readers.take(t.Name) {
 		for id := range t.ReadQueues {
 			places = append(places,

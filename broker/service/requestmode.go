@@ -12,14 +12,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// Which way a group asks for a topic's messages (org.apache.rocketmq.broker.loadbalance.MessageRequestModeManager). The
-// mode is kept as an attribute of the topic, so it is in the log as the topic is, and a change of the topic's other
-// settings leaves it.
+// Request modes, which determine whether a group pulls or pops a topic
+// (org.apache.rocketmq.broker.loadbalance.MessageRequestModeManager). A mode is stored in the log
+// as an attribute of the topic, and survives changes to the topic's other settings.
 const (
-	ModePull  = "PULL"
-	ModePop   = "POP"
-	modeStart = "message.request.mode."
-	modesMax  = 1000 // of one topic
+	ModePull       = "PULL"
+	ModePop        = "POP"
+	modeAttrPrefix = "message.request.mode."
+	maxModes       = 1000 // modes per topic
 )
 
 // RequestMode is a group's mode for a topic (SetMessageRequestModeRequestBody).
@@ -27,10 +27,10 @@ type RequestMode struct {
 	Topic    string `json:"topic"`
 	Group    string `json:"consumerGroup"`
 	Mode     string `json:"mode"`
-	PopShare int32  `json:"popShareQueueNum"` // with how many other clients a client shares its queues; <= 0: with all
+	PopShare int32  `json:"popShareQueueNum"` // number of other clients that a client shares its queues with; all if <= 0
 }
 
-// SetRequestMode sets a mode (code 401).
+// SetRequestMode sets a group's request mode for a topic (code 401).
 func (s *Admin) SetRequestMode(ctx context.Context, m RequestMode) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err
@@ -61,19 +61,19 @@ func (s *Admin) SetRequestMode(ctx context.Context, m RequestMode) *core.Error {
 	if t.Attributes == nil {
 		t.Attributes = map[string]string{}
 	}
-	t.Attributes[modeStart+m.Group] = m.Mode + " " + strconv.Itoa(int(m.PopShare))
-	if n := len(modesOf(t)); n > modesMax {
+	t.Attributes[modeAttrPrefix+m.Group] = m.Mode + " " + strconv.Itoa(int(m.PopShare))
+	if n := len(modesOf(t)); n > maxModes {
 		return core.Refuse(core.CodeSystemError,
 			"mode of group [%s] not set: topic[%s] has %d of them, which is the limit",
-			m.Group, m.Topic, modesMax)
+			m.Group, m.Topic, maxModes)
 	}
 	return s.putTopicLocked(ctx, t)
 }
 
-// RequestModeOf is a group's mode for a topic: PULL unless it was set.
+// RequestModeOf returns a group's request mode for a topic. The default is PULL.
 func (s *Admin) RequestModeOf(topic, group string) RequestMode {
 	e, _ := s.store.Catalog.Topic(topic)
-	if text, ok := e.Attributes[modeStart+group]; ok {
+	if text, ok := e.Attributes[modeAttrPrefix+group]; ok {
 		return parseMode(topic, group, text)
 	}
 	return RequestMode{Topic: topic, Group: group, Mode: ModePull}
@@ -81,20 +81,20 @@ func (s *Admin) RequestModeOf(topic, group string) RequestMode {
 
 func parseMode(topic, group, text string) RequestMode {
 	mode, share, _ := strings.Cut(text, " ")
-	n, _ := strconv.ParseInt(share, 10, 32) // what is not readable shares with all
+	n, _ := strconv.ParseInt(share, 10, 32) // an invalid number yields 0, which shares with all
 	return RequestMode{topic, group, mode, int32(n)}
 }
 
 func modesOf(t catalog.Topic) (out []RequestMode) {
 	for name, text := range t.Attributes {
-		if group, ok := strings.CutPrefix(name, modeStart); ok {
+		if group, ok := strings.CutPrefix(name, modeAttrPrefix); ok {
 			out = append(out, parseMode(t.Name, group, text))
 		}
 	}
 	return out
 }
 
-// RequestModes lists all that were set (code 402), by topic and group.
+// RequestModes returns all explicitly set modes, keyed by topic and then by group (code 402).
 func (s *Admin) RequestModes() map[string]map[string]RequestMode {
 	out := map[string]map[string]RequestMode{}
 	for _, t := range s.Topics() {
@@ -108,13 +108,14 @@ func (s *Admin) RequestModes() map[string]map[string]RequestMode {
 	return out
 }
 
-// Strategies of assignment (org.apache.rocketmq.client.consumer.rebalance).
+// strategies maps the names of the queue assignment strategies to their implementations
+// (org.apache.rocketmq.client.consumer.rebalance).
 var strategies = map[string]func(at, clients int, queues []QueueKey) []QueueKey{"AVG": averagely,
 	"AVG_BY_CIRCLE": byCircle}
 
-// Assign gives the queues that a client of a group asks (QueryAssignmentProcessor): queues are those of the topic in
-// the whole cluster, and clients those of the group, both in order. false: it cannot be told, and the client keeps what
-// it has.
+// Assign returns the queues that a client should consume (QueryAssignmentProcessor). queues lists the
+// topic's queues in the whole cluster and clients lists the group's clients; both must be sorted. It
+// returns false if no assignment can be computed, in which case the client keeps its current one.
 func Assign(m RequestMode, strategy, client string, queues []QueueKey, clients []string) ([]QueueKey, bool) {
 	allocate, at := strategies[strategy], slices.Index(clients, client)
 	switch {
@@ -134,7 +135,7 @@ func Assign(m RequestMode, strategy, client string, queues []QueueKey, clients [
 	return out, true
 }
 
-// wholeBrokers is one entry for each broker: its clients pop of any queue.
+// wholeBrokers returns one entry per broker group, with the queue ID that means any queue.
 func wholeBrokers(queues []QueueKey) (out []QueueKey) {
 	for _, q := range queues {
 		q.QueueID = pop.AnyQueue

@@ -18,39 +18,41 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Resets of offsets (org.apache.rocketmq.broker.offset.ConsumerOffsetManager, with useServerSideResetOffset).
+// This file implements offset resets (org.apache.rocketmq.broker.offset.ConsumerOffsetManager, with
+// useServerSideResetOffset).
 //
-// A reset stores the new offset, and leaves a mark. The next pull of that group and queue is answered with
-// PULL_OFFSET_MOVED and the new offset, which takes the mark away; until then what the group commits is ignored,
-// because it is about messages from before. So it works for groups that are offline, too.
+// A reset stores the new offset and leaves a mark. The group's next pull from the queue gets
+// PULL_OFFSET_MOVED with the new offset, which clears the mark. Until then the group's commits are ignored,
+// because they refer to messages from before the reset. This also works for groups that are offline.
 //
-// The stored offset says that it is a reset (offset.ResetBy), so a new leader, or this one after a restart, finds the
-// marks again. It may find one that was taken away, when the group has not committed since: the group is then told
-// twice, and gets messages again that it had not committed.
+// The stored offset is tagged as a reset (offset.ResetBy), so the marks can be rebuilt after a
+// restart or a change of leader. If the group has not committed since the reset, a cleared mark
+// comes back, and the group receives its uncommitted messages again.
 //
-// Rejected: a mark in memory only, as RocketMQ has it. A change of leader before the group's next pull would lose it,
-// and the next stale commit would undo a reset that was answered with success.
+// RocketMQ keeps the mark only in memory. Here a change of leader before the group's next pull
+// would then lose it, and a stale commit could undo a reset that had been reported as successful.
 
-// Limits of a reset.
+// Limits on a reset.
 const (
-	resetPatience = 10 * time.Second
-	resetBytes    = 256 << 10 // of commits in one command
+	resetTimeout = 10 * time.Second
+	resetBytes   = 256 << 10 // size of the offsets in one log command
 )
 
-// resets is the marks of this leader. The zero value is ready.
+// resets holds the leader's reset marks. The zero value is ready to use.
 type resets struct {
-	term  atomic.Uint64 // for which the marks were looked up
-	count atomic.Int64  // of marks and storing: 0 costs a pull nothing more
+	term  atomic.Uint64 // term in which marks was loaded
+	count atomic.Int64  // len(marks)+len(storing); lets pulls skip the lock when it is 0
 
 	mu      sync.Mutex
-	marks   map[offset.Key]int64 // offset to tell the group
-	storing map[offset.Key]int   // resets that are not stored yet
+	marks   map[offset.Key]int64 // new offset to send to the group
+	storing map[offset.Key]int   // number of resets that are not committed yet
 }
 
-// any says whether there may be a mark. It looks them up when this member has begun to lead.
+// anyReset reports whether there may be a pending reset. It loads the marks on the first call in
+// each term as the leader.
 func (s *Offsets) anyReset() bool {
 	if term := s.store.Shard.Term(); s.resets.term.Load() != term {
-		if !s.store.Leads() { // it may not have applied all yet
+		if !s.store.Leads() { // it may not have applied all entries yet
 			return false
 		}
 		s.lookUpResets(term)
@@ -72,7 +74,8 @@ func (s *Offsets) lookUpResets(term uint64) {
 
 func (r *resets) countLocked() { r.count.Store(int64(len(r.marks) + len(r.storing))) }
 
-// ResetWaits says that a group's place was reset and the group does not know yet: what it commits is ignored.
+// ResetWaits reports whether a queue has a reset that the group has not picked up yet. The group's
+// commits are ignored during that time.
 func (s *Offsets) ResetWaits(group, topic string, queueID int32) bool {
 	if !s.anyReset() {
 		return false
@@ -84,7 +87,8 @@ func (s *Offsets) ResetWaits(group, topic string, queueID int32) bool {
 	return marked || r.storing[k] > 0
 }
 
-// markLocked finds a mark. One whose offset is gone went with its group or topic.
+// markLocked returns the mark for k. It drops a mark whose offset was deleted along with its group
+// or topic.
 func (s *Offsets) markLocked(k offset.Key) (at int64, ok bool) {
 	r := &s.resets
 	at, ok = r.marks[k]
@@ -99,17 +103,18 @@ func (s *Offsets) markLocked(k offset.Key) (at int64, ok bool) {
 	return at, ok
 }
 
-// moved takes the mark of a pull's place away. Who is there already has nothing to be told.
+// moved clears the mark for a pull's queue and returns the new offset. ok is false if there is no
+// mark or the pull is already at that offset.
 func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	if p.req.Follower || p.req.Peek || !s.anyReset() {
 		return 0, false
 	}
-	at, ok = s.resetOf(p.key())
+	at, ok = s.clearMark(p.key())
 	return at, ok && at != p.Next
 }
 
-// resetOf takes a mark away.
-func (s *Offsets) resetOf(k offset.Key) (at int64, ok bool) {
+// clearMark clears the mark for k and returns its offset.
+func (s *Offsets) clearMark(k offset.Key) (at int64, ok bool) {
 	r := &s.resets
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -121,7 +126,7 @@ func (s *Offsets) resetOf(k offset.Key) (at int64, ok bool) {
 	return at, ok
 }
 
-// marked are the places with marks.
+// marked returns the keys that have a mark.
 func (s *Offsets) marked() []offset.Key {
 	r := &s.resets
 	if r.count.Load() == 0 {
@@ -132,7 +137,7 @@ func (s *Offsets) marked() []offset.Key {
 	return slices.Collect(maps.Keys(r.marks))
 }
 
-// resetUnderWay says that a reset of a place is being stored: it takes away all that is in flight there.
+// resetUnderWay reports whether a reset of k is being committed. A reset drops all of the queue's leases.
 func (s *Offsets) resetUnderWay(k delivery.Key) bool {
 	if s.resets.count.Load() == 0 {
 		return false
@@ -142,14 +147,14 @@ func (s *Offsets) resetUnderWay(k delivery.Key) bool {
 	return s.resets.storing[offset.Key(k)] > 0
 }
 
-// takeMark takes the mark of a reset away: the group is told by what it gets.
+// takeMark clears the mark for a pop, which starts at the new offset without the client being told.
 func (s *Offsets) takeMark(k delivery.Key) {
 	if s.anyReset() {
-		s.resetOf(offset.Key(k))
+		s.clearMark(offset.Key(k))
 	}
 }
 
-// isReset says that a pull has something to be told.
+// isReset reports whether a pull's queue has a mark.
 func (s *Offsets) isReset(p *pull) bool {
 	if p.req.Follower || p.req.Peek || !s.anyReset() {
 		return false
@@ -164,29 +169,29 @@ func (p *pull) key() offset.Key {
 	return offset.Key{Group: p.req.Group, Topic: p.req.Topic, QueueID: p.req.QueueID}
 }
 
-// ResetRequest moves a group to another place in a topic (code 222).
+// ResetRequest is a request to reset a group's offsets in a topic (code 222).
 type ResetRequest struct {
 	Group, Topic string
-	QueueID      int32  // < 0: all queues
-	Offset       int64  // of one queue; < 0: by time
-	Millis       int64  // store time; < 0: the queue's end
-	By           string // who asks
+	QueueID      int32  // negative for all queues
+	Offset       int64  // target offset in a single queue; if negative, Millis is used
+	Millis       int64  // target store time; negative for the end of the queue
+	By           string // requesting user
 }
 
-// ResetPlace is what a reset means for one queue.
+// ResetPlace describes the effect of a reset on one queue.
 type ResetPlace struct {
 	QueueID   int32 `json:"queueId"`
-	Committed int64 `json:"committed"` // before; -1: none
+	Committed int64 `json:"committed"` // offset before the reset; -1 if there is none
 	To        int64 `json:"to"`
 	Min       int64 `json:"min"`
 	Max       int64 `json:"max"`
-	Again     int64 `json:"messagesAgain"`   // consumed so far, to be delivered once more
-	Skipped   int64 `json:"messagesSkipped"` // not consumed so far, and never to be
-	Oldest    int64 `json:"oldestMillis"`    // when the first of these was stored; 0: there is none
-	Newest    int64 `json:"newestMillis"`    // when the last was
+	Again     int64 `json:"messagesAgain"`   // number of consumed messages that will be delivered again
+	Skipped   int64 `json:"messagesSkipped"` // number of unconsumed messages that will be skipped
+	Oldest    int64 `json:"oldestMillis"`    // store time of the first affected message, in Unix ms; 0 if there is none
+	Newest    int64 `json:"newestMillis"`    // store time of the last affected message, in Unix ms
 }
 
-// PlanReset says what a reset would do, queue by queue, and does nothing.
+// PlanReset returns the effect that a reset would have on each queue, without performing it.
 func (s *Offsets) PlanReset(q ResetRequest) ([]ResetPlace, *core.Error) {
 	if err := s.store.LeaderOnly(); err != nil {
 		return nil, err
@@ -263,14 +268,14 @@ func (s *Offsets) resetPlace(q ResetRequest, id int32) (p ResetPlace, err *core.
 		}
 	}
 	c, ok := s.store.Offsets.Get(offset.Key{Group: q.Group, Topic: q.Topic, QueueID: id})
-	if !ok { // nobody knows where the group would begin
+	if !ok { // without an offset there is nothing to compare with
 		return p, nil
 	}
 	p.Committed = c.Offset
 	return p, s.compare(&p, at)
 }
 
-// compare says which messages lie between what the group has committed and where it goes.
+// compare fills in the number and time range of the messages between the committed offset and the target.
 func (s *Offsets) compare(p *ResetPlace, q *queue.Queue) (err *core.Error) {
 	committed := min(max(p.Committed, p.Min), p.Max)
 	p.Again, p.Skipped = max(0, committed-p.To), max(0, p.To-committed)
@@ -283,7 +288,7 @@ func (s *Offsets) compare(p *ResetPlace, q *queue.Queue) (err *core.Error) {
 	return err
 }
 
-// Reset moves a group (code 222). It returns when the new offsets are stored.
+// Reset resets a group's offsets (code 222). It returns after the new offsets are committed.
 func (s *Offsets) Reset(q ResetRequest) ([]ResetPlace, *core.Error) {
 	places, err := s.PlanReset(q)
 	if err != nil {
@@ -308,17 +313,17 @@ func (s *Offsets) Reset(q ResetRequest) ([]ResetPlace, *core.Error) {
 	if err := s.storeResets(commits); err != nil {
 		return nil, err
 	}
-	told := journal.Reset{By: q.By}
+	event := journal.Reset{By: q.By}
 	for _, p := range places {
-		told.Moved(s.store.Opts.Broker, p.QueueID, p.Committed, p.To)
-		told.Again, told.Skipped = told.Again+p.Again, told.Skipped+p.Skipped
+		event.Moved(s.store.Opts.Broker, p.QueueID, p.Committed, p.To)
+		event.Again, event.Skipped = event.Again+p.Again, event.Skipped+p.Skipped
 	}
-	s.store.Event(told.Event(q.Topic, q.Group))
+	s.store.Event(event.Event(q.Topic, q.Group))
 	return places, nil
 }
 
 func (s *Offsets) storeResets(commits []entry.Offset) *core.Error {
-	s.anyReset() // the marks of this term are looked up
+	s.anyReset() // load this term's marks first
 	s.resets.begin(commits)
 	err := s.storeCommits(entry.KindOffsetReset, commits)
 	s.resets.end(commits, err == nil)
@@ -326,7 +331,7 @@ func (s *Offsets) storeResets(commits []entry.Offset) *core.Error {
 		return err
 	}
 	for i := range commits {
-		s.settleReset(&commits[i])
+		s.finishReset(&commits[i])
 	}
 	return nil
 }
@@ -339,7 +344,7 @@ func keyOf(o *entry.Offset) offset.Key {
 	return offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID}
 }
 
-// begin has the group's commits ignored from now on.
+// begin registers resets that are about to be stored. The group's commits are ignored from now on.
 func (r *resets) begin(commits []entry.Offset) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -352,7 +357,7 @@ func (r *resets) begin(commits []entry.Offset) {
 	r.countLocked()
 }
 
-// end leaves the marks of what was stored.
+// end undoes begin and, if stored is true, leaves a mark for each reset.
 func (r *resets) end(commits []entry.Offset, stored bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -372,9 +377,9 @@ func (r *resets) end(commits []entry.Offset, stored bool) {
 	r.countLocked()
 }
 
-// storeCommits stores commits in as few commands as their limit allows.
+// storeCommits writes offsets to the log, in commands of about resetBytes each.
 func (s *Offsets) storeCommits(kind entry.Kind, commits []entry.Offset) *core.Error {
-	ctx, cancel := context.WithTimeout(context.Background(), resetPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), resetTimeout)
 	defer cancel()
 	var body []byte
 	for i := range commits {
@@ -390,9 +395,9 @@ func (s *Offsets) storeCommits(kind entry.Kind, commits []entry.Offset) *core.Er
 	return nil
 }
 
-// settleReset makes the reset the last word: a commit that a client had made before may have been on its way to the
-// log. Then it wakes who waits for the queue's messages.
-func (s *Offsets) settleReset(o *entry.Offset) {
+// finishReset stores the reset offset again if a client commit that was already in flight has
+// overwritten it. It then wakes the group's waiting pulls.
+func (s *Offsets) finishReset(o *entry.Offset) {
 	if c, ok := s.store.Offsets.Get(keyOf(o)); ok && c.Offset != o.Offset {
 		s.store.Shard.NoteOffset(o)
 	}
@@ -401,7 +406,7 @@ func (s *Offsets) settleReset(o *entry.Offset) {
 	}
 }
 
-// moved looks again at the requests that a group waits with at a queue.
+// moved retries a group's waiting pulls on q.
 func (p *polls) moved(q *queue.Queue, group string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -413,8 +418,8 @@ func (p *polls) moved(q *queue.Queue, group string) {
 	}
 }
 
-// Clone gives a group another one's places (code 314): in one topic, or with "" in all. What wanted says no to
-// is left out. It gives the number of places.
+// Clone copies one group's offsets to another (code 314), in one topic or, if topic is empty, in all. It
+// skips the topics for which wanted returns false, and returns the number of offsets copied.
 func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bool) (int, *core.Error) {
 	if err := s.store.LeaderOnly(); err != nil {
 		return 0, err
@@ -428,7 +433,7 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 		}
 	}
 	var commits []entry.Offset
-	told := map[string]*journal.Reset{} // by topic
+	events := map[string]*journal.Reset{} // by topic
 	now := time.Now().UnixMicro()
 	for _, c := range s.store.Offsets.Group(from) {
 		if topic != "" && c.Topic != topic || !wanted(c.Topic) {
@@ -438,10 +443,10 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 			commits = append(commits,
 				entry.Offset{Group: to, Topic: c.Topic, QueueID: c.QueueID, Offset: c.Offset,
 					Client: "clone of " + from + " by " + by, AtMicros: now})
-			if told[c.Topic] == nil {
-				told[c.Topic] = &journal.Reset{By: by, From: from}
+			if events[c.Topic] == nil {
+				events[c.Topic] = &journal.Reset{By: by, From: from}
 			}
-			s.moves(told[c.Topic], &commits[len(commits)-1])
+			s.describeMove(events[c.Topic], &commits[len(commits)-1])
 		}
 	}
 	if !s.roomFor(commits) {
@@ -452,8 +457,8 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 	if err := s.storeCommits(entry.KindOffsets, commits); err != nil {
 		return 0, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(told)) {
-		s.store.Event(told[name].Event(name, to))
+	for _, name := range slices.Sorted(maps.Keys(events)) {
+		s.store.Event(events[name].Event(name, to))
 	}
 	return len(commits), nil
 }
@@ -469,8 +474,8 @@ func (s *Offsets) checkClonable(group, topic string) *core.Error {
 	return s.checkNotBroadcasting(group)
 }
 
-// moves tells what a commit that is not stored yet will skip, or have delivered again.
-func (s *Offsets) moves(r *journal.Reset, o *entry.Offset) {
+// describeMove adds to r the number of messages that storing o will skip or redeliver.
+func (s *Offsets) describeMove(r *journal.Reset, o *entry.Offset) {
 	c, ok := s.store.Offsets.Get(keyOf(o))
 	if !ok {
 		r.Moved(s.store.Opts.Broker, o.QueueID, -1, o.Offset)
@@ -479,7 +484,7 @@ func (s *Offsets) moves(r *journal.Reset, o *entry.Offset) {
 	r.Moved(s.store.Opts.Broker, o.QueueID, c.Offset, o.Offset)
 	q, err := s.store.Queue(o.Topic, o.QueueID)
 	if err != nil {
-		return // the queue was taken away: it has no messages
+		return // the queue has been removed
 	}
 	first, end, _ := q.Bounds()
 	was, is := min(max(c.Offset, first), end), min(max(o.Offset, first), end)

@@ -14,7 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// DefaultDelayLevels are RocketMQ's (MessageStoreConfig.messageDelayLevel); level 1 is the first.
+// DefaultDelayLevels are RocketMQ's delay levels (MessageStoreConfig.messageDelayLevel). Level 1 is
+// at index 0.
 var DefaultDelayLevels = []time.Duration{
 	time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second,
 	time.Minute, 2 * time.Minute, 3 * time.Minute, 4 * time.Minute, 5 * time.Minute, 6 * time.Minute, 7 * time.Minute,
@@ -25,28 +26,29 @@ var DefaultDelayLevels = []time.Duration{
 // MaxDelayDefault is how far ahead a message may be scheduled unless the configuration says otherwise.
 const MaxDelayDefault = 365 * 24 * time.Hour
 
-// Schedule is the messages that wait for their time.
+// Schedule manages scheduled messages.
 type Schedule struct {
 	store   *core.Store
 	aliases aliases
 }
 
-// asked is what a message's properties ask of the broker. Values alias the frame.
-type asked struct {
+// sendProps holds the properties of a message that affect how the broker stores it. The values
+// alias the request frame.
+type sendProps struct {
 	level, delaySec, delayMillis, deliverMillis []byte
-	cancel                                      []byte // key of the scheduled message that this one cancels
-	uniqKey                                     []byte // its own
-	lite                                        []byte // the lite topic that it is for
+	cancel                                      []byte // key of the scheduled message to cancel
+	uniqKey                                     []byte // the message's own key
+	lite                                        []byte // destination lite topic
 	priority                                    []byte
-	transaction                                 bool // it is a half message
-	// names are among them that the broker sets itself: they are left out
-	foreign bool
-	resent  bool // it has the properties of a dead letter that was resent
-	fired   bool // it waited for its time before: what named that time is history
+	transaction                                 bool // the message is a half message
+	// hasBrokerProps reports that the message has some of brokerProperties, which must be removed.
+	hasBrokerProps bool
+	resent         bool // has the properties of a resent dead letter
+	fired          bool // was already delivered by the timer, so its timer properties are stale
 }
 
-// take notes a property that asks for something, or is answered; false: it is neither.
-func (a *asked) take(name, value []byte) bool {
+// take records a property and reports whether its name is one that sendProps tracks.
+func (a *sendProps) take(name, value []byte) bool {
 	switch string(name) {
 	case message.PropUniqKey:
 		a.uniqKey = value
@@ -67,29 +69,30 @@ func (a *asked) take(name, value []byte) bool {
 	case message.PropTimerDelUniqKey:
 		a.cancel = value
 	case message.PropTimerOutMillis:
-		a.foreign, a.fired = true, true
+		a.hasBrokerProps, a.fired = true, true
 	case message.PropResentFrom:
 		a.resent = true
 	case message.PropRealTopic, message.PropRealQueueID, message.PropPopCheckpoint:
-		a.foreign = true
+		a.hasBrokerProps = true
 	default:
 		return false
 	}
 	return true
 }
 
-// Aliases are other names of the properties that schedule and cancel, as clients of older clouds write them. The second
-// one is remembered rather than documented by its vendor.
+// DefaultAliases maps the property names that older cloud clients use for scheduling and canceling
+// to the standard ones. The name for canceling has not been confirmed by vendor documentation.
 var DefaultAliases = map[string]string{
 	"__STARTDELIVERTIME":     message.PropTimerDeliverMillis,
 	"__CANCEL_SCHEDULED_MSG": message.PropTimerDelUniqKey,
 }
 
-// Aliased are the names for which there may be others.
+// Aliased lists the properties that can have aliases.
 var Aliased = []string{message.PropTimerDelaySec, message.PropTimerDelayMillis, message.PropTimerDeliverMillis,
 	message.PropTimerDelUniqKey}
 
-// aliases finds what a name stands for. Most names are none of them, which their length tells.
+// aliases maps property aliases to their standard names. A bitmap of the name lengths rules out
+// most names without a map lookup.
 type aliases struct {
 	names   map[string][]byte
 	lengths uint64
@@ -106,22 +109,23 @@ func newAliases(names map[string]string) (a aliases) {
 
 func (a *aliases) may(name []byte) bool { return a.lengths&(1<<(len(name)&63)) != 0 }
 
-// timed says that it is not to be delivered at once.
-func (a *asked) timed() bool {
+// timed reports whether the message has a delay, timer or cancel property.
+func (a *sendProps) timed() bool {
 	return a.level != nil || a.delaySec != nil || a.delayMillis != nil || a.deliverMillis != nil || a.cancel != nil
 }
 
-// plan is when a message is to be delivered, and where it waits until then.
+// plan is a message's delivery time and the queue in which it is parked until then.
 type plan struct {
-	due   int64 // ms; 0: at once
+	due   int64 // Unix ms; 0 for immediate delivery
 	topic string
 	queue int32
 }
 
-// planOf reads the properties in RocketMQ's order (org.apache.rocketmq.broker.util.HookUtils): a level wins over
-// TIMER_*, then TIMER_DELAY_SEC, TIMER_DELAY_MS and TIMER_DELIVER_MS. What is due already is delivered at once, and
-// what was fired before, like a dead letter that was once delayed.
-func (s *Schedule) planOf(a *asked, now int64) (plan, *core.Error) {
+// planOf computes the delivery time with RocketMQ's precedence
+// (org.apache.rocketmq.broker.util.HookUtils): the delay level, then TIMER_DELAY_SEC,
+// TIMER_DELAY_MS and TIMER_DELIVER_MS. Without a level, a message is delivered immediately if it is
+// already due or has been through the timer before, such as a dead letter that was once scheduled.
+func (s *Schedule) planOf(a *sendProps, now int64) (plan, *core.Error) {
 	if a.level != nil {
 		level, err := number(message.PropDelay, a.level)
 		if err != nil {
@@ -153,8 +157,8 @@ func (s *Schedule) planOf(a *asked, now int64) (plan, *core.Error) {
 	return plan{due, timer.WheelTopic, 0}, nil
 }
 
-// dueOf is the time that TIMER_* properties name, ms; 0: none.
-func dueOf(a *asked, now int64) (int64, *core.Error) {
+// dueOf returns the delivery time given by the TIMER_* properties, in Unix ms, or 0 if there are none.
+func dueOf(a *sendProps, now int64) (int64, *core.Error) {
 	for _, p := range []struct {
 		name  string
 		value []byte
@@ -188,19 +192,21 @@ func number(name string, value []byte) (int64, *core.Error) {
 	return n, nil
 }
 
-// park makes a draft one that waits in a parking topic until it is due. Its due time is its last property, 13 digits:
-// the shard may have to raise it. What the broker sets itself must not be among its properties. The properties that are
-// added go into scratch, which is given back, perhaps grown.
+// park redirects a draft to a parking topic until it is due. The due time is written as the last
+// property, with a fixed width of 13 digits, so that the shard can raise it in place. The draft
+// must not contain any of brokerProperties. The added properties are built in scratch, which is
+// returned and may have grown.
 func (s *Schedule) park(d *message.Draft, it *shard.Item, w plan, scratch []byte) ([]byte, *core.Error) {
-	scratch = s.hide(d, it, w.topic, w.queue, scratch)
+	scratch = s.redirect(d, it, w.topic, w.queue, scratch)
 	scratch = append(append(scratch, message.PropTimerOutMillis...), message.NameEnd)
 	scratch = append(timer.AppendDue(scratch, w.due), message.ValueEnd)
 	d.More, it.Due = scratch, w.due
 	return scratch, propertiesFit(d)
 }
 
-// hide puts a draft into one of the broker's own topics, from which it comes out again into its real one.
-func (s *Schedule) hide(d *message.Draft, it *shard.Item, topic string, queue int32, scratch []byte) []byte {
+// redirect moves a draft to a system topic, and saves its real topic and queue in properties so
+// that they can be restored.
+func (s *Schedule) redirect(d *message.Draft, it *shard.Item, topic string, queue int32, scratch []byte) []byte {
 	scratch = append(append(append(scratch[:0], d.More...), message.PropRealTopic...), message.NameEnd)
 	scratch = append(append(append(scratch, it.Queue.Topic...), message.ValueEnd), message.PropRealQueueID...)
 	scratch = append(strconv.AppendInt(append(scratch, message.NameEnd), int64(it.Queue.ID), 10), message.ValueEnd)
@@ -218,7 +224,7 @@ func propertiesFit(d *message.Draft) *core.Error {
 	return nil
 }
 
-// RecallHandle is what a producer gives to cancel a scheduled message
+// RecallHandle returns the handle with which a producer can cancel a scheduled message
 // (org.apache.rocketmq.common.producer.RecallMessageHandle).
 func RecallHandle[S string | []byte](topic S, broker string, due int64, uniqKey S) string {
 	var plain, coded [256]byte
@@ -227,7 +233,7 @@ func RecallHandle[S string | []byte](topic S, broker string, due int64, uniqKey 
 	return string(base64.URLEncoding.AppendEncode(coded[:0], append(b, uniqKey...)))
 }
 
-// RecallBroker is the broker group that a handle names.
+// RecallBroker returns the broker group named in a recall handle.
 func RecallBroker(handle string) (string, error) {
 	r, err := parseRecall(handle)
 	if err != nil {
@@ -236,13 +242,13 @@ func RecallBroker(handle string) (string, error) {
 	return r.broker, nil
 }
 
-// recall is a handle taken apart.
+// recall is a parsed recall handle.
 type recall struct {
 	topic, broker, uniqKey string
 	due                    int64
 }
 
-// parseRecall refuses what RecallHandle did not make, with RocketMQ's texts.
+// parseRecall parses a handle made by RecallHandle. Its errors use RocketMQ's texts.
 func parseRecall(handle string) (recall, *core.Error) {
 	raw, err := base64.URLEncoding.DecodeString(handle)
 	if err != nil {
@@ -259,10 +265,11 @@ func parseRecall(handle string) (recall, *core.Error) {
 	return recall{parts[1], parts[2], parts[4], due}, nil
 }
 
-// WaitingMax is how many scheduled messages or open transactions one list holds.
+// WaitingMax is the maximum length of a list of scheduled messages, open transactions or dead letters.
 const WaitingMax = 1000
 
-// List lists those that are due next. A member that does not lead tells what it has applied.
+// List returns up to limit of the scheduled messages that are due next. A follower reports its
+// applied state.
 func (s *Schedule) List(limit int) (inspect.ScheduledList, *core.Error) {
 	n := s.store.Timers.Counts()
 	list := inspect.ScheduledList{Pending: n.Pending(), Scheduled: n.Scheduled, Fired: n.Fired, Cancelled: n.Cancelled,
@@ -273,7 +280,7 @@ func (s *Schedule) List(limit int) (inspect.ScheduledList, *core.Error) {
 	}
 	for _, e := range due {
 		v, err := s.store.Stored(e.Pos, int(e.Size))
-		if err != nil { // fired meanwhile, and gone
+		if err != nil { // probably delivered and deleted in the meantime
 			continue
 		}
 		run := v.Properties()
@@ -298,8 +305,9 @@ func digits(run []byte, name string) int32 {
 	return int32(n)
 }
 
-// readProperties notes in a what a message asks for, in one walk, and refuses what this version does not serve.
-func (s *Schedule) readProperties(a *asked, run []byte, more int) *core.Error {
+// readProperties fills in a from the encoded properties run, in one pass. It returns an error if
+// the properties, plus the more bytes that the broker adds, exceed the size limit.
+func (s *Schedule) readProperties(a *sendProps, run []byte, more int) *core.Error {
 	if len(run)+more+1 > message.MaxProperties {
 		return core.Refuse(core.CodeMessageIllegal,
 			"the message is illegal, maybe msg body or properties length not matched. msg properties length limit %dB, these have %dB",

@@ -13,35 +13,37 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Back is what a consumer says of a message that it could not consume (code 36, ConsumerSendMsgBackRequestHeader).
+// Back is a consumer's request to retry a message that it failed to consume (code 36,
+// ConsumerSendMsgBackRequestHeader).
 type Back struct {
 	Group    string
-	Position int64 // of the message
-	// May says whether the group may have a message of a topic; nil: any. One that may not read a topic gets nothing of
-	// it by sending it back.
+	Position int64 // log position of the message
+	// May authorizes access to the message's topic, so that a group cannot obtain a message it may
+	// not read by sending it back. If May is nil, all topics are allowed.
 	May               func(topic []byte) *core.Error
-	DelayLevel        int32 // 0: the broker chooses; < 0: to the dead letters
-	MaxReconsumeTimes int32 // < 0: the group's
-	// Attempts is how often the message was tried by a consumer that counts by itself, as ordered ones of gRPC do; 0:
-	// the message tells.
+	DelayLevel        int32 // 0 lets the broker choose; negative dead-letters the message
+	MaxReconsumeTimes int32 // if negative, the group's setting applies
+	// Attempts is the number of attempts if they are counted outside the message, as for ordered
+	// gRPC consumers. If it is 0, the message's own count is used.
 	Attempts int32
-	// Reason says why it becomes a dead letter, if it does; "": what the request tells.
+	// Reason is the reason to store if the message is dead-lettered. If it is empty, the reason is
+	// derived from DelayLevel.
 	Reason         string
-	NotKnown       bool // nobody knows why: no reason is stored
+	NotKnown       bool // the reason is unknown; store none
 	ReceivedMicros int64
 }
 
-// SendBack stores a copy of a message that was sent back, in its group's retry topic after a delay or among its dead
-// letters (org.apache.rocketmq.broker.processor.AbstractSendMessageProcessor.consumerSendMsgBack), and a record that it
-// did: the same message sent back again makes no other copy. done is called once, perhaps at once, by any goroutine,
-// and must not block.
+// SendBack copies a message to its group's retry topic, with a delay, or to its dead-letter topic
+// (org.apache.rocketmq.broker.processor.AbstractSendMessageProcessor.consumerSendMsgBack). It also
+// records the send-back, so that a repeated request does not create a second copy. done is called
+// once, from any goroutine and possibly before SendBack returns. It must not block.
 func (s *Service) SendBack(c *core.Client, b *Back, done func(*core.Error)) {
 	if err := s.store.LeaderOnly(); err != nil {
 		done(err)
 		return
 	}
 	back, err := s.backOf(b)
-	if err != nil || back == nil { // nil: the group keeps no retries
+	if err != nil || back == nil { // back is nil if no copy is needed
 		done(err)
 		return
 	}
@@ -67,8 +69,8 @@ func (s *Service) SendBack(c *core.Client, b *Back, done func(*core.Error)) {
 	})
 }
 
-// bury makes a dead letter of a message.
-func (s *Service) bury(c *core.Client, b pop.Burial, done func(*core.Error)) {
+// deadLetter dead-letters a message on behalf of package pop.
+func (s *Service) deadLetter(c *core.Client, b pop.Burial, done func(*core.Error)) {
 	s.SendBack(c, &Back{
 		Group: b.Group, Position: b.Position, DelayLevel: -1, MaxReconsumeTimes: -1, Attempts: b.Attempts,
 		Reason: b.Reason, NotKnown: b.Reason == "",
@@ -76,15 +78,16 @@ func (s *Service) bury(c *core.Client, b pop.Burial, done func(*core.Error)) {
 	}, done)
 }
 
-// sentBack is a copy to make, and what is recorded of it.
+// sentBack holds the copy to store for a send-back and the record that goes with it.
 type sentBack struct {
 	header SendHeader
 	body   []byte
 	record entry.SentBack
-	origin string // topic that the message was sent to
+	origin string // the message's original topic
 }
 
-// backOf is the message to store; nil: none.
+// backOf builds the copy to store. It returns nil if the group has no retry queues or the topic has
+// been deleted.
 func (s *Service) backOf(b *Back) (*sentBack, *core.Error) {
 	g, ok := s.store.Catalog.Group(b.Group)
 	if !ok {
@@ -127,7 +130,7 @@ func (s *Service) backOf(b *Back) (*sentBack, *core.Error) {
 	return &sentBack{h, v.Body(), record, string(origin)}, nil
 }
 
-// reason is why the message becomes a dead letter.
+// reason returns the dead-letter reason to store.
 func (b *Back) reason() string {
 	switch {
 	case b.Reason != "" || b.NotKnown:
@@ -144,10 +147,11 @@ func groupMissing(name string) *core.Error {
 		name)
 }
 
-// retried applies the rule for a consumer that sends a message to its retry topic itself, as it does when code 36
-// failed, and when an ordered one gives up: too many attempts, or an ordered group, make it a dead letter
+// routeRetry handles a message that a consumer sends directly to its retry topic, as it does when
+// code 36 fails or an ordered consumer runs out of attempts. If the message has no retries left or
+// the group consumes in order, h is redirected to the dead-letter topic
 // (org.apache.rocketmq.broker.processor.SendMessageProcessor.handleRetryAndDLQ).
-func (s *Service) retried(h *SendHeader) *core.Error {
+func (s *Service) routeRetry(h *SendHeader) *core.Error {
 	name := string(h.Topic[len(RetryPrefix):])
 	g, ok := s.store.Catalog.Group(name)
 	if !ok {
@@ -172,7 +176,8 @@ func (s *Service) retried(h *SendHeader) *core.Error {
 	return nil
 }
 
-// attempts takes from the properties what clients that do not move it into the header themselves leave there.
+// attempts fills in the retry count and limit from the properties, for clients that do not set them
+// in the header.
 func (h *SendHeader) attempts() {
 	if h.ReconsumeTimes == 0 {
 		h.ReconsumeTimes = digits(h.Properties, message.PropReconsumeTime)
@@ -182,7 +187,7 @@ func (h *SendHeader) attempts() {
 	}
 }
 
-// born is who sent a message first.
+// born returns the address of the message's original sender, which defaults to client.
 func (h *SendHeader) born(client netip.AddrPort) netip.AddrPort {
 	if h.BornHost.IsValid() {
 		return h.BornHost

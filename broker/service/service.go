@@ -18,17 +18,18 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Limits.
+// Limits on messages, topics and groups.
 const (
 	MaxMessageDefault = 4 << 20
-	TopicMax          = 127 // bytes of a topic's name
+	TopicMax          = 127 // length of a topic name, in bytes
 	GroupMax          = 255
-	QueuesMax         = 1024 // of one topic
+	QueuesMax         = 1024 // queues per topic
 	TopicsMax         = 200_000
 	GroupsMax         = 200_000
 )
 
-// Service is one broker group's operations. Sending, pulling and long polls are its own; each other area has a part.
+// Service provides the operations of one broker group. It implements sends, pulls and long polling
+// itself, and exposes the rest through its fields.
 type Service struct {
 	Admin        *Admin
 	Offsets      *Offsets
@@ -40,17 +41,18 @@ type Service struct {
 	Members      *Members
 	Inspect      *Inspect
 
-	store     *core.Store
-	batches   sync.Pool
-	polls     polls
-	late      atomic.Int64 // requests that wait for their topic to be made
-	lateBytes atomic.Int64
-	leads     leadership
-	closing   sync.Once
+	store         *core.Store
+	batches       sync.Pool
+	polls         polls
+	deferred      atomic.Int64 // requests waiting for topic creation or to cancel a message
+	deferredBytes atomic.Int64
+	leads         leadership
+	closing       sync.Once
 }
 
-// Open recovers the broker's state. A group of one can serve when it returns, and has its system topics; in a larger
-// one they are made by whoever leads, and nobody may lead yet.
+// Open recovers the broker group's state and starts the service. An unreplicated group is ready to
+// serve, with its system topics, when Open returns. A replicated group may not have a leader yet;
+// the leader creates the system topics later.
 func Open(ctx context.Context, o core.Options) (*Service, error) {
 	if o.RetentionAge == 0 {
 		o.RetentionAge = shard.DefaultAge
@@ -107,7 +109,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	return s, nil
 }
 
-// newService connects the areas. What they share is in the store.
+// newService creates the components and wires them together.
 func newService(st *core.Store) *Service {
 	s := &Service{store: st}
 	s.leads.kick = make(chan struct{}, 1)
@@ -120,7 +122,7 @@ func newService(st *core.Store) *Service {
 	s.Admin = &Admin{store: st, offsets: s.Offsets, inspect: s.Inspect}
 	s.Pop = pop.New(st, pop.Needs{
 		Group: s.Admin.makeGroup, OwnQueue: s.Admin.ownQueue, Resets: s.Offsets.marked, TakeReset: s.Offsets.takeMark,
-		Resetting: s.Offsets.resetUnderWay, Bury: s.bury, FreeLite: func(k delivery.Key) { s.Lite.Free(k) },
+		Resetting: s.Offsets.resetUnderWay, Bury: s.deadLetter, FreeLite: func(k delivery.Key) { s.Lite.Free(k) },
 		OwnQueueLike: s.Admin.ownQueueLike,
 	})
 	s.Lite = lite.New(st, lite.Needs{Tell: s.Pop.TellLite, Reset: s.Offsets.resetLite, Unread: s.unreadLite})
@@ -131,7 +133,7 @@ func newService(st *core.Store) *Service {
 	return s
 }
 
-// Close refuses what waits and closes the log.
+// Close stops the background goroutines, responds to waiting requests and closes the log.
 func (s *Service) Close() error {
 	s.closing.Do(func() { close(s.store.Stop) })
 	s.store.Workers.Wait()
@@ -139,35 +141,36 @@ func (s *Service) Close() error {
 	return s.store.Shard.Close()
 }
 
-// EndPolls answers all pulls and pops that are held, and holds none from then on.
+// EndPolls responds to all waiting pulls and pops, and disables long polling from then on.
 func (s *Service) EndPolls() { s.polls.ending.Do(s.polls.close) }
 
-// SetMembership tells who knows the clients.
+// SetMembership sets the source of information about connected clients.
 func (s *Service) SetMembership(m core.Membership) { s.store.SetMembership(m) }
 
-// Shard is the state, for the trail.
+// Shard returns the underlying shard.
 func (s *Service) Shard() *shard.Shard { return s.store.Shard }
 
-// Options are those with which it was opened, and the defaults for the others.
+// Options returns the options passed to Open, with the defaults filled in.
 func (s *Service) Options() core.Options { return s.store.Opts }
 
-// MaxMessage is the longest body, bytes.
+// MaxMessage returns the maximum size of a message body, in bytes.
 func (s *Service) MaxMessage() int { return s.store.Opts.MaxMessage }
 
-// Catalog changes when a topic or a consumer group does.
+// Catalog returns the catalog's version, which changes whenever a topic or consumer group does.
 func (s *Service) Catalog() uint64 { return s.store.Catalog.Version() }
 
-// IsSystemTopic says whether a topic belongs to the broker rather than to a user.
+// IsSystemTopic reports whether a topic belongs to the broker rather than to a user.
 func (s *Service) IsSystemTopic(name string) bool { return s.store.IsSystemTopic(name) }
 
-// unread keeps count of what retention took from a group: it is told in the trail, which keeps it, and in scrapes.
+// unread records that retention deleted messages before a group consumed them, both as an event in
+// the trail and in the metrics.
 func (s *Service) unread(u shard.Unread) {
 	s.Inspect.deleted.add(u)
 	s.store.Event(journal.NewEvent(journal.UnreadDeleted, "messages", u.To-u.From, "queue", u.QueueID,
 		"firstOffset", u.From, "lastOffset", u.To-1).About(u.Topic, u.Group))
 }
 
-// unreadLite does so for lite topics, of which there may be too many to name each.
+// unreadLite is like unread for lite topics, which are reported in aggregate.
 func (s *Service) unreadLite(u lite.Unread) {
 	s.Inspect.deleted.add(shard.Unread{Group: u.Group, To: u.Messages})
 	e := journal.NewEvent(journal.UnreadLiteDeleted, "messages", u.Messages, "liteTopics", u.Topics,
@@ -178,10 +181,10 @@ func (s *Service) unreadLite(u lite.Unread) {
 	s.store.Event(e.About(u.Parent, u.Group))
 }
 
-// NameServers are the addresses that clients are told to use.
+// NameServers returns the name server addresses that clients are told to use.
 func (s *Service) NameServers() []string {
 	return strings.FieldsFunc(s.store.Opts.NameServer, func(r rune) bool { return r == ';' })
 }
 
-// RetentionAge is how long messages are kept.
+// RetentionAge returns how long messages are retained.
 func (s *Service) RetentionAge() time.Duration { return s.store.Opts.RetentionAge }

@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service/core"
 )
 
-// Names of org.apache.rocketmq.common.stats.Stats that are counted here. The key is a topic, topic@group, or for the
-// broker's own the cluster's name.
+// The supported statistics of org.apache.rocketmq.common.stats.Stats. Their key is a topic,
+// topic@group or, for broker-wide statistics, the cluster name.
 const (
 	StatTopicPut     = "TOPIC_PUT_NUMS"
 	StatTopicPutSize = "TOPIC_PUT_SIZE"
@@ -21,10 +21,11 @@ const (
 	StatUsersGet     = "BROKER_GET_NUMS_WITHOUT_SYSTEM_TOPIC"
 )
 
-// Stats are this member's counters over the last minute, hour and day.
+// Stats returns this replica's counters over the last minute, hour and day.
 func (s *Inspect) Stats() *stats.Stats { return s.stats }
 
-// GroupGetsPerSecond is what a group was handed of some topics over the last minute.
+// GroupGetsPerSecond returns the rate at which messages of the given topics were delivered to a
+// group over the last minute.
 func (s *Inspect) GroupGetsPerSecond(group string, topics map[string]bool) (perSecond float64) {
 	for topic := range topics {
 		d, _ := s.stats.Over(StatGroupGet, topic+"@"+group)
@@ -33,7 +34,7 @@ func (s *Inspect) GroupGetsPerSecond(group string, topics map[string]bool) (perS
 	return perSecond
 }
 
-// SampleStats takes the counters' totals, when the last ones are old enough.
+// SampleStats samples the counters, unless the previous sample is still recent.
 func (s *Inspect) SampleStats(now time.Time) {
 	s.stats.Sample(now, s.eachTotal)
 }

@@ -10,15 +10,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// TimeSpan is how far a group is in a queue, as times of storage in ms; -1: there is no message.
+// TimeSpan describes a group's progress in a queue in terms of store times. Times are in Unix ms,
+// or -1 if there is no such message.
 type TimeSpan struct {
 	QueueID        int32
 	Oldest, Newest int64
-	Consumed       int64 // of the last message that the group consumed; Oldest when it consumed none
-	Delay          int64 // ms since the next one was stored; 0: there is none
+	Consumed       int64 // store time of the last consumed message; Oldest if there is none
+	Delay          int64 // age of the next unconsumed message in ms; 0 if there is none
 }
 
-// TimeSpans tells of each queue of a topic (code 303).
+// TimeSpans returns a group's TimeSpan for each write queue of a topic (code 303).
 func (s *Offsets) TimeSpans(group, topic string) ([]TimeSpan, *core.Error) {
 	e, ok := s.store.Catalog.Topic(topic)
 	if !ok {
@@ -62,8 +63,9 @@ func (s *Offsets) timeSpan(q *queue.Queue, committed, now int64) (t TimeSpan, er
 	return t, err
 }
 
-// Correction is the least offset that any group has committed in each queue of a topic, but for some groups
-// (code 308). It is the largest number where compare has committed less.
+// Correction returns, for each queue of a topic, the lowest valid offset committed by any group not
+// listed in without (code 308). The value is math.MaxInt64 if the group compare has committed an
+// even lower offset.
 func (s *Offsets) Correction(topic, compare string, without []string) map[int32]int64 {
 	out := map[int32]int64{}
 	for _, group := range s.store.Offsets.OfTopic(topic) {

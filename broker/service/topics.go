@@ -18,32 +18,33 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// Names of topics with a meaning (org.apache.rocketmq.common.topic.TopicValidator, MixAll).
+// Topic name prefixes (org.apache.rocketmq.common.topic.TopicValidator, MixAll) and settings for
+// creating topics.
 const (
 	RetryPrefix     = message.RetryPrefix
 	DeadPrefix      = message.DeadPrefix
 	defaultQueues   = 8
-	createPatience  = 10 * time.Second
+	createTimeout   = 10 * time.Second
 	benchmarkQueues = 1024
 )
 
-// closedTopics take no message from a client.
+// closedTopics are the topics that clients may not send to.
 var closedTopics = map[string]bool{
 	core.DefaultTopic: true, timer.ScheduleTopic: true, txn.HalfTopic: true, "RMQ_SYS_TRANS_OP_HALF_TOPIC": true,
 	txn.ParkTopic: true, "SELF_TEST_TOPIC": true, "OFFSET_MOVED_EVENT": true, timer.WheelTopic: true,
 }
 
-// Admin is the administration of topics, consumer groups and what is set for the whole cluster.
+// Admin manages topics, consumer groups and cluster-wide settings.
 type Admin struct {
 	store   *core.Store
 	offsets *Offsets
 	inspect *Inspect
-	topicMu sync.Mutex // one change of topics at a time; given back by unlockTopics
+	topicMu sync.Mutex // serializes topic changes; release it with unlockTopics
 	onTopic func(names ...string)
-	// changedTopics are those that this change has touched so far.
+	// changedTopics lists the topics changed since topicMu was acquired.
 	changedTopics []string
 	readers       readers
-	making        sync.Map // group → *making
+	creating      sync.Map // group → *groupCreation
 }
 
 // CheckTopicName applies TopicValidator's rules: letters, digits, %, |, - and _, at most TopicMax bytes.
@@ -54,7 +55,7 @@ func CheckTopicName(name string) *core.Error {
 	return checkName("topic", name, TopicMax)
 }
 
-// CheckGroupName is CheckTopicName for a consumer group: at most GroupMax bytes.
+// CheckGroupName is like CheckTopicName for a consumer group, whose name may have up to GroupMax bytes.
 func CheckGroupName(name string) *core.Error { return checkName("group", name, GroupMax) }
 
 func checkName(what, name string, limit int) *core.Error {
@@ -86,11 +87,12 @@ func (s *Admin) checkSendTopic(name string) *core.Error {
 	return nil
 }
 
-// createFor makes the topic of a message: a retry topic as the group needs it, others by the rules of TBW102
-// (org.apache.rocketmq.broker.topic.TopicConfigManager createTopicInSendMessageMethod).
+// createFor creates the topic that a message is sent to. Retry and dead-letter topics get their
+// group's settings, and other topics are based on a template, normally TBW102
+// (org.apache.rocketmq.broker.topic.TopicConfigManager.createTopicInSendMessageMethod).
 func (s *Admin) createFor(h *SendHeader) *core.Error {
 	name := string(h.Topic)
-	ctx, cancel := context.WithTimeout(context.Background(), createPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
 	s.topicMu.Lock()
 	defer s.unlockTopics()
@@ -109,7 +111,8 @@ func (s *Admin) createFor(h *SendHeader) *core.Error {
 	return s.putTopicLocked(ctx, t)
 }
 
-// PutTopic creates or changes a topic and returns when it is applied and the name servers know it.
+// PutTopic creates or updates a topic. It returns after the change has been applied and the name
+// servers have been notified.
 func (s *Admin) PutTopic(ctx context.Context, t catalog.Topic) *core.Error {
 	if err := CheckTopicName(t.Name); err != nil {
 		return err
@@ -143,18 +146,18 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 			t.Name,
 			TopicsMax)
 	}
-	var anew []entry.Offset
+	var restarts []entry.Offset
 	if !ok {
-		anew = s.beginAnew(&t)
-		s.offsets.resets.begin(anew)
-		defer s.offsets.resets.end(anew, false)
-	} else if err := s.offsets.storeCommits(entry.KindOffsets, s.offsets.placesOfAdded(&old.Topic, &t)); err != nil {
+		restarts = s.resetsForRecreated(&t)
+		s.offsets.resets.begin(restarts)
+		defer s.offsets.resets.end(restarts, false)
+	} else if err := s.offsets.storeCommits(entry.KindOffsets, s.offsets.offsetsForNewQueues(&old.Topic, &t)); err != nil {
 		return err
 	}
 	if err := s.store.Do(ctx, entry.KindTopicPut, t); err != nil {
 		return err
 	}
-	if err := s.offsets.storeResets(anew); err != nil {
+	if err := s.offsets.storeResets(restarts); err != nil {
 		s.store.Opts.Log.Warn("consumers of a topic of this name go on where they were", "topic", t.Name, "err", err)
 	}
 	s.changedTopics = append(s.changedTopics, t.Name)
@@ -172,28 +175,28 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	return nil
 }
 
-// unlockTopics lets the next change of topics begin, and has the name servers told of this one. Nobody else waits for a
-// name server that does not answer.
+// unlockTopics releases topicMu and then notifies the name servers of the changed topics. In that
+// order, an unresponsive name server does not block other topic changes.
 func (s *Admin) unlockTopics() {
-	names, tell := s.changedTopics, s.onTopic
+	names, notify := s.changedTopics, s.onTopic
 	s.changedTopics = nil
 	s.topicMu.Unlock()
-	if len(names) > 0 && tell != nil {
-		tell(names...)
+	if len(names) > 0 && notify != nil {
+		notify(names...)
 	}
 }
 
-// PutSetting stores something for the whole cluster under a name.
+// PutSetting stores a cluster-wide setting.
 func (s *Admin) PutSetting(ctx context.Context, name string, value []byte) *core.Error {
 	return s.store.Do(ctx, entry.KindSetting, catalog.Setting{Name: name, Value: value})
 }
 
-// Setting is what was stored under a name; nil: nothing was.
+// Setting returns the value of a cluster-wide setting, or nil if it is not set.
 func (s *Admin) Setting(name string) []byte { return s.store.Catalog.Setting(name) }
 
 // DeleteTopic removes a topic with its messages and its groups' offsets.
 func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
-	if _, own := message.OwnerOf(name); !own { // those of groups with long names are longer
+	if _, own := message.OwnerOf(name); !own { // a group's retry and dead-letter topics may exceed the length limit
 		if err := CheckTopicName(name); err != nil {
 			return err
 		}
@@ -227,13 +230,13 @@ func (s *Admin) HasTopicWithPrefix(prefix string) bool {
 	})
 }
 
-// Topic and the like give the catalog.
+// Topic returns a topic's settings.
 func (s *Admin) Topic(name string) (catalog.Topic, bool) {
 	e, ok := s.store.Catalog.Topic(name)
 	return e.Topic, ok
 }
 
-// Topics lists all topics by name.
+// Topics returns all topics, sorted by name.
 func (s *Admin) Topics() []catalog.Topic {
 	entries := s.store.Catalog.Topics()
 	out := make([]catalog.Topic, len(entries))
@@ -243,17 +246,18 @@ func (s *Admin) Topics() []catalog.Topic {
 	return out
 }
 
-// OnTopicChange registers f to be called with the names of topics that were changed, made or deleted, before the call
-// that did it returns; the broker's registration with name servers hangs on it. Changes at the same time are told at
-// the same time: f looks up what holds now. Set it before serving.
+// OnTopicChange registers f to be called with the names of created, updated or deleted topics,
+// before the call that changed them returns. It is used for registering with the name servers.
+// Calls to f may be concurrent, so f must look up the current state. Call OnTopicChange before
+// serving requests.
 func (s *Admin) OnTopicChange(f func(names ...string)) {
 	s.topicMu.Lock()
 	defer s.topicMu.Unlock()
 	s.onTopic = f
 }
 
-// systemTopics makes the topics and groups that clients and tools expect (rocketmq.md 5.1), and notes the topics that
-// it made.
+// systemTopics creates the topics and groups that clients and tools expect (rocketmq.md 5.1), if
+// they are missing.
 func (s *Admin) systemTopics(ctx context.Context) error {
 	s.topicMu.Lock()
 	defer s.unlockTopics()
@@ -299,8 +303,9 @@ func (s *Admin) wantedTopics() []catalog.Topic {
 	return want
 }
 
-// CheckQueues refuses what would leave messages unread: fewer read queues than write queues, or the end of queues that
-// are written still or that a group has not read. RocketMQ's own tools do not look; those that ask for it get it.
+// CheckQueues rejects queue counts that would leave messages unread: fewer read queues than write
+// queues, or the removal of read queues that are still writable or have a backlog. RocketMQ makes
+// no such check, so it is optional and separate from PutTopic.
 func (s *Admin) CheckQueues(t catalog.Topic) *core.Error {
 	if t.ReadQueues < t.WriteQueues {
 		return core.Refuse(core.CodeInvalidParameter,
@@ -329,22 +334,22 @@ func (s *Admin) CheckQueues(t catalog.Topic) *core.Error {
 	return nil
 }
 
-// TopicMade counts how long a request took that makes or changes a topic.
+// TopicMade records the duration of a request that created or updated a topic.
 func (s *Admin) TopicMade(began time.Time, name string, err *core.Error) {
-	if !err.NotLed() { // who leads counts it
+	if !err.NotLed() { // otherwise the leader records it
 		s.store.Histograms.Topics.Observe(time.Since(began).Milliseconds(), outcomeOf(err),
 			strconv.FormatBool(s.store.IsSystemTopic(name)))
 	}
 }
 
-// GroupMade does so for consumer groups.
+// GroupMade is like TopicMade for consumer groups.
 func (s *Admin) GroupMade(began time.Time, err *core.Error) {
 	if !err.NotLed() {
 		s.store.Histograms.Groups.Observe(time.Since(began).Milliseconds(), outcomeOf(err))
 	}
 }
 
-// outcomeOf is org.apache.rocketmq.broker.metrics.InvocationStatus.
+// outcomeOf returns the metric label for err (org.apache.rocketmq.broker.metrics.InvocationStatus).
 func outcomeOf(err *core.Error) string {
 	if err != nil {
 		return "failure"

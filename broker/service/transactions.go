@@ -15,50 +15,52 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// half has a message wait for its producer's decision.
+// half redirects a transactional message to the half topic, where it waits for the producer's decision.
 func (p *Batch) half(d *message.Draft, it *shard.Item) *core.Error {
 	if err := p.s.store.Txn.Room(1); err != nil {
 		return core.Refuse(core.CodeSystemBusy, "[TOO MANY TRANSACTIONS] %v, try again", err)
 	}
-	p.more = p.s.Schedule.hide(d, it, txn.HalfTopic, 0, p.more)
-	if id := p.client.Identity().ClientID; id != "" { // it outlives the connection, which the message names as well
+	p.more = p.s.Schedule.redirect(d, it, txn.HalfTopic, 0, p.more)
+	if id := p.client.Identity().ClientID; id != "" { // unlike the born host, the client ID survives a reconnect
 		p.more = message.AppendProperty(p.more, message.PropTxnClient, id)
 		d.More = p.more
 	}
 	return propertiesFit(d)
 }
 
-// Transactions are half messages and their ends.
+// Transactions manages half messages and commits or rolls them back.
 type Transactions struct {
 	store    *core.Store
 	schedule *Schedule
 	asker    atomic.Pointer[Asker]
 }
 
-// Decisions of EndTxn.Decision (org.apache.rocketmq.common.sysflag.MessageSysFlag).
+// Values of EndTxn.Decision (org.apache.rocketmq.common.sysflag.MessageSysFlag).
 const (
 	TxnUnknown  = 0
 	TxnCommit   = message.FlagTxCommit
 	TxnRollback = message.FlagTxRollback
 )
 
-// EndTxn is what a producer decided of a half message (code 37).
+// EndTxn is a producer's decision on a half message (code 37).
 type EndTxn struct {
 	Client    *core.Client
 	Group     string
-	Offset    int64 // of the half message in its queue
+	Offset    int64 // queue offset of the half message
 	Position  int64
 	Decision  int32
 	FromCheck bool
-	// May says whether who decides may send to the message's topic; nil: nobody looks.
+	// May checks that the client is allowed to send to the message's topic. If it is nil, there is
+	// no check.
 	May func(topic []byte) *core.Error
 }
 
-// End commits or rolls back (org.apache.rocketmq.broker.processor.EndTransactionProcessor): the first
-// decision wins, the same again is no error. done is called once, perhaps at once, by any goroutine, and must not
-// block.
+// End commits or rolls back a transaction
+// (org.apache.rocketmq.broker.processor.EndTransactionProcessor). The first decision wins, and
+// repeating it is not an error. done is called once, from any goroutine and possibly before End
+// returns. It must not block.
 func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
-	if e.Decision == TxnUnknown { // it is asked again
+	if e.Decision == TxnUnknown { // the producer will be checked again later
 		done(nil)
 		return
 	}
@@ -90,7 +92,7 @@ func (s *Transactions) mayEnd(w *txn.Wish, may func(topic []byte) *core.Error) *
 	}
 	h, again, err := s.store.Txn.CanEnd(time.Now().UnixMilli(), s.store.Opts.Transactions.TimeoutMillis, w)
 	if again || err != nil {
-		return nil // nothing is changed
+		return nil // the request will have no effect
 	}
 	v, err := s.store.Shard.HalfMessage(&h)
 	if err != nil {
@@ -99,7 +101,7 @@ func (s *Transactions) mayEnd(w *txn.Wish, may func(topic []byte) *core.Error) *
 	return may(message.Property(v.Properties(), message.PropRealTopic))
 }
 
-// end reads the half message, and makes a proposal of the decision.
+// end proposes a decision on a half message.
 func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) {
 	timeout := s.store.Opts.Transactions.TimeoutMillis
 	h, again, err := s.store.Txn.CanEnd(time.Now().UnixMilli(), timeout, w)
@@ -107,7 +109,7 @@ func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) 
 		done(nil)
 		return
 	}
-	b := &shard.Batch{Done: func(b *shard.Batch) { done(s.refused(b.Err)) }}
+	b := &shard.Batch{Done: func(b *shard.Batch) { done(s.endError(b.Err)) }}
 	if err != nil {
 		b.Proposal = s.store.Shard.RefuseEnd(w, timeout)
 		s.store.Shard.Submit(b)
@@ -121,7 +123,7 @@ func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) 
 	}
 	b.Proposal = s.store.Shard.EndProposal(w, client, timeout)
 	if w.Decision != entry.TxnRollback {
-		if refused := s.decided(b, &h, w.Decision, who); refused != nil {
+		if refused := s.appendOutcome(b, &h, w.Decision, who); refused != nil {
 			done(refused)
 			return
 		}
@@ -129,9 +131,9 @@ func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) 
 	s.store.Shard.Submit(b)
 }
 
-// decided appends what becomes of a half message: the message itself in its real topic, or one in the topic of those
-// that nobody decided.
-func (s *Transactions) decided(b *shard.Batch, h *txn.Half, d entry.TxnDecision, who *shard.Producer) *core.Error {
+// appendOutcome adds the half message to b: in its real topic for a commit, or in the topic for
+// discarded transactions.
+func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDecision, who *shard.Producer) *core.Error {
 	v, err := s.store.Shard.HalfMessage(h)
 	if err != nil {
 		return s.store.Unreadable(err)
@@ -154,7 +156,7 @@ func (s *Transactions) decided(b *shard.Batch, h *txn.Half, d entry.TxnDecision,
 			}
 			then(b)
 		}
-		if refused := s.delayed(&draft, &it); refused != nil {
+		if refused := s.parkIfScheduled(&draft, &it); refused != nil {
 			return refused
 		}
 	}
@@ -162,18 +164,19 @@ func (s *Transactions) decided(b *shard.Batch, h *txn.Half, d entry.TxnDecision,
 	return nil
 }
 
-// delayed has a committed message wait for its time, which counts from now, if it has one.
-func (s *Transactions) delayed(d *message.Draft, it *shard.Item) *core.Error {
-	var ask asked
-	refused := s.schedule.readProperties(&ask, d.Properties, 0)
-	if refused != nil || !ask.timed() || ask.cancel != nil {
+// parkIfScheduled parks a committed message that has a delivery time. A relative delay counts from
+// the commit.
+func (s *Transactions) parkIfScheduled(d *message.Draft, it *shard.Item) *core.Error {
+	var props sendProps
+	refused := s.schedule.readProperties(&props, d.Properties, 0)
+	if refused != nil || !props.timed() || props.cancel != nil {
 		return refused
 	}
-	w, refused := s.schedule.planOf(&ask, time.Now().UnixMilli())
+	w, refused := s.schedule.planOf(&props, time.Now().UnixMilli())
 	if refused != nil || w.due == 0 {
 		return refused
 	}
-	if ask.level != nil && w.topic == timer.ScheduleTopic {
+	if props.level != nil && w.topic == timer.ScheduleTopic {
 		d.Properties = message.Without(d.Properties, message.PropTimerDelaySec, message.PropTimerDelayMillis,
 			message.PropTimerDeliverMillis)
 	}
@@ -181,8 +184,9 @@ func (s *Transactions) delayed(d *message.Draft, it *shard.Item) *core.Error {
 	return refused
 }
 
-// refused answers an end that is not made.
-func (s *Transactions) refused(err error) *core.Error {
+// endError converts the result of ending a transaction to the error for the client. Repeating a
+// decision counts as a success.
+func (s *Transactions) endError(err error) *core.Error {
 	var r *txn.Refusal
 	switch {
 	case errors.Is(err, txn.ErrDecided):
@@ -193,21 +197,21 @@ func (s *Transactions) refused(err error) *core.Error {
 	return s.store.Refuse(err)
 }
 
-// FindHalf finds the newest half message of a topic by its UNIQ_KEY: its offset in the half queue and its position. It
-// may be decided already.
+// FindHalf finds the newest half message of a topic with the given UNIQ_KEY, and returns its offset
+// in the half queue and its log position. The transaction may already be decided.
 func (s *Transactions) FindHalf(ctx context.Context, topic, id string) (offset, position int64, found bool,
 	refused *core.Error) {
 	refused = s.store.LeaderOnly()
 	if refused != nil {
 		return 0, 0, false, refused
 	}
-	looks := 0
+	examined := 0
 	err := s.store.Index.Find(txn.HalfTopic, id, 1, func(pos int64) (bool, bool) {
-		looks++
+		examined++
 		v, err := s.store.MessageAt(pos)
 		if err != nil || string(message.Property(v.Properties(), message.PropUniqKey)) != id ||
 			string(message.Property(v.Properties(), message.PropRealTopic)) != topic {
-			return false, looks < queryLooks && ctx.Err() == nil
+			return false, examined < maxQueryCandidates && ctx.Err() == nil
 		}
 		offset, position, found = v.QueueOffset(), pos, true
 		return true, false
@@ -218,7 +222,7 @@ func (s *Transactions) FindHalf(ctx context.Context, topic, id string) (offset, 
 	return offset, position, found, nil
 }
 
-// List lists the oldest that are open, of one producer group or, with "", of all.
+// List returns the oldest open transactions of a producer group, or of all groups if group is empty.
 func (s *Transactions) List(group string, limit int) inspect.TransactionList {
 	n := s.store.Txn.Counts()
 	list := inspect.TransactionList{
