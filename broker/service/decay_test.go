@@ -105,12 +105,12 @@ func testDecayedRowLosesNoMessage(t *testing.T) {
 	if err := disk.Flip(sidecar, secondTagHash, 3); err != nil {
 		t.Fatal(err)
 	}
-	props := &PullRequest{Client: c, Group: "g", Topic: "decay", Subscription: "a", MaxMessages: 3}
-	if r := pullOnce(s, props); r.Code == core.CodeSuccess {
+	ask := &PullRequest{Client: c, Group: "g", Topic: "decay", Subscription: "a", MaxMessages: 3}
+	if r := pullOnce(s, ask); r.Code == core.CodeSuccess {
 		t.Fatalf("%d messages by a damaged index, next %d", r.Messages, r.NextBegin)
 	}
 	eventually(t, "the index is not made again",
-		func() bool { r := pullOnce(s, props); return r.Code == core.CodeSuccess && r.Messages == 3 })
+		func() bool { r := pullOnce(s, ask); return r.Code == core.CodeSuccess && r.Messages == 3 })
 }
 
 func eventually(t *testing.T, not string, done func() bool) {

@@ -709,7 +709,7 @@ func testNotify(t *testing.T) {
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	orders(t, s, c, 1)
-	props := func(poll int64) (bool, bool) {
+	ask := func(poll int64) (bool, bool) {
 		type both struct{ has, full bool }
 		ch := make(chan both, 1)
 		s.Pop.Notify(&pop.NotifyRequest{Client: c, Group: "g", Topic: "orders", QueueID: -1, PollMillis: poll},
@@ -722,15 +722,15 @@ func testNotify(t *testing.T) {
 		b := <-ch
 		return b.has, b.full
 	}
-	if has, full := props(0); !has || full {
+	if has, full := ask(0); !has || full {
 		t.Errorf("has %v, full %v", has, full)
 	}
 	popSome(t, s, popping(c, 1, invisible(50)))
-	if has, full := props(20_000); !has || full {
+	if has, full := ask(20_000); !has || full {
 		t.Errorf("when it came back: has %v, full %v", has, full)
 	}
 	ackAll(t, s, c, popSome(t, s, popping(c, 1)))
-	if has, full := props(50); has || full {
+	if has, full := ask(50); has || full {
 		t.Errorf("nothing is there: has %v, full %v", has, full)
 	}
 }

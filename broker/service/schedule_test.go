@@ -57,28 +57,28 @@ func testDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	for i, props := range [][]string{
+	for i, ask := range [][]string{
 		{"DELAY", "2"}, {"TIMER_DELAY_MS", "50"}, {"TIMER_DELIVER_MS", "soon"}, {"TIMER_DELAY_SEC", "1"},
 		{"DELAY", "1", "TIMER_DELAY_SEC", "3600"}, // a level wins
 		{"DELAY", "99"}, // the last level
 		{"TIMER_DELIVER_MS", "1"}, {"TIMER_DELAY_MS", "-5"}, {"DELAY", "0"},
 	} {
 		before := time.Now().UnixMilli()
-		if props[1] == "soon" {
-			props[1] = strconv.FormatInt(before+50, 10)
+		if ask[1] == "soon" {
+			ask[1] = strconv.FormatInt(before+50, 10)
 		}
-		h := asking("orders", strconv.Itoa(i), append(props, "own", "kept", "REAL_TOPIC", "elsewhere")...)
+		h := asking("orders", strconv.Itoa(i), append(ask, "own", "kept", "REAL_TOPIC", "elsewhere")...)
 		r := ok(t, send(t, s, c, h, "body"))
 		v := next(t, s, c, "orders", int64(i))
 		if string(v.Body()) != "body" || prop(v, "UNIQ_KEY") != "ID"+strconv.Itoa(i) || prop(v, "own") != "kept" ||
 			v.BornHost() != addr || v.QueueID() != 0 {
-			t.Errorf("%v: came as %q with %q", props, v.Body(), v.Properties())
+			t.Errorf("%v: came as %q with %q", ask, v.Body(), v.Properties())
 		}
-		if r.Due == 0 != (i >= 6) || r.QueueID != 0 || r.RecallHandle == "" != (r.Due == 0 || props[0] == "DELAY") {
-			t.Errorf("%v: result %+v", props, r)
+		if r.Due == 0 != (i >= 6) || r.QueueID != 0 || r.RecallHandle == "" != (r.Due == 0 || ask[0] == "DELAY") {
+			t.Errorf("%v: result %+v", ask, r)
 		}
 		if r.Due != 0 && (v.StoreTime() < r.Due || r.Due < before || prop(v, "REAL_TOPIC") != "orders") {
-			t.Errorf("%v: due at %d, came at %d, with %q", props, r.Due, v.StoreTime(), v.Properties())
+			t.Errorf("%v: due at %d, came at %d, with %q", ask, r.Due, v.StoreTime(), v.Properties())
 		}
 	}
 }
