@@ -39,15 +39,15 @@ func TestConfigurationNamesWhatIsWrong(t *testing.T) {
 		"console: {traceURL: 'http://t/trace'}":      "console.traceURL: \"http://t/trace\"; possible is an address with {traceId} in it",
 		"console: {traceURL: 't/{traceId}'}":         "console.traceURL",
 
-		"telemetry: {endpoint: 'here:4317'}":                     `telemetry.endpoint: "here:4317"; possible are http://host:port and https://host:port`,
+		"telemetry: {endpoint: 'here:4317'}":                     `telemetry.endpoint: "here:4317" must have the form http://host:port or https://host:port`,
 		"telemetry: {protocol: udp}":                             `telemetry.protocol: "udp"; possible are grpc, http`,
 		"telemetry: {sample: 1}":                                 "sample",
-		"telemetry: {endpoint: 'http://h/p', protocol: grpc}":    `telemetry.endpoint: "http://h/p"; with grpc there is no path`,
+		"telemetry: {endpoint: 'http://h/p', protocol: grpc}":    `telemetry.endpoint: "http://h/p" must not have a path when the protocol is grpc`,
 		"telemetry: {headers: {'a b': x}}":                       `telemetry.headers: "a b"; letters, digits, - and _ are possible`,
 		`telemetry: {headers: {k: "a\nb"}}`:                      "telemetry.headers.k: the value has a line break",
 		"trail: {otlp: {sample: 1.5}}":                           "trail.otlp.sample: 1.5; from 0 to 1 are possible",
 		"trail: {otlp: {sample: .nan}}":                          "trail.otlp.sample: NaN; from 0 to 1 are possible",
-		"trail: {otlp: {endpoint: ftp://h}}":                     `trail.otlp.endpoint: "ftp://h"; possible are http://host:port`,
+		"trail: {otlp: {endpoint: ftp://h}}":                     `trail.otlp.endpoint: "ftp://h" must have the form http://host:port`,
 		"trail: {otlp: {endpoint: 'http://h:1'}, engine: 'off'}": "trail.otlp.endpoint: the spans are made of the trail, and trail.engine is off",
 		"trail: {otlp: {endpoint: 'http://me:pw@h:1'}}":          "trail.otlp.endpoint",
 	} {

@@ -36,7 +36,7 @@ func TestCheckRejectsWhatANodeCannotStartWith(t *testing.T) {
 		"grpc.listen: :8080":                                                 "console.listen (127.0.0.1:8080) and grpc.listen (:8080) use the same port",
 		"alerts.receivers: [{type: webhook, url: 'http://h', language: fr}]": `invalid language "fr"`,
 		"debug.listen: :6060":                                                "not loopback",
-		"trail.keepFor: 10m":                                                 "keepFor 10m0s: at least 1h",
+		"trail.keepFor: 10m":                                                 "keepFor 10m0s: must be at least 1h",
 		"trail.engine: clickhouse://h:1/a-b":                                 `database "a-b"`,
 		"trail.engine: clickhouse://u:a@b/c@h":                               "%2F",
 		twoNodes:                                                             "no cluster key",
