@@ -1,5 +1,4 @@
-// Browser tests for states that a healthy broker does not produce, such as empty pages, errors and
-// 10,000 rows. They start mock/server.mjs themselves.
+// States that a healthy broker does not show, against mock/server.mjs: empty, failing, 10 000 rows. It starts the mock itself.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { after, before, describe, it } from 'node:test'
@@ -79,17 +78,17 @@ describe('states', () => {
       }))
   }
   it('an unknown message, topic, group and page are told apart from failures', async () => {
-    for (const [url, words] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'], ['/topics/nope', 'There is no topic nope'], ['/groups/nope', 'There is no consumer group nope'], ['/nope', 'Page not found']]) {
+    for (const [url, words] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'No message has this ID'], ['/topics/nope', 'There is no topic nope'], ['/groups/nope', 'There is no consumer group nope'], ['/nope', 'No such page']]) {
       await at('demo', url, (page) => page.getByText(words).first().waitFor())
     }
   })
   it('a failed search is not an empty one', () =>
     clean('demo', '/messages?tab=key&key=fail', async (page) => {
-      await page.getByText('matching messages may still exist').first().waitFor()
+      await page.getByText('this is not an empty answer').first().waitFor()
     }))
   it('what the trail cannot know is not “nothing”', () =>
     clean('demo', '/messages?topic=nope&from=1000000000000&to=1000000900000', async (page) => {
-      await page.getByText('Trail data is incomplete').first().waitFor()
+      await page.getByText('The trail cannot know').first().waitFor()
     }))
   it('hostile keys, tags, bodies and happenings are text', () =>
     clean('demo', `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`, async (page) => {
@@ -117,7 +116,7 @@ describe('states', () => {
       assert.ok(await page.locator('[data-test=send-go]').isDisabled())
       await page.locator('[data-test=send-delay]').fill('30')
       await page.locator('[data-test=send-go]').click()
-      await page.locator('[data-test=sent]', { hasText: 'after the delay' }).waitFor()
+      await page.locator('[data-test=sent]', { hasText: 'when its delay is over' }).waitFor()
       await shot(page, 'topic-sent')
     }))
   it('a group’s page names the slow member, and says what would help', () =>
@@ -201,7 +200,7 @@ describe('states', () => {
     }))
   it('what the first line counts is a list away', () =>
     clean('demo', '/', async (page) => {
-      await page.locator('[data-test=state] a', { hasText: '1 topic without consumers' }).click()
+      await page.locator('[data-test=state] a', { hasText: '1 topic nobody reads' }).click()
       await page.getByRole('row', { name: /audit-log/ }).waitFor()
       assert.equal(await page.getByRole('row', { name: /shipments/ }).count(), 0)
       await page.goBack()
@@ -268,9 +267,9 @@ describe('states', () => {
     }))
   it('a dead letter says why it died, and is edited and resent', () =>
     clean('demo', '/dlq/billing?reason=timeout&state=open', async (page, p) => {
-      await page.locator('[data-test=goes]').filter({ hasText: 'The oldest expires at' }).waitFor()
+      await page.locator('[data-test=goes]').filter({ hasText: 'The oldest is deleted at' }).waitFor()
       await page.locator('.vt-body [role=row]').first().click()
-      await page.getByText('the last delivery was not acknowledged in time').waitFor()
+      await page.getByText('not acknowledged in time at the last delivery').waitFor()
       await shot(page, 'dead-panel')
       await page.locator('[data-test=resend-edited]').click()
       const go = page.locator('[data-test=edit-go]')
@@ -422,7 +421,7 @@ describe('states', () => {
     }))
   it('a missing receiver is a visible warning', () =>
     clean('empty', '/alarms', async (page) => {
-      await page.locator('[data-test=silent][role=alert]', { hasText: 'Alerts are not being sent' }).waitFor()
+      await page.locator('[data-test=silent][role=alert]', { hasText: 'No alarm is sent' }).waitFor()
       await shot(page, 'alarms-silent')
     }))
   it('a read-only console says why its buttons are off, and sends nothing', () =>
@@ -431,11 +430,9 @@ describe('states', () => {
       page.on('request', (r) => r.method() === 'POST' && sent++)
       const button = page.locator('[data-test=resend-all]')
       await button.waitFor()
-      // The button is disabled before the reason has loaded.
-      await page.locator('[data-test=resend-all][title*="console.actions is false"]').waitFor()
+      await page.locator('[data-test=resend-all][title*="console.actions is false"]').waitFor() // it is off before it is known why
       assert.equal(await button.getAttribute('aria-disabled'), 'true')
-      // The disabled button still responds with the reason.
-      await button.click({ force: true })
+      await button.click({ force: true }) // it can be reached, and says why
       await page.locator('.toast', { hasText: 'console.actions is false' }).waitFor()
       assert.equal(await page.locator('[data-test=dialog]').count(), 0)
       assert.equal(sent, 0)
@@ -472,8 +469,7 @@ describe('states', () => {
         const { frames, slow } = await page.evaluate(scroll)
         console.log(`${url}: ${frames} frames while scrolling, slowest ${Math.round(slow)} ms`)
         assert.ok((await page.locator('.vt-body [role=row]').count()) < 120, 'only what is seen is drawn')
-        // Frame timings are only meaningful on an idle machine.
-        if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`)
+        if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`) // means something on an idle machine only
         await shot(page, 'many-' + url.slice(1).split('?')[0])
       })
     }

@@ -1,4 +1,4 @@
-// Mock alerts: two firing, one pending and two resolved.
+// Alarms for the mock: one that a person looks after, one in a topic with a hostile name, one over.
 import { hostile, makeGroup, makeHappenings, minute } from './data.mjs'
 
 const rules = [
@@ -10,7 +10,7 @@ const rules = [
 ]
 const title = Object.fromEntries(rules.map(([id, , words]) => [id, words]))
 const severity = Object.fromEntries(rules.map(([id, s]) => [id, s]))
-const acted = {} // by alert ID
+const acted = {} // by alarm
 const actedOn = (id) => (acted[id] ??= { acknowledged: null, muted: null, moments: [] })
 
 function alarm(w, now, id, rule, state, group, value, ago, lasted = 0) {
@@ -38,7 +38,7 @@ const ruleOf = (list) => ([id, s, words, unit, threshold, holdMillis]) => {
 
 export const firing = (w, now) => all(w, now).filter((a) => a.state === 'firing').map(line)
 
-/** Returns the alert list. An empty broker has no alerts and no receivers. */
+/** Without messages nothing is wrong, and nobody would be told. */
 export function alarms(w, now) {
   const list = w.messages.length ? all(w, now) : []
   const of = (state) => list.filter((a) => a.state === state).map(line)

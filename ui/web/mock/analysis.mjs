@@ -1,4 +1,4 @@
-// Mock comparisons, heat maps and dead-letter causes.
+// Comparisons, heat maps and causes of dead letters, made up.
 import { hostile, makeLetters } from './data.mjs'
 
 const looked = (q, now, share = 1) => ({ fromMicros: Number(q.get('from') || 0), toMicros: Number(q.get('to') || now * 1000), messagesStored: share < 1 ? 104_200_311 : 41_877, messages: share < 1 ? 49_980 : 41_877, moments: share < 1 ? 8 : 1, topics: 7, topicsOf: 7, share, rowsRead: 812_004, elapsedMicros: 412_000 })

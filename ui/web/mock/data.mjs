@@ -1,5 +1,4 @@
-// Mock data for a demo shop: topics, groups, clients and messages. It is deterministic for a given
-// start time, and follows openapi.json.
+// A demo shop, the same for the same start time: topics, groups, clients, messages. Shapes are openapi.json's.
 export function random(seed) {
   let a = seed >>> 0
   return () => {
@@ -110,8 +109,7 @@ export function makeGroups(state, now) {
 export function makeGroup(name, state, now) {
   const expression = name === 'billing' ? 'paid || refunded' : name === 'fraud' ? 'created' : '*'
   const list = Array.from({ length: members[name] }, (_, i) => member(name, i, now, reads[name].map((t) => sub(t, name === 'fraud' && i === 2 ? 'created || paid' : expression))))
-  // Two processes share one client ID.
-  const sharedClientIds = name === 'search-index' ? [list[0].clientId] : undefined
+  const sharedClientIds = name === 'search-index' ? [list[0].clientId] : undefined // two processes, one ID
   if (sharedClientIds) list[1].clientId = list[0].clientId
   const online = list.length > 0
   const queues = reads[name].flatMap((topic) =>
@@ -130,7 +128,7 @@ export function makeGroup(name, state, now) {
   }
 }
 
-/** Returns a group's dead letters, newest first. Every fifth one has been resent. */
+/** Dead letters of a group, newest first; every fifth was resent. */
 export function makeLetters(state, now, group) {
   const own = state.messages.filter((_, i) => i % 11 === 3).slice(-260).reverse()
   return own.map((m, i) => ({
@@ -139,7 +137,7 @@ export function makeLetters(state, now, group) {
   }))
 }
 
-/** Returns the open transactions, oldest first. */
+/** Half messages that nobody decided, oldest first. */
 export function makeHalves(state, now) {
   const own = state.messages.filter((m) => m.type === 'transaction').slice(-14)
   return own.map((m, i) => ({
@@ -159,7 +157,7 @@ export function makeClients(state, now) {
   return out
 }
 
-/** Returns one client with its settings and subscriptions. */
+/** One client with what it told and was given. */
 export function makeClient(client, state, now) {
   const groups = makeGroups(state, now).filter((g) => client.consumerOf.includes(g.name))
   const consumes = groups.map((g) => ({ group: g.name, consumeType: g.consumeType, model: g.model, fromWhere: 'CONSUME_FROM_LAST_OFFSET', subscriptions: g.subscriptions }))
@@ -202,10 +200,7 @@ export function makePoint(at) {
   return { at, systemIn: 27, in: Math.round(incoming * stall), out: Math.round(incoming * 2.2 * stall + 60 * Math.sin(at / 900)), bytesIn: Math.round(incoming * stall * 1390), bytesOut: Math.round(incoming * 2.2 * stall * 1390), lag: Math.round(64_000 + 9000 * Math.sin(at / 190_000) + (at % (15 * minute)) / 90) }
 }
 
-/**
- * Returns rates as the server does: one series per step, split by topic and group only if either is
- * specified.
- */
+/** As the server does it: one series per step, and one per topic and group only when either is named. */
 export function makeRates(from, to, step, topic, group) {
   const all = allRates(from, to, step, topic, group)
   if (topic || group) return all

@@ -1,4 +1,4 @@
-// Mock consumer activity and group check reports.
+// What a group's members do, and reports of checks, as the server decides them.
 import { hostile, makeGroup, minute } from './data.mjs'
 import { makeFindings } from './findings.mjs'
 
@@ -8,10 +8,7 @@ const time = (how, median, p99 = 0) => ({ how, lowMicros: median, medianMicros: 
 
 const silent = [say('topic-never', 'stock_levels is empty. It was created 2 h ago.', { topic: 'stock_levels', time: '2 h' }), say('topic-twin', 'orders has almost the same name as stock_levels, and holds 1,204 messages.', { topic: 'stock_levels', other: 'orders', messages: '1 204' })]
 
-/**
- * Returns consumer activity. The last consumer of shipping is slow, audit is offline, and the trail
- * query for mailer fails.
- */
+/** The last member of a group is slow, of audit nobody is online, and mailer's trail is gone. */
 export function makeWork(w, now, name, from, to, zh) {
   const group = makeGroup(name.startsWith('tenant-') || name === 'TOOLS_CONSUMER' ? 'mailer' : name, w, now)
   const list = group.members.slice(0, group.sharedClientIds ? 1 : undefined).map((m, i) => {
@@ -49,7 +46,7 @@ export function makeReport(w, now, name, i = 0) {
   return { id: `r${i}`, group: name, at: now - i * 60 * minute, by: 'ann', abnormalItems: 2, faultedMembers: 1, unknownItems: 1, online: true, messageAccumulation: true, subscriptionConsistency: true, duplicateClientId: false, differentConsumerType: false, items: list, subscriptions: [], members, membersOmitted: 0 }
 }
 
-/** Handles GET requests under /groups/NAME. */
+/** GET below /groups/NAME. */
 export function ofGroup(w, now, name, part, id, q, zh) {
   if (part === 'work') return makeWork(w, now, name, Number(q.get('from')), Number(q.get('to')), zh)
   if (part === 'check') return { ...makeReport(w, now, name), id: '' }

@@ -1,6 +1,5 @@
-// A mock console server that needs no broker:
-// node mock/server.mjs [--port 8090] [--mode demo|empty|error|many] [--dist dist]
-// The cookie mock=MODE overrides the mode per browser, so that all tests can share one process.
+// The console's server without a broker: `node mock/server.mjs [--port 8090] [--mode demo|empty|error|many] [--dist dist]`.
+// A cookie `mock=MODE` changes the mode for one browser, so that a test needs one process.
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
@@ -49,10 +48,7 @@ function search(w, q) {
   return { answer, reason, messages: page, next: all.filter((m) => m.index < before).length > limit ? String(page.at(-1).index) : undefined, rowsRead: w.messages.length * 11, bytesRead: w.messages.length * 1431, elapsedMicros: 38_200, histogram: histogram(all, from, to) }
 }
 
-/**
- * Returns the messages stored since the previous response. `after` is the message count at that
- * time.
- */
+/** What a topic got since the last answer; after is how many messages there were. */
 function tail(w, topic, q) {
   const since = q.get('after') ? w.messages.slice(Number(q.get('after'))) : w.messages.slice(-200)
   const mine = since.filter((m) => m.topic === topic)
@@ -152,7 +148,7 @@ function answer(url, w, now, language) {
   if (name === 'overview') return overview(w, now)
   if (name === 'findings') {
     const group = q.get('group') && answer(new URL(`/api/v1/groups/${encodeURIComponent(q.get('group'))}`, url), w, now, language)
-    if (group && !group.name) return group // not found
+    if (group && !group.name) return group // it does not exist
     const { lagMessages, worst } = group ? { lagMessages: group.lagMessages, worst: [group] } : overview(w, now)
     return { ...makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh'), snapshot: { lagMessages, groups: worst } }
   }
@@ -193,7 +189,7 @@ function answer(url, w, now, language) {
   return problem(404, 'No such endpoint', url.pathname, 'see /api/v1/openapi.json')
 }
 
-/** Partial key search. order-8841 was rejected, and billing dead-lettered order-4711. */
+/** Order 8841 was refused; billing gave order-4711 up. */
 function find(empty, what, now) {
   const known = [{ key: 'order-8841', how: 'refused', topic: 'orders', atMicros: (now - 12 * minute) * 1000, text: 'code 13: the message body size over max value, 4 194 304 bytes' }, { key: 'order-4711', how: 'dead', topic: 'payments', atMicros: (now - 50 * minute) * 1000, text: '' }]
   const keys = empty ? [] : known.filter((k) => k.key.includes(what))
@@ -201,7 +197,7 @@ function find(empty, what, now) {
   return { what, answer: keys.length + tags.length ? 'found' : 'nothing', fromMicros: (now - 24 * 60 * minute) * 1000, toMicros: now * 1000, keys, tags, guessed: /^[0-9]+$/.test(what) ? [`order-${what}`, `pay-${what}`] : [] }
 }
 
-/** Returns a key's timeline. The mock only includes rejected sends. */
+/** A key's way: what was refused is all that the mock knows. */
 function journey(empty, key, now) {
   const refused = find(empty, key, now).keys.filter((k) => k.key === key && k.how === 'refused')
   const stops = refused.map((k) => ({ kind: 'refused', atMicros: k.atMicros, gapMicros: 0, id: '', topic: k.topic, tag: '', producer: '10.0.0.11@4712#18446', copies: 0, text: k.text, verdicts: null }))
@@ -269,7 +265,7 @@ const access = (empty, now) => ({
   refused: empty ? [] : [{ at: now - 4000, addr: '10.0.0.7', text: 'the request is not signed: this broker has access control on, give the client an access key and its secret', count: 1204 }],
 })
 
-/** Signs in. The only valid secret is "right". */
+/** The secret is right. */
 function sendSession(req, res, url, needed, inside) {
   const told = (name) => sendJson(res, { needed, name, mayChange: name !== '' })
   const cookie = (value) => res.setHeader('set-cookie', `inside=${value}; Path=/`)

@@ -1,4 +1,4 @@
-// API calls for users and permissions.
+// Users, and what they may do.
 import { useQuery } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { get, post } from './client'

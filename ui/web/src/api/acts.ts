@@ -1,4 +1,4 @@
-// API calls that change broker state, and the queries for the lists they act on.
+// What the console does, and the lists that go with it.
 import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { get, post, type Params } from './client'
@@ -6,11 +6,11 @@ import type { Actions, Alarms, Cancelled, DeadLetters, Incident, ResendChanged, 
 
 const enc = encodeURIComponent
 
-/** Reports whether the console may make changes, and if not, why. This only changes on restart. */
+/** Whether anything may be changed here, and why not. It changes with a restart only. */
 export const actionsQuery = queryOptions({ queryKey: ['actions'], staleTime: 60_000, queryFn: ({ signal }) => get<Actions>('/actions', {}, signal) })
 export const useActions = () => useQuery(actionsQuery)
 
-/** Returns a function that refetches everything except message bodies. Call it after an action. */
+/** After an act nothing that is shown may be old. */
 export function useFresh() {
   const client = useQueryClient()
   return () => void client.invalidateQueries({ predicate: (q) => q.queryKey[0] !== 'body' })
@@ -26,7 +26,7 @@ export function letters(group: string, filter: LetterFilter, limit: number, befo
   return get<DeadLetters>(lettersPath(group), { ...(filter as Params), limit, before }, signal)
 }
 
-/** Loads dead letters page by page. Polling stops once more than one page is loaded. */
+/** The first part is asked for again now and then; with more parts on the page that is left to the person. */
 export function useLetters(group: string, filter: LetterFilter) {
   const every = useEvery(5000)
   return useInfiniteQuery({

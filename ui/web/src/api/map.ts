@@ -1,4 +1,4 @@
-// Query for the message flow map.
+// The map of producers, topics and consumer groups.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import type { Range } from '../lib/range'
 import { micros } from './analysis'

@@ -1,5 +1,4 @@
-// Aliases for the schemas in openapi.json. Some keep the API's older terms: an Alarm is an alert,
-// and a MessageLife is a message's lifecycle.
+// Names for the shapes of openapi.json.
 import type { components } from './schema'
 
 type S = components['schemas']

@@ -1,4 +1,4 @@
-// The keyboard shortcut list, opened with "?".
+// ?: the list of keys, in a panel that hides nothing.
 import { Drawer } from '@mantine/core'
 import { useT } from '../i18n'
 

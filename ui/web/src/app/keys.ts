@@ -1,5 +1,4 @@
-// A single global keyboard listener. Each key goes to the most recently registered map that handles
-// it.
+// One listener for the keyboard. The last registered map that knows a key gets it.
 import { useEffect, useRef } from 'react'
 
 export type KeyMap = Record<string, (e: KeyboardEvent) => void>

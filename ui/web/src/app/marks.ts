@@ -1,13 +1,10 @@
-// Hooks that decide which changes are marked on a page's charts.
+// What the charts of a page are about: they mark what changed there.
 import { useLocation, useParams } from '@tanstack/react-router'
 import { useEffect, useId, useMemo, useSyncExternalStore } from 'react'
 import type { About } from '../api/changes'
 import { store } from './store'
 
-/**
- * Returns the topic or group of the current page (neither on the overview), or undefined if the
- * page's charts have no markers.
- */
+/** A topic's or a group's page, or the overview; undefined: a page whose charts have no marks. */
 export function useAbout(): About | undefined {
   const { topic, group } = useParams({ strict: false }) as { topic?: string; group?: string }
   const { pathname } = useLocation()
@@ -17,9 +14,7 @@ export function useAbout(): About | undefined {
 
 const shown = store<{ ids: string[] }>({ ids: [] })
 
-/**
- * Reports whether this is the first chart on the page. Only that chart shows the list of changes.
- */
+/** Whether this chart is the first of its page: the list of changes stands there, once. */
 export function useFirst(): boolean {
   const id = useId()
   useEffect(() => {

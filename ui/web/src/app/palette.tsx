@@ -1,4 +1,4 @@
-// The command palette, opened with Ctrl+K.
+// Ctrl+K: go to, run.
 import { Modal, useMantineColorScheme } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { useId, useState } from 'react'

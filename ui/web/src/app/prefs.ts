@@ -1,5 +1,4 @@
-// User preferences (language, time zone, sidebar width). They are kept in localStorage, not in the
-// URL.
+// What belongs to the person and not to the address: language, zone, width of the rail. Kept in this browser.
 import { useSyncExternalStore } from 'react'
 import type { Zone } from '../lib/time'
 import { store } from './store'
@@ -24,7 +23,7 @@ prefs.subscribe(() => {
   try {
     localStorage.setItem(where, JSON.stringify(prefs.get()))
   } catch {
-    // Storage may be unavailable. Preferences then last until the page is reloaded.
+    // a browser that keeps nothing still works
   }
 })
 

@@ -1,5 +1,4 @@
-// The time range picker. Presets are relative; absolute bounds accept ISO dates, clock times and
-// Unix timestamps.
+// Time range: presets stay relative; absolute ends take ISO, clock times and epochs.
 import { Popover } from '@mantine/core'
 import { useState } from 'react'
 import { useT, type Dictionary } from '../i18n'

@@ -1,4 +1,4 @@
-// Routes. Search parameters are plain text rather than JSON, to keep links readable.
+// Addresses. Search parameters stay plain text, so that a link can be read.
 import { Outlet, createRootRoute, createRoute, createRouter } from '@tanstack/react-router'
 import { Answer } from '../parts/answer'
 import { useT } from '../i18n'

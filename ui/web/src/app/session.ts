@@ -1,4 +1,4 @@
-// The sign-in session. Without access control, no sign-in is required.
+// Who uses the page. Without access control everybody may, and nothing of this is seen.
 import { useSyncExternalStore } from 'react'
 import { get, post, unsigned } from '../api/client'
 import type { Session } from '../api/types'
@@ -11,10 +11,7 @@ const session = store<State>({ known: false, needed: false, name: '' })
 
 const take = (s: Session) => session.set({ known: true, needed: s.needed, name: s.name })
 
-/**
- * Loads the session once at startup. If that fails, the app still renders and each page shows its
- * own error.
- */
+/** Asked once at the start; where it cannot be asked the pages say so. */
 export const look = () => get<Session>('/session').then(take, () => session.set({ known: true }))
 
 unsigned.told = () => session.set({ known: true, needed: true, name: '' })

@@ -1,4 +1,4 @@
-// The app layout: sidebar, top bar and page content.
+// The frame: rail, the only bar, the page.
 import { useRouterState } from '@tanstack/react-router'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useOverview } from '../api/queries'

@@ -1,5 +1,4 @@
-// URL state. Everything that a user might share in a link is stored in plain-text search
-// parameters.
+// The address is the state: all that a person would share is in it, as plain text parameters.
 import { useNavigate, useSearch } from '@tanstack/react-router'
 import { useCallback, useMemo } from 'react'
 import { fromUrl, resolve, toUrl, type Range } from '../lib/range'
@@ -32,7 +31,7 @@ export function useUrl(): [UrlParams, SetUrl] {
   return [params, set]
 }
 
-/** Returns the parameters that are preserved when navigating between pages: the time range. */
+/** What goes along from page to page: the time range. */
 export const carried = (p: UrlParams): UrlParams => ({ last: p.last, from: p.from, to: p.to })
 
 export function useRange() {
@@ -43,7 +42,7 @@ export function useRange() {
   return { range, setRange, resolved: () => resolve(range, now()) }
 }
 
-/** Returns the current URL with the range converted to absolute times. */
+/** This page's address with the range as it is at this moment. */
 export function fixedLink(range: Range): string {
   const url = new URL(location.href)
   url.searchParams.delete('last')

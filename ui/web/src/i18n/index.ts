@@ -1,5 +1,4 @@
-// The shape of a catalog. The Chinese catalog has the same type, so a missing key is a compile
-// error.
+// Both languages are whole: zh is typed as en's shape, so that a missing key does not compile.
 import { useSyncExternalStore } from 'react'
 import { prefs } from '../app/prefs'
 import { en } from './en'

@@ -1,4 +1,4 @@
-// Helpers for displaying and entering access policies.
+// What a policy says, in one line.
 import type { AccessPolicy } from '../api/types'
 
 type Words = { not: string; from: (where: string) => string }
@@ -8,5 +8,5 @@ export function policyText(p: AccessPolicy, w: Words): string {
   return `${p.deny ? w.not + ' ' : ''}${p.actions.join(', ')} ${p.resource}${from}`
 }
 
-/** Splits a list of addresses or networks on whitespace and commas. */
+/** Addresses and networks, as a person separates them. */
 export const places = (text: string) => text.split(/[\s,]+/).filter(Boolean)

@@ -1,7 +1,5 @@
+// Who belongs to a consumer group. Pure.
 import type { Group } from '../api/types'
 
-/**
- * Counts a group's consumers by client ID. Queues are assigned per ID, so processes that share one
- * count once.
- */
+/** Queues are shared out among client IDs: two processes with one ID are one member. */
 export const membersOf = (g: Group) => new Set(g.members.map((m) => m.clientId)).size

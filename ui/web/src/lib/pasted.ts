@@ -1,10 +1,7 @@
-// Cleans up pasted text in the same way as the server's parse package.
+// Cleans up pasted text, as the server's package parse does. Pure.
 const wrapping = /^[\s\p{Cf}"'`“”‘’[\],;，；]+|[\s\p{Cf}"'`“”‘’[\],;，；]+$/gu
 
-/**
- * Strips surrounding whitespace, invisible characters, quotes and separators, and replaces
- * lookalike characters with ASCII.
- */
+/** Removes surrounding blanks, invisible characters, quotes and separators, and replaces lookalikes with ASCII. */
 export function unwrap(text: string): string {
   return text.replace(/：/g, ':').replace(/−/g, '-').replace(/[\u00a0\u202f\u3000]/g, ' ').replace(wrapping, '')
 }

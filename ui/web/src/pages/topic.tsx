@@ -1,4 +1,4 @@
-// /topics/$topic: a topic's queues, rates, latest messages and consumer groups.
+// /topics/$topic: queues, rates, newest messages, groups on one page.
 import { useParams } from '@tanstack/react-router'
 import { useCallback, useMemo, useState } from 'react'
 import { path } from '../api/client'
@@ -51,10 +51,7 @@ export function TopicPage() {
   return <Loaded query={query}>{(data) => <Known topic={data} updatedAt={query.dataUpdatedAt} />}</Loaded>
 }
 
-/**
- * Apache RocketMQ attributes that Contrail ignores, each with the value that matches Contrail's
- * behavior.
- */
+/** Attributes of Apache RocketMQ that have no effect here, with the value that matches our behavior. */
 const harmless: Record<string, string> = { 'cleanup.policy': 'DELETE', 'queue.type': 'SimpleCQ', 'reserve.time': '-1' }
 
 const tabIds = ['overview', 'messages', 'live', 'groups'] as const
@@ -97,7 +94,7 @@ function Known({ topic, updatedAt }: { topic: Topic; updatedAt: number }) {
   )
 }
 
-/** Warns about similarly named topics. A topic without consumers may be the result of a typo. */
+/** A topic that nobody reads may be one that was meant to be called otherwise. */
 function Twin({ name }: { name: string }) {
   const t = useT()
   const others = alike(name, useNames(true).topics)

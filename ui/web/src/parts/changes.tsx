@@ -1,5 +1,4 @@
-// The notes below a chart: when its trend started, the changes around that time, and the list of
-// all marked changes.
+// Below a chart: since when it is as it is, what stands next to that moment, and the changes that the chart marks, as a list.
 import type { Change, SeriesOnset, WhatChanged } from '../api/changes'
 import { useT } from '../i18n'
 import { count, shorten } from '../lib/format'
@@ -19,20 +18,20 @@ export function Since({ onset, error, children }: { onset?: SeriesOnset; error: 
   )
 }
 
-/** Renders a change with links to its alert, topic and group. */
+/** A change with links to what it is about. */
 export function Words({ change: c }: { change: Change }) {
   const text = c.detail.alarm ? <Go to="/alarms/$id" params={{ id: c.detail.alarm }}>{c.summary}</Go> : c.summary
   return <>{text}{c.topic && <> · <TopicName name={c.topic} /></>}{c.group && <> · <GroupName name={c.group} /></>}</>
 }
 
-/** Links the keys of rejected messages to their timelines. */
+/** Keys of messages that were refused, with a link to each one's way. */
 export function Keys({ detail }: { detail: Record<string, string> }) {
   const t = useT()
   const keys = (detail.keys ?? '').split(' ').filter(Boolean)
   return <>{keys.slice(0, 3).map((key) => <span key={key}> <Go to="/keys/$key" params={{ key }} title={t.overview.keyOf}>{shorten(key, 40)}</Go></span>)}</>
 }
 
-/** Shows each queue's offset before and after a reset. */
+/** From where to where a reset moved each queue. */
 export function Offsets({ detail }: { detail: Record<string, string> }) {
   const t = useT()
   if (!detail.queues || !detail.offsets) return null

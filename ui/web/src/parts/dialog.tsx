@@ -1,4 +1,4 @@
-// Building blocks for action dialogs.
+// A dialog for acts: what will happen, then progress, then what came of it. Reading never needs one.
 import { Modal } from '@mantine/core'
 import { useId, type ReactNode } from 'react'
 import { ApiError } from '../api/client'
@@ -17,7 +17,7 @@ export function Dialog({ title, close, children, acts, size = 620, busy = false 
   )
 }
 
-/** A button that changes broker state. In a read-only console it is disabled and explains why. */
+/** A button that acts. Where nothing may be changed it says why instead. */
 export function Act({ onClick, children, primary, disabled, danger, test }: { onClick: () => void; children: ReactNode; primary?: boolean; disabled?: boolean; danger?: boolean; test?: string }) {
   const t = useT()
   const id = useId()
@@ -34,7 +34,7 @@ export function Act({ onClick, children, primary, disabled, danger, test }: { on
   )
 }
 
-/** Buttons that copy the action as a CLI or curl command. */
+/** The same act as a command and as a call, to copy. */
 export function AsToo({ cli, path, body }: { cli?: string; path: string; body: unknown }) {
   const t = useT()
   return (
@@ -45,7 +45,7 @@ export function AsToo({ cli, path, body }: { cli?: string; path: string; body: u
   )
 }
 
-/** Shows an action's error inline. */
+/** Why an act failed, beside it. */
 export function Failed({ error }: { error: unknown }) {
   const t = useT()
   if (!error) return null
@@ -57,7 +57,7 @@ export function Failed({ error }: { error: unknown }) {
   )
 }
 
-/** An input in which the user types a name to confirm a destructive action. */
+/** The act is possible when the name was typed. */
 export function TypeName({ name, value, change }: { name: string; value: string; change: (v: string) => void }) {
   const t = useT()
   return (

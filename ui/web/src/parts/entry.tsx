@@ -1,14 +1,14 @@
-// A text input with inline validation.
+// An input that says what is wrong with what was typed.
 import { useId } from 'react'
 
 type Props = {
   label: string
-  hint?: string // describes the valid values
+  hint?: string // what is possible
   value: string
   change: (v: string) => void
   wrong?: string
-  note?: string // shows how the input was interpreted
-  beside?: boolean // puts the label beside the input instead of above it
+  note?: string // what was understood
+  beside?: boolean // the label stands before the input, not above it
   numeric?: boolean
   test?: string
 }

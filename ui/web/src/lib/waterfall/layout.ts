@@ -1,10 +1,10 @@
-// Lays out the waterfall's lanes and items as pixel boxes.
+// Lanes and items to boxes. Pure, so that it can be tested and timed.
 import type { Item, Lane, Model } from './model'
 import { scale, type Interval, type Mode, type Scale } from './scale'
 
 export const rowHeight = 24
 export const lanePad = 5
-export const top = 26 // height of the time axis
+export const top = 26 // the time axis
 
 export type Label = { text: string; x: number; inside: boolean }
 export type Box = { item: Item; x: number; y: number; w: number; label?: Label }
@@ -17,10 +17,7 @@ const letter = 6
 const wideLetter = 12
 export const textWidth = (s: string) => Array.from(s).reduce((n, c) => n + (c.charCodeAt(0) > 0x2e80 ? wideLetter : letter), 0)
 
-/**
- * Returns the intervals that must not be collapsed. For waits, leader terms and ongoing items, only
- * the endpoints count.
- */
+/** What is work takes its length; of a wait, of a leader's time and of what goes on only the ends count. */
 export function busy(model: Model): Interval[] {
   return model.lanes.flatMap((l) =>
     l.items.flatMap((i) => (i.shape === 'hatch' || i.what === 'led' || i.open ? [{ from: i.from, to: i.from }, { from: i.to, to: i.to }] : [{ from: i.from, to: i.to }])),
@@ -55,10 +52,7 @@ function laneBox(lane: Lane, s: Scale, y: number, h: number, width: number, text
   return { lane, y, h, boxes, note }
 }
 
-/**
- * Places each label inside its bar, or to the right if there is space. Waits are labeled only
- * inside, except for leaderless periods.
- */
+/** A label goes into its bar, else to the right of it when nothing is there. Waits are told only inside, but that nobody led always. */
 function labels(row: Box[], width: number, texts: Texts) {
   const marks = row.toSorted((a, b) => a.x - b.x)
   const inner = marks.filter((b) => b.item.shape === 'bar' || b.item.shape === 'diamond')

@@ -1,4 +1,4 @@
-// The user panel, and the dialogs that create and delete users.
+// One user: its policies, and what can be done with it.
 import { useState } from 'react'
 import { accessPath, changeAccess } from '../../api/access'
 import { useFresh } from '../../api/acts'
@@ -9,7 +9,7 @@ import { Act, AsToo, Dialog, Failed, TypeName } from '../../parts/dialog'
 import { Panel } from '../../parts/panel'
 import { Copy } from '../../parts/small'
 
-/** Returns a function that changes a user, along with the state of the last request. */
+/** Does something with a user, and keeps what came of it. */
 function useChange(user: string) {
   const fresh = useFresh()
   const [state, setState] = useState<{ busy: boolean; error?: unknown; secret?: string; done?: boolean }>({ busy: false })
@@ -61,10 +61,7 @@ export function CreateDialog({ close }: { close: () => void }) {
   )
 }
 
-/**
- * Shows a user's policies and actions. `readOnly` is set in observe mode, where the console has no
- * sign-in.
- */
+/** fixed: nobody signs in to the page yet, so it changes nobody. */
 export function User({ user: u, fixed, close }: { user: AccessUser; fixed: boolean; close: () => void }) {
   const t = useT()
   const w = t.access

@@ -1,4 +1,4 @@
-// The Rules tab: each rule's condition and how often it has fired.
+// What is looked for: each rule with its condition, and how often it found something.
 import { useMemo } from 'react'
 import type { AlarmRule } from '../../api/types'
 import { useUrl } from '../../app/url'

@@ -1,4 +1,4 @@
-// /clients: all connections, with their producer and consumer groups.
+// /clients: every connection, what it produces for and consumes for.
 import { useMemo, useState } from 'react'
 import { useClients, useOverview } from '../../api/queries'
 import type { Client } from '../../api/types'

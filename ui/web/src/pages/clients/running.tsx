@@ -1,4 +1,4 @@
-// Queries a consumer for its runtime status: queues, throughput and thread stacks.
+// What a consumer is doing, as it says itself: its queues, how fast it is, the stacks of its threads.
 import { useState } from 'react'
 import { running } from '../../api/acts'
 import type { Client, Running } from '../../api/types'

@@ -1,5 +1,4 @@
-// A client's settings: those sent to a gRPC client, or those reported in a remoting client's
-// heartbeat.
+// What a client told of itself and was told: a gRPC client's settings, what a remoting client says of its groups.
 import type { ReactNode } from 'react'
 import { useClient } from '../../api/queries'
 import type { Backoff, Client, ClientSettings, Consuming, Subscription } from '../../api/types'
@@ -88,10 +87,7 @@ function Topics({ names, omitted }: { names: string[]; omitted: number }) {
   )
 }
 
-/**
- * Shows a client's settings for one group. Only the remoting protocol reports the type, model and
- * start position, so these appear only if `reported` is set.
- */
+/** What a heartbeat says of one group; own: in the client's words, where nothing is made up for a protocol that does not say it. */
 function Says({ of: g, own }: { of: Consuming; own: boolean }) {
   const t = useT()
   const w = t.clients

@@ -1,10 +1,10 @@
-// Resend options: a canary message, a rate limit and a failure limit.
+// How careful a resend is: the first letter as a test, a pace, and when to stop.
 import { useId } from 'react'
 import { useT } from '../../i18n'
 
 export type Care = { first: boolean; perSecond: string; failures: string }
 
-/** Returns the default options. The canary and the failure limit apply from 10 dead letters up. */
+/** One letter is a test by itself. */
 export const careFor = (letters: number): Care => ({ first: letters >= 10, perSecond: '', failures: letters >= 10 ? '10' : '' })
 
 const whole = (text: string) => /^\d{0,6}$/.test(text.trim())

@@ -1,5 +1,4 @@
-// Notes on handled dead letters. They are stored as changes to the group's dead-letter topic, so
-// they also appear on charts.
+// Notes on dead letters that somebody has handled. They are changes of the group's dead-letter topic, so charts show them, too.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { Change, WhatChanged } from '../../api/changes'
@@ -9,7 +8,7 @@ import { useT } from '../../i18n'
 import { Act, Dialog, Failed } from '../../parts/dialog'
 import { Time } from '../../parts/small'
 
-const kept = 7 * 86400e3 // ms
+const kept = 7 * 86400e3 // ms that are looked back
 const shown = 3
 const topicOf = (group: string) => `%DLQ%${group}`
 
@@ -26,7 +25,7 @@ export function Notes({ group }: { group: string }) {
   )
 }
 
-/** A button that adds a note. `about` describes the dead letters that the note applies to. */
+/** about says which letters the note is about. */
 export function NoteAct({ group, about }: { group: string; about: string }) {
   const t = useT()
   const w = t.dead.notes
@@ -36,11 +35,9 @@ export function NoteAct({ group, about }: { group: string; about: string }) {
   const close = () => (setText(undefined), setError(undefined))
   const save = async () => {
     try {
-      // The server accepts at most 512 bytes.
-      await post('/changes', { topic: topicOf(group), group, text: `${about.slice(0, 40)}: ${text!.trim()}` })
+      await post('/changes', { topic: topicOf(group), group, text: `${about.slice(0, 40)}: ${text!.trim()}` }) // at most 512 bytes
       close()
-      // Give the note time to reach the trail.
-      setTimeout(() => void client.invalidateQueries({ queryKey: ['letter-notes'] }), 3000)
+      setTimeout(() => void client.invalidateQueries({ queryKey: ['letter-notes'] }), 3000) // the trail has it then
     } catch (e) {
       setError(e)
     }

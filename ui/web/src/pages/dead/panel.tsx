@@ -1,4 +1,4 @@
-// The side panel for a dead letter: its details and delivery status.
+// A picked dead letter: its facts, and where its message is now.
 import type { ReactNode } from 'react'
 import { useLife } from '../../api/queries'
 import type { DeadLetter } from '../../api/types'

@@ -1,4 +1,4 @@
-// The resend dialog: confirmation, progress, then the result for each dead letter.
+// The dialog that gives dead letters to their group again: what will happen, how far it is, what came of each.
 import { useEffect, useRef, useState } from 'react'
 import { letters, lettersPath, resend, useFresh, type LetterFilter, type LetterRef } from '../../api/acts'
 import { get } from '../../api/client'
@@ -14,7 +14,7 @@ import { Act, AsToo, Dialog, Failed, Progress } from '../../parts/dialog'
 import { Go, Time, TopicName } from '../../parts/small'
 import { CareFields, careFor, careful, type Care } from './care'
 
-/** The fields of a dead letter that the dialog needs. */
+/** What the dialog needs to know of a letter. */
 export type Letter = Pick<DeadLetter, 'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'>
 export type Wanted = { letters: Letter[] } | { filter: LetterFilter }
 
@@ -46,7 +46,7 @@ export function ResendDialog({ group, wanted, close }: { group: string; wanted: 
   const before = s.found.filter((d) => d.resentAt).length
   const go = again ? s.found : s.found.filter((d) => !d.resentAt)
   const care = chosenCare ?? careFor(go.length)
-  /** Resends one dead letter on its own and waits for the group to consume it. */
+  /** Resends the letter that died first alone, and waits for what the group makes of it. */
   const test = async (letter: Letter): Promise<{ one: ResentLetter[]; outcome: Outcome }> => {
     const one = await inBatches([letter], (batch) => resend(group, batch, again), () => {}, () => false)
     if (one[0].outcome !== 'resent') return { one, outcome: 'failed' }
@@ -55,10 +55,9 @@ export function ResendDialog({ group, wanted, close }: { group: string; wanted: 
   }
   const run = async () => {
     stop.current = false
-    const all = [...go].reverse() // oldest first
+    const all = [...go].reverse() // those that died first go first
     const refsOf = (list: Letter[]): LetterRef[] => list.map(({ broker, offset }) => ({ broker, offset }))
-    // The canary needs an ID so that its lifecycle can be polled.
-    const known = all.find((d) => d.uniqKey || d.originMessage)
+    const known = all.find((d) => d.uniqKey || d.originMessage) // its story can be followed
     let refs = refsOf(all)
     let before: ResentLetter[] = []
     if (care.first && all.length > 1 && known) {
@@ -149,8 +148,7 @@ function Outcomes({ outcomes, letters }: { outcomes: ResentLetter[]; letters: Le
   const t = useT()
   const w = t.dead.dialog
   const byPlace = new Map(letters.map((d) => [`${d.broker}/${d.offset}`, d]))
-  // List failures first.
-  const worst = [...outcomes].sort((a, b) => Number(a.outcome === 'resent') - Number(b.outcome === 'resent'))
+  const worst = [...outcomes].sort((a, b) => Number(a.outcome === 'resent') - Number(b.outcome === 'resent')) // what needs a person first
   return (
     <>
       <p role="status" data-test="outcomes">

@@ -1,4 +1,4 @@
-// /map: message flow between producers, topics and consumer groups.
+// /map: which producers, topics and consumer groups messages go through.
 import { useMemo } from 'react'
 import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
@@ -20,7 +20,7 @@ import { Table, type Column } from '../../parts/table'
 import { percent } from '../analysis/words'
 import { Picture } from './picture'
 
-const named = 3 // in the summary sentence
+const named = 3 // topics in a sentence
 
 export function MapPage() {
   const t = useT()
@@ -89,9 +89,7 @@ function Drawn({ map, at }: { map: TrafficMap; at: number }) {
   )
 }
 
-/**
- * Summarizes the worst failure and any unconsumed topics. If there are none, it counts the nodes.
- */
+/** What is worst, and else what there is. */
 function sentence(m: TrafficMap, t: Dictionary): string {
   const w = t.map
   const bad = worst(m.map.lines)

@@ -1,4 +1,4 @@
-// A collapsible JSON tree, and the Raw JSON tab.
+// JSON as a tree that folds, and the whole answer as it came.
 import { useState } from 'react'
 import type { MessageLife } from '../../api/types'
 import { download } from '../../app/say'

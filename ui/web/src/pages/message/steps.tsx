@@ -1,4 +1,4 @@
-// The Steps tab: the waterfall's data as an accessible, exportable table.
+// The same facts as the picture, as a table: for reading line by line, for a screen reader, for export.
 import type { MessageLife } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { useUrl } from '../../app/url'

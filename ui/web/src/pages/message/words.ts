@@ -41,10 +41,9 @@ function accepted(i: Item, t: Dictionary): string {
   return `${t.life.item.accepted} ${duration(m.ackedMicros - m.receivedMicros)}${slowest}${i.arg ? ' · ' + i.arg : ''}`
 }
 
-/** Returns the short label shown in the waterfall. */
+/** The short words that stand in the picture. */
 export function label(i: Item, t: Dictionary): string {
-  // Clients report durations in whole milliseconds.
-  const took = i.source === 'client' && i.to === i.from ? '< 1 ms' : duration(i.to - i.from)
+  const took = i.source === 'client' && i.to === i.from ? '< 1 ms' : duration(i.to - i.from) // clients report whole ms
   const text = what(i, t)
   if (i.what === 'notRecorded' || i.what === 'led') return text
   if (i.what === 'nobody') return `${text} · ${took}`

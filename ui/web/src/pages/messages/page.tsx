@@ -1,4 +1,4 @@
-// /messages: search by topic, ID, key or trace, with streamed results and a histogram.
+// /messages: the three ways people know, chips, a histogram, rows as they come, an answer that is never a guess.
 import { useNavigate } from '@tanstack/react-router'
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import { path, type Params } from '../../api/client'
@@ -106,10 +106,7 @@ export function MessagesPage() {
 
 const tries = 7
 
-/**
- * Retries an empty search for a few seconds, because a message that was just sent may not be in the
- * trail yet.
- */
+/** A message that was just sent may not be shipped yet: ask again for a while before saying that there is none. */
 function useAskAgain(key: string, empty: boolean, again: () => void): boolean {
   const [asked, setAsked] = useState({ key, n: 0 })
   const n = asked.key === key ? asked.n : 0

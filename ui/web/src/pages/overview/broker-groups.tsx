@@ -1,4 +1,4 @@
-// Replicated broker groups: their leaders and each replica's lag.
+// Broker groups with several members: who leads, and how far each member is behind.
 import type { BrokerGroup, BrokerMember, ChangeProgress, ClusterNode, Node } from '../../api/types'
 import { useT } from '../../i18n'
 import { isSilent, versionsDiffer } from '../../lib/cluster'
@@ -41,7 +41,7 @@ export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: Clus
   )
 }
 
-/** Shows each node's version. Versions differ during a rolling upgrade. */
+/** Which node runs which version: during a rolling upgrade they differ. */
 function Versions({ nodes }: { nodes: ClusterNode[] }) {
   const t = useT()
   return (
@@ -53,7 +53,7 @@ function Versions({ nodes }: { nodes: ClusterNode[] }) {
   )
 }
 
-/** Shows the progress of topology changes, such as adding a broker group or draining a node. */
+/** What changes in the cluster, and nodes that are drained. */
 function Changes({ changes }: { changes: ChangeProgress[] }) {
   const t = useT()
   const tones: Record<string, string> = { failed: 'bad', running: 'warn' }
@@ -76,9 +76,7 @@ function Leader({ group }: { group: BrokerGroup }) {
   return <span className="mono nowrap" title={leader.addr}>{t.overview.member(leader.id)} · {leader.addr}</span>
 }
 
-// Lag, in entries, above which a replica is considered slow. Less is normal while appends are in
-// flight.
-const behind = 1000
+const behind = 1000 // entries: a member that is slow, not one whose answer is on its way
 
 function Member({ member: m, own }: { member: BrokerMember; own: boolean }) {
   const t = useT()
@@ -93,10 +91,7 @@ function Member({ member: m, own }: { member: BrokerMember; own: boolean }) {
   )
 }
 
-/**
- * Shows a replica's lag, if any. The lag is unknown if the replica has been down since the leader
- * was elected.
- */
+/** How far a member is behind, if it is; a leader does not know what a member has that was dead already when it began to lead. */
 export function MemberLag({ member: { lagEntries: n } }: { member: BrokerMember }) {
   const t = useT()
   if (n === 0) return null

@@ -1,4 +1,4 @@
-// The dialog that cancels a scheduled message.
+// Cancels a scheduled message; that it is too late is an answer, too.
 import { useState } from 'react'
 import { cancelScheduled, useFresh } from '../../api/acts'
 import { useOverview } from '../../api/queries'
