@@ -70,7 +70,8 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	case "entries":
 		b, err = copies.Entries(uint64(from), uint64(to), backupChunkBytes)
 		size = int64(len(b))
-		b = b[min(at, size):min(at+backupChunkBytes, size)]
+		b = b[min(at, size):]
+		b = b[:min(len(b), backupChunkBytes)]
 	case "checkpoint":
 		err = copies.Checkpoint(uint64(entry), b, at)
 	case "letters":
