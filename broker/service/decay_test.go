@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -99,7 +99,7 @@ func testDecayedRowLosesNoMessage(t *testing.T) {
 		ok(t, send(t, s, c, header("decay", "a", 0), strings.Repeat("x", 4000)))
 	}
 	sidecar := filepath.Join("data", "000000000001.idx")
-	eventually(t, "the first segment is not sealed",
+	testenv.Eventually(t, "the first segment is not sealed",
 		func() bool { _, err := vfs.ReadFile(disk, sidecar, 1<<20); return err == nil })
 	const secondTagHash = 40 + 32 + 12 // behind the file's header, a row, position and size
 	if err := disk.Flip(sidecar, secondTagHash, 3); err != nil {
@@ -109,15 +109,6 @@ func testDecayedRowLosesNoMessage(t *testing.T) {
 	if r := pullOnce(s, ask); r.Code == core.CodeSuccess {
 		t.Fatalf("%d messages by a damaged index, next %d", r.Messages, r.NextBegin)
 	}
-	eventually(t, "the index is not made again",
+	testenv.Eventually(t, "the index is not made again",
 		func() bool { r := pullOnce(s, ask); return r.Code == core.CodeSuccess && r.Messages == 3 })
-}
-
-func eventually(t *testing.T, not string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal(not)
-		}
-	}
 }

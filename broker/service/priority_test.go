@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/pop"
 	"github.com/contrailmq/contrail/broker/state/catalog"
@@ -190,7 +191,7 @@ func TestPrioritiesOfManyPopsAtOnce(t *testing.T) {
 // expire waits until a group's leases are over: its messages stand in the retry topic.
 func expire(t *testing.T, s *Service, n int64) {
 	t.Helper()
-	eventually(t, "the messages came again", func() bool {
+	testenv.Eventually(t, "the messages came again", func() bool {
 		e, ok := s.Inspect.Topic(pop.RetryTopic("alarms", "g"))
 		return ok && e.Messages == n
 	})
@@ -277,7 +278,7 @@ func testPopsWaitForAnyPriority(t *testing.T) {
 	for n := range 3 {
 		got := make(chan *pop.Result, 1)
 		s.Pop.Receive(popping(c, 1, by("g", "alarms"), waiting(20_000)), func(r *pop.Result) { got <- r })
-		eventually(t, "the pop is held", func() bool { return s.Pop.Held() == 1 })
+		testenv.Eventually(t, "the pop is held", func() bool { return s.Pop.Held() == 1 })
 		urgent(t, s, c, n)
 		select {
 		case r := <-got:

@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/prometheus"
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
@@ -63,7 +64,7 @@ remoting: {listen: %q, advertise: %q, vipChannel: false}
 grpc: {listen: ""}
 console: {listen: %q}
 `, dir, names, w.broker, w.broker, w.console)))
-	await(t, "the node", func() error { _, err := fetch("http://" + w.console + "/api/v1/node"); return err })
+	testenv.Await(t, "the node", func() error { _, err := fetch("http://" + w.console + "/api/v1/node"); return err })
 	w.demo = start(t, "demo", build(t, "cmd", "contrail-demo"), "-name-server", names, "-grpc", "", "-rate", "20")
 	w.startMonitoring(t, dir, a[4])
 	return w
@@ -95,7 +96,7 @@ func (w *fixture) startMonitoring(t *testing.T, dir, alertmanager string) {
 		`"10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"`, `"`+w.console+`"`))
 	start(t, "prometheus", "prometheus", "--config.file", config,
 		"--storage.tsdb.path", filepath.Join(dir, "prometheus"), "--web.listen-address", w.metric)
-	await(t, "Prometheus", func() error { _, err := fetch("http://" + w.metric + "/-/ready"); return err })
+	testenv.Await(t, "Prometheus", func() error { _, err := fetch("http://" + w.metric + "/-/ready"); return err })
 }
 
 func write(t *testing.T, dir, name, text string) string {
@@ -177,7 +178,7 @@ func newPager(t *testing.T) *pager {
 
 func (p *pager) await(t *testing.T, id, group, status string) (found alert) {
 	t.Helper()
-	await(t, id+" of "+group+" is "+status, func() error {
+	testenv.Await(t, id+" of "+group+" is "+status, func() error {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		var others []string

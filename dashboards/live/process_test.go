@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 const root = "../.." // repository root
@@ -102,30 +104,13 @@ func (p *process) stop() {
 // run retries a command until it succeeds.
 func run(t *testing.T, program string, args ...string) {
 	t.Helper()
-	await(t, "contrail "+strings.Join(args, " "), func() error {
+	testenv.Await(t, "contrail "+strings.Join(args, " "), func() error {
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
 		}
 		return nil
 	})
-}
-
-// awaitTimeout is generous, to allow for a heavily loaded machine.
-const awaitTimeout = 90 * time.Second
-
-// await polls check until it returns nil, and fails the test on timeout.
-func await(t *testing.T, what string, check func() error) {
-	t.Helper()
-	for end := time.Now().Add(awaitTimeout); ; time.Sleep(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("%s: %v", what, err)
-		}
-	}
 }
 
 // fetch returns the body at url, or an error unless the status is 200.

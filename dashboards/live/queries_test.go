@@ -16,6 +16,7 @@ import (
 	"github.com/VictoriaMetrics/metricsql"
 
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/dashboards"
 )
 
@@ -80,7 +81,7 @@ func (w *fixture) testQueries(t *testing.T) {
 			t.Errorf("%s: %v\n%s", where, err, q)
 		}
 	}
-	await(t, "the metrics that the queries use", func() error { // Prometheus scrapes and records every second
+	testenv.Await(t, "the metrics that the queries use", func() error { // Prometheus scrapes and records every second
 		there, err := w.served()
 		for where, q := range all {
 			err = errors.Join(err, there.has(where, q))

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 )
@@ -58,15 +59,6 @@ func askFor(c *http.Client, sql string, answer ...*string) error {
 	return nil
 }
 
-func until(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(enginetest.Timeout); !is(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal(what + " does not come")
-		}
-	}
-}
-
 // A query on either socket sees the rows that writers were holding. An unresponsive writer delays
 // only one query.
 func TestQueriesSeeHeldRows(t *testing.T) {
@@ -99,7 +91,7 @@ func TestQueriesSeeHeldRows(t *testing.T) {
 		all[i] = engine.NewReaders(dial, func(ctx context.Context) error { return keepers[i].write(ctx, c) })
 		ended.Go(func() { all[i].Run(ctx) })
 	}
-	until(t, "the first answer", func() bool { return all[0].Ask() && all[1].Ask() })
+	testenv.Eventually(t, "the first answer", func() bool { return all[0].Ask() && all[1].Ask() })
 	sees := func(c *http.Client, want string) {
 		t.Helper()
 		var got string
@@ -147,10 +139,10 @@ func TestNoHoldWithoutEngine(t *testing.T) {
 	defer ended.Wait()
 	defer cancel()
 	ended.Go(func() { r.Run(ctx) })
-	until(t, "the first answer", r.Ask)
+	testenv.Eventually(t, "the first answer", r.Ask)
 	err := e.Close()
 	if err != nil {
 		t.Error(err)
 	}
-	until(t, "the end", func() bool { return !r.Ask() })
+	testenv.Eventually(t, "the end", func() bool { return !r.Ask() })
 }

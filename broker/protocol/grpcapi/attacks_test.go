@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"io"
 	"net"
 	"runtime"
 	"strings"
@@ -146,7 +147,7 @@ func TestRapidReset(t *testing.T) {
 		}
 	}
 	b.serves()
-	eventually(t, "the goroutines of canceled calls have exited",
+	testenv.Eventually(t, "the goroutines of canceled calls have exited",
 		func() bool { return runtime.NumGoroutine() < goroutines+500 })
 	if after := heapBytes(); after > bytes+uint64(resets)*(64<<20)/100_000 {
 		t.Errorf("memory grew by %d MiB", (after-bytes)>>20)
@@ -165,7 +166,7 @@ func TestConcurrentStreamLimit(t *testing.T) {
 		}
 	}
 	b.serves()
-	eventually(t, "the limit is announced and 100 streams are refused",
+	testenv.Eventually(t, "the limit is announced and 100 streams are refused",
 		func() bool { return streams.Load() == h2.MaxStreams && rejection.Load() == 100 })
 }
 
@@ -180,7 +181,7 @@ func TestTelemetryStreamLimit(t *testing.T) {
 			settings := &pb.TelemetryCommand_Settings{Settings: &pb.Settings{PubSub: publishes}}
 			err = stream.Send(&pb.TelemetryCommand{Command: settings})
 		}
-		if err == nil {
+		if err == nil || err == io.EOF { // Send returns EOF if the stream has ended; Recv has the status
 			_, err = stream.Recv()
 		}
 		if err != nil {

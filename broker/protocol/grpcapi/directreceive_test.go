@@ -17,6 +17,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 func (b *broker) receiveRequest(group string) *pb.ReceiveMessageRequest {
@@ -131,14 +133,14 @@ func TestDirectReceiveCanceled(t *testing.T) {
 			_, err := b.responses(ctx, b.receiveRequest("billing"))
 			went <- err
 		}()
-		eventually(t, "the receive waits", func() bool { return b.waits() == 1 })
+		testenv.Eventually(t, "the receive waits", func() bool { return b.waits() == 1 })
 		cancel()
 		if err := <-went; status.Code(err) != codes.Canceled {
 			t.Fatal(err)
 		}
-		eventually(t, "nothing waits", func() bool { return b.waits() == 0 })
+		testenv.Eventually(t, "nothing waits", func() bool { return b.waits() == 0 })
 	}
-	eventually(t, "no goroutine is left", func() bool { return runtime.NumGoroutine() < before+20 })
+	testenv.Eventually(t, "no goroutine is left", func() bool { return runtime.NumGoroutine() < before+20 })
 	b.send(normal("orders", "ID1", "x"))
 	if all, err := b.responses(as("c"), b.receiveRequest("billing")); err != nil || len(all) != 3 {
 		t.Errorf("%d responses: %v", len(all), err)
@@ -178,7 +180,7 @@ func TestDirectReceiveCanceledAfterLease(t *testing.T) {
 			t.Fatal(err)
 		}
 		seen := 0
-		eventually(t, "the messages are redelivered", func() bool {
+		testenv.Eventually(t, "the messages are redelivered", func() bool {
 			all, err := b.responses(as("c"), b.receiveRequest("billing"))
 			seen += max(0, len(all)-2)
 			return err == nil && seen == messages
@@ -210,7 +212,7 @@ func TestShutdownEndsReceives(t *testing.T) {
 		a, err := stream.Recv()
 		got <- resp{a.GetStatus(), err}
 	}()
-	eventually(t, "the receive waits", func() bool { return b.waits() == 1 })
+	testenv.Eventually(t, "the receive waits", func() bool { return b.waits() == 1 })
 	b.server.receiving.stop()
 	if a := <-got; a.err != nil || !proto.Equal(a.st, statusShuttingDown) {
 		t.Errorf("%v %v", a.st, a.err)

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // Calls are counted by method and status, with the names from gRFC A66.
@@ -75,6 +77,6 @@ func TestSendMetricsByStatus(t *testing.T) {
 			t.Errorf("%s: status %v", topic, a.GetStatus())
 		}
 		// A send is counted after its response is written.
-		eventually(t, "a send counted as "+want.String(), func() bool { return b.sent.Load() == int32(want) })
+		testenv.Eventually(t, "a send counted as "+want.String(), func() bool { return b.sent.Load() == int32(want) })
 	}
 }

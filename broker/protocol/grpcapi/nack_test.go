@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // broken is a response stream that fails after left writes.
@@ -64,7 +66,7 @@ func TestUnsentMessagesRedelivered(t *testing.T) {
 		t.Fatal("the stream did not fail")
 	}
 	seen := map[string]bool{}
-	eventually(t, "the eight unsent messages are redelivered", func() bool {
+	testenv.Eventually(t, "the eight unsent messages are redelivered", func() bool {
 		got, _ := b.receive("c", "billing", "orders", nil)
 		for _, m := range got {
 			seen[m.GetSystemProperties().GetMessageId()] = true
@@ -85,12 +87,12 @@ func TestReceiveCanceled(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "no goroutine is left", func() bool { return runtime.NumGoroutine() < before+20 })
+	testenv.Eventually(t, "no goroutine is left", func() bool { return runtime.NumGoroutine() < before+20 })
 	b.send(normal("orders", "ID1", "x"))
 	ctx, cancel := context.WithCancel(incoming("c"))
 	cancel()
 	_ = b.received(&broken{ctx: ctx, left: 8}) // may lease the message, but cannot deliver it
-	eventually(t, "the message is delivered", func() bool {
+	testenv.Eventually(t, "the message is delivered", func() bool {
 		got, _ := b.receive("c", "billing", "orders", nil)
 		return len(got) == 1
 	})

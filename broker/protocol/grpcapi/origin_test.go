@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
@@ -35,7 +36,7 @@ func (b *broker) connect(c *client, relayed, stream bool) *callPath {
 	c.mu.Unlock()
 	if !stream {
 		_ = t.CloseSend()
-		eventually(b.t, "the stream ends", func() bool { return c.telemetry.Load() == before })
+		testenv.Eventually(b.t, "the stream ends", func() bool { return c.telemetry.Load() == before })
 	}
 	return w
 }
@@ -78,7 +79,7 @@ func TestRenewalStopsIfResponseMayBeLost(t *testing.T) {
 				left++
 			}
 			_ = ends.conn.Close()
-			eventually(t, "the connection closes", func() bool { return ends.served.Ended() && c.telemetry.Load() == left })
+			testenv.Eventually(t, "the connection closes", func() bool { return ends.served.Ended() && c.telemetry.Load() == left })
 			if renewed := len(b.server.renewals.due(time.Now().Add(leaseDuration))) == 1; renewed != x.renewed {
 				t.Errorf("renewed: %v", renewed)
 			}
@@ -104,7 +105,7 @@ func TestRenewalsOutliveATelemetryStreamThatAProxyCloses(t *testing.T) {
 			t.Fatalf("%d messages: %v", len(got), st)
 		}
 		_ = telemetry.conn.Close()
-		eventually(t, "the stream ends", func() bool { return c.telemetry.Load() == 0 })
+		testenv.Eventually(t, "the stream ends", func() bool { return c.telemetry.Load() == 0 })
 		if len(b.server.renewals.due(time.Now().Add(leaseDuration))) != 1 {
 			t.Errorf("relayed %t: the lease is no longer renewed", relayed)
 		}

@@ -8,6 +8,7 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -58,7 +59,7 @@ func TestDeadLetterReasons(t *testing.T) {
 				}
 			}
 			var l inspect.DeadLetterList
-			eventually(t, "the dead letter exists", func() bool {
+			testenv.Eventually(t, "the dead letter exists", func() bool {
 				l, _ = b.svc.DeadLetters.List(group, 0, 10)
 				return len(l.Letters) > 0
 			})

@@ -30,6 +30,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/service/pop"
@@ -186,7 +187,7 @@ func (b *broker) sendSettingsOn(ctx context.Context, settings *pb.Settings) pb.M
 	if err == nil {
 		err = stream.Send(&pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: settings}})
 	}
-	if err != nil {
+	if err != nil && err != io.EOF { // EOF means that the server has ended the stream; Recv has the status
 		b.t.Fatal(err)
 	}
 	return stream
@@ -458,7 +459,7 @@ func TestClientsLeaveTheirGroups(t *testing.T) {
 		t.Fatalf("members %q", ids)
 	}
 	cancel()
-	eventually(t, "the client without a stream has left",
+	testenv.Eventually(t, "the client without a stream has left",
 		func() bool { return slices.Equal(b.member.Clients.ConsumerIDs("billing"), []string{"c2"}) })
 	if r, err := b.NotifyClientTermination(as("c2"),
 		&pb.NotifyClientTerminationRequest{Group: resource("billing")}); err != nil ||
@@ -467,15 +468,6 @@ func TestClientsLeaveTheirGroups(t *testing.T) {
 	}
 	if ids := b.member.Clients.ConsumerIDs("billing"); len(ids) != 0 {
 		t.Errorf("members %q", ids)
-	}
-}
-
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within a minute: %s", what)
-		}
 	}
 }
 

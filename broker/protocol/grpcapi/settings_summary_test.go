@@ -12,6 +12,7 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
@@ -119,7 +120,7 @@ func TestSummaryAfterRejoin(t *testing.T) {
 	if err := stream.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the client has left", func() bool { _, found := b.svc.Inspect.Client("c", ""); return !found })
+	testenv.Eventually(t, "the client has left", func() bool { _, found := b.svc.Inspect.Client("c", ""); return !found })
 	if _, err := b.Heartbeat(as("c"), &pb.HeartbeatRequest{Group: resource("billing")}); err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 )
@@ -75,7 +76,7 @@ func TestOperatorsAskClients(t *testing.T) {
 	if err := stream.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it is gone", func() bool { return !m.Conn.(*client).hasStream() })
+	testenv.Eventually(t, "it is gone", func() bool { return !m.Conn.(*client).hasStream() })
 	got := make(chan outcome, 1)
 	m.Conn.(*client).Ask(wire.ConsumerRunningInfo, nil, nil,
 		func(code int32, remark string, _ []byte) { got <- outcome{code, remark, ""} })

@@ -451,7 +451,7 @@ func TestFallback(t *testing.T) {
 		_, err := c.UnaryCall(ctx, &testgrpc.SimpleRequest{FillUsername: true}) // blocks until canceled
 		went <- err
 	}()
-	eventually(t, "its handler runs", func() bool {
+	testenv.Eventually(t, "its handler runs", func() bool {
 		conn := s.conn()
 		conn.mu.Lock()
 		defer conn.mu.Unlock()
@@ -463,14 +463,5 @@ func TestFallback(t *testing.T) {
 	}
 	if err := within(t, "the handler's end", s.service.ended); !errors.Is(err, context.Canceled) {
 		t.Error(err)
-	}
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s: not within %v", what, testTimeout)
-		}
 	}
 }

@@ -408,7 +408,7 @@ func TestHandlerCancellation(t *testing.T) {
 			_, err := testgrpc.NewTestServiceClient(conn).UnaryCall(ctx, wait)
 			result <- err
 		}()
-		eventually(t, "the handler runs", func() bool { return s.service.waiting.Load() > 0 })
+		testenv.Eventually(t, "the handler runs", func() bool { return s.service.waiting.Load() > 0 })
 		return s, conn, result
 	}
 

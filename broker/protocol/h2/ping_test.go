@@ -6,6 +6,8 @@ import (
 
 	"golang.org/x/net/http2"
 	testgrpc "google.golang.org/grpc/interop/grpc_testing"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // dialWithAckDelay returns a server that delays the acks of frequent PINGs by the given time, and a
@@ -39,7 +41,7 @@ func isAck(f http2.Frame) bool {
 func TestPingAckSharesWrite(t *testing.T) {
 	s, r := dialWithAckDelay(t, time.Hour)
 	r.must(r.WritePing(false, [8]byte{2}))
-	eventually(t, "the ack waits", s.conn().holdsAck)
+	testenv.Eventually(t, "the ack waits", s.conn().holdsAck)
 	r.begin(1, "UnaryCall")
 	r.must(r.WriteData(1, true, prefixed(t, &testgrpc.SimpleRequest{ResponseSize: 10})))
 	r.next("the ack", isAck)
@@ -63,6 +65,6 @@ func TestDelayedPingAckTimer(t *testing.T) {
 func TestOnlyOneAckWaits(t *testing.T) {
 	s, r := dialWithAckDelay(t, time.Hour)
 	r.must(r.WritePing(false, [8]byte{2}))
-	eventually(t, "the ack waits", s.conn().holdsAck)
+	testenv.Eventually(t, "the ack waits", s.conn().holdsAck)
 	r.pinged()
 }

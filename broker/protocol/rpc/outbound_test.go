@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
@@ -38,16 +39,6 @@ func (c *Conn) waiting() int {
 	return len(c.out)
 }
 
-// eventually polls until done returns true, and fails the test after a minute.
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
-
 // A peer that does not read its responses holds at most OutboundPause plus one response, even if all its
 // requests arrive in one read. Asynchronous responses close the connection at OutboundClose.
 func TestOutboundLimit(t *testing.T) {
@@ -62,7 +53,7 @@ func TestOutboundLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, most := <-h.conns, 0
-	eventually(t, "the reader and the writer are blocked", func() bool {
+	testenv.Eventually(t, "the reader and the writer are blocked", func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		most = max(most, len(c.out))
@@ -79,7 +70,7 @@ func TestOutboundLimit(t *testing.T) {
 	if most > 2*OutboundPause+bigResponse {
 		t.Errorf("%d bytes waited", most)
 	}
-	eventually(t, "the connection is closed", func() bool { return s.Stats().Conns.Load() == 0 })
+	testenv.Eventually(t, "the connection is closed", func() bool { return s.Stats().Conns.Load() == 0 })
 	if s.Stats().OverBudget.Load() != 1 {
 		t.Errorf("%d connections counted as over their budget", s.Stats().OverBudget.Load())
 	}
@@ -108,7 +99,7 @@ func TestTotalOutboundLimit(t *testing.T) {
 	for range peers {
 		conns = append(conns, <-h.conns)
 	}
-	eventually(t, "all readers and writers are blocked", func() bool {
+	testenv.Eventually(t, "all readers and writers are blocked", func() bool {
 		blocked := true
 		for _, c := range conns {
 			c.mu.Lock()

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // BenchmarkEncode is what framing four entries of 256 KiB costs, without writing them.
@@ -79,6 +81,6 @@ func couple(b *testing.B, o, p Options) (from, to *Transport) {
 	b.Cleanup(func() { _ = from.Close(); _ = to.Close() })
 	from.SetPeers(map[uint64]string{2: to.Addr()})
 	to.SetPeers(map[uint64]string{1: from.Addr()})
-	until(b, "connected", func() bool { return from.Peers()[0].Connected && to.Peers()[0].Connected })
+	testenv.Eventually(b, "connected", func() bool { return from.Peers()[0].Connected && to.Peers()[0].Connected })
 	return from, to
 }

@@ -20,6 +20,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // mute is an acceptor that shakes hands as node 2 and then does what then does with the connection.
@@ -82,7 +84,7 @@ func TestPeerThatNeverReadsCostsABoundedQueue(t *testing.T) {
 	l.silence, l.queueBytes, l.queueMessages, l.peerMessageBytes = time.Hour, 8<<20, 100, 1<<20
 	a := boot(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: mute(t, func(net.Conn) {})})
-	until(t, "connected", func() bool { return a.status(t, 2).Connected })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	// The peer never reads and is never given up on, so a Send that blocked would hang the test.
 	data := make([]byte, 1<<20)
 	for i := range uint64(200) {
@@ -110,10 +112,10 @@ func TestPeerThatStopsReadingIsLeft(t *testing.T) {
 	l.silence = 700 * time.Millisecond
 	a := boot(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: mute(t, func(net.Conn) {})})
-	until(t, "connected", func() bool { return a.status(t, 2).Connects > 0 })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connects > 0 })
 	a.Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, 30<<20))})
-	until(t, "left", func() bool { return a.told("g", 2) > 0 && a.status(t, 2).Connects > 1 })
-	until(t, "the silence is named", func() bool { return a.logged("connection ended") })
+	testenv.Eventually(t, "left", func() bool { return a.told("g", 2) > 0 && a.status(t, 2).Connects > 1 })
+	testenv.Eventually(t, "the silence is named", func() bool { return a.logged("connection ended") })
 }
 
 // hole passes bytes between two ends until frozen is closed: then nothing comes any more, and no connection ends.
@@ -177,12 +179,12 @@ func TestHalfOpenPeerIsNoticedByBothSides(t *testing.T) {
 	a, b := boot(t, options(1), l), boot(t, options(2), l)
 	h := newHole(t, b.Addr())
 	a.SetPeers(map[uint64]string{2: h.l.Addr().String()})
-	until(t, "connected", func() bool { return a.status(t, 2).Connected && len(b.heardNodes()) == 1 })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected && len(b.heardNodes()) == 1 })
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
-	until(t, "arrived", func() bool { return len(b.got("g")) == 1 })
+	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 	close(h.frozen)
-	until(t, "the dialler notices", func() bool { return a.logged("nothing received for 700ms") })
-	until(t, "the acceptor notices", func() bool { return b.logged("nothing received for 700ms") })
+	testenv.Eventually(t, "the dialler notices", func() bool { return a.logged("nothing received for 700ms") })
+	testenv.Eventually(t, "the acceptor notices", func() bool { return b.logged("nothing received for 700ms") })
 	if a.told("g", 2) == 0 {
 		t.Error("the group was not told")
 	}
@@ -195,7 +197,7 @@ func TestQuietConnectionLives(t *testing.T) {
 	l.ping, l.silence = 20*time.Millisecond, time.Second
 	nodes := cluster(t, l, 1, 2)
 	began := time.Now()
-	until(t, "three silences are over", func() bool { return time.Since(began) > 3*l.silence })
+	testenv.Eventually(t, "three silences are over", func() bool { return time.Since(began) > 3*l.silence })
 	for i, n := range nodes {
 		if p := n.status(t, uint64(2-i)); !p.Connected || p.Connects != 1 {
 			t.Errorf("%+v", p)
@@ -222,7 +224,7 @@ func TestSlowFrameIsNoSilence(t *testing.T) {
 		}
 		time.Sleep(20 * time.Millisecond) // the pace of the slow peer
 	}
-	until(t, "arrived", func() bool { return len(b.got("g")) == 1 })
+	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 	c.Close()
 	if n := <-pongs; n < 5*(frameHead+pingBody) {
 		t.Errorf("the sender heard %d bytes meanwhile", n)
@@ -271,7 +273,7 @@ func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
 				t.Fatal(err)
 			}
 			ends(t, conn)
-			until(t, c.logged, func() bool { return b.logged(c.logged) })
+			testenv.Eventually(t, c.logged, func() bool { return b.logged(c.logged) })
 			if len(b.got("g")) != 1 || b.Counts().Malformed != 1 || b.Counts().Reading != 0 {
 				t.Errorf("%d messages came, %+v", len(b.got("g")), b.Counts())
 			}
@@ -304,7 +306,7 @@ func TestGarbageInPlaceOfAHandshakeIsRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			ends(t, conn)
-			until(t, c.logged, func() bool { return b.logged(c.logged) })
+			testenv.Eventually(t, c.logged, func() bool { return b.logged(c.logged) })
 			if n := b.Counts(); n.Accepted != 0 || n.Refused != 1 {
 				t.Errorf("%+v", n)
 			}
@@ -333,7 +335,7 @@ func TestDiallerLeavesAnAcceptorThatSendsGarbage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a := boot(t, options(1), quick())
 			a.SetPeers(map[uint64]string{2: mute(t, func(conn net.Conn) { _, _ = conn.Write(c.bytes) })})
-			until(t, c.logged, func() bool { return a.logged(c.logged) })
+			testenv.Eventually(t, c.logged, func() bool { return a.logged(c.logged) })
 		})
 	}
 }
@@ -351,7 +353,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(20 * time.Second))
 	ends(t, c)
-	until(t, "logged", func() bool { return b.logged("too many") && b.logged("limit=2") })
+	testenv.Eventually(t, "logged", func() bool { return b.logged("too many") && b.logged("limit=2") })
 }
 
 func TestFramesBeingReadAreBounded(t *testing.T) {
@@ -363,7 +365,7 @@ func TestFramesBeingReadAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	ends(t, c)
-	until(t, "logged", func() bool { return b.logged("the limit is 10000") })
+	testenv.Eventually(t, "logged", func() bool { return b.logged("the limit is 10000") })
 	if n := b.Counts().Reading; n != 0 {
 		t.Errorf("%d bytes are still reserved", n)
 	}
@@ -378,7 +380,7 @@ func TestNewConnectionReplacesTheOldOne(t *testing.T) {
 	if _, err := second.Write(wired(t, newBuilder(), "g", heartbeat(1, 2, 1))); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "arrived", func() bool { return len(b.got("g")) == 1 })
+	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 }
 
 func TestTooLargeMessagesAreDropped(t *testing.T) {
@@ -391,7 +393,7 @@ func TestTooLargeMessagesAreDropped(t *testing.T) {
 		t.Error("a group's name of 256 bytes was taken")
 	}
 	nodes[0].Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, FrameMax-1000))})
-	until(t, "the largest arrived", func() bool { return len(nodes[1].got("g")) == 1 })
+	testenv.Eventually(t, "the largest arrived", func() bool { return len(nodes[1].got("g")) == 1 })
 }
 
 // While peer messages wait, raft messages pass them.
@@ -468,14 +470,14 @@ func TestOverTLS(t *testing.T) {
 	oa.TLS, ob.TLS = config, config
 	a, b := boot(t, oa, quick()), boot(t, ob, quick())
 	a.SetPeers(map[uint64]string{2: b.Addr()})
-	until(t, "connected", func() bool { return a.status(t, 2).Connected })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	want := everyKind(1, 2)
 	a.Send("g", want)
-	until(t, "arrived", func() bool { return len(b.got("g")) == len(want) })
+	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == len(want) })
 	equal(t, b.got("g"), want)
 	plain := boot(t, options(3), quick())
 	plain.SetPeers(map[uint64]string{2: b.Addr()})
-	until(t, "refused", func() bool { return plain.status(t, 2).LastError != "" })
+	testenv.Eventually(t, "refused", func() bool { return plain.status(t, 2).LastError != "" })
 }
 
 // Who stands between two TLS sessions, and whom both sides' certificates satisfy, cannot pass the proofs on.
@@ -509,7 +511,7 @@ func TestProofsAreBoundToTheSession(t *testing.T) {
 	oa.TLS = config
 	a := boot(t, oa, quick())
 	a.SetPeers(map[uint64]string{2: l.Addr().String()})
-	until(t, "refused", func() bool { return strings.Contains(a.status(t, 2).LastError, "different cluster key") })
+	testenv.Eventually(t, "refused", func() bool { return strings.Contains(a.status(t, 2).LastError, "different cluster key") })
 	_ = a.Close()
 }
 

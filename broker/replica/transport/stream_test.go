@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // echoing takes streams and sends back what comes.
@@ -63,7 +65,7 @@ func TestAStreamCarriesBytesBothWays(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
-	until(t, "the stream is counted off", func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
+	testenv.Eventually(t, "the stream is counted off", func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
 }
 
 func TestAStreamOverTLS(t *testing.T) {
@@ -82,7 +84,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	l := quick()
 	l.streams, l.conns = 4, 4
 	from, to := pair(t, l, nil)
-	until(t, "raft's connections stand",
+	testenv.Eventually(t, "raft's connections stand",
 		func() bool { return from.status(t, 2).Connected && to.status(t, 1).Connected })
 	var all []net.Conn
 	for range l.streams {
@@ -105,7 +107,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	for _, c := range all {
 		c.Close()
 	}
-	until(t, "there is room again", func() bool {
+	testenv.Eventually(t, "there is room again", func() bool {
 		c, err := from.Dial(stopwatch(t), 2)
 		if err == nil {
 			c.Close()
@@ -164,7 +166,7 @@ func TestAnIdleStreamEnds(t *testing.T) {
 		t.Error("a read of an idle stream gave something")
 	}
 	c.Close()
-	until(t, "the other side left it, too", func() bool { return to.Counts().Streams == 0 })
+	testenv.Eventually(t, "the other side left it, too", func() bool { return to.Counts().Streams == 0 })
 }
 
 // Closing a node ends its streams, at both ends.

@@ -14,6 +14,8 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // node is a transport whose callbacks keep what they are told.
@@ -116,16 +118,6 @@ func (n *node) status(t testing.TB, id uint64) PeerStatus {
 	return PeerStatus{}
 }
 
-// until polls with a deadline.
-func until(t testing.TB, what string, f func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !f(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within 20 s: %s", what)
-		}
-	}
-}
-
 // cluster starts nodes that know each other and waits until all are connected.
 func cluster(t testing.TB, l limits, ids ...uint64) []*node {
 	t.Helper()
@@ -139,7 +131,7 @@ func cluster(t testing.TB, l limits, ids ...uint64) []*node {
 		n.SetPeers(addrs)
 	}
 	for _, n := range nodes {
-		until(t, "all connected", func() bool {
+		testenv.Eventually(t, "all connected", func() bool {
 			for _, p := range n.Peers() {
 				if !p.Connected || !p.Inbound {
 					return false
@@ -214,12 +206,12 @@ func TestMessagesOfAllTypesArriveInOrderPerGroup(t *testing.T) {
 			if !from.PeerMessage(group, uint64(j+1), 5, []byte("body")) {
 				t.Fatal("peer message dropped")
 			}
-			until(t, group, func() bool { return len(to.got(group)) == len(want[group]) })
+			testenv.Eventually(t, group, func() bool { return len(to.got(group)) == len(want[group]) })
 			equal(t, to.got(group), want[group])
 		}
 	}
 	for _, n := range nodes {
-		until(t, "two peer messages each",
+		testenv.Eventually(t, "two peer messages each",
 			func() bool { n.mu.Lock(); defer n.mu.Unlock(); return len(n.peerMessages) == 2 })
 		n.mu.Lock()
 		if len(n.unreachable) > 0 || n.Counts().Malformed > 0 {
@@ -248,7 +240,7 @@ func TestManyGroupsKeepTheirOrder(t *testing.T) {
 	wg.Wait()
 	for g := range 4 {
 		group := fmt.Sprint("g", g)
-		until(t, group, func() bool { return len(nodes[1].got(group)) == each })
+		testenv.Eventually(t, group, func() bool { return len(nodes[1].got(group)) == each })
 		for i, m := range nodes[1].got(group) {
 			if m.GetIndex() != uint64(i) || len(m.Entries[0].Data) != i {
 				t.Fatalf("message %d of %s is %d", i, group, m.GetIndex())
@@ -280,7 +272,7 @@ func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
 		}
 	}
 	nodes[1].mu.Unlock()
-	until(t, "all", func() bool { return len(nodes[1].got("g")) == count })
+	testenv.Eventually(t, "all", func() bool { return len(nodes[1].got("g")) == count })
 	for i, m := range nodes[1].got("g") {
 		if data := m.Entries[0].Data; m.GetIndex() != uint64(i) || len(data) != maxDirect-1000+i || data[0] != byte(i) ||
 			data[len(data)-1] != byte(i) {
@@ -291,7 +283,7 @@ func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
 
 func TestRoundTripIsMeasured(t *testing.T) {
 	nodes := cluster(t, quick(), 1, 2)
-	until(t, "a pong", func() bool { return nodes[0].status(t, 2).RoundTrip > 0 })
+	testenv.Eventually(t, "a pong", func() bool { return nodes[0].status(t, 2).RoundTrip > 0 })
 }
 
 func TestWhatIsForNobodyIsCounted(t *testing.T) {
@@ -313,14 +305,14 @@ func TestPeerMayRestartOnItsAddress(t *testing.T) {
 	nodes := cluster(t, quick(), 1, 2)
 	addr := nodes[1].Addr()
 	nodes[0].Send("g", []*pb.Message{heartbeat(1, 2, 1)})
-	until(t, "arrived", func() bool { return len(nodes[1].got("g")) == 1 })
+	testenv.Eventually(t, "arrived", func() bool { return len(nodes[1].got("g")) == 1 })
 	_ = nodes[1].Close()
-	until(t, "told", func() bool { return nodes[0].told("g", 2) > 0 })
+	testenv.Eventually(t, "told", func() bool { return nodes[0].told("g", 2) > 0 })
 	o := options(2)
 	o.Listen = addr
 	again := boot(t, o, quick())
-	until(t, "connected again", func() bool { return nodes[0].status(t, 2).Connected })
-	until(t, "arrived", func() bool {
+	testenv.Eventually(t, "connected again", func() bool { return nodes[0].status(t, 2).Connected })
+	testenv.Eventually(t, "arrived", func() bool {
 		nodes[0].Send("g", []*pb.Message{heartbeat(1, 2, 2)})
 		return len(again.got("g")) > 0
 	})
@@ -334,21 +326,21 @@ func TestPeerIsFoundAtItsNewAddressAtOnce(t *testing.T) {
 	l.backoffMin, l.backoffMax = time.Hour, time.Hour
 	a, b := boot(t, options(1), l), boot(t, options(2), l)
 	a.SetPeers(map[uint64]string{2: refusingAddr(t)})
-	until(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
+	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	a.SetPeers(map[uint64]string{2: b.Addr()})
-	until(t, "connected", func() bool { return a.status(t, 2).Connected })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	o := options(2)
 	c := boot(t, o, l)
 	a.SetPeers(map[uint64]string{2: c.Addr()})
-	until(t, "connected elsewhere", func() bool { p := a.status(t, 2); return p.Connected && p.Connects == 2 })
+	testenv.Eventually(t, "connected elsewhere", func() bool { p := a.status(t, 2); return p.Connected && p.Connects == 2 })
 	if p := a.status(t, 2); p.LastError != errMoved.Error() {
 		t.Errorf("%+v", p)
 	}
 	c.SetPeers(map[uint64]string{1: a.Addr()})
-	until(t, "connected back", func() bool { return len(a.heardNodes()) == 1 })
+	testenv.Eventually(t, "connected back", func() bool { return len(a.heardNodes()) == 1 })
 	a.SetPeers(nil)
-	until(t, "not heard any more", func() bool { return c.status(t, 1).LastError != "" })
-	until(t, "left", func() bool { return len(a.Peers()) == 0 && len(c.heardNodes()) == 0 })
+	testenv.Eventually(t, "not heard any more", func() bool { return c.status(t, 1).LastError != "" })
+	testenv.Eventually(t, "left", func() bool { return len(a.Peers()) == 0 && len(c.heardNodes()) == 0 })
 }
 
 // A peer that is back dials, and is dialled at once.
@@ -363,10 +355,10 @@ func TestPeerThatDialsIsDialledBackAtOnce(t *testing.T) {
 	l.backoffMin, l.backoffMax = time.Hour, time.Hour
 	a := boot(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: o.Listen})
-	until(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
+	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	b := boot(t, o, l)
 	b.SetPeers(map[uint64]string{1: a.Addr()})
-	until(t, "connected", func() bool { return a.status(t, 2).Connected })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 }
 
 func (n *node) heardNodes() (ids []uint64) {
@@ -384,12 +376,12 @@ func TestQueueEndsWithItsConnection(t *testing.T) {
 	l.backoffMin, l.backoffMax = 300*time.Millisecond, 300*time.Millisecond
 	a := boot(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: refusingAddr(t)})
-	until(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
+	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	if !a.PeerMessage("other", 2, 1, nil) {
 		t.Error("peer message dropped")
 	}
-	until(t, "told", func() bool { return a.told("g", 2) > 0 && a.told("other", 2) > 0 })
+	testenv.Eventually(t, "told", func() bool { return a.told("g", 2) > 0 && a.told("other", 2) > 0 })
 	if p := a.status(t, 2); p.QueuedBytes != 0 || p.Dropped != 2 {
 		t.Errorf("%+v", p)
 	}
@@ -427,7 +419,7 @@ func refusedPair(t *testing.T, l limits, fa, fb func(*Options)) (a, b *node) {
 	a, b = boot(t, oa, l), boot(t, ob, l)
 	a.SetPeers(map[uint64]string{2: b.Addr()})
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
-	until(t, "refused", func() bool { return a.status(t, 2).LastError != "" && a.told("g", 2) > 0 })
+	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" && a.told("g", 2) > 0 })
 	return a, b
 }
 
@@ -461,11 +453,11 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 			if c.dialler {
 				who = a
 			}
-			until(t, c.logged, func() bool { return who.logged(c.logged) })
+			testenv.Eventually(t, c.logged, func() bool { return who.logged(c.logged) })
 			if p := a.status(t, 2); !strings.Contains(p.LastError, c.inside) || p.Connected {
 				t.Errorf("status is %+v", p)
 			}
-			until(t, "tried again", func() bool { return b.Counts().Refused >= 3 })
+			testenv.Eventually(t, "tried again", func() bool { return b.Counts().Refused >= 3 })
 			if n := who.count(c.logged); n != 1 {
 				t.Errorf("logged %d times", n)
 			}
@@ -538,7 +530,7 @@ func TestAcceptingGoesOnAfterAnError(t *testing.T) {
 	o.Listener = &failing{Listener: l}
 	a, b := boot(t, options(1), quick()), boot(t, o, quick())
 	a.SetPeers(map[uint64]string{2: b.Addr()})
-	until(t, "connected", func() bool { return a.status(t, 2).Connected })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	if !b.logged("accept failed err=test") {
 		t.Error("the error was not logged")
 	}
