@@ -18,6 +18,7 @@ import (
 const (
 	confChangeTimeout = 10 * time.Second // time to commit one configuration change
 	moveTimeout       = time.Second
+	finishTimeout     = time.Second
 	learnEvery        = 500 * time.Millisecond
 	learnReportEvery  = 10 * time.Second // interval between progress events for a learner
 	learnTimeout      = 24 * time.Hour   // how long a new replica may take to catch up
@@ -80,12 +81,13 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	if err := s.store.LeaderOnly(); err != nil {
 		return err
 	}
-	if err := s.checkChange(add, remove); err != nil {
-		return err
-	}
-	if !s.changing.CompareAndSwap(false, true) {
-		return core.Refuse(core.CodeSystemBusy, "the members of broker group %s are being changed already",
+	if !s.startChange() {
+		return core.Refuse(core.CodeSystemBusy, "another change of the replicas of broker group %s is in progress",
 			s.store.Opts.Broker)
+	}
+	if err := s.checkChange(add, remove); err != nil {
+		s.changing.Store(false)
+		return err
 	}
 	s.progress(inspect.Running, 0, journal.ReplicasChanging, "add", add, "remove", remove)
 	go func() {
@@ -99,6 +101,17 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 		s.progress(inspect.Done, 100, journal.ReplicasChanged, "add", add, "remove", remove)
 	}()
 	return nil
+}
+
+// startChange claims the right to change the replicas, and reports whether it got it. It waits up to
+// finishTimeout for the previous change, whose result a follower can show before this leader is done with it.
+func (s *Members) startChange() bool {
+	for end := time.Now().Add(finishTimeout); !s.changing.CompareAndSwap(false, true); time.Sleep(shard.TickEvery / 5) {
+		if time.Now().After(end) {
+			return false
+		}
+	}
+	return true
 }
 
 func (s *Members) progress(state string, percent int, code string, fields ...any) {

@@ -44,6 +44,30 @@ func TestWhoIsRemovedLearnsIt(t *testing.T) {
 	}
 }
 
+// The status shows a membership change as soon as it is done, without waiting for a tick. Otherwise
+// the next change would be validated against the old members.
+func TestStatusShowsMembershipChangeAtOnce(t *testing.T) {
+	n := newTrio(t, 1, 2, 3)
+	lead := n.led()
+	n.run(20)
+	gone := lead%3 + 1
+	cc, err := proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: pb.ConfChangeRemoveNode.Enum(),
+		NodeId: &gone}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := n.members[lead].ChangeMembers(cc)
+	for range 10 {
+		n.turn()
+	}
+	if len(done) == 0 {
+		t.Fatal("the change is not done after 10 turns")
+	}
+	if v := n.members[lead].Status().Members.Voters; slices.Contains(v, gone) {
+		t.Errorf("got voters %v after removing %d", v, gone)
+	}
+}
+
 // TestSinceWhenNobodyLeads: the time is that of the loss, however often members try to be elected afterwards.
 func TestSinceWhenNobodyLeads(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)

@@ -118,8 +118,8 @@ func (st *Status) CanLead(id uint64) bool {
 	return ok && st.Leads && id != st.ID && !p.Learner && !p.Full && p.CaughtUp(st.Commit)
 }
 
-// Status returns the replica's status. It is safe for concurrent use. The leadership fields are
-// current as of the loop's last turn, and the others as of its last tick.
+// Status returns the replica's status. It is safe for concurrent use. Leadership and Members are
+// current as of the loop's last turn, and the other fields as of its last tick.
 func (s *raftState) Status() Status {
 	if st := s.status.Load(); st != nil {
 		return *st
@@ -130,7 +130,7 @@ func (s *raftState) Status() Status {
 // Leads reports whether this replica can serve clients as the leader of its group.
 func (s *raftState) Leads() bool { return s.Status().Leads }
 
-// publishStatus updates the Status after a tick or a change of leadership.
+// publishStatus updates the Status after a tick or a change of leadership or membership.
 func (s *membership) publishStatus() {
 	_, term := s.node.Leader()
 	lead, leads := s.node.Lead(), s.leaderTerm != 0 && s.Failed() == nil
@@ -347,6 +347,7 @@ func (s *membership) applyMembers(c consensus.Committed) error {
 		return fmt.Errorf("decode membership change: %w", err)
 	}
 	s.conf = s.node.ApplyConfChange(change)
+	s.statusStale = true
 	// Raft rejects a snapshot that does not list its receiver as a member, so force a new checkpoint.
 	if newest := s.newest.Load(); newest == nil || s.snapshots.lacksMember(newest) {
 		s.wantSeal = true
@@ -414,6 +415,7 @@ func (s *membership) completeChange(c consensus.Committed) {
 	case c.Type == pb.EntryNormal: // raft replaced it with an empty entry, e.g. because another change is in progress
 		err = ErrMembers
 	}
+	s.publishStatus() // the caller must see the new members as soon as it learns of the change
 	s.changing.done <- err
 	s.changing = nil
 	s.nextPos = s.log.EndPos()
