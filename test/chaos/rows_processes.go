@@ -138,8 +138,9 @@ func restartInTurn(r *Round) {
 			r.Fail("node %d ended with exit code %d", n.ID, code)
 		}
 		r.again(n)
-		if !r.spread(20 * time.Second) {
-			r.Note("the groups were not spread again 20 s after node %d was back", n.ID)
+		// With stale routes, all three tries of a message could go to the node that stops next.
+		if !r.spread(time.Minute) {
+			r.Fail("leaders and routes were not balanced a minute after node %d restarted", n.ID)
 		}
 		if i >= 2 && !r.More(0) {
 			break
@@ -148,15 +149,25 @@ func restartInTurn(r *Round) {
 	r.refused()
 }
 
-// spread waits until each node leads a group, as an upgrade of one node after the other should.
+// spread waits until each node leads a group and the producers know it, as an upgrade of one node after the other should.
 func (r *Round) spread(patience time.Duration) bool {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if r.Balanced() {
-			time.Sleep(2500 * time.Millisecond) // producers ask for the new route
+		if r.Balanced() && r.routesCurrent(r.P) && r.routesCurrent(r.O) {
 			return true
 		}
 	}
 	return false
+}
+
+// routesCurrent reports whether the producers send each broker group's messages to its preferred leader.
+func (r *Round) routesCurrent(p *Producers) bool {
+	routes := p.routes()
+	for i, g := range harness.Groups {
+		if routes[g] != r.Nodes[i].Brokers[g] {
+			return false
+		}
+	}
+	return true
 }
 
 // refused fails the row when a message was not acked with its first try: an orderly end fails nothing but what is
