@@ -18,7 +18,7 @@ func parseInt(b []byte, bits uint) (int64, bool) {
 	}
 	limit, n := uint64(1)<<(bits-1), uint64(0)
 	for _, c := range b {
-		if !isDigit(c) {
+		if !isDigit(c) || n > limit/10 { // the second test keeps n*10 from wrapping around
 			return 0, false
 		}
 		n = n*10 + uint64(c-'0')
