@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"log/slog"
 	"maps"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
 func member(id int64, addr string, term uint64) Member {
@@ -116,6 +118,23 @@ func TestStaleLeaderTopicUpdate(t *testing.T) {
 		if err := n.Topics(m, topics("new")); err != nil || addrs(n, "new") == nil {
 			t.Errorf("topic of %s: %v", m.Addr, err)
 		}
+	}
+}
+
+// At the topic limit, a new topic is reported as an error and existing topics can still change.
+func TestTopicUpdateAtLimit(t *testing.T) {
+	n, m := NewTable(), member(0, "one", 1)
+	names := make([]string, MaxTopics)
+	for i := range names {
+		names[i] = "t" + strconv.Itoa(i)
+	}
+	register(t, n, m, names...)
+	err := n.Topics(m, []catalog.Topic{catalog.NewTopic("extra", 4), catalog.NewTopic("t0", 77)})
+	if err == nil || !strings.Contains(err.Error(), "extra") || addrs(n, "extra") != nil {
+		t.Errorf("got error %v and route %v for a topic beyond the limit", err, addrs(n, "extra"))
+	}
+	if route, _ := n.RouteBody("t0"); !strings.Contains(string(route), `"readQueueNums":77`) {
+		t.Errorf("got route %s, want 77 queues", route)
 	}
 }
 

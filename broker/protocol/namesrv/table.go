@@ -177,6 +177,7 @@ func (t *Table) Leader(broker string) string {
 
 // Topics applies changes to a registered broker group's topics. A topic with no queues is removed.
 // The changes are rejected if m's term is older than the leader's, because m has then been deposed.
+// New topics beyond MaxTopics are left out and reported as an error; the other changes still apply.
 func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -190,14 +191,19 @@ func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 	}
 	g.version = DataVersion{}
 	t.changes++
+	var err error
 	for _, c := range changed {
-		if c.ReadQueues+c.WriteQueues == 0 {
+		switch _, known := g.topics[c.Name]; {
+		case c.ReadQueues+c.WriteQueues == 0:
 			t.dropLocked(m.Broker, g, c.Name)
-		} else if len(g.topics) < MaxTopics {
+		case known || len(g.topics) < MaxTopics:
 			t.putLocked(m.Broker, g, c)
+		default:
+			err = fmt.Errorf("cannot add topic %s to broker %s: the limit of %d topics has been reached", c.Name,
+				m.Broker, MaxTopics)
 		}
 	}
-	return nil
+	return err
 }
 
 func (t *Table) putLocked(broker string, g *brokerGroup, c catalog.Topic) {
