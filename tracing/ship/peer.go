@@ -84,10 +84,8 @@ func (s *Shipper) skipLog(ctx context.Context) error {
 		return nil
 	}
 	_, s.leadership.seed = s.boundaries(&c)
-	return s.retry(ctx, func(ctx context.Context) error { return s.recordSkip(ctx, sourceLog, c.ToMicros) })
-}
-
-func (s *Shipper) recordSkip(ctx context.Context, source string, toMicros int64) error {
-	return s.o.Store.Record(ctx, "skipped/"+newIncarnation(), []trail.Shipped{{AtMicros: time.Now().UnixMicro(),
-		Node: s.o.Node, Broker: s.o.Broker, Source: source, ToMicros: toMicros, NotRecorded: 1, Reason: reasonSkipped}})
+	// Every attempt uses the same token, so that the store deduplicates a retry.
+	token, gap := "skipped/"+newIncarnation(), []trail.Shipped{{AtMicros: time.Now().UnixMicro(), Node: s.o.Node,
+		Broker: s.o.Broker, Source: sourceLog, ToMicros: c.ToMicros, NotRecorded: 1, Reason: reasonSkipped}}
+	return s.retry(ctx, func(ctx context.Context) error { return s.o.Store.Record(ctx, token, gap) })
 }
