@@ -125,3 +125,11 @@ func (OS) Lock(name string) (io.Closer, error) {
 	}
 	return f, nil
 }
+
+// extend grows the file to size without reserving blocks. It never shrinks the file.
+func (f osFile) extend(size int64) error {
+	if current, err := f.Size(); err != nil || current >= size {
+		return err
+	}
+	return f.Truncate(size)
+}

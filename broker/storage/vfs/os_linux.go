@@ -22,7 +22,7 @@ func (f osFile) Allocate(size int64) error {
 	f.disableCopyOnWrite()
 	err := unix.Fallocate(int(f.Fd()), 0, 0, size)
 	if errors.Is(err, unix.EOPNOTSUPP) {
-		return f.Truncate(size)
+		return f.extend(size)
 	}
 	return err
 }

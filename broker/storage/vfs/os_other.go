@@ -13,7 +13,7 @@ func (f osFile) Sync() error { return f.File.Sync() }
 
 // Allocate only sets the length and reserves no blocks, so a full disk is not detected until the
 // data is written.
-func (f osFile) Allocate(size int64) error { return f.Truncate(size) }
+func (f osFile) Allocate(size int64) error { return f.extend(size) }
 
 func (f osFile) Zero(from, to int64) error { return zero(f.File, make([]byte, ZeroChunk), from, to) }
 
