@@ -262,12 +262,15 @@ func (s *deadLetterService) walkLetters(c echo.Context, p *params, before map[st
 	return group, w, nil
 }
 
-func lettersFailed(err error) error {
+func lettersFailed(err error) error { return brokerFailed("cannot read the dead letters", err) }
+
+// brokerFailed returns err if it is a problem already, and otherwise a 502 problem with the given title.
+func brokerFailed(title string, err error) error {
 	var p *problem
 	if errors.As(err, &p) {
 		return p
 	}
-	return &problem{Status: 502, Title: "cannot read the dead letters", Detail: clip(err.Error()), Next: "try again",
+	return &problem{Status: 502, Title: title, Detail: clip(err.Error()), Next: "try again",
 		Cause: err}
 }
 
@@ -367,7 +370,9 @@ func (s *deadLetterService) mayEdit(c echo.Context, group string, l api.LetterRe
 	if err != nil {
 		return lettersFailed(err)
 	}
-	if len(list.Letters) == 0 { // the leader may have one that this node has not applied yet
+	// The list starts at the next dead letter if this one has expired. It is empty if the leader has
+	// one that this node has not applied yet.
+	if len(list.Letters) == 0 || list.Letters[0].Offset != l.Offset {
 		return notFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
 	}
 	return s.perms.maySend(c.Request(), list.Letters[0].Topic)

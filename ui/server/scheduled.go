@@ -37,7 +37,7 @@ func (s *scheduledService) scheduledNext(c echo.Context) error {
 	}
 	list, err := o.Scheduled(limit)
 	if err != nil {
-		return lettersFailed(err)
+		return brokerFailed("cannot read the scheduled messages", err)
 	}
 	return writeJSON(c, list)
 }
