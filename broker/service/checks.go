@@ -39,7 +39,6 @@ type Check struct {
 
 const (
 	maxChecksPerRound = 256 // half messages fetched at a time
-	checkTimeout      = 3 * time.Second
 	maxCheckInterval  = time.Second
 	minCheckInterval  = 20 * time.Millisecond
 )

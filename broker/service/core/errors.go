@@ -129,7 +129,7 @@ func (s *Store) Refuse(err error) *Error {
 	case errors.Is(err, shard.ErrStopped), errors.Is(err, shard.ErrBehind):
 		return &Error{Code: CodeServiceNotAvailable, Text: "service not available now: " + err.Error(), Cause: err}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return &Error{Code: CodeSystemError, Text: "the request was given up before it was done", Cause: err}
+		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the request timed out or was canceled, and may still take effect", Cause: err}
 	}
 	return &Error{Code: CodeServiceNotAvailable,
 		Text: "service not available now: the log failed, see the broker's log", Cause: err}
