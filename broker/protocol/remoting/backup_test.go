@@ -45,3 +45,13 @@ func TestBackupEnded(t *testing.T) {
 		t.Errorf("failed backup: %+v", bad)
 	}
 }
+
+// An offset beyond the end of the entries returns no data. It must not overflow and crash the node.
+func TestBackupOffsetBeyondEnd(t *testing.T) {
+	c := start(t).client()
+	c.ok(wire.SendMessageV2, "x", sendFields("orders")...)
+	f := c.ok(wire.Backup, "", "what", "entries", "from", "1", "to", "1", "offset", "9223372036854775807")
+	if len(f.Body) != 0 {
+		t.Errorf("got %d bytes, want none", len(f.Body))
+	}
+}
