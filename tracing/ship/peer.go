@@ -40,6 +40,7 @@ func (s *Shipper) skipJournal(ctx context.Context) error {
 	if s.o.Peer == nil || s.o.Journal == nil {
 		return nil
 	}
+	token := skipToken()
 	return s.retry(ctx, func(ctx context.Context) error {
 		s.release(0)
 		peer, err := loadCheckpoint(s.o.FS, filepath.Join(s.o.Peer.Dir, checkpointName))
@@ -50,7 +51,7 @@ func (s *Shipper) skipJournal(ctx context.Context) error {
 		if peer.Intent != nil { // the peer has this block, or will write it next
 			at = *peer.Intent
 		}
-		if err := s.recordSkip(ctx, sourceJournal, time.Now().UnixMicro()); err != nil {
+		if err := s.recordSkip(ctx, token, sourceJournal, time.Now().UnixMicro()); err != nil {
 			s.release(math.MaxUint64)
 			return err
 		}
@@ -84,8 +85,14 @@ func (s *Shipper) skipLog(ctx context.Context) error {
 		return nil
 	}
 	_, s.leadership.seed = s.boundaries(&c)
-	// Every attempt uses the same token, so that the store deduplicates a retry.
-	token, gap := "skipped/"+newIncarnation(), []trail.Shipped{{AtMicros: time.Now().UnixMicro(), Node: s.o.Node,
-		Broker: s.o.Broker, Source: sourceLog, ToMicros: c.ToMicros, NotRecorded: 1, Reason: reasonSkipped}}
-	return s.retry(ctx, func(ctx context.Context) error { return s.o.Store.Record(ctx, token, gap) })
+	token := skipToken()
+	return s.retry(ctx, func(ctx context.Context) error { return s.recordSkip(ctx, token, sourceLog, c.ToMicros) })
+}
+
+// skipToken returns a new token for recordSkip. Retries must reuse it, so that the store deduplicates them.
+func skipToken() string { return "skipped/" + newIncarnation() }
+
+func (s *Shipper) recordSkip(ctx context.Context, token, source string, toMicros int64) error {
+	return s.o.Store.Record(ctx, token, []trail.Shipped{{AtMicros: time.Now().UnixMicro(), Node: s.o.Node,
+		Broker: s.o.Broker, Source: source, ToMicros: toMicros, NotRecorded: 1, Reason: reasonSkipped}})
 }
