@@ -20,13 +20,13 @@ func TestRunbookCoversEveryRule(t *testing.T) {
 		}
 		name, text, _ := strings.Cut(part, "\n")
 		sections = append(sections, name)
-		for _, wanted := range []string{"**For users:** ", "**Look:** ", "**Do:** ", "```promql\n"} {
+		for _, wanted := range []string{"**Impact:** ", "**Check:** ", "**Fix:** ", "```promql\n"} {
 			if !strings.Contains(text, wanted) {
 				t.Errorf("section %s has no %q", name, wanted)
 			}
 		}
-		if r, ok := Find(name); ok && r.Severity == Critical && !strings.Contains(text, "**Wake** ") {
-			t.Errorf("section %s does not say whom to wake", name)
+		if r, ok := Find(name); ok && r.Severity == Critical && !strings.Contains(text, "**Page** ") {
+			t.Errorf("section %s does not say whom to page", name)
 		}
 	}
 	for _, r := range All() {

@@ -1,2 +1,2 @@
-// Package e2e holds the end-to-end test of `make test`. It needs only Go.
+// Package e2e holds the end-to-end tests of `make test`. They need only Go.
 package e2e

@@ -193,7 +193,7 @@ func TestTheManualReplacesALostCut(t *testing.T) {
 		t.Fatalf("the lost cut was skipped: %+v", c)
 	}
 
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/trail.md")
 	if err != nil {
 		t.Fatal(err)
 	}
