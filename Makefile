@@ -170,7 +170,7 @@ sim: ## the simulator: SEEDS (2000) runs from seed FROM (1); SUMMARY=FILE keeps 
 injected: ## check that the simulator finds each injected bug
 	$(GOTEST) -count=1 -tags injectbugs ./broker/simulation
 
-chaos: bin/contrail ## the fault matrix on three nodes, reported in bin/chaos-report.md: ROWS=7,9 selects, SECONDS_PER_ROW=20; needs root
+chaos: bin/contrail ## the fault matrix on three nodes, reported in chaos-report.md: ROWS=7,9 selects, SECONDS_PER_ROW=20; needs root
 	@test/scripts/chaos.sh
 
 chaos-quick: ## every row for a few seconds, three at a time, without the table

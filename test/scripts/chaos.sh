@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the fault matrix against three real nodes, one row at a time, and writes the table to bin/chaos-report.md.
+# Runs the fault matrix against three real nodes, one row at a time, and writes the table to chaos-report.md.
 # With ROWS=7,9 it runs only those rows and only prints the table. SECONDS_PER_ROW (20) is how long each fault lasts.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -15,8 +15,7 @@ cat "$table"
 [ "$status" = 0 ] && rm -f "$table.log" || echo "full output: $table.log"
 
 if [ "$rows" = all ]; then
-  mkdir -p bin
-  cat "$table" > bin/chaos-report.md
-  echo "report: bin/chaos-report.md"
+  cat "$table" > chaos-report.md
+  echo "report: chaos-report.md"
 fi
 exit $status
