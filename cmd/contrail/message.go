@@ -130,7 +130,7 @@ func printLifecycle(w io.Writer, locale catalog.Locale, l *api.MessageLife) {
 		}
 		writeRow(w, "trace", l.Life.TraceID, origin, l.TraceURL)
 	}
-	for _, e := range verdict.Story(locale, copies, &l.Life) {
+	for _, e := range verdict.Timeline(locale, copies, &l.Life) {
 		writeRow(w, append([]string{formatMicros(e.AtMicros)}, e.Cells...)...)
 	}
 	if len(l.Sends) > 1 {

@@ -6,20 +6,20 @@ import (
 )
 
 const (
-	growthMin = 20  // messages; fewer are on their way, always
-	nearBend  = 24  // points on each side that tell when it began
-	misfitMax = 0.2 // of the growth, by which a backlog may differ from a line that bends once
+	minGrowth = 20  // messages; a smaller backlog is normal
+	nearBend  = 24  // points on each side of the bend that refine its position
+	maxMisfit = 0.2 // largest error of the fitted line, as a share of the growth
 )
 
-// Unknown is the backlog at a series' end when nobody knows it.
+// Unknown is passed to Backlog if the final backlog is not known.
 const Unknown = -1
 
-// Backlog finds since when a backlog grows, from what came in and what was acknowledged. Both have the same steps. last
-// is the backlog at their end: it says which messages never waited for the group, as those from before it began.
-// Before is 0, After the messages that it grows by in a step.
+// Backlog finds when a backlog started to grow. in and out count the arrivals and acks in the same steps. last is the
+// backlog at their end, or Unknown. It excludes messages that the group never had to read, such as those stored before
+// it started. In the result, Before is 0 and After is the growth per step.
 func Backlog(in, out Points, last float64) Onset {
 	n := min(len(in.Values), len(out.Values))
-	if n < pointsMin {
+	if n < minPoints {
 		return Onset{Why: Short}
 	}
 	waits, most := waiting(in.Values[:n], out.Values[:n], last), 0
@@ -28,37 +28,37 @@ func Backlog(in, out Points, last float64) Onset {
 			most = i
 		}
 	}
-	// consumers acknowledge in batches: what comes within a step or two is no backlog
-	usual := max(growthMin, 2*median(in.Values))
+	// Consumers acknowledge in batches, so the arrivals of a step or two are not a backlog.
+	usual := max(minGrowth, 2*median(in.Values))
 	if waits[most] < usual {
 		return Onset{Why: Steady}
 	}
 	k, slope, misfit := bend(waits[:most+1])
-	// what came much later says nothing of when it began
-	if from := max(0, k-nearBend); misfit <= misfitMax*waits[most] && k >= levelMin {
-		if near, _, rest := bend(waits[from:min(k+nearBend, most+1)]); rest <= misfitMax*waits[most] {
+	// Fit again around the bend, because much later points distort its position.
+	if from := max(0, k-nearBend); misfit <= maxMisfit*waits[most] && k >= minLevelPoints {
+		if near, _, rest := bend(waits[from:min(k+nearBend, most+1)]); rest <= maxMisfit*waits[most] {
 			k = from + near
 		}
 	}
 	switch {
-	case misfit > misfitMax*waits[most]:
+	case misfit > maxMisfit*waits[most]:
 		return Onset{Why: Gradual}
-	case k < levelMin:
+	case k < minLevelPoints:
 		return Onset{Why: Before}
 	}
 	o := Onset{AtMicros: in.at(k), WithinMicros: in.StepMicros, After: slope}
-	if most < n-2*levelMin { // it is as large as it was, or less: it does not grow any more
+	if most < n-2*minLevelPoints { // the backlog has stopped growing
 		o.UntilMicros = in.at(most + 1)
 	}
 	return o
 }
 
-// waiting are the messages that wait at the end of each step, beyond those that wait all the time.
+// waiting returns the backlog at the end of each step, minus its constant part.
 func waiting(in, out []float64, last float64) []float64 {
 	waits, sum, least := make([]float64, len(in)), 0.0, 0.0
 	for i := range in {
 		sum += in[i] - out[i]
-		least = min(least, sum) // below it there was an older backlog, which went
+		least = min(least, sum) // a negative sum means that an older backlog was cleared
 		waits[i] = sum - least
 	}
 	if last == Unknown {
@@ -75,13 +75,13 @@ func waiting(in, out []float64, last float64) []float64 {
 	return waits
 }
 
-// bend fits a line that is level until k and rises from there on; misfit is the usual distance from it.
+// bend fits a line that is flat until k and has a constant slope from there. misfit is the root mean square error.
 func bend(y []float64) (k int, slope, misfit float64) {
 	misfit = math.Inf(1)
 	for at := range len(y) {
 		n, sx, sy, sxx, sxy, syy := float64(len(y)), 0.0, 0.0, 0.0, 0.0, 0.0
 		for i, v := range y {
-			x := float64(max(0, i-at+1)) // what grows within a step is there at its end
+			x := float64(max(0, i-at+1)) // a point includes the growth during its step
 			sx, sy, sxx, sxy, syy = sx+x, sy+v, sxx+x*x, sxy+x*v, syy+v*v
 		}
 		d := n*sxx - sx*sx

@@ -6,42 +6,52 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Kinds of changes that are made of events of another kind; all others keep the event's.
+// Kinds of changes that differ from the kind of their events. All other changes have their event's kind.
 const (
 	Joined       = "joined"
 	Left         = "left"
-	Restarts     = "restarts"     // a consumer that comes and goes, again and again
-	Subscription = "subscription" // a consumer subscribes to something else
+	Restarts     = "restarts"     // a consumer repeatedly joins and leaves
+	Subscription = "subscription" // a consumer changed its subscription
 )
 
-// Details that the broker tells with an event.
+// Keys of event details.
 const (
-	detailVersion = "version" // of a consumer that joined
-	detailOthers  = "others"  // versions of the group's other members, when they have another one
+	detailVersion = "version" // the version of a consumer that joined
+	detailOthers  = "others"  // the versions of the group's other consumers, if they differ
 )
 
-// Alarms, as they are told.
+// The stored kinds of alert events, and the key of their rule.
 const (
-	alarm      = "alarm"
-	alarmOver  = "alarm-over"
-	detailRule = "rule"
+	alertFired    = "alarm"
+	alertResolved = "alarm-over"
+	detailRule    = "rule"
 )
 
-// Change is something that may have changed how messages flow.
+// A Change is one event, or several related events, that may have affected the flow of messages.
 type Change struct {
-	AtMicros int64 `json:"atMicros"` // of several the first
-	ToMicros int64 `json:"toMicros"` // the last; the same when there is one
-	// joined, left, restarts, subscription, reset, topic, group, leader-change, alarm, config, start, deploy …
-	Kind   string `json:"kind"`
-	Topic  string `json:"topic"`
-	Group  string `json:"group"`
-	Client string `json:"client"` // who; "" of several
-	Node   string `json:"node"`
-	Text   string `json:"text"`  // of the event
-	Count  uint64 `json:"count"` // events, or consumers
-	// of what repeats: the usual time between two; 0: it does not
-	EveryMicros int64             `json:"everyMicros"`
-	Detail      map[string]string `json:"detail"`
+	// AtMicros is the time of the first event.
+	AtMicros int64 `json:"atMicros"`
+	// ToMicros is the time of the last event.
+	ToMicros int64 `json:"toMicros"`
+	// Kind is joined, left, restarts or subscription, or the kind of the event, such as reset, topic, group,
+	// leader-change, alarm, config, start or deploy.
+	Kind string `json:"kind"`
+	// Topic is the affected topic, if any.
+	Topic string `json:"topic"`
+	// Group is the affected consumer group, if any.
+	Group string `json:"group"`
+	// Client is the client involved. It is empty if there are several.
+	Client string `json:"client"`
+	// Node is the node that recorded the event.
+	Node string `json:"node"`
+	// Text describes a single event.
+	Text string `json:"text"`
+	// Count is the number of events or consumers.
+	Count uint64 `json:"count"`
+	// EveryMicros is the median interval of a repeating event. It is 0 for other changes.
+	EveryMicros int64 `json:"everyMicros"`
+	// Detail holds the event's code and fields.
+	Detail map[string]string `json:"detail"`
 	// Summary describes the whole change in one sentence, without its time, topic and group.
 	Summary string `json:"summary"`
 }
@@ -56,8 +66,9 @@ func kindOf(h *trail.Event) string {
 	return h.Kind
 }
 
-// started is what a client ID has that is new after each start: a process, a time, a random word.
-var started = regexp.MustCompile(`@[0-9]+([#@].*)?$`)
+// processSuffix matches the part of a client ID that changes with each start: the process ID, a timestamp or a random
+// string.
+var processSuffix = regexp.MustCompile(`@[0-9]+([#@].*)?$`)
 
-// Instance is a client ID without what is new after each start.
-func Instance(client string) string { return started.ReplaceAllString(client, "") }
+// Instance returns the part of a client ID that survives a restart.
+func Instance(client string) string { return processSuffix.ReplaceAllString(client, "") }

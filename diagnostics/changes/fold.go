@@ -12,41 +12,42 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// When events are one change.
+// Thresholds for combining events into one change.
 const (
-	atOnce      = 5 * time.Second  // ports, nodes and the clients of one machine that start together
-	together    = time.Minute      // members of a group that come, or go, with each other
-	repeatsFrom = 4                // events, from which on something repeats
-	repeatsGap  = 10 * time.Minute // a longer pause ends a repetition
-	namesMax    = 3                // of several consumers
+	burstWindow  = 5 * time.Second  // events from several ports, nodes or clients of one machine
+	joinWindow   = time.Minute      // consumers of a group that join or leave together
+	minRepeats   = 4                // events needed for a repetition
+	maxRepeatGap = 10 * time.Minute // a longer pause ends a repetition
+	maxNames     = 3                // consumers named in one change
 )
 
 // digits matches the numbers in a text. Events are alike if their texts differ only in numbers; the text is compared
 // and never interpreted. The query in tracing/clickhouse/changes.go groups events in the same way.
 var digits = regexp.MustCompile(`[0-9]+(,[0-9]{3})*`)
 
-// key makes events alike.
-type key struct{ kind, topic, group, who, text string }
+// Events with the same key are alike.
+type key struct{ kind, topic, group, instance, text string }
 
 func keyOf(h *trail.Event) key {
 	k := key{kindOf(h), h.Topic, h.Group, Instance(h.Client), digits.ReplaceAllString(h.Text, "…")}
 	switch k.kind {
 	case Left:
-		k.text = "" // a member that comes and goes may do so in several ways
+		k.text = "" // ignore the reason for leaving
 	case trail.AboutReset:
-		if r, ok := trail.ResetOf(h); ok { // one that moves a queue back and another one forward is one reset
+		if r, ok := trail.ResetOf(h); ok { // one reset can move queues in both directions
 			k.text = r.By + "\x00" + r.From
 		}
 	}
 	return k
 }
 
-// Fold makes changes of events, newest first. What repeats is one change, and so are members that come together.
+// Fold condenses events into changes, newest first. A repeating event becomes one change, and so do consumers that
+// join or leave together.
 func Fold(events []trail.Repeated) []Change {
 	alike := map[key][]*trail.Repeated{}
 	for i := range events {
 		if strings.HasPrefix(events[i].Topic, trail.RetryPrefix) {
-			continue // the broker makes them with their groups
+			continue // retry topics are created automatically with their groups
 		}
 		k := keyOf(&events[i].Event)
 		alike[k] = append(alike[k], &events[i])
@@ -67,42 +68,42 @@ func Fold(events []trail.Repeated) []Change {
 
 func compareKeys(a, b key) int {
 	return cmp.Or(strings.Compare(a.kind, b.kind), strings.Compare(a.topic, b.topic), strings.Compare(a.group, b.group),
-		strings.Compare(a.who, b.who), strings.Compare(a.text, b.text))
+		strings.Compare(a.instance, b.instance), strings.Compare(a.text, b.text))
 }
 
-// repeats tells events that are alike: those that follow each other again and again as one, others by themselves.
+// repeats converts events with the same key to changes. A run of repeating events becomes one change.
 func repeats(k key, events []*trail.Repeated) (out []Change) {
 	slices.SortFunc(events, func(a, b *trail.Repeated) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	var run []Change
 	end := func() {
-		if len(run) >= repeatsFrom && k.kind != trail.AboutTopic { // a message's verdict rests on each of those
+		if len(run) >= minRepeats && k.kind != trail.AboutTopic { // verdicts need every topic event
 			run = []Change{repeated(run, events[0])}
 		}
 		out, run = append(out, run...), nil
 	}
 	for _, e := range events {
-		if n := len(run); n > 0 && e.AtMicros-run[n-1].ToMicros < atOnce.Microseconds() {
-			run[n-1].also(&e.Event)
+		if n := len(run); n > 0 && e.AtMicros-run[n-1].ToMicros < burstWindow.Microseconds() {
+			run[n-1].absorb(&e.Event)
 			continue
-		} else if n > 0 && e.AtMicros-run[n-1].ToMicros > repeatsGap.Microseconds() {
+		} else if n > 0 && e.AtMicros-run[n-1].ToMicros > maxRepeatGap.Microseconds() {
 			end()
 		}
-		run = append(run, one(k.kind, &e.Event))
+		run = append(run, newChange(k.kind, &e.Event))
 	}
 	end()
 	if k.kind == trail.AboutReset {
-		atLeast(events, out)
+		markLowerBounds(events, out)
 	}
 	return out
 }
 
-func one(kind string, h *trail.Event) Change {
+func newChange(kind string, h *trail.Event) Change {
 	return Change{AtMicros: h.AtMicros, ToMicros: h.AtMicros, Kind: kind, Topic: h.Topic, Group: h.Group,
 		Client: h.Client, Node: h.Node, Text: h.Text, Count: uint64(max(h.Count, 1)), Detail: h.Fields()}
 }
 
-// also adds an event of the same moment: another consumer of the same machine, or the same one once more.
-func (c *Change) also(h *trail.Event) {
+// absorb adds an event from the same burst: another consumer on the same machine, or the same event again.
+func (c *Change) absorb(h *trail.Event) {
 	c.ToMicros = h.AtMicros
 	if c.Kind == trail.AboutReset {
 		c.addReset(h.Detail)
@@ -113,8 +114,8 @@ func (c *Change) also(h *trail.Event) {
 	}
 }
 
-// repeated makes one change of a run. oldest is the oldest event that was read: when the run begins with it, those that
-// were left out belong to the run as well.
+// repeated combines a run into one change. The store returns only the newest of many similar events, and oldest is the
+// oldest that it returned. If the run starts with it, the omitted events belong to the run too.
 func repeated(run []Change, oldest *trail.Repeated) Change {
 	last := run[len(run)-1]
 	gaps := make([]int64, 0, len(run))
@@ -139,9 +140,9 @@ func repeated(run []Change, oldest *trail.Repeated) Change {
 	return c
 }
 
-// flapping makes one change of a consumer's comings and goings.
+// flapping turns a consumer's repeated joins into a Restarts change, and drops the matching departures.
 func flapping(all []Change) []Change {
-	type member struct{ group, who string }
+	type member struct{ group, instance string }
 	flaps := map[member][]Change{}
 	for i := range all {
 		if c := &all[i]; c.Kind == Joined && c.EveryMicros > 0 {
@@ -150,57 +151,58 @@ func flapping(all []Change) []Change {
 			flaps[m] = append(flaps[m], *c)
 		}
 	}
-	gap := repeatsGap.Microseconds()
+	gap := maxRepeatGap.Microseconds()
 	return slices.DeleteFunc(all, func(c Change) bool {
 		return c.Kind == Left && slices.ContainsFunc(flaps[member{c.Group, Instance(c.Client)}],
 			func(f Change) bool { return c.AtMicros <= f.ToMicros+gap && c.ToMicros >= f.AtMicros-gap })
 	})
 }
 
-// gathered makes one change of the members of a group that come, or go, within a minute, and of the alarms of one rule:
-// one cause makes many. all are oldest first. A member with another version than the others is told by itself.
+// gathered combines the consumers of a group that join or leave within a minute, and likewise the alerts of one rule,
+// because they usually have one cause. all is ordered oldest first. A consumer whose version differs from the others
+// stays separate.
 func gathered(all []Change) []Change {
 	var out []Change
-	open := map[[2]string]int{}             // what belongs together → place in out
-	seen := map[[2]string]map[string]bool{} // the consumers in it
+	open := map[[2]string]int{}             // index in out, by cause key
+	seen := map[[2]string]map[string]bool{} // the consumers in that change
 	for _, c := range all {
-		k := c.belongs()
+		k := c.causeKey()
 		if k[0] == "" {
 			out = append(out, c)
 			continue
 		}
-		who := Instance(c.Client)
-		again := who != "" && seen[k][who] // a consumer that comes once more is another change
-		if i, ok := open[k]; ok && !again && c.AtMicros-out[i].AtMicros < together.Microseconds() {
+		instance := Instance(c.Client)
+		again := instance != "" && seen[k][instance] // a second join of the same consumer is a new change
+		if i, ok := open[k]; ok && !again && c.AtMicros-out[i].AtMicros < joinWindow.Microseconds() {
 			out[i].join(&c)
-			seen[k][who] = true
+			seen[k][instance] = true
 			continue
 		}
-		open[k], seen[k] = len(out), map[string]bool{who: true}
+		open[k], seen[k] = len(out), map[string]bool{instance: true}
 		out = append(out, c)
 	}
 	return out
 }
 
-// belongs is the same for changes that may have one cause; "": it is told by itself.
-func (c *Change) belongs() [2]string {
+// causeKey is equal for changes that may have the same cause. It is empty for a change that is never combined.
+func (c *Change) causeKey() [2]string {
 	switch c.Kind {
 	case Joined, Left:
 		if c.Detail[detailOthers] == "" {
 			return [2]string{c.Kind, c.Group}
 		}
-	case alarm, alarmOver:
+	case alertFired, alertResolved:
 		return [2]string{c.Kind, c.Detail[detailRule]}
 	}
 	return [2]string{}
 }
 
-// detailClients names some of several consumers.
+// detailClients is the key of the first few consumer names in a combined change.
 const detailClients = "clients"
 
 func (c *Change) join(other *Change) {
 	c.ToMicros, c.Count = max(c.ToMicros, other.ToMicros), c.Count+other.Count
-	if c.Kind == alarm || c.Kind == alarmOver {
+	if c.Kind == alertFired || c.Kind == alertResolved {
 		c.Group, c.Topic = "", ""
 		c.Detail = map[string]string{trail.DetailCode: c.Detail[trail.DetailCode], detailRule: c.Detail[detailRule]}
 		return
@@ -209,7 +211,7 @@ func (c *Change) join(other *Change) {
 	if c.Client != "" {
 		names = Instance(c.Client)
 	}
-	if own := Instance(other.Client); strings.Count(names, ", ") < namesMax-1 && !strings.Contains(names, own) {
+	if own := Instance(other.Client); strings.Count(names, ", ") < maxNames-1 && !strings.Contains(names, own) {
 		names += ", " + own
 	}
 	detail := map[string]string{trail.DetailCode: c.Detail[trail.DetailCode], detailClients: names}

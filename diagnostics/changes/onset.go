@@ -5,26 +5,32 @@ import (
 	"slices"
 )
 
-// Why an onset is not told.
+// Values of Onset.Why.
 const (
 	Clear   = ""
-	Steady  = "steady"  // the level is as ever
-	Short   = "short"   // there are too few points to say
-	Gradual = "gradual" // it changed, and at no one moment
-	Before  = "before"  // it was so already when the series begins
+	Steady  = "steady"  // the level did not change
+	Short   = "short"   // there are too few points
+	Gradual = "gradual" // the level changed, but not at one time
+	Before  = "before"  // the change started before the series
 )
 
-// Onset is the moment since which a series has another level.
+// An Onset is the time at which a series moved to a new level.
 type Onset struct {
-	Why          string  `json:"why"`          // "": it is clear; steady, short, gradual, before
-	AtMicros     int64   `json:"atMicros"`     // the first point at the new level; 0: none is clear
-	WithinMicros int64   `json:"withinMicros"` // the moment is known up to this: a point's span
-	UntilMicros  int64   `json:"untilMicros"`  // when it was over; 0: it lasts
-	Before       float64 `json:"before"`       // usual value of a point; of a steady series, too
-	After        float64 `json:"after"`
+	// Why is empty if there is a clear onset. Otherwise it is steady, short, gradual or before.
+	Why string `json:"why"`
+	// AtMicros is the time of the first point at the new level. It is 0 if there is no clear onset.
+	AtMicros int64 `json:"atMicros"`
+	// WithinMicros is the uncertainty of that time, which is the length of a step.
+	WithinMicros int64 `json:"withinMicros"`
+	// UntilMicros is when the change ended. It is 0 if it continues.
+	UntilMicros int64 `json:"untilMicros"`
+	// Before is the typical value before the onset, or at the start of a steady series. It is 0 for a backlog.
+	Before float64 `json:"before"`
+	// After is the typical value after the onset, or at the end of a steady series. For a backlog it is the growth.
+	After float64 `json:"after"`
 }
 
-// Points are values of one series, a step apart.
+// Points is a series of values at regular intervals.
 type Points struct {
 	FromMicros, StepMicros int64
 	Values                 []float64
@@ -33,16 +39,16 @@ type Points struct {
 func (p *Points) at(i int) int64 { return p.FromMicros + int64(i)*p.StepMicros }
 
 const (
-	pointsMin    = 8   // fewer say nothing
-	levelMin     = 3   // points of a level
-	significance = 30  // how far two levels must be apart, in squares of the noise
-	ratioMin     = 1.5 // between two levels, or people would not call it a change
-	levelsMax    = 6
-	feltMicros   = 20_000 // nobody asks since when something takes a few ms more
-	clearly      = 1.2    // by which a later change must be larger than an earlier one to be the one that is told
+	minPoints        = 8   // shortest series that is analyzed
+	minLevelPoints   = 3   // fewest points that form a level
+	significance     = 30  // reduction in squared error that a split must achieve, in units of the noise's variance
+	minRatio         = 1.5 // smallest ratio between two levels that counts as a change
+	maxCuts          = 6
+	minShiftMicros   = 20_000 // smallest change in a duration that is reported
+	laterShiftFactor = 1.2    // factor by which a later shift must exceed an earlier one to be chosen
 )
 
-// Level finds since when counts are at another level. What came before the first message says nothing of what is usual.
+// Level finds when a series of counts moved to a new level. It ignores the points before the first message.
 func Level(p Points) Onset {
 	first := slices.IndexFunc(p.Values, func(v float64) bool { return v > 0 })
 	if first < 0 {
@@ -50,15 +56,15 @@ func Level(p Points) Onset {
 	}
 	p.Values = p.Values[first:]
 	p.FromMicros += int64(first) * p.StepMicros
-	// the noise of a count grows with its root, which has therefore the same noise everywhere
+	// The noise of a count grows with its square root, so the square root has the same noise at every level.
 	return level(&p, func(v float64) float64 { return math.Sqrt(max(v, 0)) }, 0.5)
 }
 
-// Duration finds since when durations are others; 0 stands for no value.
+// Duration finds when a series of durations moved to a new level. A value of 0 means that there is no measurement.
 func Duration(p Points) Onset {
 	last := 0.0
 	values := slices.Clone(p.Values)
-	for i, v := range values { // a point without a value goes on with the one before
+	for i, v := range values { // fill gaps with the previous value
 		if v > 0 {
 			last = v
 		} else {
@@ -72,15 +78,16 @@ func Duration(p Points) Onset {
 	p.Values = values[first:]
 	p.FromMicros += int64(first) * p.StepMicros
 	o := level(&p, func(v float64) float64 { return math.Log2(max(v, 1)) }, 0.25)
-	if o.Why == Clear && math.Abs(o.After-o.Before) < feltMicros {
+	if o.Why == Clear && math.Abs(o.After-o.Before) < minShiftMicros {
 		return Onset{Why: Steady, Before: o.Before, After: o.After}
 	}
 	return o
 }
 
-// level looks at the values as even makes them; noise is the least that they have then.
+// level splits the series into levels and returns the largest shift between two adjacent ones. It works on the values
+// as transformed by even, which makes their noise independent of the level. noise is a lower bound on that noise.
 func level(p *Points, even func(float64) float64, noise float64) Onset {
-	if len(p.Values) < pointsMin {
+	if len(p.Values) < minPoints {
 		return Onset{Why: Short}
 	}
 	y := make([]float64, len(p.Values))
@@ -93,7 +100,7 @@ func level(p *Points, even func(float64) float64, noise float64) Onset {
 	bounds := append(append([]int{0}, cuts...), len(y))
 	best, most := 0, 0.0
 	for i := 1; i < len(bounds)-1; i++ {
-		if d := math.Abs(usual(y[bounds[i]:bounds[i+1]]) - usual(y[bounds[i-1]:bounds[i]])); d > most*clearly {
+		if d := math.Abs(usual(y[bounds[i]:bounds[i+1]]) - usual(y[bounds[i-1]:bounds[i]])); d > most*laterShiftFactor {
 			best, most = i, d
 		}
 	}
@@ -117,7 +124,7 @@ func level(p *Points, even func(float64) float64, noise float64) Onset {
 	return o
 }
 
-// lineFits says that values follow a straight line at least as well as two levels that meet at k.
+// lineFits reports whether a straight line fits y at least as well as two levels that meet at k.
 func lineFits(y []float64, k int) bool {
 	x := make([]float64, len(y))
 	for i := range x {
@@ -140,9 +147,9 @@ func lineFits(y []float64, k int) bool {
 	return line <= levels
 }
 
-func alike(a, b float64) bool { return max(a, b) < ratioMin*min(a, b) || a == b }
+func alike(a, b float64) bool { return max(a, b) < minRatio*min(a, b) || a == b }
 
-// overAt is when a level was left again for the one before it; 0: it was not.
+// overAt returns when the series went back to the level before the onset, or 0 if it did not.
 func (p *Points) overAt(y []float64, bounds []int, best int) int64 {
 	before, after := usual(y[bounds[best-1]:bounds[best]]), usual(y[bounds[best]:bounds[best+1]])
 	for i := best + 1; i < len(bounds)-1; i++ {
@@ -153,9 +160,10 @@ func (p *Points) overAt(y []float64, bounds []int, best int) int64 {
 	return 0
 }
 
-// cutsOf splits y where that makes both parts most even, and the parts likewise, as long as it is worth it.
+// cutsOf finds change points by binary segmentation. It splits y where that reduces the squared error most, and
+// recurses into both parts as long as the reduction is at least worth.
 func cutsOf(y []float64, from int, worth float64, cuts []int) []int {
-	if len(y) < 2*levelMin || len(cuts) >= levelsMax {
+	if len(y) < 2*minLevelPoints || len(cuts) >= maxCuts {
 		return cuts
 	}
 	total, left, best, at := 0.0, 0.0, 0.0, 0
@@ -166,7 +174,7 @@ func cutsOf(y []float64, from int, worth float64, cuts []int) []int {
 		left += y[i-1]
 		a, b := float64(i), float64(len(y)-i)
 		d := left/a - (total-left)/b
-		if gain := a * b / (a + b) * d * d; gain > best && i >= levelMin && len(y)-i >= levelMin {
+		if gain := a * b / (a + b) * d * d; gain > best && i >= minLevelPoints && len(y)-i >= minLevelPoints {
 			best, at = gain, i
 		}
 	}
@@ -177,7 +185,8 @@ func cutsOf(y []float64, from int, worth float64, cuts []int) []int {
 	return cutsOf(y[at:], from+at, worth, cuts)
 }
 
-// noiseOf is the usual difference of neighbours: a new level adds one difference, not many.
+// noiseOf estimates the standard deviation of the noise from the median difference between neighbors. A shift in level
+// changes only one difference, so it does not affect the estimate.
 func noiseOf(y []float64) float64 {
 	d := make([]float64, 0, len(y))
 	for i := 1; i < len(y); i++ {
@@ -187,9 +196,9 @@ func noiseOf(y []float64) float64 {
 	return d[len(d)/2] / (math.Sqrt2 * 0.6745)
 }
 
-// usual is the mean of a level without the points at its ends: a change in the middle of a point leaves half of it.
+// usual returns the mean of a level without its first and last points, which may partly belong to the adjacent levels.
 func usual(v []float64) float64 {
-	if len(v) >= levelMin {
+	if len(v) >= minLevelPoints {
 		v = v[1 : len(v)-1]
 	}
 	return mean(v)

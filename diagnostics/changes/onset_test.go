@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// series are counts a minute apart: n of them at each level, with the noise that counts have.
+// series returns counts per minute with Poisson-like noise. Each level is a number of points and their mean.
 func series(r *rand.Rand, levels ...[2]float64) Points {
 	p := Points{FromMicros: 0, StepMicros: 60 * second}
 	for _, l := range levels {
@@ -23,20 +23,20 @@ func minutes(o Onset) string {
 	return fmt.Sprintf("%s %d-%d", o.Why, o.AtMicros/60/second, o.UntilMicros/60/second)
 }
 
-func TestSinceWhenALevelIsAnotherOne(t *testing.T) {
+func TestLevelOnset(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		levels [][2]float64
 		want   string
 	}{
-		{"as ever", [][2]float64{{60, 1000}}, "steady 0-0"},
+		{"no change", [][2]float64{{60, 1000}}, "steady 0-0"},
 		{"silent", [][2]float64{{60, 0}}, "steady 0-0"},
 		{"a few messages now and then", [][2]float64{{60, 1}}, "steady 0-0"},
 		{"too short", [][2]float64{{4, 10}, {3, 1000}}, "short 0-0"},
 		{"it stops", [][2]float64{{40, 600}, {20, 0}}, " 40-0"},
 		{"it falls to a third", [][2]float64{{40, 600}, {20, 200}}, " 40-0"},
 		{"a tenth less", [][2]float64{{40, 60000}, {20, 54000}}, "steady 0-0"},
-		{"it doubles and is over", [][2]float64{{20, 600}, {10, 1800}, {30, 600}}, " 20-30"},
+		{"a temporary rise", [][2]float64{{20, 600}, {10, 1800}, {30, 600}}, " 20-30"},
 		{"a slow rise", [][2]float64{{54, 0}}, "gradual 0-0"},
 	} {
 		for seed := range uint64(50) {
@@ -54,18 +54,18 @@ func TestSinceWhenALevelIsAnotherOne(t *testing.T) {
 	}
 }
 
-func TestSinceWhenDurationsAreOthers(t *testing.T) {
+func TestDurationOnset(t *testing.T) {
 	p := Points{StepMicros: 60 * second,
 		Values: []float64{0, 0, 5e3, 6e3, 0, 5e3, 7e3, 5e3, 6e3, 9e5, 8e5, 9e5, 0, 9e5}}
 	if got := minutes(Duration(p)); got != " 9-0" {
 		t.Errorf("%q", got)
 	}
 	if got := minutes(Duration(Points{StepMicros: 1, Values: make([]float64, 50)})); got != "short 0-0" {
-		t.Errorf("none at all: %q", got)
+		t.Errorf("no values: got %q", got)
 	}
 }
 
-// backlogOf is what comes in, and what a group acknowledges, in batches of several steps.
+// backlogOf returns a group's arrivals and acks. The group acknowledges once every batch steps.
 func backlogOf(r *rand.Rand, perStep float64, batch int, shares ...[2]float64) (in, out Points) {
 	in = Points{StepMicros: 60 * second}
 	out = in
@@ -85,23 +85,23 @@ func backlogOf(r *rand.Rand, perStep float64, batch int, shares ...[2]float64) (
 	return in, out
 }
 
-func TestSinceWhenABacklogGrows(t *testing.T) {
+func TestBacklogOnset(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		per    float64
 		batch  int
-		shares [][2]float64 // steps, and the share of what comes in that is consumed
+		shares [][2]float64 // number of steps, and the share of arrivals that is consumed
 		want   string
-		off    int64 // minutes by which it may be
+		off    int64 // tolerance in minutes
 	}{
 		{"the group keeps up", 600, 1, [][2]float64{{60, 1}}, "steady", 0},
-		{"and acknowledges in batches", 600, 2, [][2]float64{{60, 1}}, "steady", 0},
+		{"it acknowledges in batches", 600, 2, [][2]float64{{60, 1}}, "steady", 0},
 		{"it stops", 600, 1, [][2]float64{{40, 1}, {20, 0}}, "40", 0},
 		{"it stopped long ago", 600, 1, [][2]float64{{40, 1}, {80, 0}, {120, 0.15}}, "40", 1},
 		{"it slows down", 600, 1, [][2]float64{{40, 1}, {20, 0.5}}, "40", 1},
 		{"it stops, and catches up", 600, 1, [][2]float64{{20, 1}, {10, 0}, {10, 2}, {20, 1}}, "20", 0},
 		{"it was slow before", 600, 1, [][2]float64{{60, 0.5}}, "before", 0},
-		{"hardly anything comes", 2, 1, [][2]float64{{40, 1}, {5, 0}}, "steady", 0},
+		{"very little traffic", 2, 1, [][2]float64{{40, 1}, {5, 0}}, "steady", 0},
 	} {
 		for seed := range uint64(50) {
 			in, out := backlogOf(rand.New(rand.NewPCG(seed, 2)), c.per, c.batch, c.shares...)
@@ -120,36 +120,36 @@ func TestSinceWhenABacklogGrows(t *testing.T) {
 	}
 }
 
-// A backlog that is still there grows no more when nothing comes in, or when the group keeps up again.
-func TestABacklogThatGrewOnce(t *testing.T) {
+// A backlog stops growing when arrivals stop or the group keeps up again, even if it is not cleared.
+func TestBacklogStopsGrowing(t *testing.T) {
 	for what, x := range map[string]struct {
 		after [2]float64
-		want  int64 // minutes; 0: it grows
+		want  int64 // minutes; 0 if it is still growing
 	}{
 		"it grows": {[2]float64{20, 0}, 0}, "it stays": {[2]float64{20, 1}, 30},
 		"it shrinks": {[2]float64{20, 1.3}, 30},
 	} {
 		in, out := backlogOf(rand.New(rand.NewPCG(1, 3)), 600, 1, [2]float64{20, 1}, [2]float64{10, 0}, x.after)
 		if o := Backlog(in, out, Unknown); o.Why != Clear || abs(o.UntilMicros/60/second-x.want) > 1 {
-			t.Errorf("%s: %+v, want until %d", what, o, x.want)
+			t.Errorf("%s: got %+v, want until %d", what, o, x.want)
 		}
 	}
 }
 
-// A burst within one step is told with that step, not with the one before it, when nothing had been sent.
-func TestABacklogThatCameAtOnce(t *testing.T) {
+// A burst within one step is attributed to that step, not to the one before it.
+func TestBacklogFromABurst(t *testing.T) {
 	in := Points{StepMicros: 5 * second, Values: make([]float64, 40)}
 	out := Points{StepMicros: 5 * second, Values: make([]float64, 40)}
 	in.Values[20] = 40
 	want := Onset{AtMicros: 100 * second, WithinMicros: 5 * second, UntilMicros: 105 * second, After: 40}
 	if o := Backlog(in, out, Unknown); o != want {
-		t.Errorf("%+v, want %+v", o, want)
+		t.Errorf("got %+v, want %+v", o, want)
 	}
 }
 
-// What is said of a backlog follows from what its chart shows: nothing waited for a group before it began, and a reset
-// takes messages away.
-func TestTheBacklogOfNow(t *testing.T) {
+// The onset must agree with the backlog chart, which excludes messages from before the group started and those that a
+// reset skipped.
+func TestBacklogUsesFinalValue(t *testing.T) {
 	steps := func(shares ...[2]float64) (in, out Points) {
 		return backlogOf(rand.New(rand.NewPCG(1, 4)), 600, 1, shares...)
 	}
@@ -159,10 +159,10 @@ func TestTheBacklogOfNow(t *testing.T) {
 		why    string
 		at     int64 // minutes
 	}{
-		"the group began at the topic's end":   {[][2]float64{{20, 0}, {40, 1}}, 3, Steady, 0},
-		"it began there, and stopped later":    {[][2]float64{{20, 0}, {20, 1}, {20, 0}}, 12_000, Clear, 40},
-		"it is behind since before the series": {[][2]float64{{60, 0.5}}, 90_000, Before, 0},
-		"an old backlog, and it keeps up":      {[][2]float64{{60, 1}}, 90_000, Steady, 0},
+		"the group started at the end of the topic": {[][2]float64{{20, 0}, {40, 1}}, 3, Steady, 0},
+		"it started there, and stopped later":       {[][2]float64{{20, 0}, {20, 1}, {20, 0}}, 12_000, Clear, 40},
+		"it fell behind before the series":          {[][2]float64{{60, 0.5}}, 90_000, Before, 0},
+		"an old backlog, and it keeps up":           {[][2]float64{{60, 1}}, 90_000, Steady, 0},
 	} {
 		in, out := steps(x.shares...)
 		o := Backlog(in, out, x.last)
@@ -172,24 +172,24 @@ func TestTheBacklogOfNow(t *testing.T) {
 	}
 }
 
-func TestWhatStandsBesideAMoment(t *testing.T) {
+func TestNear(t *testing.T) {
 	change := func(at int64, kind string) Change { return Change{AtMicros: at * second, Kind: kind} }
 	all := []Change{change(1012, "after"), change(1003, "same"), change(1001, "alarm"), change(992, Joined),
 		change(900, "reset"), change(870, "earlier")}
 	var got []string
-	for _, c := range Beside(all, 1000*second, 5*second) {
+	for _, c := range Near(all, 1000*second, 5*second) {
 		got = append(got, c.Kind)
 	}
 	if fmt.Sprint(got) != "[same joined reset]" {
 		t.Errorf("%v", got)
 	}
-	if near := Beside(all, 5000*second, 5*second); len(near) != 0 {
-		t.Errorf("nothing is near: %v", near)
+	if near := Near(all, 5000*second, 5*second); len(near) != 0 {
+		t.Errorf("got %v, want no changes", near)
 	}
 }
 
-// Also where a series has small steps, or its values are too short to matter.
-func TestASteadySeriesTellsItsLevel(t *testing.T) {
+// A series with an insignificant shift is steady, and still reports its levels.
+func TestSteadySeriesReportsItsLevel(t *testing.T) {
 	steps := func(before, after float64) Points {
 		return Points{StepMicros: 5 * second,
 			Values: slices.Concat(slices.Repeat([]float64{before}, 30), slices.Repeat([]float64{after}, 30))}

@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// addReset puts another reset of the same topic and group to a change: tools and the console move queue by queue.
+// addReset adds another reset of the same topic and group to c. Tools and the console reset one queue at a time.
 func (c *Change) addReset(detail map[string]string) {
 	sum, ok := trail.ResetOf(&trail.Event{Kind: c.Kind, Detail: c.Detail})
 	more, also := trail.ResetOf(&trail.Event{Kind: c.Kind, Detail: detail})
@@ -20,8 +20,8 @@ func (c *Change) setReset(r *trail.Reset) {
 	c.Text = c.eventText(catalog.Locale{})
 }
 
-// atLeast marks resets of which the store gave only the newest.
-func atLeast(events []*trail.Repeated, run []Change) {
+// markLowerBounds marks the resets' counts as lower bounds if the store omitted some of their events.
+func markLowerBounds(events []*trail.Repeated, run []Change) {
 	read, times := map[string]uint64{}, map[string]uint64{}
 	missing := false
 	for _, e := range events {

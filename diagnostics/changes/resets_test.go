@@ -17,7 +17,7 @@ func resetOf(seconds int, by string, queue int32, before, to int64) trail.Repeat
 	return e
 }
 
-// The console moves a group queue by queue; people ask how many messages a topic skips, or gets again.
+// The console resets one queue at a time, but users want the totals for the topic.
 func TestResetsOfQueuesAreOneReset(t *testing.T) {
 	four := []trail.Repeated{resetOf(100, "ann", 0, 50, 10), resetOf(100, "ann", 1, 40, 10), resetOf(101, "ann", 2, 10,
 		12),
@@ -41,7 +41,7 @@ func TestResetsOfQueuesAreOneReset(t *testing.T) {
 			got = append(got, x.Text)
 		}
 		if fmt.Sprint(got) != c.want {
-			t.Errorf("%q, want %q", got, c.want)
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

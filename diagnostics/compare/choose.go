@@ -7,52 +7,52 @@ import (
 	"strings"
 )
 
-// Sets of messages that can be compared with others.
+// Sets of messages that can be compared with the other messages.
 const (
-	SetAll        = "all"  // to compare with an earlier time
-	SetDead       = "dead" // as the trail's state
+	SetAll        = "all"  // compared with an earlier time range
+	SetDead       = "dead" // matches the trail's name for this state
 	SetRetried    = "retried"
-	SetLate       = "late"       // handed out late: MetricWait
-	SetSlow       = "slow"       // acknowledged late: MetricHold
-	SetFiltered   = "filtered"   // passed over, because the group's subscription does not match
-	SetDuplicated = "duplicated" // handed out several times
-	SetBox        = "box"        // a part of a heat map
-	SetMatching   = "matching"   // what a search finds
+	SetLate       = "late"       // delivered late, by MetricWait
+	SetSlow       = "slow"       // acknowledged late, by MetricHold
+	SetFiltered   = "filtered"   // skipped because the group's subscription does not match
+	SetDuplicated = "duplicated" // delivered more than once
+	SetBox        = "box"        // a rectangle in a heat map
+	SetMatching   = "matching"   // the results of a search
 )
 
-// Sets are all of them.
+// Sets lists all sets.
 var Sets = []string{SetAll, SetDead, SetRetried, SetLate, SetSlow, SetFiltered, SetDuplicated, SetBox, SetMatching}
 
-// Metrics are durations of one message's way to one consumer group. Clients of RocketMQ 4 acknowledge every 5 s, which
-// is part of hold and total.
+// Durations in the lifecycle of a message. RocketMQ 4 clients commit offsets every 5 s, which adds to hold and total.
 const (
-	MetricWait  = "wait"  // stored (or due) until handed out
-	MetricHold  = "hold"  // handed out until acknowledged
-	MetricTotal = "total" // stored (or due) until acknowledged
-	MetricStore = "store" // received until the producer had its answer: no group's
+	MetricWait  = "wait"  // from stored (or due) to delivered
+	MetricHold  = "hold"  // from delivered to acknowledged
+	MetricTotal = "total" // from stored (or due) to acknowledged
+	MetricStore = "store" // from received to confirmed to the producer; independent of groups
 )
 
-// Metrics are all of them.
+// Metrics lists all metrics.
 var Metrics = []string{MetricWait, MetricHold, MetricTotal, MetricStore}
 
 const (
-	longest = 0.05 // share of the messages that are late or slow when nobody says from when on
-	// SideMax are the messages of a side that are compared.
-	SideMax = 5000
+	defaultTail = 0.05 // default share of the messages that count as late or slow
+	// MaxPerSide limits the messages on each side of a comparison.
+	MaxPerSide = 5000
 )
 
-// Choice says which messages are chosen.
+// A Choice selects the messages to compare with the others.
 type Choice struct {
 	Set    string
-	Metric string // of SetBox
-	// of SetBox, SetLate and SetSlow: durations from Least on, below Most, µs. Most 0: no end. Both 0: the longest 5 %.
+	Metric string // for SetBox
+	// For SetBox, SetLate and SetSlow, Least <= duration < Most, in microseconds. If Most is 0, there is no upper
+	// bound. If both are 0, the longest 5% are chosen.
 	Least, Most int64
-	From, To    int64 // of SetBox: stored in this part of the time
+	From, To    int64 // for SetBox: the range of store times
 
-	Tag, Key, ProducerGroup, Client string // of SetMatching
+	Tag, Key, ProducerGroup, Client string // for SetMatching
 }
 
-// PerMessage says that a set is about messages, whoever was handed them.
+// PerMessage reports whether the set is independent of consumer groups.
 func (c *Choice) PerMessage() bool {
 	return c.Set == SetMatching || c.Set == SetAll || c.Set == SetBox && c.Metric == MetricStore
 }
@@ -69,7 +69,7 @@ func (c *Choice) metric() string {
 	return ""
 }
 
-// Duration is a metric of a message, µs; -1: not known.
+// Duration returns a metric of the message in microseconds, or -1 if it is unknown.
 func (m *Consumed) Duration(metric string) int64 {
 	began := m.AppendedMicros
 	if m.Timing == "fired" {
@@ -90,8 +90,8 @@ func (m *Consumed) Duration(metric string) int64 {
 	return max(0, to-from)
 }
 
-// Choose parts messages into those that are chosen and others. Those without the set's duration are neither. least is
-// from which duration on messages were chosen.
+// Choose splits messages into the chosen ones and the others. It drops messages that lack the duration on which the
+// set is based. least is the threshold that was applied to that duration.
 func Choose(all []Consumed, c *Choice) (chosen, others []Consumed, least int64) {
 	metric := c.metric()
 	all = slices.Clone(all)
@@ -100,7 +100,7 @@ func Choose(all []Consumed, c *Choice) (chosen, others []Consumed, least int64) 
 	})
 	least = c.Least
 	if metric != "" && c.Least == 0 && c.Most == 0 {
-		least = quantile(all, metric, 1-longest)
+		least = quantile(all, metric, 1-defaultTail)
 	}
 	for i := range all {
 		if c.chooses(&all[i], metric, least) {
@@ -144,16 +144,16 @@ func quantile(all []Consumed, metric string, q float64) int64 {
 	return max(1, values[min(len(values)-1, int(math.Ceil(q*float64(len(values)))))])
 }
 
-// Draw keeps at most SideMax messages, in an order that has nothing to do with them, and is always the same.
-func Draw(side []Consumed) []Consumed {
+// Subsample returns at most MaxPerSide messages. The selection is pseudorandom but deterministic.
+func Subsample(side []Consumed) []Consumed {
 	slices.SortFunc(side, func(a, b Consumed) int {
 		return cmp.Or(cmp.Compare(scatter(a.Position), scatter(b.Position)), strings.Compare(a.Broker, b.Broker),
 			strings.Compare(a.Group, b.Group))
 	})
-	return side[:min(len(side), SideMax)]
+	return side[:min(len(side), MaxPerSide)]
 }
 
-// scatter is splitmix64's last step.
+// scatter is the output function of splitmix64.
 func scatter(position int64) uint64 {
 	x := uint64(position) + 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

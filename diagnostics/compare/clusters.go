@@ -5,31 +5,32 @@ import (
 	"slices"
 )
 
-// Cluster is a part of the chosen messages that share something.
+// A Cluster is a subset of the chosen messages with a common attribute value.
 type Cluster struct {
-	Shares  []Finding // first what made the cluster, then what nearly all in it share, too
-	Members []int     // places in the chosen facts, ascending
+	Shares  []Finding // the defining value, then the values that nearly all members share
+	Members []int     // indexes into the chosen facts, ascending
 }
 
-// Limits of clusters.
+// Limits on clusters.
 const (
-	ClustersMax = 8
-	nearlyAll   = 0.9 // of a cluster share what is told of it
-	// What half of the others have, too, parts nothing: it would look like a cause.
-	partsFrom = 1.0 // bits
-	sharesMax = 4
+	MaxClusters = 8
+	nearlyAll   = 0.9 // share of a cluster that must have a value for it to be listed
+	// A value that half of the other messages have too does not define a cluster, because it would be mistaken for a
+	// cause.
+	minClusterBits = 1.0 // bits
+	maxShares      = 4
 )
 
-// Clusters parts the chosen messages: the value that tells the most takes those that have it, and the rest is compared
-// anew. What is left when nothing tells any more is the last cluster, which has no shares. Without others to compare
-// with, the values of the attributes in by make the clusters.
+// Clusters partitions the chosen messages greedily. The messages with the most informative value form a cluster, and
+// the rest are ranked again. Messages that remain when no value is informative form a cluster without Shares. If there
+// are no others to compare with, it clusters by the values of the attributes in by. The largest cluster is first.
 func Clusters(chosen, others []Fact, by ...string) []Cluster {
 	left := make([]int, len(chosen))
 	for i := range left {
 		left[i] = i
 	}
 	var all []Cluster
-	for len(left) > 0 && len(all) < ClustersMax-1 {
+	for len(left) > 0 && len(all) < MaxClusters-1 {
 		facts := pick(chosen, left)
 		first, ok := divider(facts, others, by)
 		if !ok {
@@ -53,19 +54,19 @@ func Clusters(chosen, others []Fact, by ...string) []Cluster {
 	return all
 }
 
-func pick(facts []Fact, places []int) []Fact {
-	out := make([]Fact, 0, len(places))
-	for _, i := range places {
+func pick(facts []Fact, indexes []int) []Fact {
+	out := make([]Fact, 0, len(indexes))
+	for _, i := range indexes {
 		out = append(out, facts[i])
 	}
 	return out
 }
 
-// divider is what the next cluster is made by.
+// divider returns the value that defines the next cluster.
 func divider(facts, others []Fact, by []string) (Finding, bool) {
 	if len(others) > 0 {
 		a := Rank(facts, others)
-		if len(a.Findings) == 0 || a.Findings[0].Bits < partsFrom {
+		if len(a.Findings) == 0 || a.Findings[0].Bits < minClusterBits {
 			return Finding{}, false
 		}
 		return a.Findings[0], true
@@ -74,7 +75,7 @@ func divider(facts, others []Fact, by []string) (Finding, bool) {
 	s := count(facts)
 	for _, name := range by {
 		for v, n := range s.having {
-			if v.Name == name && n >= ChosenMin && (n > best.Chosen || n == best.Chosen && v.Value < best.Value) {
+			if v.Name == name && n >= MinChosen && (n > best.Chosen || n == best.Chosen && v.Value < best.Value) {
 				best = Finding{Attribute: name, Value: v.Value, Chosen: n, ChosenOf: s.known[name]}
 			}
 		}
@@ -86,11 +87,11 @@ func divider(facts, others []Fact, by []string) (Finding, bool) {
 	return best, false
 }
 
-// shared is what nearly all of a cluster have besides what made it.
+// shared returns the values other than first that nearly all messages of a cluster have.
 func shared(facts, others []Fact, first *Finding) []Finding {
 	more := slices.DeleteFunc(Rank(facts, others).Findings, func(f Finding) bool {
 		return f.Attribute == first.Attribute || float64(f.Chosen) < nearlyAll*float64(f.ChosenOf) ||
 			f.ChosenOf < len(facts)/2
 	})
-	return more[:min(len(more), sharesMax-1)]
+	return more[:min(len(more), maxShares-1)]
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// facts makes n of them; of gives the attributes of the i-th as name=value.
+// facts returns n facts. of returns the attributes of fact i as name=value pairs.
 func facts(n int, of func(i int) string) []Fact {
 	all := make([]Fact, 0, n)
 	for i := range n {
@@ -35,7 +35,7 @@ func every(n int, yes, no string) func(int) string {
 	}
 }
 
-func TestWhatTheChosenHaveInCommon(t *testing.T) {
+func TestRank(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		chosen, others []Fact
@@ -44,38 +44,38 @@ func TestWhatTheChosenHaveInCommon(t *testing.T) {
 		{"a tag that few others have", facts(400, every(1, "tag=refund client=c1", "")),
 			facts(400, every(50, "tag=refund client=c1", "tag=paid client=c1")),
 			"100% of the dead letters have the tag \"refund\"; 2% of the others."},
-		{"a client that most have, among clients that share the work",
+		{"one of several clients",
 			facts(500, every(50, "client=c2 tag=paid", "client=c7 tag=paid")),
 			facts(500, func(i int) string { return fmt.Sprintf("client=c%d tag=paid", i%10) }),
 			"98% of the dead letters were delivered to c7; 10% of the others."},
 		{"a property that is absent", facts(60, every(1, "property:region=", "")),
 			facts(60, every(1, "property:region=eu", "")),
 			"100% of the dead letters do not have the property \"region\"; 0% of the others."},
-		{"an attribute that is known of few others counts by those",
+		{"shares count only messages for which the attribute is known",
 			facts(100, every(1, "client=c1", "")), append(facts(100, every(1, "client=c2", "")), facts(9000,
 				every(1, "tag=x", ""))...), "100% of the dead letters were delivered to c1; 0% of the others."},
 		{"both sides are alike", facts(500, every(3, "tag=a", "tag=b")), facts(5000, every(3, "tag=a", "tag=b")),
 			"Nothing is much more frequent among 500 dead letters than among 5,000 others."},
 		{"too few", facts(10, every(1, "tag=a", "")), facts(10, every(1, "tag=b", "")),
 			"Not known: 10 dead letters and 10 others are too few to compare. At least 50 are needed; choose a longer time range."},
-		{"none that are chosen", nil, facts(1000, every(1, "tag=a", "")), "There are no dead letters in this time range."},
+		{"no chosen messages", nil, facts(1000, every(1, "tag=a", "")), "There are no dead letters in this time range."},
 		{"nothing to compare with", facts(1000, every(1, "tag=a", "")), nil,
 			"Not known: 1,000 dead letters and 0 others are too few to compare. At least 50 are needed; choose a longer time range."},
-		{"that three have what a fifth of the others have can be chance", facts(3, every(1, "tag=a", "")),
+		{"three of three against a fifth may be chance", facts(3, every(1, "tag=a", "")),
 			facts(60, every(5, "tag=a", "tag=b")),
 			"Nothing is much more frequent among 3 dead letters than among 60 others."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a := Rank(c.chosen, c.others)
 			if got := a.Text(catalog.Locale{}, Scope{Set: SetDead}); got != c.want {
-				t.Errorf("%s\nwant %s\n%+v", got, c.want, a.Findings)
+				t.Errorf("got %s\nwant %s\n%+v", got, c.want, a.Findings)
 			}
 		})
 	}
 }
 
-// Chance finds something in a thousand tags; the comparison must not.
-func TestChanceIsNoFinding(t *testing.T) {
+// Among a thousand tags, some differ by chance. They must not be reported.
+func TestRankIgnoresChance(t *testing.T) {
 	found := 0
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -83,7 +83,7 @@ func TestChanceIsNoFinding(t *testing.T) {
 		found += len(Rank(facts(40, tag), facts(2000, tag)).Findings)
 	}
 	if found > 2 {
-		t.Errorf("%d findings in 200 comparisons of equals", found)
+		t.Errorf("got %d findings in 200 comparisons of identical distributions, want at most 2", found)
 	}
 }
 
@@ -96,8 +96,8 @@ func TestTheOrderOfMessagesDoesNotMatter(t *testing.T) {
 	}
 }
 
-// Twelve thousand letters are usually two bugs.
-func TestLettersArePartedByTheirCauses(t *testing.T) {
+// A large number of dead letters usually has only a few causes.
+func TestClusters(t *testing.T) {
 	letters := facts(12_000, func(i int) string {
 		switch {
 		case i%100 == 99:
@@ -122,7 +122,7 @@ func TestLettersArePartedByTheirCauses(t *testing.T) {
 		others []Fact
 		want   []string
 	}{
-		{"against what was consumed", others, []string{"7920 have the tag \"refund\"",
+		{"compared with consumed messages", others, []string{"7920 have the tag \"refund\"",
 			"3960 have \"CHF\" in the property \"currency\"", "120 were delivered to c1"}},
 		{"without a trail, by topic and tag", nil, []string{"12000 are in topic orders"}},
 	} {
@@ -136,7 +136,7 @@ func TestLettersArePartedByTheirCauses(t *testing.T) {
 				got = append(got, text)
 			}
 			if !reflect.DeepEqual(got, c.want) {
-				t.Errorf("%q\nwant %q", got, c.want)
+				t.Errorf("got %q\nwant %q", got, c.want)
 			}
 		})
 	}
@@ -154,11 +154,11 @@ func TestAttributesOfAMessage(t *testing.T) {
 	want := strings.Split("topic=orders|tag=|key=|queue=broker-a/orders/3|type=normal|broker=broker-a|group=billing|"+
 		"client=c1|clientVersion=GO V5_1_4|clientHost=::1|producerHost=10.0.0.7|size=4 KiB to 16 KiB|attempts=3|time=100", "|")
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%q\nwant %q", got, want)
+		t.Errorf("got %q\nwant %q", got, want)
 	}
 }
 
-func TestPropertiesAreOfThoseThatWereRead(t *testing.T) {
+func TestAddProperties(t *testing.T) {
 	a, b := make([]Fact, 3), make([]Fact, 1)
 	AddProperties([][]Fact{a, b}, []map[int]map[string]string{
 		{0: {"region": "eu", "UNIQ_KEY": "1"}, 2: {}}, {0: {"region": strings.Repeat("ü", 5000)}}})
@@ -169,7 +169,7 @@ func TestPropertiesAreOfThoseThatWereRead(t *testing.T) {
 	}
 }
 
-// What became of four messages of one queue, and the sets that they are in.
+// Four messages of one queue have different outcomes, and so belong to different sets.
 func TestSetsAndTheHeatMap(t *testing.T) {
 	s := trail.Sample{
 		Parts: []trail.SamplePart{{FromMicros: 1000, ToMicros: 2000, LookedMicros: 1000, BehindMicros: 1500},
@@ -192,13 +192,13 @@ func TestSetsAndTheHeatMap(t *testing.T) {
 		c := Choice{Set: set, Least: 5000, Tag: "t"}
 		chosen, others, _ := Choose(all, &c)
 		if got := ids(chosen) + " | " + ids(others); got != want {
-			t.Errorf("%s: %q, want %q", set, got, want)
+			t.Errorf("%s: got %q, want %q", set, got, want)
 		}
 	}
 	h := HeatMap{Metric: MetricHold}
 	h.Divide(&s, 1000, 3000)
-	h.Heat(all)
-	// both stand for two: half of their part was looked at
+	h.Fill(all)
+	// Each message counts twice, because half of its interval was sampled.
 	want := []HeatCell{{AtMicros: 1000, LeastMicros: 1024, Count: 4, Failed: 2}}
 	if !reflect.DeepEqual(h.Cells, want) || h.Unknown != 1 || h.Columns != 2 {
 		t.Errorf("%+v", h)

@@ -8,18 +8,18 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Consumed is one message, and what one consumer group did with it.
+// Consumed is a message together with its outcome in one consumer group.
 type Consumed struct {
 	trail.Message
-	// Weight is how many messages of its part of the time this one stands for.
+	// Weight is the number of messages that this sampled message represents.
 	Weight float64
-	Group  string // "": no group was handed it, or none is asked about
-	// that it was first handed to
+	Group  string // empty if no group received it, or if groups are irrelevant
+	// The consumer of the first delivery.
 	ClientID, Addr, ClientLanguage, ClientVersion string
-	SentMicros, SettledMicros                     int64 // first handed out, first acknowledged; 0: not known
+	SentMicros, SettledMicros                     int64 // first delivery and first ack; 0 if unknown
 	Deliveries                                    int
-	Filtered                                      bool // passed over: the group does not subscribe to its tag
-	Failed                                        bool // the group could not consume it, or not in time
+	Filtered                                      bool // skipped by the group's filter
+	Failed                                        bool // sent back, or its lease expired
 }
 
 type queue struct {
@@ -27,15 +27,15 @@ type queue struct {
 	id            int32
 }
 
-// entry is a message of a queue, with its places among the consumed ones.
+// An entry is a message in a queue, with the indexes of its Consumed values.
 type entry struct {
 	offset int64
 	m      *trail.Message
 	all    []int
 }
 
-// Join tells of each message what became of it, once for each consumer group that was handed it. One that nobody was
-// handed is there once, without a group.
+// Join returns each message with its outcome, once for every group that received it. A message without deliveries
+// appears once, without a group.
 func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 	at := map[queue][]entry{}
 	for i := range messages {
@@ -112,7 +112,7 @@ func (c *Consumed) settle(s *trail.Settlement) {
 	}
 }
 
-// weight is how many messages of its part of the time a message stands for.
+// weight returns how many messages a sampled message represents: the inverse of the sampled share of its interval.
 func weight(parts []trail.SamplePart, at int64) float64 {
 	for i := range parts {
 		p := &parts[i]
@@ -123,7 +123,7 @@ func weight(parts []trail.SamplePart, at int64) float64 {
 	return 1
 }
 
-// ByMessage gives each message once, whoever was handed it.
+// ByMessage returns each message once, without any group.
 func ByMessage(messages []trail.Message) []Consumed {
 	all := make([]Consumed, len(messages))
 	for i := range messages {
@@ -132,8 +132,8 @@ func ByMessage(messages []trail.Message) []Consumed {
 	return all
 }
 
-// Copies gives retries or dead letters with what their first copies tell, where those are known. Attempts, the place in
-// the log and the time are the copy's.
+// Copies returns the retries or dead letters in a sample, with the attributes of their original message where that is
+// known. The number of attempts, the log position and the store time remain those of the copy.
 func Copies(s *trail.Sample) []Consumed {
 	known := map[[2]string]*Consumed{}
 	first := Join(s.First, s)

@@ -1,20 +1,20 @@
-// Package compare answers "what do these have in common?": it ranks what is more frequent among chosen messages than
-// among others, and parts the chosen ones into clusters by it.
+// Package compare answers the question "what do these messages have in common?". It ranks the attribute values that
+// are more frequent among chosen messages than among others, and clusters the chosen messages by them.
 //
-// Words: a Fact is one message with its attributes; an attribute that a fact does not name is not known of it, and one
-// with an empty value is known to be absent. A Finding is one value of an attribute with its share on both sides.
+// A [Fact] is a message with its attributes. An attribute that is not listed is unknown, and one with an empty value
+// is known to be absent. A [Finding] is an attribute value with its share on both sides.
 //
-// The measure. Both shares are samples of something, so each is taken at its cautious end: the lower bound l of the
-// share among the chosen, the upper bound u of that among the others (Wilson's intervals). What counts is l·log2(l/u)
-// bits: how much the value tells about the chosen ones, which is its part of the relative entropy between both sides. A
-// value that all chosen ones have and half of the others have gives 1 bit; one that 60 % and 2 % have gives 3. The
-// confidence grows with the number of values that are compared (Bonferroni), because among a million tags some differ
-// by chance. So that three of three have a tag which a fifth of the others have tells nothing, and thirty of thirty do.
+// # Scoring
 //
-// Invariants: pure, and the same for the same facts in any order. No evidence, no finding: with fewer than
-// MessagesMin messages the answer is TooFew, and without a value that differs it is Alike.
+// Both shares come from samples, so each is taken at the conservative end of its Wilson interval: the lower bound l
+// for the chosen messages, and the upper bound u for the others. The score is l·log2(l/u) bits, which is the value's
+// contribution to the relative entropy of the two sides. A value that all chosen messages and half of the others have
+// scores 1 bit. One that 60% and 2% have scores about 3.
 //
-// Goroutines: none.
+// Among a million tags some differ by chance, so the intervals widen with the number of values (the Bonferroni
+// correction). If a fifth of the others have a tag, three of three chosen messages with it are not a finding, but
+// thirty of thirty are.
 //
-// Files: rank.go (the measure), clusters.go, facts.go (a message's attributes), words.go (an answer in English).
+// The outcome is [TooFew] with fewer than [MinMessages] messages, and [Alike] if no value differs. All functions are
+// pure, and the scores do not depend on the order of the facts.
 package compare

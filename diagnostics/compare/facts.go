@@ -11,15 +11,15 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Attributes of a message. Those of users' properties have PropertyPrefix and the property's name.
+// Attribute names. A user property is named by PropertyPrefix followed by its name.
 const (
 	Topic           = "topic"
 	Tag             = "tag"
 	Key             = "key"
-	Queue           = "queue" // broker group/topic/number
+	Queue           = "queue" // broker group/topic/queue ID
 	Broker          = "broker"
 	Group           = "group"
-	Client          = "client" // that it was first handed to
+	Client          = "client" // the consumer of the first delivery
 	ClientVersion   = "clientVersion"
 	ClientHost      = "clientHost"
 	Producer        = "producer"
@@ -29,19 +29,19 @@ const (
 	Type            = "type"
 	Size            = "size" // of the stored body
 	Attempts        = "attempts"
-	Time            = "time" // µs since 1970, where a part of the time begins
+	Time            = "time" // start of the message's time bucket, in Unix microseconds
 
 	PropertyPrefix = "property:"
 )
 
-// Limits of attributes that users write.
+// Limits on user-defined attributes.
 const (
-	valueBytes    = 200
-	propertiesMax = 50 // names, the most frequent
+	maxValueBytes = 200
+	maxProperties = 50 // the most frequent names are kept
 )
 
-// FactOf tells what the trail knows of a message. width is that of a part of the time, µs; 0: the time tells nothing
-// here.
+// FactOf returns the attributes of a message that the trail records. width is the size of a time bucket in
+// microseconds, or 0 to omit the Time attribute.
 func FactOf(m *Consumed, width int64) Fact {
 	x := &m.Message
 	f := Fact{ID: x.ID}
@@ -59,7 +59,7 @@ func FactOf(m *Consumed, width int64) Fact {
 	if len(x.Keys) == 0 {
 		add(Key, "")
 	}
-	if x.Owner() == "" { // the queue of a retry or a dead letter says nothing of where it came from
+	if x.Owner() == "" { // the queue of a retry or dead letter does not show its origin
 		add(Queue, x.Broker+"/"+x.Topic+"/"+strconv.Itoa(int(x.QueueID)))
 		add(Type, x.Type)
 	}
@@ -80,7 +80,7 @@ func FactOf(m *Consumed, width int64) Fact {
 	return f
 }
 
-// host is an address without its port: each connection has another one.
+// host strips the port, which differs for each connection.
 func host(addr string) string {
 	if h, _, err := net.SplitHostPort(addr); err == nil {
 		return h
@@ -88,7 +88,7 @@ func host(addr string) string {
 	return addr
 }
 
-// sizeClass names the power of four that a size is below.
+// sizeClass returns the range between powers of four that contains a size.
 func sizeClass(bytes uint32) string {
 	const least, kib, mib = 256, 1 << 10, 1 << 20
 	if bytes < least {
@@ -110,8 +110,8 @@ func sizeClass(bytes uint32) string {
 	return text(from) + " to " + text(4*from)
 }
 
-// AddProperties gives facts what was read of their messages' own properties: read has them by place in facts. One that
-// a read message does not have is known to be absent there.
+// AddProperties adds user properties to facts. read[s][i] holds the properties of sides[s][i], if that message was
+// read. A property that such a message lacks is recorded as absent.
 func AddProperties(sides [][]Fact, read []map[int]map[string]string) {
 	uses := map[string]int{}
 	for _, side := range read {
@@ -126,7 +126,7 @@ func AddProperties(sides [][]Fact, read []map[int]map[string]string) {
 	names := slices.SortedFunc(maps.Keys(uses), func(a, b string) int {
 		return cmp.Or(cmp.Compare(uses[b], uses[a]), cmp.Compare(a, b))
 	})
-	names = names[:min(len(names), propertiesMax)]
+	names = names[:min(len(names), maxProperties)]
 	for s, side := range read {
 		for i, all := range side {
 			f := &sides[s][i]
@@ -138,13 +138,14 @@ func AddProperties(sides [][]Fact, read []map[int]map[string]string) {
 }
 
 func clip(text string) string {
-	if len(text) > valueBytes {
-		text = text[:valueBytes] + "…"
+	if len(text) > maxValueBytes {
+		text = text[:maxValueBytes] + "…"
 	}
 	return strings.ToValidUTF8(text, "?")
 }
 
-// Without leaves attributes out: those that made the choice explain nothing.
+// Without removes attributes from facts in place. Callers remove those that selected the messages, which explain
+// nothing.
 func Without(facts []Fact, names ...string) []Fact {
 	for i := range facts {
 		facts[i].Attributes = slices.DeleteFunc(facts[i].Attributes,

@@ -6,60 +6,71 @@ import (
 	"slices"
 )
 
-// Fact is one message with what is known of it.
+// A Fact is a message with its known attributes.
 type Fact struct {
 	ID         string
 	Attributes []Attribute
 }
 
-// Attribute is a value of one. Keys and the like have several.
+// An Attribute is a name and a value. Some names, such as Key, can occur several times in a Fact.
 type Attribute struct{ Name, Value string }
 
-// Outcome says how an Answer is to be read.
+// An Outcome classifies an Answer.
 type Outcome string
 
 // Outcomes.
 const (
 	Different Outcome = "different"
-	Alike     Outcome = "alike"   // nothing is more frequent among the chosen
-	TooFew    Outcome = "too-few" // messages to say anything
+	Alike     Outcome = "alike"   // no value is more frequent among the chosen messages
+	TooFew    Outcome = "too-few" // there are too few messages to compare
 )
 
 // Limits.
 const (
-	MessagesMin = 50 // of both sides together
-	ChosenMin   = 3
-	findingsMax = 12
-	valuesMax   = 3 // findings of one attribute
-	examplesMax = 5
-	bitsMin     = 0.1  // a difference that tells less is none to act on
+	MinMessages = 50 // on both sides together
+	MinChosen   = 3
+	maxFindings = 12
+	maxValues   = 3 // findings per attribute
+	maxExamples = 5
+	minBits     = 0.1  // lowest score that is reported
 	confidence  = 0.99 // that no finding is there by chance
 )
 
-// Answer is what a comparison says.
+// An Answer is the result of a comparison.
 type Answer struct {
-	Outcome  Outcome   `json:"outcome"`
-	Chosen   int       `json:"chosen"` // messages that were compared
-	Others   int       `json:"others"`
-	Findings []Finding `json:"findings"` // what tells the most first
+	// Outcome is different, alike or too-few.
+	Outcome Outcome `json:"outcome"`
+	// Chosen is the number of chosen messages that were compared.
+	Chosen int `json:"chosen"`
+	// Others is the number of messages that they were compared with.
+	Others int `json:"others"`
+	// Findings lists the values that differ, highest score first.
+	Findings []Finding `json:"findings"`
 }
 
-// Finding is a value that is more frequent among the chosen messages. Each share is of those of which the attribute is
-// known.
+// A Finding is an attribute value that is more frequent among the chosen messages than among the others.
 type Finding struct {
-	Attribute string   `json:"attribute"`
-	Value     string   `json:"value"` // "": they have none
-	Chosen    int      `json:"chosen"`
-	ChosenOf  int      `json:"chosenOf"`
-	Others    int      `json:"others"`
-	OthersOf  int      `json:"othersOf"`
-	Bits      float64  `json:"bits"`     // how much it tells, at least
-	Examples  []string `json:"examples"` // IDs of some chosen ones that have it
+	// Attribute is the attribute's name, such as tag, client or property:region.
+	Attribute string `json:"attribute"`
+	// Value is the attribute's value. It is empty if the messages lack the attribute.
+	Value string `json:"value"`
+	// Chosen is the number of chosen messages with this value.
+	Chosen int `json:"chosen"`
+	// ChosenOf is the number of chosen messages for which the attribute is known.
+	ChosenOf int `json:"chosenOf"`
+	// Others is the number of other messages with this value.
+	Others int `json:"others"`
+	// OthersOf is the number of other messages for which the attribute is known.
+	OthersOf int `json:"othersOf"`
+	// Bits is the score: a lower bound on how much information the value gives about the chosen messages.
+	Bits float64 `json:"bits"`
+	// Examples lists the IDs of a few chosen messages with this value.
+	Examples []string `json:"examples"`
 }
 
-// side counts one side.
+// A side holds the counts of one side of a comparison.
 type side struct {
-	known  map[string]int // facts by attribute's name
+	known  map[string]int // number of facts with each attribute name
 	having map[Attribute]int
 }
 
@@ -83,7 +94,7 @@ func count(facts []Fact) side {
 // Rank compares the chosen messages with others.
 func Rank(chosen, others []Fact) Answer {
 	a := Answer{Outcome: Alike, Chosen: len(chosen), Others: len(others), Findings: []Finding{}}
-	if len(chosen) < ChosenMin || len(others) == 0 || len(chosen)+len(others) < MessagesMin {
+	if len(chosen) < MinChosen || len(others) == 0 || len(chosen)+len(others) < MinMessages {
 		a.Outcome = TooFew
 		return a
 	}
@@ -95,8 +106,8 @@ func Rank(chosen, others []Fact) Answer {
 		if f.OthersOf == 0 {
 			continue
 		}
-		f.Bits = tells(&f, z)
-		if f.Bits >= bitsMin {
+		f.Bits = score(&f, z)
+		if f.Bits >= minBits {
 			a.Findings = append(a.Findings, f)
 		}
 	}
@@ -104,7 +115,7 @@ func Rank(chosen, others []Fact) Answer {
 		return cmp.Or(cmp.Compare(y.Bits, x.Bits), cmp.Compare(order(x.Attribute), order(y.Attribute)),
 			cmp.Compare(x.Attribute, y.Attribute), cmp.Compare(x.Value, y.Value))
 	})
-	a.Findings = few(a.Findings)
+	a.Findings = limitFindings(a.Findings)
 	if len(a.Findings) > 0 {
 		a.Outcome = Different
 	}
@@ -114,27 +125,27 @@ func Rank(chosen, others []Fact) Answer {
 	return a
 }
 
-// order puts first what says more to a person, of values that tell as much: a group before its only client. Properties
-// come before all.
+// order breaks ties in favor of the attribute that is more useful to a person, such as a group before its only client.
+// User properties come first.
 func order(attribute string) int {
 	return slices.Index([]string{Tag, Key, Topic, Group, ClientVersion, Client, ProducerGroup, ProducerVersion,
 		Producer, ClientHost, ProducerHost, Queue, Broker, Size, Attempts, Type, Time}, attribute)
 }
 
-// few keeps the first values of each attribute.
-func few(all []Finding) []Finding {
+// limitFindings keeps the best values of each attribute, up to a total of maxFindings.
+func limitFindings(all []Finding) []Finding {
 	seen := map[string]int{}
 	all = slices.DeleteFunc(all, func(f Finding) bool {
 		seen[f.Attribute]++
-		return seen[f.Attribute] > valuesMax
+		return seen[f.Attribute] > maxValues
 	})
-	return all[:min(len(all), findingsMax)]
+	return all[:min(len(all), maxFindings)]
 }
 
 func examples(facts []Fact, f *Finding) []string {
 	ids := []string{}
 	for i := range facts {
-		if len(ids) < examplesMax && facts[i].has(f) {
+		if len(ids) < maxExamples && facts[i].has(f) {
 			ids = append(ids, facts[i].ID)
 		}
 	}
@@ -145,8 +156,8 @@ func (f *Fact) has(v *Finding) bool {
 	return slices.Contains(f.Attributes, Attribute{v.Attribute, v.Value})
 }
 
-// tells is the measure of the package's comment; 0 when the intervals meet.
-func tells(f *Finding, z float64) float64 {
+// score returns the score that the package comment describes, or 0 if the two intervals overlap.
+func score(f *Finding, z float64) float64 {
 	low, _ := wilson(f.Chosen, f.ChosenOf, z)
 	_, high := wilson(f.Others, f.OthersOf, z)
 	if low <= high {
@@ -155,7 +166,7 @@ func tells(f *Finding, z float64) float64 {
 	return low * math.Log2(low/high)
 }
 
-// wilson gives the interval in which a share lies of which a sample has k of n.
+// wilson returns the Wilson score interval for k successes in n trials.
 func wilson(k, n int, z float64) (low, high float64) {
 	size, p := float64(n), float64(k)/float64(n)
 	middle := p + z*z/(2*size)
@@ -164,7 +175,7 @@ func wilson(k, n int, z float64) (low, high float64) {
 	return max(0, (middle-spread)/whole), min(1, (middle+spread)/whole)
 }
 
-// deviations is how many standard deviations an interval has on each side when so many values are compared.
+// deviations returns the z-score that gives the required confidence when this many values are compared.
 func deviations(values int) float64 {
 	return math.Sqrt2 * math.Erfinv(1-(1-confidence)/float64(max(values, 1)))
 }

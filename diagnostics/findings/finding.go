@@ -78,25 +78,33 @@ var Severities = []Severity{Critical, Major, Warning}
 // A Finding is one problem.
 type Finding struct {
 	// ID is the same on every node. It changes only if the finding's code or groups do.
-	ID        string   `json:"id"`
-	Code      string   `json:"code"`
-	Severity  Severity `json:"severity"`
-	Groups    []string `json:"groups"`
+	ID string `json:"id"`
+	// Code identifies the kind of problem.
+	Code string `json:"code"`
+	// Severity is critical, major or warning.
+	Severity Severity `json:"severity"`
+	// Groups lists the affected consumer groups.
+	Groups []string `json:"groups"`
+	// Topics lists the affected topics.
 	Topics    []string `json:"topics"`
 	Consumers []string `json:"consumers"` // the client IDs of the consumers at fault, at most maxNamed
 	// Values holds the fields that the texts are rendered from. Durations are in microseconds, and rates per second.
 	Values map[string]string `json:"values"`
 
-	SinceMicros    int64 `json:"sinceMicros"` // when the change started; 0 if that is unknown
+	SinceMicros int64 `json:"sinceMicros"` // when the change started; 0 if that is unknown
+	// DetectedMicros is when the problem was first detected.
 	DetectedMicros int64 `json:"detectedMicros"`
 	UntilMicros    int64 `json:"untilMicros"` // 0 while it lasts
 	// Stale reports that signals are missing, so the finding shows the last known state.
 	Stale   bool  `json:"stale"`
 	Backlog int64 `json:"backlog"` // of its groups, when it was last evaluated
 
-	Title    string      `json:"title"`
+	// Title states the problem in one sentence.
+	Title string `json:"title"`
+	// Evidence lists the observations that support it.
 	Evidence []Statement `json:"evidence"`
-	Next     Statement   `json:"next"`
+	// Next is the first thing to do.
+	Next Statement `json:"next"`
 
 	subject string // distinguishes findings with the same code, groups and topics
 	// unproven marks a stall without a baseline, which is normal for applications that commit offsets rarely.
@@ -105,8 +113,11 @@ type Finding struct {
 
 // A Statement is a sentence of a finding, with the console page that shows more.
 type Statement struct {
+	// Code identifies the statement.
 	Code string `json:"code"`
+	// Text is the rendered sentence.
 	Text string `json:"text"`
+	// Page is the path of the console page with the details, if any.
 	Page string `json:"page"`
 }
 

@@ -20,15 +20,20 @@ type Report struct {
 
 // Coverage describes the analyzed signals. An empty list of findings means "no problem" only if it is complete.
 type Coverage struct {
+	// FromMicros is the start of the time that the signals cover.
 	FromMicros int64 `json:"fromMicros"`
-	ToMicros   int64 `json:"toMicros"`
-	Complete   bool  `json:"complete"`
+	// ToMicros is the end of that time.
+	ToMicros int64 `json:"toMicros"`
+	// Complete reports that no signals are missing.
+	Complete bool `json:"complete"`
 	// MissingBrokers lists the broker groups without signals.
 	MissingBrokers []string `json:"missingBrokerGroups"`
-	// Code, Values and Text explain why it is incomplete.
-	Code   string            `json:"code"`
+	// Code identifies the reason why it is incomplete.
+	Code string `json:"code"`
+	// Values holds the fields that the text is rendered from.
 	Values map[string]string `json:"values"`
-	Text   string            `json:"text"`
+	// Text explains why it is incomplete.
+	Text string `json:"text"`
 }
 
 // Incomplete marks the coverage as incomplete for the reason that code names in the catalog.
@@ -42,29 +47,43 @@ func (c *Coverage) Localize(l catalog.Locale) { c.Text = texts.Text(l, c.Code, c
 
 // A Summary describes the last half minute of a consumer group. Rates are per second.
 type Summary struct {
-	Arrivals    float64 `json:"arrivalsPerSecond"`
-	Completions float64 `json:"completionsPerSecond"` // without retries
-	// UsualArrivals and UsualHoldMicros are 0 until there is a baseline. The latter is an upper bound.
-	UsualArrivals   float64           `json:"usualArrivalsPerSecond"`
-	UsualHoldMicros int64             `json:"usualHoldMicros"`
-	Consumers       []ConsumerSummary `json:"consumers"`
+	// Arrivals is the rate at which messages arrive for the group.
+	Arrivals float64 `json:"arrivalsPerSecond"`
+	// Completions is the rate at which the group completes messages, not counting retries.
+	Completions float64 `json:"completionsPerSecond"`
+	// UsualArrivals is the baseline arrival rate. It is 0 until there is a baseline.
+	UsualArrivals float64 `json:"usualArrivalsPerSecond"`
+	// UsualHoldMicros is an upper bound on the baseline time from delivery to acknowledgment. It is 0 until there is a
+	// baseline.
+	UsualHoldMicros int64 `json:"usualHoldMicros"`
+	// Consumers summarizes each consumer.
+	Consumers []ConsumerSummary `json:"consumers"`
 	// Alike reports that every consumer with messages was timed, and that none is measurably slower than another.
 	Alike bool `json:"alike"`
 }
 
 // A ConsumerSummary describes the last half minute of a consumer.
 type ConsumerSummary struct {
-	ClientID     string  `json:"clientId"`
-	Version      string  `json:"version"`
-	Network      string  `json:"network"`
-	Deliveries   float64 `json:"deliveriesPerSecond"`
-	Completions  float64 `json:"completionsPerSecond"`
+	// ClientID identifies the consumer.
+	ClientID string `json:"clientId"`
+	// Version is the version of its client library.
+	Version string `json:"version"`
+	// Network is the /16 (IPv4) or /48 (IPv6) network that it connects from.
+	Network string `json:"network"`
+	// Deliveries is the rate at which it receives messages.
+	Deliveries float64 `json:"deliveriesPerSecond"`
+	// Completions is the rate at which it completes messages.
+	Completions float64 `json:"completionsPerSecond"`
+	// FailureShare is the share of completed messages that failed, from 0 to 1.
 	FailureShare float64 `json:"failureShare"`
-	InFlight     int64   `json:"inFlight"`
-	OldestMicros int64   `json:"oldestMicros"`
-	// The time from delivery to acknowledgement is between these bounds. Each is -1 if it is unknown.
+	// InFlight is the number of messages that it has received and not acknowledged.
+	InFlight int64 `json:"inFlight"`
+	// OldestMicros is how long it has held the oldest of those messages.
+	OldestMicros int64 `json:"oldestMicros"`
+	// HoldAtLeastMicros is a lower bound on the median time from delivery to acknowledgment. It is -1 if unknown.
 	HoldAtLeastMicros int64 `json:"holdAtLeastMicros"`
-	HoldAtMostMicros  int64 `json:"holdAtMostMicros"`
+	// HoldAtMostMicros is an upper bound on that time. It is -1 if unknown.
+	HoldAtMostMicros int64 `json:"holdAtMostMicros"`
 }
 
 func micros(seconds float64) int64 {

@@ -5,21 +5,24 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Backlog is how many messages a group had not acknowledged, by step.
+// A Backlog is a group's number of unacknowledged messages over time.
 type Backlog struct {
-	At       []int64 `json:"atMicros"`
+	// At is the end of each step, in Unix microseconds.
+	At []int64 `json:"atMicros"`
+	// Messages is the backlog at each of those times.
 	Messages []int64 `json:"messages"`
-	Unknown  int     `json:"queuesUnknown"` // of which it is not known: they are not in it
+	// Unknown is the number of queues that are left out because their backlog is unknown.
+	Unknown int `json:"queuesUnknown"`
 }
 
-// BacklogOf follows each queue's end and the group's place in it.
-func BacklogOf(l *Look) (b Backlog) {
+// BacklogOf computes the backlog at the end of each step, from each queue's end offset and the group's offset in it.
+func BacklogOf(l *Snapshot) (b Backlog) {
 	if l.NoTrail != "" || l.Group.Model == broadcasting || l.StepMicros <= 0 {
 		return b
 	}
 	first := l.FromMicros / l.StepMicros * l.StepMicros
 	for at := first; at < l.ToMicros; at += l.StepMicros {
-		b.At = append(b.At, min(at+l.StepMicros, l.ToMicros)) // each step's end is told
+		b.At = append(b.At, min(at+l.StepMicros, l.ToMicros)) // the end of the step
 	}
 	b.Messages = make([]int64, len(b.At))
 	arrived, settled := map[trail.QueueRef][]trail.ArrivedStep{}, map[trail.QueueRef][]trail.SettledStep{}
@@ -31,7 +34,7 @@ func BacklogOf(l *Look) (b Backlog) {
 	}
 	for i := range l.Group.Queues {
 		q := &l.Group.Queues[i]
-		if !isRetry(q.Topic) && !wanted(&l.Group, q.Topic) {
+		if !isRetry(q.Topic) && !subscribes(&l.Group, q.Topic) {
 			continue
 		}
 		if !b.add(l, q, arrived[refOf(q)], settled[refOf(q)], first) {
@@ -44,9 +47,9 @@ func BacklogOf(l *Look) (b Backlog) {
 	return b
 }
 
-func (b *Backlog) add(l *Look, q *inspect.GroupQueue, arrived []trail.ArrivedStep, settled []trail.SettledStep,
+func (b *Backlog) add(l *Snapshot, q *inspect.GroupQueue, arrived []trail.ArrivedStep, settled []trail.SettledStep,
 	first int64) bool {
-	end, place := q.Max, q.Max-q.Lag // of now; they hold for the whole span when nothing moved since it began
+	end, place := q.Max, q.Max-q.Lag // the current offsets hold for the whole range if they have not moved
 	switch {
 	case len(arrived) > 0:
 		end = arrived[0].From

@@ -9,16 +9,17 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// Check looks for the common problems of a consumer group. The first six items are those of the vendor's diagnosis, in
-// its order. Items about speed, load and rebalancing are a problem only if a finding says so.
-func Check(l *Look) Report {
+// Check looks for the common problems of a consumer group. The first six items match, in order, those of the consumer
+// diagnosis in hosted RocketMQ services. Items about speed, load and rebalancing are a problem only if a finding says
+// so.
+func Check(l *Snapshot) Report {
 	backlog := BacklogOf(l)
 	c := checker{l: l, g: &l.Group, flow: FlowOf(l, &backlog), members: MembersOf(l), owners: OwnersOf(l),
-		part: map[string][]string{}, reported: map[*findings.Finding]bool{}}
+		involved: map[string][]string{}, reported: map[*findings.Finding]bool{}}
 	c.help = HelpOf(l, c.flow)
 	c.r = Report{Group: l.Group.Name, At: l.NowMicros / 1000, Online: len(l.online()) > 0,
 		Consistent: l.Group.Consistent, SharedIDs: len(l.Group.SharedIDs) > 0}
-	c.vendors()
+	c.basics()
 	c.threads()
 	c.queues()
 	c.work()
@@ -33,19 +34,19 @@ func Check(l *Look) Report {
 			c.r.Unknown++
 		}
 	}
-	c.subscribed()
-	c.each()
+	c.listSubscriptions()
+	c.listMembers()
 	return c.r
 }
 
 type checker struct {
-	l        *Look
+	l        *Snapshot
 	g        *inspect.Group
 	flow     Flow
 	help     Help
 	members  Members
 	owners   Owners
-	part     map[string][]string        // by client ID: codes of the problems that it has a part in
+	involved map[string][]string        // codes of the problems that each client ID is involved in
 	reported map[*findings.Finding]bool // findings that an item covers
 	r        Report
 }
@@ -56,7 +57,8 @@ const (
 	onSubscriptions = "subscriptions"
 )
 
-// add notes an item; tab is that of the group's page where the evidence is. Members have a part in a problem.
+// add appends an item. tab is the tab of the group's page that has the evidence, and members are the consumers
+// involved in a problem.
 func (c *checker) add(code, verdict string, n int64, tab string, found, next Sentence, members ...string) {
 	c.r.Items = append(c.r.Items, Item{Code: code, Verdict: verdict, Number: n, Found: found, Next: next,
 		Page: "/groups/" + c.g.Name + "?tab=" + tab})
@@ -64,18 +66,18 @@ func (c *checker) add(code, verdict string, n int64, tab string, found, next Sen
 		return
 	}
 	for _, id := range members {
-		if !slices.Contains(c.part[id], code) {
-			c.part[id] = append(c.part[id], code)
+		if !slices.Contains(c.involved[id], code) {
+			c.involved[id] = append(c.involved[id], code)
 		}
 	}
 }
 
-func (c *checker) fine(code string, n int64, tab, says string, pairs ...any) {
-	c.add(code, Fine, n, tab, say(says, pairs...), Sentence{})
+func (c *checker) fine(code string, n int64, tab, sentence string, pairs ...any) {
+	c.add(code, Fine, n, tab, newSentence(sentence, pairs...), Sentence{})
 }
 
-func (c *checker) unknown(code, tab, says string, pairs ...any) {
-	c.add(code, Unknown, 0, tab, say(says, pairs...), Sentence{})
+func (c *checker) unknown(code, tab, sentence string, pairs ...any) {
+	c.add(code, Unknown, 0, tab, newSentence(sentence, pairs...), Sentence{})
 }
 
 // covers records that the last item reports the same problem as a finding, which may be nil.
@@ -105,14 +107,14 @@ func (c *checker) diagnosed(code string, n int64, tab string, measured Sentence,
 	}
 }
 
-// vendors are the six items of the vendor's diagnosis.
-func (c *checker) vendors() {
+// basics adds the first six items.
+func (c *checker) basics() {
 	n := int64(len(c.l.online()))
 	switch {
 	case n == 0 && c.g.Awaited > 0:
 		c.unknown(ItemOnline, onMembers, "members-awaited", "members", c.g.Awaited)
 	case n == 0:
-		c.add(ItemOnline, Problem, 0, onMembers, c.lastSeen(), say("next-start"))
+		c.add(ItemOnline, Problem, 0, onMembers, c.lastSeen(), newSentence("next-start"))
 		c.covers(c.l.find(findings.NoConsumers))
 	default:
 		c.fine(ItemOnline, n, onMembers, "check-online")
@@ -128,14 +130,14 @@ func (c *checker) vendors() {
 	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", n)
 	if odd := c.differing(); !c.g.Consistent {
 		c.add(ItemSubscriptions, Problem, int64(len(odd)), onSubscriptions,
-			say("check-subscriptions-differ", "members", names(odd)), say("next-subscriptions"), odd...)
+			newSentence("check-subscriptions-differ", "members", names(odd)), newSentence("next-subscriptions"), odd...)
 		c.covers(c.l.find(findings.SubscriptionsVary))
 	} else {
 		c.fine(ItemSubscriptions, 0, onSubscriptions, "check-subscriptions")
 	}
 	if ids := c.g.SharedIDs; len(ids) > 0 {
-		c.add(ItemClientIDs, Problem, int64(len(ids)), onMembers, say("check-ids-shared", "ids", names(ids)),
-			say("next-ids"), ids...)
+		c.add(ItemClientIDs, Problem, int64(len(ids)), onMembers, newSentence("check-ids-shared", "ids", names(ids)),
+			newSentence("next-ids"), ids...)
 		c.covers(c.l.find(findings.SharedClientID))
 	} else {
 		c.fine(ItemClientIDs, 0, onMembers, "check-ids")
@@ -146,12 +148,12 @@ func (c *checker) vendors() {
 
 func (c *checker) lastSeen() Sentence {
 	if c.g.LastSeen > 0 {
-		return say("check-offline", "time", c.l.NowMicros-c.g.LastSeen*1000)
+		return newSentence("check-offline", "time", c.l.NowMicros-c.g.LastSeen*1000)
 	}
-	return say(membersNone)
+	return newSentence(membersNone)
 }
 
-// differing are the members that subscribe to something else than most.
+// differing returns the consumers whose subscriptions differ from the most common ones.
 func (c *checker) differing() (ids []string) {
 	of, most := map[string]int{}, ""
 	for i := range c.g.Members {
@@ -200,8 +202,8 @@ func (c *checker) consumeType() {
 		}
 	}
 	slices.Sort(kinds)
-	c.add(ItemConsumeType, Problem, int64(len(of)), onMembers, say("check-type-differs", "types",
-		strings.Join(kinds, ", ")), say("next-type", "members", names(few)), few...)
+	c.add(ItemConsumeType, Problem, int64(len(of)), onMembers, newSentence("check-type-differs", "types",
+		strings.Join(kinds, ", ")), newSentence("next-type", "members", names(few)), few...)
 }
 
 func (c *checker) backlog() {
@@ -216,19 +218,19 @@ func (c *checker) backlog() {
 	case !c.r.Backlog:
 		c.fine(ItemBacklog, lag, onQueues, "check-no-backlog", "lag", lag)
 	case f != nil && !stuck:
-		c.add(ItemBacklog, Problem, lag, onQueues, quote(findingTitle, f), quote(findingNext, f), c.behindMost()...)
+		c.add(ItemBacklog, Problem, lag, onQueues, quote(findingTitle, f), quote(findingNext, f), c.furthestBehind()...)
 		c.covers(f)
 	case c.g.OldestWaiting > 0:
-		c.add(ItemBacklog, Problem, lag, onQueues, say("check-backlog", "lag", lag, "time",
-			c.l.NowMicros-c.g.OldestWaiting*1000), c.help.Answer, c.behindMost()...)
+		c.add(ItemBacklog, Problem, lag, onQueues, newSentence("check-backlog", "lag", lag, "time",
+			c.l.NowMicros-c.g.OldestWaiting*1000), c.help.Answer, c.furthestBehind()...)
 	default:
-		c.add(ItemBacklog, Problem, lag, onQueues, say("check-backlog-untimed", "lag", lag), c.help.Answer,
-			c.behindMost()...)
+		c.add(ItemBacklog, Problem, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), c.help.Answer,
+			c.furthestBehind()...)
 	}
 }
 
-// behindMost are the members whose queues hold more than their share of the backlog.
-func (c *checker) behindMost() (ids []string) {
+// furthestBehind returns the consumers whose queues hold at least twice their share of the backlog.
+func (c *checker) furthestBehind() (ids []string) {
 	held, owners := map[string]int64{}, c.l.owners()
 	for i := range c.g.Queues {
 		q := &c.g.Queues[i]
@@ -245,8 +247,8 @@ func (c *checker) behindMost() (ids []string) {
 	return ids
 }
 
-// subscribed lists what members subscribe to, with how many do.
-func (c *checker) subscribed() {
+// listSubscriptions adds each distinct subscription to the report, with its number of consumers.
+func (c *checker) listSubscriptions() {
 	of := map[inspect.Subscription]int{}
 	for i := range c.g.Members {
 		for _, s := range c.g.Members[i].Subscriptions {
@@ -263,8 +265,8 @@ func (c *checker) subscribed() {
 	})
 }
 
-// each puts what was found into the members' own rows.
-func (c *checker) each() {
+// listMembers adds a row for each consumer to the report.
+func (c *checker) listMembers() {
 	lag, owners, marks := map[string]int64{}, c.l.owners(), map[string]string{}
 	for i := range c.g.Queues {
 		lag[owners[refOf(&c.g.Queues[i])]] += c.g.Queues[i].Lag
@@ -275,7 +277,7 @@ func (c *checker) each() {
 	for i := range c.g.Members {
 		m := &c.g.Members[i]
 		one := CheckedMember{ClientID: m.ClientID, Addr: m.Addr, Language: m.Language, Version: m.Version,
-			ConsumeType: m.ConsumeType, Pops: c.l.shared(), Problems: c.part[m.ClientID], Backlog: lag[m.ClientID],
+			ConsumeType: m.ConsumeType, Pops: c.l.shared(), Problems: c.involved[m.ClientID], Backlog: lag[m.ClientID],
 			Mark: marks[m.ClientID]}
 		one.Faulted = len(one.Problems) > 0
 		if one.Faulted {
@@ -283,18 +285,18 @@ func (c *checker) each() {
 		}
 		a, asked := c.l.Asked[m.ClientID]
 		if !asked {
-			a.Failed = cmp.Or(c.l.NotAsked, "it was not asked")
+			a.Failed = cmp.Or(c.l.NotAsked, "the consumer was not queried")
 		}
-		one.Blocked, one.Deadlock, one.Threads, one.NotAsked = a.Blocked, len(a.Blocked) > 0, a.Stack, a.Failed
-		if a.ClockKnown && abs(a.ClockMicros) >= clockOff {
+		one.Blocked, one.Deadlock, one.Threads, one.NoResponse = a.Blocked, len(a.Blocked) > 0, a.Stack, a.Failed
+		if a.ClockKnown && abs(a.ClockMicros) >= maxClockSkew {
 			one.ClockMicros = a.ClockMicros
 		}
 		c.r.Members = append(c.r.Members, one)
 	}
 	slices.SortStableFunc(c.r.Members,
 		func(a, b CheckedMember) int { return cmp.Compare(len(b.Problems), len(a.Problems)) })
-	if n := len(c.r.Members); n > ReportMembersMax {
-		c.r.Members, c.r.MembersLeft = c.r.Members[:ReportMembersMax], n-ReportMembersMax
+	if n := len(c.r.Members); n > MaxReportMembers {
+		c.r.Members, c.r.MembersOmitted = c.r.Members[:MaxReportMembers], n-MaxReportMembers
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// found are a report's items by verdict.
+// found returns the codes of the items with a verdict.
 func found(r *Report, verdict string) (codes []string) {
 	for i := range r.Items {
 		if r.Items[i].Verdict == verdict {
@@ -18,22 +18,22 @@ func found(r *Report, verdict string) (codes []string) {
 	return codes
 }
 
-func TestACheck(t *testing.T) {
-	told := map[string]Asked{"m0": {Stack: "ConsumeMessageThread_1 WAITING", ClockKnown: true}}
+func TestCheck(t *testing.T) {
+	told := map[string]SelfReport{"m0": {Stack: "ConsumeMessageThread_1 WAITING", ClockKnown: true}}
 	for _, c := range []struct {
 		name     string
-		change   func(l *Look)
+		change   func(l *Snapshot)
 		problems []string
 		unknown  []string
 	}{
-		{"a healthy group", func(l *Look) { l.Asked = told }, nil, nil},
-		{"nobody was asked", func(l *Look) { l.NotAsked = "this console changes nothing" }, nil,
+		{"a healthy group", func(l *Snapshot) { l.Asked = told }, nil, nil},
+		{"consumers were not queried", func(l *Snapshot) { l.NotAsked = "the console is read-only" }, nil,
 			[]string{ItemThreads, ItemClocks}},
-		{"no trail", func(l *Look) { l.Asked, l.NoTrail = told, "no trail is kept" }, nil,
+		{"no trail", func(l *Snapshot) { l.Asked, l.NoTrail = told, "the trail is disabled" }, nil,
 			[]string{ItemOwners, ItemLate, ItemHotQueue}},
-		{"no signals", func(l *Look) { l.Asked, l.Diagnosis = told, Diagnosis{} }, nil,
+		{"no signals", func(l *Snapshot) { l.Asked, l.Diagnosis = told, Diagnosis{} }, nil,
 			[]string{ItemOwners, ItemLate, ItemSlow, ItemHotQueue, ItemFindings}},
-		{"nobody is online", func(l *Look) {
+		{"no consumer is online", func(l *Snapshot) {
 			l.Group.Members, l.Group.Online = nil, false
 			for i := range l.Group.Queues {
 				l.Group.Queues[i].Lag = 0
@@ -41,15 +41,15 @@ func TestACheck(t *testing.T) {
 			l.Group.LagMessages = 0
 		}, []string{ItemOnline}, []string{ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
 			ItemSlow, ItemVersions, ItemClocks}},
-		{"members that differ in everything", func(l *Look) {
+		{"consumers that differ in everything", func(l *Snapshot) {
 			m := &l.Group.Members[3]
 			m.Subscriptions = []inspect.Subscription{{Topic: "orders", Type: "TAG", Expression: "paid"}}
 			m.ConsumeType, m.Version = "CONSUME_ACTIVELY", "V4_9_4"
 			l.Group.Consistent, l.Group.SharedIDs = false, []string{"m1"}
-			l.Asked = map[string]Asked{"m3": {Stack: "x", Blocked: []string{"ConsumeMessageThread_1 at A.b"}},
+			l.Asked = map[string]SelfReport{"m3": {Stack: "x", Blocked: []string{"ConsumeMessageThread_1 at A.b"}},
 				"m2": {Stack: "x", ClockKnown: true, ClockMicros: -7200 * second}}
 		}, []string{ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads, ItemClocks}, nil},
-		{"a blocked head and idle members", func(l *Look) {
+		{"a blocked head and idle members", func(l *Snapshot) {
 			l.Asked = told
 			l.spare(2)
 			l.Group.Queues[1].Head = &inspect.Head{Keys: "order-7", Client: "m1", Behind: 40,
@@ -57,23 +57,23 @@ func TestACheck(t *testing.T) {
 		}, []string{ItemHead, ItemIdle}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := healthyLook().diagnosed()
+			l := healthySnapshot().diagnosed()
 			c.change(l)
 			r := Check(l)
 			for _, i := range r.Items {
 				t.Logf("%-22s %-8s %5d %s %s", i.Code, i.Verdict, i.Number, i.Found.Text, i.Next.Text)
 			}
 			if got := found(&r, Problem); !slices.Equal(got, c.problems) || r.Problems != len(got) {
-				t.Errorf("problems %q, want %q", got, c.problems)
+				t.Errorf("got problems %q, want %q", got, c.problems)
 			}
 			if got := found(&r, Unknown); !slices.Equal(got, c.unknown) {
-				t.Errorf("unknown %q, want %q", got, c.unknown)
+				t.Errorf("got unknown items %q, want %q", got, c.unknown)
 			}
 		})
 	}
 }
 
-func TestReportsAreCompared(t *testing.T) {
+func TestCompareReports(t *testing.T) {
 	l := run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...)
 	before := Check(l)
 	after := Check(l.spare(1))
@@ -89,15 +89,15 @@ func TestReportsAreCompared(t *testing.T) {
 	}
 }
 
-func TestAGroupOf2000Members(t *testing.T) {
+func TestCheckLimitsMembers(t *testing.T) {
 	l := run(60, workers(2000, worker{micros: 20 * ms, threads: 4, every: 5 * second})...)
 	r := Check(l)
-	if len(r.Members) != ReportMembersMax || r.MembersLeft != 1800 || len(found(&r, Problem)) != 0 {
-		t.Errorf("%d members, %d left out, problems %q", len(r.Members), r.MembersLeft, found(&r, Problem))
+	if len(r.Members) != MaxReportMembers || r.MembersOmitted != 1800 || len(found(&r, Problem)) != 0 {
+		t.Errorf("%d members, %d left out, problems %q", len(r.Members), r.MembersOmitted, found(&r, Problem))
 	}
 }
 
-func TestWhoOwnedWhichQueue(t *testing.T) {
+func TestQueueOwners(t *testing.T) {
 	step := func(from, to int64, client string, offset int64) trail.TakenStep {
 		return trail.TakenStep{QueueRef: trail.QueueRef{Broker: "broker-a", Topic: "orders"},
 			AtMicros: start + from*second, Client: client, FirstMicros: start + from*second,
@@ -119,18 +119,18 @@ func TestWhoOwnedWhichQueue(t *testing.T) {
 		code    string
 		spans   []Span
 	}{
-		{"one all the time", []trail.TakenStep{step(10, 19, "m0", 5), step(50, 59, "m0", 9)}, nil, nil, "owners-steady",
+		{"one owner throughout", []trail.TakenStep{step(10, 19, "m0", 5), step(50, 59, "m0", 9)}, nil, nil, "owners-steady",
 			[]Span{{Client: "m0", FromMicros: start + 10*second, ToMicros: start + 100*second}}},
 		{"handed over", []trail.TakenStep{step(10, 19, "x", 5), step(20, 29, "m0", 9)}, nil, nil, "owners-changed",
 			[]Span{{Client: "x", FromMicros: start + 10*second, ToMicros: start + 19*second},
 				{Client: "m0", FromMicros: start + 20*second, ToMicros: start + 100*second}}},
-		{"messages waited until another one came", []trail.TakenStep{step(10, 19, "x", 5), step(60, 69, "m0", 19)},
+		{"messages waited for the next owner", []trail.TakenStep{step(10, 19, "x", 5), step(60, 69, "m0", 19)},
 			[]trail.ArrivedStep{arrived(10, 0, 5), arrived(20, 5, 10), arrived(30, 10, 15)},
 			[]trail.Event{left(19, "x")}, "owners-gaps",
 			[]Span{{Client: "x", FromMicros: start + 10*second, ToMicros: start + 19*second},
 				{FromMicros: start + 20*second, ToMicros: start + 60*second, Waiting: 10},
 				{Client: "m0", FromMicros: start + 60*second, ToMicros: start + 100*second}}},
-		{"nothing came meanwhile", []trail.TakenStep{step(10, 19, "x", 5), step(60, 69, "m0", 19)},
+		{"no messages between owners", []trail.TakenStep{step(10, 19, "x", 5), step(60, 69, "m0", 19)},
 			[]trail.ArrivedStep{arrived(10, 0, 5)}, []trail.Event{left(19, "x")}, "owners-changed",
 			[]Span{{Client: "x", FromMicros: start + 10*second, ToMicros: start + 19*second},
 				{Client: "m0", FromMicros: start + 60*second, ToMicros: start + 100*second}}},

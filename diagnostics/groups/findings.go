@@ -20,7 +20,7 @@ type Diagnosis struct {
 }
 
 // find returns the highest-ranked finding with one of the codes, or nil. It skips stale findings, which may be over.
-func (l *Look) find(codes ...string) *findings.Finding {
+func (l *Snapshot) find(codes ...string) *findings.Finding {
 	for i := range l.Diagnosis.Findings {
 		if f := &l.Diagnosis.Findings[i]; !f.Stale && slices.Contains(codes, f.Code) {
 			return f
@@ -30,10 +30,10 @@ func (l *Look) find(codes ...string) *findings.Finding {
 }
 
 // covered reports whether the absence of a finding shows the absence of its problem.
-func (l *Look) covered() bool { return l.Current() && l.Diagnosis.Coverage.Complete }
+func (l *Snapshot) covered() bool { return l.Current() && l.Diagnosis.Coverage.Complete }
 
 // HotQueue returns the queue that a hot-queue finding names.
-func (l *Look) HotQueue() (q trail.QueueRef, ok bool) {
+func (l *Snapshot) HotQueue() (q trail.QueueRef, ok bool) {
 	f := l.find(findings.HotQueue)
 	if f == nil {
 		return q, false
@@ -78,7 +78,7 @@ func Blame(f *findings.Finding) (s Sentence, ok bool) {
 }
 
 // MembersOf measures each consumer over the range, and marks those that a finding blames.
-func MembersOf(l *Look) Members {
+func MembersOf(l *Snapshot) Members {
 	out := Members{List: measure(l), Since: l.Work.SampleMicros, Answer: l.compareConsumers()}
 	blamed := map[string]string{}
 	for i := range l.Diagnosis.Findings {
@@ -105,15 +105,15 @@ func MembersOf(l *Look) Members {
 	if idle > 0 {
 		out.Notes = append(out.Notes, l.idle(idle))
 	}
-	sorted(out.List)
+	sortMembers(out.List)
 	return out
 }
 
 // joinMillis is how long a new consumer may take to get its queues.
 const joinMillis = 40_000
 
-func (l *Look) idle(n int) Sentence {
-	return say("members-idle", "idle", n, "members", len(l.online()), "queues", l.queuesOfTopic())
+func (l *Snapshot) idle(n int) Sentence {
+	return newSentence("members-idle", "idle", n, "members", len(l.online()), "queues", l.queuesOfTopic())
 }
 
 // Codes of the answers that rule out a slow consumer.
@@ -124,7 +124,7 @@ const (
 )
 
 // compareConsumers returns Members.Answer.
-func (l *Look) compareConsumers() Sentence {
+func (l *Snapshot) compareConsumers() Sentence {
 	if f := l.find(aboutConsumers...); f != nil {
 		s, _ := Blame(f)
 		return s
@@ -132,17 +132,17 @@ func (l *Look) compareConsumers() Sentence {
 	online, summary := l.online(), l.Diagnosis.Summary
 	switch {
 	case !l.Current():
-		return say("members-past")
+		return newSentence("members-past")
 	case len(online) == 0 && l.Group.Awaited > 0:
-		return say("members-awaited", "members", l.Group.Awaited)
+		return newSentence("members-awaited", "members", l.Group.Awaited)
 	case len(online) == 0:
-		return say(membersNone)
+		return newSentence(membersNone)
 	case l.Group.Model == broadcasting:
-		return say("members-broadcast")
+		return newSentence("members-broadcast")
 	case !l.covered():
-		return say("members-no-signals")
+		return newSentence("members-no-signals")
 	case summary == nil || !summary.Alike:
-		return say("members-unsure")
+		return newSentence("members-unsure")
 	}
 	var timed []string
 	longest := int64(0)
@@ -153,13 +153,13 @@ func (l *Look) compareConsumers() Sentence {
 	}
 	switch {
 	case len(timed) > 1:
-		return say(membersAlike, "members", len(timed), "time", longest)
+		return newSentence(membersAlike, "members", len(timed), "time", longest)
 	case len(timed) == 0:
-		return say("members-unsure")
+		return newSentence("members-unsure")
 	case len(online) > 1:
-		return say("members-one-timed", "member", timed[0], "time", longest)
+		return newSentence("members-one-timed", "member", timed[0], "time", longest)
 	case slices.Contains(l.Group.SharedIDs, online[0]):
-		return say(memberShared, "member", online[0], "time", longest)
+		return newSentence(memberShared, "member", online[0], "time", longest)
 	}
-	return say(memberAlone, "time", longest)
+	return newSentence(memberAlone, "time", longest)
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// diagnosed gives the look complete signals, in which the consumers are alike and keep up, and the given findings.
-func (l *Look) diagnosed(found ...findings.Finding) *Look {
+// diagnosed adds the given findings to the snapshot, with complete signals in which the consumers are alike and keep
+// up.
+func (l *Snapshot) diagnosed(found ...findings.Finding) *Snapshot {
 	s := &findings.Summary{Arrivals: 80, Completions: 80, Alike: true}
 	for _, id := range l.online() {
 		s.Consumers = append(s.Consumers, findings.ConsumerSummary{ClientID: id, Completions: 20,
@@ -32,20 +33,20 @@ func finding(code, next string, consumers ...string) findings.Finding {
 			"queue", 2)}
 }
 
-func healthyLook() *Look {
+func healthySnapshot() *Snapshot {
 	return run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...)
 }
-func behindLook() *Look {
+func behindSnapshot() *Snapshot {
 	return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...)
 }
 
-// slowLook has a trail in which m1 took 3 s per message throughout the range.
-func slowLook() *Look {
+// slowSnapshot has a trail in which m1 took 3 s per message throughout the range.
+func slowSnapshot() *Snapshot {
 	return run(60, worker{id: "m0", micros: 20 * ms, every: 100 * ms, pops: true},
 		worker{id: "m1", queue: 1, micros: 3 * second, threads: 99, every: 100 * ms, pops: true})
 }
 
-func helpOf(l *Look) Help {
+func helpOf(l *Snapshot) Help {
 	backlog := BacklogOf(l)
 	return HelpOf(l, FlowOf(l, &backlog))
 }
@@ -53,30 +54,30 @@ func helpOf(l *Look) Help {
 func TestOnlyFindingsNameCauses(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		look     *Look
+		look     *Snapshot
 		members  string // code of the answer
 		marked   string
 		problems []string
 	}{
-		{"a healthy past hides a slow consumer", healthyLook().diagnosed(finding(findings.ConsumerSlow,
+		{"a healthy past hides a slow consumer", healthySnapshot().diagnosed(finding(findings.ConsumerSlow,
 			"inspect-slow", "m1")),
 			"member-slow-holds", "m1 slow", []string{ItemSlow}},
-		{"a slow consumer recovered", slowLook().diagnosed(), membersAlike, "", nil},
-		{"retries keep up with arrivals", healthyLook().diagnosed(finding(findings.RetryStorm, "compare-failures")),
+		{"a slow consumer recovered", slowSnapshot().diagnosed(), membersAlike, "", nil},
+		{"retries keep up with arrivals", healthySnapshot().diagnosed(finding(findings.RetryStorm, "compare-failures")),
 			membersAlike, "", []string{ItemFindings}},
-		{"a dependency slowed down", behindLook().diagnosed(finding(findings.GroupSlow, "check-dependency")),
+		{"a dependency slowed down", behindSnapshot().diagnosed(finding(findings.GroupSlow, "check-dependency")),
 			findingTitle, "", []string{ItemBacklog, ItemSlow}},
-		{"arrivals rose", behindLook().diagnosed(finding(findings.Overloaded, findings.AddQueues)), membersAlike, "",
+		{"arrivals rose", behindSnapshot().diagnosed(finding(findings.Overloaded, findings.AddQueues)), membersAlike, "",
 			[]string{ItemBacklog}},
-		{"one queue is hot", healthyLook().diagnosed(finding(findings.HotQueue, "spread-keys")), membersAlike,
+		{"one queue is hot", healthySnapshot().diagnosed(finding(findings.HotQueue, "spread-keys")), membersAlike,
 			"m2 loaded",
 			[]string{ItemHotQueue}},
-		{"a consumer restarts", healthyLook().diagnosed(finding(findings.ConsumerRestarts, "inspect-restarts", "m3")),
+		{"a consumer restarts", healthySnapshot().diagnosed(finding(findings.ConsumerRestarts, "inspect-restarts", "m3")),
 			membersAlike, "", []string{ItemOwners}},
-		{"invisible times run out", healthyLook().diagnosed(finding(findings.AcksTooLate,
+		{"invisible times run out", healthySnapshot().diagnosed(finding(findings.AcksTooLate,
 			"raise-invisible-time", "m3")),
 			membersAlike, "", []string{ItemLate}},
-		{"a backlog has no known cause", behindLook().diagnosed(), membersAlike, "", []string{ItemBacklog}},
+		{"a backlog has no known cause", behindSnapshot().diagnosed(), membersAlike, "", []string{ItemBacklog}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m, h, report := MembersOf(c.look), helpOf(c.look), Check(c.look)
@@ -115,23 +116,23 @@ func TestAllClearNeedsCoverageAndSamples(t *testing.T) {
 	stale := finding(findings.ConsumerSlow, "inspect-slow", "m1")
 	stale.Stale = true
 	for name, c := range map[string]struct {
-		change        func(*Look)
+		change        func(*Snapshot)
 		members, help string
 	}{
-		"complete": {func(*Look) {}, membersAlike, "help-keeping-up"},
-		"no trail": {func(l *Look) { l.NoTrail = "connection refused" }, membersAlike, "help-keeping-up"},
-		"incomplete": {func(l *Look) { l.Diagnosis.Coverage.Complete = false }, "members-no-signals",
+		"complete": {func(*Snapshot) {}, membersAlike, "help-keeping-up"},
+		"no trail": {func(l *Snapshot) { l.NoTrail = "connection refused" }, membersAlike, "help-keeping-up"},
+		"incomplete": {func(l *Snapshot) { l.Diagnosis.Coverage.Complete = false }, "members-no-signals",
 			"help-no-signals"},
-		"no summary":    {func(l *Look) { l.Diagnosis.Summary = nil }, "members-unsure", "help-no-cause"},
-		"not all timed": {func(l *Look) { l.Diagnosis.Summary.Alike = false }, "members-unsure", "help-rates"},
-		"falling back":  {func(l *Look) { l.Diagnosis.Summary.Completions = 50 }, membersAlike, "help-rates"},
-		"one timed": {func(l *Look) { l.Diagnosis.Summary.Consumers = l.Diagnosis.Summary.Consumers[:1] },
+		"no summary":    {func(l *Snapshot) { l.Diagnosis.Summary = nil }, "members-unsure", "help-no-cause"},
+		"not all timed": {func(l *Snapshot) { l.Diagnosis.Summary.Alike = false }, "members-unsure", "help-rates"},
+		"falling back":  {func(l *Snapshot) { l.Diagnosis.Summary.Completions = 50 }, membersAlike, "help-rates"},
+		"one timed": {func(l *Snapshot) { l.Diagnosis.Summary.Consumers = l.Diagnosis.Summary.Consumers[:1] },
 			"members-one-timed", "help-keeping-up"},
-		"stale finding": {func(l *Look) { l.Diagnosis = Diagnosis{Findings: []findings.Finding{stale}} },
+		"stale finding": {func(l *Snapshot) { l.Diagnosis = Diagnosis{Findings: []findings.Finding{stale}} },
 			"members-no-signals", "help-no-signals"},
-		"past range": {func(l *Look) { l.NowMicros += 3600 * second }, "members-past", "help-past"},
+		"past range": {func(l *Snapshot) { l.NowMicros += 3600 * second }, "members-past", "help-past"},
 	} {
-		l := healthyLook().diagnosed()
+		l := healthySnapshot().diagnosed()
 		c.change(l)
 		if m, h := MembersOf(l).Answer, helpOf(l).Answer; m.Code != c.members || h.Code != c.help {
 			t.Errorf("%s: got %s and %s", name, m.Code, h.Code)
@@ -140,7 +141,7 @@ func TestAllClearNeedsCoverageAndSamples(t *testing.T) {
 }
 
 func TestTheCheckListsAStaleFindingAsUnknown(t *testing.T) {
-	l := healthyLook().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
+	l := healthySnapshot().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
 	l.Diagnosis.Findings[0].Stale, l.Diagnosis.Coverage.Complete = true, false
 	r := Check(l)
 	i := slices.IndexFunc(r.Items, func(it Item) bool { return it.Finding == findings.ConsumerSlow })
@@ -150,7 +151,7 @@ func TestTheCheckListsAStaleFindingAsUnknown(t *testing.T) {
 }
 
 func TestCatchingUpIsAForecast(t *testing.T) {
-	l := behindLook().diagnosed()
+	l := behindSnapshot().diagnosed()
 	l.Diagnosis.Summary.Completions = 180
 	const want = "If the rates of the last 30 s continue, the group will catch up in about 2 min: " +
 		"80/s arrived and 180/s were completed."
@@ -160,7 +161,7 @@ func TestCatchingUpIsAForecast(t *testing.T) {
 }
 
 func TestStoredReportsAreTranslated(t *testing.T) {
-	l := healthyLook().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
+	l := healthySnapshot().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
 	data, err := json.Marshal(Check(l))
 	var r Report
 	if err == nil {
@@ -196,7 +197,7 @@ func TestStoredReportsAreTranslated(t *testing.T) {
 }
 
 func TestValuesStayFormatted(t *testing.T) {
-	s := say("check-backlog", "lag", 1204, "time", 3*second)
+	s := newSentence("check-backlog", "lag", 1204, "time", 3*second)
 	if s.Values["lag"] != "1,204" || s.Values["time"] != "3 s" || s.Fields["time"] != "3000000" {
 		t.Errorf("%+v", s)
 	}

@@ -7,34 +7,44 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Flow is what came in for a group and what it acknowledged, over the newest part of the span.
+// A Flow holds a group's arrival and acknowledgment rates over the most recent part of the time range.
 type Flow struct {
-	In          float64        `json:"inPerSecond"`           // messages stored in the topics that it reads
-	Out         float64        `json:"acknowledgedPerSecond"` // offsets that it went over
-	Lag         int64          `json:"lagMessages"`
-	Hot         trail.QueueRef `json:"hotQueue"`    // that gets most
-	HotShare    float64        `json:"hotShare"`    // of what came in
-	HotLag      float64        `json:"hotLagShare"` // of the backlog
-	Queues      int            `json:"queues"`      // of the topic with the largest backlog, else with most queues
-	SpanMicros  int64          `json:"spanMicros"`  // that the rates are of; 0: they are not known
-	Busy        bool           `json:"busy"`        // all the time: the rates are what its members can do
-	messagesIn  int64
-	ofTopic     string
-	lagOfQueue  map[trail.QueueRef]int64
-	cameToQueue map[trail.QueueRef]int64
+	// In is the rate at which messages are stored in the group's topics.
+	In float64 `json:"inPerSecond"`
+	// Out is the rate at which the group acknowledges messages.
+	Out float64 `json:"acknowledgedPerSecond"`
+	// Lag is the group's current backlog.
+	Lag int64 `json:"lagMessages"`
+	// Hot is the queue that receives the most messages.
+	Hot trail.QueueRef `json:"hotQueue"`
+	// HotShare is that queue's share of the arrivals, from 0 to 1.
+	HotShare float64 `json:"hotShare"`
+	// HotLag is that queue's share of the backlog, from 0 to 1.
+	HotLag float64 `json:"hotLagShare"`
+	// Queues is the number of queues of the topic with the largest backlog. On a tie, the topic with more queues
+	// counts.
+	Queues int `json:"queues"`
+	// SpanMicros is the time that the rates cover. It is 0 if they are unknown.
+	SpanMicros int64 `json:"spanMicros"`
+	// Busy reports that the group was behind throughout that time, so the acknowledgment rate is its capacity.
+	Busy       bool `json:"busy"`
+	messagesIn int64
+	topic      string
+	lagOfQueue map[trail.QueueRef]int64
+	arrivals   map[trail.QueueRef]int64
 }
 
-// flowSpan is how much of the span rates are of: what was an hour ago helps nobody now.
+// flowSpan is how far back from the end of the range the rates are measured.
 const flowSpan = 5 * 60 * second
 
-// FlowOf measures what comes in and goes out.
-func FlowOf(l *Look, b *Backlog) (f Flow) {
+// FlowOf measures the group's arrival and acknowledgment rates.
+func FlowOf(l *Snapshot, b *Backlog) (f Flow) {
 	f.Lag = l.Group.LagMessages
-	f.lagOfQueue, f.cameToQueue = map[trail.QueueRef]int64{}, map[trail.QueueRef]int64{}
+	f.lagOfQueue, f.arrivals = map[trail.QueueRef]int64{}, map[trail.QueueRef]int64{}
 	lagOf, queuesOf := map[string]int64{}, map[string]int{}
 	for i := range l.Group.Queues {
 		q := &l.Group.Queues[i]
-		if isRetry(q.Topic) || !wanted(&l.Group, q.Topic) || q.Stranded != "" {
+		if isRetry(q.Topic) || !subscribes(&l.Group, q.Topic) || q.Stranded != "" {
 			continue
 		}
 		f.lagOfQueue[refOf(q)] = q.Lag
@@ -42,9 +52,9 @@ func FlowOf(l *Look, b *Backlog) (f Flow) {
 		queuesOf[q.Topic]++
 	}
 	for topic, n := range queuesOf {
-		better := lagOf[topic] > lagOf[f.ofTopic] || lagOf[topic] == lagOf[f.ofTopic] && n > f.Queues
-		if f.ofTopic == "" || better || lagOf[topic] == lagOf[f.ofTopic] && n == f.Queues && topic < f.ofTopic {
-			f.ofTopic, f.Queues = topic, n
+		better := lagOf[topic] > lagOf[f.topic] || lagOf[topic] == lagOf[f.topic] && n > f.Queues
+		if f.topic == "" || better || lagOf[topic] == lagOf[f.topic] && n == f.Queues && topic < f.topic {
+			f.topic, f.Queues = topic, n
 		}
 	}
 	if l.NoTrail != "" || l.StepMicros <= 0 {
@@ -54,15 +64,15 @@ func FlowOf(l *Look, b *Backlog) (f Flow) {
 	return f
 }
 
-// measure counts whole steps: the newest one is still being written. While a group is behind, only the time since then
-// counts: it is when its members do all that they can.
-func (f *Flow) measure(l *Look, b *Backlog) {
+// measure computes the rates over whole steps, because the newest step is still being written. If the group has been
+// behind for long enough, only that time counts, because the rates then show its capacity.
+func (f *Flow) measure(l *Snapshot, b *Backlog) {
 	step := l.StepMicros
 	to := l.ToMicros / step * step
 	from := max((l.FromMicros+step-1)/step*step, min(to-flowSpan, to-3*step))
-	from = max(from, min(firstArrival(l.Work.Arrived, from), to-3*step)) // before it nothing was to do
+	from = max(from, min(firstArrival(l.Work.Arrived, from), to-3*step)) // skip the time before the first message
 	nextStep := func(at int64) int64 { return (at + step - 1) / step * step }
-	behind := max(f.behindSince(b, from, to, step), nextStep(l.changedAt())) // others may have done more, or less
+	behind := max(f.behindSince(b, from, to, step), nextStep(l.changedAt())) // capacity changes with the consumers
 	if whole := l.uninterrupted(behind, to, nextStep); to-whole >= max(busyMicros, 2*step) {
 		from, f.Busy = whole, true
 	}
@@ -76,7 +86,7 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	f.SpanMicros = (to - from) / step * read
 	for _, a := range l.Work.Arrived {
 		if a.AtMicros >= from && a.AtMicros < to && !isRetry(a.Topic) {
-			f.cameToQueue[a.QueueRef] += a.To - a.From
+			f.arrivals[a.QueueRef] += a.To - a.From
 			f.messagesIn += a.To - a.From
 		}
 	}
@@ -91,9 +101,9 @@ func (f *Flow) measure(l *Look, b *Backlog) {
 	f.hottest()
 }
 
-// changedAt is when a member joined, left or connected last, up to the span's end, µs; 0: not known. Connections tell
-// of a broker's restart before the trail does.
-func (l *Look) changedAt() (at int64) {
+// changedAt returns when a consumer last joined, left or connected before the end of the range, in microseconds, or 0
+// if that is unknown. Connection times reveal a broker restart before the trail does.
+func (l *Snapshot) changedAt() (at int64) {
 	if n := len(l.Work.Changes); n > 0 {
 		at = l.Work.Changes[n-1].AtMicros
 	}
@@ -115,10 +125,10 @@ func firstArrival(all []trail.ArrivedStep, from int64) int64 {
 	return first
 }
 
-// busyMicros is how long a group must have been behind until its rates tell what it can do.
+// busyMicros is how long a group must be behind before its rates are taken as its capacity.
 const busyMicros = 30 * second
 
-// behindSince is the begin of the newest steps in which the backlog was never small.
+// behindSince returns the start of the most recent run of steps with a significant backlog.
 func (f *Flow) behindSince(b *Backlog, from, to, step int64) int64 {
 	since := to
 	for i := len(b.At) - 1; i >= 0; i-- {
@@ -133,18 +143,18 @@ func (f *Flow) behindSince(b *Backlog, from, to, step int64) int64 {
 	return since
 }
 
-// fewMessages are no backlog.
+// fewMessages is the largest backlog that is ignored.
 const fewMessages = 10
 
 func (f *Flow) hottest() {
-	refs := make([]trail.QueueRef, 0, len(f.cameToQueue))
-	for ref := range f.cameToQueue {
+	refs := make([]trail.QueueRef, 0, len(f.arrivals))
+	for ref := range f.arrivals {
 		refs = append(refs, ref)
 	}
 	slices.SortFunc(refs, compareRefs)
 	most := int64(0)
 	for _, ref := range refs {
-		if n := f.cameToQueue[ref]; n > most {
+		if n := f.arrivals[ref]; n > most {
 			most, f.Hot = n, ref
 		}
 	}

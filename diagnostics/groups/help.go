@@ -11,14 +11,18 @@ import (
 // Help describes a group's backlog and what to do about it.
 type Help struct {
 	// Answer is the next step of the group's most important finding. Without one, it describes the backlog.
-	Answer  Sentence   `json:"answer"`
-	Notes   []Sentence `json:"notes"`
-	Flow    Flow       `json:"flow"`
-	Members int        `json:"members"`
-	// More, Pace and Needed are 0 unless the group is overloaded. More is the number of additional consumers that would
-	// keep up. Pace is the current time between two messages of one consumer, and Needed the time that would keep up.
-	More   int   `json:"moreMembers"`
-	Pace   int64 `json:"paceMicros"`
+	Answer Sentence `json:"answer"`
+	// Notes lists further observations, such as a hot key or an empty topic.
+	Notes []Sentence `json:"notes"`
+	// Flow holds the group's recent rates.
+	Flow Flow `json:"flow"`
+	// Members is the number of online consumers.
+	Members int `json:"members"`
+	// More is the number of additional consumers that an overloaded group needs to keep up. It is 0 for other groups.
+	More int `json:"moreMembers"`
+	// Pace is the current time between two messages of one consumer. It is 0 unless the group is overloaded.
+	Pace int64 `json:"paceMicros"`
+	// Needed is the pace at which the consumers would keep up. It is 0 unless the group is overloaded.
 	Needed int64 `json:"neededMicros"`
 	// CaughtUp forecasts how long the backlog will last. It is 0 if the backlog is not shrinking, or if that is
 	// unknown.
@@ -28,7 +32,7 @@ type Help struct {
 }
 
 // HelpOf describes the group's backlog.
-func HelpOf(l *Look, f Flow) Help {
+func HelpOf(l *Snapshot, f Flow) Help {
 	h := Help{Flow: f, Members: len(l.online())}
 	if l.DeletesAt > 0 && f.Lag > 0 {
 		h.DeletesIn = max(1, l.DeletesAt*1000-l.NowMicros)
@@ -39,11 +43,11 @@ func HelpOf(l *Look, f Flow) Help {
 	}
 	h.Answer = h.answer(l, behind)
 	if hot, ok := l.HotQueue(); ok && l.HotKey.Share >= 0.5 {
-		h.Notes = append(h.Notes, say("help-hot-key-share", "topic", hot.Topic, "queue", hot.QueueID,
+		h.Notes = append(h.Notes, newSentence("help-hot-key-share", "topic", hot.Topic, "queue", hot.QueueID,
 			"key", l.HotKey.Key, "share", l.HotKey.Share))
 	}
 	if h.DeletesIn > 0 && behind && (h.CaughtUp == 0 || h.CaughtUp >= h.DeletesIn) {
-		h.Notes = append(h.Notes, say("help-deletes", "time", h.DeletesIn))
+		h.Notes = append(h.Notes, newSentence("help-deletes", "time", h.DeletesIn))
 	}
 	h.Notes = append(h.Notes, l.silentNotes()...)
 	if s := overtaken(l); s.Code != "" {
@@ -56,7 +60,7 @@ func HelpOf(l *Look, f Flow) Help {
 const behindSeconds = 15
 
 // behind reports whether the backlog is larger than the delay of commits explains.
-func (l *Look) behind(f *Flow) bool {
+func (l *Snapshot) behind(f *Flow) bool {
 	rate := f.Out
 	if s := l.Diagnosis.Summary; s != nil {
 		rate = max(rate, s.Completions)
@@ -68,15 +72,15 @@ func (l *Look) behind(f *Flow) bool {
 const minRate = 0.3
 
 // answer returns Help.Answer. It omits the size of any backlog but a stranded one, because the page has a newer figure.
-func (h *Help) answer(l *Look, behind bool) Sentence {
+func (h *Help) answer(l *Snapshot, behind bool) Sentence {
 	if s, ok := stranded(&l.Group); ok {
 		return s
 	}
 	if l.Group.Model == broadcasting {
-		return say("help-broadcast")
+		return newSentence("help-broadcast")
 	}
 	if !l.Current() {
-		return say("help-past")
+		return newSentence("help-past")
 	}
 	for i := range l.Diagnosis.Findings {
 		f := &l.Diagnosis.Findings[i]
@@ -91,25 +95,25 @@ func (h *Help) answer(l *Look, behind bool) Sentence {
 		pairs := []any{"in", s.Arrivals, "out", s.Completions, "lag", lag}
 		switch {
 		case h.CaughtUp > 0:
-			return say("help-will-catch-up", append(pairs, "time", max(second, h.CaughtUp/second*second))...)
+			return newSentence("help-will-catch-up", append(pairs, "time", max(second, h.CaughtUp/second*second))...)
 		case !behind && s.Alike && s.Completions >= max(minRate, 0.9*s.Arrivals):
-			return say("help-keeping-up", pairs...)
+			return newSentence("help-keeping-up", pairs...)
 		}
-		return say("help-rates", pairs...)
+		return newSentence("help-rates", pairs...)
 	}
 	switch {
 	case lag == 0:
-		return say("help-none-waits")
+		return newSentence("help-none-waits")
 	case h.Members == 0:
-		return say(helpNoConsumer, "lag", lag)
+		return newSentence(helpNoConsumer, "lag", lag)
 	case !l.covered():
-		return say("help-no-signals", "lag", lag)
+		return newSentence("help-no-signals", "lag", lag)
 	}
-	return say("help-no-cause", "lag", lag)
+	return newSentence("help-no-cause", "lag", lag)
 }
 
 // capacity fills in the figures of an overloaded group.
-func (h *Help) capacity(l *Look, f *findings.Finding) {
+func (h *Help) capacity(l *Snapshot, f *findings.Finding) {
 	if f.Code != findings.Overloaded {
 		return
 	}
@@ -138,5 +142,5 @@ func stranded(g *inspect.Group) (Sentence, bool) {
 			n += q.Lag
 		}
 	}
-	return say("help-stranded-"+first.Stranded, "lag", n, "topic", first.Topic), true
+	return newSentence("help-stranded-"+first.Stranded, "lag", n, "topic", first.Topic), true
 }

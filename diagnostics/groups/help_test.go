@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// workers are alike; each has a queue of its own.
+// workers returns n identical workers, each with its own queue.
 func workers(n int, one worker) (all []worker) {
 	for i := range n {
 		w := one
@@ -20,8 +20,8 @@ func workers(n int, one worker) (all []worker) {
 	return all
 }
 
-// members without a queue.
-func (l *Look) spare(n int) *Look {
+// spare adds n consumers without a queue.
+func (l *Snapshot) spare(n int) *Snapshot {
 	for i := range n {
 		m := l.Group.Members[0]
 		m.ClientID = fmt.Sprint("spare", i)
@@ -30,33 +30,33 @@ func (l *Look) spare(n int) *Look {
 	return l
 }
 
-// silent takes out what came and was acknowledged between two seconds of a run.
-func (l *Look) silent(from, to int64) *Look {
+// silent removes the arrivals and acks between two times, given in seconds from the start.
+func (l *Snapshot) silent(from, to int64) *Snapshot {
 	within := func(at int64) bool { return at >= start+from*second && at < start+to*second }
 	l.Work.Arrived = slices.DeleteFunc(l.Work.Arrived, func(a trail.ArrivedStep) bool { return within(a.AtMicros) })
 	l.Work.Settled = slices.DeleteFunc(l.Work.Settled, func(s trail.SettledStep) bool { return within(s.AtMicros) })
 	return l
 }
 
-func (l *Look) gap(from, to int64) *Look {
+func (l *Snapshot) gap(from, to int64) *Snapshot {
 	l.Work.Holes = append(l.Work.Holes, trail.Shipped{Source: trail.SourceLog, Broker: l.Group.Queues[0].Broker,
 		FromMicros: start + from*second, ToMicros: start + to*second})
 	return l
 }
 
-func (l *Look) stall(from, to int64) *Look {
+func (l *Snapshot) stall(from, to int64) *Snapshot {
 	l.Work.Stalls = append(l.Work.Stalls, trail.Stall{From: start + from*second, To: start + to*second})
 	return l
 }
 
 // Flow.Busy promises that the rates are the group's capacity, so they must exclude gaps, stalls and rebalances.
 func TestRatesOfABusyGroup(t *testing.T) {
-	slow := func() *Look { return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...) }
+	slow := func() *Snapshot { return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...) }
 	joined, elsewhere := slow(), slow().gap(240, 300).gap(240, 300)
 	joined.Work.Changes = []trail.Event{{AtMicros: joined.ToMicros - 20*second, Client: "m3"}}
 	elsewhere.Work.Holes[0].Source, elsewhere.Work.Holes[1].Broker = "notes", "another"
 	for name, c := range map[string]struct {
-		look *Look
+		look *Snapshot
 		busy bool
 	}{
 		"behind all the time":                {slow(), true},
@@ -80,7 +80,7 @@ func TestRatesOfABusyGroup(t *testing.T) {
 // However small the backlog is, more consumers do not help if none of them can read it.
 func TestStrandedBacklogIsNamed(t *testing.T) {
 	for _, reason := range []string{inspect.NotReadable, inspect.PopRetries} {
-		l := &Look{Group: inspect.Group{Name: "g", Online: true, ConsumeEnable: true, LagMessages: 3,
+		l := &Snapshot{Group: inspect.Group{Name: "g", Online: true, ConsumeEnable: true, LagMessages: 3,
 			Members: []inspect.Member{{ClientID: "m0"}},
 			Queues: []inspect.GroupQueue{{Topic: "orders"}, {Topic: "orders", QueueID: 2, Lag: 1, Stranded: reason},
 				{Topic: "orders", QueueID: 3, Lag: 2, Stranded: reason}}}}

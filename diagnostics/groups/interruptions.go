@@ -12,7 +12,7 @@ const paceStallShare = 10
 
 // uninterrupted returns the first step between from and to, in µs, after which no gap in the trail and no stall of a
 // broker lowers the measured rates.
-func (l *Look) uninterrupted(from, to int64, nextStep func(int64) int64) (since int64) {
+func (l *Snapshot) uninterrupted(from, to int64, nextStep func(int64) int64) (since int64) {
 	since = from
 	for i := range l.Work.Holes {
 		if h := &l.Work.Holes[i]; h.ToMicros > since && h.FromMicros < to && l.hidesRates(h) {
@@ -32,8 +32,8 @@ func (l *Look) uninterrupted(from, to int64, nextStep func(int64) int64) (since 
 	return since
 }
 
-// hidesRates says that a gap may lack messages or acknowledgements of the consumer group: both are rows of the log.
-func (l *Look) hidesRates(h *trail.Shipped) bool {
+// hidesRates reports whether a gap may hide arrivals or acks of the group. Both are derived from the log.
+func (l *Snapshot) hidesRates(h *trail.Shipped) bool {
 	reads := func(q inspect.GroupQueue) bool { return q.Broker == h.Broker }
 	return h.Source == trail.SourceLog && (h.Broker == "" || slices.ContainsFunc(l.Group.Queues, reads))
 }

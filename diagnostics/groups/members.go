@@ -9,29 +9,48 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Member is one consumer of a group beside the others. Rates are per second of the time in which it was there.
+// A Member holds the measurements of one consumer. Rates cover only the time in which it was present.
 type Member struct {
-	ClientID     string  `json:"clientId"`
-	Addr         string  `json:"addr"`
-	Language     string  `json:"language"`
-	Version      string  `json:"version"`
-	Online       bool    `json:"online"`
-	ConnectedAt  int64   `json:"connectedAt"` // ms; 0: not online
-	Queues       int     `json:"queues"`      // that it owns now; -1: members share all queues, or it is not known
-	Taken        float64 `json:"takenPerSecond"`
+	// ClientID identifies the consumer.
+	ClientID string `json:"clientId"`
+	// Addr is the consumer's network address.
+	Addr string `json:"addr"`
+	// Language is the language of its client library.
+	Language string `json:"language"`
+	// Version is the version of its client library.
+	Version string `json:"version"`
+	// Online reports whether it is connected.
+	Online bool `json:"online"`
+	// ConnectedAt is when it connected, in Unix milliseconds. It is 0 if the consumer is offline.
+	ConnectedAt int64 `json:"connectedAt"`
+	// Queues is the number of queues that it owns. It is -1 if the consumers share all queues, or if that is unknown.
+	Queues int `json:"queues"`
+	// Delivered is the rate at which it received messages.
+	Delivered float64 `json:"takenPerSecond"`
+	// Acknowledged is the rate at which it acknowledged messages.
 	Acknowledged float64 `json:"acknowledgedPerSecond"`
-	InHand       int64   `json:"inHand"`                 // messages taken and not acknowledged
-	Oldest       int64   `json:"oldestMicros"`           // how long it has had the oldest of them; 0: not known
-	LastAck      int64   `json:"lastAcknowledgedMicros"` // when it acknowledged last; 0: not in the sample
-	Held         Time    `json:"held"`                   // from taking to acknowledging a message
-	// between two messages that it finishes, while it always has more in hand; 0: it has not
-	Pace       int64  `json:"paceMicros"`
-	Processing Time   `json:"processing"` // as the client itself says
-	Threads    int    `json:"threads"`    // 0: not known
-	Retries    int64  `json:"retries"`    // messages that it took again
-	Failed     int64  `json:"failed"`     // messages that it sent back
-	Expired    int64  `json:"expired"`    // messages that it did not acknowledge in time
-	Mark       string `json:"mark"`       // hung, slow, loaded or failing according to a finding; idle; or empty
+	// InFlight is the number of messages that it has received and not acknowledged.
+	InFlight int64 `json:"inHand"`
+	// Oldest is how long it has held the oldest of those messages. It is 0 if unknown.
+	Oldest int64 `json:"oldestMicros"`
+	// LastAck is the time of its last acknowledgment. It is 0 if the sample has none.
+	LastAck int64 `json:"lastAcknowledgedMicros"`
+	// Held is the time from delivery to acknowledgment.
+	Held Time `json:"held"`
+	// Pace is the time between two completed messages of a consumer that always has work. It is 0 for other consumers.
+	Pace int64 `json:"paceMicros"`
+	// Processing is the processing time that the client reports.
+	Processing Time `json:"processing"`
+	// Threads is its number of consuming threads. It is 0 if unknown.
+	Threads int `json:"threads"`
+	// Retries is the number of retried messages that it received.
+	Retries int64 `json:"retries"`
+	// Failed is the number of messages that it sent back.
+	Failed int64 `json:"failed"`
+	// Expired is the number of messages that it did not acknowledge in time.
+	Expired int64 `json:"expired"`
+	// Mark is hung, slow, loaded or failing if a finding says so, idle if it has no queues, and otherwise empty.
+	Mark string `json:"mark"`
 }
 
 // Marks of a Member.
@@ -43,17 +62,21 @@ const (
 	Idle    = "idle"
 )
 
-// Members are a group's consumers side by side.
+// Members compares the consumers of a group.
 type Members struct {
-	Answer Sentence   `json:"answer"` // a finding about the consumers, or their speed in the last 30 s
-	Notes  []Sentence `json:"notes"`  // about idle consumers
-	Since  int64      `json:"sinceMicros"`
-	List   []Member   `json:"list"`
+	// Answer quotes a finding about the consumers, or describes their speed in the last 30 s.
+	Answer Sentence `json:"answer"`
+	// Notes reports idle consumers.
+	Notes []Sentence `json:"notes"`
+	// Since is the start of the sample from which the hold times are computed.
+	Since int64 `json:"sinceMicros"`
+	// List has the consumers, with unhealthy ones first and offline ones last.
+	List []Member `json:"list"`
 }
 
 // measure returns each consumer's figures for the range.
-func measure(l *Look) []Member {
-	t := tally{l: l, at: map[string]int{}, hands: handsOf(l)}
+func measure(l *Snapshot) []Member {
+	t := tally{l: l, at: map[string]int{}, holders: holdersOf(l)}
 	for i := range l.Group.Members {
 		t.online(&l.Group.Members[i])
 	}
@@ -73,7 +96,7 @@ func measure(l *Look) []Member {
 	for i := range l.Work.Members {
 		t.worked(&l.Work.Members[i])
 	}
-	t.held(inHand(l.Group.Queues, owners))
+	t.held(inFlightByOwner(l.Group.Queues, owners))
 	for i := range l.Work.Reported {
 		t.reported(&l.Work.Reported[i])
 	}
@@ -81,19 +104,19 @@ func measure(l *Look) []Member {
 		if i, ok := t.at[id]; ok && a.Failed == "" {
 			t.list[i].Threads = a.Threads
 			if t.list[i].Processing.How == "" && a.ConsumeMicros > 0 {
-				t.list[i].Processing = Time{How: HowAsked, Low: a.ConsumeMicros, Median: a.ConsumeMicros}
+				t.list[i].Processing = Time{How: HowQueried, Low: a.ConsumeMicros, Median: a.ConsumeMicros}
 			}
 		}
 	}
 	return t.list
 }
 
-// tally collects what is known of each member.
+// A tally collects the measurements of each consumer.
 type tally struct {
-	l     *Look
-	list  []Member
-	at    map[string]int
-	hands map[string]*hand
+	l       *Snapshot
+	list    []Member
+	at      map[string]int
+	holders map[string]*holder
 }
 
 func (t *tally) member(id string) *Member {
@@ -116,7 +139,7 @@ func (t *tally) online(m *inspect.Member) {
 }
 
 func (t *tally) worked(w *trail.MemberWork) {
-	if w.Client == "" || w.Taken == 0 && w.Acknowledged == 0 { // "": who reconnected, and had not said who it is
+	if w.Client == "" || w.Taken == 0 && w.Acknowledged == 0 { // a client that has just reconnected has no ID yet
 		return
 	}
 	m := t.member(w.Client)
@@ -124,7 +147,7 @@ func (t *tally) worked(w *trail.MemberWork) {
 		m.Addr, m.Language, m.Version = w.Addr, w.Language, w.Version
 	}
 	began := max(t.l.Work.WorkMicros, m.ConnectedAt*1000)
-	if w.FirstMicros > 0 { // it may have been there before it connected last
+	if w.FirstMicros > 0 { // it may have been active before its latest connection
 		began = min(began, w.FirstMicros)
 	}
 	ended := t.l.ToMicros
@@ -132,28 +155,28 @@ func (t *tally) worked(w *trail.MemberWork) {
 		began, ended = max(began, w.FirstMicros), max(w.LastMicros, began+second)
 	}
 	seconds := max(1, float64(ended-began)/float64(second))
-	m.Taken, m.Acknowledged = float64(w.Taken)/seconds, float64(w.Acknowledged)/seconds
+	m.Delivered, m.Acknowledged = float64(w.Taken)/seconds, float64(w.Acknowledged)/seconds
 	m.Retries, m.Failed = int64(w.Again), int64(w.SentBack)
 }
 
-// held adds what members have in hand: of now as the broker says, else as the trail does.
+// held adds the messages in flight and the hold times. The brokers' current counts take precedence over the trail's.
 func (t *tally) held(now map[string]int64) {
-	for id, h := range t.hands {
+	for id, h := range t.holders {
 		i, ok := t.at[id]
 		if !ok {
 			continue
 		}
 		m := &t.list[i]
-		m.Expired, m.LastAck = h.expired, h.since
+		m.Expired, m.LastAck = h.expired, h.lastAck
 		if len(h.exact) > 0 {
 			m.Held = timeOf(h.exact)
 		} else {
-			m.Held = timeOfCommits(h.until, h.looks)
+			m.Held = timeOfCommits(h.until, h.observations)
 		}
 		if !m.Online || h.messages == 0 {
 			continue
 		}
-		m.InHand = h.messages
+		m.InFlight = h.messages
 		if h.oldest > 0 {
 			m.Oldest = max(1, t.l.ToMicros-h.oldest)
 		}
@@ -167,31 +190,31 @@ func (t *tally) held(now map[string]int64) {
 		if m.Queues < 0 {
 			continue
 		}
-		m.InHand = now[m.ClientID]
-		if m.InHand == 0 {
+		m.InFlight = now[m.ClientID]
+		if m.InFlight == 0 {
 			m.Oldest = 0
 		}
 	}
 }
 
-// paced says how fast those are who never wait for a message.
+// paced sets the pace of consumers that always have a message to process.
 func (t *tally) paced() {
 	for i := range t.list {
 		m := &t.list[i]
-		if m.Held.How == "" && m.InHand > 0 && m.Acknowledged > 0 && m.Oldest >= 2*rareMicros {
-			// it works on what it took before the sample: a message takes at least as long as the oldest is there
+		if m.Held.How == "" && m.InFlight > 0 && m.Acknowledged > 0 && m.Oldest >= 2*maxCommitInterval {
+			// It is still processing messages from before the sample, so the age of its oldest one is a lower bound.
 			m.Held = Time{How: HowCommits, Low: m.Oldest, Median: m.Oldest, Messages: 1}
 		}
-		if m.InHand > 0 && m.Held.Low >= rareMicros && m.Acknowledged > 0 {
+		if m.InFlight > 0 && m.Held.Low >= maxCommitInterval && m.Acknowledged > 0 {
 			m.Pace = int64(float64(second) / m.Acknowledged)
 		}
 	}
 }
 
-// reported adds what a client's trace says. It has a client ID of its own there: the address tells, unless several
-// members have it.
+// reported adds the processing times from a client's own trace. Traces use a different client ID, so they are matched
+// by address, and ignored if several consumers match.
 func (t *tally) reported(r *trail.ReportedWork) {
-	if r.Messages < medianOf {
+	if r.Messages < minForMedian {
 		return
 	}
 	found := -1
@@ -210,7 +233,7 @@ func (t *tally) reported(r *trail.ReportedWork) {
 		return
 	}
 	one := Time{How: HowReported, Low: int64(r.P50), Median: max(1, int64(r.P50)), Messages: int64(r.Messages)}
-	if r.Messages >= p99Of {
+	if r.Messages >= minForP99 {
 		one.P99 = int64(r.P99)
 	}
 	t.list[found].Processing = one
@@ -221,8 +244,8 @@ func hostOf(addr string) string {
 	return host
 }
 
-// sorted puts unhealthy consumers first and offline ones last.
-func sorted(list []Member) {
+// sortMembers puts unhealthy consumers first and offline ones last.
+func sortMembers(list []Member) {
 	rank := []string{Hung, Slow, Loaded, Failing, Idle, ""}
 	slices.SortStableFunc(list, func(a, b Member) int {
 		if a.Online != b.Online {

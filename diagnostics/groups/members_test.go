@@ -10,7 +10,7 @@ import (
 const ms = int64(1000)
 
 // member returns the measurements of one consumer.
-func member(l *Look, id string) Member {
+func member(l *Snapshot, id string) Member {
 	list := MembersOf(l).List
 	return list[slices.IndexFunc(list, func(m Member) bool { return m.ClientID == id })]
 }
@@ -36,9 +36,9 @@ func TestTimeFromDeliveryToAcknowledgement(t *testing.T) {
 	}
 }
 
-// Clients whose threads all hang ask for nothing. After two minutes they drop what they have, and fetch it anew: they
-// hang all the same. After a new start they do not.
-func TestAHungMemberFetchesAnew(t *testing.T) {
+// A client whose threads all hang stops pulling. After two minutes it drops its messages and fetches them again, which
+// must not reset their age. A restart does.
+func TestRefetchKeepsMessageAge(t *testing.T) {
 	for connected, oldest := range map[int64]int64{start - 3600*second: 200 * second, start + 250*second: 50 * second} {
 		l := run(300, worker{id: "a", micros: 20 * ms, threads: 20, every: 250 * ms},
 			worker{id: "b", queue: 1, micros: 20 * ms, threads: 20, every: 250 * ms, stuckAt: 100 * second})
@@ -55,9 +55,9 @@ func TestAHungMemberFetchesAnew(t *testing.T) {
 	}
 }
 
-// A member may work for longer on what it has than the span is long: then no message is seen from taking to
-// acknowledging it.
-func TestAMemberWithOldMessages(t *testing.T) {
+// If a consumer holds its messages for longer than the range, the range has no message with both a delivery and an
+// ack.
+func TestMessagesOlderThanTheRange(t *testing.T) {
 	all := append(workers(2, worker{micros: 20 * ms, threads: 20, every: 100 * ms}),
 		worker{id: "late", queue: 2, micros: 3 * second, threads: 1, every: 100 * ms})
 	l := run(900, all...)
@@ -66,12 +66,12 @@ func TestAMemberWithOldMessages(t *testing.T) {
 		func(d trail.Delivery) bool { return d.SentMicros < l.Work.SampleMicros })
 	l.Work.Settlements = slices.DeleteFunc(l.Work.Settlements,
 		func(s trail.Settlement) bool { return s.AtMicros < l.Work.SampleMicros })
-	if got := member(l, "late"); got.Held.Low < 2*rareMicros || got.Pace < 2*second {
+	if got := member(l, "late"); got.Held.Low < 2*maxCommitInterval || got.Pace < 2*second {
 		t.Errorf("%+v", got)
 	}
 }
 
-// A member that reconnects has not done all its work since then; one that left is told last.
+// The rates of a consumer that reconnected cover its earlier work too. A consumer that left is listed last.
 func TestRatesOfMembersThatComeAndGo(t *testing.T) {
 	l := run(300, worker{id: "a", micros: 20 * ms, every: 100 * ms, pops: true},
 		worker{id: "b", queue: 1, micros: 20 * ms, every: 100 * ms, pops: true})
@@ -81,13 +81,13 @@ func TestRatesOfMembersThatComeAndGo(t *testing.T) {
 	l.Group.Members = l.Group.Members[1:]
 	l.Group.Members[0].ConnectedAt = l.ToMicros/1000 - 5000
 	got := MembersOf(l).List
-	if len(got) != 2 || got[0].ClientID != "b" || got[1].Online || got[0].Taken > 11 || got[1].Taken > 11 {
+	if len(got) != 2 || got[0].ClientID != "b" || got[1].Online || got[0].Delivered > 11 || got[1].Delivered > 11 {
 		t.Errorf("%+v", got)
 	}
 }
 
-// Members that pop share all queues; the broker knows who asked last, which is no owner. Those who pulled before them
-// are timed in their own way.
+// Pop consumers share all queues, so the last one to poll a queue is not its owner. Earlier pull consumers are still
+// timed by their commits.
 func TestAGroupThatMovedToGRPC(t *testing.T) {
 	l := run(300, worker{id: "old", micros: 3 * second, threads: 20, every: 250 * ms},
 		worker{id: "a", queue: 1, micros: 20 * ms, every: 250 * ms, pops: true},
@@ -107,8 +107,8 @@ func TestAGroupThatMovedToGRPC(t *testing.T) {
 	}
 }
 
-// A quiet group of gRPC clients has members that asked last, and no idle ones.
-func TestAQuietGroupOfGRPC(t *testing.T) {
+// In a gRPC group without traffic, one consumer was the last to poll every queue. The others are not idle.
+func TestQuietGRPCGroupIsNotIdle(t *testing.T) {
 	l := run(300, workers(3, worker{every: 1000 * second, pops: true})...)
 	l.Work = trail.GroupWork{}
 	for i := range l.Group.Members {
@@ -122,7 +122,7 @@ func TestAQuietGroupOfGRPC(t *testing.T) {
 	}
 }
 
-// After a restart of the broker clients pull and commit before they have said who they are.
+// After a broker restart, clients pull and commit before their first heartbeat identifies them.
 func TestClientsThatReconnect(t *testing.T) {
 	l := run(300, workers(3, worker{micros: 20 * ms, threads: 20, every: 250 * ms})...)
 	for i := range l.Work.Deliveries {
@@ -160,16 +160,16 @@ func TestAcknowledgementsDuringAStallAreNotTimed(t *testing.T) {
 	}
 }
 
-// Commits that waited for a stalled broker say nothing of a member's time, either.
+// Commits that a stalled broker delayed do not count toward the consumer's time either.
 func TestCommitsDuringAStallAreNotTimed(t *testing.T) {
 	l := run(60, worker{id: "a", micros: 3000 * ms, every: 1000 * ms, threads: 8})
-	if h := handsOf(l)["a"]; len(h.until) == 0 || len(h.looks) == 0 {
+	if h := holdersOf(l)["a"]; len(h.until) == 0 || len(h.observations) == 0 {
 		t.Fatalf("without a stall: %+v", h)
 	}
 	for at := start; at < l.ToMicros; at += second {
 		l.Work.Stalls = append(l.Work.Stalls, trail.Stall{From: at, To: at + second})
 	}
-	if h := handsOf(l)["a"]; len(h.until)+len(h.looks) > 0 || h.since == 0 {
-		t.Errorf("with stalls all the time: %+v", h)
+	if h := holdersOf(l)["a"]; len(h.until)+len(h.observations) > 0 || h.lastAck == 0 {
+		t.Errorf("with constant stalls: %+v", h)
 	}
 }

@@ -8,46 +8,57 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Owners is who had which queue when, as far as deliveries tell. A queue from which nothing is taken has no owner that
-// is known.
+// Owners is the ownership history of a group's queues, derived from deliveries. A queue without deliveries may have no
+// known owner.
 type Owners struct {
-	Answer  Sentence      `json:"answer"`
-	Queues  []QueueOwners `json:"queues"`  // at most OwnedMax, those that tell most first
-	Omitted int           `json:"omitted"` // queues
+	// Answer summarizes the history.
+	Answer Sentence `json:"answer"`
+	// Queues lists at most 64 queues, preferring those with gaps, changes of owner or a backlog.
+	Queues []QueueOwners `json:"queues"`
+	// Omitted is the number of queues that are not listed.
+	Omitted int `json:"omitted"`
 }
 
-// QueueOwners is one queue's history.
+// QueueOwners is the ownership history of one queue.
 type QueueOwners struct {
-	Queue   trail.QueueRef `json:"queue"`
-	Lag     int64          `json:"lagMessages"` // now
-	Changes int            `json:"changes"`     // of the owner
-	Spans   []Span         `json:"spans"`
+	// Queue identifies the queue.
+	Queue trail.QueueRef `json:"queue"`
+	// Lag is the queue's current backlog.
+	Lag int64 `json:"lagMessages"`
+	// Changes is the number of times that the owner changed.
+	Changes int `json:"changes"`
+	// Spans lists the periods of ownership and the gaps between them, oldest first.
+	Spans []Span `json:"spans"`
 }
 
-// Span is a time with one owner, or one in which messages waited and nobody took any.
+// A Span is a period in which a queue had one owner, or in which messages waited and no consumer pulled them.
 type Span struct {
-	Client     string `json:"client"` // "": nobody
-	FromMicros int64  `json:"fromMicros"`
-	ToMicros   int64  `json:"toMicros"`
-	Waiting    int64  `json:"waiting"` // messages, where nobody took any
+	// Client is the owner's client ID. It is empty for a gap.
+	Client string `json:"client"`
+	// FromMicros is the start of the period.
+	FromMicros int64 `json:"fromMicros"`
+	// ToMicros is the end of the period.
+	ToMicros int64 `json:"toMicros"`
+	// Waiting is the number of messages that waited during a gap.
+	Waiting int64 `json:"waiting"`
 }
 
 const (
-	// OwnedMax bounds the queues that are shown.
-	OwnedMax = 64
-	spansMax = 200        // of a queue, the newest
-	gapMin   = 2 * second // as a rebalance takes
+	// MaxOwnedQueues limits the queues in Owners.
+	MaxOwnedQueues = 64
+	maxSpans       = 200        // per queue; the newest are kept
+	minGap         = 2 * second // shorter gaps are normal during a rebalance
 )
 
-// OwnersOf follows the owners of each queue.
-func OwnersOf(l *Look) Owners {
+// OwnersOf reconstructs the ownership history of each queue.
+func OwnersOf(l *Snapshot) Owners {
 	out := Owners{}
 	if l.NoTrail != "" {
 		out.Answer = l.noTrail("owners")
 		return out
 	}
 	if l.shared() || l.Group.Model == broadcasting {
-		out.Answer = say("owners-shared")
+		out.Answer = newSentence("owners-shared")
 		return out
 	}
 	h := history{l: l, left: map[string][]int64{}, arrived: map[trail.QueueRef][]trail.ArrivedStep{},
@@ -60,7 +71,7 @@ func OwnersOf(l *Look) Owners {
 	for _, a := range l.Work.Arrived {
 		h.arrived[a.QueueRef] = append(h.arrived[a.QueueRef], a)
 	}
-	pops := map[string]bool{} // those who did before the group pulled owned nothing
+	pops := map[string]bool{} // earlier pop consumers owned no queues
 	for i := range l.Work.Members {
 		pops[l.Work.Members[i].Client] = l.Work.Members[i].Protocol == byGRPC
 	}
@@ -79,9 +90,9 @@ func OwnersOf(l *Look) Owners {
 		return cmp.Or(cmp.Compare(b.gaps(), a.gaps()), cmp.Compare(b.Changes, a.Changes), cmp.Compare(b.Lag, a.Lag),
 			compareRefs(a.Queue, b.Queue))
 	})
-	if len(out.Queues) > OwnedMax {
-		out.Omitted = len(out.Queues) - OwnedMax
-		out.Queues = out.Queues[:OwnedMax]
+	if len(out.Queues) > MaxOwnedQueues {
+		out.Omitted = len(out.Queues) - MaxOwnedQueues
+		out.Queues = out.Queues[:MaxOwnedQueues]
 	}
 	slices.SortFunc(out.Queues, func(a, b QueueOwners) int { return compareRefs(a.Queue, b.Queue) })
 	return out
@@ -99,10 +110,10 @@ func byQueue(all []trail.TakenStep) (parts [][]trail.TakenStep) {
 }
 
 type history struct {
-	l       *Look
-	left    map[string][]int64 // when members left, µs
+	l       *Snapshot
+	left    map[string][]int64 // when each consumer left, in microseconds
 	arrived map[trail.QueueRef][]trail.ArrivedStep
-	owners  map[trail.QueueRef]string // now
+	owners  map[trail.QueueRef]string // current owners
 	online  []string
 }
 
@@ -113,7 +124,7 @@ func (h *history) queue(taken []trail.TakenStep) QueueOwners {
 			out.Lag = q.Lag
 		}
 	}
-	last, end := Span{}, int64(0) // end: one behind the highest offset that was taken
+	last, end := Span{}, int64(0) // end is one past the highest delivered offset
 	for _, t := range taken {
 		if t.Client != last.Client || h.leftWithin(last.Client, last.ToMicros, t.FirstMicros) > 0 {
 			if last.Client != "" {
@@ -125,22 +136,22 @@ func (h *history) queue(taken []trail.TakenStep) QueueOwners {
 		last.ToMicros, end = max(last.ToMicros, t.LastMicros), max(end, t.To)
 	}
 	out.last(h, last, end)
-	out.Spans = out.Spans[max(0, len(out.Spans)-spansMax):]
+	out.Spans = out.Spans[max(0, len(out.Spans)-maxSpans):]
 	return out
 }
 
-// close ends a span, and tells of messages that waited until somebody took again.
+// close ends a span. If messages waited until the next delivery, it adds a span without an owner.
 func (q *QueueOwners) close(h *history, last Span, end, next int64) {
 	q.Spans = append(q.Spans, last)
 	if first, waiting := h.waiting(q.Queue, end, next); waiting > 0 {
 		from := max(first, last.ToMicros)
-		if next-from >= gapMin {
+		if next-from >= minGap {
 			q.Spans = append(q.Spans, Span{FromMicros: from, ToMicros: next, Waiting: waiting})
 		}
 	}
 }
 
-// last ends the newest span: it goes on while its owner is here.
+// last adds the newest span, which lasts until the end of the range if its owner is still online.
 func (q *QueueOwners) last(h *history, last Span, end int64) {
 	left := h.leftWithin(last.Client, last.ToMicros, h.l.ToMicros)
 	_, here := slices.BinarySearch(h.online, last.Client)
@@ -150,16 +161,16 @@ func (q *QueueOwners) last(h *history, last Span, end int64) {
 		q.Spans = append(q.Spans, last)
 	case left > 0 || !here:
 		q.close(h, last, end, h.l.ToMicros)
-	default: // another one has it now, and has taken nothing yet
+	default: // the new owner has not received anything yet
 		q.Spans = append(q.Spans, last)
 	}
 }
 
-// untouched adds a queue from which nobody took anything though messages waited.
+// untouched adds a queue that had no deliveries in the range.
 func (h *history) untouched(out *Owners, q *inspect.GroupQueue) {
 	ref := refOf(q)
 	known := slices.ContainsFunc(out.Queues, func(o QueueOwners) bool { return o.Queue == ref })
-	if known || isRetry(q.Topic) || !wanted(&h.l.Group, q.Topic) {
+	if known || isRetry(q.Topic) || !subscribes(&h.l.Group, q.Topic) {
 		return
 	}
 	one := QueueOwners{Queue: ref, Lag: q.Lag}
@@ -169,7 +180,7 @@ func (h *history) untouched(out *Owners, q *inspect.GroupQueue) {
 			ToMicros: h.l.ToMicros}}
 	}
 	if owner == "" && q.Lag > 0 && h.l.Current() {
-		since, _ := h.waiting(ref, q.Max-q.Lag, h.l.ToMicros) // 0: from before the span on
+		since, _ := h.waiting(ref, q.Max-q.Lag, h.l.ToMicros) // 0 if they arrived before the range
 		since = max(since, h.l.FromMicros)
 		if h.l.ToMicros-since > joinMillis*1000 {
 			one.Spans = []Span{{FromMicros: since, ToMicros: h.l.ToMicros, Waiting: q.Lag}}
@@ -196,8 +207,8 @@ func (h *history) leftWithin(client string, from, to int64) int64 {
 	return 0
 }
 
-// waiting counts the messages from an offset on that were stored before a time, and says when the first one was, at
-// the latest.
+// waiting counts the messages from offset end on that were stored before a time, and estimates when the first was
+// stored.
 func (h *history) waiting(ref trail.QueueRef, end, before int64) (first, count int64) {
 	for _, a := range h.arrived[ref] {
 		if a.To <= end || a.AtMicros >= before {
@@ -237,13 +248,13 @@ func (h *history) answer(queues []QueueOwners) Sentence {
 	pairs := []any{"gaps", gaps, "time", longest, "queues", len(queues), "changes", changes}
 	switch {
 	case len(h.l.Work.Holes) > 0:
-		return say("owners-incomplete")
+		return newSentence("owners-incomplete")
 	case gaps > 0:
-		return say("owners-gaps", pairs...)
+		return newSentence("owners-gaps", pairs...)
 	case len(queues) == 0:
-		return say("owners-none")
+		return newSentence("owners-none")
 	case changes > 0:
-		return say("owners-changed", pairs...)
+		return newSentence("owners-changed", pairs...)
 	}
-	return say("owners-steady", pairs...)
+	return newSentence("owners-steady", pairs...)
 }

@@ -9,18 +9,18 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 )
 
-// waitLeast is for how long messages must have waited to be worth a word.
-const waitLeast = second
+// minWait is the shortest wait that is reported.
+const minWait = second
 
 // overtaken names the priority that has waited longest while the trail shows deliveries of higher ones. The sentence is
 // empty if there is none.
-func overtaken(l *Look) Sentence {
+func overtaken(l *Snapshot) Sentence {
 	if !l.Current() {
 		return Sentence{}
 	}
 	var waiting []*inspect.GroupQueue
 	for i := range l.Group.Queues {
-		if q := &l.Group.Queues[i]; q.ReadySince > 0 && l.NowMicros-q.ReadySince*1000 >= waitLeast {
+		if q := &l.Group.Queues[i]; q.ReadySince > 0 && l.NowMicros-q.ReadySince*1000 >= minWait {
 			waiting = append(waiting, q)
 		}
 	}
@@ -36,9 +36,9 @@ func overtaken(l *Look) Sentence {
 	return Sentence{}
 }
 
-// overtaken tells the priorities of which the group was handed messages since the first one waits in a queue. Retries
-// wait for all of them.
-func (l *Look) overtaken(q *inspect.GroupQueue) Sentence {
+// overtaken names the higher priorities that were delivered while the first message of q waited. Retries rank below
+// all priorities.
+func (l *Snapshot) overtaken(q *inspect.GroupQueue) Sentence {
 	topic, retry := strings.CutPrefix(q.Topic, inspect.PopRetryPrefix(l.Group.Name))
 	order := l.Priorities[topic]
 	if order == "" {
@@ -59,6 +59,6 @@ func (l *Look) overtaken(q *inspect.GroupQueue) Sentence {
 	if retry {
 		code = "help-priority-retry"
 	}
-	return say(code, "topic", topic, "priority", q.QueueID, "time",
+	return newSentence(code, "topic", topic, "priority", q.QueueID, "time",
 		l.NowMicros-q.ReadySince*1000, "others", verdict.Priorities(others))
 }

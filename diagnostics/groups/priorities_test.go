@@ -7,8 +7,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// What has waited longest is told, with what was delivered since then, if the trail has any of it.
-func TestWhichPriorityWaitsForWhich(t *testing.T) {
+// The note names the priority that has waited longest, and the priorities that the trail shows were delivered
+// meanwhile.
+func TestOvertakenPriority(t *testing.T) {
 	now := 1000 * second
 	queue := func(topic string, id int32, waits int64) inspect.GroupQueue {
 		q := inspect.GroupQueue{Broker: "b", Topic: topic, QueueID: id}
@@ -28,17 +29,17 @@ func TestWhichPriorityWaitsForWhich(t *testing.T) {
 	}{
 		"the lowest waits": {[]inspect.GroupQueue{queue("alarms", 0, 40), queue("alarms", 1, 12)}, inspect.HighestFirst,
 			"Priority 0 of alarms has waited 40 s: messages of priority 1, 2, 3 were delivered first."},
-		"the highest waits for nobody": {[]inspect.GroupQueue{queue("alarms", 3, 60), queue("alarms", 1, 15)},
+		"the highest is never overtaken": {[]inspect.GroupQueue{queue("alarms", 3, 60), queue("alarms", 1, 15)},
 			inspect.HighestFirst, "Priority 1 of alarms has waited 15 s: messages of priority 3 were delivered first."},
 		"0 is the highest": {[]inspect.GroupQueue{queue("alarms", 2, 40)}, inspect.ZeroFirst,
 			"Priority 2 of alarms has waited 40 s: messages of priority 0, 1 were delivered first."},
 		"retries": {[]inspect.GroupQueue{queue("%RETRY%g+alarms", 0, 8)}, inspect.HighestFirst,
 			"Retries of alarms have waited 8 s: messages of priority 0 were delivered first."},
-		"nothing waits":              {[]inspect.GroupQueue{queue("alarms", 0, 0)}, inspect.HighestFirst, ""},
-		"nothing came since":         {[]inspect.GroupQueue{queue("alarms", 0, 4)}, inspect.HighestFirst, ""},
+		"no backlog":                 {[]inspect.GroupQueue{queue("alarms", 0, 0)}, inspect.HighestFirst, ""},
+		"no deliveries since":        {[]inspect.GroupQueue{queue("alarms", 0, 4)}, inspect.HighestFirst, ""},
 		"a topic without priorities": {[]inspect.GroupQueue{queue("alarms", 0, 40)}, "", ""},
 	} {
-		l := &Look{Group: inspect.Group{Name: "g", Queues: c.queues}, NowMicros: now, ToMicros: now,
+		l := &Snapshot{Group: inspect.Group{Name: "g", Queues: c.queues}, NowMicros: now, ToMicros: now,
 			Priorities: map[string]string{"alarms": c.order}, Work: trail.GroupWork{Deliveries: all}}
 		if got := overtaken(l); got.Text != c.want {
 			t.Errorf("%s: %q", name, got.Text)

@@ -9,19 +9,25 @@ const (
 	Unknown = "unknown"
 )
 
-// Item is one thing that a check looked at.
+// An Item is one result of a check.
 type Item struct {
-	Code    string   `json:"code"`
-	Verdict string   `json:"verdict"` // fine, problem, unknown
-	Number  int64    `json:"number"`  // that the verdict rests on
-	Found   Sentence `json:"found"`   // what was found, or why it is not known
-	Next    Sentence `json:"next"`    // what to do first; no code: nothing
-	Page    string   `json:"page"`    // of the console, where the evidence is
+	// Code identifies what was checked.
+	Code string `json:"code"`
+	// Verdict is fine, problem or unknown.
+	Verdict string `json:"verdict"`
+	// Number is the measurement that the verdict is based on. Its meaning depends on the code.
+	Number int64 `json:"number"`
+	// Found describes the result, or why it is unknown.
+	Found Sentence `json:"found"`
+	// Next is the first thing to do. Its code is empty if there is nothing to do.
+	Next Sentence `json:"next"`
+	// Page is the path of the console page with the evidence.
+	Page string `json:"page"`
 	// Finding is the code of the finding that reports the same problem, if there is one.
 	Finding string `json:"finding,omitempty"`
 }
 
-// Codes of items: the vendor's six in their order, then ours.
+// Item codes, in the order of the report.
 const (
 	ItemOnline        = "online"
 	ItemConsumers     = "consumers"
@@ -42,66 +48,104 @@ const (
 	ItemFindings      = "findings"
 )
 
-// Report is the outcome of a check.
+// A Report is the result of checking a consumer group.
 type Report struct {
-	ID       string `json:"id"`
-	Group    string `json:"group"`
-	At       int64  `json:"at"` // ms
-	By       string `json:"by"`
-	Problems int    `json:"abnormalItems"`
-	Faulted  int    `json:"faultedMembers"`
-	Unknown  int    `json:"unknownItems"`
+	// ID identifies a stored report.
+	ID string `json:"id"`
+	// Group is the name of the consumer group.
+	Group string `json:"group"`
+	// At is the time of the check, in Unix milliseconds.
+	At int64 `json:"at"`
+	// By is the user who ran the check.
+	By string `json:"by"`
+	// Problems is the number of items that found a problem.
+	Problems int `json:"abnormalItems"`
+	// Faulted is the number of consumers that are involved in a problem.
+	Faulted int `json:"faultedMembers"`
+	// Unknown is the number of items without a result.
+	Unknown int `json:"unknownItems"`
 
-	Online     bool `json:"online"`
-	Backlog    bool `json:"messageAccumulation"`
+	// Online reports whether any consumer is connected.
+	Online bool `json:"online"`
+	// Backlog reports whether the group's backlog is a problem.
+	Backlog bool `json:"messageAccumulation"`
+	// Consistent reports whether all consumers have the same subscriptions.
 	Consistent bool `json:"subscriptionConsistency"`
-	SharedIDs  bool `json:"duplicateClientId"`
+	// SharedIDs reports whether several consumers use the same client ID.
+	SharedIDs bool `json:"duplicateClientId"`
+	// MixedTypes reports whether the consumers differ in consume type or message model.
 	MixedTypes bool `json:"differentConsumerType"`
 
-	Items         []Item          `json:"items"`
-	Subscriptions []Subscribed    `json:"subscriptions"`
-	Members       []CheckedMember `json:"members"`
-	MembersLeft   int             `json:"membersOmitted"` // that are not in the report
+	// Items lists the results.
+	Items []Item `json:"items"`
+	// Subscriptions lists the consumers' distinct subscriptions.
+	Subscriptions []Subscribed `json:"subscriptions"`
+	// Members lists at most 200 consumers, those with the most problems first.
+	Members []CheckedMember `json:"members"`
+	// MembersOmitted is the number of consumers that are not listed.
+	MembersOmitted int `json:"membersOmitted"`
 }
 
-// Subscribed is a subscription with how many members have it.
+// Subscribed is a subscription with the number of consumers that have it.
 type Subscribed struct {
+	// Subscription is the topic and its filter.
 	Subscription inspect.Subscription `json:"subscription"`
-	Members      int                  `json:"members"`
+	// Members is the number of consumers with this subscription.
+	Members int `json:"members"`
 }
 
-// CheckedMember is what a check found at one member.
+// A CheckedMember holds the results of a check for one consumer.
 type CheckedMember struct {
-	ClientID    string   `json:"clientId"`
-	Addr        string   `json:"addr"`
-	Language    string   `json:"language"`
-	Version     string   `json:"version"`
-	ConsumeType string   `json:"consumeType"`
-	Pops        bool     `json:"isPop"`
-	Faulted     bool     `json:"isFaulted"`
-	Problems    []string `json:"problems"` // codes of the items in which it has a part
-	Backlog     int64    `json:"messageAccumulation"`
-	Mark        string   `json:"mark"`
-	Deadlock    bool     `json:"deadLock"`       // threads waited for a lock, twice at the same place
-	Blocked     []string `json:"deadLockThread"` // their names and places
-	Threads     string   `json:"stack"`          // of the threads that consume; "": not told
-	NotAsked    string   `json:"notAnswered"`    // why it told nothing of itself; "": it did
-	ClockMicros int64    `json:"clockMicros"`    // how far its clock is ahead; 0: not much, or not known
+	// ClientID identifies the consumer.
+	ClientID string `json:"clientId"`
+	// Addr is the consumer's network address.
+	Addr string `json:"addr"`
+	// Language is the language of its client library.
+	Language string `json:"language"`
+	// Version is the version of its client library.
+	Version string `json:"version"`
+	// ConsumeType is the consume type that the client reports, such as CONSUME_PASSIVELY.
+	ConsumeType string `json:"consumeType"`
+	// Pops reports whether the group consumes with pop.
+	Pops bool `json:"isPop"`
+	// Faulted reports whether the consumer is involved in a problem.
+	Faulted bool `json:"isFaulted"`
+	// Problems lists the codes of the items that it is involved in.
+	Problems []string `json:"problems"`
+	// Backlog is the backlog of the queues that it owns.
+	Backlog int64 `json:"messageAccumulation"`
+	// Mark is hung, slow, loaded, failing, idle or empty.
+	Mark string `json:"mark"`
+	// Deadlock reports that a thread was waiting for a lock at the same frame in two thread dumps.
+	Deadlock bool `json:"deadLock"`
+	// Blocked lists the names and top frames of those threads.
+	Blocked []string `json:"deadLockThread"`
+	// Threads holds the stacks of the consuming threads. It is empty if the consumer did not report them.
+	Threads string `json:"stack"`
+	// NoResponse is the reason why the consumer did not report its state. It is empty if it did.
+	NoResponse string `json:"notAnswered"`
+	// ClockMicros is how far its clock is ahead of the broker's. It is 0 if the difference is small or unknown.
+	ClockMicros int64 `json:"clockMicros"`
 }
 
-// ReportMembersMax bounds the members in a report, those with problems first.
-const ReportMembersMax = 200
+// MaxReportMembers limits the consumers in a report. Those with the most problems are kept.
+const MaxReportMembers = 200
 
-// Change is an item that differs between two reports.
+// A Change is an item that differs between two reports.
 type Change struct {
-	Code   string `json:"code"`
-	Before string `json:"before"` // verdict
-	After  string `json:"after"`
-	Was    int64  `json:"was"`
-	Is     int64  `json:"is"`
+	// Code identifies the item.
+	Code string `json:"code"`
+	// Before is the verdict in the earlier report.
+	Before string `json:"before"`
+	// After is the verdict in the later report.
+	After string `json:"after"`
+	// Was is the number in the earlier report.
+	Was int64 `json:"was"`
+	// Is holds the number in the later report.
+	Is int64 `json:"is"`
 }
 
-// Compare names the items whose verdict or number differs, in their order.
+// Compare returns the items whose verdict or number differs, in report order.
 func Compare(before, after *Report) (all []Change) {
 	was := map[string]*Item{}
 	for i := range before.Items {

@@ -10,24 +10,24 @@ import (
 
 const start = 1_790_000_000 * second
 
-// worker is a consumer as RocketMQ's clients are: it pulls what there is, consumes with some threads, and commits the
-// lowest offset that is not done, with each pull and every few seconds.
+// A worker models a RocketMQ consumer. It pulls all available messages and processes them on several threads. It
+// commits the lowest unfinished offset with each pull and every few seconds.
 type worker struct {
 	id      string
 	queue   int32
-	micros  int64 // for a message
+	micros  int64 // per message
 	threads int
 	every   int64 // µs between messages of its queue
-	pops    bool  // it acknowledges each message
-	stuckAt int64 // µs after the start, from when on it finishes nothing; 0: it works
+	pops    bool  // acknowledges each message individually
+	stuckAt int64 // when it hangs, in µs after the start; 0 for never
 }
 
 const commitEvery = 5 * second
 
-// run lets workers consume for a time and gives what the trail would know of it.
-func run(seconds int64, all ...worker) *Look {
+// run simulates the workers and returns the snapshot that the trail would produce.
+func run(seconds int64, all ...worker) *Snapshot {
 	to := start + seconds*second
-	l := &Look{FromMicros: start, ToMicros: to, NowMicros: to, StepMicros: 10 * second}
+	l := &Snapshot{FromMicros: start, ToMicros: to, NowMicros: to, StepMicros: 10 * second}
 	l.Group = inspect.Group{Name: "billing", Online: true, Model: "CLUSTERING", ConsumeType: "CONSUME_PASSIVELY",
 		Subscriptions: []inspect.Subscription{{Topic: "orders", Type: "TAG", Expression: "*"}}, Consistent: true,
 		ConsumeEnable: true}
@@ -43,9 +43,9 @@ func run(seconds int64, all ...worker) *Look {
 	return l
 }
 
-// steps sums deliveries, settlements and what arrived up by queue and step, as the store does. What was delivered is
-// taken to have arrived then.
-func (l *Look) steps() {
+// steps aggregates deliveries, settlements and arrivals by queue and step, as the store does. A message arrives at the
+// time of its delivery.
+func (l *Snapshot) steps() {
 	taken, arrived, settled := map[trail.TakenStep]int{}, map[trail.ArrivedStep]int{}, map[trail.SettledStep]int{}
 	for _, d := range l.Work.Deliveries {
 		ref := trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}
@@ -88,14 +88,14 @@ func (l *Look) steps() {
 		})
 }
 
-func (l *Look) add(w *worker) {
+func (l *Snapshot) add(w *worker) {
 	work := trail.MemberWork{Client: w.id, Addr: "10.0.0.1:1", Language: "JAVA", Version: "V5_3_2",
 		Protocol: "remoting"}
 	if w.pops {
 		work.Protocol = byGRPC
 	}
 	free := make([]int64, max(w.threads, 1)) // when each thread is free
-	done := []int64{}                        // when each message was
+	done := []int64{}                        // when each message was finished
 	committed, nextCommit := int64(0), start+commitEvery
 	commit := func(at int64) {
 		if w.pops {
@@ -150,7 +150,7 @@ func (l *Look) add(w *worker) {
 	l.Group.LagMessages += q.Lag
 }
 
-func (l *Look) settle(w *worker, from, to, at int64) {
+func (l *Snapshot) settle(w *worker, from, to, at int64) {
 	l.Work.Settlements = append(l.Work.Settlements, trail.Settlement{Broker: "broker-a", Topic: "orders",
 		QueueID: w.queue, From: from, To: to, Outcome: acknowledged, Client: w.id, AtMicros: at})
 }

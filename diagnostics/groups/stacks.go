@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// Threads as clients tell them. Java's write a line with a thread's name, "TID: 7 STATE: BLOCKED", and one with the
-// name for each place of its stack; Go's write what a panic does.
+// Thread dump formats. The Java client writes a line with the thread's name and "TID: 7 STATE: BLOCKED", then the name
+// and one frame per line. The Go client uses the format of a panic.
 var (
 	javaThread = regexp.MustCompile(`^(.*?)\s*TID: \d+ STATE: (\w+)\s*$`)
 	goRoutine  = regexp.MustCompile(`^goroutine (\d+) \[(sync\.(?:RW)?Mutex\.R?Lock)[^\]]*\]:`)
 )
 
-// Limits of what is kept of a client's threads.
+// Limits on the stored parts of a thread dump.
 const (
-	stackMax   = 8 << 10 // bytes
-	blockedMax = 20
+	maxStackBytes = 8 << 10 // bytes
+	maxBlocked    = 20
 )
 
-// BlockedThreads names the threads that wait for a lock, with the place where they do.
+// BlockedThreads returns the name and top frame of each thread that is waiting for a lock.
 func BlockedThreads(stacks string) (all []string) {
 	lines := strings.Split(stacks, "\n")
-	for i := 0; i+1 < len(lines) && len(all) < blockedMax; i++ {
+	for i := 0; i+1 < len(lines) && len(all) < maxBlocked; i++ {
 		next := strings.TrimSpace(lines[i+1])
 		if m := javaThread.FindStringSubmatch(lines[i]); m != nil && m[2] == "BLOCKED" {
 			name := strings.TrimSpace(m[1])
@@ -35,21 +35,22 @@ func BlockedThreads(stacks string) (all []string) {
 	return all
 }
 
-// StillBlocked are those that waited at the same place both times.
+// StillBlocked returns the threads that were blocked at the same frame in both dumps.
 func StillBlocked(first, second []string) []string {
 	return slices.DeleteFunc(slices.Clone(first), func(s string) bool { return !slices.Contains(second, s) })
 }
 
-// inHandler is in the stack of each goroutine of the Go client that is in the application's handler.
+// inHandler appears in the stack of every Go client goroutine that is running the application's handler.
 const inHandler = "pushConsumer).consumeInner("
 
-// ConsumingThreads is the part of the stacks that belongs to threads that consume; all of it where none can be told.
+// ConsumingThreads returns the stacks of the consuming threads, or the whole dump if it cannot identify any. The
+// result is truncated to maxStackBytes.
 func ConsumingThreads(stacks string) string {
 	var out strings.Builder
 	for part := range strings.SplitSeq(stacks, "\n\n") {
 		part = strings.TrimSpace(part)
 		consumes := strings.HasPrefix(part, "ConsumeMessage") || strings.Contains(part, inHandler)
-		if consumes && out.Len() < stackMax {
+		if consumes && out.Len() < maxStackBytes {
 			out.WriteString(part + "\n\n")
 		}
 	}
@@ -57,8 +58,8 @@ func ConsumingThreads(stacks string) string {
 	if text == "" {
 		text = strings.TrimSpace(stacks)
 	}
-	if len(text) > stackMax {
-		text = strings.ToValidUTF8(text[:stackMax], "") + "…"
+	if len(text) > maxStackBytes {
+		text = strings.ToValidUTF8(text[:maxStackBytes], "") + "…"
 	}
 	return text
 }

@@ -41,9 +41,9 @@ func TestThreadsThatWaitForLocks(t *testing.T) {
 		"github.com/apache/rocketmq-client-go/v2/consumer.(*pushConsumer).consumeInner(0x1)\n"
 	got := ConsumingThreads(golang)
 	if !strings.Contains(got, "main.bill") || strings.Contains(got, "pprof") {
-		t.Errorf("of a Go client: %s", got)
+		t.Errorf("Go client: got %s", got)
 	}
-	if got := ConsumingThreads(strings.Repeat("é", stackMax)); len(got) > stackMax+3 {
-		t.Errorf("%d bytes are kept", len(got))
+	if got := ConsumingThreads(strings.Repeat("é", maxStackBytes)); len(got) > maxStackBytes+3 {
+		t.Errorf("got %d bytes, want the dump truncated", len(got))
 	}
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A broker that stalls records acknowledgements late. Members with messages in hand at that moment would look slower
-// than the others, so their messages are not timed. Subtracting the stall would make those members look too quick:
-// they worked meanwhile.
+// A stalled broker records acks late. Consumers with messages in flight at that time would look slower than the
+// others, so those messages are not timed. Subtracting the stall would make them look too fast, because they kept
+// working.
 const stallShare = 4 // a message is not timed when stalls cover at least 1/stallShare of its time
 
-// merged sorts stalls, and joins those that overlap: each member of a broker group reports a pause of their host.
+// merged sorts stalls and joins those that overlap. Replicas on the same host each report the same pause.
 func merged(stalls []trail.Stall) (apart []trail.Stall) {
 	byStart := func(a, b trail.Stall) int { return cmp.Compare(a.From, b.From) }
 	for _, s := range slices.SortedFunc(slices.Values(stalls), byStart) {
@@ -26,13 +26,13 @@ func merged(stalls []trail.Stall) (apart []trail.Stall) {
 	return apart
 }
 
-// stalled says that merged stalls were much of the time from..to, µs.
+// stalled reports whether merged stalls cover a significant share of the time between from and to.
 func stalled(stalls []trail.Stall, from, to int64) bool {
 	sum := stalledFor(stalls, from, to)
 	return sum > 0 && stallShare*sum >= to-from
 }
 
-// stalledFor is how much of the time from..to merged stalls cover, µs.
+// stalledFor returns how many microseconds between from and to the merged stalls cover.
 func stalledFor(stalls []trail.Stall, from, to int64) (sum int64) {
 	first := sort.Search(len(stalls), func(i int) bool { return stalls[i].To > from })
 	for _, s := range stalls[first:] {

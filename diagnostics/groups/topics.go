@@ -9,21 +9,21 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Topic is one that a group subscribes to, and from which nothing can come: it is empty, or does not exist.
+// A Topic is a subscribed topic that is empty or does not exist.
 type Topic struct {
 	Name          string
 	Missing       bool
-	LastStored    int64  // ms: of its newest message; 0: not known
-	SinceMicros   int64  // when it was made, or deleted; 0: not known
-	Subscribed    int64  // ms: since when a member does
-	Twin          string // a topic with messages that is called almost the same; "": there is none
+	LastStored    int64  // time of its newest message, in ms; 0 if unknown
+	SinceMicros   int64  // when it was created or deleted; 0 if unknown
+	Subscribed    int64  // when its first online subscriber connected, in ms
+	Twin          string // a topic with messages and almost the same name, or empty
 	TwinsMessages int64
 }
 
-// lite is the type of topics whose messages are in queues that are not counted with them.
+// lite is the message type of lite topics, whose messages are not included in the topic's count.
 const lite = "LITE"
 
-// SilentTopics are those of a group, with twins among all topics.
+// SilentTopics returns the group's empty and missing topics, and looks for similarly named ones in all.
 func SilentTopics(g *inspect.Group, all []inspect.Topic) (silent []Topic) {
 	for _, s := range g.Subscriptions {
 		if isRetry(s.Topic) || slices.ContainsFunc(silent, func(t Topic) bool { return t.Name == s.Topic }) {
@@ -61,8 +61,8 @@ func subscribedSince(g *inspect.Group, topic string) (since int64) {
 	return since
 }
 
-// Dated adds when topics were made or deleted. Events are those of topics, newest first.
-func Dated(silent []Topic, events []trail.Event) {
+// SetTopicTimes records when each topic was created or deleted. events are topic events, newest first.
+func SetTopicTimes(silent []Topic, events []trail.Event) {
 	for i := range silent {
 		t := &silent[i]
 		code := trail.TopicCreated
@@ -78,8 +78,8 @@ func Dated(silent []Topic, events []trail.Event) {
 	}
 }
 
-// says is a sentence on a topic, and one on its twin.
-func (t *Topic) says(nowMicros int64) []Sentence {
+// describe returns a sentence about the topic, and a second one if another topic has a similar name.
+func (t *Topic) describe(nowMicros int64) []Sentence {
 	code, since := "topic-empty", int64(0)
 	switch {
 	case t.Missing && t.SinceMicros > 0:
@@ -93,25 +93,25 @@ func (t *Topic) says(nowMicros int64) []Sentence {
 	case t.SinceMicros > 0:
 		code, since = "topic-never", t.SinceMicros
 	}
-	all := []Sentence{say(code, "topic", t.Name, "time", nowMicros-since)}
+	all := []Sentence{newSentence(code, "topic", t.Name, "time", nowMicros-since)}
 	if t.Twin != "" {
-		all = append(all, say("topic-twin", "topic", t.Name, "other", t.Twin, "messages", t.TwinsMessages))
+		all = append(all, newSentence("topic-twin", "topic", t.Name, "other", t.Twin, "messages", t.TwinsMessages))
 	}
 	return all
 }
 
-// silentNotes tell of topics from which nothing comes, first of those that may have been meant otherwise.
-func (l *Look) silentNotes() (notes []Sentence) {
+// silentNotes describes the empty and missing topics, starting with those whose name may be misspelled.
+func (l *Snapshot) silentNotes() (notes []Sentence) {
 	topics := slices.Clone(l.Silent)
 	slices.SortStableFunc(topics, func(a, b Topic) int { return cmp.Compare(b.TwinsMessages, a.TwinsMessages) })
-	for i := range topics[:min(len(topics), namesMax)] {
-		notes = append(notes, topics[i].says(l.NowMicros)...)
+	for i := range topics[:min(len(topics), maxNames)] {
+		notes = append(notes, topics[i].describe(l.NowMicros)...)
 	}
 	return notes
 }
 
-// topics looks for subscriptions from which nothing can come. An empty topic may just be new, so it is a problem only
-// when another one seems to be meant.
+// topics looks for subscriptions to empty or missing topics. An empty topic may just be new, so it is a problem only
+// if another topic has a similar name.
 func (c *checker) topics() {
 	n := int64(0)
 	var found, next Sentence
@@ -120,11 +120,11 @@ func (c *checker) topics() {
 		if !t.Missing && t.Twin == "" {
 			continue
 		}
-		says := t.says(c.l.NowMicros)
-		if n == 0 || next.Code == "" && len(says) > 1 {
-			found = says[0]
-			if len(says) > 1 {
-				next = says[1]
+		sentences := t.describe(c.l.NowMicros)
+		if n == 0 || next.Code == "" && len(sentences) > 1 {
+			found = sentences[0]
+			if len(sentences) > 1 {
+				next = sentences[1]
 			}
 		}
 		n++

@@ -9,9 +9,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A consumer that waits for a topic from which nothing comes is told which one it is, since when, and what was probably
-// meant.
-func TestTopicsFromWhichNothingComes(t *testing.T) {
+// The notes name the empty or missing topic, how long it has been so, and the topic that was probably meant.
+func TestEmptyAndMissingTopics(t *testing.T) {
 	const now = start + 7200*second
 	all := []inspect.Topic{{Name: "orders", Messages: 4}, {Name: "stock_levels"}, {Name: "stock-levels",
 		Messages: 1204},
@@ -40,14 +39,14 @@ func TestTopicsFromWhichNothingComes(t *testing.T) {
 		reads := []inspect.Subscription{{Topic: topic, Type: "TAG", Expression: "*"}}
 		g := inspect.Group{Name: "invoices", Subscriptions: reads, ConsumeEnable: true, Consistent: true,
 			Members: []inspect.Member{{ClientID: "a", ConnectedAt: (start + 5400*second) / 1000, Subscriptions: reads}}}
-		l := &Look{Group: g, NowMicros: now, ToMicros: now, FromMicros: start, Silent: SilentTopics(&g, all)}
-		Dated(l.Silent, events)
+		l := &Snapshot{Group: g, NowMicros: now, ToMicros: now, FromMicros: start, Silent: SilentTopics(&g, all)}
+		SetTopicTimes(l.Silent, events)
 		var told []string
 		for _, n := range HelpOf(l, Flow{}).Notes {
 			told = append(told, n.Text)
 		}
 		if got := strings.Join(told, " "); got != x.text {
-			t.Errorf("%s: %q, want %q", topic, got, x.text)
+			t.Errorf("%s: got %q, want %q", topic, got, x.text)
 		}
 		for _, item := range Check(l).Items {
 			if item.Code == ItemTopics && item.Verdict != x.check {

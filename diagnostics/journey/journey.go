@@ -19,19 +19,26 @@ const (
 
 // A Stop is one send of a message with the key, or one rejected send.
 type Stop struct {
-	Kind      string `json:"kind"`
+	// Kind distinguishes a stored message from a rejected send.
+	Kind string `json:"kind"`
+	// AtMicros is when the message was stored or rejected.
 	AtMicros  int64  `json:"atMicros"`
 	GapMicros int64  `json:"gapMicros"` // since the previous stop; 0 for the first
 	ID        string `json:"id"`        // empty for a rejection; several stops can have the same
-	Broker    string `json:"broker"`
-	Topic     string `json:"topic"`
-	QueueID   int32  `json:"queueId"`
-	Tag       string `json:"tag"`
-	Producer  string `json:"producer"` // client ID
-	Copies    int    `json:"copies"`   // stored copies, including retries and dead letters
-	Text      string `json:"text"`     // the reason for a rejection
+	// Broker is the broker group that stored the message.
+	Broker string `json:"broker"`
+	// Topic is the topic that it was sent to.
+	Topic string `json:"topic"`
+	// QueueID is its queue in that topic.
+	QueueID int32 `json:"queueId"`
+	// Tag is the message's tag.
+	Tag      string `json:"tag"`
+	Producer string `json:"producer"` // client ID
+	Copies   int    `json:"copies"`   // stored copies, including retries and dead letters
+	Text     string `json:"text"`     // the reason for a rejection
 	// Judged reports whether Verdicts is complete. It is false for older stops, whose fate is not looked up.
-	Judged   bool              `json:"judged"`
+	Judged bool `json:"judged"`
+	// Verdicts holds the message's fate in each consumer group.
 	Verdicts []verdict.Verdict `json:"verdicts"`
 
 	first trail.Message

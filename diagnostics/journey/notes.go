@@ -14,8 +14,10 @@ import (
 type Note struct {
 	// sent-twice, sent-twice-late, bodies-unknown, overtaken, not-read or nearly-named; of a summary: counted, at-least
 	// or uncounted
-	Code   string            `json:"code"`
-	Text   string            `json:"text"`
+	Code string `json:"code"`
+	// Text is the rendered sentence.
+	Text string `json:"text"`
+	// Values holds the fields that the text is rendered from.
 	Values map[string]string `json:"values"`
 	IDs    []string          `json:"ids"` // of the messages that it is about
 }

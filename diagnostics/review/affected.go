@@ -36,12 +36,17 @@ const (
 
 // A Message is one effect on one message.
 type Message struct {
-	Effect string   `json:"effect"`
-	Group  string   `json:"group"` // empty for sent-twice and same-id
-	Topic  string   `json:"topic"`
-	ID     string   `json:"id"`
-	Keys   []string `json:"keys"`
-	Tag    string   `json:"tag"`
+	// Effect names what happened to the message.
+	Effect string `json:"effect"`
+	Group  string `json:"group"` // empty for sent-twice and same-id
+	// Topic is the topic that it was sent to.
+	Topic string `json:"topic"`
+	// ID is the message ID.
+	ID string `json:"id"`
+	// Keys lists the message's keys.
+	Keys []string `json:"keys"`
+	// Tag is the message's tag.
+	Tag string `json:"tag"`
 	// AtMicros is the store time of a late message, and otherwise the first time the effect occurred in the range.
 	AtMicros int64 `json:"atMicros"`
 	// Times is how often it occurred in the range. A message that was stored twice was repeated once.
@@ -49,18 +54,25 @@ type Message struct {
 	// WaitedMicros is how long a late message waited until the group acknowledged or returned it. If Pending is set, it
 	// was still waiting at ReadToMicros.
 	WaitedMicros int64 `json:"waitedMicros"`
-	Pending      bool  `json:"pending"`
+	// Pending reports that a late message was still waiting at the end of the data that was read.
+	Pending bool `json:"pending"`
 }
 
 // Impact counts the affected messages of one consumer group and topic.
 type Impact struct {
-	Group         string `json:"group"` // empty for the producers' duplicates
-	Topic         string `json:"topic"`
-	DeadLettered  int64  `json:"deadLettered"`
-	Retried       int64  `json:"retried"`
-	Duplicated    int64  `json:"duplicated"`
-	Late          int64  `json:"late"`
-	LongestMicros int64  `json:"longestWaitMicros"`
+	Group string `json:"group"` // empty for the producers' duplicates
+	// Topic is the topic of the affected messages.
+	Topic string `json:"topic"`
+	// DeadLettered is the number of messages that were dead-lettered.
+	DeadLettered int64 `json:"deadLettered"`
+	// Retried is the number of messages that were retried.
+	Retried int64 `json:"retried"`
+	// Duplicated is the number of messages that were stored or delivered more than once.
+	Duplicated int64 `json:"duplicated"`
+	// Late is the number of messages that waited longer than the review's threshold.
+	Late int64 `json:"late"`
+	// LongestMicros is the longest wait of a late message.
+	LongestMicros int64 `json:"longestWaitMicros"`
 }
 
 func (i *Impact) total() int64 { return i.DeadLettered + i.Retried + i.Duplicated + i.Late }

@@ -57,21 +57,25 @@ type Query struct {
 
 // A Review is the analysis of a past time range.
 type Review struct {
-	// The range is rounded to whole buckets, and ends early if the trail does or a limit was reached.
+	// FromMicros is the start of the range, rounded to a whole bucket.
 	FromMicros int64 `json:"fromMicros"`
-	ToMicros   int64 `json:"toMicros"`
+	// ToMicros is the end of the range, rounded to a whole bucket. It is earlier than requested if the trail ends
+	// earlier or a limit was reached.
+	ToMicros int64 `json:"toMicros"`
 	// ReadToMicros is the end of the rows that were read. It is later than ToMicros unless that is close to the
 	// present.
 	ReadToMicros int64 `json:"readToMicros"`
-	LateMicros   int64 `json:"lateMicros"`
+	// LateMicros is the wait above which a message counts as late.
+	LateMicros int64 `json:"lateMicros"`
 	// Findings lists the problems in the order of their start. Each shows its state at its largest backlog, and has an
 	// untilMicros of 0 if it lasted until ReadToMicros.
 	Findings []findings.Finding `json:"findings"`
 	// Impact counts the affected messages, the most affected first. Affected fills it.
 	Impact []Impact `json:"impact"`
 	// Complete reports that there are no notes. Otherwise problems may be missing, and counts are lower bounds.
-	Complete bool   `json:"complete"`
-	Notes    []Note `json:"notes"`
+	Complete bool `json:"complete"`
+	// Notes explains why the review is incomplete.
+	Notes []Note `json:"notes"`
 
 	query   Query
 	history trail.History
@@ -96,9 +100,12 @@ type reading struct {
 
 // A Note names something that the review could not check.
 type Note struct {
-	Code   string            `json:"code"`
+	// Code identifies the limitation.
+	Code string `json:"code"`
+	// Values holds the fields that the text is rendered from.
 	Values map[string]string `json:"values"`
-	Text   string            `json:"text"`
+	// Text is the rendered sentence.
+	Text string `json:"text"`
 }
 
 // Localize implements catalog.Localizer.

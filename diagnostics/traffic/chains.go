@@ -8,34 +8,34 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Proof says what a line rests on.
+// A Proof is the kind of evidence for a line.
 type Proof string
 
-// What lines rest on, the strongest first.
+// Kinds of evidence, strongest first.
 const (
-	Recorded Proof = "recorded" // the broker was sent the messages, or handed them out
-	Traced   Proof = "trace"    // messages carry the trace context of what their process had consumed
-	Process  Proof = "process"  // one process consumes and sends
-	Host     Proof = "host"     // consumers and senders run on one host
+	Recorded Proof = "recorded" // the broker received or delivered the messages
+	Traced   Proof = "trace"    // sent messages carry the trace context of messages that the process consumed
+	Process  Proof = "process"  // the same process consumes and sends
+	Host     Proof = "host"     // the consumer and the producer run on the same host
 )
 
-// chain is a group that sends to a topic.
+// A chain is a consumer group that sends to a topic.
 type chain struct{ group, topic string }
 
-// chains finds out which groups the senders belong to.
+// chains determines which consumer groups a producer belongs to.
 type chains struct {
-	ofProcess, ofHost map[string]map[string]bool // groups
-	// unnamed are the hosts of consumers whose process is not known
+	ofProcess, ofHost map[string]map[string]bool // sets of groups, by process and by host
+	// unnamed is like ofHost, but has only the consumers whose process is unknown.
 	unnamed map[string]map[string]bool
 	traced  map[chain]int
 }
 
-func chainsOf(l *Look) *chains {
+func chainsOf(l *Input) *chains {
 	c := &chains{ofProcess: map[string]map[string]bool{}, ofHost: map[string]map[string]bool{},
 		unnamed: map[string]map[string]bool{}, traced: map[chain]int{}}
 	for i := range l.Traffic.Taken {
 		f := &l.Traffic.Taken[i]
-		p := placeOf(f.Client, f.Addr)
+		p := locationOf(f.Client, f.Addr)
 		put(c.ofProcess, p.process, f.Group)
 		put(c.ofHost, p.host, f.Group)
 		if p.process == "" {
@@ -56,17 +56,17 @@ func put(m map[string]map[string]bool, key, group string) {
 	m[key][group] = true
 }
 
-// link says that a sender belongs to a consumer group.
+// A link connects a producer to a consumer group.
 type link struct {
 	group  string
 	proof  Proof
 	traced int
 }
 
-// of are the groups that a sender's process consumes for. Only where one of both sides hides its process does their
-// host count. When traces tell which of several groups it is, the others are not meant.
+// of returns the groups that consume in a producer's process. It falls back to the host only if the process of either
+// side is unknown. If traces identify some of the groups, it returns only those.
 func (c *chains) of(f *trail.ClientCount) (list []link) {
-	p := placeOf(f.Client, f.Addr)
+	p := locationOf(f.Client, f.Addr)
 	groups, proof := c.ofProcess[p.process], Process
 	if p.process == "" {
 		groups, proof = c.ofHost[p.host], Host
@@ -85,27 +85,28 @@ func (c *chains) of(f *trail.ClientCount) (list []link) {
 		list = slices.DeleteFunc(list, func(l link) bool { return l.traced == 0 })
 	}
 	if !proven && proof == Host && len(list) > 1 {
-		return nil // of several groups on one host nobody knows which it would be
+		return nil // a shared host does not show which group it is
 	}
 	slices.SortFunc(list, func(a, b link) int { return strings.Compare(a.group, b.group) })
 	return list
 }
 
-// together says whether a message's sender is the consumer of another one.
-func together(sender, consumer place) bool {
+// sameOrigin reports whether a producer and a consumer run in the same process or, if that is unknown, on the same
+// host.
+func sameOrigin(sender, consumer location) bool {
 	if sender.process != "" && consumer.process != "" {
 		return sender.process == consumer.process
 	}
 	return sender.host != "" && sender.host == consumer.host
 }
 
-// follow counts messages that were sent with the trace of one that their sender had been handed before. What a process
-// sent itself and consumes again proves nothing: both copies have the trace of who sent the first.
+// follow counts the messages that carry the trace ID of a message that their producer had consumed earlier. If the
+// process also sent the earlier message, the shared trace ID proves nothing.
 func (c *chains) follow(all []compare.Consumed) {
-	handed := map[string][]*compare.Consumed{}
+	delivered := map[string][]*compare.Consumed{}
 	for i := range all {
 		if m := &all[i]; m.TraceIn != "" && m.Group != "" && !m.Filtered {
-			handed[m.TraceIn] = append(handed[m.TraceIn], m)
+			delivered[m.TraceIn] = append(delivered[m.TraceIn], m)
 		}
 	}
 	type one struct {
@@ -115,12 +116,12 @@ func (c *chains) follow(all []compare.Consumed) {
 	counted := map[one]bool{}
 	for i := range all {
 		m := &all[i]
-		sender := placeOf(m.ProducerClient, m.ProducerAddr)
-		for _, before := range handed[m.TraceIn] {
+		sender := locationOf(m.ProducerClient, m.ProducerAddr)
+		for _, before := range delivered[m.TraceIn] {
 			k := one{m.ID, chain{before.Group, m.Topic}}
 			if counted[k] || before.ID == m.ID || before.SentMicros > m.ReceivedMicros ||
-				!together(sender, placeOf(before.ClientID, before.Addr)) ||
-				together(sender, placeOf(before.ProducerClient, before.ProducerAddr)) {
+				!sameOrigin(sender, locationOf(before.ClientID, before.Addr)) ||
+				sameOrigin(sender, locationOf(before.ProducerClient, before.ProducerAddr)) {
 				continue
 			}
 			counted[k] = true

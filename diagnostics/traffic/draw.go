@@ -18,11 +18,11 @@ const (
 	Group    = "group"
 )
 
-// LinesMax bounds a map: the lines with the most messages are there.
-const LinesMax = 2000
+// MaxLines limits the lines of a map. The busiest are kept.
+const MaxLines = 2000
 
-// Look is what a map is drawn from.
-type Look struct {
+// Input holds the data that a map is built from.
+type Input struct {
 	Traffic  trail.Traffic
 	ToMicros int64
 	Consumed []compare.Consumed // a sample, for durations and traces
@@ -30,39 +30,54 @@ type Look struct {
 
 // Node is a producer, a topic or a consumer group.
 type Node struct {
+	// Kind is producer, topic or group.
 	Kind string `json:"kind"`
+	// Name is the name of the topic or consumer group. For a producer it is the producer group or the host.
 	Name string `json:"name"`
-	// Clients are the processes that sent or consumed; of a topic, none.
+	// Clients is the number of processes that sent or consumed. It is 0 for a topic.
 	Clients int `json:"clients"`
-	// Dead are the dead letters that a group made in this time.
+	// Dead is the number of messages that a group dead-lettered in the time range.
 	Dead uint64 `json:"deadLetters"`
 }
 
-// Line is a way that messages take.
+// A Line is a flow of messages from one node to another.
 type Line struct {
-	FromKind  string  `json:"fromKind"`
-	From      string  `json:"from"`
-	ToKind    string  `json:"toKind"`
-	To        string  `json:"to"`
-	Messages  uint64  `json:"messages"`
+	// FromKind is the kind of the source node.
+	FromKind string `json:"fromKind"`
+	// From is the name of the source node.
+	From string `json:"from"`
+	// ToKind is the kind of the destination node.
+	ToKind string `json:"toKind"`
+	// To is the name of the destination node.
+	To string `json:"to"`
+	// Messages is the number of messages in the time range.
+	Messages uint64 `json:"messages"`
+	// PerSecond is their average rate.
 	PerSecond float64 `json:"perSecond"`
-	// Failed are the messages that were refused, or that the group did not consume at their first delivery.
+	// Failed counts rejected messages on a line to a topic, and failed first deliveries on a line to a group.
 	Failed uint64 `json:"failed"`
-	// P99Micros is how long 99 of 100 messages took at most: to be stored, or from then on until they were
-	// acknowledged. Measured is of how many messages it is known.
+	// P99Micros is the 99th percentile of the store latency on a line to a topic, and of the time from storing to
+	// acknowledgment on a line to a group.
 	P99Micros int64 `json:"p99Micros"`
-	Measured  int   `json:"messagesMeasured"`
-	Proof     Proof `json:"proof"`
-	Traced    int   `json:"messagesTraced"` // that prove the line
+	// Measured is the number of messages from which that percentile is computed.
+	Measured int `json:"messagesMeasured"`
+	// Proof is the evidence for the line: recorded, trace, process or host.
+	Proof Proof `json:"proof"`
+	// Traced is the number of messages whose trace context proves the line.
+	Traced int `json:"messagesTraced"`
 
-	ProofText string `json:"proofText"` // explains Proof
+	// ProofText explains the evidence.
+	ProofText string `json:"proofText"`
 }
 
-// Map is all of it. Lines with the most messages come first.
+// A Map shows how messages flow between producers, topics and consumer groups.
 type Map struct {
-	Nodes  []Node `json:"nodes"`
-	Lines  []Line `json:"lines"`
-	Hidden int    `json:"linesLeftOut"`
+	// Nodes lists the endpoints of the lines.
+	Nodes []Node `json:"nodes"`
+	// Lines lists at most 2,000 lines, busiest first.
+	Lines []Line `json:"lines"`
+	// Hidden is the number of lines that are not listed.
+	Hidden int `json:"linesLeftOut"`
 }
 
 type nodeKey struct{ kind, name string }
@@ -77,8 +92,8 @@ type drawing struct {
 	durations map[lineKey][]weighted
 }
 
-// Draw makes the map.
-func Draw(l *Look) Map {
+// Draw builds the map.
+func Draw(l *Input) Map {
 	d := &drawing{clients: map[nodeKey]map[string]bool{}, dead: map[string]uint64{}, lines: map[lineKey]*Line{},
 		durations: map[lineKey][]weighted{}, seconds: float64(l.ToMicros-l.Traffic.FromMicros) / 1e6}
 	for i := range l.Traffic.Taken {
@@ -98,8 +113,8 @@ func Draw(l *Look) Map {
 	return d.done()
 }
 
-// senders draws who sends, and tells from which nodes a client's messages come.
-func (d *drawing) senders(l *Look) map[[2]string][]nodeKey {
+// senders adds the lines that lead to topics. It returns the source nodes for each topic and client ID.
+func (d *drawing) senders(l *Input) map[[2]string][]nodeKey {
 	links := chainsOf(l)
 	from, names := map[[2]string][]nodeKey{}, map[string]nodeKey{}
 	for i := range l.Traffic.Sent {
@@ -113,14 +128,14 @@ func (d *drawing) senders(l *Look) map[[2]string][]nodeKey {
 			d.add(lineKey{by, to}, f.Count, c.proof).Traced = c.traced
 			nodes = append(nodes, by)
 		}
-		// a sender without a name of its own is told by its group, when that is sure to be in the same process
+		// An unnamed producer gets no node if it certainly runs in a consumer's process.
 		if producerGroup(f) != "" || len(groups) == 0 || groups[0].proof == Host {
 			nodes = append([]nodeKey{sender}, nodes...)
 			d.add(lineKey{sender, to}, f.Count, Recorded)
 			d.client(sender, f)
 		}
 		from[[2]string{f.Topic, f.Client}] = nodes
-		if f.Client != "" { // a client is not known before it has told its ID
+		if f.Client != "" { // the ID is unknown until the client's first heartbeat
 			names[f.Client] = nodes[0]
 		}
 	}
@@ -154,7 +169,7 @@ func (d *drawing) client(k nodeKey, f *trail.ClientCount) {
 	if d.clients[k] == nil {
 		d.clients[k] = map[string]bool{}
 	}
-	d.clients[k][cmp.Or(placeOf(f.Client, f.Addr).process, f.Client, f.Addr)] = true
+	d.clients[k][cmp.Or(locationOf(f.Client, f.Addr).process, f.Client, f.Addr)] = true
 }
 
 type weighted struct {
@@ -213,7 +228,7 @@ func (d *drawing) done() Map {
 		return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(b.Failed, a.Failed),
 			strings.Compare(a.From, b.From), strings.Compare(a.To, b.To), strings.Compare(a.FromKind, b.FromKind))
 	})
-	out.Hidden = max(0, len(out.Lines)-LinesMax)
+	out.Hidden = max(0, len(out.Lines)-MaxLines)
 	out.Lines = out.Lines[:len(out.Lines)-out.Hidden]
 	known := map[nodeKey]bool{}
 	for i := range out.Lines {

@@ -9,17 +9,17 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// place is where a client runs. Clients name their host and process in their IDs: 10.0.0.7@4711#88123 of RocketMQ's
-// remoting clients, shop-1@4711@0@2hb of the gRPC ones. An instance name of one's own hides the process.
-type place struct {
-	process string // host@number; "": not known
-	host    string // of the connection; "" for this machine's own, on which everything may run
+// A location is where a client runs. Client IDs contain the host and the process ID: 10.0.0.7@4711#88123 for remoting
+// clients, and shop-1@4711@0@2hb for gRPC clients. A custom instance name replaces the process ID.
+type location struct {
+	process string // host@pid; empty if unknown
+	host    string // the remote IP address; empty for loopback, which any client may share
 }
 
-var ofProcess = regexp.MustCompile(`^([^@]+@\d+)(?:[@#].*)?$`)
+var processPrefix = regexp.MustCompile(`^([^@]+@\d+)(?:[@#].*)?$`)
 
-func placeOf(client, addr string) (p place) {
-	if m := ofProcess.FindStringSubmatch(client); m != nil {
+func locationOf(client, addr string) (p location) {
+	if m := processPrefix.FindStringSubmatch(client); m != nil {
 		p.process = m[1]
 	}
 	host := hostOf(addr)
@@ -36,11 +36,11 @@ func hostOf(addr string) string {
 	return addr
 }
 
-// ofPod are the endings that Kubernetes gives to the pods of a deployment.
-var ofPod = regexp.MustCompile(`-[bcdf-hj-np-tv-z2-9]{6,10}-[bcdf-hj-np-tv-z2-9]{5}$`)
+// podSuffix matches the suffix that Kubernetes appends to the pod names of a deployment.
+var podSuffix = regexp.MustCompile(`-[bcdf-hj-np-tv-z2-9]{6,10}-[bcdf-hj-np-tv-z2-9]{5}$`)
 
-// senderName is the node that a client's messages come from: its producer group, or where it has none, as with gRPC,
-// its host. Pods of a deployment are one.
+// senderName returns the name of a producer's node: its producer group or, if it has none, its host. All pods of a
+// deployment share one node.
 func senderName(f *trail.ClientCount) string {
 	if group := producerGroup(f); group != "" {
 		return group
@@ -49,13 +49,14 @@ func senderName(f *trail.ClientCount) string {
 	if !named || host == "" {
 		host = hostOf(f.Addr)
 	}
-	if end := ofPod.FindStringIndex(host); end != nil {
+	if end := podSuffix.FindStringIndex(host); end != nil {
 		return host[:end[0]] + "-*"
 	}
 	return host
 }
 
-// producerGroup is the one that a sender has. gRPC's clients have none: RocketMQ writes the topic in its place.
+// producerGroup returns the producer's group, or "" for a gRPC client, which has none. RocketMQ stores the topic in
+// its place.
 func producerGroup(f *trail.ClientCount) string {
 	if f.Group == f.Topic && strings.Count(f.Client, "@") == 3 {
 		return ""

@@ -13,10 +13,10 @@ import (
 
 const second = 1_000_000
 
-// shop has a way over three topics: checkout sends orders, billing consumes them and sends payments, mail consumes
+// shop returns a pipeline in which checkout sends orders, billing consumes them and sends payments, and mail consumes
 // those.
-func shop() *Look {
-	return &Look{ToMicros: 100 * second, Traffic: trail.Traffic{
+func shop() *Input {
+	return &Input{ToMicros: 100 * second, Traffic: trail.Traffic{
 		Sent: []trail.ClientCount{
 			{Topic: "orders", Group: "checkout", Client: "10.0.0.1@11#5", Addr: "10.0.0.1:900", Count: 200},
 			{Topic: "payments", Group: "payments", Client: "pay-1@77@0@x", Addr: "10.0.0.2:901", Count: 100},
@@ -41,7 +41,7 @@ func drawn(m Map) string {
 	return b.String()
 }
 
-func wantLines(t *testing.T, l *Look, want string) Map {
+func wantLines(t *testing.T, l *Input, want string) Map {
 	t.Helper()
 	m := Draw(l)
 	if got := drawn(m); got != want {
@@ -50,7 +50,7 @@ func wantLines(t *testing.T, l *Look, want string) Map {
 	return m
 }
 
-func TestAMapShowsTheWayOfMessages(t *testing.T) {
+func TestDraw(t *testing.T) {
 	m := wantLines(t, shop(), `producer checkout > topic orders: 200, 2 a second, 50 failed, recorded
 topic orders > group billing: 200, 2 a second, 20 failed, recorded
 group billing > topic payments: 100, 1 a second, 0 failed, process
@@ -64,7 +64,7 @@ topic payments > group mail: 100, 1 a second, 0 failed, recorded
 	}
 }
 
-// followed is an order that billing was handed, and the payment that it sent for it.
+// followed returns an order that billing received, and the payment that it sent in response.
 func followed(i int) []compare.Consumed {
 	trace := fmt.Sprint("trace", i)
 	order := compare.Consumed{Message: trail.Message{ID: fmt.Sprint("o", i), Topic: "orders", TraceIn: trace,
@@ -77,7 +77,7 @@ func followed(i int) []compare.Consumed {
 
 func TestTracesProveThatAGroupSends(t *testing.T) {
 	l := shop()
-	// a second group of the same process: traces tell that it is not the one that sends
+	// The process has a second group. Traces show that it is not the one that sends.
 	l.Traffic.Taken = append(l.Traffic.Taken, trail.ClientCount{Topic: "orders", Group: "audit",
 		Client: "pay-1@77@2@z", Count: 9})
 	for i := range 200 {
@@ -95,14 +95,14 @@ topic orders > group audit: 9, 0.09 a second, 0 failed, recorded
 	}
 }
 
-// One trace that begins before the first message is in all that its sender sends: that proves nothing.
+// A shared trace ID is proof only if the process received one message and then sent the other.
 func TestASharedTraceAloneProvesNothing(t *testing.T) {
 	for name, change := range map[string]func(order, payment *compare.Consumed){
-		"sent by another process":       func(_, p *compare.Consumed) { p.ProducerClient = "10.0.0.1@11#5" },
-		"sent before the delivery":      func(_, p *compare.Consumed) { p.ReceivedMicros = 39 },
-		"the process sent both":         func(o, _ *compare.Consumed) { o.ProducerClient = "pay-1@77@0@x" },
-		"passed over by the group":      func(o, _ *compare.Consumed) { o.Filtered = true },
-		"without a trace, both of them": func(o, p *compare.Consumed) { o.TraceIn, p.TraceIn = "", "" },
+		"sent by another process":  func(_, p *compare.Consumed) { p.ProducerClient = "10.0.0.1@11#5" },
+		"sent before the delivery": func(_, p *compare.Consumed) { p.ReceivedMicros = 39 },
+		"the process sent both":    func(o, _ *compare.Consumed) { o.ProducerClient = "pay-1@77@0@x" },
+		"filtered by the group":    func(o, _ *compare.Consumed) { o.Filtered = true },
+		"neither has a trace":      func(o, p *compare.Consumed) { o.TraceIn, p.TraceIn = "", "" },
 	} {
 		l := shop()
 		l.Consumed = followed(1)
@@ -122,21 +122,21 @@ group billing > topic payments: 100, 1 a second, 0 failed, host
 producer payer > topic payments: 100, 1 a second, 0 failed, recorded
 topic payments > group mail: 100, 1 a second, 0 failed, recorded
 `)
-	// which of two it is, nobody knows
+	// With two groups on the host, the link is ambiguous.
 	l.Traffic.Taken = append(l.Traffic.Taken, trail.ClientCount{Topic: "orders", Group: "audit", Client: "x",
 		Addr: "10.0.0.2:903", Count: 1})
 	if got := drawn(Draw(l)); strings.Contains(got, " > topic payments: 100, 1 a second, 0 failed, host") {
 		t.Errorf("got:\n%s", got)
 	}
 	l.Traffic.Taken = l.Traffic.Taken[:len(l.Traffic.Taken)-1]
-	// on one machine everything has this address
+	// Loopback addresses do not identify a host.
 	l.Traffic.Sent[1].Addr, l.Traffic.Taken[0].Addr = "127.0.0.1:901", "127.0.0.1:902"
 	if got := drawn(Draw(l)); strings.Contains(got, "group billing > ") {
 		t.Errorf("got:\n%s", got)
 	}
 }
 
-// A client sends before its ID is known: nobody else's messages are its own.
+// Clients that send before their ID is known must not be merged.
 func TestSendersWithoutAnIDAreNotMixedUp(t *testing.T) {
 	l := shop()
 	l.Traffic.Sent[1].Client, l.Traffic.Sent[1].Group = "", "crm"
@@ -160,22 +160,22 @@ func TestNamesOfSenders(t *testing.T) {
 	}
 }
 
-// The order of what is read changes nothing, and a large system keeps its busiest lines.
-func TestAMapHasALimit(t *testing.T) {
-	l := &Look{ToMicros: second}
-	for i := range LinesMax + 500 {
+// A large map keeps its busiest lines, regardless of the order of the input.
+func TestMapKeepsBusiestLines(t *testing.T) {
+	l := &Input{ToMicros: second}
+	for i := range MaxLines + 500 {
 		l.Traffic.Sent = append(l.Traffic.Sent, trail.ClientCount{Topic: fmt.Sprint("t", i), Group: fmt.Sprint("p",
 			i%70),
 			Client: fmt.Sprint("c", i), Count: uint64(i + 1)})
 	}
 	m := Draw(l)
-	if len(m.Lines) != LinesMax || m.Hidden != 500 || m.Lines[0].Messages != LinesMax+500 {
+	if len(m.Lines) != MaxLines || m.Hidden != 500 || m.Lines[0].Messages != MaxLines+500 {
 		t.Errorf("%d lines, %d left out", len(m.Lines), m.Hidden)
 	}
 	rand.Shuffle(len(l.Traffic.Sent), func(i, j int) {
 		l.Traffic.Sent[i], l.Traffic.Sent[j] = l.Traffic.Sent[j], l.Traffic.Sent[i]
 	})
 	if !reflect.DeepEqual(m, Draw(l)) {
-		t.Error("another order of the same facts draws another map")
+		t.Error("the map depends on the order of the input")
 	}
 }

@@ -70,7 +70,7 @@ func (h *history) settle(outcome string, moves bool) {
 
 func (h *history) deliver(filtered bool) {
 	m := &h.current
-	d := handed(m.Topic, m.QueueID, m.QueueOffset, h.now)
+	d := deliveryAt(m.Topic, m.QueueID, m.QueueOffset, h.now)
 	d.Client = []string{"c1", "c2"}[h.r.IntN(2)]
 	if h.pops {
 		d.Protocol = "grpc"

@@ -12,22 +12,22 @@ func TestClocksOfSenders(t *testing.T) {
 		return trail.SenderClock{LeastMicros: least, Messages: messages, SpanMicros: span}
 	}
 	for name, c := range map[string]struct {
-		took   int64 // from made to received
+		took   int64 // from creation to receipt
 		others trail.SenderClock
 		want   Clock
 	}{
 		"plausible": {20_000, trail.SenderClock{}, Clock{}},
 		"ahead":     {-5 * second, trail.SenderClock{}, Clock{-5 * second, true}},
-		"behind, as all of its messages": {90 * second, sample(90*second-7, 12, 60*second),
+		"all messages are late": {90 * second, sample(90*second-7, 12, 60*second),
 			Clock{90*second - 7, true}},
-		"this one waited, others did not": {90 * second, sample(3_000, 12, 60*second), Clock{}},
-		"its only message":                {90 * second, sample(90*second, 1, 0), Clock{90 * second, false}},
-		"all in one moment":               {90 * second, sample(89*second, 50, 4_000), Clock{90 * second, false}},
+		"only this message is late": {90 * second, sample(3_000, 12, 60*second), Clock{}},
+		"its only message":          {90 * second, sample(90*second, 1, 0), Clock{90 * second, false}},
+		"all sent at once":          {90 * second, sample(89*second, 50, 4_000), Clock{90 * second, false}},
 	} {
 		m := trail.Message{BornMicros: 1e12, ReceivedMicros: 1e12 + c.took}
 		l := trail.Lifecycle{SenderClock: c.others, Messages: []trail.Message{m}}
 		if got := ClockOf(&l); got != c.want {
-			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 }

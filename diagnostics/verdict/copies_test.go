@@ -12,7 +12,7 @@ import (
 
 const due = int64(9_000_000) // µs
 
-// Copies of one message, by their places in the log.
+// Copies of one message, in log order.
 var (
 	waiting = trail.Message{ID: "A1", Broker: "b", Topic: trail.WheelTopic, Position: 10, AppendedMicros: 1_000_000,
 		Timing: trail.TimingParked, RealTopic: "orders", RealQueueID: 2, DueMicros: due}
@@ -26,18 +26,18 @@ var (
 	retryFired = trail.Message{ID: "A1", Broker: "b", Topic: "%RETRY%billing", QueueOffset: 7, Position: 40,
 		AppendedMicros: 30_001_000, ReconsumeTimes: 1, Timing: trail.TimingFired,
 		RealTopic: "%RETRY%billing", DueMicros: 30_000_000, OriginTopic: "orders"}
-	letter = trail.Message{ID: "A1", Broker: "b", Topic: "%DLQ%billing", QueueOffset: 3, Position: 50,
+	deadLetter = trail.Message{ID: "A1", Broker: "b", Topic: "%DLQ%billing", QueueOffset: 3, Position: 50,
 		AppendedMicros: 40_000_000, ReconsumeTimes: 2, OriginTopic: "orders"}
-	otherLetter = trail.Message{ID: "A1", Broker: "b", Topic: "%DLQ%shipping", Position: 60, AppendedMicros: 41_000_000,
+	otherDeadLetter = trail.Message{ID: "A1", Broker: "b", Topic: "%DLQ%shipping", Position: 60, AppendedMicros: 41_000_000,
 		ReconsumeTimes: 1, OriginTopic: "orders"}
 )
 
-func handed(topic string, queue int32, offset, at int64) trail.Delivery {
+func deliveryAt(topic string, queue int32, offset, at int64) trail.Delivery {
 	return trail.Delivery{Broker: "b", Topic: topic, QueueID: queue, From: offset, To: offset + 1,
 		Group: "billing", Client: "c1", SentMicros: at, Messages: 1}
 }
 
-// billing reads orders, at most twice again.
+// billing returns a group that reads orders and allows two retries.
 func billing(committed, retryCommitted int64) inspect.Group {
 	g := group(committed)
 	g.RetryMaxTimes = 2
@@ -46,7 +46,7 @@ func billing(committed, retryCommitted int64) inspect.Group {
 }
 
 func TestVerdictOfEachCopy(t *testing.T) {
-	first, second := handed("orders", 2, 100, 10_000_000), handed("%RETRY%billing", 0, 7, 31_000_000)
+	first, second := deliveryAt("orders", 2, 100, 10_000_000), deliveryAt("%RETRY%billing", 0, 7, 31_000_000)
 	cancel := trail.Step{ID: "A1", Name: trail.StepCancel, Broker: "b", Place: 10, AtMicros: 2_000_000, Status: "Ok"}
 	elsewhere := cancel
 	elsewhere.Broker = "c"
@@ -68,27 +68,27 @@ func TestVerdictOfEachCopy(t *testing.T) {
 		attempts int
 		evidence []string
 	}{
-		{"it waits until it is due", trail.Lifecycle{Messages: []trail.Message{waiting}}, billing(40, -1), 4000, Scheduled,
+		{"not due yet", trail.Lifecycle{Messages: []trail.Message{waiting}}, billing(40, -1), 4000, Scheduled,
 			due, 0, []string{"parked"}},
-		{"it is due, and is not fired yet", trail.Lifecycle{Messages: []trail.Message{waiting}}, billing(40, -1), 9001,
+		{"overdue", trail.Lifecycle{Messages: []trail.Message{waiting}}, billing(40, -1), 9001,
 			Scheduled, due, 0, []string{"parked", "overdue"}},
 		{"it was rolled", trail.Lifecycle{Messages: []trail.Message{waiting, rolled}}, billing(40, -1), 6000, Scheduled, due,
 			0, []string{"parked"}},
-		{"of no concern to a group that does not read the topic", trail.Lifecycle{Messages: []trail.Message{waiting}},
+		{"the group does not read the topic", trail.Lifecycle{Messages: []trail.Message{waiting}},
 			stranger, 4000, NotSubscribed, 0, 0, []string{"no-subscription"}},
 		{"cancelled", trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{cancel}}, billing(40, -1),
 			4000, Cancelled, due, 0, []string{"parked", "cancelled"}},
-		{"cancelled by somebody known", trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{byShop}},
+		{"canceled by a known client", trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{byShop}},
 			billing(40, -1), 4000, Cancelled, due, 0, []string{"cancelled-by"}},
-		{"another broker group's place is no cancel of it",
+		{"a cancellation in another broker group",
 			trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{elsewhere}}, billing(40, -1), 4000,
 			Scheduled, due, 0, []string{"parked"}},
-		{"fired, and waits in its queue", trail.Lifecycle{Messages: []trail.Message{waiting, arrived}}, billing(40, -1),
+		{"fired and waiting", trail.Lifecycle{Messages: []trail.Message{waiting, arrived}}, billing(40, -1),
 			9010, Waiting, 0, 0, []string{"fired", "committed"}},
 		{"fired and delivered",
 			trail.Lifecycle{Messages: []trail.Message{waiting, arrived}, Deliveries: []trail.Delivery{first}},
 			billing(40, -1), 11_000, Delivered, 0, 1, []string{"delivered", "fired"}},
-		{"the next attempt waits, although the offset is acknowledged",
+		{"a retry is scheduled although the offset is committed",
 			trail.Lifecycle{Messages: []trail.Message{waiting, arrived, retryWaits}, Deliveries: []trail.Delivery{first},
 				Settlements: []trail.Settlement{ackedFirst}},
 			billing(101, -1), 21_000, Retrying, 30_000_000, 1, []string{"delivered", "retry", "parked"}},
@@ -104,11 +104,11 @@ func TestVerdictOfEachCopy(t *testing.T) {
 			trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired},
 				Deliveries: []trail.Delivery{first, second}, Settlements: []trail.Settlement{ackedFirst, acked}},
 			billing(101, 8), 33_000, Consumed, 0, 2, []string{"retry", "acknowledged"}},
-		{"dead", trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired, letter},
+		{"dead", trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired, deadLetter},
 			Deliveries: []trail.Delivery{first, second}, Settlements: []trail.Settlement{ackedFirst, acked}},
 			billing(101, 8), 41_000, Dead, 0, 2, []string{"retry", "dead"}},
-		{"another group's dead letter is not this one's",
-			trail.Lifecycle{Messages: []trail.Message{arrived, otherLetter}, Deliveries: []trail.Delivery{first},
+		{"another group's dead letter",
+			trail.Lifecycle{Messages: []trail.Message{arrived, otherDeadLetter}, Deliveries: []trail.Delivery{first},
 				Settlements: []trail.Settlement{ackedFirst}},
 			billing(101, -1), 42_000, Consumed, 0, 1, []string{"acknowledged"}},
 	} {
@@ -131,14 +131,14 @@ func TestVerdictOfEachCopy(t *testing.T) {
 	}
 }
 
-// A dead letter that was given to its group again begins anew.
-func TestAResentLetterIsNoLongerDead(t *testing.T) {
-	dead := letter
+// Resending a dead letter restarts its lifecycle.
+func TestResentDeadLetter(t *testing.T) {
+	dead := deadLetter
 	dead.OffsetID = "LETTER"
 	again := trail.Message{ID: "A1", Broker: "b", Topic: "%RETRY%billing", QueueOffset: 8, Position: 70,
 		AppendedMicros: 50_000_000, OriginTopic: "orders", ResentFrom: "LETTER", ResentBy: "li.wei",
 		ResentChange: "body, tag"}
-	second := letter
+	second := deadLetter
 	second.Position, second.AppendedMicros, second.ReconsumeTimes, second.QueueOffset = 80, 60_000_000, 1, 4
 	life := trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits, retryFired, dead, again}}
 	v := judge(arrived, life, []inspect.Group{billing(101, 8)}, 51_000)[0]
@@ -147,7 +147,7 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 		v.Evidence[1].Values["what"] != "body, tag" {
 		t.Errorf("%+v", v)
 	}
-	life.Deliveries = []trail.Delivery{handed("%RETRY%billing", 0, 8, 51_000_000)}
+	life.Deliveries = []trail.Delivery{deliveryAt("%RETRY%billing", 0, 8, 51_000_000)}
 	life.Settlements = []trail.Settlement{{Broker: "b", Topic: "%RETRY%billing", From: 8, To: 9,
 		Group: "billing", Outcome: "acknowledged", AtMicros: 52_000_000}}
 	v = judge(arrived, life, []inspect.Group{billing(101, 9)}, 53_000)[0]
@@ -165,20 +165,20 @@ func TestAResentLetterIsNoLongerDead(t *testing.T) {
 	}
 }
 
-func TestWhereTheCopyIs(t *testing.T) {
+func TestVerdictLocation(t *testing.T) {
 	life := trail.Lifecycle{Messages: []trail.Message{arrived, retryWaits}}
 	v := judge(arrived, life, []inspect.Group{billing(101, -1)}, 21_000)[0]
-	if want := (Place{"b", "%RETRY%billing", 0, -1, 30}); v.Where != want || v.Retry != 1 || v.MaxRetries != 2 {
+	if want := (Location{"b", "%RETRY%billing", 0, -1, 30}); v.Where != want || v.Retry != 1 || v.MaxRetries != 2 {
 		t.Errorf("%+v, retry %d of %d, want %+v", v.Where, v.Retry, v.MaxRetries, want)
 	}
-	life.Messages = append(life.Messages, retryFired, letter)
+	life.Messages = append(life.Messages, retryFired, deadLetter)
 	v = judge(arrived, life, []inspect.Group{billing(101, -1)}, 41_000)[0]
-	if v.Where != (Place{"b", "%DLQ%billing", 0, 3, 50}) {
+	if v.Where != (Location{"b", "%DLQ%billing", 0, 3, 50}) {
 		t.Errorf("%+v", v.Where)
 	}
 }
 
-func TestLineageIsOneStory(t *testing.T) {
+func TestLineage(t *testing.T) {
 	cancel := trail.Step{Name: trail.StepCancel, Broker: "b", Place: 10}
 	type line struct {
 		role, state string
@@ -190,18 +190,18 @@ func TestLineageIsOneStory(t *testing.T) {
 		now  int64
 		want []line
 	}{
-		"all its life": {trail.Lifecycle{Messages: []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, letter,
-			otherLetter}}, 50_000, []line{
+		"whole lifecycle": {trail.Lifecycle{Messages: []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, deadLetter,
+			otherDeadLetter}}, 50_000, []line{
 			{RoleScheduled, CopyRolled, 0, 0}, {RoleScheduled, CopyFired, 10, 0}, {RoleFired, "", 15, 3000},
 			{RoleRetry, CopyFired, 20, 0}, {RoleRetry, "", 30, 1000}, {RoleDead, "", 40, 0}, {RoleDead, "", 20, 0},
 		}},
-		"it waits": {trail.Lifecycle{Messages: []trail.Message{waiting}}, 1000, []line{{RoleScheduled, CopyWaits, 0, 0}}},
+		"waiting": {trail.Lifecycle{Messages: []trail.Message{waiting}}, 1000, []line{{RoleScheduled, CopyWaits, 0, 0}}},
 		"overdue": {trail.Lifecycle{Messages: []trail.Message{waiting}}, 9000,
 			[]line{{RoleScheduled, CopyOverdue, 0, 0}}},
 		"cancelled": {trail.Lifecycle{Messages: []trail.Message{waiting}, Steps: []trail.Step{cancel}}, 9000,
 			[]line{{RoleScheduled, CopyCancelled, 0, 0}}},
-		"it is sent": {trail.Lifecycle{Messages: []trail.Message{paid}}, 9000, []line{{RoleSent, "", 0, 0}}},
-		"nothing":    {trail.Lifecycle{}, 9000, nil},
+		"sent":    {trail.Lifecycle{Messages: []trail.Message{paid}}, 9000, []line{{RoleSent, "", 0, 0}}},
+		"nothing": {trail.Lifecycle{}, 9000, nil},
 	} {
 		var got []line
 		for _, k := range Lineage(covered(c.life, 60_000), c.now) {
@@ -213,9 +213,9 @@ func TestLineageIsOneStory(t *testing.T) {
 	}
 }
 
-// Whatever copies are recorded, there is one verdict with evidence, and each copy comes of one before it.
+// Any set of copies yields one verdict with evidence, and each copy is derived from an earlier one.
 func TestAnyCopiesAreJudged(t *testing.T) {
-	all := []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, letter, otherLetter}
+	all := []trail.Message{waiting, rolled, arrived, retryWaits, retryFired, deadLetter, otherDeadLetter}
 	rapid.Check(t, func(t *rapid.T) {
 		var life trail.Lifecycle
 		for _, m := range all {
@@ -230,7 +230,7 @@ func TestAnyCopiesAreJudged(t *testing.T) {
 		}
 		for i, k := range Lineage(covered(life, 60_000), 1) {
 			if k.From != 0 && (i == 0 || k.From >= k.Position) {
-				t.Fatalf("%+v comes of a later one", k)
+				t.Fatalf("%+v is derived from a later copy", k)
 			}
 		}
 	})

@@ -28,16 +28,16 @@ func GapValues(g trail.Gap) map[string]string {
 
 func (f *facts) add(e Evidence) { f.verdict.Evidence = append(f.verdict.Evidence, e) }
 
-// listedMax limits the deliveries, and the returns, that are listed individually.
-const listedMax = 5
+// maxListed limits the deliveries, and the returns, that are listed individually.
+const maxListed = 5
 
 func (f *facts) describeDeliveries() {
-	for _, d := range f.handoffs[:min(len(f.handoffs), listedMax)] {
+	for _, d := range f.handoffs[:min(len(f.handoffs), maxListed)] {
 		f.add(fact("delivered", d.SentMicros, "client", d.Client, "topic", d.Topic, "queue", d.QueueID,
 			"from", d.From, "to", d.To-1, "range", choose(d.To-d.From == 1, "offset", "offsets")))
 	}
-	if n := len(f.handoffs); n > listedMax {
-		f.add(fact("more-deliveries", f.handoffs[n-1].SentMicros, "count", n-listedMax))
+	if n := len(f.handoffs); n > maxListed {
+		f.add(fact("more-deliveries", f.handoffs[n-1].SentMicros, "count", n-maxListed))
 	}
 	var failed *trail.Step
 	for i := range f.life.Steps {
@@ -51,11 +51,11 @@ func (f *facts) describeDeliveries() {
 }
 
 func (f *facts) describeReturns() {
-	for _, s := range f.returns[:min(len(f.returns), listedMax)] {
+	for _, s := range f.returns[:min(len(f.returns), maxListed)] {
 		f.add(fact(s.Outcome, s.AtMicros, "client", s.Client, "actor", actor(s.Client)))
 	}
-	if n := len(f.returns); n > listedMax {
-		f.add(fact("more-undone", f.returns[n-1].AtMicros, "count", n-listedMax))
+	if n := len(f.returns); n > maxListed {
+		f.add(fact("more-undone", f.returns[n-1].AtMicros, "count", n-maxListed))
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func TestEvidenceTellsTheReason(t *testing.T) {
+func TestEvidenceText(t *testing.T) {
 	one, filtered := delivery(), delivery()
 	one.From, one.To = 100, 101
 	filtered.Skipped = []int64{100}

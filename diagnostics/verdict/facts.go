@@ -75,7 +75,7 @@ func gather(s *Send, g *inspect.Group, now int64) *facts {
 		}
 	}
 	f.verdict = Verdict{Group: g.Name, Send: s.Number, Attempts: len(f.handoffs),
-		Where: Place{f.m.Broker, f.m.Topic, f.m.QueueID, f.m.QueueOffset, f.m.Position}}
+		Where: Location{f.m.Broker, f.m.Topic, f.m.QueueID, f.m.QueueOffset, f.m.Position}}
 	if len(f.handoffs) > 0 && f.copies.base.Owner() == "" { // otherwise the copy that was sent is missing
 		first := f.handoffs[0].SentMicros
 		if life.Coverage.Prove(trail.Need{Broker: s.Broker, FromMicros: s.AtMicros, ToMicros: first,

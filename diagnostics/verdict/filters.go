@@ -49,8 +49,8 @@ func passesOver(d *trail.Delivery, m *trail.Message) (passed, known bool) {
 	return false, false
 }
 
-// TellSkipped adds the copies that each delivery left out to its list of skipped offsets.
-func TellSkipped(l *trail.Lifecycle) {
+// ListSkipped adds the copies that each delivery left out to its list of skipped offsets.
+func ListSkipped(l *trail.Lifecycle) {
 	for i := range l.Deliveries {
 		d := &l.Deliveries[i]
 		var skipped []int64

@@ -8,17 +8,17 @@ import (
 // Roles of a stored copy.
 const (
 	RoleSent      = "sent"
-	RoleScheduled = "scheduled" // it waits, or waited, until it was due
-	RoleFired     = "fired"     // stored in its topic when it was due
-	RoleHalf      = "half"      // it waits, or waited, for its producer's decision
+	RoleScheduled = "scheduled" // stored until its delivery time
+	RoleFired     = "fired"     // stored in its topic when it became due
+	RoleHalf      = "half"      // stored until the producer ends the transaction
 	RoleCommitted = "committed" // stored in its topic when its transaction was committed
-	RoleDiscarded = "discarded" // moved away, because nobody decided its transaction
+	RoleDiscarded = "discarded" // moved to the discard topic because the transaction never ended
 	RoleRetry     = "retry"
 	RoleDead      = "dead"
-	RoleResent    = "resent" // a dead letter that was given to its group again
+	RoleResent    = "resent" // a dead letter that was resent to its group
 )
 
-// States of a copy that waits, or waited.
+// States of a scheduled or half copy.
 const (
 	CopyUndecided  = "undecided"
 	CopyCommitted  = "committed"
@@ -26,36 +26,55 @@ const (
 	CopyDiscarded  = "discarded"
 
 	CopyWaits     = "waits"
-	CopyOverdue   = "overdue" // it is due, and its firing is not in the trail (yet)
+	CopyOverdue   = "overdue" // it is due, but the trail has no fired copy yet
 	CopyFired     = "fired"
 	CopyCancelled = "cancelled"
-	CopyRolled    = "rolled" // it waits in a newer copy
+	CopyRolled    = "rolled" // a newer scheduled copy replaced it
 
 	CopyUnknown = "unknown" // the record of its outcome may be missing
 )
 
-// Copy is one stored copy of a message, and which one it was made of.
+// A Copy is one stored copy of a message.
 type Copy struct {
+	// Position is the copy's position in the log.
 	Position int64 `json:"position"`
-	// position of the copy that it was made of; 0: it was sent, or that copy is not recorded
-	From        int64  `json:"from"`
-	Broker      string `json:"broker"`
-	Role        string `json:"role"`
-	Group       string `json:"group"`   // of a retry or a dead letter
-	Attempt     int    `json:"attempt"` // which delivery to the group this copy is for: 1 is the first
-	Topic       string `json:"topic"`   // where it stands
-	QueueID     int32  `json:"queueId"`
-	QueueOffset int64  `json:"queueOffset"`
-	To          string `json:"to"` // topic that it waits for; "" when it does not
-	AtMicros    int64  `json:"atMicros"`
-	DueMicros   int64  `json:"dueMicros"`
-	LateMicros  int64  `json:"lateMicros"` // of a fired one
-	State       string `json:"state"`
-	By          string `json:"by"`     // who had it resent
-	Change      string `json:"change"` // what it has instead of its dead letter's own; "": nothing
-	Send        int    `json:"send"`   // the number of the send that it belongs to
-	// RoleText and StateText are rendered from Role and State.
-	RoleText  string `json:"roleText"`
+	// From is the position of the copy that it was derived from. It is 0 if a producer sent it, or if that copy is not
+	// recorded.
+	From int64 `json:"from"`
+	// Broker is the broker group that stores it.
+	Broker string `json:"broker"`
+	// Role is sent, scheduled, fired, half, committed, discarded, retry, dead or resent.
+	Role string `json:"role"`
+	// Group is the consumer group of a retry or dead letter.
+	Group string `json:"group"`
+	// Attempt is the delivery attempt that the copy is for, starting at 1.
+	Attempt int `json:"attempt"`
+	// Topic is the topic in which it is stored.
+	Topic string `json:"topic"`
+	// QueueID is its queue in that topic.
+	QueueID int32 `json:"queueId"`
+	// QueueOffset is its offset in that queue.
+	QueueOffset int64 `json:"queueOffset"`
+	// To is the destination topic of a scheduled or half copy. It is empty for other copies.
+	To string `json:"to"`
+	// AtMicros is when it was stored.
+	AtMicros int64 `json:"atMicros"`
+	// DueMicros is its scheduled delivery time, or 0.
+	DueMicros int64 `json:"dueMicros"`
+	// LateMicros is how long after that time a fired copy was stored.
+	LateMicros int64 `json:"lateMicros"`
+	// State is the outcome of a scheduled or half copy: waits, overdue, fired, cancelled, rolled, undecided, committed,
+	// rolled-back, discarded or unknown. It is empty for other copies.
+	State string `json:"state"`
+	// By is the user who resent the dead letter.
+	By string `json:"by"`
+	// Change lists the parts that were edited before resending. It is empty if there are none.
+	Change string `json:"change"`
+	// Send is the number of the send that it belongs to.
+	Send int `json:"send"`
+	// RoleText describes the role.
+	RoleText string `json:"roleText"`
+	// StateText describes the state.
 	StateText string `json:"stateText"`
 }
 
@@ -76,7 +95,7 @@ func (s *Send) lineage(nowMillis int64) (copies []Copy) {
 			Position: m.Position, Broker: m.Broker, Role: roleOf(m), Group: m.Owner(), Attempt: int(m.ReconsumeTimes) +
 				1, Topic: m.Topic, QueueID: m.QueueID,
 			QueueOffset: m.QueueOffset, AtMicros: m.AppendedMicros, DueMicros: m.DueMicros, LateMicros: m.LateMicros(),
-			From: madeOf(life.Messages[:i], m), By: m.ResentBy,
+			From: parentOf(life.Messages[:i], m), By: m.ResentBy,
 			Change: m.ResentChange, Send: s.Number,
 		}
 		switch {
@@ -118,8 +137,8 @@ func roleOf(m *trail.Message) string {
 	return RoleSent
 }
 
-// madeOf is the position of the copy that m was made of, among those before it; 0: none.
-func madeOf(before []trail.Message, m *trail.Message) int64 {
+// parentOf returns the position of the earlier copy that m was derived from, or 0 if there is none.
+func parentOf(before []trail.Message, m *trail.Message) int64 {
 	made := int64(0)
 	for i := range before {
 		b := &before[i]
@@ -145,12 +164,12 @@ func madeOf(before []trail.Message, m *trail.Message) int64 {
 	return made
 }
 
-// sameWait says that a waiting copy and one that came of it are for the same delivery.
+// sameWait reports whether two copies belong to the same pending delivery.
 func sameWait(a, b *trail.Message) bool {
 	return a.Destination() == b.Destination() && a.ReconsumeTimes == b.ReconsumeTimes && a.Broker == b.Broker
 }
 
-// waitState is what became of the waiting copy i.
+// waitState returns the state of the scheduled copy at index i.
 func waitState(life *trail.Lifecycle, i int, nowMillis int64) string {
 	m := &life.Messages[i]
 	for j := i + 1; j < len(life.Messages); j++ {
@@ -172,7 +191,7 @@ func waitState(life *trail.Lifecycle, i int, nowMillis int64) string {
 var halfStates = map[string]string{trail.StepCommit: CopyCommitted, trail.StepRollback: CopyRolledBack,
 	trail.StepDiscard: CopyDiscarded}
 
-// halfState is what became of the half message.
+// halfState returns the state of the half message.
 func halfState(life *trail.Lifecycle) string {
 	if end := endOf(life); end != nil {
 		return halfStates[end.Name]
@@ -180,7 +199,7 @@ func halfState(life *trail.Lifecycle) string {
 	return CopyUndecided
 }
 
-// cancelOf is the cancel of a waiting copy; nil: none.
+// cancelOf returns the step that canceled a scheduled copy, or nil.
 func cancelOf(life *trail.Lifecycle, m *trail.Message) *trail.Step {
 	for i := range life.Steps {
 		if s := &life.Steps[i]; s.Name == trail.StepCancel && isOf(s, m) {

@@ -9,18 +9,19 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Wait is the time for which a message of a topic with priorities waited, until a group was handed it or until now.
+// A Wait is the time that a message of a priority topic waited, until it was delivered to a group or until now.
 type Wait struct {
-	Topic                string // that it was sent to
-	Retry                bool   // it stands in the group's retry topic, behind all else
+	Topic                string // the topic that it was sent to
+	Retry                bool   // it is in the group's retry topic, which ranks last
 	FromMicros, ToMicros int64
-	Over                 bool // else it waits still
+	Over                 bool // false if it is still waiting
 }
 
-// waitLeast is for how long a message must have waited to be worth a word.
-const waitLeast = 1_000_000 // µs
+// minWait is the shortest wait that is reported.
+const minWait = 1_000_000 // µs
 
-// WaitOf tells how long the copy that decides waited for a group to take it. ok is false when it did not, or not long.
+// WaitOf returns how long the deciding copy waited for delivery to the group. ok is false if that is less than
+// minWait.
 func WaitOf(v *Verdict, life *trail.Lifecycle, nowMicros int64) (w Wait, ok bool) {
 	m := copyAt(life, &v.Where)
 	if m == nil || m.Hidden() || m.Dead() {
@@ -37,10 +38,10 @@ func WaitOf(v *Verdict, life *trail.Lifecycle, nowMicros int64) (w Wait, ok bool
 	if !w.Over && (v.State == Waiting || v.State == Offline) {
 		w.ToMicros = nowMicros
 	}
-	return w, w.ToMicros-w.FromMicros >= waitLeast
+	return w, w.ToMicros-w.FromMicros >= minWait
 }
 
-func copyAt(life *trail.Lifecycle, at *Place) *trail.Message {
+func copyAt(life *trail.Lifecycle, at *Location) *trail.Message {
 	for i := range life.Messages {
 		m := &life.Messages[i]
 		if m.Broker == at.Broker && m.Topic == at.Topic && m.Position == at.Position {
@@ -50,7 +51,7 @@ func copyAt(life *trail.Lifecycle, at *Place) *trail.Message {
 	return nil
 }
 
-// Overtaken adds which messages a group was handed while this one waited: of the priorities that come before its own.
+// Overtaken adds evidence of the higher priorities that were delivered to the group while the message waited.
 func (v *Verdict) Overtaken(w Wait, order string, taken []trail.TakenOfQueue) {
 	var others []int32
 	for _, t := range taken {
@@ -70,7 +71,7 @@ func (v *Verdict) Overtaken(w Wait, order string, taken []trail.TakenOfQueue) {
 	slices.SortStableFunc(v.Evidence, inTime)
 }
 
-// Before says that messages of one queue are delivered before those of another one.
+// Before reports whether queue has a higher priority than other.
 func Before(order string, queue, other int32) bool {
 	if order == inspect.ZeroFirst {
 		return queue < other
@@ -78,7 +79,7 @@ func Before(order string, queue, other int32) bool {
 	return queue > other
 }
 
-// Priorities lists those of some queues, each once: 7, 8, 9.
+// Priorities formats the distinct queue IDs in ascending order: "7, 8, 9". It modifies queues.
 func Priorities(queues []int32) string {
 	slices.Sort(queues)
 	var words []string

@@ -7,9 +7,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A message of priority 2 waited while others were delivered: only those that come before it count, and only what the
-// trail has.
-func TestWhichPrioritiesCameFirst(t *testing.T) {
+// A message of priority 2 waited while others were delivered. Only recorded deliveries of higher priorities count.
+func TestOvertaken(t *testing.T) {
 	const s = 1_000_000
 	m := trail.Message{ID: "A1", Broker: "b", Topic: "alarms", QueueID: 2, QueueOffset: 5, Position: 9,
 		AppendedMicros: 10 * s}
@@ -29,20 +28,20 @@ func TestWhichPrioritiesCameFirst(t *testing.T) {
 		order string
 		want  string
 	}{
-		"it was delivered": {m, handed(22 * s), Consumed, inspect.HighestFirst,
+		"delivered": {m, handed(22 * s), Consumed, inspect.HighestFirst,
 			"waited 12 s: messages of priority 5, 7 were delivered first"},
 		"0 is the highest": {m, handed(22 * s), Consumed, inspect.ZeroFirst,
 			"waited 12 s: messages of priority 0 were delivered first"},
-		"it waits": {m, nil, Waiting, inspect.HighestFirst,
+		"still waiting": {m, nil, Waiting, inspect.HighestFirst,
 			"waited 40 s: messages of priority 5, 7 were delivered first"},
-		"it did not wait": {m, handed(10*s + 900_000), Consumed, inspect.HighestFirst, ""},
-		"nobody knows":    {m, nil, Unknown, inspect.HighestFirst, ""},
-		"a retry waits for all": {retry, nil, Waiting, inspect.HighestFirst,
+		"a short wait":  {m, handed(10*s + 900_000), Consumed, inspect.HighestFirst, ""},
+		"unknown state": {m, nil, Unknown, inspect.HighestFirst, ""},
+		"a retry ranks last": {retry, nil, Waiting, inspect.HighestFirst,
 			"waited 40 s: messages of priority 0, 2, 5, 7 were delivered first"},
 	} {
 		life := trail.Lifecycle{Messages: []trail.Message{c.m}, Deliveries: c.by}
 		v := Verdict{Group: "g", State: c.state,
-			Where: Place{Broker: "b", Topic: c.m.Topic, QueueID: c.m.QueueID, QueueOffset: 5, Position: 9}}
+			Where: Location{Broker: "b", Topic: c.m.Topic, QueueID: c.m.QueueID, QueueOffset: 5, Position: 9}}
 		w, waited := WaitOf(&v, &life, 50*s)
 		if waited {
 			v.Overtaken(w, c.order, taken)
@@ -55,7 +54,7 @@ func TestWhichPrioritiesCameFirst(t *testing.T) {
 			t.Errorf("%s: %q %+v", name, got, w)
 		}
 	}
-	v := Verdict{Where: Place{QueueID: 2}}
+	v := Verdict{Where: Location{QueueID: 2}}
 	v.Overtaken(Wait{ToMicros: 9 * s, Over: true}, inspect.HighestFirst, taken[:2])
 	if len(v.Evidence) > 0 {
 		t.Errorf("lower priorities were delivered: %v", v.Evidence)

@@ -25,11 +25,17 @@ const (
 
 // A Repeat is a delivery of a message that the group had already received.
 type Repeat struct {
-	Cause    string            `json:"cause"`
-	AtMicros int64             `json:"atMicros"` // 0 if unknown
-	Client   string            `json:"client"`   // that received it; empty if unknown
-	Values   map[string]string `json:"values"`
-	Text     string            `json:"text"`
+	// Cause is producer-retry, consumer-failure, invisible-expired, resend, reset, rewind, failover, rebalance or
+	// unknown.
+	Cause string `json:"cause"`
+	// AtMicros is the time of the delivery. It is 0 if unknown.
+	AtMicros int64 `json:"atMicros"`
+	// Client is the consumer that received it. It is empty if unknown.
+	Client string `json:"client"`
+	// Values holds the fields that the text is rendered from.
+	Values map[string]string `json:"values"`
+	// Text explains the cause.
+	Text string `json:"text"`
 }
 
 func repeat(cause string, at int64, client string, pairs ...any) Repeat {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestCausesOfRepeatedDeliveries(t *testing.T) {
-	first, again := handed("orders", 2, 100, 10*second), handed("orders", 2, 100, 40*second)
+	first, again := deliveryAt("orders", 2, 100, 10*second), deliveryAt("orders", 2, 100, 40*second)
 	again.Client = "c2"
 	popped := func(d trail.Delivery) trail.Delivery { d.Protocol = "grpc"; return d }
 	settlement := func(outcome, client string, from, to int64) []trail.Settlement {
@@ -21,7 +21,7 @@ func TestCausesOfRepeatedDeliveries(t *testing.T) {
 		Detail: trail.LeaderChange("b", trail.StateLeads, "n2", 4)}
 	resent := retryFired
 	resent.Timing, resent.ReconsumeTimes, resent.ResentFrom, resent.ResentBy = "", 0, "LETTER", "li"
-	retried := handed("%RETRY%billing", 0, 7, 40*second)
+	retried := deliveryAt("%RETRY%billing", 0, 7, 40*second)
 	for name, c := range map[string]struct {
 		life        trail.Lifecycle
 		second      trail.Delivery

@@ -19,16 +19,26 @@ const (
 // A Send is one occasion on which a producer sent a message ID. Clients keep the ID when they retry a send, reuse a
 // message object or forward a message.
 type Send struct {
-	Number   int               `json:"number"` // starts at 1
-	Relation string            `json:"relation"`
-	OffsetID string            `json:"offsetId"`
-	Broker   string            `json:"broker"`
-	Position int64             `json:"position"`
-	Topic    string            `json:"topic"`
-	Tag      string            `json:"tag"`
-	AtMicros int64             `json:"atMicros"`
-	Values   map[string]string `json:"values"`
-	Text     string            `json:"text"`
+	// Number counts the sends of a message ID, starting at 1.
+	Number int `json:"number"`
+	// Relation compares it with the earlier sends: first, duplicate, other-body, other-topic or uncompared.
+	Relation string `json:"relation"`
+	// OffsetID is the offset message ID of its first copy.
+	OffsetID string `json:"offsetId"`
+	// Broker is the broker group that stored it.
+	Broker string `json:"broker"`
+	// Position is the position of its first copy in the log.
+	Position int64 `json:"position"`
+	// Topic is the topic that it was sent to.
+	Topic string `json:"topic"`
+	// Tag is the message's tag.
+	Tag string `json:"tag"`
+	// AtMicros is when it was stored.
+	AtMicros int64 `json:"atMicros"`
+	// Values holds the fields that the text is rendered from.
+	Values map[string]string `json:"values"`
+	// Text describes the relation.
+	Text string `json:"text"`
 
 	life       trail.Lifecycle // with only the copies and steps of this send
 	duplicates int             // number of the first send with the same topic and body, or 0
@@ -173,8 +183,8 @@ func (s *Send) mayOwn(step *trail.Step) bool {
 	})
 }
 
-// PlaceSteps sets the broker group and the position of the client trace steps that belong to one of several sends.
-func PlaceSteps(life *trail.Lifecycle, sends []Send) {
+// LocateSteps sets the broker group and the position of the client trace steps that belong to one of several sends.
+func LocateSteps(life *trail.Lifecycle, sends []Send) {
 	if len(sends) < 2 {
 		return
 	}

@@ -17,12 +17,12 @@ func sentTo(topic string, offset int64, body uint32) trail.Message {
 
 func TestEachSendHasItsOwnFate(t *testing.T) {
 	first := sentTo("orders", 100, 1)
-	delivered := []trail.Delivery{handed("orders", 2, 100, second), handed("orders", 2, 101, 2*second)}
+	delivered := []trail.Delivery{deliveryAt("orders", 2, 100, second), deliveryAt("orders", 2, 101, 2*second)}
 	ack := func(to int64) []trail.Settlement {
 		return []trail.Settlement{{Broker: "b", Topic: "orders", QueueID: 2, From: 100, To: to, Group: "billing",
 			Outcome: acknowledged, AtMicros: 3 * second}}
 	}
-	dead := letter
+	dead := deadLetter
 	dead.OriginID = "O101"
 	failure := []trail.Step{{Name: trail.StepProcess, Group: "billing", Status: "Error"}}
 	for name, c := range map[string]struct {
@@ -42,7 +42,7 @@ func TestEachSendHasItsOwnFate(t *testing.T) {
 			[]string{"billing 1 consumed", "billing 2 consumed", "shipping 1 not-subscribed"}},
 		"only the second failed": {[]trail.Message{sentTo("orders", 101, 2), dead}, 2, 102, SendOtherBody,
 			[]string{"billing 2 dead", "billing 1 consumed", "shipping 1 not-subscribed"}},
-		"a dead letter without an origin": {[]trail.Message{sentTo("orders", 101, 2), letter}, 2, 102, SendOtherBody,
+		"a dead letter without an origin": {[]trail.Message{sentTo("orders", 101, 2), deadLetter}, 2, 102, SendOtherBody,
 			[]string{"billing 1 unknown", "billing 2 unknown", "shipping 1 not-subscribed"}},
 	} {
 		life := trail.Lifecycle{Messages: append([]trail.Message{first}, c.more...), Deliveries: delivered[:c.deliveries],

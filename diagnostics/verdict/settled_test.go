@@ -10,10 +10,10 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// An offset that is past a message says "consumed" only of what somebody got who takes it.
-func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
+// An offset past a message means "consumed" only if the message was delivered to a consumer that accepts it.
+func TestConsumedRequiresDelivery(t *testing.T) {
 	const now = 60_000 // ms
-	range_ := func(from, to int64, outcome, client string) []trail.Settlement {
+	settlement := func(from, to int64, outcome, client string) []trail.Settlement {
 		return []trail.Settlement{{Topic: "orders", QueueID: 2, From: from, To: to, Group: "billing", Outcome: outcome,
 			Client: client, AtMicros: 5_000_000}}
 	}
@@ -25,7 +25,7 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 	others := slices.Concat(unread("orders", "billing", 3, 90, 120), unread("orders", "audit", 2, 90, 120),
 		unread("orders", "billing", 2, 90, 99))
 	d := delivery()
-	ack := range_(-1, 150, acknowledged, "c1")
+	ack := settlement(-1, 150, acknowledged, "c1")
 	dropped, another := d, d
 	dropped.Subscription = inspect.Chosen("paid || refunded", "shipped")
 	another.Subscription, another.Filtered, another.Skipped = inspect.Chosen("shipped", "paid"), 1, []int64{100}
@@ -42,48 +42,48 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 		state         State
 		because, text string
 	}{
-		{"handed out and acknowledged", trail.Lifecycle{Deliveries: []trail.Delivery{d}, Settlements: ack}, 150, Consumed,
+		{"delivered and acknowledged", trail.Lifecycle{Deliveries: []trail.Delivery{d}, Settlements: ack}, 150, Consumed,
 			"acknowledged", "consumed by c1"},
-		{"handed out by an SQL92 expression", trail.Lifecycle{Deliveries: []trail.Delivery{sql}, Settlements: ack}, 150,
+		{"delivered through an SQL92 filter", trail.Lifecycle{Deliveries: []trail.Delivery{sql}, Settlements: ack}, 150,
 			Consumed, "acknowledged", "consumed by c1"},
-		{"retention took it before the group came back",
+		{"deleted before the group returned",
 			trail.Lifecycle{Settlements: ack, Events: unread("orders", "billing", 2, 90, 120)}, 150, Expired,
 			"deleted-unread", "deleted unread at 1970-01-01 00:00:04"},
-		{"retention took it while nobody was there",
+		{"deleted while the group was offline",
 			trail.Lifecycle{Events: unread("orders", "billing", 2, 90, 100)}, 40, Expired,
 			"deleted-unread", "deleted unread at 1970-01-01 00:00:04"},
-		{"retention took others",
+		{"other messages were deleted",
 			trail.Lifecycle{Deliveries: []trail.Delivery{d}, Settlements: ack, Events: others}, 150, Consumed,
 			"acknowledged", "consumed"},
-		{"retention took the same offsets in another broker group",
+		{"the same offsets were deleted in another broker group",
 			trail.Lifecycle{Events: unread("orders", "billing", 2, 90, 120)}, 40, Waiting, "", "60 messages ahead"},
-		{"the offset moved back after a reset", trail.Lifecycle{Settlements: range_(40, 150, reset, "")}, 40, Waiting, "",
+		{"the offset moved back after a reset", trail.Lifecycle{Settlements: settlement(40, 150, reset, "")}, 40, Waiting, "",
 			"60 messages ahead"},
-		{"a tool reset the group", trail.Lifecycle{Settlements: range_(40, 150, reset, "reset by li.wei")}, 150, Skipped,
+		{"a tool reset the group", trail.Lifecycle{Settlements: settlement(40, 150, reset, "reset by li.wei")}, 150, Skipped,
 			"reset", "skipped by an offset reset at 1970-01-01 00:00:05 by li.wei"},
-		{"a client moved the offset", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "tool-1")}, 150, Skipped,
+		{"a client moved the offset", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "tool-1")}, 150, Skipped,
 			"moved", "skipped: tool-1 moved the group's offset past it at 1970-01-01 00:00:05"},
-		{"the group began at the end", trail.Lifecycle{Settlements: range_(-1, 150, began, "c1")}, 150, Skipped,
+		{"the group started at the end", trail.Lifecycle{Settlements: settlement(-1, 150, began, "c1")}, 150, Skipped,
 			"before-group", "stored before billing started to read the queue"},
 		{"as an older version recorded it", trail.Lifecycle{Settlements: ack}, 150, Skipped, "before-group",
 			"stored before billing started"},
-		{"the member that has the queue takes other tags",
+		{"the queue's owner subscribes to other tags",
 			trail.Lifecycle{Deliveries: []trail.Delivery{dropped}, Settlements: ack}, 150, FilteredOut, "left-out",
 			"dropped by c1, which subscribes to shipped"},
-		{"the broker filters by what another member told",
+		{"the broker applies another consumer's filter",
 			trail.Lifecycle{Deliveries: []trail.Delivery{another}, Settlements: ack}, 150, FilteredOut,
 			"filtered-by-another", "skipped by the tag filter of another consumer"},
-		{"the broker compares hashes, the client texts",
+		{"the tag's hash matches but its text does not",
 			trail.Lifecycle{Deliveries: []trail.Delivery{sameHash}, Settlements: ack}, 150, FilteredOut, "filtered",
 			"skipped by the tag filter"},
-		{"its lease ran out, and its retry is not there yet", trail.Lifecycle{Deliveries: []trail.Delivery{popped}}, 150,
+		{"the lease expired, and the retry is not recorded yet", trail.Lifecycle{Deliveries: []trail.Delivery{popped}}, 150,
 			Delivered, "", "delivered to c1"},
-		{"a gap in the trail", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "c1"),
+		{"a gap in the trail", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapLost, trail.SourceJournal, 0)}, 150, Unknown, "hole", "unknown: "},
-		{"the trail is behind", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "c1"),
+		{"the trail is behind", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapBehind, "", 4_900_000)}, 150,
 			Unknown, "not-yet", "unknown: "},
-		{"another member led when it was handed out", trail.Lifecycle{Settlements: range_(40, 150, acknowledged, "c1"),
+		{"the leader changed around the delivery", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapLeaderChange, trail.SourceJournal, 3_000_000)}, 150, Unknown, "led-anew",
 			"unknown: "},
 	} {
@@ -102,8 +102,8 @@ func TestOnlyWhatWasHandedOutIsConsumed(t *testing.T) {
 	}
 }
 
-// Of lite topics it is told together what retention took: a message went when the log begins behind it, and nothing
-// says that the group had consumed it.
+// For lite topics, the retention event has no offsets. A message was deleted unread if the log now starts after it and
+// no record shows that the group consumed it.
 func TestDeletedMessagesOfLiteTopics(t *testing.T) {
 	m := trail.Message{ID: "A1", Broker: "b", Topic: "orders", Type: "lite", Tag: "paid", QueueID: message.LiteQueues,
 		QueueOffset: 3,
@@ -127,12 +127,12 @@ func TestDeletedMessagesOfLiteTopics(t *testing.T) {
 		"another broker group": {took("c", "501"), Waiting}, "consumed before": {consumed, Consumed},
 		"perhaps consumed": {lost, Unknown}} {
 		if v := judge(m, c.life, []inspect.Group{group(1)}, 60_000)[0]; v.State != c.want {
-			t.Errorf("%s: %s, expected %s: %+v", name, v.State, c.want, v.Evidence)
+			t.Errorf("%s: got %s, want %s: %+v", name, v.State, c.want, v.Evidence)
 		}
 	}
 }
 
-// Who reads that a message was filtered learns that the members differ, and who would have taken it.
+// The verdict on a filtered message says that the subscriptions differ, and which consumer would have accepted it.
 func TestMembersThatSubscribeDifferently(t *testing.T) {
 	member := func(id, tags string, since int64) inspect.Member {
 		return inspect.Member{ClientID: id, ConnectedAt: since,

@@ -54,14 +54,14 @@ func choose(condition bool, yes, no string) string {
 // actor returns the phrase that names the value "client", which may not be recorded.
 func actor(client string) string { return choose(client != "", "client", "some-client") }
 
-// Teller formats times relative to a moment, in a time zone.
-type Teller struct {
+// A TimeFormatter formats times relative to the present, in a time zone.
+type TimeFormatter struct {
 	NowMillis int64
 	Zone      *time.Location
 }
 
 // At formats a time in microseconds, with the date unless it is today.
-func (t *Teller) At(micros int64) string {
+func (t *TimeFormatter) At(micros int64) string {
 	when, now := time.UnixMicro(micros).In(t.Zone), time.UnixMilli(t.NowMillis).In(t.Zone)
 	if when.Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return when.Format(time.TimeOnly)
@@ -70,4 +70,4 @@ func (t *Teller) At(micros int64) string {
 }
 
 // Since formats the time that has passed since micros.
-func (t *Teller) Since(micros int64) string { return Span(t.NowMillis*1000 - micros) }
+func (t *TimeFormatter) Since(micros int64) string { return Span(t.NowMillis*1000 - micros) }

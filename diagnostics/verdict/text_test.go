@@ -29,8 +29,8 @@ func TestSpans(t *testing.T) {
 }
 
 func TestTimesOfOtherDaysHaveTheirDate(t *testing.T) {
-	teller := Teller{NowMillis: 2 * 24 * 3600 * 1000, Zone: time.FixedZone("", 3600)}
-	if got := teller.At(1_000_000); got != "1970-01-01 01:00:01" {
+	formatter := TimeFormatter{NowMillis: 2 * 24 * 3600 * 1000, Zone: time.FixedZone("", 3600)}
+	if got := formatter.At(1_000_000); got != "1970-01-01 01:00:01" {
 		t.Error(got)
 	}
 }

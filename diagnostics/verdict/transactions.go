@@ -62,7 +62,7 @@ func endEvidence(s *trail.Step) Evidence {
 		"checked", choose(s.Detail == "check", "after-check", "none"))
 }
 
-// halfOf is the half message among the copies; nil: there is none.
+// halfOf returns the half message among the copies, or nil.
 func halfOf(life *trail.Lifecycle) *trail.Message {
 	for i := range life.Messages {
 		if m := &life.Messages[i]; m.Timing == trail.TimingHalf {
@@ -74,7 +74,7 @@ func halfOf(life *trail.Lifecycle) *trail.Message {
 
 func isOf(s *trail.Step, m *trail.Message) bool { return s.Place == m.Position && s.Broker == m.Broker }
 
-// endOf is the end of the transaction; nil: it is open, or there is none.
+// endOf returns the step that ended the transaction, or nil if it is open or there is none.
 func endOf(life *trail.Lifecycle) *trail.Step {
 	h := halfOf(life)
 	for i := range life.Steps {

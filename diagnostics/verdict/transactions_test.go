@@ -29,7 +29,7 @@ func TestVerdictOfATransaction(t *testing.T) {
 	asked := trail.Step{Name: trail.StepCheck, Broker: "b", Place: 10, AtMicros: 3_000_000, Attempt: 1}
 	elsewhere := end(trail.StepRollback, "shop-1", "producer")
 	elsewhere.Broker = "c"
-	delivered := handed("orders", 2, 100, 6_000_000)
+	delivered := deliveryAt("orders", 2, 100, 6_000_000)
 	acked := trail.Settlement{Broker: "b", Topic: "orders", QueueID: 2, From: 100, To: 101,
 		Group: "billing", Outcome: "acknowledged", Client: "c1", AtMicros: 7_000_000}
 	back := acked
@@ -42,9 +42,9 @@ func TestVerdictOfATransaction(t *testing.T) {
 		evidence []string
 	}{
 		{"open", trail.Lifecycle{Messages: []trail.Message{half}}, billing(40, -1), Undecided, []string{"half"}},
-		{"open, and asked about", trail.Lifecycle{Messages: []trail.Message{half}, Steps: []trail.Step{asked}},
+		{"open and checked", trail.Lifecycle{Messages: []trail.Message{half}, Steps: []trail.Step{asked}},
 			billing(40, -1), Undecided, []string{"half", "checked"}},
-		{"of no concern to who does not read the topic", trail.Lifecycle{Messages: []trail.Message{half}},
+		{"the group does not read the topic", trail.Lifecycle{Messages: []trail.Message{half}},
 			inspect.Group{Name: "billing"}, NotSubscribed, []string{"no-subscription"}},
 		{"rolled back", trail.Lifecycle{Messages: []trail.Message{half},
 			Steps: []trail.Step{end(trail.StepRollback, "shop-1", "producer")}}, billing(40, -1), RolledBack,
@@ -52,11 +52,11 @@ func TestVerdictOfATransaction(t *testing.T) {
 		{"rolled back in another broker group",
 			trail.Lifecycle{Messages: []trail.Message{half}, Steps: []trail.Step{elsewhere}}, billing(40, -1), Undecided,
 			[]string{"half"}},
-		{"committed, and its copy is on its way to the trail",
+		{"committed, but the copy is not in the trail yet",
 			trail.Lifecycle{Messages: []trail.Message{half},
 				Steps: []trail.Step{end(trail.StepCommit, "shop-1", "producer")}}, billing(40, -1), Unknown,
 			[]string{"commit-not-told", "txn-commit"}},
-		{"given up", trail.Lifecycle{Messages: []trail.Message{half, discarded},
+		{"discarded", trail.Lifecycle{Messages: []trail.Message{half, discarded},
 			Steps: []trail.Step{end(trail.StepDiscard, "", "last check")}}, billing(40, -1), Discarded,
 			[]string{"txn-discard"}},
 		{"committed, and waits in its queue",
@@ -69,7 +69,7 @@ func TestVerdictOfATransaction(t *testing.T) {
 			trail.Lifecycle{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
 				Settlements: []trail.Settlement{acked}}, billing(40, -1), Consumed,
 			[]string{"delivered", "acknowledged"}},
-		{"what was sent back is not consumed by that",
+		{"sent back",
 			trail.Lifecycle{Messages: []trail.Message{half, committed}, Deliveries: []trail.Delivery{delivered},
 				Settlements: []trail.Settlement{back}}, billing(40, -1), Unknown, []string{"sent-back", "returned"}},
 	} {
@@ -111,7 +111,7 @@ func TestLineageOfATransaction(t *testing.T) {
 		"rolled back": {trail.Lifecycle{Messages: []trail.Message{half},
 			Steps: []trail.Step{end(trail.StepRollback, "", "admin")}},
 			[]line{{RoleHalf, CopyRolledBack, "orders", 0}}},
-		"given up": {trail.Lifecycle{Messages: []trail.Message{half, discarded},
+		"discarded": {trail.Lifecycle{Messages: []trail.Message{half, discarded},
 			Steps: []trail.Step{end(trail.StepDiscard, "", "last check")}},
 			[]line{{RoleHalf, CopyDiscarded, "orders", 0}, {RoleDiscarded, "", "", 10}}},
 	} {

@@ -39,49 +39,70 @@ var order = []State{Dead, Delivered, Offline, Waiting, Retrying, Expired, Delete
 
 // Evidence is one fact. Text is rendered from Code and Values.
 type Evidence struct {
-	Code     string            `json:"code"`
-	Text     string            `json:"text"`
-	Values   map[string]string `json:"values"`
-	AtMicros int64             `json:"atMicros"` // 0 for a statement about the present
+	// Code identifies the kind of fact.
+	Code string `json:"code"`
+	// Text states the fact.
+	Text string `json:"text"`
+	// Values holds the fields that the text is rendered from.
+	Values map[string]string `json:"values"`
+	// AtMicros is when it happened. It is 0 for a statement about the present.
+	AtMicros int64 `json:"atMicros"`
 }
 
 // Verdict is the fate of one send of a message in one group.
 type Verdict struct {
+	// Group is the name of the consumer group.
 	Group string `json:"group"`
-	Send  int    `json:"send"` // the number of the send, starting at 1
-	State State  `json:"state"`
+	// Send is the number of the send, starting at 1.
+	Send int `json:"send"`
+	// State is where the message is for this group, such as waiting, delivered, consumed or dead.
+	State State `json:"state"`
 	// Because is the code of the deciding evidence.
 	Because string `json:"because"`
-	// Text and Next are rendered from Code and Values. Next is what to do, or empty.
-	Code        string            `json:"code"`
-	Values      map[string]string `json:"values"`
-	Text        string            `json:"text"`
-	Next        string            `json:"next"`
-	Ahead       int64             `json:"ahead"` // unacknowledged messages before it in its queue
-	Client      string            `json:"client"`
-	Attempts    int               `json:"attempts"`    // recorded deliveries
-	SinceMicros int64             `json:"sinceMicros"` // when the state started; 0 if unknown
+	// Code selects the sentence that describes the verdict.
+	Code string `json:"code"`
+	// Values holds the fields that the texts are rendered from.
+	Values map[string]string `json:"values"`
+	// Text describes the verdict.
+	Text string `json:"text"`
+	// Next says what to do. It is empty if there is nothing to do.
+	Next string `json:"next"`
+	// Ahead is the number of unacknowledged messages before it in its queue.
+	Ahead int64 `json:"ahead"`
+	// Client is the client or user that caused the state, if known.
+	Client string `json:"client"`
+	// Attempts is the number of recorded deliveries.
+	Attempts    int   `json:"attempts"`
+	SinceMicros int64 `json:"sinceMicros"` // when the state started; 0 if unknown
 	// FirstMicros is the time of the first delivery; 0 if there is none, or if an earlier one may be missing.
 	FirstMicros int64 `json:"firstDeliveryMicros"`
 	// TookMicros is the time from storing to acknowledgment; 0 unless consumed. Pull consumers commit every few
 	// seconds.
-	TookMicros int64      `json:"tookMicros"`
-	HadMicros  int64      `json:"hadMicros"`  // time from storing to the delivery that succeeded; 0 unless consumed
-	DueMicros  int64      `json:"dueMicros"`  // when a scheduled message or retry is due; 0 if unknown
-	Retry      int        `json:"retry"`      // number of the newest retry; 0 if there is none
-	MaxRetries int        `json:"maxRetries"` // of the group; 0 if unknown
-	Where      Place      `json:"where"`      // the deciding copy
-	Evidence   []Evidence `json:"evidence"`
-	Repeats    []Repeat   `json:"repeats"` // deliveries after the first, oldest first
+	TookMicros int64 `json:"tookMicros"`
+	HadMicros  int64 `json:"hadMicros"` // time from storing to the delivery that succeeded; 0 unless consumed
+	DueMicros  int64 `json:"dueMicros"` // when a scheduled message or retry is due; 0 if unknown
+	Retry      int   `json:"retry"`     // number of the newest retry; 0 if there is none
+	// MaxRetries is the group's retry limit. It is 0 if unknown.
+	MaxRetries int `json:"maxRetries"`
+	// Where locates the copy that decides the verdict.
+	Where Location `json:"where"`
+	// Evidence lists the supporting facts in chronological order, followed by statements about the present.
+	Evidence []Evidence `json:"evidence"`
+	Repeats  []Repeat   `json:"repeats"` // deliveries after the first, oldest first
 }
 
-// Place is the location of a copy, or its destination if it is scheduled or a half message.
-type Place struct {
-	Broker      string `json:"broker"`
-	Topic       string `json:"topic"`
-	QueueID     int32  `json:"queueId"`
-	QueueOffset int64  `json:"queueOffset"` // -1 if it is not there yet
-	Position    int64  `json:"position"`    // of the copy in the log
+// A Location is where a copy is stored, or its destination if it is scheduled or a half message.
+type Location struct {
+	// Broker is the name of the broker group.
+	Broker string `json:"broker"`
+	// Topic is the name of the topic.
+	Topic string `json:"topic"`
+	// QueueID is the queue in that topic.
+	QueueID int32 `json:"queueId"`
+	// QueueOffset is the offset in that queue. It is -1 if the copy has not reached the queue yet.
+	QueueOffset int64 `json:"queueOffset"`
+	// Position is the copy's position in the log.
+	Position int64 `json:"position"`
 }
 
 // Of returns a verdict for each send of a message and each group that is not a system group, ordered by need for

@@ -77,42 +77,42 @@ func TestVerdictOfEachState(t *testing.T) {
 			Consumed, 0, "acknowledged"},
 		{"delivered and no acknowledgement", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, group(96), Delivered,
 			0, "delivered"},
-		{"delivered to who is there", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, present, Delivered, 0,
+		{"delivered to an online consumer", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, present, Delivered, 0,
 			"delivered"},
-		{"delivered to who is gone", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, successor, Delivered, 0,
+		{"delivered to a consumer that left", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, successor, Delivered, 0,
 			"client-gone"},
 		{"behind the committed offset", trail.Lifecycle{}, group(40), Waiting, 60, "committed"},
-		{"never committed counts from the queue's begin", trail.Lifecycle{}, group(-1), Waiting, 90, "never-committed"},
+		{"never committed counts from the start of the queue", trail.Lifecycle{}, group(-1), Waiting, 90, "never-committed"},
 		{"filtered by the broker", trail.Lifecycle{Deliveries: []trail.Delivery{skipping}}, group(104), FilteredOut, 0,
 			"filtered"},
 		{"left out by the client",
 			trail.Lifecycle{Deliveries: []trail.Delivery{leaving}, Settlements: []trail.Settlement{settled}}, group(104),
 			FilteredOut, 0, "left-out"},
-		{"taken by a client that chooses",
+		{"accepted by a client-side filter",
 			trail.Lifecycle{Deliveries: []trail.Delivery{choosing}, Settlements: []trail.Settlement{settled}}, group(104),
 			Consumed, 0, "acknowledged"},
 		{"the current subscription does not explain an earlier commit",
 			trail.Lifecycle{Settlements: []trail.Settlement{settled}},
 			expressionAt104, Skipped, 0, "expression"},
-		{"nobody online", trail.Lifecycle{}, offline, Offline, 60, "last-seen"},
+		{"no consumer is online", trail.Lifecycle{}, offline, Offline, 60, "last-seen"},
 		{"no subscription and no offset", trail.Lifecycle{}, stranger, NotSubscribed, 0, "no-subscription"},
-		{"reset over it is not consumed", trail.Lifecycle{Settlements: []trail.Settlement{reset}}, group(104), Skipped, 0,
+		{"skipped by a reset", trail.Lifecycle{Settlements: []trail.Settlement{reset}}, group(104), Skipped, 0,
 			"reset"},
-		{"retention was faster", trail.Lifecycle{}, gone, Expired, 0, "expired"},
-		{"broadcast has no acknowledgement to see", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, broadcast,
+		{"deleted by retention", trail.Lifecycle{}, gone, Expired, 0, "expired"},
+		{"a broadcast has no ack", trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}}, broadcast,
 			Unknown, 0, "broadcast"},
-		{"gone with its topic",
+		{"deleted with its topic",
 			trail.Lifecycle{Events: []trail.Event{{AtMicros: 1_500_000, Kind: trail.AboutTopic,
 				Topic: "orders", Text: "topic deleted"}}}, group(150), Deleted, 0, "topic-deleted"},
-		{"made after a topic of that name was deleted",
+		{"stored after a topic of that name was deleted",
 			trail.Lifecycle{Events: []trail.Event{{AtMicros: 900_000, Kind: trail.AboutTopic,
 				Topic: "orders", Text: "topic deleted"}}}, group(40), Waiting, 60, "committed"},
 		{"passed without a delivery is not called consumed", trail.Lifecycle{}, group(150), Unknown, 0,
 			"passed-undelivered"},
-		{"passed while the trail does not answer", trail.FailedLifecycle("timeout"), group(150), Unknown, 0,
+		{"passed while the trail is unavailable", trail.FailedLifecycle("timeout"), group(150), Unknown, 0,
 			"trail-silent"},
 		{"passed and the expression excludes it", trail.Lifecycle{}, expression, Unknown, 0, "expression"},
-		{"passed, delivered, settlement lost in a hole",
+		{"passed, delivered, settlement lost in a gap",
 			trail.Lifecycle{Deliveries: []trail.Delivery{delivery()}, Coverage: gap(trail.GapLost, "", 0)},
 			group(150), Unknown, 0, "hole"},
 	} {
@@ -136,11 +136,11 @@ func TestOtherQueuesSayNothingAboutThisOne(t *testing.T) {
 	d.QueueID = 3
 	if v := judge(paid, trail.Lifecycle{Deliveries: []trail.Delivery{d}}, []inspect.Group{group(40)},
 		2000)[0]; v.State != Waiting {
-		t.Errorf("a delivery of queue 3 made a message of queue 2 %s", v.State)
+		t.Errorf("after a delivery from another queue: got %s, want waiting", v.State)
 	}
 }
 
-// No evidence, no verdict; one verdict per group that is not the broker's own.
+// Every group except system groups gets one verdict, and every verdict has evidence.
 func TestEveryVerdictHasEvidence(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := group(rapid.Int64Range(-1, 220).Draw(t, "committed"))

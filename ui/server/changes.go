@@ -133,7 +133,7 @@ func (s *changeService) findChanges(ctx context.Context, out *api.WhatChanged, a
 		return err
 	}
 	all := changes.Fold(events)
-	for _, c := range changes.WithRefusals(all, redacted(ctx, rejected)) {
+	for _, c := range changes.WithRejections(all, redacted(ctx, rejected)) {
 		switch {
 		case c.ToMicros < from:
 		case len(out.Changes) == limit:

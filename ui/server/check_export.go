@@ -59,7 +59,7 @@ func reportSheets(w *xlsx.Writer, r *groups.Report) error {
 	for i := range r.Members {
 		m := &r.Members[i]
 		err := w.Row(m.ClientID, m.Addr, m.Language, m.Version, m.ConsumeType, m.Pops, m.Faulted,
-			strings.Join(m.Problems, ", "), m.Backlog, m.Deadlock, strings.Join(m.Blocked, "\n"), m.Threads, m.NotAsked)
+			strings.Join(m.Problems, ", "), m.Backlog, m.Deadlock, strings.Join(m.Blocked, "\n"), m.Threads, m.NoResponse)
 		if err != nil {
 			return err
 		}

@@ -98,7 +98,7 @@ func groupParam(c echo.Context, b Broker) (g inspect.Group, err error) {
 	return g, nil
 }
 
-func (s *checkService) check(c echo.Context, g inspect.Group, results map[string]groups.Asked,
+func (s *checkService) check(c echo.Context, g inspect.Group, results map[string]groups.SelfReport,
 	skipReason string) (r groups.Report, err error) {
 	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
@@ -115,14 +115,14 @@ func (s *checkService) check(c echo.Context, g inspect.Group, results map[string
 
 // queryConsumers requests the state and stack traces of up to maxCheckedConsumers consumers. Those
 // that do not respond in time are marked as failed.
-func (s *checkService) queryConsumers(ctx context.Context, group string, members []inspect.Member) map[string]groups.Asked {
+func (s *checkService) queryConsumers(ctx context.Context, group string, members []inspect.Member) map[string]groups.SelfReport {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	type answer struct {
 		id  string
-		one groups.Asked
+		one groups.SelfReport
 	}
-	answers, out, waiting := make(chan answer, maxCheckedConsumers), map[string]groups.Asked{}, 0
+	answers, out, waiting := make(chan answer, maxCheckedConsumers), map[string]groups.SelfReport{}, 0
 	slots := make(chan struct{}, checkConcurrency)
 	for i := range members {
 		m := &members[i]
@@ -130,7 +130,7 @@ func (s *checkService) queryConsumers(ctx context.Context, group string, members
 		if _, results := out[id]; results || waiting == maxCheckedConsumers {
 			continue
 		}
-		out[id] = groups.Asked{AtMillis: time.Now().UnixMilli(),
+		out[id] = groups.SelfReport{AtMillis: time.Now().UnixMilli(),
 			Failed: "it did not respond within " + checkTimeout.String()}
 		waiting++
 		go func() {
@@ -155,7 +155,7 @@ func (s *checkService) queryConsumers(ctx context.Context, group string, members
 
 // queryWithStacks queries a consumer's stack traces. If threads are waiting for a lock it queries
 // again, and reports only those that are still blocked.
-func (s *checkService) queryWithStacks(ctx context.Context, group string, m *inspect.Member) groups.Asked {
+func (s *checkService) queryWithStacks(ctx context.Context, group string, m *inspect.Member) groups.SelfReport {
 	first := s.poller.queryConsumer(group, m, true)
 	if len(first.Blocked) == 0 {
 		return first
@@ -173,7 +173,7 @@ func (s *checkService) queryWithStacks(ctx context.Context, group string, m *ins
 
 // annotateResults adds each consumer's clock offset, and marks the consumers that have disconnected
 // since they were queried.
-func annotateResults(results map[string]groups.Asked, g *inspect.Group) {
+func annotateResults(results map[string]groups.SelfReport, g *inspect.Group) {
 	connected := map[string]bool{}
 	for i := range g.Members {
 		connected[g.Members[i].ClientID] = true

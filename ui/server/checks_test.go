@@ -85,7 +85,7 @@ func TestGroupCheck(t *testing.T) {
 
 // A consumer that disconnects during the check is not reported as hung.
 func TestConsumerLeavesDuringCheck(t *testing.T) {
-	asked := map[string]groups.Asked{"gone": {Failed: "consumer not online"}, "here": {}}
+	asked := map[string]groups.SelfReport{"gone": {Failed: "consumer not online"}, "here": {}}
 	annotateResults(asked, &inspect.Group{Members: []inspect.Member{{ClientID: "here"}}})
 	if asked["gone"].Failed != "it disconnected during the check" || asked["here"].Failed != "" {
 		t.Errorf("%+v", asked)

@@ -115,7 +115,7 @@ func (s *sampleService) compare(c echo.Context) error {
 		return writeJSON(c, out)
 	}
 	out.ChosenFound, out.OthersFound = uint64(len(chosen)), uint64(len(others))
-	chosen, others = compare.Draw(chosen), compare.Draw(others)
+	chosen, others = compare.Subsample(chosen), compare.Subsample(others)
 	width := max(time.Minute.Microseconds(), (q.ToMicros-q.FromMicros)/timeBuckets)
 	if isEarlier || q.Set == compare.SetDead || q.Set == compare.SetRetried || q.Set == compare.SetBox {
 		width = 0 // the two sides cover different times, so time is not compared
@@ -296,12 +296,12 @@ func (s *sampleService) heatMap(c echo.Context) error {
 	defer done()
 	h.Coverage = s.trail.Coverage(ctx, q.FromMicros, q.ToMicros)
 	got := wholeSample(ctx, reader, q.SampleQuery)
-	h.Answer, h.Reason, h.Looked = got.Answer, got.Reason, got.Looked
+	h.Answer, h.Reason, h.Sample = got.Answer, got.Reason, got.Looked
 	all := compare.Join(got.Messages, &got)
 	if q.Metric == compare.MetricStore {
 		all = compare.ByMessage(got.Messages)
 	}
 	h.Divide(&got, q.FromMicros, q.ToMicros)
-	h.Heat(all)
+	h.Fill(all)
 	return writeJSON(c, h)
 }

@@ -25,15 +25,15 @@ const (
 // consumerCache holds the results of recent polls. The zero value is ready to use.
 type consumerCache struct {
 	mu      sync.Mutex
-	results map[[2]string]groups.Asked // by group and client ID
-	polling map[string]bool            // groups with a poll in progress
+	results map[[2]string]groups.SelfReport // by group and client ID
+	polling map[string]bool                 // groups with a poll in progress
 }
 
 // recent returns the successful, unexpired results for a group's consumers.
-func (a *consumerCache) recent(g *inspect.Group) map[string]groups.Asked {
+func (a *consumerCache) recent(g *inspect.Group) map[string]groups.SelfReport {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	out, now := map[string]groups.Asked{}, time.Now()
+	out, now := map[string]groups.SelfReport{}, time.Now()
 	for i := range g.Members {
 		id := g.Members[i].ClientID
 		if one, ok := a.results[[2]string{g.Name, id}]; ok && one.Failed == "" &&
@@ -67,14 +67,14 @@ func (a *consumerCache) startPoll(g *inspect.Group) (members []*inspect.Member) 
 	}
 	if len(members) > 0 {
 		if a.results == nil {
-			a.results, a.polling = map[[2]string]groups.Asked{}, map[string]bool{}
+			a.results, a.polling = map[[2]string]groups.SelfReport{}, map[string]bool{}
 		}
 		a.polling[g.Name] = true
 	}
 	return members
 }
 
-func (a *consumerCache) put(group, id string, one groups.Asked) {
+func (a *consumerCache) put(group, id string, one groups.SelfReport) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.results) >= maxCachedConsumers {
@@ -135,8 +135,8 @@ func forEachConsumer(members []*inspect.Member, concurrency int, f func(*inspect
 }
 
 // queryConsumer requests one consumer's runtime state.
-func (s *consumerPoller) queryConsumer(group string, m *inspect.Member, stacks bool) groups.Asked {
-	out := groups.Asked{AtMillis: time.Now().UnixMilli()}
+func (s *consumerPoller) queryConsumer(group string, m *inspect.Member, stacks bool) groups.SelfReport {
+	out := groups.SelfReport{AtMillis: time.Now().UnixMilli()}
 	response, err := s.operator.RunningInfo(&api.AskRunning{Group: group, Client: m.ClientID, Stacks: stacks})
 	if err == nil && len(response) == 0 {
 		out.Failed = "its response is empty"
@@ -165,7 +165,7 @@ func (s *consumerPoller) queryConsumer(group string, m *inspect.Member, stacks b
 }
 
 // addProcessingTimes extracts the thread count and mean processing time from a Java client's state.
-func addProcessingTimes(out *groups.Asked, r *api.Running) {
+func addProcessingTimes(out *groups.SelfReport, r *api.Running) {
 	out.Threads, _ = strconv.Atoi(r.Properties["PROP_THREADPOOL_CORE_SIZE"])
 	if batch, err := strconv.Atoi(r.Properties["consumeMessageBatchMaxSize"]); err == nil && batch > 1 {
 		return // the reported time is per batch, not per message

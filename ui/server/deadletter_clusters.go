@@ -67,7 +67,7 @@ func (s *deadLetterService) clusterLetters(c echo.Context) error {
 		reason = fmt.Sprintf("not all message properties could be read within %v", letterReadTimeout)
 	}
 	out.Compared, out.Reason = len(others), reason
-	if len(others) < compare.MessagesMin {
+	if len(others) < compare.MinMessages {
 		if out.Reason == "" {
 			out.Reason = fmt.Sprintf("only %d consumed messages are available for comparison", len(others))
 		}
@@ -94,7 +94,7 @@ func (s *deadLetterService) sampleLetters(ctx context.Context, group string, let
 		Choice: compare.Choice{Set: compare.SetDead}}
 	var out api.Comparison
 	known, others = sides(ctx, reader, &q, &out)
-	return known, compare.Draw(others), out.Reason
+	return known, compare.Subsample(others), out.Reason
 }
 
 // letterFacts returns the attributes of the dead letters and of the baseline. It uses the trail's

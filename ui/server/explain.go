@@ -65,7 +65,7 @@ func (s *explainService) explain(c echo.Context) error {
 		return err
 	}
 	defer done()
-	x := explanation{s: s, base: baseOf(c), teller: verdict.Teller{NowMillis: time.Now().UnixMilli(), Zone: time.UTC}}
+	x := explanation{s: s, base: baseOf(c), teller: verdict.TimeFormatter{NowMillis: time.Now().UnixMilli(), Zone: time.UTC}}
 	x.What, x.locale.Chinese = what, locale.Chinese
 	x.find(ctx, kind)
 	x.write()
@@ -80,7 +80,7 @@ type explanation struct {
 	api.Explanation
 	s      *explainService
 	base   string
-	teller verdict.Teller
+	teller verdict.TimeFormatter
 	locale catalog.Locale // always in UTC, because the text is meant for tickets
 }
 

@@ -70,7 +70,7 @@ func (s *groupService) groupWork(c echo.Context) error {
 }
 
 // workOf builds the response from a snapshot of a group.
-func (s *groupService) workOf(ctx context.Context, l *groups.Look) api.GroupWork {
+func (s *groupService) workOf(ctx context.Context, l *groups.Snapshot) api.GroupWork {
 	out := api.GroupWork{Group: l.Group.Name, FromMicros: l.FromMicros, ToMicros: l.ToMicros, StepMicros: l.StepMicros,
 		Slice: l.Work.SliceMicros, Counted: l.Work.WorkMicros, Holes: l.Work.Holes, Answer: trail.Found,
 		Reason: l.NoTrail, Current: l.Current()}
@@ -92,10 +92,10 @@ func (s *groupService) workOf(ctx context.Context, l *groups.Look) api.GroupWork
 }
 
 // groupSnapshot collects the broker's and the trail's data about a group for a range in Unix µs.
-func (s *groupService) groupSnapshot(ctx context.Context, g inspect.Group, from, to int64) *groups.Look {
+func (s *groupService) groupSnapshot(ctx context.Context, g inspect.Group, from, to int64) *groups.Snapshot {
 	now := time.Now()
 	g.Queues = redacted(ctx, g.Queues)
-	l := &groups.Look{Group: g, FromMicros: from, ToMicros: min(to, now.UnixMicro()), NowMicros: now.UnixMicro()}
+	l := &groups.Snapshot{Group: g, FromMicros: from, ToMicros: min(to, now.UnixMicro()), NowMicros: now.UnixMicro()}
 	steps := int64(workSteps)
 	if to-from <= finerSpan.Microseconds() {
 		steps = workStepsFine
@@ -127,7 +127,7 @@ func (s *groupService) groupSnapshot(ctx context.Context, g inspect.Group, from,
 }
 
 // diagnose returns the group's active findings or, for a range in the past, those that overlap it.
-func (s *groupService) diagnose(l *groups.Look, now time.Time) groups.Diagnosis {
+func (s *groupService) diagnose(l *groups.Snapshot, now time.Time) groups.Diagnosis {
 	scope := []inspect.Group{l.Group}
 	found := s.findings.findingsOf(scope, l.Group.Name, "", now)
 	if l.Current() {
@@ -161,7 +161,7 @@ func (s *groupService) emptyTopics(ctx context.Context, g *inspect.Group, now ti
 	}
 	events, err := reader.TopicEvents(ctx, names, now.Add(-topicEventRange).UnixMicro())
 	if err == nil { // on error, the topics are reported without dates
-		groups.Dated(topics, events)
+		groups.SetTopicTimes(topics, events)
 	}
 	return topics
 }
@@ -182,7 +182,7 @@ func queueTopics(g *inspect.Group) (topics []string) {
 }
 
 // hotKey returns the most frequent key in the queue that a hot-queue finding names.
-func (s *groupService) hotKey(ctx context.Context, l *groups.Look) groups.HotKey {
+func (s *groupService) hotKey(ctx context.Context, l *groups.Snapshot) groups.HotKey {
 	q, hot := l.HotQueue()
 	reader, ok := s.trail.(trail.Groups)
 	if !hot || !ok || !canRead(ctx, q.Topic) {

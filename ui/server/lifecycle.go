@@ -81,8 +81,8 @@ func (s *messageService) lifecycle(ctx context.Context, id string) api.MessageLi
 	out.Sends, out.Gaps = verdict.Sends(&out.Life), gapsOf(&out.Life)
 	out.Lineage = verdict.Lineage(&out.Life, out.Now)
 	s.addRejections(ctx, &out)
-	verdict.PlaceSteps(&out.Life, out.Sends)
-	verdict.TellSkipped(&out.Life)
+	verdict.LocateSteps(&out.Life, out.Sends)
+	verdict.ListSkipped(&out.Life)
 	slices.Reverse(out.Life.Events) // notableEvents expects newest first
 	out.Life.Events = notableEvents(out.Life.Events, maxEventsRead)
 	slices.Reverse(out.Life.Events)
@@ -236,7 +236,7 @@ func recordedOf(life *trail.Lifecycle, v *verdict.Verdict) (delivered, settled i
 	return delivered, settled
 }
 
-func inRange(at *verdict.Place, broker, topic string, queue int32, from, to int64) bool {
+func inRange(at *verdict.Location, broker, topic string, queue int32, from, to int64) bool {
 	m := trail.Message{Broker: at.Broker, Topic: at.Topic, QueueID: at.QueueID, QueueOffset: at.QueueOffset}
 	return m.In(broker, topic, queue, from, to)
 }

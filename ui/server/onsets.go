@@ -79,7 +79,7 @@ func (l *onsetFinder) find(ctx context.Context, all []changes.Change) ([]api.Ser
 		}
 		one := api.SeriesOnset{Series: name, Onset: o}
 		if o.Why == changes.Clear {
-			one.Beside = changes.Beside(all, o.AtMicros, o.WithinMicros)
+			one.Beside = changes.Near(all, o.AtMicros, o.WithinMicros)
 		}
 		one.Localize(catalog.Locale{})
 		out = append(out, one)

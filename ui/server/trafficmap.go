@@ -33,7 +33,7 @@ func (s *sampleService) trafficMap(c echo.Context) error {
 	}
 	defer done()
 	out.Coverage = s.trail.Coverage(ctx, from, to)
-	l := traffic.Look{ToMicros: to}
+	l := traffic.Input{ToMicros: to}
 	l.Traffic, err = reader.Traffic(ctx, from, to)
 	if err != nil {
 		out.Answer, out.Reason = trail.Failed, clip(err.Error())

@@ -5,8 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 )
 
@@ -24,9 +22,6 @@ func TestFilesAreUpToDate(t *testing.T) {
 	}
 }
 
-// undocumented lists the directories whose API types do not have all their comments yet.
-var undocumented = []string{"diagnostics/", "tracing/"}
-
 func TestSchemasHaveDescriptions(t *testing.T) {
 	b := newBuilder(root)
 	if _, err := b.document(); err != nil {
@@ -34,9 +29,6 @@ func TestSchemasHaveDescriptions(t *testing.T) {
 	}
 	for name, schema := range b.schemas {
 		dir := b.packages[name]
-		if slices.ContainsFunc(undocumented, func(prefix string) bool { return strings.HasPrefix(dir, prefix) }) {
-			continue
-		}
 		if schema["description"] == nil {
 			t.Errorf("%s: the type of schema %s has no comment", dir, name)
 		}

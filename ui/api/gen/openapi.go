@@ -169,6 +169,7 @@ var schemaPrefixes = map[string]string{
 // releasedNames keeps the published schema names of Go types that were renamed, because generated
 // API clients use them as type names.
 var releasedNames = map[string]string{
+	"Location":        "Place",
 	"TrailEvent":      "TrailHappening",
 	"TrailLifecycle":  "TrailLife",
 	"TrailSampleInfo": "TrailLooked",

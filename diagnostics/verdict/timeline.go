@@ -8,14 +8,14 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Event is something that happened to a message: what, where or to whom, and details.
+// An Event is one row of a message's timeline. Its cells are the action, the broker or group, and details.
 type Event struct {
-	AtMicros int64 // 0: not recorded
+	AtMicros int64 // 0 if not recorded
 	Cells    []string
 }
 
-// Story returns the events of a message's copies in chronological order. Events without a time come first.
-func Story(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle) (all []Event) {
+// Timeline returns the events of a message's copies in chronological order. Events without a time come first.
+func Timeline(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle) (all []Event) {
 	// An outcome without a template is shown by its stored name.
 	text := func(code string, pairs ...any) string {
 		return cmp.Or(Section.Text(locale, "story."+code, catalog.Values(pairs...)), code)
@@ -32,21 +32,21 @@ func Story(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle) (a
 		add(m.AckedMicros, text("confirmed"), m.Broker, "")
 	}
 	for _, d := range l.Deliveries {
-		add(d.SentMicros, text(given(&d, copies)), d.Group, d.Client+" "+d.Addr)
+		add(d.SentMicros, text(deliveryOutcome(&d, copies)), d.Group, d.Client+" "+d.Addr)
 	}
 	for _, s := range l.Steps {
 		add(s.AtMicros, s.Name+" ("+s.Source+")", s.Group, s.Status+" "+s.Error)
 	}
 	for i := range l.Settlements {
 		s := &l.Settlements[i]
-		add(s.AtMicros, text(saysOf(s, copies, l)), s.Group, s.Client)
+		add(s.AtMicros, text(settlementOutcome(s, copies, l)), s.Group, s.Client)
 	}
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	return all
 }
 
-// given is what became of a message in a delivery of a range of its queue.
-func given(d *trail.Delivery, copies []trail.Message) string {
+// deliveryOutcome returns "filtered" if the delivery skipped one of the copies, and otherwise "delivered".
+func deliveryOutcome(d *trail.Delivery, copies []trail.Message) string {
 	for i := range copies {
 		m := &copies[i]
 		in := m.Broker == d.Broker && m.Topic == d.Topic && m.QueueID == d.QueueID
@@ -57,16 +57,16 @@ func given(d *trail.Delivery, copies []trail.Message) string {
 	return "delivered"
 }
 
-// saysOf returns the code of a settlement's outcome. An offset that passes an undelivered message does not acknowledge
-// it.
-func saysOf(s *trail.Settlement, copies []trail.Message, l *trail.Lifecycle) string {
+// settlementOutcome returns the code of a settlement's outcome. An offset that passes an undelivered message does not
+// acknowledge it.
+func settlementOutcome(s *trail.Settlement, copies []trail.Message, l *trail.Lifecycle) string {
 	if s.Outcome != "acknowledged" {
 		return s.Outcome
 	}
 	for i := range l.Deliveries {
 		d := &l.Deliveries[i]
 		same := d.Group == s.Group && d.Broker == s.Broker && d.Topic == s.Topic && d.QueueID == s.QueueID
-		if same && d.SentMicros <= s.AtMicros && given(d, copies) == "delivered" {
+		if same && d.SentMicros <= s.AtMicros && deliveryOutcome(d, copies) == "delivered" {
 			return s.Outcome
 		}
 	}

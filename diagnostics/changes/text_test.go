@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func TestChangesInWords(t *testing.T) {
+func TestChangeText(t *testing.T) {
 	for want, c := range map[string]Change{
 		"10.0.0.7 joined with GO 5.1.4, the others had GO 5.3.0 (billing)": {Kind: Joined, Group: "billing", Count: 1,
 			Client: "10.0.0.7@12", Detail: map[string]string{"version": "GO 5.1.4", "others": "GO 5.3.0"}},
@@ -26,18 +26,18 @@ func TestChangesInWords(t *testing.T) {
 		"prices 4.1": {Kind: "deploy", Text: "prices 4.1", Count: 1},
 	} {
 		if got := c.Words(catalog.Locale{}); got != want {
-			t.Errorf("%q, want %q", got, want)
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
 
-func TestOnsetsInWords(t *testing.T) {
+func TestOnsetText(t *testing.T) {
 	at := func(micros int64) string { return fmt.Sprint("T", micros/second) }
 	near := []Change{{AtMicros: 92 * second, Kind: "deploy", Text: "prices 4.1"}}
 	for want, x := range map[string]struct {
 		series string
 		o      Onset
-		beside []Change
+		near   []Change
 	}{
 		"The backlog has grown by 10/s since T100 (±5 s). 8 s earlier: prices 4.1": {"backlog",
 			Onset{AtMicros: 100 * second, WithinMicros: 5 * second, After: 10}, near},
@@ -48,8 +48,8 @@ func TestOnsetsInWords(t *testing.T) {
 		"The p99 store latency went from 2 ms to 1 min 30 s at T90. At the same time: prices 4.1": {"storeP99",
 			Onset{AtMicros: 90 * second, Before: 2000, After: 90 * second}, near},
 	} {
-		if got := x.o.Words(catalog.Locale{}, x.series, x.beside, at); got != want {
-			t.Errorf("%q, want %q", got, want)
+		if got := x.o.Words(catalog.Locale{}, x.series, x.near, at); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -7,16 +7,17 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// clockOff is from when on a member's clock is off: what it tells of its last pull is as exact as pulls are apart.
-const clockOff = 30 * second
+// maxClockSkew is the difference at which a consumer's clock counts as wrong. It is large because the measurement is
+// only as precise as the interval between pulls.
+const maxClockSkew = 30 * second
 
-// threads looks at what members said of their threads.
+// threads looks for blocked threads in the stacks that the consumers reported.
 func (c *checker) threads() {
 	var ids []string
-	told, threads := 0, int64(0)
+	stacks, threads := 0, int64(0)
 	for id, a := range c.l.Asked {
 		if a.Stack != "" {
-			told++
+			stacks++
 		}
 		if len(a.Blocked) > 0 {
 			ids, threads = append(ids, id), threads+int64(len(a.Blocked))
@@ -25,16 +26,16 @@ func (c *checker) threads() {
 	slices.Sort(ids)
 	switch {
 	case len(ids) > 0:
-		c.add(ItemThreads, Problem, threads, onMembers, say("check-blocked", "threads", threads, "members",
-			names(ids)), say("next-blocked"), ids...)
-	case told == 0 && c.l.NotAsked != "":
+		c.add(ItemThreads, Problem, threads, onMembers, newSentence("check-blocked", "threads", threads, "members",
+			names(ids)), newSentence("next-blocked"), ids...)
+	case stacks == 0 && c.l.NotAsked != "":
 		c.unknown(ItemThreads, onMembers, "check-not-asked", "reason", c.l.NotAsked)
 	case c.l.Asked == nil:
 		c.unknown(ItemThreads, onMembers, "check-not-queried")
-	case told == 0:
+	case stacks == 0:
 		c.unknown(ItemThreads, onMembers, "check-no-stacks")
 	default:
-		c.fine(ItemThreads, int64(told), onMembers, "check-threads", "members", told)
+		c.fine(ItemThreads, int64(stacks), onMembers, "check-threads", "members", stacks)
 	}
 }
 
@@ -71,8 +72,8 @@ func (c *checker) head() {
 		c.fine(ItemHead, 0, onQueues, "check-no-head")
 		return
 	}
-	c.add(ItemHead, Problem, n, onQueues, say("check-head", "queues", n, "time", longest, "behind", behind, "key", key),
-		say("next-head"), ids...)
+	c.add(ItemHead, Problem, n, onQueues, newSentence("check-head", "queues", n, "time", longest, "behind", behind, "key", key),
+		newSentence("next-head"), ids...)
 }
 
 // needsTrail makes the last item unknown instead of fine if its measurement is missing.
@@ -91,11 +92,11 @@ func (c *checker) late() {
 			n, ids = n+m.Expired, append(ids, m.ClientID)
 		}
 	}
-	measured := say("check-not-late")
+	measured := newSentence("check-not-late")
 	if c.l.NoTrail != "" {
 		measured = c.l.noTrail("check")
 	} else if n > 0 {
-		measured = say("check-late", "messages", n, "members", names(ids))
+		measured = newSentence("check-late", "messages", n, "members", names(ids))
 	}
 	c.diagnosed(ItemLate, n, onMembers, measured, findings.AcksTooLate)
 	c.needsTrail()
@@ -113,7 +114,7 @@ func (c *checker) work() {
 		}
 	}
 	if len(idle) > 0 {
-		c.add(ItemIdle, Problem, int64(len(idle)), onMembers, c.l.idle(len(idle)), say("next-idle"), idle...)
+		c.add(ItemIdle, Problem, int64(len(idle)), onMembers, c.l.idle(len(idle)), newSentence("next-idle"), idle...)
 	} else {
 		c.fine(ItemIdle, 0, onMembers, "check-no-idle")
 	}
@@ -134,7 +135,7 @@ func (c *checker) work() {
 	case hot == nil && f.messagesIn < minArrivals:
 		c.unknown(ItemHotQueue, onQueues, "check-hot-few", "messages", f.messagesIn)
 	default:
-		c.diagnosed(ItemHotQueue, int64(100*f.HotShare), onQueues, say("check-spread", "topic", f.Hot.Topic,
+		c.diagnosed(ItemHotQueue, int64(100*f.HotShare), onQueues, newSentence("check-spread", "topic", f.Hot.Topic,
 			"queue", f.Hot.QueueID, "share", f.HotShare, "time", f.SpanMicros), findings.HotQueue)
 	}
 }
@@ -185,13 +186,13 @@ func (c *checker) clients() {
 	case len(all) == 1:
 		c.fine(ItemVersions, 1, onMembers, "check-version", "versions", all[0])
 	default:
-		c.diagnosed(ItemVersions, int64(len(all)), onMembers, say("check-versions", "versions", names(all), "count",
+		c.diagnosed(ItemVersions, int64(len(all)), onMembers, newSentence("check-versions", "versions", names(all), "count",
 			len(all)), findings.VersionSlow)
 	}
 	c.clocks()
 }
 
-// clocks compares when members say that they pulled last to when the broker got it.
+// clocks compares the time of each consumer's last pull by its own clock and by the broker's.
 func (c *checker) clocks() {
 	var ids []string
 	known, worst := 0, int64(0)
@@ -200,7 +201,7 @@ func (c *checker) clocks() {
 			continue
 		}
 		known++
-		if abs(a.ClockMicros) >= clockOff {
+		if abs(a.ClockMicros) >= maxClockSkew {
 			ids = append(ids, id)
 			if abs(a.ClockMicros) > abs(worst) {
 				worst = a.ClockMicros
@@ -214,8 +215,8 @@ func (c *checker) clocks() {
 	}
 	switch {
 	case len(ids) > 0:
-		c.add(ItemClocks, Problem, abs(worst)/second, onMembers, say(code, "members", names(ids), "time",
-			abs(worst)), say("next-clock"), ids...)
+		c.add(ItemClocks, Problem, abs(worst)/second, onMembers, newSentence(code, "members", names(ids), "time",
+			abs(worst)), newSentence("next-clock"), ids...)
 	case c.l.Asked == nil:
 		c.unknown(ItemClocks, onMembers, "check-not-queried")
 	case known == 0:

@@ -14,7 +14,9 @@ const Section catalog.Section = "groups"
 
 // A Sentence is one statement about a consumer group.
 type Sentence struct {
-	Code string `json:"code"` // empty if there is nothing to say
+	// Code identifies the statement. It is empty if there is nothing to say.
+	Code string `json:"code"`
+	// Text is the rendered sentence.
 	Text string `json:"text"`
 	// Fields holds the values that Text is rendered from. Durations are in microseconds, rates are per second and
 	// shares are between 0 and 1. It is empty in reports that an earlier version stored.
@@ -31,8 +33,8 @@ type Sentence struct {
 var tabs = map[string]string{"help-hot": onQueues, "help-stranded": onQueues, "member-": onMembers,
 	"members-idle": onMembers, "members-alike": onMembers, "members-unsure": onMembers, "topic-": onSubscriptions}
 
-// say renders a sentence. The pairs are those of catalog.Values.
-func say(code string, pairs ...any) Sentence {
+// newSentence renders a sentence. The pairs are those of catalog.Values.
+func newSentence(code string, pairs ...any) Sentence {
 	s := Sentence{Code: code, Fields: catalog.Values(pairs...)}
 	for prefix, tab := range tabs {
 		if strings.HasPrefix(code, prefix) {
@@ -93,13 +95,13 @@ const (
 	helpNoConsumer = "help-no-consumer"
 )
 
-// namesMax bounds the names in a sentence.
-const namesMax = 3
+// maxNames limits the names in a sentence.
+const maxNames = 3
 
 // names joins the first few names and counts the rest.
 func names(all []string) string {
-	if len(all) <= namesMax+1 {
+	if len(all) <= maxNames+1 {
 		return strings.Join(all, ", ")
 	}
-	return strings.Join(all[:namesMax], ", ") + " +" + strconv.Itoa(len(all)-namesMax)
+	return strings.Join(all[:maxNames], ", ") + " +" + strconv.Itoa(len(all)-maxNames)
 }

@@ -9,40 +9,40 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A Look is a snapshot of everything that is known about a consumer group.
-type Look struct {
+// A Snapshot holds everything that is known about a consumer group.
+type Snapshot struct {
 	Group                           inspect.Group
 	Work                            trail.GroupWork
 	NoTrail                         string // why Work is missing, or empty
 	TrailOff                        bool   // Work is missing because no trail is recorded
 	FromMicros, ToMicros, NowMicros int64
 	StepMicros                      int64
-	Asked                           map[string]Asked // by client ID: what members said of themselves
-	NotAsked                        string           // why the consumers may not be queried, or empty
-	DeletesAt                       int64            // ms: when retention takes the oldest unread message; 0: not known
-	HotKey                          HotKey           // of the queue that a hot-queue finding names
-	// Priorities are the topics with priorities in which messages wait, with their order.
+	Asked                           map[string]SelfReport // the consumers' own reports, by client ID
+	NotAsked                        string                // why the consumers may not be queried, or empty
+	DeletesAt                       int64                 // when retention deletes the oldest unread message, in ms; 0 if unknown
+	HotKey                          HotKey                // of the queue that a hot-queue finding names
+	// Priorities maps each priority topic with a backlog to its priority order.
 	Priorities map[string]string
-	Silent     []Topic // that it subscribes to, and that are empty or missing
+	Silent     []Topic // subscribed topics that are empty or missing
 	Diagnosis  Diagnosis
 
-	known, pops bool // what shared found
+	known, pops bool // cached result of shared
 }
 
-// Asked is what a member answered when it was asked for its state.
-type Asked struct {
+// A SelfReport is a consumer's response to a query for its state.
+type SelfReport struct {
 	AtMillis      int64
-	Failed        string   // why it did not answer; "": it did
-	Threads       int      // that consume; 0: not told
-	ConsumeMicros int64    // mean time for a message in its last minute; 0: not told
-	Stack         string   // of the threads that consume
-	Blocked       []string // threads that waited for a lock at the same place, twice
+	Failed        string   // why it did not respond, or empty
+	Threads       int      // number of consuming threads; 0 if not reported
+	ConsumeMicros int64    // mean time per message in the last minute; 0 if not reported
+	Stack         string   // stacks of the consuming threads
+	Blocked       []string // threads that waited for the same lock in two stack dumps
 	Pulls         []Pull
-	ClockMicros   int64 // how far its clock is ahead
+	ClockMicros   int64 // how far its clock is ahead of the broker's
 	ClockKnown    bool
 }
 
-// HotKey is the key that most messages of a queue have.
+// A HotKey is the most frequent message key in a queue.
 type HotKey struct {
 	Key   string
 	Share float64
@@ -51,37 +51,37 @@ type HotKey struct {
 const (
 	broadcasting = "BROADCASTING"
 	popping      = "CONSUME_POP"
-	byGRPC       = "grpc" // protocol of clients that all pop
+	byGRPC       = "grpc" // all gRPC consumers use pop
 )
 
 // Current reports whether the range reaches the present, so that the brokers' state belongs to its end.
-func (l *Look) Current() bool { return l.NowMicros-l.ToMicros < 60*second }
+func (l *Snapshot) Current() bool { return l.NowMicros-l.ToMicros < 60*second }
 
 // noTrail returns the sentence with the given code prefix that explains why Work is missing.
-func (l *Look) noTrail(prefix string) Sentence {
+func (l *Snapshot) noTrail(prefix string) Sentence {
 	if l.TrailOff {
-		return say(prefix + "-trail-off")
+		return newSentence(prefix + "-trail-off")
 	}
-	return say(prefix+"-untold", "reason", l.NoTrail)
+	return newSentence(prefix+"-untold", "reason", l.NoTrail)
 }
 
 const second = int64(1_000_000)
 
-// shared says that members take messages from all queues instead of owning some: they pop. All clients of gRPC do;
-// remoting ones may do so because the broker tells them to, and say nothing of it.
-func (l *Look) shared() bool {
+// shared reports whether the consumers use pop, and so share all queues instead of owning some. All gRPC consumers do.
+// The broker can also switch remoting consumers to pop, which their heartbeats do not show.
+func (l *Snapshot) shared() bool {
 	if !l.known {
-		l.known, l.pops = true, l.sharing()
+		l.known, l.pops = true, l.detectPop()
 	}
 	return l.pops
 }
 
-func (l *Look) sharing() bool {
+func (l *Snapshot) detectPop() bool {
 	if l.Group.ConsumeType == popping {
 		return true
 	}
 	for i := range l.Group.Members {
-		if strings.Contains(l.Group.Members[i].Version, ".") { // gRPC's are like 5.1.4, those of remoting like V5_3_2
+		if strings.Contains(l.Group.Members[i].Version, ".") { // gRPC clients report 5.1.4, remoting clients V5_3_2
 			return true
 		}
 	}
@@ -97,9 +97,9 @@ func (l *Look) sharing() bool {
 	return len(online) == 0 && newest.Protocol == byGRPC || l.alternate()
 }
 
-// alternate says that members take in turn from the same queues. Owners change with a rebalance only, and take much in
-// between.
-func (l *Look) alternate() bool {
+// alternate reports whether remoting consumers take turns on the same queues, which indicates pop. With pull, the
+// owner changes only in a rebalance and receives many deliveries in between.
+func (l *Snapshot) alternate() bool {
 	last, turns, pulled := map[trail.QueueRef]string{}, 0, 0
 	for i := range l.Work.Deliveries {
 		d := &l.Work.Deliveries[i]
@@ -122,11 +122,11 @@ func refOf(q *inspect.GroupQueue) trail.QueueRef {
 	return trail.QueueRef{Broker: q.Broker, Topic: q.Topic, QueueID: q.QueueID}
 }
 
-// online are the client IDs of members, sorted, each once.
-func (l *Look) online() []string { return l.Group.ClientIDs() }
+// online returns the sorted, distinct client IDs of the online consumers.
+func (l *Snapshot) online() []string { return l.Group.ClientIDs() }
 
-// owners are who owns each queue now, as far as the broker's state says.
-func (l *Look) owners() map[trail.QueueRef]string {
+// owners returns the current owner of each queue, according to the brokers' state.
+func (l *Snapshot) owners() map[trail.QueueRef]string {
 	online, owners := l.online(), map[trail.QueueRef]string{}
 	if l.shared() {
 		return owners
@@ -141,10 +141,10 @@ func (l *Look) owners() map[trail.QueueRef]string {
 }
 
 // queuesOfTopic returns the largest number of queues among the group's topics. No more consumers than that have work.
-func (l *Look) queuesOfTopic() int {
+func (l *Snapshot) queuesOfTopic() int {
 	most, of := 0, map[string]int{}
 	for i := range l.Group.Queues {
-		if q := &l.Group.Queues[i]; !isRetry(q.Topic) && wanted(&l.Group, q.Topic) {
+		if q := &l.Group.Queues[i]; !isRetry(q.Topic) && subscribes(&l.Group, q.Topic) {
 			of[q.Topic]++
 			most = max(most, of[q.Topic])
 		}
@@ -152,8 +152,8 @@ func (l *Look) queuesOfTopic() int {
 	return most
 }
 
-// wanted reports whether the group subscribes to a topic. It may have offsets in topics that it no longer reads.
-func wanted(g *inspect.Group, topic string) bool {
+// subscribes reports whether the group subscribes to a topic. It may have offsets in topics that it no longer reads.
+func subscribes(g *inspect.Group, topic string) bool {
 	return len(g.Subscriptions) == 0 || slices.ContainsFunc(g.Subscriptions,
 		func(s inspect.Subscription) bool { return s.Topic == topic })
 }
@@ -163,14 +163,14 @@ func compareRefs(a, b trail.QueueRef) int {
 		cmp.Compare(a.QueueID, b.QueueID))
 }
 
-// Pull is when a member pulled a queue last, by its own clock.
+// A Pull is the time of a consumer's last pull from a queue, by the consumer's clock.
 type Pull struct {
 	Queue    trail.QueueRef
 	AtMillis int64
 }
 
-// ClockOf says how far a member's clock is ahead: both it and the broker know when it pulled a queue last. One of the
-// two may know a newer pull already, so the smallest difference counts.
+// ClockOf returns how far a consumer's clock is ahead of the broker's. Both record the time of the last pull from each
+// queue. Either may already have seen a newer pull, so the smallest difference is used.
 func ClockOf(g *inspect.Group, client string, pulls []Pull) (micros int64, known bool) {
 	for _, p := range pulls {
 		for i := range g.Queues {

@@ -18,7 +18,7 @@ type Scope struct {
 
 // Text summarizes the answer in a sentence.
 func (a *Answer) Text(l catalog.Locale, s Scope) string {
-	values := catalog.Values("set", "set-"+s.Set, "chosen", a.Chosen, "others", a.Others, "needed", MessagesMin)
+	values := catalog.Values("set", "set-"+s.Set, "chosen", a.Chosen, "others", a.Others, "needed", MinMessages)
 	code := "different"
 	switch {
 	case a.Chosen == 0 && s.Sampled && s.Set != SetDead && s.Set != SetRetried: // these two are never sampled

@@ -2,10 +2,10 @@ package groups
 
 import "github.com/contrailmq/contrail/broker/observe/inspect"
 
-// blockedMicros is how long an ordered queue may stand still, as the alarm's threshold says.
+// blockedMicros is how long an ordered queue may go without progress. It matches the alert's threshold.
 const blockedMicros = 60 * second
 
-// blocked says that the first message of an ordered queue keeps the others waiting.
+// blocked reports whether the first message of an ordered queue is holding up the others.
 func blocked(q *inspect.GroupQueue, now int64) bool {
 	return q.Head != nil && q.Head.Behind > 0 && now-q.Head.Since*1000 >= blockedMicros
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// WithRefusals puts refused requests among changes, newest first: who looks for a message that did not arrive finds
-// there why. They are no changes beside which a series begins to differ.
-func WithRefusals(all []Change, refused []trail.Event) []Change {
+// WithRejections merges rejected requests into the changes, newest first, because they explain why a message never
+// arrived. They are not candidates for Near.
+func WithRejections(all []Change, rejected []trail.Event) []Change {
 	all = slices.Clone(all)
-	for i := range refused {
-		c := one(trail.KindRefusal, &refused[i])
+	for i := range rejected {
+		c := newChange(trail.KindRefusal, &rejected[i])
 		if since, err := strconv.ParseInt(c.Detail[trail.DetailSince], 10, 64); err == nil {
 			c.AtMicros = since
 		}

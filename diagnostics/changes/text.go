@@ -51,7 +51,7 @@ func (c *Change) summary(l catalog.Locale) string {
 		if c.Count > 1 {
 			values["client"], values[detailClients] = "", cmp.Or(c.Detail[detailClients], Instance(c.Client))
 		}
-		if c.Count > namesMax {
+		if c.Count > maxNames {
 			values["more"] = "true"
 		}
 	case Subscription:
@@ -93,7 +93,7 @@ func (c *Change) Words(l catalog.Locale) string {
 }
 
 // Text describes the onset of a series. beside are the changes near it, and at formats a time.
-func (o *Onset) Text(l catalog.Locale, series string, beside []Change, at func(micros int64) string) string {
+func (o *Onset) Text(l catalog.Locale, series string, near []Change, at func(micros int64) string) string {
 	if o.Why != Clear {
 		return sentences.Text(l, "onset-"+o.Why, nil)
 	}
@@ -116,19 +116,19 @@ func (o *Onset) Text(l catalog.Locale, series string, beside []Change, at func(m
 		code = "onset-level"
 	}
 	text := sentences.Text(l, code, values)
-	if len(beside) == 0 {
-		return sentences.Text(l, "nothing-near", catalog.Values("text", text, "span", besideBefore))
+	if len(near) == 0 {
+		return sentences.Text(l, "nothing-near", catalog.Values("text", text, "span", nearWindow))
 	}
 	return text
 }
 
 // Words returns Text followed by the nearest change.
-func (o *Onset) Words(l catalog.Locale, series string, beside []Change, at func(micros int64) string) string {
-	text := o.Text(l, series, beside, at)
-	if len(beside) == 0 {
+func (o *Onset) Words(l catalog.Locale, series string, near []Change, at func(micros int64) string) string {
+	text := o.Text(l, series, near, at)
+	if len(near) == 0 {
 		return text
 	}
-	return text + " " + o.Distance(l, &beside[0]) + " " + beside[0].Words(l)
+	return text + " " + o.Distance(l, &near[0]) + " " + near[0].Words(l)
 }
 
 // Distance describes how long before the onset a change happened.
