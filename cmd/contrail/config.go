@@ -38,7 +38,7 @@ func checkConfig(out io.Writer, file string) error {
 		return fmt.Errorf("configuration %s:\n%s", file, strings.Join(warnings, "\n"))
 	}
 	changed := config.Differences(c, config.Default())
-	c.Own()
+	c.ApplyNodeEntry()
 	foreign := c.ProbeHosts()
 	if foreign != nil && c.Replication.On() { // not an error: the files of all nodes are often checked on one machine
 		fmt.Fprintf(out, "This file is for another machine:\n%v\n\n", foreign)
@@ -128,7 +128,7 @@ func describeBrokers(c *config.Config, say func(string, ...any)) error {
 		}
 		say("runs the broker group %s on %s, which clients dial as %s", c.Broker, c.Remoting.Listen, dialled)
 	}
-	if listen, dialled := c.GRPCAt(); listen != "" {
+	if listen, dialled := c.GRPCAddresses(); listen != "" {
 		say("accepts gRPC clients on %s, which they dial as %s", listen, dialled)
 	}
 	stored := "is on stable storage"

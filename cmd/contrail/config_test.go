@@ -37,7 +37,7 @@ func TestConfigCheck(t *testing.T) {
 
 	for text, want := range map[string]string{
 		"keepfor: 3d":               "did you mean log.keepFor?",
-		"log: {segmentBytes: 1MiB}": "log.segmentBytes: 1048576; from 33554432",
+		"log: {segmentBytes: 1MiB}": "log.segmentBytes 1048576: must be between 33554432",
 		"replication: {id: 1, keyFile: /none, nodes: [{id: 1, listen: '127.0.0.1:1', nameServer: '127.0.0.1:2', brokers: {b: '127.0.0.1:3'}}]}": "would not start on this machine: replication.keyFile",
 	} {
 		write(text)

@@ -21,7 +21,7 @@ func serveCommand() *cobra.Command {
 			if err := c.Check(); err != nil {
 				return err
 			}
-			c.Own()
+			c.ApplyNodeEntry()
 			return node.Serve(cmd.Context(), c)
 		},
 	}

@@ -283,9 +283,9 @@ func (c *checker) listMembers() {
 		if one.Faulted {
 			c.r.Faulted++
 		}
-		a, asked := c.l.Asked[m.ClientID]
+		a, asked := c.l.SelfReports[m.ClientID]
 		if !asked {
-			a.Failed = cmp.Or(c.l.NotAsked, "the consumer was not queried")
+			a.Failed = cmp.Or(c.l.NotQueried, "the consumer was not queried")
 		}
 		one.Blocked, one.Deadlock, one.Threads, one.NoResponse = a.Blocked, len(a.Blocked) > 0, a.Stack, a.Failed
 		if a.ClockKnown && abs(a.ClockMicros) >= maxClockSkew {

@@ -15,7 +15,7 @@ const maxClockSkew = 30 * second
 func (c *checker) threads() {
 	var ids []string
 	stacks, threads := 0, int64(0)
-	for id, a := range c.l.Asked {
+	for id, a := range c.l.SelfReports {
 		if a.Stack != "" {
 			stacks++
 		}
@@ -28,9 +28,9 @@ func (c *checker) threads() {
 	case len(ids) > 0:
 		c.add(ItemThreads, Problem, threads, onMembers, newSentence("check-blocked", "threads", threads, "members",
 			names(ids)), newSentence("next-blocked"), ids...)
-	case stacks == 0 && c.l.NotAsked != "":
-		c.unknown(ItemThreads, onMembers, "check-not-asked", "reason", c.l.NotAsked)
-	case c.l.Asked == nil:
+	case stacks == 0 && c.l.NotQueried != "":
+		c.unknown(ItemThreads, onMembers, "check-not-asked", "reason", c.l.NotQueried)
+	case c.l.SelfReports == nil:
 		c.unknown(ItemThreads, onMembers, "check-not-queried")
 	case stacks == 0:
 		c.unknown(ItemThreads, onMembers, "check-no-stacks")
@@ -196,7 +196,7 @@ func (c *checker) clients() {
 func (c *checker) clocks() {
 	var ids []string
 	known, worst := 0, int64(0)
-	for id, a := range c.l.Asked {
+	for id, a := range c.l.SelfReports {
 		if !a.ClockKnown {
 			continue
 		}
@@ -217,7 +217,7 @@ func (c *checker) clocks() {
 	case len(ids) > 0:
 		c.add(ItemClocks, Problem, abs(worst)/second, onMembers, newSentence(code, "members", names(ids), "time",
 			abs(worst)), newSentence("next-clock"), ids...)
-	case c.l.Asked == nil:
+	case c.l.SelfReports == nil:
 		c.unknown(ItemClocks, onMembers, "check-not-queried")
 	case known == 0:
 		c.unknown(ItemClocks, onMembers, "check-no-clock")

@@ -26,12 +26,12 @@ func TestCheck(t *testing.T) {
 		problems []string
 		unknown  []string
 	}{
-		{"a healthy group", func(l *Snapshot) { l.Asked = told }, nil, nil},
-		{"consumers were not queried", func(l *Snapshot) { l.NotAsked = "the console is read-only" }, nil,
+		{"a healthy group", func(l *Snapshot) { l.SelfReports = told }, nil, nil},
+		{"consumers were not queried", func(l *Snapshot) { l.NotQueried = "the console is read-only" }, nil,
 			[]string{ItemThreads, ItemClocks}},
-		{"no trail", func(l *Snapshot) { l.Asked, l.NoTrail = told, "the trail is disabled" }, nil,
+		{"no trail", func(l *Snapshot) { l.SelfReports, l.NoTrail = told, "the trail is disabled" }, nil,
 			[]string{ItemOwners, ItemLate, ItemHotQueue}},
-		{"no signals", func(l *Snapshot) { l.Asked, l.Diagnosis = told, Diagnosis{} }, nil,
+		{"no signals", func(l *Snapshot) { l.SelfReports, l.Diagnosis = told, Diagnosis{} }, nil,
 			[]string{ItemOwners, ItemLate, ItemSlow, ItemHotQueue, ItemFindings}},
 		{"no consumer is online", func(l *Snapshot) {
 			l.Group.Members, l.Group.Online = nil, false
@@ -46,11 +46,11 @@ func TestCheck(t *testing.T) {
 			m.Subscriptions = []inspect.Subscription{{Topic: "orders", Type: "TAG", Expression: "paid"}}
 			m.ConsumeType, m.Version = "CONSUME_ACTIVELY", "V4_9_4"
 			l.Group.Consistent, l.Group.SharedIDs = false, []string{"m1"}
-			l.Asked = map[string]SelfReport{"m3": {Stack: "x", Blocked: []string{"ConsumeMessageThread_1 at A.b"}},
+			l.SelfReports = map[string]SelfReport{"m3": {Stack: "x", Blocked: []string{"ConsumeMessageThread_1 at A.b"}},
 				"m2": {Stack: "x", ClockKnown: true, ClockMicros: -7200 * second}}
 		}, []string{ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads, ItemClocks}, nil},
 		{"a blocked head and idle members", func(l *Snapshot) {
-			l.Asked = told
+			l.SelfReports = told
 			l.spare(2)
 			l.Group.Queues[1].Head = &inspect.Head{Keys: "order-7", Client: "m1", Behind: 40,
 				Since: l.NowMicros/1000 - 90_000}

@@ -100,7 +100,7 @@ func measure(l *Snapshot) []Member {
 	for i := range l.Work.Reported {
 		t.reported(&l.Work.Reported[i])
 	}
-	for id, a := range l.Asked {
+	for id, a := range l.SelfReports {
 		if i, ok := t.at[id]; ok && a.Failed == "" {
 			t.list[i].Threads = a.Threads
 			if t.list[i].Processing.How == "" && a.ConsumeMicros > 0 {

@@ -17,8 +17,8 @@ type Snapshot struct {
 	TrailOff                        bool   // Work is missing because no trail is recorded
 	FromMicros, ToMicros, NowMicros int64
 	StepMicros                      int64
-	Asked                           map[string]SelfReport // the consumers' own reports, by client ID
-	NotAsked                        string                // why the consumers may not be queried, or empty
+	SelfReports                     map[string]SelfReport // the consumers' own reports, by client ID
+	NotQueried                      string                // why the consumers may not be queried, or empty
 	DeletesAt                       int64                 // when retention deletes the oldest unread message, in ms; 0 if unknown
 	HotKey                          HotKey                // of the queue that a hot-queue finding names
 	// Priorities maps each priority topic with a backlog to its priority order.

@@ -11,13 +11,13 @@ import (
 
 // A Topic is a subscribed topic that is empty or does not exist.
 type Topic struct {
-	Name          string
-	Missing       bool
-	LastStored    int64  // time of its newest message, in ms; 0 if unknown
-	SinceMicros   int64  // when it was created or deleted; 0 if unknown
-	Subscribed    int64  // when its first online subscriber connected, in ms
-	Twin          string // a topic with messages and almost the same name, or empty
-	TwinsMessages int64
+	Name            string
+	Missing         bool
+	LastStored      int64  // time of its newest message, in ms; 0 if unknown
+	SinceMicros     int64  // when it was created or deleted; 0 if unknown
+	Subscribed      int64  // when its first online subscriber connected, in ms
+	Similar         string // a topic with messages and almost the same name, or empty
+	SimilarMessages int64
 }
 
 // lite is the message type of lite topics, whose messages are not included in the topic's count.
@@ -40,8 +40,8 @@ func SilentTopics(g *inspect.Group, all []inspect.Topic) (silent []Topic) {
 		}
 		for k := range all {
 			other := &all[k]
-			if !other.System && other.Messages > t.TwinsMessages && journey.Nearly(s.Topic, other.Name) {
-				t.Twin, t.TwinsMessages = other.Name, other.Messages
+			if !other.System && other.Messages > t.SimilarMessages && journey.Nearly(s.Topic, other.Name) {
+				t.Similar, t.SimilarMessages = other.Name, other.Messages
 			}
 		}
 		t.Subscribed = subscribedSince(g, s.Topic)
@@ -94,8 +94,8 @@ func (t *Topic) describe(nowMicros int64) []Sentence {
 		code, since = "topic-never", t.SinceMicros
 	}
 	all := []Sentence{newSentence(code, "topic", t.Name, "time", nowMicros-since)}
-	if t.Twin != "" {
-		all = append(all, newSentence("topic-twin", "topic", t.Name, "other", t.Twin, "messages", t.TwinsMessages))
+	if t.Similar != "" {
+		all = append(all, newSentence("topic-twin", "topic", t.Name, "other", t.Similar, "messages", t.SimilarMessages))
 	}
 	return all
 }
@@ -103,7 +103,7 @@ func (t *Topic) describe(nowMicros int64) []Sentence {
 // silentNotes describes the empty and missing topics, starting with those whose name may be misspelled.
 func (l *Snapshot) silentNotes() (notes []Sentence) {
 	topics := slices.Clone(l.Silent)
-	slices.SortStableFunc(topics, func(a, b Topic) int { return cmp.Compare(b.TwinsMessages, a.TwinsMessages) })
+	slices.SortStableFunc(topics, func(a, b Topic) int { return cmp.Compare(b.SimilarMessages, a.SimilarMessages) })
 	for i := range topics[:min(len(topics), maxNames)] {
 		notes = append(notes, topics[i].describe(l.NowMicros)...)
 	}
@@ -117,7 +117,7 @@ func (c *checker) topics() {
 	var found, next Sentence
 	for i := range c.l.Silent {
 		t := &c.l.Silent[i]
-		if !t.Missing && t.Twin == "" {
+		if !t.Missing && t.Similar == "" {
 			continue
 		}
 		sentences := t.describe(c.l.NowMicros)

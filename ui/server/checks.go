@@ -107,7 +107,7 @@ func (s *checkService) check(c echo.Context, g inspect.Group, results map[string
 	defer done()
 	now := time.Now()
 	l := s.groups.groupSnapshot(ctx, g, now.Add(-checkSpan).UnixMicro(), now.UnixMicro())
-	l.Asked, l.NotAsked = results, skipReason
+	l.SelfReports, l.NotQueried = results, skipReason
 	r = groups.Check(l)
 	r.By = actor(c)
 	return r, nil

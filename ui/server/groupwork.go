@@ -64,7 +64,7 @@ func (s *groupService) groupWork(c echo.Context) error {
 	}
 	defer done()
 	l := s.groupSnapshot(ctx, g, from, to)
-	l.Asked = s.poller.cache.recent(&g)
+	l.SelfReports = s.poller.cache.recent(&g)
 	s.poller.pollConsumers(&g)
 	return writeJSON(c, s.workOf(ctx, l))
 }

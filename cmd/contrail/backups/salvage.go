@@ -33,7 +33,7 @@ func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			conf.Own()
+			conf.ApplyNodeEntry()
 			store, err := objects.Open(args[0], objects.S3{Endpoint: cmd.Flag("endpoint").Value.String()})
 			if err != nil {
 				return err

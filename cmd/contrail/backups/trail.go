@@ -27,7 +27,7 @@ const (
 // withTrail decides whether to restore the trail along with the log. If not, the trail is rebuilt
 // from the retained log.
 func (r *restorer) withTrail(without bool) {
-	r.conf.Own() // determines which nodes store the trail
+	r.conf.ApplyNodeEntry() // determines which nodes store the trail
 	r.until = clickhouse.Until{Micros: r.chosen.To, Positions: map[string]int64{}}
 	r.trail = !without && len(r.chosen.Trail) > 0 && r.conf.Trail.Engine == config.TrailEmbedded
 	if !r.trail && !without && r.conf.Trail.Engine != config.TrailOff {

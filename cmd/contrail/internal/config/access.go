@@ -21,16 +21,16 @@ func (c *Config) checkAccess() error {
 	mode, ok := AccessModes[a.Mode]
 	switch {
 	case !ok:
-		return fmt.Errorf("access.mode: %q; off, observe and enforce are possible", a.Mode)
+		return fmt.Errorf("invalid access.mode %q: must be off, observe or enforce", a.Mode)
 	case mode == access.Off:
 		return nil
 	case !c.Is(RoleBroker):
-		return fmt.Errorf("access.mode: %q; it needs broker among the roles of the process, whose log keeps the users",
+		return fmt.Errorf("access.mode %q requires the broker role, because users are stored in the broker's log",
 			a.Mode)
 	case c.Replication.On() && a.SecretFile == "":
-		return errors.New("access.secretFile: none; in a cluster it names a file with the first user's secret, the same on all nodes")
+		return errors.New("access.secretFile is required in a cluster: it holds the first user's secret, which must be the same on all nodes")
 	case c.Replication.On() && c.Replication.Key == "" && c.Replication.KeyFile == "":
-		return fmt.Errorf("access.mode: %q; it needs replication.key or keyFile, with which nodes prove who they are",
+		return fmt.Errorf("access.mode %q requires replication.key or keyFile, which nodes use to authenticate each other",
 			a.Mode)
 	}
 	return nil

@@ -65,7 +65,7 @@ func (v *threshold) UnmarshalYAML(n *yaml.Node) error {
 	}
 	d, err := parse.Duration(n.Value)
 	if err != nil {
-		return fmt.Errorf("%q is no threshold like 300, 5m or 85%%", n.Value)
+		return fmt.Errorf("%q is not a threshold such as 300, 5m or 85%%", n.Value)
 	}
 	*v = threshold(d.Seconds())
 	return nil
@@ -73,11 +73,11 @@ func (v *threshold) UnmarshalYAML(n *yaml.Node) error {
 
 // Receiver types and limits.
 const (
-	alertmanager    = "alertmanager"
-	Webhook         = "webhook"
-	receiversMax    = 16
-	alertHoldMax    = 24 * time.Hour
-	alertSecretFrom = 16 // in bytes
+	alertmanager   = "alertmanager"
+	Webhook        = "webhook"
+	maxReceivers   = 16
+	maxAlertHold   = 24 * time.Hour
+	minAlertSecret = 16 // in bytes
 )
 
 func defaultAlerts() Alerts {
@@ -86,16 +86,16 @@ func defaultAlerts() Alerts {
 
 // check validates the alert settings.
 func (c *Alerts) check() error {
-	if d := time.Duration(c.KeepFiring); d < 0 || d > alertHoldMax {
-		return fmt.Errorf("alerts.keepFiring: %v; from 0s to %v are possible", d, alertHoldMax)
+	if d := time.Duration(c.KeepFiring); d < 0 || d > maxAlertHold {
+		return fmt.Errorf("invalid alerts.keepFiring %v: must be between 0s and %v", d, maxAlertHold)
 	}
 	if u, err := url.Parse(c.PageURL); c.PageURL != "" &&
 		(err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "") {
-		return fmt.Errorf("alerts.pageURL: %q; possible is what the console's addresses begin with, like https://contrail.example:8080",
+		return fmt.Errorf("invalid alerts.pageURL %q: must be the console's base URL, such as https://contrail.example:8080",
 			c.PageURL)
 	}
-	if n := len(c.Receivers); n > receiversMax {
-		return fmt.Errorf("alerts.receivers: %d; up to %d are possible", n, receiversMax)
+	if n := len(c.Receivers); n > maxReceivers {
+		return fmt.Errorf("alerts.receivers has %d entries: the limit is %d", n, maxReceivers)
 	}
 	names := map[string]bool{}
 	for i := range c.Receivers {
@@ -104,7 +104,7 @@ func (c *Alerts) check() error {
 			return fmt.Errorf("alerts.receivers[%d].%w", i, err)
 		}
 		if names[r.shownName()] {
-			return fmt.Errorf("alerts.receivers[%d].name: %q is there twice; give each another name", i, r.shownName())
+			return fmt.Errorf("alerts.receivers[%d].name: %q is used twice; give each receiver a unique name", i, r.shownName())
 		}
 		names[r.shownName()] = true
 	}
@@ -119,7 +119,7 @@ func (c *Alerts) check() error {
 
 func (r *AlertReceiver) check() error {
 	if r.Type != alertmanager && r.Type != Webhook {
-		return fmt.Errorf("type: %q; possible are %s, %s", r.Type, alertmanager, Webhook)
+		return fmt.Errorf("type: %q must be %s or %s", r.Type, alertmanager, Webhook)
 	}
 	if _, err := notify.Address(r.URL); err != nil {
 		return fmt.Errorf("url: %w", err)
@@ -128,15 +128,15 @@ func (r *AlertReceiver) check() error {
 		return fmt.Errorf("language: %w", err)
 	}
 	if r.Type == alertmanager && r.Secret+r.SecretFile != "" {
-		return fmt.Errorf("secret: only what a %s gets is signed; use headers for a token", Webhook)
+		return fmt.Errorf("secret: only %s requests are signed; use headers to send a token", Webhook)
 	}
-	if r.Secret != "" && (r.SecretFile != "" || len(r.Secret) < alertSecretFrom) {
-		return fmt.Errorf("secret: %d bytes; possible are at least %d, here or in secretFile", len(r.Secret),
-			alertSecretFrom)
+	if r.Secret != "" && (r.SecretFile != "" || len(r.Secret) < minAlertSecret) {
+		return fmt.Errorf("secret: has %d bytes; set either secret or secretFile, with at least %d bytes", len(r.Secret),
+			minAlertSecret)
 	}
 	for name, value := range r.Headers {
 		if !isHeaderName(name) || strings.ContainsAny(value, "\r\n\x00") {
-			return fmt.Errorf("headers: %q; letters, digits, - and _ are possible in a name, and one line as its value",
+			return fmt.Errorf("headers: %q must have only letters, digits, - and _ in its name, and no line break in its value",
 				name)
 		}
 	}
@@ -156,20 +156,20 @@ func (r *AlertReceiver) shownName() string {
 func (r *AlertRule) check(id string) error {
 	c, ok := engine.CheckOf(id)
 	if !ok {
-		return fmt.Errorf("alerts.rules: %q; possible are %s", id, strings.Join(ruleNames(), ", "))
+		return fmt.Errorf("alerts.rules: unknown rule %q: must be one of %s", id, strings.Join(ruleNames(), ", "))
 	}
 	if t := r.Threshold; t != nil &&
 		(c.Unit == engine.UnitNone || math.IsNaN(float64(*t)) || *t < 0 || math.IsInf(float64(*t), 0) ||
 			c.Unit == engine.UnitShare && *t > 1) {
-		possible := map[string]string{engine.UnitNone: "none: it is so or it is not", engine.UnitShare: "0% to 100%",
-			engine.UnitSeconds: "a time from 0s on"}[c.Unit]
-		if possible == "" {
-			possible = "a number from 0 on (" + c.Unit + ")"
+		allowed := map[string]string{engine.UnitNone: "omitted, because the rule has no threshold", engine.UnitShare: "between 0% and 100%",
+			engine.UnitSeconds: "a duration of at least 0s"}[c.Unit]
+		if allowed == "" {
+			allowed = "a number of at least 0 (" + c.Unit + ")"
 		}
-		return fmt.Errorf("alerts.rules.%s.threshold: %v; possible is %s", id, *t, possible)
+		return fmt.Errorf("invalid alerts.rules.%s.threshold %v: must be %s", id, *t, allowed)
 	}
-	if h := r.Hold; h != nil && (*h < 0 || time.Duration(*h) > alertHoldMax) {
-		return fmt.Errorf("alerts.rules.%s.hold: %v; from 0s to %v are possible", id, time.Duration(*h), alertHoldMax)
+	if h := r.Hold; h != nil && (*h < 0 || time.Duration(*h) > maxAlertHold) {
+		return fmt.Errorf("invalid alerts.rules.%s.hold %v: must be between 0s and %v", id, time.Duration(*h), maxAlertHold)
 	}
 	return nil
 }
@@ -213,9 +213,9 @@ func (c *Alerts) OpenReceivers(cluster string, diagnose notify.Diagnoser) (all [
 				return nil, fmt.Errorf("alerts.receivers[%d].secretFile: %w", i, err)
 			}
 			o.Secret = []byte(secret)
-			if len(o.Secret) < alertSecretFrom {
-				return nil, fmt.Errorf("alerts.receivers[%d].secretFile: %d bytes; at least %d are possible", i,
-					len(o.Secret), alertSecretFrom)
+			if len(o.Secret) < minAlertSecret {
+				return nil, fmt.Errorf("alerts.receivers[%d].secretFile: the secret has %d bytes, but needs at least %d", i,
+					len(o.Secret), minAlertSecret)
 			}
 		}
 		var one engine.Receiver

@@ -170,39 +170,39 @@ func Load(path string) (Config, error) {
 func (c *Config) Check() error {
 	for _, r := range c.Roles {
 		if !slices.Contains([]string{RoleNamesrv, RoleBroker, RoleConsole}, r) {
-			return fmt.Errorf("roles: %q; possible are namesrv, broker, console", r)
+			return fmt.Errorf("invalid role %q: must be namesrv, broker or console", r)
 		}
 	}
 	if c.Dir == "" && c.Is(RoleBroker) {
 		return errors.New("dir: must not be empty")
 	}
 	if len(c.Roles) == 0 {
-		return errors.New("roles: none; possible are namesrv, broker, console")
+		return errors.New("roles: must list at least one of namesrv, broker and console")
 	}
 	if c.Is(RoleConsole) && !c.Is(RoleBroker) {
-		return errors.New("roles: console needs broker in the same process in this version")
+		return errors.New("roles: console requires broker in the same process")
 	}
 	if c.Log.Ack != "fdatasync" && c.Log.Ack != "page-cache" {
-		return fmt.Errorf("log.ack: %q; possible are fdatasync, page-cache", c.Log.Ack)
+		return fmt.Errorf("invalid log.ack %q: must be fdatasync or page-cache", c.Log.Ack)
 	}
 	if err := c.checkTelemetry(); err != nil {
 		return err
 	}
 	if n := c.Trail.MemoryBytes; n < 512<<20 {
-		return fmt.Errorf("trail.memoryBytes: %d; from %d are possible, merges of large parts fail with less", n,
+		return fmt.Errorf("invalid trail.memoryBytes %d: must be at least %d, or merges of large parts fail", n,
 			512<<20)
 	}
 	if n := c.Log.MaxMessage; n < 1<<10 || n > 15<<20 {
-		return fmt.Errorf("log.maxMessageBytes: %d; from %d to %d are possible", n, 1<<10, 15<<20)
+		return fmt.Errorf("invalid log.maxMessageBytes %d: must be between %d and %d", n, 1<<10, 15<<20)
 	}
 	if n := c.Log.PullMessages; n < 1 || n > service.PullMessagesMax {
-		return fmt.Errorf("log.pullMessages: %d; from 1 to %d are possible", n, service.PullMessagesMax)
+		return fmt.Errorf("invalid log.pullMessages %d: must be between 1 and %d", n, service.PullMessagesMax)
 	}
 	if n := c.Log.SegmentBytes; n < 32<<20 || n > 1<<30 {
-		return fmt.Errorf("log.segmentBytes: %d; from %d to %d are possible", n, 32<<20, 1<<30)
+		return fmt.Errorf("invalid log.segmentBytes %d: must be between %d and %d", n, 32<<20, 1<<30)
 	}
 	if t, g := c.Console.MetricsTopics, c.Console.MetricsGroups; t < 0 || g < 0 {
-		return fmt.Errorf("console.metricsTopics, console.metricsGroups: %d, %d; from 0 (all) on is possible", t, g)
+		return fmt.Errorf("console.metricsTopics (%d) and console.metricsGroups (%d) must not be negative; 0 means no limit", t, g)
 	}
 	if err := c.checkKeep(); err != nil {
 		return err
@@ -217,11 +217,11 @@ func (c *Config) Check() error {
 		return err
 	}
 	if c.Trail.Node != 0 && c.Replication.Node(c.Trail.Node) == nil {
-		return fmt.Errorf("trail.node: %d; replication.nodes has %v", c.Trail.Node, c.Replication.IDs())
+		return fmt.Errorf("invalid trail.node %d: must be one of replication.nodes %v", c.Trail.Node, c.Replication.IDs())
 	}
 	for name, v := range map[string]string{"cluster": c.Cluster, "broker": c.Broker, "node": c.Node} {
 		if v == "" || strings.ContainsAny(v, "/\\ \t\n\x00@") {
-			return fmt.Errorf("%s: %q; letters, digits, - and _ are possible", name, v)
+			return fmt.Errorf("invalid %s %q: use only letters, digits, - and _", name, v)
 		}
 	}
 	return errors.Join(c.checkListeners(), c.checkTrail())
@@ -231,11 +231,11 @@ func (c *Config) Check() error {
 func (c *Config) checkKeep() error {
 	for name, d := range map[string]Duration{"log.keepFor": c.Log.KeepFor, "trail.keepFor": c.Trail.KeepFor} {
 		if v := time.Duration(d); v < time.Minute {
-			return fmt.Errorf("%s: %v; from %v on is possible", name, v, time.Minute)
+			return fmt.Errorf("invalid %s %v: must be at least %v", name, v, time.Minute)
 		}
 	}
 	if n := c.Log.KeepBytes; n != 0 && n < 2*c.Log.SegmentBytes {
-		return fmt.Errorf("log.keepBytes: %d; 0 (no limit) or from %d on (two segments) are possible", n,
+		return fmt.Errorf("invalid log.keepBytes %d: must be 0 (no limit) or at least %d (two segments)", n,
 			2*c.Log.SegmentBytes)
 	}
 	return c.checkStore()
@@ -245,11 +245,11 @@ func (c *Config) checkStore() error {
 	l := &c.Log
 	switch {
 	case l.Store == "" && l.KeepLocal != 0:
-		return fmt.Errorf("log.keepLocalFor: %v; it needs log.store, where older messages go", time.Duration(l.KeepLocal))
+		return fmt.Errorf("log.keepLocalFor (%v) requires log.store, to which older messages are offloaded", time.Duration(l.KeepLocal))
 	case l.Store == "":
 		return nil
 	case l.KeepLocal != 0 && (time.Duration(l.KeepLocal) < time.Minute || l.KeepLocal > l.KeepFor):
-		return fmt.Errorf("log.keepLocalFor: %v; from %v to log.keepFor (%v) is possible", time.Duration(l.KeepLocal),
+		return fmt.Errorf("invalid log.keepLocalFor %v: must be between %v and log.keepFor (%v)", time.Duration(l.KeepLocal),
 			time.Minute, time.Duration(l.KeepFor))
 	}
 	_, err := objects.Open(l.Store, objects.S3{})
@@ -261,7 +261,7 @@ func (c *Config) checkStore() error {
 
 const keepLocalDefault = 24 * time.Hour
 
-// KeepLocalFor is how long messages stay on the disk when there is a log.store.
+// KeepLocalFor returns how long messages stay on the local disk if log.store is set.
 func (c *Config) KeepLocalFor() time.Duration {
 	if d := time.Duration(c.Log.KeepLocal); d != 0 {
 		return d
@@ -284,7 +284,7 @@ func (c *Config) ShipDir(broker string) string {
 
 // Advertised returns the address that clients should dial, and the same address with an IP, for use
 // in message IDs.
-func (c *Config) Advertised() (told string, at netip.AddrPort, err error) {
+func (c *Config) Advertised() (dial string, at netip.AddrPort, err error) {
 	if a := c.Remoting.Advertise; a != "" {
 		err := hostport.Check(a)
 		if err != nil {
@@ -313,7 +313,7 @@ func (c *Config) listening() (netip.AddrPort, error) {
 	return ap, nil
 }
 
-// OwnIP is the first address that is not loopback; loopback when there is none.
+// OwnIP returns this machine's first IPv4 address that is neither loopback nor link-local, or else 127.0.0.1.
 func OwnIP() netip.Addr {
 	addrs, _ := net.InterfaceAddrs()
 	for _, a := range addrs {
@@ -325,8 +325,8 @@ func OwnIP() netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 0, 0, 1})
 }
 
-// ToldNameServers returns the name server addresses that users should configure in their clients.
-func (c *Config) ToldNameServers(store netip.AddrPort) string {
+// ClientNameServers returns the name server addresses that users should configure in their clients.
+func (c *Config) ClientNameServers(store netip.AddrPort) string {
 	if c.Replication.On() {
 		var all []string
 		for _, n := range c.Replication.Nodes {

@@ -34,7 +34,6 @@ func read(t *testing.T, text string) (e example) {
 	return e
 }
 
-// TestDurations: all ways to write a span of time that people use give the same.
 func TestDurations(t *testing.T) {
 	for want, texts := range map[time.Duration][]string{
 		72 * time.Hour:   {"72h", "3d", "3 days", "3D", "2d24h", "72 Hours", "4320m", "'3d'", "2d 24h"},
@@ -43,7 +42,7 @@ func TestDurations(t *testing.T) {
 	} {
 		for _, text := range texts {
 			if got := read(t, "log: {keepFor: "+text+"}").Log.KeepFor; time.Duration(got) != want {
-				t.Errorf("%s is %v, expected %v", text, got, want)
+				t.Errorf("%s: got %v, want %v", text, got, want)
 			}
 		}
 	}
@@ -57,14 +56,14 @@ func TestSizes(t *testing.T) {
 	} {
 		for _, text := range texts {
 			if got := read(t, "log: {segmentBytes: "+text+"}").Log.Segment; int64(got) != want {
-				t.Errorf("%s is %d, expected %d", text, got, want)
+				t.Errorf("%s: got %d, want %d", text, got, want)
 			}
 		}
 	}
 }
 
-// TestFormsOfOneFile: byte order mark, Windows' line ends, settings by their full names and lists in one line.
-func TestFormsOfOneFile(t *testing.T) {
+// A byte order mark, Windows line endings, dotted names and one-line lists do not change the result.
+func TestEquivalentFiles(t *testing.T) {
 	for _, text := range []string{
 		"broker: b\nlog:\n  keepFor: 3d\nnameServer:\n  addresses: [a:1, b:2]\n",
 		"\uFEFFbroker: \"b\"\r\n\r\nlog: {keepFor: 72h}\r\nnameServer: {addresses: 'a:1;b:2'}\r\n",
@@ -79,32 +78,32 @@ func TestFormsOfOneFile(t *testing.T) {
 	}
 }
 
-// TestMistakesAreNamed with line, setting and what was probably meant.
-func TestMistakesAreNamed(t *testing.T) {
+// Errors give the line, the setting and the likely intended name.
+func TestReadErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"broker: b\nkeepfor: 3d":              "line 2: keepfor: no such setting, did you mean log.keepFor?",
 		"trail:\n  keep-for: 3d":              "line 2: trail.keep-for: no such setting, did you mean trail.keepFor?",
 		"logg: {keepFor: 3d}":                 "line 1: logg: no such setting, did you mean log?",
 		"log: {autoCreateTopics: true}":       "did you mean log.autoCreateTopic?",
 		"receivers: [{ur: x}]":                "receivers[0].ur: no such setting, did you mean receivers[].url?",
-		"colour: red":                         "colour: no such setting; docs/configuration.md lists all",
-		"log: {autoCreateTopic: maybe}":       `log.autoCreateTopic: "maybe"; true or false are possible`,
-		"log: {checksMax: many}":              `log.checksMax: "many"; a whole number is possible`,
-		"log: 5":                              `log: "5"; it is a group of settings, like log: {keepFor: …}`,
-		"broker: [a]":                         "broker: a list; one value is wanted",
-		"log: {keepFor: 3d}\nlog.keepFor: 4d": "line 2: log.keepFor is set twice, first in line 1",
-		"brokerName=broker-a":                 "RocketMQ's broker.conf is not understood",
-		"log:\n\tkeepFor: 3d":                 "begins with a tab",
+		"colour: red":                         "colour: no such setting; see docs/configuration.md",
+		"log: {autoCreateTopic: maybe}":       `log.autoCreateTopic: "maybe" must be true or false`,
+		"log: {checksMax: many}":              `log.checksMax: "many" must be an integer`,
+		"log: 5":                              `log: got "5", want a group of settings such as log: {keepFor: …}`,
+		"broker: [a]":                         "broker: got a list, want a single value",
+		"log: {keepFor: 3d}\nlog.keepFor: 4d": "line 2: log.keepFor is already set on line 1",
+		"brokerName=broker-a":                 "RocketMQ's broker.conf format is not supported",
+		"log:\n\tkeepFor: 3d":                 "indented with a tab",
 		"broker: a\n---\nbroker: b":           "second document",
 	} {
 		var e example
 		if err := Read([]byte(text), &e); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, expected %q", text, err, want)
+			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
 	var e example
 	err := Read([]byte("a: 1\nb: 2\nc: 3\nd: 4\ne: 5\nf: 6\ng: 7\nh: 8\ni: 9\nj: 10\nk: 11\nl: 12"), &e)
-	if lines := strings.Split(err.Error(), "\n"); len(lines) != errorsMax+1 || lines[errorsMax] != "and 2 more" {
+	if lines := strings.Split(err.Error(), "\n"); len(lines) != maxErrors+1 || lines[maxErrors] != "and 2 more" {
 		t.Errorf("twelve mistakes: %v", err)
 	}
 }
@@ -120,6 +119,6 @@ func TestDifferences(t *testing.T) {
 	}
 	if got, want := strings.Join(lines, "; "),
 		"log.keepFor 1m30s 72h; log.segmentBytes 64MiB 0; trail.key (not shown) "; got != want {
-		t.Errorf("%s, expected %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

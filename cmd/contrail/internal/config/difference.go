@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Setting is one value of a struct of settings.
+// A Setting is the name of a setting with its formatted value and default.
 type Setting struct{ Name, Value, Default string }
 
-// secrets are names of settings whose values are not shown.
+// secrets lists the settings whose values are never shown.
 var secrets = []string{"key", "secret", "headers"}
 
-// Differences are the settings of a in which it differs from b, which holds the defaults. Secrets are not repeated.
+// Differences returns the settings in which a differs from the defaults in b. Secrets are hidden.
 func Differences(a, b any) (all []Setting) {
 	var walk func(a, b reflect.Value, path string)
 	walk = func(a, b reflect.Value, path string) {
@@ -36,7 +36,7 @@ func Differences(a, b any) (all []Setting) {
 	return all
 }
 
-// text is a value in one line, as it may stand in a file.
+// text formats a value on one line.
 func text(v reflect.Value) string {
 	switch {
 	case v.Kind() == reflect.Pointer && v.IsNil(), v.Kind() == reflect.Map && v.Len() == 0, v.Kind() == reflect.Slice &&
@@ -46,7 +46,7 @@ func text(v reflect.Value) string {
 		return text(v.Elem())
 	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Struct, v.Kind() == reflect.Map &&
 		v.Type().Elem().Kind() == reflect.Struct:
-		return fmt.Sprintf("%d of them", v.Len())
+		return fmt.Sprintf("%d configured", v.Len())
 	case v.Kind() == reflect.Slice:
 		items := make([]string, v.Len())
 		for i := range items {

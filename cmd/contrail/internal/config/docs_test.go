@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// dotted is a setting's full name in backticks, with or without a value. transactions.* are all of a group, ID is the
-// name of an alarm.
+// dotted matches a setting's full name in backticks, with or without a value. transactions.* names a whole group, and
+// ID stands for the name of an alert rule.
 var dotted = regexp.MustCompile("`((?:(?:[a-z][A-Za-z]*(?:\\[\\])?|ID)\\.)+(?:[a-z][A-Za-z]*|\\*))(?:`|: )")
 
-// notSettings are other names with a dot: files, and an attribute of topics.
+// notSettings matches other dotted names: files and a topic attribute.
 var notSettings = regexp.MustCompile(`\.(md|json|ya?ml)$|^(message\.type|receipts\.key|admin\.secret|libchdb\.so)$`)
 
-// A page names no setting that there is not, and docs/configuration.md names them all.
+// The docs name only settings that exist, and docs/configuration.md names all of them.
 func TestSettingsInTheDocsExist(t *testing.T) {
 	settings := names(reflect.TypeFor[Config]())
 	told := map[string]bool{}
@@ -45,15 +45,15 @@ func TestSettingsInTheDocsExist(t *testing.T) {
 			return strings.HasPrefix(s, name+".") || strings.HasPrefix(s, name+"[]")
 		})
 		if strings.Contains(name, ".") && !group && !told[name] {
-			t.Errorf("configuration.md does not tell %s", name)
+			t.Errorf("configuration.md does not mention %s", name)
 		}
 	}
 }
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// Examples can be copied. The one that begins with alerting is Prometheus's.
-func TestExamplesOfSettingsAreGood(t *testing.T) {
+// The YAML examples must load. The one that starts with "alerting" is for Prometheus.
+func TestDocExamplesLoad(t *testing.T) {
 	seen := 0
 	for _, page := range []string{"configuration.md", "monitoring.md"} {
 		b, err := os.ReadFile("../../../../docs/" + page)

@@ -10,68 +10,68 @@ import (
 	"github.com/contrailmq/contrail/broker/base/hostport"
 )
 
-// grpcConfig is the port of RocketMQ's 5.x clients; with several nodes replication.nodes[].grpc says where, listen is
-// not used, and advertise is what stands in front of all of them, if anything does.
+// grpcConfig configures the gRPC port for RocketMQ 5 clients. In a cluster, replication.nodes[].grpc replaces Listen,
+// and Advertise is the address of a load balancer in front of all nodes, if there is one.
 type grpcConfig struct {
-	Listen    string `yaml:"listen"`    // empty: no such port
-	Advertise string `yaml:"advertise"` // host:port that clients are told to dial; empty: found by itself
-	// PEM files; without them a certificate that nobody vouches for is made at the start
+	Listen    string `yaml:"listen"`    // empty disables gRPC
+	Advertise string `yaml:"advertise"` // host:port that clients dial; detected if empty
+	// Cert and Key are PEM files. Without them, the node generates a self-signed certificate when it starts.
 	Cert       string `yaml:"cert"`
 	Key        string `yaml:"key"`
-	TLS        string `yaml:"tls"`        // permissive, enforcing, disabled (RocketMQ's tls.server.mode)
-	Reflection bool   `yaml:"reflection"` // tells tools which calls there are
+	TLS        string `yaml:"tls"`        // permissive, enforcing or disabled, like RocketMQ's tls.server.mode
+	Reflection bool   `yaml:"reflection"` // enables gRPC server reflection
 
-	// What consumers may ask for: for how long a message is theirs, how long a receive waits, how many it gets.
+	// Limits on the invisible time, the long-polling time and the batch size that consumers may request.
 	InvisibleMin Duration `yaml:"invisibleMin"`
 	InvisibleMax Duration `yaml:"invisibleMax"`
 	PollMax      Duration `yaml:"pollMax"`
 	ReceiveMax   int32    `yaml:"receiveMax"`
 }
 
-// Bounds of what consumers may ask for.
+// Upper bounds for those limits.
 const (
-	invisibleMost = 365 * 24 * time.Hour
-	pollMost      = 2 * time.Minute
-	receiveMost   = 32
+	invisibleLimit = 365 * 24 * time.Hour
+	pollLimit      = 2 * time.Minute
+	receiveLimit   = 32
 )
 
 func (c *grpcConfig) checkConsuming() error {
 	least, most, poll := time.Duration(c.InvisibleMin), time.Duration(c.InvisibleMax), time.Duration(c.PollMax)
 	switch {
 	case least < 0 || least > most:
-		return fmt.Errorf("grpc.invisibleMin: %v; from 0s to invisibleMax (%v) are possible", least, most)
-	case most < time.Second || most > invisibleMost:
-		return fmt.Errorf("grpc.invisibleMax: %v; from 1s to 365d are possible", most)
-	case poll < time.Second || poll > pollMost:
-		return fmt.Errorf("grpc.pollMax: %v; from 1s to %v are possible", poll, pollMost)
-	case c.ReceiveMax < 1 || c.ReceiveMax > receiveMost:
-		return fmt.Errorf("grpc.receiveMax: %d; from 1 to %d are possible", c.ReceiveMax, receiveMost)
+		return fmt.Errorf("invalid grpc.invisibleMin %v: must be between 0s and invisibleMax (%v)", least, most)
+	case most < time.Second || most > invisibleLimit:
+		return fmt.Errorf("invalid grpc.invisibleMax %v: must be between 1s and 365d", most)
+	case poll < time.Second || poll > pollLimit:
+		return fmt.Errorf("invalid grpc.pollMax %v: must be between 1s and %v", poll, pollLimit)
+	case c.ReceiveMax < 1 || c.ReceiveMax > receiveLimit:
+		return fmt.Errorf("invalid grpc.receiveMax %d: must be between 1 and %d", c.ReceiveMax, receiveLimit)
 	}
 	return nil
 }
 
 const (
-	tlsPermissive = "permissive" // with TLS or without, as the client begins
+	tlsPermissive = "permissive" // accepts both TLS and plaintext
 	TLSEnforcing  = "enforcing"
 	TLSDisabled   = "disabled"
 )
 
 func checkTLS(field, mode string) error {
 	if mode != tlsPermissive && mode != TLSEnforcing && mode != TLSDisabled {
-		return fmt.Errorf("%s: %q; permissive, enforcing and disabled are possible", field, mode)
+		return fmt.Errorf("invalid %s %q: must be permissive, enforcing or disabled", field, mode)
 	}
 	return nil
 }
 
 func (c *grpcConfig) check() error {
 	if (c.Cert == "") != (c.Key == "") {
-		return fmt.Errorf("grpc: cert %q, key %q; both or none are possible", c.Cert, c.Key)
+		return fmt.Errorf("grpc.cert (%q) and grpc.key (%q) must be set together", c.Cert, c.Key)
 	}
 	if err := errors.Join(checkTLS("grpc.tls", c.TLS), c.checkConsuming()); err != nil {
 		return err
 	}
 	if c.TLS == TLSDisabled && c.Cert != "" {
-		return fmt.Errorf("grpc: tls is disabled, and cert is %q; possible are permissive and enforcing, or no cert",
+		return fmt.Errorf("grpc.cert is %q, but grpc.tls is disabled: enable TLS or remove the certificate",
 			c.Cert)
 	}
 	if c.Cert != "" {
@@ -90,8 +90,9 @@ func (c *grpcConfig) check() error {
 	return nil
 }
 
-// GRPCAt is where the port is opened, and what clients dial; "": nowhere.
-func (c *Config) GRPCAt() (listen, advertise string) {
+// GRPCAddresses returns the gRPC address to listen on and the one that clients dial. listen is empty if gRPC is
+// disabled.
+func (c *Config) GRPCAddresses() (listen, advertise string) {
 	if c.Replication.On() {
 		own := c.Replication.Node(c.Replication.ID).GRPC
 		return hostport.Listen(own), own

@@ -11,27 +11,27 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// timersConfig is about delayed and scheduled messages.
+// Timers configures delayed and scheduled messages.
 type Timers struct {
-	Levels   string   `yaml:"delayLevels"` // as RocketMQ's messageDelayLevel; empty: its 18
+	Levels   string   `yaml:"delayLevels"` // like RocketMQ's messageDelayLevel; empty selects its 18 levels
 	MaxDelay Duration `yaml:"maxDelay"`    // how far ahead a message may be scheduled
 
-	// other names of properties that schedule and cancel; absent: service.DefaultAliases
+	// Aliases maps other property names to those that schedule and cancel. The default is service.DefaultAliases.
 	Aliases map[string]string `yaml:"aliases"`
 }
 
 const (
-	levelsMax  = 64
-	aliasesMax = 16
+	maxLevels  = 64
+	maxAliases = 16
 )
 
 func (c *Timers) checkAliases() error {
-	if len(c.Aliases) > aliasesMax {
-		return fmt.Errorf("timers.aliases: %d names; up to %d are possible", len(c.Aliases), aliasesMax)
+	if len(c.Aliases) > maxAliases {
+		return fmt.Errorf("timers.aliases has %d names: the limit is %d", len(c.Aliases), maxAliases)
 	}
 	for name, is := range c.Aliases {
 		if name == "" || !slices.Contains(service.Aliased, is) {
-			return fmt.Errorf("timers.aliases: %q is %q; possible are %s", name, is,
+			return fmt.Errorf("timers.aliases: %q maps to %q, but must map to one of %s", name, is,
 				strings.Join(service.Aliased, ", "))
 		}
 	}
@@ -40,34 +40,34 @@ func (c *Timers) checkAliases() error {
 
 func (c *Timers) check() error {
 	if d := time.Duration(c.MaxDelay); d < time.Second || d > service.MaxDelayDefault {
-		return fmt.Errorf("timers.maxDelay: %v; from %v to %v are possible", d, time.Second, service.MaxDelayDefault)
+		return fmt.Errorf("invalid timers.maxDelay %v: must be between %v and %v", d, time.Second, service.MaxDelayDefault)
 	}
 	if err := c.checkAliases(); err != nil {
 		return err
 	}
 	levels, err := c.Delays()
-	if err == nil && len(levels) > levelsMax {
-		err = fmt.Errorf("timers.delayLevels: %d levels; up to %d are possible", len(levels), levelsMax)
+	if err == nil && len(levels) > maxLevels {
+		err = fmt.Errorf("timers.delayLevels has %d levels: the limit is %d", len(levels), maxLevels)
 	}
 	return err
 }
 
-// Delays reads RocketMQ's form: numbers with s, m, h or d behind them, a blank between two.
+// Delays parses the delay levels. As in RocketMQ, they are durations such as 10s or 2h, separated by spaces.
 func (c *Timers) Delays() (out []time.Duration, err error) {
 	for _, word := range strings.Fields(c.Levels) {
 		d, err := parse.Duration(word)
 		if err != nil || d < time.Millisecond || d > service.MaxDelayDefault {
-			return nil, fmt.Errorf("timers.delayLevels: %q is no delay like 10s, 5m, 2h or 1d of at most a year", word)
+			return nil, fmt.Errorf("timers.delayLevels: %q must be a duration between 1ms and one year, such as 10s, 5m, 2h or 1d", word)
 		}
 		out = append(out, d)
 	}
 	return out, nil
 }
 
-// transactionsConfig says when producers are asked about half messages that are undecided.
+// transactionsConfig configures when the broker asks producers about undecided half messages.
 type transactionsConfig struct {
 	Timeout   Duration `yaml:"timeout"`       // before the first check
-	Interval  Duration `yaml:"checkInterval"` // between two
+	Interval  Duration `yaml:"checkInterval"` // between checks
 	ChecksMax int32    `yaml:"checksMax"`     // then the message goes to TRANS_CHECK_MAX_TIME_TOPIC
 }
 
@@ -80,16 +80,16 @@ func (c *transactionsConfig) check() error {
 	for name, d := range map[string]Duration{"transactions.timeout": c.Timeout,
 		"transactions.checkInterval": c.Interval} {
 		if v := time.Duration(d); v < 100*time.Millisecond || v > 24*time.Hour {
-			return fmt.Errorf("%s: %v; from %v to %v are possible", name, v, 100*time.Millisecond, 24*time.Hour)
+			return fmt.Errorf("invalid %s %v: must be between %v and %v", name, v, 100*time.Millisecond, 24*time.Hour)
 		}
 	}
 	if n := c.ChecksMax; n < 1 || n > 1000 {
-		return fmt.Errorf("transactions.checksMax: %d; from 1 to 1000 are possible", n)
+		return fmt.Errorf("invalid transactions.checksMax %d: must be between 1 and 1000", n)
 	}
 	return nil
 }
 
-// Settings: what is older than the log keeps messages is given up.
+// Settings returns the broker's transaction settings. Half messages older than keepFor are discarded.
 func (c *transactionsConfig) Settings(keepFor Duration) txn.Settings {
 	millis := func(d Duration) int64 { return time.Duration(d).Milliseconds() }
 	return txn.Settings{TimeoutMillis: millis(c.Timeout), IntervalMillis: millis(c.Interval), ChecksMax: c.ChecksMax,

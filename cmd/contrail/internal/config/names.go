@@ -11,7 +11,7 @@ type field struct {
 	index []int
 }
 
-// fields are a struct's settings by the names in its yaml tags, those of embedded ones among them.
+// fields returns a struct's settings by their YAML names, including those of inlined structs.
 func fields(t reflect.Type) (all []field) {
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -29,7 +29,7 @@ func fields(t reflect.Type) (all []field) {
 	return all
 }
 
-// names are all settings of a struct; those of a list or of freely chosen names have [] or * in their paths.
+// names returns the dotted names of all settings in a struct. [] stands for a list element, and * for a map key.
 func names(t reflect.Type) (all []string) {
 	var walk func(t reflect.Type, path string)
 	walk = func(t reflect.Type, path string) {
@@ -55,18 +55,18 @@ func names(t reflect.Type) (all []string) {
 	return all
 }
 
-// typosMax is how many letters may differ.
-const typosMax = 2
+// maxTypos is the largest edit distance for a suggestion.
+const maxTypos = 2
 
-// nearest is the setting that somebody meant; "": nothing is near. Letter case, - and _ do not count, then a setting of
-// the same group wins, then the fewest wrong letters.
+// nearest returns the setting that was probably meant, or "" if none is close. It ignores case, - and _. The smallest
+// edit distance wins, and ties go to a setting in the same group.
 func nearest(name string, settings []string) string {
 	group, own := cut(name)
 	best, least := "", 1<<10
 	for _, s := range settings {
 		in, last := cut(s)
 		cost := 4 * distance(plain(own), plain(last))
-		if cost > 4*min(typosMax, (len(own)+1)/3) {
+		if cost > 4*min(maxTypos, (len(own)+1)/3) {
 			continue
 		}
 		if plain(in) != plain(group) {
@@ -88,7 +88,7 @@ var separators = strings.NewReplacer("-", "", "_", "", " ", "")
 
 func plain(name string) string { return strings.ToLower(separators.Replace(name)) }
 
-// distance is how many letters must be put in, taken out, changed or swapped with their neighbour.
+// distance returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent letters.
 func distance(a, b string) int {
 	rows := make([][]int, len(a)+1)
 	for i := range rows {

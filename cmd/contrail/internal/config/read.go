@@ -12,11 +12,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// errorsMax is how many mistakes of a file are told at once.
-const errorsMax = 10
+// maxErrors limits the errors that are reported for one file.
+const maxErrors = 10
 
-// Read puts the settings of a YAML file into a struct, over what is in it. A setting that the struct does not have is
-// an error, because it is a typing mistake.
+// Read decodes YAML into a struct, overriding the values that it already has. An unknown setting is an error, because
+// it is probably a typo.
 func Read(text []byte, into any) error { return new(reader).read(text, into) }
 
 func (r *reader) read(text []byte, into any) error {
@@ -31,42 +31,42 @@ func (r *reader) read(text []byte, into any) error {
 	}
 	root := file.Content[0]
 	r.settings, r.blank, r.given = names(reflect.TypeOf(into).Elem()), map[string]int{}, map[string]bool{}
-	r.settle(root)
+	r.expandDotted(root)
 	r.group(root, reflect.TypeOf(into).Elem(), "")
 	if d.Decode(new(yaml.Node)) == nil {
-		r.wrong(root, "there is a second document after ---, which nobody would read")
+		r.errorf(root, "the file has a second document after ---, which would be ignored")
 	}
-	if len(r.mistakes) > errorsMax {
-		r.mistakes = append(r.mistakes[:errorsMax], fmt.Errorf("and %d more", len(r.mistakes)-errorsMax))
+	if len(r.errs) > maxErrors {
+		r.errs = append(r.errs[:maxErrors], fmt.Errorf("and %d more", len(r.errs)-maxErrors))
 	}
-	if len(r.mistakes) > 0 {
-		return errors.Join(r.mistakes...)
+	if len(r.errs) > 0 {
+		return errors.Join(r.errs...)
 	}
 	return root.Decode(into)
 }
 
-// explain adds to YAML's own errors what people meet most.
+// explain adds a hint about tabs to a YAML syntax error.
 func explain(text []byte, err error) error {
 	message := strings.TrimPrefix(err.Error(), "yaml: ")
 	if bytes.Contains(text, []byte("\n\t")) || bytes.HasPrefix(text, []byte("\t")) {
-		message += "; a line begins with a tab, and YAML wants blanks there"
+		message += "; a line is indented with a tab, but YAML requires spaces"
 	}
 	return errors.New(message)
 }
 
 type reader struct {
-	settings []string // names of all there are
-	mistakes []error
+	settings []string // all valid names
+	errs     []error
 	blank    map[string]int  // line numbers of settings without a value
 	given    map[string]bool // settings with a value
 }
 
-func (r *reader) wrong(n *yaml.Node, format string, args ...any) {
-	r.mistakes = append(r.mistakes, fmt.Errorf("line %d: %s", n.Line, fmt.Sprintf(format, args...)))
+func (r *reader) errorf(n *yaml.Node, format string, args ...any) {
+	r.errs = append(r.errs, fmt.Errorf("line %d: %s", n.Line, fmt.Sprintf(format, args...)))
 }
 
-// settle moves settings that are written by their full names, log.keepFor: 3d, to where they belong.
-func (r *reader) settle(root *yaml.Node) {
+// expandDotted rewrites dotted names, such as log.keepFor: 3d, as nested mappings.
+func (r *reader) expandDotted(root *yaml.Node) {
 	if root.Kind != yaml.MappingNode {
 		return
 	}
@@ -107,7 +107,7 @@ func find(mapping *yaml.Node, name string) *yaml.Node {
 	return nil
 }
 
-// child is the group of settings with a name, made if it is not there.
+// child returns the nested mapping with a name, and creates it if necessary.
 func child(mapping *yaml.Node, name string, from *yaml.Node) *yaml.Node {
 	if old := find(mapping, name); old != nil && old.Kind == yaml.MappingNode {
 		return old
@@ -120,7 +120,7 @@ func child(mapping *yaml.Node, name string, from *yaml.Node) *yaml.Node {
 
 var unmarshaler = reflect.TypeFor[yaml.Unmarshaler]()
 
-// value checks that a node can be read as the type, and makes one of several forms of the same.
+// value checks that a node can be decoded as type t, and normalizes alternative forms.
 func (r *reader) value(n *yaml.Node, t reflect.Type, path string) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -142,7 +142,7 @@ func (r *reader) value(n *yaml.Node, t reflect.Type, path string) {
 		r.group(n, t, path)
 	case reflect.Map:
 		if n.Kind != yaml.MappingNode {
-			r.wrong(n, "%s: %s; names with values are wanted, like {name: value}", path, shown(n))
+			r.errorf(n, "%s: got %s, want a mapping such as {name: value}", path, shown(n))
 			return
 		}
 		for i := 0; i < len(n.Content); i += 2 {
@@ -156,7 +156,7 @@ func (r *reader) value(n *yaml.Node, t reflect.Type, path string) {
 }
 
 func (r *reader) list(n *yaml.Node, t reflect.Type, path string) {
-	if n.Kind == yaml.ScalarNode && t.Elem().Kind() != reflect.Struct { // as RocketMQ's namesrvAddr: a:9876;b:9876
+	if n.Kind == yaml.ScalarNode && t.Elem().Kind() != reflect.Struct { // like RocketMQ's namesrvAddr: a:9876;b:9876
 		items := strings.FieldsFunc(n.Value, func(c rune) bool { return c == ',' || c == ';' || c == ' ' })
 		line := n.Line
 		*n = yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Line: line}
@@ -165,7 +165,7 @@ func (r *reader) list(n *yaml.Node, t reflect.Type, path string) {
 		}
 	}
 	if n.Kind != yaml.SequenceNode {
-		r.wrong(n, "%s: %s; a list is wanted", path, shown(n))
+		r.errorf(n, "%s: got %s, want a list", path, shown(n))
 		return
 	}
 	for i, item := range n.Content {
@@ -175,7 +175,7 @@ func (r *reader) list(n *yaml.Node, t reflect.Type, path string) {
 
 func (r *reader) scalar(n *yaml.Node, t reflect.Type, path string) {
 	if n.Kind != yaml.ScalarNode {
-		r.wrong(n, "%s: %s; one value is wanted", path, shown(n))
+		r.errorf(n, "%s: got %s, want a single value", path, shown(n))
 		return
 	}
 	err := n.Decode(reflect.New(t).Interface())
@@ -183,50 +183,50 @@ func (r *reader) scalar(n *yaml.Node, t reflect.Type, path string) {
 		return
 	}
 	if reflect.PointerTo(t).Implements(unmarshaler) {
-		r.wrong(n, "%s: %v", path, err)
+		r.errorf(n, "%s: %v", path, err)
 		return
 	}
-	wanted := "a whole number is"
+	wanted := "an integer"
 	switch t.Kind() {
 	case reflect.Bool:
-		wanted = "true or false are"
+		wanted = "true or false"
 	case reflect.Float64:
-		wanted = "a number is"
+		wanted = "a number"
 	}
-	r.wrong(n, "%s: %q; %s possible", path, n.Value, wanted)
+	r.errorf(n, "%s: %q must be %s", path, n.Value, wanted)
 }
 
 func shown(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.MappingNode:
-		return "settings with names"
+		return "a mapping"
 	case yaml.SequenceNode:
 		return "a list"
 	}
 	return fmt.Sprintf("%q", n.Value)
 }
 
-// group checks that all settings of a mapping are there.
+// group checks each setting of a mapping against struct type t.
 func (r *reader) group(n *yaml.Node, t reflect.Type, path string) {
 	if n.Tag == "!!null" {
 		return
 	}
 	if n.Kind != yaml.MappingNode {
 		if path == "" {
-			r.wrong(n, "no settings in YAML, like log: {keepFor: 72h}; RocketMQ's broker.conf is not understood")
+			r.errorf(n, "expected YAML settings such as log: {keepFor: 72h}; RocketMQ's broker.conf format is not supported")
 			return
 		}
-		r.wrong(n, "%s: %s; it is a group of settings, like %s: {%s: …}", path, shown(n), path, fields(t)[0].name)
+		r.errorf(n, "%s: got %s, want a group of settings such as %s: {%s: …}", path, shown(n), path, fields(t)[0].name)
 		return
 	}
 	there := map[string]int{}
 	for i := 0; i < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		if key.Value == "<<" {
-			continue // YAML merges what stands behind it, which is checked where it is written
+			continue // a merged mapping is checked where it is defined
 		}
 		if line, twice := there[key.Value]; twice {
-			r.wrong(key, "%s is set twice, first in line %d", under(path, key.Value), line)
+			r.errorf(key, "%s is already set on line %d", under(path, key.Value), line)
 			continue
 		}
 		there[key.Value] = key.Line
@@ -243,10 +243,10 @@ func (r *reader) group(n *yaml.Node, t reflect.Type, path string) {
 func (r *reader) unknown(key *yaml.Node, path string) {
 	name := under(path, key.Value)
 	if meant := nearest(name, r.settings); meant != "" {
-		r.wrong(key, "%s: no such setting, did you mean %s?", name, meant)
+		r.errorf(key, "%s: no such setting, did you mean %s?", name, meant)
 		return
 	}
-	r.wrong(key, "%s: no such setting; docs/configuration.md lists all", name)
+	r.errorf(key, "%s: no such setting; see docs/configuration.md", name)
 }
 
 func under(path, name string) string {

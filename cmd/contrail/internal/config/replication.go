@@ -11,18 +11,16 @@ import (
 	"github.com/contrailmq/contrail/broker/base/hostport"
 )
 
-// Replication says which nodes form the cluster, the same on every one of them but for id. Each broker group has a
-// member on every node.
+// Replication lists the nodes of a cluster. It is the same on every node, except for ID.
 type Replication struct {
 	ID uint64 `yaml:"id"` // this node
-	// cluster key, which nodes prove to each other; may be empty on loopback only
+	// Key authenticates nodes to each other. It may be empty only on loopback.
 	Key     string            `yaml:"key"`
-	KeyFile string            `yaml:"keyFile"` // or a file that holds it
+	KeyFile string            `yaml:"keyFile"` // alternative to Key
 	Nodes   []ReplicationNode `yaml:"nodes"`
-	// which node shall lead a broker group when it can; by default they are spread
+	// Leaders maps broker groups to their preferred leaders. By default, leaders are spread over the nodes.
 	Leaders map[string]uint64 `yaml:"leaders"`
-	// Founders are the nodes with which the cluster began; the others join broker groups by a change of members.
-	// Absent: all.
+	// Founders lists the cluster's initial members, by default all nodes. The others are added by membership changes.
 	Founders []uint64 `yaml:"founders"`
 
 	loadedKey []byte // see LoadKey
@@ -30,19 +28,19 @@ type Replication struct {
 
 type ReplicationNode struct {
 	ID         uint64 `yaml:"id"`
-	Name       string `yaml:"name"`       // its `node`, for the trail; by default node-ID
-	Listen     string `yaml:"listen"`     // ip:port or name:port for the other nodes
-	NameServer string `yaml:"nameServer"` // likewise
-	// host:port that gRPC clients dial; absent: this node has no such port
+	Name       string `yaml:"name"`       // its name in the trail; node-ID by default
+	Listen     string `yaml:"listen"`     // host:port for traffic between nodes
+	NameServer string `yaml:"nameServer"` // host:port of its name server
+	// GRPC is the host:port that gRPC clients dial. Empty disables gRPC on this node.
 	GRPC    string            `yaml:"grpc"`
-	Brokers map[string]string `yaml:"brokers"` // broker group: ip:port or name:port that clients dial
+	Brokers map[string]string `yaml:"brokers"` // host:port that clients dial, by broker group
 }
 
-const nodesMax = 9
+const maxNodes = 9
 
 func (r *Replication) On() bool { return len(r.Nodes) > 0 }
 
-// Node gives a node's entry, or nil.
+// Node returns a node's entry, or nil.
 func (r *Replication) Node(id uint64) *ReplicationNode {
 	for i := range r.Nodes {
 		if r.Nodes[i].ID == id {
@@ -52,7 +50,7 @@ func (r *Replication) Node(id uint64) *ReplicationNode {
 	return nil
 }
 
-// Groups are the broker groups by name.
+// Groups returns the sorted names of the broker groups.
 func (r *Replication) Groups() []string {
 	var names []string
 	for name := range r.Nodes[0].Brokers {
@@ -62,7 +60,7 @@ func (r *Replication) Groups() []string {
 	return names
 }
 
-// InitialMembers are the members of every broker group at its very first start.
+// InitialMembers returns the nodes on which every broker group is first created.
 func (r *Replication) InitialMembers() []uint64 {
 	if len(r.Founders) == 0 {
 		return r.IDs()
@@ -80,7 +78,7 @@ func (r *Replication) IDs() (ids []uint64) {
 	return ids
 }
 
-// Preferred is the node that shall lead a group.
+// Preferred returns the preferred leader of a broker group.
 func (r *Replication) Preferred(group string) uint64 {
 	if id, ok := r.Leaders[group]; ok {
 		return id
@@ -115,24 +113,23 @@ func (r *Replication) ClusterKey() ([]byte, error) {
 	return []byte(key), nil
 }
 
-// check names the field, its value and what is possible.
 func (r *Replication) check() error {
 	if !r.On() {
 		return nil
 	}
-	if n := len(r.Nodes); n > nodesMax {
-		return fmt.Errorf("replication.nodes: %d; at most %d are possible", n, nodesMax)
+	if n := len(r.Nodes); n > maxNodes {
+		return fmt.Errorf("replication.nodes has %d nodes: the limit is %d", n, maxNodes)
 	}
 	if r.Node(r.ID) == nil {
-		return fmt.Errorf("replication.id: %d; replication.nodes has %v", r.ID, r.IDs())
+		return fmt.Errorf("invalid replication.id %d: must be one of replication.nodes %v", r.ID, r.IDs())
 	}
 	if r.Key != "" && r.KeyFile != "" {
-		return errors.New("replication: key and keyFile are both set; one is possible")
+		return errors.New("set either replication.key or replication.keyFile, not both")
 	}
 	seen := map[uint64]bool{}
 	for _, n := range r.Nodes {
 		if n.ID == 0 || seen[n.ID] {
-			return fmt.Errorf("replication.nodes: id %d; each node has another one, from 1 on", n.ID)
+			return fmt.Errorf("replication.nodes: invalid id %d: must be unique and at least 1", n.ID)
 		}
 		seen[n.ID] = true
 		if err := r.checkNode(&n); err != nil {
@@ -141,12 +138,12 @@ func (r *Replication) check() error {
 	}
 	for _, id := range r.Founders {
 		if r.Node(id) == nil {
-			return fmt.Errorf("replication.founders: %d; replication.nodes has %v", id, r.IDs())
+			return fmt.Errorf("replication.founders: node %d is not one of replication.nodes %v", id, r.IDs())
 		}
 	}
 	for group, id := range r.Leaders {
 		if r.Node(id) == nil || !slices.Contains(r.Groups(), group) {
-			return fmt.Errorf("replication.leaders: %s: %d; possible are groups %v on nodes %v", group, id, r.Groups(),
+			return fmt.Errorf("replication.leaders: invalid entry %s: %d: the broker groups are %v and the nodes are %v", group, id, r.Groups(),
 				r.IDs())
 		}
 	}
@@ -155,16 +152,16 @@ func (r *Replication) check() error {
 
 func (r *Replication) checkNode(n *ReplicationNode) error {
 	if len(n.Brokers) == 0 {
-		return fmt.Errorf("replication.nodes: node %d has no brokers; each broker group has a member on every node",
+		return fmt.Errorf("replication.nodes: node %d has no brokers; every node must list all broker groups",
 			n.ID)
 	}
 	for _, group := range r.Groups() {
 		if _, ok := n.Brokers[group]; !ok || len(n.Brokers) != len(r.Groups()) {
-			return fmt.Errorf("replication.nodes: node %d has other broker groups than node %d; each has a member on every node",
+			return fmt.Errorf("replication.nodes: nodes %d and %d list different broker groups; every node must list all of them",
 				n.ID, r.Nodes[0].ID)
 		}
 		if strings.ContainsAny(group, "/\\ \t\n\x00@") || group == "" {
-			return fmt.Errorf("replication.nodes: broker group %q; letters, digits, - and _ are possible", group)
+			return fmt.Errorf("replication.nodes: invalid broker group %q: use only letters, digits, - and _", group)
 		}
 	}
 	addrs := map[string]string{"listen": n.Listen, "nameServer": n.NameServer}
@@ -184,7 +181,7 @@ func (r *Replication) checkNode(n *ReplicationNode) error {
 	return nil
 }
 
-// NodeName is what the trail calls a node.
+// NodeName returns a node's name in the trail.
 func (r *Replication) NodeName(id uint64) string {
 	if n := r.Node(id); n != nil && n.Name != "" {
 		return n.Name
@@ -192,7 +189,7 @@ func (r *Replication) NodeName(id uint64) string {
 	return fmt.Sprintf("node-%d", id)
 }
 
-// TrailNode is the node whose embedded engine keeps the trail; 0 where there are no others.
+// TrailNode returns the node whose embedded engine stores the trail, or 0 on a single node.
 func (c *Config) TrailNode() uint64 {
 	if c.Trail.Node != 0 || !c.Replication.On() {
 		return c.Trail.Node
@@ -200,8 +197,8 @@ func (c *Config) TrailNode() uint64 {
 	return c.Replication.InitialMembers()[0]
 }
 
-// Own sets what replication says of this node.
-func (c *Config) Own() {
+// ApplyNodeEntry derives this node's name and its name server and trail settings from replication.nodes.
+func (c *Config) ApplyNodeEntry() {
 	r := &c.Replication
 	if !r.On() {
 		return

@@ -12,30 +12,29 @@ import (
 
 // receiver is an OpenTelemetry receiver.
 type receiver struct {
-	Endpoint string            `yaml:"endpoint"` // http(s)://host:port; empty: nothing is sent
+	Endpoint string            `yaml:"endpoint"` // http(s)://host:port; empty disables the export
 	Protocol string            `yaml:"protocol"` // grpc or http
-	Headers  map[string]string `yaml:"headers"`  // of each request; they may be secret, so they are never told
+	Headers  map[string]string `yaml:"headers"`  // added to each request; never logged
 }
 
-// trailReceiver gets a sample of the messages' spans.
+// A trailReceiver receives spans for a sample of the messages.
 type trailReceiver struct {
 	receiver `yaml:",inline"`
-	Sample   float64 `yaml:"sample"` // of messages, 0 to 1
+	Sample   float64 `yaml:"sample"` // share of the messages, from 0 to 1
 }
 
 const sampleDefault = 0.01
 
-// check names the field, its value and what is possible.
 func (r *receiver) check(field string) error {
 	if r.Protocol != telemetry.ProtocolGRPC && r.Protocol != telemetry.ProtocolHTTP {
-		return fmt.Errorf("%s.protocol: %q; possible are grpc, http", field, r.Protocol)
+		return fmt.Errorf("invalid %s.protocol %q: must be grpc or http", field, r.Protocol)
 	}
 	for name := range r.Headers {
 		if !isHeaderName(name) {
-			return fmt.Errorf("%s.headers: %q; letters, digits, - and _ are possible in a name", field, name)
+			return fmt.Errorf("%s.headers: invalid name %q: use only letters, digits, - and _", field, name)
 		}
 		if strings.ContainsAny(r.Headers[name], "\r\n\x00") {
-			return fmt.Errorf("%s.headers.%s: the value has a line break; one line is possible", field, name)
+			return fmt.Errorf("%s.headers.%s: the value must not contain a line break", field, name)
 		}
 	}
 	if r.Endpoint == "" {
@@ -58,16 +57,16 @@ func (c *Config) checkTelemetry() error {
 	if err := errors.Join(c.Telemetry.check("telemetry"), t.check("trail.otlp")); err != nil {
 		return err
 	}
-	if !(t.Sample >= 0 && t.Sample <= 1) { // NaN is neither
-		return fmt.Errorf("trail.otlp.sample: %v; from 0 to 1 are possible", t.Sample)
+	if !(t.Sample >= 0 && t.Sample <= 1) { // also rejects NaN
+		return fmt.Errorf("invalid trail.otlp.sample %v: must be between 0 and 1", t.Sample)
 	}
 	if t.Endpoint != "" && c.Trail.Engine == TrailOff {
-		return errors.New("trail.otlp.endpoint: the spans are made of the trail, and trail.engine is off; possible are another engine or no endpoint")
+		return errors.New("trail.otlp.endpoint requires the trail, but trail.engine is off")
 	}
 	return nil
 }
 
-// checkTraceURL refuses what would be no link to a trace.
+// checkTraceURL validates console.traceURL.
 func checkTraceURL(text string) error {
 	const id = server.TracePlaceholder
 	if text == "" {
@@ -75,7 +74,7 @@ func checkTraceURL(text string) error {
 	}
 	u, err := url.Parse(strings.ReplaceAll(text, id, "0"))
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || !strings.Contains(text, id) {
-		return fmt.Errorf("console.traceURL: %q; possible is an address with %s in it, like https://jaeger.example/trace/%s",
+		return fmt.Errorf("invalid console.traceURL %q: must be a URL that contains %s, such as https://jaeger.example/trace/%s",
 			text, id, id)
 	}
 	return nil

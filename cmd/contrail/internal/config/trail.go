@@ -15,18 +15,18 @@ import (
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 )
 
-// What trail.engine may be besides an address.
+// Values of trail.engine other than an address.
 const (
 	TrailOff      = "off"
 	TrailEmbedded = "embedded"
 )
 
-// clickhouseURL is what comes before the hosts, the hosts, and what comes behind them.
+// clickhouseURL splits a URL into the part before the hosts, the hosts, and the rest.
 var clickhouseURL = regexp.MustCompile(`^(clickhouse://(?:[^/?#]*@)?)([^/?#@]+)(.*)$`)
 
-// ClickHouseAddress reads clickhouse://user:password@host:port/database?cluster=…&secure=true; the port is that of the
-// HTTP interface. Replicas of a cluster are separated by commas: host:port,host:port. Errors do not repeat the text: it
-// may hold a password.
+// ClickHouseAddress parses clickhouse://user:password@host:port/database?cluster=…&secure=true. The port is that of
+// the HTTP interface. The replicas of a cluster are separated by commas: host:port,host:port. Errors never quote the
+// whole URL, because it may contain a password.
 func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 	parts := clickhouseURL.FindStringSubmatch(text)
 	if parts == nil {
@@ -49,7 +49,7 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 	}
 	o.Addr = parts[2]
 	if strings.Contains(o.Addr, ",") && o.Cluster == "" {
-		return o, fmt.Errorf("trail.engine: %s are several servers; they must be replicas of one cluster, named by ?cluster=",
+		return o, fmt.Errorf("trail.engine: %s lists several servers; they must be replicas of one cluster, named with ?cluster=",
 			o.Addr)
 	}
 	return o, nil
@@ -71,7 +71,7 @@ func (c *Config) checkTrail() (err error) {
 	return o.Check()
 }
 
-var errNoClickhouse = errors.New("trail.engine: no address; possible are embedded, off, " +
+var errNoClickhouse = errors.New("invalid trail.engine: must be embedded, off or " +
 	"clickhouse://user:password@host:port/database")
 
 // TrailNodes returns the nodes whose embedded engines keep the trail, trail.node first. A single node is node 0.

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 )
 
-// Duration is a span of time: 72h, 3d, 1d12h, 90 minutes.
+// A Duration is a length of time, written as 72h, 3d, 1d12h or 90 minutes.
 type Duration time.Duration
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -27,8 +27,8 @@ func (d Duration) String() string {
 	return v.String()
 }
 
-// Size is a number of bytes: 134217728, 128MiB, 128m. As everywhere, MB is 1,000,000 bytes and MiB 1,048,576; a single
-// letter is Java's, the larger one.
+// A Size is a number of bytes, written as 134217728, 128MiB or 128m. MB is 1,000,000 bytes and MiB is 1,048,576. As in
+// Java, a single letter means the binary unit.
 type Size int64
 
 // UnmarshalYAML implements yaml.Unmarshaler.

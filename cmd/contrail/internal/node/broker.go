@@ -131,7 +131,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		DelayLevels: levels, MaxDelay: time.Duration(c.Timers.MaxDelay), Aliases: c.Timers.Aliases,
 		Transactions: c.Transactions.Settings(c.Log.KeepFor), Priorities: c.Priorities.Settings(),
 		Cluster: c.Cluster, Broker: b.name, NodeID: c.Node, Version: Version, Roles: c.Roles,
-		NameServer: c.ToldNameServers(b.store),
+		NameServer: c.ClientNameServers(b.store),
 		StoreHost:  b.store, FS: vfs.OS{}, Dir: filepath.Join(b.dir, "log"), SegmentBytes: int64(c.Log.SegmentBytes),
 		Durable:      c.Log.Ack == "fdatasync",
 		RetentionAge: time.Duration(c.Log.KeepFor), RetentionBytes: int64(c.Log.KeepBytes),

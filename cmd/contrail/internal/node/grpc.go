@@ -30,7 +30,7 @@ import (
 )
 
 func (n *node) startGRPC() error {
-	listen, advertise := n.conf.GRPCAt()
+	listen, advertise := n.conf.GRPCAddresses()
 	if listen == "" {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (n *node) grpcOthers() (all []string) {
 func (n *node) grpcLeader(b *broker) func() (string, bool) {
 	r := &n.conf.Replication
 	if !r.On() {
-		_, own := n.conf.GRPCAt()
+		_, own := n.conf.GRPCAddresses()
 		return func() (string, bool) { return own, own != "" }
 	}
 	return func() (string, bool) {
@@ -156,7 +156,7 @@ func (n *node) keyPair() (tls.Certificate, error) {
 		}
 		return pair, err
 	}
-	_, advertise := n.conf.GRPCAt()
+	_, advertise := n.conf.GRPCAddresses()
 	host, _, _ := net.SplitHostPort(advertise)
 	return selfSigned(host)
 }

@@ -102,7 +102,7 @@ func Serve(ctx context.Context, c config.Config) error {
 // tellReady logs the addresses that a new user needs.
 func (n *node) tellReady() {
 	if n.conf.Is(config.RoleBroker) {
-		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ToldNameServers(n.home().store),
+		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.home().store),
 			"page", n.page, "data", n.conf.Dir)
 	}
 }
