@@ -14,11 +14,10 @@ import (
 
 const module = "github.com/contrailmq/contrail/"
 
-// rooms are the folders below broker/, from the ground up. A package imports its own room and those below it; Go itself
-// keeps the packages of a room from importing each other in circles.
-var rooms = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "simulation"}
+// layers lists the directories below broker/, lowest first. A package may import its own layer and those below it.
+var layers = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "simulation"}
 
-// allowed says which of our packages each part may import besides its own; nothing imports cmd.
+// allowed lists the import prefixes that each top-level directory may use.
 var allowed = map[string][]string{
 	"broker":      {"broker/"},
 	"tracing":     {"tracing/", "broker/base/", "broker/storage/", "broker/state/entry", "broker/state/message"},
@@ -32,8 +31,8 @@ var allowed = map[string][]string{
 	"test": {"test/", "broker/"},
 }
 
-// TestImportsGoDown reads every import of the repository.
-func TestImportsGoDown(t *testing.T) {
+// TestImportRules checks every import in the repository.
+func TestImportRules(t *testing.T) {
 	seen := 0
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -71,38 +70,40 @@ func checkImports(t *testing.T, path string) {
 		if !permitted(part, to, strings.HasSuffix(path, "_test.go")) {
 			t.Errorf("%s imports %s: %s may import %v", path, to, part, allowed[part])
 		}
-		if part == "broker" && room(to) > room(own) {
-			t.Errorf("%s imports %s: imports go down: %v", path, to, rooms)
+		if part == "broker" && layer(to) > layer(own) {
+			t.Errorf("%s imports %s from a higher layer; the order is %v", path, to, layers)
 		}
 	}
 }
 
-// room is how high above the ground a package of the broker is; one in no room may be imported by nobody.
-func room(pkg string) int {
+// layer returns the index of a broker package's layer. A package outside all layers ranks highest, so no layer may
+// import it.
+func layer(pkg string) int {
 	name, _, _ := strings.Cut(strings.TrimPrefix(pkg, "broker/"), "/")
-	if i := slices.Index(rooms, name); i >= 0 {
+	if i := slices.Index(layers, name); i >= 0 {
 		return i
 	}
-	return len(rooms)
+	return len(layers)
 }
 
-// TestTheBrokerHasItsRoomsOnly, so that ls shows the architecture.
-func TestTheBrokerHasItsRoomsOnly(t *testing.T) {
+// TestBrokerLayers checks that broker/ contains exactly the layers, so that its listing shows the architecture.
+func TestBrokerLayers(t *testing.T) {
 	entries, err := os.ReadDir("broker")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if !slices.Contains(rooms, e.Name()) {
-			t.Errorf("broker/%s is none of %v", e.Name(), rooms)
+		if !slices.Contains(layers, e.Name()) {
+			t.Errorf("broker/%s is not one of %v", e.Name(), layers)
 		}
 	}
-	if len(entries) != len(rooms) {
-		t.Errorf("broker/ has %d folders of %d", len(entries), len(rooms))
+	if len(entries) != len(layers) {
+		t.Errorf("broker/ has %d entries, want %d", len(entries), len(layers))
 	}
 }
 
-// permitted: tests of tracing may build a broker to read a real log.
+// permitted reports whether part may import a package. Tests in tracing may also import the broker, to read a real
+// log.
 func permitted(part, to string, test bool) bool {
 	if test && part == "tracing" && strings.HasPrefix(to, "broker/") {
 		return true
@@ -115,8 +116,7 @@ func permitted(part, to string, test bool) bool {
 	return false
 }
 
-// TestEveryPackageIsIntroduced: a doc.go says what it is.
-func TestEveryPackageIsIntroduced(t *testing.T) {
+func TestPackageComments(t *testing.T) {
 	for _, top := range []string{"broker", "tracing", "diagnostics", "alerts", "dashboards", "cmd", "test"} {
 		_ = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || !d.IsDir() {

@@ -18,11 +18,11 @@ var (
 	notInSlugs = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
-// elsewhere are folders that are not in the repository: the data of a node, of RocketMQ and of a backup, the
-// home directory, a Go package, and the build output.
+// elsewhere lists path prefixes that are not in the repository: the data directories of a node, of RocketMQ and of a
+// backup, the home directory, a Go package and the build output.
 var elsewhere = []string{"DIR", "conf", "PLACE", "~", "testing", "bin"}
 
-// pages are the texts for users, by path.
+// pages returns the documentation pages by path.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	paths, _ := filepath.Glob("docs/*.md")
@@ -45,7 +45,7 @@ func read(t *testing.T, path string) string {
 	return string(b)
 }
 
-// codeOf gives a page's code: what stands in backticks, and the lines of its blocks.
+// codeOf returns a page's inline code spans and the lines of its code blocks.
 func codeOf(text string) (spans, lines []string) {
 	fenced := false
 	for line := range strings.Lines(text) {
@@ -63,7 +63,7 @@ func codeOf(text string) (spans, lines []string) {
 	return spans, lines
 }
 
-func TestLinksOfTheDocsLeadSomewhere(t *testing.T) {
+func TestDocLinks(t *testing.T) {
 	for path, text := range pages(t) {
 		for _, m := range linkTarget.FindAllStringSubmatch(text, -1) {
 			if strings.Contains(m[1], "://") {
@@ -85,7 +85,7 @@ func TestLinksOfTheDocsLeadSomewhere(t *testing.T) {
 	}
 }
 
-// sections are the names by which GitHub links a page's headings.
+// sections returns the anchors that GitHub generates for a page's headings.
 func sections(text string) (all []string) {
 	for line := range strings.Lines(text) {
 		if title := strings.TrimLeft(line, "#"); title != line && strings.HasPrefix(title, " ") {
@@ -108,7 +108,7 @@ func TestPathsInTheDocsExist(t *testing.T) {
 		}
 		for _, word := range strings.Fields(strings.Join(append(spans, lines...), " ")) {
 			top, _, deeper := strings.Cut(strings.TrimPrefix(word, "./"), "/")
-			// dist is what make dist makes
+			// dist holds the output of `make dist`.
 			if deeper && top != "" && top != "dist" && exists(top) && !exists(word) {
 				t.Errorf("%s: %s does not exist", path, word)
 			}
@@ -116,7 +116,7 @@ func TestPathsInTheDocsExist(t *testing.T) {
 	}
 }
 
-// exists says whether a path or pattern has a file; bin/NAME is built from cmd/NAME.
+// exists reports whether a path or pattern matches a file. bin/NAME stands for cmd/NAME.
 func exists(pattern string) bool {
 	if name, built := strings.CutPrefix(pattern, "bin/"); built {
 		pattern = "cmd/" + name
@@ -137,8 +137,8 @@ func TestMakeTargetsInTheDocsExist(t *testing.T) {
 	}
 }
 
-// Metrics and the series that the alerting rules record; a test of cmd/contrail/internal/node holds docs/metrics.md itself
-// against what is served.
+// The docs may name only existing metrics and recorded series. A test in cmd/contrail/internal/node checks
+// docs/metrics.md itself against the served metrics.
 func TestMetricsInTheDocsExist(t *testing.T) {
 	known := map[string]bool{}
 	for _, file := range []string{"docs/metrics.md", "alerts/prometheus/contrail.rules.yaml"} {

@@ -25,10 +25,11 @@ import (
 
 const backupTopic = harness.OrderedTopic
 
-// TestABackupUnderLoadIsRestored: three nodes are backed up twice while an official producer sends. Three new nodes,
-// and a single one as of an earlier time, have every message that was acknowledged before, with the same bytes at the
-// same place; and the consumer group's offsets, a scheduled message, an open transaction and a user.
-func TestABackupUnderLoadIsRestored(t *testing.T) {
+// TestRestoreBackupTakenUnderLoad backs up three nodes twice while an official producer sends. It restores them to
+// three new nodes, and to a single node as of an earlier time. Every message that was acknowledged before must be at
+// the same offset with the same bytes. Consumer offsets, a scheduled message, an open transaction and a user must
+// survive too.
+func TestRestoreBackupTakenUnderLoad(t *testing.T) {
 	place := cmp.Or(os.Getenv("CONTRAIL_BACKUP"), filepath.Join(t.TempDir(), "backups"))
 	harness.Java(t, "java", "5.5.0")
 	secret := filepath.Join(t.TempDir(), "secret")
@@ -64,7 +65,7 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 	b.holds(got, began, time.Now())
 	b.trails(again, got)
 	if at := b.offsets(again); !maps.Equal(at, offsets) || len(at) == 0 {
-		t.Errorf("offsets %v, expected %v", at, offsets)
+		t.Errorf("got offsets %v, want %v", at, offsets)
 	}
 	b.hasState(again)
 	again.Nodes[0].Stop() // the standby has restored the trail too
@@ -75,7 +76,7 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 	b.alone(between)
 }
 
-// backedUp is what a cluster had.
+// backedUp records the contents of the original cluster.
 type backedUp struct {
 	t     *testing.T
 	c     *harness.Cluster
@@ -84,10 +85,10 @@ type backedUp struct {
 	has   map[harness.Place][]byte
 }
 
-// makeState makes what is more than messages.
+// makeState creates a user, a scheduled message and an open transaction.
 func (b *backedUp) makeState(secret string) {
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if out, _ := b.ask(b.c, "user", "list"); strings.Contains(out, "admin") { // the first user is there
+		if out, _ := b.ask(b.c, "user", "list"); strings.Contains(out, "admin") { // the first user exists
 			break
 		}
 	}
@@ -108,13 +109,13 @@ func (b *backedUp) makeState(secret string) {
 	}
 }
 
-// ask gives what a command says.
+// ask runs a command and returns its output.
 func (b *backedUp) ask(c *harness.Cluster, args ...string) (string, error) {
 	out, err := exec.Command(harness.Binary(b.t), append(args, "--broker", c.Nodes[0].Broker())...).Output()
 	return string(out), err
 }
 
-// stored is every message of the load's topic, with all its bytes.
+// stored returns the bytes of every message in the load's topic.
 func (b *backedUp) stored(c *harness.Cluster) map[harness.Place][]byte {
 	b.t.Helper()
 	out := map[harness.Place][]byte{}
@@ -132,7 +133,7 @@ func (b *backedUp) stored(c *harness.Cluster) map[harness.Place][]byte {
 	return out
 }
 
-// offsets are those of the load's consumer group.
+// offsets returns the offsets of the load's consumer group.
 func (b *backedUp) offsets(c *harness.Cluster) map[harness.Place]bool {
 	b.t.Helper()
 	out := map[harness.Place]bool{}
@@ -163,13 +164,13 @@ func (b *backedUp) restore(n *harness.Node, more ...string) {
 	b.t.Logf("contrail %v:\n%s", args, out)
 }
 
-// holds compares message by message: what was acknowledged before a time is there, nothing that was stored after
-// another one is, and each is the one that the old cluster has at its place.
+// holds checks that got has every message that was acknowledged before all, and none that was stored after none. Each
+// must equal the original cluster's message at the same offset.
 func (b *backedUp) holds(got map[harness.Place][]byte, all, none time.Time) {
 	b.t.Helper()
 	for at, v := range got {
 		if !bytes.Equal(v, b.has[at]) {
-			b.t.Fatalf("%v holds other bytes than in the old cluster", at)
+			b.t.Fatalf("%v differs from the original cluster", at)
 		}
 		if stored := message.View(v).StoreTime(); stored > none.UnixMilli() {
 			b.t.Fatalf("%v was stored at %d, after %d", at, stored, none.UnixMilli())
@@ -182,12 +183,12 @@ func (b *backedUp) holds(got map[harness.Place][]byte, all, none time.Time) {
 		}
 		acked++
 		if v := got[e.At]; v == nil || string(message.View(v).Body()) != fmt.Sprintf("%d-%d", e.ID.Lane, e.ID.Number) {
-			b.t.Fatalf("the message %d-%d, acknowledged at %v, is not there", e.ID.Lane, e.ID.Number, e.At)
+			b.t.Fatalf("message %d-%d, acknowledged at %v, is missing", e.ID.Lane, e.ID.Number, e.At)
 		}
 	}
 	b.t.Logf("%d messages of %d are there; %d were acknowledged before", len(got), len(b.has), acked)
 	if acked < 1000 || len(got) == len(b.has) {
-		b.t.Error("the test shows too little")
+		b.t.Error("the load was too small, or it ended before the backup")
 	}
 }
 
@@ -208,16 +209,16 @@ func (b *backedUp) hasState(c *harness.Cluster) {
 	}
 	for end := time.Now().Add(time.Minute); !strings.Contains(ask("consume", "reminders"), "pay now"); {
 		if time.Now().After(end) {
-			t.Error("the scheduled message did not come")
+			t.Error("the scheduled message was not delivered")
 			break
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
 	t.Setenv("CONTRAIL_ACCESS_KEY", "tester")
-	ask("user", "create", "somebody") // only a super user may, with the right secret
+	ask("user", "create", "somebody") // requires a super user with the right secret
 }
 
-// alone makes one node of the backups of three, as of a time between them.
+// alone restores the backups of three nodes to a single node, as of a time between the two backups.
 func (b *backedUp) alone(at time.Time) {
 	c := harness.StartCluster(b.t, harness.ClusterOptions{Alone: true, Trail: "embedded",
 		Before: func(n *harness.Node) { b.restore(n, "--to", at.Format(time.RFC3339Nano)) }})
@@ -226,7 +227,7 @@ func (b *backedUp) alone(at time.Time) {
 	b.trails(c, got)
 }
 
-// trails waits until the trail has counted as many messages as there are, and sees that it counts no more.
+// trails waits until the trail counts exactly the stored messages.
 func (b *backedUp) trails(c *harness.Cluster, stored map[harness.Place][]byte) {
 	b.t.Helper()
 	counted := int64(0)

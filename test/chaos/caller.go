@@ -15,33 +15,33 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// Caller asks members of one broker group in turn until one answers definitely. Not safe for concurrent use.
+// A Caller sends requests to the replicas of one broker group in turn. It is not safe for concurrent use.
 type Caller struct {
 	C       *harness.Cluster
 	Group   string
-	Timeout time.Duration // of one try; 0: 3 s
+	Timeout time.Duration // per attempt; 0 means 3 s
 
 	turn    int
 	clients map[string]*rpc.Client
 }
 
-// Caller of a broker group; begin says which member is asked first.
+// Caller returns a Caller that starts with the node at index begin.
 func (r *Round) Caller(group string, begin int) *Caller {
 	return &Caller{C: r.Cluster, Group: group, turn: begin, clients: map[string]*rpc.Client{}}
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (c *Caller) Close() {
 	for _, k := range c.clients {
 		k.Close()
 	}
 }
 
-// errUnknown is an answer that says that the outcome is not known.
+// errUnknown marks a response that leaves the outcome unknown.
 var errUnknown = errors.New("the outcome is not known")
 
-// Once asks one member; the answer is good until the next request. Whether an error leaves the outcome open, isDefinite
-// says. After an error the next member's turn comes.
+// Once sends a request to one replica. The response is valid until the next request. After an error the next replica
+// is used, and isDefinite reports whether the request certainly had no effect.
 func (c *Caller) Once(code int32, fields []rpc.Field, body []byte) (*wire.Frame, error) {
 	addr := c.C.Nodes[c.turn%len(c.C.Nodes)].Brokers[c.Group]
 	k := c.clients[addr]
@@ -66,8 +66,7 @@ func (c *Caller) Once(code int32, fields []rpc.Field, body []byte) (*wire.Frame,
 	return nil, err
 }
 
-// Do asks until a member answers definitely, or until end. unknown counts the tries of which nobody knows what they
-// did.
+// Do retries until a replica responds or end has passed. unknown counts the attempts that may have taken effect.
 func (c *Caller) Do(end time.Time, code int32, fields []rpc.Field, body []byte) (f *wire.Frame, unknown int,
 	err error) {
 	for {
@@ -85,8 +84,8 @@ func (c *Caller) Do(end time.Time, code int32, fields []rpc.Field, body []byte) 
 	}
 }
 
-// Pipeline asks n requests over one connection, width of them at a time, and hands each answer over; an answer is good
-// until the next.
+// Pipeline sends n requests over one connection, width at a time, and passes each response to answered. A response is
+// valid only during that call.
 func Pipeline(addr string, n, width int, request func(i int) (code int32, fields []rpc.Field, body []byte),
 	answered func(i int, f *wire.Frame)) error {
 	c, err := net.DialTimeout("tcp", addr, 3*time.Second)
@@ -126,7 +125,7 @@ func requestFrame(dst []byte, opaque, code int32, fields []rpc.Field, body int) 
 	return w.End(body)
 }
 
-// readFrame reads one frame into buf, which is given back, perhaps grown; the frame's slices are in it.
+// readFrame reads one frame into buf and returns the buffer, which may have grown. The frame refers to it.
 func readFrame(c io.Reader, f *wire.Frame, buf []byte) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(c, head[:]); err != nil {
@@ -143,10 +142,10 @@ func readFrame(c io.Reader, f *wire.Frame, buf []byte) ([]byte, error) {
 	return buf, f.Decode(buf)
 }
 
-// uniqID is the unique id of message n of a row; W1's ids are below 1<<41.
+// uniqID returns the ID of message n of a row. It cannot collide with the IDs of the background load.
 func uniqID(row int, n int64) string { return fmt.Sprintf("%s%016X", idPrefix, int64(row)<<48|n) }
 
-// sendFields are those of code 310 for one message; props come in pairs.
+// sendFields returns the header fields of a send request. props are pairs of a name and a value.
 func sendFields(topic, id string, queue, queues int64, props ...string) []rpc.Field {
 	run := "UNIQ_KEY\x01" + id + "\x02KEYS\x01key-" + id + "\x02"
 	for i := 0; i < len(props); i += 2 {
@@ -161,7 +160,7 @@ func sendFields(topic, id string, queue, queues int64, props ...string) []rpc.Fi
 	}
 }
 
-// MakeTopic makes a topic in a broker group before there is a fault.
+// MakeTopic creates a topic in a broker group.
 func (r *Round) MakeTopic(group, topic string, queues int) {
 	n := strconv.Itoa(queues)
 	r.admin(group, wire.UpdateTopic, rpc.Field{Name: "topic", Value: topic},
@@ -170,26 +169,26 @@ func (r *Round) MakeTopic(group, topic string, queues int) {
 		rpc.Field{Name: "topicFilterType", Value: "SINGLE_TAG"}, rpc.Field{Name: "order", Value: "false"})
 }
 
-// Kept is what is stored at a place.
-type Kept struct {
+// Stored describes a stored message.
+type Stored struct {
 	ID        string
 	StoreTime int64
-	Times     int32 // reconsumed
+	Times     int32 // reconsume count
 	Bytes     int
 }
 
-// everywhere reads a topic of one broker group through each member, with patience for those that have just come back;
-// the row fails where they differ, or where a message has another one's bytes. A topic that nobody made has nothing.
-func (r *Round) everywhere(group, topic string, queues int64) (first map[Place]Kept) {
+// readAllReplicas reads a topic through each replica of a broker group, retrying while a node recovers. It fails the
+// row if the replicas differ or a body is corrupt. A topic that does not exist is empty.
+func (r *Round) readAllReplicas(group, topic string, queues int64) (first map[Place]Stored) {
 	for _, n := range r.Nodes {
 		if r.Away[n.ID] != "" {
 			continue
 		}
-		var got map[Place]Kept
+		var got map[Place]Stored
 		var err error
 		for range 10 {
-			got, err = keptBy(n, group, topic, queues)
-			if err == nil && (first == nil || sameKept(first, got) == "") {
+			got, err = storedOn(n, group, topic, queues)
+			if err == nil && (first == nil || diffStored(first, got) == "") {
 				break
 			}
 			time.Sleep(time.Second)
@@ -200,16 +199,16 @@ func (r *Round) everywhere(group, topic string, queues int64) (first map[Place]K
 		case first == nil:
 			first = got
 		default:
-			if why := sameKept(first, got); why != "" {
-				r.Fail("%s of %s: node %d differs from another member at %s", topic, group, n.ID, why)
+			if why := diffStored(first, got); why != "" {
+				r.Fail("%s of %s: node %d differs from another replica at %s", topic, group, n.ID, why)
 			}
 		}
 	}
 	return first
 }
 
-func sameKept(a, b map[Place]Kept) string {
-	for _, pair := range [][2]map[Place]Kept{{a, b}, {b, a}} {
+func diffStored(a, b map[Place]Stored) string {
+	for _, pair := range [][2]map[Place]Stored{{a, b}, {b, a}} {
 		for place, k := range pair[0] {
 			if pair[1][place] != k {
 				return fmt.Sprintf("%v: %+v and %+v", place, k, pair[1][place])
@@ -219,16 +218,16 @@ func sameKept(a, b map[Place]Kept) string {
 	return ""
 }
 
-func keptBy(n *harness.Node, group, topic string, queues int64) (map[Place]Kept, error) {
-	out := map[Place]Kept{}
+func storedOn(n *harness.Node, group, topic string, queues int64) (map[Place]Stored, error) {
+	out := map[Place]Stored{}
 	for q := range queues {
 		_, err := harness.Drain(n.Brokers[group], topic, q, func(v message.View) error {
 			id, body := string(message.Property(v.Properties(), message.PropUniqKey)), v.Body()
 			if string(body) != string(bodyOf(id, len(body))) {
-				return fmt.Errorf("queue %d offset %d: message %s has another one's bytes", q, v.QueueOffset(), id)
+				return fmt.Errorf("queue %d offset %d: message %s has the wrong body", q, v.QueueOffset(), id)
 			}
 			at := Place{Group: group, Queue: q, Offset: v.QueueOffset()}
-			out[at] = Kept{id, v.StoreTime(), v.ReconsumeTimes(), len(body)}
+			out[at] = Stored{id, v.StoreTime(), v.ReconsumeTimes(), len(body)}
 			return nil
 		})
 		if err != nil && !strings.Contains(err.Error(), "code 17") {
@@ -238,10 +237,10 @@ func keptBy(n *harness.Node, group, topic string, queues int64) (map[Place]Kept,
 	return out, nil
 }
 
-// copies counts how often each message is kept.
-func copies(kept map[Place]Kept) map[string]int {
+// copies counts the stored copies of each message ID.
+func copies(stored map[Place]Stored) map[string]int {
 	n := map[string]int{}
-	for _, k := range kept {
+	for _, k := range stored {
 		n[k.ID]++
 	}
 	return n

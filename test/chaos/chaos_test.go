@@ -47,7 +47,7 @@ func chosen(row *Row, want string) bool {
 	return want == "" || want == "all" || slices.Contains(strings.Split(want, ","), strconv.Itoa(row.Number))
 }
 
-// write adds a line to the table, which grows while rows run: what was found is kept when a later row breaks off.
+// write appends a line to the table at once, so that results survive if a later row aborts.
 func write(t *testing.T, o *Outcome) {
 	name := os.Getenv("CHAOS_OUT")
 	if name == "" {

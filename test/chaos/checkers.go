@@ -18,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// Found is what a drain of all queues through one member gave.
+// Found maps positions to the IDs of the messages that are stored there.
 type Found map[Place]string
 
 // DrainAll reads every queue of every group through one node.
@@ -29,7 +29,7 @@ func DrainAll(n *harness.Node, topic string) (Found, error) {
 			_, err := harness.Drain(n.Brokers[g], topic, q, func(v message.View) error {
 				id := string(message.Property(v.Properties(), message.PropUniqKey))
 				if body := v.Body(); string(body) != string(bodyOf(id, len(body))) {
-					return fmt.Errorf("%s queue %d offset %d: message %s has another one's bytes", g, q,
+					return fmt.Errorf("%s queue %d offset %d: message %s has the wrong body", g, q,
 						v.QueueOffset(), id)
 				}
 				out[Place{Group: g, Queue: q, Offset: v.QueueOffset()}] = id
@@ -43,12 +43,12 @@ func DrainAll(n *harness.Node, topic string) (Found, error) {
 	return out, nil
 }
 
-// Verdict of the history against what is stored.
+// A Verdict is the result of comparing the send history with the stored messages.
 type Verdict struct {
 	Sent, Acked, Unknown   int
 	Lost                   int
-	Expired                int // acked, and gone with retention
-	Explained, Unexplained int // copies beyond the first
+	Expired                int // acknowledged, then deleted by retention
+	Explained, Unexplained int // duplicate copies
 	Problems               []string
 }
 
@@ -58,9 +58,9 @@ func (v *Verdict) problem(format string, args ...any) {
 	}
 }
 
-// Judge compares: acked messages are where the answer said, nothing was invented, copies only after a try of unknown
-// outcome, and what a worker sent to a queue one after the other is there in that order. Offsets are dense, or the
-// drain had failed.
+// Judge compares the send history with the stored messages. It checks that each acknowledged message is at the offset
+// that the response gave, that every stored message was sent, that duplicates follow only attempts with an unknown
+// outcome, and that each worker's messages are in order within a queue.
 func Judge(hist []Sent, found Found) *Verdict {
 	v := &Verdict{}
 	copies, sent, first := map[string]int{}, map[string]bool{}, firsts(found)
@@ -77,7 +77,7 @@ func Judge(hist []Sent, found Found) *Verdict {
 	}
 	for place, id := range found {
 		if !sent[id] {
-			v.problem("%v holds %q, which nobody sent", place, id)
+			v.problem("%v holds %q, which was never sent", place, id)
 		}
 	}
 	v.order(hist)
@@ -92,7 +92,7 @@ func (v *Verdict) one(s *Sent, found Found, copies int) {
 		allowed++
 		if found[s.At] != s.ID {
 			v.Lost++
-			v.problem("LOST %s acked at %v %s: there is %q", s.ID, s.At, s.Done.Format("15:04:05.000"), found[s.At])
+			v.problem("LOST %s acked at %v %s: found %q", s.ID, s.At, s.Done.Format("15:04:05.000"), found[s.At])
 		}
 	} else if s.Unknown > 0 {
 		v.Unknown++
@@ -103,12 +103,12 @@ func (v *Verdict) one(s *Sent, found Found, copies int) {
 			s.Unknown, s.Acked, s.Why)
 	}
 	if allowed == 0 && copies > 0 {
-		v.problem("%s was refused, and is stored: %s", s.ID, s.Why)
+		v.problem("%s was rejected but is stored: %s", s.ID, s.Why)
 	}
 	v.Explained += max(0, min(copies, allowed)-1)
 }
 
-// order: an acked message is before the one that the same worker sent to the same queue after that ack.
+// order checks that a worker's acknowledged messages have increasing offsets in each queue.
 func (v *Verdict) order(hist []Sent) {
 	type key struct {
 		worker int
@@ -128,22 +128,22 @@ func (v *Verdict) order(hist []Sent) {
 	}
 }
 
-// Same compares what two members gave, from the first offset on that both have: retention may take more between two
-// drains.
+// Same compares the messages of two replicas from the first offset that both have, because retention may run between
+// the two reads.
 func Same(a, b Found) error {
 	for _, pair := range [][2]Found{{a, b}, {b, a}} {
 		first := firsts(pair[1])
 		for place, id := range pair[0] {
 			queue := Place{Group: place.Group, Queue: place.Queue}
 			if other := pair[1][place]; other != id && place.Offset >= first[queue] {
-				return fmt.Errorf("%v: one member has %q, another %q", place, id, other)
+				return fmt.Errorf("%v: one replica has %q, another %q", place, id, other)
 			}
 		}
 	}
 	return nil
 }
 
-// firsts gives the first offset of each queue.
+// firsts returns the first offset of each queue.
 func firsts(found Found) map[Place]int64 {
 	first := map[Place]int64{}
 	for place := range found {
@@ -155,8 +155,8 @@ func firsts(found Found) map[Place]int64 {
 	return first
 }
 
-// SameLogs compares the entries that the three members of each group have on disk, in copies that are made while they
-// run. Trailing entries may lack on some; the common part must be the same, byte for byte.
+// SameLogs compares the raft logs of each group's replicas, using copies that are taken while they run. A replica may
+// lack the newest entries, but the entries that they share must be identical.
 func SameLogs(c *harness.Cluster, away map[int]string) error {
 	for _, g := range harness.Groups {
 		var sums []map[uint64]string
@@ -191,12 +191,12 @@ func sameEntries(group string, sums []map[uint64]string) error {
 		}
 	}
 	if common == 0 && len(sums[0]) > 0 {
-		return fmt.Errorf("%s: the members have no entry in common", group)
+		return fmt.Errorf("%s: the replicas have no entry in common", group)
 	}
 	return nil
 }
 
-// entriesOf reads a copy of a member's log: index → term and checksum of the bytes.
+// entriesOf copies a replica's log and returns a summary of each entry by index.
 func entriesOf(n *harness.Node, group string) (map[uint64]string, error) {
 	dir, err := os.MkdirTemp("", "contrail-copy-")
 	if err != nil {
@@ -216,7 +216,7 @@ func entriesOf(n *harness.Node, group string) (map[uint64]string, error) {
 	return sumEntries(l)
 }
 
-// sumEntries gives each entry's term, length and checksum.
+// sumEntries returns each entry's term, length and checksum.
 func sumEntries(l *seglog.Log) (map[uint64]string, error) {
 	out := map[uint64]string{}
 	for next := l.FirstIndex(); ; {
@@ -231,10 +231,9 @@ func sumEntries(l *seglog.Log) (map[uint64]string, error) {
 	}
 }
 
-// Health is what a process uses.
+// Health is the resource usage of a process.
 type Health struct{ RSSMiB, Files, Threads int }
 
-// Health of a node's process.
 func healthOf(n *harness.Node) (h Health) {
 	pid := n.Pid()
 	if pid == 0 {
@@ -257,8 +256,8 @@ func healthOf(n *harness.Node) (h Health) {
 
 func (h Health) String() string { return fmt.Sprintf("%d MiB %d fd", h.RSSMiB, h.Files) }
 
-// complaints are log lines that no fault excuses; allowed are words that this fault does.
-func complaints(n *harness.Node, since int, allowed ...string) (out []string) {
+// logErrors returns up to three error lines from a node's log, ignoring those that contain an allowed text.
+func logErrors(n *harness.Node, since int, allowed ...string) (out []string) {
 	text := n.Log()
 	for _, line := range strings.Split(text[min(since, len(text)):], "\n") {
 		bad := slices.ContainsFunc([]string{"panic:", "fatal error:", "log-failed", "DATA RACE", "level=ERROR"},
@@ -271,9 +270,9 @@ func complaints(n *harness.Node, since int, allowed ...string) (out []string) {
 	return out
 }
 
-// Recovered waits until every group takes messages again and gives how long that took.
-func (p *Producers) Recovered(since time.Time, patience time.Duration) (time.Duration, bool) {
-	for time.Since(since) < patience {
+// Recovered waits until every broker group accepts messages again, and returns how long that took.
+func (p *Producers) Recovered(since time.Time, timeout time.Duration) (time.Duration, bool) {
+	for time.Since(since) < timeout {
 		all := true
 		for _, g := range harness.Groups {
 			all = all && p.AckedSince(g, since) > 0

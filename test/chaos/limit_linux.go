@@ -2,7 +2,7 @@ package chaos
 
 import "golang.org/x/sys/unix"
 
-// limitFiles lets a process have so many open files, until restore.
+// limitFiles lowers the open file limit of a process until restore is called.
 func limitFiles(pid int, files uint64) (restore func(), err error) {
 	var old unix.Rlimit
 	err = unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &old)

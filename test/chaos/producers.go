@@ -28,23 +28,23 @@ type Sent struct {
 	Worker        int
 	Invoked, Done time.Time
 	Tries         int
-	Unknown       int // tries after which it may be stored or not
+	Unknown       int // attempts that may have stored it
 	Acked         bool
-	At            Place // of an acked one
+	At            Place // set if Acked
 	Why           string
 }
 
-// Producers send as official ones do: a route that is asked for now and then, one queue after the other, and when a try
-// fails the next goes to another broker group, with the same unique id. A worker has one request in flight.
+// Producers imitates the official producers. It refreshes its route periodically and uses the queues in turn. After a
+// failure it retries with the same message ID in another broker group. Each worker has one request in flight.
 type Producers struct {
 	Topic    string
 	Workers  int
-	Tries    int           // of one message; official ones try three times
+	Tries    int           // per message; official producers try three times
 	Pause    time.Duration // between two messages of a worker
-	OneQueue bool          // ordered: a worker always uses the same queue, and tries until it is acked
+	OneQueue bool          // each worker uses one queue and retries until the send succeeds
 	Body     int
 	Servers  []string
-	RouteFor time.Duration // official clients ask again after 30 s; less, where a group's own gap is measured
+	RouteFor time.Duration // route refresh interval; official clients use 30 s
 
 	mu     sync.Mutex
 	hist   []Sent
@@ -60,10 +60,10 @@ type ack struct {
 	group string
 }
 
-// idPrefix marks what this program sent.
+// idPrefix starts the ID of every message that this package sends.
 const idPrefix = "7F00000100002A9F"
 
-// Start begins to send, once a name server knows all groups.
+// Start waits until the name servers know all broker groups, and starts sending.
 func (p *Producers) Start() error {
 	p.stop = make(chan struct{})
 	p.refresh(0)
@@ -85,7 +85,7 @@ func (p *Producers) Start() error {
 	return nil
 }
 
-// Stop ends sending; requests under way are waited for.
+// Stop stops sending and waits for the requests in flight.
 func (p *Producers) Stop() {
 	close(p.stop)
 	p.done.Wait()
@@ -115,7 +115,7 @@ func (p *Producers) refresher() {
 		case <-p.stop:
 			return
 		case <-time.After(p.RouteFor):
-			// an official client keeps to one until it fails; these stand for clients of all of them
+			// An official client uses one name server until it fails. Rotating imitates clients of all of them.
 			for range p.Servers {
 				known := p.refresh(server)
 				server = (server + 1) % len(p.Servers)
@@ -127,9 +127,9 @@ func (p *Producers) refresher() {
 	}
 }
 
-// refresh asks a name server where the leaders are; what it does not know stays as it was.
+// refresh queries a name server for the leaders. Broker groups that it omits keep their old route.
 func (p *Producers) refresh(server int) bool {
-	leaders, err := askRoute(p.Servers[server])
+	leaders, err := queryRoute(p.Servers[server])
 	if err != nil {
 		return false
 	}
@@ -144,8 +144,8 @@ func (p *Producers) refresh(server int) bool {
 	return true
 }
 
-// askRoute gives each group's leader as a name server knows it.
-func askRoute(server string) (map[string]string, error) {
+// queryRoute returns each broker group's leader according to a name server.
+func queryRoute(server string) (map[string]string, error) {
 	c := rpc.Client{Addr: server, Timeout: 2 * time.Second}
 	defer c.Close()
 	f, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "TBW102"}}, nil)
@@ -190,7 +190,7 @@ func (p *Producers) worker(w int) {
 	}
 }
 
-// deliver tries until the message is acked, or often enough.
+// deliver sends a message until it is acknowledged or the attempts are used up.
 func (p *Producers) deliver(s *Sent, turn int, clients map[string]*rpc.Client) {
 	last := ""
 	for s.Tries < p.Tries || p.OneQueue && !p.stopped() {
@@ -215,7 +215,7 @@ func (p *Producers) deliver(s *Sent, turn int, clients map[string]*rpc.Client) {
 	}
 }
 
-// choose gives the next queue, of another group than last.
+// choose returns the next queue, avoiding the broker group last.
 func (p *Producers) choose(w, turn int, last string) (string, int64) {
 	if p.OneQueue {
 		return harness.Groups[w%len(harness.Groups)], int64(w/len(harness.Groups)) % harness.Queues
@@ -227,7 +227,7 @@ func (p *Producers) choose(w, turn int, last string) (string, int64) {
 	return g, int64(turn/len(harness.Groups)) % harness.Queues
 }
 
-// definiteError says that nothing was stored.
+// A definiteError means that the message was certainly not stored.
 type definiteError struct{ error }
 
 func isDefinite(err error) bool {
@@ -255,12 +255,12 @@ func (p *Producers) try(c *rpc.Client, id string, queue int64) (int64, error) {
 		return 0, definiteError{err}
 	}
 	if got, _ := f.Int("queueId", -1); got != queue {
-		return 0, fmt.Errorf("queue %d was asked for, %d answered", queue, got)
+		return 0, fmt.Errorf("sent to queue %d, but the response names queue %d", queue, got)
 	}
 	return f.Int("queueOffset", -1)
 }
 
-// bodyOf is a body that tells its message's id again and again, so that mixed-up bytes are seen.
+// bodyOf returns a body that repeats the message ID, so that mixed-up bodies can be detected.
 func bodyOf(id string, n int) []byte {
 	b := make([]byte, 0, n+len(id))
 	for len(b) < n {
@@ -269,14 +269,14 @@ func bodyOf(id string, n int) []byte {
 	return b[:n]
 }
 
-// History is what was sent until now.
+// History returns the messages that were sent so far.
 func (p *Producers) History() []Sent {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.hist)
 }
 
-// AckedSince counts acks of a group (empty: all) after a time.
+// AckedSince counts a broker group's acks after a time. An empty group means all.
 func (p *Producers) AckedSince(group string, since time.Time) (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -288,7 +288,7 @@ func (p *Producers) AckedSince(group string, since time.Time) (n int) {
 	return n
 }
 
-// Gap is the longest time without an ack of a group (empty: of any) between from and to.
+// Gap returns the longest time between from and to without an ack from a broker group. An empty group means any.
 func (p *Producers) Gap(group string, from, to time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()

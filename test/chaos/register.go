@@ -12,19 +12,19 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// Register commits and reads a consumer group's offset of one queue through all members: it never goes back behind a
-// commit that was answered, and is never one that nobody asked for. A commit of unknown outcome may come late: reads of
-// its value prove nothing.
+// A Register commits and reads one consumer offset through all replicas. A read must not return less than an
+// acknowledged commit, or more than any commit requested. A commit with an unknown outcome may be applied late, so
+// reads of its value are not errors.
 type Register struct {
 	C     *harness.Cluster
 	Group string // broker group
 	Topic string
-	End   func() int64 // what may be committed at most
+	End   func() int64 // returns the highest offset that may be committed
 
 	mu             sync.Mutex
 	acked, tried   int64
 	Commits, Reads int
-	late           int            // reads of a commit of unknown outcome that came after newer ones
+	late           int            // reads of a commit that was applied after newer ones
 	unknown        map[int64]bool // commits of unknown outcome
 	Problems       []string
 	stop           chan struct{}
@@ -39,7 +39,7 @@ func (r *Register) Start() {
 	go r.loop(r.read)
 }
 
-// Stop ends both.
+// Stop stops the committer and the reader.
 func (r *Register) Stop() {
 	close(r.stop)
 	r.done.Wait()
@@ -71,7 +71,7 @@ func (r *Register) fields(more ...rpc.Field) []rpc.Field {
 		{Name: "queueId", Value: "0"}}, more...)
 }
 
-// commit asks for the newest offset that may be committed.
+// commit commits the highest allowed offset.
 func (r *Register) commit(c *rpc.Client, _ string) {
 	end := r.End()
 	r.mu.Lock()
@@ -115,7 +115,7 @@ func (r *Register) read(c *rpc.Client, addr string) {
 	}
 }
 
-// Final reads through every member: all say the same, not less than what was acked.
+// Final reads the offset through every replica, and checks it against the commits.
 func (r *Register) Final(away map[int]string) {
 	for _, n := range r.C.Nodes {
 		if away[n.ID] != "" {

@@ -24,17 +24,17 @@ type Row struct {
 	Fault    string
 	Workload string
 	Options  harness.ClusterOptions
-	Body     int           // bytes of W1's messages; 0: 200
+	Body     int           // body size of the background load; 0 means 200
 	Pause    time.Duration // between a worker's messages; 0 means fullLoad, or lightLoad when rows run in parallel
-	Allowed  []string      // log lines of level ERROR that this fault excuses contain one of these
+	Allowed  []string      // texts of ERROR log lines that are expected with this fault
 	Alone    bool          // the row needs both cores of a small machine, so no other row runs beside it
-	// Run injects faults until until; what it leaves broken, Heal mends. It may add remarks.
+	// Run injects faults until Round.Until. Heal, if set, repairs what Run leaves broken.
 	Run  func(r *Round)
 	Heal func(r *Round)
 	Skip string // why only the simulator can inject this fault
 }
 
-// AllRows in the order of their numbers.
+// AllRows returns the rows, ordered by number.
 func AllRows() (rows []*Row) {
 	rows = append(rows, processRows()...)
 	rows = append(rows, networkRows()...)
@@ -55,7 +55,7 @@ type Round struct {
 	Row    *Row
 	T      testing.TB
 	Until  time.Time
-	P      *Producers // W1
+	P      *Producers // the background load
 	O      *Producers // ordered: one queue per worker
 	Reg    *Register
 	Topic  string
@@ -63,40 +63,41 @@ type Round struct {
 	Bad    []string
 	Began  time.Time
 	Healed time.Time
-	Away   map[int]string // nodes that the cluster goes on without, and why
+	Away   map[int]string // nodes that have left the cluster, with the reason
 	data   map[string]any
-	said   sync.Mutex // Notes, Bad
+	mu     sync.Mutex // guards Notes and Bad
 }
 
-// routeFor is how long W1 goes on with a route: so short that what a group's gap tells is the group's.
+// routeFor is the route refresh interval of the background load. It is short, so that gaps measure the cluster and not
+// stale routes.
 const routeFor = 100 * time.Millisecond
 
-// problemsMax is how many problems of a round are kept.
-const problemsMax = 30
+// maxProblems limits the problems that a round records.
+const maxProblems = 30
 
 // Note adds a remark to the result.
 func (r *Round) Note(format string, args ...any) {
-	r.said.Lock()
-	defer r.said.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// Fail makes the verdict bad.
+// Fail records a problem, which fails the row.
 func (r *Round) Fail(format string, args ...any) {
-	r.said.Lock()
-	defer r.said.Unlock()
-	if len(r.Bad) < problemsMax {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.Bad) < maxProblems {
 		r.Bad = append(r.Bad, fmt.Sprintf(format, args...))
 	}
 }
 
-// More says whether there is time for another fault; it waits d first.
+// More waits for d and reports whether there is time for another fault.
 func (r *Round) More(d time.Duration) bool {
 	time.Sleep(min(d, max(0, time.Until(r.Until))))
 	return time.Now().Before(r.Until)
 }
 
-// Outcome is a line of the table.
+// An Outcome is the result of a round.
 type Outcome struct {
 	Row              *Row
 	V                *Verdict
@@ -106,7 +107,7 @@ type Outcome struct {
 	Notes, Bad       []string
 }
 
-// Result in one word.
+// Result returns "passed", "FAILED" or "not run".
 func (o *Outcome) Result() string {
 	switch {
 	case o.Row.Skip != "":
@@ -117,11 +118,11 @@ func (o *Outcome) Result() string {
 	return "passed"
 }
 
-// Header of the table that Line fills.
+// Header is the header of the Markdown table of outcomes.
 const Header = "| row | fault | workload | sent | acked | unknown | lost | copies explained | unexplained | longest gap: any group | one group | serving again after | verdict | remarks |\n" +
 	"|---|---|---|---|---|---|---|---|---|---|---|---|---|---|"
 
-// Line of the table.
+// Line formats the outcome as a table row.
 func (o *Outcome) Line() string {
 	r := o.Row
 	if o.V == nil {
@@ -142,7 +143,7 @@ func cell(words []string) string {
 
 func ms(d time.Duration) string { return fmt.Sprintf("%d ms", d.Milliseconds()) }
 
-// RunRow runs a row for a while on a cluster of its own.
+// RunRow runs a row on a new cluster, injecting faults for the given time.
 func RunRow(t testing.TB, row *Row, lasts time.Duration) *Outcome {
 	t.Helper()
 	if row.Skip != "" {
@@ -155,7 +156,7 @@ func RunRow(t testing.TB, row *Row, lasts time.Duration) *Outcome {
 	if err := r.startLoad(); err != nil {
 		return &Outcome{Row: row, Bad: []string{err.Error()}}
 	}
-	time.Sleep(2 * time.Second) // of health before the fault
+	time.Sleep(2 * time.Second) // run healthy before the fault
 	r.Began = time.Now()
 	r.Until = r.Began.Add(lasts)
 	row.Run(r)
@@ -180,7 +181,7 @@ func (r *Round) startLoad() error {
 	return nil
 }
 
-// ackedEnd is an offset of the register's queue that is stored for sure.
+// ackedEnd returns an offset in the register's queue that is certainly stored.
 func (r *Round) ackedEnd() int64 {
 	r.P.mu.Lock()
 	defer r.P.mu.Unlock()
@@ -192,7 +193,7 @@ func (r *Round) ackedEnd() int64 {
 	return 0
 }
 
-// heal takes every fault away and starts what is down.
+// heal removes all faults and starts the stopped nodes.
 func (r *Round) heal() {
 	if r.Row.Heal != nil {
 		r.Row.Heal(r)
@@ -219,7 +220,7 @@ func (r *Round) judge() *Outcome {
 	var ok bool
 	o.Serving, ok = r.P.Recovered(r.Healed, 60*time.Second)
 	if !ok {
-		r.Fail("not every group serves 60 s after the fault is over")
+		r.Fail("a broker group still accepts no messages 60 s after the fault")
 	}
 	o.GapAny = r.P.Gap("", r.Began, r.Healed)
 	for _, g := range harness.Groups {
@@ -240,16 +241,16 @@ func (r *Round) judge() *Outcome {
 	}
 	r.Bad = append(r.Bad, r.Reg.Problems...)
 	if r.Reg.late > 0 {
-		r.Note("%d offset reads showed a commit whose outcome was unknown and which came late", r.Reg.late)
+		r.Note("%d offset reads returned a commit that was applied late", r.Reg.late)
 	}
 	for _, n := range r.Nodes {
-		r.Bad = append(r.Bad, complaints(n, 0, r.Row.Allowed...)...)
+		r.Bad = append(r.Bad, logErrors(n, 0, r.Row.Allowed...)...)
 	}
 	o.Notes, o.Bad = r.Notes, append(r.Bad, o.V.Problems...)
 	return o
 }
 
-// stored reads all queues through all members, and their logs from disk.
+// stored checks the queues through all replicas, and compares their logs on disk.
 func (r *Round) stored(o *Outcome) {
 	o.V = &Verdict{}
 	ordered := r.drained(r.O, nil)
@@ -266,7 +267,7 @@ func (r *Round) stored(o *Outcome) {
 		}
 	}
 	var err error
-	for range 10 { // the members that were away fetch what they lack
+	for range 10 { // restarted replicas may still be catching up
 		err = SameLogs(r.Cluster, r.Away)
 		if err == nil {
 			return
@@ -276,8 +277,8 @@ func (r *Round) stored(o *Outcome) {
 	r.Fail("logs: %v", err)
 }
 
-// drained reads everything through every member. One that cannot reach its leader yet, after packets were lost for
-// long, gives what it has itself, which may be less: all are read again until they give the same.
+// drained reads all queues through every node. After heavy packet loss a follower may not reach its leader yet and
+// return less, so the reads are repeated until they agree.
 func (r *Round) drained(p *Producers, _ *Outcome) Found {
 	var first Found
 	var err error
@@ -297,7 +298,7 @@ func (r *Round) drainMembers(topic string) (first Found, err error) {
 		if !n.Running() || r.Away[n.ID] != "" {
 			continue
 		}
-		found, err := drainPatiently(n, topic)
+		found, err := drainWithRetries(n, topic)
 		if err != nil {
 			return first, err
 		}
@@ -310,8 +311,8 @@ func (r *Round) drainMembers(topic string) (first Found, err error) {
 	return first, nil
 }
 
-// drainPatiently allows for a node that has just come back.
-func drainPatiently(n *harness.Node, topic string) (found Found, err error) {
+// drainWithRetries retries DrainAll, because the node may have just restarted.
+func drainWithRetries(n *harness.Node, topic string) (found Found, err error) {
 	for range 8 {
 		found, err = DrainAll(n, topic)
 		if err == nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// clientRows are clients that behave badly, many clients, limits of a process, name servers, topics.
+// clientRows covers misbehaving clients, large numbers of clients, resource limits, name servers and topic deletion.
 func clientRows() []*Row {
 	w := "W1 W2 W7"
 	return []*Row{
@@ -26,33 +26,33 @@ func clientRows() []*Row {
 		{Number: 46, Fault: "offset commits race with changes of leader (pauses, kills)", Workload: w,
 			Run: offsetsRace},
 		{Number: 47, Alone: true,
-			Fault: "2 000 clients reconnect at once after a failover", Workload: w, Run: reconnectAtOnce},
+			Fault: "2,000 clients reconnect at once after a failover", Workload: w, Run: reconnectAtOnce},
 		{Number: 48, Fault: "consumers that never read their socket; producers that send a byte a second", Workload: w,
 			Run: badSockets},
-		{Number: 49, Fault: "a leader has no file handles left", Workload: w, Allowed: []string{"too many open files"},
+		{Number: 49, Fault: "a leader runs out of file descriptors", Workload: w, Allowed: []string{"too many open files"},
 			Run: noHandles},
-		{Number: 50, Fault: "256 MiB of memory for a leader; then it is killed as the kernel would", Workload: w,
+		{Number: 50, Fault: "a leader is limited to 256 MiB of memory, then killed", Workload: w,
 			Pause: fullLoad, Run: littleMemory},
 		{Number: 51, Fault: "10 % of a CPU for a leader, then for all", Workload: w, Pause: fullLoad,
 			Run: littleCPU},
 		{Number: 53, Fault: "no name server can be reached, while a leader is killed", Workload: w, Run: noNameServers},
-		{Number: 55, Fault: "a topic is deleted and made again under load, while a leader is killed",
-			Workload: "W1 W2 W7 W8", Run: topicAgain},
+		{Number: 55, Fault: "a topic is deleted and recreated under load, while a leader is killed",
+			Workload: "W1 W2 W7 W8", Run: recreateTopic},
 	}
 }
 
-// offsetsRace pauses and kills leaders of one group again and again, while its offsets are committed and read.
+// offsetsRace repeatedly pauses and kills the leader of one group while offsets are committed and read.
 func offsetsRace(r *Round) {
 	for i := 0; ; i++ {
 		l := r.Leader(harness.Groups[0])
 		if l == nil {
-			r.Fail("nobody leads %s", harness.Groups[0])
+			r.Fail("%s has no leader", harness.Groups[0])
 			return
 		}
 		if i%3 == 2 {
 			l.Kill()
 			time.Sleep(3 * time.Second)
-			r.again(l)
+			r.restart(l)
 		} else {
 			l.Signal(syscall.SIGSTOP)
 			time.Sleep(4 * time.Second)
@@ -65,7 +65,7 @@ func offsetsRace(r *Round) {
 	r.Note("%d commits, %d reads", r.Reg.Commits, r.Reg.Reads)
 }
 
-// heartbeat is a consumer's, as Java sends it.
+// heartbeat returns the body of a Java consumer's heartbeat.
 func heartbeat(client, group, topic string) []byte {
 	type sub struct {
 		Topic string `json:"topic"`
@@ -84,7 +84,7 @@ func heartbeat(client, group, topic string) []byte {
 	return b
 }
 
-// crowd keeps connections to a group's members: who loses its connection dials another member at once.
+// A crowd is a set of clients of one broker group. Each reconnects to another replica as soon as it is disconnected.
 type crowd struct {
 	r        *Round
 	stop     chan struct{}
@@ -152,18 +152,18 @@ func reconnectAtOnce(r *Round) {
 	for end := time.Now().Add(30 * time.Second); c.alive.Load() < many && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
-	r.Note("%d of %d connected again %v after the kill, %d dialled, the slowest took %v", c.alive.Load(), many,
+	r.Note("%d of %d reconnected %v after the kill, %d dialed, the slowest took %v", c.alive.Load(), many,
 		time.Since(at).Round(time.Millisecond), c.redialed.Load()-before,
 		time.Duration(c.slowest.Load()).Round(time.Millisecond))
 	r.serving(harness.Groups[0], at)
-	r.again(l)
+	r.restart(l)
 	for r.More(time.Second) {
 	}
 	close(c.stop)
 	c.done.Wait()
 }
 
-// badSockets asks for much and reads nothing, and sends slowly.
+// badSockets opens connections that pull without reading, and others that send very slowly.
 func badSockets(r *Round) {
 	l := r.Leader(harness.Groups[0])
 	var conns []net.Conn
@@ -195,9 +195,9 @@ func badSockets(r *Round) {
 		c.Close()
 	}
 	if most > 1024 {
-		r.Fail("the leader took %d MiB for clients that do not read", most)
+		r.Fail("the leader used %d MiB for clients that do not read", most)
 	}
-	r.Note("most memory of the leader %d MiB; %d of %d bad connections were still open", most, open, len(conns))
+	r.Note("peak memory of the leader %d MiB; %d of %d bad connections were still open", most, open, len(conns))
 }
 
 func askWithoutReading(c net.Conn, topic string) {
@@ -244,7 +244,7 @@ func noHandles(r *Round) {
 		}
 	}
 	if r.P.AckedSince(harness.Groups[0], at) == 0 {
-		r.Fail("the group of a leader without file handles takes nothing on connections that are there")
+		r.Fail("a leader without file descriptors accepted no messages on existing connections")
 	}
 	r.Note("%d acked by %s meanwhile; leader %v", r.P.AckedSince(harness.Groups[0], at), harness.Groups[0], healthOf(l))
 	restore()
@@ -262,7 +262,7 @@ func littleMemory(r *Round) {
 	at := time.Now()
 	l.Kill()
 	r.serving(harness.Groups[0], at)
-	r.again(l)
+	r.restart(l)
 }
 
 func littleCPU(r *Round) {
@@ -302,14 +302,14 @@ func noNameServers(r *Round) {
 	l := r.Leader(harness.Groups[0])
 	at = time.Now()
 	l.Kill()
-	r.again(l)
+	r.restart(l)
 	for r.More(time.Second) {
 	}
 	r.Note("%d acked after the kill without name servers", r.P.AckedSince("", at))
 }
 
-// consumersComeAndGo reads with a group of consumers that lock nothing and commit what they got; each is dropped in the
-// middle again and again. What the group got must be all that is stored, at least once.
+// consumersComeAndGo consumes with clients that repeatedly die in the middle of a batch. The group must receive every
+// acknowledged message at least once.
 func consumersComeAndGo(r *Round) {
 	g := newGroupReader(r)
 	stop := make(chan struct{})
@@ -326,7 +326,7 @@ func consumersComeAndGo(r *Round) {
 			k := rpc.Client{Addr: r.Nodes[i%3].Brokers[harness.Groups[i%3]], Timeout: 2 * time.Second}
 			_, _ = k.Do(wire.Heartbeat, nil,
 				heartbeat(fmt.Sprintf("comer-%d-%d", i, time.Now().UnixNano()), "comers", r.Topic))
-			k.Close() // gone without a word
+			k.Close() // without unregistering
 		}
 		c.redialed.Add(50)
 	}
@@ -334,7 +334,7 @@ func consumersComeAndGo(r *Round) {
 	r.Note("%d consumers came and went", c.redialed.Load())
 }
 
-// groupReader is a consumer group by hand: one reader for each queue that starts again from the committed offset.
+// A groupReader imitates a consumer group. Each queue has one reader, which restarts from the committed offset.
 type groupReader struct {
 	r     *Round
 	mu    sync.Mutex
@@ -351,15 +351,16 @@ func (g *groupReader) queue(group string, queue int64, stop chan struct{}) {
 			return
 		default:
 		}
-		g.life(g.r.Nodes[turn%3].Brokers[group], queue, stop)
+		g.runConsumer(g.r.Nodes[turn%3].Brokers[group], queue, stop)
 		g.mu.Lock()
 		g.again++
 		g.mu.Unlock()
 	}
 }
 
-// life is one consumer's: it asks where the group is, reads about ten times, and dies before it commits the last batch.
-func (g *groupReader) life(addr string, queue int64, stop chan struct{}) {
+// runConsumer queries the group's offset and pulls up to ten batches. It skips some commits, as a consumer that dies
+// would.
+func (g *groupReader) runConsumer(addr string, queue int64, stop chan struct{}) {
 	c := rpc.Client{Addr: addr, Timeout: 5 * time.Second}
 	defer c.Close()
 	who := []rpc.Field{{Name: "consumerGroup", Value: "readers"}, {Name: "topic", Value: g.r.Topic},
@@ -415,7 +416,7 @@ func (g *groupReader) pull(c *rpc.Client, queue, at int64) (int64, error) {
 	return at, nil
 }
 
-// finish waits until everything that was acked was read.
+// finish waits until every acknowledged message was read.
 func (g *groupReader) finish(stop chan struct{}, wg *sync.WaitGroup) {
 	left := 0
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
@@ -445,8 +446,9 @@ func (g *groupReader) finish(stop chan struct{}, wg *sync.WaitGroup) {
 	}
 }
 
-// topicAgain deletes a topic that producers write to, and makes it again: nothing of before is in it.
-func topicAgain(r *Round) {
+// recreateTopic deletes a topic under load, after which the producers create it again. It must contain no old
+// messages.
+func recreateTopic(r *Round) {
 	p := &Producers{Topic: "reborn", Workers: 3, Tries: 3, Pause: 4 * time.Millisecond, Body: 100,
 		Servers: r.NameServers(), RouteFor: time.Second}
 	p.number.Store(1 << 44)
@@ -460,21 +462,21 @@ func topicAgain(r *Round) {
 		if round%2 == 1 {
 			l := r.Leader(harness.Groups[0])
 			l.Kill()
-			defer r.again(l)
+			defer r.restart(l)
 			time.Sleep(3 * time.Second)
 		}
 		before := time.Now()
 		for _, g := range harness.Groups {
 			r.admin(g, wire.DeleteTopicInBroker, rpc.Field{Name: "topic", Value: "reborn"})
 		}
-		r.reborn(p, before)
+		r.checkRecreated(p, before)
 		if round > 0 || !r.More(0) {
 			return
 		}
 	}
 }
 
-// admin asks any member that answers, as tools do.
+// admin sends a request to the running nodes in turn until one accepts it, as tools do.
 func (r *Round) admin(group string, code int32, fields ...rpc.Field) {
 	why := ""
 	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
@@ -497,8 +499,8 @@ func (r *Round) admin(group string, code int32, fields ...rpc.Field) {
 	r.Fail("request %d to %s: %s", code, group, why)
 }
 
-// reborn: the topic has only messages whose sending ended after the deletion began.
-func (r *Round) reborn(p *Producers, before time.Time) {
+// checkRecreated checks that the topic has no message whose send finished before the deletion started.
+func (r *Round) checkRecreated(p *Producers, before time.Time) {
 	time.Sleep(3 * time.Second)
 	old := map[string]bool{}
 	for _, s := range p.History() {
@@ -506,9 +508,9 @@ func (r *Round) reborn(p *Producers, before time.Time) {
 			old[s.ID] = true
 		}
 	}
-	found, err := drainPatiently(r.Leader(harness.Groups[1]), "reborn")
+	found, err := drainWithRetries(r.Leader(harness.Groups[1]), "reborn")
 	if err != nil {
-		r.Fail("the topic that was made again: %v", err)
+		r.Fail("reading the recreated topic: %v", err)
 		return
 	}
 	ghosts := 0

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// damageRows change a member's files.
+// damageRows corrupts a replica's files.
 func damageRows() []*Row {
 	w := "W1 W2 W7"
 	said := []string{"is damaged", "is corrupt", "moving it aside"}
@@ -23,34 +23,34 @@ func damageRows() []*Row {
 		return &Row{Number: n, Fault: fault, Workload: w, Body: 8 << 10, Pause: 10 * time.Millisecond, Allowed: said,
 			Run: run}
 	}
-	lag := row(32, "the copy of segments to a member that lags is reset again and again", lagging)
+	lag := row(32, "the transfer of segments to a lagging replica is reset repeatedly", lagging)
 	lag.Options = harness.ClusterOptions{Proxied: true, Extra: "  keepBytes: 67108864\n"}
 	torn := row(26, "the end of the last segment is cut off", tear)
 	torn.Allowed = append(said, forgot)
-	wiped := row(30, "a node loses its data folder and comes back under its id", wipe)
+	wiped := row(30, "a node loses its data directory and returns with the same ID", wipe)
 	wiped.Body, wiped.Pause = 200, 2*time.Millisecond
 	wiped.Allowed = append(said, "lost its data directory")
-	old := row(29, "an old copy of a data folder is put back", oldCopy)
+	old := row(29, "an old copy of a data directory is restored", oldCopy)
 	old.Allowed = append(said, forgot)
 	old.Body, old.Pause = 200, 2*time.Millisecond
 	return []*Row{
-		row(24, "a bit flips in a sealed segment of one member, while it is stopped and while it leads", flipSealed),
-		row(25, "a bit flips in the last segment of a stopped member", flipLast),
+		row(24, "a bit flips in a sealed segment of one replica, while it is stopped and while it leads", flipSealed),
+		row(25, "a bit flips in the last segment of a stopped replica", flipLast),
 		torn, row(27, "zeros or stale bytes after the end of the last segment", staleTail),
-		row(28, "files of one member are missing: index, checkpoint, sealed segment", missing), old, wiped, lag,
+		row(28, "files of one replica are missing: index, checkpoint, sealed segment", missing), old, wiped, lag,
 	}
 }
 
 func logDir(n *harness.Node, group string) string { return filepath.Join(n.Dir, group, "log") }
 
-// segmentsOf of a member, oldest first.
+// segmentsOf returns the paths of a replica's segments, oldest first.
 func segmentsOf(n *harness.Node, group string) []string {
 	names, _ := filepath.Glob(filepath.Join(logDir(n, group), "*.seg"))
 	slices.Sort(names)
 	return names
 }
 
-// dataEnd is where the zeros at the end of a file begin.
+// dataEnd returns the size of a file without its trailing zeros.
 func dataEnd(name string) (int64, error) {
 	b, err := os.ReadFile(name)
 	if err != nil {
@@ -63,7 +63,7 @@ func dataEnd(name string) (int64, error) {
 	return int64(end), nil
 }
 
-// lastWritten is the newest segment with more than its header.
+// lastWritten returns the newest segment that holds more than a header, and the end of its data.
 func lastWritten(n *harness.Node, group string) (string, int64) {
 	segs := segmentsOf(n, group)
 	for i := len(segs) - 1; i >= 0; i-- {
@@ -101,7 +101,7 @@ func (r *Round) awaitSealed(n *harness.Node, group string, count int) bool {
 	return false
 }
 
-// repaired waits until a member got everything anew and votes again.
+// repaired waits until a replica has fetched its log again and votes.
 func (r *Round) repaired(n *harness.Node, group string) {
 	began := time.Now()
 	for time.Since(began) < 60*time.Second {
@@ -114,20 +114,20 @@ func (r *Round) repaired(n *harness.Node, group string) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	r.Fail("node %d: damage of %s was not found or not repaired within a minute", n.ID, group)
+	r.Fail("node %d: corruption in %s was not detected and repaired within a minute", n.ID, group)
 }
 
-// offline does something to a stopped node's files.
+// offline kills a node, modifies its files and restarts it.
 func (r *Round) offline(n *harness.Node, what func() error) {
 	n.Kill()
 	if err := what(); err != nil {
 		r.Fail("%v", err)
 	}
-	r.again(n)
+	r.restart(n)
 }
 
 func flipSealed(r *Round) {
-	n, g := r.Nodes[0], harness.Groups[0] // node 1 leads the first group when it can: the damage is read by consumers
+	n, g := r.Nodes[0], harness.Groups[0] // node 1 is the preferred leader, so consumers read the corrupt data
 	if !r.spread(20*time.Second) || !r.awaitSealed(n, g, 2) {
 		return
 	}
@@ -146,9 +146,9 @@ func flipSealed(r *Round) {
 	r.repaired(n, g)
 }
 
-// readAnyway reads a group's queues while one member is damaged: answers may fail, and are never wrong.
+// readAnyway reads all queues while one replica is corrupt. Reads may fail at first, but must never return wrong data.
 func (r *Round) readAnyway(string) {
-	if _, err := drainPatiently(r.Nodes[0], r.Topic); err != nil {
+	if _, err := drainWithRetries(r.Nodes[0], r.Topic); err != nil {
 		r.Fail("read with a damaged segment: %v", err)
 	}
 }
@@ -183,20 +183,20 @@ func tear(r *Round) {
 		})
 		time.Sleep(3 * time.Second)
 		if strings.Contains(n.Log(), forgot) {
-			r.Away[n.ID] = "its member stopped, because it lacks what it had acknowledged"
+			r.Away[n.ID] = "its replica stopped because it lost acknowledged entries"
 			return
 		}
-		r.stay(n, g)
+		r.awaitAnyRepair(n, g)
 	}
 }
 
-// forgot is what a member says that lacks entries which it had acknowledged.
+// forgot is in the message that raft logs when a replica has lost entries that it acknowledged.
 const forgot = "tocommit"
 
-// stay notes whether a member found damage.
-func (r *Round) stay(n *harness.Node, group string) {
+// awaitAnyRepair waits for the repair if the replica detected corruption.
+func (r *Round) awaitAnyRepair(n *harness.Node, group string) {
 	if _, err := os.Stat(filepath.Join(logDir(n, group), "damaged")); err == nil {
-		r.Note("node %d took it for damage", n.ID)
+		r.Note("node %d detected corruption", n.ID)
 		r.repaired(n, group)
 	}
 }
@@ -207,11 +207,11 @@ func staleTail(r *Round) {
 		n := r.Nodes[i%len(r.Nodes)]
 		r.offline(n, func() error { return staleBytes(n, g) })
 		time.Sleep(3 * time.Second)
-		r.stay(n, g)
+		r.awaitAnyRepair(n, g)
 	}
 }
 
-// staleBytes copies older records behind the newest one, as a file that is used again would have them.
+// staleBytes copies older records after the newest one, as a reused file would contain them.
 func staleBytes(n *harness.Node, group string) error {
 	name, end := lastWritten(n, group)
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
@@ -242,21 +242,21 @@ func missing(r *Round) {
 		n.Start()
 		if !n.AwaitAwake(30 * time.Second) {
 			r.Note("without %s (%s): node %d does not start: %s", what, gone, n.ID, lastError(n))
-			r.giveBack(n)
+			r.restoreFiles(n)
 			continue
 		}
 		time.Sleep(4 * time.Second)
 		r.Note("without %s (%s): node %d runs", what, gone, n.ID)
-		r.stay(n, g)
+		r.awaitAnyRepair(n, g)
 		if what == "node" {
-			r.giveBack(n)
+			r.restoreFiles(n)
 		} else if what == "segment" {
 			r.leadAndRead(n, g)
 		}
 	}
 }
 
-// leadAndRead waits until a member that lacks a file leads, and reads everything from it.
+// leadAndRead waits until a replica with a missing file leads, and reads all queues from it.
 func (r *Round) leadAndRead(n *harness.Node, group string) {
 	r.spread(30 * time.Second)
 	r.Note("node %d leads %s: %v", n.ID, group, n.Leads(group))
@@ -267,7 +267,7 @@ func (r *Round) leadAndRead(n *harness.Node, group string) {
 	lost := 0
 	defer func() {
 		if lost > 0 {
-			r.giveBack(n)
+			r.restoreFiles(n)
 		}
 	}()
 	for _, s := range r.P.History() {
@@ -280,7 +280,7 @@ func (r *Round) leadAndRead(n *harness.Node, group string) {
 	}
 }
 
-// remove moves files of a stopped member away.
+// remove moves some files of a stopped replica aside.
 func remove(n *harness.Node, group, what string) (string, error) {
 	dir := logDir(n, group)
 	segs := segmentsOf(n, group)
@@ -319,8 +319,8 @@ func remove(n *harness.Node, group, what string) (string, error) {
 	return strings.TrimSpace(said), nil
 }
 
-// giveBack puts the files that were moved away where they were: an operator's way out.
-func (r *Round) giveBack(n *harness.Node) {
+// restoreFiles moves the files back and restarts the node.
+func (r *Round) restoreFiles(n *harness.Node) {
 	n.Kill()
 	away := filepath.Join(r.Dir, fmt.Sprintf("away%d", n.ID))
 	froms, _ := filepath.Glob(filepath.Join(away, "*.from"))
@@ -328,7 +328,7 @@ func (r *Round) giveBack(n *harness.Node) {
 		to, _ := os.ReadFile(f)
 		_ = os.Rename(strings.TrimSuffix(f, ".from"), string(to))
 	}
-	r.again(n)
+	r.restart(n)
 }
 
 func lastError(n *harness.Node) string {
@@ -341,7 +341,7 @@ func oldCopy(r *Round) {
 	copyDir := filepath.Join(r.Dir, "copy")
 	n.Kill()
 	harness.Run(r.T, "cp", "-a", "--sparse=always", n.Dir, copyDir)
-	r.again(n)
+	r.restart(n)
 	for r.More(time.Second) {
 	}
 	n.Kill()
@@ -353,7 +353,7 @@ func oldCopy(r *Round) {
 	}
 	time.Sleep(8 * time.Second)
 	if strings.Contains(n.Log(), forgot) {
-		r.Away[n.ID] = "its members stopped, because they lack what they had acknowledged"
+		r.Away[n.ID] = "its replicas stopped because they lost acknowledged entries"
 	}
 }
 
@@ -369,7 +369,7 @@ func wipe(r *Round) {
 	}
 	for _, o := range r.Nodes[:2] {
 		if !strings.Contains(o.Log(), "lost its data directory") {
-			r.Fail("node %d does not say that it refuses the node that lost its data", o.ID)
+			r.Fail("node %d did not log that it rejects the node that lost its data", o.ID)
 		}
 	}
 	for _, g := range harness.Groups {
@@ -377,7 +377,7 @@ func wipe(r *Round) {
 			r.Fail("the wiped node leads %s", g)
 		}
 	}
-	r.Away[n.ID] = "it lost its data folder, and the others refuse it"
+	r.Away[n.ID] = "it lost its data directory, and the others reject it"
 }
 
 func lagging(r *Round) {
@@ -393,7 +393,7 @@ func lagging(r *Round) {
 	for _, id := range []int{1, 2} {
 		r.Proxies[[2]int{id, 3}].Break(6 << 20)
 	}
-	r.again(n)
+	r.restart(n)
 	time.Sleep(15 * time.Second)
 	r.Note("%d and %d resets", r.Proxies[[2]int{1, 3}].Resets.Load(), r.Proxies[[2]int{2, 3}].Resets.Load())
 }

@@ -18,28 +18,28 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// retryEvery is the delay of every level where retries must be quick.
+// retryEvery is the delay of every retry level in rows that need fast retries.
 const retryEvery = 200 * time.Millisecond
 
-// deliveryRows are sends whose answer is lost, and W3 and W4: consumers that fail, and leases of pop.
+// deliveryRows covers lost send responses, failing consumers and pop leases.
 func deliveryRows() []*Row {
 	quick := "timers: {delayLevels: \"" + strings.TrimSpace(strings.Repeat(retryEvery.String()+" ", 18)) + "\"}\n"
 	return []*Row{
 		{Number: 42,
-			Fault:    "sends are stored and their answers dropped; the client sends again with the same unique id",
-			Workload: "W1 W2 W7", Run: answersLost},
-		{Number: 44, Fault: "acks are lost, come late, race with expiry; the leader is killed with 100 000 leases out",
+			Fault:    "sends are stored but their responses are dropped; the client retries with the same message ID",
+			Workload: "W1 W2 W7", Run: responsesLost},
+		{Number: 44, Fault: "acks are lost, late or race with expiry; the leader is killed with 100,000 open leases",
 			Workload: "W1 W4 W7", Pause: 20 * time.Millisecond, Run: leases},
 		{Number: 45,
-			Fault:    "a consumer fails each time, through 16 retries to the dead letters; the leader is killed at each hop",
+			Fault:    "a consumer fails through 16 retries to the dead-letter queue; the leader is killed at each retry",
 			Workload: "W1 W3 W7", Pause: 20 * time.Millisecond,
 			Options: harness.ClusterOptions{Extra: quick}, Run: failing},
 	}
 }
 
-// answersLost sends through a proxy that drops answers half of the time: every message is stored, as often as it may be
-// and no oftener.
-func answersLost(r *Round) {
+// responsesLost sends through a proxy that drops responses half of the time. Every message must be stored, with at
+// most one extra copy for each lost response.
+func responsesLost(r *Round) {
 	const topic = "unanswered"
 	r.MakeTopic(harness.Groups[0], topic, harness.Queues)
 	l := r.Leader(harness.Groups[0])
@@ -66,7 +66,7 @@ func answersLost(r *Round) {
 				default:
 				}
 				s := Sent{ID: uniqID(42, next.Add(1)), Worker: w}
-				sendUntilAnswered(&k, topic, int64(w)%harness.Queues, &s)
+				sendUntilAcked(&k, topic, int64(w)%harness.Queues, &s)
 				mu.Lock()
 				hist = append(hist, s)
 				mu.Unlock()
@@ -74,17 +74,18 @@ func answersLost(r *Round) {
 		}()
 	}
 	for r.More(250 * time.Millisecond) {
-		proxy.LoseAnswers(true)
+		proxy.DropResponses(true)
 		time.Sleep(300 * time.Millisecond)
-		proxy.LoseAnswers(false)
+		proxy.DropResponses(false)
 	}
 	close(stop)
 	wg.Wait()
 	r.data["finish"] = func() { r.countCopies(topic, hist) }
 }
 
-// sendUntilAnswered tries with one unique id until there is an answer; a try without one may have been stored.
-func sendUntilAnswered(k *rpc.Client, topic string, queue int64, s *Sent) {
+// sendUntilAcked retries with the same message ID until the send succeeds. An attempt without a response may have been
+// stored.
+func sendUntilAcked(k *rpc.Client, topic string, queue int64, s *Sent) {
 	for !s.Acked && s.Tries < 100 {
 		s.Tries++
 		f, err := k.Do(wire.SendMessageV2, sendFields(topic, s.ID, queue, harness.Queues), bodyOf(s.ID, 60))
@@ -102,9 +103,9 @@ func sendUntilAnswered(k *rpc.Client, topic string, queue int64, s *Sent) {
 }
 
 func (r *Round) countCopies(topic string, hist []Sent) {
-	kept := r.everywhere(harness.Groups[0], topic, harness.Queues)
+	stored := r.readAllReplicas(harness.Groups[0], topic, harness.Queues)
 	found := Found{}
-	for place, k := range kept {
+	for place, k := range stored {
 		found[place] = k.ID
 	}
 	v := Judge(hist, found)
@@ -115,27 +116,28 @@ func (r *Round) countCopies(topic string, hist []Sent) {
 			again++
 		}
 	}
-	r.Note("%d messages, %d of them sent again after %d lost answers, %d copies, each explained by one of these",
+	r.Note("%d messages, %d of them resent after %d lost responses, %d explained duplicates",
 		v.Sent, again, unknown, v.Explained)
 	for _, p := range v.Problems {
 		r.Fail("%s", p)
 	}
 	if v.Acked != v.Sent || unknown == 0 || v.Explained == 0 {
-		r.Fail("%d sent, %d acked in the end, %d answers lost, %d copies", v.Sent, v.Acked, unknown, v.Explained)
+		r.Fail("%d sent, %d acked in the end, %d responses lost, %d duplicates", v.Sent, v.Acked, unknown, v.Explained)
 	}
 }
 
-// failer is a group by hand that sends everything back, dies now and then, and begins again at its committed offset.
+// A failer imitates a consumer group that sends every message back. Its consumers die at random and restart from the
+// committed offset.
 type failer struct {
 	r     *Round
 	group string
 	mu    sync.Mutex
-	back  map[string]map[int32]int64 // id → times consumed → ms when it was sent back first
+	back  map[string]map[int32]int64 // time of the first send-back in ms, by ID and reconsume count
 	again atomic.Int64               // sent back more than once
 	lives atomic.Int64
 }
 
-// failing kills the leader in the middle of each hop on the way from a topic through 16 retries to the dead letters.
+// failing takes messages through 16 retries to the dead-letter queue, and kills the leader during each retry.
 func failing(r *Round) {
 	const topic, retries, messages = "poison", 16, 60
 	f := &failer{r: r, group: "failing", back: map[string]map[int32]int64{}}
@@ -144,7 +146,7 @@ func failing(r *Round) {
 	defer c.Close()
 	if a, _, err := c.Do(time.Now().Add(20*time.Second), wire.UpdateGroup, nil,
 		[]byte(`{"groupName":"failing","retryMaxTimes":16}`)); err != nil || a.Code != 0 {
-		r.Fail("the group was not made: %v %v", a, err)
+		r.Fail("creating the group: %v %v", a, err)
 		return
 	}
 	for i := range int64(messages) {
@@ -170,23 +172,23 @@ func failing(r *Round) {
 		if l := r.Leader(harness.Groups[0]); l != nil {
 			l.Kill()
 			kills++
-			r.again(l)
+			r.restart(l)
 		}
 	}
 	f.dead(c, messages)
 	close(stop)
 	wg.Wait()
 	r.Notes = slices.DeleteFunc(r.Notes, func(s string) bool { return strings.Contains(s, "back after") })
-	r.Note("%d kills, %d lives of consumers, %d messages sent back more than once", kills, f.lives.Load(),
+	r.Note("%d kills, %d consumer restarts, %d messages sent back more than once", kills, f.lives.Load(),
 		f.again.Load())
 	r.data["finish"] = func() {
-		f.judge(messages, retries, r.everywhere(harness.Groups[0], topic, harness.Queues),
-			r.everywhere(harness.Groups[0], service.RetryPrefix+f.group, 1),
-			r.everywhere(harness.Groups[0], service.DeadPrefix+f.group, 1))
+		f.judge(messages, retries, r.readAllReplicas(harness.Groups[0], topic, harness.Queues),
+			r.readAllReplicas(harness.Groups[0], service.RetryPrefix+f.group, 1),
+			r.readAllReplicas(harness.Groups[0], service.DeadPrefix+f.group, 1))
 	}
 }
 
-// await waits until n copies are on their way to or in the retry topic or the dead letters.
+// await waits until n copies have been sent back.
 func (f *failer) await(n int64) {
 	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
 		f.mu.Lock()
@@ -199,7 +201,7 @@ func (f *failer) await(n int64) {
 			return
 		}
 	}
-	f.r.Fail("not %d were sent back in a minute", n)
+	f.r.Fail("fewer than %d copies were sent back within a minute", n)
 }
 
 // dead waits for the dead letters.
@@ -227,15 +229,15 @@ func (f *failer) queue(topic string, queue int64, stop chan struct{}) {
 		default:
 		}
 		c := f.r.Caller(harness.Groups[0], turn)
-		f.life(c, topic, queue, stop)
+		f.runConsumer(c, topic, queue, stop)
 		c.Close()
 		f.lives.Add(1)
 		time.Sleep(5 * time.Millisecond)
 	}
 }
 
-// life is one consumer's: it goes on where the group is, sends everything back, and dies in the middle of a batch.
-func (f *failer) life(c *Caller, topic string, queue int64, stop chan struct{}) {
+// runConsumer starts at the group's offset, sends every message back, and dies at a random point.
+func (f *failer) runConsumer(c *Caller, topic string, queue int64, stop chan struct{}) {
 	who := []rpc.Field{{Name: "consumerGroup", Value: f.group}, {Name: "topic", Value: topic},
 		{Name: "queueId", Value: strconv.FormatInt(queue, 10)}}
 	a, err := c.Once(wire.QueryConsumerOffset, who, nil)
@@ -266,7 +268,7 @@ func (f *failer) life(c *Caller, topic string, queue int64, stop chan struct{}) 
 		for b := slices.Clone(a.Body); len(b) > 0; {
 			v, err := message.Parse(b)
 			if err != nil {
-				f.r.Fail("pulled what is no message: %v", err)
+				f.r.Fail("pulled an invalid message: %v", err)
 				return
 			}
 			b = b[len(v):]
@@ -280,7 +282,7 @@ func (f *failer) life(c *Caller, topic string, queue int64, stop chan struct{}) 
 	}
 }
 
-// sendBack says that a message could not be consumed, until that is answered.
+// sendBack returns a message for a retry, and reports whether the broker accepted that.
 func (f *failer) sendBack(c *Caller, v message.View) bool {
 	id := string(message.Property(v.Properties(), message.PropUniqKey))
 	f.mu.Lock()
@@ -293,7 +295,7 @@ func (f *failer) sendBack(c *Caller, v message.View) bool {
 		f.back[id][v.ReconsumeTimes()] = time.Now().UnixMilli()
 	}
 	f.mu.Unlock()
-	for { // now and then again: the answer of the first may have been lost
+	for { // sometimes repeat it, as if the response were lost
 		a, _, err := c.Do(time.Now().Add(20*time.Second), wire.SendMessageBack, []rpc.Field{
 			{Name: "offset", Value: strconv.FormatInt(v.Position(), 10)}, {Name: "group", Value: f.group},
 			{Name: "delayLevel", Value: "0"}, {Name: "originMsgId", Value: id},
@@ -304,7 +306,7 @@ func (f *failer) sendBack(c *Caller, v message.View) bool {
 			return false
 		}
 		if a.Code != 0 {
-			f.r.Fail("%s, sent back after %d attempts, is answered %d %s", id, v.ReconsumeTimes(), a.Code, a.Remark)
+			f.r.Fail("sending back %s after %d attempts: code %d %s", id, v.ReconsumeTimes(), a.Code, a.Remark)
 			return false
 		}
 		if rand.IntN(8) > 0 {
@@ -314,8 +316,8 @@ func (f *failer) sendBack(c *Caller, v message.View) bool {
 	}
 }
 
-// judge: each message has one copy of each retry, none before its time, and one dead letter.
-func (f *failer) judge(messages, retries int, sent, again, dead map[Place]Kept) {
+// judge checks that each message has exactly one copy per retry, none of them early, and one dead letter.
+func (f *failer) judge(messages, retries int, sent, again, dead map[Place]Stored) {
 	for id, n := range copies(sent) {
 		if n != 1 {
 			f.r.Fail("%s is %d times in its topic", id, n)
@@ -329,7 +331,7 @@ func (f *failer) judge(messages, retries int, sent, again, dead map[Place]Kept) 
 		attempts[k.ID][k.Times]++
 		before, ok := f.back[k.ID][k.Times-1]
 		if !ok {
-			f.r.Fail("%v holds attempt %d of %s, which nobody sent back", place, k.Times, k.ID)
+			f.r.Fail("%v holds attempt %d of %s, which was never sent back", place, k.Times, k.ID)
 		}
 		if k.StoreTime < before+retryEvery.Milliseconds() {
 			early++

@@ -33,7 +33,7 @@ func diskRows() []*Row {
 	}
 }
 
-// cgroup puts a node's process into a group of a controller with settings, until the test ends.
+// cgroup moves a node's process into a new cgroup with the given controller settings.
 func (r *Round) cgroup(n *harness.Node, controller string, settings map[string]string) bool {
 	name := fmt.Sprintf("chaos-%d-%d-%d", os.Getpid(), r.Row.Number, n.ID)
 	dir := filepath.Join("/sys/fs/cgroup", controller, name)
@@ -55,7 +55,7 @@ func (r *Round) cgroup(n *harness.Node, controller string, settings map[string]s
 	return true
 }
 
-// freeCgroup puts the process back.
+// freeCgroup moves the process back to the root cgroup.
 func (r *Round) freeCgroup(n *harness.Node, controller string) {
 	_ = os.WriteFile(filepath.Join("/sys/fs/cgroup", controller, "cgroup.procs"), []byte(fmt.Sprint(n.Pid())), 0o644)
 }
@@ -81,7 +81,7 @@ func slowDisk(r *Round) {
 
 func ballast(n *harness.Node) string { return filepath.Join(n.Dir, "ballast") }
 
-// fullDisks fills the file systems of nodes with a file of no use.
+// fullDisks keeps the nodes' file systems full with a ballast file.
 func fullDisks(r *Round, ids ...int) {
 	r.spread(20 * time.Second)
 	before := r.elections()
@@ -93,7 +93,7 @@ func fullDisks(r *Round, ids ...int) {
 		time.Sleep(100 * time.Millisecond)
 		for _, id := range ids {
 			if n := r.Nodes[id-1]; !n.Running() {
-				r.Fail("node %d ended when its disk was full", id)
+				r.Fail("node %d exited when its disk was full", id)
 				return
 			}
 			fill(r.Nodes[id-1])
@@ -115,7 +115,7 @@ func fill(n *harness.Node) {
 	_ = exec.Command("sh", "-c", "cat /dev/zero >> "+ballast(n)).Run() // ends when there is no space
 }
 
-// reasons of messages that were not acked since at.
+// reasons counts up to four distinct errors of the sends that failed since at.
 func (r *Round) reasons(at time.Time) map[string]int {
 	why := map[string]int{}
 	for _, s := range r.P.History() {
@@ -131,7 +131,7 @@ func (r *Round) reasons(at time.Time) map[string]int {
 	return why
 }
 
-// readable: what is stored can be read while nothing can be stored.
+// readable checks that stored messages can be read while the disks are full.
 func (r *Round) readable() {
 	if _, err := DrainAll(r.Nodes[0], r.Topic); err != nil {
 		r.Fail("reads while the disks are full: %v", err)

@@ -16,40 +16,40 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// lease is one delivery by pop.
+// A lease is one delivery by pop.
 type lease struct {
 	id           string
-	topic        string // in which it stands: its own, or the group's retry topic of it
+	topic        string // the original topic, or the group's retry topic for it
 	queue        int32
 	offset       int64
 	handle       string
 	popped       int64 // ms, the broker's pop time
-	until        int64 // ms, when its time is over
-	asked, heard int64 // ms, when the pop was sent and answered
+	until        int64 // ms, when it expires
+	asked, heard int64 // ms, times of the request and the response
 }
 
-// taken is the history of one message.
-type taken struct {
+// A popHistory is the delivery history of one message.
+type popHistory struct {
 	leases  []lease
-	inTime  int64 // ms, when its ack was answered before its time was over; 0: none was
-	settled bool  // an ack was answered with success
+	inTime  int64 // ms, when an ack succeeded before the lease expired; 0 if none did
+	settled bool  // an ack succeeded
 }
 
-// popper is a group that pops a topic of the first broker group.
+// A popper is a consumer group that pops a topic of the first broker group.
 type popper struct {
 	r            *Round
 	topic, group string
 	queues       int
 
 	mu   sync.Mutex
-	byID map[string]*taken
+	byID map[string]*popHistory
 
 	lost, late, raced, changed, dropped atomic.Int64
 }
 
 func newPopper(r *Round, topic string, queues int) *popper {
 	r.MakeTopic(harness.Groups[0], topic, queues)
-	return &popper{r: r, topic: topic, group: topic + "-group", queues: queues, byID: map[string]*taken{}}
+	return &popper{r: r, topic: topic, group: topic + "-group", queues: queues, byID: map[string]*popHistory{}}
 }
 
 // fill stores n messages before the fault.
@@ -68,10 +68,10 @@ func (p *popper) fill(n int, base int64) {
 			}, func(i int, f *wire.Frame) {
 				id := uniqID(p.r.Row.Number, base+int64(w*(n/conns)+i))
 				if f.Code != 0 {
-					p.r.Fail("before the fault %s is answered %d %s", id, f.Code, f.Remark)
+					p.r.Fail("sending %s before the fault: code %d %s", id, f.Code, f.Remark)
 				}
 				p.mu.Lock()
-				p.byID[id] = &taken{}
+				p.byID[id] = &popHistory{}
 				p.mu.Unlock()
 			})
 			if err != nil {
@@ -92,19 +92,19 @@ func (p *popper) popFields(n int, invisible time.Duration) []rpc.Field {
 	}
 }
 
-// pop takes up to n messages and notes that they are leased.
+// pop pops up to n messages and records their leases.
 func (p *popper) pop(c *Caller, n int, invisible time.Duration) []lease {
 	asked := time.Now().UnixMilli()
 	f, err := c.Once(wire.PopMessage, p.popFields(n, invisible), nil)
 	if err != nil || f.Code != 0 {
 		if err == nil && f.Code != 209 && f.Code != 210 {
-			p.r.Fail("a pop is answered %d %s", f.Code, f.Remark)
+			p.r.Fail("pop: code %d %s", f.Code, f.Remark)
 		}
 		return nil
 	}
 	got, err := p.leasesOf(f)
 	if err != nil {
-		p.r.Fail("a pop's answer: %v", err)
+		p.r.Fail("pop response: %v", err)
 		return nil
 	}
 	p.mu.Lock()
@@ -114,7 +114,7 @@ func (p *popper) pop(c *Caller, n int, invisible time.Duration) []lease {
 		l.asked, l.heard = asked, time.Now().UnixMilli()
 		t := p.byID[l.id]
 		if t == nil {
-			p.r.Fail("%s is popped, which nobody sent", l.id)
+			p.r.Fail("popped %s, which was never sent", l.id)
 			continue
 		}
 		p.leaseTwice(t, l)
@@ -123,9 +123,8 @@ func (p *popper) pop(c *Caller, n int, invisible time.Duration) []lease {
 	return got
 }
 
-// leaseTwice fails the round when a message is leased while another lease of it holds, or after it was acked in time.
-// The lists of one message are short.
-func (p *popper) leaseTwice(t *taken, l *lease) {
+// leaseTwice fails the round if a new lease overlaps an earlier one, or follows an ack that arrived in time.
+func (p *popper) leaseTwice(t *popHistory, l *lease) {
 	for _, before := range t.leases {
 		if l.popped < before.until && before.popped < l.until {
 			p.r.Fail("LEASED TWICE %s: popped at %d, and at %d until %d", l.id, l.popped, before.popped, before.until)
@@ -136,7 +135,7 @@ func (p *popper) leaseTwice(t *taken, l *lease) {
 	}
 }
 
-// leasesOf is what a client makes of a pop's answer (ExtraInfoUtil).
+// leasesOf decodes a pop response as the Java client's ExtraInfoUtil does.
 func (p *popper) leasesOf(f *wire.Frame) (out []lease, err error) {
 	popTime, _ := f.Int("popTime", 0)
 	invisible, _ := f.Int("invisibleTime", 0)
@@ -181,7 +180,7 @@ func (p *popper) ackFields(l *lease) []rpc.Field {
 	}
 }
 
-// ack acknowledges until there is an answer.
+// ack acknowledges a message, retrying until there is a response.
 func (p *popper) ack(c *Caller, l *lease) {
 	f, _, err := c.Do(time.Now().Add(20*time.Second), wire.AckMessage, p.ackFields(l), nil)
 	if err == nil {
@@ -189,10 +188,11 @@ func (p *popper) ack(c *Caller, l *lease) {
 	}
 }
 
-// acked notes an ack's answer. One that came before the message's time was over settles it for good.
+// acked records the response to an ack. After an ack that succeeds before the lease expires, the message must never
+// return.
 func (p *popper) acked(l *lease, f *wire.Frame, at int64) {
 	if f.Code != 0 && f.Code != 208 {
-		p.r.Fail("an ack is answered %d %s", f.Code, f.Remark)
+		p.r.Fail("ack: code %d %s", f.Code, f.Remark)
 		return
 	}
 	if f.Code != 0 {
@@ -207,16 +207,16 @@ func (p *popper) acked(l *lease, f *wire.Frame, at int64) {
 	}
 }
 
-// change gives a lease another time; false: it is over.
+// change changes a lease's invisible time, and reports whether that succeeded.
 func (p *popper) change(c *Caller, l *lease, invisible time.Duration) bool {
 	f, unknown, err := c.Do(time.Now().Add(20*time.Second), wire.ChangeInvisibleTime,
 		append(p.ackFields(l),
 			rpc.Field{Name: "invisibleTime", Value: strconv.FormatInt(invisible.Milliseconds(), 10)}), nil)
 	if err != nil || f.Code != 0 {
 		if err == nil && f.Code != 208 {
-			p.r.Fail("a change of the invisible time is answered %d %s", f.Code, f.Remark)
+			p.r.Fail("changing the invisible time: code %d %s", f.Code, f.Remark)
 		}
-		if err != nil || unknown > 0 { // it may hold until its new time is over
+		if err != nil || unknown > 0 { // the lease's expiry is now unknown
 			p.mu.Lock()
 			p.byID[l.id].leases = nil
 			p.mu.Unlock()
@@ -225,14 +225,14 @@ func (p *popper) change(c *Caller, l *lease, invisible time.Duration) bool {
 	}
 	popTime, _ := f.Int("popTime", 0)
 	parts := strings.Fields(l.handle)
-	// a lease of this message alone (MQClientAPIImpl.changeInvisibleTimeAsync)
+	// Build a handle for this message alone, as MQClientAPIImpl.changeInvisibleTimeAsync does.
 	parts[0] = strconv.FormatInt(l.offset, 10)
 	parts[1], parts[2], parts[3] = f.String("popTime"), f.String("invisibleTime"), f.String("reviveQid")
 	l.handle, l.popped, l.until = strings.Join(parts, " "), popTime, popTime+invisible.Milliseconds()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := p.byID[l.id]
-	for _, other := range t.leases { // it was popped again before the change was answered
+	for _, other := range t.leases { // it may have been popped again before the response arrived
 		if other.popped > l.popped && other.popped < l.until {
 			p.r.Fail("LEASED TWICE %s: changed at %d until %d, popped at %d", l.id, l.popped, l.until, other.popped)
 		}
@@ -241,8 +241,7 @@ func (p *popper) change(c *Caller, l *lease, invisible time.Duration) bool {
 	return true
 }
 
-// leases is row 44: first consumers that behave badly while leaders are killed, then a change of leader with very many
-// leases.
+// leases runs row 44. Consumers misbehave while leaders are killed, and then the leader changes with many leases open.
 func leases(r *Round) {
 	p := newPopper(r, "leased", 4)
 	p.fill(16_000, 0)
@@ -273,7 +272,7 @@ func leases(r *Round) {
 			l.Kill()
 			kills++
 			time.Sleep(500 * time.Millisecond)
-			r.again(l)
+			r.restart(l)
 		}
 	}
 	calm.Store(true)
@@ -282,11 +281,12 @@ func leases(r *Round) {
 	wg.Wait()
 	r.Note("%d kills; acks with a lost answer %d, late %d; changes that raced with expiry %d, of these in time %d; consumers that died %d",
 		kills, p.lost.Load(), p.late.Load(), p.raced.Load(), p.changed.Load(), p.dropped.Load())
-	p.tell("misbehaving")
+	p.report("misbehaving")
 	r.manyLeases()
 }
 
-// misbehave pops and does with each message what chance says; calm: everything is acked. false: there was nothing.
+// misbehave pops messages and picks a random behavior for each, or acknowledges all if calm is set. It reports whether
+// it received any.
 func (p *popper) misbehave(c *Caller, calm bool) bool {
 	const invisible = 1500 * time.Millisecond
 	got := p.pop(c, 1+rand.IntN(16), invisible)
@@ -296,7 +296,7 @@ func (p *popper) misbehave(c *Caller, calm bool) bool {
 		switch n := rand.IntN(10); {
 		case calm || n < 6:
 			p.ack(c, l)
-		case n == 6: // its answer is lost, and the client asks again
+		case n == 6: // the response is lost, and the client retries
 			p.lost.Add(1)
 			_ = Pipeline(p.r.Nodes[rand.IntN(3)].Brokers[harness.Groups[0]], 1, 1,
 				func(int) (int32, []rpc.Field, []byte) { return wire.AckMessage, p.ackFields(l), nil },
@@ -328,10 +328,10 @@ func (p *popper) misbehave(c *Caller, calm bool) bool {
 	return len(got) > 0
 }
 
-// settle waits until each message was acked, and nothing more comes.
-func (p *popper) settle(patience time.Duration) {
+// settle waits until every message is acknowledged and all leases have expired.
+func (p *popper) settle(timeout time.Duration) {
 	left, quiet := 0, time.Now()
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		left = 0
 		newest := int64(0)
 		p.mu.Lock()
@@ -351,10 +351,10 @@ func (p *popper) settle(patience time.Duration) {
 			return
 		}
 	}
-	p.r.Fail("LOST %d messages were not acked %v after the last fault", left, patience)
+	p.r.Fail("LOST %d messages were not acked %v after the last fault", left, timeout)
 }
 
-func (p *popper) tell(what string) {
+func (p *popper) report(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	more, inTime := 0, 0
@@ -370,8 +370,8 @@ func (p *popper) tell(what string) {
 		more, inTime)
 }
 
-// manyLeases kills the leader with as many leases out as the group may have. Half of them are acked through the next
-// leader by their old handles; the others, and none else, come again when their time is over, and not before.
+// manyLeases kills the leader while the group holds its maximum number of leases. Half are acknowledged through the
+// new leader with their old handles. Exactly the other half must be redelivered, and only after their leases expire.
 func (r *Round) manyLeases() {
 	const many, queues, invisible = 100_000, 12, 40 * time.Second
 	p := newPopper(r, "many", queues)
@@ -386,15 +386,15 @@ func (r *Round) manyLeases() {
 	at := time.Now()
 	l.Kill()
 	r.serving(harness.Groups[0], at)
-	r.again(l)
+	r.restart(l)
 	p.ackHalf(out)
-	r.Note("%d leases taken in %.1f s were out when the leader was killed; half of them acked %.1f s after the kill",
+	r.Note("%d leases, taken in %.1f s, were open when the leader was killed; half of them acked %.1f s after the kill",
 		len(out), took.Seconds(), time.Since(at).Seconds())
 	if time.Since(began) > invisible {
-		r.Note("the first leases were over by then")
+		r.Note("the first leases had expired by then")
 	}
 	const again = 20 * time.Second
-	rest := p.popAll(len(out), again) // what is leased does not come
+	rest := p.popAll(len(out), again) // leased messages must not be returned
 	p.ackEach(rest)
 	for len(rest) < len(out)/2 && time.Since(began) < invisible+90*time.Second {
 		more := p.popAll(len(out), again)
@@ -403,12 +403,12 @@ func (r *Round) manyLeases() {
 	}
 	p.settle(60 * time.Second)
 	if more := p.popAll(len(out), again); len(more) > 0 {
-		r.Fail("%d messages come again when all are acked", len(more))
+		r.Fail("%d messages were redelivered after all were acked", len(more))
 	}
-	p.tell("many leases")
+	p.report("many leases")
 }
 
-// popAll pops with many at once until nothing comes any more.
+// popAll pops concurrently until it has most messages or no more arrive.
 func (p *popper) popAll(most int, invisible time.Duration) (all []lease) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -440,7 +440,7 @@ func (p *popper) popAll(most int, invisible time.Duration) (all []lease) {
 	return all
 }
 
-// ackHalf acks those with an even place in a list.
+// ackHalf acknowledges every second lease.
 func (p *popper) ackHalf(out []lease) {
 	var half []lease
 	for i := 0; i < len(out); i += 2 {
@@ -449,7 +449,7 @@ func (p *popper) ackHalf(out []lease) {
 	p.ackEach(half)
 }
 
-// ackEach acks over many connections, many at a time.
+// ackEach acknowledges the leases with pipelined requests on several connections.
 func (p *popper) ackEach(all []lease) {
 	const conns = 8
 	var wg sync.WaitGroup

@@ -13,15 +13,16 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// memberRows change the members of broker groups while nodes die and links are cut.
+// memberRows changes the membership of broker groups while nodes are killed and links are cut.
 func memberRows() []*Row {
 	return []*Row{{
-		Number: 33, Fault: "a member goes and comes back while the leader is killed, and while the leader is cut off",
-		Workload: "W1 W2 W7", Run: changeMembers, Heal: wholeAgain,
+		Number: 33, Fault: "a replica is removed and added again while the leader is killed or cut off",
+		Workload: "W1 W2 W7", Run: changeMembers, Heal: restoreReplicas,
 	}}
 }
 
-// changeMembers asks for each change as a person does: again, until it is so.
+// changeMembers removes and adds replicas during faults. Like an operator, it repeats each request until it takes
+// effect.
 func changeMembers(r *Round) {
 	faults := []func(*Round, *harness.Node){killDuringChange, cutDuringChange}
 	for i := 0; ; i++ {
@@ -33,7 +34,7 @@ func changeMembers(r *Round) {
 		if !r.changed(g, 0, away.ID, 30*time.Second) {
 			return
 		}
-		r.ask(g, away.ID, 0) // it is under way when the fault comes
+		r.requestChange(g, away.ID, 0) // in progress when the fault starts
 		faults[i%len(faults)](r, l)
 		if !r.changed(g, away.ID, 0, 60*time.Second) || !r.More(2*time.Second) {
 			return
@@ -44,7 +45,7 @@ func changeMembers(r *Round) {
 func killDuringChange(r *Round, leader *harness.Node) {
 	leader.Kill()
 	time.Sleep(time.Second)
-	r.again(leader)
+	r.restart(leader)
 }
 
 func cutDuringChange(r *Round, leader *harness.Node) {
@@ -55,10 +56,10 @@ func cutDuringChange(r *Round, leader *harness.Node) {
 	r.Lan.Heal()
 }
 
-// changed asks for a change of members until it is so.
-func (r *Round) changed(group string, add, remove int, patience time.Duration) bool {
+// changed requests a membership change until it has taken effect.
+func (r *Round) changed(group string, add, remove int, timeout time.Duration) bool {
 	began, asked, why := time.Now(), 0, ""
-	for ; time.Since(began) < patience; time.Sleep(200 * time.Millisecond) {
+	for ; time.Since(began) < timeout; time.Sleep(200 * time.Millisecond) {
 		g, ok := r.group(group)
 		in := func(id int) bool {
 			return slices.ContainsFunc(g.Members,
@@ -66,22 +67,23 @@ func (r *Round) changed(group string, add, remove int, patience time.Duration) b
 		}
 		if ok && (add == 0 || in(add)) && (remove == 0 || !in(remove)) {
 			if asked > 0 {
-				r.Note("%s: add %d, remove %d: so after %v", group, add, remove,
+				r.Note("%s: add %d, remove %d: done after %v", group, add, remove,
 					time.Since(began).Round(time.Millisecond))
 			}
 			return true
 		}
 		asked++
 		if asked%5 == 1 {
-			why = r.ask(group, add, remove)
+			why = r.requestChange(group, add, remove)
 		}
 	}
-	r.Fail("%s: add %d, remove %d: not so after %v: %s", group, add, remove, patience, why)
+	r.Fail("%s: add %d, remove %d: not done after %v: %s", group, add, remove, timeout, why)
 	return false
 }
 
-// ask asks a running node once; "" when the change began.
-func (r *Round) ask(group string, add, remove int) (why string) {
+// requestChange requests a membership change from the running nodes. It returns "" if one accepts it, and otherwise
+// the last error.
+func (r *Round) requestChange(group string, add, remove int) (why string) {
 	for _, n := range r.Nodes {
 		if !n.Running() {
 			continue
@@ -102,7 +104,7 @@ func (r *Round) ask(group string, add, remove int) (why string) {
 	return why
 }
 
-// group is a broker group as the node that leads it sees it.
+// group returns the leader's view of a broker group.
 func (r *Round) group(name string) (g inspect.BrokerGroup, ok bool) {
 	l := r.Leader(name)
 	if l == nil {
@@ -115,12 +117,12 @@ func (r *Round) group(name string) (g inspect.BrokerGroup, ok bool) {
 	return g, ok
 }
 
-// wholeAgain gives every group its three members back.
-func wholeAgain(r *Round) {
+// restoreReplicas restores three replicas in every broker group.
+func restoreReplicas(r *Round) {
 	r.Lan.Heal()
 	for _, n := range r.Nodes {
 		if !n.Running() {
-			r.again(n)
+			r.restart(n)
 		}
 	}
 	for _, g := range harness.Groups {

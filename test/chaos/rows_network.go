@@ -9,7 +9,7 @@ import (
 
 func containsFold(s, w string) bool { return strings.Contains(strings.ToLower(s), strings.ToLower(w)) }
 
-// networkRows cut, lose, delay and break what nodes say to each other; clients reach all of them.
+// networkRows injects faults into the traffic between nodes. Clients can still reach every node.
 func networkRows() []*Row {
 	w := "W1 W2 W7"
 	return []*Row{
@@ -28,12 +28,12 @@ func networkRows() []*Row {
 	}
 }
 
-// next is the i-th group, in turn, with who leads it.
+// next returns broker group i, wrapping around, and its leader.
 func (r *Round) next(i int) (group string, leader *harness.Node) {
 	group = harness.Groups[i%len(harness.Groups)]
 	leader = r.Leader(group)
 	if leader == nil {
-		r.Fail("nobody leads %s", group)
+		r.Fail("%s has no leader", group)
 	}
 	return group, leader
 }
@@ -51,7 +51,7 @@ func cutLeader(r *Round) {
 		r.serving(g, at)
 		time.Sleep(7*time.Second - time.Since(at))
 		if l.Leads(g) {
-			r.Fail("node %d says that it leads %s 7 s after it was cut off", l.ID, g)
+			r.Fail("node %d still claims to lead %s 7 s after it was cut off", l.ID, g)
 		}
 		r.Lan.Heal()
 		if !r.More(4 * time.Second) {
@@ -83,7 +83,7 @@ func cutOneWay(r *Round) {
 	}
 }
 
-// elections counts the changes of leader that the nodes wrote down.
+// elections counts the leader changes in the nodes' logs.
 func (r *Round) elections() (n int) {
 	for _, x := range r.Nodes {
 		n += strings.Count(x.Log(), "this member leads")
@@ -172,5 +172,5 @@ func slowLink(r *Round) {
 			}
 		}
 	}
-	r.Note("node %d was slow; most memory of a node: %v", f.ID, most)
+	r.Note("node %d was slow; peak usage of a node: %v", f.ID, most)
 }

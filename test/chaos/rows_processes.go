@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// processRows are kills, pauses and orderly ends of whole processes.
+// processRows kills, pauses and restarts whole processes.
 func processRows() []*Row {
 	return []*Row{
 		{Number: 1, Fault: "kill -9 of a leader every 6 s", Workload: "W1 W2 W7", Run: killLeaders},
@@ -17,17 +17,17 @@ func processRows() []*Row {
 		{Number: 3, Fault: "kill -9 of all three at once", Workload: "W1 W2 W7", Run: killAll},
 		{Number: 7, Fault: "SIGSTOP of a leader for 10 s", Workload: "W1 W2 W7", Run: pauseLeader},
 		{Number: 8, Fault: "each node stopped for 3 s in turn", Workload: "W1 W2 W7", Run: pauseInTurn},
-		{Number: 34, Fault: "orderly end of each node in turn: its groups are handed over", Workload: "W1 W2 W7",
+		{Number: 34, Fault: "graceful restart of each node in turn, with leadership transfer", Workload: "W1 W2 W7",
 			Run: restartInTurn},
 	}
 }
 
-// again starts a node and waits until it answers.
-func (r *Round) again(n *harness.Node) {
+// restart starts a stopped node and waits until it responds.
+func (r *Round) restart(n *harness.Node) {
 	n.Start()
 	began := time.Now()
 	if !n.AwaitAwake(60 * time.Second) {
-		r.Fail("node %d does not come back", n.ID)
+		r.Fail("node %d did not restart", n.ID)
 	}
 	r.Note("node %d back after %v", n.ID, time.Since(began).Round(time.Millisecond))
 }
@@ -40,7 +40,7 @@ func killLeaders(r *Round) {
 			l.Kill()
 			r.serving(g, at)
 			time.Sleep(time.Second)
-			r.again(l)
+			r.restart(l)
 		}
 		if !r.More(6 * time.Second) {
 			return
@@ -48,7 +48,7 @@ func killLeaders(r *Round) {
 	}
 }
 
-// serving measures how long a group took no messages after a fault that began at at.
+// serving measures how long a broker group accepted no messages after a fault that started at the given time.
 func (r *Round) serving(group string, at time.Time) {
 	for time.Since(at) < 30*time.Second {
 		if d := r.P.firstAck(group, at); d > 0 {
@@ -60,7 +60,7 @@ func (r *Round) serving(group string, at time.Time) {
 	r.Fail("%s does not serve 30 s after a fault that it should survive", group)
 }
 
-// firstAck is how long after at the group acknowledged for the first time a message that was sent after at.
+// firstAck returns how long after at the group first acknowledged a message that was sent after at, or 0.
 func (p *Producers) firstAck(group string, at time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,7 +78,7 @@ func killFollower(r *Round) {
 	f.Kill()
 	for r.More(time.Second) {
 	}
-	r.again(f)
+	r.restart(f)
 	time.Sleep(5 * time.Second) // it catches up under load
 }
 
@@ -105,7 +105,7 @@ func pauseLeader(r *Round) {
 	for {
 		l := r.Leader(harness.Groups[0])
 		if l == nil {
-			r.Fail("nobody leads %s", harness.Groups[0])
+			r.Fail("%s has no leader", harness.Groups[0])
 			return
 		}
 		at := time.Now()
@@ -137,7 +137,7 @@ func restartInTurn(r *Round) {
 		if code := n.Stop(); code != 0 {
 			r.Fail("node %d ended with exit code %d", n.ID, code)
 		}
-		r.again(n)
+		r.restart(n)
 		// With stale routes, all three tries of a message could go to the node that stops next.
 		if !r.spread(time.Minute) {
 			r.Fail("leaders and routes were not balanced a minute after node %d restarted", n.ID)
@@ -146,12 +146,12 @@ func restartInTurn(r *Round) {
 			break
 		}
 	}
-	r.refused()
+	r.checkNoFailedSends()
 }
 
-// spread waits until each node leads a group and the producers know it, as an upgrade of one node after the other should.
-func (r *Round) spread(patience time.Duration) bool {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+// spread waits until each node leads one broker group and the producers have the current routes.
+func (r *Round) spread(timeout time.Duration) bool {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		if r.Balanced() && r.routesCurrent(r.P) && r.routesCurrent(r.O) {
 			return true
 		}
@@ -170,9 +170,9 @@ func (r *Round) routesCurrent(p *Producers) bool {
 	return true
 }
 
-// refused fails the row when a message was not acked with its first try: an orderly end fails nothing but what is
-// dialled to who is gone, until the route is asked for again.
-func (r *Round) refused() {
+// checkNoFailedSends fails the row if a send failed in all its attempts. During a graceful restart, only an attempt
+// that uses a stale route to the stopped node may fail.
+func (r *Round) checkNoFailedSends() {
 	again, failed := 0, 0
 	why := map[string]int{}
 	for _, s := range r.P.History() {
@@ -186,11 +186,11 @@ func (r *Round) refused() {
 	}
 	r.Note("%d messages took more than one try, %d failed: %v", again, failed, why)
 	if failed > 0 {
-		r.Fail("%d messages failed during orderly ends", failed)
+		r.Fail("%d messages failed during graceful restarts", failed)
 	}
 }
 
-// kind is the common part of errors.
+// kind reduces an error message to its category.
 func kind(s string) string {
 	for _, w := range []string{"connection refused", "connection reset", "EOF", "broken pipe", "i/o timeout",
 		"no route", "NOT KNOWN", "code 14", "code 2", "code 1"} {

@@ -16,10 +16,10 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// timerRows are W5: scheduled messages and their cancels.
+// timerRows covers scheduled messages and their cancellation.
 func timerRows() []*Row {
 	return []*Row{
-		{Number: 36, Fault: "1 000 000 scheduled messages are due in one ms; their leader is killed while they drain",
+		{Number: 36, Fault: "1,000,000 scheduled messages are due in the same millisecond; the leader is killed while they are delivered",
 			Workload: "W1 W5 W7", Pause: 20 * time.Millisecond, Run: timerStorm},
 		{Number: 37, Fault: "cancels race with due times, while leaders are killed", Workload: "W1 W5 W7",
 			Pause: 20 * time.Millisecond, Run: cancelRace},
@@ -32,7 +32,7 @@ func timerRows() []*Row {
 type timed struct {
 	due    int64 // ms
 	acked  bool
-	cancel string // what its cancel was answered; "": it was not cancelled; "?": nobody knows
+	cancel string // outcome of its cancellation; "" if there was none, "?" if unknown
 }
 
 // timers is a set of scheduled messages of the first broker group, all of one topic.
@@ -53,7 +53,7 @@ func newTimers(r *Round, topic string) *timers {
 	return t
 }
 
-// schedule makes a message that is due at a time, and the request that sends it.
+// schedule registers a message that is due at a time, and returns the fields of its send request.
 func (t *timers) schedule(due int64) (id string, fields []rpc.Field) {
 	n := t.next.Add(1)
 	id = uniqID(t.row, n)
@@ -75,7 +75,7 @@ func (t *timers) cancelled(id, outcome string) {
 	t.mu.Unlock()
 }
 
-// park schedules n messages over many connections, until some time; it gives how many were acked.
+// park schedules up to n messages over many connections before a deadline, and returns how many were acknowledged.
 func (t *timers) park(n int, due int64, until time.Time, addr string) int {
 	const conns, width = 16, 250
 	var wg sync.WaitGroup
@@ -106,12 +106,12 @@ func (t *timers) parkSome(n int, due int64, addr string) (acked int64) {
 		}
 	})
 	if err != nil {
-		t.r.Note("while they were parked: %v", err)
+		t.r.Note("scheduling: %v", err)
 	}
 	return acked
 }
 
-// counts of the broker group's scheduled messages; nil: nobody answers.
+// counts returns the broker group's statistics of scheduled messages, or nil on an error.
 func (t *timers) counts(c *Caller) *inspect.ScheduledList {
 	f, err := c.Once(wire.Scheduled, []rpc.Field{{Name: "limit", Value: "0"}}, nil)
 	if err != nil || f.Code != 0 {
@@ -125,31 +125,30 @@ func (t *timers) counts(c *Caller) *inspect.ScheduledList {
 }
 
 // drained waits until nothing is pending.
-func (t *timers) drained(patience time.Duration) {
+func (t *timers) drained(timeout time.Duration) {
 	c := t.r.Caller(harness.Groups[0], 0)
 	defer c.Close()
 	var l *inspect.ScheduledList
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		l = t.counts(c)
 		if l != nil && l.Pending == 0 {
 			return
 		}
 	}
-	t.r.Fail("scheduled messages are pending %v after they were due: %+v", patience, l)
+	t.r.Fail("scheduled messages are pending %v after they were due: %+v", timeout, l)
 }
 
-// judge reads what came: each scheduled message once, none before its time, none whose cancel was acknowledged; a
-// message whose cancel was refused because it is delivered, is there. Messages whose send has no answer came once or
-// never.
-func (t *timers) judge() { t.verdict(t.r.everywhere(harness.Groups[0], t.topic, t.queues)) }
+// judge checks that each scheduled message was delivered exactly once and not early, unless its cancellation
+// succeeded. A message whose send had no response may be delivered once or not at all.
+func (t *timers) judge() { t.verdict(t.r.readAllReplicas(harness.Groups[0], t.topic, t.queues)) }
 
-func (t *timers) verdict(kept map[Place]Kept) {
-	came := copies(kept)
+func (t *timers) verdict(stored map[Place]Stored) {
+	delivered := copies(stored)
 	early, lost, twice, wrong, acked, late := 0, 0, 0, 0, 0, []int64{}
-	for place, k := range kept {
+	for place, k := range stored {
 		s := t.byID[k.ID]
 		if s == nil {
-			t.r.Fail("%v holds %q, which nobody scheduled", place, k.ID)
+			t.r.Fail("%v holds %q, which was never scheduled", place, k.ID)
 			continue
 		}
 		late = append(late, k.StoreTime-s.due)
@@ -158,7 +157,7 @@ func (t *timers) verdict(kept map[Place]Kept) {
 		}
 	}
 	for id, s := range t.byID {
-		n := came[id]
+		n := delivered[id]
 		if n > 1 {
 			twice++
 		}
@@ -181,12 +180,12 @@ func (t *timers) verdict(kept map[Place]Kept) {
 			late[len(late)-1], late[len(late)/2])
 	}
 	if early+lost+twice+wrong > 0 {
-		t.r.Fail("SCHEDULED: %d early, %d lost, %d more than once, %d came though they were cancelled", early, lost,
+		t.r.Fail("SCHEDULED: %d early, %d lost, %d more than once, %d delivered although canceled", early, lost,
 			twice, wrong)
 	}
 }
 
-// timerStorm parks as many messages as come to be due in one ms, and kills leaders while they drain.
+// timerStorm schedules up to a million messages for the same millisecond, and kills leaders while they are delivered.
 func timerStorm(r *Round) {
 	const storm, parking = 1_000_000, 100 * time.Second
 	t := newTimers(r, "storm")
@@ -213,7 +212,7 @@ func timerStorm(r *Round) {
 	r.data["finish"] = t.judge
 }
 
-// killWhenFired kills the leader when so many messages were fired, and starts it again.
+// killWhenFired kills and restarts the leader once n messages have fired.
 func (t *timers) killWhenFired(c *Caller, n int64) {
 	for end := time.Now().Add(60 * time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
 		l := t.counts(c)
@@ -228,13 +227,13 @@ func (t *timers) killWhenFired(c *Caller, n int64) {
 		leader.Kill()
 		t.r.Note("leader killed when %d were fired and %d pending", l.Fired, l.Pending)
 		t.r.serving(harness.Groups[0], at)
-		t.r.again(leader)
+		t.r.restart(leader)
 		return
 	}
-	t.r.Fail("not %d were fired in time", n)
+	t.r.Fail("fewer than %d messages fired in time", n)
 }
 
-// cancelRace schedules messages and cancels each about when it is due.
+// cancelRace schedules messages and cancels each at about its delivery time.
 func cancelRace(r *Round) {
 	t := newTimers(r, "raced")
 	stop := make(chan struct{})
@@ -264,7 +263,7 @@ func cancelRace(r *Round) {
 		l.Kill()
 		kills++
 		time.Sleep(500 * time.Millisecond)
-		r.again(l)
+		r.restart(l)
 	}
 	close(stop)
 	wg.Wait()
@@ -298,7 +297,7 @@ func (t *timers) raceSome(c *Caller, n int) {
 	}
 }
 
-// recall cancels, and asks again while the outcome is not known.
+// recall cancels a message, retrying while the outcome is unknown.
 func (t *timers) recall(c *Caller, handle string) string {
 	f, unknown, err := c.Do(time.Now().Add(10*time.Second), wire.RecallMessage, []rpc.Field{
 		{Name: "producerGroup", Value: "by-hand"}, {Name: "topic", Value: t.topic},
@@ -311,17 +310,17 @@ func (t *timers) recall(c *Caller, handle string) string {
 		return service.RecallCancelled
 	}
 	outcome := f.String(service.ReasonField)
-	// by a try whose answer was lost
+	// An earlier attempt, whose response was lost, canceled it.
 	if unknown > 0 && (outcome == service.RecallAlready || outcome == service.RecallUnknown) {
 		return service.RecallCancelled
 	}
 	if outcome != service.RecallTooLate {
-		t.r.Fail("a cancel that was tried once is answered %d %s", f.Code, f.Remark)
+		t.r.Fail("cancel: code %d %s", f.Code, f.Remark)
 	}
 	return outcome
 }
 
-// outcomes tells how the races ended.
+// outcomes reports the results of the races, and fails unless both results occurred.
 func (t *timers) outcomes() {
 	n := map[string]int{}
 	for _, s := range t.byID {
@@ -329,21 +328,21 @@ func (t *timers) outcomes() {
 			n[s.cancel]++
 		}
 	}
-	t.r.Note("%d cancels: %d came in time, %d too late, of %d nobody knows", n["cancelled"]+n["too-late"]+n["?"],
+	t.r.Note("%d cancels: %d in time, %d too late, %d unknown", n["cancelled"]+n["too-late"]+n["?"],
 		n["cancelled"], n["too-late"], n["?"])
 	if n["cancelled"] == 0 || n["too-late"] == 0 {
 		t.r.Fail("there was no race: %v", n)
 	}
 }
 
-// downWhenDue schedules messages for the next seconds and takes the whole cluster down across their due times, kill -9
-// and orderly in turn.
+// downWhenDue schedules messages for the next few seconds, and stops all nodes while they become due. It alternates
+// between SIGKILL and SIGTERM.
 func downWhenDue(r *Round) {
 	t := newTimers(r, "down")
 	addr := r.Leader(harness.Groups[0]).Brokers[harness.Groups[0]]
 	for turn := 0; ; turn++ {
 		n := 0
-		for i := range 40 { // due from 1 s on, across the time when all are down
+		for i := range 40 { // the due times span the outage
 			n += int(t.parkSome(50, time.Now().Add(time.Second).UnixMilli()+int64(i)*150, addr))
 		}
 		time.Sleep(1500 * time.Millisecond)
@@ -363,7 +362,7 @@ func downWhenDue(r *Round) {
 		}
 		at := time.Now()
 		if !r.AwaitLeaders(60 * time.Second) {
-			r.Fail("not all groups are led 60 s after they were all down")
+			r.Fail("a broker group has no leader 60 s after the restart")
 		}
 		t.drained(30 * time.Second)
 		r.Note("%d scheduled; all of them delivered %.1f s after the start", n, time.Since(at).Seconds())

@@ -16,20 +16,20 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// txnRows are W6: transactional messages.
+// txnRows covers transactional messages.
 func txnRows() []*Row {
 	w := "W1 W6 W7"
 	return []*Row{
 		{
 			Number:   40,
-			Fault:    "producers die between half message and decision, and the leader in between; others of their group are asked",
+			Fault:    "producers and the leader die before transactions end; other producers of the group are checked",
 			Workload: w, Pause: 10 * time.Millisecond,
 			Options: harness.ClusterOptions{Extra: "transactions: {timeout: 1s, checkInterval: 1s, checksMax: 100}\n"},
 			Run:     orphans,
 		},
 		{
 			Number:   41,
-			Fault:    "ends of transactions come twice, in another order, of another group, while a leader is killed",
+			Fault:    "transactions are ended twice, in conflict, and by another group, while a leader is killed",
 			Workload: w, Pause: 10 * time.Millisecond,
 			Options: harness.ClusterOptions{Extra: "transactions: {timeout: 10m, checkInterval: 10m}\n"},
 			Run:     contradicted,
@@ -51,7 +51,7 @@ type half struct {
 	offset, position int64
 	plan             int32 // what its producers decide
 
-	commit   atomic.Int64 // ms, when its commit was asked for first; 0: never
+	commit   atomic.Int64 // ms, time of the first commit request; 0 if there was none
 	accepted [2]atomic.Int64
 	asked    atomic.Int64
 }
@@ -83,7 +83,7 @@ func (t *txnSet) of(id string) *half {
 	return t.byID[id]
 }
 
-// begin stores one half message, with one try.
+// begin sends one half message, without retries.
 func (t *txnSet) begin(c *Caller, plan int32) *half {
 	n := t.next.Add(1)
 	h := &half{id: uniqID(t.r.Row.Number, n), plan: plan}
@@ -101,7 +101,7 @@ func (t *txnSet) begin(c *Caller, plan int32) *half {
 	_, h.position, err = message.ParseOffsetID(f.String("msgId"))
 	h.acked = err == nil && h.offset >= 0
 	if !h.acked {
-		t.r.Fail("a half message is answered with %v", f.Fields)
+		t.r.Fail("invalid response to a half message: %v", f.Fields)
 	}
 	return h
 }
@@ -115,7 +115,7 @@ func (t *txnSet) endFields(group string, offset, position int64, decision int32,
 	}
 }
 
-// open is how many transactions nobody decided yet; -1: nobody answers.
+// open returns the transaction statistics. Open is -1 on an error.
 func (t *txnSet) open(c *Caller) (l inspect.TransactionList) {
 	f, err := c.Once(wire.Transactions, []rpc.Field{{Name: "limit", Value: "1"}}, nil)
 	if err != nil || f.Code != 0 || json.Unmarshal(f.Body, &l) != nil {
@@ -124,8 +124,8 @@ func (t *txnSet) open(c *Caller) (l inspect.TransactionList) {
 	return l
 }
 
-// heir is a producer of a group that is connected to all members, and answers when it is asked about a transaction.
-type heir struct {
+// A responder is a producer that is connected to all replicas and responds to transaction checks.
+type responder struct {
 	t      *txnSet
 	client string
 	group  string
@@ -136,8 +136,8 @@ type heir struct {
 	asked atomic.Int64
 }
 
-func (t *txnSet) heir(client, group string, decide func(*half) int32) *heir {
-	p := &heir{t: t, client: client, group: group, decide: decide, stop: make(chan struct{})}
+func (t *txnSet) startResponder(client, group string, decide func(*half) int32) *responder {
+	p := &responder{t: t, client: client, group: group, decide: decide, stop: make(chan struct{})}
 	for _, n := range t.r.Nodes {
 		p.done.Add(1)
 		go p.member(n.Brokers[harness.Groups[0]])
@@ -145,12 +145,12 @@ func (t *txnSet) heir(client, group string, decide func(*half) int32) *heir {
 	return p
 }
 
-func (p *heir) end() {
+func (p *responder) end() {
 	close(p.stop)
 	p.done.Wait()
 }
 
-func (p *heir) member(addr string) {
+func (p *responder) member(addr string) {
 	defer p.done.Done()
 	for {
 		select {
@@ -164,8 +164,8 @@ func (p *heir) member(addr string) {
 	}
 }
 
-// connected sends heartbeats and answers questions until the connection ends.
-func (p *heir) connected(c net.Conn) {
+// connected sends heartbeats and responds to checks until the connection closes.
+func (p *responder) connected(c net.Conn) {
 	var mu sync.Mutex
 	write := func(b []byte) {
 		mu.Lock()
@@ -195,7 +195,7 @@ func (p *heir) connected(c net.Conn) {
 	}
 }
 
-func (p *heir) listen(c net.Conn, write func([]byte)) {
+func (p *responder) listen(c net.Conn, write func([]byte)) {
 	var buf []byte
 	for {
 		var f wire.Frame
@@ -210,8 +210,8 @@ func (p *heir) listen(c net.Conn, write func([]byte)) {
 	}
 }
 
-// checked answers a question as official producers do: one-way, on the same connection.
-func (p *heir) checked(f *wire.Frame, write func([]byte)) {
+// checked responds to a check as official producers do, with a one-way request on the same connection.
+func (p *responder) checked(f *wire.Frame, write func([]byte)) {
 	p.asked.Add(1)
 	v, err := message.Parse(f.Body)
 	if err != nil {
@@ -239,12 +239,12 @@ func (p *heir) checked(f *wire.Frame, write func([]byte)) {
 	write(w.End(0))
 }
 
-// orphans has producers die after their half messages; an heir of their group decides, one of another group must never
-// be asked.
+// orphans lets producers die after sending half messages. Another producer of their group must decide them, and a
+// producer of a different group must never be checked.
 func orphans(r *Round) {
 	t := newTxnSet(r, "orphaned")
-	heir := t.heir("heir@1", t.group, func(h *half) int32 {
-		if h.plan == txnUnknown { // decided when it is asked a second time
+	heir := t.startResponder("heir@1", t.group, func(h *half) int32 {
+		if h.plan == txnUnknown { // commit at the second check
 			if h.asked.Load() < 2 {
 				return txnUnknown
 			}
@@ -252,7 +252,7 @@ func orphans(r *Round) {
 		}
 		return h.plan
 	})
-	stranger := t.heir("stranger@1", "strangers", func(*half) int32 { return txnCommit })
+	stranger := t.startResponder("stranger@1", "strangers", func(*half) int32 { return txnCommit })
 	kills, generations := 0, 0
 	for more := true; more; generations++ {
 		var wg sync.WaitGroup
@@ -266,7 +266,7 @@ func orphans(r *Round) {
 				l.Kill()
 				kills++
 				time.Sleep(200 * time.Millisecond)
-				r.again(l)
+				r.restart(l)
 			}
 		}
 		wg.Wait()
@@ -279,11 +279,11 @@ func orphans(r *Round) {
 	if stranger.asked.Load() > 0 {
 		r.Fail("a producer of another group was asked %d times", stranger.asked.Load())
 	}
-	r.Note("%d generations of producers, %d kills of leaders, the heir was asked %d times", generations, kills, asked)
+	r.Note("%d generations of producers, %d leader kills, %d checks", generations, kills, asked)
 	r.data["finish"] = t.judge
 }
 
-// generation is a producer that stores n half messages, decides one in ten of them itself, and is gone.
+// generation runs a producer that sends n half messages, ends about a tenth of them, and disconnects.
 func (t *txnSet) generation(w, n int) {
 	c := t.r.Caller(harness.Groups[0], w)
 	defer c.Close()
@@ -297,34 +297,35 @@ func (t *txnSet) generation(w, n int) {
 }
 
 // decided waits until no transaction is open.
-func (t *txnSet) decided(patience time.Duration) {
+func (t *txnSet) decided(timeout time.Duration) {
 	c := t.r.Caller(harness.Groups[0], 0)
 	defer c.Close()
 	var l inspect.TransactionList
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		l = t.open(c)
 		if l.Open == 0 {
-			t.r.Note("%d transactions: %d committed, %d rolled back, %d given up, with %d checks", l.Begun, l.Committed,
+			t.r.Note("%d transactions: %d committed, %d rolled back, %d discarded, with %d checks", l.Begun, l.Committed,
 				l.RolledBack, l.GivenUp, l.Checks)
 			if l.GivenUp > 0 {
-				t.r.Fail("%d transactions were given up", l.GivenUp)
+				t.r.Fail("%d transactions were discarded", l.GivenUp)
 			}
 			return
 		}
 	}
-	t.r.Fail("%d transactions are open after %v", l.Open, patience)
+	t.r.Fail("%d transactions are open after %v", l.Open, timeout)
 }
 
-// judge: what was to be committed came once and not before anybody asked for it; what was to be rolled back never.
-func (t *txnSet) judge() { t.verdict(t.r.everywhere(harness.Groups[0], t.topic, harness.Queues)) }
+// judge checks that each committed message was delivered once and not before its commit, and that no rolled-back
+// message was delivered.
+func (t *txnSet) judge() { t.verdict(t.r.readAllReplicas(harness.Groups[0], t.topic, harness.Queues)) }
 
-func (t *txnSet) verdict(kept map[Place]Kept) {
-	came := copies(kept)
+func (t *txnSet) verdict(stored map[Place]Stored) {
+	delivered := copies(stored)
 	early := 0
-	for place, k := range kept {
+	for place, k := range stored {
 		h := t.byID[k.ID]
 		if h == nil {
-			t.r.Fail("%v holds %q, which nobody sent", place, k.ID)
+			t.r.Fail("%v holds %q, which was never sent", place, k.ID)
 			continue
 		}
 		if at := h.commit.Load(); at == 0 || k.StoreTime < at {
@@ -333,7 +334,7 @@ func (t *txnSet) verdict(kept map[Place]Kept) {
 	}
 	acked, lost, twice, wrong := 0, 0, 0, 0
 	for id, h := range t.byID {
-		n, commits := came[id], h.plan != txnRollback
+		n, commits := delivered[id], h.plan != txnRollback
 		if n > 1 {
 			twice++
 		}
@@ -347,14 +348,14 @@ func (t *txnSet) verdict(kept map[Place]Kept) {
 			}
 		}
 	}
-	t.r.Note("%d half messages acked, %d came", acked, len(kept))
+	t.r.Note("%d half messages acked, %d delivered", acked, len(stored))
 	if early+lost+twice+wrong > 0 {
-		t.r.Fail("TRANSACTIONS: %d came before anybody committed them, %d lost, %d came twice, %d came that were rolled back",
+		t.r.Fail("TRANSACTIONS: %d delivered before their commit, %d lost, %d delivered twice, %d delivered although rolled back",
 			early, lost, twice, wrong)
 	}
 }
 
-// contradicted has many ask for contradicting ends of the same transactions at once. The first decision wins.
+// contradicted sends conflicting decisions for the same transactions concurrently. The first decision must win.
 func contradicted(r *Round) {
 	t := newTxnSet(r, "contradicted")
 	stop := make(chan struct{})
@@ -380,17 +381,17 @@ func contradicted(r *Round) {
 			l.Kill()
 			kills++
 			time.Sleep(500 * time.Millisecond)
-			r.again(l)
+			r.restart(l)
 		}
 	}
 	close(stop)
 	wg.Wait()
-	r.Note("%d ends of %d transactions, %d refused because it was decided otherwise, %d of another group or place refused; %d kills",
+	r.Note("%d end requests for %d transactions, %d rejected as conflicting, %d for a wrong group or position; %d kills",
 		ends.Load(), t.next.Load(), refused.Load(), foreign.Load(), kills)
-	r.data["finish"] = func() { t.firstWins(r.everywhere(harness.Groups[0], t.topic, harness.Queues)) }
+	r.data["finish"] = func() { t.firstWins(r.readAllReplicas(harness.Groups[0], t.topic, harness.Queues)) }
 }
 
-// contradict begins some transactions and ends each several times, three callers at once.
+// contradict starts some transactions, and ends each several times from three concurrent callers.
 func (t *txnSet) contradict(w int, ends, refused, foreign *atomic.Int64) {
 	c := t.r.Caller(harness.Groups[0], w)
 	defer c.Close()
@@ -415,7 +416,7 @@ func (t *txnSet) contradict(w int, ends, refused, foreign *atomic.Int64) {
 	wg.Wait()
 }
 
-// end asks for an end by somebody who may not, for one by chance, and for the same one again.
+// end sends invalid end requests for a transaction, and then a random decision twice.
 func (t *txnSet) end(c *Caller, h *half, ends, refused, foreign *atomic.Int64) {
 	until := time.Now().Add(20 * time.Second)
 	for _, wrong := range [][]rpc.Field{
@@ -425,7 +426,7 @@ func (t *txnSet) end(c *Caller, h *half, ends, refused, foreign *atomic.Int64) {
 	} {
 		f, _, err := c.Do(until, wire.EndTransaction, wrong, nil)
 		if err == nil && f.Code != 1 {
-			t.r.Fail("an end of another group or place is answered %d %s", f.Code, f.Remark)
+			t.r.Fail("ending with a wrong group or position: code %d %s", f.Code, f.Remark)
 		}
 		foreign.Add(1)
 	}
@@ -442,15 +443,15 @@ func (t *txnSet) end(c *Caller, h *half, ends, refused, foreign *atomic.Int64) {
 		case f.Code == 604:
 			refused.Add(1)
 		default:
-			t.r.Fail("an end is answered %d %s", f.Code, f.Remark)
+			t.r.Fail("ending a transaction: code %d %s", f.Code, f.Remark)
 		}
 	}
 }
 
-// firstWins: the ends that were accepted of a transaction are all the same, and the message is there once where it was
+// firstWins checks that all accepted decisions of a transaction agree, and that its message is stored once if it was
 // committed.
-func (t *txnSet) firstWins(kept map[Place]Kept) {
-	came := copies(kept)
+func (t *txnSet) firstWins(stored map[Place]Stored) {
+	delivered := copies(stored)
 	both, wrong, none, commits, rollbacks := 0, 0, 0, 0, 0
 	for id, h := range t.byID {
 		c, b := h.accepted[0].Load(), h.accepted[1].Load()
@@ -459,28 +460,28 @@ func (t *txnSet) firstWins(kept map[Place]Kept) {
 			both++
 		case c > 0:
 			commits++
-			if came[id] != 1 {
+			if delivered[id] != 1 {
 				wrong++
 			}
 		case b > 0:
 			rollbacks++
-			if came[id] != 0 {
+			if delivered[id] != 0 {
 				wrong++
 			}
 		case h.acked:
 			none++
-		case came[id] > 0:
+		case delivered[id] > 0:
 			wrong++
 		}
 	}
-	for place, k := range kept {
+	for place, k := range stored {
 		if h := t.byID[k.ID]; h == nil || k.StoreTime < h.commit.Load() || h.commit.Load() == 0 {
-			t.r.Fail("%v holds %q, which nobody committed by then", place, k.ID)
+			t.r.Fail("%v holds %q, which was not committed by then", place, k.ID)
 		}
 	}
 	t.r.Note("%d committed, %d rolled back", commits, rollbacks)
 	if both+wrong+none > 0 || commits == 0 || rollbacks == 0 {
-		t.r.Fail("TRANSACTIONS: of %d both ends were accepted, %d do not stand as they were decided, %d have no accepted end",
+		t.r.Fail("TRANSACTIONS: %d had both decisions accepted, %d do not match their decision, %d have no accepted decision",
 			both, wrong, none)
 	}
 }

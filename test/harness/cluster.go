@@ -42,8 +42,8 @@ type ClusterOptions struct {
 type Cluster struct {
 	Dir     string
 	Nodes   []*Node
-	Lan     *Lan                    // nil: all on loopback
-	Proxies map[[2]int]*FaultyProxy // from, to
+	Lan     *Lan                    // nil if all nodes are on loopback
+	Proxies map[[2]int]*FaultyProxy // keyed by source and destination node
 
 	t    testing.TB
 	opts ClusterOptions
@@ -65,33 +65,33 @@ type Node struct {
 
 	mu   sync.Mutex
 	cmd  *exec.Cmd
-	dead chan struct{} // closed when cmd ended
+	dead chan struct{} // closed when cmd has exited
 }
 
 // StartCluster runs three nodes until the test ends.
 func StartCluster(t testing.TB, o ClusterOptions) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Dir: t.TempDir(), opts: o, Proxies: map[[2]int]*FaultyProxy{}}
-	Binary(t) // before the clock of anything runs
+	Binary(t) // build first, so that compiling does not count against a timeout
 	if o.Namespaces {
 		c.Lan = newLan(t)
 	}
-	founders := 3
+	initial := 3
 	if o.Alone {
-		founders = 1
+		initial = 1
 	}
-	for id := 1; id <= founders+o.Spare; id++ {
+	for id := 1; id <= initial+o.Spare; id++ {
 		c.Nodes = append(c.Nodes, c.newNode(id))
 	}
 	if o.Proxied {
 		c.startProxies()
 	}
-	c.tellNames()
+	c.writeHosts()
 	for _, n := range c.Nodes {
 		n.prepare()
 	}
 	t.Cleanup(c.end)
-	for _, n := range c.Nodes[:founders] {
+	for _, n := range c.Nodes[:initial] {
 		if o.Before != nil {
 			o.Before(n)
 		}
@@ -113,7 +113,7 @@ func (c *Cluster) newNode(id int) *Node {
 	return n
 }
 
-// address gives a node its addresses.
+// address assigns the node's addresses.
 func (n *Node) address() {
 	c := n.c
 	n.Listen, n.NameServer, n.Console = c.addr(n, 7001), c.addr(n, 9876), c.addr(n, 8080)
@@ -123,7 +123,7 @@ func (n *Node) address() {
 	}
 }
 
-// addr is a node's address: with a host of its own any port is free.
+// addr returns an address for a node. In its own network namespace a node can use the standard port.
 func (c *Cluster) addr(n *Node, port int) string {
 	if c.Lan == nil {
 		return FreeAddr(c.t)
@@ -145,7 +145,7 @@ func (c *Cluster) startProxies() {
 	}
 }
 
-// prepare makes a node's folder and configuration.
+// prepare creates the node's data directory, configuration and log file.
 func (n *Node) prepare() {
 	t := n.c.t
 	if err := os.MkdirAll(n.Dir, 0o755); err != nil {
@@ -172,12 +172,12 @@ func (n *Node) config() string {
 	fmt.Fprintf(&b, "node: node-%d\ndir: %s\nconsole: {listen: %q, allowChanges: true}\ntrail: {engine: %q}\n",
 		n.ID, n.Dir, c.listen(n.Console), cmp.Or(c.opts.Trail, "off"))
 	fmt.Fprintf(&b, "log:\n  segmentBytes: 33554432\n%s", n.c.opts.Extra)
-	founders := "1, 2, 3"
+	initial := "1, 2, 3"
 	if c.opts.Alone {
-		founders = "1"
+		initial = "1"
 	}
 	fmt.Fprintf(&b,
-		"replication:\n  id: %d\n  key: a-key-that-only-tests-have-0123456789\n  founders: [%s]\n  nodes:\n", n.ID, founders)
+		"replication:\n  id: %d\n  key: a-key-that-only-tests-have-0123456789\n  founders: [%s]\n  nodes:\n", n.ID, initial)
 	for _, o := range n.c.Nodes {
 		listen := o.Listen
 		if p := n.c.Proxies[[2]int{n.ID, o.ID}]; p != nil {
@@ -222,20 +222,20 @@ func (n *Node) Signal(sig syscall.Signal) {
 	}
 }
 
-// Kill is kill -9.
+// Kill ends the process with SIGKILL.
 func (n *Node) Kill() {
 	n.Signal(syscall.SIGKILL)
 	n.Wait(10 * time.Second)
 }
 
-// Stop is an orderly end; its exit code.
+// Stop shuts the process down gracefully and returns its exit code.
 func (n *Node) Stop() int {
 	n.Signal(syscall.SIGTERM)
 	return n.Wait(30 * time.Second)
 }
 
-// Wait waits for the process to end, kills it after patience, and returns its exit code, or -1 if it was killed.
-func (n *Node) Wait(patience time.Duration) int {
+// Wait waits for the process to exit and returns its exit code. After the timeout it kills the process and returns -1.
+func (n *Node) Wait(timeout time.Duration) int {
 	n.mu.Lock()
 	cmd, dead := n.cmd, n.dead
 	n.cmd = nil
@@ -245,14 +245,14 @@ func (n *Node) Wait(patience time.Duration) int {
 	}
 	select {
 	case <-dead:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		_ = cmd.Process.Kill()
 		<-dead
 	}
 	return cmd.ProcessState.ExitCode()
 }
 
-// Running says whether the process is there.
+// Running reports whether the process is running.
 func (n *Node) Running() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -267,7 +267,7 @@ func (n *Node) Running() bool {
 	}
 }
 
-// Pid of the process; 0: it does not run.
+// Pid returns the process ID, or 0 if the node is stopped.
 func (n *Node) Pid() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -277,7 +277,7 @@ func (n *Node) Pid() int {
 	return n.cmd.Process.Pid
 }
 
-// Log is all that the node wrote.
+// Log returns the node's output.
 func (n *Node) Log() string {
 	b, _ := os.ReadFile(n.log.Name())
 	return string(b)
@@ -308,7 +308,7 @@ func (n *Node) Leads(group string) bool {
 	return err == nil && f.Code == 0
 }
 
-// Leader is the node that leads group; nil when none says so.
+// Leader returns the node that leads group, or nil.
 func (c *Cluster) Leader(group string) *Node {
 	for _, n := range c.Nodes {
 		if n.Running() && n.Leads(group) {
@@ -318,7 +318,7 @@ func (c *Cluster) Leader(group string) *Node {
 	return nil
 }
 
-// Followers are the nodes that do not lead group.
+// Followers returns the nodes that do not lead group.
 func (c *Cluster) Followers(group string) (out []*Node) {
 	l := c.Leader(group)
 	for _, n := range c.Nodes {
@@ -329,9 +329,9 @@ func (c *Cluster) Followers(group string) (out []*Node) {
 	return out
 }
 
-// AwaitLeaders waits until every group is led; it says whether that came in time.
-func (c *Cluster) AwaitLeaders(patience time.Duration) bool {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+// AwaitLeaders reports whether every broker group has a leader within the timeout.
+func (c *Cluster) AwaitLeaders(timeout time.Duration) bool {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		led := 0
 		for _, g := range Groups {
 			if c.Leader(g) != nil {
@@ -345,7 +345,7 @@ func (c *Cluster) AwaitLeaders(patience time.Duration) bool {
 	return false
 }
 
-// Awake says whether a node's console answers.
+// Awake reports whether the node's console responds.
 func (n *Node) Awake() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
@@ -358,9 +358,9 @@ func (n *Node) Awake() bool {
 	return a.StatusCode == http.StatusOK
 }
 
-// AwaitAwake waits until a started node answers.
-func (n *Node) AwaitAwake(patience time.Duration) bool {
-	for end := time.Now().Add(patience); time.Now().Before(end) && n.Running(); time.Sleep(50 * time.Millisecond) {
+// AwaitAwake reports whether the node's console responds within the timeout.
+func (n *Node) AwaitAwake(timeout time.Duration) bool {
+	for end := time.Now().Add(timeout); time.Now().Before(end) && n.Running(); time.Sleep(50 * time.Millisecond) {
 		if n.Awake() {
 			return true
 		}
@@ -368,7 +368,7 @@ func (n *Node) AwaitAwake(patience time.Duration) bool {
 	return false
 }
 
-// NameServers of all nodes.
+// NameServers returns the name server addresses of all nodes.
 func (c *Cluster) NameServers() (out []string) {
 	for _, n := range c.Nodes {
 		out = append(out, n.NameServer)

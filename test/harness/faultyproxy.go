@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// FaultyProxy hands one node's bytes to another, late, or not to the end. Every connection has a delay of its own for
-// each piece of bytes, so that what goes over several connections is reordered.
+// A FaultyProxy forwards TCP traffic and can delay, drop or reset it. Each chunk has its own random delay, so traffic
+// on different connections is reordered.
 type FaultyProxy struct {
 	Addr string
 
-	to     string
-	delay  atomic.Int64 // least nanoseconds of a piece
-	jitter atomic.Int64 // most that is added
-	breaks atomic.Int64 // a connection is reset after about as many bytes; 0: never
-	mute   atomic.Bool  // bytes are swallowed and connections stay: half open
-	deaf   atomic.Bool  // only what comes back is swallowed: what was asked is done, and not answered
-	Resets atomic.Int64
+	to            string
+	delay         atomic.Int64 // minimum delay of a chunk, in nanoseconds
+	jitter        atomic.Int64 // maximum additional delay
+	breaks        atomic.Int64 // mean bytes until a connection is reset; 0 for never
+	mute          atomic.Bool  // drop all data but keep connections open
+	dropResponses atomic.Bool  // drop only responses
+	Resets        atomic.Int64
 
 	mu    sync.Mutex
 	conns map[net.Conn]bool
@@ -48,22 +48,22 @@ func NewFaultyProxy(t testing.TB, host, to string) *FaultyProxy {
 	return p
 }
 
-// Delay holds each piece for at least as long as least, and up to jitter longer.
+// Delay holds each chunk for least plus a random time up to jitter.
 func (p *FaultyProxy) Delay(least, jitter time.Duration) {
 	p.delay.Store(int64(least))
 	p.jitter.Store(int64(jitter))
 }
 
-// Break resets each connection after about n bytes, in the middle of a frame; 0 ends that.
+// Break resets each connection after about n bytes, usually within a frame. 0 turns that off.
 func (p *FaultyProxy) Break(n int64) { p.breaks.Store(n) }
 
-// Mute swallows all bytes.
+// Mute drops all data.
 func (p *FaultyProxy) Mute(on bool) { p.mute.Store(on) }
 
-// LoseAnswers swallows what comes back.
-func (p *FaultyProxy) LoseAnswers(on bool) { p.deaf.Store(on) }
+// DropResponses drops the data that the server sends.
+func (p *FaultyProxy) DropResponses(on bool) { p.dropResponses.Store(on) }
 
-// Reset ends all connections.
+// Reset resets all connections.
 func (p *FaultyProxy) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -73,7 +73,7 @@ func (p *FaultyProxy) Reset() {
 	clear(p.conns)
 }
 
-// abort closes with a reset.
+// abort closes a connection with a TCP reset.
 func abort(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)
@@ -101,25 +101,25 @@ func (p *FaultyProxy) serve(in net.Conn) {
 	p.mu.Unlock()
 }
 
-type piece struct {
+type chunk struct {
 	at    time.Time
 	bytes []byte
 }
 
-// pipe copies one direction: the reader notes when each piece is due, the writer waits for it.
+// pipe copies one direction. The reader assigns each chunk a delivery time, and the writer waits for it.
 func (p *FaultyProxy) pipe(from, to net.Conn, back bool) {
-	pieces := make(chan piece, 256)
+	chunks := make(chan chunk, 256)
 	go func() {
-		defer close(pieces)
-		p.read(from, pieces, back)
+		defer close(chunks)
+		p.read(from, chunks, back)
 	}()
 	defer func() {
 		abort(to)
 		abort(from)
-		for range pieces {
+		for range chunks {
 		}
 	}()
-	for x := range pieces {
+	for x := range chunks {
 		time.Sleep(time.Until(x.at))
 		if _, err := to.Write(x.bytes); err != nil {
 			return
@@ -127,19 +127,19 @@ func (p *FaultyProxy) pipe(from, to net.Conn, back bool) {
 	}
 }
 
-func (p *FaultyProxy) read(from net.Conn, pieces chan<- piece, back bool) {
+func (p *FaultyProxy) read(from net.Conn, chunks chan<- chunk, back bool) {
 	buf := make([]byte, 32<<10)
 	left := int64(-1)
 	for {
 		n, err := from.Read(buf)
-		if n > 0 && !p.mute.Load() && !(back && p.deaf.Load()) {
+		if n > 0 && !p.mute.Load() && !(back && p.dropResponses.Load()) {
 			b := append([]byte(nil), buf[:n]...)
 			b, left = p.cut(b, left)
 			if left == 0 {
 				p.Resets.Add(1)
 				err = io.EOF
 			}
-			pieces <- piece{time.Now().Add(p.wait()), b}
+			chunks <- chunk{time.Now().Add(p.wait()), b}
 		}
 		if err != nil {
 			return
@@ -147,7 +147,8 @@ func (p *FaultyProxy) read(from net.Conn, pieces chan<- piece, back bool) {
 	}
 }
 
-// cut gives the bytes that still pass on this connection; left is how many, -1 when that is not drawn yet.
+// cut truncates b to the bytes that may pass before the connection is reset. left is that budget, or -1 if it is not
+// chosen yet.
 func (p *FaultyProxy) cut(b []byte, left int64) ([]byte, int64) {
 	n := p.breaks.Load()
 	if n == 0 {

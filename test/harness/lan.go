@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// Lan is a bridge with a network namespace for each node; the tests' clients are on the host, which is HostID.
+// A Lan is a network bridge with a namespace for each node. The tests' clients run on the host, at Addr(HostID).
 type Lan struct {
 	t      testing.TB
-	prefix string // of the names of its links
+	prefix string // prefix of its interface names
 	net    string // 10.77.N
 }
 
@@ -61,10 +61,10 @@ func (l *Lan) remove() {
 	_ = exec.Command("ip", "link", "del", l.prefix+"br").Run()
 }
 
-// Addr is a node's address.
+// Addr returns a node's IP address.
 func (l *Lan) Addr(id int) string { return fmt.Sprintf("%s.%d", l.net, id) }
 
-// Namespace of a node.
+// Namespace returns the name of a node's network namespace.
 func (l *Lan) Namespace(id int) string { return fmt.Sprintf("%sn%d", l.prefix, id) }
 
 func (l *Lan) link(id int) string { return fmt.Sprintf("%sv%d", l.prefix, id) }
@@ -74,7 +74,7 @@ func (l *Lan) In(id int, args ...string) {
 	Run(l.t, "ip", append([]string{"netns", "exec", l.Namespace(id)}, args...)...)
 }
 
-// CutOneWay drops what from says to to.
+// CutOneWay drops all packets from one node to another.
 func (l *Lan) CutOneWay(from, to int) {
 	l.In(to, "nft", "add rule ip chaos input ip saddr "+l.Addr(from)+" drop")
 }
@@ -85,7 +85,7 @@ func (l *Lan) Cut(a, b int) {
 	l.CutOneWay(b, a)
 }
 
-// Lose drops that many percent of the packets between all nodes; clients lose none.
+// Lose drops a percentage of the packets between nodes. Client traffic is not affected.
 func (l *Lan) Lose(percent int) {
 	for id := 1; id <= 3; id++ {
 		for _, from := range Others(id) {
@@ -95,13 +95,13 @@ func (l *Lan) Lose(percent int) {
 	}
 }
 
-// Slow limits what is sent to a node.
+// Slow limits the bandwidth toward a node.
 func (l *Lan) Slow(id int, rate string) {
 	Run(l.t, "tc", "qdisc", "replace", "dev", l.link(id), "root", "tbf", "rate", rate, "burst", "16kb", "latency",
 		"300ms")
 }
 
-// Heal takes all faults away.
+// Heal removes all network faults.
 func (l *Lan) Heal() {
 	for id := 1; id <= 3; id++ {
 		l.In(id, "nft", "flush chain ip chaos input")

@@ -12,13 +12,13 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Acked is a message whose send was answered with success.
+// Acked is a message whose send succeeded.
 type Acked struct {
 	ID            string
 	Queue, Offset int64
 }
 
-// Load sends messages with one request in flight on each connection and keeps what was acknowledged.
+// A Load sends messages with one request in flight per connection, and records those that were acknowledged.
 type Load struct {
 	Addr, Topic string
 	Conns       int
@@ -29,10 +29,10 @@ type Load struct {
 	number atomic.Int64
 }
 
-// Queues of the load's topic.
+// Queues is the number of queues in the load's topic.
 const Queues = 4
 
-// Run sends until stop is closed; a connection that fails is dialled again.
+// Run sends until stop is closed. It reconnects after errors.
 func (l *Load) Run(stop chan struct{}) {
 	var wg sync.WaitGroup
 	for i := range l.Conns {
@@ -78,17 +78,17 @@ func (l *Load) conn(i int, stop chan struct{}) {
 	}
 }
 
-// Acked is what was acknowledged so far, and Sent how many were tried.
+// Acked returns the messages that were acknowledged so far.
 func (l *Load) Acked() []Acked {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.acked[:len(l.acked):len(l.acked)]
 }
 
-// Sent counts the messages that were tried.
+// Sent returns the number of attempted sends.
 func (l *Load) Sent() int64 { return l.sent.Load() }
 
-// Drain reads a queue from its beginning and calls f for each message; offsets must be dense.
+// Drain calls f for each message of a queue and returns the end offset. It fails if the offsets have a gap.
 func Drain(addr, topic string, queue int64, f func(v message.View) error) (n int64, err error) {
 	c := rpc.Client{Addr: addr, Timeout: 20 * time.Second}
 	defer c.Close()
@@ -107,7 +107,7 @@ func Drain(addr, topic string, queue int64, f func(v message.View) error) (n int
 		if a.Code == 19 {
 			return n, nil
 		}
-		if next, _ := a.Int("nextBeginOffset", 0); a.Code == 21 && n == 0 && next > 0 { // retention took the first ones
+		if next, _ := a.Int("nextBeginOffset", 0); a.Code == 21 && n == 0 && next > 0 { // retention deleted the first ones
 			n = next
 			continue
 		}

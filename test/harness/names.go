@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Nodes may have names in place of addresses (ClusterOptions.Named), as pods have. Each namespace has a file of hosts
-// of its own, which ip netns puts in place of the machine's; Hosts is one for clients.
+// name returns the node's host name, which is used if ClusterOptions.Named is set. Each namespace has its own hosts
+// file, which `ip netns` mounts over the machine's.
 
 func (n *Node) name() string { return fmt.Sprintf("node%d.cluster.test", n.ID) }
 
@@ -30,7 +30,7 @@ func (c *Cluster) NamedServers() (all []string) {
 	return all
 }
 
-// listen is an address at which a node listens wherever it is.
+// listen returns a listen address that remains valid if the node moves.
 func (c *Cluster) listen(addr string) string {
 	if !c.opts.Named {
 		return addr
@@ -39,11 +39,11 @@ func (c *Cluster) listen(addr string) string {
 	return ":" + port
 }
 
-// Hosts is a file that says where the names are.
+// Hosts returns the path of a hosts file for clients.
 func (c *Cluster) Hosts() string { return filepath.Join(c.Dir, "hosts") }
 
-// tellNames writes the files of hosts anew. They are written in place: processes have them mounted.
-func (c *Cluster) tellNames() {
+// writeHosts rewrites the hosts files. It writes them in place, because running processes have them mounted.
+func (c *Cluster) writeHosts() {
 	if !c.opts.Named {
 		return
 	}
@@ -70,12 +70,12 @@ func (c *Cluster) tellNames() {
 	}
 }
 
-// Move gives a node that does not run another address, which its name means from now on.
+// Move gives a stopped node a new IP address and points its host name at it.
 func (n *Node) Move(to int) {
 	l := n.c.Lan
 	l.In(n.ID, "ip", "addr", "flush", "dev", "eth0")
 	l.In(n.ID, "ip", "addr", "add", l.Addr(to)+"/24", "dev", "eth0")
 	n.host = l.Addr(to)
 	n.address()
-	n.c.tellNames()
+	n.c.writeHosts()
 }

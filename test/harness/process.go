@@ -20,7 +20,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/child"
 )
 
-// Process is one `contrail serve`.
+// A Process is a single node that runs `contrail serve`.
 type Process struct {
 	Dir, NameServer, Broker, GRPC, Console string
 
@@ -33,18 +33,18 @@ type Process struct {
 
 // Options of a Process.
 type Options struct {
-	Trail   string // trail.engine; empty: off, and then without console
+	Trail   string // trail.engine; empty disables the trail and the console
 	Ack     string // log.ack; empty: fdatasync
 	Keep    int64  // log.keepBytes; 0: no limit
 	Data    string // a .tar.gz with the data directory to start from; implies KeepAll
 	KeepAll bool   // retention is ten years
 	Extra   string // YAML lines added to the configuration
 	Program string // the program to run; empty: Binary
-	// Before is called before the first start, with the name of the configuration; may be nil
+	// Before, if not nil, is called with the path of the configuration before the first start.
 	Before func(conf string)
 }
 
-// Start runs a single node; it ends with the test.
+// Start runs a single node until the test ends.
 func Start(t testing.TB, o Options) *Process {
 	t.Helper()
 	p := &Process{t: t, Dir: t.TempDir(), NameServer: FreeAddr(t), Broker: FreeAddr(t), GRPC: FreeAddr(t),
@@ -147,7 +147,7 @@ func checkRaces(t testing.TB, log string) {
 	}
 }
 
-// Kill is kill -9.
+// Kill ends the process with SIGKILL.
 func (p *Process) Kill() {
 	if p.cmd == nil {
 		return
@@ -157,11 +157,11 @@ func (p *Process) Kill() {
 	p.cmd = nil
 }
 
-// awaitOrphans waits until what a killed node had started is gone, too: the trail's engine writes into dir, which the
-// test removes, until the kernel has ended it.
+// awaitOrphans waits for the children of a killed node to exit. Until then, the trail engine writes into dir, which
+// the test is about to remove.
 func awaitOrphans(dir string) {
 	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		names, _ := filepath.Glob("/proc/[0-9]*/environ") // the engine learns its folder there
+		names, _ := filepath.Glob("/proc/[0-9]*/environ") // the engine's environment names its directory
 		if !slices.ContainsFunc(names, func(name string) bool {
 			b, _ := os.ReadFile(name) // empty when the process ended meanwhile
 			return bytes.Contains(b, []byte(dir))
@@ -171,27 +171,27 @@ func awaitOrphans(dir string) {
 	}
 }
 
-// Stop is an orderly end; the exit code must be 0.
+// Stop shuts the node down gracefully. Its exit code must be 0.
 func (p *Process) Stop() {
 	p.t.Helper()
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	if err := p.cmd.Wait(); err != nil {
-		p.t.Fatalf("orderly stop: %v\n%s", err, p.Log())
+		p.t.Fatalf("graceful stop: %v\n%s", err, p.Log())
 	}
 	p.cmd = nil
 }
 
-// Pid is the process id.
+// Pid returns the process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// Log is the end of what the process wrote.
+// Log returns the end of the node's output.
 func (p *Process) Log() string {
 	b, _ := os.ReadFile(p.log.Name())
 	return string(b[max(0, len(b)-8000):])
 }
 
-// nextPort is where this process looks for a free port next. The kernel gives ports from 32768 on to whoever asks for
-// any: what is free there now need not be when a node starts.
+// nextPort is where the search for a free port continues. It stays below 32768, because the kernel could assign a
+// higher port to another process before the node starts.
 var nextPort atomic.Int32
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// comparison and clusters are what these tests read of the API's answers.
+// comparison and clusters are the parts of the API responses that these tests read.
 type comparison struct{ Text, Reason string }
 
 type clusters struct {
@@ -19,9 +19,9 @@ type clusters struct {
 	}
 }
 
-// TestACauseIsNamed: official consumers have a bug with payments in francs. The comparison names the currency, of which
-// only the messages themselves know, and so does the dead letters' page.
-func TestACauseIsNamed(t *testing.T) {
+// TestComparisonNamesCause runs official consumers that fail on payments in francs. The comparison and the dead-letter
+// clusters must name the currency, which is only in the messages' properties.
+func TestComparisonNamesCause(t *testing.T) {
 	remoting, grpc := harness.GoClient(t, "goclient"), harness.GoClient(t, "grpcclient")
 	java := harness.Java(t, "java", "5.5.0")
 	t.Parallel()

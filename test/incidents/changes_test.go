@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// seriesOnset is what these tests read of GET /changes.
+// seriesOnset is the part of GET /changes that these tests read.
 type seriesOnset struct {
 	Series string
 	Onset  struct {
@@ -26,13 +26,13 @@ type seriesOnset struct {
 
 type beside struct{ Kind, Text string }
 
-// TestWhatChangedWhenItBegan: groups keep up until a deploy lets their consumers hang. The answer names the moment, and
-// the deploy next to it.
-func TestWhatChangedWhenItBegan(t *testing.T) {
+// TestOnsetNamesDeployment runs groups that keep up until a deployment makes their consumers hang. The response must
+// give the time of the onset, and the deployment near it.
+func TestOnsetNamesDeployment(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	workers, feeder := grpcWorkers(t, p), &stage{p, t, players["go-2.1.2"](t)}
-	starts := map[string]func(millis string) (end func()){ // consumers that need so long for a message, by group
+	starts := map[string]func(millis string) (end func()){ // by group, starts a consumer with the given processing time
 		"t-invoicing": func(millis string) func() { return workers("t-", millis, "").Kill },
 	}
 	for name, player := range players {
@@ -75,19 +75,19 @@ func TestWhatChangedWhenItBegan(t *testing.T) {
 	}
 }
 
-// awaitOnline waits until a group has a member.
+// awaitOnline waits until a group has a consumer.
 func awaitOnline(t *testing.T, p *harness.Process, group string) {
 	t.Helper()
 	var g struct{ Online bool }
 	for end := time.Now().Add(time.Minute); !g.Online; time.Sleep(200 * time.Millisecond) {
-		err := harness.API(p.Console, "/groups/"+group, &g) // a problem, while the group is not there yet
+		err := harness.API(p.Console, "/groups/"+group, &g) // fails until the group exists
 		if time.Now().After(end) {
-			t.Fatalf("nobody of %s is online: %v", group, err)
+			t.Fatalf("no consumer of %s is online: %v", group, err)
 		}
 	}
 }
 
-// awaitSeries asks what changed until the answer about a series is as it shall be.
+// awaitSeries polls GET /changes until a series satisfies is.
 func awaitSeries(t *testing.T, p *harness.Process, group, series string, is func(*seriesOnset) bool) {
 	t.Helper()
 	var last struct{ Series []seriesOnset }
@@ -96,7 +96,7 @@ func awaitSeries(t *testing.T, p *harness.Process, group, series string, is func
 		if err != nil {
 			continue
 		}
-		err = json.NewDecoder(a.Body).Decode(&last) // a problem, while the group is not there yet, has no series
+		err = json.NewDecoder(a.Body).Decode(&last) // the error for a missing group has no series
 		a.Body.Close()
 		if err != nil {
 			t.Fatal(err)
@@ -107,10 +107,10 @@ func awaitSeries(t *testing.T, p *harness.Process, group, series string, is func
 			}
 		}
 	}
-	t.Fatalf("not said of %s: %+v", series, last)
+	t.Fatalf("timed out waiting for series %s: %+v", series, last)
 }
 
-// TestABlockedQueueOfTheGoClient: the client commits its unchanged offset every five seconds, which is no progress.
+// The Go client commits its unchanged offset every five seconds, which must not count as progress.
 func TestABlockedQueueOfTheGoClient(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "off"})
@@ -133,11 +133,11 @@ func TestABlockedQueueOfTheGoClient(t *testing.T) {
 			continue
 		}
 		for _, q := range ask[group](t, p, "/groups/t-group").Queues {
-			// two commits later the queue stands since its first message, not since the last commit
+			// After two commits, the queue must still be blocked since its first message.
 			if q.Head != nil && q.LastCommitAt-q.Head.SinceAt > 11_000 {
 				return
 			}
 		}
 	}
-	t.Error("within a minute the queue did not stand for longer than two commits")
+	t.Error("the queue was never reported as blocked for longer than two commits")
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// groupWork is what these tests read of a group's page, and groupReport of its check.
+// groupWork and groupReport are the parts of a group's page and its check that these tests read.
 type groupWork struct {
 	Members struct {
 		answers
@@ -43,7 +43,7 @@ type groupReport struct {
 	}
 }
 
-// problems are what a check finds wrong.
+// problems returns the items that found a problem.
 func (r *groupReport) problems() (all []string) {
 	for i := range r.Items {
 		if r.Items[i].Verdict == "problem" {
@@ -53,19 +53,19 @@ func (r *groupReport) problems() (all []string) {
 	return all
 }
 
-// fault is a consumer group in which something is wrong, or nothing, and what is to be said of it.
+// A fault describes a consumer group, its problem if any, and the expected diagnosis.
 type fault struct {
 	group  string
 	queues int
-	parts  []string // members, who are called GROUP-0 and so on, and who sends to them
+	parts  []string // the consumers, named GROUP-0 and so on, and the producer
 	code   string   // of the finding, or of the sentence if no finding reports the fault
 	says   string   // a regular expression for the text of a sentence with that code
-	mark   string   // of the last member
-	item   string   // of the check that is a problem; "": none is
-	tab    string   // of the group's page, where its evidence is
+	mark   string   // expected mark of the last consumer
+	item   string   // the check item that must be a problem, or empty
+	tab    string   // the tab of the group's page with the evidence
 }
 
-// faults are staged at the same time, each with a topic and a group of its own.
+// faults returns the faults for a client. They run at the same time, each with its own topic and group.
 func faults(client string) []fault {
 	return []fault{
 		{"restless-" + client, 4, []string{"takes=20", "every=50"}, "consumer-restarting",
@@ -89,7 +89,7 @@ func faults(client string) []fault {
 	}
 }
 
-// cast are the parts of the stager that play it.
+// cast returns the stager's arguments for the fault.
 func (f *fault) cast() (parts []string) {
 	for i, part := range f.parts {
 		role := fmt.Sprintf("consume group=%s instance=%s-%d", f.group, f.group, i)
@@ -101,9 +101,9 @@ func (f *fault) cast() (parts []string) {
 	return parts
 }
 
-// TestACauseIsNamedOnAGroupsPage stages what makes groups slow with official clients, and reads the sentence that names
-// it, the member that is marked, and what the check finds.
-func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
+// TestCausesOnAGroupsPage stages faults with the official clients. For each, it checks the sentence that names the
+// cause, the marked consumer and the group check.
+func TestCausesOnAGroupsPage(t *testing.T) {
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	all, by := []fault{}, map[string]*stage{}
 	for name, player := range players {
@@ -141,7 +141,7 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 		for client := range by {
 			awaitOwned(t, p, "restless-"+client, 2)
 		}
-		time.Sleep(2 * time.Second) // it works; this is the fault, not a wait for something
+		time.Sleep(2 * time.Second) // let it consume before the kill
 		for client := range by {
 			kill[client]()
 			awaitOwned(t, p, "restless-"+client, 4)
@@ -161,7 +161,7 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 	out, err := exec.Command(harness.Binary(t), "group", "check", "slow-go",
 		"--server", "http://"+p.Console).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "problem  slow-members") {
-		t.Errorf("the command says %v: %s", err, out)
+		t.Errorf("contrail group check: %v: %s", err, out)
 	}
 	says, link := regexp.MustCompile(`(?m)@slow-go-2 is slow, taking .* s or more`),
 		"http://"+p.Console+"/groups/slow-go"
@@ -170,7 +170,7 @@ func TestACauseIsNamedOnAGroupsPage(t *testing.T) {
 	}
 }
 
-// awaitOwned waits until each member of a group that is online has so many queues.
+// awaitOwned waits until each online consumer of a group owns the given number of queues.
 func awaitOwned(t *testing.T, p *harness.Process, group string, queues int) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
@@ -189,7 +189,7 @@ func awaitOwned(t *testing.T, p *harness.Process, group string, queues int) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("the members of %s have not %d queues each: %v %+v", group, queues, err, w.Members)
+			t.Fatalf("the consumers of %s do not own %d queues each: %v %+v", group, queues, err, w.Members)
 		}
 	}
 }
@@ -234,7 +234,7 @@ func (f *fault) named(t *testing.T, p *harness.Process) error {
 	return nil
 }
 
-// marks says whether the right member is marked, and no other one.
+// marks reports whether exactly the expected consumer is marked.
 func (f *fault) marks(w *groupWork) bool {
 	marked := 0
 	for _, m := range w.Members.List {

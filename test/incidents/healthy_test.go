@@ -12,14 +12,14 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// alarmed is what these tests read of the alarms' page.
-type alarmed struct {
+// alertList is the part of the alerts page that these tests read.
+type alertList struct {
 	Firing, Pending []struct{ Text string }
 }
 
-// TestNoCauseIsNamedOfHealthyGroups: a burst and a rolling restart raise no alarm, and no member, queue or group is
-// called bad. Meanwhile the map shows what consumers send on.
-func TestNoCauseIsNamedOfHealthyGroups(t *testing.T) {
+// TestDiagnosisOfHealthyGroups checks that a burst and a rolling restart raise no alert, and that no consumer, queue
+// or group is blamed. It also checks that the map shows the topics to which consumers send.
+func TestDiagnosisOfHealthyGroups(t *testing.T) {
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	h := &healthy{p: p, t: t, by: map[string]*stage{}, members: map[string][]func(){}}
 	for name, player := range players {
@@ -45,7 +45,7 @@ func TestNoCauseIsNamedOfHealthyGroups(t *testing.T) {
 			h.members[client] = append(h.members[client], h.starts[client](i))
 		}
 	}
-	for _, client := range []string{"java", "go"} { // one process consumes and sends on
+	for _, client := range []string{"java", "go"} { // the same process consumes and sends
 		h.by[client].begin("consume", "topic=orders", "group=billing-"+client, "to="+client+"-paid", "instance=DEFAULT")
 	}
 	h.by["go"].cast("produce count=0 every=20 topic=calm-java instance=a",
@@ -76,7 +76,7 @@ func TestNoCauseIsNamedOfHealthyGroups(t *testing.T) {
 		for end := time.Now().Add(time.Minute); !h.complete(); {
 			h.look(fmt.Sprint("restart ", i+1))
 			if time.Now().After(end) {
-				t.Fatal("new members are not there within a minute")
+				t.Fatal("the new consumers did not join within a minute")
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func (h *healthy) await(what string, holds func(*groupWork) bool) {
 	}
 }
 
-// complete says that all members are there, and work: a rolling restart goes on then.
+// complete reports whether all consumers are online and have queues, so that the rolling restart can continue.
 func (h *healthy) complete() bool {
 	time.Sleep(time.Second)
 	for client, group := range map[string]string{"java": "calm-java", "go": "calm-go", "grpc": "calm-grpc-invoicing"} {
@@ -129,37 +129,37 @@ func (h *healthy) burst(topic string) {
 	h.by["go"].done(all[0], all[1:]...)
 }
 
-// healthy are groups in which nothing is wrong.
+// healthy is a set of groups without problems.
 type healthy struct {
 	p       *harness.Process
 	t       *testing.T
 	by      map[string]*stage
-	starts  map[string]func(i int) func() // a member, by client
-	members map[string][]func()           // end them
+	starts  map[string]func(i int) func() // starts a consumer, by client
+	members map[string][]func()           // functions that stop the consumers
 	started int
 }
 
 func (h *healthy) groups() []string { return []string{"calm-java", "calm-go", "calm-grpc-invoicing"} }
 
-// member has a client ID that no other one had.
+// member returns the arguments for a consumer with a new client ID.
 func (h *healthy) member(client string) []string {
 	h.started++
 	return []string{"takes=5", "topic=calm-" + client, "group=calm-" + client, fmt.Sprint("instance=m", h.started)}
 }
 
-// look reads all that could call something bad.
+// look checks that there are no alerts, marks or problems.
 func (h *healthy) look(when string) {
 	h.t.Helper()
-	a := ask[alarmed](h.t, h.p, "/alarms")
+	a := ask[alertList](h.t, h.p, "/alarms")
 	if len(a.Firing)+len(a.Pending) > 0 {
-		h.t.Errorf("%s: alarms %+v", when, a)
+		h.t.Errorf("%s: alerts %+v", when, a)
 	}
 	for _, group := range h.groups() {
 		w, r := ask[groupWork](h.t, h.p, "/groups/"+group+"/work"), ask[groupReport](h.t, h.p,
 			"/groups/"+group+"/check")
 		for _, m := range w.Members.List {
 			if m.Mark != "" {
-				h.t.Errorf("%s: %s is called %s in %s: %s", when, m.ClientID, m.Mark, group, w.Members.Answer.Text)
+				h.t.Errorf("%s: %s is marked %s in %s: %s", when, m.ClientID, m.Mark, group, w.Members.Answer.Text)
 			}
 		}
 		bad := r.problems()
@@ -169,7 +169,7 @@ func (h *healthy) look(when string) {
 	}
 }
 
-// sendsOn waits until the map has the lines from groups to what their processes send.
+// sendsOn waits until the map has lines from the groups to the topics that their processes send to.
 func (h *healthy) sendsOn() {
 	type line struct{ FromKind, From, ToKind, To, Proof string }
 	want := []line{{"group", "billing-java", "topic", "java-paid", "process"},

@@ -9,7 +9,8 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// Offsets go over messages for many reasons; "consumed" is only what a client got that takes it.
+// An offset can pass a message for many reasons. It is consumed only if it was delivered to a consumer that accepts
+// it.
 func TestWhyAMessageWasNotConsumed(t *testing.T) {
 	stages(t, harness.Options{}, func(s *stage) {
 		// A client that shuts down at its last message may not commit it. The reset would skip that one, too.
@@ -38,13 +39,13 @@ func TestWhyAMessageWasNotConsumed(t *testing.T) {
 			}
 		}
 		if lost == 0 {
-			s.t.Error("no message is said to be lost because members subscribe differently")
+			s.t.Error("no message is reported as lost because of different subscriptions")
 		}
 	})
 }
 
-// What retention took unread, and what was there before a group began, was consumed by nobody.
-func TestWhatRetentionTook(t *testing.T) {
+// Messages that retention deleted unread, or that were stored before a group started, are not reported as consumed.
+func TestDeletedUnreadIsNotConsumed(t *testing.T) {
 	stages(t, harness.Options{Keep: 64 << 20}, func(s *stage) {
 		s.done("produce", "topic=orders", "count=4")
 		s.done("consume", "topic=orders", "group=billing", "count=4", "instance=billing-1")
@@ -59,9 +60,9 @@ func TestWhatRetentionTook(t *testing.T) {
 	})
 }
 
-// From its delivery to its retry a message that nobody acknowledged is never called consumed, though the group's offset
-// has passed it.
-func TestALapsedMessageWasNotConsumed(t *testing.T) {
+// Between its delivery and its retry, an unacknowledged message is never reported as consumed, although the group's
+// offset has passed it.
+func TestExpiredLeaseIsNotConsumed(t *testing.T) {
 	program := harness.GoClient(t, "grpcclient")
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "embedded"})

@@ -89,7 +89,8 @@ func ask[T any](t *testing.T, p *harness.Process, path string) (v T) {
 	return v
 }
 
-// grpcWorkers builds the client of gRPC, and gives what starts members: so many ms for a message of each.
+// grpcWorkers builds the gRPC client and returns a function that starts consumers. millis lists their processing
+// times.
 func grpcWorkers(t *testing.T, p *harness.Process) func(prefix, millis, sends string) *harness.Client {
 	program := harness.GoClient(t, "grpcclient")
 	return func(prefix, millis, sends string) *harness.Client {

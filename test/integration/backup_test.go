@@ -21,7 +21,7 @@ import (
 func TestBackupMetrics(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "off"})
-	told := func(what string) string {
+	metric := func(what string) string {
 		t.Helper()
 		body, err := harness.Get(p.Console, "/metrics")
 		if err != nil {
@@ -39,7 +39,7 @@ func TestBackupMetrics(t *testing.T) {
 		t.Logf("%v: %v\n%s", args, err, out)
 		return err
 	}
-	if got := told("success") + told("failure"); got != "" {
+	if got := metric("success") + metric("failure"); got != "" {
 		t.Errorf("before the first backup: %s", got)
 	}
 	if err := run("topic", "create", "orders"); err != nil {
@@ -48,32 +48,31 @@ func TestBackupMetrics(t *testing.T) {
 	if err := run("backup", filepath.Join(t.TempDir(), "good"), "--without-trail"); err != nil {
 		t.Fatal(err)
 	}
-	success := told("success")
-	if success == "" || told("failure") != "" {
-		t.Errorf("after a backup: success %q, failure %q", success, told("failure"))
+	success := metric("success")
+	if success == "" || metric("failure") != "" {
+		t.Errorf("after a backup: success %q, failure %q", success, metric("failure"))
 	}
-	bad := t.TempDir() // its folder of backups is a file
+	bad := t.TempDir() // its backups directory is a regular file
 	if err := os.WriteFile(filepath.Join(bad, "backups"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := run("backup", bad, "--without-trail"); err == nil {
-		t.Fatal("a backup into a place that takes none succeeded")
+		t.Fatal("a backup to an unusable destination succeeded")
 	}
-	failure := told("failure")
-	if failure == "" || told("success") != success {
-		t.Errorf("after a failed backup: success %q (was %q), failure %q", told("success"), success, failure)
+	failure := metric("failure")
+	if failure == "" || metric("success") != success {
+		t.Errorf("after a failed backup: success %q (was %q), failure %q", metric("success"), success, failure)
 	}
 	p.Kill()
 	p.Run()
-	if told("success") != success || told("failure") != failure {
-		t.Errorf("after a restart: success %q, failure %q; before %q, %q", told("success"), told("failure"), success,
+	if metric("success") != success || metric("failure") != failure {
+		t.Errorf("after a restart: success %q, failure %q; before %q, %q", metric("success"), metric("failure"), success,
 			failure)
 	}
 }
 
-// TestTheTrailIsRestored: what the trail said of a message before the backup it says after the restore, with who got it
-// and when, and the trail goes on from there: each message is counted once. Where the backup is without a trail, it
-// begins with what the log still has.
+// TestTheTrailIsRestored checks that a message's lifecycle, including its deliveries, is the same after a restore, and
+// that the trail continues without counting a message twice. A restore without the trail rebuilds it from the log.
 func TestTheTrailIsRestored(t *testing.T) {
 	t.Parallel()
 	p, place := harness.Start(t, harness.Options{Trail: "embedded"}), filepath.Join(t.TempDir(), "backups")
@@ -83,10 +82,10 @@ func TestTheTrailIsRestored(t *testing.T) {
 		contrail("produce", "orders", fmt.Sprint("order ", i), "--key", fmt.Sprint("order-", i), "--broker", p.Broker)
 	}
 	contrail("consume", "orders", "--group", "billing", "--count", "30", "--broker", p.Broker)
-	before := story(t, p, "order-7", "billing")
+	before := awaitLifecycle(t, p, "order-7", "billing")
 	t.Log(contrail("backup", place, "--broker", p.Broker))
 	contrail("produce", "orders", "too late", "--key", "order-late", "--broker", p.Broker)
-	story(t, p, "order-late", "")
+	awaitLifecycle(t, p, "order-late", "")
 	p.Stop()
 	for _, without := range []bool{false, true} {
 		again := harness.Start(t, harness.Options{Trail: "embedded", Before: func(conf string) {
@@ -97,16 +96,16 @@ func TestTheTrailIsRestored(t *testing.T) {
 			t.Log(contrail(args...))
 		}})
 		contrail("produce", "orders", "new", "--key", "order-new", "--broker", again.Broker)
-		story(t, again, "order-new", "")
-		after := story(t, again, "order-7", "")
+		awaitLifecycle(t, again, "order-new", "")
+		after := awaitLifecycle(t, again, "order-7", "")
 		if !without && after != before {
 			t.Errorf("before:\n%s\nafter:\n%s", before, after)
 		}
-		if strings.Contains(after, `"sentMicros"`) == without { // deliveries are in no log
-			t.Errorf("without the trail: %v; it says\n%s", without, after)
+		if strings.Contains(after, `"sentMicros"`) == without { // the log has no deliveries
+			t.Errorf("without the trail: %v; got\n%s", without, after)
 		}
 		if got := found(again, "order-late"); got != 0 {
-			t.Errorf("%d messages of after the backup", got)
+			t.Errorf("got %d messages from after the backup", got)
 		}
 		if got := found(again, ""); got != 31 {
 			t.Errorf("the trail has %d messages, expected 31", got)
@@ -115,8 +114,8 @@ func TestTheTrailIsRestored(t *testing.T) {
 	}
 }
 
-// trailed is what the trail finds.
-func trailed(p *harness.Process, topic, key string) (ids []string) {
+// searchTrail returns the IDs of the matching messages in the trail.
+func searchTrail(p *harness.Process, topic, key string) (ids []string) {
 	var found struct {
 		Messages []struct{ ID string }
 	}
@@ -131,16 +130,16 @@ func trailed(p *harness.Process, topic, key string) (ids []string) {
 }
 
 func found(p *harness.Process, key string) int {
-	return len(trailed(p, "orders", key))
+	return len(searchTrail(p, "orders", key))
 }
 
-// story waits until the trail knows the one message with a key, and that a consumer group acknowledged it, if one is
-// named; it is what the trail has of it.
-func story(t *testing.T, p *harness.Process, key, group string) string {
+// awaitLifecycle waits until the trail has the message with a key and, if group is not empty, that group's ack. It
+// returns the lifecycle.
+func awaitLifecycle(t *testing.T, p *harness.Process, key, group string) string {
 	t.Helper()
 	said := ""
 	for end := time.Now().Add(harness.Timeout); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		ids := trailed(p, "orders", key)
+		ids := searchTrail(p, "orders", key)
 		if len(ids) != 1 {
 			continue
 		}
@@ -157,6 +156,6 @@ func story(t *testing.T, p *harness.Process, key, group string) string {
 			return said
 		}
 	}
-	t.Fatalf("the trail did not tell of %s and %q; it said %s", key, group, said)
+	t.Fatalf("timed out waiting for the lifecycle of %s in group %q; got %s", key, group, said)
 	return ""
 }

@@ -28,7 +28,7 @@ import (
 // be ready and route clients to all broker groups, including those of which it holds no replica.
 func TestGrowthRaisesNoAlert(t *testing.T) {
 	t.Parallel()
-	hook := alarmHook{make(chan string, 1000)}
+	hook := alertHook{make(chan string, 1000)}
 	s := httptest.NewServer(hook)
 	defer s.Close()
 	// The disk alert always fires. It shows which nodes the coordinator has evaluated.

@@ -16,7 +16,7 @@ func TestANewNodeJoinsAnAddedGroup(t *testing.T) {
 	c := harness.StartCluster(t, harness.ClusterOptions{Spare: 1})
 	chosen := harness.FreeAddr(t)
 	c.Nodes[0].Contrail("cluster", "add-group", "broker-d", "--nodes", "1,2,3", "--address", "1="+chosen)
-	c.Nodes[0].AwaitStatus("broker-d to be led by all its members, node 1's at the address that was named",
+	c.Nodes[0].AwaitStatus("broker-d to have three replicas, with node 1's at the requested address",
 		func(s *inspect.Cluster) bool {
 			i := slices.IndexFunc(s.Groups, func(g inspect.BrokerGroup) bool { return g.Name == "broker-d" })
 			return harness.Settled(s, "broker-d", 3) && slices.ContainsFunc(s.Groups[i].Members,
@@ -25,7 +25,7 @@ func TestANewNodeJoinsAnAddedGroup(t *testing.T) {
 	c.Nodes[2].Kill()
 	c.Nodes[3].Start()
 	c.Nodes[0].Contrail("cluster", "drain", "3", "--replace-by", "4")
-	c.Nodes[0].AwaitStatus("node 4 to be in all groups in the place of node 3", func(s *inspect.Cluster) bool {
+	c.Nodes[0].AwaitStatus("node 4 to replace node 3 in all groups", func(s *inspect.Cluster) bool {
 		for _, name := range append(slices.Clone(harness.Groups[:]), "broker-d") {
 			i := slices.IndexFunc(s.Groups, func(g inspect.BrokerGroup) bool { return g.Name == name })
 			if !harness.Settled(s, name, 3) ||

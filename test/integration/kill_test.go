@@ -45,7 +45,7 @@ func trailOf(t *testing.T, p *harness.Process) driver.Conn {
 	return conn
 }
 
-// count asks for one number; false while the engine does not answer.
+// count runs a query that returns one number, and reports whether it succeeded.
 func count(conn driver.Conn, query string, args ...any) (uint64, bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -69,15 +69,16 @@ func shipped(t *testing.T, p *harness.Process, want int64) {
 	}
 	distinct, _ := count(conn, "SELECT uniqExact(queue_id, queue_offset) FROM messages WHERE topic = ?", loadTopic)
 	if n != uint64(want) || distinct != n {
-		t.Fatalf("the trail has %d rows for %d places; the broker has %d messages", n, distinct, want)
+		t.Fatalf("the trail has %d rows for %d offsets; the broker has %d messages", n, distinct, want)
 	}
 	lost, _ := count(conn, "SELECT sum(not_recorded) FROM ship_log")
 	if lost != 0 {
-		t.Fatalf("%d rows are said to be not recorded", lost)
+		t.Fatalf("%d rows are reported as not recorded", lost)
 	}
 }
 
-// check reads all queues: every acknowledged message is where its answer said, nothing was invented.
+// check reads all queues. Every acknowledged message must be at its offset, and every stored message must have been
+// sent.
 func check(t *testing.T, p *harness.Process, l *harness.Load, acked []harness.Acked) (total int64) {
 	t.Helper()
 	where := map[[2]int64]string{}
@@ -91,7 +92,7 @@ func check(t *testing.T, p *harness.Process, l *harness.Load, acked []harness.Ac
 				return fmt.Errorf("message %q was never sent", id)
 			}
 			if want, ok := where[k]; ok && want != id {
-				return fmt.Errorf("queue %d offset %d holds %s; the answer said %s", queue, v.QueueOffset(), id, want)
+				return fmt.Errorf("queue %d offset %d holds %s, want %s", queue, v.QueueOffset(), id, want)
 			}
 			delete(where, k)
 			return nil
@@ -131,8 +132,8 @@ func TestKillNineUnderLoad(t *testing.T) {
 	t.Logf("%d rounds: %d sent, %d acknowledged, %d stored and in the trail", rounds, l.Sent(), len(l.Acked()), total)
 }
 
-// TestADamagedCheckpointIsTold: what ends the shipping is on the overview, and the broker goes on.
-func TestADamagedCheckpointIsTold(t *testing.T) {
+// TestCorruptCheckpointIsReported checks that the node still starts, and that the API reports why shipping stopped.
+func TestCorruptCheckpointIsReported(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	checkpoint := filepath.Join(p.Dir, "data", "trail", "ship", "ship.checkpoint")
@@ -140,7 +141,7 @@ func TestADamagedCheckpointIsTold(t *testing.T) {
 		if _, err := os.Stat(checkpoint); err == nil {
 			break
 		}
-		// rows wait for a reader
+		// Rows are held back until the trail is queried.
 		if r, err := http.Get("http://" + p.Console + "/api/v1/messages?topic=orders"); err == nil {
 			r.Body.Close()
 		}
@@ -156,7 +157,7 @@ func TestADamagedCheckpointIsTold(t *testing.T) {
 	var s struct{ Stopped string } // of trail.Status
 	for end := time.Now().Add(harness.Timeout); s.Stopped == ""; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("the trail is said to be well: %+v", s)
+			t.Fatalf("the trail reports no error: %+v", s)
 		}
 		if r, err := http.Get("http://" + p.Console + "/api/v1/trail"); err == nil {
 			_ = json.NewDecoder(r.Body).Decode(&s)
@@ -168,8 +169,8 @@ func TestADamagedCheckpointIsTold(t *testing.T) {
 	}
 }
 
-// TestEngineKilledUnderLoad kills the trail's engine again and again: the broker goes on, and the trail is complete
-// afterwards.
+// TestEngineKilledUnderLoad repeatedly kills the trail engine. The broker must continue, and the trail must be
+// complete afterward.
 func TestEngineKilledUnderLoad(t *testing.T) {
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 8}
@@ -183,7 +184,7 @@ func TestEngineKilledUnderLoad(t *testing.T) {
 		}
 		for end := time.Now().Add(10 * time.Second); len(l.Acked()) < before+500; time.Sleep(time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatal("the broker stands still while the engine is away")
+				t.Fatal("the broker made no progress while the engine was down")
 			}
 		}
 	}
@@ -192,7 +193,7 @@ func TestEngineKilledUnderLoad(t *testing.T) {
 	shipped(t, p, check(t, p, l, l.Acked()))
 }
 
-// engineOf finds the child that is the engine.
+// engineOf returns the process ID of a node's engine.
 func engineOf(t *testing.T, parent int) int {
 	t.Helper()
 	harness.Need(t, "pgrep", "procps")
@@ -209,8 +210,8 @@ func engineOf(t *testing.T, parent int) int {
 	return 0
 }
 
-// TestOrderlyStopAnswersWhatWasAsked: with SIGTERM under load nothing is stored whose sender was not told.
-func TestOrderlyStopAnswersWhatWasAsked(t *testing.T) {
+// After SIGTERM under load, every stored message must have been acknowledged to its producer.
+func TestGracefulStopAcksStoredMessages(t *testing.T) {
 	p := harness.Start(t, harness.Options{})
 	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
 	stop, done := make(chan struct{}), make(chan struct{})

@@ -97,7 +97,7 @@ func checkReleased(t *testing.T, p *harness.Process, end int64, description stri
 
 // released returns sorted lines that describe what the node had stored by the time releasedEnd.
 func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []string) {
-	tell := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	type object = map[string]any
 	get := func(path string) (o object) {
 		_ = harness.API(p.Console, "/"+path, &o) // after an error the caller finds lines missing and tries again
@@ -110,9 +110,9 @@ func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []stri
 		}
 	}
 	each(get("access"), "users", func(u object) {
-		tell("user %v super %v disabled %v", u["name"], u["super"], u["disabled"])
+		add("user %v super %v disabled %v", u["name"], u["super"], u["disabled"])
 		each(u, "policies", func(r object) {
-			tell("user %v %v %v deny %v", u["name"], r["resource"], r["actions"],
+			add("user %v %v %v deny %v", u["name"], r["resource"], r["actions"],
 				r["deny"])
 		})
 	})
@@ -121,44 +121,44 @@ func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []stri
 			return
 		}
 		name := fmt.Sprint(topic["name"])
-		tell("topic %s perm %v queues %v %v", name, topic["perm"], topic["readQueues"], topic["writeQueues"])
+		add("topic %s perm %v queues %v %v", name, topic["perm"], topic["readQueues"], topic["writeQueues"])
 		each(get("topics/"+url.PathEscape(name)), "queues", func(q object) {
 			id := int32(q["id"].(float64))
-			tell("queue %s/%d: %s", name, id, stored(t, p.Broker, name, id, releasedEnd))
+			add("queue %s/%d: %s", name, id, stored(t, p.Broker, name, id, releasedEnd))
 		})
 		each(get(fmt.Sprintf("messages?limit=500&from=%d&to=%d&topic=%s", int64(releasedEnd-10*60_000)*1000,
 			int64(releasedEnd)*1000, url.QueryEscape(name))), "messages", func(m object) {
-			tell("trail %s %v tag %v keys %v %v bytes of %v at %.0f", name, m["id"], m["tag"], m["keys"],
+			add("trail %s %v tag %v keys %v %v bytes of %v at %.0f", name, m["id"], m["tag"], m["keys"],
 				m["bodyBytes"],
 				m["producerGroup"], m["appendedMicros"])
 		})
 	})
 	each(get("groups"), "groups", func(g object) {
 		name := fmt.Sprint(g["name"])
-		tell("group %s retries %v", name, g["retryMaxTimes"])
+		add("group %s retries %v", name, g["retryMaxTimes"])
 		if g["system"] == true {
 			return
 		}
 		each(get("groups/"+url.PathEscape(name)), "queues", func(q object) {
-			tell("group %s is at %v of %v/%v", name, q["committed"], q["topic"], q["queueId"])
+			add("group %s is at %v of %v/%v", name, q["committed"], q["topic"], q["queueId"])
 		})
 		each(get("dead-letters/"+url.PathEscape(name)), "letters", func(l object) {
-			tell("dead letter %v of %s: %v %v %v, %v attempts, %v", l["offset"], name, l["topic"], l["keys"], l["tags"],
+			add("dead letter %v of %s: %v %v %v, %v attempts, %v", l["offset"], name, l["topic"], l["keys"], l["tags"],
 				l["attempts"], l["originMessage"])
 		})
 	})
 	each(get("transactions"), "halves", func(h object) {
-		tell("open transaction %v of %v to %v", h["keys"], h["producerGroup"], h["topic"])
+		add("open transaction %v of %v to %v", h["keys"], h["producerGroup"], h["topic"])
 	})
 	each(get("scheduled/next"), "messages", func(m object) {
 		if due := int64(m["dueAt"].(float64)); due > releasedEnd+24*time.Hour.Milliseconds() {
-			tell("scheduled %d %v to %v", due, m["uniqKey"], m["topic"])
+			add("scheduled %d %v to %v", due, m["uniqKey"], m["topic"])
 		}
 	})
 	metrics, _ := harness.Get(p.Console, "/metrics")
 	for l := range strings.Lines(string(metrics)) {
 		if rest, ok := strings.CutPrefix(l, "# TYPE "); ok {
-			tell("metric %s", strings.TrimSpace(rest))
+			add("metric %s", strings.TrimSpace(rest))
 		}
 	}
 	slices.Sort(lines)

@@ -15,15 +15,15 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// Consumers say who they are every 30 s only. A broker that had forgotten them refused their pulls until then (code
-// 24), and said that their group had no consumers, upon which Go's client gave all its queues up.
+// Consumers send a heartbeat only every 30 s. If a restarted broker forgot them, it would reject their pulls until
+// then (code 24) and report an empty group, which makes the Go client drop all its queues.
 func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{})
 	ask := func(code int32, body string, fields ...rpc.Field) *wire.Frame {
 		t.Helper()
 		k := rpc.Client{Addr: p.Broker, Timeout: 5 * time.Second}
-		t.Cleanup(func() { k.Close() }) // a heartbeat's connection stays
+		t.Cleanup(func() { k.Close() }) // keep the heartbeat's connection open
 		f, err := k.Do(code, fields, []byte(body))
 		if err != nil {
 			t.Fatal(err)
@@ -52,7 +52,7 @@ func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 			rpc.Field{Name: "sysFlag", Value: "0"}, rpc.Field{Name: "commitOffset", Value: "0"},
 			rpc.Field{Name: "suspendTimeoutMillis", Value: "0"}, rpc.Field{Name: "subVersion", Value: "7"})
 		if pull.Code != 19 { // nothing new
-			t.Errorf("%s: the pull is answered with code %d %s", name, pull.Code, pull.Remark)
+			t.Errorf("%s: pull: got code %d %s", name, pull.Code, pull.Remark)
 		}
 	}
 }

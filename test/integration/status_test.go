@@ -9,7 +9,8 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestClusterStatusWithoutALeader: with one node of three left, `cluster status` says that nothing can be sent.
+// TestClusterStatusWithoutALeader checks that `cluster status` reports the missing leaders when one node of three is
+// left.
 func TestClusterStatusWithoutALeader(t *testing.T) {
 	t.Parallel()
 	c := harness.StartCluster(t, harness.ClusterOptions{Spare: 1}) // node 4 does not run

@@ -13,10 +13,10 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// alarmHook is a webhook that counts what it is told, by state, rule and node.
-type alarmHook struct{ told chan string }
+// alertHook is a webhook that reports each notification as its state, rule and node.
+type alertHook struct{ received chan string }
 
-func (h alarmHook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+func (h alertHook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	var p struct {
 		Alarms []struct {
 			State, Rule string
@@ -25,19 +25,19 @@ func (h alarmHook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	}
 	_ = json.NewDecoder(r.Body).Decode(&p)
 	for _, a := range p.Alarms {
-		h.told <- a.State + " " + a.Rule + " " + a.Labels["instance"] + a.Labels["node_id"]
+		h.received <- a.State + " " + a.Rule + " " + a.Labels["instance"] + a.Labels["node_id"]
 	}
 }
 
-// await reads until something is told, and counts everything.
-func (h alarmHook) await(t *testing.T, counts map[string]int, want string) {
+// await counts notifications until want has arrived.
+func (h alertHook) await(t *testing.T, counts map[string]int, want string) {
 	t.Helper()
 	for late := time.After(time.Minute); counts[want] == 0; {
 		select {
-		case one := <-h.told:
+		case one := <-h.received:
 			counts[one]++
 		case <-late:
-			t.Fatalf("nobody told %q within a minute, only %v", want, counts)
+			t.Fatalf("no notification %q within a minute; got %v", want, counts)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func knowsNotified(n *harness.Node, instance string) bool {
 // reports that, and does not repeat earlier alerts.
 func TestClusterNotifiesOnce(t *testing.T) {
 	t.Parallel()
-	hook := alarmHook{make(chan string, 1000)}
+	hook := alertHook{make(chan string, 1000)}
 	s := httptest.NewServer(hook)
 	defer s.Close()
 	extra := fmt.Sprintf("alerts: {receivers: [{name: hook, type: webhook, url: %q}], rules: {node-down: {hold: 0s},"+
@@ -77,9 +77,9 @@ func TestClusterNotifiesOnce(t *testing.T) {
 			return harness.Unless(knowsNotified(n, "node-2"), "node %d does not", n.ID)
 		})
 	}
-	speaker := c.Leader(harness.Groups[0])
-	speaker.Kill()
-	hook.await(t, counts, fmt.Sprint("firing node-down node-", speaker.ID))
+	coordinator := c.Leader(harness.Groups[0])
+	coordinator.Kill()
+	hook.await(t, counts, fmt.Sprint("firing node-down node-", coordinator.ID))
 	if counts["firing disk-nearly-full node-2"] != 1 || counts["firing node-down node-4"] != 0 {
 		t.Errorf("want one alert about the disk and none about the spare node: %v", counts)
 	}
