@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// A stretch must tell of the requests that were planned in it, whenever they were answered: a server that stalls could
-// hide it else.
-func TestStretchCountsByPlannedTime(t *testing.T) {
+// A phase must count requests by their planned time, not by their response time. Otherwise a server could hide a
+// stall.
+func TestPhaseCountsByPlannedTime(t *testing.T) {
 	at := time.Unix(1000, 0)
 	r := &recorder{samples: [][]sample{
 		{{at.Add(-1), time.Second, ""}, {at, 3 * time.Second, ""}},
 		{{at.Add(1), time.Second, ""}, {at.Add(2), 0, "code 14: no"}, {at.Add(time.Minute), time.Second, ""}},
 	}}
-	took, refused, refusal := r.latencies(&stretch{from: at, to: at.Add(time.Minute)})
+	took, refused, refusal := r.latencies(&phase{from: at, to: at.Add(time.Minute)})
 	if len(took) != 2 || took[0] != time.Second || took[1] != 3*time.Second || refused != 1 ||
 		refusal != "code 14: no" {
-		t.Fatalf("%v, %d refused: %s", took, refused, refusal)
+		t.Fatalf("got %v, %d rejected: %s", took, refused, refusal)
 	}
 	if q := quantileOf(took, 1); q != 3*time.Second {
 		t.Errorf("the longest is %s", q)
@@ -43,22 +43,22 @@ func TestFastestGrowthLooksAtWholeSeconds(t *testing.T) {
 	}
 }
 
-// A peer of several members belongs to the scenarios of three members, whatever its mode is; one process to those of
-// its mode.
+// A peer with several processes takes part in the three-replica scenarios, whatever its mode. A single process takes
+// part in the scenarios of its mode.
 func TestPeerJoinsScenariosOfItsKind(t *testing.T) {
-	one, three := &scenario{mode: synced}, &scenario{mode: synced, members: true}
+	one, three := &scenario{mode: synced}, &scenario{mode: synced, replicated: true}
 	s := settings{peer: "127.0.0.1:10911", peerMode: string(pageCache), peerOthers: []int{7, 8}}
 	if s.joins(one) || !s.joins(three) || !strings.Contains(s.text(three), "3 processes, page-cache") {
 		t.Errorf("several: %t %t %q", s.joins(one), s.joins(three), s.text(three))
 	}
 	s = settings{peer: "127.0.0.1:10911", peerMode: string(synced)}
 	if !s.joins(one) || s.joins(&scenario{mode: pageCache}) || (&settings{}).joins(one) {
-		t.Error("one process joins scenarios of another mode, or not those of its own")
+		t.Error("a single process must join exactly the scenarios of its mode")
 	}
 }
 
-// The spare node must be known to all, and must not found the group: it could not be added later else.
-func TestSpareNodeIsNoFounder(t *testing.T) {
+// All nodes must know the spare node, but it must not be an initial member, or it could not be added later.
+func TestSpareNodeIsNotInitialMember(t *testing.T) {
 	c := &cluster{layout: layout{groups: []string{"a", "b"}, spare: 1}, dir: t.TempDir()}
 	if err := c.configure(); err != nil {
 		t.Fatal(err)

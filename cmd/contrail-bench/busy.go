@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// busyPeriod is how often a busy process works and rests: as often as blocks of rows go to the trail's engine
+// busyPeriod is the cycle of a busy process. It matches the interval at which rows are sent to the trail engine
 // (ship.Options.Linger).
 const busyPeriod = 700 * time.Millisecond
 
-// beside runs f while another process takes a share of a core; 0: while none does.
-func beside(share float64, f func() (window, error)) (window, error) {
+// withBusyProcess runs f while another process uses a share of a core. If share is 0, it only runs f.
+func withBusyProcess(share float64, f func() (window, error)) (window, error) {
 	if share == 0 {
 		return f()
 	}

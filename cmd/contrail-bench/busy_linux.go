@@ -9,16 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// busyCommand is a process that does nothing but to be busy, and only while nobody else wants the processor. What it
-// costs a broker's messages all the same, any process costs them that works on the same machine.
+// busyCommand burns CPU at idle priority. It is a control: any process on the same machine slows the broker down by as
+// much as this one does.
 func busyCommand() *cobra.Command {
-	return &cobra.Command{Use: "busy SHARE", Short: "Takes a share of one core", Hidden: true, Args: cobra.ExactArgs(1),
+	return &cobra.Command{Use: "busy SHARE", Short: "Use a share of one core", Hidden: true, Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			share, err := strconv.ParseFloat(args[0], 64)
 			if err != nil {
 				return err
 			}
-			runtime.LockOSThread() // a policy is a thread's
+			runtime.LockOSThread() // the scheduling policy is per thread
 			if err := unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE},
 				0); err != nil {
 				return err
@@ -31,9 +31,9 @@ func busyCommand() *cobra.Command {
 		}}
 }
 
-// threadTime is what this thread had of a processor: others take it away, and what counts is the work that was done.
+// threadTime returns this thread's CPU time, which excludes the time in which it was preempted.
 func threadTime() time.Duration {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // cannot fail for the caller's own
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // cannot fail for the calling thread
 	return time.Duration(t.Nano())
 }

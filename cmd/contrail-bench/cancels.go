@@ -16,28 +16,28 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Cancels that race: messages are due in batches, a second apart; half of them are cancelled, and half of those within
-// a second of their due time.
+// In the cancellation test, messages are due in batches one second apart. Half are canceled, and half of those within
+// a second of their delivery time.
 const (
 	cancelBatches = 20
 	cancelWorkers = 64
 	cancelsTopic  = "Cancels"
 
-	cancelsPerSecond = 4000            // that the workers do for sure
-	cancelsMiss      = 3 * time.Second // after the last due time, until all that comes has come
+	cancelsPerSecond = 4000            // a rate that the workers certainly reach
+	cancelsMiss      = 3 * time.Second // wait after the last delivery time
 )
 
-// cancelled is one message that is cancelled, and what was answered.
+// A cancelled is a message to cancel, with the outcome.
 type cancelled struct {
 	key     uint64
 	due     int64
-	races   bool // it is cancelled within a second of its due time
+	races   bool // it is canceled within a second of its delivery time
 	at      time.Time
 	outcome string
 }
 
-// cancels sends, cancels, reads what came, and tells what was wrong: a cancelled message that came, one that did not
-// come though it was not cancelled, or twice.
+// cancels schedules and cancels messages, and counts the wrong outcomes: a canceled message that was delivered, or
+// another one that was not delivered exactly once.
 func (s *timers) cancels() error {
 	if s.cancelled <= 0 {
 		return nil
@@ -48,21 +48,21 @@ func (s *timers) cancels() error {
 	}
 	s.cancelAll(list)
 	time.Sleep(time.Until(time.UnixMilli(due[len(due)-1].due)) + cancelsMiss)
-	came := map[uint64]int{}
+	delivered := map[uint64]int{}
 	for q := range queues {
 		if err := s.each(cancelsTopic, q, func(v message.View) {
 			id := string(message.Property(v.Properties(), message.PropUniqKey))
 			if n, err := strconv.ParseUint(id[len(id)-16:], 16, 64); err == nil {
-				came[n]++
+				delivered[n]++
 			}
 		}); err != nil {
 			return err
 		}
 	}
-	return s.tellCancels(first, list, came)
+	return s.printCancels(first, list, delivered)
 }
 
-// batchDue is up to which key messages are due when.
+// A batchDue is the last key of a batch and its delivery time.
 type batchDue struct {
 	to  uint64
 	due int64
@@ -74,7 +74,7 @@ func (s *timers) cancelLoad() (first uint64, list []*cancelled, batches []batchD
 	window := s.window
 	defer func() { s.window = window }()
 	s.window = max(50*time.Millisecond, time.Duration(s.cancelled/cancelBatches)*time.Second/100_000)
-	// those that do not race are to be through before the race
+	// Leave time to finish the early cancellations before the racing ones start.
 	lead := time.Duration(s.cancelled/4) * time.Second / cancelsPerSecond
 	for b := range cancelBatches {
 		from := keys.Load() + 1
@@ -142,7 +142,7 @@ func (k *cancelled) cancel(c *rpc.Client) {
 	}
 }
 
-func (s *timers) tellCancels(first uint64, list []*cancelled, came map[uint64]int) error {
+func (s *timers) printCancels(first uint64, list []*cancelled, delivered map[uint64]int) error {
 	outcomes := map[string]int{}
 	of := map[uint64]string{}
 	races, won := 0, 0
@@ -163,17 +163,17 @@ func (s *timers) tellCancels(first uint64, list []*cancelled, came map[uint64]in
 		if of[key] == service.RecallCancelled {
 			want = 0
 		}
-		if came[key] != want && of[key] != "?" {
+		if delivered[key] != want && of[key] != "?" {
 			wrong++
 		}
 	}
-	fmt.Fprintf(s.out, "cancels: %d messages, %d cancelled in time (%d of the %d that race), %d too late, %d with another answer; wrong outcomes %d   must: 0\n",
+	fmt.Fprintf(s.out, "cancels: %d messages, %d canceled in time (%d of the %d that race), %d too late, %d with another result; %d wrong outcomes (goal: 0)\n",
 		total, outcomes[service.RecallCancelled], won, races, outcomes[service.RecallTooLate],
 		len(list)-outcomes[service.RecallCancelled]-outcomes[service.RecallTooLate], wrong)
 	return nil
 }
 
-// keepAll lets nothing be deleted: what waits would be stored again before.
+// keepAll disables retention by size, which would rewrite the pending messages.
 func keepAll(conf string) error {
 	b, err := os.ReadFile(conf)
 	if err != nil {
@@ -182,7 +182,7 @@ func keepAll(conf string) error {
 	return os.WriteFile(conf, []byte(strings.Replace(string(b), "keepBytes: 8589934592", "keepBytes: 0", 1)), 0o644)
 }
 
-// pile sends scheduled messages until so many wait.
+// pile sends scheduled messages until s.pending are pending.
 func (s *timers) pile() error {
 	if s.pending <= 0 {
 		return nil
@@ -200,7 +200,7 @@ func (s *timers) pile() error {
 		}
 		if int64(w.Pending) >= s.pending {
 			u, err := read(s.node.pid)
-			fmt.Fprintf(s.out, "pending: %d wait, %.0f/s taken, %d MiB of memory   must: 400 MiB at 10 million\n",
+			fmt.Fprintf(s.out, "pending: %d messages, %.0f/s accepted, %d MiB of memory (goal: 400 MiB at 10 million)\n",
 				w.Pending, float64(sent)/time.Since(began).Seconds(), u.rss>>20)
 			return err
 		}

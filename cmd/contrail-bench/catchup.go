@@ -23,26 +23,26 @@ const (
 	newNode  = 3
 )
 
-// catchup is scenario 9's member that begins with nothing while the others serve.
+// catchup measures an empty replica that catches up while the others serve (scenario 9).
 type catchup struct {
 	binary, keep    string
 	gib             float64
 	rate            int
 	warm, window    time.Duration
-	patience        time.Duration
+	timeout         time.Duration
 	whole           bool
 	touchGiB        int64
 	out             io.Writer
 	cluster         *cluster
 	load            *recorder
-	stretches       []*stretch
-	bytes           int64 // of the log when the new member began
+	phases          []*phase
+	bytes           int64 // size of the log when the new replica started
 	began           time.Time
 	learned, voting time.Duration
 	moved           []movement
 }
 
-// movement is what the new member's folder held at a moment.
+// A movement is the size of the new replica's data directory at one time.
 type movement struct {
 	at    time.Time
 	bytes int64
@@ -51,23 +51,23 @@ type movement struct {
 func catchupCommand() *cobra.Command {
 	c := &catchup{}
 	cmd := &cobra.Command{Use: "catchup",
-		Short: "Scenario 9, three members: what sends feel while a wiped node is replaced by one that has nothing, and how fast that learns",
+		Short: "Measure send latency and catch-up speed while a lost replica is replaced (scenario 9)",
 		Args:  cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			c.out = cmd.OutOrStdout()
 			return c.run()
 		}}
 	f := cmd.Flags()
-	f.StringVar(&c.binary, "contrail", "bin/contrail", "the program to measure")
-	f.StringVar(&c.keep, "keep", "", "folder for data and logs, which stay there; empty: a temporary one")
-	f.Float64Var(&c.gib, "gib", 2, "what the log holds when the member begins")
-	f.IntVar(&c.rate, "rate", 2000, "messages of 1 KB per second, open loop, 16 connections, all the time")
+	f.StringVar(&c.binary, "contrail", "bin/contrail", "path of the contrail program")
+	f.StringVar(&c.keep, "keep", "", "directory in which to keep data and logs (default: a temporary one)")
+	f.Float64Var(&c.gib, "gib", 2, "size of the log in GiB when the new replica starts")
+	f.IntVar(&c.rate, "rate", 2000, "1 KB messages per second, sent in an open loop on 16 connections")
 	f.DurationVar(&c.warm, "warm", 10*time.Second,
-		"unmeasured stretch of the load before; what filling the log left to be written goes to the disk in it")
-	f.DurationVar(&c.window, "window", 20*time.Second, "stretch before; half as long with two members, and afterwards")
-	f.DurationVar(&c.patience, "patience", 10*time.Minute, "how long the member may take")
+		"warm-up time, in which the filled log is flushed to disk")
+	f.DurationVar(&c.window, "window", 20*time.Second, "length of the baseline phase; the two-replica and final phases last half as long")
+	f.DurationVar(&c.timeout, "patience", 10*time.Minute, "how long to wait for the new replica to catch up")
 	f.BoolVar(&c.whole, "whole", false,
-		"the log still has its first entry: the member gets entries; else retention took it, and the member gets segments as files")
-	f.Int64Var(&c.touchGiB, "touch", 0, "GiB of free memory to touch before, as of run")
+		"keep the whole log, so that the replica receives entries instead of segment files")
+	f.Int64Var(&c.touchGiB, "touch", 0, "GiB of free memory to touch first (see run --touch)")
 	return cmd
 }
 
@@ -99,7 +99,7 @@ func (c *catchup) run() error {
 
 func (c *catchup) leader() string { return c.cluster.nodes[0].addr }
 
-// prepare fills the log. Retention by size takes its first entry, unless it shall stay.
+// prepare fills the log. Unless c.whole is set, it continues until retention has deleted the first entry.
 func (c *catchup) prepare(dir string) (err error) {
 	want := int64(c.gib * (1 << 30))
 	keep := want
@@ -140,15 +140,15 @@ func (c *catchup) fill(want int64) error {
 	}
 }
 
-// during is what happens while the load goes on.
+// during runs the phases while the load continues.
 func (c *catchup) during() error {
 	time.Sleep(c.warm)
-	if err := c.stretch("before, three members", func() error { time.Sleep(c.window); return nil }); err != nil {
+	if err := c.phase("before, three replicas", func() error { time.Sleep(c.window); return nil }); err != nil {
 		return err
 	}
 	lost := c.cluster.nodes[lostNode]
 	lost.target.stop()
-	if err := c.stretch("two members",
+	if err := c.phase("two replicas",
 		func() error { time.Sleep(c.window / 2); return os.RemoveAll(lost.dir) }); err != nil {
 		return err
 	}
@@ -157,15 +157,15 @@ func (c *catchup) during() error {
 		return err
 	}
 	c.bytes = end - first
-	if err := c.stretch("while it catches up", c.replace); err != nil {
+	if err := c.phase("while it catches up", c.replace); err != nil {
 		return err
 	}
-	return c.stretch("afterwards", func() error { time.Sleep(c.window / 2); return nil })
+	return c.phase("afterwards", func() error { time.Sleep(c.window / 2); return nil })
 }
 
-// stretch does something and notes from when to when, and what that cost.
-func (c *catchup) stretch(text string, do func() error) error {
-	s := &stretch{text: text}
+// phase runs do, and records its time range and resource usage.
+func (c *catchup) phase(text string, do func() error) error {
+	s := &phase{text: text}
 	s.before = c.usage()
 	s.from = time.Now()
 	if err := do(); err != nil {
@@ -173,11 +173,11 @@ func (c *catchup) stretch(text string, do func() error) error {
 	}
 	s.to = time.Now()
 	s.after = c.usage()
-	c.stretches = append(c.stretches, s)
+	c.phases = append(c.phases, s)
 	return nil
 }
 
-// usage of each node; a node that does not run has used nothing.
+// usage returns each node's usage, which is zero for a stopped node.
 func (c *catchup) usage() []usage {
 	out := make([]usage, len(c.cluster.nodes))
 	for i, n := range c.cluster.nodes {
@@ -186,46 +186,46 @@ func (c *catchup) usage() []usage {
 	return out
 }
 
-// replace starts the new node and lets its member take the lost one's place.
+// replace starts the new node and waits until it has replaced the lost one.
 func (c *catchup) replace() error {
 	c.began = time.Now()
 	if err := c.cluster.start(newNode); err != nil {
 		return err
 	}
-	if err := c.ask(); err != nil {
+	if err := c.requestReplace(); err != nil {
 		return err
 	}
 	stop, done := make(chan struct{}), make(chan struct{})
 	go func() { defer close(done); c.watch(stop) }()
 	defer func() { close(stop); <-done }()
-	for time.Since(c.began) < c.patience {
+	for time.Since(c.began) < c.timeout {
 		g, err := groupOf(c.leader())
 		if err != nil {
 			return err
 		}
-		if c.noted(&g) {
+		if c.progress(&g) {
 			return nil
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	return fmt.Errorf("the new member does not vote after %s", c.patience)
+	return fmt.Errorf("the new replica is not a voter after %s", c.timeout)
 }
 
-// ask gives the command once, as contrail cluster replace-member does: it goes on by itself.
-func (c *catchup) ask() error {
+// requestReplace sends the request of `contrail cluster replace-member`. The change continues in the background.
+func (c *catchup) requestReplace() error {
 	client := rpc.Client{Addr: c.leader(), Timeout: 10 * time.Second}
 	defer client.Close()
 	f, err := client.Do(wire.BrokerGroupMembers, []rpc.Field{
 		{Name: "add", Value: strconv.Itoa(newNode + 1)}, {Name: "remove", Value: strconv.Itoa(lostNode + 1)},
 	}, nil)
 	if err == nil && f.Code != 0 {
-		err = fmt.Errorf("replace the member: code %d %s", f.Code, f.Remark)
+		err = fmt.Errorf("replace the replica: code %d %s", f.Code, f.Remark)
 	}
 	return err
 }
 
-// noted says when the change is over: the new member votes and the lost one is no member.
-func (c *catchup) noted(g *inspect.BrokerGroup) bool {
+// progress records the new replica's progress, and reports whether it votes and the lost one is removed.
+func (c *catchup) progress(g *inspect.BrokerGroup) bool {
 	has := func(id uint64) int {
 		return slices.IndexFunc(g.Members, func(m inspect.BrokerMember) bool { return m.ID == id })
 	}
@@ -234,7 +234,7 @@ func (c *catchup) noted(g *inspect.BrokerGroup) bool {
 		return false
 	}
 	m := &g.Members[i]
-	// The leader's view is as of its last tick. Close enough is what lets it vote, too.
+	// The leader's view is as of its last tick. It also promotes a replica that is only nearly caught up.
 	if c.learned == 0 && m.Active && m.MatchIndex > 0 && m.LagEntries <= 100 {
 		c.learned = time.Since(c.began)
 	}
@@ -245,19 +245,19 @@ func (c *catchup) noted(g *inspect.BrokerGroup) bool {
 	return true
 }
 
-// watch notes how the new member's folder grows.
+// watch records the growth of the new replica's data directory.
 func (c *catchup) watch(stop chan struct{}) {
 	for {
 		select {
 		case <-stop:
 			return
 		case <-time.After(100 * time.Millisecond):
-			c.moved = append(c.moved, movement{time.Now(), folderBytes(c.cluster.nodes[newNode].dir)})
+			c.moved = append(c.moved, movement{time.Now(), dirBytes(c.cluster.nodes[newNode].dir)})
 		}
 	}
 }
 
-func folderBytes(dir string) (n int64) {
+func dirBytes(dir string) (n int64) {
 	_ = filepath.WalkDir(dir, func(_ string, d os.DirEntry, err error) error {
 		if err != nil {
 			return nil // it was renamed meanwhile
@@ -271,16 +271,16 @@ func folderBytes(dir string) (n int64) {
 }
 
 func groupOf(addr string) (g inspect.BrokerGroup, err error) {
-	err = askJSON(addr, wire.BrokerGroupInfo, &g)
+	err = queryJSON(addr, wire.BrokerGroupInfo, &g)
 	return g, err
 }
 
-// logRange gives the positions of the log's first byte and behind its last.
+// logRange returns the start and end positions of the log.
 func logRange(addr string) (first, end int64, err error) {
 	var info struct {
 		Table map[string]string `json:"table"`
 	}
-	err = askJSON(addr, wire.BrokerRuntimeInfo, &info)
+	err = queryJSON(addr, wire.BrokerRuntimeInfo, &info)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -291,7 +291,7 @@ func logRange(addr string) (first, end int64, err error) {
 	return first, end, err
 }
 
-func askJSON(addr string, code int32, v any) error {
+func queryJSON(addr string, code int32, v any) error {
 	client := rpc.Client{Addr: addr, Timeout: 10 * time.Second}
 	defer client.Close()
 	f, err := client.Do(code, nil, nil)

@@ -5,34 +5,34 @@ import (
 	"time"
 )
 
-// print writes each stretch's latencies, then how fast the member learned.
+// print writes the latencies of each phase, and how fast the replica caught up.
 func (c *catchup) print() {
 	kind := "segments as files"
 	if c.whole {
 		kind = "entries"
 	}
-	fmt.Fprintf(c.out, "cores: of the leader, of the new member, of other work on this machine\nopen loop %d/s, 1 KB, 16 connections; a log of %d MiB, learned as %s\n",
+	fmt.Fprintf(c.out, "leader, new, others: cores used by the leader, the new replica and other processes\nopen loop %d/s, 1 KB, 16 connections; a log of %d MiB, transferred as %s\n",
 		c.rate, c.bytes>>20, kind)
-	fmt.Fprintf(c.out, "  %-22s %7s %8s %8s %8s %8s %8s %7s %7s %7s %7s\n", "stretch", "s", "acks/s", "p50 ms", "p99",
+	fmt.Fprintf(c.out, "  %-22s %7s %8s %8s %8s %8s %8s %7s %7s %7s %7s\n", "phase", "s", "acks/s", "p50 ms", "p99",
 		"p999", "max", "leader", "new", "others", "steal%")
 	p99 := map[string]time.Duration{}
-	for _, s := range c.stretches {
-		p99[s.text] = c.printStretch(s)
+	for _, s := range c.phases {
+		p99[s.text] = c.printPhase(s)
 	}
-	if before := p99[c.stretches[0].text]; before > 0 {
-		fmt.Fprintf(c.out, "  p99 while it catches up / before: %.2f   must: 2\n",
-			float64(p99[c.stretches[2].text])/float64(before))
+	if before := p99[c.phases[0].text]; before > 0 {
+		fmt.Fprintf(c.out, "  p99 during catch-up / before: %.2f (goal: 2)\n",
+			float64(p99[c.phases[2].text])/float64(before))
 	}
-	fmt.Fprintf(c.out, "  from its process's start it had caught up after %.1f s, %.0f MB/s (goal: 300), and voted after %.1f s\n",
+	fmt.Fprintf(c.out, "  caught up %.1f s after its start, %.0f MB/s (goal: 300), and voted after %.1f s\n",
 		c.learned.Seconds(), float64(c.bytes)/1e6/c.learned.Seconds(), c.voting.Seconds())
 	began, ended := c.arrival()
-	fmt.Fprintf(c.out, "  its folder grew from %.1f s to %.1f s, %.0f MB/s, and by up to %.0f MB/s over a second\n",
+	fmt.Fprintf(c.out, "  its data directory grew from %.1f s to %.1f s, at %.0f MB/s with a one-second peak of %.0f MB/s\n",
 		began.Seconds(), ended.Seconds(), float64(c.bytes)/1e6/max((ended-began).Seconds(), 0.1),
 		fastest(c.moved, time.Second)/1e6)
 }
 
-// arrival is when the first bytes were there and when about all of what the log held at the beginning were; what comes
-// between that and the vote is checking, indexing, and what was produced meanwhile.
+// arrival returns when the first bytes arrived, and when nearly all of the original log had. The time from then until
+// the vote is spent on verification, indexing and newer messages.
 func (c *catchup) arrival() (began, ended time.Duration) {
 	for _, m := range c.moved {
 		if m.bytes > 1<<20 && began == 0 {
@@ -45,7 +45,7 @@ func (c *catchup) arrival() (began, ended time.Duration) {
 	return began, c.learned
 }
 
-func (c *catchup) printStretch(s *stretch) (p99 time.Duration) {
+func (c *catchup) printPhase(s *phase) (p99 time.Duration) {
 	took, refused, refusal := c.load.latencies(s)
 	ms := func(q float64) float64 { return float64(quantileOf(took, q).Microseconds()) / 1000 }
 	length := s.to.Sub(s.from).Seconds()
@@ -53,19 +53,19 @@ func (c *catchup) printStretch(s *stretch) (p99 time.Duration) {
 		float64(len(took))/length, ms(0.5), ms(0.99), ms(0.999), ms(1),
 		s.cores(0), s.cores(newNode), s.foreign(), stealPercent(s.before[0], s.after[0]))
 	if refused > 0 {
-		fmt.Fprintf(c.out, "  %d refused: %s", refused, refusal)
+		fmt.Fprintf(c.out, "   %d rejected: %s", refused, refusal)
 	}
 	fmt.Fprintln(c.out)
 	return quantileOf(took, 0.99)
 }
 
-// cores that a node used.
-func (s *stretch) cores(node int) float64 { return s.cpu(node).Seconds() / s.to.Sub(s.from).Seconds() }
+// cores returns the average number of cores that a node used.
+func (s *phase) cores(node int) float64 { return s.cpu(node).Seconds() / s.to.Sub(s.from).Seconds() }
 
-func (s *stretch) cpu(node int) time.Duration { return max(0, s.after[node].cpu-s.before[node].cpu) }
+func (s *phase) cpu(node int) time.Duration { return max(0, s.after[node].cpu-s.before[node].cpu) }
 
-// foreign is what others used: a stretch with much of it means nothing.
-func (s *stretch) foreign() float64 {
+// foreign returns the cores that other processes used. A high value invalidates the phase.
+func (s *phase) foreign() float64 {
 	var all time.Duration
 	for i := range s.before {
 		all += s.cpu(i)
@@ -73,7 +73,7 @@ func (s *stretch) foreign() float64 {
 	return foreign(s.before[0], s.after[0], all)
 }
 
-// fastest is the highest growth in bytes per second over any stretch of a length.
+// fastest returns the highest growth in bytes per second over any interval of the given length.
 func fastest(moved []movement, length time.Duration) (most float64) {
 	for i, from := 0, 0; i < len(moved); i++ {
 		for moved[i].at.Sub(moved[from].at) > length {

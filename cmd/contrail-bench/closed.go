@@ -9,19 +9,19 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// load says what a producing window does.
+// A load describes the messages that producers send.
 type load struct {
 	topic    string
 	queues   int
 	conns    int
-	inFlight int // of each connection; closed loop
-	rate     int // per second of all connections; open loop when > 0
-	size     int // of a body
+	inFlight int // per connection, in a closed loop
+	rate     int // messages per second in total; selects an open loop if > 0
+	size     int // body size in bytes
 	json     bool
-	due      func() int64 // when the next message is to be delivered, ms; nil: at once
+	due      func() int64 // returns the next delivery time in ms; nil for normal messages
 }
 
-// result is what one window gave.
+// A result holds the counts and latencies of one window.
 type result struct {
 	messages  uint64
 	refused   uint64
@@ -29,9 +29,9 @@ type result struct {
 	refusal   string
 }
 
-var keys atomic.Uint64 // UNIQ_KEYs given out
+var keys atomic.Uint64 // counter for UNIQ_KEY
 
-// produce runs connections until stop is closed and tells what was acknowledged while measuring was on.
+// produce sends until stop is closed, and returns the responses that arrived while measuring was set.
 func produce(addr string, l load, measuring *atomic.Bool, stop chan struct{}) (*result, error) {
 	var wg sync.WaitGroup
 	results, errs := make([]result, l.conns), make([]error, l.conns)
@@ -63,7 +63,7 @@ func produce(addr string, l load, measuring *atomic.Bool, stop chan struct{}) (*
 	return total, nil
 }
 
-// closedConn keeps inFlight requests on the way: as many as were answered by one read are sent with the next write.
+// closedConn keeps inFlight requests outstanding. After each read, it replaces the completed ones with a single write.
 func closedConn(addr string, l load, i int, measuring *atomic.Bool, stop chan struct{}, r *result) error {
 	conn, err := dialAsClient(addr, i)
 	if err != nil {
@@ -76,7 +76,7 @@ func closedConn(addr string, l load, i int, measuring *atomic.Bool, stop chan st
 	for s := range free {
 		free[s] = uint32(s)
 	}
-	in := answers{conn: conn}
+	in := frameReader{conn: conn}
 	var out []byte
 	for stopping := false; ; {
 		select {
@@ -105,7 +105,7 @@ func closedConn(addr string, l load, i int, measuring *atomic.Bool, stop chan st
 		if err := in.next(func(f *wire.Frame) error {
 			slot := uint32(f.Opaque) - 1_000_000_000
 			if int(slot) >= l.inFlight {
-				return fmt.Errorf("answer to request %d, which was not sent", f.Opaque)
+				return fmt.Errorf("response to unknown request %d", f.Opaque)
 			}
 			free = append(free, slot)
 			r.count(f, sent[slot], measuring)

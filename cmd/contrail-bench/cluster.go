@@ -15,16 +15,16 @@ import (
 
 const clusterGroup = "broker-a"
 
-const founders = 3
+const initialNodes = 3
 
-// layout is what a cluster's configurations say.
+// A layout describes the configuration of a cluster.
 type layout struct {
 	groups   []string
-	spare    int    // nodes that every node knows and that do not run yet
-	settings string // lines of each node's configuration besides replication
+	spare    int    // nodes that are configured but not started
+	settings string // additional YAML for each node
 }
 
-// oneGroup has a leader only on node 1, so that only one leader's work is measured.
+// oneGroup returns a layout with one broker group, so that the work of only one leader is measured.
 func oneGroup(m mode, trail string) layout {
 	return layout{groups: []string{clusterGroup}, settings: loadedSettings(8<<30, m, trail)}
 }
@@ -34,7 +34,7 @@ func loadedSettings(keepBytes int64, m mode, trail string) string {
 		rolesWith(trail), m, keepBytes, trail)
 }
 
-// clusterNode is one of the processes of a cluster; target.addr is where its member of the first broker group listens.
+// A clusterNode is one process of a cluster. target.addr is the address of its replica of the first broker group.
 type clusterNode struct {
 	*target
 	listen     string
@@ -57,7 +57,7 @@ func startCluster(binary, dir string, l layout) (*cluster, error) {
 	if err := c.configure(); err != nil {
 		return nil, err
 	}
-	for i := range founders {
+	for i := range initialNodes {
 		if err := c.start(i); err != nil {
 			c.stop()
 			return nil, err
@@ -70,9 +70,9 @@ func startCluster(binary, dir string, l layout) (*cluster, error) {
 	return c, nil
 }
 
-// configure writes all configurations.
+// configure writes the configuration files.
 func (c *cluster) configure() error {
-	for i := range founders + c.spare {
+	for i := range initialNodes + c.spare {
 		n, err := c.newNode(i + 1)
 		if err != nil {
 			return err
@@ -145,16 +145,16 @@ func (c *cluster) stop() {
 
 var masterOf = regexp.MustCompile(`"?0"?:"([^"]+)"`)
 
-// leader asks the name servers until one knows who leads the first broker group; it gives the node's number.
-func (c *cluster) leader(patience time.Duration) (int, error) {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+// leader polls the name servers for the leader of the first broker group, and returns its index.
+func (c *cluster) leader(timeout time.Duration) (int, error) {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		for _, n := range c.nodes {
 			if i, ok := c.leaderBy(n.nameServer); ok {
 				return i, nil
 			}
 		}
 	}
-	return 0, errors.New("nobody leads the broker group")
+	return 0, errors.New("the broker group has no leader")
 }
 
 func (c *cluster) leaderBy(nameServer string) (int, bool) {
@@ -176,18 +176,18 @@ func (c *cluster) leaderBy(nameServer string) (int, bool) {
 	return 0, false
 }
 
-// settled waits until the first node leads, as it shall by default.
-func (c *cluster) settled(patience time.Duration) error {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if i, err := c.leader(patience); err == nil && i == 0 {
+// settled waits until the first node, which is the preferred leader, leads.
+func (c *cluster) settled(timeout time.Duration) error {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if i, err := c.leader(timeout); err == nil && i == 0 {
 			return nil
 		}
 	}
 	return errors.New("the broker group's leader did not move to node 1")
 }
 
-// clusterTarget is a cluster as one server: its leader is sent to, the CPU of all three is counted; trail is its
-// trail.engine setting.
+// clusterTarget starts a cluster as one target. Messages go to its leader, and the CPU time of all three nodes is
+// counted. trail is the trail.engine setting.
 func clusterTarget(binary, dir string, m mode, trail string) (*target, error) {
 	c, err := startCluster(binary, dir, oneGroup(m, trail))
 	if err != nil {

@@ -21,25 +21,24 @@ func failoverCommand() *cobra.Command {
 	var binary, only, keep string
 	var rounds, conns int
 	c := &cobra.Command{Use: "failover",
-		Short: "Scenario 9, three members: the longest gap when the leader is killed, stopped, or ends in order",
+		Short: "Measure the longest gap in sends when the leader is killed, frozen or shut down (scenario 9)",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return failover(cmd.OutOrStdout(), binary, only, keep, rounds, conns)
 		}}
-	c.Flags().StringVar(&binary, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().StringVar(&only, "fault", "", "only faults whose names begin so: kill, SIGSTOP, orderly")
-	c.Flags().StringVar(&keep, "keep", "", "folder for data and logs, which stay there; empty: a temporary one")
-	c.Flags().IntVar(&rounds, "rounds", 5, "of each fault")
-	c.Flags().IntVar(&conns, "conns", 16, "connections with one request in flight")
+	c.Flags().StringVar(&binary, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().StringVar(&only, "fault", "", "run only the faults with this prefix: kill, SIGSTOP or orderly")
+	c.Flags().StringVar(&keep, "keep", "", "directory in which to keep data and logs (default: a temporary one)")
+	c.Flags().IntVar(&rounds, "rounds", 5, "repetitions of each fault")
+	c.Flags().IntVar(&conns, "conns", 16, "number of connections, each with one request in flight")
 	return c
 }
 
-// steady sends with one request in flight on each connection, to the leader as the name servers say, and to another
-// node when it does not answer.
+// steady sends with one request in flight per connection. After a failure, a connection moves to the next node.
 type steady struct {
 	c      *cluster
-	last   atomic.Int64 // nanoseconds of the newest acknowledgement
-	gap    atomic.Int64 // longest since it was set to zero
+	last   atomic.Int64 // time of the latest ack, in nanoseconds
+	gap    atomic.Int64 // longest gap since the last reset
 	acked  atomic.Int64
 	failed atomic.Int64
 }
@@ -57,7 +56,7 @@ func (s *steady) run(conns int, stop chan struct{}) {
 	wg.Wait()
 }
 
-// conn sends to one node until it fails; false: it is over.
+// conn sends to one node until a send fails. It returns false if stop is closed.
 func (s *steady) conn(node, i int, stop chan struct{}) bool {
 	client := rpc.Client{Addr: s.c.nodes[node].addr, Timeout: 500 * time.Millisecond}
 	defer client.Close()
@@ -91,7 +90,7 @@ func (s *steady) ack() {
 	s.acked.Add(1)
 }
 
-// fault is something that happens to the node that leads.
+// A fault is injected into the leader.
 type fault struct {
 	name  string
 	begin func(c *cluster, leader int) error
@@ -162,7 +161,7 @@ func (s *steady) round(out io.Writer, f fault) error {
 	if err := f.end(s.c, l); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%-18s longest gap between acknowledgements %6d ms   acknowledged %d, tries that failed %d\n",
+	fmt.Fprintf(out, "%-18s longest gap between acks %6d ms   %d acknowledged, %d failed attempts\n",
 		f.name, gap.Milliseconds(), s.acked.Load()-acked, s.failed.Load()-failed)
 	return nil
 }

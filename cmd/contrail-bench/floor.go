@@ -12,9 +12,9 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// floor is a server that does only what no broker can avoid: read with a large buffer, walk the header, checksum the
-// body, append it by group commit to a log that is kept (with fdatasync when sync is set), and answer all that a commit
-// covers with one write for each connection. No topics, no index, no offsets: nothing could be consumed from it.
+// A floor is a server that does only the work that no broker can avoid. It reads with a large buffer, parses the
+// header, checksums the body and appends it to a log with group commit, using fdatasync if sync is set. It then
+// responds with one write per connection. It has no topics, index or offsets, so nothing could be consumed from it.
 type floor struct {
 	log interface {
 		append(b []byte, sync bool) error
@@ -28,16 +28,16 @@ type floor struct {
 	waiting []*floorConn
 	at      int64
 
-	whole    *floorMessages // nil: bodies are stored
+	whole    *floorMessages // nil if only bodies are stored
 	messages int64
 }
 
 const floorRead = 128 << 10
 
 type floorConn struct {
-	conn    net.Conn
-	answers []byte // of what waits for the commit
-	sending []byte
+	conn      net.Conn
+	responses []byte // responses that wait for the commit
+	sending   []byte
 }
 
 func serveFloor(listen, dir string, sync, messages bool, followers []string) error {
@@ -60,7 +60,7 @@ func serveFloor(listen, dir string, sync, messages bool, followers []string) err
 	return acceptFloor(listen, func(c net.Conn) { s.serve(&floorConn{conn: c}) })
 }
 
-// acceptFloor serves each connection on a goroutine of its own.
+// acceptFloor serves each connection on its own goroutine.
 func acceptFloor(listen string, serve func(net.Conn)) error {
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *floor) serve(c *floorConn) {
 		n += m
 		b := buf[:n]
 		s.mu.Lock()
-		first := len(c.answers) == 0
+		first := len(c.responses) == 0
 		for {
 			frame, rest, need, err := wire.Split(b)
 			if err != nil || frame != nil && f.Decode(frame) != nil {
@@ -104,7 +104,7 @@ func (s *floor) serve(c *floorConn) {
 			s.take(c, &f)
 			b = rest
 		}
-		if first && len(c.answers) > 0 {
+		if first && len(c.responses) > 0 {
 			s.waiting = append(s.waiting, c)
 			s.cond.Signal()
 		}
@@ -119,14 +119,14 @@ func (s *floor) take(c *floorConn, f *wire.Frame) {
 	}
 	sum := checksum.IEEE(f.Body)
 	s.pending = append(append(s.pending, byte(sum), byte(sum>>8), byte(sum>>16), byte(sum>>24)), f.Body...)
-	w := wire.Response(c.answers, f.Type, f.Opaque, 0, "")
+	w := wire.Response(c.responses, f.Type, f.Opaque, 0, "")
 	w.String("msgId", "7F00000100002A9F0000000000000000")
 	w.Int("queueId", 0)
 	w.Int("queueOffset", s.at)
-	c.answers = w.End(0)
+	c.responses = w.End(0)
 }
 
-// commit writes what has gathered while the commit before ran.
+// commit repeatedly writes the data that accumulated during the previous commit.
 func (s *floor) commit() {
 	for {
 		s.mu.Lock()
@@ -136,14 +136,14 @@ func (s *floor) commit() {
 		b, conns := s.pending, s.waiting
 		s.pending, s.waiting = s.spare[:0], nil
 		for _, c := range conns {
-			c.sending, c.answers = c.answers, c.sending[:0]
+			c.sending, c.responses = c.responses, c.sending[:0]
 		}
 		s.at += int64(len(b))
 		s.mu.Unlock()
-		if s.whole != nil { // of the log's record
+		if s.whole != nil { // the log record's checksum
 			b = binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 		}
-		floorEnds(s.log.append(b, s.sync))
+		exitOnError(s.log.append(b, s.sync))
 		s.spare = b
 		for _, c := range conns {
 			if _, err := c.conn.Write(c.sending); err != nil {

@@ -9,26 +9,26 @@ import (
 	"os"
 )
 
-// floorGroup is the floor of a replicated log: what is appended goes as it is to two followers, and is answered when
-// two of the three have it on their disks. No terms, no elections, nobody catches up.
+// A floorGroup is the floor of a replicated log. It copies each append to two followers, and returns when two of the
+// three replicas have it. It has no terms, elections or catch-up.
 type floorGroup struct {
-	members  []chan []byte // the own log first
-	appended chan int      // member that appended one more
-	have     []uint64      // appended by each
+	members  []chan []byte // the local log is first
+	appended chan int      // index of a replica that completed an append
+	have     []uint64      // completed appends per replica
 	count    uint64
 }
 
-const floorFlying = 256 // appends that a member may lag behind
+const floorMaxLag = 256 // appends by which a replica may lag
 
 func newFloorGroup(log *floorLog, sync bool, followers []string) (*floorGroup, error) {
 	n := 1 + len(followers)
-	g := &floorGroup{appended: make(chan int, n*floorFlying), have: make([]uint64, n)}
+	g := &floorGroup{appended: make(chan int, n*floorMaxLag), have: make([]uint64, n)}
 	for range n {
-		g.members = append(g.members, make(chan []byte, floorFlying))
+		g.members = append(g.members, make(chan []byte, floorMaxLag))
 	}
 	go func() {
 		for b := range g.members[0] {
-			floorEnds(log.append(b, sync))
+			exitOnError(log.append(b, sync))
 			g.appended <- 0
 		}
 	}()
@@ -38,7 +38,7 @@ func newFloorGroup(log *floorLog, sync bool, followers []string) (*floorGroup, e
 			return nil, err
 		}
 		go g.send(conn, i+1)
-		go g.hear(conn, i+1)
+		go g.readAcks(conn, i+1)
 	}
 	return g, nil
 }
@@ -48,25 +48,25 @@ func (g *floorGroup) send(conn net.Conn, member int) {
 	for b := range g.members[member] {
 		frame := net.Buffers{binary.BigEndian.AppendUint32(nil, uint32(len(b))), b}
 		_, err := frame.WriteTo(conn)
-		floorEnds(err)
+		exitOnError(err)
 	}
 }
 
-// hear takes one byte for each append.
-func (g *floorGroup) hear(conn net.Conn, member int) {
-	buf := make([]byte, floorFlying)
+// readAcks reads one byte for each completed append.
+func (g *floorGroup) readAcks(conn net.Conn, member int) {
+	buf := make([]byte, floorMaxLag)
 	for {
 		n, err := conn.Read(buf)
-		floorEnds(err)
+		exitOnError(err)
 		for range n {
 			g.appended <- member
 		}
 	}
 }
 
-// append returns when a majority has it.
+// append returns when a majority has the data.
 func (g *floorGroup) append(b []byte, _ bool) error {
-	b = bytes.Clone(b) // the slowest member may still need it when the next one comes
+	b = bytes.Clone(b) // the slowest replica may still need it after this call
 	g.count++
 	for _, m := range g.members {
 		m <- b[:len(b):len(b)]
@@ -93,11 +93,11 @@ func followFloor(listen, dir string, sync bool) error {
 	if err != nil {
 		return err
 	}
-	log.ahead = false // as a broker's followers
+	log.ahead = false // like a broker's followers
 	return acceptFloor(listen, func(conn net.Conn) {
 		defer conn.Close()
 		if err := followFloorConn(conn, log, sync); err != io.EOF { //nolint:errorlint // the reader's own
-			floorEnds(err)
+			exitOnError(err)
 		}
 	})
 }
@@ -126,8 +126,8 @@ func followFloorConn(conn net.Conn, log *floorLog, sync bool) error {
 	}
 }
 
-// floorEnds ends the process: a floor that lost something measures nothing.
-func floorEnds(err error) {
+// exitOnError exits if err is not nil. A floor that lost data would give a meaningless result.
+func exitOnError(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "floor:", err)
 		os.Exit(1)

@@ -8,13 +8,12 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// floorLog keeps what was appended, in files that are made ahead, as a broker's log does: fresh space costs what it
-// costs.
+// A floorLog appends to preallocated files, as a broker's log does, so that it pays the same cost for new disk space.
 type floorLog struct {
 	dir      string
 	file     vfs.File
 	at       int64
-	ahead    bool // of seglog.Padding, while nothing is synced
+	ahead    bool // write padding ahead while nothing is synced; see seglog.Padding
 	prepared chan vfs.File
 	failed   error
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// floorMessages makes the floor store messages instead of bodies: what clients can ask for later is there. It reads the
-// header, stores RocketMQ's form, notes queue offset, tag and key, and answers with the ids. One queue, one goroutine
-// at a time, no topics, permissions, groups or replication: a broker that serves the same clients does at least this.
+// floorMessages makes the floor store whole messages instead of bodies. It decodes the header, stores the message in
+// RocketMQ's format, indexes its offset, tag and key, and responds with the IDs. It has one queue, and no topics,
+// permissions or groups. Any broker that serves the same clients must do at least this much.
 type floorMessages struct {
 	host netip.AddrPort
 	rows []floorRow
@@ -27,7 +27,7 @@ type floorKey struct {
 	at   int64
 }
 
-const floorRows = 1 << 17 // then they would be written beside the log
+const floorRows = 1 << 17 // a broker would flush the index at this size
 
 var (
 	castagnoli  = crc32.MakeTable(crc32.Castagnoli)
@@ -66,11 +66,11 @@ func (m *floorMessages) take(s *floor, c *floorConn, f *wire.Frame) {
 	sent.Type, sent.Opaque = f.Type, f.Opaque
 	sent.MsgID, sent.TransactionID = message.AppendOffsetID(id[:0], m.host, at), key
 	sent.QueueID, sent.QueueOffset = d.QueueID, s.messages
-	c.answers = sent.Append(c.answers, &floorRegion)
+	c.responses = sent.Append(c.responses, &floorRegion)
 	s.messages++
 }
 
-// index notes where a message is, and gives its key.
+// index records a message's position and returns its key.
 func (m *floorMessages) index(v message.View, at int64) (key []byte) {
 	if len(m.rows) >= floorRows {
 		m.rows, m.keys = m.rows[:0], m.keys[:0]

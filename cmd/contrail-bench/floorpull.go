@@ -12,16 +12,15 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// floorPull is the floor of pulls: for each request it reads the messages from a file with one call, checksums their
-// bodies, and writes them behind a header. It knows no topics, groups, filters or offsets but the one that is asked
-// for.
+// floorPull is the floor for pulls. For each request it reads the messages from a file with one call, verifies their
+// checksums, and writes them after a header. It has no topics, groups, filters or stored offsets.
 type floorPull struct {
 	file vfs.File
 	size int64 // of each message
 }
 
-// floorPulled is the number of messages in each queue. Queues share none: a pull must not find its messages in the
-// processor's cache because another queue has just read them.
+// floorPulled is the number of messages in each queue. Each queue has its own, so that a pull does not find its
+// messages in the CPU cache.
 const floorPulled = 250_000
 
 func servePullFloor(listen, dir string) error {
@@ -62,7 +61,7 @@ func newFloorPull(dir string) (*floorPull, error) {
 
 func (s *floorPull) serve(conn net.Conn) {
 	defer conn.Close()
-	in := answers{conn: conn}
+	in := frameReader{conn: conn}
 	var out []byte
 	for {
 		err := in.next(func(f *wire.Frame) (err error) {
@@ -111,7 +110,7 @@ func (s *floorPull) answer(out []byte, f *wire.Frame) ([]byte, error) {
 	}
 	for b := out[at:]; len(b) > 0; b = b[binary.BigEndian.Uint32(b):] {
 		if !message.View(b[:binary.BigEndian.Uint32(b)]).Whole() {
-			return nil, fmt.Errorf("a message at offset %d is damaged", from)
+			return nil, fmt.Errorf("a message at offset %d is corrupt", from)
 		}
 	}
 	return out, nil

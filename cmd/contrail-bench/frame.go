@@ -12,12 +12,12 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// template is one send request as bytes; each message is a copy with its own opaque and UNIQ_KEY.
+// A template is an encoded send request. Each message is a copy with its own opaque and UNIQ_KEY.
 type template struct {
 	bytes    []byte
 	opaqueAt int
-	keyAt    int // of the last 16 hex digits of UNIQ_KEY
-	dueAt    int // of the 13 digits of TIMER_DELIVER_MS; 0: it is delivered at once
+	keyAt    int // offset of the last 16 hex digits of UNIQ_KEY
+	dueAt    int // offset of the 13 digits of TIMER_DELIVER_MS; 0 for a normal message
 }
 
 const (
@@ -26,7 +26,7 @@ const (
 	dueMark     = "9999999999999"
 )
 
-// newTemplate is SEND_MESSAGE_V2 to one queue, as the Java client's benchmark writes it (binary header) or in JSON.
+// newTemplate encodes SEND_MESSAGE_V2 for one queue. The header is JSON, or binary as in the Java client's benchmark.
 func newTemplate(topic string, queue, size int, json, timed bool) template {
 	typ := uint8(wire.Binary)
 	if json {
@@ -77,7 +77,7 @@ func (t *template) append(dst []byte, opaque uint32, key uint64, json bool) []by
 	dst = append(dst, t.bytes...)
 	m := dst[at:]
 	if json {
-		strconv.AppendUint(m[t.opaqueAt:t.opaqueAt], uint64(opaque), 10) // ten digits, as the mark has
+		strconv.AppendUint(m[t.opaqueAt:t.opaqueAt], uint64(opaque), 10) // ten digits, like the placeholder
 	} else {
 		binary.BigEndian.PutUint32(m[t.opaqueAt:], opaque)
 	}
@@ -89,21 +89,21 @@ func (t *template) append(dst []byte, opaque uint32, key uint64, json bool) []by
 	return dst
 }
 
-// setDue says when the request that dst ends with is to be delivered, ms.
+// setDue sets the delivery time, in ms, of the last request in dst.
 func (t *template) setDue(dst []byte, due int64) {
 	timer.PutDue(dst[len(dst)-len(t.bytes)+t.dueAt:], due)
 }
 
-// answers splits responses off a stream.
-type answers struct {
+// A frameReader splits a stream into frames.
+type frameReader struct {
 	conn net.Conn
 	buf  []byte
 	n    int
 	f    wire.Frame
 }
 
-// next reads once and calls f for each whole answer.
-func (a *answers) next(f func(*wire.Frame) error) error {
+// next reads once and calls f for each complete frame.
+func (a *frameReader) next(f func(*wire.Frame) error) error {
 	if a.buf == nil {
 		a.buf = make([]byte, 256<<10)
 	}
@@ -135,7 +135,7 @@ func (a *answers) next(f func(*wire.Frame) error) error {
 	}
 }
 
-// dialAsClient begins a connection as clients do: with a heartbeat, which says who it is.
+// dialAsClient connects and identifies itself with a heartbeat, as clients do.
 func dialAsClient(addr string, i int) (net.Conn, error) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -145,7 +145,7 @@ func dialAsClient(addr string, i int) (net.Conn, error) {
 		`"consumerDataSet":[]}`, i)
 	w := wire.Request(nil, wire.JSON, 1, wire.Heartbeat)
 	_, err = conn.Write(append(w.End(len(body)), body...))
-	in, answered := answers{conn: conn}, false
+	in, answered := frameReader{conn: conn}, false
 	for err == nil && !answered {
 		err = in.next(func(f *wire.Frame) error {
 			answered = true
@@ -162,7 +162,6 @@ func dialAsClient(addr string, i int) (net.Conn, error) {
 	return conn, nil
 }
 
-// createTopic makes the topic before anything is measured.
 func createTopic(addr, topic string, queues int) error {
 	c := rpc.Client{Addr: addr, Timeout: 10 * time.Second}
 	defer c.Close()

@@ -22,11 +22,11 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// grpcRun is the gRPC mode: the protocol of RocketMQ 5 clients, beside a bare gRPC server that decodes the same request
-// and answers.
+// grpcRun benchmarks the gRPC protocol of RocketMQ 5, and compares it with servers that only decode requests and
+// respond.
 type grpcRun struct {
 	settings
-	peerBroker string // where the peer's topic is made
+	peerBroker string // remoting address at which the peer's topic is created
 }
 
 const (
@@ -34,7 +34,7 @@ const (
 	grpcInFlight = 64
 	grpcBatch    = 32
 
-	grpcReceivers = 4 // calls in flight of each connection
+	grpcReceivers = 4 // calls in flight per connection
 	grpcTopic     = "bench_grpc"
 	leasesName    = "leases"
 )
@@ -42,27 +42,27 @@ const (
 func grpcCommand() *cobra.Command {
 	var s grpcRun
 	c := &cobra.Command{
-		Use: "grpc [g2 g3 g4 g5]", Short: "RocketMQ 5's protocol, page cache, 1 KB: unary sends of 4 connections with 64 in flight beside a bare gRPC server; receive 32 and one ack for all",
+		Use: "grpc [g2 g3 g4 g5]", Short: "Measure gRPC sends, receives and acks of 1 KB messages against a bare gRPC server",
 		Args: cobra.OnlyValidArgs, ValidArgs: []string{"g1", "g2", "g3", "g4", "g5"},
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd.OutOrStdout(), args) },
 	}
-	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().StringVar(&s.before, "before", "", "another version of it to compare with")
-	c.Flags().StringVar(&s.peer, "peer", "", "gRPC address of another broker that is running already")
-	c.Flags().IntVar(&s.peerPID, "peer-pid", 0, "its process")
+	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().StringVar(&s.before, "before", "", "another contrail program to compare with")
+	c.Flags().StringVar(&s.peer, "peer", "", "gRPC address of another running broker to compare with")
+	c.Flags().IntVar(&s.peerPID, "peer-pid", 0, "process ID of the peer")
 	c.Flags().IntSliceVar(&s.peerOthers, "peer-others", nil,
-		"processes whose CPU counts, too: its broker, if the address is a proxy's")
+		"other process IDs whose CPU time counts, such as the broker behind a proxy")
 	c.Flags().StringVar(&s.peerBroker, "peer-broker", "",
-		"remoting address of the peer's broker, where the topic is made")
-	c.Flags().IntVar(&s.pairs, "pairs", 5, "windows of each target, in turn")
-	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "unmeasured stretch before each window")
-	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "measured stretch")
+		"remoting address of the peer's broker, for creating the topic")
+	c.Flags().IntVar(&s.pairs, "pairs", 5, "number of windows per target")
+	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "warm-up time before each window")
+	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "length of a window")
 	c.Flags().Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each window")
-	c.Flags().BoolVar(&s.noFloor, "no-floor", false, "do not measure servers that keep nothing")
+	c.Flags().BoolVar(&s.noFloor, "no-floor", false, "do not measure the floors")
 	return c
 }
 
-// run measures sends and the named rows; without names, all.
+// run measures g1 and the named scenarios, or all if there are no names.
 func (s *grpcRun) run(out io.Writer, names []string) error {
 	if s.peer != "" && (s.peerPID == 0 || s.peerBroker == "") {
 		return errors.New("--peer needs --peer-pid and --peer-broker")
@@ -100,7 +100,7 @@ func (s *grpcRun) run(out io.Writer, names []string) error {
 		r.print(out)
 		named[r.Scenario] = r
 	}
-	fmt.Fprintln(out, "\nCPU of a received and acknowledged message / of a sent one")
+	fmt.Fprintln(out, "\nCPU per received and acknowledged message / per sent message")
 	for _, pair := range [][2]string{{"g4", "g1"}, {"g2", "g5"}, {"g2", "g1"}, {"g3", "g1"}} {
 		received, sent := named[pair[0]], named[pair[1]]
 		if received == nil || sent == nil {
@@ -123,13 +123,13 @@ func (s *grpcRun) run(out io.Writer, names []string) error {
 	return nil
 }
 
-// grpcRow is a scenario, and its load.
+// A grpcRow is a scenario with its load.
 type grpcRow struct {
 	row
 	load func(*grpcLoad)
 }
 
-// grpcRows begins with what the others receive.
+// grpcRows returns the scenarios. The first sends the messages that the others receive.
 func grpcRows() []*grpcRow {
 	of := func(name, text string, load func(*grpcLoad)) *grpcRow {
 		return &grpcRow{row{Scenario: name, Text: text, Windows: map[string][]window{}}, load}
@@ -137,13 +137,13 @@ func grpcRows() []*grpcRow {
 	return []*grpcRow{
 		of("g1", "gRPC send, page cache: 4 connections, 64 in flight each, 1 KB",
 			func(l *grpcLoad) { grpcSend(l, grpcInFlight) }),
-		of("g2", "gRPC receive 32 and one ack for all, of what was sent before, 4 calls in flight each",
+		of("g2", "gRPC receive 32 with one batched ack, 4 calls in flight per connection",
 			func(l *grpcLoad) { grpcReceive(l, grpcReceivers, ackTogether) }),
-		of("g3", "the same with an ack for each message, as push consumers do",
+		of("g3", "like g2, with one ack per message, as push consumers do",
 			func(l *grpcLoad) { grpcReceive(l, grpcReceivers, ackSingly) }),
-		of("g4", "as g2, with as many calls in flight as sends have",
+		of("g4", "like g2, with 64 calls in flight per connection",
 			func(l *grpcLoad) { grpcReceive(l, grpcInFlight, ackTogether) }),
-		of("g5", "as g1, with as few calls in flight as g2 has", func(l *grpcLoad) { grpcSend(l, grpcReceivers) }),
+		of("g5", "like g1, with 4 calls in flight per connection", func(l *grpcLoad) { grpcSend(l, grpcReceivers) }),
 	}
 }
 
@@ -194,7 +194,7 @@ func (s *grpcRun) targets(dir string) (all []*target, err error) {
 	return all, err
 }
 
-// startGRPC starts a broker with the topic.
+// startGRPC starts a broker and creates the topic.
 func startGRPC(dir, name, binary string) (*target, error) {
 	addr, err := freeAddr()
 	if err != nil {
@@ -230,7 +230,7 @@ func startGRPCFloor(dir, name string, more ...string) (*target, error) {
 	return t, err
 }
 
-// listenGRPC opens the port that other scenarios leave closed.
+// listenGRPC enables the gRPC port in a configuration file.
 func listenGRPC(conf, addr string) error {
 	b, err := os.ReadFile(conf)
 	if err != nil {
@@ -241,7 +241,7 @@ func listenGRPC(conf, addr string) error {
 			fmt.Sprintf("grpc: {listen: %q, advertise: %q}", addr, addr), 1)), 0o644)
 }
 
-// measure lets f run for a stretch and a window.
+// measure runs f for the warm-up time and one window.
 func (s *grpcRun) measure(t *target, f func(*grpcLoad)) (window, error) {
 	l := &grpcLoad{target: t, stop: make(chan struct{})}
 	if err := l.dial(); err != nil {
@@ -270,7 +270,7 @@ func (s *grpcRun) measure(t *target, f func(*grpcLoad)) (window, error) {
 	return newWindow(t.name, &l.result, before, after), nil
 }
 
-// grpcLoad is the clients of one target.
+// A grpcLoad holds the clients of one target.
 type grpcLoad struct {
 	target    *target
 	conns     []*grpc.ClientConn
@@ -297,7 +297,7 @@ func (l *grpcLoad) dial() error {
 	return nil
 }
 
-// introduce tells a consumer's settings, which a receive needs; its stream stays open.
+// introduce sends a consumer's settings, which a receive requires. The stream stays open.
 func (l *grpcLoad) introduce(i int) error {
 	stream, err := l.clients[i].Telemetry(l.as(i))
 	if err != nil {
@@ -327,7 +327,7 @@ func (l *grpcLoad) close() {
 	}
 }
 
-// each runs f again and again, several at a time over each connection.
+// each calls f repeatedly, with inFlight concurrent calls per connection.
 func (l *grpcLoad) each(inFlight int, f func(ctx context.Context, c pb.MessagingServiceClient) (int, error)) {
 	var running sync.WaitGroup
 	for i, c := range l.clients {
@@ -387,8 +387,8 @@ func grpcSend(l *grpcLoad, inFlight int) {
 	})
 }
 
-// grpcReceive: several groups, so that none of them has had all messages before the window ends.
-func grpcReceive(l *grpcLoad, inFlight int, settle settler) {
+// grpcReceive uses several groups, so that none of them runs out of messages during the window.
+func grpcReceive(l *grpcLoad, inFlight int, settle acker) {
 	topic := &pb.Resource{Name: grpcTopic}
 	var turn atomic.Int64
 	groups := int64(2 * inFlight)
@@ -430,8 +430,8 @@ func grpcReceive(l *grpcLoad, inFlight int, settle settler) {
 	})
 }
 
-// settler acknowledges what was received.
-type settler func(context.Context, pb.MessagingServiceClient, *pb.AckMessageRequest) error
+// An acker acknowledges received messages.
+type acker func(context.Context, pb.MessagingServiceClient, *pb.AckMessageRequest) error
 
 func ackTogether(ctx context.Context, c pb.MessagingServiceClient, ack *pb.AckMessageRequest) error {
 	r, err := c.AckMessage(ctx, ack)
@@ -441,7 +441,7 @@ func ackTogether(ctx context.Context, c pb.MessagingServiceClient, ack *pb.AckMe
 	return err
 }
 
-// ackSingly has all calls under way at the same time.
+// ackSingly sends one concurrent request per message.
 func ackSingly(ctx context.Context, c pb.MessagingServiceClient, ack *pb.AckMessageRequest) error {
 	var calls sync.WaitGroup
 	errs := make([]error, len(ack.Entries))

@@ -16,7 +16,7 @@ import (
 func grpcFloorCommand() *cobra.Command {
 	var listen, dir string
 	var ready bool
-	c := &cobra.Command{Use: "grpc-floor", Short: "Serve as the floor of gRPC", Args: cobra.NoArgs,
+	c := &cobra.Command{Use: "grpc-floor", Short: "Run the floor server for gRPC", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) (err error) {
 			var leases *leasesFloor
 			if dir != "" {
@@ -37,19 +37,19 @@ func grpcFloorCommand() *cobra.Command {
 			return s.Serve(l)
 		}}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address")
-	c.Flags().BoolVar(&ready, "ready", false, "over Contrail's own transport, with answers that are encoded already")
+	c.Flags().BoolVar(&ready, "ready", false, "use Contrail's own transport, with pre-encoded responses")
 	c.Flags().StringVar(&dir, "dir", "", "with --ready: receive from a file in this directory, and log leases and acks")
 	return c
 }
 
-// bareServer answers what it was sent, and keeps nothing. Whoever receives gets the same message again and again.
+// A bareServer responds without storing anything. Every receive returns the same messages.
 type bareServer struct {
 	pb.UnimplementedMessagingServiceServer
 }
 
 var bareOK = &pb.Status{Code: pb.Code_OK, Message: "OK"}
 
-// SendMessage answers OK for each message.
+// SendMessage returns OK for each message.
 func (bareServer) SendMessage(_ context.Context, r *pb.SendMessageRequest) (*pb.SendMessageResponse, error) {
 	a := &pb.SendMessageResponse{Status: bareOK}
 	for _, m := range r.GetMessages() {
@@ -60,7 +60,7 @@ func (bareServer) SendMessage(_ context.Context, r *pb.SendMessageRequest) (*pb.
 	return a, nil
 }
 
-// ReceiveMessage gives as many messages as are asked for.
+// ReceiveMessage streams as many messages as requested.
 func (bareServer) ReceiveMessage(r *pb.ReceiveMessageRequest, to pb.MessagingService_ReceiveMessageServer) error {
 	now, body := timestamppb.New(time.Now()), bytes.Repeat([]byte{'x'}, 1024)
 	err := to.Send(&pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_Status{Status: bareOK}})
@@ -74,7 +74,7 @@ func (bareServer) ReceiveMessage(r *pb.ReceiveMessageRequest, to pb.MessagingSer
 	return err
 }
 
-// AckMessage answers OK for each message.
+// AckMessage returns OK for each message.
 func (bareServer) AckMessage(_ context.Context, r *pb.AckMessageRequest) (*pb.AckMessageResponse, error) {
 	a := &pb.AckMessageResponse{Status: bareOK}
 	for _, e := range r.GetEntries() {

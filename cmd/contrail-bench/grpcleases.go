@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// leasesFloor is the floor of gRPC receives. It reads 32 stored messages with one call, checks and encodes them, and
-// appends each lease and each ack to a file before it answers. It does so on the connection's reader, and knows no
-// topics, groups, filters, deadlines or signatures. It keeps no state but one counter.
+// leasesFloor is the floor for gRPC receives. It reads 32 stored messages with one call, verifies and encodes them,
+// and appends each lease and ack to a file before it responds. All of that runs on the connection's reader goroutine.
+// It has no topics, groups, filters, deadlines or signatures.
 type leasesFloor struct {
 	messages *floorPull
 	log      vfs.File
@@ -26,7 +26,7 @@ type leasesFloor struct {
 
 const leasesRecordMax = 4096 // bytes
 
-// leasesConn is one of its connections.
+// A leasesConn is a connection to a leasesFloor.
 type leasesConn struct {
 	*leasesFloor
 	*readyServer
@@ -49,9 +49,9 @@ func newLeasesFloor(dir string) (*leasesFloor, error) {
 func (c *leasesConn) Call(r *h2.Request) bool {
 	switch r.Path {
 	case grpcService + "ReceiveMessage":
-		floorEnds(c.receive())
+		exitOnError(c.receive())
 	case grpcService + "AckMessage":
-		floorEnds(c.ack(r.Message))
+		exitOnError(c.ack(r.Message))
 	default:
 		return c.readyServer.Call(r)
 	}
@@ -59,7 +59,7 @@ func (c *leasesConn) Call(r *h2.Request) bool {
 }
 
 func (c *leasesConn) receive() error {
-	const groups = 2 * grpcReceivers // each gets the same messages, as the load's do
+	const groups = 2 * grpcReceivers // each group receives the same messages, as in grpcReceive
 	from, size := c.calls.Add(1)/groups*grpcBatch%(floorPulled-grpcBatch), c.messages.size
 	if c.stored == nil {
 		c.stored = make([]byte, grpcBatch*size)
@@ -73,7 +73,7 @@ func (c *leasesConn) receive() error {
 	for i := range int64(grpcBatch) {
 		v := message.View(c.stored[i*size : (i+1)*size])
 		if !v.Whole() {
-			return errors.New("a message is damaged")
+			return errors.New("corrupt message")
 		}
 		c.encode(v, from+i)
 	}
@@ -81,7 +81,7 @@ func (c *leasesConn) receive() error {
 	return c.write()
 }
 
-// encode appends a ReceiveMessageResponse with a Message. The numbers are those of definition.proto.
+// encode appends a ReceiveMessageResponse with a Message. The field numbers are from definition.proto.
 func (c *leasesConn) encode(v message.View, offset int64) {
 	var text, part [32]byte
 	s := c.system[:0]
@@ -108,7 +108,7 @@ func (c *leasesConn) encode(v message.View, offset int64) {
 	h2.EndMessage(c.out, at)
 }
 
-// ack answers each entry of an AckMessageRequest with itself and a status.
+// ack echoes each entry of an AckMessageRequest with a status.
 func (c *leasesConn) ack(request []byte) error {
 	const entries, status = 3, 3
 	c.out, c.record = append(h2.BeginMessage(c.out[:0]), c.sent...), c.record[:0]
@@ -116,11 +116,11 @@ func (c *leasesConn) ack(request []byte) error {
 		field, _, n := protowire.ConsumeTag(request)
 		entry, m := protowire.ConsumeBytes(request[max(n, 0):])
 		if n < 0 || m < 0 {
-			return errors.New("an ack cannot be read")
+			return errors.New("malformed ack")
 		}
 		request = request[n+m:]
 		if field == entries {
-			c.record = append(c.record, entry[max(len(entry)-8, 0):]...) // the end of its receipt
+			c.record = append(c.record, entry[max(len(entry)-8, 0):]...) // the end of its receipt handle
 			c.system = appendField(append(c.system[:0], entry...), status, c.sent[2:])
 			c.out = appendField(c.out, 2, c.system)
 		}

@@ -11,17 +11,17 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
-// readyServer answers over Contrail's own transport with what was encoded when it began: what is left of a call is the
-// sockets, HTTP/2 and its headers. Whatever a broker does besides comes on top.
+// A readyServer sends pre-encoded responses over Contrail's own transport. It measures only the cost of the sockets,
+// HTTP/2 and its headers.
 type readyServer struct {
 	conn     *h2.Conn
-	received []byte // 32 messages of 1 KB, in gRPC's frames
-	sent     []byte // the answer of SendMessage and AckMessage
+	received []byte // 32 framed messages of 1 KB
+	sent     []byte // the response to SendMessage and AckMessage
 }
 
 const grpcService = "/apache.rocketmq.v2.MessagingService/"
 
-// messages gathers what ReceiveMessage of the bare server streams.
+// messages collects the stream of bareServer.ReceiveMessage.
 type messages struct {
 	pb.MessagingService_ReceiveMessageServer
 	out []byte
@@ -34,7 +34,7 @@ func (m *messages) Send(a *pb.ReceiveMessageResponse) (err error) {
 	return err
 }
 
-// serveReady leaves receives and acks to leases, if that is not nil.
+// serveReady runs a readyServer. If leases is not nil, it handles receives and acks.
 func serveReady(l net.Listener, leases *leasesFloor) error {
 	var all messages
 	err := bareServer{}.ReceiveMessage(&pb.ReceiveMessageRequest{BatchSize: grpcBatch,
@@ -58,7 +58,7 @@ func serveReady(l net.Listener, leases *leasesFloor) error {
 	return s.Serve(l)
 }
 
-// Call implements h2.Direct. Status has the same field in both answers.
+// Call implements h2.Direct. The status has the same field number in both responses.
 func (s *readyServer) Call(r *h2.Request) bool {
 	switch r.Path {
 	case grpcService + "SendMessage", grpcService + "AckMessage":

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// hist counts latencies in buckets of 1/16 of a power of two of ns: quantiles are right to about 6 %.
+// A hist is a latency histogram with 16 buckets per power of two, so quantiles are accurate to about 6%.
 type hist struct {
 	counts [64 * 16]uint64
 	total  uint64

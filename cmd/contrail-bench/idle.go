@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// idler is scenario 9's idle part: nodes that nobody asks anything.
+// idler measures idle nodes (scenario 9).
 type idler struct {
 	binary, trail string
 	settle, idle  time.Duration
@@ -22,17 +22,17 @@ type idler struct {
 func idleCommand() *cobra.Command {
 	var s idler
 	c := &cobra.Command{Use: "idle",
-		Short: "Scenario 9, one node and three members of three broker groups: cores and memory of each node that has nothing to do",
+		Short: "Measure the CPU and memory of an idle single node and an idle three-node cluster (scenario 9)",
 		Args:  cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			s.out = cmd.OutOrStdout()
 			return s.run()
 		}}
-	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "the program to measure")
+	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "path of the contrail program")
 	c.Flags().StringVar(&s.trail, "trail", "embedded",
-		"trail store; embedded, the default of a node, is a process of its own and counted apart")
-	c.Flags().DurationVar(&s.idle, "for", 30*time.Second, "how long to watch")
+		"trail.engine setting; the embedded engine is a separate process and is reported separately")
+	c.Flags().DurationVar(&s.idle, "for", 30*time.Second, "how long to measure")
 	c.Flags().DurationVar(&s.settle, "settle", 15*time.Second,
-		"unmeasured stretch before, in which leaders move to where they shall be")
+		"warm-up time, in which leaders move to their preferred nodes")
 	return c
 }
 
@@ -42,8 +42,8 @@ func (s *idler) run() error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	fmt.Fprintf(s.out, "idle for %s, trail %s   must: 0.01 cores for each node\n  %-12s %8s %8s   %s\n", s.idle,
-		s.trail, "node", "cores", "RSS MiB", "its trail store: cores, RSS MiB")
+	fmt.Fprintf(s.out, "idle for %s, trail %s (goal: 0.01 cores per node)\n  %-12s %8s %8s   %s\n", s.idle,
+		s.trail, "node", "cores", "RSS MiB", "trail engine: cores, RSS MiB")
 	if err := s.alone(filepath.Join(dir, "alone")); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s *idler) three(dir string) error {
 	return s.watch(nodes...)
 }
 
-// watch prints what each node used; what its children used is told apart.
+// watch prints the usage of each node, and separately that of its child processes.
 func (s *idler) watch(nodes ...*target) error {
 	time.Sleep(s.settle)
 	before, err := idleUsage(nodes)
@@ -112,7 +112,7 @@ func (s *idler) watch(nodes ...*target) error {
 
 func cores(a, b usage) float64 { return (b.cpu - a.cpu).Seconds() / b.at.Sub(a.at).Seconds() }
 
-// idleUsage is what each node and its children used until now.
+// idleUsage returns the usage so far of each node and of its child processes.
 func idleUsage(nodes []*target) (out [][2]usage, err error) {
 	for _, n := range nodes {
 		own, err := read(n.pid)
@@ -133,7 +133,7 @@ func idleUsage(nodes []*target) (out [][2]usage, err error) {
 	return out, nil
 }
 
-// descendants of a process, as /proc tells.
+// descendants returns the process IDs of all descendants of a process.
 func descendants(pid int) (out []int) {
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, name := range files {

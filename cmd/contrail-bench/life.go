@@ -14,18 +14,18 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// lifeCommand is scenario 9 for one member: start with nothing, idle, kill -9 with a log, recovery.
+// lifeCommand measures a single node's first start, idle usage and crash recovery (scenario 9).
 func lifeCommand() *cobra.Command {
 	var binary, trail string
 	var gib float64
 	var idle time.Duration
-	c := &cobra.Command{Use: "life", Short: "Scenario 9: start, idle, kill -9 with a large log, recovery",
+	c := &cobra.Command{Use: "life", Short: "Measure startup, idle usage and recovery from kill -9 with a large log (scenario 9)",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return life(cmd.OutOrStdout(), binary, trail, gib, idle) }}
-	c.Flags().StringVar(&binary, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().StringVar(&trail, "trail", "off", "its trail store")
-	c.Flags().Float64Var(&gib, "gib", 5, "size of the log when it is killed")
-	c.Flags().DurationVar(&idle, "idle", 60*time.Second, "how long to watch it idle")
+	c.Flags().StringVar(&binary, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().StringVar(&trail, "trail", "off", "trail.engine setting")
+	c.Flags().Float64Var(&gib, "gib", 5, "size of the log in GiB when the node is killed")
+	c.Flags().DurationVar(&idle, "idle", 60*time.Second, "how long to measure the idle node")
 	return c
 }
 
@@ -44,7 +44,7 @@ func life(out io.Writer, binary, trail string, gib float64, idle time.Duration) 
 	if err := firstAck(t.addr, "first"); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "start with nothing to the first acknowledged message: %d ms\n", time.Since(began).Milliseconds())
+	fmt.Fprintf(out, "first start to the first acknowledged message: %d ms\n", time.Since(began).Milliseconds())
 	a, err := read(t.pid)
 	if err != nil {
 		return err

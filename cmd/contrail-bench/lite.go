@@ -23,11 +23,10 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// liteRun is what very many lite topics cost: to make them, to hold them in memory, to deliver a message of one, and to
-// start again with them.
+// liteRun measures creation, memory, delivery and restart with a large number of lite topics.
 type liteRun struct {
 	binary, dir, conf string
-	addr, debug       string // remoting, profiles
+	addr, debug       string // remoting and pprof addresses
 	topics, heard     int
 	out               io.Writer
 	node              *target
@@ -45,21 +44,21 @@ const (
 func liteCommand() *cobra.Command {
 	var s liteRun
 	c := &cobra.Command{Use: "lite",
-		Short: "One node, fdatasync: memory, creation, delivery and restart with very many lite topics",
+		Short: "Measure creation, memory, delivery and restart with many lite topics on one node",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s.out = cmd.OutOrStdout()
 			return s.run()
 		}}
-	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().IntVar(&s.topics, "topics", 1_000_000, "lite topics, with a message of 100 bytes each")
-	c.Flags().IntVar(&s.heard, "messages", 5000, "sent to measure how long a delivery takes, one after the other")
+	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().IntVar(&s.topics, "topics", 1_000_000, "number of lite topics, each with one 100-byte message")
+	c.Flags().IntVar(&s.heard, "messages", 5000, "number of sequential messages for measuring delivery latency")
 	return c
 }
 
 func (s *liteRun) run() (err error) {
 	if s.topics < liteSessions {
-		return fmt.Errorf("--topics %d: from %d on are possible", s.topics, liteSessions)
+		return fmt.Errorf("invalid --topics %d: must be at least %d", s.topics, liteSessions)
 	}
 	s.dir, err = os.MkdirTemp(".", "bench-")
 	if err != nil {
@@ -116,7 +115,7 @@ func (s *liteRun) start() error {
 	return s.load.dial()
 }
 
-// prepare makes the parent topic, and groups that are bound to it.
+// prepare creates the parent topic and the groups that are bound to it.
 func (s *liteRun) prepare() error {
 	if err := createTopic(s.addr, topic, 1); err != nil {
 		return err
@@ -146,7 +145,7 @@ func (s *liteRun) prepare() error {
 
 var heapAlloc = regexp.MustCompile(`# HeapAlloc = (\d+)`)
 
-// heap is what lives in the node's memory after a collection.
+// heap returns the node's live heap after a garbage collection.
 func (s *liteRun) heap() (int64, error) {
 	r, err := http.Get("http://" + s.debug + "/debug/pprof/heap?gc=1&debug=1")
 	if err != nil {
@@ -156,12 +155,12 @@ func (s *liteRun) heap() (int64, error) {
 	b, err := io.ReadAll(r.Body)
 	m := heapAlloc.FindSubmatch(b)
 	if err != nil || m == nil {
-		return 0, errors.Join(err, errors.New("the profile does not tell the size of the heap"))
+		return 0, errors.Join(err, errors.New("the profile has no heap size"))
 	}
 	return strconv.ParseInt(string(m[1]), 10, 64)
 }
 
-// session is the name of a lite topic: as long as a UUID.
+// session returns the name of lite topic i, which is as long as a UUID.
 func session(i int) string { return fmt.Sprintf("%08x-6b3f-4c43-9a3e-%012x", uint32(i)*2654435761, i) }
 
 func (s *liteRun) send(ctx context.Context, c pb.MessagingServiceClient, name string, body []byte) error {
@@ -203,7 +202,7 @@ func (s *liteRun) make() error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "%d lite topics made in %s: %.0f a second\n", s.topics, took.Round(time.Millisecond),
+	fmt.Fprintf(s.out, "%d lite topics created in %s: %.0f/s\n", s.topics, took.Round(time.Millisecond),
 		float64(s.topics)/took.Seconds())
 	return s.memory("a message in each", before)
 }
@@ -213,7 +212,7 @@ func (s *liteRun) memory(with string, before int64) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "  with %s: %d bytes of heap each, %d MiB of memory in all\n", with,
+	fmt.Fprintf(s.out, "  with %s: %d bytes of heap each, %d MiB of memory in total\n", with,
 		(after-before)/int64(s.topics), rssOf(s.node.pid)>>20)
 	return nil
 }
@@ -227,8 +226,8 @@ func (s *liteRun) subscribe(ctx context.Context, group string, action pb.LiteSub
 	return err
 }
 
-// receive takes what there is, or waits for it, acknowledges it, and gives how many messages it was.
-func (s *liteRun) receive(ctx context.Context, c pb.MessagingServiceClient, group string, came func()) (int, error) {
+// receive waits for messages, acknowledges them and returns their number.
+func (s *liteRun) receive(ctx context.Context, c pb.MessagingServiceClient, group string, delivered func()) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	stream, err := c.ReceiveMessage(ctx, &pb.ReceiveMessageRequest{Group: &pb.Resource{Name: group},
@@ -248,7 +247,7 @@ func (s *liteRun) receive(ctx context.Context, c pb.MessagingServiceClient, grou
 			return 0, err
 		}
 		if sp := a.GetMessage().GetSystemProperties(); sp != nil {
-			came()
+			delivered()
 			ack.Entries = append(ack.Entries, &pb.AckMessageEntry{ReceiptHandle: sp.GetReceiptHandle()})
 		}
 	}
@@ -279,10 +278,10 @@ func (s *liteRun) deliver() error {
 		}
 		got += n
 	}
-	came, failed, stop := make(chan struct{}, 1), make(chan error, 1), make(chan struct{})
+	delivered, failed, stop := make(chan struct{}, 1), make(chan error, 1), make(chan struct{})
 	go func() {
 		for {
-			_, err := s.receive(ctx, s.load.clients[0], liteGroup, func() { came <- struct{}{} })
+			_, err := s.receive(ctx, s.load.clients[0], liteGroup, func() { delivered <- struct{}{} })
 			select {
 			case <-stop:
 				return
@@ -302,7 +301,7 @@ func (s *liteRun) deliver() error {
 			return err
 		}
 		select {
-		case <-came:
+		case <-delivered:
 		case err := <-failed:
 			return err
 		}
@@ -314,7 +313,7 @@ func (s *liteRun) deliver() error {
 	return nil
 }
 
-// consume has a wildcard group consume all lite topics.
+// consume consumes all lite topics with a wildcard group.
 func (s *liteRun) consume() error {
 	before, err := s.heap()
 	if err != nil {
@@ -342,10 +341,10 @@ func (s *liteRun) consume() error {
 	}
 	fmt.Fprintf(s.out, "one group consumed them all: %.0f messages a second\n",
 		float64(got.Load())/time.Since(began).Seconds())
-	return s.memory("a consumer group's place in each, besides", before)
+	return s.memory("a consumer offset added to each", before)
 }
 
-// restart kills the node, and looks how it comes back.
+// restart kills the node and measures its recovery.
 func (s *liteRun) restart() error {
 	s.load.close()
 	s.node.stop()
@@ -357,5 +356,5 @@ func (s *liteRun) restart() error {
 		return err
 	}
 	fmt.Fprintf(s.out, "killed: ready after %s\n", time.Since(began).Round(time.Millisecond))
-	return s.memory("all that, after the restart", 0)
+	return s.memory("everything, after the restart", 0)
 }

@@ -13,34 +13,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// away is the shortest stretch that a busy core is said to have been taken away for: a thread that has a core to itself
-// is not interrupted that long by its own kernel.
-const away = 3 * time.Millisecond
+// minPause is the shortest pause that is attributed to the hypervisor. The guest kernel does not interrupt a thread
+// that has its own core for this long.
+const minPause = 3 * time.Millisecond
 
-// machineCommand tells what a virtual machine's host gives. A disk is emulated by the host on processors that the
-// machine's cores may be using, so that the two together get less than either alone: then the longest latencies are the
-// host's.
+// machineCommand measures the pauses that a virtual machine's host causes. The host may emulate the disk on the same
+// CPUs that the guest uses, in which case the highest latencies come from the host and not from the broker.
 func machineCommand() *cobra.Command {
 	var window time.Duration
 	c := &cobra.Command{Use: "machine",
-		Short: "How long the host takes cores away: from one that is busy, from all, and while a disk is written",
+		Short: "Measure how long the hypervisor pauses busy cores, with and without disk writes",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return tryMachine(cmd.OutOrStdout(), window) }}
-	c.Flags().DurationVar(&window, "window", 10*time.Second, "of each stretch")
+	c.Flags().DurationVar(&window, "window", 10*time.Second, "length of each measurement")
 	return c
 }
 
 func tryMachine(out io.Writer, window time.Duration) error {
-	runtime.GOMAXPROCS(runtime.NumCPU() + 2) // or goroutines would take turns
+	runtime.GOMAXPROCS(runtime.NumCPU() + 2) // so that goroutines do not share a thread
 	for _, s := range []struct {
 		text  string
 		cores int
 		syncs bool
 	}{
 		{"one core busy", 1, false},
-		{"one core busy, 16 KB synced again and again", 1, true},
+		{"one core busy, repeated 16 KB syncs", 1, true},
 		{"all cores busy", runtime.NumCPU(), false},
-		{"all cores busy, 16 KB synced again and again", runtime.NumCPU(), true},
+		{"all cores busy, repeated 16 KB syncs", runtime.NumCPU(), true},
 	} {
 		stop, failed := make(chan struct{}), make(chan error, 1)
 		if s.syncs {
@@ -49,7 +48,7 @@ func tryMachine(out io.Writer, window time.Duration) error {
 			failed <- nil
 		}
 		before, _ := read(os.Getpid())
-		share, longest, err := takenAway(s.cores, window)
+		share, longest, err := measurePauses(s.cores, window)
 		after, _ := read(os.Getpid())
 		close(stop)
 		if bad := <-failed; err == nil {
@@ -58,15 +57,14 @@ func tryMachine(out io.Writer, window time.Duration) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "%-46s steal %4.1f%%; away for %v or more: %.2f%% of the time, longest %.1f ms\n", s.text,
-			stealPercent(before, after), away, 100*share, longest.Seconds()*1e3)
+		fmt.Fprintf(out, "%-46s steal %4.1f%%; pauses of %v or more: %.2f%% of the time, longest %.1f ms\n", s.text,
+			stealPercent(before, after), minPause, 100*share, longest.Seconds()*1e3)
 	}
 	return nil
 }
 
-// takenAway keeps so many cores busy and gives the share of their time in which they did not run, and the longest such
-// stretch.
-func takenAway(cores int, window time.Duration) (share float64, longest time.Duration, err error) {
+// measurePauses keeps cores busy, and returns the share of time in which they were paused and the longest pause.
+func measurePauses(cores int, window time.Duration) (share float64, longest time.Duration, err error) {
 	var sum time.Duration
 	var mu sync.Mutex
 	var running sync.WaitGroup
@@ -82,7 +80,7 @@ func takenAway(cores int, window time.Duration) (share float64, longest time.Dur
 	return sum.Seconds() / window.Seconds() / float64(cores), longest, err
 }
 
-// allowed are the cores that this process may run on: runtime.NumCPU of them.
+// allowed returns the cores that this process may run on.
 func allowed() (cores []int) {
 	var set unix.CPUSet
 	_ = unix.SchedGetaffinity(0, &set)
@@ -94,13 +92,13 @@ func allowed() (cores []int) {
 	return cores
 }
 
-// spinOn keeps one core busy, with a thread of its own that ends with it.
+// spinOn spins on one core and measures its pauses. The thread stays locked, so it exits with the goroutine.
 func spinOn(core int, window time.Duration) (gone, longest time.Duration, err error) {
 	runtime.LockOSThread()
 	var one unix.CPUSet
 	one.Set(core)
 	if err := unix.SchedSetaffinity(0, &one); err != nil {
-		return 0, 0, fmt.Errorf("stay on core %d: %w", core, err)
+		return 0, 0, fmt.Errorf("pin to core %d: %w", core, err)
 	}
 	stat, err := os.Open("/proc/thread-self/schedstat")
 	if err != nil {
@@ -113,12 +111,12 @@ func spinOn(core int, window time.Duration) (gone, longest time.Duration, err er
 		now := time.Now()
 		d := now.Sub(last)
 		last = now
-		if d < away && now.Sub(looked) < time.Millisecond {
+		if d < minPause && now.Sub(looked) < time.Millisecond {
 			continue
 		}
 		w := queued(stat)
 		d -= w - waited
-		if d >= away {
+		if d >= minPause {
 			gone, longest = gone+d, max(longest, d)
 		}
 		looked, waited = now, w
@@ -126,7 +124,7 @@ func spinOn(core int, window time.Duration) (gone, longest time.Duration, err er
 	return gone, longest, nil
 }
 
-// queued is how long a thread has waited while this machine's own kernel ran others.
+// queued returns how long a thread has waited in the guest kernel's run queue.
 func queued(schedstat io.ReaderAt) (d time.Duration) {
 	b := make([]byte, 80)
 	n, _ := schedstat.ReadAt(b, 0) // nanoseconds run, waited, and number of slices
@@ -135,7 +133,7 @@ func queued(schedstat io.ReaderAt) (d time.Duration) {
 	return d
 }
 
-// syncUntil writes and syncs like a quiet log, in the working directory, until stop is closed.
+// syncUntil writes and syncs small blocks in the working directory until stop is closed.
 func syncUntil(stop chan struct{}) error {
 	f, err := os.CreateTemp(".", "bench-machine-")
 	if err != nil {

@@ -20,7 +20,7 @@ func main() {
 }
 
 func root() *cobra.Command {
-	c := &cobra.Command{Use: "contrail-bench", Short: "What a message costs, beside a floor and other brokers",
+	c := &cobra.Command{Use: "contrail-bench", Short: "Benchmark Contrail against a minimal server and other brokers",
 		SilenceUsage: true, SilenceErrors: true}
 	c.AddCommand(floorCommand(), listCommand(), runCommand(), lifeCommand(), idleCommand(), failoverCommand(),
 		catchupCommand(), trailCommand(), questionsCommand(), busyCommand(), machineCommand(), timersCommand(),
@@ -32,7 +32,7 @@ func floorCommand() *cobra.Command {
 	var listen, dir string
 	var sync, follow, messages, pull bool
 	var followers []string
-	c := &cobra.Command{Use: "floor", Short: "Serve as the floor", Args: cobra.NoArgs,
+	c := &cobra.Command{Use: "floor", Short: "Run the floor: a server that does only the unavoidable work", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if follow {
 				return followFloor(listen, dir, sync)
@@ -43,29 +43,29 @@ func floorCommand() *cobra.Command {
 			return serveFloor(listen, dir, sync, messages, followers)
 		}}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address")
-	c.Flags().StringVar(&dir, "dir", "floor", "where bodies are appended")
-	c.Flags().BoolVar(&sync, "sync", false, "fdatasync before an answer")
+	c.Flags().StringVar(&dir, "dir", "floor", "directory for the log")
+	c.Flags().BoolVar(&sync, "sync", false, "call fdatasync before responding")
 	c.Flags().StringSliceVar(&followers, "followers", nil,
-		"addresses of two that have what is appended, too: a majority has it before an answer")
-	c.Flags().BoolVar(&follow, "follow", false, "be such a follower")
-	c.Flags().BoolVar(&pull, "pull", false, "be the floor of pulls")
-	c.Flags().BoolVar(&messages, "messages", false, "store messages that clients could ask for, not only bodies")
+		"addresses of two followers; respond once a majority has the data")
+	c.Flags().BoolVar(&follow, "follow", false, "run as a follower")
+	c.Flags().BoolVar(&pull, "pull", false, "serve pulls instead of sends")
+	c.Flags().BoolVar(&messages, "messages", false, "store and index whole messages, not only their bodies")
 	return c
 }
 
 func listCommand() *cobra.Command {
 	return &cobra.Command{Use: "list",
-		Short: "List the scenarios of run; the other commands are scenarios of their own", Args: cobra.NoArgs,
+		Short: "List the scenarios of the run command", Args: cobra.NoArgs,
 		Run: func(cmd *cobra.Command, _ []string) {
 			for _, s := range scenarios {
 				fmt.Fprintf(cmd.OutOrStdout(), "%-4s %s\n", s.name, s.text)
 			}
 			fmt.Fprint(cmd.OutOrStdout(),
-				"\nCommands of their own: life, idle, failover and catchup (9), timers (7), trail (10), questions, state, grpc, machine\n")
+				"\nSeparate commands: life, idle, failover and catchup (9), timers (7), trail (10), questions, state, grpc, machine\n")
 		}}
 }
 
-// settings of a run.
+// settings holds the flags of a run.
 type settings struct {
 	contrail, peer, peerMode, out string
 	before                        string // another version of contrail
@@ -80,31 +80,31 @@ type settings struct {
 func runCommand() *cobra.Command {
 	var s settings
 	c := &cobra.Command{
-		Use: "run [SCENARIO ...]", Short: "Measure: all scenarios, or the named ones (1 means 1a to 1c)",
+		Use: "run [SCENARIO ...]", Short: "Run all scenarios, or the named ones (1 selects 1a to 1c)",
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args) },
 	}
-	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure; empty: none")
-	c.Flags().StringVar(&s.before, "before", "", "another version of it to compare with")
-	c.Flags().StringVar(&s.peer, "peer", "", "address of another broker, Apache RocketMQ say, that is running already")
-	c.Flags().IntVar(&s.peerPID, "peer-pid", 0, "its process")
+	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "path of the contrail program; empty to skip it")
+	c.Flags().StringVar(&s.before, "before", "", "another contrail program to compare with")
+	c.Flags().StringVar(&s.peer, "peer", "", "address of another running broker to compare with, such as Apache RocketMQ")
+	c.Flags().IntVar(&s.peerPID, "peer-pid", 0, "process ID of the peer")
 	c.Flags().IntSliceVar(&s.peerOthers, "peer-others", nil,
-		"processes whose CPU counts, too: the other members of a peer of several, which is measured in the scenarios of three members only, however it acknowledges")
+		"process IDs of the peer's other replicas, whose CPU time counts too; such a peer runs only the three-replica scenarios, whatever its mode")
 	c.Flags().StringVar(&s.peerMode, "peer-mode", "page-cache",
-		"how it acknowledges: page-cache or fdatasync; it is left out of the other scenarios")
-	c.Flags().IntVar(&s.pairs, "pairs", 5, "windows of each target, in turn")
-	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "unmeasured stretch before each window")
-	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "measured stretch")
-	c.Flags().Uint64Var(&s.backlog, "backlog", 250_000, "messages in each queue before pulls")
+		"when the peer acknowledges: page-cache or fdatasync; it skips the send scenarios of the other mode")
+	c.Flags().IntVar(&s.pairs, "pairs", 5, "number of windows per target")
+	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "warm-up time before each window")
+	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "length of a window")
+	c.Flags().Uint64Var(&s.backlog, "backlog", 250_000, "messages per queue to store before pulling")
 	c.Flags().StringVar(&s.out, "out", "", "write all windows as JSON lines to this file")
 	c.Flags().Int64Var(&s.touchGiB, "touch", 0,
-		"GiB of free memory to touch before each window, on a virtual machine whose host takes unused memory away")
+		"GiB of free memory to touch before each window, for virtual machines whose host reclaims unused memory")
 	c.Flags().BoolVar(&s.noFloor, "no-floor", false, "do not measure the floor")
 	return c
 }
 
 func (s *settings) run(cmd *cobra.Command, args []string) error {
 	if s.peer != "" && s.peerPID == 0 {
-		return errors.New("--peer needs --peer-pid: CPU is read from its process")
+		return errors.New("--peer requires --peer-pid, to read its CPU time")
 	}
 	for i := range scenarios {
 		sc := &scenarios[i]
@@ -121,7 +121,7 @@ func (s *settings) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if s.peer == "" {
-		fmt.Fprintln(cmd.ErrOrStderr(), "\nApache RocketMQ was not measured: --peer names one (docs/measuring.md).")
+		fmt.Fprintln(cmd.ErrOrStderr(), "\nApache RocketMQ was not measured. To compare with it, pass --peer (see docs/measuring.md).")
 	}
 	return nil
 }
@@ -187,20 +187,20 @@ func (s *settings) targets(sc *scenario, dir string) (out []*target, err error) 
 	return out, nil
 }
 
-// joins says whether the peer is measured in a scenario. One of several members has no like among single nodes; and
-// none of them that speaks this protocol waits for a majority's fdatasync as a matter of course, so that its mode is
-// told instead of asked for.
+// joins reports whether the peer takes part in a scenario. A replicated peer is not comparable with a single node. No
+// other broker for this protocol normally waits for fdatasync on a majority, so a replicated peer's mode is reported
+// but need not match.
 func (s *settings) joins(sc *scenario) bool {
 	switch {
 	case s.peer == "":
 		return false
 	case len(s.peerOthers) > 0:
-		return sc.members
+		return sc.replicated
 	}
 	return mode(s.peerMode) == sc.mode || sc.pull > 0
 }
 
-// text of a scenario says, too, how a peer acknowledges that does not do what the scenario says.
+// text returns a scenario's description, with the mode of a replicated peer.
 func (s *settings) text(sc *scenario) string {
 	if s.joins(sc) && len(s.peerOthers) > 0 {
 		return fmt.Sprintf("%s; peer: %d processes, %s", sc.text, 1+len(s.peerOthers), s.peerMode)

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// median is the middle value; of two the higher.
+// median returns the middle value, or the higher of the two middle values.
 func median(v []float64) float64 {
 	if len(v) == 0 {
 		return 0
@@ -14,9 +14,9 @@ func median(v []float64) float64 {
 	return slices.Sorted(slices.Values(v))[len(v)/2]
 }
 
-// medianBetween gives the interval that holds the true median with at least 95%, if the values are independent. Each
-// value lies below the median as often as a coin shows heads, whatever their distribution. ok is false for fewer than
-// six values.
+// medianBetween returns a 95% confidence interval for the median of independent values. It uses the sign test:
+// whatever the distribution, each value is below the median with probability 1/2. ok is false for fewer than six
+// values.
 func medianBetween(v []float64) (low, high float64, ok bool) {
 	n, outside := len(v), -1 // values beyond each end
 	for chance := heads(0, n); chance <= 0.025; chance += heads(outside+1, n) {
@@ -29,7 +29,7 @@ func medianBetween(v []float64) (low, high float64, ok bool) {
 	return s[outside], s[n-1-outside], true
 }
 
-// heads is the chance of exactly k heads in n throws.
+// heads returns the probability of exactly k heads in n coin tosses.
 func heads(k, n int) float64 {
 	logFactorial := func(n int) float64 {
 		l, _ := math.Lgamma(float64(n + 1))
@@ -38,12 +38,12 @@ func heads(k, n int) float64 {
 	return math.Exp(logFactorial(n) - logFactorial(k) - logFactorial(n-k) - float64(n)*math.Ln2)
 }
 
-// spread writes ratios as median [lowest..highest].
+// spread formats ratios as median [lowest..highest].
 func spread(v []float64) string {
 	return fmt.Sprintf("%.2f [%.2f..%.2f]", median(v), slices.Min(v), slices.Max(v))
 }
 
-// certainty says how well the median of some ratios is known, to stand at the end of their line; "": they are too few.
+// certainty formats the confidence interval of the ratios' median, or returns "" if there are too few.
 func certainty(of string, v []float64) string {
 	low, high, ok := medianBetween(v)
 	if !ok {

@@ -7,7 +7,7 @@ import (
 )
 
 // The ranks are those of the sign test's tables.
-func TestTheMediansIntervalEndsAtKnownRanks(t *testing.T) {
+func TestMedianInterval(t *testing.T) {
 	for n, want := range map[int][2]float64{
 		0: {}, 5: {}, 6: {1, 6}, 8: {1, 8}, 9: {2, 8}, 15: {4, 12}, 25: {8, 18}, 100: {40, 61}, 2000: {956, 1045},
 	} {
@@ -22,7 +22,7 @@ func TestTheMediansIntervalEndsAtKnownRanks(t *testing.T) {
 	}
 }
 
-func TestAComparisonSaysHowWellItsMedianIsKnown(t *testing.T) {
+func TestComparePrintsInterval(t *testing.T) {
 	r := &row{Windows: map[string][]window{}}
 	line := func(micros ...float64) string {
 		for _, m := range micros {

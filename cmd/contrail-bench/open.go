@@ -11,8 +11,8 @@ import (
 
 const openSlots = 1 << 16
 
-// openConn sends at planned times, whatever the answers do; latency counts from the planned time, so that a server that
-// stalls cannot hide it. count is called for each answer by one goroutine.
+// openConn sends on a fixed schedule, regardless of responses. Latency is measured from the planned time, so that a
+// server cannot hide a stall. One goroutine calls count for each response.
 func openConn(addr string, l load, i int, stop chan struct{}, count func(f *wire.Frame, planned time.Time)) error {
 	conn, err := dialAsClient(addr, i)
 	if err != nil {
@@ -25,7 +25,7 @@ func openConn(addr string, l load, i int, stop chan struct{}, count func(f *wire
 	wg.Add(1)
 	go func() {
 		defer wg.Done()
-		in := answers{conn: conn}
+		in := frameReader{conn: conn}
 		for readErr == nil {
 			readErr = in.next(func(f *wire.Frame) error {
 				at := planned[(uint32(f.Opaque)-1_000_000_000)%openSlots].Load()

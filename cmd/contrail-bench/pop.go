@@ -14,19 +14,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// How popped messages are acknowledged.
+// acking selects how popped messages are acknowledged.
 type acking int
 
 const (
-	noPop   acking = iota // they are pulled
-	ackEach               // one request for each, all of a pop in flight at once
-	ackAll                // one request for all of a pop
+	noPop   acking = iota // pull instead of pop
+	ackEach               // one request per message, sent together
+	ackAll                // one request per pop
 )
 
 const popConns = 16
 
-// popAll pops a topic's messages and acknowledges them, over several connections with one pop in flight each. When a
-// group has had them all, the next group begins.
+// popAll pops and acknowledges a topic's messages on several connections, each with one pop in flight. When a group
+// has consumed them all, a new group starts.
 func popAll(addr, topic string, batch int, how acking, measuring *atomic.Bool, stop chan struct{}) (*result, error) {
 	var wg sync.WaitGroup
 	var round atomic.Int64
@@ -59,7 +59,7 @@ type popConn struct {
 	measuring *atomic.Bool
 
 	conn net.Conn
-	in   answers
+	in   frameReader
 	out  []byte
 }
 
@@ -69,7 +69,7 @@ func (c *popConn) run(addr string, stop chan struct{}, r *result) (err error) {
 		return err
 	}
 	defer c.conn.Close()
-	c.in = answers{conn: c.conn}
+	c.in = frameReader{conn: c.conn}
 	for {
 		select {
 		case <-stop:
@@ -90,7 +90,7 @@ func (c *popConn) run(addr string, stop chan struct{}, r *result) (err error) {
 	}
 }
 
-// once pops, and waits until what came is acknowledged.
+// once pops one batch and acknowledges it.
 func (c *popConn) once(group string) (n int, err error) {
 	w := wire.Request(c.out[:0], wire.JSON, 1, wire.PopMessage)
 	for _, f := range [][2]string{
@@ -103,7 +103,7 @@ func (c *popConn) once(group string) (n int, err error) {
 	}
 	c.out = w.End(0)
 	var asked int
-	err = c.ask(1, func(f *wire.Frame) error {
+	err = c.roundTrip(1, func(f *wire.Frame) error {
 		if f.Code != 0 && f.Code != 209 && f.Code != 210 {
 			return fmt.Errorf("pop: code %d %s", f.Code, f.Remark)
 		}
@@ -113,7 +113,7 @@ func (c *popConn) once(group string) (n int, err error) {
 	if err != nil || n == 0 {
 		return 0, err
 	}
-	return n, c.ask(asked, func(f *wire.Frame) error {
+	return n, c.roundTrip(asked, func(f *wire.Frame) error {
 		if f.Code != 0 {
 			return fmt.Errorf("ack: code %d %s", f.Code, f.Remark)
 		}
@@ -121,8 +121,8 @@ func (c *popConn) once(group string) (n int, err error) {
 	})
 }
 
-// ask writes c.out and hands n answers over.
-func (c *popConn) ask(n int, each func(*wire.Frame) error) error {
+// roundTrip writes c.out and passes n responses to each.
+func (c *popConn) roundTrip(n int, each func(*wire.Frame) error) error {
 	if _, err := c.conn.Write(c.out); err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (c *popConn) ask(n int, each func(*wire.Frame) error) error {
 	return nil
 }
 
-// acks makes the requests that acknowledge the n messages of an answer. The topic's queues come one after the other.
+// acks encodes the requests that acknowledge the n messages of a pop response.
 func (c *popConn) acks(group string, f *wire.Frame) (n, requests int, err error) {
 	starts := map[int32]string{}
 	for _, one := range splitInfo(f.String("startOffsetInfo")) {

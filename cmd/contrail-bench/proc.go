@@ -11,14 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// usage is what a process and the machine had used at one moment.
+// A usage is a sample of the resource counters of a process and the machine.
 type usage struct {
 	at    time.Time
 	cpu   time.Duration // of the process, user and system
 	own   time.Duration // of this program
 	steal uint64        // ticks, all cores
-	all   uint64        // ticks, all cores
-	busy  uint64        // ticks, all cores, whoever used them
+	all   uint64        // total ticks, all cores
+	busy  uint64        // ticks used by any process, all cores
 	rss   int64         // bytes
 }
 
@@ -43,8 +43,8 @@ func read(pid int, others ...int) (usage, error) {
 	return u, nil
 }
 
-// cpuOf is the user and system time of a process. Its clock counts ns; /proc would give ticks, of which a short window
-// has a few dozen.
+// cpuOf returns the user and system time of a process. It reads the process's CPU clock, because the ticks in /proc
+// are too coarse for a short window.
 func cpuOf(pid int) (time.Duration, error) {
 	var t unix.Timespec
 	err := unix.ClockGettime(int32(^pid<<3|schedulerClock), &t) // clock_getcpuclockid(3)
@@ -56,14 +56,14 @@ func cpuOf(pid int) (time.Duration, error) {
 
 const schedulerClock = 2 // CPUCLOCK_SCHED of Linux
 
-// childrenCPU is what the processes have used that a process started and that still run.
+// childrenCPU returns the CPU time of a process's running children.
 func childrenCPU(pid int) (sum time.Duration) {
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, list := range lists {
 		b, _ := os.ReadFile(list)
 		for _, child := range strings.Fields(string(b)) {
 			if id, err := strconv.Atoi(child); err == nil {
-				cpu, _ := cpuOf(id) // 0: it has ended
+				cpu, _ := cpuOf(id) // 0 if it has exited
 				sum += cpu
 			}
 		}
@@ -92,13 +92,13 @@ func machine() (steal, all, busy uint64) {
 	return steal, all, busy
 }
 
-// foreign is how many cores others than this program and the servers used, the kernel's own threads included.
+// foreign returns the cores used by everything except this program and the servers, including kernel threads.
 func foreign(a, b usage, servers time.Duration) float64 {
 	rest := time.Duration(b.busy-a.busy)*tick - (b.own - a.own) - servers
 	return max(0, rest.Seconds()/b.at.Sub(a.at).Seconds())
 }
 
-// writtenBy is how many bytes a process has given to disks.
+// writtenBy returns the bytes that a process has written to storage.
 func writtenBy(pid int) int64 {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err != nil {
@@ -126,8 +126,7 @@ func rssOf(pid int) int64 {
 	return n * int64(os.Getpagesize())
 }
 
-// resetPeak is not possible for another process without rights that a bench should not need, so memory is what a window
-// ended with.
+// stealPercent returns the share of CPU time that the hypervisor withheld between two samples.
 func stealPercent(a, b usage) float64 {
 	if b.all == a.all {
 		return 0

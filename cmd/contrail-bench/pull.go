@@ -12,8 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// consume pulls a topic's queues from the beginning, again and again, one connection and one request in flight for each
-// queue.
+// consume repeatedly pulls a topic's queues from the start, with one connection and one request in flight per queue.
 func consume(addr, topic string, queues, batch int, measuring *atomic.Bool, stop chan struct{}) (*result, error) {
 	var wg sync.WaitGroup
 	results, errs := make([]result, queues), make([]error, queues)
@@ -42,14 +41,14 @@ func pullConn(addr, topic string, queue, batch int, measuring *atomic.Bool, stop
 		return err
 	}
 	defer conn.Close()
-	in := answers{conn: conn}
+	in := frameReader{conn: conn}
 	var out []byte
 	offset, total := int64(0), uint64(0)
 	for {
 		select {
 		case <-stop:
 			if total == 0 {
-				return fmt.Errorf("queue %d of topic %s gave no message", queue, topic)
+				return fmt.Errorf("queue %d of topic %s returned no messages", queue, topic)
 			}
 			return nil
 		default:
@@ -76,7 +75,7 @@ func pullConn(addr, topic string, queue, batch int, measuring *atomic.Bool, stop
 	}
 }
 
-// pulled counts the messages of an answer and moves on; at the end of the queue it begins again.
+// pulled counts the messages in a response and advances the offset. At the end of the queue it starts over.
 func pulled(f *wire.Frame, offset *int64) (n uint64, err error) {
 	switch f.Code {
 	case 0:
@@ -100,8 +99,8 @@ func pullRequest(dst []byte, topic string, queue, batch int, offset int64) []byt
 	return pullFrom(dst, topic, queue, batch, offset, 4, 0)
 }
 
-// pullFrom also says the sysFlag (1 commit the offset, 2 may be held, 4 subscription given) and how long it may be
-// held, ms.
+// pullFrom encodes a pull request. The bits of sysFlag are 1 to commit the offset, 2 to allow long polling and 4 if a
+// subscription is included. suspend is the polling time in ms.
 func pullFrom(dst []byte, topic string, queue, batch int, offset int64, sysFlag, suspend int) []byte {
 	w := wire.Request(dst, wire.Binary, 1, wire.PullMessage)
 	for _, f := range pullFields(topic, queue, batch, offset, sysFlag, suspend) {

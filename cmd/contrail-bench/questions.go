@@ -21,7 +21,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// questionsRun fills a node's trail and asks its console what people ask at three in the morning.
+// questionsRun fills a node's trail and times typical console queries.
 type questionsRun struct {
 	contrail string
 	messages int64
@@ -31,25 +31,25 @@ type questionsRun struct {
 func questionsCommand() *cobra.Command {
 	var s questionsRun
 	c := &cobra.Command{
-		Use: "questions", Short: "How long the console's answers take when the trail holds many messages",
+		Use: "questions", Short: "Measure the latency of console queries on a large trail",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return s.run(cmd.OutOrStdout()) },
 	}
-	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().Int64Var(&s.messages, "messages", 100_000_000, "in the trail, spread over a day")
-	c.Flags().IntVar(&s.tries, "tries", 9, "of each question; the median counts")
+	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().Int64Var(&s.messages, "messages", 100_000_000, "number of messages in the trail, spread over a day")
+	c.Flags().IntVar(&s.tries, "tries", 9, "repetitions of each query")
 	return c
 }
 
-// What is filled: messages of a day, each delivered to a group of a few members in ranges and acknowledged. One of the
-// members is slow, and a thousandth failed once.
+// The generated trail has one day of messages, which are delivered in ranges to one group and acknowledged. One of the
+// consumers is slow.
 const (
 	filledTopics  = 8
 	filledQueues  = 4
 	filledRange   = 32
 	filledMembers = 8
 	filledInsert  = 250_000
-	filledAgain   = 120 // times, when merges leave an insert no memory
+	filledAgain   = 120 // attempts when merges leave no memory for an insert
 	filledGroup   = "billing"
 	filledSpan    = 23 * time.Hour
 )
@@ -71,7 +71,7 @@ func (s *questionsRun) run(out io.Writer) error {
 	}
 	const tables = "SELECT count() FROM system.tables WHERE database = 'contrail' AND name IN ('rollup_minute_steps', 'otel_traces')"
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		n, err := e.ask(tables)
+		n, err := e.query(tables)
 		if err == nil && n == 2 {
 			break
 		}
@@ -83,7 +83,7 @@ func (s *questionsRun) run(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	err = places(t.addr)
+	err = commitOffsets(t.addr)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (s *questionsRun) run(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%d messages with their deliveries and acknowledgements filled in %s\n\n", s.messages,
+	fmt.Fprintf(out, "%d messages with their deliveries and acks inserted in %s\n\n", s.messages,
 		time.Since(began).Round(time.Second))
 	fmt.Fprintf(out, "%-46s %9s %9s %9s\n", "question", "median", "first", "worst")
 	for _, q := range f.questions() {
@@ -106,11 +106,11 @@ func (s *questionsRun) run(out io.Writer) error {
 	return nil
 }
 
-// question is one request to the console; its path may be another one each time.
+// A question is a console query. Its path may differ on each attempt.
 type question struct {
 	name string
 	path func() string
-	want string // in the answer
+	want string // text that the response must contain
 }
 
 func (s *questionsRun) ask(out io.Writer, console string, q *question) error {
@@ -129,7 +129,7 @@ func (s *questionsRun) ask(out io.Writer, console string, q *question) error {
 		}
 		took = append(took, time.Since(began))
 		if a.StatusCode != http.StatusOK || !strings.Contains(string(b), q.want) {
-			return fmt.Errorf("%s: %s answered %s: %.500s", q.name, path, a.Status, b)
+			return fmt.Errorf("%s: %s returned %s: %.500s", q.name, path, a.Status, b)
 		}
 	}
 	first := took[0]
@@ -149,22 +149,22 @@ func (f *filler) questions() []question {
 	}
 	const found = `"answer":"found"`
 	return []question{
-		{"a message's life", func() string { return "/messages/" + f.id(rand.Int64N(f.n)) }, found},
-		{"a key's way, one day",
+		{"message lifecycle", func() string { return "/messages/" + f.id(rand.Int64N(f.n)) }, found},
+		{"history of a key, one day",
 			func() string { return "/keys/key-" + strconv.FormatInt(rand.Int64N(f.n), 10) }, found},
 		{"messages of a topic, 15 minutes", last(15*time.Minute, "/messages?topic=filled-1&"), found},
-		{"a group's page: who is slow, 15 minutes", last(15*time.Minute, "/groups/"+filledGroup+"/work?"), found},
-		{"the same, one day", last(filledSpan, "/groups/"+filledGroup+"/work?"), found},
-		{"a group explained in words", fixed("/explain?what=" + filledGroup), filledGroup},
-		{"a comparison: slow ones, one hour", last(time.Hour, "/compare?set=slow&group="+filledGroup+"&"), found},
-		{"the same, one day", last(filledSpan, "/compare?set=slow&group="+filledGroup+"&"), found},
-		{"a heat map, one hour", last(time.Hour, "/heatmap?group="+filledGroup+"&"), found},
-		{"the same, one day", last(filledSpan, "/heatmap?group="+filledGroup+"&"), found},
+		{"group page, 15 minutes", last(15*time.Minute, "/groups/"+filledGroup+"/work?"), found},
+		{"group page, one day", last(filledSpan, "/groups/"+filledGroup+"/work?"), found},
+		{"explanation of a group", fixed("/explain?what=" + filledGroup), filledGroup},
+		{"comparison of slow messages, one hour", last(time.Hour, "/compare?set=slow&group="+filledGroup+"&"), found},
+		{"comparison of slow messages, one day", last(filledSpan, "/compare?set=slow&group="+filledGroup+"&"), found},
+		{"heat map, one hour", last(time.Hour, "/heatmap?group="+filledGroup+"&"), found},
+		{"heat map, one day", last(filledSpan, "/heatmap?group="+filledGroup+"&"), found},
 	}
 }
 
-// places makes the topics, and gives the group a place in them.
-func places(addr string) error {
+// commitOffsets creates the topics and commits an offset for the group in each queue.
+func commitOffsets(addr string) error {
 	c := rpc.Client{Addr: addr, Timeout: 10 * time.Second}
 	defer c.Close()
 	for i := range filledTopics {
@@ -199,14 +199,14 @@ func consoleOf(file string) (string, error) {
 	return strconv.Unquote(quoted)
 }
 
-// filler writes rows by queries that the engine computes itself.
+// A filler generates rows with queries that run inside the engine.
 type filler struct {
 	socket         string
-	n, begin, step int64 // messages; µs
+	n, begin, step int64 // number of messages; first time and interval in µs
 }
 
-// id is the identity of the i-th message, as a remoting client makes it: with the time since the month began, which
-// says where to look.
+// id returns the ID of message i in the format of remoting clients. It includes the time since the start of the month,
+// which narrows a lookup.
 func (f *filler) id(i int64) string {
 	t := time.UnixMicro(f.begin + i*f.step).UTC()
 	month := time.Date(t.Year(), t.Month(), 1, 0, 0, 0, 0, time.UTC)
@@ -220,14 +220,14 @@ func (f *filler) fill(out io.Writer) error {
 			err := f.do(sql)
 			for try := 1; noMemory(err) && try < filledAgain; try++ {
 				time.Sleep(time.Second)
-				err = f.do(sql) // a row that is there already counts once
+				err = f.do(sql) // duplicate rows count once
 			}
 			if err != nil {
 				return err
 			}
 		}
 		if at := from + n; at%(f.n/10+1) < filledInsert {
-			fmt.Fprintf(out, "%d messages filled\n", at)
+			fmt.Fprintf(out, "%d messages inserted\n", at)
 		}
 	}
 	return nil
@@ -249,7 +249,7 @@ func (f *filler) inserts(from, n int64) []string {
 		t - toIntervalMicrosecond(900), t - toIntervalMicrosecond(400), t, t + toIntervalMicrosecond(300), t +
 			toIntervalMicrosecond(500 + number %% 97), '7F00000100002A9F'
 		FROM (SELECT number, %[4]s AS t FROM numbers(%[5]d, %[6]d))`, filledTopics, filledQueues, queues, at, from, n)
-	// Each range of a queue lies behind the one before it, and is delivered when its last message is there.
+	// The ranges of a queue are consecutive, and each is delivered when its last message is stored.
 	ranges := fmt.Sprintf(`SELECT 'broker-a', concat('filled-', toString(lane %% %[1]d)) AS topic, intDiv(lane, %[1]d) AS queue, run * %[2]d AS f, f + %[2]d, f, intDiv(f, 256), 0, '%[3]s',
 		concat('10.0.1.', toString(lane %% %[4]d),
 			'@1') AS client`, filledTopics, filledRange, filledGroup, filledMembers)
@@ -264,7 +264,7 @@ func (f *filler) inserts(from, n int64) []string {
 	}
 }
 
-// do runs a statement in the engine, within the memory that it has beside its merges.
+// do runs a statement with settings that leave the engine enough memory for merges.
 func (f *filler) do(sql string) error {
 	c := http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", f.socket)
@@ -279,7 +279,7 @@ func (f *filler) do(sql string) error {
 	defer a.Body.Close()
 	b, _ := io.ReadAll(io.LimitReader(a.Body, 1000))
 	if a.StatusCode != http.StatusOK {
-		return fmt.Errorf("the engine answered %s: %s", a.Status, b)
+		return fmt.Errorf("the engine returned %s: %s", a.Status, b)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// row is a scenario's outcome: the windows of each target in turn.
+// A row is the result of a scenario: the windows of each target.
 type row struct {
 	Scenario string              `json:"scenario"`
 	Text     string              `json:"text"`
@@ -22,7 +22,7 @@ func pick(ws []window, f func(window) float64) (out []float64) {
 	return out
 }
 
-// ratios pairs the windows of two targets.
+// ratios divides the windows of two targets pair by pair.
 func ratios(a, b []window, f func(window) float64) (out []float64) {
 	for i := range min(len(a), len(b)) {
 		if d := f(b[i]); d > 0 {
@@ -51,7 +51,7 @@ func (r *row) print(out io.Writer) {
 			slices.Max(pick(ws, func(w window) float64 { return w.Max })), m(func(w window) float64 { return w.Steal }),
 			m(func(w window) float64 { return float64(w.MemoryBytes) / (1 << 20) }))
 		if i := slices.IndexFunc(ws, func(w window) bool { return w.Refused > 0 }); i >= 0 {
-			fmt.Fprintf(out, "  %d refused: %s", ws[i].Refused, ws[i].Refusal)
+			fmt.Fprintf(out, "   %d rejected: %s", ws[i].Refused, ws[i].Refusal)
 		}
 		fmt.Fprintln(out)
 	}
@@ -59,7 +59,7 @@ func (r *row) print(out io.Writer) {
 		r.compare(out, r.order[0], other)
 	}
 	for _, name := range r.order[1:] {
-		if strings.HasPrefix(name, "floor-") { // what does more costs more
+		if strings.HasPrefix(name, "floor-") { // compare the fuller floors with the minimal one
 			r.compare(out, name, "floor")
 		}
 	}

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// scenario is one row of the table in docs/performance.md.
+// A scenario is one benchmark of the run command.
 type scenario struct {
 	name string
 	text string
 	mode mode
-	load load // producing
-	pull int  // > 0: pull batches of so many instead, after a backlog was sent
+	load load // what producers send
+	pull int  // if > 0, store a backlog and pull batches of this size
 
-	follow  bool // consume what is produced
-	members bool // three, acknowledged by a majority
-	pop     acking
+	follow     bool // consume what is produced
+	replicated bool // three replicas, acknowledged by a majority
+	pop        acking
 }
 
 const topic, queues = "contrail_bench", 4
@@ -29,7 +29,7 @@ func produceLoad(conns, inFlight, size int) load {
 	return load{topic: topic, queues: queues, conns: conns, inFlight: inFlight, size: size}
 }
 
-// inJSON has a load write its headers as the Java and Go clients do by default.
+// inJSON switches a load to JSON headers, the default of the Java and Go clients.
 func inJSON(l load) load {
 	l.json = true
 	return l
@@ -46,47 +46,47 @@ var scenarios = []scenario{
 		false, false, noPop},
 	{"2a", "durable produce, fdatasync, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, false, noPop},
 	{"2b", "durable produce, fdatasync, 16x1, 1 KB", synced, produceLoad(16, 1, 1024), 0, false, false, noPop},
-	{"3a", "three members, fdatasync on a majority, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, true,
+	{"3a", "three replicas, fdatasync on a majority, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, true,
 		noPop},
-	{"3b", "three members, fdatasync on a majority, 4x256, 1 KB", synced, produceLoad(4, 256, 1024), 0, false, true,
+	{"3b", "three replicas, fdatasync on a majority, 4x256, 1 KB", synced, produceLoad(4, 256, 1024), 0, false, true,
 		noPop},
-	{"3c", "three members, fdatasync on a majority, 4x64, 128 B", synced, produceLoad(4, 64, 128), 0, false, true,
+	{"3c", "three replicas, fdatasync on a majority, 4x64, 128 B", synced, produceLoad(4, 64, 128), 0, false, true,
 		noPop},
 	{"4a", "one in flight, page cache, 16x1, 1 KB", pageCache, produceLoad(16, 1, 1024), 0, false, false, noPop},
 	{"4b", "one in flight, page cache, 64x1, 1 KB", pageCache, produceLoad(64, 1, 1024), 0, false, false, noPop},
-	{"4c", "three members, one in flight, fdatasync on a majority, 16x1, 1 KB", synced, produceLoad(16, 1, 1024), 0,
+	{"4c", "three replicas, one in flight, fdatasync on a majority, 16x1, 1 KB", synced, produceLoad(16, 1, 1024), 0,
 		false, true, noPop},
-	{"4d", "three members, one in flight, fdatasync on a majority, 64x1, 1 KB", synced, produceLoad(64, 1, 1024), 0,
+	{"4d", "three replicas, one in flight, fdatasync on a majority, 64x1, 1 KB", synced, produceLoad(64, 1, 1024), 0,
 		false, true, noPop},
-	{"5a", "open loop 1 000/s, page cache, 1 KB", pageCache, openLoad(1000), 0, false, false, noPop},
-	{"5b", "open loop 8 000/s, page cache, 1 KB", pageCache, openLoad(8000), 0, false, false, noPop},
-	{"5c", "open loop 20 000/s, page cache, 1 KB", pageCache, openLoad(20000), 0, false, false, noPop},
-	{"5d", "open loop 4 000/s, fdatasync, 1 KB", synced, openLoad(4000), 0, false, false, noPop},
-	{"5e", "three members, open loop 2 000/s, fdatasync on a majority, 1 KB", synced, openLoad(2000), 0, false, true,
+	{"5a", "open loop 1,000/s, page cache, 1 KB", pageCache, openLoad(1000), 0, false, false, noPop},
+	{"5b", "open loop 8,000/s, page cache, 1 KB", pageCache, openLoad(8000), 0, false, false, noPop},
+	{"5c", "open loop 20,000/s, page cache, 1 KB", pageCache, openLoad(20000), 0, false, false, noPop},
+	{"5d", "open loop 4,000/s, fdatasync, 1 KB", synced, openLoad(4000), 0, false, false, noPop},
+	{"5e", "three replicas, open loop 2,000/s, fdatasync on a majority, 1 KB", synced, openLoad(2000), 0, false, true,
 		noPop},
-	{"5f", "three members, open loop 4 000/s, fdatasync on a majority, 1 KB", synced, openLoad(4000), 0, false, true,
+	{"5f", "three replicas, open loop 4,000/s, fdatasync on a majority, 1 KB", synced, openLoad(4000), 0, false, true,
 		noPop},
-	{"5g", "three members, open loop 8 000/s, fdatasync on a majority, 1 KB", synced, openLoad(8000), 0, false, true,
+	{"5g", "three replicas, open loop 8,000/s, fdatasync on a majority, 1 KB", synced, openLoad(8000), 0, false, true,
 		noPop},
-	{"5h", "three members, open loop 20 000/s, fdatasync on a majority, 1 KB", synced, openLoad(20000), 0, false, true,
+	{"5h", "three replicas, open loop 20,000/s, fdatasync on a majority, 1 KB", synced, openLoad(20000), 0, false, true,
 		noPop},
-	{"5i", "three members, open loop 2 000/s, page cache of a majority, 1 KB", pageCache, openLoad(2000), 0, false,
+	{"5i", "three replicas, open loop 2,000/s, page cache of a majority, 1 KB", pageCache, openLoad(2000), 0, false,
 		true, noPop},
-	{"5j", "three members, open loop 4 000/s, page cache of a majority, 1 KB", pageCache, openLoad(4000), 0, false,
+	{"5j", "three replicas, open loop 4,000/s, page cache of a majority, 1 KB", pageCache, openLoad(4000), 0, false,
 		true, noPop},
-	{"6a", "hot pull, 32 in a request, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false, noPop},
-	{"6b", "hot pull, 512 asked in a request, 1 KB", pageCache, produceLoad(4, 64, 1024), 512, false, false, noPop},
-	{"6c", "hot pull, 32 in a request, of queues that were sent to in turn, 1 KB", pageCache, produceLoad(16, 1, 1024),
+	{"6a", "hot pull, 32 per request, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false, noPop},
+	{"6b", "hot pull, up to 512 per request, 1 KB", pageCache, produceLoad(4, 64, 1024), 512, false, false, noPop},
+	{"6c", "hot pull, 32 per request, interleaved queues, 1 KB", pageCache, produceLoad(16, 1, 1024),
 		32, false, false, noPop},
-	{"6d", "pop 32 and an ack for each, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
+	{"6d", "pop 32 with one ack per message, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
 		ackEach},
-	{"6e", "pop 32 and one ack for all, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
+	{"6e", "pop 32 with one batched ack, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
 		ackAll},
-	{"6f", "pop 32 and an ack for each, fdatasync, 16 connections, 1 KB", synced, produceLoad(4, 64, 1024), 32, false,
+	{"6f", "pop 32 with one ack per message, fdatasync, 16 connections, 1 KB", synced, produceLoad(4, 64, 1024), 32, false,
 		false, ackEach},
 }
 
-// window is what one target did in one measured stretch.
+// A window holds the measurements of one target over one period.
 type window struct {
 	Target      string  `json:"target"`
 	PerSecond   float64 `json:"messagesPerSecond"`
@@ -102,7 +102,7 @@ type window struct {
 	Refusal     string  `json:"refusal,omitempty"`
 }
 
-// measure loads one target: first unmeasured, then for a window.
+// measure warms a target up and then measures one window.
 func (s *scenario) measure(t *target, warm, length time.Duration) (window, error) {
 	var measuring atomic.Bool
 	stop, done := make(chan struct{}), make(chan error, 1)
@@ -133,7 +133,7 @@ func (s *scenario) measure(t *target, warm, length time.Duration) (window, error
 	}()
 	select {
 	case err := <-done:
-		return window{}, fmt.Errorf("%s: ended before it was measured: %w", t.name, err)
+		return window{}, fmt.Errorf("%s: the load ended during the warm-up: %w", t.name, err)
 	case <-time.After(warm):
 	}
 	before, err := read(t.pid, t.others...)
@@ -167,9 +167,9 @@ func newWindow(name string, r *result, before, after usage) window {
 	}
 }
 
-// startBroker starts as many nodes of a program as the scenario has.
+// startBroker starts a single node or a cluster, as the scenario requires.
 func (s *scenario) startBroker(binary, dir, name string) (*target, error) {
-	if !s.members {
+	if !s.replicated {
 		return startContrail(binary, dir, name, s.mode, "off")
 	}
 	dir = filepath.Join(dir, name)
@@ -184,11 +184,11 @@ func (s *scenario) startBroker(binary, dir, name string) (*target, error) {
 	return t, nil
 }
 
-// startFloors starts what a scenario is compared with. Latency at a fixed rate is compared with a floor of as many
-// disks; CPU, as the targets are written, with the floor of one process, and then with one that stores messages, on as
-// many members as the scenario has. Pulls have a floor of their own.
+// startFloors starts the floors for a scenario. An open loop is compared with a floor that has the same number of
+// replicas, and pulls with the pull floor. A closed loop is compared with the single-process floor, and with one that
+// stores whole messages on the scenario's number of replicas.
 func (s *scenario) startFloors(dir string) ([]*target, error) {
-	if s.members && s.load.rate > 0 {
+	if s.replicated && s.load.rate > 0 {
 		t, err := startFloorGroup(dir, "floor", s.mode)
 		return []*target{t}, err
 	}
@@ -201,7 +201,7 @@ func (s *scenario) startFloors(dir string) ([]*target, error) {
 		return []*target{one}, err
 	}
 	var whole *target
-	if s.members {
+	if s.replicated {
 		whole, err = startFloorGroup(dir, "floor-3", s.mode, "--messages")
 	} else {
 		whole, err = startFloor(dir, "floor-msg", s.mode, "--messages")
@@ -212,13 +212,13 @@ func (s *scenario) startFloors(dir string) ([]*target, error) {
 	return []*target{one, whole}, nil
 }
 
-// primed is how many messages of 1 KB a server stores before it is measured: the first file of a new log is made in a
-// hurry, unlike all later ones.
+// primed is how many 1 KB messages a server stores before it is measured, because the first segment of a new log is
+// not prepared in advance like later ones.
 const primed = 160 << 10
 
-// prepare makes the topic and, for pulls, a backlog of about n messages in each queue.
+// prepare creates the topic and, for pulls, a backlog of about n messages per queue.
 func (s *scenario) prepare(t *target, n uint64) error {
-	if strings.HasPrefix(t.name, "floor") { // it makes its files as it goes on, the first like the others
+	if strings.HasPrefix(t.name, "floor") { // a floor prepares all its files alike
 		return nil
 	}
 	if err := createTopic(t.addr, topic, queues); err != nil {

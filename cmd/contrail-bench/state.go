@@ -18,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// state is what very many leases of pop and very many groups hold in memory, and what a restart with them is like.
+// state measures memory and restart time with large numbers of pop leases, groups and topics.
 type state struct {
 	binary, dir, conf string
 	leases, groups    int
@@ -30,7 +30,7 @@ type state struct {
 
 const (
 	leaseQueues  = 10
-	leasesQueue  = 10_000 // of one group in one queue, the broker's default limit
+	leasesQueue  = 10_000 // the broker's default limit per group and queue
 	leaseTopic   = "Leased"
 	leaseHidden  = "3600000" // ms
 	stateCallers = 32
@@ -40,18 +40,18 @@ const (
 func stateCommand() *cobra.Command {
 	var s state
 	c := &cobra.Command{Use: "state",
-		Short: "One node, fdatasync: memory and restart with very many leases of pop, and with very many consumer groups",
+		Short: "Measure memory and restart time with many pop leases, consumer groups or topics on one node",
 		Args:  cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			s.out = cmd.OutOrStdout()
 			return s.run()
 		}}
-	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().IntVar(&s.leases, "leases", 1_000_000, "of pop, out at one time; a group has 100 000 of them")
-	c.Flags().IntVar(&s.groups, "groups", 100_000, "with settings and a place in one queue each")
-	c.Flags().IntVar(&s.topics, "topics", 0, "with messages in each queue")
-	c.Flags().IntVar(&s.queues, "queues", 8, "of each topic")
-	c.Flags().IntVar(&s.messages, "messages", 1, "of 1 KB in each of these queues")
-	c.Flags().IntVar(&s.readers, "readers", 1000, "consumer groups that read a topic each")
+	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().IntVar(&s.leases, "leases", 1_000_000, "number of open pop leases, in multiples of 100,000")
+	c.Flags().IntVar(&s.groups, "groups", 100_000, "number of consumer groups, each with settings and one offset")
+	c.Flags().IntVar(&s.topics, "topics", 0, "number of topics with messages in every queue")
+	c.Flags().IntVar(&s.queues, "queues", 8, "queues per topic")
+	c.Flags().IntVar(&s.messages, "messages", 1, "1 KB messages per queue")
+	c.Flags().IntVar(&s.readers, "readers", 1000, "number of consumer groups that each read one topic")
 	return c
 }
 
@@ -80,7 +80,7 @@ func (s *state) run() (err error) {
 			return err
 		}
 	}
-	for _, step := range []func() error{s.busy, s.lease, s.found} {
+	for _, step := range []func() error{s.createTopics, s.lease, s.createGroups} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -88,13 +88,13 @@ func (s *state) run() (err error) {
 	return nil
 }
 
-// lease has groups pop all messages of a topic without an ack.
+// lease pops all messages of a topic in several groups, without acknowledging them.
 func (s *state) lease() error {
 	if s.leases == 0 {
 		return nil
 	}
 	if s.leases%(leaseQueues*leasesQueue) != 0 {
-		return fmt.Errorf("--leases %d: multiples of %d, which a group has, are possible", s.leases,
+		return fmt.Errorf("invalid --leases %d: must be a multiple of %d, the number per group", s.leases,
 			leaseQueues*leasesQueue)
 	}
 	if err := s.fill(leaseQueues * leasesQueue); err != nil {
@@ -109,17 +109,17 @@ func (s *state) lease() error {
 	if err != nil {
 		return err
 	}
-	if err := s.told("leases of pop", out, before, time.Since(began)); err != nil {
+	if err := s.report("pop leases", out, before, time.Since(began)); err != nil {
 		return err
 	}
 	again, err := s.popEach(s.leases)
 	if err == nil && again > 0 {
-		err = fmt.Errorf("%d messages came again after a kill while they were leased", again)
+		err = fmt.Errorf("%d leased messages were redelivered after a kill", again)
 	}
 	return err
 }
 
-// popEach pops for each group until nothing comes.
+// popEach pops for each group until no more messages are returned.
 func (s *state) popEach(most int) (int, error) {
 	var out atomic.Int64
 	groups := (most + leaseQueues*leasesQueue - 1) / (leaseQueues * leasesQueue)
@@ -175,8 +175,8 @@ func sendOne(c *rpc.Client, topic string, queue int, body []byte) error {
 	return err
 }
 
-// found makes groups, each with settings and a place in a queue.
-func (s *state) found() error {
+// createGroups creates groups, each with settings and one offset.
+func (s *state) createGroups() error {
 	before, err := read(s.node.pid)
 	if err != nil {
 		return err
@@ -197,10 +197,10 @@ func (s *state) found() error {
 	}); err != nil {
 		return err
 	}
-	return s.told("groups", s.groups, before, time.Since(began))
+	return s.report("groups", s.groups, before, time.Since(began))
 }
 
-// each calls f for 0 to n-1 over some connections.
+// each calls f for 0 to n-1, concurrently on several connections.
 func (s *state) each(n int, f func(c *rpc.Client, i int) error) error {
 	var wg sync.WaitGroup
 	var next atomic.Int64
@@ -224,13 +224,13 @@ func (s *state) each(n int, f func(c *rpc.Client, i int) error) error {
 	return errors.Join(errs...)
 }
 
-// told prints what n of something made of the node, kills it, and prints how it comes back.
-func (s *state) told(what string, n int, before usage, took time.Duration) error {
+// report prints the cost of n objects, then kills the node several times and prints its recovery time.
+func (s *state) report(what string, n int, before usage, took time.Duration) error {
 	after, err := read(s.node.pid)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "%d %s: made in %s, %.1f us of CPU each; %d MiB of memory, %d before, %d bytes each\n", n, what,
+	fmt.Fprintf(s.out, "%d %s: created in %s, %.1f us of CPU each; %d MiB of memory, %d before, %d bytes each\n", n, what,
 		took.Round(time.Millisecond),
 		float64((after.cpu-before.cpu).Microseconds())/float64(max(1, n)), after.rss>>20, before.rss>>20,
 		(after.rss-before.rss)/int64(max(1, n)))

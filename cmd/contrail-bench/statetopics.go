@@ -16,8 +16,8 @@ import (
 
 const topicScrapes = 5
 
-// busy makes topics with messages in each queue, each read by a consumer group of its own.
-func (s *state) busy() error {
+// createTopics creates topics with messages in every queue. Each reader group pulls one of them.
+func (s *state) createTopics() error {
 	if s.topics == 0 {
 		return nil
 	}
@@ -53,17 +53,17 @@ func (s *state) busy() error {
 	if err != nil {
 		return err
 	}
-	err = s.scraped()
+	err = s.scrape()
 	if err != nil {
 		return err
 	}
-	return s.told(fmt.Sprintf("topics of %d queues", s.queues), s.topics, before, time.Since(began))
+	return s.report(fmt.Sprintf("topics of %d queues", s.queues), s.topics, before, time.Since(began))
 }
 
 func busyTopic(i int) string { return fmt.Sprintf("a-topic-of-a-service-%06d", i) }
 
-// scraped prints how large a scrape is and how long it takes.
-func (s *state) scraped() error {
+// scrape prints the size and duration of a scrape of /metrics.
+func (s *state) scrape() error {
 	console, err := consoleOf(s.conf)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (s *state) scraped() error {
 		size, err = io.Copy(io.Discard, answer.Body)
 		answer.Body.Close()
 		if err == nil && answer.StatusCode != http.StatusOK {
-			err = fmt.Errorf("/metrics answers %s", answer.Status)
+			err = fmt.Errorf("/metrics returned %s", answer.Status)
 		}
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (s *state) scraped() error {
 	return nil
 }
 
-// withConsole has a node serve metrics also without a trail.
+// withConsole adds the console role, so that a node without a trail serves metrics.
 func withConsole(conf string) error {
 	b, err := os.ReadFile(conf)
 	if err != nil {

@@ -17,21 +17,21 @@ import (
 	"github.com/contrailmq/contrail/broker/base/child"
 )
 
-// target is a server under load.
+// A target is a server under load.
 type target struct {
 	name string
 	addr string
 	pid  int
 	stop func()
 
-	others []int // processes whose CPU counts, too
+	others []int // other processes whose CPU time counts
 
-	keepsNothing bool // it knows no clients
+	keepsNothing bool // a floor that does not track clients
 
-	consumed [queues]atomic.Int64 // offsets of the bench's own consumer
+	consumed [queues]atomic.Int64 // offsets of the benchmark's consumer
 }
 
-// mode is when a server acknowledges.
+// A mode selects when a server acknowledges.
 type mode string
 
 const (
@@ -39,14 +39,14 @@ const (
 	synced    mode = "fdatasync"
 )
 
-var givenOut sync.Map // addresses
+var usedAddrs sync.Map // addresses that freeAddr has returned
 
-// freeAddr is a port of which the kernel makes no outgoing connection's, or it might be taken before a server listens
-// there.
+// freeAddr returns a free loopback address. Its port is below the ephemeral range, so that an outgoing connection
+// cannot take it before the server listens.
 func freeAddr() (string, error) {
 	for range 100 {
 		addr := fmt.Sprintf("127.0.0.1:%d", 12_000+rand.IntN(18_000))
-		if _, taken := givenOut.LoadOrStore(addr, true); taken {
+		if _, taken := usedAddrs.LoadOrStore(addr, true); taken {
 			continue
 		}
 		if l, err := net.Listen("tcp", addr); err == nil {
@@ -56,10 +56,10 @@ func freeAddr() (string, error) {
 	return "", errors.New("no free port from 12000 to 30000")
 }
 
-// waitFor dials until somebody accepts.
-func waitFor(addr string, patience time.Duration) error {
+// waitFor waits until addr accepts connections.
+func waitFor(addr string, timeout time.Duration) error {
 	var err error
-	for end := time.Now().Add(patience); time.Now().Before(end); {
+	for end := time.Now().Add(timeout); time.Now().Before(end); {
 		var c net.Conn
 		c, err = net.Dial("tcp", addr)
 		if err == nil {
@@ -67,7 +67,7 @@ func waitFor(addr string, patience time.Duration) error {
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
-	return fmt.Errorf("nobody listens at %s after %s: %w", addr, patience, err)
+	return fmt.Errorf("nothing is listening on %s after %s: %w", addr, timeout, err)
 }
 
 // spawn starts a server as a child; its log goes to a file in dir.
@@ -140,7 +140,7 @@ func startFloorGroup(dir, name string, m mode, more ...string) (*target, error) 
 	return t, nil
 }
 
-// startContrail runs the given binary as a single node without console; trail is its --trail setting.
+// startContrail runs a single node. trail is its trail.engine setting.
 func startContrail(binary, dir, name string, m mode, trail string) (*target, error) {
 	conf, addr, err := writeConfig(dir, name, m, trail)
 	if err != nil {
@@ -149,7 +149,7 @@ func startContrail(binary, dir, name string, m mode, trail string) (*target, err
 	return spawn(name, dir, addr, binary, "serve", "--config", conf)
 }
 
-// rolesWith are what a node does that is loaded.
+// rolesWith returns a node's roles. It has a console only if it has a trail.
 func rolesWith(trail string) string {
 	if trail == "off" {
 		return "[namesrv, broker]"

@@ -20,7 +20,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-// timers is scenario 7: what scheduled messages cost, how late they come, and what a storm and a restart are like.
+// timers measures the cost and lateness of scheduled messages, a burst of them, and a restart (scenario 7).
 type timers struct {
 	binary, dir    string
 	window         time.Duration
@@ -39,23 +39,23 @@ type timers struct {
 func timersCommand() *cobra.Command {
 	var s timers
 	c := &cobra.Command{Use: "timers",
-		Short: "Scenario 7, one node, fdatasync, 1 KB: scheduled messages beside normal ones, a storm, lateness, cancels that race, kill -9 with all that waits",
+		Short: "Measure scheduled messages on one node: cost, lateness, bursts, cancellation and recovery (scenario 7)",
 		Args:  cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			s.out = cmd.OutOrStdout()
 			return s.run()
 		}}
-	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "the program to measure")
+	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "path of the contrail program")
 	c.Flags().DurationVar(&s.window, "window", 5*time.Second, "how long to send in each window")
-	c.Flags().IntVar(&s.rounds, "pairs", 3, "windows of normal and of scheduled messages, in turn")
+	c.Flags().IntVar(&s.rounds, "pairs", 3, "number of windows each for normal and scheduled messages")
 	c.Flags().DurationVar(&s.accurate, "lateness-for", 20*time.Second,
 		"how long to send messages with random due times")
-	c.Flags().IntVar(&s.rate, "lateness-rate", 1000, "a second")
+	c.Flags().IntVar(&s.rate, "lateness-rate", 1000, "messages per second while measuring lateness")
 	c.Flags().IntVar(&s.cancelled, "cancels", 0,
-		"about how many messages to send of which half are cancelled, half of those within a second of their due time; 0: none")
-	c.Flags().Int64Var(&s.stormOf, "storm", 1_000_000, "how many to send that are due in one ms")
+		"approximate number of messages for the cancellation test, in which half are canceled; 0 skips it")
+	c.Flags().Int64Var(&s.stormOf, "storm", 1_000_000, "number of messages that are due in the same millisecond")
 	c.Flags().Int64Var(&s.pending, "pending", 0,
-		"how many shall wait before the node is killed; 10 million are about 13 GB of log")
-	c.Flags().Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before, as of run")
+		"number of pending messages before the node is killed; 10 million need about 13 GB")
+	c.Flags().Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch first (see run --touch)")
 	return c
 }
 
@@ -96,7 +96,8 @@ func (s *timers) run() error {
 	return nil
 }
 
-// sent is one window of a load: how many were acknowledged, and the node's CPU for each.
+// sent runs a load for one window. It returns the acknowledged messages, and the node's CPU time per message and
+// memory.
 func (s *timers) sent(l load) (n uint64, micros float64, rss int64, err error) {
 	stop := make(chan struct{})
 	time.AfterFunc(s.window, func() { close(stop) })
@@ -116,7 +117,7 @@ func (s *timers) sentUntil(l load, stop chan struct{}) (n uint64, micros float64
 	}
 	after, err := read(s.node.pid)
 	if err != nil || r.messages == 0 {
-		return 0, 0, 0, fmt.Errorf("%d messages were taken: %s: %w", r.messages, r.refusal, err)
+		return 0, 0, 0, fmt.Errorf("%d messages were accepted: %s: %w", r.messages, r.refusal, err)
 	}
 	return r.messages, float64((after.cpu - before.cpu).Microseconds()) / float64(r.messages), after.rss, nil
 }
@@ -130,7 +131,7 @@ func (s *timers) accept() error {
 	scheduled.due = func() int64 {
 		return time.Now().Add(time.Hour + rand.N(year-2*time.Hour)).UnixMilli()
 	}
-	if _, _, _, err := s.sent(normal); err != nil { // a warm one
+	if _, _, _, err := s.sent(normal); err != nil { // warm up
 		return err
 	}
 	var ratios, costs []float64
@@ -147,12 +148,12 @@ func (s *timers) accept() error {
 		}
 		total, rss, ratios, costs = total+n, r, append(ratios, b/a), append(costs, b)
 	}
-	fmt.Fprintf(s.out, "accept: %.2f us a scheduled message, %s times a normal one   must: 1.5; %d wait, %d MiB of memory\n",
+	fmt.Fprintf(s.out, "accept: %.2f us per scheduled message, %s times a normal one (goal: 1.5); %d pending, %d MiB of memory\n",
 		median(costs), spread(ratios), total, rss>>20)
 	return nil
 }
 
-// waiting asks for counts.
+// waiting returns the node's counts of scheduled messages.
 func (s *timers) waiting(c *rpc.Client) (l inspect.ScheduledList, err error) {
 	f, err := c.Do(wire.Scheduled, []rpc.Field{{Name: "limit", Value: "0"}}, nil)
 	if err == nil && f.Code != 0 {
@@ -164,7 +165,7 @@ func (s *timers) waiting(c *rpc.Client) (l inspect.ScheduledList, err error) {
 	return l, err
 }
 
-// lateness sends at a steady rate, due within five seconds, and reads when each was stored again.
+// lateness sends messages that are due within five seconds at a steady rate, and measures how late each was delivered.
 func (s *timers) lateness() error {
 	l := load{topic: "Late", queues: queues, conns: 4, rate: s.rate, size: 1024}
 	l.due = func() int64 { return time.Now().Add(100*time.Millisecond + rand.N(5*time.Second)).UnixMilli() }
@@ -178,7 +179,7 @@ func (s *timers) lateness() error {
 	}
 	time.Sleep(6 * time.Second)
 	var late []time.Duration
-	atOnce := 0 // what a stall made due before it was taken did not wait
+	atOnce := 0 // messages that a stall made due before they were stored
 	for q := range queues {
 		if err := s.each("Late", q, func(v message.View) {
 			if due, ok := timer.ParseDue(message.Property(v.Properties(), message.PropTimerOutMillis)); ok {
@@ -192,7 +193,7 @@ func (s *timers) lateness() error {
 	}
 	slices.Sort(late)
 	early, _ := slices.BinarySearch(late, 0)
-	fmt.Fprintf(s.out, "lateness at %d/s: p50 %s, p99 %s, max %s, early %d; %d sent, %d came, %d of them due already when they were taken   must: 5 ms, 50 ms, early 0\n",
+	fmt.Fprintf(s.out, "lateness at %d/s: p50 %s, p99 %s, max %s, early %d; %d sent, %d delivered, %d of them already due on arrival (goals: 5 ms, 50 ms, early 0)\n",
 		s.rate, quantileOf(late, 0.5), quantileOf(late, 0.99), quantileOf(late, 1), early, r.messages, len(late)+atOnce,
 		atOnce)
 	return nil
@@ -229,10 +230,10 @@ func (s *timers) each(topic string, queue int, f func(message.View)) error {
 	}
 }
 
-// stormSend is how long a storm is sent at most; it is due two seconds later.
+// stormSend limits the time for sending a storm. Its messages are due two seconds later.
 const stormSend = 40 * time.Second
 
-// storm sends what is all due in one ms, and watches it being delivered.
+// storm sends messages that are all due in the same millisecond, and measures their delivery.
 func (s *timers) storm() error {
 	at := time.Now().Add(stormSend + 2*time.Second).UnixMilli()
 	l := produceLoad(4, 64, 1024)
@@ -274,7 +275,7 @@ func (s *timers) storm() error {
 		if now.Fired-was.Fired >= int64(n) {
 			after, failed := read(s.node.pid)
 			took := time.Since(time.UnixMilli(at))
-			fmt.Fprintf(s.out, "storm: %d due in one ms were delivered within %s, %.0f/s, %.2f us each, %.2f times the bodies written   must: 100000/s, 3.1 times\n",
+			fmt.Fprintf(s.out, "storm: %d due in one ms were delivered within %s, %.0f/s, %.2f us each, write amplification %.2f (goals: 100000/s, 3.1)\n",
 				n, took.Round(time.Millisecond), float64(n)/took.Seconds(),
 				float64((after.cpu-before.cpu).Microseconds())/float64(n),
 				float64(writtenBy(s.node.pid)-written)/float64(int64(n)*int64(l.size)))
@@ -287,8 +288,8 @@ func (s *timers) storm() error {
 	return err
 }
 
-// restart kills the node with all that waits, and sees how long it takes until it takes a message again, and whether
-// all wait still.
+// restart kills the node, measures how long it takes to accept a message again, and prints the pending count before
+// and after.
 func (s *timers) restart() error {
 	c := rpc.Client{Addr: s.node.addr, Timeout: 10 * time.Second}
 	was, err := s.waiting(&c)
@@ -313,7 +314,7 @@ func (s *timers) restart() error {
 		return err
 	}
 	u, err := read(s.node.pid)
-	fmt.Fprintf(s.out, "kill -9 with %d that wait: ready after %s, %d wait, %d MiB of memory   must: 5 s\n",
+	fmt.Fprintf(s.out, "kill -9 with %d pending: ready after %s, %d pending, %d MiB of memory (goal: 5 s)\n",
 		was.Pending, ready.Round(time.Millisecond), now.Pending, u.rss>>20)
 	return err
 }

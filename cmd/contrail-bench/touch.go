@@ -6,10 +6,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// touchMemory writes to n bytes of fresh memory, page by page, and gives them back. A virtual machine whose host takes
-// unused memory away pays for each page that is used for the first time (17 µs were measured, a third of a 1 KB
-// message's page), so that the page cache's growth, not the broker, is what a window measures. Touched before a window,
-// pages are the machine's own again, for everybody alike.
+// touchMemory writes to n bytes of new memory and frees them. If a virtual machine's host reclaims unused memory, the
+// first use of each page is expensive (17 µs was measured, and a 1 KB message uses a third of a page). A window would
+// then measure the growth of the page cache instead of the broker. Touching the memory first removes that cost for all
+// targets.
 func touchMemory(n int64) error {
 	const chunk = 256 << 20
 	var held [][]byte

@@ -22,7 +22,8 @@ import (
 
 const withTrail = "with trail" // a target's name
 
-// trailRun is scenario 10: the same load, every message produced and consumed once, without and with the trail.
+// trailRun measures the same load with and without the trail. Every message is produced and consumed once (scenario
+// 10).
 type trailRun struct {
 	settings
 	rates     []int
@@ -35,37 +36,37 @@ type trailRun struct {
 func trailCommand() *cobra.Command {
 	var s trailRun
 	c := &cobra.Command{
-		Use: "trail", Short: "Scenario 10: what the trail costs the broker, and whether it is complete",
+		Use: "trail", Short: "Measure the cost of the trail and check that it is complete (scenario 10)",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return s.run(cmd.OutOrStdout()) },
 	}
-	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().StringVar(&s.before, "before", "", "another version of it to compare with, with a trail")
-	c.Flags().IntVar(&s.pairs, "pairs", 5, "windows without and with the trail, in turn")
-	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "unmeasured stretch before each window")
-	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "measured stretch")
+	c.Flags().StringVar(&s.contrail, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().StringVar(&s.before, "before", "", "another contrail program to compare with, with the trail on")
+	c.Flags().IntVar(&s.pairs, "pairs", 5, "number of windows each with and without the trail")
+	c.Flags().DurationVar(&s.warm, "warm", 3*time.Second, "warm-up time before each window")
+	c.Flags().DurationVar(&s.window, "window", 10*time.Second, "length of a window")
 	c.Flags().IntSliceVar(&s.rates, "rate", []int{2_000, 8_000, 20_000},
-		"messages per second; several are measured one after the other. 0: as many as go")
+		"rates to measure, in messages per second; 0 means as fast as possible")
 	c.Flags().IntVar(&s.members, "members", 1,
-		"of the broker group: 1, or 3, which wants more than two cores: three brokers with a trail run beside three without")
-	c.Flags().Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each window, as of run")
+		"replicas in the broker group: 1 or 3; 3 runs six brokers and needs more than two cores")
+	c.Flags().Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each window (see run --touch)")
 	c.Flags().Float64Var(&s.busy, "busy", 0,
-		"also measure without the trail beside a process that takes this share of a core, and does nothing")
+		"also measure without the trail while another process uses this share of a core")
 	c.Flags().BoolVar(&s.elsewhere, "elsewhere", false,
-		"also measure with a trail whose ClickHouse is not on this machine: its rows are sent and dropped")
+		"also measure with a simulated remote ClickHouse that discards the rows")
 	return c
 }
 
 func (s *trailRun) run(out io.Writer) error {
-	if s.members != 1 && s.members != founders {
-		return fmt.Errorf("--members %d; 1 and %d are possible", s.members, founders)
+	if s.members != 1 && s.members != initialNodes {
+		return fmt.Errorf("invalid --members %d: must be 1 or %d", s.members, initialNodes)
 	}
 	dir, err := os.MkdirTemp(".", "bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	r := &row{Scenario: "10", Text: fmt.Sprintf("%d members, produced and consumed once, fdatasync, 1 KB", s.members)}
+	r := &row{Scenario: "10", Text: fmt.Sprintf("%d replicas, produced and consumed once, fdatasync, 1 KB", s.members)}
 	engines := map[string]string{withTrail: "embedded", "without": "off"}
 	r.order = []string{withTrail, "without"}
 	if s.before != "" {
@@ -73,11 +74,11 @@ func (s *trailRun) run(out io.Writer) error {
 		engines["before"], r.order = "embedded", append(r.order, "before")
 	}
 	if s.busy > 0 {
-		r.Text += fmt.Sprintf("; busy: without, beside a process that takes %g of a core", s.busy)
+		r.Text += fmt.Sprintf("; busy: no trail, while another process uses %g of a core", s.busy)
 		engines["busy"], r.order = "off", append(r.order, "busy")
 	}
 	if s.elsewhere {
-		address, stop, err := elsewhere(filepath.Join(dir, "with-trail", "node1", "trail", "run", "engine.sock"))
+		address, stop, err := remoteStore(filepath.Join(dir, "with-trail", "node1", "trail", "run", "engine.sock"))
 		if err != nil {
 			return err
 		}
@@ -98,7 +99,7 @@ func (s *trailRun) run(out io.Writer) error {
 		}
 		defer t.stop()
 		t.name = name
-		if name == withTrail { // elsewhere needs it, too
+		if name == withTrail { // the remote store needs it too
 			e, err = engineOf(filepath.Join(dir, "with-trail", "node1"))
 			if err != nil {
 				return err
@@ -123,7 +124,7 @@ func (s *trailRun) run(out io.Writer) error {
 		costs = append(costs, c)
 	}
 	if s.elsewhere {
-		fmt.Fprintf(out, "%d MB of rows went elsewhere\n", dropped.Load()/1e6)
+		fmt.Fprintf(out, "%d MB of rows were sent to the remote store\n", dropped.Load()/1e6)
 	}
 	printCosts(out, costs)
 	return nil
@@ -132,13 +133,13 @@ func (s *trailRun) run(out io.Writer) error {
 // trailCost is what the embedded engine costs at one rate.
 type trailCost struct {
 	rate   int
-	engine float64   // CPU for each message, µs; 0: the kernel does not tell
-	merged int64     // messages merged at this rate, also earlier ones, in percent of those consumed
+	engine float64   // CPU per message in µs; 0 if unknown
+	merged int64     // messages merged during this rate's windows, as a percentage of those consumed
 	p99    []float64 // with a trail / without, by pair
 }
 
 func printCosts(out io.Writer, costs []trailCost) {
-	fmt.Fprintf(out, "\n%10s %28s %8s %28s\n", "messages/s", "engine's CPU a message, us", "merged",
+	fmt.Fprintf(out, "\n%10s %28s %8s %28s\n", "messages/s", "engine CPU per message, us", "merged",
 		"p99 with / without a trail")
 	for _, c := range costs {
 		fmt.Fprintf(out, "%10d %28.1f %7d%% %28s%s\n", c.rate, c.engine, c.merged, spread(c.p99),
@@ -146,7 +147,7 @@ func printCosts(out io.Writer, costs []trailCost) {
 	}
 	if slices.ContainsFunc(costs, func(c trailCost) bool { return c.merged < 50 }) {
 		fmt.Fprintln(out, "The engine merges 24 blocks at a time. Where few messages were merged, its CPU is too low:",
-			"give more --pairs.")
+			"increase --pairs.")
 	}
 }
 
@@ -179,7 +180,7 @@ func (s *trailRun) at(out io.Writer, rate int, targets []*target, r *row, e *eng
 	settled(targets[0].pid)
 	c := trailCost{rate: rate, p99: ratios(one.Windows[withTrail], one.Windows["without"], p99)}
 	consumed := int64(max(followed.Load()-messages, 1))
-	if took := childrenCPU(targets[0].pid) - before; before > 0 && took > 0 { // else it was started anew
+	if took := childrenCPU(targets[0].pid) - before; before > 0 && took > 0 { // otherwise the engine restarted
 		c.engine = float64(took.Microseconds()) / float64(consumed)
 	}
 	merged, err := e.merged()
@@ -187,13 +188,13 @@ func (s *trailRun) at(out io.Writer, rate int, targets []*target, r *row, e *eng
 	return c, err
 }
 
-// Times of settled.
+// The engine is settled if it is nearly idle for settledFor. settled waits at most settledMost.
 const (
 	settledFor  = 2 * time.Second
 	settledMost = time.Minute
 )
 
-// settled waits until the engine has merged what it will merge of the rows that it has.
+// settled waits until the engine has finished merging.
 func settled(pid int) {
 	for end := time.Now().Add(settledMost); time.Now().Before(end); {
 		before := childrenCPU(pid)
@@ -204,7 +205,7 @@ func settled(pid int) {
 	}
 }
 
-// measure lets the targets take turns.
+// measure measures the targets in turn.
 func (s *trailRun) measure(rate int, targets []*target, r *row) error {
 	sc := scenario{load: openLoad(rate), follow: true}
 	if rate == 0 {
@@ -220,7 +221,7 @@ func (s *trailRun) measure(rate int, targets []*target, r *row) error {
 			if t.name == "busy" {
 				share = s.busy
 			}
-			w, err := beside(share, func() (window, error) { return sc.measure(t, s.warm, s.window) })
+			w, err := withBusyProcess(share, func() (window, error) { return sc.measure(t, s.warm, s.window) })
 			if err != nil {
 				return err
 			}
@@ -230,7 +231,7 @@ func (s *trailRun) measure(rate int, targets []*target, r *row) error {
 	return nil
 }
 
-// target is a broker group with dir to itself; its first node, or the only one, has the data folder node1.
+// target starts a broker group in dir. Its first node has the data directory node1.
 func (s *trailRun) target(program, dir, trail string) (*target, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
@@ -241,11 +242,10 @@ func (s *trailRun) target(program, dir, trail string) (*target, error) {
 	return clusterTarget(program, dir, synced, trail)
 }
 
-// engine answers queries for one number.
+// An engine runs queries that return one number.
 type engine struct{ http.Client }
 
-// engineOf waits until the engine of the node with the data folder dir answers: on a new machine its library is fetched
-// first.
+// engineOf waits until the engine of the node in dir responds. On a new machine, its library is downloaded first.
 func engineOf(dir string) (*engine, error) {
 	socket := filepath.Join(dir, "trail", "run", "engine-ro.sock")
 	e := &engine{http.Client{Timeout: 10 * time.Second,
@@ -253,16 +253,16 @@ func engineOf(dir string) (*engine, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 		}}}}
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		if _, err := e.ask("SELECT 1"); err == nil || time.Since(began) > 3*time.Minute {
+		if _, err := e.query("SELECT 1"); err == nil || time.Since(began) > 3*time.Minute {
 			return e, err
 		}
 	}
 }
 
-// awaitTables waits until the trail's tables are made, which takes the engine a second of CPU once.
+// awaitTables waits until the trail's tables exist. Creating them costs the engine a second of CPU time.
 func (e *engine) awaitTables() error {
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		_, err := e.ask("SELECT count() FROM contrail.messages")
+		_, err := e.query("SELECT count() FROM contrail.messages")
 		if err == nil || time.Since(began) > time.Minute {
 			return err
 		}
@@ -271,11 +271,11 @@ func (e *engine) awaitTables() error {
 
 // merged counts the messages that were merged at least once.
 func (e *engine) merged() (int64, error) {
-	return e.ask("SELECT sum(rows) FROM system.parts WHERE active AND level > 0 AND database = 'contrail' AND " +
+	return e.query("SELECT sum(rows) FROM system.parts WHERE active AND level > 0 AND database = 'contrail' AND " +
 		"table = 'messages'")
 }
 
-func (e *engine) ask(query string) (int64, error) {
+func (e *engine) query(query string) (int64, error) {
 	a, err := e.Post("http://engine/", "text/plain", strings.NewReader(query))
 	if err != nil {
 		return 0, err
@@ -291,16 +291,16 @@ func (e *engine) ask(query string) (int64, error) {
 	return strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
 }
 
-// completeness compares what the broker stored with what the trail holds, when it has caught up.
+// completeness waits for the trail to catch up, and prints its counts next to the number of consumed messages.
 func completeness(out io.Writer, e *engine) error {
 	stored := int64(followed.Load())
 	began := time.Now()
 	for {
-		found, err := e.ask("SELECT count() FROM contrail.messages WHERE topic = '" + topic + "'")
+		found, err := e.query("SELECT count() FROM contrail.messages WHERE topic = '" + topic + "'")
 		if err == nil && found >= stored {
-			delivered, _ := e.ask(
+			delivered, _ := e.query(
 				"SELECT sum(messages) FROM contrail.deliveries WHERE piece = 0 AND topic = '" + topic + "'")
-			bytes, _ := e.ask("SELECT sum(bytes_on_disk) FROM system.parts WHERE active AND database = 'contrail'")
+			bytes, _ := e.query("SELECT sum(bytes_on_disk) FROM system.parts WHERE active AND database = 'contrail'")
 			return json.NewEncoder(out).Encode(map[string]any{
 				"consumedByTheBench": stored, "messagesInTrail": found, "deliveredInTrail": delivered,
 				"bytesOnDiskForEach": bytes / max(found, 1),
@@ -314,10 +314,10 @@ func completeness(out io.Writer, e *engine) error {
 	}
 }
 
-// followed counts the messages consumed from the target whose trail is kept, over all windows.
+// followed counts the messages consumed from the target with the trail, over all windows.
 var followed atomic.Uint64
 
-// follow consumes a topic's queues from where they end, with long polls and offset commits, until stop is closed.
+// follow consumes one queue with long polls and offset commits until stop is closed.
 func follow(t *target, q int, stop chan struct{}) error {
 	conn, err := net.Dial("tcp", t.addr)
 	if err != nil {
@@ -325,7 +325,7 @@ func follow(t *target, q int, stop chan struct{}) error {
 	}
 	defer conn.Close()
 	go func() { <-stop; conn.Close() }()
-	in := answers{conn: conn}
+	in := frameReader{conn: conn}
 	offset := t.consumed[q].Load()
 	var out []byte
 	for {
@@ -352,7 +352,7 @@ func follow(t *target, q int, stop chan struct{}) error {
 	}
 }
 
-// ended forgives the error of a connection that was closed because the window is over.
+// ended ignores the error of a connection that was closed at the end of the window.
 func ended(stop chan struct{}, err error) error {
 	select {
 	case <-stop:

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestARunThatEndsBeforeTheMergesSaysSo(t *testing.T) {
+func TestWarningAboutFewMerges(t *testing.T) {
 	for merged, want := range map[int64]bool{0: true, 66: false} {
 		var out strings.Builder
 		printCosts(&out, []trailCost{{rate: 20_000, engine: 3, merged: merged, p99: []float64{1}}})

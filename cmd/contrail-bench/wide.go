@@ -22,8 +22,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// wideRun plays what is around a node in a very large installation: hundreds of broker groups that register at one name
-// server, and thousands of clients that look at routes there and send their heartbeats to one broker.
+// wideRun simulates a very large installation. Hundreds of broker groups register with one name server, and thousands
+// of clients query routes and send heartbeats to one broker.
 type wideRun struct {
 	binary, dir             string
 	groups, topics, clients int
@@ -32,26 +32,26 @@ type wideRun struct {
 }
 
 const (
-	wideMembers = 3
-	wideTopic   = "wide"           // all broker groups have it
-	lookEvery   = 30 * time.Second // of RocketMQ's clients: routes and heartbeats
-	wideTopics  = 3                // that a client looks at
+	wideMembers   = 3
+	wideTopic     = "wide"           // all broker groups have it
+	routeInterval = 30 * time.Second // route and heartbeat interval of RocketMQ clients
+	wideTopics    = 3                // topics per client
 )
 
 func wideCommand() *cobra.Command {
 	var s wideRun
 	c := &cobra.Command{Use: "wide [routes|clients|trail ...]",
-		Short: "What is around a node in a very large installation: routes, clients, and a trail store with many broker groups",
+		Short: "Measure routes, clients and the trail store at the scale of a very large installation",
 		Args:  cobra.OnlyValidArgs, ValidArgs: []string{"routes", "clients", "trail"},
 		RunE: func(cmd *cobra.Command, steps []string) error {
 			s.out = cmd.OutOrStdout()
 			return s.run(steps)
 		}}
-	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "the program to measure")
-	c.Flags().IntVar(&s.groups, "groups", 300, "broker groups of three members")
-	c.Flags().IntVar(&s.topics, "topics", 1000, "topics of each broker group, one of them in all")
-	c.Flags().IntVar(&s.clients, "clients", 10_000, "clients, each with a connection")
-	c.Flags().DurationVar(&s.window, "window", 30*time.Second, "measured stretch of each step")
+	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "path of the contrail program")
+	c.Flags().IntVar(&s.groups, "groups", 300, "number of broker groups, each with three replicas")
+	c.Flags().IntVar(&s.topics, "topics", 1000, "topics per broker group, one of which all groups share")
+	c.Flags().IntVar(&s.clients, "clients", 10_000, "number of clients, each with its own connection")
+	c.Flags().DurationVar(&s.window, "window", 30*time.Second, "how long to measure each step")
 	return c
 }
 
@@ -76,7 +76,7 @@ func (s *wideRun) run(chosen []string) (err error) {
 	return nil
 }
 
-// watch prints what a server takes while nothing else changes.
+// watch prints a server's CPU and memory usage over one window.
 func (s *wideRun) watch(t *target, what string) error {
 	before, err := read(t.pid)
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *wideRun) watch(t *target, what string) error {
 	return nil
 }
 
-// ownTopics are those of one broker group.
+// ownTopics lists the topics of one broker group.
 type ownTopics []catalog.Topic
 
 func (o ownTopics) Topics() []catalog.Topic { return o }
@@ -135,9 +135,9 @@ func (s *wideRun) routes() error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "a name server with %d broker groups of %d members, %d topics each: all routes after %s\n",
+	fmt.Fprintf(s.out, "a name server with %d broker groups of %d replicas, %d topics each: all routes known after %s\n",
 		s.groups, wideMembers, s.topics, time.Since(began).Round(10*time.Millisecond))
-	err = s.watch(t, "with the members alone")
+	err = s.watch(t, "with only the brokers")
 	if err != nil {
 		return err
 	}
@@ -149,11 +149,11 @@ func (s *wideRun) routes() error {
 		topic, text string
 		rate        float64
 	}{
-		{topicOf(0, 1), "topics of one broker group", float64(s.clients*wideTopics) / lookEvery.Seconds()},
+		{topicOf(0, 1), "topics of one broker group", float64(s.clients*wideTopics) / routeInterval.Seconds()},
 		{wideTopic, fmt.Sprintf("a topic of all broker groups, %d KB each", size>>10),
-			float64(s.clients) / lookEvery.Seconds()},
+			float64(s.clients) / routeInterval.Seconds()},
 	} {
-		err := s.looked(t, share.topic, share.text, share.rate)
+		err := s.queryRoutes(t, share.topic, share.text, share.rate)
 		if err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func (s *wideRun) routes() error {
 
 func topicOf(group, n int) string { return fmt.Sprintf("topic-%04d-%04d", group, n) }
 
-// register begins all members.
+// register registers all replicas with the name server.
 func (s *wideRun) register(addr string) []*registrar.Registrar {
 	all := make([]*registrar.Registrar, s.groups*wideMembers)
 	var starting sync.WaitGroup
@@ -190,7 +190,7 @@ func (s *wideRun) register(addr string) []*registrar.Registrar {
 	return all
 }
 
-// routed waits until the topic of all broker groups has them all, and gives the size of its route.
+// routed waits until the route of the shared topic lists every replica, and returns its size.
 func (s *wideRun) routed(addr string) (size int, err error) {
 	c := rpc.Client{Addr: addr, Timeout: 10 * time.Second}
 	defer c.Close()
@@ -224,7 +224,7 @@ func routeOf(c *rpc.Client, topic string) (r namesrv.Route, size int, err error)
 	return r, len(f.Body), wire.Unmarshal(f.Body, &r)
 }
 
-// moved measures how long a change of the leader takes to be in the routes.
+// moved measures how long a leader change takes to appear in the routes.
 func (s *wideRun) moved(addr string, all []*registrar.Registrar) error {
 	c := rpc.Client{Addr: addr, Timeout: 10 * time.Second}
 	defer c.Close()
@@ -243,19 +243,19 @@ func (s *wideRun) moved(addr string, all []*registrar.Registrar) error {
 				break
 			}
 			if time.Since(began) > time.Minute {
-				return fmt.Errorf("a leader is in no route after a minute: %v", r.Brokers[0].Addrs)
+				return fmt.Errorf("the new leader is not in the route after a minute: %v", r.Brokers[0].Addrs)
 			}
 		}
 		took.add(time.Since(began))
 	}
-	fmt.Fprintf(s.out, "  another leader is in the routes after %s, at most %s\n",
+	fmt.Fprintf(s.out, "  a new leader is in the routes after %s (median), at most %s\n",
 		took.quantile(0.5).Round(time.Millisecond),
 		took.max.Round(time.Millisecond))
 	return nil
 }
 
-// looked has clients look at a route at a fixed rate in all.
-func (s *wideRun) looked(t *target, topic, text string, rate float64) error {
+// queryRoutes queries a route at a fixed total rate.
+func (s *wideRun) queryRoutes(t *target, topic, text string, rate float64) error {
 	const lanes = 16
 	var asked atomic.Int64
 	var asking sync.WaitGroup
@@ -282,14 +282,14 @@ func (s *wideRun) looked(t *target, topic, text string, rate float64) error {
 			}
 		})
 	}
-	err := s.watch(t, fmt.Sprintf("and %.0f looks a second at %s", rate, text))
+	err := s.watch(t, fmt.Sprintf("and %.0f queries/s for %s", rate, text))
 	close(stop)
 	asking.Wait()
 	s.answered(took)
 	return errors.Join(append(errs, err)...)
 }
 
-// heartbeats has clients of one consumer group each connected to one broker.
+// heartbeats measures one broker with many connected consumers.
 func (s *wideRun) heartbeats() error {
 	t, err := startContrail(s.binary, s.dir, "broker", synced, "off")
 	if err != nil {
@@ -301,8 +301,8 @@ func (s *wideRun) heartbeats() error {
 		return err
 	}
 	fmt.Fprintf(s.out, "a broker with %d clients, each with a connection and a heartbeat every %s\n", s.clients,
-		lookEvery)
-	err = s.watch(t, "without them")
+		routeInterval)
+	err = s.watch(t, "without clients")
 	if err != nil {
 		return err
 	}
@@ -317,8 +317,8 @@ func (s *wideRun) heartbeats() error {
 		})
 	}
 	begun.Wait()
-	fmt.Fprintf(s.out, "  all are known after %s\n", time.Since(began).Round(10*time.Millisecond))
-	err = s.watch(t, "with them")
+	fmt.Fprintf(s.out, "  all registered after %s\n", time.Since(began).Round(10*time.Millisecond))
+	err = s.watch(t, "with clients")
 	close(stop)
 	beating.Wait()
 	s.answered(took)
@@ -330,11 +330,11 @@ func (s *wideRun) answered(took []hist) {
 	for l := range took {
 		sum.merge(&took[l])
 	}
-	fmt.Fprintf(s.out, "    answered after %s (median), %s (p99)\n", sum.quantile(0.5).Round(10*time.Microsecond),
+	fmt.Fprintf(s.out, "    response time %s (median), %s (p99)\n", sum.quantile(0.5).Round(10*time.Microsecond),
 		sum.quantile(0.99).Round(10*time.Microsecond))
 }
 
-// beat sends the heartbeats of every lanes-th client, each client's at its own time.
+// beat sends the heartbeats of every lanes-th client, spread evenly over time.
 func (s *wideRun) beat(t *target, lane, lanes int, stop chan struct{}, took *hist, begun func()) error {
 	var mine []*rpc.Client
 	once := sync.OnceFunc(begun)
@@ -365,7 +365,7 @@ func (s *wideRun) beat(t *target, lane, lanes int, stop chan struct{}, took *his
 	}
 	once()
 	for began, n := time.Now(), 0; ; n++ {
-		due := began.Add(time.Duration(n+1) * lookEvery / time.Duration(len(mine)))
+		due := began.Add(time.Duration(n+1) * routeInterval / time.Duration(len(mine)))
 		select {
 		case <-stop:
 			return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
-// wideTrail is many broker groups that ship their logs into one store at once.
+// wideTrail simulates many broker groups that ship their logs to one store.
 type wideTrail struct {
 	node   *target
 	socket string
@@ -26,15 +26,16 @@ type wideTrail struct {
 }
 
 const (
-	wideSend      = 100 * time.Millisecond // each broker group stores a message so often
-	widePerStore  = 9                      // broker groups of a cluster, which share a connection pool
-	wideTrailWarm = 2 * time.Minute        // at most, until each has written two blocks: they grow with the first
+	wideSend      = 100 * time.Millisecond // interval between the messages of a broker group
+	widePerStore  = 9                      // broker groups that share a connection pool
+	wideTrailWarm = 2 * time.Minute        // longest wait for two blocks per group, because the first block differs
 )
 
-// wideTrails are numbers of broker groups of one cluster: the least, and more than nine nodes have with reason.
+// wideTrails lists the numbers of broker groups to measure: a small cluster, and more than nine nodes would reasonably
+// have.
 var wideTrails = []int{3, 30}
 
-// trail measures what a cluster's store takes.
+// trail measures the load on a cluster's trail store.
 func (s *wideRun) trail() error {
 	node, err := startContrail(s.binary, s.dir, "trail", synced, "embedded")
 	if err != nil {
@@ -103,7 +104,7 @@ func (w *wideTrail) run(s *wideRun, groups int) error {
 			return errors.New(st.LastError)
 		}
 	}
-	fmt.Fprintf(s.out, "  %4d broker groups: %5.1f blocks a second, %6.0f messages a second, %5.2f cores, the latest is %s behind\n",
+	fmt.Fprintf(s.out, "  %4d broker groups: %5.1f blocks/s, %6.0f messages/s, %5.2f cores, largest lag %s\n",
 		groups, float64(blocks)/took, float64(rows)/took, cpu.Seconds()/took, late.Round(100*time.Millisecond))
 	return nil
 }
@@ -115,7 +116,7 @@ func (w *wideTrail) shipped(_ time.Time, rows, _, _ int, err error) {
 	}
 }
 
-// send is one broker group's producers; the groups take turns.
+// send produces the messages of one broker group. The groups are staggered in time.
 func send(ctx context.Context, log *derivetest.Log, g, groups int) {
 	time.Sleep(wideSend * time.Duration(g) / time.Duration(groups))
 	tick := time.NewTicker(wideSend)

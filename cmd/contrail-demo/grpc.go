@@ -13,28 +13,28 @@ import (
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 )
 
-// The other half of the shop talks RocketMQ 5's gRPC. Customers send things back (topic returns, in order for each
-// customer; group refunds, which cannot pay some back). Vouchers are given for later (topic vouchers; group mailing),
-// and some are taken back before. Gifts (topic gifts; group gifts) are booked in transactions, some of which the broker
-// must ask about. Partners read all orders, which are sent by the other protocol.
+// The services in this file use RocketMQ 5's gRPC protocol. Topic returns is ordered per customer, and group refunds
+// always fails on some of its messages. Topic vouchers holds scheduled messages for group mailing, some of which are
+// recalled. Topic gifts is transactional, and the broker must check some of its transactions. Group partners reads the
+// orders that are sent over remoting.
 const (
 	returns, vouchers, gifts = "returns", "vouchers", "gifts"
 
-	startPatience = 60 * time.Second
+	startTimeout = 60 * time.Second
 )
 
-// newer is the services that use gRPC.
-type newer struct {
+// grpcServices runs the services that use gRPC.
+type grpcServices struct {
 	shop     *shop
 	endpoint string
 }
 
-func (n *newer) config(group string) *rmq5.Config {
+func (n *grpcServices) config(group string) *rmq5.Config {
 	return &rmq5.Config{Endpoint: n.endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
 }
 
-// open starts all services; each goes on until ctx ends.
-func (n *newer) open(ctx context.Context) error {
+// open starts all services. They run until ctx is done.
+func (n *grpcServices) open(ctx context.Context) error {
 	_ = os.Setenv(rmq5.CLIENT_LOG_LEVEL, "error")
 	rmq5.ResetLogger()
 	checker := &rmq5.TransactionChecker{Check: func(
@@ -53,21 +53,21 @@ func (n *newer) open(ctx context.Context) error {
 	for _, c := range []struct {
 		group, topic string
 		took         time.Duration
-		failsAt      int // one in so many can never be done; 0: none
+		failsAt      int // one message in this many always fails; 0 for none
 	}{{"refunds", returns, 30 * time.Millisecond, 25}, {"mailing", vouchers, 10 * time.Millisecond, 0},
 		{"gifts", gifts, 10 * time.Millisecond, 0}, {"partners", orders, time.Millisecond, 0}} {
 		if err := n.consumer(c.group, c.topic, c.took, c.failsAt); err != nil {
 			return err
 		}
 	}
-	for _, f := range []func(context.Context, rmq5.Producer, int) error{n.sendBack, n.give, n.book} {
-		go n.again(ctx, p, f)
+	for _, f := range []func(context.Context, rmq5.Producer, int) error{n.sendReturn, n.sendVoucher, n.sendGift} {
+		go n.repeat(ctx, p, f)
 	}
 	return nil
 }
 
-// again has one thing happen now and then.
-func (n *newer) again(ctx context.Context, p rmq5.Producer, f func(context.Context, rmq5.Producer, int) error) {
+// repeat calls f at random intervals until ctx is done.
+func (n *grpcServices) repeat(ctx context.Context, p rmq5.Producer, f func(context.Context, rmq5.Producer, int) error) {
 	for i := int(time.Now().Unix() % 1_000_000 * 10); ; i++ {
 		select {
 		case <-ctx.Done():
@@ -75,7 +75,7 @@ func (n *newer) again(ctx context.Context, p rmq5.Producer, f func(context.Conte
 		case <-time.After(time.Duration(500+rand.IntN(1500)) * time.Millisecond):
 		}
 		if err := f(ctx, p, i); err != nil && ctx.Err() == nil {
-			n.shop.complain("by gRPC", err)
+			n.shop.logFailure("gRPC send", err)
 		}
 	}
 }
@@ -88,8 +88,8 @@ func messageOf(topic, key string, body map[string]any) (*rmq5.Message, error) {
 	return m, err
 }
 
-// sendBack is a customer's return: those of one customer are in order.
-func (n *newer) sendBack(ctx context.Context, p rmq5.Producer, i int) error {
+// sendReturn sends a customer's return. The returns of one customer are ordered.
+func (n *grpcServices) sendReturn(ctx context.Context, p rmq5.Producer, i int) error {
 	customer := fmt.Sprintf("customer-%d", i%20)
 	m, err := messageOf(returns, fmt.Sprintf("return-%d", i), map[string]any{"return": i, "customer": customer})
 	if err == nil {
@@ -99,8 +99,8 @@ func (n *newer) sendBack(ctx context.Context, p rmq5.Producer, i int) error {
 	return err
 }
 
-// give is a voucher for later; one in four is taken back before.
-func (n *newer) give(ctx context.Context, p rmq5.Producer, i int) error {
+// sendVoucher schedules a voucher, and recalls one in four.
+func (n *grpcServices) sendVoucher(ctx context.Context, p rmq5.Producer, i int) error {
 	m, err := messageOf(vouchers, fmt.Sprintf("voucher-%d", i), map[string]any{"voucher": i})
 	if err != nil {
 		return err
@@ -113,8 +113,9 @@ func (n *newer) give(ctx context.Context, p rmq5.Producer, i int) error {
 	return err
 }
 
-// book is a gift in a transaction: most are committed, some rolled back, and some left to the broker's question.
-func (n *newer) book(ctx context.Context, p rmq5.Producer, i int) error {
+// sendGift sends a gift in a transaction. Most are committed, some are rolled back, and some are left for the broker
+// to check.
+func (n *grpcServices) sendGift(ctx context.Context, p rmq5.Producer, i int) error {
 	m, err := messageOf(gifts, fmt.Sprintf("gift-%d", i), map[string]any{"gift": i})
 	if err != nil {
 		return err
@@ -127,14 +128,14 @@ func (n *newer) book(ctx context.Context, p rmq5.Producer, i int) error {
 	switch i % 10 {
 	case 0:
 		return tx.RollBack()
-	case 1: // it forgets
+	case 1: // leave it open
 		return nil
 	}
 	return tx.Commit()
 }
 
-// consumer is a push consumer that takes its time and fails at some messages, again and again.
-func (n *newer) consumer(group, topic string, took time.Duration, failsAt int) error {
+// consumer starts a push consumer with a fixed processing time that always fails on some messages.
+func (n *grpcServices) consumer(group, topic string, took time.Duration, failsAt int) error {
 	c, err := rmq5.NewPushConsumer(n.config(group), rmq5.WithPushAwaitDuration(10*time.Second),
 		rmq5.WithPushConsumptionThreadCount(2),
 		rmq5.WithPushSubscriptionExpressions(map[string]*rmq5.FilterExpression{topic: rmq5.SUB_ALL}),
@@ -148,7 +149,7 @@ func (n *newer) consumer(group, topic string, took time.Duration, failsAt int) e
 	if err != nil {
 		return fmt.Errorf("gRPC consumer %s: %w", group, err)
 	}
-	for end := time.Now().Add(startPatience); ; time.Sleep(time.Second) { // orders are made by the other half
+	for end := time.Now().Add(startTimeout); ; time.Sleep(time.Second) { // the remoting producer creates topic orders
 		err = c.Start()
 		if err == nil {
 			n.shop.onStop(c.GracefulStop)

@@ -21,7 +21,7 @@ const (
 	points    = "points"
 )
 
-// number is what stands behind the last dash of an order's key; -1: nothing.
+// number returns the number after the last dash of a key, or -1.
 func number(key string) int {
 	n, err := strconv.Atoi(key[strings.LastIndexByte(key, '-')+1:])
 	if err != nil {
@@ -30,38 +30,38 @@ func number(key string) int {
 	return n
 }
 
-// remind has the customer of an order that is not paid be reminded, between ten and ninety seconds from now. Every
-// third one pays before: his reminder is cancelled.
+// remind schedules a reminder for an unpaid order, 10 to 90 seconds from now. Every third customer pays first, which
+// cancels the reminder.
 func (s *shop) remind(ctx context.Context, key string) {
 	due := time.Now().Add(10*time.Second + rand.N(80*time.Second)).UnixMilli()
 	b, err := json.Marshal(map[string]any{"order": key, "text": "you forgot something"})
 	if err != nil {
-		s.complain("reminder", err)
+		s.logFailure("reminder", err)
 		return
 	}
 	m := primitive.NewMessage(reminders, b).WithTag("reminder").WithKeys([]string{key})
 	m.WithProperty("TIMER_DELIVER_MS", strconv.FormatInt(due, 10))
 	r, err := s.producers[0].SendSync(ctx, m)
 	if err != nil {
-		s.complain("reminder", err)
+		s.logFailure("reminder", err)
 		return
 	}
 	if number(key)%3 == 0 {
-		time.AfterFunc(5*time.Second, func() { s.forget(r, due) })
+		time.AfterFunc(5*time.Second, func() { s.cancelReminder(r, due) })
 	}
 }
 
-// forget cancels a reminder.
-func (s *shop) forget(sent *primitive.SendResult, due int64) {
+// cancelReminder cancels a scheduled reminder.
+func (s *shop) cancelReminder(sent *primitive.SendResult, due int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if _, err := s.producers[0].SendSync(ctx, cancelOf(sent, due)); err != nil {
-		s.complain("reminder not cancelled", err)
+		s.logFailure("canceling a reminder", err)
 	}
 }
 
-// cancelOf is a message that names a reminder and its due time. It goes to where the reminder went: no other broker
-// group has it.
+// cancelOf returns the message that cancels a reminder. It must go to the reminder's queue, because no other broker
+// group has the reminder.
 func cancelOf(sent *primitive.SendResult, due int64) *primitive.Message {
 	m := primitive.NewMessage(reminders, []byte("0"))
 	m.WithProperty("TIMER_DELIVER_MS", strconv.FormatInt(due, 10))
@@ -70,11 +70,11 @@ func cancelOf(sent *primitive.SendResult, due int64) *primitive.Message {
 	return m
 }
 
-// asked sends a message to the queue that it names, and takes turns where it names none.
-type asked struct{ producer.QueueSelector }
+// pinnedSelector sends a message to the queue that it names, and otherwise uses the embedded selector.
+type pinnedSelector struct{ producer.QueueSelector }
 
 // Select implements producer.QueueSelector.
-func (a asked) Select(m *primitive.Message, queues []*primitive.MessageQueue,
+func (a pinnedSelector) Select(m *primitive.Message, queues []*primitive.MessageQueue,
 	lastBroker string) *primitive.MessageQueue {
 	if m.Queue != nil {
 		return m.Queue
@@ -91,11 +91,11 @@ func (s *shop) crm() error {
 	return err
 }
 
-// errAddress is why an invoice cannot be written.
-var errAddress = errors.New("the customer's address is not known")
+// errAddress is the reason why an invoice fails.
+var errAddress = errors.New("unknown customer address")
 
-// invoicing writes invoices for paid orders. One of twenty needs a second try. One of a hundred can never be written:
-// after two more tries, a second apart, it is a dead letter, until somebody resends it.
+// invoicing writes invoices for paid orders. One in twenty succeeds on the second attempt. One in a hundred always
+// fails, and becomes a dead letter after two retries. It succeeds if it is resent.
 func (s *shop) invoicing() error {
 	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.nameServers()), consumer.WithGroupName("invoicing"),
 		consumer.WithInstance("invoicing-1"),
@@ -111,7 +111,7 @@ func (s *shop) invoicing() error {
 			}
 			for _, m := range msgs {
 				n := number(m.GetKeys())
-				if m.GetProperty("CONTRAIL_RESENT_FROM") != "" { // who resends has asked the customer
+				if m.GetProperty("CONTRAIL_RESENT_FROM") != "" { // a resent dead letter succeeds
 					continue
 				}
 				if n%100 == 50 || n%20 == 0 && m.ReconsumeTimes == 0 {
@@ -130,7 +130,8 @@ func (s *shop) invoicing() error {
 	return nil
 }
 
-// bank decides whether points are credited: most at once, some when the broker asks what became of them.
+// bank decides whether points are credited: usually at once, and sometimes only when the broker checks the
+// transaction.
 type bank struct{}
 
 // ExecuteLocalTransaction implements primitive.TransactionListener.
@@ -152,7 +153,7 @@ func (bank) CheckLocalTransaction(m *primitive.MessageExt) primitive.LocalTransa
 	return primitive.RollbackMessageState
 }
 
-// credit sends a customer's points for every second paid order, in a transaction with the bank's books.
+// credit sends loyalty points in a transaction every three seconds, and consumes them.
 func (s *shop) credit(ctx context.Context) error {
 	p, err := rmq.NewTransactionProducer(bank{}, producer.WithNameServer(s.nameServers()),
 		producer.WithGroupName("points-bank"),
@@ -175,7 +176,7 @@ func (s *shop) credit(ctx context.Context) error {
 			m := primitive.NewMessage(points,
 				fmt.Appendf(nil, `{"points":%d}`, rand.IntN(200))).WithTag("credit").WithKeys([]string{key})
 			if _, err := p.SendMessageInTransaction(ctx, m); err != nil && ctx.Err() == nil {
-				s.complain("points", err)
+				s.logFailure("points", err)
 			}
 			wait(ctx, 3*time.Second)
 		}

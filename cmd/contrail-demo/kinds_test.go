@@ -7,11 +7,11 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 )
 
-// With several broker groups most cancels were refused: they went to any of them.
-func TestACancelGoesToWhereTheReminderIs(t *testing.T) {
+// With several broker groups, a cancellation that goes to another group than the reminder is rejected.
+func TestCancelGoesToReminderQueue(t *testing.T) {
 	queues := []*primitive.MessageQueue{{Topic: reminders, BrokerName: "broker-a"},
 		{Topic: reminders, BrokerName: "broker-b"}, {Topic: reminders, BrokerName: "broker-c"}}
-	s := asked{producer.NewRoundRobinQueueSelector()}
+	s := pinnedSelector{producer.NewRoundRobinQueueSelector()}
 	seen := map[string]bool{}
 	for range queues {
 		m := cancelOf(&primitive.SendResult{MsgID: "x", MessageQueue: queues[1]}, 5)
@@ -22,6 +22,6 @@ func TestACancelGoesToWhereTheReminderIs(t *testing.T) {
 		seen[s.Select(primitive.NewMessage(reminders, nil), queues, "").BrokerName] = true
 	}
 	if len(seen) != len(queues) {
-		t.Errorf("everything else goes to %v", seen)
+		t.Errorf("other messages go only to %v", seen)
 	}
 }

@@ -1,12 +1,15 @@
-// Command contrail-demo is a small shop that talks to a broker with the official Go client, so that the console has
-// stories to tell. It is a module of its own: the client's dependencies stay out of the product.
+// Command contrail-demo simulates a small shop with the official Go clients, so that the console has something to
+// show. It is a separate module, which keeps the clients' dependencies out of the product.
 //
-// The story: the shop sends orders (topic orders, tags new, paid, cancelled). Group billing takes the paid ones and
-// sends payments. Group shipping takes payments, too slowly for two minutes out of four, and sends shipments, which
-// nobody reads. Group loyalty reads all orders, but comes for 25 s and stays away for 20 s. Who does not pay is
-// reminded later (topic reminders, group crm), and some pay before that: their reminders are cancelled. Group invoicing
-// cannot write every invoice at the first try, and some never. The other half of the shop uses gRPC: grpc.go. Points
-// (topic points) are credited in transactions, some of which are decided only when the broker asks.
+// The shop sends messages to topic orders with the tags new, paid and cancelled. Its consumer groups are:
+//   - billing reads the paid orders and sends payments.
+//   - shipping reads payments and sends shipments, which no group reads. It is too slow for two minutes out of four.
+//   - loyalty reads all orders. It is online for 25 s and offline for 20 s.
+//   - crm reads scheduled reminders for unpaid orders, some of which are canceled.
+//   - invoicing retries some invoices and dead-letters others.
+//   - points reads transactional messages, some of which are decided only when the broker checks them.
+//
+// The services in grpc.go use the gRPC client.
 package main
 
 import (
@@ -21,25 +24,25 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 )
 
-// closing bounds how long the shop waits for the clients to stop: those of gRPC wait for their long polls.
-const closing = 3 * time.Second
+// shutdownTimeout limits the wait for the clients to stop. The gRPC clients would wait for their long polls.
+const shutdownTimeout = 3 * time.Second
 
 func main() {
-	nameServer := flag.String("name-server", "127.0.0.1:9876", "name servers, with semicolons between them")
+	nameServer := flag.String("name-server", "127.0.0.1:9876", "name server addresses, separated by semicolons")
 	endpoint := flag.String("grpc", "127.0.0.1:8081",
-		"gRPC endpoints, with semicolons between them; empty: that half of the shop stays closed. Its topics must exist (deploy/run.sh makes them)")
+		"gRPC endpoints, separated by semicolons; empty disables the gRPC services. Their topics must exist (deploy/run.sh creates them)")
 	rate := flag.Float64("rate", 4, "orders per second, at most 1000")
 	flag.Parse()
-	rlog.SetLogLevel("fatal") // it says errors of its own where nothing is wrong; the shop complains itself
+	rlog.SetLogLevel("fatal") // the client logs harmless errors; real failures go through logFailure
 	if *rate <= 0 || *rate > 1000 {
-		fmt.Fprintf(os.Stderr, "contrail-demo: -rate %g: more than 0 and at most 1000 are possible\n", *rate)
+		fmt.Fprintf(os.Stderr, "contrail-demo: invalid -rate %g: must be greater than 0 and at most 1000\n", *rate)
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, func() {
-		stop() // a second Ctrl-C ends it at once
-		time.Sleep(closing)
+		stop() // a second Ctrl-C exits immediately
+		time.Sleep(shutdownTimeout)
 		os.Exit(0)
 	})
 	if err := run(ctx, *nameServer, *endpoint, time.Duration(float64(time.Second)/(*rate))); err != nil {
@@ -63,8 +66,8 @@ func run(ctx context.Context, nameServer, endpoint string, every time.Duration) 
 	go s.loyalty(ctx)
 	if endpoint != "" {
 		go func() {
-			if err := (&newer{s, endpoint}).open(ctx); err != nil && ctx.Err() == nil {
-				fmt.Fprintln(os.Stderr, "contrail-demo: the half that uses gRPC stays closed:", err)
+			if err := (&grpcServices{s, endpoint}).open(ctx); err != nil && ctx.Err() == nil {
+				fmt.Fprintln(os.Stderr, "contrail-demo: the gRPC services did not start:", err)
 			}
 		}()
 	}

@@ -18,10 +18,10 @@ import (
 
 const (
 	orders, payments, shipments = "orders", "payments", "shipments"
-	openPatience                = 30 * time.Second
+	openTimeout                 = 30 * time.Second
 )
 
-// shop is the producers and consumers of all services; each has a client of its own, as services have.
+// A shop holds the producers and consumers of all services. Each service has its own client.
 type shop struct {
 	nameServer string
 	producers  [3]rmq.Producer // web, billing, shipping
@@ -38,17 +38,17 @@ func (s *shop) onStop(f func() error) {
 	s.stops = append(s.stops, f)
 }
 
-// nameServers are the addresses, given as RocketMQ writes them: with semicolons between.
+// nameServers splits the semicolon-separated name server addresses.
 func (s *shop) nameServers() []string { return strings.Split(s.nameServer, ";") }
 
-// open starts the producers and makes the topics, because a group that begins before its topic exists would wait for
-// its client's next look at the routes.
+// open starts the producers and creates the topics. A consumer that starts before its topic exists would wait for its
+// next route refresh.
 func (s *shop) open() error {
 	s.started = time.Now()
 	for i, group := range []string{"web-shop", "billing-out", "shipping-out"} {
 		p, err := rmq.NewProducer(producer.WithNameServer(s.nameServers()), producer.WithGroupName(group),
 			producer.WithInstanceName(group), producer.WithRetry(2), producer.WithTrace(s.trace()),
-			producer.WithQueueSelector(asked{producer.NewRoundRobinQueueSelector()}))
+			producer.WithQueueSelector(pinnedSelector{producer.NewRoundRobinQueueSelector()}))
 		if err != nil {
 			return fmt.Errorf("producer %s: %w", group, err)
 		}
@@ -75,16 +75,16 @@ func (s *shop) trace() *primitive.TraceConfig {
 	}
 }
 
-// first sends until the broker is there.
+// first sends a topic's first message, retrying until a broker accepts it.
 func (s *shop) first(producer int, topic string) error {
 	var err error
-	for end := time.Now().Add(openPatience); time.Now().Before(end); time.Sleep(500 * time.Millisecond) {
+	for end := time.Now().Add(openTimeout); time.Now().Before(end); time.Sleep(500 * time.Millisecond) {
 		err = s.send(producer, topic, "opened", "shop", map[string]any{"shop": "opened"})
 		if err == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("no broker behind name server %s: %w", s.nameServer, err)
+	return fmt.Errorf("no broker is available through name server %s: %w", s.nameServer, err)
 }
 
 func (s *shop) close() {
@@ -108,8 +108,8 @@ func (s *shop) send(producer int, topic, tag, key string, body any) error {
 	return err
 }
 
-// complain says that the broker refuses, at the first failure and then now and then.
-func (s *shop) complain(what string, err error) {
+// logFailure prints the first failure and every 50th after it.
+func (s *shop) logFailure(what string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failed++
@@ -118,7 +118,7 @@ func (s *shop) complain(what string, err error) {
 	}
 }
 
-// sell sends orders until ctx ends.
+// sell sends orders until ctx is done.
 func (s *shop) sell(ctx context.Context, every time.Duration) error {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -136,14 +136,14 @@ func (s *shop) sell(ctx context.Context, every time.Duration) error {
 			"items": rand.IntN(5) + 1,
 		})
 		if err != nil {
-			s.complain("order not sent", err)
+			s.logFailure("order not sent", err)
 		} else if tag == "new" {
 			s.remind(ctx, key)
 		}
 	}
 }
 
-// consumer starts a push consumer whose f is given each message's key and body.
+// consumer starts a push consumer that calls f with each message's key and body.
 func (s *shop) consumer(group, instance, topic, tags string, f func(key string, body []byte) error) (rmq.PushConsumer,
 	error) {
 	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.nameServers()), consumer.WithGroupName(group),
@@ -156,7 +156,7 @@ func (s *shop) consumer(group, instance, topic, tags string, f func(key string, 
 		func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			for _, m := range msgs {
 				if err := f(m.GetKeys(), m.Body); err != nil {
-					s.complain(group, err)
+					s.logFailure(group, err)
 				}
 			}
 			return consumer.ConsumeSuccess, nil
@@ -170,7 +170,7 @@ func (s *shop) consumer(group, instance, topic, tags string, f func(key string, 
 	return c, nil
 }
 
-// billing takes paid orders and sends payments.
+// billing consumes paid orders and sends payments.
 func (s *shop) billing() error {
 	c, err := s.consumer("billing", "billing-1", orders, "paid || opened", func(key string, body []byte) error {
 		time.Sleep(time.Duration(5+rand.IntN(20)) * time.Millisecond)
@@ -198,18 +198,18 @@ func (s *shop) shipping() error {
 	return err
 }
 
-// loyalty comes and goes.
+// loyalty repeatedly starts and stops a consumer.
 func (s *shop) loyalty(ctx context.Context) {
 	for n := 1; ctx.Err() == nil; n++ {
 		c, err := s.consumer("loyalty", fmt.Sprintf("loyalty-%d", n), orders,
 			"*", func(string, []byte) error { return nil })
 		if err != nil {
-			s.complain("loyalty", err)
+			s.logFailure("loyalty", err)
 		}
 		wait(ctx, 25*time.Second)
 		if err == nil {
 			if err := c.Shutdown(); err != nil {
-				s.complain("loyalty leaves", err)
+				s.logFailure("stopping loyalty", err)
 			}
 		}
 		wait(ctx, 20*time.Second)

@@ -10,15 +10,14 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// sample is one answered request of an open loop that is looked at afterwards, in stretches that nobody knew of when it
-// began.
+// A sample is one completed request of an open loop. Samples are assigned to phases after the run.
 type sample struct {
 	planned time.Time
 	took    time.Duration
 	refusal string
 }
 
-// recorder keeps the samples of an open loop, of each connection apart.
+// A recorder keeps the samples of an open loop, per connection.
 type recorder struct {
 	load    load
 	samples [][]sample
@@ -45,23 +44,24 @@ func record(addr string, l load) *recorder {
 	return r
 }
 
-// end waits for what is on the way; samples are complete from then on.
+// end stops the load and waits for outstanding requests. The samples are then complete.
 func (r *recorder) end() error {
 	close(r.stop)
 	r.wg.Wait()
 	return errors.Join(r.errs...)
 }
 
-// stretch is what requests that were planned in it met with.
-type stretch struct {
+// A phase is a time range of a run, with the nodes' usage at both ends.
+type phase struct {
 	text     string
 	from, to time.Time
-	before   []usage // of each node; the first leads
+	before   []usage // per node; the leader is first
 	after    []usage
 }
 
-// latencies are those of acknowledged requests, sorted; then how many were refused, and why the newest of them was.
-func (r *recorder) latencies(s *stretch) (took []time.Duration, refused int, refusal string) {
+// latencies returns the sorted latencies of the successful requests that were planned in a phase, the number of
+// rejected ones, and the reason for one of those.
+func (r *recorder) latencies(s *phase) (took []time.Duration, refused int, refusal string) {
 	for _, conn := range r.samples {
 		for _, x := range conn {
 			switch {

@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// dropped counts the bytes of rows that elsewhere took.
+// dropped counts the bytes of rows that remoteStore discarded.
 var dropped atomic.Uint64
 
-// elsewhere stands for a ClickHouse on another machine. It reads the blocks of rows that a broker inserts, as a network
-// card would, and drops them; all other queries it hands to the engine behind socket. So a broker's trail is measured
-// without an engine that works on the broker's cores. Its address is one for the setting trail.engine.
-func elsewhere(socket string) (address string, stop func(), err error) {
+// remoteStore imitates a ClickHouse server on another machine, so that the trail can be measured without an engine
+// that competes for the broker's cores. It reads and discards inserts, and forwards other queries to the engine at
+// socket. The address is a value for trail.engine.
+func remoteStore(socket string) (address string, stop func(), err error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", nil, err
