@@ -1,7 +1,7 @@
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vite'
 
-// `npm run dev` talks to a running contrail, or to mock/server.mjs when nothing else is named.
+// `npm run dev` proxies API requests to $CONTRAIL, or to mock/server.mjs by default.
 const backend = process.env.CONTRAIL ?? 'http://127.0.0.1:8090'
 
 export default defineConfig({

@@ -1,5 +1,7 @@
-// Against a running contrail with traffic (or mock/server.mjs): BASE_URL, SHOTS=folder, GRPC=host:port of its gRPC clients. TOPIC, KEY and ID name a message
-// just sent; without them one is taken from the API.
+// Browser tests against a running node with traffic, or against mock/server.mjs.
+// BASE_URL is the console, SHOTS is a directory for screenshots, and GRPC is the node's gRPC
+// address. TOPIC, KEY and ID identify a recently sent message; by default one is looked up through
+// the API.
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { api, base, findings, grpcConsumer, launch, open, settled, shot } from './lib.mjs'
@@ -25,7 +27,7 @@ before(async () => {
 })
 after(() => browser?.close())
 
-/** Runs with a page; afterwards there must be no error and no request to another origin. */
+/** Runs a test on a new page, and fails it on console errors or cross-origin requests. */
 async function withPage(options, act) {
   const p = await open(browser, options)
   try {
@@ -36,13 +38,14 @@ async function withPage(options, act) {
 }
 
 async function on(p, act) {
-  p.errors.length = p.elsewhere.length = 0 // a test that failed on the same page may have left some
+  // Clear anything left by a failed test on the same page.
+  p.errors.length = p.elsewhere.length = 0
   await act(p.page, p)
   assert.deepEqual(p.errors, [], 'console errors')
   assert.deepEqual(p.elsewhere, [], 'requests to another origin')
 }
 
-/** What f gives once it gives something. */
+/** Polls f until it returns a truthy value, and returns that value. */
 async function eventually(f, patience) {
   for (const end = Date.now() + patience; ; await new Promise((r) => setTimeout(r, 500))) {
     const got = await f()
@@ -60,7 +63,8 @@ describe('console', () => {
       await page.locator('[data-test=state]').waitFor()
       await page.locator('[data-test=charts] canvas').first().waitFor()
       const rates = () => page.locator('[data-test=charts] [role=img]').first().getAttribute('aria-label')
-      await eventually(async () => /Messages per second: in [\d<]/.test(await rates()), 30_000) // a young node has none yet
+      // A node that just started has no rates yet.
+      await eventually(async () => /Messages per second: in [\d<]/.test(await rates()), 30_000)
       await page.locator('.dot.live').waitFor()
       await page.locator('[data-test=trail]').waitFor()
       await shot(page, 'overview')
@@ -116,10 +120,10 @@ describe('console', () => {
       assert.equal(await page.locator('[data-test=records] th').count(), 20)
       await shot(page, 'life-records')
       await page.getByRole('tab', { name: 'Properties' }).click()
-      await page.getByRole('button', { name: 'Show the properties' }).click()
+      await page.getByRole('button', { name: 'Show properties' }).click()
       await page.getByText('UNIQ_KEY').first().waitFor()
       await page.getByRole('tab', { name: 'Body' }).click()
-      await page.getByRole('link', { name: 'Download as stored' }).waitFor()
+      await page.getByRole('link', { name: 'Download body' }).waitFor()
       await shot(page, 'life-body')
     }))
 
@@ -150,11 +154,11 @@ describe('console', () => {
         await page.waitForURL(url)
       }
       await page.keyboard.press('?')
-      await page.getByText('previous / next time window').waitFor()
+      await page.getByText('previous / next time range').waitFor()
       await shot(page, 'keys')
       await page.keyboard.press('Escape')
       await page.keyboard.press('Control+k')
-      await page.getByPlaceholder('a page, a topic').waitFor()
+      await page.getByPlaceholder('Search pages, topics').waitFor()
       await page.keyboard.type('clients')
       await page.keyboard.press('Enter')
       await page.waitForURL('**/clients*')
@@ -230,7 +234,7 @@ describe('console', () => {
       await page.locator('.answer').waitFor()
       const text = await page.locator('.answer').textContent()
       assert.match(text, /tag = no-such-tag-at-all/)
-      assert.match(text, /scanned|answered in|cannot know/)
+      assert.match(text, /scanned|completed in|The query took|No trail data|Trail data is incomplete/)
       await shot(page, 'messages-nothing')
     }))
 
@@ -241,12 +245,12 @@ describe('console', () => {
       await page.getByRole('link', { name: 'invoicing' }).click()
       await page.locator('.vt-body [role=row]', { hasText: letter.keys }).first().click({ position: { x: 300, y: 10 } })
       await page.locator('[data-test=resend-one]').click()
-      await page.getByText('1 dead letter goes back to group invoicing').waitFor()
+      await page.getByText('1 dead letter will be resent to group invoicing').waitFor()
       await shot(page, 'dead')
       await page.locator('[data-test=resend-go]').click()
       await page.locator('[data-test=outcomes]', { hasText: '1 resent' }).waitFor()
       await shot(page, 'dead-outcome')
-      await page.getByRole('link', { name: 'show the resent copy' }).click()
+      await page.getByRole('link', { name: 'View resent message' }).click()
       await page.waitForURL('**/messages/' + letter.uniqKey + '**')
       await page.locator('[data-test=verdicts] li', { hasText: 'invoicing' }).filter({ hasText: 'consumed' }).waitFor({ timeout: 60_000 })
       await page.getByRole('tab', { name: 'Copies' }).click()
@@ -283,7 +287,8 @@ describe('console', () => {
       await page.locator('.vt-body [role=row]', { hasText: last.keys }).first().click({ position: { x: 300, y: 10 } })
       await page.locator('[data-test=cancel]').click()
       await page.locator('[data-test=cancel-go]').click()
-      await page.locator('[data-test=cancelled]', { hasText: /Cancelled|cancelled before/ }).waitFor() // its customer may have paid meanwhile
+      // The demo may have canceled the message already.
+      await page.locator('[data-test=cancelled]', { hasText: /Canceled\.|already canceled/ }).waitFor()
       await shot(page, 'cancelled')
       const again = await fetch(base + '/api/v1/scheduled/cancel', { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ topic: last.topic, recallHandle: last.recallHandle }) })
       assert.equal((await again.json()).outcome, 'already')
@@ -299,7 +304,7 @@ describe('console', () => {
       await shot(page, 'reset')
       await page.locator('[data-test=type-name]').fill('crm')
       await page.locator('[data-test=reset-go]').click()
-      await page.locator('[data-test=reset-outcome]', { hasText: /^(\d+) of \1 queues moved/ }).waitFor()
+      await page.locator('[data-test=reset-outcome]', { hasText: /^(\d+) of \1 queues reset/ }).waitFor()
       const from = (Date.now() - 60_000) * 1000
       await eventually(async () => (await api(`/happenings?from=${from}&limit=500`)).happenings.some((h) => h.kind === 'reset' && h.group === 'crm'), 30_000)
     }))
@@ -322,7 +327,8 @@ describe('console', () => {
       await page.locator('[data-test=running]').first().click()
       await page.locator('[data-test=stacks]').check()
       await page.locator('[data-test=running-go]').click()
-      await page.locator('.stack', { hasText: 'goroutine' }).waitFor({ timeout: 30_000 }) // a client of Go that has just started cannot tell at once
+      // A Go client that just started can be slow to respond.
+      await page.locator('.stack', { hasText: 'goroutine' }).waitFor({ timeout: 30_000 })
       await shot(page, 'running')
     }))
 
@@ -346,7 +352,7 @@ describe('console', () => {
       const { alarm, title } = await eventually(async () => (await api('/alarms')).firing.find((l) => l.alarm.rule === 'dead-letters'), 90_000)
       await page.goto(base + '/alarms')
       await page.locator('.vt-body [role=row]', { hasText: title }).first().waitFor()
-      if ((await api('/alarms')).silent) await page.locator('[data-test=silent]', { hasText: 'No alarm is sent' }).waitFor()
+      if ((await api('/alarms')).silent) await page.locator('[data-test=silent]', { hasText: 'Alerts are not being sent' }).waitFor()
       await shot(page, 'alarms')
       await page.locator('.vt-body [role=row] a', { hasText: title }).first().click()
       await page.locator('[data-test=examples] tbody tr').first().waitFor()
@@ -366,15 +372,18 @@ describe('console', () => {
       await page.locator('.dot.paused').waitFor()
       let asked = []
       page.on('request', (r) => asked.push(r.url()))
-      await page.waitForLoadState('networkidle') // what it still waited for may ask for more
+      // Requests still in flight may trigger others.
+      await page.waitForLoadState('networkidle')
       asked = []
-      await page.waitForTimeout(6000) // longer than the refresh interval, because the test is that nothing happens
+      // Wait longer than the refresh interval, to show that nothing is requested.
+      await page.waitForTimeout(6000)
       assert.deepEqual(asked, [])
     }))
 })
 
 describe('axe finds nothing serious', () => {
-  let shared // one page for all that need no other: a new one would load and compile the scripts again
+  // Share one page where possible, because each new page loads and compiles the scripts again.
+  let shared
   before(async () => (shared = await open(browser, { axe: true })))
   after(() => shared?.close())
   const pages = { overview: '/', messages: '/messages?last=6h', id: '/messages?tab=id', topics: '/topics', groups: '/groups', clients: '/clients', scheduled: '/scheduled', fired: '/scheduled?tab=fired&last=6h', dlq: '/dlq', letters: '/dlq/invoicing', transactions: '/transactions', parked: '/transactions?tab=parked&last=6h', alarms: '/alarms', rules: '/alarms?tab=rules', told: '/alarms?tab=told' }

@@ -1,4 +1,4 @@
-// What the tests share: a browser, a page that remembers its errors and requests, screenshots, axe.
+// Test helpers: browser setup, error and request tracking, screenshots and accessibility checks.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import { createRequire } from 'node:module'
@@ -7,7 +7,8 @@ import { chromium } from 'playwright-core'
 
 export const base = (process.env.BASE_URL ?? 'http://127.0.0.1:8080').replace(/\/$/, '')
 const shots = process.env.SHOTS
-const patience = Number(process.env.PATIENCE ?? 60_000) // ms for each wait; generous, because the machine may be busy
+// The timeout for each wait, in ms. It is generous because the machine may be busy.
+const patience = Number(process.env.PATIENCE ?? 60_000)
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
 const onPath = (name) => process.env.PATH.split(delimiter).map((dir) => join(dir, name)).find((path) => existsSync(path))
@@ -19,7 +20,7 @@ export function launch() {
   return chromium.launch({ executablePath, timeout: patience })
 }
 
-const pendingRequests = new WeakMap() // by page; event streams are not counted
+const pendingRequests = new WeakMap() // per page, excluding event streams
 
 /** Waits until the page has rendered all responses to its requests and its transitions have ended. */
 export async function settled(page) {
@@ -45,7 +46,10 @@ const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >>> 7)])
 const field = (n, body) => [(n << 3) | 2, ...varint(body.length), ...body]
 const text = (n, s) => field(n, [...Buffer.from(s)])
 
-/** A RocketMQ 5 push consumer as far as it tells its settings, over HTTP/2 without TLS; it stays until it is closed. */
+/**
+ * Connects a minimal RocketMQ 5 push consumer over plaintext HTTP/2. It sends its settings and
+ * stays connected until closed.
+ */
 export async function grpcConsumer(address, id, group, topic) {
   const subscription = [...field(1, text(2, group)), ...field(2, field(1, text(2, topic)))]
   const settings = [8, 2, ...field(4, [8, 3]), ...field(6, subscription), ...field(7, [8, 4, ...text(2, '5.1.4'), ...text(3, 'linux'), ...text(4, 'shop-7')])]
@@ -89,7 +93,7 @@ export async function shot(page, name) {
   await page.screenshot({ path: join(shots, name + '.png') })
 }
 
-/** Serious and critical findings of axe, as lines. */
+/** Returns axe's serious and critical violations, one string each. */
 export async function findings(page) {
   await page.evaluate(axe)
   const result = await page.evaluate(() => window.axe.run(document, { resultTypes: ['violations'] }))

@@ -1,4 +1,5 @@
-// States that a healthy broker does not show, against mock/server.mjs: empty, failing, 10 000 rows. It starts the mock itself.
+// Browser tests for states that a healthy broker does not produce, such as empty pages, errors and
+// 10,000 rows. They start mock/server.mjs themselves.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { after, before, describe, it } from 'node:test'
@@ -78,17 +79,17 @@ describe('states', () => {
       }))
   }
   it('an unknown message, topic, group and page are told apart from failures', async () => {
-    for (const [url, words] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'No message has this ID'], ['/topics/nope', 'There is no topic nope'], ['/groups/nope', 'There is no consumer group nope'], ['/nope', 'No such page']]) {
+    for (const [url, words] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'], ['/topics/nope', 'Topic nope not found'], ['/groups/nope', 'Consumer group nope not found'], ['/nope', 'Page not found']]) {
       await at('demo', url, (page) => page.getByText(words).first().waitFor())
     }
   })
   it('a failed search is not an empty one', () =>
     clean('demo', '/messages?tab=key&key=fail', async (page) => {
-      await page.getByText('this is not an empty answer').first().waitFor()
+      await page.getByText('matching messages may still exist').first().waitFor()
     }))
   it('what the trail cannot know is not “nothing”', () =>
     clean('demo', '/messages?topic=nope&from=1000000000000&to=1000000900000', async (page) => {
-      await page.getByText('The trail cannot know').first().waitFor()
+      await page.getByText('Trail data is incomplete').first().waitFor()
     }))
   it('hostile keys, tags, bodies and happenings are text', () =>
     clean('demo', `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`, async (page) => {
@@ -98,7 +99,7 @@ describe('states', () => {
       await page.keyboard.press('Enter')
       await page.locator('[data-test=waterfall]').waitFor()
       await page.getByRole('tab', { name: 'Body' }).click()
-      await page.getByRole('button', { name: 'Show the body' }).click()
+      await page.getByRole('button', { name: 'Show body' }).click()
       await page.getByText('onerror=alert(1)').waitFor()
       assert.equal(await page.locator('main img, main script').count(), 0)
       await shot(page, 'hostile-body')
@@ -116,7 +117,7 @@ describe('states', () => {
       assert.ok(await page.locator('[data-test=send-go]').isDisabled())
       await page.locator('[data-test=send-delay]').fill('30')
       await page.locator('[data-test=send-go]').click()
-      await page.locator('[data-test=sent]', { hasText: 'when its delay is over' }).waitFor()
+      await page.locator('[data-test=sent]', { hasText: 'after the delay' }).waitFor()
       await shot(page, 'topic-sent')
     }))
   it('a group’s page names the slow member, and says what would help', () =>
@@ -145,7 +146,7 @@ describe('states', () => {
     })
     await clean('many', '/', async (page) => {
       await page.locator('[data-test=findings] button', { hasText: 'Show 95 more' }).click()
-      await page.locator('[data-test=findings]', { hasText: '30 more are shown only' }).waitFor()
+      await page.locator('[data-test=findings]', { hasText: '30 more are listed on the group and topic pages' }).waitFor()
     })
   })
   it('a review lists problems, counts and keys, and says when it is incomplete', async () => {
@@ -195,12 +196,12 @@ describe('states', () => {
       await page.getByRole('img', { name: 'Backlog: messages 109' }).waitFor()
       await page.goto(base + '/')
       await page.locator('[data-test=behind] li', { hasText: 'shipping' }).getByText('109', { exact: true }).waitFor()
-      await page.getByRole('img', { name: 'Backlog of all groups: messages 109' }).waitFor()
+      await page.getByRole('img', { name: 'Total backlog: messages 109' }).waitFor()
       await page.unrouteAll({ behavior: 'ignoreErrors' })
     }))
   it('what the first line counts is a list away', () =>
     clean('demo', '/', async (page) => {
-      await page.locator('[data-test=state] a', { hasText: '1 topic nobody reads' }).click()
+      await page.locator('[data-test=state] a', { hasText: '1 topic without consumers' }).click()
       await page.getByRole('row', { name: /audit-log/ }).waitFor()
       assert.equal(await page.getByRole('row', { name: /shipments/ }).count(), 0)
       await page.goBack()
@@ -213,7 +214,7 @@ describe('states', () => {
       await page.locator('#find').fill('8841')
       const found = page.locator('[role=option]', { hasText: 'key order-8841' })
       await found.waitFor()
-      assert.match(await found.textContent(), /refused .* topic orders .* over max value/)
+      assert.match(await found.textContent(), /rejected .* topic orders .* over max value/)
       await page.keyboard.press('Enter')
       await page.waitForURL(/\/keys\/order-8841/)
       await page.locator('[data-test=way]', { hasText: 'over max value' }).waitFor()
@@ -231,13 +232,13 @@ describe('states', () => {
     }))
   it('two processes with one client ID are one member, and both sentences say so', () =>
     clean('demo', '/groups/search-index', async (page) => {
-      await page.locator('[data-test=state]', { hasText: '1 consumer online · two processes use the client ID' }).waitFor()
+      await page.locator('[data-test=state]', { hasText: '1 consumer online · two processes share the client ID' }).waitFor()
       await page.locator('[data-test=who-is-slow]', { hasText: 'Two processes share the client ID' }).waitFor()
       await page.locator('[data-test=what-would-help] a', { hasText: 'almost the same name as stock_levels' }).waitFor()
     }))
   it('what a trail cannot say of members is not known, with the reason', () =>
     clean('demo', '/groups/mailer?tab=members', async (page) => {
-      await page.locator('[data-test=measured]', { hasText: 'unknown: connection refused' }).waitFor()
+      await page.locator('[data-test=measured]', { hasText: 'unavailable for the selected range: connection refused' }).waitFor()
     }))
   it('a group is checked with one press, and stacks are text', () =>
     clean('demo', '/groups/shipping', async (page) => {
@@ -262,14 +263,14 @@ describe('states', () => {
       assert.match(await page.locator('[data-test=resend-go]').textContent(), /8/)
       await page.locator('[data-test=resend-go]').click()
       await page.locator('[data-test=outcomes]').waitFor()
-      assert.match(await page.locator('[data-test=dialog]').textContent(), /refused topic\[%RETRY%billing\] not exist/)
+      assert.match(await page.locator('[data-test=dialog]').textContent(), /rejected topic\[%RETRY%billing\] not exist/)
       await shot(page, 'resend-outcomes')
     }))
   it('a dead letter says why it died, and is edited and resent', () =>
     clean('demo', '/dlq/billing?reason=timeout&state=open', async (page, p) => {
-      await page.locator('[data-test=goes]').filter({ hasText: 'The oldest is deleted at' }).waitFor()
+      await page.locator('[data-test=goes]').filter({ hasText: 'The oldest expires at' }).waitFor()
       await page.locator('.vt-body [role=row]').first().click()
-      await page.getByText('not acknowledged in time at the last delivery').waitFor()
+      await page.getByText('the last delivery was not acknowledged in time').waitFor()
       await shot(page, 'dead-panel')
       await page.locator('[data-test=resend-edited]').click()
       const go = page.locator('[data-test=edit-go]')
@@ -319,11 +320,11 @@ describe('states', () => {
     }))
   it('the map names what is worst, and a click leaves what is around a name', () =>
     clean('demo', '/map', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: 'billing fails to consume 12 % of orders at the first attempt. No consumer group took anything from prices, shipments.' }).waitFor()
+      await page.locator('[data-test=answer]', { hasText: 'billing fails on the first attempt for 12 % of messages from orders. No consumer group read from prices, shipments.' }).waitFor()
       await shot(page, 'map')
       assert.equal(await page.locator('[data-test=map] .node').count(), 12)
       await page.locator('[data-node="group:billing"]').click()
-      await page.getByText('Only around billing').waitFor()
+      await page.getByText('Focused on billing').waitFor()
       assert.equal(await page.locator('[data-test=map] .node').count(), 6)
       const url = page.url()
       await page.goto(url)
@@ -333,7 +334,7 @@ describe('states', () => {
     }))
   it('a map of two thousand connections draws the busiest, and lists all', () =>
     clean('many', '/map', async (page) => {
-      await page.getByText('The 80 busiest of 2').waitFor()
+      await page.getByText('The map shows the 80 busiest of 2').waitFor()
       await shot(page, 'map-many')
       assert.ok((await page.locator('[data-test=map] .way').count()) === 80)
     }))
@@ -358,7 +359,7 @@ describe('states', () => {
       await page.locator('[data-test=handled-text]').fill('refund service repaired')
       const told = page.waitForRequest((r) => r.method() === 'POST')
       await page.locator('[data-test=handled-go]').click()
-      assert.deepEqual((await told).postDataJSON(), { topic: '%DLQ%billing', group: 'billing', text: '170 letters · They have the tag "refund": refund service repaired' })
+      assert.deepEqual((await told).postDataJSON(), { topic: '%DLQ%billing', group: 'billing', text: '170 dead letters · They have the tag "refund": refund service repaired' })
     }))
   it('a reset is previewed, confirmed by the name, and told queue by queue', () =>
     clean('demo', '/groups/shipping', async (page) => {
@@ -377,14 +378,14 @@ describe('states', () => {
     }))
   it('what a dead member has is said to be unknown, not to be enough', () =>
     clean('demo', '/', async (page) => {
-      assert.match(await page.locator('[data-test=broker-groups] tbody tr').nth(2).textContent(), /member 2: [^·]+ · its last entry is not known/)
+      assert.match(await page.locator('[data-test=broker-groups] tbody tr').nth(2).textContent(), /replica 2: [^·]+ · lag unknown/)
     }))
   it('an alarm is told once on the first page, and its own page has what was the matter', () =>
     clean('demo', '/', async (page) => {
       const state = page.locator('[data-test=state]')
       await state.locator('a', { hasText: 'A consumer group with a backlog has no consumers (audit)' }).waitFor()
       assert.doesNotMatch(await state.textContent(), /group offline/, 'the alarm says that already')
-      await page.locator('nav [aria-label="2 fire"]').waitFor()
+      await page.locator('nav [aria-label="2 firing"]').waitFor()
       await shot(page, 'alarms-overview')
       await state.locator('a').first().click()
       await page.locator('[data-test=frozen]').waitFor()
@@ -405,11 +406,11 @@ describe('states', () => {
     }))
   it('alarms: now, over, rules and receivers', () =>
     clean('demo', '/alarms', async (page) => {
-      await page.locator('[data-test=alarms-state]', { hasText: '2 alarms fire (1 critical)' }).waitFor()
+      await page.locator('[data-test=alarms-state]', { hasText: '2 alerts firing (1 critical)' }).waitFor()
       assert.equal(await page.locator('.vt-body [role=row]').count(), 3)
       assert.equal(await page.locator('[data-test=silent]').count(), 0)
       await shot(page, 'alarms')
-      await page.getByRole('tab', { name: 'Over' }).click()
+      await page.getByRole('tab', { name: 'Resolved' }).click()
       await shot(page, 'alarms-over')
       await page.getByRole('tab', { name: 'Rules' }).click()
       await page.locator('.vt-body [role=row]').first().click()
@@ -421,7 +422,7 @@ describe('states', () => {
     }))
   it('a missing receiver is a visible warning', () =>
     clean('empty', '/alarms', async (page) => {
-      await page.locator('[data-test=silent][role=alert]', { hasText: 'No alarm is sent' }).waitFor()
+      await page.locator('[data-test=silent][role=alert]', { hasText: 'Alerts are not being sent' }).waitFor()
       await shot(page, 'alarms-silent')
     }))
   it('a read-only console says why its buttons are off, and sends nothing', () =>
@@ -430,9 +431,11 @@ describe('states', () => {
       page.on('request', (r) => r.method() === 'POST' && sent++)
       const button = page.locator('[data-test=resend-all]')
       await button.waitFor()
-      await page.locator('[data-test=resend-all][title*="console.actions is false"]').waitFor() // it is off before it is known why
+      // The button is disabled before the reason has loaded.
+      await page.locator('[data-test=resend-all][title*="console.actions is false"]').waitFor()
       assert.equal(await button.getAttribute('aria-disabled'), 'true')
-      await button.click({ force: true }) // it can be reached, and says why
+      // The disabled button still responds with the reason.
+      await button.click({ force: true })
       await page.locator('.toast', { hasText: 'console.actions is false' }).waitFor()
       assert.equal(await page.locator('[data-test=dialog]').count(), 0)
       assert.equal(sent, 0)
@@ -460,7 +463,7 @@ describe('states', () => {
       await shot(page, 'client-settings-narrow')
       await page.goto(base + '/clients?role=producers&q=4713')
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 60, y: 10 } })
-      await page.locator('[data-test=settings]', { hasText: '10 ms, then × 2 each time, 1 s at most' }).waitFor()
+      await page.locator('[data-test=settings]', { hasText: '10 ms, multiplied by 2 each time, up to 1 s' }).waitFor()
     }))
   it('of 10 000 rows only those in sight are drawn', async () => {
     for (const url of ['/topics?sort=name.asc', '/groups', '/clients', '/messages']) {
@@ -469,7 +472,8 @@ describe('states', () => {
         const { frames, slow } = await page.evaluate(scroll)
         console.log(`${url}: ${frames} frames while scrolling, slowest ${Math.round(slow)} ms`)
         assert.ok((await page.locator('.vt-body [role=row]').count()) < 120, 'only what is seen is drawn')
-        if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`) // means something on an idle machine only
+        // Frame timings are only meaningful on an idle machine.
+        if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`)
         await shot(page, 'many-' + url.slice(1).split('?')[0])
       })
     }

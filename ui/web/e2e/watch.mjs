@@ -1,5 +1,6 @@
-// Keeps the overview open and prints each finding once, when it becomes visible: its code, a tab and its title.
-// TestLiveIncidentsAreNamed runs it with BASE_URL set, and closes its input to stop it.
+// Keeps the overview open and prints each finding once, when it appears, as its code and title
+// separated by a tab. test/incidents/live_test.go runs it with BASE_URL set, and closes its stdin
+// to stop it.
 import { base, launch, open, settled, shot } from './lib.mjs'
 
 const browser = await launch()

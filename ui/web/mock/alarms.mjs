@@ -1,4 +1,4 @@
-// Alarms for the mock: one that a person looks after, one in a topic with a hostile name, one over.
+// Mock alerts: two firing, one pending and two resolved.
 import { hostile, makeGroup, makeHappenings, minute } from './data.mjs'
 
 const rules = [
@@ -10,7 +10,7 @@ const rules = [
 ]
 const title = Object.fromEntries(rules.map(([id, , words]) => [id, words]))
 const severity = Object.fromEntries(rules.map(([id, s]) => [id, s]))
-const acted = {} // by alarm
+const acted = {} // by alert ID
 const actedOn = (id) => (acted[id] ??= { acknowledged: null, muted: null, moments: [] })
 
 function alarm(w, now, id, rule, state, group, value, ago, lasted = 0) {
@@ -33,12 +33,12 @@ const line = (a) => ({ alarm: { ...a, frozen: null, history: [] }, title: title[
 
 const ruleOf = (list) => ([id, s, words, unit, threshold, holdMillis]) => {
   const mine = list.filter((a) => a.rule === id)
-  return { id, alert: 'Contrail' + id, title: words, severity: s, meaning: 'All consumers of the group ended, or cannot reach the broker.', firstStep: 'Start the consumers, or find out why they do not connect.', unit, below: false, threshold, holdMillis, off: id === 'many-retries', firing: mine.filter((a) => a.state === 'firing').length, pending: mine.filter((a) => a.state === 'pending').length, omitted: 0, lastFiredAt: Math.max(0, ...mine.map((a) => a.firedAt)), fired: mine.length }
+  return { id, alert: 'Contrail' + id, title: words, severity: s, meaning: 'All consumers of the group have stopped or cannot reach the brokers.', firstStep: 'Start the consumers, or check their logs for why they cannot connect.', unit, below: false, threshold, holdMillis, off: id === 'many-retries', firing: mine.filter((a) => a.state === 'firing').length, pending: mine.filter((a) => a.state === 'pending').length, omitted: 0, lastFiredAt: Math.max(0, ...mine.map((a) => a.firedAt)), fired: mine.length }
 }
 
 export const firing = (w, now) => all(w, now).filter((a) => a.state === 'firing').map(line)
 
-/** Without messages nothing is wrong, and nobody would be told. */
+/** Returns the alert list. An empty broker has no alerts and no receivers. */
 export function alarms(w, now) {
   const list = w.messages.length ? all(w, now) : []
   const of = (state) => list.filter((a) => a.state === state).map(line)
@@ -52,7 +52,7 @@ const chineseTitle = { 'group-offline': '有堆积的消费组没有消费者' }
 export function incident(w, now, id, chinese) {
   const list = w.messages.length ? all(w, now) : []
   const a = list.find((x) => x.id === id)
-  return a && { now, alarm: a, text: line(a).text, firstStep: 'Start the consumers, or find out why they do not connect.', page: '/groups/' + a.labels.consumer_group, rule: { ...ruleOf(list)(rules.find((r) => r[0] === a.rule)), title: (chinese && chineseTitle[a.rule]) || title[a.rule] }, related: list.filter((x) => x !== a && x.labels.consumer_group === a.labels.consumer_group).map(line) }
+  return a && { now, alarm: a, text: line(a).text, firstStep: 'Start the consumers, or check their logs for why they cannot connect.', page: '/groups/' + a.labels.consumer_group, rule: { ...ruleOf(list)(rules.find((r) => r[0] === a.rule)), title: (chinese && chineseTitle[a.rule]) || title[a.rule] }, related: list.filter((x) => x !== a && x.labels.consumer_group === a.labels.consumer_group).map(line) }
 }
 
 export function actOnAlarm(w, now, id, act, body) {

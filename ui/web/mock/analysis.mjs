@@ -1,4 +1,4 @@
-// Comparisons, heat maps and causes of dead letters, made up.
+// Mock comparisons, heat maps and dead-letter causes.
 import { hostile, makeLetters } from './data.mjs'
 
 const looked = (q, now, share = 1) => ({ fromMicros: Number(q.get('from') || 0), toMicros: Number(q.get('to') || now * 1000), messagesStored: share < 1 ? 104_200_311 : 41_877, messages: share < 1 ? 49_980 : 41_877, moments: share < 1 ? 8 : 1, topics: 7, topicsOf: 7, share, rowsRead: 812_004, elapsedMicros: 412_000 })
@@ -8,7 +8,7 @@ function found(attribute, value, chosen, others, search = {}, examples = []) {
 }
 
 export function compare(w, q, now) {
-  const base = { answer: 'found', reason: '', text: '', set: q.get('set'), outcome: 'different', findings: [], chosenCompared: 412, othersCompared: 5000, chosenFound: 412, othersFound: 41_465, looked: looked(q, now, q.get('set') === 'slow' ? 0.0019 : 1), earlier: q.get('against') === 'earlier' ? looked(q, now) : null, leastMicros: 3_200_000, properties: { messagesRead: 912, messagesCompared: 5412, why: '500 of each side are read at most, and only what this node’s log still has' } }
+  const base = { answer: 'found', reason: '', text: '', set: q.get('set'), outcome: 'different', findings: [], chosenCompared: 412, othersCompared: 5000, chosenFound: 412, othersFound: 41_465, looked: looked(q, now, q.get('set') === 'slow' ? 0.0019 : 1), earlier: q.get('against') === 'earlier' ? looked(q, now) : null, leastMicros: 3_200_000, properties: { messagesRead: 912, messagesCompared: 5412, why: 'at most 500 per side are read, and only those still in this node’s log' } }
   if (w.messages.length === 0) return { ...base, answer: 'nothing', outcome: 'too-few', chosenFound: 0 }
   if (q.get('topic') === 'nope') return { ...base, answer: 'not-recorded', reason: 'rows older than 168h0m0s are no longer kept' }
   if (q.get('set') === 'filtered') return { ...base, outcome: 'alike', text: 'Nothing is much more frequent among 412 filtered messages than among 5,000 others.' }

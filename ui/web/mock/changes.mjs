@@ -1,8 +1,11 @@
-// What changed, for the console without a broker.
+// Mock changes and onsets for the charts.
 const change = (at, kind, text, more = {}) => ({ atMicros: at * 1000, toMicros: at * 1000, kind, topic: '', group: '', client: '', node: 'node-1', text, summary: text, count: 1, everyMicros: 0, detail: {}, ...more })
 const onset = (series, more = {}) => ({ series, text: 'No clear change in this time range.', beside: [], distances: [], onset: { why: 'steady', atMicros: 0, withinMicros: 0, untilMicros: 0, before: 0, after: 0, ...more } })
 
-/** A member of shipping with an old version lets its backlog grow, after a deploy. */
+/**
+ * Returns a scenario in which a deploy adds a consumer with an old version to shipping, and its
+ * backlog grows.
+ */
 export function makeChanges(now, empty) {
   if (empty) return { now, answer: 'nothing', reason: '', changes: [], omitted: 0, series: [] }
   const began = now - 9 * 60e3

@@ -1,4 +1,5 @@
-// A demo shop, the same for the same start time: topics, groups, clients, messages. Shapes are openapi.json's.
+// Mock data for a demo shop: topics, groups, clients and messages. It is deterministic for a given
+// start time, and follows openapi.json.
 export function random(seed) {
   let a = seed >>> 0
   return () => {
@@ -109,7 +110,8 @@ export function makeGroups(state, now) {
 export function makeGroup(name, state, now) {
   const expression = name === 'billing' ? 'paid || refunded' : name === 'fraud' ? 'created' : '*'
   const list = Array.from({ length: members[name] }, (_, i) => member(name, i, now, reads[name].map((t) => sub(t, name === 'fraud' && i === 2 ? 'created || paid' : expression))))
-  const sharedClientIds = name === 'search-index' ? [list[0].clientId] : undefined // two processes, one ID
+  // Two processes share one client ID.
+  const sharedClientIds = name === 'search-index' ? [list[0].clientId] : undefined
   if (sharedClientIds) list[1].clientId = list[0].clientId
   const online = list.length > 0
   const queues = reads[name].flatMap((topic) =>
@@ -128,7 +130,7 @@ export function makeGroup(name, state, now) {
   }
 }
 
-/** Dead letters of a group, newest first; every fifth was resent. */
+/** Returns a group's dead letters, newest first. Every fifth one has been resent. */
 export function makeLetters(state, now, group) {
   const own = state.messages.filter((_, i) => i % 11 === 3).slice(-260).reverse()
   return own.map((m, i) => ({
@@ -137,7 +139,7 @@ export function makeLetters(state, now, group) {
   }))
 }
 
-/** Half messages that nobody decided, oldest first. */
+/** Returns the open transactions, oldest first. */
 export function makeHalves(state, now) {
   const own = state.messages.filter((m) => m.type === 'transaction').slice(-14)
   return own.map((m, i) => ({
@@ -157,7 +159,7 @@ export function makeClients(state, now) {
   return out
 }
 
-/** One client with what it told and was given. */
+/** Returns one client with its settings and subscriptions. */
 export function makeClient(client, state, now) {
   const groups = makeGroups(state, now).filter((g) => client.consumerOf.includes(g.name))
   const consumes = groups.map((g) => ({ group: g.name, consumeType: g.consumeType, model: g.model, fromWhere: 'CONSUME_FROM_LAST_OFFSET', subscriptions: g.subscriptions }))
@@ -172,7 +174,7 @@ export function makeClient(client, state, now) {
       publishing: producer ? { topics: client.producerOf, topicsOmitted: 3, maxBodyBytes: 4 << 20, validateMessageType: true } : null,
       subscription: producer ? null : {
         group: client.consumerOf[0], fifo: true, receiveBatchSize: 32, longPollingMillis: 20_000, subscriptionsOmitted: 4,
-        subscriptions: [...groups[0].members[0].subscriptions, { topic: 'a-topic-with-a-name-that-somebody-found-to-be-a-good-idea-once', type: 'SQL92', expression: "region IN ('eu-central-1', 'eu-west-1') AND amount BETWEEN 100 AND 90000 AND " + 'x'.repeat(90), version: 0 }],
+        subscriptions: [...groups[0].members[0].subscriptions, { topic: 'a-topic-with-a-name-that-is-much-too-long-to-fit-in-the-side-panel', type: 'SQL92', expression: "region IN ('eu-central-1', 'eu-west-1') AND amount BETWEEN 100 AND 90000 AND " + 'x'.repeat(90), version: 0 }],
       },
     },
   }
@@ -182,13 +184,13 @@ export function makeHappenings(now) {
   const h = (ago, kind, text, more = {}) => ({ atMicros: (now - ago) * 1000, kind, topic: '', group: '', client: '', addr: '', node: 'node-1', text, count: 1, detail: {}, ...more })
   return [
     h(40_000, 'connect', 'client connected', { client: '10.0.1.22@902#fraud', addr: '10.0.1.22:42002', group: 'fraud' }),
-    h(41_000, 'rebalance', 'queues shared among 3 members', { group: 'fraud', count: 2 }),
+    h(41_000, 'rebalance', 'a consumer joined', { group: 'fraud', count: 2 }),
     h(3 * minute, 'flush-stall', 'fdatasync took 412 ms', { detail: { micros: '412000' } }),
     h(9 * minute, 'refusal', 'SYSTEM_BUSY: 64 MiB of requests in memory, limit 64 MiB', { client: '10.0.0.11@4712#18446', addr: '10.0.0.11:51011', count: 37 }),
     h(12 * minute, 'refusal', 'code 13: the message body size over max value, 4 194 304 bytes', { topic: 'orders', client: '10.0.0.11@4712#18446', addr: '10.0.0.11:51011', count: 2, detail: { requestCode: '310', keys: 'order-8841', sinceMicros: String((now - 13 * minute) * 1000) } }),
     h(14 * minute, 'reset', 'back: 1,204 messages will be redelivered (8 queues, by ann)', { topic: 'orders', group: 'shipping', detail: { by: 'ann', queues: '8', messagesAgain: '1204', messagesSkipped: '0', queuesWithoutOffset: '0', offsets: Array.from({ length: 8 }, (_, i) => `broker-a/${i} ${120_300 + i * 977}→${120_150 + i * 977}`).join(', ') } }),
-    h(31 * minute, 'disconnect', 'the last member of the group left: connection closed', { client: '10.0.1.29@811#audit', addr: '10.0.1.29:41222', group: 'audit' }),
-    h(62 * minute, 'topic', `created by first send ${hostile.key}`, { topic: 'audit-log' }),
+    h(31 * minute, 'disconnect', 'its connection closed', { client: '10.0.1.29@811#audit', addr: '10.0.1.29:41222', group: 'audit' }),
+    h(62 * minute, 'topic', `topic created ${hostile.key}`, { topic: 'audit-log' }),
     h(118 * minute, 'leader-change', 'node-1 leads broker-a in term 3'),
   ]
 }
@@ -200,7 +202,10 @@ export function makePoint(at) {
   return { at, systemIn: 27, in: Math.round(incoming * stall), out: Math.round(incoming * 2.2 * stall + 60 * Math.sin(at / 900)), bytesIn: Math.round(incoming * stall * 1390), bytesOut: Math.round(incoming * 2.2 * stall * 1390), lag: Math.round(64_000 + 9000 * Math.sin(at / 190_000) + (at % (15 * minute)) / 90) }
 }
 
-/** As the server does it: one series per step, and one per topic and group only when either is named. */
+/**
+ * Returns rates as the server does: one series per step, split by topic and group only if either is
+ * specified.
+ */
 export function makeRates(from, to, step, topic, group) {
   const all = allRates(from, to, step, topic, group)
   if (topic || group) return all

@@ -1,4 +1,4 @@
-// What a group's members do, and reports of checks, as the server decides them.
+// Mock consumer activity and group check reports.
 import { hostile, makeGroup, minute } from './data.mjs'
 import { makeFindings } from './findings.mjs'
 
@@ -8,7 +8,10 @@ const time = (how, median, p99 = 0) => ({ how, lowMicros: median, medianMicros: 
 
 const silent = [say('topic-never', 'stock_levels is empty. It was created 2 h ago.', { topic: 'stock_levels', time: '2 h' }), say('topic-twin', 'orders has almost the same name as stock_levels, and holds 1,204 messages.', { topic: 'stock_levels', other: 'orders', messages: '1 204' })]
 
-/** The last member of a group is slow, of audit nobody is online, and mailer's trail is gone. */
+/**
+ * Returns consumer activity. The last consumer of shipping is slow, audit is offline, and the trail
+ * query for mailer fails.
+ */
 export function makeWork(w, now, name, from, to, zh) {
   const group = makeGroup(name.startsWith('tenant-') || name === 'TOOLS_CONSUMER' ? 'mailer' : name, w, now)
   const list = group.members.slice(0, group.sharedClientIds ? 1 : undefined).map((m, i) => {
@@ -42,11 +45,11 @@ export function makeReport(w, now, name, i = 0) {
   const work = makeWork(w, now, name, (now - 15 * minute) * 1000, now * 1000)
   const found = { 'slow-members': work.members.answer, backlog: say('check-backlog-untimed', 'The backlog is 1,204 messages.', { lag: '1 204' }) }
   const list = items.map((code, n) => ({ code, verdict: found[code] ? 'problem' : code === 'clocks' ? 'unknown' : 'fine', number: n, found: found[code] ?? say('check-online', 'Consumers are online.'), next: found[code] ? work.help.answer : say('', ''), page: `/groups/${name}?tab=members` }))
-  const members = work.members.list.map((m) => ({ clientId: m.clientId, addr: m.addr, language: m.language, version: m.version, consumeType: 'CONSUME_PASSIVELY', isPop: false, isFaulted: !!m.mark, problems: m.mark ? ['slow-members'] : [], messageAccumulation: m.inHand, mark: m.mark, deadLock: !!m.mark, deadLockThread: m.mark ? ['ConsumeMessageThread_1 at shop.Ledger.book(Ledger.java:41)'] : [], stack: m.mark ? `ConsumeMessageThread_1 TID: 41 STATE: BLOCKED\n${hostile.body}` : '', notAnswered: m.mark ? '' : 'it left while it was asked', clockMicros: 0 }))
+  const members = work.members.list.map((m) => ({ clientId: m.clientId, addr: m.addr, language: m.language, version: m.version, consumeType: 'CONSUME_PASSIVELY', isPop: false, isFaulted: !!m.mark, problems: m.mark ? ['slow-members'] : [], messageAccumulation: m.inHand, mark: m.mark, deadLock: !!m.mark, deadLockThread: m.mark ? ['ConsumeMessageThread_1 at shop.Ledger.book(Ledger.java:41)'] : [], stack: m.mark ? `ConsumeMessageThread_1 TID: 41 STATE: BLOCKED\n${hostile.body}` : '', notAnswered: m.mark ? '' : 'it disconnected before it responded', clockMicros: 0 }))
   return { id: `r${i}`, group: name, at: now - i * 60 * minute, by: 'ann', abnormalItems: 2, faultedMembers: 1, unknownItems: 1, online: true, messageAccumulation: true, subscriptionConsistency: true, duplicateClientId: false, differentConsumerType: false, items: list, subscriptions: [], members, membersOmitted: 0 }
 }
 
-/** GET below /groups/NAME. */
+/** Handles GET requests under /groups/NAME. */
 export function ofGroup(w, now, name, part, id, q, zh) {
   if (part === 'work') return makeWork(w, now, name, Number(q.get('from')), Number(q.get('to')), zh)
   if (part === 'check') return { ...makeReport(w, now, name), id: '' }

@@ -1,4 +1,4 @@
-// The life of a message of the demo shop, group by group, with the verdicts the broker would give.
+// Mock message lifecycles, with a verdict for each consumer group.
 import { makeGroup, reads } from './data.mjs'
 
 const fact = (code, atMicros, values, text) => ({ code, atMicros, values: Object.fromEntries(Object.entries(values).map(([k, v]) => [k, String(v)])), text: text ?? code })
@@ -41,7 +41,7 @@ function retried(m, g, out) {
 
 const moved = (m, by) => ({ position: m.position + by, offsetId: m.offsetId.slice(0, 16) + (m.position + by).toString(16).toUpperCase().padStart(16, '0') })
 
-/** Waits for ten seconds, then is in the retry topic. */
+/** Returns the two copies of a retry: one delayed for 10 seconds, then one in the retry topic. */
 function retryCopies(m, g, at) {
   const base = { ...m, type: 'normal', reconsumeTimes: 1, originTopic: m.topic, originId: m.offsetId, realTopic: `%RETRY%${g}`, realQueueId: 0, dueMicros: Math.floor(at / 1000) * 1000 + 10_000_000 }
   const waits = { ...base, ...moved(m, 4096), topic: 'SCHEDULE_TOPIC_XXXX', queueId: 2, queueOffset: 4012, timing: 'parked', receivedMicros: at - 400, appendedMicros: at, syncedMicros: at + 900, ackedMicros: at + 1200 }
@@ -49,9 +49,9 @@ function retryCopies(m, g, at) {
   return [waits, { ...base, ...moved(m, 8192), topic: base.realTopic, queueId: 0, queueOffset: 911, timing: 'fired', receivedMicros: 0, appendedMicros: fired, syncedMicros: fired + 1100, ackedMicros: fired + 1500 }]
 }
 
-const reminded = 90_000_000 // µs: reminders wait
+const reminded = 90_000_000 // µs
 
-/** A scheduled message: it waits, was cancelled, or is in its topic since it was due. */
+/** Adds the copies and steps of a scheduled message, which is pending, canceled or delivered. */
 function scheduled(m, i, now, out) {
   const due = m.appendedMicros + reminded
   const parked = { ...m, topic: 'rmq_sys_wheel_timer', queueId: 0, timing: 'parked', realTopic: m.topic, realQueueId: m.queueId, dueMicros: due }
@@ -142,13 +142,13 @@ export function makeLife(m, i, now, state, happenings) {
   const life = {
     answer: 'found', ...out, traceId: m.traceIn || 'c1c6a2f0e04d7b7d39bb8a5c7d1f0a11', shippedToMicros: (now - 1100) * 1000,
     happenings: happenings.filter((h) => h.group && h.atMicros > m.appendedMicros).slice(0, 3),
-    notRecorded: lost ? [{ atMicros: m.appendedMicros + 30_000, node: 'node-1', source: 'notes', from: 1, to: 2, fromMicros: m.appendedMicros + 20_000, toMicros: m.appendedMicros + 60_000, rows: 0, notRecorded: 14, reason: 'the notes log was removed before it was shipped', topic: m.topic }] : [],
+    notRecorded: lost ? [{ atMicros: m.appendedMicros + 30_000, node: 'node-1', source: 'notes', from: 1, to: 2, fromMicros: m.appendedMicros + 20_000, toMicros: m.appendedMicros + 60_000, rows: 0, notRecorded: 14, reason: 'the delivery journal was removed before it was shipped', topic: m.topic }] : [],
   }
   const recorded = 4 * out.messages.length + out.deliveries.length + out.settlements.length + 1 - (lost ? 2 : 0)
   return { life, stored: m, stepsExpected: recorded + (lost ? 2 : 0), stepsRecorded: recorded, verdicts, sends: [{ number: 1, relation: 'first', text: '' }], gaps: lost ? [fact('hole', 0, {}, 'the trail has a gap')] : [], lineage: lineage(life, now).map((k) => ({ ...k, send: 1, roleText: k.role, stateText: k.state })), records: records(life), leaders: leaders(life.messages[0], i), leadersReason: '', now, rebuilt: false }
 }
 
-/** Some messages live while the leader changes. */
+/** Gives every sixth message a leader change during its lifecycle. */
 function leaders(m, i) {
   if (i % 6 !== 3) return []
   const lead = (term, node, fromMicros, toMicros, gapMicros) => ({ broker: m.broker, term, node, fromMicros, toMicros, stopped: false, gapMicros })

@@ -1,4 +1,4 @@
-// The map, made up: a shop, and a company with more topics than can be drawn.
+// Mock flow maps: a small shop, and a company with too many topics to draw.
 const line = (from, to, perSecond, more = {}) => {
   const [fromKind, fromName] = from
   const [toKind, toName] = to

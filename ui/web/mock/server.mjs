@@ -1,5 +1,6 @@
-// The console's server without a broker: `node mock/server.mjs [--port 8090] [--mode demo|empty|error|many] [--dist dist]`.
-// A cookie `mock=MODE` changes the mode for one browser, so that a test needs one process.
+// A mock console server that needs no broker:
+// node mock/server.mjs [--port 8090] [--mode demo|empty|error|many] [--dist dist]
+// The cookie mock=MODE overrides the mode per browser, so that all tests can share one process.
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
@@ -33,6 +34,7 @@ setInterval(() => {
 }, 700)
 
 const problem = (status, title, detail, next) => ({ status, problem: { type: 'about:blank', title, status, detail, next, id: 'r-' + (started % 100000) } })
+const notFound = (title, name) => problem(404, title, JSON.stringify(name), 'check the name')
 
 function search(w, q) {
   const from = Number(q.get('from') ?? 0)
@@ -44,11 +46,14 @@ function search(w, q) {
   const page = all.filter((m) => m.index < before).slice(0, limit)
   const oldest = started * 1000
   const answer = q.get('key') === 'fail' ? 'failed' : all.length ? 'found' : from < oldest ? 'not-recorded' : 'nothing'
-  const reason = answer === 'failed' ? 'code 241: memory limit of 512 MiB exceeded' : answer === 'not-recorded' ? `the trail begins at ${new Date(started).toISOString()}: older rows have expired` : undefined
+  const reason = answer === 'failed' ? 'code 241: memory limit of 512 MiB exceeded' : answer === 'not-recorded' ? `the trail starts at ${new Date(started).toISOString()}` : undefined
   return { answer, reason, messages: page, next: all.filter((m) => m.index < before).length > limit ? String(page.at(-1).index) : undefined, rowsRead: w.messages.length * 11, bytesRead: w.messages.length * 1431, elapsedMicros: 38_200, histogram: histogram(all, from, to) }
 }
 
-/** What a topic got since the last answer; after is how many messages there were. */
+/**
+ * Returns the messages stored since the previous response. `after` is the message count at that
+ * time.
+ */
 function tail(w, topic, q) {
   const since = q.get('after') ? w.messages.slice(Number(q.get('after'))) : w.messages.slice(-200)
   const mine = since.filter((m) => m.topic === topic)
@@ -62,7 +67,7 @@ function scheduledNext(w, now) {
   return { answer: messages.length ? 'found' : 'nothing', messages, rowsRead: 0, bytesRead: 0, elapsedMicros: 12_000, histogram: messages.map((m) => ({ atMicros: m.dueMicros, count: 1 })) }
 }
 
-/** The same as the broker tells it. */
+/** Converts trail rows to the broker's list of scheduled messages. */
 function scheduledOfBroker({ messages }) {
   const list = messages.map((m) => ({ broker: m.broker, topic: m.realTopic, queueId: m.realQueueId, uniqKey: m.id, keys: m.keys.join(' '), tags: m.tag, dueAt: Math.floor(m.dueMicros / 1000), storedAt: Math.floor(m.appendedMicros / 1000), position: m.position, bytes: m.bodyBytes, recallHandle: 'handle' }))
   return { pending: list.length, scheduledTotal: 4000, firedTotal: 3800, cancelledTotal: 200 - list.length, messages: list }
@@ -78,7 +83,10 @@ function deadLetters(all, q) {
 
 const places = (w, now, group) => makeGroups(w, now).find((g) => g.name === group)?.queues ?? []
 
-/** What acts are answered with. A dead letter whose offset ends in 7 is refused, one that was resent stays. */
+/**
+ * Returns the response to an action. Resending rejects a dead letter whose offset ends in 7, and skips one that was
+ * already resent.
+ */
 function acted(url, body, w, now) {
   const [name, arg, part, act] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
   if (name === 'dead-letters') {
@@ -97,16 +105,16 @@ function acted(url, body, w, now) {
   if (part === 'offsets' && act === 'reset') return { outcomes: body.queues.map((q) => ({ ...q, outcome: q.queueId === 1 ? 'refused' : 'moved', why: q.queueId === 1 ? 'Target offset 1 not in consume queue range [5-9]' : '' })) }
   if (part === 'checks') return act ? {} : makeReport(w, now, arg)
   if (part === 'offsets' || name === 'transactions') return { brokerGroups: ['broker-a'] }
-  if (name === 'scheduled') return { outcome: 'too-late', text: 'recall failed, it was delivered' }
+  if (name === 'scheduled') return { outcome: 'too-late', text: 'recall failed, timestamp invalid' }
   if (name === 'messages') return { consumeResult: 'CR_THROW_EXCEPTION', remark: 'java.lang.IllegalStateException: ' + hostile.body, order: false, autoCommit: true, spentTimeMills: 12 }
   if (name === 'clients') return { properties: { PROP_CLIENT_VERSION: 'V5_3_2' }, queues: [{ brokerGroup: 'broker-a', topic: 'orders', queueId: 1, commitOffset: 120, cachedMsgMinOffset: 0, cachedMsgMaxOffset: 0, cachedMsgCount: 4, locked: true, droped: false, lastPullTimestamp: now, lastConsumeTimestamp: now }], topics: [{ topic: 'orders', pullRT: 1, pullTPS: 9, consumeRT: 4.2, consumeOKTPS: 9, consumeFailedTPS: 0.1, consumeFailedMsgs: 3 }], stacks: body.jstackEnable ? 'TID: 1 STATE: WAITING\n  at java.lang.Object.wait' : '', stacksTruncated: false }
-  return problem(404, 'No such endpoint', url.pathname, 'see /api/v1/openapi.json')
+  return notFound('no such endpoint', url.pathname)
 }
 
 function sendActed(req, res, url, w, allowed) {
   let text = ''
   req.on('data', (part) => (text += part))
-  req.on('end', () => sendJson(res, allowed ? acted(url, JSON.parse(text), w, Date.now()) : problem(403, 'this console changes nothing', readOnly, 'use the command line')))
+  req.on('end', () => sendJson(res, allowed ? acted(url, JSON.parse(text), w, Date.now()) : problem(403, 'this console is read-only', readOnly, 'use the command line, or check console.actions and console.allowChanges')))
 }
 
 const readOnly = 'console.actions is false: it is read-only'
@@ -148,7 +156,7 @@ function answer(url, w, now, language) {
   if (name === 'overview') return overview(w, now)
   if (name === 'findings') {
     const group = q.get('group') && answer(new URL(`/api/v1/groups/${encodeURIComponent(q.get('group'))}`, url), w, now, language)
-    if (group && !group.name) return group // it does not exist
+    if (group && !group.name) return group // not found
     const { lagMessages, worst } = group ? { lagMessages: group.lagMessages, worst: [group] } : overview(w, now)
     return { ...makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh'), snapshot: { lagMessages, groups: worst } }
   }
@@ -156,17 +164,17 @@ function answer(url, w, now, language) {
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'topics' && part === 'tail') return tail(w, arg, q)
-  if (name === 'topics' && arg) return (!empty && one(makeTopics(w, now), 'name')) || problem(404, 'No such topic', `there is no topic ${arg}`, 'look at the list of topics')
+  if (name === 'topics' && arg) return (!empty && one(makeTopics(w, now), 'name')) || notFound('no such topic', arg)
   if (name === 'topics') return { topics: empty ? [] : makeTopics(w, now).map((t) => ({ ...t, queues: undefined })) }
   if (name === 'groups' && part && !empty && one(makeGroups(w, now), 'name')) return ofGroup(w, now, arg, part, id, q, language === 'zh')
-  if (name === 'groups' && arg) return (!empty && one(makeGroups(w, now), 'name')) || problem(404, 'No such consumer group', `there is no group ${arg}`, 'look at the list of groups')
+  if (name === 'groups' && arg) return (!empty && one(makeGroups(w, now), 'name')) || notFound('no such consumer group', arg)
   if (name === 'groups') return { groups: empty ? [] : makeGroups(w, now).map((g) => ({ ...g, queues: undefined })) }
   if (name === 'clients' && arg) {
     const client = makeClients(w, now).find((c) => c.clientId === arg && (!q.get('addr') || c.addr === q.get('addr')))
-    return client ? makeClient(client, w, now) : problem(404, 'no such client is connected to this node', arg, 'check the name')
+    return client ? makeClient(client, w, now) : notFound('no such client is connected to this node', arg)
   }
   if (name === 'clients') return { clients: empty ? [] : makeClients(w, now) }
-  if (name === 'alarms' && arg) return incident(w, now, arg, language === 'zh') || problem(404, 'there is no such alarm', arg, 'check the name')
+  if (name === 'alarms' && arg) return incident(w, now, arg, language === 'zh') || notFound('no such alert, or it resolved more than 30 days ago', arg)
   if (name === 'alarms') return alarms(w, now)
   if (name === 'changes') return makeChanges(now, empty)
   if (name === 'keys') return { ...journey(empty, arg, now), findings: makeFindings(empty ? [] : makeGroups(w, now).slice(0, 100), now, new URLSearchParams(), language === 'zh') }
@@ -186,10 +194,10 @@ function answer(url, w, now, language) {
   if (name === 'scheduled') return scheduledNext(w, now)
   if (name === 'messages' && !arg) return search(w, q)
   if (name === 'messages') return message(w, arg, part, now)
-  return problem(404, 'No such endpoint', url.pathname, 'see /api/v1/openapi.json')
+  return notFound('no such endpoint', url.pathname)
 }
 
-/** Order 8841 was refused; billing gave order-4711 up. */
+/** Partial key search. order-8841 was rejected, and billing dead-lettered order-4711. */
 function find(empty, what, now) {
   const known = [{ key: 'order-8841', how: 'refused', topic: 'orders', atMicros: (now - 12 * minute) * 1000, text: 'code 13: the message body size over max value, 4 194 304 bytes' }, { key: 'order-4711', how: 'dead', topic: 'payments', atMicros: (now - 50 * minute) * 1000, text: '' }]
   const keys = empty ? [] : known.filter((k) => k.key.includes(what))
@@ -197,7 +205,7 @@ function find(empty, what, now) {
   return { what, answer: keys.length + tags.length ? 'found' : 'nothing', fromMicros: (now - 24 * 60 * minute) * 1000, toMicros: now * 1000, keys, tags, guessed: /^[0-9]+$/.test(what) ? [`order-${what}`, `pay-${what}`] : [] }
 }
 
-/** A key's way: what was refused is all that the mock knows. */
+/** Returns a key's timeline. The mock only includes rejected sends. */
 function journey(empty, key, now) {
   const refused = find(empty, key, now).keys.filter((k) => k.key === key && k.how === 'refused')
   const stops = refused.map((k) => ({ kind: 'refused', atMicros: k.atMicros, gapMicros: 0, id: '', topic: k.topic, tag: '', producer: '10.0.0.11@4712#18446', copies: 0, text: k.text, verdicts: null }))
@@ -206,7 +214,7 @@ function journey(empty, key, now) {
 
 function message(w, id, part, now) {
   const i = w.byId.get(id)
-  if (i === undefined && part) return problem(404, 'No such message', `no message has the ID ${id}`, 'check that the whole ID was copied')
+  if (i === undefined && part) return notFound('no such message', id)
   if (i === undefined) return { life: { answer: 'nothing', reason: '', messages: [], deliveries: [], settlements: [], steps: [], happenings: [], notRecorded: [], traceId: '', shippedToMicros: (now - 1100) * 1000 }, stored: null, stepsExpected: 0, stepsRecorded: 0, verdicts: [], sends: [], gaps: [], records: [], now }
   const m = w.messages[i]
   if (part === 'body') return body(m)
@@ -262,10 +270,10 @@ const access = (empty, now) => ({
     { name: 'billing', super: false, disabled: false, policies: [{ resource: 'Topic:ord*', actions: ['Sub'], from: ['10.1.0.0/16'], deny: false, default: false }, { resource: 'Group:billing', actions: ['Sub'], from: [], deny: false, default: false }] },
     { name: 'old-shop', super: false, disabled: true, policies: [] },
   ],
-  refused: empty ? [] : [{ at: now - 4000, addr: '10.0.0.7', text: 'the request is not signed: this broker has access control on, give the client an access key and its secret', count: 1204 }],
+  refused: empty ? [] : [{ at: now - 4000, addr: '10.0.0.7', text: 'the request is not signed: this broker has access control on; configure the client with an access key and a secret key', count: 1204 }],
 })
 
-/** The secret is right. */
+/** Signs in. The only valid secret is "right". */
 function sendSession(req, res, url, needed, inside) {
   const told = (name) => sendJson(res, { needed, name, mayChange: name !== '' })
   const cookie = (value) => res.setHeader('set-cookie', `inside=${value}; Path=/`)
@@ -274,7 +282,7 @@ function sendSession(req, res, url, needed, inside) {
   let body = ''
   req.on('data', (b) => (body += b)).on('end', () => {
     const { name, secret } = JSON.parse(body)
-    if (secret !== 'right') return sendJson(res, problem(401, 'not signed in', 'no user has this name and secret', 'look at name and secret'))
+    if (secret !== 'right') return sendJson(res, problem(401, 'sign-in failed', 'wrong user name or secret', 'check the user name and secret'))
     cookie(1)
     told(name)
   })
@@ -284,10 +292,10 @@ createServer((req, res) => {
   const url = new URL(req.url, 'http://mock')
   if (!url.pathname.startsWith('/api/')) return sendFile(res, url.pathname)
   const mode = /(?:^|; )mock=(\w+)/.exec(req.headers.cookie ?? '')?.[1] ?? args.mode
-  if (mode === 'error') return sendJson(res, problem(503, 'The trail’s store does not answer', 'dial unix clickhouse.sock: connection refused', 'see the log of the embedded engine; the broker itself is not affected'))
+  if (mode === 'error') return sendJson(res, problem(503, 'the trail store is unavailable', 'dial unix clickhouse.sock: connection refused', 'check the node’s log; the broker itself is not affected'))
   const inside = mode === 'locked' && /(?:^|; )inside=1/.test(req.headers.cookie ?? '')
   if (url.pathname.startsWith('/api/v1/session')) return sendSession(req, res, url, mode === 'locked', inside)
-  if (mode === 'locked' && !inside) return sendJson(res, problem(401, 'sign in first', 'this cluster has access control on', 'sign in'))
+  if (mode === 'locked' && !inside) return sendJson(res, problem(401, 'authentication required', 'access control is enabled on this cluster', 'sign in to the console, or send a user name and secret with HTTP Basic authentication'))
   const w = worlds[mode] ?? worlds.demo
   if (req.method === 'POST') return sendActed(req, res, url, w, mode !== 'readonly')
   if (url.pathname === '/api/v1/actions' && mode === 'readonly') return sendJson(res, { allowed: false, why: readOnly })

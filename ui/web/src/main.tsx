@@ -19,7 +19,7 @@ const client = new QueryClient({
   defaultOptions: { queries: { staleTime: 2000, refetchOnWindowFocus: false, retry: (n, e) => n < 1 && !lasting(e), retryDelay: 500 } },
 })
 
-// The server renders sentences, so cached responses are outdated when the language or the time zone changes.
+// The server renders localized text, so refetch when the language or time zone changes.
 let shown = prefs.get()
 prefs.subscribe(() => {
   const now = prefs.get()

@@ -1,4 +1,4 @@
-// Users, and what they may do.
+// API calls for users and permissions.
 import { useQuery } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { get, post } from './client'

@@ -1,4 +1,4 @@
-// What the console does, and the lists that go with it.
+// API calls that change broker state, and the queries for the lists they act on.
 import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { get, post, type Params } from './client'
@@ -6,11 +6,11 @@ import type { Actions, Alarms, Cancelled, DeadLetters, Incident, ResendChanged, 
 
 const enc = encodeURIComponent
 
-/** Whether anything may be changed here, and why not. It changes with a restart only. */
+/** Reports whether the console may make changes, and if not, why. This only changes on restart. */
 export const actionsQuery = queryOptions({ queryKey: ['actions'], staleTime: 60_000, queryFn: ({ signal }) => get<Actions>('/actions', {}, signal) })
 export const useActions = () => useQuery(actionsQuery)
 
-/** After an act nothing that is shown may be old. */
+/** Returns a function that refetches everything except message bodies. Call it after an action. */
 export function useFresh() {
   const client = useQueryClient()
   return () => void client.invalidateQueries({ predicate: (q) => q.queryKey[0] !== 'body' })
@@ -26,7 +26,7 @@ export function letters(group: string, filter: LetterFilter, limit: number, befo
   return get<DeadLetters>(lettersPath(group), { ...(filter as Params), limit, before }, signal)
 }
 
-/** The first part is asked for again now and then; with more parts on the page that is left to the person. */
+/** Loads dead letters page by page. Polling stops once more than one page is loaded. */
 export function useLetters(group: string, filter: LetterFilter) {
   const every = useEvery(5000)
   return useInfiniteQuery({

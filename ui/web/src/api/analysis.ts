@@ -1,11 +1,12 @@
-// Comparisons and heat maps. They read much, and are asked again only when the address changes or somebody refreshes.
+// Queries for comparisons and heat maps. They are expensive, so they run again only when the URL
+// changes or the user refreshes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { now } from '../app/live'
 import { resolve, type Range } from '../lib/range'
 import { get, type Params } from './client'
 import type { Comparison, HeatMap } from './types'
 
-/** A range as the trail takes it, µs. */
+/** Resolves a range to the microsecond bounds that trail queries expect. */
 export function micros(range: Range): { from: number; to: number } {
   const { from, to } = resolve(range, now())
   return { from: Math.round(from * 1000), to: Math.round(to * 1000) }

@@ -1,4 +1,4 @@
-// What changed, and since when messages flow differently.
+// Queries for recent changes and for the onset of shifts in traffic.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { get } from './client'
@@ -12,7 +12,10 @@ export type About = { topic?: string; group?: string }
 
 const every = 15_000
 
-/** The edges are rounded, so that charts with one range ask one question. Times in ms. */
+/**
+ * Loads the changes between from and to (ms). The bounds are rounded so that charts with the same
+ * range share one request.
+ */
 export function useWhatChanged(about: About | undefined, from: number, to: number) {
   const params = { ...about, from: Math.floor(from / every) * every * 1000, to: Math.ceil(to / every) * every * 1000 }
   return useQuery({

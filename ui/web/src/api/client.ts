@@ -1,4 +1,5 @@
-// The only place that asks the server. Every failure becomes an ApiError that a page can tell in words.
+// The HTTP client, and the only module that calls fetch. Network failures and error responses are
+// thrown as ApiError.
 import { prefs } from '../app/prefs'
 import type { Problem } from './types'
 
@@ -23,7 +24,7 @@ export function path(name: string, params: Params = {}): string {
 
 const unreachable = (detail: string): Problem => ({ type: 'unreachable', title: '', status: 0, detail, next: '', id: '' })
 
-/** Is told when an answer says that nobody is signed in any more. */
+/** Holds the callback that runs when a 401 response shows that the session has ended. */
 export const unsigned = { told: () => {} }
 
 /** Returns the headers with which the server renders text in the reader's language and time zone. */
@@ -60,10 +61,13 @@ export async function get<T>(name: string, params: Params = {}, signal?: AbortSi
   return (await (await ask(path(name, params), signal)).json()) as T
 }
 
-/** When something was last done here: what seemed to have ended may go on. */
+/**
+ * The time of the last POST, in ms. An action can revive a finished message, so polling resumes for
+ * a while.
+ */
 export const acted = { at: 0 }
 
-/** Acts: what is sent is JSON, and what comes back is the outcome. */
+/** Sends body as JSON and returns the decoded response. */
 export async function post<T>(name: string, body: unknown, signal?: AbortSignal): Promise<T> {
   const sent = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
   try {

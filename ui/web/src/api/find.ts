@@ -1,4 +1,4 @@
-// What the trail knows of a part of a key or a tag.
+// Substring search for keys and tags in the trail.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { partMin } from '../lib/ids'
@@ -7,7 +7,7 @@ import type { components } from './schema'
 
 export type PartsFound = components['schemas']['Found']
 
-const pause = 250 // ms without a key pressed: each question reads the trail
+const pause = 250 // ms; each request queries the trail
 
 export function useParts(text: string) {
   const [asked, setAsked] = useState(text)

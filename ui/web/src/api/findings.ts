@@ -1,4 +1,4 @@
-// Problems and their causes, from the node's memory.
+// Queries for findings: the problems that the node has diagnosed, with their causes.
 import { useQuery } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { get } from './client'
@@ -8,7 +8,10 @@ export type Findings = components['schemas']['Findings']
 export type Finding = components['schemas']['DiagnosisFinding']
 export type Scope = { group?: string; topic?: string }
 
-/** Except for a topic, the response also has the groups' state. Pages take each backlog from it, so that it matches the findings. */
+/**
+ * Unless the scope is a topic, the response includes a snapshot of the groups. Pages read backlogs
+ * from that snapshot so that they match the findings.
+ */
 export function useFindings(scope: Scope) {
   return useQuery({ queryKey: ['findings', scope], refetchInterval: useEvery(2500), queryFn: ({ signal }) => get<Findings>('/findings', { ...scope, snapshot: scope.topic ? undefined : 1 }, signal) })
 }

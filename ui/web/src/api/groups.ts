@@ -1,4 +1,4 @@
-// What a consumer group's members do.
+// API calls for consumer activity and group checks.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { now, useEvery } from '../app/live'
 import { resolve, type Range } from '../lib/range'
@@ -9,7 +9,7 @@ const enc = encodeURIComponent
 
 export const workPath = (group: string) => `/groups/${enc(group)}/work`
 
-/** A relative range is that of the moment in which it is asked for. */
+/** Loads consumer activity for a group. A relative range is resolved again on every request. */
 export function useGroupWork(group: string, range: Range) {
   return useQuery({
     queryKey: ['work', group, range],
@@ -26,7 +26,7 @@ export const checksPath = (group: string, id = '', act = '') => `/groups/${enc(g
 
 export const useChecks = (group: string) => useQuery({ queryKey: ['checks', group], queryFn: ({ signal }) => get<{ reports: Report[] }>(checksPath(group), {}, signal) })
 
-/** One report beside an earlier one. */
+/** Loads a saved report, with its differences from an earlier one. */
 export function useCheck(group: string, id: string | undefined) {
   return useQuery({ queryKey: ['checks', group, id], enabled: !!id, queryFn: ({ signal }) => get<GroupCheck>(checksPath(group, id), {}, signal) })
 }

@@ -1,4 +1,4 @@
-// The map of producers, topics and consumer groups.
+// Query for the message flow map.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import type { Range } from '../lib/range'
 import { micros } from './analysis'

@@ -1,4 +1,4 @@
-// One query per endpoint. Old content stays while new loads.
+// Queries for the core read-only endpoints. Previous data stays visible during a refetch.
 import { keepPreviousData, queryOptions, useQuery } from '@tanstack/react-query'
 import { useEvery } from '../app/live'
 import { acted, get } from './client'
@@ -7,13 +7,13 @@ import type { Body, Client, ClientDetail, Group, Happening, Matches, MessageLife
 const listEvery = 5000
 
 export const overviewQuery = queryOptions({ queryKey: ['overview'], queryFn: ({ signal }) => get<Overview>('/overview', {}, signal) })
-// comparing 10 000 rows to the old ones costs more than drawing the forty that are seen
+// Structural sharing is off because diffing 10,000 rows costs more than rendering the visible ones.
 export const topicsQuery = queryOptions({ queryKey: ['topics'], structuralSharing: false, queryFn: ({ signal }) => get<{ topics: Topic[] }>('/topics', {}, signal) })
 export const groupsQuery = queryOptions({ queryKey: ['groups'], structuralSharing: false, queryFn: ({ signal }) => get<{ groups: Group[] }>('/groups', {}, signal) })
 export const clientsQuery = queryOptions({ queryKey: ['clients'], structuralSharing: false, queryFn: ({ signal }) => get<{ clients: Client[] }>('/clients', {}, signal) })
 
 export const useOverview = () => useQuery({ ...overviewQuery, refetchInterval: useEvery(listEvery) })
-/** The second answer comes soon: rates need two. */
+/** Polls sooner the first time, because computing a rate takes two samples. */
 const paced = (every: number | false) => (q: { state: { dataUpdateCount: number } }) => (every && q.state.dataUpdateCount < 2 ? 1500 : every)
 
 export const useTopics = () => useQuery({ ...topicsQuery, refetchInterval: paced(useEvery(listEvery)) })
@@ -30,12 +30,12 @@ export function useGroup(name: string, on = true) {
   return useQuery({ queryKey: ['group', name], enabled: on, queryFn: ({ signal }) => get<Group>(`/groups/${enc(name)}`, {}, signal), refetchInterval: useEvery(2000) })
 }
 
-/** One connection with what it told and was given. */
+/** Loads the settings and subscriptions of one client connection. */
 export function useClient(c: Client) {
   return useQuery({ queryKey: ['client', c.clientId, c.addr], enabled: c.clientId !== '', queryFn: ({ signal }) => get<ClientDetail>(`/clients/${enc(c.clientId)}`, { addr: c.addr }, signal), refetchInterval: useEvery(listEvery) })
 }
 
-/** While the message is still on its way somewhere, its life is asked for again. */
+/** Loads a message's lifecycle, and polls until it has reached a final state in every group. */
 export function useLife(id: string) {
   const every = useEvery(3000)
   return useQuery({
@@ -46,7 +46,8 @@ export function useLife(id: string) {
   })
 }
 
-const actTold = 30_000 // ms after an act in which the trail tells what came of it
+// How long to keep polling after an action, in ms, so that its effect can reach the trail.
+const actTold = 30_000
 const ended = ['consumed', 'filtered', 'skipped', 'expired', 'deleted', 'not-subscribed', 'cancelled', 'rolled-back', 'discarded', 'dead']
 const settled = (m: MessageLife) => m.life.answer === 'found' && m.verdicts.length > 0 && m.verdicts.every((v) => ended.includes(v.state)) && m.stepsRecorded >= m.stepsExpected
 
@@ -59,14 +60,17 @@ export function useBody(id: string, position: number | undefined, on: boolean) {
   })
 }
 
-/** What is due next, of all that waits. */
+/** Searches the trail for pending scheduled messages, soonest first. */
 export function useScheduled(ask: { topic?: string; key?: string }, on = true) {
   return useQuery({ queryKey: ['scheduled', ask], enabled: on, placeholderData: keepPreviousData, refetchInterval: useEvery(listEvery), queryFn: ({ signal }) => get<Matches>('/scheduled', { ...ask, limit: 500 }, signal) })
 }
 
 export type RateAsk = { from: number; to: number; step: number; topic?: string; group?: string }
 
-/** Rates of a range; the edges are rounded to the step, so that the answer changes only when a step is over. Times in ms. */
+/**
+ * Loads rates for a range (times in ms). The bounds are rounded to the step, so the query key
+ * changes only once per step.
+ */
 export function useRates(ask: RateAsk, on = true) {
   const from = Math.floor(ask.from / ask.step) * ask.step
   const to = Math.ceil(ask.to / ask.step) * ask.step

@@ -1,4 +1,4 @@
-// The review of a past time range.
+// Query for the review of a past time range.
 import { useQuery } from '@tanstack/react-query'
 import type { Range } from '../lib/range'
 import { micros } from './analysis'
@@ -10,6 +10,6 @@ export type Impact = components['schemas']['PastImpact']
 export type Affected = components['schemas']['PastMessage']
 export type ReviewScope = { group?: string; topic?: string; late?: string }
 
-/** A review is expensive, so it is not refreshed by itself. */
+/** A review is expensive, so it is never refetched automatically. */
 export const useReview = (range: Range, scope: ReviewScope) =>
   useQuery({ queryKey: ['review', range, scope], staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<Review>('/review', { ...micros(range), ...scope }, signal) })

@@ -1,4 +1,5 @@
-// Names for the shapes of openapi.json.
+// Aliases for the schemas in openapi.json. Some keep the API's older terms: an Alarm is an alert,
+// and a MessageLife is a message's lifecycle.
 import type { components } from './schema'
 
 type S = components['schemas']

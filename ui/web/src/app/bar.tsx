@@ -1,4 +1,4 @@
-// The only bar: search, range, zone, live, language, theme.
+// The top bar: search, time range, time zone, live updates, language and theme.
 import { Menu, useMantineColorScheme } from '@mantine/core'
 import { useT } from '../i18n'
 import { now, pause, resume, toggle, useLiveStatus } from './live'

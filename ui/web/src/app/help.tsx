@@ -1,4 +1,4 @@
-// ?: the list of keys, in a panel that hides nothing.
+// The keyboard shortcut list, opened with "?".
 import { Drawer } from '@mantine/core'
 import { useT } from '../i18n'
 

@@ -1,4 +1,5 @@
-// One listener for the keyboard. The last registered map that knows a key gets it.
+// A single global keyboard listener. Each key goes to the most recently registered map that handles
+// it.
 import { useEffect, useRef } from 'react'
 
 export type KeyMap = Record<string, (e: KeyboardEvent) => void>

@@ -1,4 +1,5 @@
-// One SSE stream for the whole page. Pausing closes it and stops every automatic refresh.
+// Live updates, from one server-sent event stream shared by the whole app. Pausing closes the
+// stream and stops all polling.
 import { useCallback, useSyncExternalStore } from 'react'
 import { path } from '../api/client'
 import type { Point, Tick, TrailStatus } from '../api/types'
@@ -6,10 +7,10 @@ import { store } from './store'
 
 export type LiveState = {
   status: 'connecting' | 'live' | 'paused' | 'broken'
-  points: Point[] // since the page was opened, at most an hour
+  points: Point[] // received since page load, up to one hour
   trail?: TrailStatus
   stopped: string
-  skew: number // broker's clock minus this browser's, ms
+  skew: number // broker clock minus browser clock, in ms
 }
 
 const keep = 3600
@@ -51,16 +52,19 @@ function take(e: MessageEvent<string>) {
 export const useLive = () => useSyncExternalStore(live.subscribe, live.get)
 export const useLiveStatus = () => useSyncExternalStore(live.subscribe, () => live.get().status)
 
-/** Now by the broker's clock, ms. */
+/** Returns the current time on the broker's clock, in ms. */
 export const now = () => Date.now() + live.get().skew
 
-/** A moment of this browser's clock by the broker's. */
+/** Converts a browser timestamp to the broker's clock. */
 export const ofBroker = (ms: number) => ms + live.get().skew
 
 type Clock = { at: number; listeners: Set<() => void>; timer?: ReturnType<typeof setInterval> }
 const clocks = new Map<number, Clock>()
 
-/** One timer for all that show an age. */
+/**
+ * Returns the shared clock for an interval, so that all components with that interval use one
+ * timer.
+ */
 function clockOf(every: number): Clock {
   let c = clocks.get(every)
   if (!c) clocks.set(every, (c = { at: now(), listeners: new Set() }))
@@ -81,7 +85,10 @@ function listen(every: number, fn: () => void): () => void {
   }
 }
 
-/** The broker's now, renewed while updates are live. */
+/**
+ * Returns the broker's current time and re-renders at the given interval, unless updates are
+ * paused.
+ */
 export function useNow(every = 1000): number {
   const subscribe = useCallback((fn: () => void) => listen(every, fn), [every])
   return useSyncExternalStore(subscribe, () => {
@@ -91,7 +98,7 @@ export function useNow(every = 1000): number {
   })
 }
 
-/** Interval for a query: none while paused. */
+/** Returns a refetch interval for a query, or false while live updates are paused. */
 export function useEvery(ms: number): number | false {
   return useLiveStatus() === 'paused' ? false : ms
 }

@@ -1,10 +1,13 @@
-// What the charts of a page are about: they mark what changed there.
+// Hooks that decide which changes are marked on a page's charts.
 import { useLocation, useParams } from '@tanstack/react-router'
 import { useEffect, useId, useMemo, useSyncExternalStore } from 'react'
 import type { About } from '../api/changes'
 import { store } from './store'
 
-/** A topic's or a group's page, or the overview; undefined: a page whose charts have no marks. */
+/**
+ * Returns the topic or group of the current page (neither on the overview), or undefined if the
+ * page's charts have no markers.
+ */
 export function useAbout(): About | undefined {
   const { topic, group } = useParams({ strict: false }) as { topic?: string; group?: string }
   const { pathname } = useLocation()
@@ -14,7 +17,9 @@ export function useAbout(): About | undefined {
 
 const shown = store<{ ids: string[] }>({ ids: [] })
 
-/** Whether this chart is the first of its page: the list of changes stands there, once. */
+/**
+ * Reports whether this is the first chart on the page. Only that chart shows the list of changes.
+ */
 export function useFirst(): boolean {
   const id = useId()
   useEffect(() => {

@@ -1,4 +1,4 @@
-// Ctrl+K: go to, run.
+// The command palette, opened with Ctrl+K.
 import { Modal, useMantineColorScheme } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { useId, useState } from 'react'

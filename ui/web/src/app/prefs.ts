@@ -1,4 +1,5 @@
-// What belongs to the person and not to the address: language, zone, width of the rail. Kept in this browser.
+// User preferences (language, time zone, sidebar width). They are kept in localStorage, not in the
+// URL.
 import { useSyncExternalStore } from 'react'
 import type { Zone } from '../lib/time'
 import { store } from './store'
@@ -23,7 +24,7 @@ prefs.subscribe(() => {
   try {
     localStorage.setItem(where, JSON.stringify(prefs.get()))
   } catch {
-    // a browser that keeps nothing still works
+    // Storage may be unavailable. Preferences then last until the page is reloaded.
   }
 })
 

@@ -1,4 +1,5 @@
-// Time range: presets stay relative; absolute ends take ISO, clock times and epochs.
+// The time range picker. Presets are relative; absolute bounds accept ISO dates, clock times and
+// Unix timestamps.
 import { Popover } from '@mantine/core'
 import { useState } from 'react'
 import { useT, type Dictionary } from '../i18n'

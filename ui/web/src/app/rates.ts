@@ -1,4 +1,4 @@
-// What the trail counted, up to when everything is counted.
+// Rate series from the trail, cut off at the last step that the trail has fully recorded.
 import { useMemo } from 'react'
 import { useRates, type RateAsk } from '../api/queries'
 import { fromRates } from '../lib/series'

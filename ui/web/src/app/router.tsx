@@ -1,4 +1,4 @@
-// Addresses. Search parameters stay plain text, so that a link can be read.
+// Routes. Search parameters are plain text rather than JSON, to keep links readable.
 import { Outlet, createRootRoute, createRoute, createRouter } from '@tanstack/react-router'
 import { Answer } from '../parts/answer'
 import { useT } from '../i18n'

@@ -1,4 +1,4 @@
-// A short word to the person ("copied"), and copying itself.
+// Toast notifications, clipboard access and file downloads.
 import { useSyncExternalStore } from 'react'
 import { store } from './store'
 
@@ -13,7 +13,10 @@ export function say(text: string) {
 
 export const useSaid = () => useSyncExternalStore(said.subscribe, said.get).text
 
-/** Copies also where the page is not a secure context (plain http to another machine). */
+/**
+ * Copies text and shows a toast. It falls back to execCommand because the Clipboard API is
+ * unavailable over plain HTTP.
+ */
 export async function copy(text: string, words: string) {
   try {
     await navigator.clipboard.writeText(text)

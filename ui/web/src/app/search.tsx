@@ -1,4 +1,5 @@
-// The universal search box: it recognises what was pasted and says what it understood.
+// The global search box. It suggests what the input could be: a message ID, key, topic, group or
+// client.
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useId, useMemo, useRef, useState } from 'react'
@@ -29,9 +30,12 @@ export function useNames(on: boolean) {
 }
 
 const day = 24 * 3600e3
-const tags = 3600e3 // that tags are looked for
+const tags = 3600e3 // minimum range for a tag search, in ms
 
-/** Goes to what a guess means. A key is looked for over a day at least. */
+/**
+ * Returns a function that navigates to a suggestion. Key and trace searches widen a relative range
+ * to at least a day.
+ */
 export function useGoTo() {
   const navigate = useNavigate()
   const [params] = useUrl()

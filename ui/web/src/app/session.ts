@@ -1,4 +1,4 @@
-// Who uses the page. Without access control everybody may, and nothing of this is seen.
+// The sign-in session. Without access control, no sign-in is required.
 import { useSyncExternalStore } from 'react'
 import { get, post, unsigned } from '../api/client'
 import type { Session } from '../api/types'
@@ -11,7 +11,10 @@ const session = store<State>({ known: false, needed: false, name: '' })
 
 const take = (s: Session) => session.set({ known: true, needed: s.needed, name: s.name })
 
-/** Asked once at the start; where it cannot be asked the pages say so. */
+/**
+ * Loads the session once at startup. If that fails, the app still renders and each page shows its
+ * own error.
+ */
 export const look = () => get<Session>('/session').then(take, () => session.set({ known: true }))
 
 unsigned.told = () => session.set({ known: true, needed: true, name: '' })

@@ -1,4 +1,4 @@
-// The frame: rail, the only bar, the page.
+// The app layout: sidebar, top bar and page content.
 import { useRouterState } from '@tanstack/react-router'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useOverview } from '../api/queries'

@@ -1,4 +1,4 @@
-// The keyboard, everywhere (the list is in help.tsx).
+// Global keyboard shortcuts. Keep the list in help.tsx in sync.
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useSearch } from '@tanstack/react-router'
 import { useT } from '../i18n'
@@ -9,7 +9,7 @@ import { prefs } from './prefs'
 import { copy } from './say'
 import { carried, fixedLink, useRange, type UrlParams } from './url'
 
-/** Pages that answer once (a search) listen to this to ask again. */
+/** Dispatched on manual refresh, so that pages that do not poll (such as search) can reload. */
 export const refreshEvent = 'contrail:refresh'
 
 export function useRefresh() {

@@ -1,4 +1,4 @@
-// What stands before the pages where access control is on.
+// The sign-in form, shown instead of the app when access control requires it.
 import { useQueryClient } from '@tanstack/react-query'
 import { useState, type FormEvent, type ReactNode } from 'react'
 import { useT } from '../i18n'
@@ -22,7 +22,7 @@ function SignIn() {
     e.preventDefault()
     setState({ busy: true })
     signIn(name.trim(), secret).then(
-      () => client.clear(), // of what another person saw
+      () => client.clear(), // drop the previous user's data
       (error: unknown) => setState({ busy: false, error }),
     )
   }
@@ -46,7 +46,7 @@ function SignIn() {
   )
 }
 
-/** The person in the bar, who may go. */
+/** Shows the signed-in user in the top bar. Clicking it signs out. */
 export function Person() {
   const t = useT().signIn
   const { name } = useSession()

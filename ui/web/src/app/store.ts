@@ -1,4 +1,4 @@
-// The smallest store that useSyncExternalStore takes.
+// A minimal store for useSyncExternalStore.
 export type Store<T> = { get: () => T; set: (patch: Partial<T>) => void; subscribe: (fn: () => void) => () => void }
 
 export function store<T extends object>(first: T): Store<T> {

@@ -1,4 +1,5 @@
-// The address is the state: all that a person would share is in it, as plain text parameters.
+// URL state. Everything that a user might share in a link is stored in plain-text search
+// parameters.
 import { useNavigate, useSearch } from '@tanstack/react-router'
 import { useCallback, useMemo } from 'react'
 import { fromUrl, resolve, toUrl, type Range } from '../lib/range'
@@ -31,7 +32,7 @@ export function useUrl(): [UrlParams, SetUrl] {
   return [params, set]
 }
 
-/** What goes along from page to page: the time range. */
+/** Returns the parameters that are preserved when navigating between pages: the time range. */
 export const carried = (p: UrlParams): UrlParams => ({ last: p.last, from: p.from, to: p.to })
 
 export function useRange() {
@@ -42,7 +43,7 @@ export function useRange() {
   return { range, setRange, resolved: () => resolve(range, now()) }
 }
 
-/** This page's address with the range as it is at this moment. */
+/** Returns the current URL with the range converted to absolute times. */
 export function fixedLink(range: Range): string {
   const url = new URL(location.href)
   url.searchParams.delete('last')

@@ -1,4 +1,4 @@
-// Bars over the range; a drag narrows it.
+// A histogram over the time range. Dragging selects a narrower range.
 import { useEffect, useRef, useState } from 'react'
 import type { Bar } from '../lib/buckets'
 import { useT } from '../i18n'

@@ -1,4 +1,5 @@
-// uPlot in React: one cross-hair for all charts of a page, drag narrows the page's range.
+// A uPlot line chart. All charts on a page share one cursor, and dragging narrows the page's time
+// range.
 import { useComputedColorScheme } from '@mantine/core'
 import { useEffect, useMemo, useRef, useState } from 'react'
 import uPlot from 'uplot'
@@ -24,11 +25,11 @@ export type LineChartProps = {
   height?: number
   onRange?: (from: number, to: number) => void
   missing?: string
-  log?: boolean // durations (µs) over decades
+  log?: boolean // logarithmic axis, for durations in µs
 }
 
 const none: Change[] = []
-const reach = 6 // px around a mark in which the pointer finds it
+const reach = 6 // hover distance for change markers, in px
 
 const css = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim()
 
@@ -74,7 +75,7 @@ function decades(lo: number, hi: number): [number, number] {
 
 const round = [1, 10, 100, 1e3, 1e4, 1e5, 1e6, 1e7, 6e7, 6e8, 3.6e9, 3.6e10, 8.64e10, 8.64e11].map(Math.log10)
 
-/** Round durations, at most six of them. */
+/** Returns up to six axis ticks at round durations, as log10 values. */
 function whole(lo: number, hi: number): number[] {
   const inside = round.filter((v) => v >= lo - 1e-9 && v <= hi + 1e-9)
   const step = Math.max(1, Math.ceil(inside.length / 6))
@@ -83,7 +84,7 @@ function whole(lo: number, hi: number): number[] {
 
 const logs = (values: (number | null)[]) => values.map((v) => (v === null || v <= 0 ? null : Math.log10(v)))
 
-/** Points that no line reaches. */
+/** Selects isolated points, which have no line segment and would otherwise be invisible. */
 const alone: uPlot.Series.Points.Filter = (u, series) => {
   const v = u.data[series]
   return Array.from(v.keys()).filter((i) => v[i] != null && v[i - 1] == null && v[i + 1] == null)
@@ -148,7 +149,8 @@ function Plot(p: LineChartProps & Marked & { zone: Zone; cursor: (i: number | nu
     const u = new uPlot(o, data, box.current)
     plot.current = u
     return () => u.destroy()
-    // the data is set below; a new chart is made only when its form changes
+    // The next effect updates the data. The chart is rebuilt only when its size, style or lines
+    // change.
     // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [width, p.zone, scheme, shape])
 

@@ -1,4 +1,5 @@
-// Changes on a chart: a dashed line each, with a diamond; what repeats is a bar from its first to its last.
+// Draws change markers on a chart: a dashed line with a diamond, or with a bar that spans a
+// repeating change.
 import type uPlot from 'uplot'
 import type { Change } from '../api/changes'
 

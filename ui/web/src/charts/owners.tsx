@@ -1,5 +1,5 @@
-// A row for each queue, coloured by the member that had it; times in which messages waited and nobody took any are
-// hatched. The axis is that of the line charts below it.
+// The queue assignment chart. Each row is a queue, colored by its consumer and hatched where
+// messages waited unread. It shares the time axis of the line charts below it.
 import { Fragment, useMemo, useState } from 'react'
 import type { GroupWork, QueueOwners } from '../api/types'
 import { useZone } from '../app/prefs'
@@ -8,8 +8,8 @@ import { count, duration, middle } from '../lib/format'
 import { bars, colours, telling, type Bar } from '../lib/owners'
 import { clock } from '../lib/time'
 
-const first = 12 // queues that are shown at once
-const named = 8 // members in the legend
+const first = 12 // queues shown before expanding
+const named = 8 // consumers in the legend
 
 export function OwnersChart({ work, from, to }: { work: GroupWork; from: number; to: number }) {
   const t = useT()

@@ -1,4 +1,5 @@
-// A line without axes for a table's row. Its words are in the cell beside it.
+// A sparkline for table rows. It is hidden from screen readers because the adjacent cell has the
+// value.
 export function Spark({ values, width = 96, height = 20, color = 'var(--h6)' }: { values?: number[]; width?: number; height?: number; color?: string }) {
   if (!values || values.length < 2) return null
   const top = Math.max(...values, 1e-9)

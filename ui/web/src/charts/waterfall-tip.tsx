@@ -1,4 +1,4 @@
-// What stands under the pointer: exact times in both zones, how long, who, and how it is known.
+// The waterfall tooltip: exact times in both zones, duration, client and data source.
 import { useZone } from '../app/prefs'
 import { useT } from '../i18n'
 import { duration } from '../lib/format'

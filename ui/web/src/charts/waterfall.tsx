@@ -1,4 +1,4 @@
-// The picture of a message's life: SVG over lib/waterfall. The table of steps holds the same facts for a screen reader.
+// Renders the lifecycle waterfall as SVG. The Steps tab has the same data for screen readers.
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { useT, type Dictionary } from '../i18n'
 import { duration, middle } from '../lib/format'
@@ -118,7 +118,7 @@ function Axis({ l, t }: { l: Layout; t: Dictionary }) {
   )
 }
 
-/** A tick's words must not run into a fold's. */
+/** Reports whether a tick label at x fits without overlapping a collapsed gap or the right edge. */
 function clear(x: number, l: Layout): boolean {
   if (x > l.width - 24) return false
   return !l.scale.segments.some((s) => s.folded && x < s.x0 && x + 46 > s.x0 + 4 && x > 0)

@@ -19,21 +19,24 @@ it('no Chinese text is left in English', () => {
 })
 
 const ones = ['1', 1]
-/** Sentences that are said only of two or more. */
+/** Strings that are only used with counts of two or more. */
 const ofSeveral = ['changes.repeats', 'overview.times', 'messages.marks.again', 'life.copies', 'life.attemptsAll', 'journey.copies', 'work.allQueues']
 
 it('one thing is not counted in the plural', () => {
   const plural = /(?<![\d.,]| of )\b1 (more |stored |dead |trail |log |newest |expected |older )?(entries|tries|copies|deliveries|rows|messages|queues|members|consumers|producers|groups|topics|letters|rules|times|requests|checks|connections|steps|others|ones|moments|holes|changes)\b/
   const said = leaves(en).flatMap(([k, v]) => {
     if (typeof v !== 'function') return []
-    // Sentences take their numbers as they are or formatted; only the right kind chooses the singular.
+    // Some strings take numbers and others take formatted text, so try both. Only the right type
+    // selects the singular.
     const tries = ones.flatMap((first) => ones.map((one) => attempt(() => String(v(first, ...Array<unknown>(5).fill(one))))))
     return tries.every((text) => plural.test(text)) ? [k] : []
   })
   expect(said).toEqual(ofSeveral)
 })
 
-/** The text of a sentence; none when it takes something else than numbers. */
+/**
+ * Returns the rendered text, or an empty string if the function does not accept numeric arguments.
+ */
 function attempt(say: () => string): string {
   try {
     return say()

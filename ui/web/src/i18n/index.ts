@@ -1,4 +1,5 @@
-// Both languages are whole: zh is typed as en's shape, so that a missing key does not compile.
+// The shape of a catalog. The Chinese catalog has the same type, so a missing key is a compile
+// error.
 import { useSyncExternalStore } from 'react'
 import { prefs } from '../app/prefs'
 import { en } from './en'

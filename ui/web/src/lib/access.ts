@@ -1,4 +1,4 @@
-// What a policy says, in one line.
+// Helpers for displaying and entering access policies.
 import type { AccessPolicy } from '../api/types'
 
 type Words = { not: string; from: (where: string) => string }
@@ -8,5 +8,5 @@ export function policyText(p: AccessPolicy, w: Words): string {
   return `${p.deny ? w.not + ' ' : ''}${p.actions.join(', ')} ${p.resource}${from}`
 }
 
-/** Addresses and networks, as a person separates them. */
+/** Splits a list of addresses or networks on whitespace and commas. */
 export const places = (text: string) => text.split(/[\s,]+/).filter(Boolean)

@@ -1,20 +1,22 @@
-// What alarms tell on the first page: each rule once, and nothing that they tell already twice. Pure.
+// Summarizes firing alerts for the overview's status line.
 import type { AlarmLine, Overview } from '../api/types'
 
 type Alarms = Pick<Overview, 'alarms' | 'alarmsFiring'>
 
-/** Rules and consumer groups of the alarms that the overview has. */
+/** Returns the rules and consumer groups of the firing alerts. */
 export function toldOf(o: Alarms): { rules: Set<string>; groups: Set<string> } {
   const alarms = (o.alarms ?? []).map((l) => l.alarm)
   return { rules: new Set(alarms.map((a) => a.rule)), groups: new Set(alarms.flatMap((a) => a.labels.consumer_group ?? [])) }
 }
 
-/** Nodes that alarms tell to be down, by name. */
+/** Returns the names of the nodes that have a node-down alert. */
 export const downOf = (o: Alarms): Set<string> => new Set((o.alarms ?? []).flatMap((l) => (l.alarm.rule === 'node-down' ? l.alarm.labels.instance ?? [] : [])))
 
 export type Named = { line: AlarmLine; where: string[]; id?: string }
 
-/** The first rules that fire, each with its places, and how many alarms are not among them. */
+/**
+ * Groups alerts by rule, up to the given number of rules, and counts the alerts that are left out.
+ */
 export function namedOf(o: Alarms, rules: number): { named: Named[]; more: number } {
   const named: Named[] = []
   let told = 0
@@ -22,7 +24,7 @@ export function namedOf(o: Alarms, rules: number): { named: Named[]; more: numbe
     let n = named.find((x) => x.line.alarm.rule === line.alarm.rule)
     if (!n && named.length === rules) continue
     if (!n) named.push((n = { line, where: [], id: line.alarm.id }))
-    else n.id = undefined // several have no page in common
+    else n.id = undefined // with several alerts, link to the list
     n.where.push(Object.values(line.alarm.labels).join(' '))
     told++
   }

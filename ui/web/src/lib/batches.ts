@@ -1,22 +1,25 @@
-// Many letters in batches of a bounded size, with progress and a way to stop. Pure but for what it is given to call.
+// Resends dead letters in bounded batches, with progress reports and cancellation.
 import type { LetterRef } from '../api/acts'
 import type { DeadLetters, ResentLetter } from '../api/types'
 
-export const batchSize = 100 // the most that the API takes at a time
-export const gatherMax = 10_000 // letters of one run; the rest is a second run
+export const batchSize = 100 // the API's limit per request
+export const gatherMax = 10_000 // dead letters per run
 
 export type Progress = { done: number; outcomes: ResentLetter[] }
 
 export type Pace = {
-  perSecond: number // letters; 0: as fast as the broker takes them
-  failures: number // after so many it stops; 0: never
+  perSecond: number // dead letters per second; 0 means unlimited
+  failures: number // stop after this many failures; 0 means never
   wait: (ms: number) => Promise<void>
 }
 const atOnce: Pace = { perSecond: 0, failures: 0, wait: async () => {} }
 
 const failed = ['refused', 'unknown']
 
-/** Sends batch after batch until all are done or it is stopped. A batch without an answer ends it: its letters' outcome is not known. */
+/**
+ * Sends batches until all are done or the run is stopped. If a request fails, the run ends and that
+ * batch's outcomes are reported as unknown.
+ */
 export async function inBatches(refs: LetterRef[], send: (batch: LetterRef[]) => Promise<ResentLetter[]>, told: (p: Progress) => void, stopped: () => boolean, pace: Pace = atOnce): Promise<ResentLetter[]> {
   const outcomes: ResentLetter[] = []
   const size = pace.perSecond > 0 ? Math.min(batchSize, pace.perSecond) : batchSize
@@ -38,7 +41,8 @@ export async function inBatches(refs: LetterRef[], send: (batch: LetterRef[]) =>
     outcomes.push(...tried)
     left = [...batch.slice(tried.length), ...left.slice(batch.length)]
     told({ done: outcomes.length, outcomes })
-    if (tried.length === 0) break // no progress: the broker is too slow to go on
+    // Stop if the broker made no progress.
+    if (tried.length === 0) break
   }
   outcomes.push(...left.map((r) => none(r, 'not-tried', '')))
   return outcomes
@@ -46,7 +50,7 @@ export async function inBatches(refs: LetterRef[], send: (batch: LetterRef[]) =>
 
 const none = (r: LetterRef, outcome: string, why: string): ResentLetter => ({ broker: r.broker, offset: r.offset, outcome, why, at: 0, topic: '', copyPosition: 0 })
 
-/** All letters that match, up to gatherMax; more says that there are others. */
+/** Collects up to maxPerRun matching dead letters. `more` reports whether others remain. */
 export async function gather(part: (before: string | undefined) => Promise<DeadLetters>, stopped: () => boolean) {
   const found: DeadLetters['letters'] = []
   let before: string | undefined
@@ -60,7 +64,7 @@ export async function gather(part: (before: string | undefined) => Promise<DeadL
   }
 }
 
-/** Outcomes counted, in the order in which they are told. */
+/** The order in which outcomes are displayed. */
 export const outcomeOrder = ['resent', 'already', 'missing', 'refused', 'unknown', 'not-tried'] as const
 
 export function tally(outcomes: { outcome: string }[]): { outcome: string; n: number }[] {

@@ -1,13 +1,19 @@
-// Which groups are behind, and which topics nobody reads. Pure.
+// Identifies lagging groups and topics without consumers.
 import type { Group, Overview, Topic } from '../api/types'
 
-/** Some messages are always on their way; a minute of waiting is being behind, and so are ten seconds of many. */
+/**
+ * Reports whether a group is behind. A small backlog is normal, so the group must be offline, or
+ * its oldest message must have waited over a minute (10 s if the backlog is 100 or more).
+ */
 export const isBehind = (g: Group, now: number) => g.lagMessages > 0 && (!g.online || now - g.oldestWaitingAt > (g.lagMessages >= 100 ? 10e3 : 60e3))
 
 export const behindOf = (o: Overview) => o.worst.filter((g) => isBehind(g, o.node.now))
 
-/** The list itself is cut. */
+/** Returns the number of topics without consumers. The list in the response may be truncated. */
 export const unreadOf = (o: Overview) => o.unreadTopics ?? o.unread.length
 
-/** What a group is to have again, and what is dead, waits for nobody else. */
+/**
+ * Reports whether a topic has messages but no consumer group. System, retry and dead-letter topics
+ * are excluded.
+ */
 export const isUnread = (x: Topic) => !x.system && x.messages > 0 && x.groups.length === 0 && !/^%(RETRY|DLQ)%/.test(x.name)

@@ -1,21 +1,24 @@
-// The same act as a command line and as an API call, to copy. Pure but for the page's own address.
+// Builds the CLI and curl commands behind the "Copy as" buttons.
 const quote = (s: string) => (/^[\w./:@%+,=-]+$/.test(s) ? s : "'" + s.replaceAll("'", `'\\''`) + "'")
 
 export function apiCall(path: string, origin: string): string {
   return `curl -sS ${quote(origin + path)}`
 }
 
-/** An act as an API call. */
+/** Returns a curl command that posts body as JSON. */
 export function apiPost(path: string, body: unknown, origin: string): string {
   return `curl -sS -H 'Content-Type: application/json' -d ${quote(JSON.stringify(body))} ${quote(origin + path)}`
 }
 
-/** A command that asks a broker, not a console. */
+/** Returns a CLI command that connects to a broker (--broker) rather than to the console API. */
 export function brokerCli(words: string[], broker: string): string {
   return ['contrail', ...words.map(quote), '--broker', quote(broker)].join(' ')
 }
 
-/** What cancels a scheduled message: the handle that its send was answered with. Due is in µs. */
+/**
+ * Builds the recall handle that cancels a scheduled message, as the broker returns it for a send.
+ * due is in µs.
+ */
 export function recallHandle(topic: string, broker: string, due: number, id: string): string {
   const bytes = new TextEncoder().encode(`v1 ${topic} ${broker} ${Math.floor(due / 1000)} ${id}`)
   return btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_')

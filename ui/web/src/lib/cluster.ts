@@ -1,14 +1,17 @@
-// What is wrong with the broker groups that a node has a member of. Pure.
+// Health checks for the broker groups that a node has replicas of.
 import type { BrokerMember, ClusterNode, Node } from '../api/types'
 
-/** The group's leader knows the member and does not hear of it. */
+/** Reports whether the leader has lost contact with this replica. */
 export const isSilent = (m: BrokerMember) => !m.active && m.state !== 'unknown'
 
-/** Members that are not heard, each once: a node has the same number in all its groups. */
+/**
+ * Returns the IDs of unreachable replicas, without duplicates. A node has the same ID in every
+ * broker group.
+ */
 export const silentOf = (node: Node) => [...new Set(node.brokerGroups.flatMap((g) => g.members.filter(isSilent).map((m) => m.id)))].sort((a, b) => a - b)
 
-/** Broker groups of several members that nobody leads, as far as this node knows. */
+/** Returns the replicated broker groups for which this node knows no leader. */
 export const unledOf = (node: Node) => node.brokerGroups.filter((g) => g.members.length > 1 && !g.members.some((m) => m.id === g.leader)).map((g) => g.name)
 
-/** Two nodes run different versions. What a node runs that does not answer is not known. */
+/** Reports whether nodes run different versions. Unreachable nodes are ignored. */
 export const versionsDiffer = (nodes: ClusterNode[]) => new Set(nodes.map((n) => n.version).filter(Boolean)).size > 1

@@ -1,4 +1,5 @@
-// The stored copies of one message: which topic people know it by, whose retry it is, and what came of what waits. Pure.
+// Helpers for the stored copies of a message. Scheduling, retries, transactions and dead-lettering
+// each store a new copy under the same ID.
 import type { Message } from '../api/types'
 
 export const parked = (m: Message) => m.timing === 'parked' || m.timing === 'rolled'
@@ -6,16 +7,18 @@ export const half = (m: Message) => m.timing === 'half'
 export const discarded = (m: Message) => m.timing === 'discarded'
 export const fired = (m: Message) => m.timing === 'fired'
 
-/** A copy stands in a topic of the broker's own; no group is handed it there. */
+/** Reports whether a copy is in an internal topic, where consumers cannot see it. */
 export const hidden = (m: Message) => parked(m) || half(m) || discarded(m)
 
-/** The topic that a copy is in, or waits for. */
+/** Returns the topic that a copy is in, or the topic it will be moved to. */
 export const destination = (m: Message) => (hidden(m) ? m.realTopic : m.topic)
 
-/** The topic that people know the message by. */
+/** Returns the topic that the producer sent the message to. */
 export const userTopic = (m: Message) => m.originTopic || destination(m)
 
-/** The group whose retry or dead letter a copy is. */
+/**
+ * Returns the group that a retry or dead letter belongs to, or an empty string for other copies.
+ */
 export function ownerOf(m: Message): string {
   if (m.popGroup) return m.popGroup
   const to = destination(m)
@@ -28,19 +31,22 @@ export const lateMicros = (m: Message) => (fired(m) ? Math.max(0, m.appendedMicr
 
 const sameWait = (a: Message, b: Message) => destination(a) === destination(b) && a.reconsumeTimes === b.reconsumeTimes && a.broker === b.broker
 
-/** The copy that was made of a waiting one: fired, or parked again. */
+/** Returns the copy created from a pending scheduled copy when it came due or was rescheduled. */
 export const successor = (m: Message, copies: Message[]) => copies.find((c) => c.position > m.position && sameWait(m, c) && (fired(c) || c.timing === 'rolled'))
 
-/** One message of a list: the copy that stands for it, with the others that the list has. */
+/** One list row per message: the representative copy, plus the other copies in the list. */
 export type Folded = Message & { others?: Message[] }
 
-/** What groups are handed comes before what only waited for it; of the one the first stored stands for all, of the other the last. */
+/**
+ * Picks the copy that represents a message: the earliest one visible to consumers, or else the
+ * latest.
+ */
 function stands(copies: Message[]): Message {
   const old = [...copies].sort((a, b) => a.appendedMicros - b.appendedMicros || a.position - b.position)
   return old.find((m) => !hidden(m)) ?? old.at(-1)!
 }
 
-/** The list with one row for each message, in its order. */
+/** Collapses the copies of each message into one row, preserving order. */
 export function fold(messages: Message[]): Folded[] {
   const byId = new Map<string, Message[]>()
   for (const m of messages) {
@@ -53,7 +59,10 @@ export function fold(messages: Message[]): Folded[] {
   return messages.filter((m) => rows.has(m)).map((m) => (rows.get(m)!.length > 1 ? { ...m, others: rows.get(m)!.filter((x) => x !== m) } : m))
 }
 
-/** What the others of a row are. A retry may be stored twice: while it waits, and when it is due. */
+/**
+ * Summarizes a row's other copies. A retry can be stored twice (while delayed and when due) but
+ * counts once.
+ */
 export function othersOf(m: Folded) {
   const others = m.others ?? []
   const retry = (x: Message) => (ownerOf(x) && !dead(x) ? [`${ownerOf(x)} ${x.reconsumeTimes} ${x.resentFrom}`] : [])

@@ -1,16 +1,21 @@
-// What a resent copy has instead of its dead letter's own: only what a person changed is sent.
+// Computes the changes to a dead letter that is edited before resending. Only changed fields are
+// sent.
 import type { Body, ResendChanged } from '../api/types'
 
 export type Property = { name: string; value: string }
-export type Edit = { text?: string; file?: string; tag: string; keys: string; properties: Property[] } // file is in base64; without text the body cannot be edited here
+// In an Edit, file is base64, and text is undefined if the body cannot be edited as text.
+export type Edit = { text?: string; file?: string; tag: string; keys: string; properties: Property[] }
 
-/** A text area gives back each line end as \n. This is the one that a text has; undefined: it has several kinds. */
+/**
+ * Returns the line ending that text uses, or undefined if it is mixed or a bare \r. A textarea
+ * normalizes line endings to \n, so they must be restored.
+ */
 export function lineEnd(text: string): string | undefined {
   if (!text.includes('\r')) return '\n'
   return /[\r\n]/.test(text.replaceAll('\r\n', '')) ? undefined : '\r\n'
 }
 
-/** The body as text, if a text area gives all its bytes back. */
+/** Returns the body as text, or undefined if editing it in a textarea would alter its bytes. */
 export function editable(b: Body): string | undefined {
   const end = lineEnd(b.text)
   return b.kind === 'binary' || b.truncated || b.error || end === undefined ? undefined : b.text.replaceAll(end, '\n')
@@ -18,7 +23,7 @@ export function editable(b: Body): string | undefined {
 
 export const editOf = (d: { tags?: string; keys?: string }, b: Body): Edit => ({ text: editable(b), tag: d.tags ?? '', keys: d.keys ?? '', properties: b.own.map((name) => ({ name, value: b.properties[name] })) })
 
-/** What differs between two edits of a letter with this body. */
+/** Returns the fields that differ between two edits. b is the original body. */
 export function changeOf(was: Edit, now: Edit, b: Body): Partial<ResendChanged> {
   const change: Partial<ResendChanged> = {}
   if (now.file !== undefined) Object.assign(change, { body: now.file, bodyEncoding: 'base64' })
@@ -34,7 +39,9 @@ export function changeOf(was: Edit, now: Edit, b: Body): Partial<ResendChanged> 
   return change
 }
 
-/** The same as flags of `contrail dlq resend`; a new body is in a file there. */
+/**
+ * Returns the change as flags for `contrail dlq resend`. FILE is a placeholder for the new body.
+ */
 export const flagsOf = (c: Partial<ResendChanged>): string[] => [
   ...(c.body == null ? [] : ['--body', 'FILE']),
   ...(c.tags == null ? [] : ['--tag', c.tags]),

@@ -1,14 +1,15 @@
-// Whether the letter that was resent first was consumed: only then the others follow. Pure but for what it is given to call.
+// Canary resend: one dead letter is resent first, and the rest follow only if it is consumed.
 import type { MessageLife, ResentLetter } from '../api/types'
 
 export type Outcome = 'consumed' | 'failed' | 'silent'
 
-const clocks = 1000 // ms by which the clocks of two members may differ
+const clocks = 1000 // tolerated skew between replicas, in ms
 
-/** What became of the copy that was stored then; undefined: nothing yet. */
+/** Returns the outcome of the resent copy, or undefined if there is none yet. */
 export function outcomeOf(life: MessageLife, group: string, resent: ResentLetter): Outcome | undefined {
   const there = life.life.messages.some((m) => m.resentFrom !== '' && m.appendedMicros >= (resent.at - clocks) * 1000)
-  if (!there) return undefined // what is known is of the letter itself
+  // Until the copy reaches the trail, the verdict still describes the original dead letter.
+  if (!there) return undefined
   const state = life.verdicts.find((v) => v.group === group)?.state
   if (state === 'consumed') return 'consumed'
   return state === 'retrying' || state === 'dead' ? 'failed' : undefined
@@ -17,7 +18,7 @@ export function outcomeOf(life: MessageLife, group: string, resent: ResentLetter
 export const patience = 60_000
 const every = 1500
 
-/** Asks until the group has consumed the first letter, or has not. */
+/** Polls until the canary is consumed or fails. Returns "silent" on timeout or cancellation. */
 export async function awaitFirst(ask: () => Promise<MessageLife>, group: string, resent: ResentLetter, wait: (ms: number) => Promise<void>, stopped: () => boolean): Promise<Outcome> {
   for (let waited = 0; waited < patience && !stopped(); waited += every) {
     await wait(every)

@@ -1,4 +1,4 @@
-// Numbers as people read them: separators, units always. Pure.
+// Formats numbers, sizes and durations for display.
 export const thin = '\u202f'
 
 export function count(n: number): string {
@@ -6,7 +6,7 @@ export function count(n: number): string {
   return (n < 0 && s !== '0' ? '\u2212' : '') + s
 }
 
-/** A rate without its unit: 0, 0.4, 12.5, 1 204. */
+/** Formats a rate without a unit: 0, 0.4, 12.5, 1 204. */
 export function rate(n: number): string {
   if (n === 0) return '0'
   if (n < 0.05) return '< 0.1'
@@ -36,7 +36,7 @@ export function bytes(n: number): string {
   return (i === 0 || v >= 100 ? count(v) : trim(v.toFixed(1))) + ' ' + units[i]
 }
 
-/** µs as 12 µs, 340 ms, 1.24 s, 4 min 12 s, 2 h 5 min, 3 d 4 h. */
+/** Formats microseconds as 12 µs, 340 ms, 1.24 s, 4 min 12 s, 2 h 5 min or 3 d 4 h. */
 export function duration(micros: number): string {
   const sign = micros < 0 ? '\u2212' : ''
   const m = Math.abs(micros)
@@ -62,31 +62,32 @@ function long(seconds: number): string {
   return `${seconds} s`
 }
 
-/** An age: whole seconds, no seconds above ten minutes. */
+/** Formats an age in whole seconds, or in whole minutes above ten minutes. */
 export function age(ms: number): string {
   if (ms < 1000) return '< 1 s'
   const grain = ms > 600e3 ? 60e3 : 1000
   return duration(Math.floor(ms / grain) * grain * 1000)
 }
 
-/** Middle-truncated: 7F00001A…00C3. */
+/** Truncates the middle of a string: 7F00001A…00C3. */
 export function middle(s: string, head = 8, tail = 4): string {
   return s.length <= head + tail + 1 ? s : s.slice(0, head) + '…' + s.slice(-tail)
 }
 
-/** At most so many characters, the middle left out. */
+/** Truncates the middle of s so that it has at most maxLength characters. */
 export const shorten = (s: string, room: number) => middle(s, Math.ceil((room - 1) * 0.6), Math.floor((room - 1) * 0.4))
 
 export function csv(rows: (string | number)[][]): string {
   const cell = (v: string | number) => {
     let s = String(v)
-    if (typeof v === 'string' && /^[=+\-@\t\r]/.test(s)) s = "'" + s // a spreadsheet must not run it
+    // Prevent spreadsheets from evaluating the value as a formula.
+    if (typeof v === 'string' && /^[=+\-@\t\r]/.test(s)) s = "'" + s
     return /[",\n\r]/.test(s) ? '"' + s.replaceAll('"', '""') + '"' : s
   }
   return rows.map((r) => r.map(cell).join(',')).join('\r\n') + '\r\n'
 }
 
-/** A name's stable place in the palette of 12. */
+/** Hashes a name to one of the 12 palette colors. */
 export function hue(name: string): number {
   let h = 2166136261
   for (let i = 0; i < name.length; i++) h = Math.imul(h ^ name.charCodeAt(i), 16777619)

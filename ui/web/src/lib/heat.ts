@@ -1,4 +1,5 @@
-// The grid of a heat map: columns of time, rows that double in duration, the longest on top. Pure; µs.
+// Heat map geometry. Columns are time intervals, and rows are durations that double from bottom to
+// top. Times are in µs.
 import type { HeatCell } from '../api/types'
 
 export type Grid = { from: number; width: number; columns: number; least: number; rows: number; top: number }
@@ -14,7 +15,10 @@ export function gridOf(cells: HeatCell[], from: number, to: number, width: numbe
 export const columnOf = (g: Grid, c: HeatCell) => Math.floor((c.atMicros - g.from) / g.width)
 export const rowOf = (g: Grid, c: HeatCell) => g.rows - 1 - (Math.log2(c.leastMicros) - g.least)
 
-/** The box that two corners span, in whole cells. Corners are in columns and rows from the top left. */
+/**
+ * Returns the box spanned by two corners, snapped to whole cells. Corners are [column, row] from
+ * the top left.
+ */
 export function boxOf(g: Grid, a: [number, number], b: [number, number]): Box {
   const clamp = (v: number, most: number) => Math.max(0, Math.min(most - 1, Math.floor(v)))
   const [x1, x2] = [clamp(Math.min(a[0], b[0]), g.columns), clamp(Math.max(a[0], b[0]), g.columns)]
@@ -23,7 +27,10 @@ export function boxOf(g: Grid, a: [number, number], b: [number, number]): Box {
   return { from: Math.round(g.from + x1 * g.width), to: Math.round(g.from + (x2 + 1) * g.width), least: level(y2), most: level(y1) * 2 }
 }
 
-/** How strongly a cell is drawn: a few messages are seen beside thousands. */
+/**
+ * Returns a cell's opacity. The scale is logarithmic so that small counts stay visible next to
+ * large ones.
+ */
 export const strength = (count: number, top: number) => 0.18 + 0.82 * (Math.log(1 + count) / Math.log(1 + top))
 
 export const boxText = (b: Box) => [b.from, b.to, b.least, b.most].join(',')

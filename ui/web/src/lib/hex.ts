@@ -1,4 +1,4 @@
-// A hex dump: offset, 16 bytes, what they are in ASCII. Pure.
+// Formats a hex dump. Each line has an offset, 16 bytes and their ASCII text.
 export function dump(hex: string): string {
   const lines: string[] = []
   for (let at = 0; at < hex.length; at += 32) {

@@ -1,4 +1,4 @@
-// What a text in the search box may be. Pure.
+// Interprets the text in the search box.
 import { unwrap } from './pasted'
 
 export type Offsets = { kind: 'offsetId'; ip: string; port: number; position: bigint }
@@ -9,7 +9,7 @@ export type Identity = Offsets | Unique | Grpc
 const hex = /^[0-9A-Fa-f]+$/
 const grpcEpoch = Date.UTC(2021, 0, 1)
 
-/** Tells the three forms of message ID apart; undefined when it is none. */
+/** Decodes a client, offset or gRPC message ID. Returns undefined for anything else. */
 export function identify(text: string): Identity | undefined {
   const s = text.trim()
   if (!hex.test(s)) return undefined
@@ -19,12 +19,16 @@ export function identify(text: string): Identity | undefined {
   const ip = address(s.slice(0, ipLength))
   const rest = s.slice(ipLength)
   const port = parseInt(rest.slice(0, 8), 16)
-  // an offset message id carries a port in 4 bytes, of which 2 are zero; a client's id has its process there
+  // After the address, an offset message ID has a 4-byte port whose upper half is zero. A
+  // client-generated ID has the process ID there.
   if (port > 0 && port < 65536) return { kind: 'offsetId', ip, port, position: BigInt('0x' + rest.slice(8)) }
   return { kind: 'uniqueId', ip, pid: parseInt(rest.slice(0, 4), 16) }
 }
 
-/** Removes quotes and blanks from a pasted ID. Text that is not a generated ID is returned unchanged. */
+/**
+ * Removes quotes and whitespace from a pasted ID. Text that is not a generated ID is returned
+ * unchanged.
+ */
 export function parseId(text: string): string {
   const id = unwrap(text).replace(/\s/g, '')
   return /^[0-9a-f-]{32,}$/i.test(id) ? id : text
@@ -42,10 +46,13 @@ export type Guess =
   | { kind: 'tag'; name: string; topic: string }
   | { kind: 'found'; name: string; how: string; topic: string; at: number; text: string }
 
-/** Topics that the broker and its clients keep for themselves. */
+/** Reports whether a topic is internal to the broker or its clients. */
 export const ofSystem = (topic: string) => /^(RMQ_SYS_|rmq_sys_|SCHEDULE_TOPIC_XXXX$|TBW102$|SELF_TEST_TOPIC$|OFFSET_MOVED_EVENT$|BenchmarkTest$)/.test(topic)
 
-/** Known names that a mistyped one may have meant: same but for case, part of each other, or with a common beginning. */
+/**
+ * Suggests known names for a mistyped one: those that differ in case, contain it, are part of it,
+ * or share a long prefix.
+ */
 export function near(name: string, known: string[], most = 3): string[] {
   const low = name.toLowerCase()
   const score = (k: string) => {
@@ -60,7 +67,10 @@ export function near(name: string, known: string[], most = 3): string[] {
   return scored.sort((a, b) => b.s - a.s).slice(0, most).map((x) => x.k)
 }
 
-/** Names that differ in nothing but case and marks: stock_levels, stock-levels, StockLevels. */
+/**
+ * Returns the names that differ only in case and punctuation: stock_levels, stock-levels,
+ * StockLevels.
+ */
 export function alike(name: string, known: string[]): string[] {
   const bare = (s: string) => s.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '')
   return known.filter((k) => k !== name && bare(k) !== '' && bare(k) === bare(name))
@@ -68,12 +78,15 @@ export function alike(name: string, known: string[]): string[] {
 
 export type Names = { topics: string[]; groups: string[]; producers: string[]; clients: string[] }
 
-/** What the trail knows of a text that is a part of keys or tags. */
+/** The keys and tags in the trail that contain the search text. */
 export type Parts = { keys: { key: string; how: string; topic: string; atMicros: number; text: string }[]; tags: { tag: string; topic: string }[] }
 
 export const partMin = 3 // characters
 
-/** Everything the text may mean, likeliest first: an ID form, names that are it or begin with it, a key, then names that contain it. */
+/**
+ * Returns the possible meanings of the text, most likely first: a message ID, an exact or prefix
+ * match on a name, a key, then a substring match.
+ */
 export function guess(text: string, names: Names, parts?: Parts): Guess[] {
   const s = parseId(text.trim())
   if (!s) return []

@@ -33,7 +33,8 @@ describe('the map', () => {
   })
 
   it('names who fails most', () => {
-    expect(failing(lines[5]!)).toBe(0.75) // refused messages are none of the stored ones
+    // Rejected messages are not included in the stored count.
+    expect(failing(lines[5]!)).toBe(0.75)
     expect(worst(lines)?.to).toBe('alone')
     expect(worst(lines.slice(0, 5))?.to).toBe('billing')
     expect(worst([line('topic:a', 'group:b', { messages: 9, failed: 9 })])).toBeUndefined()

@@ -1,18 +1,18 @@
-// The map's picture: which part of it is drawn, and where. Pure.
+// Filtering and layout for the message flow map.
 import dagre from '@dagrejs/dagre'
 import type { MapLine, MapNode, TrafficMap } from '../api/types'
 
-export const linesDrawn = 80 // more cannot be read
+export const linesDrawn = 80 // more would be unreadable
 const nodeHeight = 34
 
 export const keyOf = (kind: string, name: string) => `${kind}:${name}`
 export const fromOf = (l: MapLine) => keyOf(l.fromKind, l.from)
 export const toOf = (l: MapLine) => keyOf(l.toKind, l.to)
 
-/** The share that was refused, or not consumed at first. */
+/** Returns the fraction of messages that were rejected or failed on the first attempt. */
 export const failing = (l: MapLine) => (l.failed === 0 ? 0 : l.failed / (l.toKind === 'topic' ? l.messages + l.failed : Math.max(l.messages, l.failed)))
 
-/** The lines that lead to a node, and on from it. */
+/** Returns the edges upstream and downstream of a node. */
 export function around(lines: MapLine[], at: string): MapLine[] {
   const follow = (next: (l: MapLine) => string, back: (l: MapLine) => string) => {
     const seen = new Set([at])
@@ -29,13 +29,19 @@ export function around(lines: MapLine[], at: string): MapLine[] {
   return [...new Set([...follow(toOf, fromOf), ...follow(fromOf, toOf)])]
 }
 
-/** Who does worst: the lines with the largest share of failures among those with at least ten. */
+/**
+ * Returns the edge with the highest failure ratio, among those with at least 10 failures and a
+ * ratio of at least 1%.
+ */
 export function worst(lines: MapLine[]): MapLine | undefined {
   const bad = lines.filter((l) => l.failed >= 10 && failing(l) >= 0.01)
   return bad.sort((a, b) => failing(b) - failing(a))[0]
 }
 
-/** Topics that were sent to, and from which no group took anything. */
+/**
+ * Returns the topics that received messages but were not consumed. Returns none if the map is
+ * truncated.
+ */
 export function unread(m: TrafficMap): string[] {
   const read = new Set(m.map.lines.filter((l) => l.fromKind === 'topic').map((l) => l.from))
   const sent = m.map.lines.filter((l) => l.toKind === 'topic' && l.messages > 0 && !read.has(l.to)).map((l) => l.to)
@@ -73,7 +79,9 @@ export function picture(nodes: MapNode[], lines: MapLine[], widthOf: (text: stri
 
 type Point = { x: number; y: number }
 
-/** Through the middles of the parts, so that corners are round. */
+/**
+ * Returns an SVG path that curves through the midpoint of each segment, which rounds the corners.
+ */
 export function curve(points: Point[]): string {
   const [first, ...rest] = points
   if (!first) return ''

@@ -1,5 +1,7 @@
-// Who belongs to a consumer group. Pure.
 import type { Group } from '../api/types'
 
-/** Queues are shared out among client IDs: two processes with one ID are one member. */
+/**
+ * Counts a group's consumers by client ID. Queues are assigned per ID, so processes that share one
+ * count once.
+ */
 export const membersOf = (g: Group) => new Set(g.members.map((m) => m.clientId)).size

@@ -1,9 +1,12 @@
-// Where the spans of a queue's owners stand on a time axis. Pure.
+// Layout for the queue assignment chart.
 import type { QueueOwners } from '../api/types'
 
 export type Bar = { left: number; width: number; client: string; waiting: number; from: number; to: number }
 
-/** In percent of the range; the shortest can still be seen. */
+/**
+ * Positions a queue's spans as percentages of the range, with a minimum width so that short ones
+ * stay visible.
+ */
 export function bars(q: QueueOwners, from: number, to: number): Bar[] {
   const length = Math.max(1, to - from)
   return q.spans.flatMap((s) => {
@@ -15,7 +18,10 @@ export function bars(q: QueueOwners, from: number, to: number): Bar[] {
   })
 }
 
-/** Those to show while not all are: with gaps first, then those that changed most. */
+/**
+ * Picks the n most interesting queues: those with unread periods first, then those reassigned most
+ * often.
+ */
 export function telling(queues: QueueOwners[], n: number): QueueOwners[] {
   if (queues.length <= n) return queues
   const weight = (q: QueueOwners) => (q.spans.some((s) => !s.client) ? 1e6 : 0) + q.changes
@@ -23,7 +29,7 @@ export function telling(queues: QueueOwners[], n: number): QueueOwners[] {
   return queues.filter((q) => chosen.has(q))
 }
 
-/** Colours of members: by their order, so that neighbours differ. */
+/** Assigns palette colors to consumers in sorted order, so that adjacent ones differ. */
 export function colours(queues: QueueOwners[]): Map<string, number> {
   const all = [...new Set(queues.flatMap((q) => q.spans.map((s) => s.client)))].filter(Boolean).sort()
   return new Map(all.map((client, i) => [client, i % 12]))

@@ -1,4 +1,4 @@
-// A time range is relative ("last 15 min", and stays so) or absolute. Pure.
+// Time ranges, either relative ("last 15 min") or absolute.
 import { parseDuration } from './time'
 
 export type Range = { last: string } | { from: number; to: number }
@@ -28,7 +28,10 @@ export function resolve(r: Range, now: number): { from: number; to: number } {
   return 'last' in r ? { from: now - lengthOf(r.last)!, to: now } : r
 }
 
-/** The window before or after; a relative range becomes absolute, and relative again when it reaches now. */
+/**
+ * Moves a range by a multiple of its length, but never past now. Moving a relative range back makes
+ * it absolute.
+ */
 export function shift(r: Range, steps: number, now: number): Range {
   const { from, to } = resolve(r, now)
   const length = to - from
@@ -49,7 +52,10 @@ export function zoom(r: Range, factor: number, now: number): Range {
 
 const nice = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200, 86400]
 
-/** A step in ms that cuts a length into at most n parts, at least a minute: the trail's own grain. */
+/**
+ * Returns a round step, in ms, that divides length into at most n parts. The default minimum of 60
+ * s is the resolution of the trail's rates.
+ */
 export function stepFor(length: number, n: number, least = 60): number {
   const s = nice.find((v) => v >= least && length / 1000 / v <= n) ?? 86400
   return s * 1000

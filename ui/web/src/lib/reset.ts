@@ -1,11 +1,11 @@
-// What a person asks of a reset, as the API has it, and what a plan means. Pure.
+// Form validation and previews for resetting and cloning offsets.
 import type { Group, ResetPlace, ResetWish } from '../api/types'
 
 export type Form = { topic: string; queue: string; to: 'time' | 'earliest' | 'latest' | 'offset'; time: string; offset: string }
 
 const retry = '%RETRY%'
 
-/** Topics that a group reads, and its queues in one of them. */
+/** Returns the group's topics (retry topics last) and its queues in the given topic. */
 export function choices(group: Group, topic: string) {
   const all = group.queues ?? []
   const topics = [...new Set(all.map((q) => q.topic))].sort((a, b) => Number(a.startsWith(retry)) - Number(b.startsWith(retry)) || (a < b ? -1 : 1))
@@ -13,7 +13,10 @@ export function choices(group: Group, topic: string) {
   return { topics, queues }
 }
 
-/** What keeps a form from being a wish: a time or an offset that is none, a time that has not come, a queue not chosen. */
+/**
+ * Returns what is wrong with the form: an invalid time or offset, a future time, or a missing
+ * queue.
+ */
 export function lackOf(f: Form, millis: number | undefined, now: number): 'time' | 'future' | 'offset' | 'queue' | undefined {
   if (f.to === 'time') return !millis || millis <= 0 ? 'time' : millis > now ? 'future' : undefined
   if (f.to !== 'offset') return undefined
@@ -21,7 +24,7 @@ export function lackOf(f: Form, millis: number | undefined, now: number): 'time'
   return !f.queue ? 'queue' : f.offset.trim() ? undefined : 'offset'
 }
 
-/** undefined: something is missing yet, or wrong. */
+/** Converts the form to an API request. Returns undefined if the form is incomplete or invalid. */
 export function wishOf(f: Form, millis: number | undefined, now: number): ResetWish | undefined {
   if (lackOf(f, millis, now)) return undefined
   const wish: ResetWish = { to: f.to }
@@ -36,14 +39,14 @@ export function wishOf(f: Form, millis: number | undefined, now: number): ResetW
   return wish
 }
 
-/** The queues that would be somewhere else. */
+/** Returns the queues whose offset would change. */
 export const movable = (queues: ResetPlace[]) => queues.filter((q) => q.to !== q.committed)
 
 export function sums(queues: ResetPlace[]) {
   return { again: queues.reduce((n, q) => n + q.messagesAgain, 0), skipped: queues.reduce((n, q) => n + q.messagesSkipped, 0) }
 }
 
-/** What a clone would change: the source's offsets beside a group's own. */
+/** Pairs the source group's offsets with the target group's, for the clone preview. */
 export function cloned(source: Group, group: Group, topic: string) {
   const own = new Map((group.queues ?? []).map((q) => [`${q.broker}/${q.topic}/${q.queueId}`, q.committed]))
   return (source.queues ?? [])
@@ -51,7 +54,8 @@ export function cloned(source: Group, group: Group, topic: string) {
     .map((q) => ({ broker: q.broker, topic: q.topic, queueId: q.queueId, theirs: q.committed, ours: own.get(`${q.broker}/${q.topic}/${q.queueId}`) ?? -1 }))
 }
 
-const blockedFrom = 15_000 // ms for which nothing moved: clients commit every 5 s
+// How long a queue must be stalled to count as blocked, in ms. Clients commit every 5 s.
+const blockedFrom = 15_000
 
-/** The queues whose first message holds up the others, the longest first. */
+/** Returns the queues that are blocked by their first message, longest-blocked first. */
 export const blocked = (group: Group, now: number) => (group.queues ?? []).filter((q) => q.head && now - q.head.sinceAt >= blockedFrom).sort((a, b) => a.head!.sinceAt - b.head!.sinceAt)

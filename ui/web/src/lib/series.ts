@@ -1,4 +1,4 @@
-// Samples to what a chart takes: one array of times (ms) and one of values per line. Pure.
+// Converts samples to chart data: one array of times (ms) and one array of values per line.
 import type { Point, Rate } from '../api/types'
 import { rateWindow } from './totals'
 
@@ -7,15 +7,16 @@ export type Series = { x: number[]; lines: Record<string, (number | null)[]> }
 const rates = ['in', 'systemIn', 'out', 'bytesIn', 'bytesOut'] as const
 
 /**
- * Joins the server's history and the live ticks after it, within the range. A hole longer than gap ms breaks the line. Each rate is
- * averaged over the preceding rateWindow, as in the lists of topics and groups, because a single tick shows every burst as the rate.
+ * Joins the server's history with the live ticks that follow it, within the range. The line breaks
+ * wherever samples are more than `gap` ms apart. Rates are averaged over rateWindow, as in the
+ * topic and group lists, to smooth out bursts.
  */
 export function fromPoints(history: Point[], ticks: Point[], from: number, to: number, gap = 15_000): Series {
   const last = history.at(-1)?.at ?? 0
   const points = [...history, ...ticks.filter((p) => p.at > last)]
   const x: number[] = []
   const lines: Series['lines'] = Object.fromEntries([...rates, 'lag'].map((k) => [k, []]))
-  let first = 0 // the first point after the last hole
+  let first = 0 // index of the first point after the latest gap
   points.forEach((p, i) => {
     if (i && p.at - points[i - 1].at > gap) first = i
     if (p.at < from || p.at > to) return
@@ -41,8 +42,9 @@ export const endingWith = <T>(values: T[], now: T): T[] => (values.length ? [...
 export type RateSeries = Series & { total: Record<string, number> }
 
 /**
- * Rates of the trail summed over topics and groups: counts and bytes per second; latency is the worst of them. Until says up to when
- * everything is counted: a step that is not over then is left out, because it would look as if the traffic fell.
+ * Sums the trail's rates over topics and groups, as counts and bytes per second; latency is the
+ * maximum. Steps that end after `until` are dropped, because a partly recorded step would look like
+ * a fall in traffic.
  */
 export function fromRates(rates: Rate[], from: number, to: number, step: number, until = to): RateSeries {
   const start = Math.floor(from / step) * step
@@ -58,7 +60,8 @@ export function fromRates(rates: Rate[], from: number, to: number, step: number,
     if (i < 0 || i >= n) continue
     line(r.step, 0)[i]! += r.count / (step / 1000)
     line(r.step + 'Bytes', 0)[i]! += r.bytes / (step / 1000)
-    if (r.p99Micros > 0) line(r.step + 'P99', null)[i] = Math.max(lines[r.step + 'P99']?.[i] ?? 0, r.p99Micros) // 0: it has no duration
+    // A p99 of 0 means that the step has no duration.
+    if (r.p99Micros > 0) line(r.step + 'P99', null)[i] = Math.max(lines[r.step + 'P99']?.[i] ?? 0, r.p99Micros)
     total[r.step] = (total[r.step] ?? 0) + r.count
   }
   return { x, lines, total }

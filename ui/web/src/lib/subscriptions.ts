@@ -1,4 +1,4 @@
-// Who of a group subscribes to what: topics by members, and the cells that differ. Pure.
+// Builds a topic-by-consumer matrix of a group's subscriptions and marks the outliers.
 import type { Group, Subscription } from '../api/types'
 
 export type Cell = { text: string; differs: boolean }

@@ -1,10 +1,10 @@
-// What a topic got lately: the newest first, and how much of it is not shown.
+// State of the live tail: a topic's latest messages, newest first, and their rates.
 import type { TailedLine, TopicTail } from '../api/types'
 
 export type Tail = {
   rows: TailedLine[]
-  shown: number // messages per second of the last answer
-  stored: number // per second, shown or not
+  shown: number // messages per second in the last response
+  stored: number // messages stored per second, including those not shown
 }
 
 export const nothing: Tail = { rows: [], shown: 0, stored: 0 }
@@ -12,11 +12,15 @@ export const kept = 500
 
 export const lineKey = (m: TailedLine) => `${m.brokerGroup}/${m.queueId}/${m.queueOffset}`
 
-/** Adds an answer that came so many seconds after the one before it; the first one tells of no rate. */
+/**
+ * Adds a response that arrived `seconds` after the previous one. Pass 0 for the first, which has no
+ * rate.
+ */
 export function add(tail: Tail, got: TopicTail, seconds: number): Tail {
   const per = (n: number) => (seconds > 0 ? n / Math.max(seconds, 0.1) : 0)
   const shown = per(got.messages.length)
   const stored = seconds > 0 ? per(got.stored) : 0
-  if (got.messages.length === 0) return { ...tail, shown, stored } // the rows keep their identity
+  // Keep the same rows array, to avoid a re-render.
+  if (got.messages.length === 0) return { ...tail, shown, stored }
   return { rows: [...got.messages.toReversed(), ...tail.rows].slice(0, kept), shown, stored }
 }

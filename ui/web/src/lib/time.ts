@@ -1,4 +1,4 @@
-// Times as text, and text as times. All in ms unless a name says micros. Pure.
+// Formats and parses times. Values are in ms unless the name says micros.
 import { unwrap } from './pasted'
 
 export type Zone = 'local' | 'utc'
@@ -31,7 +31,7 @@ export function clock(ms: number, zone: Zone, precision: Precision = 'ms'): stri
 
 export const clockMicros = (micros: number, zone: Zone) => clock(Math.floor(micros / 1000), zone, 's') + '.' + String(micros % 1e6).padStart(6, '0')
 
-/** Clock time, with the date when it is not today's. */
+/** Formats the time of day, with the date if it is not today. */
 export function stamp(ms: number, zone: Zone, now: number, precision: Precision = 's'): string {
   const day = date(ms, zone)
   return day === date(now, zone) ? clock(ms, zone, precision) : `${day} ${clock(ms, zone, precision)}`
@@ -45,7 +45,7 @@ export function offsetName(ms: number): string {
 
 export const iso = (ms: number) => new Date(ms).toISOString()
 
-/** Date, time and zone: for who must know exactly which time is meant. */
+/** Formats an unambiguous timestamp: date, time and zone. */
 export function whole(ms: number, zone: Zone): string {
   return `${date(ms, zone)} ${clock(ms, zone, ms % 1000 ? 'ms' : 's')} ${zone === 'utc' ? 'UTC' : offsetName(ms)}`
 }
@@ -70,7 +70,7 @@ export function parseTime(text: string, zone: Zone, now: number): number | undef
 const units: [RegExp, number][] = [
   [/^(ms|millis?|milliseconds?|毫秒)$/i, 1],
   [/^(s|secs?|seconds?|秒)$/i, 1e3],
-  [/^(m|[Mm]ins?|[Mm]inutes?|分|分钟)$/, 60e3], // a lone M could mean months
+  [/^(m|[Mm]ins?|[Mm]inutes?|分|分钟)$/, 60e3], // "M" could mean months
   [/^(h|hrs?|hours?|小时)$/i, 3600e3],
   [/^(d|days?|天)$/i, 86400e3],
   [/^(w|weeks?|周)$/i, 7 * 86400e3],
@@ -87,7 +87,7 @@ export function parseDuration(text: string): number | undefined {
   return rest === '' && sum > 0 ? sum : undefined
 }
 
-/** The number of digits gives the unit. */
+/** Converts a Unix timestamp to ms, inferring its unit from the number of digits. */
 function epoch(v: number, digits: number): number | undefined {
   if (digits === 9 || digits === 10) return v * 1000
   if (digits === 12 || digits === 13) return v
@@ -99,7 +99,8 @@ function fromParts(m: RegExpExecArray, zone: Zone): number | undefined {
   const [y, mo, d, h, mi, s] = m.slice(1, 7).map((v) => Number(v ?? 0))
   const ms = Number(((m[7] ?? '') + '000').slice(0, 3))
   const utc = Date.UTC(y, mo - 1, d, h, mi, s, ms)
-  const p = parts(utc, 'utc') // Date carries 25:99 over into the next day
+  // Date silently rolls over invalid values such as 25:99, so check that the fields round-trip.
+  const p = parts(utc, 'utc')
   if (p.y !== y || p.mo !== mo || p.d !== d || p.h !== h || p.mi !== mi || p.s !== s) return undefined
   if (!m[8]) return zone === 'utc' ? utc : new Date(y, mo - 1, d, h, mi, s, ms).getTime()
   const offset = /([+-])(\d{1,2}?):?(\d{2})?(?: |$)/.exec(m[8])

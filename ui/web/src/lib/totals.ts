@@ -1,4 +1,4 @@
-// Rates from counters that only grow: what was seen at each poll, kept for as long as the page is open. Pure but for the memory.
+// Derives rates from monotonic counters. Recent samples are kept in memory while the page is open.
 export type Sample = { at: number; total: number }
 
 const kept = 60
@@ -7,7 +7,10 @@ export const rateWindow = 10_000
 const recent = rateWindow + 2000 // allows for late polls
 const memory = new Map<string, Map<string, Sample[]>>()
 
-/** Notes the totals of one poll. A total that fell is a broker that started anew: its history begins again. */
+/**
+ * Records the totals from one poll. A total that decreased means the broker restarted, so its
+ * samples are discarded.
+ */
 export function note(kind: string, at: number, totals: [string, number][]) {
   let names = memory.get(kind)
   if (!names) memory.set(kind, (names = new Map()))
@@ -24,7 +27,7 @@ export function note(kind: string, at: number, totals: [string, number][]) {
 
 export const samplesOf = (kind: string, name: string): Sample[] => memory.get(kind)?.get(name) ?? []
 
-/** Per second over the last seconds; undefined until there were two polls. */
+/** Returns the recent rate per second, or undefined until there are two samples. */
 export function rateOf(samples: Sample[]): number | undefined {
   const last = samples.at(-1)
   if (!last || samples.length < 2) return undefined
@@ -32,7 +35,7 @@ export function rateOf(samples: Sample[]): number | undefined {
   return ((last.total - first.total) * 1000) / (last.at - first.at)
 }
 
-/** One rate per pair of polls. */
+/** Returns the rate between each pair of consecutive samples. */
 export function trendOf(samples: Sample[]): number[] {
   return samples.slice(1).map((s, i) => ((s.total - samples[i].total) * 1000) / (s.at - samples[i].at))
 }

@@ -1,4 +1,4 @@
-// /groups/$group: is it keeping up, where not, who is in it, do they agree.
+// /groups/$group: a group's backlog, queues, consumers and subscriptions.
 import { useParams } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { ApiError, path } from '../api/client'

@@ -1,4 +1,4 @@
-// /groups: all consumer groups, the ones that need somebody first.
+// /groups: all consumer groups, largest backlog first.
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { useGroups } from '../api/queries'
@@ -39,7 +39,7 @@ function useColumns(polled: number): Column<Group>[] {
       { id: 'out', label: c.out, width: 120, right: true, hidden: true, value: (g) => g.messagesOutTotal, render: (g) => count(g.messagesOutTotal) },
       { id: 'retries', label: c.retries, width: 100, right: true, hidden: true, value: (g) => g.retryMaxTimes },
     ]
-    // eslint-disable-next-line react-hooks/exhaustive-deps -- rates are read anew after each poll
+    // eslint-disable-next-line react-hooks/exhaustive-deps -- rates must be recomputed after each poll
   }, [t, polled])
 }
 

@@ -1,4 +1,4 @@
-// /topics/$topic: queues, rates, newest messages, groups on one page.
+// /topics/$topic: a topic's queues, rates, latest messages and consumer groups.
 import { useParams } from '@tanstack/react-router'
 import { useCallback, useMemo, useState } from 'react'
 import { path } from '../api/client'
@@ -51,7 +51,10 @@ export function TopicPage() {
   return <Loaded query={query}>{(data) => <Known topic={data} updatedAt={query.dataUpdatedAt} />}</Loaded>
 }
 
-/** Attributes of Apache RocketMQ that have no effect here, with the value that matches our behavior. */
+/**
+ * Apache RocketMQ attributes that Contrail ignores, each with the value that matches Contrail's
+ * behavior.
+ */
 const harmless: Record<string, string> = { 'cleanup.policy': 'DELETE', 'queue.type': 'SimpleCQ', 'reserve.time': '-1' }
 
 const tabIds = ['overview', 'messages', 'live', 'groups'] as const
@@ -94,7 +97,7 @@ function Known({ topic, updatedAt }: { topic: Topic; updatedAt: number }) {
   )
 }
 
-/** A topic that nobody reads may be one that was meant to be called otherwise. */
+/** Warns about similarly named topics. A topic without consumers may be the result of a typo. */
 function Twin({ name }: { name: string }) {
   const t = useT()
   const others = alike(name, useNames(true).topics)

@@ -1,4 +1,4 @@
-// /topics: all topics; who is not read by anybody stands out.
+// /topics: all topics. Those without consumers are highlighted.
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { useTopics } from '../api/queries'
@@ -19,12 +19,15 @@ export function permission(perm: number, t: Dictionary): string {
   return words.filter(Boolean).join(' + ') || t.none
 }
 
-/** Notes each poll's totals; what it gives changes with each poll. */
+/**
+ * Records each poll's totals. The return value changes with every poll, so it can be used as a hook
+ * dependency.
+ */
 export function useTotals(kind: string, at: number, totals: () => [string, number][]): number {
   return useMemo(() => {
     note(kind, at, totals())
     return at
-    // the totals belong to the poll at this time
+    // The poll time identifies the totals.
     // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [kind, at])
 }
@@ -47,7 +50,7 @@ function useColumns(polled: number): Column<Topic>[] {
       { id: 'perm', label: c.perm, width: 110, hidden: true, value: (r) => permission(r.perm, t) },
       { id: 'type', label: c.type, width: 110, hidden: true, value: (r) => r.attributes?.['message.type'] ?? '' },
     ]
-    // eslint-disable-next-line react-hooks/exhaustive-deps -- rates are read anew after each poll
+    // eslint-disable-next-line react-hooks/exhaustive-deps -- rates must be recomputed after each poll
   }, [t, polled])
 }
 

@@ -1,4 +1,4 @@
-// /transactions: half messages that nobody decided, oldest first; those that were given up; deciding in the producers' place.
+// /transactions: open and discarded transactions, with manual commit and rollback.
 import { useCallback, useMemo, useState } from 'react'
 import { decide, decision, useFresh, useTransactions } from '../api/acts'
 import { useClients, useOverview } from '../api/queries'
@@ -100,7 +100,8 @@ function Open({ filter }: { filter: { producerGroup?: string; topic?: string; ke
   const w = t.transactions
   const [params, set] = useUrl()
   const query = useTransactions(filter)
-  const [deciding, setDeciding] = useState<{ half: Transaction; word: Word } | undefined>() // here, because its row goes when it is decided
+  // The dialog state lives here because the row disappears once it is resolved.
+  const [deciding, setDeciding] = useState<{ half: Transaction; word: Word } | undefined>()
   const columns = useColumns()
   const openMessage = useOpenMessage()
   const rows = query.data?.halves ?? []
@@ -153,7 +154,10 @@ function One({ half: h, decide, close }: { half: Transaction; decide: (word: Wor
   )
 }
 
-/** A producer that is connected knows better; one of gRPC may not have told yet that it is one. */
+/**
+ * Describes whether a producer could still resolve the transaction. A gRPC client may be a producer
+ * that has not reported its topics yet.
+ */
 function whoDecides(clients: Client[] | undefined, group: string, t: Dictionary): { text: string; tone: string } {
   const w = t.transactions.dialog
   if (!clients) return { text: w.producersUnknown, tone: 'warn' }
@@ -205,7 +209,10 @@ function DecideDialog({ half: h, word, close }: { half: Transaction; word: Word;
   )
 }
 
-/** Given up after the last check: told by the trail, which sees them come into their topic. */
+/**
+ * Lists the transactions discarded after their last check, by searching the trail for the discard
+ * topic.
+ */
 function Parked({ wanted }: { wanted?: string }) {
   const t = useT()
   const [params, set] = useUrl()

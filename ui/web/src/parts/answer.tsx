@@ -1,4 +1,4 @@
-// Empty and failure states: what was asked, what is the matter, what to do.
+// Components for empty, loading and error states.
 import type { ReactNode } from 'react'
 import { ApiError } from '../api/client'
 import { useT } from '../i18n'
@@ -52,7 +52,7 @@ export function Fact({ name, value, mono }: { name: string; value: ReactNode; mo
   )
 }
 
-/** Grey bars, on the first load only. */
+/** Placeholder bars for the first load. */
 export function Skeleton({ rows = 8 }: { rows?: number }) {
   const t = useT()
   return (
@@ -66,7 +66,10 @@ export function Skeleton({ rows = 8 }: { rows?: number }) {
 
 type Loading<T> = { data: T | undefined; error: unknown; isPending: boolean; refetch: () => unknown }
 
-/** Shows the data, else why there is none. Old data stays when a refresh fails; the words stand above it. */
+/**
+ * Renders a query's data, error or loading state. If a refetch fails, the old data stays visible
+ * below an error banner.
+ */
 export function Loaded<T>({ query, children, rows }: { query: Loading<T>; children: (data: T) => ReactNode; rows?: number }) {
   if (query.data !== undefined) {
     return (

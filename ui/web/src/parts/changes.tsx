@@ -1,4 +1,5 @@
-// Below a chart: since when it is as it is, what stands next to that moment, and the changes that the chart marks, as a list.
+// The notes below a chart: when its trend started, the changes around that time, and the list of
+// all marked changes.
 import type { Change, SeriesOnset, WhatChanged } from '../api/changes'
 import { useT } from '../i18n'
 import { count, shorten } from '../lib/format'
@@ -18,20 +19,20 @@ export function Since({ onset, error, children }: { onset?: SeriesOnset; error: 
   )
 }
 
-/** A change with links to what it is about. */
+/** Renders a change with links to its alert, topic and group. */
 export function Words({ change: c }: { change: Change }) {
   const text = c.detail.alarm ? <Go to="/alarms/$id" params={{ id: c.detail.alarm }}>{c.summary}</Go> : c.summary
   return <>{text}{c.topic && <> · <TopicName name={c.topic} /></>}{c.group && <> · <GroupName name={c.group} /></>}</>
 }
 
-/** Keys of messages that were refused, with a link to each one's way. */
+/** Links the keys of rejected messages to their timelines. */
 export function Keys({ detail }: { detail: Record<string, string> }) {
   const t = useT()
   const keys = (detail.keys ?? '').split(' ').filter(Boolean)
   return <>{keys.slice(0, 3).map((key) => <span key={key}> <Go to="/keys/$key" params={{ key }} title={t.overview.keyOf}>{shorten(key, 40)}</Go></span>)}</>
 }
 
-/** From where to where a reset moved each queue. */
+/** Shows each queue's offset before and after a reset. */
 export function Offsets({ detail }: { detail: Record<string, string> }) {
   const t = useT()
   if (!detail.queues || !detail.offsets) return null

@@ -1,4 +1,4 @@
-// A dialog for acts: what will happen, then progress, then what came of it. Reading never needs one.
+// Building blocks for action dialogs.
 import { Modal } from '@mantine/core'
 import { useId, type ReactNode } from 'react'
 import { ApiError } from '../api/client'
@@ -17,7 +17,7 @@ export function Dialog({ title, close, children, acts, size = 620, busy = false 
   )
 }
 
-/** A button that acts. Where nothing may be changed it says why instead. */
+/** A button that changes broker state. In a read-only console it is disabled and explains why. */
 export function Act({ onClick, children, primary, disabled, danger, test }: { onClick: () => void; children: ReactNode; primary?: boolean; disabled?: boolean; danger?: boolean; test?: string }) {
   const t = useT()
   const id = useId()
@@ -34,7 +34,7 @@ export function Act({ onClick, children, primary, disabled, danger, test }: { on
   )
 }
 
-/** The same act as a command and as a call, to copy. */
+/** Buttons that copy the action as a CLI or curl command. */
 export function AsToo({ cli, path, body }: { cli?: string; path: string; body: unknown }) {
   const t = useT()
   return (
@@ -45,7 +45,7 @@ export function AsToo({ cli, path, body }: { cli?: string; path: string; body: u
   )
 }
 
-/** Why an act failed, beside it. */
+/** Shows an action's error inline. */
 export function Failed({ error }: { error: unknown }) {
   const t = useT()
   if (!error) return null
@@ -57,7 +57,7 @@ export function Failed({ error }: { error: unknown }) {
   )
 }
 
-/** The act is possible when the name was typed. */
+/** An input in which the user types a name to confirm a destructive action. */
 export function TypeName({ name, value, change }: { name: string; value: string; change: (v: string) => void }) {
   const t = useT()
   return (

@@ -1,14 +1,14 @@
-// An input that says what is wrong with what was typed.
+// A text input with inline validation.
 import { useId } from 'react'
 
 type Props = {
   label: string
-  hint?: string // what is possible
+  hint?: string // describes the valid values
   value: string
   change: (v: string) => void
   wrong?: string
-  note?: string // what was understood
-  beside?: boolean // the label stands before the input, not above it
+  note?: string // shows how the input was interpreted
+  beside?: boolean // puts the label beside the input instead of above it
   numeric?: boolean
   test?: string
 }

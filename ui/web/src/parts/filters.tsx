@@ -1,4 +1,4 @@
-// Filters of a list as words: a text, and states to choose from.
+// List filters that are stored in the URL: text, single choice and toggle.
 import { useEffect, useState } from 'react'
 import { useUrl } from '../app/url'
 import { useT } from '../i18n'

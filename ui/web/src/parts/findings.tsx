@@ -8,7 +8,10 @@ import { Go, Time, TimeAge } from './small'
 
 const shownAtFirst = 5
 
-/** With `always`, the list also appears when it is empty, to state that there is no problem or that this is unknown. */
+/**
+ * Lists current findings. With `always`, it also renders when there are none or they failed to
+ * load.
+ */
 export function Findings({ group, topic, always = false }: Scope & { always?: boolean }) {
   return <FindingList query={useFindings({ group, topic })} group={group} topic={topic} always={always} />
 }
@@ -45,7 +48,7 @@ export function FindingList({ query, group, topic, always = false }: Scope & { q
   )
 }
 
-/** Lists the findings of a review, which has read the trail up to `readTo` (µs). */
+/** Lists the findings of a review that read the trail up to `readTo` (µs). */
 export function PastFindings({ findings, readTo }: { findings: Finding[]; readTo: number }) {
   const w = useT().findings
   const [all, setAll] = useState(false)

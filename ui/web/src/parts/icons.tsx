@@ -1,4 +1,4 @@
-// Line drawings of 18 px; each stands beside or above its word.
+// Line icons. They are decorative, so each needs a text label next to it.
 const paths = {
   overview: 'M3 12h3l2-6 3 10 2-6 1 2h3',
   messages: 'M3 5h14v10H3zM3 6l7 5 7-5',

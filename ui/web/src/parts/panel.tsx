@@ -1,4 +1,4 @@
-// Detail beside the list: it hides nothing and takes no focus away.
+// The side panel for details, and tabs. The panel is not modal and does not take focus.
 import { useLocation } from '@tanstack/react-router'
 import { useEffect, type ReactNode } from 'react'
 import { useKeys } from '../app/keys'
@@ -6,7 +6,8 @@ import { useT } from '../i18n'
 
 export function Panel({ title, children, close, acts }: { title: ReactNode; children: ReactNode; close: () => void; acts?: ReactNode }) {
   const t = useT()
-  useKeys({ Escape: () => { if (!document.querySelector('[data-test="dialog"]')) close() } }) // that closes first, and alone
+  // Escape closes an open dialog first.
+  useKeys({ Escape: () => { if (!document.querySelector('[data-test="dialog"]')) close() } })
   return (
     <aside className="panel" aria-label={typeof title === 'string' ? title : t.messages.preview}>
       <header>
@@ -21,10 +22,13 @@ export function Panel({ title, children, close, acts }: { title: ReactNode; chil
   )
 }
 
-/** Where a link leads to that names a tab: the page shows it there. */
+/** The ID of the tab list. Links use it as their hash to scroll to the tabs. */
 export const tabsId = 'tabs'
 
-/** Scrolls to the tabs when a link asked for it; again when what is above them has come. */
+/**
+ * Scrolls to the tabs if the URL hash points to them, and again once the content above them has
+ * loaded.
+ */
 export function useTabsInView(loaded: boolean) {
   const location = useLocation()
   useEffect(() => {

@@ -1,4 +1,4 @@
-// Keys that contain what was asked for: whole keys only are in an index.
+// Suggests keys that contain the search text, because the key index only supports exact matches.
 import { useParts } from '../api/find'
 import { useT } from '../i18n'
 import { Age, Go, TopicName } from './small'

@@ -1,4 +1,4 @@
-// The small words of every page: copy, age, time, topic and group names.
+// Small inline components: links, copy buttons, times, and topic and group names.
 import { Link, useSearch } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { now, ofBroker, useNow } from '../app/live'
@@ -12,7 +12,7 @@ import { Icon } from './icons'
 
 type GoProps = { to: string; params?: Record<string, string>; search?: UrlParams; className?: string; children: ReactNode; title?: string; exact?: boolean; hash?: string }
 
-/** A link inside the console; the time range goes along. */
+/** An internal link that preserves the time range. */
 export function Go({ to, params, search, className, children, title, exact, hash }: GoProps) {
   const here = useSearch({ strict: false }) as UrlParams
   return (
@@ -51,7 +51,7 @@ export function bothZones(ms: number): string {
   return `${local}\n${date(ms, 'utc')} ${clock(ms, 'utc')} UTC\n${Math.round(ms)}`
 }
 
-/** Clock time; both zones and the epoch on hover. */
+/** Shows a time. The tooltip has local time, UTC and the Unix timestamp. */
 export function Time({ ms, precision = 's' }: { ms: number; precision?: Precision }) {
   const zone = useZone()
   const t = useT()
@@ -88,7 +88,7 @@ export function Swatch({ name }: { name: string }) {
   return <i className="swatch" style={{ background: `var(--h${hue(name)})` }} aria-hidden="true" />
 }
 
-/** Names may have 127 and 255 characters: the middle goes, the whole is in the title. */
+/** Links to a topic. Long names are truncated in the middle, with the full name in the tooltip. */
 export function TopicName({ name, room = 48 }: { name: string; room?: number }) {
   return (
     <Go to="/topics/$topic" params={{ topic: name }} title={name}>
@@ -117,7 +117,7 @@ export function Code({ text, what }: { text: string; what: string }) {
   )
 }
 
-/** How old the data of a panel is. */
+/** Shows the age of the data once it is at least 10 seconds old. */
 export function Freshness({ at }: { at: number }) {
   const t = useT()
   const age = Math.max(0, useNow() - ofBroker(at))

@@ -1,4 +1,4 @@
-// Below a table: how many rows, how old, which columns, export of exactly what is shown.
+// The table footer: row count, data age, column picker and export.
 import { Menu } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { download } from '../app/say'

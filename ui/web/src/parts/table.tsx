@@ -1,4 +1,5 @@
-// The list of every page: sorted by TanStack Table, drawn by TanStack Virtual, moved through with j and k.
+// The shared table. It uses TanStack Table for sorting and filtering and TanStack Virtual for
+// rendering, and supports j/k navigation.
 import { getCoreRowModel, getFilteredRowModel, getSortedRowModel, useReactTable, type ColumnDef, type SortingState } from '@tanstack/react-table'
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { memo, useCallback, useEffect, useId, useMemo, useRef, useState, type CSSProperties, type ReactNode } from 'react'
@@ -13,10 +14,10 @@ export type Column<R> = {
   width: number
   grow?: number
   right?: boolean
-  value: (r: R) => string | number // sorted, filtered and exported by
+  value: (r: R) => string | number // used for sorting, filtering and export
   render?: (r: R) => ReactNode
-  hidden?: boolean // until chosen
-  fixed?: boolean // cannot be sorted: the server's order
+  hidden?: boolean // hidden by default
+  fixed?: boolean // not sortable; keeps the server's order
 }
 
 export type TableProps<R> = {
@@ -24,14 +25,14 @@ export type TableProps<R> = {
   columns: Column<R>[]
   rowKey: (r: R) => string
   label: string
-  name: string // of an exported file
+  name: string // base name of exported files
   open?: (r: R, newTab: boolean) => void
-  pick?: (r: R) => void // click and j/k, when a panel shows the picked row
+  pick?: (r: R) => void // selects a row for the side panel
   picked?: string
-  mark?: (r: R) => void // x
+  mark?: (r: R) => void // called when x is pressed
   filter?: string
-  sort?: string // by default: "lag.desc"
-  end?: () => void // the last rows are in sight
+  sort?: string // default sort, such as "lag.desc"
+  end?: () => void // called when the last rows scroll into view
   foot?: ReactNode
   updatedAt?: number
   empty?: ReactNode
@@ -48,7 +49,8 @@ export function parseSort(text: string): SortingState {
 function useTable<R>(p: TableProps<R>) {
   const [params, set] = useUrl()
   const sortText = params.sort ?? p.sort ?? ''
-  const sorting = useMemo(() => parseSort(sortText), [sortText]) // a new array would be a new order to TanStack Table
+  // Memoized because TanStack Table sorts again whenever the array's identity changes.
+  const sorting = useMemo(() => parseSort(sortText), [sortText])
   const { cols } = params
   const visible = useMemo(() => p.columns.filter((c) => (cols ? cols.split(',').includes(c.id) : !c.hidden)), [p.columns, cols])
   const defs = useMemo<ColumnDef<R, string | number>[]>(
@@ -74,7 +76,7 @@ function useTable<R>(p: TableProps<R>) {
   return { table, visible, sorting, set }
 }
 
-/** Rows are of one height, so where a row is needs no measuring. */
+/** Scrolls row i into view. Rows have a fixed height, so no measuring is needed. */
 function show(box: HTMLDivElement | null, i: number) {
   if (!box) return
   const top = i * height
@@ -159,7 +161,7 @@ export function Table<R>(p: TableProps<R>) {
 
 type RowProps = { id: string; index: number; data: unknown; columns: Column<unknown>[]; grid: string; active: boolean; onClick: (i: number, e: React.MouseEvent) => void }
 
-/** Drawn again only when its own data change: scrolling adds and drops rows, and touches no other. */
+/** Memoized so that scrolling only mounts and unmounts rows, without re-rendering the others. */
 const Row = memo(function Row({ id, index, data, columns, grid, active, onClick }: RowProps) {
   const style: CSSProperties = { gridTemplateColumns: grid, position: 'absolute', insetInline: 0, transform: `translateY(${index * height}px)` }
   return (

@@ -1,17 +1,17 @@
-// What changed when it began.
+// Strings for the changes that are marked on charts.
 import { counted } from './counted'
 
 export const changes = {
   kinds: {
-    joined: 'joined', left: 'left', restarts: 'restarts', subscription: 'subscription', topic: 'topic', group: 'group', reset: 'offset reset', deploy: 'deploy', refusal: 'refused', config: 'settings', access: 'access', start: 'start', stop: 'stop',
+    joined: 'joined', left: 'left', restarts: 'restarts', subscription: 'subscription', topic: 'topic', group: 'group', reset: 'offset reset', deploy: 'deploy', refusal: "rejected", config: 'settings', access: 'access', start: 'start', stop: 'stop',
   } as Record<string, string>,
   repeats: (every: string, times: string) => `every ${every}, ${times} times`,
   postedBy: (who: string) => `posted by ${who}`,
   ends: () => '. ',
   list: (n: string) => (n === '1' ? '1 change in this range' : `${n} changes in this range`),
-  none: 'no change recorded in this range',
-  unknown: (why: string) => `What changed is not known: ${why}`,
-  older: (n: string) => `${counted(n, 'older one is', 'older ones are')} not listed.`,
+  none: "no changes recorded in this range",
+  unknown: (why: string) => `Could not load changes: ${why}`,
+  older: (n: string) => `${counted(n, 'older change is', 'older changes are')} not listed.`,
   offsets: 'Offsets before and after',
-  noCause: 'What stands next to a moment need not be its cause.',
+  noCause: "This change happened around the same time, but may not be the cause.",
 }

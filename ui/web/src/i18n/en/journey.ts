@@ -1,16 +1,16 @@
-// Words of a business key's page, and of explaining.
+// Strings for the key timeline page and the "Copy as text" button.
 export const journey = {
   title: (key: string) => `Key ${key}`,
-  open: 'Journey of this key',
-  none: 'No message has this key',
-  noneText: (from: string) => `All topics were asked, from ${from} on. A key is found exactly as the producer set it.`,
-  more: 'There are older messages than these 500: choose a shorter time range.',
-  findings: 'Problems of the topics and consumer groups of these messages',
+  open: "View key timeline",
+  none: "No messages have this key",
+  noneText: (from: string) => `Searched all topics since ${from}. The key must exactly match the one set by the producer.`,
+  more: "Only the latest 500 messages are shown. Narrow the time range to see older ones.",
+  findings: "Problems in related topics and consumer groups",
   later: (d: string) => `${d} later`,
-  refused: 'refused',
+  refused: "rejected",
   copies: (n: number) => `stored ${n} times`,
-  nobody: 'no group reads it',
-  notAsked: 'open it to see where it is',
+  nobody: "no consumer group subscribes to this topic",
+  notAsked: "open the message to see its delivery status",
   explain: 'Copy as text',
-  explained: 'Explanation copied, for a ticket',
+  explained: "Summary copied",
 }

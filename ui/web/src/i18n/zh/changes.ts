@@ -9,8 +9,8 @@ export const changes: typeof en = {
   ends: () => '。',
   list: (n) => `该时间范围内有 ${n} 项变更`,
   none: '该时间范围内没有记录到变更',
-  unknown: (why) => `无法得知发生了哪些变更：${why}`,
+  unknown: (why) => `无法加载变更记录：${why}`,
   older: (n) => `另有 ${n} 项更早的变更未列出。`,
   offsets: '重置前后的位点',
-  noCause: '时间上相邻，并不说明就是原因。',
+  noCause: "该变更发生在相近的时间，但不一定是原因。",
 }

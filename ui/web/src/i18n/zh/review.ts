@@ -14,7 +14,7 @@ export const review: typeof english = {
   problems: (n, complete) => (n > 0 ? `发现 ${n} 个问题。` : complete ? '该时间段内没有出现新问题。' : '未发现问题。'),
   affected: (complete, dead, retried, duplicated, late) =>
     `受影响的消息${complete ? '' : '至少有'}：死信 ${dead} 条，重试 ${retried} 条，重复 ${duplicated} 条，延迟 ${late} 条。`,
-  ongoing: '持续到至少',
+  ongoing: "至少持续到",
   impact: '按消费组和主题',
   messages: '消息',
   producers: '生产者',

@@ -1,4 +1,4 @@
-// Units in a Chinese sentence: 4 min 12 s is 4 分 12 秒. ms and µs stay.
+// Chinese units for formatted durations: "4 min 12 s" becomes "4 分 12 秒". ms and µs are unchanged.
 const words: [RegExp, string][] = [
   [/ d\b/g, ' 天'],
   [/ h\b/g, ' 小时'],

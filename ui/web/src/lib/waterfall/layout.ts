@@ -1,10 +1,10 @@
-// Lanes and items to boxes. Pure, so that it can be tested and timed.
+// Lays out the waterfall's lanes and items as pixel boxes.
 import type { Item, Lane, Model } from './model'
 import { scale, type Interval, type Mode, type Scale } from './scale'
 
 export const rowHeight = 24
 export const lanePad = 5
-export const top = 26 // the time axis
+export const top = 26 // height of the time axis
 
 export type Label = { text: string; x: number; inside: boolean }
 export type Box = { item: Item; x: number; y: number; w: number; label?: Label }
@@ -17,7 +17,10 @@ const letter = 6
 const wideLetter = 12
 export const textWidth = (s: string) => Array.from(s).reduce((n, c) => n + (c.charCodeAt(0) > 0x2e80 ? wideLetter : letter), 0)
 
-/** What is work takes its length; of a wait, of a leader's time and of what goes on only the ends count. */
+/**
+ * Returns the intervals that must not be collapsed. For waits, leader terms and ongoing items, only
+ * the endpoints count.
+ */
 export function busy(model: Model): Interval[] {
   return model.lanes.flatMap((l) =>
     l.items.flatMap((i) => (i.shape === 'hatch' || i.what === 'led' || i.open ? [{ from: i.from, to: i.from }, { from: i.to, to: i.to }] : [{ from: i.from, to: i.to }])),
@@ -52,7 +55,10 @@ function laneBox(lane: Lane, s: Scale, y: number, h: number, width: number, text
   return { lane, y, h, boxes, note }
 }
 
-/** A label goes into its bar, else to the right of it when nothing is there. Waits are told only inside, but that nobody led always. */
+/**
+ * Places each label inside its bar, or to the right if there is space. Waits are labeled only
+ * inside, except for leaderless periods.
+ */
 function labels(row: Box[], width: number, texts: Texts) {
   const marks = row.toSorted((a, b) => a.x - b.x)
   const inner = marks.filter((b) => b.item.shape === 'bar' || b.item.shape === 'diamond')

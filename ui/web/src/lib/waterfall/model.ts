@@ -1,4 +1,5 @@
-// From a message's life to lanes of items. Pure: no words, no pixels. Times in µs.
+// Builds the waterfall model, lanes of items, from a message's lifecycle. It contains no text or
+// pixel positions. Times are in µs.
 import type { Delivery, Leadership, Message, MessageLife, Settlement, Step, Verdict } from '../../api/types'
 import { dead, destination, discarded, fired, half, hidden, lateMicros, ownerOf, successor } from '../copies'
 
@@ -17,15 +18,15 @@ export type Item = {
   tone: Tone
   from: number
   to: number
-  open?: boolean // goes on now
-  row: number // within its lane
+  open?: boolean // still in progress
+  row: number // row within the lane
   source: Source
   client?: string
   attempt?: number
-  where?: string // queue : offset
+  where?: string // "queue : offset"
   error?: string
-  due?: number // when it was to be delivered, µs
-  late?: number // how long after that it was
+  due?: number // scheduled delivery time
+  late?: number // delay past the scheduled time
   raw: object
 }
 
@@ -39,7 +40,7 @@ export function copiesOf(m: MessageLife): Message[] {
   return (m.life.messages.length ? m.life.messages : m.stored ? [m.stored] : []).map(plain)
 }
 
-/** A moment that was not recorded comes as 0 or −1; here it is always 0. */
+/** Normalizes unrecorded timestamps, which the API returns as 0 or -1, to 0. */
 function plain(m: Message): Message {
   if (m.receivedMicros >= 0 && m.syncedMicros >= 0 && m.ackedMicros >= 0 && m.bornMicros >= 0) return m
   const known = (t: number) => Math.max(0, t)
@@ -50,7 +51,8 @@ export function build(m: MessageLife): Model {
   const copies = copiesOf(m)
   const nowMicros = m.now * 1000
   const shown = m.verdicts.filter((v) => v.state !== 'not-subscribed')
-  const behind = m.clock?.sure ? Math.max(0, m.clock.behindMicros) : 0 // the sender's times are shown by the broker's clock
+  // Producer times are shifted to the broker's clock.
+  const behind = m.clock?.sure ? Math.max(0, m.clock.behindMicros) : 0
   const lanes: Lane[] = []
   if (copies.length) {
     lanes.push({ id: 'producer', kind: 'producer', name: '', rows: 1, items: sends(copies[0], m.life.steps, behind) })
@@ -61,7 +63,8 @@ export function build(m: MessageLife): Model {
   const begin = Math.min(...all.map((i) => i.from))
   const stop = Math.max(...all.map((i) => i.to), begin + 1)
   const leaders = all.length ? led(m.leaders, begin, stop) : []
-  const from = Math.min(begin, ...leaders.map((i) => i.from)) // a time without a leader is shown whole
+  // Extend the range to show leaderless periods in full.
+  const from = Math.min(begin, ...leaders.map((i) => i.from))
   const to = Math.max(stop, ...leaders.map((i) => i.to))
   if (leaders.length) lanes.splice(2, 0, { id: 'leaders', kind: 'leaders', name: '', rows: 2, items: leaders })
   return {
@@ -103,21 +106,28 @@ function stored(m: Message, n: number): Item[] {
   }
   const items: Item[] = [{ ...base, id: `receive${n}`, what: 'receive', from: m.receivedMicros, to: m.appendedMicros }]
   if (m.syncedMicros) items.push({ ...base, id: `sync${n}`, what: 'sync', from: m.appendedMicros, to: m.syncedMicros })
-  const majority = m.slowest && m.committedMicros ? m.committedMicros : 0 // several members: stored when a majority has it
+  // With replication, a message is committed once a majority has stored it.
+  const majority = m.slowest && m.committedMicros ? m.committedMicros : 0
   if (majority) items.push({ ...base, id: `replicated${n}`, what: 'replicated', arg: String(m.slowest), from: m.appendedMicros, to: majority })
   if (m.ackedMicros && m.syncedMicros) items.push({ ...base, id: `answer${n}`, what: 'answer', from: Math.min(Math.max(m.syncedMicros, majority), m.ackedMicros), to: m.ackedMicros })
   if (m.ackedMicros && !m.syncedMicros) items.push({ ...base, id: `sync${n}`, what: 'notRecorded', shape: 'outline', tone: 'none', source: 'inferred', from: m.appendedMicros, to: m.ackedMicros })
   return items
 }
 
-/** Nobody sent what the broker fired: it has a due time instead of a request. What was parked again is no step of its own. */
+/**
+ * Returns the items for a scheduled copy that came due. It has a due time instead of a send
+ * request. A rescheduled copy produces no items.
+ */
 function firedItems(m: Message, n: number, base: Omit<Item, 'id' | 'what' | 'from' | 'to'>): Item[] {
   if (!fired(m)) return []
   const item: Item = { ...base, id: `fired${n}`, what: 'fired', shape: 'diamond', from: m.appendedMicros, to: m.appendedMicros, due: m.dueMicros, late: lateMicros(m) }
   return m.syncedMicros ? [item, { ...base, id: `sync${n}`, what: 'sync', from: m.appendedMicros, to: m.syncedMicros }] : [item]
 }
 
-/** A copy waits until it is fired, cancelled, or now. Retries wait in their group's lane. */
+/**
+ * Returns the wait of a scheduled copy, which lasts until it is due, it is canceled, or now.
+ * Retries are shown in their group's lane.
+ */
 function waits(m: Message, copies: Message[], life: MessageLife, now: number): Item[] {
   if (m.timing !== 'parked') return []
   let last = m
@@ -146,7 +156,10 @@ function cancels(m: MessageLife, copies: Message[]): Item[] {
 const ends = ['commit', 'rollback', 'discard'] as const
 const tones: Record<string, Tone> = { commit: 'ok', rollback: 'warn', discard: 'bad' }
 
-/** A half message waits until its transaction ends, or now; its producer group may be asked meanwhile. */
+/**
+ * Returns the items for a half message: its wait until the transaction ends (or now), the checks,
+ * and the outcome.
+ */
 function transaction(m: Message, life: MessageLife, now: number): Item[] {
   const base = { lane: 'broker', row: 0, source: 'broker' as Source, where: place(m) }
   const told = life.life.steps.filter((s) => s.broker === m.broker && s.place === m.position)
@@ -159,7 +172,10 @@ function transaction(m: Message, life: MessageLife, now: number): Item[] {
   return [{ ...base, id: `half${m.position}`, what: 'half', shape: 'hatch', tone: 'own', from: end(m), to: Math.max(until, end(m) + 1), open: !over, raw: m }, ...items]
 }
 
-/** Who led the broker group within the life, and below that when nobody did. The last one that is known to have ended has no successor. */
+/**
+ * Returns the leader terms within the range on one row, and the leaderless periods on a second. If
+ * the last term has ended, the group is still leaderless.
+ */
 function led(list: Leadership[], from: number, to: number): Item[] {
   const base = { lane: 'leaders', source: 'broker' as Source }
   const items = list.flatMap((l, n): Item[] => {
@@ -186,12 +202,15 @@ function given(group: string, copies: Message[], deliveries: Delivery[]): Given[
   return out.sort((a, b) => a.delivery.sentMicros - b.delivery.sentMicros)
 }
 
-/** Outcomes that say a message was not consumed; what was sent back shows as its next copy. */
+/**
+ * Outcomes that mean the message was not consumed. A message that was sent back continues as its
+ * next copy.
+ */
 const undone: Record<string, What> = { 'sent-back': 'sentBack', 'lease-expired': 'leaseExpired', 'invisible-changed': 'invisibleChanged' }
 
 const holds = (s: Settlement, group: string, c: Message) => s.group === group && s.topic === c.topic && s.queueId === c.queueId && s.from <= c.queueOffset && c.queueOffset < s.to
 
-/** Returns only the copies and steps of one of several sends of a message ID. */
+/** Returns the copies and steps of one send, for a message ID that was sent several times. */
 function ofSend(send: number, copies: Message[], m: MessageLife): [Message[], MessageLife] {
   const has = (broker: string, position: number) => m.lineage.some((k) => k.send === send && k.broker === broker && k.position === position)
   return [copies.filter((c) => has(c.broker, c.position)), { ...m, life: { ...m.life, steps: m.life.steps.filter((s) => has(s.broker, s.place)) } }]
@@ -212,7 +231,8 @@ function groupLane(v: Verdict, stored: Message[], whole: MessageLife, now: numbe
     const made = attempt(v, g, n, until, m, now, used, sentBack(g, own))
     const row = firstFree(rows, g.delivery.sentMicros)
     rows[row] = made.end
-    const anew = !ready || fired(g.copy) || !!g.copy.resentFrom // what waited until it was due is a wait of its own
+    // A scheduled or resent copy starts a new wait instead of continuing the previous attempt.
+    const anew = !ready || fired(g.copy) || !!g.copy.resentFrom
     const wait: Item = { id: `${v.group}/wait${n}`, lane: v.group, what: anew ? 'ready' : 'retry', shape: 'hatch', tone: 'work', from: Math.min(anew ? end(g.copy) : ready, g.delivery.sentMicros), to: g.delivery.sentMicros, row, source: 'broker', where: place(g.copy), attempt: n + 1, raw: g.delivery }
     if (wait.to > wait.from) items.push(wait)
     items.push(...made.items.map((i) => ({ ...i, row })))
@@ -227,7 +247,7 @@ function groupLane(v: Verdict, stored: Message[], whole: MessageLife, now: numbe
   return { id: several ? `${v.group} ${v.send}` : v.group, kind: 'group', name: v.group, items, rows: Math.max(1, rows.length), verdict: v }
 }
 
-/** It became a dead letter, or one was given to the group again. */
+/** Returns a marker if the copy is a dead letter or a resent dead letter. */
 function fate(m: Message, group: string): Item[] {
   const base = { lane: group, shape: 'diamond' as Shape, from: m.appendedMicros, to: m.appendedMicros, row: 0, source: 'broker' as Source, where: place(m), raw: m }
   if (dead(m)) return [{ ...base, id: `dead${m.position}`, what: 'dead', tone: 'bad', attempt: m.reconsumeTimes }]
@@ -239,7 +259,10 @@ function firstFree(rows: number[], from: number): number {
   return free < 0 ? rows.length : free
 }
 
-/** The copy that was stored because this delivery failed. The group's offset goes over the message all the same, later. */
+/**
+ * Finds the copy that was stored because this delivery failed. The group's offset still moves past
+ * the original later.
+ */
 const sentBack = (g: Given, own: Message[]) => own.find((c) => ownerOf(c) === g.delivery.group && c.reconsumeTimes === g.copy.reconsumeTimes + 1 && !fired(c) && c.appendedMicros >= g.delivery.sentMicros && !own.some((x) => x.resentFrom && x.position > g.copy.position && x.position < c.position))
 
 function attempt(v: Verdict, g: Given, n: number, until: number, m: MessageLife, now: number, used: Set<object>, back?: Message): { items: Item[]; end: number } {
@@ -284,7 +307,10 @@ function passedOver(v: Verdict, skipped: Given[]): Item[] {
   }))
 }
 
-/** Settlements and reports that belong to no recorded delivery: an offset that goes over a message acknowledges nothing that nobody got. */
+/**
+ * Returns the settlements and client reports that match no recorded delivery. An offset that passes
+ * an undelivered message is not shown as an acknowledgement.
+ */
 function loose(v: Verdict, copies: Message[], m: MessageLife, used: Set<object>): Item[] {
   const items: Item[] = []
   for (const c of copies) {
@@ -303,7 +329,7 @@ function loose(v: Verdict, copies: Message[], m: MessageLife, used: Set<object>)
   return items
 }
 
-/** All items as steps in the order of time, waits left out where they say nothing of their own. */
+/** Returns all items in chronological order. */
 export function steps(model: Model): Item[] {
   return model.lanes.flatMap((l) => l.items).sort((a, b) => a.from - b.from || a.to - b.to)
 }

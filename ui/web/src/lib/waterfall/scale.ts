@@ -1,8 +1,10 @@
-// Time to pixels: linear, logarithmic, or with long gaps folded. Pure. Times in µs.
+// Maps time (µs) to pixels on a linear scale, a logarithmic scale, or with long gaps collapsed.
 export type Mode = 'linear' | 'log' | 'fold'
 export type Interval = { from: number; to: number }
 export type Segment = Interval & { x0: number; x1: number; folded: boolean }
-export type Tick = { x: number; at: number; since?: number } // since the start of a later part, where that says more
+// In a Tick, `since` is the offset from the start of its segment. It is not set in the first
+// segment.
+export type Tick = { x: number; at: number; since?: number }
 export type Scale = { mode: Mode; x: (t: number) => number; invert: (x: number) => number; segments: Segment[]; ticks: Tick[] }
 
 const foldWidth = 80
@@ -38,7 +40,7 @@ export function merge(intervals: Interval[]): Interval[] {
   return out
 }
 
-/** A gap longer than all the work is folded. */
+/** Collapses every gap that is longer than all busy intervals combined. */
 function fold(from: number, to: number, width: number, busy: Interval[]): Segment[] {
   const islands = merge([...busy, { from, to: from }, { from: to, to }])
   const work = Math.max(1, islands.reduce((n, i) => n + i.to - i.from, 0))
@@ -93,7 +95,7 @@ function ticks(segments: Segment[], zero: number): Tick[] {
   return out
 }
 
-const unit = 100 // µs: below it the logarithmic scale is nearly linear
+const unit = 100 // µs; the log scale is nearly linear below this
 
 function logarithmic(from: number, to: number, width: number): Scale {
   const top = Math.log10(1 + (to - from) / unit)

@@ -75,7 +75,7 @@ describe('model', () => {
     it('waits until it is decided, and tells who was asked and who decided', () => {
       const items = build(life([step('check', 6e6, 'shop-1'), step('commit', 8e6, 'shop-1', 'check')])).lanes[1].items
       expect(items.find((i) => i.what === 'half')).toMatchObject({ open: false, shape: 'hatch', to: half.appendedMicros + 8e6, where: '3' })
-      expect(items.filter((i) => i.shape === 'diamond').map((i) => what(i, en))).toEqual(['producer asked', 'committed in answer to a check'])
+      expect(items.filter((i) => i.shape === 'diamond').map((i) => what(i, en))).toEqual(['transaction check', 'committed after a check'])
     })
     it('that is open waits until now', () => {
       expect(build(life([])).lanes[1].items.find((i) => i.what === 'half')).toMatchObject({ open: true, to: m.now * 1000 })
@@ -106,14 +106,14 @@ describe('model', () => {
     const none = lane([l(7, from - 5e6, from + 100)])!
     expect(none.items[1]).toMatchObject({ what: 'nobody', shape: 'hatch', from: from + 100, to, open: true })
     expect(label(two.items[1], en)).toBe('no leader · 200 µs')
-    expect(label(two.items[0], en)).toBe('node-7 led in term 7')
+    expect(label(two.items[0], en)).toBe('leader node-7, term 7')
   })
   it('names the slowest member where the message is accepted', () => {
     const m = lifeOf(1)
     const copy = m.life.messages[0]
     const items = build({ ...m, life: { ...m.life, messages: [{ ...copy, slowest: 3, committedMicros: copy.ackedMicros - 10 }] } }).lanes[1].items
-    expect(label(items.find((i) => i.what === 'answer')!, en)).toMatch(/slowest: member 3$/)
-    expect(what(items.find((i) => i.what === 'replicated')!, en)).toBe('on a majority of the members (slowest: member 3)')
+    expect(label(items.find((i) => i.what === 'answer')!, en)).toMatch(/slowest: replica 3$/)
+    expect(what(items.find((i) => i.what === 'replicated')!, en)).toBe('replicated to a majority (slowest: replica 3)')
   })
   it('keeps text as it is', () => expect(world.messages.some((m: { keys: string[] }) => m.keys[0] === hostile.key)).toBe(true))
 })

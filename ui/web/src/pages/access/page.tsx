@@ -1,4 +1,4 @@
-// /access: users and what they may do; who was refused, and why.
+// /access: users, their permissions, and denied requests.
 import { useMemo, useState } from 'react'
 import { useAccess } from '../../api/access'
 import type { Access, AccessUser, RefusedClient } from '../../api/types'

@@ -1,4 +1,4 @@
-// A question to the policies: may somebody do something, and which policy says so.
+// Tests whether a user may perform an action, and shows which policy decided.
 import { useState, type FormEvent } from 'react'
 import { askRight } from '../../api/access'
 import type { AccessRight, AccessUser } from '../../api/types'

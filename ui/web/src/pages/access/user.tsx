@@ -1,4 +1,4 @@
-// One user: its policies, and what can be done with it.
+// The user panel, and the dialogs that create and delete users.
 import { useState } from 'react'
 import { accessPath, changeAccess } from '../../api/access'
 import { useFresh } from '../../api/acts'
@@ -9,7 +9,7 @@ import { Act, AsToo, Dialog, Failed, TypeName } from '../../parts/dialog'
 import { Panel } from '../../parts/panel'
 import { Copy } from '../../parts/small'
 
-/** Does something with a user, and keeps what came of it. */
+/** Returns a function that changes a user, along with the state of the last request. */
 function useChange(user: string) {
   const fresh = useFresh()
   const [state, setState] = useState<{ busy: boolean; error?: unknown; secret?: string; done?: boolean }>({ busy: false })
@@ -61,7 +61,10 @@ export function CreateDialog({ close }: { close: () => void }) {
   )
 }
 
-/** fixed: nobody signs in to the page yet, so it changes nobody. */
+/**
+ * Shows a user's policies and actions. `readOnly` is set in observe mode, where the console has no
+ * sign-in.
+ */
 export function User({ user: u, fixed, close }: { user: AccessUser; fixed: boolean; close: () => void }) {
   const t = useT()
   const w = t.access

@@ -1,4 +1,4 @@
-// What a person does with an alarm: look after it, or keep it quiet for a time.
+// Actions on an alert: acknowledge, mute and unmute.
 import { useState } from 'react'
 import { actOnAlarm, alarmPath, useFresh } from '../../api/acts'
 import type { Incident } from '../../api/types'
@@ -25,7 +25,7 @@ export function Acts({ incident: i }: { incident: Incident }) {
   )
 }
 
-/** Runs an act and closes when it is done. */
+/** Runs an action and closes the dialog on success. */
 function useAct(id: string, act: 'acknowledge' | 'mute', close: () => void) {
   const fresh = useFresh()
   const [state, setState] = useState<{ busy: boolean; error?: unknown }>({ busy: false })

@@ -1,4 +1,4 @@
-// /alarms/$id: one alarm, with what was the matter when it fired. It is as true in the morning.
+// /alerts/$id: one alert, with its timeline and the snapshot taken when it fired.
 import { useParams } from '@tanstack/react-router'
 import { useAlarm } from '../../api/acts'
 import { ApiError } from '../../api/client'

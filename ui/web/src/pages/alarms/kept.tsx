@@ -1,4 +1,5 @@
-// What was kept when an alarm fired: the group with its queues, messages, and what happened before.
+// The snapshot taken when an alert fired: group and queue state, sample messages and preceding
+// events.
 import type { ReactNode } from 'react'
 import type { Frozen, Incident } from '../../api/types'
 import { useT } from '../../i18n'

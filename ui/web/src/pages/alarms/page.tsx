@@ -1,4 +1,4 @@
-// /alarms: what is wrong now, what was, what is looked for, and who is told.
+// /alerts: active and resolved alerts, rules and receivers.
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { path } from '../../api/client'
@@ -64,7 +64,7 @@ function Sentence({ alarms: a }: { alarms: Alarms }) {
   )
 }
 
-/** That nobody is told must not be found out when it was too late. */
+/** Warns if notifications are not being sent or the alerts may be out of date. */
 function Warnings({ alarms: a }: { alarms: Alarms }) {
   const t = useT()
   const w = t.alarms

@@ -1,4 +1,4 @@
-// What is looked for: each rule with its condition, and how often it found something.
+// The Rules tab: each rule's condition and how often it has fired.
 import { useMemo } from 'react'
 import type { AlarmRule } from '../../api/types'
 import { useUrl } from '../../app/url'

@@ -1,4 +1,4 @@
-// Who is told, whether that works, and what is muted.
+// The Receivers tab: delivery status and active mutes.
 import type { Alarms } from '../../api/types'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'

@@ -1,11 +1,11 @@
-// An alarm in words: what, where, how much.
+// Formats an alert's value, condition, labels and severity.
 import type { ReactNode } from 'react'
 import type { Alarm, AlarmRule } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { bytes, count, duration, rate } from '../../lib/format'
 import { GroupName, Time, TopicName } from '../../parts/small'
 
-/** A value in the unit of its rule. */
+/** Formats a value in its rule's unit. */
 export function amount(value: number, unit: string, t: Dictionary): string {
   if (unit === '') return ''
   if (unit === 'seconds') return duration(value * 1e6)
@@ -25,7 +25,7 @@ export function conditionOf(r: AlarmRule, t: Dictionary): string {
 
 const links: Record<string, (name: string) => ReactNode> = { consumer_group: (name) => <GroupName name={name} />, topic: (name) => <TopicName name={name} /> }
 
-/** Where it is, as links. */
+/** Shows an alert's labels, with links for topics and groups. */
 export function Where({ labels }: { labels: Record<string, string> }) {
   const t = useT()
   const names = Object.keys(labels).sort()
@@ -47,7 +47,7 @@ export function Severity({ of, over = false }: { of: string; over?: boolean }) {
   return <span className={'tag ' + (over ? '' : (tones[of] ?? ''))}>{signs[of]} {t.alarms.severities[of] ?? of}</span>
 }
 
-/** Who looks after it, or until when it is muted. */
+/** Shows who acknowledged an alert and when its mute expires. */
 export function Care({ alarm: a }: { alarm: Alarm }) {
   const t = useT()
   return (

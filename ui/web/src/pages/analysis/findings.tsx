@@ -1,4 +1,4 @@
-// What the chosen messages share: both shares side by side, what tells the most first.
+// The attributes that distinguish the selected messages from the others, most significant first.
 import type { CompareFound, Comparison } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { useT } from '../../i18n'
@@ -31,7 +31,8 @@ function Row({ found }: { found: CompareFound }) {
   const zone = useZone()
   const f = found.finding
   const value = valueWords(f, t, zone)
-  const search = Object.fromEntries(Object.entries(found.search).filter(([k]) => k !== 'from' && k !== 'to')) // the page's own range goes along
+  // Drop the range, because the link carries the page's own.
+  const search = Object.fromEntries(Object.entries(found.search).filter(([k]) => k !== 'from' && k !== 'to'))
   const id = f.examples[0]
   return (
     <tr>
@@ -58,7 +59,7 @@ function Share({ n, of, color }: { n: number; of: number; color: string }) {
   )
 }
 
-/** What the answer rests on. */
+/** Describes the sample behind a comparison. */
 export function RestsOn({ comparison: c }: { comparison: Comparison }) {
   const t = useT()
   const w = t.analysis

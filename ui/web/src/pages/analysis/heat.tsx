@@ -1,4 +1,4 @@
-// Messages by when they were stored and how long something took; a drag chooses a box to compare.
+// A heat map of messages by store time and duration. Dragging selects messages to compare.
 import { useEffect, useRef, useState } from 'react'
 import type { HeatCell, HeatMap } from '../../api/types'
 import { now } from '../../app/live'
@@ -63,7 +63,7 @@ export function Heat({ map, from, to, box, choose }: Props) {
   )
 }
 
-/** What failed at first has a red foot as high as its share. */
+/** Draws one cell. A red bar at the bottom shows the share that failed on the first attempt. */
 function Cell({ g, c, w }: { g: Grid; c: HeatCell; w: number }) {
   const x = labels + columnOf(g, c) * w
   const y = rowOf(g, c) * rowHeight

@@ -1,4 +1,4 @@
-// /analysis: what some messages have in common that others have not, and a heat map to choose them on.
+// /analysis: compares a set of messages with the rest, and shows a heat map for selecting them.
 import { micros, useComparison, useHeatMap } from '../../api/analysis'
 import { path, type Params } from '../../api/client'
 import type { Comparison, HeatMap } from '../../api/types'
@@ -41,7 +41,8 @@ export function AnalysisPage() {
   const names = { topic: w.anyTopic, group: w.anyGroup }
   const choose = (b: Box) => {
     const { from, to } = map.data ? { from: map.data.fromMicros, to: map.data.fromMicros + map.data.columns * map.data.widthMicros } : micros(range)
-    set({ box: boxText(b), last: undefined, from: String(Math.floor(from / 1000)), to: String(Math.ceil(to / 1000)) }, false) // the time stands still: so does the box
+    // Make the range absolute so that the selection does not drift.
+    set({ box: boxText(b), last: undefined, from: String(Math.floor(from / 1000)), to: String(Math.ceil(to / 1000)) }, false)
   }
   return (
     <>

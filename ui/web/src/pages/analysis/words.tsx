@@ -1,11 +1,11 @@
-// Findings in words.
+// Formats comparison results.
 import { now } from '../../app/live'
 import type { Dictionary } from '../../i18n'
 import { stamp, type Zone } from '../../lib/time'
 
 const prefix = 'property:'
 
-/** A share that never claims all or none where that is not so. */
+/** Formats a percentage without rounding a partial share to 0% or 100%. */
 export function percent(n: number, of: number): string {
   const share = (100 * n) / Math.max(1, of)
   const text = n === of && of > 0 ? '100' : n === 0 ? '0' : share > 99 ? '> 99' : share < 1 ? '< 1' : String(Math.round(share))

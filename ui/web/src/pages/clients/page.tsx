@@ -1,4 +1,4 @@
-// /clients: every connection, what it produces for and consumes for.
+// /clients: all connections, with their producer and consumer groups.
 import { useMemo, useState } from 'react'
 import { useClients, useOverview } from '../../api/queries'
 import type { Client } from '../../api/types'

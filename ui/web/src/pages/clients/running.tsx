@@ -1,4 +1,4 @@
-// What a consumer is doing, as it says itself: its queues, how fast it is, the stacks of its threads.
+// Queries a consumer for its runtime status: queues, throughput and thread stacks.
 import { useState } from 'react'
 import { running } from '../../api/acts'
 import type { Client, Running } from '../../api/types'

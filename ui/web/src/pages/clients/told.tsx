@@ -1,4 +1,5 @@
-// What a client told of itself and was told: a gRPC client's settings, what a remoting client says of its groups.
+// A client's settings: those sent to a gRPC client, or those reported in a remoting client's
+// heartbeat.
 import type { ReactNode } from 'react'
 import { useClient } from '../../api/queries'
 import type { Backoff, Client, ClientSettings, Consuming, Subscription } from '../../api/types'
@@ -87,7 +88,10 @@ function Topics({ names, omitted }: { names: string[]; omitted: number }) {
   )
 }
 
-/** What a heartbeat says of one group; own: in the client's words, where nothing is made up for a protocol that does not say it. */
+/**
+ * Shows a client's settings for one group. Only the remoting protocol reports the type, model and
+ * start position, so these appear only if `reported` is set.
+ */
 function Says({ of: g, own }: { of: Consuming; own: boolean }) {
   const t = useT()
   const w = t.clients

@@ -1,10 +1,10 @@
-// How careful a resend is: the first letter as a test, a pace, and when to stop.
+// Resend options: a canary message, a rate limit and a failure limit.
 import { useId } from 'react'
 import { useT } from '../../i18n'
 
 export type Care = { first: boolean; perSecond: string; failures: string }
 
-/** One letter is a test by itself. */
+/** Returns the default options. The canary and the failure limit apply from 10 dead letters up. */
 export const careFor = (letters: number): Care => ({ first: letters >= 10, perSecond: '', failures: letters >= 10 ? '10' : '' })
 
 const whole = (text: string) => /^\d{0,6}$/.test(text.trim())

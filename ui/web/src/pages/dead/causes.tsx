@@ -1,4 +1,5 @@
-// Cards above the letters: what made them. Twelve thousand letters are usually two bugs.
+// Cards that group dead letters by common attributes. A large backlog usually has only a few
+// causes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { lettersPath, type LetterFilter } from '../../api/acts'
 import { get, type Params } from '../../api/client'
@@ -16,7 +17,10 @@ import type { Letter } from './resend'
 export const useCauses = (group: string, filter: LetterFilter) =>
   useQuery({ queryKey: ['letter-causes', group, filter], placeholderData: keepPreviousData, staleTime: 30_000, retry: false, queryFn: ({ signal }) => get<LetterClusters>(lettersPath(group, '/clusters'), filter as Params, signal) })
 
-/** Those of a cluster that nobody resent, as the dialog takes them; the newest first. */
+/**
+ * Returns the dead letters in a cluster that have not been resent, in the form that ResendDialog
+ * takes.
+ */
 export function openLetters(c: LetterCluster): Letter[] {
   const known = new Map(c.examples.map((d) => [`${d.broker}/${d.offset}`, d]))
   return Object.entries(c.openOffsets).flatMap(([broker, offsets]) => offsets.map((offset) => known.get(`${broker}/${offset}`) ?? { broker, offset, topic: '', uniqKey: '', originMessage: '' }))

@@ -1,4 +1,4 @@
-// The dialog that resends one dead letter with another body, tag, keys or properties.
+// The dialog for editing a dead letter's body, tag, keys or properties and resending it.
 import { useState } from 'react'
 import { lettersPath, resendChanged, useFresh } from '../../api/acts'
 import { useBody, useOverview } from '../../api/queries'
@@ -20,7 +20,8 @@ const inBase64 = (file: File) =>
 
 export function EditDialog({ letter: d, id, close }: { letter: DeadLetter; id: string; close: () => void }) {
   const t = useT()
-  const [opened] = useState({ id, position: d.position }) // the list behind may be another by now, and what was typed must stay
+  // Pin the message, so that a list refresh does not discard the user's edits.
+  const [opened] = useState({ id, position: d.position })
   const query = useBody(opened.id, opened.position, true)
   if (query.data) return <Form letter={d} id={id} body={query.data} close={close} />
   return (

@@ -1,4 +1,4 @@
-// /dlq/$group: the dead letters of a group as the broker has them, each with its story beside it; resending and export.
+// /dlq/$group: a group's dead letters, with filters, resend and export.
 import { Menu } from '@mantine/core'
 import { useParams } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
@@ -29,10 +29,13 @@ import { ResendDialog, type Letter, type Wanted } from './resend'
 const reasons = ['failed', 'timeout', 'given-up', 'unknown']
 
 export const letterKey = (d: { broker: string; offset: number }) => `${d.broker}/${d.offset}`
-/** The id under which a letter's story is found: its own, or that of its first copy. */
+/**
+ * Returns the message ID for looking up a dead letter's lifecycle: its unique key, or else its
+ * original ID.
+ */
 export const storyOf = (d: { uniqKey: string; originMessage: string }) => d.uniqKey || d.originMessage
 
-/** Why it died, in words. */
+/** Returns the short and long descriptions of why a message was dead-lettered. */
 export const reasonOf = (d: { reason?: string }, w: Dictionary['dead']) => w.reasons[d.reason || 'unknown'] ?? { short: d.reason!, long: '' }
 
 function useColumns(chosen: Set<string>, flip: (d: DeadLetter) => void): Column<DeadLetter>[] {
@@ -56,7 +59,7 @@ function useColumns(chosen: Set<string>, flip: (d: DeadLetter) => void): Column<
   }, [t, chosen, flip])
 }
 
-/** What the address says of the letters that are meant. Without a range of its own, all that are kept. */
+/** Reads the filter from the URL. If the URL has no time range, all retained dead letters match. */
 function useFilter(): LetterFilter {
   const [params] = useUrl()
   const { last, from, to, topic, tag, key, state, attempts, reason } = params
@@ -120,9 +123,9 @@ export function DeadGroupPage() {
   )
 }
 
-const soon = 24 * 3600e3 // ms; the alarm's, unless somebody changed it
+const soon = 24 * 3600e3 // ms; matches the alert's default threshold
 
-/** When retention takes the oldest letter: a warning in the last day. */
+/** Shows when the oldest dead letter expires, as a warning during its last day. */
 function Goes({ at }: { at?: number }) {
   const t = useT()
   if (!at) return null

@@ -1,4 +1,5 @@
-// Notes on dead letters that somebody has handled. They are changes of the group's dead-letter topic, so charts show them, too.
+// Notes on handled dead letters. They are stored as changes to the group's dead-letter topic, so
+// they also appear on charts.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { Change, WhatChanged } from '../../api/changes'
@@ -8,9 +9,18 @@ import { useT } from '../../i18n'
 import { Act, Dialog, Failed } from '../../parts/dialog'
 import { Time } from '../../parts/small'
 
-const kept = 7 * 86400e3 // ms that are looked back
+const kept = 7 * 86400e3 // ms
 const shown = 3
 const topicOf = (group: string) => `%DLQ%${group}`
+
+// The server accepts 512 bytes. The note takes up to 360 (120 characters), and the description gets most of the rest.
+const maxDescriptionBytes = 140
+
+/** Truncates a description to maxDescriptionBytes of UTF-8, at a character boundary. */
+function clip(text: string): string {
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(maxDescriptionBytes))
+  return read < text.length ? text.slice(0, read) + '…' : text
+}
 
 export function Notes({ group }: { group: string }) {
   const t = useT()
@@ -25,7 +35,7 @@ export function Notes({ group }: { group: string }) {
   )
 }
 
-/** about says which letters the note is about. */
+/** A button that adds a note. `about` describes the dead letters that the note applies to. */
 export function NoteAct({ group, about }: { group: string; about: string }) {
   const t = useT()
   const w = t.dead.notes
@@ -35,9 +45,10 @@ export function NoteAct({ group, about }: { group: string; about: string }) {
   const close = () => (setText(undefined), setError(undefined))
   const save = async () => {
     try {
-      await post('/changes', { topic: topicOf(group), group, text: `${about.slice(0, 40)}: ${text!.trim()}` }) // at most 512 bytes
+      await post('/changes', { topic: topicOf(group), group, text: `${clip(about)}: ${text!.trim()}` })
       close()
-      setTimeout(() => void client.invalidateQueries({ queryKey: ['letter-notes'] }), 3000) // the trail has it then
+      // Give the note time to reach the trail.
+      setTimeout(() => void client.invalidateQueries({ queryKey: ['letter-notes'] }), 3000)
     } catch (e) {
       setError(e)
     }

@@ -1,4 +1,4 @@
-// /dlq: groups with dead letters.
+// /dlq: the groups that have dead letters.
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { useTopics } from '../../api/queries'

@@ -1,4 +1,4 @@
-// A picked dead letter: its facts, and where its message is now.
+// The side panel for a dead letter: its details and delivery status.
 import type { ReactNode } from 'react'
 import { useLife } from '../../api/queries'
 import type { DeadLetter } from '../../api/types'

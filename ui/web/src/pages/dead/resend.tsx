@@ -1,4 +1,4 @@
-// The dialog that gives dead letters to their group again: what will happen, how far it is, what came of each.
+// The resend dialog: confirmation, progress, then the result for each dead letter.
 import { useEffect, useRef, useState } from 'react'
 import { letters, lettersPath, resend, useFresh, type LetterFilter, type LetterRef } from '../../api/acts'
 import { get } from '../../api/client'
@@ -14,7 +14,7 @@ import { Act, AsToo, Dialog, Failed, Progress } from '../../parts/dialog'
 import { Go, Time, TopicName } from '../../parts/small'
 import { CareFields, careFor, careful, type Care } from './care'
 
-/** What the dialog needs to know of a letter. */
+/** The fields of a dead letter that the dialog needs. */
 export type Letter = Pick<DeadLetter, 'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'>
 export type Wanted = { letters: Letter[] } | { filter: LetterFilter }
 
@@ -46,7 +46,7 @@ export function ResendDialog({ group, wanted, close }: { group: string; wanted: 
   const before = s.found.filter((d) => d.resentAt).length
   const go = again ? s.found : s.found.filter((d) => !d.resentAt)
   const care = chosenCare ?? careFor(go.length)
-  /** Resends the letter that died first alone, and waits for what the group makes of it. */
+  /** Resends one dead letter on its own and waits for the group to consume it. */
   const test = async (letter: Letter): Promise<{ one: ResentLetter[]; outcome: Outcome }> => {
     const one = await inBatches([letter], (batch) => resend(group, batch, again), () => {}, () => false)
     if (one[0].outcome !== 'resent') return { one, outcome: 'failed' }
@@ -55,9 +55,10 @@ export function ResendDialog({ group, wanted, close }: { group: string; wanted: 
   }
   const run = async () => {
     stop.current = false
-    const all = [...go].reverse() // those that died first go first
+    const all = [...go].reverse() // oldest first
     const refsOf = (list: Letter[]): LetterRef[] => list.map(({ broker, offset }) => ({ broker, offset }))
-    const known = all.find((d) => d.uniqKey || d.originMessage) // its story can be followed
+    // The canary needs an ID so that its lifecycle can be polled.
+    const known = all.find((d) => d.uniqKey || d.originMessage)
     let refs = refsOf(all)
     let before: ResentLetter[] = []
     if (care.first && all.length > 1 && known) {
@@ -148,7 +149,8 @@ function Outcomes({ outcomes, letters }: { outcomes: ResentLetter[]; letters: Le
   const t = useT()
   const w = t.dead.dialog
   const byPlace = new Map(letters.map((d) => [`${d.broker}/${d.offset}`, d]))
-  const worst = [...outcomes].sort((a, b) => Number(a.outcome === 'resent') - Number(b.outcome === 'resent')) // what needs a person first
+  // List failures first.
+  const worst = [...outcomes].sort((a, b) => Number(a.outcome === 'resent') - Number(b.outcome === 'resent'))
   return (
     <>
       <p role="status" data-test="outcomes">

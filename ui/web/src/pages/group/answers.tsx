@@ -1,4 +1,4 @@
-// What the findings above do not say: the consumers' speed, the backlog's trend, and how the group is set up.
+// Summaries that complement the findings: consumer speed, backlog trend and group configuration.
 import { ApiError } from '../../api/client'
 import { useFindings } from '../../api/findings'
 import type { GroupWork, Sentence } from '../../api/types'
@@ -14,10 +14,11 @@ const tone = (s: Sentence) => (bad.test(s.code) ? 'bad' : s.finding || warn.test
 
 export function Answers({ work: g }: { work: GroupWork }) {
   const w = useT().work
-  // Findings are polled more often and do not wait for the trail, so a newer problem withdraws an all-clear.
+  // Findings are more current than these summaries, which depend on the trail. Hide all-clear
+  // statements if a finding contradicts them or the findings are incomplete.
   const found = useFindings({ group: g.group }).data
   const doubt = !found?.coverage.complete || found.active.some((f) => f.severity !== 'warning')
-  // The list of findings already shows the current ones.
+  // Skip sentences that repeat a current finding.
   const own = (all: Sentence[]) => all.filter((s) => !(s.finding && g.current) && !(doubt && allClear.test(s.code)))
   return (
     <dl className="answers" data-test="answers">
@@ -28,7 +29,7 @@ export function Answers({ work: g }: { work: GroupWork }) {
   )
 }
 
-/** Stands in for the answers while they load, or if the request failed. */
+/** Replaces the summaries while they load, or if the request failed. */
 export function Unanswered({ error }: { error: unknown }) {
   const t = useT()
   const p = error instanceof ApiError ? error.problem : undefined
@@ -51,7 +52,7 @@ function Row({ label, group, all, test }: { label: string; group: string; all: S
   )
 }
 
-/** Links a sentence to its evidence, which is another topic or a tab of the group's page. */
+/** Links a sentence to its evidence: another topic, or a tab on the group's page. */
 function Linked({ group, sentence: s }: { group: string; sentence: Sentence }) {
   if (s.code === 'topic-twin') return <Go to="/topics/$topic" params={{ topic: s.fields.other }}>{s.text}</Go>
   if (!s.tab) return <>{s.text}</>

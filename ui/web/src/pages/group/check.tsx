@@ -1,4 +1,4 @@
-// The group check: what was looked at, what was found, what to do first; reports are kept and compared.
+// The Check tab: runs a group check, and shows and compares saved reports.
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useActions } from '../../api/acts'

@@ -1,4 +1,4 @@
-// Gives a group the offsets of another one: what would change per queue, then doing it.
+// The dialog that previews and clones another group's offsets.
 import { useState } from 'react'
 import { cloneOffsets, offsetsPath, useFresh } from '../../api/acts'
 import { useGroup, useGroups } from '../../api/queries'

@@ -1,4 +1,5 @@
-// Of a group that consumes in order: which message keeps a queue's others waiting, since when, at which client.
+// Lists the blocked queues of an ordered consumer group, with the blocking message and the client
+// that holds it.
 import type { Group, GroupQueue } from '../../api/types'
 import { useNow } from '../../app/live'
 import { useT } from '../../i18n'

@@ -1,4 +1,4 @@
-// The members side by side; when nobody is there, when the last one was.
+// The Consumers tab: per-consumer statistics, or when the group was last online.
 import { useMemo } from 'react'
 import { useFindings } from '../../api/findings'
 import type { Group, GroupWork, WorkTime, Worker } from '../../api/types'
@@ -12,12 +12,12 @@ import { Answer } from '../../parts/answer'
 import { Age, Go } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
 
-/** What is known before the trail has answered. */
+/** Builds placeholder rows from the group's consumer list, for use until the trail responds. */
 const plain = (group: Group): Worker[] =>
   group.members.map((m) => ({ ...m, online: true, queues: -1, takenPerSecond: 0, acknowledgedPerSecond: 0, inHand: 0, oldestMicros: 0, lastAcknowledgedMicros: 0, held: none, processing: none, paceMicros: 0, threads: 0, retries: 0, failed: 0, expired: 0, mark: '' }))
 const none: WorkTime = { how: '', lowMicros: 0, medianMicros: 0, atMost: false, p99Micros: 0, messages: 0 }
 
-/** The client's own word when there is one; 99 % are known of what the broker sees only. */
+/** Prefers the p99 that the client reported, and falls back to the one that the broker measured. */
 const p99 = (m: Worker) => m.processing.p99Micros || m.held.p99Micros
 export const best = (m: Worker) => (m.processing.how ? m.processing : m.held)
 
@@ -70,7 +70,10 @@ export function Members({ group, work }: { group: Group; work: GroupWork | undef
   )
 }
 
-/** The time from delivery to acknowledgement in the last 30 s. A bound is -1 if it is unknown. */
+/**
+ * Shows bounds on the time from delivery to acknowledgement in the last 30 s. An unknown bound is
+ * -1.
+ */
 function Bounds({ of }: { of?: { holdAtLeastMicros: number; holdAtMostMicros: number } }) {
   const [low, high] = [of?.holdAtLeastMicros ?? -1, of?.holdAtMostMicros ?? -1]
   if (high < 0) return low > 0 ? <>≥ {duration(low)}</> : <span className="dim">?</span>

@@ -1,4 +1,4 @@
-// A group's place in each queue: how far behind, and who asked last.
+// The Queues tab: the group's offset, backlog and last consumer for each queue.
 import { useMemo } from 'react'
 import type { Group, GroupQueue } from '../../api/types'
 import { useUrl } from '../../app/url'

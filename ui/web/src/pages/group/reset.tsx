@@ -1,4 +1,4 @@
-// The wizard that moves a group: which queues and where to, what that would mean, what came of each queue.
+// The offset reset dialog: choose queues and a target, preview, then see the result for each queue.
 import { useState } from 'react'
 import { offsetsPath, placesOf, planReset, resetOffsets, useFresh } from '../../api/acts'
 import { useOverview } from '../../api/queries'

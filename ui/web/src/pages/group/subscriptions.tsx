@@ -1,4 +1,4 @@
-// What each member subscribes to. A cell that differs from the most is marked.
+// The Subscriptions tab. Subscriptions that differ from the most common one are highlighted.
 import type { Group } from '../../api/types'
 import { useT } from '../../i18n'
 import { matrix, print } from '../../lib/subscriptions'

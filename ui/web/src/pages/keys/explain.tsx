@@ -1,4 +1,4 @@
-// What a page says, as text for a ticket.
+// A button that copies a plain-text summary, for pasting into a ticket.
 import { useState } from 'react'
 import { get } from '../../api/client'
 import type { Explanation } from '../../api/types'

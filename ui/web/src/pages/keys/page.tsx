@@ -1,4 +1,4 @@
-// /keys/$key: a business key's way over all topics: what was sent with it, what was refused, what became of each.
+// /keys/$key: the timeline of a business key across all topics, including rejected sends.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useParams } from '@tanstack/react-router'
 import { get } from '../../api/client'

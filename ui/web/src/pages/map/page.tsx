@@ -1,4 +1,4 @@
-// /map: which producers, topics and consumer groups messages go through.
+// /map: message flow between producers, topics and consumer groups.
 import { useMemo } from 'react'
 import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
@@ -20,7 +20,7 @@ import { Table, type Column } from '../../parts/table'
 import { percent } from '../analysis/words'
 import { Picture } from './picture'
 
-const named = 3 // topics in a sentence
+const named = 3 // in the summary sentence
 
 export function MapPage() {
   const t = useT()
@@ -89,7 +89,9 @@ function Drawn({ map, at }: { map: TrafficMap; at: number }) {
   )
 }
 
-/** What is worst, and else what there is. */
+/**
+ * Summarizes the worst failure and any unconsumed topics. If there are none, it counts the nodes.
+ */
 function sentence(m: TrafficMap, t: Dictionary): string {
   const w = t.map
   const bad = worst(m.map.lines)

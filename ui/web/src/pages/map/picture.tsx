@@ -1,4 +1,5 @@
-// The map as a drawing. The table below it holds the same facts for keyboards and screen readers.
+// Renders the map as SVG. The table below it has the same data for keyboard and screen reader
+// users.
 import { useMemo } from 'react'
 import type { MapLine, TrafficMap } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
@@ -7,7 +8,7 @@ import { failing, fromOf, picture, toOf, type Drawn, type Placed } from '../../l
 import { textWidth } from '../../lib/waterfall/layout'
 import { percent } from '../analysis/words'
 
-const room = 36 // characters of a name
+const room = 36 // characters
 const much = 0.05
 
 const tone = (l: MapLine) => (failing(l) >= much ? 'bad' : l.failed > 0 ? 'warn' : 'own')

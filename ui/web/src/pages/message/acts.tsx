@@ -1,4 +1,5 @@
-// What can be done with a message from its life: resend its dead letters, cancel what waits, let a client consume it once more.
+// Actions on the lifecycle page: resend dead letters, cancel a scheduled message, and verify
+// consumption.
 import { useState } from 'react'
 import type { MessageLife, Message } from '../../api/types'
 import { useT } from '../../i18n'
@@ -9,7 +10,10 @@ import { ResendDialog, type Letter } from '../dead/resend'
 import { CancelDialog } from '../scheduled/cancel'
 import { VerifyDialog } from './verify'
 
-/** A copy in a dead-letter queue, as the dialog knows letters; it was resent when another copy names it. */
+/**
+ * Converts a dead-letter copy for ResendDialog. It counts as resent if another copy was resent from
+ * it.
+ */
 export function letterOf(m: Message, copies: Message[]): Letter {
   const copy = copies.find((c) => c.resentFrom === m.offsetId)
   return { broker: m.broker, offset: m.queueOffset, topic: userTopic(m), uniqKey: m.id, originMessage: m.originId, keys: m.keys.join(' '), resentAt: copy ? Math.floor(copy.appendedMicros / 1000) : undefined }

@@ -1,4 +1,4 @@
-// Body and properties, only when asked for. All of it is text to React.
+// The Body and Properties tabs. Content is loaded on request and always rendered as text.
 import { useState } from 'react'
 import { path } from '../../api/client'
 import { useBody } from '../../api/queries'

@@ -1,4 +1,4 @@
-// Who the message is: ID, topic, tag, keys, sizes, and how much of its life is recorded.
+// The lifecycle page header: ID, topic, tag, keys, size and trail completeness.
 import { useState, type ReactNode } from 'react'
 import type { MessageLife } from '../../api/types'
 import { now } from '../../app/live'

@@ -1,4 +1,4 @@
-// JSON as a tree that folds, and the whole answer as it came.
+// A collapsible JSON tree, and the Raw JSON tab.
 import { useState } from 'react'
 import type { MessageLife } from '../../api/types'
 import { download } from '../../app/say'

@@ -1,10 +1,10 @@
-// The stored copies as one story: which was made of which, where each stands, planned and actual times.
+// The Copies tab: a message's stored copies as a tree, with their due and actual times.
 import type { Copy, MessageLife } from '../../api/types'
 import { useT } from '../../i18n'
 import { count, duration } from '../../lib/format'
 import { GroupName, Time, TopicName } from '../../parts/small'
 
-/** How deep a copy stands below the first one. */
+/** Returns the number of ancestors of a copy. */
 function depth(c: Copy, all: Copy[]): number {
   let deep = 0
   for (let from = c.from; from && deep < all.length; deep++) from = all.find((x) => x.position === from)?.from ?? 0

@@ -1,4 +1,4 @@
-// /messages/$id: the story of one message.
+// /messages/$id: the lifecycle of one message.
 import { useParams } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { path } from '../../api/client'

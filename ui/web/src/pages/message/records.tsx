@@ -1,4 +1,5 @@
-// The traditional trace: three producer columns, four consumer columns, and the 20 fields in the vendor's order.
+// The Records tab: the classic RocketMQ trace, as producer and consumer summaries and the 20 raw
+// fields.
 import type { MessageLife, TraceRecord } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { Time } from '../../parts/small'

@@ -1,4 +1,4 @@
-// One step: exact times, who, how it is known, and the row as it is recorded.
+// The side panel for one step: exact times, client, data source and raw record.
 import { useZone } from '../../app/prefs'
 import { useT } from '../../i18n'
 import { duration } from '../../lib/format'

@@ -1,4 +1,4 @@
-// The same facts as the picture, as a table: for reading line by line, for a screen reader, for export.
+// The Steps tab: the waterfall's data as an accessible, exportable table.
 import type { MessageLife } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { useUrl } from '../../app/url'

@@ -1,4 +1,4 @@
-// The waterfall with its scale switch, what its marks mean, and what else happened.
+// The Timeline tab: the waterfall, its legend and scale switch, and related events.
 import { useCallback } from 'react'
 import type { MessageLife } from '../../api/types'
 import { useKeys } from '../../app/keys'

@@ -1,4 +1,4 @@
-// What the traditional trace shows, in its own order. Pure.
+// The fields of the classic RocketMQ trace, in their usual order.
 import type { TraceRecord } from '../../api/types'
 
 export const fields = [
@@ -6,7 +6,10 @@ export const fields = [
   'transaction_state', 'transaction_id', 'from_transaction_check',
 ] as const satisfies (keyof TraceRecord)[]
 
-/** Per group its retrievals: what the client reported, else the retrieval alone. */
+/**
+ * Groups consumption records by consumer group. Each attempt uses its SubAfter record, or SubBefore
+ * if the client reported no result.
+ */
 export function consumers(records: TraceRecord[]): [string, TraceRecord[]][] {
   const groups = new Map<string, TraceRecord[]>()
   const after = new Set(records.filter((r) => r.trace_type === 'SubAfter').map((r) => `${r.group_name} ${r.retry_times}`))

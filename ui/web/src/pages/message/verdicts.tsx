@@ -1,4 +1,4 @@
-// One sentence per group; its evidence one click away.
+// A message's verdict for each consumer group, with expandable evidence.
 import { Fragment, useState } from 'react'
 import type { MessageLife, Verdict } from '../../api/types'
 import { useT } from '../../i18n'
@@ -45,7 +45,7 @@ function Line({ verdict: v }: { verdict: Verdict }) {
 
 const repeatsShown = 5
 
-/** The newest repeated deliveries with their causes, and the next step. */
+/** Shows the latest redeliveries with their causes, and the suggested next step. */
 export function Consequences({ verdict: v }: { verdict: Verdict }) {
   if (v.repeats.length === 0 && !v.next) return null
   return (

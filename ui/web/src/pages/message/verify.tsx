@@ -1,4 +1,4 @@
-// Lets one client of one group consume a message once more, and shows what it made of it.
+// The dialog that has one consumer process a message again, and shows the result.
 import { useState } from 'react'
 import { verify, verifyPath } from '../../api/acts'
 import { useGroup, useGroups } from '../../api/queries'
@@ -13,7 +13,8 @@ export function VerifyDialog({ message: m, groups, close }: { message: Message; 
   const t = useT()
   const w = t.verify
   const online = (useGroups().data?.groups ?? []).filter((g) => g.online && !g.system).map((g) => g.name)
-  const known = [...groups.filter((g) => online.includes(g)), ...online.filter((g) => !groups.includes(g))] // those that have to do with it first
+  // List the groups that have a verdict for this message first.
+  const known = [...groups.filter((g) => online.includes(g)), ...online.filter((g) => !groups.includes(g))]
   const [chosen, setGroup] = useState('')
   const group = chosen || known[0] || ''
   const [client, setClient] = useState('')

@@ -41,9 +41,10 @@ function accepted(i: Item, t: Dictionary): string {
   return `${t.life.item.accepted} ${duration(m.ackedMicros - m.receivedMicros)}${slowest}${i.arg ? ' · ' + i.arg : ''}`
 }
 
-/** The short words that stand in the picture. */
+/** Returns the short label shown in the waterfall. */
 export function label(i: Item, t: Dictionary): string {
-  const took = i.source === 'client' && i.to === i.from ? '< 1 ms' : duration(i.to - i.from) // clients report whole ms
+  // Clients report durations in whole milliseconds.
+  const took = i.source === 'client' && i.to === i.from ? '< 1 ms' : duration(i.to - i.from)
   const text = what(i, t)
   if (i.what === 'notRecorded' || i.what === 'led') return text
   if (i.what === 'nobody') return `${text} · ${took}`

@@ -1,4 +1,5 @@
-// The four-valued answer of a search in words, with what was scanned and what to do next.
+// The status of a search (found, no matches, not recorded or failed), with scan statistics and
+// suggestions.
 import type { ReactNode } from 'react'
 import { ApiError } from '../../api/client'
 import { useLive } from '../../app/live'
@@ -24,7 +25,10 @@ export function Scanned({ found }: { found: Found }) {
 
 const late = 3e6
 
-/** One line above the table; shown is how many messages that has, where it folds copies or leaves some out. */
+/**
+ * The status line above the table. `shown` is the row count after merging copies and hiding system
+ * topics.
+ */
 export function Summary({ found, stop, yet, shown = found.messages.length, hidden = 0 }: { found: Found; stop: () => void; yet: boolean; shown?: number; hidden?: number }) {
   const t = useT()
   const zone = useZone()
@@ -64,7 +68,7 @@ function useAsked(): ReactNode {
   return [...(params.id ? [`${t.messages.id} = ${params.id}`] : []), ...said, rangeWords(range, t, zone)].join(' · ')
 }
 
-/** Fills the table's place when there is no row to show. */
+/** Replaces the table when a search returns no rows. */
 export function NoRows({ found, again, yet }: { found: Found; again: () => void; yet: boolean }) {
   const t = useT()
   const asked = useAsked()

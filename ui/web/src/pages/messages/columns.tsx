@@ -1,4 +1,4 @@
-// The table of messages, here and embedded on a topic's page.
+// Columns of the message table, which several pages share.
 import { useMemo } from 'react'
 import type { Message } from '../../api/types'
 import { now } from '../../app/live'
@@ -34,7 +34,10 @@ export function useMessageColumns(withTopic = true): Column<Message>[] {
   }, [t, zone, withTopic])
 }
 
-/** The list knows only what is stored. An empty cell would look as if the state were not known. */
+/**
+ * Renders the State cell. Ordinary messages show "stored", because an empty cell would suggest that
+ * the state is unknown.
+ */
 function stateOf(m: Folded, t: Dictionary, zone: Zone) {
   const said = mark(m, t, zone)
   if (!said) return <span className="dim" title={t.messages.marks.storedHint}>{t.messages.marks.stored}</span>
@@ -47,7 +50,10 @@ function tone(m: Folded): string {
   return ownerOf(m) || others.retries ? 'warn' : ''
 }
 
-/** What a message is, in a few words: it waits, was late, is a retry or a dead letter; then what else is stored of it. */
+/**
+ * Describes a message's state (scheduled, late, retry or dead letter), followed by a summary of its
+ * other copies.
+ */
 export function mark(m: Folded, t: Dictionary, zone: Zone): string {
   const w = t.messages.marks
   const owner = ownerOf(m)

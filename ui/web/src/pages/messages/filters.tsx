@@ -1,4 +1,4 @@
-// Filters as chips; a chip is added by choosing its kind and typing its value.
+// Search filters, shown as chips. To add one, the user picks a field and enters a value.
 import { Menu } from '@mantine/core'
 import { useId, useState } from 'react'
 import { useNames } from '../../app/search'
@@ -53,7 +53,7 @@ function States({ done }: { done: (v: string) => void }) {
   )
 }
 
-/** An input with the known names to choose from; Enter takes it. */
+/** A filter input that suggests known names. The value is applied on Enter or blur. */
 export function Value({ name, done, first = '', width = 220, autoFocus = true, placeholder }: { name: FilterName | 'id'; done: (v: string) => void; first?: string; width?: number; autoFocus?: boolean; placeholder?: string }) {
   const t = useT()
   const id = useId()

@@ -1,4 +1,4 @@
-// /messages: the three ways people know, chips, a histogram, rows as they come, an answer that is never a guess.
+// /messages: search by topic, ID, key or trace, with streamed results and a histogram.
 import { useNavigate } from '@tanstack/react-router'
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import { path, type Params } from '../../api/client'
@@ -106,7 +106,10 @@ export function MessagesPage() {
 
 const tries = 7
 
-/** A message that was just sent may not be shipped yet: ask again for a while before saying that there is none. */
+/**
+ * Retries an empty search for a few seconds, because a message that was just sent may not be in the
+ * trail yet.
+ */
 function useAskAgain(key: string, empty: boolean, again: () => void): boolean {
   const [asked, setAsked] = useState({ key, n: 0 })
   const n = asked.key === key ? asked.n : 0

@@ -1,4 +1,4 @@
-// The picked row beside the table: its facts and where it is now.
+// The side panel for a message: its details and delivery status.
 import type { ReactNode } from 'react'
 import type { Message } from '../../api/types'
 import { useLife } from '../../api/queries'

@@ -1,4 +1,4 @@
-// A search that answers in parts. Old rows stay until the first new ones are here.
+// A streaming search. Previous rows stay visible until the first new results arrive.
 import { useCallback, useEffect, useReducer, useRef } from 'react'
 import { stream, type Params } from '../../api/client'
 import type { Matches, Message, Progress } from '../../api/types'
@@ -8,11 +8,11 @@ import { refreshEvent } from '../../app/shortcuts'
 export type Found = {
   state: 'idle' | 'running' | 'older' | 'done' | 'stopped' | 'broken'
   messages: Message[]
-  fresh: boolean // messages belong to the query that runs
+  fresh: boolean // whether messages are from the current query
   done?: Matches
   scannedTo?: number
   error?: unknown
-  at: number // when it was asked, ms
+  at: number // when the search started, in ms
   from: number
   to: number
 }
@@ -56,7 +56,10 @@ function take(s: Found, line: Progress): Found {
   return { ...s, fresh: true, messages, done: line.done ? { ...line.done, histogram: counted(s.done, line.done) } : s.done }
 }
 
-/** The whole range is counted once, with its newest part. */
+/**
+ * Keeps the existing histogram when loading older pages. Only the first page includes one, and it
+ * covers the whole range.
+ */
 const counted = (before: Matches | undefined, done: Matches) => (done.histogram.length ? done.histogram : (before?.histogram ?? []))
 
 export const pageSize = 1000

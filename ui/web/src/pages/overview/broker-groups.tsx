@@ -1,4 +1,4 @@
-// Broker groups with several members: who leads, and how far each member is behind.
+// Replicated broker groups: their leaders and each replica's lag.
 import type { BrokerGroup, BrokerMember, ChangeProgress, ClusterNode, Node } from '../../api/types'
 import { useT } from '../../i18n'
 import { isSilent, versionsDiffer } from '../../lib/cluster'
@@ -41,7 +41,7 @@ export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: Clus
   )
 }
 
-/** Which node runs which version: during a rolling upgrade they differ. */
+/** Shows each node's version. Versions differ during a rolling upgrade. */
 function Versions({ nodes }: { nodes: ClusterNode[] }) {
   const t = useT()
   return (
@@ -53,7 +53,7 @@ function Versions({ nodes }: { nodes: ClusterNode[] }) {
   )
 }
 
-/** What changes in the cluster, and nodes that are drained. */
+/** Shows the progress of topology changes, such as adding a broker group or draining a node. */
 function Changes({ changes }: { changes: ChangeProgress[] }) {
   const t = useT()
   const tones: Record<string, string> = { failed: 'bad', running: 'warn' }
@@ -76,7 +76,9 @@ function Leader({ group }: { group: BrokerGroup }) {
   return <span className="mono nowrap" title={leader.addr}>{t.overview.member(leader.id)} · {leader.addr}</span>
 }
 
-const behind = 1000 // entries: a member that is slow, not one whose answer is on its way
+// Lag, in entries, above which a replica is considered slow. Less is normal while appends are in
+// flight.
+const behind = 1000
 
 function Member({ member: m, own }: { member: BrokerMember; own: boolean }) {
   const t = useT()
@@ -91,7 +93,10 @@ function Member({ member: m, own }: { member: BrokerMember; own: boolean }) {
   )
 }
 
-/** How far a member is behind, if it is; a leader does not know what a member has that was dead already when it began to lead. */
+/**
+ * Shows a replica's lag, if any. The lag is unknown if the replica has been down since the leader
+ * was elected.
+ */
 export function MemberLag({ member: { lagEntries: n } }: { member: BrokerMember }) {
   const t = useT()
   if (n === 0) return null

@@ -1,4 +1,5 @@
-// Four charts with one range and one cross-hair. Up to 15 minutes from the broker's own samples, longer from the trail.
+// The four overview charts. Traffic for the last 15 minutes comes from the broker's own samples,
+// and other ranges come from the trail.
 import { useMemo } from 'react'
 import type { Overview } from '../../api/types'
 import { useLive, useNow } from '../../app/live'

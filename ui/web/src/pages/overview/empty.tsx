@@ -1,4 +1,5 @@
-// A broker without a message: what to copy so that the first one comes. It opens its own page when it is here.
+// The overview of a broker with no messages. It shows sample producer code, and opens the first
+// message when it arrives.
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
@@ -11,7 +12,8 @@ import { Code } from '../../parts/small'
 import { Choice } from '../../parts/filters'
 import { useUrl } from '../../app/url'
 
-// user: who signs, where access control is on; its secret is not known here.
+// Returns sample code. `user` is the access key if access control is on; the secret is left as a
+// placeholder.
 const java = (address: string, user: string) => `// org.apache.rocketmq:rocketmq-client:5.5.0
 DefaultMQProducer producer = new DefaultMQProducer("first-producer"${user && `, new AclClientRPCHook(new SessionCredentials("${user}", "…"))`});
 producer.setNamesrvAddr("${address}");

@@ -1,4 +1,4 @@
-// Who is behind, what nobody reads, what happened.
+// The overview's lists: lagging groups, topics without consumers and recent events.
 import { useState } from 'react'
 import type { Group, Happening, Overview } from '../../api/types'
 import { useT } from '../../i18n'
@@ -61,13 +61,16 @@ export function Unread({ overview }: { overview: Overview }) {
 
 const tones: Record<string, string> = { alarm: 'bad', 'alarm-over': 'ok', 'flush-stall': 'warn', 'clock-jump': 'warn', refusal: 'warn', throttle: 'warn', retention: 'warn', reset: 'warn', 'leader-change': 'warn', 'node-silent': 'bad', 'node-heard': 'ok', 'held-up': 'warn', 'trail-cut': 'warn', 'log-damaged': 'bad', 'log-failed': 'bad', 'timer-lost': 'bad', 'deleted-unread': 'bad', 'retention-held': 'warn', 'store-away': 'warn', 'log-repaired': 'ok' }
 
-/** Every member notes who leads; that it follows, or knows nobody for a moment, is for whoever looks at one node. */
+/**
+ * Filters out leader-change events that only report that a replica became a follower or briefly had
+ * no leader. Every replica logs those.
+ */
 export const worthTelling = (h: Happening) => !(h.kind === 'leader-change' && (h.detail.state === 'follows' || h.detail.state === 'nobody'))
 
-/** What is wrong with one node, in words that do not name it. */
+/** Reports whether an event concerns a single node that its text does not name. */
 const ofNode = (h: Happening) => h.kind in tones && !h.kind.startsWith('node-') && !h.topic && !h.group && !h.client && !h.addr && h.kind !== 'leader-change'
 
-/** To the alarm, or to all when several are one line. */
+/** Links to the alert, or to the alert list if the event combines several. */
 function AlarmLink({ h }: { h: Happening }) {
   const { alarm, where } = h.detail
   return <Go to={alarm ? '/alarms/$id' : '/alarms'} params={alarm ? { id: alarm } : undefined}>{h.text}{where && ` (${where})`}</Go>

@@ -1,4 +1,4 @@
-// /: one sentence, what flows, who is behind, what the trail knows, what happened.
+// The overview page: a status line, findings, charts, lagging groups, events and trail status.
 import { useFindings } from '../../api/findings'
 import { useOverview } from '../../api/queries'
 import type { Overview } from '../../api/types'
@@ -20,7 +20,10 @@ type Part = { text: string; tone: string; to?: string; id?: string; state?: stri
 
 const rulesNamed = 2
 
-/** Alarms first, by name. What they tell already is not told again. */
+/**
+ * Builds the status line. Alerts come first, and problems that an alert already covers are not
+ * repeated.
+ */
 export function sentence(o: Overview, t: Dictionary, stopped: string, healthy: boolean): Part[] {
   const { named, more } = namedOf(o, rulesNamed)
   const say: Part[] = named.map((n) => ({ text: n.line.title + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alarms/$id' : '/alarms', id: n.id }))
@@ -33,7 +36,8 @@ export function sentence(o: Overview, t: Dictionary, stopped: string, healthy: b
   const elsewhere = (o.node.brokerGroups ?? []).filter((g) => g.elsewhere).map((g) => g.name)
   if (elsewhere.length) say.push({ text: t.overview.elsewhere(elsewhere.join(', ')), tone: 'warn' })
   const down = downOf(o)
-  const silent = silentOf(o.node).filter((id) => !down.has(`node-${id}`)) // one with a name of its own is told twice
+  // Nodes are matched by their default name, so a node with a custom name is reported twice.
+  const silent = silentOf(o.node).filter((id) => !down.has(`node-${id}`))
   if (silent.length) say.push({ text: t.overview.silentMembers(silent.join(', ')), tone: 'bad' })
   const untold = o.worst.filter((g) => !groups.has(g.name))
   const behind = behindOf(o).filter((g) => !groups.has(g.name)).length
@@ -60,7 +64,10 @@ function trailSays(o: Overview, t: Dictionary): { text: string; tone: string } {
   return { text: t.trail.complete, tone: '' }
 }
 
-/** Nothing was sent yet. A node that lost its data, or that the others do not take, has nothing either. */
+/**
+ * Reports whether the broker has never received a message. A node that lost its data or cannot join
+ * the cluster is also empty, but has no leader.
+ */
 const isNew = (o: Overview) => o.node.messagesInTotal === 0 && o.topics === 0 && unledOf(o.node).length === 0
 
 export function OverviewPage() {

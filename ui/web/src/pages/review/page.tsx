@@ -1,4 +1,4 @@
-// /review: what went wrong in a past time range, and which messages it affected.
+// /review: the problems in a past time range, and the messages they affected.
 import { Menu } from '@mantine/core'
 import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
@@ -26,7 +26,8 @@ export function ReviewPage() {
   const scope: ReviewScope = { group: params.group, topic: params.topic, late: params.late }
   const query = useReview(range, scope)
   const shown = query.data?.review
-  // The export and the command use the range that is on the page, even if it was chosen relative to now.
+  // The export and the CLI command use the range that is displayed, even if it was selected as a
+  // relative range.
   const bounds = () => (shown && shown.toMicros > shown.fromMicros ? { from: shown.fromMicros, to: shown.toMicros } : micros(range))
   const command = () => cli(['review'], { from: new Date(bounds().from / 1000).toISOString(), to: new Date(bounds().to / 1000).toISOString(), ...scope }, location.origin)
   const filter = (name: 'group' | 'topic') => (

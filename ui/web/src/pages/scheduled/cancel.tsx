@@ -1,4 +1,4 @@
-// Cancels a scheduled message; that it is too late is an answer, too.
+// The dialog that cancels a scheduled message.
 import { useState } from 'react'
 import { cancelScheduled, useFresh } from '../../api/acts'
 import { useOverview } from '../../api/queries'

@@ -1,4 +1,4 @@
-// /scheduled: what is due next, what was delivered and how late, what was cancelled.
+// /scheduled: pending, delivered and canceled scheduled messages.
 import { useCallback, useMemo, useState } from 'react'
 import type { Params } from '../../api/client'
 import { useScheduledNext } from '../../api/acts'
@@ -44,7 +44,8 @@ function useColumns(tab: Tab): Column<Message>[] {
     if (tab === 'fired') return [stored, due, { id: 'late', label: w.late, width: 90, right: true, fixed: true, value: lateMicros, render: (m) => <span className={lateMicros(m) > 1e6 ? 'warn' : ''}>{duration(lateMicros(m))}</span> }, topic, ...rest]
     const cancelled: Column<Message> = { id: 'cancelled', label: w.cancelledAt, width: 196, fixed: true, value: (m) => m.cancelledMicros, render: (m) => m.cancelledMicros > 0 && <Time ms={m.cancelledMicros / 1000} precision="ms" /> }
     if (tab === 'cancelled') return [stored, cancelled, due, topic, ...rest]
-    return [due, { id: 'in', label: w.dueIn, width: 110, right: true, fixed: true, value: (m) => m.dueMicros - at * 1000, render: (m) => duration(Math.max(0, Math.ceil((m.dueMicros / 1000 - at) / 1000)) * 1e6) }, topic, ...rest.filter((x) => x.id !== 'producer'), stored] // the broker's list does not tell who sent it
+    // The broker's list does not include the producer.
+    return [due, { id: 'in', label: w.dueIn, width: 110, right: true, fixed: true, value: (m) => m.dueMicros - at * 1000, render: (m) => duration(Math.max(0, Math.ceil((m.dueMicros / 1000 - at) / 1000)) * 1e6) }, topic, ...rest.filter((x) => x.id !== 'producer'), stored]
   }, [t, tab, at])
 }
 
@@ -67,13 +68,19 @@ export function ScheduledPage() {
   )
 }
 
-/** A scheduled message of the broker's list as a row of the trail: what both know. */
+/**
+ * Converts an entry in the broker's scheduled list to a trail message. Missing fields are left
+ * empty.
+ */
 function rowOf(m: Scheduled): Message {
   const nothing = { type: 'delay', index: 0, term: 0, storedBytes: m.bytes, sysFlag: 0, producerGroup: '', producerClient: '', producerAddr: '', language: '', version: '', protocol: '', node: '', bornMicros: 0, receivedMicros: 0, syncedMicros: 0, ackedMicros: 0, originTopic: '', resentFrom: '', resentBy: '', cancelledMicros: 0, originId: '', traceIn: '', parentIn: '', traceFlags: 0, offsetId: '', topic: '', queueId: 0, queueOffset: 0 }
   return { ...nothing, id: m.uniqKey, broker: m.broker, timing: 'parked', realTopic: m.topic, realQueueId: m.queueId, tag: m.tags ?? '', keys: (m.keys ?? '').split(' ').filter(Boolean), dueMicros: m.dueAt * 1000, appendedMicros: m.storedAt * 1000, position: m.position, reconsumeTimes: m.attempts ?? 0, bodyBytes: m.bytes } as Message
 }
 
-/** What waits is told by the broker; what a filter finds, which may be due long after that, by the trail. */
+/**
+ * Lists pending messages. The unfiltered list comes from the broker. Filtered searches use the
+ * trail, because matches may be due much later than the broker's first page.
+ */
 function Next({ ask }: { ask: { topic?: string; key?: string } }) {
   const t = useT()
   const filtered = !!(ask.topic || ask.key)
@@ -91,7 +98,8 @@ const asked = 500
 
 function List({ rows, note, answer, reason, at }: { rows: Message[]; note: string; answer: string; reason?: string; at: number }) {
   const t = useT()
-  const [cancelling, setCancelling] = useState<Message | undefined>() // here, because its row goes when it is cancelled
+  // The dialog state lives here because the row disappears once it is canceled.
+  const [cancelling, setCancelling] = useState<Message | undefined>()
   const [params, set] = useUrl()
   const columns = useColumns('next')
   const open = useOpenMessage()

@@ -1,4 +1,4 @@
-// The lite topics of a topic of type LITE: the newest, and a way to the messages of any other.
+// Lists the latest lite topics of a LITE topic, with a search for the messages of any lite topic.
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 import type { Topic } from '../../api/types'
@@ -8,7 +8,10 @@ import { count } from '../../lib/format'
 import { Answer } from '../../parts/answer'
 import { Age, Go } from '../../parts/small'
 
-/** Where the messages of a lite topic are: the trail has its name among their keys. */
+/**
+ * Returns search parameters for a lite topic's messages. The trail indexes them under the key
+ * "lite:NAME".
+ */
 const messagesOf = (topic: string, lite: string) => ({ tab: 'key', key: `lite:${lite}`, topic })
 
 export function Lites({ topic }: { topic: Topic }) {

@@ -1,4 +1,4 @@
-// Sends a test message to a topic.
+// The dialog that sends a test message to a topic.
 import { useState } from 'react'
 import { sendMessage, sendPath, useFresh, type TestMessage } from '../../api/acts'
 import { useOverview } from '../../api/queries'
@@ -12,7 +12,7 @@ import { Go } from '../../parts/small'
 
 const empty = { body: '', lite: '', keys: '', tag: '', group: '', delay: '', priority: '' }
 
-/** The same as a command. */
+/** Returns the equivalent CLI arguments. */
 function commandOf(topic: string, m: TestMessage): string[] {
   const flags: [string, string | number | undefined][] = [['--key', m.keys], ['--tag', m.tag], ['--priority', m.priority?.toString()], ['--ordered-by', m.messageGroup], ['--lite-topic', m.liteTopic], ['--delay', m.delayMillis && `${m.delayMillis}ms`]]
   return ['produce', topic, m.body, ...flags.flatMap(([name, value]) => (value ? [name, String(value)] : []))]

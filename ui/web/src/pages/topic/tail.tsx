@@ -1,4 +1,4 @@
-// What a topic gets, as it comes. Looking moves no group's offset.
+// The Live tab, which polls a topic for new messages without affecting consumer offsets.
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { get } from '../../api/client'
 import type { TailedLine, Topic, TopicTail } from '../../api/types'
@@ -46,7 +46,7 @@ function useTail(topic: string, lite: string | undefined, on: boolean) {
   return { tail, error }
 }
 
-/** What one lite topic gets: the one that the address names, or else the one that was written to last. */
+/** Tails the lite topic named in the URL, or else the one most recently written to. */
 export function LiteTail({ topic }: { topic: Topic }) {
   const t = useT()
   const [params, set] = useUrl()
@@ -72,7 +72,7 @@ export function Tail({ topic, lite }: { topic: string; lite?: string }) {
   const t = useT()
   const w = t.topics.tail
   const [paused, setPaused] = useState(false)
-  const stopped = useLiveStatus() === 'paused' // for the whole page
+  const stopped = useLiveStatus() === 'paused' // paused globally
   const { tail, error } = useTail(topic, lite, !paused && !stopped)
   const open = useOpenMessage()
   const columns = useMemo<Column<TailedLine>[]>(() => {
