@@ -349,10 +349,10 @@ describe('console', () => {
 
   it('an alarm has what was the matter, and is acknowledged', () =>
     withPage({}, async (page) => {
-      const { alarm, title } = await eventually(async () => (await api('/alarms')).firing.find((l) => l.alarm.rule === 'dead-letters'), 90_000)
-      await page.goto(base + '/alarms')
+      const { alarm, title } = await eventually(async () => (await api('/alerts')).firing.find((l) => l.alarm.rule === 'dead-letters'), 90_000)
+      await page.goto(base + '/alerts')
       await page.locator('.vt-body [role=row]', { hasText: title }).first().waitFor()
-      if ((await api('/alarms')).silent) await page.locator('[data-test=silent]', { hasText: 'Alerts are not being sent' }).waitFor()
+      if ((await api('/alerts')).silent) await page.locator('[data-test=silent]', { hasText: 'Alerts are not being sent' }).waitFor()
       await shot(page, 'alarms')
       await page.locator('.vt-body [role=row] a', { hasText: title }).first().click()
       await page.locator('[data-test=examples] tbody tr').first().waitFor()
@@ -360,7 +360,7 @@ describe('console', () => {
       await page.locator('[data-test=note]').fill('seen by the test')
       await page.locator('[data-test=ack-go]').click()
       await page.locator('[data-test=timeline]', { hasText: 'seen by the test' }).waitFor()
-      assert.equal((await api('/alarms/' + alarm.id)).alarm.acknowledged.note, 'seen by the test')
+      assert.equal((await api('/alerts/' + alarm.id)).alarm.acknowledged.note, 'seen by the test')
       await shot(page, 'alarm')
     }))
 
@@ -386,7 +386,7 @@ describe('axe finds nothing serious', () => {
   let shared
   before(async () => (shared = await open(browser, { axe: true })))
   after(() => shared?.close())
-  const pages = { overview: '/', messages: '/messages?last=6h', id: '/messages?tab=id', topics: '/topics', groups: '/groups', clients: '/clients', scheduled: '/scheduled', fired: '/scheduled?tab=fired&last=6h', dlq: '/dlq', letters: '/dlq/invoicing', transactions: '/transactions', parked: '/transactions?tab=parked&last=6h', alarms: '/alarms', rules: '/alarms?tab=rules', told: '/alarms?tab=told' }
+  const pages = { overview: '/', messages: '/messages?last=6h', id: '/messages?tab=id', topics: '/topics', groups: '/groups', clients: '/clients', scheduled: '/scheduled', fired: '/scheduled?tab=fired&last=6h', dlq: '/dlq', letters: '/dlq/invoicing', transactions: '/transactions', parked: '/transactions?tab=parked&last=6h', alarms: '/alerts', rules: '/alerts?tab=rules', told: '/alerts?tab=told' }
   const check = (name, url, options) =>
     it(name, () =>
       (options ? (act) => withPage({ axe: true, ...options }, act) : (act) => on(shared, act))(async (page) => {

@@ -1,5 +1,5 @@
 // Opens a page on a running node and waits for some text to appear:
-// BASE_URL=http://127.0.0.1:8080 node e2e/wait-for-text.mjs /topics orders
+// BASE_URL=http://127.0.0.1:8080 node e2e/opens.mjs /topics orders
 import { base, launch } from './lib.mjs'
 
 const [path, text] = process.argv.slice(2)

@@ -62,7 +62,7 @@ describe('states', () => {
     })
     assert.ok(errors.every((e) => e.includes('401')), errors.join())
   })
-  for (const page of ['/topics', '/groups', '/clients', '/messages', '/scheduled', '/dlq', '/dlq/billing', '/analysis', '/map', '/review', '/transactions', '/alarms', '/access']) {
+  for (const page of ['/topics', '/groups', '/clients', '/messages', '/scheduled', '/dlq', '/dlq/billing', '/analysis', '/map', '/review', '/transactions', '/alerts', '/access']) {
     it(`empty ${page} says so`, () =>
       clean('empty', page, async (p) => {
         await p.locator('.answer').waitFor()
@@ -320,7 +320,7 @@ describe('states', () => {
     }))
   it('the map names what is worst, and a click leaves what is around a name', () =>
     clean('demo', '/map', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: 'billing fails on the first attempt for 12 % of messages from orders. No consumer group read from prices, shipments.' }).waitFor()
+      await page.locator('[data-test=answer]', { hasText: 'billing fails on the first attempt for 12% of messages from orders. No consumer group read from prices, shipments.' }).waitFor()
       await shot(page, 'map')
       assert.equal(await page.locator('[data-test=map] .node').count(), 12)
       await page.locator('[data-node="group:billing"]').click()
@@ -405,7 +405,7 @@ describe('states', () => {
       await page.locator('[data-test=timeline]', { hasText: 'unmuted' }).waitFor()
     }))
   it('alarms: now, over, rules and receivers', () =>
-    clean('demo', '/alarms', async (page) => {
+    clean('demo', '/alerts', async (page) => {
       await page.locator('[data-test=alarms-state]', { hasText: '2 alerts firing (1 critical)' }).waitFor()
       assert.equal(await page.locator('.vt-body [role=row]').count(), 3)
       assert.equal(await page.locator('[data-test=silent]').count(), 0)
@@ -420,8 +420,16 @@ describe('states', () => {
       await page.locator('[data-test=receivers]', { hasText: 'connection refused' }).waitFor()
       await shot(page, 'alarms-told')
     }))
+  it('redirects /alarms URLs to /alerts, and keeps their parameters', () =>
+    clean('demo', '/alarms?tab=rules&last=1h', async (page) => {
+      await page.getByRole('tab', { name: 'Rules', selected: true }).waitFor()
+      assert.equal(page.url(), base + '/alerts?tab=rules&last=1h')
+      await page.goto(base + '/alarms/a2')
+      await page.getByRole('heading', { name: 'Messages are being dead-lettered' }).waitFor()
+      assert.equal(page.url(), base + '/alerts/a2')
+    }))
   it('a missing receiver is a visible warning', () =>
-    clean('empty', '/alarms', async (page) => {
+    clean('empty', '/alerts', async (page) => {
       await page.locator('[data-test=silent][role=alert]', { hasText: 'Alerts are not being sent' }).waitFor()
       await shot(page, 'alarms-silent')
     }))
@@ -480,7 +488,7 @@ describe('states', () => {
   })
   it('axe finds nothing serious in empty and failing pages', async () => {
     for (const mode of ['empty', 'error']) {
-      for (const url of ['/', '/messages', '/topics', '/alarms']) {
+      for (const url of ['/', '/messages', '/topics', '/alerts']) {
         await at(mode, url, async (page) => {
           await page.locator('.answer').first().waitFor()
           assert.deepEqual(await findings(page), [], mode + url)
@@ -502,7 +510,7 @@ describe('alarms and access for everybody', () => {
     }))
   it('axe finds nothing serious, in both themes; Chinese has its own words', async () => {
     for (const colorScheme of ['light', 'dark']) {
-      for (const url of ['/access?sel=billing', '/access?tab=refused', '/alarms', '/alarms?tab=rules&sel=group-late', '/alarms?tab=told', '/alarms/a1', '/review']) {
+      for (const url of ['/access?sel=billing', '/access?tab=refused', '/alerts', '/alerts?tab=rules&sel=group-late', '/alerts?tab=told', '/alerts/a1', '/review']) {
         await at('demo', url, async (page) => {
           await page.locator('main table, .vt-body [role=row]').first().waitFor()
           assert.deepEqual(await findings(page), [], url)
@@ -510,7 +518,7 @@ describe('alarms and access for everybody', () => {
         }, { axe: true, colorScheme })
       }
     }
-    await clean('demo', '/alarms/a1', async (page) => {
+    await clean('demo', '/alerts/a1', async (page) => {
       await page.locator('h1', { hasText: '有堆积的消费组没有消费者' }).waitFor()
       await shot(page, 'alarm-zh')
     }, { locale: 'zh-CN' })

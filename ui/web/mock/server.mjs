@@ -97,7 +97,7 @@ function acted(url, body, w, now) {
   if (name === 'changes') return { ...body, atMicros: now * 1000, toMicros: now * 1000, kind: 'deploy', client: '', node: '', count: 1, everyMicros: 0, detail: {} }
   if (name === 'access') return { secret: ['create', 'set-secret'].includes(body.act) ? 'MADE-UP' : '' }
   if (name === 'topics' && part === 'send') return { id: w.messages.at(-1)?.id ?? 'NEW', brokerGroup: 'broker-a', queueId: 2, queueOffset: body.delayMillis ? -1 : 4711 }
-  if (name === 'alarms') return actOnAlarm(w, now, arg, part, body)
+  if (name === 'alerts') return actOnAlarm(w, now, arg, part, body)
   if (part === 'offsets' && act === 'plan') {
     const queues = places(w, now, arg).filter((q) => !body.topic || q.topic === body.topic)
     return { online: true, queues: queues.map((q) => ({ brokerGroup: q.broker, topic: q.topic, queueId: q.queueId, committed: q.committed, min: q.min, max: q.max, to: body.to === 'latest' ? q.max : q.min, messagesAgain: body.to === 'latest' ? 0 : q.committed - q.min, messagesSkipped: body.to === 'latest' ? q.max - q.committed : 0, oldestMillis: now - 3600e3, newestMillis: now })) }
@@ -174,8 +174,8 @@ function answer(url, w, now, language) {
     return client ? makeClient(client, w, now) : notFound('no such client is connected to this node', arg)
   }
   if (name === 'clients') return { clients: empty ? [] : makeClients(w, now) }
-  if (name === 'alarms' && arg) return incident(w, now, arg, language === 'zh') || notFound('no such alert, or it resolved more than 30 days ago', arg)
-  if (name === 'alarms') return alarms(w, now)
+  if (name === 'alerts' && arg) return incident(w, now, arg, language === 'zh') || notFound('no such alert, or it resolved more than 30 days ago', arg)
+  if (name === 'alerts') return alarms(w, now)
   if (name === 'changes') return makeChanges(now, empty)
   if (name === 'keys') return { ...journey(empty, arg, now), findings: makeFindings(empty ? [] : makeGroups(w, now).slice(0, 100), now, new URLSearchParams(), language === 'zh') }
   if (name === 'find') return find(empty, q.get('what'), now)

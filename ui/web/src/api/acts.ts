@@ -68,9 +68,9 @@ export const verify = (id: string, ask: VerifyAsk) => post<Verified>(verifyPath(
 
 export const running = (consumerGroup: string, clientId: string, jstackEnable: boolean) => post<Running>('/clients/running', { consumerGroup, clientId, jstackEnable })
 
-export const useAlarms = () => useQuery({ queryKey: ['alarms'], refetchInterval: useEvery(5000), queryFn: ({ signal }) => get<Alarms>('/alarms', {}, signal) })
-export const useAlarm = (id: string) => useQuery({ queryKey: ['alarm', id], refetchInterval: useEvery(5000), queryFn: ({ signal }) => get<Incident>(`/alarms/${enc(id)}`, {}, signal) })
-export const alarmPath = (id: string, act: 'acknowledge' | 'mute' | 'unmute') => `/alarms/${enc(id)}/${act}`
+export const useAlarms = () => useQuery({ queryKey: ['alerts'], refetchInterval: useEvery(5000), queryFn: ({ signal }) => get<Alarms>('/alerts', {}, signal) })
+export const useAlarm = (id: string) => useQuery({ queryKey: ['alert', id], refetchInterval: useEvery(5000), queryFn: ({ signal }) => get<Incident>(`/alerts/${enc(id)}`, {}, signal) })
+export const alarmPath = (id: string, act: 'acknowledge' | 'mute' | 'unmute') => `/alerts/${enc(id)}/${act}`
 export const actOnAlarm = (id: string, act: 'acknowledge' | 'mute' | 'unmute', body: { note?: string; minutes?: number; reason?: string; wholeRule?: boolean }) => post<Incident>(alarmPath(id, act), body)
 
 export type TestMessage = { body: string; keys?: string; tag?: string; messageGroup?: string; liteTopic?: string; delayMillis?: number; priority?: number }

@@ -33,7 +33,7 @@ function useActs(): Act[] {
     go(t.pages.topics, '/topics', 'g t'),
     go(t.groupsLong, '/groups', 'g c'),
     go(t.pages.clients, '/clients', 'g p'),
-    go(t.pages.alarms, '/alarms', 'g w'),
+    go(t.pages.alarms, '/alerts', 'g w'),
     { words: t.refresh, hint: 'r', run: refresh },
     { words: t.palette.toggleLive, hint: 'R', run: toggle },
     { words: t.palette.toggleZone, hint: 'u', run: () => prefs.set({ zone: prefs.get().zone === 'utc' ? 'local' : 'utc' }) },

@@ -1,5 +1,5 @@
 // Routes. Search parameters are plain text rather than JSON, to keep links readable.
-import { Outlet, createRootRoute, createRoute, createRouter } from '@tanstack/react-router'
+import { Outlet, createRootRoute, createRoute, createRouter, redirect } from '@tanstack/react-router'
 import { Answer } from '../parts/answer'
 import { useT } from '../i18n'
 import { AccessPage } from '../pages/access/page'
@@ -55,6 +55,16 @@ function Crashed({ error }: { error: unknown }) {
 
 const page = <P extends string>(path: P, component: () => React.ReactNode) => createRoute({ getParentRoute: () => root, path, component, errorComponent: Crashed })
 
+/** Redirects a URL under /alarms, the former name of /alerts. Notifications that were already sent link to it. */
+const formerAlertsPage = <P extends string>(path: P) =>
+  createRoute({
+    getParentRoute: () => root,
+    path,
+    beforeLoad: ({ location }) => {
+      throw redirect({ href: location.href.replace(/^\/alarms/i, '/alerts'), replace: true })
+    },
+  })
+
 const tree = root.addChildren([
   page('/', OverviewPage),
   page('/messages', MessagesPage),
@@ -73,8 +83,10 @@ const tree = root.addChildren([
   page('/groups/$group', GroupPage),
   page('/clients', ClientsPage),
   page('/access', AccessPage),
-  page('/alarms', AlarmsPage),
-  page('/alarms/$id', AlarmPage),
+  page('/alerts', AlarmsPage),
+  page('/alerts/$id', AlarmPage),
+  formerAlertsPage('/alarms'),
+  formerAlertsPage('/alarms/$id'),
 ])
 
 export const router = createRouter({ routeTree: tree, parseSearch: parse, stringifySearch: (s) => print(s as UrlParams), defaultPreload: false, scrollRestoration: false })

@@ -47,7 +47,7 @@ export function Shell({ children }: { children: ReactNode }) {
 
 const entries: { name: IconName & ('overview' | 'alarms' | 'messages' | 'analysis' | 'map' | 'review' | 'scheduled' | 'transactions' | 'dead' | 'topics' | 'groups' | 'clients' | 'access'); to: string }[] = [
   { name: 'overview', to: '/' },
-  { name: 'alarms', to: '/alarms' },
+  { name: 'alarms', to: '/alerts' },
   { name: 'review', to: '/review' },
   { name: 'messages', to: '/messages' },
   { name: 'analysis', to: '/analysis' },

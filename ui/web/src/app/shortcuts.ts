@@ -40,7 +40,7 @@ export function useShortcuts() {
     'g t': go('/topics'),
     'g c': go('/groups'),
     'g p': go('/clients'),
-    'g w': go('/alarms'),
+    'g w': go('/alerts'),
     '[': () => setRange(shift(range, -1, now())),
     ']': () => setRange(shift(range, 1, now())),
     '-': () => setRange(zoom(range, 2, now())),

@@ -36,7 +36,7 @@ export function Tip({ x, y, width, at, zero, item }: { x: number; y: number; wid
         {item.late !== undefined && (
           <>
             <dt>{t.life.lateness}</dt>
-            <dd>{t.life.late(duration(item.late))}</dd>
+            <dd>{duration(item.late)}</dd>
           </>
         )}
         {item.client && (

@@ -98,7 +98,7 @@ function Sentence({ group: g }: { group: Group }) {
   const at = useNow()
   const dead = useTopics().data?.topics.find((x) => x.name === `%DLQ%${g.name}`)?.messages
   const alarms = useAlarms().data?.firing.filter((l) => l.alarm.labels.consumer_group === g.name) ?? []
-  const parts: { text: string; tone: string; to?: string; params?: Record<string, string>; tab?: string }[] = alarms.map((l) => ({ text: l.title, tone: l.severity === 'critical' ? 'bad' : 'warn', to: '/alarms/$id', params: { id: l.alarm.id } }))
+  const parts: { text: string; tone: string; to?: string; params?: Record<string, string>; tab?: string }[] = alarms.map((l) => ({ text: l.title, tone: l.severity === 'critical' ? 'bad' : 'warn', to: '/alerts/$id', params: { id: l.alarm.id } }))
   if (!g.consumeEnable) parts.push({ text: t.groups.disabled, tone: 'bad' })
   parts.push(g.lagMessages ? { text: t.groups.behind(count(g.lagMessages)), tone: isBehind(g, at) ? 'warn' : '' } : { text: t.groups.keepsUp, tone: '' })
   if (g.oldestWaitingAt) parts.push({ text: t.groups.oldestFor(age(Math.max(0, at - g.oldestWaitingAt))), tone: '' })

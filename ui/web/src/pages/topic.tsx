@@ -112,7 +112,7 @@ function TopicRates({ topic }: { topic: string }) {
   const { from, to } = resolve(range, at)
   const step = stepFor(to - from, 240)
   const { series, query } = useRateSeries({ from, to, step, topic })
-  const lines = useMemo(() => [{ id: 'store', label: t.overview.store, color: `--h${hue(topic)}`, fill: true }, { id: 'deliver', label: t.overview.deliver, color: '--work' }], [t, topic])
+  const lines = useMemo(() => [{ id: 'store', label: t.topics.stored, color: `--h${hue(topic)}`, fill: true }, { id: 'deliver', label: t.overview.deliver, color: '--work' }], [t, topic])
   return (
     <div className="grid2 one">
       <LineChart title={t.topics.rateTitle} x={series.x} lines={lines} values={series.lines} from={from} to={to} format={rate} height={110} onRange={(a, b) => setRange({ from: a, to: b })} missing={query.error ? t.trail.down : undefined} />
@@ -140,7 +140,7 @@ function Queues({ topic }: { topic: Topic }) {
             <tr key={`${q.broker}/${q.id}`}>
               {several && <td>{q.broker}</td>}
               <td className="num">{q.id}</td><td className="num">{count(q.min)}</td><td className="num">{count(q.max)}</td><td className="num">{count(q.max - q.min)}</td>
-              <td><div className="meter" title={`${((100 * (q.max - q.min)) / Math.max(1, topic.messages)).toFixed(1)} %`}><i style={{ width: `${(100 * (q.max - q.min)) / most}%` }} /></div></td>
+              <td><div className="meter" title={`${((100 * (q.max - q.min)) / Math.max(1, topic.messages)).toFixed(1)}%`}><i style={{ width: `${(100 * (q.max - q.min)) / most}%` }} /></div></td>
               <td className="num"><Age ms={q.lastStoredAt} /></td>
             </tr>
           ))}

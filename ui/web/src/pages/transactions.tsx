@@ -189,7 +189,7 @@ function DecideDialog({ half: h, word, close }: { half: Transaction; word: Word;
   const acts = (
     <>
       {!state.done && <AsToo cli={brokerCli(['txn', word, '--groups', h.broker, '--offset', String(h.halfOffset), '--position', String(h.position)], broker)} path="/transactions/decide" body={decision(h, word, reason)} />}
-      <button type="button" className="act" onClick={end}>{state.done ? t.close : t.acts.back}</button>
+      <button type="button" className="act" onClick={end}>{state.done ? t.close : t.acts.cancel}</button>
       {!state.done && <Act danger test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>{word === 'commit' ? w.commit : w.rollback}</Act>}
     </>
   )

@@ -21,7 +21,7 @@ export function Since({ onset, error, children }: { onset?: SeriesOnset; error: 
 
 /** Renders a change with links to its alert, topic and group. */
 export function Words({ change: c }: { change: Change }) {
-  const text = c.detail.alarm ? <Go to="/alarms/$id" params={{ id: c.detail.alarm }}>{c.summary}</Go> : c.summary
+  const text = c.detail.alarm ? <Go to="/alerts/$id" params={{ id: c.detail.alarm }}>{c.summary}</Go> : c.summary
   return <>{text}{c.topic && <> · <TopicName name={c.topic} /></>}{c.group && <> · <GroupName name={c.group} /></>}</>
 }
 

@@ -50,7 +50,6 @@ export const causes = {
   title: "Common attributes",
   letters: (n: string) => counted(n, 'dead letter'),
   share: (share: string, others: string) => `${share} of these dead letters, compared with ${others} of consumed messages`,
-  span: (from: string, to: string) => `${from} to ${to}`,
   resend: (n: string) => `Resend ${n}`,
   allResent: "All resent",
   partly: (n: string) => `${n} already resent`,

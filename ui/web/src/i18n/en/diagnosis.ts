@@ -9,7 +9,6 @@ export const work = {
   unmeasured: (why: string) => `Rates and times are unavailable for the selected range: ${why}`,
   holes: (n: string) => `The trail has ${counted(n, 'gap')} in this range, so the tables and charts may be incomplete.`,
   owners: 'Queue assignment',
-  nobody: 'not read',
   waited: (n: string, d: string) => `${counted(n, 'message')} waited unread for ${d}`,
   had: (who: string, d: string) => `${who}, ${d}`,
   allQueues: (n: string) => `Show all ${n} queues`,

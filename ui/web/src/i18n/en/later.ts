@@ -128,11 +128,9 @@ export const acts = {
   offUnknown: "Disabled: could not determine whether this console allows changes.",
   cancel: 'Cancel',
   back: 'Back',
-  next: 'Next',
   typeName: (n: string) => `Type ${n} to confirm`,
   progress: 'Progress',
   working: 'Working',
-  done: 'Done',
 }
 
 export const reset = {

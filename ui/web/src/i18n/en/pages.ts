@@ -41,7 +41,7 @@ export const overview = {
   happened: "Recent events",
   happenedNone: "No events in the last few hours.",
   trail: "Trail",
-  trailUp: (d: string) => `The trail is searchable up to ${d} ago.`,
+  trailUp: (d: string) => `The trail is ${d} behind the broker.`,
   trailLag: (n: string) => `${counted(n, 'log entry', 'log entries')} pending`,
   trailNoLag: "no log entries pending",
   trailRows: (n: string) => `${counted(n, 'row')} written since startup`,
@@ -82,13 +82,8 @@ export const overview = {
   emptyText: "Point any RocketMQ client at this broker’s name server. When the first message arrives, its lifecycle opens here.",
   emptyJava: 'Java',
   emptyGo: 'Go',
-  emptyMaven: 'org.apache.rocketmq:rocketmq-client',
-  firstArrived: 'The first message has arrived.',
-  firstOpen: "View lifecycle",
   ofTopics: (n: string, all: string) => `${n} of ${all} ${all === '1' ? 'topic' : 'topics'}`,
   ofGroups: (n: string, all: string) => `${n} of ${all} ${all === '1' ? 'group' : 'groups'}`,
-  clientsCount: (n: string) => `${n} ${n === '1' ? 'client' : 'clients'}`,
-  since: 'since',
   times: (n: string) => `${n} times`,
 }
 
@@ -216,9 +211,9 @@ export const topics = {
   twin: "Another topic has a very similar name. Consumers may be subscribed to it instead:",
   one: (kept: string, queues: number) => `${counted(kept, 'message')} in ${counted(queues, 'queue')}`,
   readBy: (n: number) => n === 0 ? 'no consumer groups' : counted(n, 'consumer group'),
+  stored: 'stored',
   rateTitle: 'Stored and delivered per second',
   searchHere: "Search messages",
-  lag: "Backlog",
 }
 
 export const groups = {
@@ -228,7 +223,6 @@ export const groups = {
   state: 'State',
   online: 'online',
   offline: 'offline',
-  offlineSince: (d: string) => `offline since ${d}`,
   neverSeen: "No consumer has connected since this node started.",
   members: "Consumers",
   lag: 'Backlog',
@@ -270,13 +264,9 @@ export const groups = {
   lostUnread: (n: string) => `${counted(n, 'message')} deleted before being consumed`,
   client: 'Client',
   address: 'Address',
-  language: 'Language',
   version: 'Version',
   connected: 'Connected',
-  heartbeat: 'Last heartbeat',
   expression: 'Expression',
-  said: 'Reported by',
-  every: "all consumers",
   differing: "Consumers in this group have different subscriptions. Each queue is still assigned to only one consumer, so some messages may never be delivered.",
   noMembers: "No consumers are online",
   lastSeen: (d: string) => `The last consumer was seen ${d} ago.`,
@@ -292,7 +282,6 @@ export const groups = {
   dead: (n: string) => (n === '1' ? '1 dead letter' : `${n} dead letters`),
   rateTitle: 'Delivered and acknowledged per second',
   searchHere: "Search delivered messages",
-  lagByQueue: 'Backlog per queue',
 }
 
 export const clients = {

@@ -9,7 +9,7 @@ export const analysis: typeof en = {
   againsts: { rest: '其他消息', earlier: "之前的时段" },
   metric: '耗时',
   metrics: { total: '存储到确认', wait: '存储到投递', hold: '投递到确认', store: '发送到存储' },
-  alikeText: '标签、Key、队列、客户端、生产者、大小和属性的分布都与其他消息一致。原因可能不在消息本身：请查看消费组，以及当时发生的事件。',
+  alikeText: 'Tag、Key、队列、客户端、生产者、大小和属性的分布都与其他消息一致。原因可能不在消息本身：请查看消费组，以及当时发生的事件。',
   tooFewText: (least) => `至少需要选中 3 条消息，且消息总数不少于 ${least} 条。请扩大时间范围。`,
   noneOfSetText: (n) => `已检查 ${n} 条其他消息。`,
   nothing: '这段时间内没有存储消息',
@@ -39,16 +39,15 @@ export const analysis: typeof en = {
   boxIs: (from, to) => `框选：${from} 至 ${to}`,
   anyTopic: '主题：不限',
   anyGroup: '消费组：不限',
-  attributes: { topic: '主题', tag: "Tag", key: 'Key', queue: '队列', broker: 'Broker 组', group: '消费组', client: '消费者', clientVersion: '消费者版本', clientHost: '消费者地址', producer: '生产者', producerGroup: '生产组', producerVersion: '生产者版本', producerHost: '生产者地址', type: '类型', size: '大小', attempts: '投递次数', time: '时间' },
+  attributes: { topic: '主题', tag: "Tag", key: 'Key', queue: '队列', broker: 'Broker 组', group: '消费组', client: '消费者', clientVersion: '消费者版本', clientHost: '消费者地址', producer: '生产者', producerGroup: '生产者组', producerVersion: '生产者版本', producerHost: '生产者地址', type: '类型', size: '大小', attempts: '投递次数', time: '时间' },
   property: (name) => `属性 ${name}`,
   noValue: '无',
 }
 
 export const causes: typeof enCauses = {
   title: '共同点',
-  letters: (n) => `${n} 条`,
+  letters: (n) => `${n} 条死信`,
   share: (share, others) => `占这些死信的 ${share}，占已消费消息的 ${others}`,
-  span: (from, to) => `${from} 至 ${to}`,
   resend: (n) => `重发这 ${n} 条`,
   allResent: '均已重发',
   partly: (n) => `其中 ${n} 条已重发`,

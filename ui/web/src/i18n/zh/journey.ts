@@ -1,6 +1,5 @@
 import type { journey as en } from '../en/journey'
-
-const cn = (d: string) => ` ${d} `
+import { cn } from './units'
 
 export const journey: typeof en = {
   title: (key) => `业务 Key ${key}`,
@@ -9,7 +8,7 @@ export const journey: typeof en = {
   noneText: (from) => `已查询 ${from} 以来的全部主题。Key 须与生产者设置的完全一致。`,
   more: "仅显示最新的 500 条消息，如需查看更早的消息请调整时间范围。",
   findings: "相关主题和消费组的问题",
-  later: (d) => `相隔${cn(d)}`,
+  later: (d) => `${cn(d)}后`,
   refused: '被拒绝',
   copies: (n) => `共存储 ${n} 次`,
   nobody: "没有消费组订阅该主题",

@@ -50,7 +50,7 @@ function Acknowledge({ incident: i, close }: { incident: Incident; close: () => 
   const acts = (
     <>
       <AsToo path={alarmPath(i.alarm.id, 'acknowledge')} body={{ note }} />
-      <button type="button" className="act" onClick={close}>{t.acts.back}</button>
+      <button type="button" className="act" onClick={close}>{t.acts.cancel}</button>
       <Act primary test="ack-go" disabled={busy} onClick={() => void run({ note })}>{t.alarms.ack}</Act>
     </>
   )
@@ -77,7 +77,7 @@ function MuteDialog({ incident: i, close }: { incident: Incident; close: () => v
   const acts = (
     <>
       <AsToo path={alarmPath(i.alarm.id, 'mute')} body={body} />
-      <button type="button" className="act" onClick={close}>{t.acts.back}</button>
+      <button type="button" className="act" onClick={close}>{t.acts.cancel}</button>
       <Act primary test="mute-go" disabled={busy || reason.trim() === ''} onClick={() => void run(body)}>{w.muteGo}</Act>
     </>
   )

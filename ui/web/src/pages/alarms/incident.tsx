@@ -18,7 +18,7 @@ export function AlarmPage() {
   const { id } = useParams({ strict: false }) as { id: string }
   const query = useAlarm(id)
   const gone = query.error instanceof ApiError && query.error.problem.status === 404
-  if (gone && !query.data) return <Answer tone="none" title={t.alarms.notFound} acts={<Go to="/alarms" className="act">{t.alarms.title}</Go>} />
+  if (gone && !query.data) return <Answer tone="none" title={t.alarms.notFound} acts={<Go to="/alerts" className="act">{t.alarms.title}</Go>} />
   return <Loaded query={query}>{(i) => <One incident={i} />}</Loaded>
 }
 
@@ -102,7 +102,7 @@ function Related({ incident: i }: { incident: Incident }) {
         {i.related.map((l) => (
           <li key={l.alarm.id}>
             <Severity of={l.severity} over={l.alarm.state !== 'firing'} />
-            <Go to="/alarms/$id" params={{ id: l.alarm.id }}>{l.title}</Go>
+            <Go to="/alerts/$id" params={{ id: l.alarm.id }}>{l.title}</Go>
             <span className="dim">{w.states[l.alarm.state]}</span><span className="grow" />
             <span className="dim"><Age ms={l.alarm.firedAt || l.alarm.sinceAt} /></span>
           </li>

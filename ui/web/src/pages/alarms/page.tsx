@@ -33,7 +33,7 @@ export function AlarmsPage() {
       <div className="head">
         <h1>{w.title}</h1>
         {a && <Sentence alarms={a} />}
-        <span className="acts"><button type="button" className="act quiet" onClick={() => void copy(apiCall(path('/alarms'), location.origin), t.life.apiNote)}>{t.asApi}</button></span>
+        <span className="acts"><button type="button" className="act quiet" onClick={() => void copy(apiCall(path('/alerts'), location.origin), t.life.apiNote)}>{t.asApi}</button></span>
       </div>
       {a && <Warnings alarms={a} />}
       <Tabs tabs={tabs} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'now' ? undefined : id, sel: undefined, sort: undefined, cols: undefined }, false)} />
@@ -84,8 +84,8 @@ function useOpenAlarm() {
   const navigate = useNavigate()
   const [params] = useUrl()
   return (l: AlarmLine, tab: boolean) => {
-    if (tab) window.open(`/alarms/${encodeURIComponent(l.alarm.id)}`, '_blank', 'noopener')
-    else void navigate({ to: '/alarms/$id', params: { id: l.alarm.id } as never, search: carried(params) as never })
+    if (tab) window.open(`/alerts/${encodeURIComponent(l.alarm.id)}`, '_blank', 'noopener')
+    else void navigate({ to: '/alerts/$id', params: { id: l.alarm.id } as never, search: carried(params) as never })
   }
 }
 
@@ -97,7 +97,7 @@ function useColumns(units: Map<string, string>): Record<'severity' | 'what' | 'w
     const w = t.alarms
     return {
       severity: { id: 'severity', label: w.severity, width: 100, value: (l) => rank[l.severity] ?? 3, render: (l) => <Severity of={l.severity} over={l.alarm.state !== 'firing'} /> },
-      what: { id: 'what', label: w.what, width: 240, grow: 2, value: (l) => l.title, render: (l) => <Go to="/alarms/$id" params={{ id: l.alarm.id }} title={l.text}>{l.title}</Go> },
+      what: { id: 'what', label: w.what, width: 240, grow: 2, value: (l) => l.title, render: (l) => <Go to="/alerts/$id" params={{ id: l.alarm.id }} title={l.text}>{l.title}</Go> },
       where: { id: 'where', label: w.where, width: 170, grow: 1.2, value: (l) => Object.values(l.alarm.labels).join(' '), render: (l) => <Where labels={l.alarm.labels} /> },
       value: { id: 'value', label: w.value, width: 150, right: true, value: (l) => l.alarm.value, render: (l) => amount(l.alarm.value, units.get(l.alarm.rule) ?? '', t) },
       since: { id: 'since', label: w.since, width: 120, right: true, value: (l) => l.alarm.firedAt || l.alarm.sinceAt, render: (l) => <Age ms={l.alarm.firedAt || l.alarm.sinceAt} /> },
@@ -122,7 +122,7 @@ function Now({ alarms: a, updatedAt }: { alarms: Alarms; updatedAt: number }) {
     [c, w],
   )
   const empty = <Answer tone={a.rules.length ? 'ok' : 'none'} title={a.rules.length ? w.emptyNow : w.off}>{a.rules.length > 0 && <p>{w.emptyNowText(count(a.rules.filter((r) => !r.off).length))}</p>}</Answer>
-  return <div className="grow fill"><Table rows={rows} columns={columns} rowKey={(l) => l.alarm.id} name="alarms" label={w.tabs.now} open={open} updatedAt={updatedAt} empty={empty} /></div>
+  return <div className="grow fill"><Table rows={rows} columns={columns} rowKey={(l) => l.alarm.id} name="alerts" label={w.tabs.now} open={open} updatedAt={updatedAt} empty={empty} /></div>
 }
 
 function Past({ alarms: a, updatedAt }: { alarms: Alarms; updatedAt: number }) {
@@ -139,5 +139,5 @@ function Past({ alarms: a, updatedAt }: { alarms: Alarms; updatedAt: number }) {
     ],
     [c, w],
   )
-  return <div className="grow fill"><Table rows={a.resolved} columns={columns} rowKey={(l) => l.alarm.id} name="alarms-over" label={w.tabs.past} open={open} sort="ended.desc" updatedAt={updatedAt} empty={<Answer tone="ok" title={w.emptyPast}><p>{w.emptyPastText}</p></Answer>} /></div>
+  return <div className="grow fill"><Table rows={a.resolved} columns={columns} rowKey={(l) => l.alarm.id} name="alerts-resolved" label={w.tabs.past} open={open} sort="ended.desc" updatedAt={updatedAt} empty={<Answer tone="ok" title={w.emptyPast}><p>{w.emptyPastText}</p></Answer>} /></div>
 }

@@ -9,7 +9,7 @@ import { GroupName, Time, TopicName } from '../../parts/small'
 export function amount(value: number, unit: string, t: Dictionary): string {
   if (unit === '') return ''
   if (unit === 'seconds') return duration(value * 1e6)
-  if (unit === 'share') return `${Math.round(value * 1000) / 10} %`
+  if (unit === 'share') return `${Math.round(value * 1000) / 10}%`
   if (unit === 'bytes') return bytes(value)
   const n = unit.includes('/') ? rate(value) : count(value)
   const word = (n === '1' && t.alarms.one[unit]) || t.alarms.units[unit]

@@ -9,7 +9,7 @@ const prefix = 'property:'
 export function percent(n: number, of: number): string {
   const share = (100 * n) / Math.max(1, of)
   const text = n === of && of > 0 ? '100' : n === 0 ? '0' : share > 99 ? '> 99' : share < 1 ? '< 1' : String(Math.round(share))
-  return `${text} %`.replaceAll(' ', '\u00a0')
+  return `${text}%`.replaceAll(' ', '\u00a0')
 }
 
 type Named = { attribute: string; value: string }

@@ -24,7 +24,7 @@ export function StepPanel({ item, zero, close }: { item: Item; zero: number; clo
         <Fact name={c.after} value={'+' + duration(item.from - zero)} />
         <Fact name={c.took} value={item.to > item.from ? duration(item.to - item.from) + (item.open ? ' …' : '') : ''} />
         <Fact name={t.life.planned} value={item.due ? span({ ...item, from: item.due, to: item.due }, zone) : undefined} mono />
-        <Fact name={t.life.lateness} value={item.late === undefined ? undefined : t.life.late(duration(item.late))} />
+        <Fact name={t.life.lateness} value={item.late === undefined ? undefined : duration(item.late)} />
         <Fact name={c.who} value={item.client} mono />
         <Fact name={c.where} value={item.where} />
         <Fact name={c.attempt} value={item.attempt} />

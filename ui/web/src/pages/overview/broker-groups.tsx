@@ -61,7 +61,7 @@ function Changes({ changes }: { changes: ChangeProgress[] }) {
     <ul className="list" style={{ padding: '4px 16px 10px' }} data-test="cluster-changes">
       {changes.map((c) => (
         <li key={c.kind + c.subject}>
-          <span className={'tag nowrap ' + (tones[c.state] ?? '')}>{t.overview.changeKinds[c.kind] ?? c.kind}: {t.overview.changeStates[c.state] ?? c.state}{c.state === 'running' && ` ${c.percent} %`}</span>
+          <span className={'tag nowrap ' + (tones[c.state] ?? '')}>{t.overview.changeKinds[c.kind] ?? c.kind}: {t.overview.changeStates[c.state] ?? c.state}{c.state === 'running' && ` ${c.percent}%`}</span>
           <span className="grow" style={{ overflowWrap: 'anywhere' }}>{c.text}</span>
         </li>
       ))}

@@ -73,7 +73,7 @@ const ofNode = (h: Happening) => h.kind in tones && !h.kind.startsWith('node-') 
 /** Links to the alert, or to the alert list if the event combines several. */
 function AlarmLink({ h }: { h: Happening }) {
   const { alarm, where } = h.detail
-  return <Go to={alarm ? '/alarms/$id' : '/alarms'} params={alarm ? { id: alarm } : undefined}>{h.text}{where && ` (${where})`}</Go>
+  return <Go to={alarm ? '/alerts/$id' : '/alerts'} params={alarm ? { id: alarm } : undefined}>{h.text}{where && ` (${where})`}</Go>
 }
 
 export function HappeningLine({ h }: { h: Happening }) {

@@ -26,8 +26,8 @@ const rulesNamed = 2
  */
 export function sentence(o: Overview, t: Dictionary, stopped: string, healthy: boolean): Part[] {
   const { named, more } = namedOf(o, rulesNamed)
-  const say: Part[] = named.map((n) => ({ text: n.line.title + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alarms/$id' : '/alarms', id: n.id }))
-  if (more) say.push({ text: t.overview.moreAlarms(more), tone: 'warn', to: '/alarms' })
+  const say: Part[] = named.map((n) => ({ text: n.line.title + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alerts/$id' : '/alerts', id: n.id }))
+  if (more) say.push({ text: t.overview.moreAlarms(more), tone: 'warn', to: '/alerts' })
   const { rules, groups } = toldOf(o)
   const why = stopped || o.node.stopped
   if (why && !rules.has('log-failed')) say.push({ text: t.overview.stopped(why), tone: 'bad' })
