@@ -4,7 +4,7 @@
 // the API.
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { api, base, findings, grpcConsumer, launch, open, settled, shot } from './lib.mjs'
+import { api, base, axeViolations, grpcConsumer, launch, open, settled, screenshot } from './lib.mjs'
 
 const hostile = ['<script>', 'javascript:']
 let browser
@@ -28,33 +28,33 @@ before(async () => {
 after(() => browser?.close())
 
 /** Runs a test on a new page, and fails it on console errors or cross-origin requests. */
-async function withPage(options, act) {
+async function withPage(options, test) {
   const p = await open(browser, options)
   try {
-    await on(p, act)
+    await runOn(p, test)
   } finally {
     await p.close()
   }
 }
 
-async function on(p, act) {
+async function runOn(p, test) {
   // Clear anything left by a failed test on the same page.
-  p.errors.length = p.elsewhere.length = 0
-  await act(p.page, p)
+  p.errors.length = p.crossOrigin.length = 0
+  await test(p.page, p)
   assert.deepEqual(p.errors, [], 'console errors')
-  assert.deepEqual(p.elsewhere, [], 'requests to another origin')
+  assert.deepEqual(p.crossOrigin, [], 'requests to another origin')
 }
 
 /** Polls f until it returns a truthy value, and returns that value. */
-async function eventually(f, patience) {
-  for (const end = Date.now() + patience; ; await new Promise((r) => setTimeout(r, 500))) {
+async function eventually(f, timeout) {
+  for (const end = Date.now() + timeout; ; await new Promise((r) => setTimeout(r, 500))) {
     const got = await f()
     if (got) return got
-    if (Date.now() > end) throw new Error(`nothing within ${patience} ms: ${f}`)
+    if (Date.now() > end) throw new Error(`nothing within ${timeout} ms: ${f}`)
   }
 }
 
-const life = (id = sample.id) => `${base}/messages/${encodeURIComponent(id)}`
+const lifecycleUrl = (id = sample.id) => `${base}/messages/${encodeURIComponent(id)}`
 
 describe('console', () => {
   it('overview tells the state and shows rates', () =>
@@ -67,7 +67,7 @@ describe('console', () => {
       await eventually(async () => /Messages per second: in [\d<]/.test(await rates()), 30_000)
       await page.locator('.dot.live').waitFor()
       await page.locator('[data-test=trail]').waitFor()
-      await shot(page, 'overview')
+      await screenshot(page, 'overview')
     }))
 
   it('search finds a message by key', () =>
@@ -77,11 +77,11 @@ describe('console', () => {
       await page.keyboard.press('/')
       await page.keyboard.type(sample.key)
       await page.locator('[role=option]').first().waitFor()
-      await shot(page, 'search-box')
+      await screenshot(page, 'search-box')
       await page.locator('[role=option]', { hasText: 'messages with key' }).first().click()
       await page.locator('.vt-body [role=row]').first().waitFor()
       assert.ok((await page.locator('.vt-body').textContent()).includes(sample.key))
-      await shot(page, 'search-by-key')
+      await screenshot(page, 'search-by-key')
     }))
 
   it('a message ID in the search box opens its life', () =>
@@ -98,33 +98,33 @@ describe('console', () => {
 
   it('life shows verdicts, waterfall, steps, records, properties and body', () =>
     withPage({}, async (page) => {
-      await page.goto(life())
+      await page.goto(lifecycleUrl())
       await page.locator('[data-test=waterfall] svg .item').first().waitFor()
       const { verdicts } = await api('/messages/' + sample.id)
-      const near = verdicts.filter((v) => v.state !== 'not-subscribed')
-      for (const v of near.slice(0, 5)) assert.ok((await page.locator('[data-test=verdicts]').textContent()).includes(v.group), v.group)
-      await shot(page, 'life')
-      if (near.length) {
+      const subscribed = verdicts.filter((v) => v.state !== 'not-subscribed')
+      for (const v of subscribed.slice(0, 5)) assert.ok((await page.locator('[data-test=verdicts]').textContent()).includes(v.group), v.group)
+      await screenshot(page, 'life')
+      if (subscribed.length) {
         await page.locator('.why').first().click()
         await page.locator('.evidence li').first().waitFor()
       }
       await page.keyboard.press('n')
       await page.locator('aside.panel pre').waitFor()
-      await shot(page, 'life-step')
+      await screenshot(page, 'life-step')
       await page.keyboard.press('Escape')
       await page.getByRole('tab', { name: 'Steps' }).click()
       assert.ok((await page.locator('[data-test=steps] tbody tr').count()) >= 3)
-      await shot(page, 'life-steps')
+      await screenshot(page, 'life-steps')
       await page.getByRole('tab', { name: 'Records' }).click()
       assert.deepEqual((await page.locator('[data-test=records] th').allTextContents()).slice(0, 4), ['success', 'trace_type', 'timestamp', 'group_name'])
       assert.equal(await page.locator('[data-test=records] th').count(), 20)
-      await shot(page, 'life-records')
+      await screenshot(page, 'life-records')
       await page.getByRole('tab', { name: 'Properties' }).click()
       await page.getByRole('button', { name: 'Show properties' }).click()
       await page.getByText('UNIQ_KEY').first().waitFor()
       await page.getByRole('tab', { name: 'Body' }).click()
       await page.getByRole('link', { name: 'Download body' }).waitFor()
-      await shot(page, 'life-body')
+      await screenshot(page, 'life-body')
     }))
 
   it('the keyboard reaches everything', () =>
@@ -143,7 +143,7 @@ describe('console', () => {
       await page.keyboard.press(' ')
       await page.locator('aside.panel').waitFor()
       assert.match(page.url(), /sel=/)
-      await shot(page, 'messages-preview')
+      await screenshot(page, 'messages-preview')
       await page.keyboard.press('Escape')
       await page.locator('aside.panel').waitFor({ state: 'detached' })
       await page.keyboard.press('Enter')
@@ -155,7 +155,7 @@ describe('console', () => {
       }
       await page.keyboard.press('?')
       await page.getByText('previous / next time range').waitFor()
-      await shot(page, 'keys')
+      await screenshot(page, 'keys')
       await page.keyboard.press('Escape')
       await page.keyboard.press('Control+k')
       await page.getByPlaceholder('Search pages, topics').waitFor()
@@ -178,7 +178,7 @@ describe('console', () => {
         assert.equal(await second.locator('aside.panel dd').first().textContent(), seen)
         assert.equal(await second.getByLabel('topic', { exact: true }).inputValue(), sample.topic)
       })
-      await page.goto(life() + '?tab=steps')
+      await page.goto(lifecycleUrl() + '?tab=steps')
       await page.locator('[data-test=steps]').waitFor()
     }))
 
@@ -209,10 +209,10 @@ describe('console', () => {
       await page.getByRole('heading', { name: '总览' }).waitFor()
       await page.locator('html[data-mantine-color-scheme=dark]').waitFor({ state: 'attached' })
       assert.equal(await page.locator('[data-test=zone]').textContent(), 'UTC')
-      await shot(page, 'overview-zh-dark')
-      await page.goto(life())
+      await screenshot(page, 'overview-zh-dark')
+      await page.goto(lifecycleUrl())
       await page.locator('[data-test=waterfall] svg .item').first().waitFor()
-      await shot(page, 'life-zh-dark')
+      await screenshot(page, 'life-zh-dark')
     }))
 
   it('hostile text is shown as text', () =>
@@ -235,35 +235,35 @@ describe('console', () => {
       const text = await page.locator('.answer').textContent()
       assert.match(text, /tag = no-such-tag-at-all/)
       assert.match(text, /scanned|completed in|The query took|No trail data|Trail data is incomplete/)
-      await shot(page, 'messages-nothing')
+      await screenshot(page, 'messages-nothing')
     }))
 
   it('a poison message is resent from the page, once, and its story goes on', () =>
     withPage({}, async (page) => {
-      const letter = await eventually(async () => (await api('/dead-letters/invoicing?state=open&limit=1')).letters[0], 120_000)
+      const deadLetter = await eventually(async () => (await api('/dead-letters/invoicing?state=open&limit=1')).letters[0], 120_000)
       await page.goto(base + '/dlq')
       await page.getByRole('link', { name: 'invoicing' }).click()
-      await page.locator('.vt-body [role=row]', { hasText: letter.keys }).first().click({ position: { x: 300, y: 10 } })
+      await page.locator('.vt-body [role=row]', { hasText: deadLetter.keys }).first().click({ position: { x: 300, y: 10 } })
       await page.locator('[data-test=resend-one]').click()
       await page.getByText('1 dead letter will be resent to group invoicing').waitFor()
-      await shot(page, 'dead')
+      await screenshot(page, 'dead')
       await page.locator('[data-test=resend-go]').click()
       await page.locator('[data-test=outcomes]', { hasText: '1 resent' }).waitFor()
-      await shot(page, 'dead-outcome')
+      await screenshot(page, 'dead-outcome')
       await page.getByRole('link', { name: 'View resent message' }).click()
-      await page.waitForURL('**/messages/' + letter.uniqKey + '**')
+      await page.waitForURL('**/messages/' + deadLetter.uniqKey + '**')
       await page.locator('[data-test=verdicts] li', { hasText: 'invoicing' }).filter({ hasText: 'consumed' }).waitFor({ timeout: 60_000 })
       await page.getByRole('tab', { name: 'Copies' }).click()
       await page.locator('[data-test=lineage] tr', { hasText: 'resent to' }).first().waitFor()
-      await shot(page, 'resent-lineage')
-      await page.goto(`${base}/dlq/invoicing?key=${letter.keys}`)
+      await screenshot(page, 'resent-lineage')
+      await page.goto(`${base}/dlq/invoicing?key=${deadLetter.keys}`)
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 300, y: 10 } })
       await page.getByRole('button', { name: 'Resend again' }).click()
       await page.locator('[data-test=resent-before]').waitFor()
       assert.ok(await page.locator('[data-test=resend-go]').isDisabled(), 'a second resend must be meant')
       await page.keyboard.press('Escape')
-      const file = await (await fetch(`${base}/api/v1/dead-letters/invoicing/export?format=csv&key=${letter.keys}`)).text()
-      assert.ok(file.split('\r\n')[1].includes(letter.uniqKey), file)
+      const file = await (await fetch(`${base}/api/v1/dead-letters/invoicing/export?format=csv&key=${deadLetter.keys}`)).text()
+      assert.ok(file.split('\r\n')[1].includes(deadLetter.uniqKey), file)
     }))
 
   it('a transaction is committed in its producer’s place', () =>
@@ -271,7 +271,7 @@ describe('console', () => {
       const half = await eventually(async () => (await api('/transactions?topic=points')).halves.find((h) => h.nextCheckAt - Date.now() > 20_000), 60_000)
       await page.goto(`${base}/transactions?key=${half.keys}`)
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 300, y: 10 } })
-      await shot(page, 'transactions')
+      await screenshot(page, 'transactions')
       await page.locator('[data-test=commit]').click()
       assert.ok(await page.locator('[data-test=decide-go]').isDisabled(), 'a reason is needed')
       await page.locator('[data-test=reason]').fill('the bank says so')
@@ -289,7 +289,7 @@ describe('console', () => {
       await page.locator('[data-test=cancel-go]').click()
       // The demo may have canceled the message already.
       await page.locator('[data-test=cancelled]', { hasText: /Canceled\.|already canceled/ }).waitFor()
-      await shot(page, 'cancelled')
+      await screenshot(page, 'cancelled')
       const again = await fetch(base + '/api/v1/scheduled/cancel', { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ topic: last.topic, recallHandle: last.recallHandle }) })
       assert.equal((await again.json()).outcome, 'already')
     }))
@@ -301,7 +301,7 @@ describe('console', () => {
       await page.locator('[data-test=reset-to-earliest]').check()
       await page.locator('[data-test=reset-preview]').click()
       await page.locator('[data-test=reset-places]').waitFor()
-      await shot(page, 'reset')
+      await screenshot(page, 'reset')
       await page.locator('[data-test=type-name]').fill('crm')
       await page.locator('[data-test=reset-go]').click()
       await page.locator('[data-test=reset-outcome]', { hasText: /^(\d+) of \1 queues reset/ }).waitFor()
@@ -315,13 +315,13 @@ describe('console', () => {
         const from = (Date.now() - 3600e3) * 1000
         return (await api(`/messages?topic=orders&tag=paid&from=${from}&limit=50`)).messages.find((x) => Number(x.keys[0]?.split('-')[1]) % 20 !== 0 && Number(x.keys[0]?.split('-')[1]) % 100 !== 50)
       }, 60_000)
-      await page.goto(life(m.id))
+      await page.goto(lifecycleUrl(m.id))
       await page.locator('[data-test=life-verify]').click()
       await page.locator('[data-test=dialog] select').first().selectOption('invoicing')
       await page.locator('[data-test=dialog] select').nth(1).waitFor()
       await page.locator('[data-test=verify-go]').click()
       await page.locator('[data-test=verified]', { hasText: 'CR_SUCCESS' }).waitFor()
-      await shot(page, 'verified')
+      await screenshot(page, 'verified')
       await page.goto(`${base}/clients?q=invoicing-1`)
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 100, y: 10 } })
       await page.locator('[data-test=running]').first().click()
@@ -329,7 +329,7 @@ describe('console', () => {
       await page.locator('[data-test=running-go]').click()
       // A Go client that just started can be slow to respond.
       await page.locator('.stack', { hasText: 'goroutine' }).waitFor({ timeout: 30_000 })
-      await shot(page, 'running')
+      await screenshot(page, 'running')
     }))
 
   it('a gRPC client is shown with the settings that it was given', { skip: !process.env.GRPC }, async () => {
@@ -339,8 +339,8 @@ describe('console', () => {
         await page.goto(`${base}/clients?q=${encodeURIComponent('e2e-client@7#1')}`)
         await page.locator('.vt-body [role=row]', { hasText: 'gRPC' }).first().click({ position: { x: 100, y: 10 } })
         await page.locator('[data-test=settings] [data-test=attempts]', { hasText: /^17$/ }).waitFor()
-        for (const told of ['push consumer', 'GOLANG 5.1.4', 'shop-7', '10 s · 30 s · 1 min', 'partners', 'orders']) await page.locator('[data-test=settings]', { hasText: told }).waitFor()
-        await shot(page, 'client-settings')
+        for (const text of ['push consumer', 'GOLANG 5.1.4', 'shop-7', '10 s · 30 s · 1 min', 'partners', 'orders']) await page.locator('[data-test=settings]', { hasText: text }).waitFor()
+        await screenshot(page, 'client-settings')
       })
     } finally {
       client.close()
@@ -353,7 +353,7 @@ describe('console', () => {
       await page.goto(base + '/alerts')
       await page.locator('.vt-body [role=row]', { hasText: title }).first().waitFor()
       if ((await api('/alerts')).silent) await page.locator('[data-test=silent]', { hasText: 'Alerts are not being sent' }).waitFor()
-      await shot(page, 'alarms')
+      await screenshot(page, 'alarms')
       await page.locator('.vt-body [role=row] a', { hasText: title }).first().click()
       await page.locator('[data-test=examples] tbody tr').first().waitFor()
       await page.locator('[data-test=ack]').click()
@@ -361,7 +361,7 @@ describe('console', () => {
       await page.locator('[data-test=ack-go]').click()
       await page.locator('[data-test=timeline]', { hasText: 'seen by the test' }).waitFor()
       assert.equal((await api('/alerts/' + alarm.id)).alarm.acknowledged.note, 'seen by the test')
-      await shot(page, 'alarm')
+      await screenshot(page, 'alarm')
     }))
 
   it('pausing stops the stream', () =>
@@ -370,14 +370,14 @@ describe('console', () => {
       await page.locator('.dot.live').waitFor()
       await page.locator('[data-test=live]').click()
       await page.locator('.dot.paused').waitFor()
-      let asked = []
-      page.on('request', (r) => asked.push(r.url()))
+      let requests = []
+      page.on('request', (r) => requests.push(r.url()))
       // Requests still in flight may trigger others.
       await page.waitForLoadState('networkidle')
-      asked = []
+      requests = []
       // Wait longer than the refresh interval, to show that nothing is requested.
       await page.waitForTimeout(6000)
-      assert.deepEqual(asked, [])
+      assert.deepEqual(requests, [])
     }))
 })
 
@@ -389,12 +389,12 @@ describe('axe finds nothing serious', () => {
   const pages = { overview: '/', messages: '/messages?last=6h', id: '/messages?tab=id', topics: '/topics', groups: '/groups', clients: '/clients', scheduled: '/scheduled', fired: '/scheduled?tab=fired&last=6h', dlq: '/dlq', letters: '/dlq/invoicing', transactions: '/transactions', parked: '/transactions?tab=parked&last=6h', alarms: '/alerts', rules: '/alerts?tab=rules', told: '/alerts?tab=told' }
   const check = (name, url, options) =>
     it(name, () =>
-      (options ? (act) => withPage({ axe: true, ...options }, act) : (act) => on(shared, act))(async (page) => {
+      (options ? (test) => withPage({ axe: true, ...options }, test) : (test) => runOn(shared, test))(async (page) => {
         await page.goto(base + (typeof url === 'function' ? await url() : url))
         await page.locator('main > *').first().waitFor()
         await settled(page)
-        await shot(page, 'axe-' + name)
-        assert.deepEqual(await findings(page), [])
+        await screenshot(page, 'axe-' + name)
+        assert.deepEqual(await axeViolations(page), [])
       }),
     )
   for (const [name, url] of Object.entries(pages)) check(name, url)
@@ -404,16 +404,16 @@ describe('axe finds nothing serious', () => {
   const group = async () => (await api('/groups')).groups.find((g) => !g.system)?.name ?? 'none'
   for (const tab of ['queues', 'members', 'subscriptions', 'check']) check('group-' + tab, async () => `/groups/${encodeURIComponent(await group())}?tab=${tab}`)
   for (const tab of ['timeline', 'steps', 'lineage', 'body', 'properties', 'records', 'json']) check('life-' + tab, () => `/messages/${sample.id}?tab=${tab}&show=1`)
-  const acts = { resend: ['/dlq/invoicing', 'resend-all', 'resend-go'], reset: ['/groups/crm', 'reset', 'reset-preview'], clone: ['/groups/crm', 'clone', 'clone-go'], send: ['/topics/orders', 'send', 'send-go'] }
-  for (const [name, [url, button, sees]] of Object.entries(acts)) {
+  const dialogs = { resend: ['/dlq/invoicing', 'resend-all', 'resend-go'], reset: ['/groups/crm', 'reset', 'reset-preview'], clone: ['/groups/crm', 'clone', 'clone-go'], send: ['/topics/orders', 'send', 'send-go'] }
+  for (const [name, [url, button, expected]] of Object.entries(dialogs)) {
     it('dialog-' + name, () =>
-      on(shared, async (page) => {
+      runOn(shared, async (page) => {
         await page.goto(base + url)
         await page.locator(`[data-test=${button}]`).click()
-        await page.locator(`[data-test=${sees}]`).waitFor()
+        await page.locator(`[data-test=${expected}]`).waitFor()
         await settled(page)
-        await shot(page, 'axe-dialog-' + name)
-        assert.deepEqual(await findings(page), [])
+        await screenshot(page, 'axe-dialog-' + name)
+        assert.deepEqual(await axeViolations(page), [])
       }),
     )
   }

@@ -8,7 +8,7 @@ import { chromium } from 'playwright-core'
 export const base = (process.env.BASE_URL ?? 'http://127.0.0.1:8080').replace(/\/$/, '')
 const shots = process.env.SHOTS
 // The timeout for each wait, in ms. It is generous because the machine may be busy.
-const patience = Number(process.env.PATIENCE ?? 60_000)
+const timeout = Number(process.env.WAIT_TIMEOUT ?? 60_000)
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
 const onPath = (name) => process.env.PATH.split(delimiter).map((dir) => join(dir, name)).find((path) => existsSync(path))
@@ -17,21 +17,21 @@ const onPath = (name) => process.env.PATH.split(delimiter).map((dir) => join(dir
 export function launch() {
   const executablePath = process.env.CHROMIUM ?? onPath('chromium-headless-shell') ?? onPath('chromium')
   if (!executablePath) throw new Error('Chromium is missing: install the Debian package chromium-headless-shell, run `make test-deps` as root, or set CHROMIUM')
-  return chromium.launch({ executablePath, timeout: patience })
+  return chromium.launch({ executablePath, timeout: timeout })
 }
 
 const pendingRequests = new WeakMap() // per page, excluding event streams
 
 /** Waits until the page has rendered all responses to its requests and its transitions have ended. */
 export async function settled(page) {
-  for (const end = Date.now() + patience; ; ) {
+  for (const end = Date.now() + timeout; ; ) {
     const idle = pendingRequests.get(page).size === 0
-    const still = await page.evaluate(async () => {
+    const stable = await page.evaluate(async () => {
       for (let i = 0; i < 4; i++) await new Promise(requestAnimationFrame)
       const moving = document.getAnimations().some((a) => a.playState === 'running' && a.effect.getTiming().iterations !== Infinity)
       return !moving && !document.querySelector('main [aria-busy=true]')
     })
-    if (idle && still && pendingRequests.get(page).size === 0) return
+    if (idle && stable && pendingRequests.get(page).size === 0) return
     if (Date.now() > end) throw new Error(`the page did not settle; pending: ${[...pendingRequests.get(page)].map((r) => r.url())}`)
   }
 }
@@ -68,13 +68,13 @@ export async function open(browser, options = {}) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, locale: 'en-GB', colorScheme: 'light', bypassCSP: options.axe ?? false, ...options })
   if (options.mock) await context.addCookies([{ name: 'mock', value: options.mock, url: base }])
   const page = await context.newPage()
-  page.setDefaultTimeout(patience)
+  page.setDefaultTimeout(timeout)
   const errors = []
-  const elsewhere = []
+  const crossOrigin = []
   page.on('console', (m) => m.type() === 'error' && errors.push(m.text()))
   page.on('pageerror', (e) => errors.push(String(e)))
   page.on('dialog', (d) => (errors.push(`dialog: ${d.message()}`), d.dismiss()))
-  page.on('request', (r) => !r.url().startsWith(base + '/') && !/^(data|blob):/.test(r.url()) && elsewhere.push(r.url()))
+  page.on('request', (r) => !r.url().startsWith(base + '/') && !/^(data|blob):/.test(r.url()) && crossOrigin.push(r.url()))
   const pending = new Set()
   pendingRequests.set(page, pending)
   page.on('request', (r) => {
@@ -84,17 +84,17 @@ export async function open(browser, options = {}) {
   page.on('response', (r) => r.headers()['content-type']?.startsWith('text/event-stream') && pending.delete(r.request()))
   page.on('requestfinished', (r) => pending.delete(r))
   page.on('requestfailed', (r) => pending.delete(r))
-  return { context, page, errors, elsewhere, close: () => context.close() }
+  return { context, page, errors, crossOrigin, close: () => context.close() }
 }
 
-export async function shot(page, name) {
+export async function screenshot(page, name) {
   if (!shots) return
   mkdirSync(shots, { recursive: true })
   await page.screenshot({ path: join(shots, name + '.png') })
 }
 
 /** Returns axe's serious and critical violations, one string each. */
-export async function findings(page) {
+export async function axeViolations(page) {
   await page.evaluate(axe)
   const result = await page.evaluate(() => window.axe.run(document, { resultTypes: ['violations'] }))
   return result.violations.filter((v) => ['serious', 'critical'].includes(v.impact)).map((v) => `${v.id}: ${v.nodes.slice(0, 3).map((n) => `${n.target} ${n.failureSummary?.split('\n')[1] ?? ''}`).join(' | ')}`)

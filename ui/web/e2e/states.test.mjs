@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 
 const port = 18090
 process.env.BASE_URL = `http://127.0.0.1:${port}`
-const { base, findings, launch, open, settled, shot } = await import('./lib.mjs')
+const { base, axeViolations, launch, open, settled, screenshot } = await import('./lib.mjs')
 let browser
 let mock
 
@@ -21,38 +21,38 @@ after(async () => {
   mock?.kill()
 })
 
-async function at(mode, url, act, options = {}) {
+async function withMock(mode, url, test, options = {}) {
   const p = await open(browser, { mock: mode, ...options })
   try {
     await p.page.goto(base + url)
-    await act(p.page, p)
-    assert.deepEqual(p.elsewhere, [])
+    await test(p.page, p)
+    assert.deepEqual(p.crossOrigin, [])
     return p.errors
   } finally {
     await p.close()
   }
 }
 
-const clean = async (...args) => assert.deepEqual(await at(...args), [])
+const withoutErrors = async (...args) => assert.deepEqual(await withMock(...args), [])
 
 describe('states', () => {
   it('an empty broker offers snippets with its own address', () =>
-    clean('empty', '/', async (page) => {
+    withoutErrors('empty', '/', async (page) => {
       await page.locator('[data-test=empty] pre').waitFor()
       assert.match(await page.locator('[data-test=empty] pre').textContent(), /10\.0\.0\.5:9876/)
       await page.getByRole('button', { name: 'Go' }).click()
       assert.match(await page.locator('[data-test=empty] pre').textContent(), /rocketmq-client-go/)
-      await shot(page, 'empty')
+      await screenshot(page, 'empty')
     }))
   it('access control: nothing is seen before one signs in, and nothing after one signs out', async () => {
-    const errors = await at('locked', '/groups', async (page) => {
+    const errors = await withMock('locked', '/groups', async (page) => {
       await page.locator('[data-test=sign-in]').waitFor()
       assert.equal(await page.locator('nav').count(), 0)
       await page.getByLabel('User').fill('ann')
       await page.getByLabel('Secret').fill('wrong')
       await page.keyboard.press('Enter')
       await page.locator('[data-test=act-failed]').waitFor()
-      await shot(page, 'sign-in')
+      await screenshot(page, 'sign-in')
       await page.getByLabel('Secret').fill('right')
       await page.keyboard.press('Enter')
       await page.getByRole('heading', { name: 'Consumer groups' }).waitFor()
@@ -64,35 +64,35 @@ describe('states', () => {
   })
   for (const page of ['/topics', '/groups', '/clients', '/messages', '/scheduled', '/dlq', '/dlq/billing', '/analysis', '/map', '/review', '/transactions', '/alerts', '/access']) {
     it(`empty ${page} says so`, () =>
-      clean('empty', page, async (p) => {
+      withoutErrors('empty', page, async (p) => {
         await p.locator('.answer').waitFor()
-        await shot(p, 'empty-' + page.slice(1).replace('/', '-'))
+        await screenshot(p, 'empty-' + page.slice(1).replace('/', '-'))
       }))
     it(`failing ${page} says why, with a request number, and offers to try again`, () =>
-      at('error', page, async (p) => {
+      withMock('error', page, async (p) => {
         await p.locator('.answer[role=alert]').waitFor()
         const text = await p.locator('.answer[role=alert]').textContent()
         assert.match(text, /connection refused/)
         assert.match(text, /r-\d+/)
         await p.getByRole('button', { name: 'Try again' }).waitFor()
-        await shot(p, 'error-' + page.slice(1).replace('/', '-'))
+        await screenshot(p, 'error-' + page.slice(1).replace('/', '-'))
       }))
   }
   it('an unknown message, topic, group and page are told apart from failures', async () => {
-    for (const [url, words] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'], ['/topics/nope', 'Topic nope not found'], ['/groups/nope', 'Consumer group nope not found'], ['/nope', 'Page not found']]) {
-      await at('demo', url, (page) => page.getByText(words).first().waitFor())
+    for (const [url, text] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'], ['/topics/nope', 'Topic nope not found'], ['/groups/nope', 'Consumer group nope not found'], ['/nope', 'Page not found']]) {
+      await withMock('demo', url, (page) => page.getByText(text).first().waitFor())
     }
   })
   it('a failed search is not an empty one', () =>
-    clean('demo', '/messages?tab=key&key=fail', async (page) => {
+    withoutErrors('demo', '/messages?tab=key&key=fail', async (page) => {
       await page.getByText('matching messages may still exist').first().waitFor()
     }))
   it('what the trail cannot know is not “nothing”', () =>
-    clean('demo', '/messages?topic=nope&from=1000000000000&to=1000000900000', async (page) => {
+    withoutErrors('demo', '/messages?topic=nope&from=1000000000000&to=1000000900000', async (page) => {
       await page.getByText('Trail data is incomplete').first().waitFor()
     }))
   it('hostile keys, tags, bodies and happenings are text', () =>
-    clean('demo', `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`, async (page) => {
+    withoutErrors('demo', `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`, async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()
       await page.getByText('javascript:alert(1)').first().waitFor()
       await page.keyboard.press('j')
@@ -102,10 +102,10 @@ describe('states', () => {
       await page.getByRole('button', { name: 'Show body' }).click()
       await page.getByText('onerror=alert(1)').waitFor()
       assert.equal(await page.locator('main img, main script').count(), 0)
-      await shot(page, 'hostile-body')
+      await screenshot(page, 'hostile-body')
     }))
   it('a busy topic is shown in part, which is said, and a test message is sent', () =>
-    clean('demo', '/topics/orders?tab=live', async (page) => {
+    withoutErrors('demo', '/topics/orders?tab=live', async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()
       await page.locator('[data-test=tail-rate]', { hasText: /Showing .+ of .+ per second/ }).waitFor()
       await page.locator('[data-test=tail-pause]').click()
@@ -118,19 +118,19 @@ describe('states', () => {
       await page.locator('[data-test=send-delay]').fill('30')
       await page.locator('[data-test=send-go]').click()
       await page.locator('[data-test=sent]', { hasText: 'after the delay' }).waitFor()
-      await shot(page, 'topic-sent')
+      await screenshot(page, 'topic-sent')
     }))
   it('a group’s page names the slow member, and says what would help', () =>
-    clean('demo', '/groups/shipping?tab=members', async (page) => {
+    withoutErrors('demo', '/groups/shipping?tab=members', async (page) => {
       await page.locator('[data-test=finding][data-code=consumer-slow]', { hasText: 'Look at the thread stacks' }).waitFor()
       await page.locator('[data-test=measured]', { hasText: 'Rates and retries cover' }).waitFor()
       assert.equal(await page.getByText('#shipping is slow').filter({ visible: true }).count(), 1)
       await page.locator('[data-test=owners] .nobody').first().waitFor()
       await page.locator('.vt-body [role=row]', { hasText: '! slow' }).waitFor()
-      await shot(page, 'group-slow')
+      await screenshot(page, 'group-slow')
     }))
   it('the first page names a slow member, one click from its figures', () =>
-    clean('demo', '/', async (page) => {
+    withoutErrors('demo', '/', async (page) => {
       const line = page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).locator('a', { hasText: 'other consumers' })
       await line.click()
       await page.waitForURL(/\/groups\/shipping\?.*tab=members/)
@@ -139,41 +139,41 @@ describe('states', () => {
       await page.waitForFunction(() => document.getElementById('tabs').getBoundingClientRect().top < innerHeight - 200)
     }))
   it('the overview starts with the problems, each one click from its next step', async () => {
-    await clean('demo', '/', async (page) => {
+    await withoutErrors('demo', '/', async (page) => {
       await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).locator('a', { hasText: 'thread stacks' }).click()
       await page.waitForURL(/\/groups\/shipping\?.*tab=check/)
       await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).waitFor()
     })
-    await clean('many', '/', async (page) => {
+    await withoutErrors('many', '/', async (page) => {
       await page.locator('[data-test=findings] button', { hasText: 'Show 95 more' }).click()
       await page.locator('[data-test=findings]', { hasText: '30 more are listed on the group and topic pages' }).waitFor()
     })
   })
   it('a review lists problems, counts and keys, and says when it is incomplete', async () => {
-    await clean('demo', '/review', async (page) => {
+    await withoutErrors('demo', '/review', async (page) => {
       await page.locator('[data-test=answer]', { hasText: '1 problem found. Affected messages: 0 dead-lettered, 12 retried' }).waitFor()
       await page.locator('[data-test=finding][data-code=consumer-slow]').waitFor()
-      await shot(page, 'review')
+      await screenshot(page, 'review')
       await page.getByRole('tab', { name: 'Messages' }).click()
       await page.getByRole('link', { name: 'order-1000' }).waitFor()
       await page.getByText(/Showing 262 of/).waitFor()
-      await shot(page, 'review-messages')
+      await screenshot(page, 'review-messages')
       await page.locator('[data-test=export]').click()
       assert.match(await page.getByRole('menuitem', { name: 'CSV' }).getAttribute('href'), /review\/export\?from=\d+&to=\d+&format=csv$/)
       await page.keyboard.press('Escape')
     })
-    await clean('many', '/review', async (page) => {
+    await withoutErrors('many', '/review', async (page) => {
       await page.locator('[data-test=answer]', { hasText: 'at least' }).waitFor()
       await page.locator('[data-test=notes]', { hasText: 'there are too many' }).waitFor()
-      await shot(page, 'review-many')
+      await screenshot(page, 'review-many')
     })
-    await clean('demo', '/review', async (page) => {
+    await withoutErrors('demo', '/review', async (page) => {
       await page.locator('[data-test=answer]', { hasText: '发现 1 个问题' }).waitFor()
-      await shot(page, 'review-zh')
+      await screenshot(page, 'review-zh')
     }, { locale: 'zh-CN', colorScheme: 'dark' })
   })
   it('a new finding withdraws the statement that a group is keeping up', () =>
-    clean('demo', '/groups/mailer', async (page) => {
+    withoutErrors('demo', '/groups/mailer', async (page) => {
       const allClear = page.locator('[data-test=what-would-help]', { hasText: 'keeping up' })
       await allClear.waitFor()
       await page.route('**/api/v1/findings?*', async (route) => {
@@ -185,7 +185,7 @@ describe('states', () => {
       await page.unrouteAll({ behavior: 'ignoreErrors' })
     }))
   it('a page gives one figure for a backlog', () =>
-    clean('demo', '/topics', async (page) => {
+    withoutErrors('demo', '/topics', async (page) => {
       await page.route('**/api/v1/findings?*', async (route) => {
         const found = await (await route.fetch()).json()
         const shipping = { ...found.snapshot.groups.find((g) => g.name === 'shipping'), lagMessages: 109 }
@@ -200,7 +200,7 @@ describe('states', () => {
       await page.unrouteAll({ behavior: 'ignoreErrors' })
     }))
   it('what the first line counts is a list away', () =>
-    clean('demo', '/', async (page) => {
+    withoutErrors('demo', '/', async (page) => {
       await page.locator('[data-test=state] a', { hasText: '1 topic without consumers' }).click()
       await page.getByRole('row', { name: /audit-log/ }).waitFor()
       assert.equal(await page.getByRole('row', { name: /shipments/ }).count(), 0)
@@ -210,7 +210,7 @@ describe('states', () => {
       assert.equal(await page.getByRole('row', { name: /mailer/ }).count(), 0)
     }))
   it('the number of an order finds its key, refused as it was', () =>
-    clean('demo', '/', async (page) => {
+    withoutErrors('demo', '/', async (page) => {
       await page.locator('#find').fill('8841')
       const found = page.locator('[role=option]', { hasText: 'key order-8841' })
       await found.waitFor()
@@ -223,7 +223,7 @@ describe('states', () => {
       await page.locator('[data-test=similar] a', { hasText: 'order-8841' }).waitFor()
     }))
   it('an offset reset says how many messages come again, and from where to where', () =>
-    clean('demo', '/topics/orders', async (page) => {
+    withoutErrors('demo', '/topics/orders', async (page) => {
       await page.locator('[data-test=changes] summary').first().click()
       const line = page.locator('[data-test=changes] li', { hasText: 'back: 1,204 messages will be redelivered (8 queues, by ann)' })
       await line.locator('summary').click()
@@ -231,26 +231,26 @@ describe('states', () => {
       await page.locator('[data-test=changes] li', { hasText: 'over max value' }).locator('a', { hasText: 'order-8841' }).waitFor()
     }))
   it('two processes with one client ID are one member, and both sentences say so', () =>
-    clean('demo', '/groups/search-index', async (page) => {
+    withoutErrors('demo', '/groups/search-index', async (page) => {
       await page.locator('[data-test=state]', { hasText: '1 consumer online · two processes share the client ID' }).waitFor()
       await page.locator('[data-test=who-is-slow]', { hasText: 'Two processes share the client ID' }).waitFor()
       await page.locator('[data-test=what-would-help] a', { hasText: 'almost the same name as stock_levels' }).waitFor()
     }))
   it('what a trail cannot say of members is not known, with the reason', () =>
-    clean('demo', '/groups/mailer?tab=members', async (page) => {
+    withoutErrors('demo', '/groups/mailer?tab=members', async (page) => {
       await page.locator('[data-test=measured]', { hasText: 'unavailable for the selected range: connection refused' }).waitFor()
     }))
   it('a group is checked with one press, and stacks are text', () =>
-    clean('demo', '/groups/shipping', async (page) => {
+    withoutErrors('demo', '/groups/shipping', async (page) => {
       await page.locator('[data-test=check]').click()
       await page.locator('[data-test=check-run]').click()
       await page.locator('[data-test=check-result]', { hasText: '2 problems found' }).waitFor()
       await page.getByText('onerror=alert(1)').first().waitFor()
       assert.equal(await page.locator('main img, main script').count(), 0)
-      await shot(page, 'group-check')
+      await screenshot(page, 'group-check')
     }))
   it('a letter that was resent is left alone unless it is meant, and each outcome is told', () =>
-    clean('demo', '/dlq/billing', async (page) => {
+    withoutErrors('demo', '/dlq/billing', async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()
       for (let i = 0; i < 8; i++) {
         await page.keyboard.press('j')
@@ -264,20 +264,20 @@ describe('states', () => {
       await page.locator('[data-test=resend-go]').click()
       await page.locator('[data-test=outcomes]').waitFor()
       assert.match(await page.locator('[data-test=dialog]').textContent(), /rejected topic\[%RETRY%billing\] not exist/)
-      await shot(page, 'resend-outcomes')
+      await screenshot(page, 'resend-outcomes')
     }))
   it('a dead letter says why it died, and is edited and resent', () =>
-    clean('demo', '/dlq/billing?reason=timeout&state=open', async (page, p) => {
+    withoutErrors('demo', '/dlq/billing?reason=timeout&state=open', async (page, p) => {
       await page.locator('[data-test=goes]').filter({ hasText: 'The oldest expires at' }).waitFor()
       await page.locator('.vt-body [role=row]').first().click()
       await page.getByText('the last delivery was not acknowledged in time').waitFor()
-      await shot(page, 'dead-panel')
+      await screenshot(page, 'dead-panel')
       await page.locator('[data-test=resend-edited]').click()
       const go = page.locator('[data-test=edit-go]')
       await page.locator('[data-test=edit-body]').waitFor()
       assert.ok(await go.isDisabled(), 'nothing is changed yet')
-      await shot(page, 'dead-edit')
-      assert.deepEqual(await findings(page), [])
+      await screenshot(page, 'dead-edit')
+      assert.deepEqual(await axeViolations(page), [])
       await page.locator('[data-test=edit-body]').fill('')
       await go.click()
       await page.getByText('the new body is empty').waitFor()
@@ -291,7 +291,7 @@ describe('states', () => {
       assert.deepEqual(p.errors, [])
     }, { axe: true }))
   it('all that match are resent in batches', () =>
-    clean('demo', '/dlq/billing?state=open', async (page) => {
+    withoutErrors('demo', '/dlq/billing?state=open', async (page) => {
       const sizes = []
       page.on('request', (r) => r.method() === 'POST' && sizes.push(JSON.parse(r.postData()).letters.length))
       await page.locator('[data-test=resend-all]').click()
@@ -302,26 +302,26 @@ describe('states', () => {
       assert.ok(sizes.length > 1 && Math.max(...sizes) <= 100, String(sizes))
     }))
   it('a comparison says what the chosen share, and a box on the map chooses others', () =>
-    clean('demo', '/analysis?set=retried&last=1h', async (page) => {
+    withoutErrors('demo', '/analysis?set=retried&last=1h', async (page) => {
       await page.locator('[data-test=answer]', { hasText: '98% of the retried messages have "CHF" in the property "currency"; 2% of the others.' }).waitFor()
       assert.equal(await page.locator('[data-test=findings] tbody tr').count(), 6)
-      await shot(page, 'analysis')
+      await screenshot(page, 'analysis')
       const map = await page.locator('[data-test=heatmap] svg').boundingBox()
-      const asked = page.waitForRequest((r) => r.url().includes('set=box'))
+      const request = page.waitForRequest((r) => r.url().includes('set=box'))
       await page.mouse.move(map.x + map.width * 0.7, map.y + 4)
       await page.mouse.down()
       await page.mouse.move(map.x + map.width * 0.85, map.y + 60, { steps: 4 })
       await page.mouse.up()
-      assert.match((await asked).url(), /least=\d+&most=\d+/)
+      assert.match((await request).url(), /least=\d+&most=\d+/)
       await page.locator('[data-test=box]').waitFor()
       const url = page.url()
       await page.goto(url)
       await page.locator('[data-test=box]').waitFor()
     }))
   it('the map names what is worst, and a click leaves what is around a name', () =>
-    clean('demo', '/map', async (page) => {
+    withoutErrors('demo', '/map', async (page) => {
       await page.locator('[data-test=answer]', { hasText: 'billing fails on the first attempt for 12% of messages from orders. No consumer group read from prices, shipments.' }).waitFor()
-      await shot(page, 'map')
+      await screenshot(page, 'map')
       assert.equal(await page.locator('[data-test=map] .node').count(), 12)
       await page.locator('[data-node="group:billing"]').click()
       await page.getByText('Focused on billing').waitFor()
@@ -333,13 +333,13 @@ describe('states', () => {
       await page.locator('[data-node="topic:clicks"]').waitFor()
     }))
   it('a map of two thousand connections draws the busiest, and lists all', () =>
-    clean('many', '/map', async (page) => {
+    withoutErrors('many', '/map', async (page) => {
       await page.getByText('The map shows the 80 busiest of 2').waitFor()
-      await shot(page, 'map-many')
+      await screenshot(page, 'map-many')
       assert.ok((await page.locator('[data-test=map] .way').count()) === 80)
     }))
   it('without evidence there is no verdict', () =>
-    clean('demo', '/analysis?set=duplicated', async (page) => {
+    withoutErrors('demo', '/analysis?set=duplicated', async (page) => {
       await page.locator('[data-test=answer]', { hasText: 'Not known: 7' }).waitFor()
       await page.locator('[data-test=set-filtered]').click()
       await page.locator('[data-test=answer]', { hasText: 'Nothing is much more frequent' }).waitFor()
@@ -347,24 +347,24 @@ describe('states', () => {
       await page.getByText('no longer kept').first().waitFor()
     }))
   it('dead letters are parted by their causes, and one press resends a part', () =>
-    clean('demo', '/dlq/billing', async (page) => {
+    withoutErrors('demo', '/dlq/billing', async (page) => {
       await page.locator('[data-test=cause]').nth(2).waitFor()
-      await shot(page, 'causes')
+      await screenshot(page, 'causes')
       await page.locator('[data-test=cause]', { hasText: 'have the tag "refund"' }).locator('[data-test=resend-cause]').click()
       await page.locator('[data-test=resend-go]', { hasText: '136' }).waitFor()
       assert.ok(await page.locator('[data-test=first]').isChecked(), 'the first one is a test')
-      await shot(page, 'resend-care')
+      await screenshot(page, 'resend-care')
       await page.keyboard.press('Escape')
       await page.locator('[data-test=handled]').first().click()
       await page.locator('[data-test=handled-text]').fill('refund service repaired')
-      const told = page.waitForRequest((r) => r.method() === 'POST')
+      const request = page.waitForRequest((r) => r.method() === 'POST')
       await page.locator('[data-test=handled-go]').click()
-      assert.deepEqual((await told).postDataJSON(), { topic: '%DLQ%billing', group: 'billing', text: '170 dead letters · They have the tag "refund": refund service repaired' })
+      assert.deepEqual((await request).postDataJSON(), { topic: '%DLQ%billing', group: 'billing', text: '170 dead letters · They have the tag "refund": refund service repaired' })
     }))
   it('a reset is previewed, confirmed by the name, and told queue by queue', () =>
-    clean('demo', '/groups/shipping', async (page) => {
+    withoutErrors('demo', '/groups/shipping', async (page) => {
       await page.locator('[data-test=heads]').waitFor()
-      await shot(page, 'blocked')
+      await screenshot(page, 'blocked')
       await page.locator('[data-test=reset]').click()
       await page.locator('[data-test=reset-to-latest]').check()
       await page.locator('[data-test=reset-preview]').click()
@@ -374,24 +374,24 @@ describe('states', () => {
       await page.locator('[data-test=reset-go]').click()
       await page.locator('[data-test=reset-outcome]').waitFor()
       assert.match(await page.locator('[data-test=dialog]').textContent(), /not in consume queue range \[5-9\]/)
-      await shot(page, 'reset-outcome')
+      await screenshot(page, 'reset-outcome')
     }))
   it('what a dead member has is said to be unknown, not to be enough', () =>
-    clean('demo', '/', async (page) => {
+    withoutErrors('demo', '/', async (page) => {
       assert.match(await page.locator('[data-test=broker-groups] tbody tr').nth(2).textContent(), /replica 2: [^·]+ · lag unknown/)
     }))
   it('an alarm is told once on the first page, and its own page has what was the matter', () =>
-    clean('demo', '/', async (page) => {
+    withoutErrors('demo', '/', async (page) => {
       const state = page.locator('[data-test=state]')
       await state.locator('a', { hasText: 'A consumer group with a backlog has no consumers (audit)' }).waitFor()
       assert.doesNotMatch(await state.textContent(), /group offline/, 'the alarm says that already')
       await page.locator('nav [aria-label="2 firing"]').waitFor()
-      await shot(page, 'alarms-overview')
+      await screenshot(page, 'alarms-overview')
       await state.locator('a').first().click()
       await page.locator('[data-test=frozen]').waitFor()
       assert.match(await page.locator('[data-test=frozen]').textContent(), /no consumer/)
       assert.ok((await page.locator('[data-test=examples] tbody tr').count()) > 3)
-      await shot(page, 'alarm')
+      await screenshot(page, 'alarm')
       await page.locator('[data-test=ack]').click()
       await page.locator('[data-test=note]').fill('restarting the auditors')
       await page.locator('[data-test=ack-go]').click()
@@ -399,29 +399,29 @@ describe('states', () => {
       await page.locator('[data-test=mute]').click()
       assert.ok(await page.locator('[data-test=mute-go]').isDisabled(), 'a reason is wanted')
       await page.locator('[data-test=reason]').fill('known')
-      await shot(page, 'alarm-mute')
+      await screenshot(page, 'alarm-mute')
       await page.locator('[data-test=mute-go]').click()
       await page.locator('[data-test=unmute]').click()
       await page.locator('[data-test=timeline]', { hasText: 'unmuted' }).waitFor()
     }))
   it('alarms: now, over, rules and receivers', () =>
-    clean('demo', '/alerts', async (page) => {
+    withoutErrors('demo', '/alerts', async (page) => {
       await page.locator('[data-test=alarms-state]', { hasText: '2 alerts firing (1 critical)' }).waitFor()
       assert.equal(await page.locator('.vt-body [role=row]').count(), 3)
       assert.equal(await page.locator('[data-test=silent]').count(), 0)
-      await shot(page, 'alarms')
+      await screenshot(page, 'alarms')
       await page.getByRole('tab', { name: 'Resolved' }).click()
-      await shot(page, 'alarms-over')
+      await screenshot(page, 'alarms-over')
       await page.getByRole('tab', { name: 'Rules' }).click()
       await page.locator('.vt-body [role=row]').first().click()
       await page.locator('aside.panel', { hasText: 'Start the consumers' }).waitFor()
-      await shot(page, 'alarms-rules')
+      await screenshot(page, 'alarms-rules')
       await page.getByRole('tab', { name: 'Receivers' }).click()
       await page.locator('[data-test=receivers]', { hasText: 'connection refused' }).waitFor()
-      await shot(page, 'alarms-told')
+      await screenshot(page, 'alarms-told')
     }))
   it('redirects /alarms URLs to /alerts, and keeps their parameters', () =>
-    clean('demo', '/alarms?tab=rules&last=1h', async (page) => {
+    withoutErrors('demo', '/alarms?tab=rules&last=1h', async (page) => {
       await page.getByRole('tab', { name: 'Rules', selected: true }).waitFor()
       assert.equal(page.url(), base + '/alerts?tab=rules&last=1h')
       await page.goto(base + '/alarms/a2')
@@ -429,12 +429,12 @@ describe('states', () => {
       assert.equal(page.url(), base + '/alerts/a2')
     }))
   it('a missing receiver is a visible warning', () =>
-    clean('empty', '/alerts', async (page) => {
+    withoutErrors('empty', '/alerts', async (page) => {
       await page.locator('[data-test=silent][role=alert]', { hasText: 'Alerts are not being sent' }).waitFor()
-      await shot(page, 'alarms-silent')
+      await screenshot(page, 'alarms-silent')
     }))
   it('a read-only console says why its buttons are off, and sends nothing', () =>
-    clean('readonly', '/dlq/billing', async (page) => {
+    withoutErrors('readonly', '/dlq/billing', async (page) => {
       let sent = 0
       page.on('request', (r) => r.method() === 'POST' && sent++)
       const button = page.locator('[data-test=resend-all]')
@@ -447,51 +447,51 @@ describe('states', () => {
       await page.locator('.toast', { hasText: 'console.actions is false' }).waitFor()
       assert.equal(await page.locator('[data-test=dialog]').count(), 0)
       assert.equal(sent, 0)
-      await shot(page, 'read-only')
+      await screenshot(page, 'read-only')
     }))
   it('what a client says of itself is text', () =>
-    clean('demo', '/clients?role=consumers', async (page) => {
+    withoutErrors('demo', '/clients?role=consumers', async (page) => {
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 100, y: 10 } })
       await page.locator('[data-test=running]').click()
       await page.locator('[data-test=stacks]').check()
       await page.locator('[data-test=running-go]').click()
       await page.getByText('STATE: WAITING').waitFor()
-      await shot(page, 'running')
+      await screenshot(page, 'running')
     }))
   it('a gRPC client is shown with the settings it was given, also in a narrow window', () =>
-    clean('demo', '/clients?q=%23fraud', async (page) => {
+    withoutErrors('demo', '/clients?q=%23fraud', async (page) => {
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 100, y: 10 } })
       await page.locator('[data-test=settings] [data-test=attempts]', { hasText: /^17$/ }).waitFor()
       await page.locator('[data-test=settings]', { hasText: '10 s · 30 s · 1 min' }).waitFor()
-      await shot(page, 'client-settings')
+      await screenshot(page, 'client-settings')
       await page.setViewportSize({ width: 390, height: 844 })
       await settled(page)
-      const beyond = await page.locator('aside.panel').evaluate((p) => [...p.querySelectorAll('.in dd, .in td, .in h2')].filter((e) => e.getBoundingClientRect().right > innerWidth || e.getBoundingClientRect().left < 0 || e.scrollWidth > e.clientWidth + 1).length)
-      assert.equal(beyond, 0, 'nothing is cut')
-      await shot(page, 'client-settings-narrow')
+      const clipped = await page.locator('aside.panel').evaluate((p) => [...p.querySelectorAll('.in dd, .in td, .in h2')].filter((e) => e.getBoundingClientRect().right > innerWidth || e.getBoundingClientRect().left < 0 || e.scrollWidth > e.clientWidth + 1).length)
+      assert.equal(clipped, 0, 'nothing is cut')
+      await screenshot(page, 'client-settings-narrow')
       await page.goto(base + '/clients?role=producers&q=4713')
       await page.locator('.vt-body [role=row]').first().click({ position: { x: 60, y: 10 } })
       await page.locator('[data-test=settings]', { hasText: '10 ms, multiplied by 2 each time, up to 1 s' }).waitFor()
     }))
   it('of 10 000 rows only those in sight are drawn', async () => {
     for (const url of ['/topics?sort=name.asc', '/groups', '/clients', '/messages']) {
-      await clean('many', url, async (page) => {
+      await withoutErrors('many', url, async (page) => {
         await page.locator('.vt-body [role=row]').first().waitFor()
         const { frames, slow } = await page.evaluate(scroll)
         console.log(`${url}: ${frames} frames while scrolling, slowest ${Math.round(slow)} ms`)
         assert.ok((await page.locator('.vt-body [role=row]').count()) < 120, 'only what is seen is drawn')
         // Frame timings are only meaningful on an idle machine.
         if (process.env.PERF) assert.ok(frames > 100 && slow < 100, `${frames} frames of 120, one took ${slow} ms`)
-        await shot(page, 'many-' + url.slice(1).split('?')[0])
+        await screenshot(page, 'many-' + url.slice(1).split('?')[0])
       })
     }
   })
   it('axe finds nothing serious in empty and failing pages', async () => {
     for (const mode of ['empty', 'error']) {
       for (const url of ['/', '/messages', '/topics', '/alerts']) {
-        await at(mode, url, async (page) => {
+        await withMock(mode, url, async (page) => {
           await page.locator('.answer').first().waitFor()
-          assert.deepEqual(await findings(page), [], mode + url)
+          assert.deepEqual(await axeViolations(page), [], mode + url)
         }, { axe: true })
       }
     }
@@ -500,7 +500,7 @@ describe('states', () => {
 
 describe('alarms and access for everybody', () => {
   it('a user is made, and its secret seen once', () =>
-    clean('demo', '/access', async (page) => {
+    withoutErrors('demo', '/access', async (page) => {
       await page.locator('[data-test=create-user]').click()
       await page.locator('[data-test=new-user]').fill('audit')
       await page.locator('[data-test=create]').click()
@@ -511,16 +511,16 @@ describe('alarms and access for everybody', () => {
   it('axe finds nothing serious, in both themes; Chinese has its own words', async () => {
     for (const colorScheme of ['light', 'dark']) {
       for (const url of ['/access?sel=billing', '/access?tab=refused', '/alerts', '/alerts?tab=rules&sel=group-late', '/alerts?tab=told', '/alerts/a1', '/review']) {
-        await at('demo', url, async (page) => {
+        await withMock('demo', url, async (page) => {
           await page.locator('main table, .vt-body [role=row]').first().waitFor()
-          assert.deepEqual(await findings(page), [], url)
-          await shot(page, `all-${colorScheme}-${url.replace(/\W+/g, '-')}`)
+          assert.deepEqual(await axeViolations(page), [], url)
+          await screenshot(page, `all-${colorScheme}-${url.replace(/\W+/g, '-')}`)
         }, { axe: true, colorScheme })
       }
     }
-    await clean('demo', '/alerts/a1', async (page) => {
+    await withoutErrors('demo', '/alerts/a1', async (page) => {
       await page.locator('h1', { hasText: '有堆积的消费组没有消费者' }).waitFor()
-      await shot(page, 'alarm-zh')
+      await screenshot(page, 'alarm-zh')
     }, { locale: 'zh-CN' })
   })
 })

@@ -1,7 +1,7 @@
 // Keeps the overview open and prints each finding once, when it appears, as its code and title
 // separated by a tab. test/incidents/live_test.go runs it with BASE_URL set, and closes its stdin
 // to stop it.
-import { base, launch, open, settled, shot } from './lib.mjs'
+import { base, launch, open, settled, screenshot } from './lib.mjs'
 
 const browser = await launch()
 const { page } = await open(browser)
@@ -21,12 +21,12 @@ while (!stopped) {
   }
   await page.waitForTimeout(1000)
 }
-await shot(page, 'live-overview')
+await screenshot(page, 'live-overview')
 await page.goto(base + '/groups/slow-java?last=5m&tab=members')
 await page.locator('[data-test=finding]').first().waitFor()
 await settled(page)
-await shot(page, 'live-group')
+await screenshot(page, 'live-group')
 await page.goto(base + '/review?last=15m')
 await page.locator('[data-test=answer]').waitFor()
-await shot(page, 'live-review')
+await screenshot(page, 'live-review')
 await browser.close()

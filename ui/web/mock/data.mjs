@@ -42,16 +42,16 @@ export function makeMessage(i, at, r, next) {
   const queueId = Math.floor(r() * queuesOf[topic.name])
   const q = (next[topic.name] ??= Array.from({ length: queuesOf[topic.name] }, (_, k) => 120_000 + k * 977))
   const order = 4000 + Math.floor(i / 2)
-  const odd = i % 397 === 42
-  const bodyBytes = odd ? 300_000 : 180 + Math.floor(r() * 2200)
+  const unusual = i % 397 === 42
+  const bodyBytes = unusual ? 300_000 : 180 + Math.floor(r() * 2200)
   const appended = Math.floor(at) * 1000 + Math.floor(r() * 1000)
   const host = 10 + (i % 3)
   const position = 1_900_000_000 + i * 2048
   return {
     id: hex(0x0a000000 + host, 8) + hex(4711 + (i % 3), 4) + '18B4AAC2' + hex(Math.floor(at) % 0xffffffff, 8) + hex(i % 0xffff, 4),
     offsetId: '0A000005' + hex(10911, 8) + hex(position, 16),
-    topic: topic.name, tag: odd ? hostile.tag : topic.tags[Math.floor(r() * topic.tags.length)],
-    keys: odd ? [hostile.key] : topic.name === 'emails' ? [] : [`order-${order}`, ...(topic.name === 'payments' ? [`pay-${order * 7}`] : [])],
+    topic: topic.name, tag: unusual ? hostile.tag : topic.tags[Math.floor(r() * topic.tags.length)],
+    keys: unusual ? [hostile.key] : topic.name === 'emails' ? [] : [`order-${order}`, ...(topic.name === 'payments' ? [`pay-${order * 7}`] : [])],
     type: topic.type, queueId, queueOffset: q[queueId]++, position, index: 80_000 + i, term: 3,
     storedBytes: bodyBytes + 214, bodyBytes, sysFlag: 0, reconsumeTimes: 0,
     producerGroup: `${topic.name}-producer`, producerClient: `10.0.0.${host}@${4711 + (i % 3)}#18446`, producerAddr: `10.0.0.${host}:5${1000 + host}`,
@@ -65,12 +65,12 @@ export function makeMessage(i, at, r, next) {
 
 export function makeTopics(state, now) {
   const topics = shop.map((t) => {
-    const kept = 118_000 + t.name.length * 1313
+    const retained = 118_000 + t.name.length * 1313
     const queues = Array.from({ length: queuesOf[t.name] }, (_, id) => ({ broker: 'broker-a', id, min: 20_000 + id * 31, max: state.next[t.name]?.[id] ?? 120_000, lastStoredAt: now - id * 700 }))
     return {
       name: t.name, system: false, perm: 6, readQueues: queuesOf[t.name], writeQueues: queuesOf[t.name], order: t.order, attributes: { 'message.type': t.type.toUpperCase() },
-      messages: queues.reduce((n, q) => n + q.max - q.min, 0), messagesInTotal: kept * 3 + Math.round((now % 864e5) * t.share), bytesInTotal: kept * 4211, lastStoredAt: now - 800,
-      groups: Object.entries(reads).filter(([, ts]) => ts.includes(t.name)).map(([g]) => g), queues,
+      messages: queues.reduce((n, q) => n + q.max - q.min, 0), messagesInTotal: retained * 3 + Math.round((now % 864e5) * t.share), bytesInTotal: retained * 4211, lastStoredAt: now - 800,
+      groups: Object.entries(topicsByGroup).filter(([, ts]) => ts.includes(t.name)).map(([g]) => g), queues,
     }
   })
   const system = ['RMQ_SYS_TRACE_TOPIC', 'SCHEDULE_TOPIC_XXXX', '%RETRY%billing', '%DLQ%billing'].map((name) => ({
@@ -83,7 +83,7 @@ export function makeTopics(state, now) {
   return [...topics, ...system]
 }
 
-export const reads = {
+export const topicsByGroup = {
   billing: ['orders', 'payments'], shipping: ['orders', 'shipments'], audit: ['orders', 'payments'], fraud: ['orders', 'payments'], mailer: ['emails', 'reminders'],
   'price-board': ['orders'], 'search-index': ['shipments'],
 }
@@ -99,7 +99,7 @@ const members = { billing: 3, shipping: 2, audit: 0, fraud: 3, mailer: 1, 'price
 const perQueueLag = { billing: 0, shipping: 1204, audit: 5220, fraud: 2, mailer: 0, 'price-board': 0, 'search-index': 0 }
 
 export function makeGroups(state, now) {
-  const groups = Object.keys(reads).map((name) => makeGroup(name, state, now))
+  const groups = Object.keys(topicsByGroup).map((name) => makeGroup(name, state, now))
   for (let i = 0; i < state.many; i++) {
     groups.push({ ...makeGroup('mailer', state, now), name: `tenant-${String(i).padStart(5, '0')}-workers`, lagMessages: (i * 31) % 977 === 0 ? i : 0, queues: [], online: i % 9 !== 0 })
   }
@@ -109,12 +109,12 @@ export function makeGroups(state, now) {
 
 export function makeGroup(name, state, now) {
   const expression = name === 'billing' ? 'paid || refunded' : name === 'fraud' ? 'created' : '*'
-  const list = Array.from({ length: members[name] }, (_, i) => member(name, i, now, reads[name].map((t) => sub(t, name === 'fraud' && i === 2 ? 'created || paid' : expression))))
+  const list = Array.from({ length: members[name] }, (_, i) => member(name, i, now, topicsByGroup[name].map((t) => sub(t, name === 'fraud' && i === 2 ? 'created || paid' : expression))))
   // Two processes share one client ID.
   const sharedClientIds = name === 'search-index' ? [list[0].clientId] : undefined
   if (sharedClientIds) list[1].clientId = list[0].clientId
   const online = list.length > 0
-  const queues = reads[name].flatMap((topic) =>
+  const queues = topicsByGroup[name].flatMap((topic) =>
     (state.next[topic] ?? []).map((max, queueId) => {
       const lag = Math.max(0, Math.round(perQueueLag[name] * (0.6 + ((queueId * 7) % 9) / 10)))
       const client = online ? list[queueId % list.length].clientId : `10.0.1.29@811#${name}`
@@ -131,7 +131,7 @@ export function makeGroup(name, state, now) {
 }
 
 /** Returns a group's dead letters, newest first. Every fifth one has been resent. */
-export function makeLetters(state, now, group) {
+export function makeDeadLetters(state, now, group) {
   const own = state.messages.filter((_, i) => i % 11 === 3).slice(-260).reverse()
   return own.map((m, i) => ({
     broker: 'broker-a', group, offset: own.length - 1 - i, topic: m.topic, originMessage: m.offsetId, uniqKey: m.id, keys: m.keys.join(' '), tags: m.tag, attempts: 16, reason: ["failed", "timeout", "given-up", undefined][i % 4], storedAt: now - i * 7 * minute, bornAt: now - i * 7 * minute - 17e6,
@@ -140,7 +140,7 @@ export function makeLetters(state, now, group) {
 }
 
 /** Returns the open transactions, oldest first. */
-export function makeHalves(state, now) {
+export function makeHalfMessages(state, now) {
   const own = state.messages.filter((m) => m.type === 'transaction').slice(-14)
   return own.map((m, i) => ({
     broker: 'broker-a', topic: m.topic, uniqKey: m.id, keys: m.keys.join(' '), producerGroup: m.producerGroup, halfOffset: 4000 + i, position: m.position, storedAt: now - (14 - i) * 31_000, checks: 14 - i, lastCheckAt: now - 12_000,
@@ -150,7 +150,7 @@ export function makeHalves(state, now) {
 
 export function makeClients(state, now) {
   const out = []
-  for (const g of Object.keys(reads)) for (const m of makeGroup(g, state, now).members) out.push({ ...m, subscriptions: undefined, protocol: g === 'fraud' ? 'grpc' : 'remoting', producerOf: [], consumerOf: [g] })
+  for (const g of Object.keys(topicsByGroup)) for (const m of makeGroup(g, state, now).members) out.push({ ...m, subscriptions: undefined, protocol: g === 'fraud' ? 'grpc' : 'remoting', producerOf: [], consumerOf: [g] })
   for (let i = 0; i < 3; i++) {
     out.push({ clientId: `10.0.0.${10 + i}@${4711 + i}#18446`, addr: `10.0.0.${10 + i}:5${1010 + i}`, protocol: i === 2 ? 'grpc' : 'remoting', language: ['JAVA', 'GO', 'JAVA'][i], version: ['V5_3_2', 'V4_9_8', 'V5_1_4'][i], connectedAt: now - 7200_000, lastHeartbeatAt: now - 11_000, producerOf: ['orders-producer', 'payments-producer'], consumerOf: [] })
   }
@@ -180,7 +180,7 @@ export function makeClient(client, state, now) {
   }
 }
 
-export function makeHappenings(now) {
+export function makeEvents(now) {
   const h = (ago, kind, text, more = {}) => ({ atMicros: (now - ago) * 1000, kind, topic: '', group: '', client: '', addr: '', node: 'node-1', text, count: 1, detail: {}, ...more })
   return [
     h(40_000, 'connect', 'client connected', { client: '10.0.1.22@902#fraud', addr: '10.0.1.22:42002', group: 'fraud' }),
@@ -227,8 +227,8 @@ function allRates(from, to, step, topic, group) {
     for (const t of shop) {
       if (topic && topic !== t.name) continue
       if (!group) out.push({ atMicros: at, topic: t.name, group: '', step: 'store', count: Math.round(p.in * t.share * seconds), bytes: Math.round(p.bytesIn * t.share * seconds), p50Micros: 1500, p99Micros: 3900 + 20 * t.name.length })
-      for (const g of Object.keys(reads)) {
-        if (!reads[g].includes(t.name) || (group && group !== g) || g === 'audit') continue
+      for (const g of Object.keys(topicsByGroup)) {
+        if (!topicsByGroup[g].includes(t.name) || (group && group !== g) || g === 'audit') continue
         const base = { atMicros: at, topic: t.name, group: g, bytes: 0, count: Math.round(p.in * t.share * seconds * 0.96) }
         out.push({ ...base, step: 'deliver', p50Micros: 60, p99Micros: 240 + p.in * 0.4 })
         out.push({ ...base, step: 'ack', p50Micros: 0, p99Micros: 0 }, { ...base, step: 'process', p50Micros: 14_000, p99Micros: g === 'shipping' ? 2.1e6 : 61_000 + p.in * 30 })

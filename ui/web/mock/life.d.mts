@@ -1,1 +1,1 @@
-export function makeLife(m: object, i: number, now: number, state: object, happenings: object[]): unknown
+export function makeLifecycle(m: object, i: number, now: number, state: object, happenings: object[]): unknown

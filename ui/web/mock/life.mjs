@@ -14,7 +14,7 @@ const settlement = (m, g, client, at, outcome = 'acknowledged') => ({ topic: m.t
 
 const step = (m, g, client, at, dur, attempt, status, error = '') => ({ id: m.id, name: 'process', topic: m.topic, group: g, client, addr: client.split('@')[0], atMicros: at, durationMicros: dur, attempt, status, error, source: 'client', detail: 'C0A80001', position: m.position + 9000 })
 
-const toldDelivery = (m, client, at) => fact('delivered', at, { client, topic: m.topic, from: m.queueOffset - 3, to: m.queueOffset + 4, queue: m.queueId }, `delivered to ${client}`)
+const deliveryEvidence = (m, client, at) => fact('delivered', at, { client, topic: m.topic, from: m.queueOffset - 3, to: m.queueOffset + 4, queue: m.queueId }, `delivered to ${client}`)
 
 function consumed(m, g, out, ready, work) {
   const client = `10.0.1.20@900#${g}`
@@ -23,7 +23,7 @@ function consumed(m, g, out, ready, work) {
   out.deliveries.push(delivery(m, g, client, sent))
   out.steps.push(step(m, g, client, sent + 900, work - 1800, 1, 'Ok'))
   out.settlements.push(settlement(m, g, client, done))
-  return { group: g, state: 'consumed', ahead: 0, client, attempts: 1, sinceMicros: done, tookMicros: done - m.appendedMicros, evidence: [toldDelivery(m, client, sent), fact('acknowledged', done, { client, from: m.queueOffset - 3, to: m.queueOffset + 4 })] }
+  return { group: g, state: 'consumed', ahead: 0, client, attempts: 1, sinceMicros: done, tookMicros: done - m.appendedMicros, evidence: [deliveryEvidence(m, client, sent), fact('acknowledged', done, { client, from: m.queueOffset - 3, to: m.queueOffset + 4 })] }
 }
 
 function retried(m, g, out) {
@@ -36,7 +36,7 @@ function retried(m, g, out) {
   out.steps.push(step(m, g, a, first + 400, 11_600, 1, 'Error', 'java.lang.IllegalStateException: card service timed out'), step(copy, g, b, second + 300, 17_900, 2, 'Ok'))
   out.settlements.push(settlement(copy, g, b, second + 19_000))
   const done = second + 19_000
-  return { group: g, state: 'consumed', ahead: 0, client: b, attempts: 2, sinceMicros: done, tookMicros: done - m.appendedMicros, evidence: [toldDelivery(m, a, first), toldDelivery(copy, b, second), fact('client-failed', first + 400, { client: a, error: 'java.lang.IllegalStateException: card service timed out' }), fact('acknowledged', done, { client: b, from: 911, to: 911 })] }
+  return { group: g, state: 'consumed', ahead: 0, client: b, attempts: 2, sinceMicros: done, tookMicros: done - m.appendedMicros, evidence: [deliveryEvidence(m, a, first), deliveryEvidence(copy, b, second), fact('client-failed', first + 400, { client: a, error: 'java.lang.IllegalStateException: card service timed out' }), fact('acknowledged', done, { client: b, from: 911, to: 911 })] }
 }
 
 const moved = (m, by) => ({ position: m.position + by, offsetId: m.offsetId.slice(0, 16) + (m.position + by).toString(16).toUpperCase().padStart(16, '0') })
@@ -49,11 +49,11 @@ function retryCopies(m, g, at) {
   return [waits, { ...base, ...moved(m, 8192), topic: base.realTopic, queueId: 0, queueOffset: 911, timing: 'fired', receivedMicros: 0, appendedMicros: fired, syncedMicros: fired + 1100, ackedMicros: fired + 1500 }]
 }
 
-const reminded = 90_000_000 // µs
+const reminderDelay = 90_000_000 // µs
 
 /** Adds the copies and steps of a scheduled message, which is pending, canceled or delivered. */
 function scheduled(m, i, now, out) {
-  const due = m.appendedMicros + reminded
+  const due = m.appendedMicros + reminderDelay
   const parked = { ...m, topic: 'rmq_sys_wheel_timer', queueId: 0, timing: 'parked', realTopic: m.topic, realQueueId: m.queueId, dueMicros: due }
   out.messages[0] = parked
   if (i % 4 === 1) out.steps.push({ id: m.id, name: 'cancel', topic: '', group: '', client: '', addr: '', atMicros: m.appendedMicros + 31_000_000, durationMicros: 0, attempt: 0, status: 'Ok', error: '', source: 'broker', detail: '', position: m.position + 900, broker: m.broker, place: m.position })
@@ -61,7 +61,7 @@ function scheduled(m, i, now, out) {
   return out.messages.at(-1)
 }
 
-function dies(m, g, out) {
+function deadLettered(m, g, out) {
   const verdict = retried(m, g, out)
   const at = verdict.sinceMicros
   out.settlements.pop()
@@ -74,15 +74,15 @@ function dies(m, g, out) {
 
 const whereOf = (m) => ({ broker: m.broker, topic: m.timing === 'parked' ? m.realTopic : m.topic, queueId: m.timing === 'parked' ? m.realQueueId : m.queueId, queueOffset: m.timing === 'parked' ? -1 : m.queueOffset, position: m.position })
 
-const waitsUntil = (m, g) => ({ group: g, state: 'scheduled', ahead: 0, client: '', attempts: 0, sinceMicros: m.appendedMicros, tookMicros: 0, dueMicros: m.dueMicros, evidence: [fact('parked', m.dueMicros, { topic: m.realTopic, queue: m.realQueueId })] })
+const scheduledVerdict = (m, g) => ({ group: g, state: 'scheduled', ahead: 0, client: '', attempts: 0, sinceMicros: m.appendedMicros, tookMicros: 0, dueMicros: m.dueMicros, evidence: [fact('parked', m.dueMicros, { topic: m.realTopic, queue: m.realQueueId })] })
 
-const cancelledAt = (m, g, s) => ({ ...waitsUntil(m, g), state: 'cancelled', sinceMicros: s.atMicros, evidence: [fact('parked', m.dueMicros, { topic: m.realTopic, queue: m.realQueueId }), fact('cancelled', s.atMicros, {})] })
+const canceledVerdict = (m, g, s) => ({ ...scheduledVerdict(m, g), state: 'cancelled', sinceMicros: s.atMicros, evidence: [fact('parked', m.dueMicros, { topic: m.realTopic, queue: m.realQueueId }), fact('cancelled', s.atMicros, {})] })
 
 function held(m, g, out) {
   const client = `10.0.1.21@901#${g}`
   const sent = m.ackedMicros + 7000
   out.deliveries.push(delivery(m, g, client, sent))
-  return { group: g, state: 'delivered', ahead: 0, client, attempts: 1, sinceMicros: sent, tookMicros: 0, evidence: [toldDelivery(m, client, sent), fact('committed', 0, { queue: m.queueId, committed: m.queueOffset - 3, offset: m.queueOffset })] }
+  return { group: g, state: 'delivered', ahead: 0, client, attempts: 1, sinceMicros: sent, tookMicros: 0, evidence: [deliveryEvidence(m, client, sent), fact('committed', 0, { queue: m.queueId, committed: m.queueOffset - 3, offset: m.queueOffset })] }
 }
 
 function waiting(m, g, ahead) {
@@ -98,7 +98,7 @@ function filtered(m, g, out) {
 function verdictOf(m, g, i, out, now, state) {
   if (!reads[g].includes(m.timing === 'parked' ? m.realTopic : m.topic)) return { group: g, state: 'not-subscribed', ahead: 0, client: '', attempts: 0, sinceMicros: 0, tookMicros: 0, evidence: [fact('no-subscription', 0, { group: g, topic: m.topic })] }
   const cancel = out.steps.find((s) => s.name === 'cancel')
-  if (m.timing === 'parked') return cancel ? cancelledAt(m, g, cancel) : waitsUntil(m, g)
+  if (m.timing === 'parked') return cancel ? canceledVerdict(m, g, cancel) : scheduledVerdict(m, g)
   const age = now * 1000 - m.appendedMicros
   if (g === 'audit') {
     const last = makeGroup('audit', state, now).lastSeenAt * 1000
@@ -107,7 +107,7 @@ function verdictOf(m, g, i, out, now, state) {
   if (g === 'shipping' && age < 4 * 60e6) return waiting(m, g, 1204)
   if (g === 'fraud' && m.tag !== 'created') return filtered(m, g, out)
   if (g === 'billing' && m.topic === 'orders' && !/paid|refunded/.test(m.tag)) return filtered(m, g, out)
-  if (g === 'billing' && i % 12 === 0 && age > 11e6) return dies(m, g, out)
+  if (g === 'billing' && i % 12 === 0 && age > 11e6) return deadLettered(m, g, out)
   if (g === 'billing' && i % 3 === 0 && age > 11e6) return retried(m, g, out)
   if (g === 'mailer' && i % 2 === 0) return held(m, g, out)
   return consumed(m, g, out, 4000 + (i % 7) * 2000, 9000 + (i % 5) * 7000)
@@ -130,7 +130,7 @@ function rendered(v) {
 
 const order = ['dead', 'delivered', 'offline', 'waiting', 'retrying', 'expired', 'unknown', 'skipped', 'scheduled', 'cancelled', 'filtered', 'consumed', 'not-subscribed']
 
-export function makeLife(m, i, now, state, happenings) {
+export function makeLifecycle(m, i, now, state, happenings) {
   const out = { messages: [m], deliveries: [], settlements: [], steps: [] }
   if (i % 2 === 0) out.steps.push({ ...step(m, '', m.producerClient, m.receivedMicros - 700, 3100, 1, 'Ok'), name: 'send', group: m.producerGroup, addr: m.producerAddr })
   const current = m.type === 'delay' ? scheduled(m, i, now, out) : m

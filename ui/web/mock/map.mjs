@@ -23,8 +23,8 @@ const shop = [
 const company = () =>
   Array.from({ length: 2000 }, (_, i) => (i % 2 ? line(topic(`department-${i % 40}-events-${i >> 1}`), group(`department-${(i * 7) % 90}-readers`), 2000 - i) : line(producer(`department-${i % 40}`), topic(`department-${i % 40}-events-${i >> 1}`), 2000 - i)))
 
-export function trafficMap(w, q, now, many) {
-  const lines = w.messages.length === 0 ? [] : many ? company() : shop
+export function trafficMap(fixture, q, now, many) {
+  const lines = fixture.messages.length === 0 ? [] : many ? company() : shop
   const seen = new Map()
   for (const l of lines) for (const [kind, name] of [[l.fromKind, l.from], [l.toKind, l.to]]) seen.set(`${kind}:${name}`, { kind, name, clients: kind === 'topic' ? 0 : 3, deadLetters: name === 'billing' ? 412 : 0 })
   const from = Number(q.get('from') || 0)

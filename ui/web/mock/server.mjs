@@ -6,20 +6,20 @@ import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { actOnAlarm, alarms, firing, incident } from './alarms.mjs'
+import { runAlertAction, alertList, firing, alertDetail } from './alarms.mjs'
 import { causes, compare, heatmap } from './analysis.mjs'
 import { makeFindings, makeReview } from './findings.mjs'
 import { trafficMap } from './map.mjs'
 import { makeChanges } from './changes.mjs'
-import { hostile, makeClient, makeClients, makeHalves, makeLetters, makeGroups, makeHappenings, makeMessage, makeMessages, makeNode, makePoint, makeRates, makeTopics, makeTrail, minute } from './data.mjs'
-import { makeReport, makeWork, ofGroup } from './groups.mjs'
-import { makeLife } from './life.mjs'
+import { hostile, makeClient, makeClients, makeHalves, makeLetters, makeGroups, makeEvents, makeMessage, makeMessages, makeNode, makePoint, makeRates, makeTopics, makeTrail, minute } from './data.mjs'
+import { makeReport, makeActivity, groupResponse } from './groups.mjs'
+import { makeLifecycle } from './life.mjs'
 
 const { values: args } = parseArgs({ options: { port: { type: 'string', default: '8090' }, mode: { type: 'string', default: 'demo' }, dist: { type: 'string', default: fileURLToPath(new URL('../dist', import.meta.url)) } } })
 const started = Date.now() - 27 * 3600e3
-const worlds = { demo: world(4000, 24 * 3600e3, 0), many: world(12_000, 14 * minute, 10_000), empty: { messages: [], next: {}, many: 0, byId: new Map() } }
+const fixtures = { demo: makeFixture(4000, 24 * 3600e3, 0), many: makeFixture(12_000, 14 * minute, 10_000), empty: { messages: [], next: {}, many: 0, byId: new Map() } }
 
-function world(n, span, many) {
+function makeFixture(n, span, many) {
   const recent = makeMessages(Date.now(), n, span)
   const byId = new Map()
   recent.messages.forEach((m, i) => (byId.set(m.id, i), byId.set(m.offsetId, i)))
@@ -27,48 +27,48 @@ function world(n, span, many) {
 }
 
 setInterval(() => {
-  const w = worlds.demo
-  const m = makeMessage(w.messages.length, Date.now() - 900, w.r, w.next)
-  w.byId.set(m.id, w.messages.length).set(m.offsetId, w.messages.length)
-  w.messages.push(m)
+  const fixture = fixtures.demo
+  const m = makeMessage(fixture.messages.length, Date.now() - 900, fixture.r, fixture.next)
+  fixture.byId.set(m.id, fixture.messages.length).set(m.offsetId, fixture.messages.length)
+  fixture.messages.push(m)
 }, 700)
 
 const problem = (status, title, detail, next) => ({ status, problem: { type: 'about:blank', title, status, detail, next, id: 'r-' + (started % 100000) } })
 const notFound = (title, name) => problem(404, title, JSON.stringify(name), 'check the name')
 
-function search(w, q) {
+function search(fixture, q) {
   const from = Number(q.get('from') ?? 0)
   const to = Number(q.get('to') ?? 9e18)
   const before = Number(q.get('before') || 9e15)
   const limit = Math.min(1000, Number(q.get('limit') || 100))
   const is = (name, value) => !q.get(name) || q.get(name) === value
-  const all = w.messages.filter((m) => (!q.get('state') || (q.get('state') === 'scheduled' && m.type === 'delay')) && m.appendedMicros >= from && m.appendedMicros < to && is('topic', m.topic) && is('tag', m.tag) && is('producerGroup', m.producerGroup) && (!q.get('id') || m.id === q.get('id') || m.offsetId === q.get('id')) && (!q.get('key') || m.keys.includes(q.get('key'))) && (!q.get('client') || m.producerClient === q.get('client'))).reverse()
+  const all = fixture.messages.filter((m) => (!q.get('state') || (q.get('state') === 'scheduled' && m.type === 'delay')) && m.appendedMicros >= from && m.appendedMicros < to && is('topic', m.topic) && is('tag', m.tag) && is('producerGroup', m.producerGroup) && (!q.get('id') || m.id === q.get('id') || m.offsetId === q.get('id')) && (!q.get('key') || m.keys.includes(q.get('key'))) && (!q.get('client') || m.producerClient === q.get('client'))).reverse()
   const page = all.filter((m) => m.index < before).slice(0, limit)
   const oldest = started * 1000
-  const answer = q.get('key') === 'fail' ? 'failed' : all.length ? 'found' : from < oldest ? 'not-recorded' : 'nothing'
-  const reason = answer === 'failed' ? 'code 241: memory limit of 512 MiB exceeded' : answer === 'not-recorded' ? `the trail starts at ${new Date(started).toISOString()}` : undefined
-  return { answer, reason, messages: page, next: all.filter((m) => m.index < before).length > limit ? String(page.at(-1).index) : undefined, rowsRead: w.messages.length * 11, bytesRead: w.messages.length * 1431, elapsedMicros: 38_200, histogram: histogram(all, from, to) }
+  const respond = q.get('key') === 'fail' ? 'failed' : all.length ? 'found' : from < oldest ? 'not-recorded' : 'nothing'
+  const reason = respond === 'failed' ? 'code 241: memory limit of 512 MiB exceeded' : respond === 'not-recorded' ? `the trail starts at ${new Date(started).toISOString()}` : undefined
+  return { answer: respond, reason, messages: page, next: all.filter((m) => m.index < before).length > limit ? String(page.at(-1).index) : undefined, rowsRead: fixture.messages.length * 11, bytesRead: fixture.messages.length * 1431, elapsedMicros: 38_200, histogram: histogram(all, from, to) }
 }
 
 /**
  * Returns the messages stored since the previous response. `after` is the message count at that
  * time.
  */
-function tail(w, topic, q) {
-  const since = q.get('after') ? w.messages.slice(Number(q.get('after'))) : w.messages.slice(-200)
+function tail(fixture, topic, q) {
+  const since = q.get('after') ? fixture.messages.slice(Number(q.get('after'))) : fixture.messages.slice(-200)
   const mine = since.filter((m) => m.topic === topic)
   const messages = mine.map((m) => ({ id: m.id, brokerGroup: m.broker, queueId: m.queueId, queueOffset: m.queueOffset, storedAt: m.appendedMicros / 1000, keys: m.keys, tag: m.tag, bytes: m.bodyBytes, kind: 'text', text: `{"order":"${m.keys[0] ?? ''}","note":${JSON.stringify(hostile.body)}}` }))
-  return { stored: q.get('after') ? mine.length * 5 : 0, messages, next: String(w.messages.length) }
+  return { stored: q.get('after') ? mine.length * 5 : 0, messages, next: String(fixture.messages.length) }
 }
 
-function scheduledNext(w, now) {
-  const waiting = w.messages.filter((m) => m.type === 'delay').map((m) => ({ ...m, topic: 'rmq_sys_wheel_timer', timing: 'parked', realTopic: m.topic, realQueueId: m.queueId, dueMicros: m.appendedMicros + 90e6 })).filter((m) => m.dueMicros > now * 1000)
+function scheduledNext(fixture, now) {
+  const waiting = fixture.messages.filter((m) => m.type === 'delay').map((m) => ({ ...m, topic: 'rmq_sys_wheel_timer', timing: 'parked', realTopic: m.topic, realQueueId: m.queueId, dueMicros: m.appendedMicros + 90e6 })).filter((m) => m.dueMicros > now * 1000)
   const messages = waiting.sort((a, b) => a.dueMicros - b.dueMicros).slice(0, 500)
   return { answer: messages.length ? 'found' : 'nothing', messages, rowsRead: 0, bytesRead: 0, elapsedMicros: 12_000, histogram: messages.map((m) => ({ atMicros: m.dueMicros, count: 1 })) }
 }
 
 /** Converts trail rows to the broker's list of scheduled messages. */
-function scheduledOfBroker({ messages }) {
+function toBrokerList({ messages }) {
   const list = messages.map((m) => ({ broker: m.broker, topic: m.realTopic, queueId: m.realQueueId, uniqKey: m.id, keys: m.keys.join(' '), tags: m.tag, dueAt: Math.floor(m.dueMicros / 1000), storedAt: Math.floor(m.appendedMicros / 1000), position: m.position, bytes: m.bodyBytes, recallHandle: 'handle' }))
   return { pending: list.length, scheduledTotal: 4000, firedTotal: 3800, cancelledTotal: 200 - list.length, messages: list }
 }
@@ -81,29 +81,29 @@ function deadLetters(all, q) {
   return { total: all.length, deletesAt: all.length ? Date.now() + 7 * 3600e3 : undefined, scanned: all.length, letters: found.slice(from, from + limit), next: from + limit < found.length ? String(from + limit) : '' }
 }
 
-const places = (w, now, group) => makeGroups(w, now).find((g) => g.name === group)?.queues ?? []
+const queuesOf = (fixture, now, group) => makeGroups(fixture, now).find((g) => g.name === group)?.queues ?? []
 
 /**
  * Returns the response to an action. Resending rejects a dead letter whose offset ends in 7, and skips one that was
  * already resent.
  */
-function acted(url, body, w, now) {
-  const [name, arg, part, act] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
+function actionResponse(url, body, fixture, now) {
+  const [name, arg, part, action] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
   if (name === 'dead-letters') {
     if (part === 'resend-changed') return { broker: body.broker, offset: body.offset, outcome: body.body === '' ? 'refused' : 'resent', why: body.body === '' ? 'the letter was not resent: the new body is empty' : '', at: now, topic: '%RETRY%' + arg, copyPosition: 1 }
-    const known = new Map(makeLetters(w, now, arg).map((d) => [d.offset, d]))
+    const known = new Map(makeLetters(fixture, now, arg).map((d) => [d.offset, d]))
     return { outcomes: body.letters.map(({ broker, offset }) => ({ broker, offset, outcome: offset % 10 === 7 ? 'refused' : known.get(offset)?.resentAt && !body.again ? 'already' : 'resent', why: offset % 10 === 7 ? 'topic[%RETRY%billing] not exist' : '', at: now, topic: '%RETRY%' + arg, copyPosition: 1 })) }
   }
   if (name === 'changes') return { ...body, atMicros: now * 1000, toMicros: now * 1000, kind: 'deploy', client: '', node: '', count: 1, everyMicros: 0, detail: {} }
   if (name === 'access') return { secret: ['create', 'set-secret'].includes(body.act) ? 'MADE-UP' : '' }
-  if (name === 'topics' && part === 'send') return { id: w.messages.at(-1)?.id ?? 'NEW', brokerGroup: 'broker-a', queueId: 2, queueOffset: body.delayMillis ? -1 : 4711 }
-  if (name === 'alerts') return actOnAlarm(w, now, arg, part, body)
-  if (part === 'offsets' && act === 'plan') {
-    const queues = places(w, now, arg).filter((q) => !body.topic || q.topic === body.topic)
+  if (name === 'topics' && part === 'send') return { id: fixture.messages.at(-1)?.id ?? 'NEW', brokerGroup: 'broker-a', queueId: 2, queueOffset: body.delayMillis ? -1 : 4711 }
+  if (name === 'alerts') return runAlertAction(fixture, now, arg, part, body)
+  if (part === 'offsets' && action === 'plan') {
+    const queues = queuesOf(fixture, now, arg).filter((q) => !body.topic || q.topic === body.topic)
     return { online: true, queues: queues.map((q) => ({ brokerGroup: q.broker, topic: q.topic, queueId: q.queueId, committed: q.committed, min: q.min, max: q.max, to: body.to === 'latest' ? q.max : q.min, messagesAgain: body.to === 'latest' ? 0 : q.committed - q.min, messagesSkipped: body.to === 'latest' ? q.max - q.committed : 0, oldestMillis: now - 3600e3, newestMillis: now })) }
   }
-  if (part === 'offsets' && act === 'reset') return { outcomes: body.queues.map((q) => ({ ...q, outcome: q.queueId === 1 ? 'refused' : 'moved', why: q.queueId === 1 ? 'Target offset 1 not in consume queue range [5-9]' : '' })) }
-  if (part === 'checks') return act ? {} : makeReport(w, now, arg)
+  if (part === 'offsets' && action === 'reset') return { outcomes: body.queues.map((q) => ({ ...q, outcome: q.queueId === 1 ? 'refused' : 'moved', why: q.queueId === 1 ? 'Target offset 1 not in consume queue range [5-9]' : '' })) }
+  if (part === 'checks') return action ? {} : makeReport(fixture, now, arg)
   if (part === 'offsets' || name === 'transactions') return { brokerGroups: ['broker-a'] }
   if (name === 'scheduled') return { outcome: 'too-late', text: 'recall failed, timestamp invalid' }
   if (name === 'messages') return { consumeResult: 'CR_THROW_EXCEPTION', remark: 'java.lang.IllegalStateException: ' + hostile.body, order: false, autoCommit: true, spentTimeMills: 12 }
@@ -111,10 +111,10 @@ function acted(url, body, w, now) {
   return notFound('no such endpoint', url.pathname)
 }
 
-function sendActed(req, res, url, w, allowed) {
+function sendAction(req, res, url, fixture, allowed) {
   let text = ''
   req.on('data', (part) => (text += part))
-  req.on('end', () => sendJson(res, allowed ? acted(url, JSON.parse(text), w, Date.now()) : problem(403, 'this console is read-only', readOnly, 'use the command line, or check console.actions and console.allowChanges')))
+  req.on('end', () => sendJson(res, allowed ? actionResponse(url, JSON.parse(text), fixture, Date.now()) : problem(403, 'this console is read-only', readOnly, 'use the command line, or check console.actions and console.allowChanges')))
 }
 
 const readOnly = 'console.actions is false: it is read-only'
@@ -136,64 +136,64 @@ function body(m) {
   return { storedBytes: m.bodyBytes, bytes: text.length, compression: '', truncated: m.bodyBytes > 200_000, kind: m.bodyBytes > 200_000 ? 'text' : 'json', text, hex: hexed.slice(0, 8192), properties, own: ['shop'], error: '' }
 }
 
-function overview(w, now) {
-  const groups = makeGroups(w, now).filter((g) => !g.system)
-  const topics = makeTopics(w, now).filter((t) => !t.system)
-  const empty = w.messages.length === 0
+function overview(fixture, now) {
+  const groups = makeGroups(fixture, now).filter((g) => !g.system)
+  const topics = makeTopics(fixture, now).filter((t) => !t.system)
+  const empty = fixture.messages.length === 0
   return {
-    node: { ...makeNode(now, started), ...(empty ? { messagesInTotal: 0, messagesOutTotal: 0, startedAt: now - 61_000 } : {}) }, trail: makeTrail(now), changes: [], topics: empty ? 0 : topics.length, groups: empty ? 0 : groups.length, clients: empty ? 0 : makeClients(w, now).length,
+    node: { ...makeNode(now, started), ...(empty ? { messagesInTotal: 0, messagesOutTotal: 0, startedAt: now - 61_000 } : {}) }, trail: makeTrail(now), changes: [], topics: empty ? 0 : topics.length, groups: empty ? 0 : groups.length, clients: empty ? 0 : makeClients(fixture, now).length,
     lagMessages: empty ? 0 : groups.reduce((n, g) => n + g.lagMessages, 0), worst: empty ? [] : groups.filter((g) => g.lagMessages > 0).sort((a, b) => b.lagMessages - a.lagMessages).slice(0, 10).map((g) => ({ ...g, queues: undefined })),
-    oddMembers: empty ? [] : groups.filter((g) => g.lagMessages > 0).map((g) => ({ group: g.name, at: now, says: makeWork(w, now, g.name, (now - 15 * minute) * 1000, now * 1000).members.answer })).filter((o) => o.says.finding).slice(0, 5),
-    unread: empty ? [] : ['audit-log'], unreadTopics: empty ? 0 : topics.filter((x) => x.messages && !x.groups.length).length, alarmsFiring: empty ? 0 : firing(w, now).length, alarms: empty ? [] : firing(w, now), series: Array.from({ length: 180 }, (_, i) => (empty ? { at: now - (180 - i) * 5000, in: 0, systemIn: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 } : makePoint(now - (180 - i) * 5000))), happened: empty ? [] : makeHappenings(now), answer: empty ? 'nothing' : 'found', reason: '',
+    oddMembers: empty ? [] : groups.filter((g) => g.lagMessages > 0).map((g) => ({ group: g.name, at: now, says: makeActivity(fixture, now, g.name, (now - 15 * minute) * 1000, now * 1000).members.answer })).filter((o) => o.says.finding).slice(0, 5),
+    unread: empty ? [] : ['audit-log'], unreadTopics: empty ? 0 : topics.filter((x) => x.messages && !x.groups.length).length, alarmsFiring: empty ? 0 : firing(fixture, now).length, alarms: empty ? [] : firing(fixture, now), series: Array.from({ length: 180 }, (_, i) => (empty ? { at: now - (180 - i) * 5000, in: 0, systemIn: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 } : makePoint(now - (180 - i) * 5000))), happened: empty ? [] : makeEvents(now), answer: empty ? 'nothing' : 'found', reason: '',
   }
 }
 
-function answer(url, w, now, language) {
+function respond(url, fixture, now, language) {
   const q = url.searchParams
   const [name, arg, part, id] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
-  const empty = w.messages.length === 0
+  const empty = fixture.messages.length === 0
   const one = (list, key) => list.find((x) => x[key] === arg)
-  if (name === 'overview') return overview(w, now)
+  if (name === 'overview') return overview(fixture, now)
   if (name === 'findings') {
-    const group = q.get('group') && answer(new URL(`/api/v1/groups/${encodeURIComponent(q.get('group'))}`, url), w, now, language)
+    const group = q.get('group') && respond(new URL(`/api/v1/groups/${encodeURIComponent(q.get('group'))}`, url), fixture, now, language)
     if (group && !group.name) return group // not found
-    const { lagMessages, worst } = group ? { lagMessages: group.lagMessages, worst: [group] } : overview(w, now)
-    return { ...makeFindings(empty ? [] : makeGroups(w, now), now, q, language === 'zh'), snapshot: { lagMessages, groups: worst } }
+    const { lagMessages, worst } = group ? { lagMessages: group.lagMessages, worst: [group] } : overview(fixture, now)
+    return { ...makeFindings(empty ? [] : makeGroups(fixture, now), now, q, language === 'zh'), snapshot: { lagMessages, groups: worst } }
   }
-  if (name === 'review') return makeReview(empty ? [] : makeGroups(w, now), now, language === 'zh')
+  if (name === 'review') return makeReview(empty ? [] : makeGroups(fixture, now), now, language === 'zh')
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
-  if (name === 'topics' && part === 'tail') return tail(w, arg, q)
-  if (name === 'topics' && arg) return (!empty && one(makeTopics(w, now), 'name')) || notFound('no such topic', arg)
-  if (name === 'topics') return { topics: empty ? [] : makeTopics(w, now).map((t) => ({ ...t, queues: undefined })) }
-  if (name === 'groups' && part && !empty && one(makeGroups(w, now), 'name')) return ofGroup(w, now, arg, part, id, q, language === 'zh')
-  if (name === 'groups' && arg) return (!empty && one(makeGroups(w, now), 'name')) || notFound('no such consumer group', arg)
-  if (name === 'groups') return { groups: empty ? [] : makeGroups(w, now).map((g) => ({ ...g, queues: undefined })) }
+  if (name === 'topics' && part === 'tail') return tail(fixture, arg, q)
+  if (name === 'topics' && arg) return (!empty && one(makeTopics(fixture, now), 'name')) || notFound('no such topic', arg)
+  if (name === 'topics') return { topics: empty ? [] : makeTopics(fixture, now).map((t) => ({ ...t, queues: undefined })) }
+  if (name === 'groups' && part && !empty && one(makeGroups(fixture, now), 'name')) return groupResponse(fixture, now, arg, part, id, q, language === 'zh')
+  if (name === 'groups' && arg) return (!empty && one(makeGroups(fixture, now), 'name')) || notFound('no such consumer group', arg)
+  if (name === 'groups') return { groups: empty ? [] : makeGroups(fixture, now).map((g) => ({ ...g, queues: undefined })) }
   if (name === 'clients' && arg) {
-    const client = makeClients(w, now).find((c) => c.clientId === arg && (!q.get('addr') || c.addr === q.get('addr')))
-    return client ? makeClient(client, w, now) : notFound('no such client is connected to this node', arg)
+    const client = makeClients(fixture, now).find((c) => c.clientId === arg && (!q.get('addr') || c.addr === q.get('addr')))
+    return client ? makeClient(client, fixture, now) : notFound('no such client is connected to this node', arg)
   }
-  if (name === 'clients') return { clients: empty ? [] : makeClients(w, now) }
-  if (name === 'alerts' && arg) return incident(w, now, arg, language === 'zh') || notFound('no such alert, or it resolved more than 30 days ago', arg)
-  if (name === 'alerts') return alarms(w, now)
+  if (name === 'clients') return { clients: empty ? [] : makeClients(fixture, now) }
+  if (name === 'alerts' && arg) return alertDetail(fixture, now, arg, language === 'zh') || notFound('no such alert, or it resolved more than 30 days ago', arg)
+  if (name === 'alerts') return alertList(fixture, now)
   if (name === 'changes') return makeChanges(now, empty)
-  if (name === 'keys') return { ...journey(empty, arg, now), findings: makeFindings(empty ? [] : makeGroups(w, now).slice(0, 100), now, new URLSearchParams(), language === 'zh') }
+  if (name === 'keys') return { ...keyTimeline(empty, arg, now), findings: makeFindings(empty ? [] : makeGroups(fixture, now).slice(0, 100), now, new URLSearchParams(), language === 'zh') }
   if (name === 'find') return find(empty, q.get('what'), now)
-  if (name === 'happenings') return { happenings: empty ? [] : makeHappenings(now) }
+  if (name === 'happenings') return { happenings: empty ? [] : makeEvents(now) }
   if (name === 'rates') return { rates: empty ? [] : makeRates(Number(q.get('from')), Math.min(now * 1000, Number(q.get('to'))), Number(q.get('step')) || 60e6, q.get('topic'), q.get('group')) }
   if (name === 'access' && arg === 'right') return { allowed: q.get('user') === 'admin', why: 'no policy allows ' + q.get('action') }
   if (name === 'access') return access(empty, now)
   if (name === 'actions') return { allowed: true, why: '' }
-  if (name === 'transactions') return { open: empty ? 0 : 14, begunTotal: 90_211, committedTotal: 88_004, rolledBackTotal: 2190, givenUpTotal: 3, checksTotal: 902, halves: empty ? [] : makeHalves(w, now) }
-  if (name === 'compare') return compare(w, q, now)
-  if (name === 'map') return trafficMap(w, q, now, w.many > 0)
-  if (name === 'heatmap') return heatmap(w, q, now)
-  if (name === 'dead-letters' && part === 'clusters') return causes(w, arg, now)
-  if (name === 'dead-letters') return deadLetters(empty ? [] : makeLetters(w, now, arg), q)
-  if (name === 'scheduled' && arg === 'next') return scheduledOfBroker(scheduledNext(w, now))
-  if (name === 'scheduled') return scheduledNext(w, now)
-  if (name === 'messages' && !arg) return search(w, q)
-  if (name === 'messages') return message(w, arg, part, now)
+  if (name === 'transactions') return { open: empty ? 0 : 14, begunTotal: 90_211, committedTotal: 88_004, rolledBackTotal: 2190, givenUpTotal: 3, checksTotal: 902, halves: empty ? [] : makeHalves(fixture, now) }
+  if (name === 'compare') return compare(fixture, q, now)
+  if (name === 'map') return trafficMap(fixture, q, now, fixture.many > 0)
+  if (name === 'heatmap') return heatmap(fixture, q, now)
+  if (name === 'dead-letters' && part === 'clusters') return causes(fixture, arg, now)
+  if (name === 'dead-letters') return deadLetters(empty ? [] : makeLetters(fixture, now, arg), q)
+  if (name === 'scheduled' && arg === 'next') return toBrokerList(scheduledNext(fixture, now))
+  if (name === 'scheduled') return scheduledNext(fixture, now)
+  if (name === 'messages' && !arg) return search(fixture, q)
+  if (name === 'messages') return message(fixture, arg, part, now)
   return notFound('no such endpoint', url.pathname)
 }
 
@@ -206,24 +206,24 @@ function find(empty, what, now) {
 }
 
 /** Returns a key's timeline. The mock only includes rejected sends. */
-function journey(empty, key, now) {
+function keyTimeline(empty, key, now) {
   const refused = find(empty, key, now).keys.filter((k) => k.key === key && k.how === 'refused')
   const stops = refused.map((k) => ({ kind: 'refused', atMicros: k.atMicros, gapMicros: 0, id: '', topic: k.topic, tag: '', producer: '10.0.0.11@4712#18446', copies: 0, text: k.text, verdicts: null }))
   return { key, answer: stops.length ? 'found' : 'nothing', fromMicros: (now - 24 * 60 * minute) * 1000, toMicros: now * 1000, now, more: false, stops, notes: [], summary: { code: 'counted', text: `0 messages sent, ${stops.length} rejected`, values: {}, ids: [] } }
 }
 
-function message(w, id, part, now) {
-  const i = w.byId.get(id)
+function message(fixture, id, part, now) {
+  const i = fixture.byId.get(id)
   if (i === undefined && part) return notFound('no such message', id)
   if (i === undefined) return { life: { answer: 'nothing', reason: '', messages: [], deliveries: [], settlements: [], steps: [], happenings: [], notRecorded: [], traceId: '', shippedToMicros: (now - 1100) * 1000 }, stored: null, stepsExpected: 0, stepsRecorded: 0, verdicts: [], sends: [], gaps: [], records: [], now }
-  const m = w.messages[i]
+  const m = fixture.messages[i]
   if (part === 'body') return body(m)
-  return makeLife(m, i, now, w, makeHappenings(now))
+  return makeLifecycle(m, i, now, fixture, makeEvents(now))
 }
 
-function sendStream(res, w, url) {
+function sendStream(res, fixture, url) {
   res.writeHead(200, { 'content-type': 'application/x-ndjson' })
-  const found = search(w, url.searchParams)
+  const found = search(fixture, url.searchParams)
   const parts = []
   for (let i = 0; i < found.messages.length; i += 100) parts.push(found.messages.slice(i, i + 100))
   const next = () => {
@@ -236,11 +236,11 @@ function sendStream(res, w, url) {
   next()
 }
 
-function sendLive(req, res, w) {
+function sendLive(req, res, fixture) {
   res.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
   const tick = () => {
     const now = Date.now()
-    const point = w.messages.length ? makePoint(now) : { at: now, in: 0, systemIn: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 }
+    const point = fixture.messages.length ? makePoint(now) : { at: now, in: 0, systemIn: 0, out: 0, bytesIn: 0, bytesOut: 0, lag: 0 }
     res.write(`data: ${JSON.stringify({ point, trail: makeTrail(now), stopped: '' })}\n\n`)
   }
   tick()
@@ -251,8 +251,8 @@ function sendLive(req, res, w) {
 const types = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.json': 'application/json' }
 
 function sendFile(res, pathname) {
-  const wanted = join(args.dist, normalize(pathname))
-  const file = wanted.startsWith(args.dist) && existsSync(wanted) && statSync(wanted).isFile() ? wanted : join(args.dist, 'index.html')
+  const requested = join(args.dist, normalize(pathname))
+  const file = requested.startsWith(args.dist) && existsSync(requested) && statSync(requested).isFile() ? requested : join(args.dist, 'index.html')
   res.writeHead(200, { 'content-type': types[extname(file)] ?? 'application/octet-stream', 'content-security-policy': "default-src 'self'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'" })
   createReadStream(file).pipe(res)
 }
@@ -274,17 +274,17 @@ const access = (empty, now) => ({
 })
 
 /** Signs in. The only valid secret is "right". */
-function sendSession(req, res, url, needed, inside) {
-  const told = (name) => sendJson(res, { needed, name, mayChange: name !== '' })
+function sendSession(req, res, url, needed, signedIn) {
+  const reply = (name) => sendJson(res, { needed, name, mayChange: name !== '' })
   const cookie = (value) => res.setHeader('set-cookie', `inside=${value}; Path=/`)
-  if (req.method !== 'POST') return told(inside ? 'ann' : '')
-  if (url.pathname.endsWith('/end')) return cookie(0), told('')
+  if (req.method !== 'POST') return reply(signedIn ? 'ann' : '')
+  if (url.pathname.endsWith('/end')) return cookie(0), reply('')
   let body = ''
   req.on('data', (b) => (body += b)).on('end', () => {
     const { name, secret } = JSON.parse(body)
     if (secret !== 'right') return sendJson(res, problem(401, 'sign-in failed', 'wrong user name or secret', 'check the user name and secret'))
     cookie(1)
-    told(name)
+    reply(name)
   })
 }
 
@@ -293,14 +293,14 @@ createServer((req, res) => {
   if (!url.pathname.startsWith('/api/')) return sendFile(res, url.pathname)
   const mode = /(?:^|; )mock=(\w+)/.exec(req.headers.cookie ?? '')?.[1] ?? args.mode
   if (mode === 'error') return sendJson(res, problem(503, 'the trail store is unavailable', 'dial unix clickhouse.sock: connection refused', 'check the node’s log; the broker itself is not affected'))
-  const inside = mode === 'locked' && /(?:^|; )inside=1/.test(req.headers.cookie ?? '')
-  if (url.pathname.startsWith('/api/v1/session')) return sendSession(req, res, url, mode === 'locked', inside)
-  if (mode === 'locked' && !inside) return sendJson(res, problem(401, 'authentication required', 'access control is enabled on this cluster', 'sign in to the console, or send a user name and secret with HTTP Basic authentication'))
-  const w = worlds[mode] ?? worlds.demo
-  if (req.method === 'POST') return sendActed(req, res, url, w, mode !== 'readonly')
+  const signedIn = mode === 'locked' && /(?:^|; )inside=1/.test(req.headers.cookie ?? '')
+  if (url.pathname.startsWith('/api/v1/session')) return sendSession(req, res, url, mode === 'locked', signedIn)
+  if (mode === 'locked' && !signedIn) return sendJson(res, problem(401, 'authentication required', 'access control is enabled on this cluster', 'sign in to the console, or send a user name and secret with HTTP Basic authentication'))
+  const fixture = fixtures[mode] ?? fixtures.demo
+  if (req.method === 'POST') return sendAction(req, res, url, fixture, mode !== 'readonly')
   if (url.pathname === '/api/v1/actions' && mode === 'readonly') return sendJson(res, { allowed: false, why: readOnly })
-  if (url.pathname === '/api/v1/live') return sendLive(req, res, w)
-  if (url.pathname === '/api/v1/messages/stream') return sendStream(res, w, url)
+  if (url.pathname === '/api/v1/live') return sendLive(req, res, fixture)
+  if (url.pathname === '/api/v1/messages/stream') return sendStream(res, fixture, url)
   if (url.pathname.endsWith('/raw')) return res.writeHead(200, { 'content-type': 'application/octet-stream', 'content-disposition': 'attachment' }).end(hostile.body)
-  sendJson(res, answer(url, w, Date.now(), req.headers['contrail-language']))
+  sendJson(res, respond(url, fixture, Date.now(), req.headers['contrail-language']))
 }).listen(Number(args.port), '127.0.0.1', () => console.log(`mock: http://127.0.0.1:${args.port} (${args.mode})`))

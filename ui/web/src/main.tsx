@@ -8,34 +8,34 @@ import './app/main.css'
 import { resume } from './app/live'
 import { prefs } from './app/prefs'
 import { router } from './app/router'
-import { look } from './app/session'
-import { Gate } from './app/sign-in'
+import { loadSession } from './app/session'
+import { SignInGate } from './app/sign-in'
 
 const theme = createTheme({ primaryColor: 'blue', defaultRadius: 5, fontFamily: 'var(--sans)', fontFamilyMonospace: 'var(--mono)', fontSizes: { sm: '13px', md: '14px' } })
 
-const lasting = (e: unknown) => e instanceof ApiError && e.problem.status >= 400 && e.problem.status < 500
+const isClientError = (e: unknown) => e instanceof ApiError && e.problem.status >= 400 && e.problem.status < 500
 
 const client = new QueryClient({
-  defaultOptions: { queries: { staleTime: 2000, refetchOnWindowFocus: false, retry: (n, e) => n < 1 && !lasting(e), retryDelay: 500 } },
+  defaultOptions: { queries: { staleTime: 2000, refetchOnWindowFocus: false, retry: (n, e) => n < 1 && !isClientError(e), retryDelay: 500 } },
 })
 
 // The server renders localized text, so refetch when the language or time zone changes.
-let shown = prefs.get()
+let previous = prefs.get()
 prefs.subscribe(() => {
-  const now = prefs.get()
-  if (now.language !== shown.language || now.zone !== shown.zone) void client.invalidateQueries()
-  shown = now
+  const current = prefs.get()
+  if (current.language !== previous.language || current.zone !== previous.zone) void client.invalidateQueries()
+  previous = current
 })
 
-void look()
+void loadSession()
 resume()
 createRoot(document.getElementById('root')!).render(
   <StrictMode>
     <MantineProvider theme={theme} defaultColorScheme="auto">
       <QueryClientProvider client={client}>
-        <Gate>
+        <SignInGate>
           <RouterProvider router={router} />
-        </Gate>
+        </SignInGate>
       </QueryClientProvider>
     </MantineProvider>
   </StrictMode>,

@@ -12,8 +12,8 @@ export function micros(range: Range): { from: number; to: number } {
   return { from: Math.round(from * 1000), to: Math.round(to * 1000) }
 }
 
-export const useComparison = (range: Range, ask: Params) =>
-  useQuery({ queryKey: ['compare', range, ask], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<Comparison>('/compare', { ...micros(range), ...ask }, signal) })
+export const useComparison = (range: Range, params: Params) =>
+  useQuery({ queryKey: ['compare', range, params], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<Comparison>('/compare', { ...micros(range), ...params }, signal) })
 
-export const useHeatMap = (range: Range, ask: Params) =>
-  useQuery({ queryKey: ['heatmap', range, ask], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<HeatMap>('/heatmap', { ...micros(range), ...ask }, signal) })
+export const useHeatMap = (range: Range, params: Params) =>
+  useQuery({ queryKey: ['heatmap', range, params], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<HeatMap>('/heatmap', { ...micros(range), ...params }, signal) })

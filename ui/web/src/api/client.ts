@@ -9,7 +9,7 @@ export type Params = Record<string, string | number | undefined>
 export class ApiError extends Error {
   constructor(
     readonly problem: Problem,
-    readonly asked: string,
+    readonly url: string,
   ) {
     super(problem.title)
   }
@@ -25,30 +25,30 @@ export function path(name: string, params: Params = {}): string {
 const unreachable = (detail: string): Problem => ({ type: 'unreachable', title: '', status: 0, detail, next: '', id: '' })
 
 /** Holds the callback that runs when a 401 response shows that the session has ended. */
-export const unsigned = { told: () => {} }
+export const sessionEvents = { onUnauthorized: () => {} }
 
 /** Returns the headers with which the server renders text in the reader's language and time zone. */
 function locale(): Record<string, string> {
   const { language, zone } = prefs.get()
-  const east = zone === 'utc' ? 0 : -new Date().getTimezoneOffset()
-  const clock = new Date(Math.abs(east) * 60_000).toISOString().slice(11, 16)
-  return { 'Contrail-Language': language, 'Contrail-Time-Zone': (east < 0 ? '-' : '+') + clock }
+  const offsetMinutes = zone === 'utc' ? 0 : -new Date().getTimezoneOffset()
+  const clock = new Date(Math.abs(offsetMinutes) * 60_000).toISOString().slice(11, 16)
+  return { 'Contrail-Language': language, 'Contrail-Time-Zone': (offsetMinutes < 0 ? '-' : '+') + clock }
 }
 
-async function ask(url: string, signal?: AbortSignal, sent?: RequestInit): Promise<Response> {
+async function request(url: string, signal?: AbortSignal, init?: RequestInit): Promise<Response> {
   let response: Response
   try {
-    response = await fetch(url, { ...sent, headers: { ...locale(), ...sent?.headers }, signal })
+    response = await fetch(url, { ...init, headers: { ...locale(), ...init?.headers }, signal })
   } catch (e) {
     if (signal?.aborted) throw e
     throw new ApiError(unreachable(e instanceof Error ? e.message : String(e)), url)
   }
   if (response.ok) return response
-  if (response.status === 401 && url !== base + '/session') unsigned.told()
-  throw new ApiError(await problemOf(response), url)
+  if (response.status === 401 && url !== base + '/session') sessionEvents.onUnauthorized()
+  throw new ApiError(await readProblem(response), url)
 }
 
-async function problemOf(response: Response): Promise<Problem> {
+async function readProblem(response: Response): Promise<Problem> {
   const fallback = { ...unreachable(response.statusText), type: '', title: `HTTP ${response.status}`, status: response.status }
   try {
     return { ...fallback, ...((await response.json()) as Problem) }
@@ -58,28 +58,28 @@ async function problemOf(response: Response): Promise<Problem> {
 }
 
 export async function get<T>(name: string, params: Params = {}, signal?: AbortSignal): Promise<T> {
-  return (await (await ask(path(name, params), signal)).json()) as T
+  return (await (await request(path(name, params), signal)).json()) as T
 }
 
 /**
  * The time of the last POST, in ms. An action can revive a finished message, so polling resumes for
  * a while.
  */
-export const acted = { at: 0 }
+export const lastAction = { at: 0 }
 
 /** Sends body as JSON and returns the decoded response. */
 export async function post<T>(name: string, body: unknown, signal?: AbortSignal): Promise<T> {
-  const sent = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
   try {
-    return (await (await ask(base + name, signal, sent)).json()) as T
+    return (await (await request(base + name, signal, init)).json()) as T
   } finally {
-    acted.at = Date.now()
+    lastAction.at = Date.now()
   }
 }
 
 /** Reads newline-delimited JSON as it arrives. */
 export async function stream<T>(name: string, params: Params, onLine: (line: T) => void, signal: AbortSignal): Promise<void> {
-  const response = await ask(path(name, params), signal)
+  const response = await request(path(name, params), signal)
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
   for (;;) {

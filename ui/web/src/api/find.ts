@@ -1,26 +1,26 @@
 // Substring search for keys and tags in the trail.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { partMin } from '../lib/ids'
+import { minPartialLength } from '../lib/ids'
 import { get } from './client'
 import type { components } from './schema'
 
-export type PartsFound = components['schemas']['Found']
+export type PartialMatches = components['schemas']['Found']
 
-const pause = 250 // ms; each request queries the trail
+const debounceMillis = 250 // ms; each request queries the trail
 
-export function useParts(text: string) {
-  const [asked, setAsked] = useState(text)
+export function usePartialSearch(text: string) {
+  const [debounced, setDebounced] = useState(text)
   useEffect(() => {
-    const id = setTimeout(() => setAsked(text), pause)
+    const id = setTimeout(() => setDebounced(text), debounceMillis)
     return () => clearTimeout(id)
   }, [text])
-  const what = asked === text ? text : ''
+  const what = debounced === text ? text : ''
   return useQuery({
     queryKey: ['find', what],
-    enabled: [...what].length >= partMin && new TextEncoder().encode(what).length <= 512,
+    enabled: [...what].length >= minPartialLength && new TextEncoder().encode(what).length <= 512,
     staleTime: 10_000,
     retry: false,
-    queryFn: ({ signal }) => get<PartsFound>('/find', { what }, signal),
+    queryFn: ({ signal }) => get<PartialMatches>('/find', { what }, signal),
   })
 }

@@ -1,6 +1,6 @@
 // Queries for findings: the problems that the node has diagnosed, with their causes.
 import { useQuery } from '@tanstack/react-query'
-import { useEvery } from '../app/live'
+import { usePollInterval } from '../app/live'
 import { get } from './client'
 import type { components } from './schema'
 
@@ -13,5 +13,5 @@ export type Scope = { group?: string; topic?: string }
  * from that snapshot so that they match the findings.
  */
 export function useFindings(scope: Scope) {
-  return useQuery({ queryKey: ['findings', scope], refetchInterval: useEvery(2500), queryFn: ({ signal }) => get<Findings>('/findings', { ...scope, snapshot: scope.topic ? undefined : 1 }, signal) })
+  return useQuery({ queryKey: ['findings', scope], refetchInterval: usePollInterval(2500), queryFn: ({ signal }) => get<Findings>('/findings', { ...scope, snapshot: scope.topic ? undefined : 1 }, signal) })
 }

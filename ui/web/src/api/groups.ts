@@ -1,28 +1,28 @@
 // API calls for consumer activity and group checks.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { now, useEvery } from '../app/live'
+import { now, usePollInterval } from '../app/live'
 import { resolve, type Range } from '../lib/range'
 import { get, post } from './client'
-import type { GroupCheck, GroupWork, Report } from './types'
+import type { GroupCheck, GroupActivity, Report } from './types'
 
 const enc = encodeURIComponent
 
-export const workPath = (group: string) => `/groups/${enc(group)}/work`
+export const activityPath = (group: string) => `/groups/${enc(group)}/work`
 
 /** Loads consumer activity for a group. A relative range is resolved again on every request. */
-export function useGroupWork(group: string, range: Range) {
+export function useGroupActivity(group: string, range: Range) {
   return useQuery({
     queryKey: ['work', group, range],
     placeholderData: keepPreviousData,
-    refetchInterval: useEvery(10_000),
+    refetchInterval: usePollInterval(10_000),
     queryFn: ({ signal }) => {
       const { from, to } = resolve(range, now())
-      return get<GroupWork>(workPath(group), { from: Math.round(from) * 1000, to: Math.round(to) * 1000 }, signal)
+      return get<GroupActivity>(activityPath(group), { from: Math.round(from) * 1000, to: Math.round(to) * 1000 }, signal)
     },
   })
 }
 
-export const checksPath = (group: string, id = '', act = '') => `/groups/${enc(group)}/checks` + (id && `/${enc(id)}`) + act
+export const checksPath = (group: string, id = '', action = '') => `/groups/${enc(group)}/checks` + (id && `/${enc(id)}`) + action
 
 export const useChecks = (group: string) => useQuery({ queryKey: ['checks', group], queryFn: ({ signal }) => get<{ reports: Report[] }>(checksPath(group), {}, signal) })
 

@@ -5,10 +5,10 @@ import { now, pause, resume, toggle, useLiveStatus } from './live'
 import { prefs, usePrefs } from './prefs'
 import { RangePicker } from './range-picker'
 import { Search } from './search'
-import { Person } from './sign-in'
+import { UserButton } from './sign-in'
 import { offsetName } from '../lib/time'
 
-export function Bar({ help }: { help: () => void }) {
+export function TopBar({ onHelp }: { onHelp: () => void }) {
   const t = useT()
   return (
     <header className="bar">
@@ -18,8 +18,8 @@ export function Bar({ help }: { help: () => void }) {
       <LiveSwitch />
       <LanguageSwitch />
       <ThemeSwitch />
-      <Person />
-      <button type="button" className="barbtn" onClick={help} aria-label={t.bar.keys} title={t.bar.keys}>
+      <UserButton />
+      <button type="button" className="barbtn" onClick={onHelp} aria-label={t.topBar.keys} title={t.topBar.keys}>
         <kbd>?</kbd>
       </button>
     </header>
@@ -29,9 +29,9 @@ export function Bar({ help }: { help: () => void }) {
 function ZoneSwitch() {
   const t = useT()
   const { zone } = usePrefs()
-  const name = zone === 'utc' ? t.bar.utc : t.bar.local
+  const name = zone === 'utc' ? t.topBar.utc : t.topBar.local
   return (
-    <button type="button" className="barbtn" data-test="zone" title={`${t.bar.zone}: ${t.bar.local} = ${offsetName(now())}`} aria-label={`${t.bar.zone}: ${name}`} onClick={() => prefs.set({ zone: zone === 'utc' ? 'local' : 'utc' })}>
+    <button type="button" className="barbtn" data-test="zone" title={`${t.topBar.zone}: ${t.topBar.local} = ${offsetName(now())}`} aria-label={`${t.topBar.zone}: ${name}`} onClick={() => prefs.set({ zone: zone === 'utc' ? 'local' : 'utc' })}>
       {name}
     </button>
   )
@@ -40,11 +40,11 @@ function ZoneSwitch() {
 function LiveSwitch() {
   const t = useT()
   const status = useLiveStatus()
-  const act = status === 'paused' ? t.bar.resume : t.bar.pause
+  const action = status === 'paused' ? t.topBar.resume : t.topBar.pause
   return (
-    <button type="button" className="barbtn" data-test="live" title={`${act}. ${t.bar.liveHint}`} aria-label={`${t.bar[status]}. ${act}`} onClick={status === 'broken' ? () => (pause(), resume()) : toggle}>
+    <button type="button" className="barbtn" data-test="live" title={`${action}. ${t.topBar.liveHint}`} aria-label={`${t.topBar[status]}. ${action}`} onClick={status === 'broken' ? () => (pause(), resume()) : toggle}>
       <i className={`dot ${status}`} aria-hidden="true" />
-      {t.bar[status]}
+      {t.topBar[status]}
     </button>
   )
 }
@@ -53,7 +53,7 @@ function LanguageSwitch() {
   const t = useT()
   const { language } = usePrefs()
   return (
-    <button type="button" className="barbtn" data-test="language" aria-label={`${t.bar.language}: ${language === 'zh' ? 'EN, English' : '中文'}`} onClick={() => prefs.set({ language: language === 'zh' ? 'en' : 'zh' })}>
+    <button type="button" className="barbtn" data-test="language" aria-label={`${t.topBar.language}: ${language === 'zh' ? 'EN, English' : '中文'}`} onClick={() => prefs.set({ language: language === 'zh' ? 'en' : 'zh' })}>
       <span lang={language === 'zh' ? 'en' : 'zh-CN'}>{language === 'zh' ? 'EN' : '中文'}</span>
     </button>
   )
@@ -65,14 +65,14 @@ function ThemeSwitch() {
   return (
     <Menu position="bottom-end" shadow="md">
       <Menu.Target>
-        <button type="button" className="barbtn" data-test="theme" aria-label={`${t.bar.theme}: ${t.bar[colorScheme]}`} title={t.bar.theme}>
-          {t.bar[colorScheme]}
+        <button type="button" className="barbtn" data-test="theme" aria-label={`${t.topBar.theme}: ${t.topBar[colorScheme]}`} title={t.topBar.theme}>
+          {t.topBar[colorScheme]}
         </button>
       </Menu.Target>
       <Menu.Dropdown>
         {(['light', 'dark', 'auto'] as const).map((s) => (
           <Menu.Item key={s} onClick={() => setColorScheme(s)} leftSection={<span style={{ width: 14, display: 'inline-block' }}>{s === colorScheme ? '✓' : ''}</span>}>
-            {t.bar[s]}
+            {t.topBar[s]}
           </Menu.Item>
         ))}
       </Menu.Dropdown>

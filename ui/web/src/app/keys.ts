@@ -5,27 +5,27 @@ import { useEffect, useRef } from 'react'
 export type KeyMap = Record<string, (e: KeyboardEvent) => void>
 
 const maps: { current: KeyMap }[] = []
-const sequenceTime = 1200
+const sequenceTimeoutMillis = 1200
 let prefix: { key: string; at: number } | undefined
 
-const typing = (e: KeyboardEvent) => {
+const isTyping = (e: KeyboardEvent) => {
   const t = e.target as HTMLElement | null
   return !!t?.closest?.('input, textarea, select, [contenteditable="true"]')
 }
 
-function name(e: KeyboardEvent): string {
+function keyName(e: KeyboardEvent): string {
   const mods = (e.ctrlKey || e.metaKey ? 'mod+' : '') + (e.shiftKey && e.key.length > 1 ? 'shift+' : '')
   const key = mods + e.key
-  if (prefix && Date.now() - prefix.at < sequenceTime) return `${prefix.key} ${key}`
+  if (prefix && Date.now() - prefix.at < sequenceTimeoutMillis) return `${prefix.key} ${key}`
   return key
 }
 
-function down(e: KeyboardEvent) {
+function handleKeyDown(e: KeyboardEvent) {
   if (e.altKey || e.defaultPrevented || e.isComposing) return
-  const key = name(e)
+  const key = keyName(e)
   const wasPrefix = prefix
   prefix = undefined
-  if (typing(e) && !(e.ctrlKey || e.metaKey)) return
+  if (isTyping(e) && !(e.ctrlKey || e.metaKey)) return
   if (key === 'g') {
     prefix = { key: 'g', at: Date.now() }
     return
@@ -46,16 +46,16 @@ function dispatch(key: string, e: KeyboardEvent): boolean {
   return false
 }
 
-if (typeof window !== 'undefined') window.addEventListener('keydown', down)
+if (typeof window !== 'undefined') window.addEventListener('keydown', handleKeyDown)
 
-export function useKeys(map: KeyMap, on = true) {
+export function useKeys(map: KeyMap, enabled = true) {
   const ref = useRef(map)
   useEffect(() => {
     ref.current = map
   })
   useEffect(() => {
-    if (!on) return
+    if (!enabled) return
     maps.push(ref)
     return () => void maps.splice(maps.indexOf(ref), 1)
-  }, [on])
+  }, [enabled])
 }

@@ -13,8 +13,8 @@ export type LiveState = {
   skew: number // broker clock minus browser clock, in ms
 }
 
-const keep = 3600
-const again = 3000
+const maxPoints = 3600
+const reconnectMillis = 3000
 
 export const live = store<LiveState>({ status: 'connecting', points: [], stopped: '', skew: 0 })
 let source: EventSource | undefined
@@ -25,12 +25,12 @@ export function resume() {
   source?.close()
   if (live.get().status !== 'broken') live.set({ status: 'connecting' })
   source = new EventSource(path('/live'))
-  source.onmessage = take
-  source.addEventListener('tick', take)
+  source.onmessage = handleTick
+  source.addEventListener('tick', handleTick)
   source.onerror = () => {
     if (live.get().status === 'paused') return
     live.set({ status: 'broken' })
-    if (source?.readyState === EventSource.CLOSED) timer = setTimeout(resume, again)
+    if (source?.readyState === EventSource.CLOSED) timer = setTimeout(resume, reconnectMillis)
   }
 }
 
@@ -42,11 +42,11 @@ export function pause() {
 
 export const toggle = () => (live.get().status === 'paused' ? resume() : pause())
 
-function take(e: MessageEvent<string>) {
+function handleTick(e: MessageEvent<string>) {
   const tick = JSON.parse(e.data) as Tick
   const points = live.get().points
-  const fresh = points.length && points[points.length - 1].at >= tick.point.at ? points : [...points.slice(-keep), tick.point]
-  live.set({ status: 'live', points: fresh, trail: tick.trail, stopped: tick.stopped, skew: tick.point.at - Date.now() })
+  const updated = points.length && points[points.length - 1].at >= tick.point.at ? points : [...points.slice(-maxPoints), tick.point]
+  live.set({ status: 'live', points: updated, trail: tick.trail, stopped: tick.stopped, skew: tick.point.at - Date.now() })
 }
 
 export const useLive = () => useSyncExternalStore(live.subscribe, live.get)
@@ -56,7 +56,7 @@ export const useLiveStatus = () => useSyncExternalStore(live.subscribe, () => li
 export const now = () => Date.now() + live.get().skew
 
 /** Converts a browser timestamp to the broker's clock. */
-export const ofBroker = (ms: number) => ms + live.get().skew
+export const toBrokerTime = (ms: number) => ms + live.get().skew
 
 type Clock = { at: number; listeners: Set<() => void>; timer?: ReturnType<typeof setInterval> }
 const clocks = new Map<number, Clock>()
@@ -65,20 +65,20 @@ const clocks = new Map<number, Clock>()
  * Returns the shared clock for an interval, so that all components with that interval use one
  * timer.
  */
-function clockOf(every: number): Clock {
-  let c = clocks.get(every)
-  if (!c) clocks.set(every, (c = { at: now(), listeners: new Set() }))
+function sharedClock(interval: number): Clock {
+  let c = clocks.get(interval)
+  if (!c) clocks.set(interval, (c = { at: now(), listeners: new Set() }))
   return c
 }
 
-function listen(every: number, fn: () => void): () => void {
-  const c = clockOf(every)
+function listen(interval: number, fn: () => void): () => void {
+  const c = sharedClock(interval)
   c.listeners.add(fn)
   c.timer ??= setInterval(() => {
     if (live.get().status === 'paused') return
     c.at = now()
     for (const f of c.listeners) f()
-  }, every)
+  }, interval)
   return () => {
     c.listeners.delete(fn)
     if (c.listeners.size === 0) c.timer = void clearInterval(c.timer)
@@ -89,16 +89,16 @@ function listen(every: number, fn: () => void): () => void {
  * Returns the broker's current time and re-renders at the given interval, unless updates are
  * paused.
  */
-export function useNow(every = 1000): number {
-  const subscribe = useCallback((fn: () => void) => listen(every, fn), [every])
+export function useNow(interval = 1000): number {
+  const subscribe = useCallback((fn: () => void) => listen(interval, fn), [interval])
   return useSyncExternalStore(subscribe, () => {
-    const c = clockOf(every)
-    if (!c.timer && live.get().status !== 'paused' && Math.abs(now() - c.at) > every) c.at = now()
+    const c = sharedClock(interval)
+    if (!c.timer && live.get().status !== 'paused' && Math.abs(now() - c.at) > interval) c.at = now()
     return c.at
   })
 }
 
 /** Returns a refetch interval for a query, or false while live updates are paused. */
-export function useEvery(ms: number): number | false {
+export function usePollInterval(ms: number): number | false {
   return useLiveStatus() === 'paused' ? false : ms
 }

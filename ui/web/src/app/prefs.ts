@@ -6,23 +6,23 @@ import { store } from './store'
 
 export type Prefs = { language: 'en' | 'zh'; zone: Zone; wide: boolean }
 
-const where = 'contrail.prefs'
+const storageKey = 'contrail.prefs'
 
-function first(): Prefs {
+function loadPrefs(): Prefs {
   const language = globalThis.navigator?.language?.toLowerCase().startsWith('zh') ? 'zh' : 'en'
-  const standard: Prefs = { language, zone: 'local', wide: false }
+  const defaults: Prefs = { language, zone: 'local', wide: false }
   try {
-    return { ...standard, ...(JSON.parse(localStorage.getItem(where) ?? '{}') as Partial<Prefs>) }
+    return { ...defaults, ...(JSON.parse(localStorage.getItem(storageKey) ?? '{}') as Partial<Prefs>) }
   } catch {
-    return standard
+    return defaults
   }
 }
 
-export const prefs = store<Prefs>(first())
+export const prefs = store<Prefs>(loadPrefs())
 
 prefs.subscribe(() => {
   try {
-    localStorage.setItem(where, JSON.stringify(prefs.get()))
+    localStorage.setItem(storageKey, JSON.stringify(prefs.get()))
   } catch {
     // Storage may be unavailable. Preferences then last until the page is reloaded.
   }

@@ -5,20 +5,20 @@ import { useState } from 'react'
 import { useT, type Dictionary } from '../i18n'
 import { presets, resolve, type Range } from '../lib/range'
 import { clock, date, parseTime, stamp, type Zone } from '../lib/time'
-import { Entry } from '../parts/entry'
+import { TextField } from '../parts/entry'
 import { Icon } from '../parts/icons'
 import { now } from './live'
 import { useZone } from './prefs'
 import { copy } from './say'
-import { fixedLink, useRange } from './url'
+import { absoluteLink, useRange } from './url'
 
-export function lastWords(last: string, t: Dictionary): string {
+export function formatRelativeRange(last: string, t: Dictionary): string {
   const m = /^(\d+)([smhd])$/.exec(last)!
   return `${m[1]} ${t.range.units[m[2]]}`
 }
 
-export function rangeWords(r: Range, t: Dictionary, zone: Zone): string {
-  if ('last' in r) return t.range.last(lastWords(r.last, t))
+export function formatRange(r: Range, t: Dictionary, zone: Zone): string {
+  if ('last' in r) return t.range.last(formatRelativeRange(r.last, t))
   const sameDay = date(r.from, zone) === date(r.to, zone)
   const seconds = r.to - r.from < 3600e3 ? 's' : 'min'
   return `${stamp(r.from, zone, now(), seconds)} – ${sameDay ? clock(r.to, zone, seconds) : stamp(r.to, zone, now(), seconds)}`
@@ -29,37 +29,37 @@ export function RangePicker() {
   const zone = useZone()
   const { range, setRange } = useRange()
   const [open, setOpen] = useState(false)
-  const choose = (r: Range) => {
+  const select = (r: Range) => {
     setRange(r)
     setOpen(false)
   }
   return (
     <Popover opened={open} onChange={setOpen} position="bottom-end" shadow="md" trapFocus returnFocus>
       <Popover.Target>
-        <button type="button" className="barbtn" data-test="range" onClick={() => setOpen(!open)} aria-label={`${t.bar.range}: ${rangeWords(range, t, zone)}`}>
-          {rangeWords(range, t, zone)} <Icon name="down" size={12} />
+        <button type="button" className="barbtn" data-test="range" onClick={() => setOpen(!open)} aria-label={`${t.topBar.range}: ${formatRange(range, t, zone)}`}>
+          {formatRange(range, t, zone)} <Icon name="down" size={12} />
         </button>
       </Popover.Target>
-      <Popover.Dropdown p={12} w={410} aria-label={t.bar.range}>
+      <Popover.Dropdown p={12} w={410} aria-label={t.topBar.range}>
         <h2>{t.range.relative}</h2>
         <div className="row wrap" style={{ margin: '6px 0 14px', gap: 4 }}>
           {presets.map((last) => (
-            <button key={last} type="button" className="act" aria-pressed={'last' in range && range.last === last} onClick={() => choose({ last })}>
-              {lastWords(last, t)}
+            <button key={last} type="button" className="act" aria-pressed={'last' in range && range.last === last} onClick={() => select({ last })}>
+              {formatRelativeRange(last, t)}
             </button>
           ))}
         </div>
-        <Absolute key={JSON.stringify(range)} range={range} choose={choose} zone={zone} />
+        <AbsoluteRangeForm key={JSON.stringify(range)} range={range} select={select} zone={zone} />
         <div className="row" style={{ marginTop: 12, gap: 4 }}>
           <button type="button" className="act quiet" onClick={() => void copy(location.href, t.copied)}>{t.range.copyLink} <kbd>y</kbd></button>
-          <button type="button" className="act quiet" onClick={() => void copy(fixedLink(range), t.copied)}>{t.range.fixLink} <kbd>Y</kbd></button>
+          <button type="button" className="act quiet" onClick={() => void copy(absoluteLink(range), t.copied)}>{t.range.copyAbsoluteLink} <kbd>Y</kbd></button>
         </div>
       </Popover.Dropdown>
     </Popover>
   )
 }
 
-function Absolute({ range, choose, zone }: { range: Range; choose: (r: Range) => void; zone: Zone }) {
+function AbsoluteRangeForm({ range, select, zone }: { range: Range; select: (r: Range) => void; zone: Zone }) {
   const t = useT()
   const r = resolve(range, now())
   const print = (ms: number) => `${date(ms, zone)} ${clock(ms, zone, 's')}`
@@ -70,13 +70,13 @@ function Absolute({ range, choose, zone }: { range: Range; choose: (r: Range) =>
   const problem = a === undefined || b === undefined ? '' : a >= b ? t.range.order : ''
   const submit = (e: React.FormEvent) => {
     e.preventDefault()
-    if (a !== undefined && b !== undefined && a < b) choose({ from: a, to: b })
+    if (a !== undefined && b !== undefined && a < b) select({ from: a, to: b })
   }
   return (
     <form onSubmit={submit}>
       <h2>{t.range.absolute}</h2>
-      <Entry beside label={t.range.from} value={from} change={setFrom} wrong={a === undefined ? t.range.bad(from.trim()) : ''} test="range-from" />
-      <Entry beside label={t.range.to} value={to} change={setTo} wrong={b === undefined ? t.range.bad(to.trim()) : ''} test="range-to" />
+      <TextField inline label={t.range.from} value={from} onChange={setFrom} error={a === undefined ? t.range.invalid(from.trim()) : ''} test="range-from" />
+      <TextField inline label={t.range.to} value={to} onChange={setTo} error={b === undefined ? t.range.invalid(to.trim()) : ''} test="range-to" />
       <div className="row between" style={{ marginTop: 8 }}>
         <span className={problem ? 'bad' : 'dim'} style={{ fontSize: 12 }}>{problem || t.range.hint}</span>
         <button type="submit" className="act" disabled={a === undefined || b === undefined || a >= b}>{t.range.apply}</button>

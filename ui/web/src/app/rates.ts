@@ -1,14 +1,14 @@
 // Rate series from the trail, cut off at the last step that the trail has fully recorded.
 import { useMemo } from 'react'
-import { useRates, type RateAsk } from '../api/queries'
+import { useRates, type RateRequest } from '../api/queries'
 import { fromRates } from '../lib/series'
-import { ofBroker, useLive } from './live'
+import { toBrokerTime, useLive } from './live'
 
-export function useRateSeries(ask: RateAsk) {
-  const { from, to, step, topic, group } = ask
-  const query = useRates(ask)
+export function useRateSeries(request: RateRequest) {
+  const { from, to, step, topic, group } = request
+  const query = useRates(request)
   const shipped = useLive().trail?.shippedToMicros
-  const until = Math.floor(Math.min(ofBroker(query.dataUpdatedAt), shipped ? shipped / 1000 : Infinity) / step) * step
+  const until = Math.floor(Math.min(toBrokerTime(query.dataUpdatedAt), shipped ? shipped / 1000 : Infinity) / step) * step
   const series = useMemo(() => {
     const rates = (query.data?.rates ?? []).filter((r) => (!topic || r.topic === topic) && (!group || r.group === group))
     return fromRates(rates, from, to, step, until)

@@ -1,10 +1,10 @@
 // Routes. Search parameters are plain text rather than JSON, to keep links readable.
 import { Outlet, createRootRoute, createRoute, createRouter, redirect } from '@tanstack/react-router'
-import { Answer } from '../parts/answer'
+import { StatusMessage } from '../parts/answer'
 import { useT } from '../i18n'
 import { AccessPage } from '../pages/access/page'
-import { AlarmPage } from '../pages/alarms/incident'
-import { AlarmsPage } from '../pages/alarms/page'
+import { AlertPage } from '../pages/alarms/incident'
+import { AlertsPage } from '../pages/alarms/page'
 import { AnalysisPage } from '../pages/analysis/page'
 import { ClientsPage } from '../pages/clients/page'
 import { GroupPage } from '../pages/group'
@@ -14,46 +14,46 @@ import { MapPage } from '../pages/map/page'
 import { MessagePage } from '../pages/message/page'
 import { MessagesPage } from '../pages/messages/page'
 import { OverviewPage } from '../pages/overview/page'
-import { DeadGroupPage } from '../pages/dead/group'
-import { DeadPage } from '../pages/dead/page'
+import { GroupDeadLettersPage } from '../pages/dead/group'
+import { DeadLettersPage } from '../pages/dead/page'
 import { ReviewPage } from '../pages/review/page'
 import { ScheduledPage } from '../pages/scheduled/page'
 import { TransactionsPage } from '../pages/transactions'
 import { TopicPage } from '../pages/topic'
 import { TopicsPage } from '../pages/topics'
-import { Shell } from './shell'
-import { parse, print, type UrlParams } from './url'
+import { Layout } from './shell'
+import { parseSearch, formatSearch, type UrlParams } from './url'
 
 const root = createRootRoute({
   validateSearch: (s: Record<string, unknown>) => s as UrlParams,
   component: () => (
-    <Shell>
+    <Layout>
       <Outlet />
-    </Shell>
+    </Layout>
   ),
   notFoundComponent: NotFound,
-  errorComponent: Crashed,
+  errorComponent: PageError,
 })
 
 function NotFound() {
   const t = useT()
   return (
-    <Answer tone="none" title={t.problem.notFound}>
+    <StatusMessage tone="none" title={t.problem.notFound}>
       <p>{t.problem.notFoundText}</p>
-    </Answer>
+    </StatusMessage>
   )
 }
 
-function Crashed({ error }: { error: unknown }) {
+function PageError({ error }: { error: unknown }) {
   const t = useT()
   return (
-    <Answer tone="bad" title={t.problem.crashed}>
+    <StatusMessage tone="bad" title={t.problem.crashed}>
       <p className="mono">{String(error)}</p>
-    </Answer>
+    </StatusMessage>
   )
 }
 
-const page = <P extends string>(path: P, component: () => React.ReactNode) => createRoute({ getParentRoute: () => root, path, component, errorComponent: Crashed })
+const page = <P extends string>(path: P, component: () => React.ReactNode) => createRoute({ getParentRoute: () => root, path, component, errorComponent: PageError })
 
 /** Redirects a URL under /alarms, the former name of /alerts. Notifications that were already sent link to it. */
 const formerAlertsPage = <P extends string>(path: P) =>
@@ -75,21 +75,21 @@ const tree = root.addChildren([
   page('/keys/$key', KeyPage),
   page('/scheduled', ScheduledPage),
   page('/transactions', TransactionsPage),
-  page('/dlq', DeadPage),
-  page('/dlq/$group', DeadGroupPage),
+  page('/dlq', DeadLettersPage),
+  page('/dlq/$group', GroupDeadLettersPage),
   page('/topics', TopicsPage),
   page('/topics/$topic', TopicPage),
   page('/groups', GroupsPage),
   page('/groups/$group', GroupPage),
   page('/clients', ClientsPage),
   page('/access', AccessPage),
-  page('/alerts', AlarmsPage),
-  page('/alerts/$id', AlarmPage),
+  page('/alerts', AlertsPage),
+  page('/alerts/$id', AlertPage),
   formerAlertsPage('/alarms'),
   formerAlertsPage('/alarms/$id'),
 ])
 
-export const router = createRouter({ routeTree: tree, parseSearch: parse, stringifySearch: (s) => print(s as UrlParams), defaultPreload: false, scrollRestoration: false })
+export const router = createRouter({ routeTree: tree, parseSearch: parseSearch, stringifySearch: (s) => formatSearch(s as UrlParams), defaultPreload: false, scrollRestoration: false })
 
 declare module '@tanstack/react-router' {
   interface Register {

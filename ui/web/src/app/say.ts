@@ -2,22 +2,22 @@
 import { useSyncExternalStore } from 'react'
 import { store } from './store'
 
-const said = store<{ text: string }>({ text: '' })
+const toast = store<{ text: string }>({ text: '' })
 let timer: ReturnType<typeof setTimeout> | undefined
 
-export function say(text: string) {
-  said.set({ text })
+export function showToast(text: string) {
+  toast.set({ text })
   clearTimeout(timer)
-  timer = setTimeout(() => said.set({ text: '' }), 2000)
+  timer = setTimeout(() => toast.set({ text: '' }), 2000)
 }
 
-export const useSaid = () => useSyncExternalStore(said.subscribe, said.get).text
+export const useToast = () => useSyncExternalStore(toast.subscribe, toast.get).text
 
 /**
  * Copies text and shows a toast. It falls back to execCommand because the Clipboard API is
  * unavailable over plain HTTP.
  */
-export async function copy(text: string, words: string) {
+export async function copy(text: string, confirmation: string) {
   try {
     await navigator.clipboard.writeText(text)
   } catch {
@@ -30,7 +30,7 @@ export async function copy(text: string, words: string) {
     document.execCommand('copy')
     area.remove()
   }
-  say(words)
+  showToast(confirmation)
 }
 
 export function download(name: string, type: string, text: string) {

@@ -3,21 +3,21 @@
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useId, useMemo, useRef, useState } from 'react'
-import { useParts } from '../api/find'
+import { usePartialSearch } from '../api/find'
 import { clientsQuery, groupsQuery, topicsQuery } from '../api/queries'
 import { useT, type Dictionary } from '../i18n'
-import { guess, type Guess } from '../lib/ids'
+import { suggest, type Suggestion } from '../lib/ids'
 import { lengthOf } from '../lib/range'
 import { stamp, type Zone } from '../lib/time'
 import { Icon } from '../parts/icons'
 import { now } from './live'
 import { useZone } from './prefs'
-import { carried, useRange, useUrl, type UrlParams } from './url'
+import { rangeParamsOf, useRange, useUrl, type UrlParams } from './url'
 
-export function useNames(on: boolean) {
-  const topics = useQuery({ ...topicsQuery, enabled: on, staleTime: 10_000 }).data
-  const groups = useQuery({ ...groupsQuery, enabled: on, staleTime: 10_000 }).data
-  const clients = useQuery({ ...clientsQuery, enabled: on, staleTime: 10_000 }).data
+export function useNames(enabled: boolean) {
+  const topics = useQuery({ ...topicsQuery, enabled: enabled, staleTime: 10_000 }).data
+  const groups = useQuery({ ...groupsQuery, enabled: enabled, staleTime: 10_000 }).data
+  const clients = useQuery({ ...clientsQuery, enabled: enabled, staleTime: 10_000 }).data
   return useMemo(
     () => ({
       topics: topics?.topics.map((x) => x.name) ?? [],
@@ -30,7 +30,7 @@ export function useNames(on: boolean) {
 }
 
 const day = 24 * 3600e3
-const tags = 3600e3 // minimum range for a tag search, in ms
+const minTagRange = 3600e3 // minimum range for a tag search, in ms
 
 /**
  * Returns a function that navigates to a suggestion. Key and trace searches widen a relative range
@@ -40,31 +40,31 @@ export function useGoTo() {
   const navigate = useNavigate()
   const [params] = useUrl()
   const { range } = useRange()
-  return (g: Guess) => {
-    const along = carried(params)
-    const go = (to: string, p: Record<string, string>, search: UrlParams = {}) => void navigate({ to: to as never, params: p as never, search: { ...along, ...search } as never })
+  return (g: Suggestion) => {
+    const rangeParams = rangeParamsOf(params)
+    const go = (to: string, p: Record<string, string>, search: UrlParams = {}) => void navigate({ to: to as never, params: p as never, search: { ...rangeParams, ...search } as never })
     if (g.kind === 'id') return go('/messages/$id', { id: g.id })
     if (g.kind === 'topic') return go('/topics/$topic', { topic: g.name })
     if (g.kind === 'group') return go('/groups/$group', { group: g.name })
     if (g.kind === 'client') return go('/clients', {}, { q: g.name })
     if (g.kind === 'found') return go('/keys/$key', { key: g.name })
     if (g.kind === 'producer') return go('/messages', {}, { producerGroup: g.name })
-    if (g.kind === 'tag') return go('/messages', {}, { topic: g.topic, tag: g.name, ...('last' in range && lengthOf(range.last)! < tags ? { last: '1h' } : {}) })
+    if (g.kind === 'tag') return go('/messages', {}, { topic: g.topic, tag: g.name, ...('last' in range && lengthOf(range.last)! < minTagRange ? { last: '1h' } : {}) })
     const short = 'last' in range && lengthOf(range.last)! < day
     return go('/messages', {}, { tab: g.kind, [g.kind]: g.name, ...(short ? { last: '24h' } : {}) })
   }
 }
 
-export function tell(g: Guess, t: Dictionary, zone: Zone): { text: string; hint: string } {
-  if (g.kind === 'tag') return { text: t.guess.tag(g.name), hint: t.guess.topic(g.topic) }
-  if (g.kind === 'found') return { text: t.guess.found(g.name), hint: [t.similar.how[g.how] ?? g.how, stamp(g.at, zone, now()), t.guess.topic(g.topic), g.text].filter(Boolean).join(' · ') }
-  if (g.kind !== 'id') return { text: t.guess[g.kind](g.name), hint: t.guess[`${g.kind}Hint`] }
+export function describeSuggestion(g: Suggestion, t: Dictionary, zone: Zone): { text: string; hint: string } {
+  if (g.kind === 'tag') return { text: t.suggestions.tag(g.name), hint: t.suggestions.topic(g.topic) }
+  if (g.kind === 'found') return { text: t.suggestions.found(g.name), hint: [t.similar.how[g.how] ?? g.how, stamp(g.at, zone, now()), t.suggestions.topic(g.topic), g.text].filter(Boolean).join(' · ') }
+  if (g.kind !== 'id') return { text: t.suggestions[g.kind](g.name), hint: t.suggestions[`${g.kind}Hint`] }
   const i = g.identity
-  const text = t.guess.id(g.id)
-  if (!i) return { text, hint: t.guess.idAnyway }
-  if (i.kind === 'uniqueId') return { text, hint: t.guess.uniqueId(i.ip, i.pid) }
-  if (i.kind === 'offsetId') return { text, hint: t.guess.offsetId(i.ip, i.port, String(i.position)) }
-  return { text, hint: t.guess.grpcId(stamp(i.at, zone, now())) }
+  const text = t.suggestions.id(g.id)
+  if (!i) return { text, hint: t.suggestions.unrecognizedId }
+  if (i.kind === 'uniqueId') return { text, hint: t.suggestions.uniqueId(i.ip, i.pid) }
+  if (i.kind === 'offsetId') return { text, hint: t.suggestions.offsetId(i.ip, i.port, String(i.position)) }
+  return { text, hint: t.suggestions.grpcId(stamp(i.at, zone, now())) }
 }
 
 export function Search() {
@@ -74,23 +74,23 @@ export function Search() {
   const input = useRef<HTMLInputElement>(null)
   const [text, setText] = useState('')
   const [open, setOpen] = useState(false)
-  const [at, setAt] = useState(0)
+  const [active, setActive] = useState(0)
   const names = useNames(open)
   const goTo = useGoTo()
-  const parts = useParts(open ? text.trim() : '').data
-  const guesses = useMemo(() => guess(text, names, parts), [text, names, parts])
-  const take = (g: Guess | undefined) => {
+  const partialMatches = usePartialSearch(open ? text.trim() : '').data
+  const suggestions = useMemo(() => suggest(text, names, partialMatches), [text, names, partialMatches])
+  const select = (g: Suggestion | undefined) => {
     if (!g) return
     goTo(g)
     setText('')
     setOpen(false)
     input.current?.blur()
   }
-  const key = (e: React.KeyboardEvent) => {
+  const onKeyDown = (e: React.KeyboardEvent) => {
     if (e.key === 'ArrowDown' || e.key === 'ArrowUp') {
       e.preventDefault()
-      setAt((at + (e.key === 'ArrowDown' ? 1 : -1) + guesses.length) % Math.max(1, guesses.length))
-    } else if (e.key === 'Enter' && !e.nativeEvent.isComposing) take(guesses[at])
+      setActive((active + (e.key === 'ArrowDown' ? 1 : -1) + suggestions.length) % Math.max(1, suggestions.length))
+    } else if (e.key === 'Enter' && !e.nativeEvent.isComposing) select(suggestions[active])
     else if (e.key === 'Escape') input.current?.blur()
   }
   const list = open && (text.trim() !== '' || undefined)
@@ -104,34 +104,34 @@ export function Search() {
           className="grow"
           style={{ border: 0, outline: 0, background: 'none', font: 'inherit', color: 'inherit' }}
           value={text}
-          placeholder={t.bar.placeholder}
-          aria-label={t.bar.search}
+          placeholder={t.topBar.placeholder}
+          aria-label={t.topBar.search}
           role="combobox"
           aria-expanded={!!list}
           aria-controls={list ? id : undefined}
-          aria-activedescendant={list ? `${id}${at}` : undefined}
+          aria-activedescendant={list ? `${id}${active}` : undefined}
           aria-autocomplete="list"
           autoComplete="off"
           spellCheck={false}
-          onChange={(e) => (setText(e.target.value), setAt(0), setOpen(true))}
+          onChange={(e) => (setText(e.target.value), setActive(0), setOpen(true))}
           onFocus={() => setOpen(true)}
           onBlur={() => setOpen(false)}
-          onKeyDown={key}
+          onKeyDown={onKeyDown}
         />
         <kbd aria-hidden="true">/</kbd>
       </label>
       {list && (
-        <div className="pop" style={{ left: 0, right: 0 }} role="listbox" id={id} aria-label={t.bar.search}>
-          {guesses.map((g, i) => {
-            const { text: words, hint } = tell(g, t, zone)
+        <div className="pop" style={{ left: 0, right: 0 }} role="listbox" id={id} aria-label={t.topBar.search}>
+          {suggestions.map((g, i) => {
+            const { text: label, hint } = describeSuggestion(g, t, zone)
             return (
-              <div key={i} id={`${id}${i}`} role="option" aria-selected={i === at} className="opt two" onMouseDown={(e) => (e.preventDefault(), take(g))} onMouseMove={() => setAt(i)}>
-                <span className="cut" title={words}>{words}</span>
+              <div key={i} id={`${id}${i}`} role="option" aria-selected={i === active} className="opt two" onMouseDown={(e) => (e.preventDefault(), select(g))} onMouseMove={() => setActive(i)}>
+                <span className="cut" title={label}>{label}</span>
                 <span className="hint" title={hint}>{hint}</span>
               </div>
             )
           })}
-          {parts && <div className="opt dim hint" aria-hidden="true">{parts.reason || t.guess.looked}</div>}
+          {partialMatches && <div className="opt dim hint" aria-hidden="true">{partialMatches.reason || t.suggestions.coverage}</div>}
         </div>
       )}
     </div>

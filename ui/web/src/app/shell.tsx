@@ -4,24 +4,24 @@ import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useOverview } from '../api/queries'
 import { useT } from '../i18n'
 import { Brand, Icon, type IconName } from '../parts/icons'
-import { Go } from '../parts/small'
-import { Bar } from './bar'
-import { Help } from './help'
+import { AppLink } from '../parts/small'
+import { TopBar } from './bar'
+import { ShortcutHelp } from './help'
 import { useKeys } from './keys'
-import { Palette } from './palette'
+import { CommandPalette } from './palette'
 import { prefs, usePrefs } from './prefs'
-import { useSaid } from './say'
+import { useToast } from './say'
 import { useShortcuts } from './shortcuts'
 
-export function Shell({ children }: { children: ReactNode }) {
+export function Layout({ children }: { children: ReactNode }) {
   const t = useT()
   const { wide, language } = usePrefs()
   const main = useRef<HTMLElement>(null)
-  const [over, setOver] = useState<'palette' | 'help' | undefined>()
-  const said = useSaid()
+  const [overlay, setOverlay] = useState<'palette' | 'help' | undefined>()
+  const toast = useToast()
   const pathname = useRouterState({ select: (s) => s.location.pathname })
   useShortcuts()
-  useKeys({ 'mod+k': () => setOver('palette'), '?': () => setOver('help') })
+  useKeys({ 'mod+k': () => setOverlay('palette'), '?': () => setOverlay('help') })
   useEffect(() => {
     document.documentElement.lang = language === 'zh' ? 'zh-CN' : 'en'
   }, [language])
@@ -33,21 +33,21 @@ export function Shell({ children }: { children: ReactNode }) {
       <a className="skip" href="#main" onClick={(e) => (e.preventDefault(), main.current?.focus())}>
         {t.skip}
       </a>
-      <Rail />
-      <Bar help={() => setOver('help')} />
+      <Sidebar />
+      <TopBar onHelp={() => setOverlay('help')} />
       <main id="main" ref={main} tabIndex={-1}>
         {children}
       </main>
-      {over === 'palette' && <Palette close={() => setOver(undefined)} />}
-      {over === 'help' && <Help close={() => setOver(undefined)} />}
-      <div className="toast" role="status">{said}</div>
+      {overlay === 'palette' && <CommandPalette close={() => setOverlay(undefined)} />}
+      {overlay === 'help' && <ShortcutHelp close={() => setOverlay(undefined)} />}
+      <div className="toast" role="status">{toast}</div>
     </div>
   )
 }
 
-const entries: { name: IconName & ('overview' | 'alarms' | 'messages' | 'analysis' | 'map' | 'review' | 'scheduled' | 'transactions' | 'dead' | 'topics' | 'groups' | 'clients' | 'access'); to: string }[] = [
+const entries: { name: IconName & ('overview' | 'alerts' | 'messages' | 'analysis' | 'map' | 'review' | 'scheduled' | 'transactions' | 'dead' | 'topics' | 'groups' | 'clients' | 'access'); to: string }[] = [
   { name: 'overview', to: '/' },
-  { name: 'alarms', to: '/alerts' },
+  { name: 'alerts', to: '/alerts' },
   { name: 'review', to: '/review' },
   { name: 'messages', to: '/messages' },
   { name: 'analysis', to: '/analysis' },
@@ -61,36 +61,36 @@ const entries: { name: IconName & ('overview' | 'alarms' | 'messages' | 'analysi
   { name: 'access', to: '/access' },
 ]
 
-function Rail() {
+function Sidebar() {
   const t = useT()
   const { wide } = usePrefs()
   const overview = useOverview().data
   const attention = overview?.worst.filter((g) => (!g.online && g.lagMessages > 0) || !g.subscriptionsConsistent).length ?? 0
   const firing = overview?.alarmsFiring ?? 0
   return (
-    <nav className="railbox" aria-label={t.rail}>
+    <nav className="railbox" aria-label={t.navigation}>
       <div className="brand">
         <Brand />
         {wide && <b>Contrail</b>}
       </div>
       {entries.map((e) => (
-        <Go key={e.name} to={e.to} exact={e.to === "/"}>
+        <AppLink key={e.name} to={e.to} exact={e.to === "/"}>
           <Icon name={e.name} />
           <span>{t.pages[e.name]}</span>
-          {e.name === 'groups' && <Mark n={attention} says={t.needsAttention(attention)} />}
-          {e.name === 'alarms' && <Mark n={firing} says={t.fires(firing)} />}
-        </Go>
+          {e.name === 'groups' && <Badge n={attention} label={t.needsAttention(attention)} />}
+          {e.name === 'alerts' && <Badge n={firing} label={t.firing(firing)} />}
+        </AppLink>
       ))}
       <span className="grow" />
-      <button type="button" className="railact" onClick={() => prefs.set({ wide: !wide })} aria-label={wide ? t.narrow : t.widen} title={wide ? t.narrow : t.widen}>
+      <button type="button" className="railact" onClick={() => prefs.set({ wide: !wide })} aria-label={wide ? t.collapseSidebar : t.expandSidebar} title={wide ? t.collapseSidebar : t.expandSidebar}>
         <Icon name={wide ? 'narrow' : 'wide'} size={16} />
-        {wide && <span>{t.narrow}</span>}
+        {wide && <span>{t.collapseSidebar}</span>}
       </button>
     </nav>
   )
 }
 
-function Mark({ n, says }: { n: number; says: string }) {
+function Badge({ n, label }: { n: number; label: string }) {
   if (n === 0) return null
-  return <span className="attn" role="img" aria-label={says} title={says}>{n}</span>
+  return <span className="attn" role="img" aria-label={label} title={label}>{n}</span>
 }

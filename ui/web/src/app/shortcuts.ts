@@ -7,7 +7,7 @@ import { useKeys } from './keys'
 import { now, toggle } from './live'
 import { prefs } from './prefs'
 import { copy } from './say'
-import { carried, fixedLink, useRange, type UrlParams } from './url'
+import { rangeParamsOf, absoluteLink, useRange, type UrlParams } from './url'
 
 /** Dispatched on manual refresh, so that pages that do not poll (such as search) can reload. */
 export const refreshEvent = 'contrail:refresh'
@@ -26,7 +26,7 @@ export function useShortcuts() {
   const search = useSearch({ strict: false }) as UrlParams
   const { range, setRange } = useRange()
   const refresh = useRefresh()
-  const go = (to: string) => () => void navigate({ to: to as never, search: carried(search) as never })
+  const go = (to: string) => () => void navigate({ to: to as never, search: rangeParamsOf(search) as never })
   useKeys({
     '/': () => document.getElementById('find')?.focus(),
     'g o': go('/'),
@@ -48,7 +48,7 @@ export function useShortcuts() {
     r: refresh,
     R: toggle,
     y: () => void copy(location.href, t.copied),
-    Y: () => void copy(fixedLink(range), t.copied),
+    Y: () => void copy(absoluteLink(range), t.copied),
     u: () => prefs.set({ zone: prefs.get().zone === 'utc' ? 'local' : 'utc' }),
   })
 }

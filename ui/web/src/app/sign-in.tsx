@@ -2,13 +2,13 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState, type FormEvent, type ReactNode } from 'react'
 import { useT } from '../i18n'
-import { Failed } from '../parts/dialog'
+import { InlineError } from '../parts/dialog'
 import { Brand } from '../parts/icons'
 import { signIn, signOut, useSession } from './session'
 
-export function Gate({ children }: { children: ReactNode }) {
-  const { known, needed, name } = useSession()
-  if (!known) return null
+export function SignInGate({ children }: { children: ReactNode }) {
+  const { loaded, needed, name } = useSession()
+  if (!loaded) return null
   return needed && !name ? <SignIn /> : children
 }
 
@@ -30,7 +30,7 @@ function SignIn() {
     <main className="sign-in">
       <form onSubmit={submit} data-test="sign-in">
         <h1><Brand /> Contrail</h1>
-        <p className="dim">{t.why}</p>
+        <p className="dim">{t.intro}</p>
         <div className="field">
           <label htmlFor="user">{t.name}</label>
           <input id="user" className="input big" autoComplete="username" autoFocus required maxLength={64} value={name} onChange={(e) => setName(e.target.value)} />
@@ -39,20 +39,20 @@ function SignIn() {
           <label htmlFor="secret">{t.secret}</label>
           <input id="secret" className="input big" type="password" autoComplete="current-password" required maxLength={255} value={secret} onChange={(e) => setSecret(e.target.value)} />
         </div>
-        <Failed error={state.error} />
-        <button type="submit" className="act primary" disabled={state.busy}>{t.go}</button>
+        <InlineError error={state.error} />
+        <button type="submit" className="act primary" disabled={state.busy}>{t.submit}</button>
       </form>
     </main>
   )
 }
 
 /** Shows the signed-in user in the top bar. Clicking it signs out. */
-export function Person() {
+export function UserButton() {
   const t = useT().signIn
   const { name } = useSession()
   if (!name) return null
   return (
-    <button type="button" className="barbtn" data-test="sign-out" title={t.out} aria-label={`${name}. ${t.out}`} onClick={() => void signOut()}>
+    <button type="button" className="barbtn" data-test="sign-out" title={t.signOut} aria-label={`${name}. ${t.signOut}`} onClick={() => void signOut()}>
       {name}
     </button>
   )

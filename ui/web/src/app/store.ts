@@ -1,8 +1,8 @@
 // A minimal store for useSyncExternalStore.
 export type Store<T> = { get: () => T; set: (patch: Partial<T>) => void; subscribe: (fn: () => void) => () => void }
 
-export function store<T extends object>(first: T): Store<T> {
-  let value = first
+export function store<T extends object>(initial: T): Store<T> {
+  let value = initial
   const listeners = new Set<() => void>()
   return {
     get: () => value,

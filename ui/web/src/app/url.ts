@@ -7,11 +7,11 @@ import { now } from './live'
 
 export type UrlParams = Record<string, string | undefined>
 
-export function parse(text: string): UrlParams {
+export function parseSearch(text: string): UrlParams {
   return Object.fromEntries(new URLSearchParams(text))
 }
 
-export function print(params: UrlParams): string {
+export function formatSearch(params: UrlParams): string {
   const q = new URLSearchParams()
   for (const [k, v] of Object.entries(params)) if (v !== undefined && v !== '') q.set(k, String(v))
   const s = q.toString().replaceAll('%3A', ':').replaceAll('%2F', '/').replaceAll('%2C', ',')
@@ -33,7 +33,7 @@ export function useUrl(): [UrlParams, SetUrl] {
 }
 
 /** Returns the parameters that are preserved when navigating between pages: the time range. */
-export const carried = (p: UrlParams): UrlParams => ({ last: p.last, from: p.from, to: p.to })
+export const rangeParamsOf = (p: UrlParams): UrlParams => ({ last: p.last, from: p.from, to: p.to })
 
 export function useRange() {
   const [params, set] = useUrl()
@@ -44,7 +44,7 @@ export function useRange() {
 }
 
 /** Returns the current URL with the range converted to absolute times. */
-export function fixedLink(range: Range): string {
+export function absoluteLink(range: Range): string {
   const url = new URL(location.href)
   url.searchParams.delete('last')
   const { from, to } = resolve(range, now())

@@ -12,7 +12,7 @@ const height = 56
 
 export function Histogram({ bars, dim, onRange, label }: Props) {
   const t = useT()
-  const about = label ?? t.messages.histogram
+  const description = label ?? t.messages.histogram
   const zone = useZone()
   const box = useRef<HTMLDivElement>(null)
   const [width, setWidth] = useState(0)
@@ -23,7 +23,7 @@ export function Histogram({ bars, dim, onRange, label }: Props) {
     watch.observe(box.current!)
     return () => watch.disconnect()
   }, [])
-  const top = Math.max(1, ...bars.map((b) => b.count))
+  const maxCount = Math.max(1, ...bars.map((b) => b.count))
   const w = width / Math.max(1, bars.length)
   const xOf = (e: React.PointerEvent) => Math.max(0, Math.min(width, e.clientX - box.current!.getBoundingClientRect().left))
   const timeOf = (x: number) => bars[0].from + (x / Math.max(1, width)) * (bars[bars.length - 1].to - bars[0].from)
@@ -31,9 +31,9 @@ export function Histogram({ bars, dim, onRange, label }: Props) {
     if (onRange && drag && Math.abs(drag[1] - drag[0]) > 4) onRange(timeOf(Math.min(...drag)) / 1000, timeOf(Math.max(...drag)) / 1000)
     setDrag(undefined)
   }
-  const at = bars[hover]
+  const hovered = bars[hover]
   const seconds = bars.length > 1 && bars[1].from - bars[0].from < 60e6 ? 's' : 'min'
-  const words = (micros: number) => stamp(micros / 1000, zone, now(), seconds)
+  const formatTime = (micros: number) => stamp(micros / 1000, zone, now(), seconds)
   return (
     <div style={{ padding: '0 var(--gutter)' }} data-test="histogram">
       <div
@@ -44,9 +44,9 @@ export function Histogram({ bars, dim, onRange, label }: Props) {
         onPointerUp={finish}
         onPointerLeave={() => setHover(-1)}
       >
-        <svg width={width} height={height} role="img" aria-label={`${about} ${count(bars.reduce((n, b) => n + b.count, 0))}`}>
+        <svg width={width} height={height} role="img" aria-label={`${description} ${count(bars.reduce((n, b) => n + b.count, 0))}`}>
           {bars.map((b, i) => {
-            const h = b.count ? Math.max(2, (b.count / top) * (height - 4)) : 0
+            const h = b.count ? Math.max(2, (b.count / maxCount) * (height - 4)) : 0
             return <rect key={i} x={i * w + 0.5} y={height - h} width={Math.max(1, w - 1)} height={h} fill={i === hover ? 'var(--link)' : 'var(--send)'} opacity={i === hover ? 1 : 0.65} />
           })}
           <line x1={0} x2={width} y1={height - 0.5} y2={height - 0.5} stroke="var(--line2)" />
@@ -54,9 +54,9 @@ export function Histogram({ bars, dim, onRange, label }: Props) {
         </svg>
       </div>
       <div className="row between dim" style={{ fontSize: 11, lineHeight: '18px' }}>
-        <span className="mono">{bars.length > 0 && words(bars[0].from)}</span>
-        <span>{at ? t.messages.bucket(count(at.count), words(at.from), clock(at.to / 1000, zone, seconds)) : about}</span>
-        <span className="mono">{bars.length > 0 && words(bars[bars.length - 1].to)}</span>
+        <span className="mono">{bars.length > 0 && formatTime(bars[0].from)}</span>
+        <span>{hovered ? t.messages.bucket(count(hovered.count), formatTime(hovered.from), clock(hovered.to / 1000, zone, seconds)) : description}</span>
+        <span className="mono">{bars.length > 0 && formatTime(bars[bars.length - 1].to)}</span>
       </div>
     </div>
   )

@@ -3,14 +3,14 @@
 import { useComputedColorScheme } from '@mantine/core'
 import { useEffect, useMemo, useRef, useState } from 'react'
 import uPlot from 'uplot'
-import { useWhatChanged, type Change } from '../api/changes'
-import { useAbout, useFirst } from '../app/marks'
+import { useChanges, type Change } from '../api/changes'
+import { useChangeScope, useIsFirstChart } from '../app/marks'
 import { useZone } from '../app/prefs'
 import { useT } from '../i18n'
 import { nearest, onsetFor } from '../lib/changes'
 import { clock, date, type Zone } from '../lib/time'
-import { ChangeList, Since } from '../parts/changes'
-import { draw } from './marks'
+import { ChangeList, OnsetNote } from '../parts/changes'
+import { drawMarkers } from './marks'
 
 export type Line = { id: string; label: string; color: string; fill?: boolean; dash?: number[] }
 export type LineChartProps = {
@@ -24,28 +24,28 @@ export type LineChartProps = {
   format: (v: number) => string
   height?: number
   onRange?: (from: number, to: number) => void
-  missing?: string
+  emptyText?: string
   log?: boolean // logarithmic axis, for durations in µs
 }
 
-const none: Change[] = []
-const reach = 6 // hover distance for change markers, in px
+const noChanges: Change[] = []
+const hoverDistance = 6 // hover distance for change markers, in px
 
 const css = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim()
 
 export function LineChart(p: LineChartProps) {
   const zone = useZone()
   const [at, setAt] = useState<number | null>(null)
-  const [mark, setMark] = useState<Change | undefined>()
+  const [marker, setMarker] = useState<Change | undefined>()
   const i = at ?? p.x.length - 1
-  const what = useWhatChanged(useAbout(), p.from, p.to)
-  const changes = what.data?.changes ?? none
-  const first = useFirst()
+  const changesQuery = useChanges(useChangeScope(), p.from, p.to)
+  const changes = changesQuery.data?.changes ?? noChanges
+  const isFirstChart = useIsFirstChart()
   return (
     <section>
       <div className="sect-head chart">
         <h2 title={p.note}>{p.title}</h2>
-        {mark ? <span className="grow cut" style={{ fontSize: 12 }} data-test="mark" title={mark.summary}>◆ {clock(mark.atMicros / 1000, zone, 's')} {mark.summary} {mark.group || mark.topic}</span>
+        {marker ? <span className="grow cut" style={{ fontSize: 12 }} data-test="mark" title={marker.summary}>◆ {clock(marker.atMicros / 1000, zone, 's')} {marker.summary} {marker.group || marker.topic}</span>
           : <span className="dim mono grow" style={{ visibility: at === null ? 'hidden' : undefined }}>{p.x[i] ? clock(p.x[i], zone, 's') : ''}</span>}
         {p.lines.map((l) => (
           <span key={l.id} className="mark">
@@ -55,16 +55,16 @@ export function LineChart(p: LineChartProps) {
           </span>
         ))}
       </div>
-      {p.missing ? <p className="dim" style={{ height: p.height ?? 150, margin: 0 }}>{p.missing}</p> : <Plot {...p} zone={zone} cursor={setAt} changes={changes} near={setMark} />}
-      {!p.missing && (what.data || what.error) && <Since onset={onsetFor(p.lines.map((l) => l.id), what.data?.series ?? [])} error={what.error ? what.error.message : what.data?.answer === 'failed' || what.data?.answer === 'not-recorded' ? what.data.reason : ''}>{what.data && first && <ChangeList what={what.data} />}</Since>}
+      {p.emptyText ? <p className="dim" style={{ height: p.height ?? 150, margin: 0 }}>{p.emptyText}</p> : <Plot {...p} zone={zone} onCursor={setAt} changes={changes} onMarkerHover={setMarker} />}
+      {!p.emptyText && (changesQuery.data || changesQuery.error) && <OnsetNote onset={onsetFor(p.lines.map((l) => l.id), changesQuery.data?.series ?? [])} error={changesQuery.error ? changesQuery.error.message : changesQuery.data?.answer === 'failed' || changesQuery.data?.answer === 'not-recorded' ? changesQuery.data.reason : ''}>{changesQuery.data && isFirstChart && <ChangeList response={changesQuery.data} />}</OnsetNote>}
     </section>
   )
 }
 
 function axisTime(zone: Zone) {
   return (_: uPlot, splits: number[], _i: number, _s: number, step: number) => {
-    const words = splits.map((v) => (step >= 86400e3 ? date(v, zone).slice(5) : clock(v, zone, step < 60e3 ? 's' : 'min')))
-    return words
+    const labels = splits.map((v) => (step >= 86400e3 ? date(v, zone).slice(5) : clock(v, zone, step < 60e3 ? 's' : 'min')))
+    return labels
   }
 }
 
@@ -73,11 +73,11 @@ function decades(lo: number, hi: number): [number, number] {
   return [Math.floor(lo), Math.max(Math.floor(lo) + 1, Math.ceil(hi + 0.01))]
 }
 
-const round = [1, 10, 100, 1e3, 1e4, 1e5, 1e6, 1e7, 6e7, 6e8, 3.6e9, 3.6e10, 8.64e10, 8.64e11].map(Math.log10)
+const roundDurations = [1, 10, 100, 1e3, 1e4, 1e5, 1e6, 1e7, 6e7, 6e8, 3.6e9, 3.6e10, 8.64e10, 8.64e11].map(Math.log10)
 
 /** Returns up to six axis ticks at round durations, as log10 values. */
-function whole(lo: number, hi: number): number[] {
-  const inside = round.filter((v) => v >= lo - 1e-9 && v <= hi + 1e-9)
+function roundTicks(lo: number, hi: number): number[] {
+  const inside = roundDurations.filter((v) => v >= lo - 1e-9 && v <= hi + 1e-9)
   const step = Math.max(1, Math.ceil(inside.length / 6))
   return inside.filter((_, i) => i % step === 0)
 }
@@ -85,14 +85,14 @@ function whole(lo: number, hi: number): number[] {
 const logs = (values: (number | null)[]) => values.map((v) => (v === null || v <= 0 ? null : Math.log10(v)))
 
 /** Selects isolated points, which have no line segment and would otherwise be invisible. */
-const alone: uPlot.Series.Points.Filter = (u, series) => {
+const isolatedPoints: uPlot.Series.Points.Filter = (u, series) => {
   const v = u.data[series]
   return Array.from(v.keys()).filter((i) => v[i] != null && v[i - 1] == null && v[i + 1] == null)
 }
 
-type Marked = { changes: Change[]; near: (c: Change | undefined) => void }
+type MarkerProps = { changes: Change[]; onMarkerHover: (c: Change | undefined) => void }
 
-function options(p: LineChartProps, zone: Zone, width: number, cursor: (i: number | null) => void, select: (u: uPlot) => void): uPlot.Options {
+function options(p: LineChartProps, zone: Zone, width: number, onCursor: (i: number | null) => void, select: (u: uPlot) => void): uPlot.Options {
   const grid = { stroke: css('--line'), width: 1 }
   const axis = { stroke: css('--dim'), grid, ticks: { show: false }, font: `11px ${css('--sans')}` }
   return {
@@ -106,17 +106,17 @@ function options(p: LineChartProps, zone: Zone, width: number, cursor: (i: numbe
     scales: { x: { time: true, range: () => [p.from, p.to] }, y: p.log ? { range: (_u, lo, hi) => decades(lo, hi) } : { range: (_u, _lo, hi) => [0, hi > 0 ? hi * 1.12 : 1] } },
     axes: [
       { ...axis, values: axisTime(zone), space: 70, size: 24 },
-      { ...axis, ...(p.log ? { splits: (_u: uPlot, _i: number, lo: number, hi: number) => whole(lo, hi) } : {}), values: (_u, splits) => splits.map((v) => (p.log ? p.format(10 ** v) : v === 0 ? '0' : p.format(v))), size: 66, space: p.log ? 14 : 34 },
+      { ...axis, ...(p.log ? { splits: (_u: uPlot, _i: number, lo: number, hi: number) => roundTicks(lo, hi) } : {}), values: (_u, splits) => splits.map((v) => (p.log ? p.format(10 ** v) : v === 0 ? '0' : p.format(v))), size: 66, space: p.log ? 14 : 34 },
     ],
     series: [
       {},
-      ...p.lines.map((l) => ({ label: l.label, stroke: css(l.color), width: 1.5, dash: l.dash, fill: l.fill ? css(l.color) + '1c' : undefined, points: { show: true, size: 5, fill: css(l.color), filter: alone }, spanGaps: false })),
+      ...p.lines.map((l) => ({ label: l.label, stroke: css(l.color), width: 1.5, dash: l.dash, fill: l.fill ? css(l.color) + '1c' : undefined, points: { show: true, size: 5, fill: css(l.color), filter: isolatedPoints }, spanGaps: false })),
     ],
-    hooks: { setCursor: [(u) => cursor(u.cursor.idx ?? null)], setSelect: [select] },
+    hooks: { setCursor: [(u) => onCursor(u.cursor.idx ?? null)], setSelect: [select] },
   }
 }
 
-function Plot(p: LineChartProps & Marked & { zone: Zone; cursor: (i: number | null) => void }) {
+function Plot(p: LineChartProps & MarkerProps & { zone: Zone; onCursor: (i: number | null) => void }) {
   const t = useT()
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
@@ -142,10 +142,10 @@ function Plot(p: LineChartProps & Marked & { zone: Zone; cursor: (i: number | nu
       latest.current.onRange?.(u.posToVal(u.select.left, 'x'), u.posToVal(u.select.left + u.select.width, 'x'))
       u.setSelect({ left: 0, width: 0, top: 0, height: 0 }, false)
     }
-    const o = options(latest.current, p.zone, width, (i) => latest.current.cursor(i), select)
+    const o = options(latest.current, p.zone, width, (i) => latest.current.onCursor(i), select)
     o.scales!.x!.range = () => [latest.current.from, latest.current.to]
-    o.hooks!.draw = [(u) => draw(u, latest.current.changes, { usual: css('--dim'), loud: css('--bad') })]
-    o.hooks!.setCursor!.push((u) => latest.current.near(nearest(latest.current.changes, u.cursor.left ?? -99, reach, (c) => u.valToPos(c.atMicros / 1000, 'x'))))
+    o.hooks!.draw = [(u) => drawMarkers(u, latest.current.changes, { normal: css('--dim'), severe: css('--bad') })]
+    o.hooks!.setCursor!.push((u) => latest.current.onMarkerHover(nearest(latest.current.changes, u.cursor.left ?? -99, hoverDistance, (c) => u.valToPos(c.atMicros / 1000, 'x'))))
     const u = new uPlot(o, data, box.current)
     plot.current = u
     return () => u.destroy()

@@ -5,11 +5,11 @@ import type { Change } from '../api/changes'
 
 const size = 4
 
-export type Colors = { usual: string; loud: string }
+export type Colors = { normal: string; severe: string }
 
-const loud = ['restarts', 'alarm', 'node-silent', 'log-failed', 'log-damaged', 'deleted-unread']
+const severe = ['restarts', 'alarm', 'node-silent', 'log-failed', 'log-damaged', 'deleted-unread']
 
-export function draw(u: uPlot, changes: Change[], colors: Colors) {
+export function drawMarkers(u: uPlot, changes: Change[], colors: Colors) {
   const { left, top, width, height } = u.bbox
   const ratio = devicePixelRatio
   const c = u.ctx
@@ -19,7 +19,7 @@ export function draw(u: uPlot, changes: Change[], colors: Colors) {
   c.clip()
   for (const change of changes) {
     const x = u.valToPos(change.atMicros / 1000, 'x', true)
-    c.strokeStyle = c.fillStyle = loud.includes(change.kind) ? colors.loud : colors.usual
+    c.strokeStyle = c.fillStyle = severe.includes(change.kind) ? colors.severe : colors.normal
     c.lineWidth = ratio
     c.setLineDash([3 * ratio, 3 * ratio])
     c.beginPath()

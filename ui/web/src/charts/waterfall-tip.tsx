@@ -4,9 +4,9 @@ import { useT } from '../i18n'
 import { duration } from '../lib/format'
 import { clockMicros, date, offsetName } from '../lib/time'
 import type { Item } from '../lib/waterfall/model'
-import { what } from '../pages/message/words'
+import { describeItem } from '../pages/message/words'
 
-export function Tip({ x, y, width, at, zero, item }: { x: number; y: number; width: number; at: number; zero: number; item?: Item }) {
+export function WaterfallTooltip({ x, y, width, at, zero, item }: { x: number; y: number; width: number; at: number; zero: number; item?: Item }) {
   const t = useT()
   const zone = useZone()
   const left = x > width - 460 ? x - 16 - 430 : x + 16
@@ -19,29 +19,29 @@ export function Tip({ x, y, width, at, zero, item }: { x: number; y: number; wid
   }
   return (
     <div className="tip" style={{ left: Math.max(4, left), top: y + 18 }}>
-      <b>{what(item, t)}</b> {item.to > item.from && <>· {duration(item.to - item.from)}</>}
+      <b>{describeItem(item, t)}</b> {item.to > item.from && <>· {duration(item.to - item.from)}</>}
       <dl className="facts" style={{ gap: '2px 10px', fontSize: 12 }}>
-        <dt>{t.life.localTime}</dt>
-        <dd className="mono">{span(item, 'local')} {offsetName(item.from / 1000)}</dd>
-        <dt>{t.life.utcTime}</dt>
-        <dd className="mono">{span(item, 'utc')}</dd>
-        <dt>{t.life.columns.after}</dt>
+        <dt>{t.lifecycle.localTime}</dt>
+        <dd className="mono">{formatSpan(item, 'local')} {offsetName(item.from / 1000)}</dd>
+        <dt>{t.lifecycle.utcTime}</dt>
+        <dd className="mono">{formatSpan(item, 'utc')}</dd>
+        <dt>{t.lifecycle.columns.elapsed}</dt>
         <dd>+{duration(item.from - zero)}</dd>
         {item.due ? (
           <>
-            <dt>{t.life.planned}</dt>
+            <dt>{t.lifecycle.due}</dt>
             <dd className="mono">{date(item.due / 1000, zone)} {clockMicros(item.due, zone)}</dd>
           </>
         ) : null}
         {item.late !== undefined && (
           <>
-            <dt>{t.life.lateness}</dt>
+            <dt>{t.lifecycle.lateness}</dt>
             <dd>{duration(item.late)}</dd>
           </>
         )}
         {item.client && (
           <>
-            <dt>{t.life.columns.who}</dt>
+            <dt>{t.lifecycle.columns.client}</dt>
             <dd className="mono">{item.client}</dd>
           </>
         )}
@@ -51,14 +51,14 @@ export function Tip({ x, y, width, at, zero, item }: { x: number; y: number; wid
             <dd className="bad">{item.error}</dd>
           </>
         )}
-        <dt>{t.life.columns.source}</dt>
-        <dd>{t.life.source[item.source]}</dd>
+        <dt>{t.lifecycle.columns.source}</dt>
+        <dd>{t.lifecycle.source[item.source]}</dd>
       </dl>
     </div>
   )
 }
 
-export function span(i: Item, zone: 'local' | 'utc'): string {
+export function formatSpan(i: Item, zone: 'local' | 'utc'): string {
   const day = date(i.from / 1000, zone)
   const from = `${day} ${clockMicros(i.from, zone)}`
   if (i.to === i.from) return from

@@ -1,59 +1,59 @@
 // Renders the lifecycle waterfall as SVG. The Steps tab has the same data for screen readers.
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { useT, type Dictionary } from '../i18n'
-import { duration, middle } from '../lib/format'
-import { layout, rowHeight, textWidth, top, type Box, type Layout, type LaneBox } from '../lib/waterfall/layout'
+import { duration, truncateMiddle } from '../lib/format'
+import { layout, rowHeight, textWidth, axisHeight, type Box, type Layout, type LaneBox } from '../lib/waterfall/layout'
 import type { Item, Model } from '../lib/waterfall/model'
 import type { Mode } from '../lib/waterfall/scale'
-import { label } from '../pages/message/words'
-import { Tip } from './waterfall-tip'
+import { itemLabel } from '../pages/message/words'
+import { WaterfallTooltip } from './waterfall-tip'
 
-const names = 148
-const tail = 36
+const laneNameWidth = 148
+const rightMargin = 36
 
-type Props = { model: Model; mode: Mode; note: (lane: string) => string; picked?: string; pick: (id: string) => void }
+type Props = { model: Model; mode: Mode; note: (lane: string) => string; selected?: string; onSelect: (id: string) => void }
 
-export function Waterfall({ model, mode, note, picked, pick }: Props) {
+export function Waterfall({ model, mode, note, selected, onSelect }: Props) {
   const t = useT()
   const box = useRef<HTMLDivElement>(null)
   const [width, setWidth] = useState(0)
-  const [over, setOver] = useState<{ x: number; y: number; box?: Box } | undefined>()
+  const [hover, setHover] = useState<{ x: number; y: number; box?: Box } | undefined>()
   useEffect(() => {
     const watch = new ResizeObserver(([e]) => setWidth(Math.floor(e.contentRect.width)))
     watch.observe(box.current!)
     return () => watch.disconnect()
   }, [])
-  const inner = Math.max(200, width - names - tail)
-  const l = useMemo(() => layout(model, mode, inner, { item: (i) => (i.what === 'waiting' ? note(i.lane) : label(i, t)), lane: (lane) => (lane.items.length ? '' : note(lane.id)) }), [model, mode, inner, t, note])
+  const inner = Math.max(200, width - laneNameWidth - rightMargin)
+  const l = useMemo(() => layout(model, mode, inner, { item: (i) => (i.kind === 'waiting' ? note(i.lane) : itemLabel(i, t)), lane: (lane) => (lane.items.length ? '' : note(lane.id)) }), [model, mode, inner, t, note])
   const move = (e: React.PointerEvent) => {
     const r = box.current!.getBoundingClientRect()
     const id = (e.target as Element).closest('[data-item]')?.getAttribute('data-item')
-    setOver({ x: e.clientX - r.left, y: e.clientY - r.top, box: id ? l.lanes.flatMap((b) => b.boxes).find((b) => b.item.id === id) : undefined })
+    setHover({ x: e.clientX - r.left, y: e.clientY - r.top, box: id ? l.lanes.flatMap((b) => b.boxes).find((b) => b.item.id === id) : undefined })
   }
-  const x = over && over.x > names && over.x < names + inner ? over.x - names : undefined
+  const x = hover && hover.x > laneNameWidth && hover.x < laneNameWidth + inner ? hover.x - laneNameWidth : undefined
   return (
-    <div ref={box} className="wf" data-test="waterfall" onPointerMove={move} onPointerLeave={() => setOver(undefined)} style={{ minHeight: l.height }}>
+    <div ref={box} className="wf" data-test="waterfall" onPointerMove={move} onPointerLeave={() => setHover(undefined)} style={{ minHeight: l.height }}>
       {width > 0 && (
-        <svg width={width} height={l.height} role="img" aria-label={t.life.tabs.timeline}>
+        <svg width={width} height={l.height} role="img" aria-label={t.lifecycle.tabs.timeline}>
           <Hatches />
           {l.lanes.map((b) => (
             <LaneName key={b.lane.id} box={b} width={width} t={t} />
           ))}
-          <g transform={`translate(${names},0)`}>
+          <g transform={`translate(${laneNameWidth},0)`}>
             <Axis l={l} t={t} />
-            {model.lanes.some((b) => b.items.some((i) => i.open)) && <Now x={l.scale.x(model.to)} height={l.height} words={t.life.item.now} />}
-            {l.holes.map((h) => (
-              <rect key={h.index} x={h.x} y={top} width={h.w} height={l.height - top} fill="url(#hole)" />
+            {model.lanes.some((b) => b.items.some((i) => i.open)) && <NowLine x={l.scale.x(model.to)} height={l.height} text={t.lifecycle.item.now} />}
+            {l.gaps.map((h) => (
+              <rect key={h.index} x={h.x} y={axisHeight} width={h.w} height={l.height - axisHeight} fill="url(#hole)" />
             ))}
             {l.lanes.flatMap((b) => b.boxes).map((b) => (
-              <Mark key={b.item.id} box={b} on={b.item.id === picked} pick={pick} />
+              <ItemMark key={b.item.id} box={b} selected={b.item.id === selected} onSelect={onSelect} />
             ))}
             {l.lanes.map((b) => b.note && <text key={b.lane.id} className="dim" x={b.note.x} y={b.y + b.h / 2 + 4}>{b.note.text}</text>)}
-            {x !== undefined && <line className="cross" x1={x} x2={x} y1={top - 4} y2={l.height} />}
+            {x !== undefined && <line className="cross" x1={x} x2={x} y1={axisHeight - 4} y2={l.height} />}
           </g>
         </svg>
       )}
-      {over && x !== undefined && <Tip x={over.x} y={over.y} width={width} at={l.scale.invert(x)} zero={model.from} item={over.box?.item} />}
+      {hover && x !== undefined && <WaterfallTooltip x={hover.x} y={hover.y} width={width} at={l.scale.invert(x)} zero={model.from} item={hover.box?.item} />}
     </div>
   )
 }
@@ -78,10 +78,10 @@ function Hatches() {
 
 function LaneName({ box, width, t }: { box: LaneBox; width: number; t: Dictionary }) {
   const { lane } = box
-  const name = lane.kind === 'group' ? lane.name : t.life.lanes[lane.kind]
+  const name = lane.kind === 'group' ? lane.name : t.lifecycle.lanes[lane.kind]
   const sign = lane.verdict && { dead: '✕', retrying: '↻', scheduled: '◷', cancelled: '⊘', undecided: '½', 'rolled-back': '⊘', discarded: '✕', consumed: '✓', offline: '✕', expired: '✕', waiting: '◔', delivered: '↻', filtered: '○', skipped: '↷' }[lane.verdict.state as string]
   const tone = lane.verdict && ({ dead: 'bad', retrying: 'warn', consumed: 'ok', offline: 'bad', expired: 'bad', waiting: 'warn', delivered: 'warn', skipped: 'warn' }[lane.verdict.state as string] ?? 'none')
-  const shown = textWidth(name) > names - 44 ? middle(name, 11, 5) : name
+  const shown = textWidth(name) > laneNameWidth - 44 ? truncateMiddle(name, 11, 5) : name
   return (
     <g>
       <line className="lane-line" x1={0} x2={width} y1={box.y} y2={box.y} />
@@ -99,18 +99,18 @@ function Axis({ l, t }: { l: Layout; t: Dictionary }) {
     <g>
       {l.scale.segments.filter((s) => s.folded).map((s) => (
         <g key={s.from}>
-          <rect className="fold" x={s.x0} y={top} width={s.x1 - s.x0} height={l.height - top} />
+          <rect className="fold" x={s.x0} y={axisHeight} width={s.x1 - s.x0} height={l.height - axisHeight} />
           <line className="foldedge" x1={s.x0} x2={s.x0} y1={4} y2={l.height} />
           <line className="foldedge" x1={s.x1} x2={s.x1} y1={4} y2={l.height} />
           <text className="dim" x={(s.x0 + s.x1) / 2} y={17} textAnchor="middle" fontSize={11}>
-            <title>{t.life.scale.fold}</title>
-            {fit(s.to - s.from, s.x1 - s.x0)}
+            <title>{t.lifecycle.scale.fold}</title>
+            {gapLabel(s.to - s.from, s.x1 - s.x0)}
           </text>
         </g>
       ))}
-      {l.scale.ticks.filter((k) => clear(k.x, l)).map((k) => (
+      {l.scale.ticks.filter((k) => tickFits(k.x, l)).map((k) => (
         <g key={k.x}>
-          <line className="axis" x1={k.x} x2={k.x} y1={top - 5} y2={l.height} />
+          <line className="axis" x1={k.x} x2={k.x} y1={axisHeight - 5} y2={l.height} />
           <text className="dim" x={k.x + 3} y={17} fontSize={11}>{k.at === 0 ? '0' : k.since ? '+' + duration(k.since) : duration(k.at)}</text>
         </g>
       ))}
@@ -119,34 +119,34 @@ function Axis({ l, t }: { l: Layout; t: Dictionary }) {
 }
 
 /** Reports whether a tick label at x fits without overlapping a collapsed gap or the right edge. */
-function clear(x: number, l: Layout): boolean {
+function tickFits(x: number, l: Layout): boolean {
   if (x > l.width - 24) return false
   return !l.scale.segments.some((s) => s.folded && x < s.x0 && x + 46 > s.x0 + 4 && x > 0)
 }
 
-function fit(length: number, room: number): string {
+function gapLabel(length: number, maxWidth: number): string {
   const text = `⋯ ${duration(length)} ⋯`
-  if (textWidth(text) < room) return text
+  if (textWidth(text) < maxWidth) return text
   const short = duration(length)
-  return textWidth(short) * 0.92 < room ? short : '⋯'
+  return textWidth(short) * 0.92 < maxWidth ? short : '⋯'
 }
 
-function Now({ x, height, words }: { x: number; height: number; words: string }) {
+function NowLine({ x, height, text }: { x: number; height: number; text: string }) {
   return (
     <g>
       <line x1={x} x2={x} y1={6} y2={height} stroke="var(--dim)" />
-      <text className="dim" x={x + 3} y={17} fontSize={11}>{words}</text>
+      <text className="dim" x={x + 3} y={17} fontSize={11}>{text}</text>
     </g>
   )
 }
 
 const barHeight = rowHeight - 8
 
-function Mark({ box, on, pick }: { box: Box; on: boolean; pick: (id: string) => void }) {
+function ItemMark({ box, selected, onSelect }: { box: Box; selected: boolean; onSelect: (id: string) => void }) {
   const { item, x, y, w } = box
   const mid = y + rowHeight / 2
   return (
-    <g className={`item t-${item.tone}${on ? ' on' : ''}`} data-item={item.id} onClick={() => pick(item.id)}>
+    <g className={`item t-${item.tone}${selected ? ' on' : ''}`} data-item={item.id} onClick={() => onSelect(item.id)}>
       <Shape item={item} x={x} y={y + 4} w={w} />
       <rect className="ring" x={x - (w ? 2 : 8)} y={y + 1} width={w ? w + 4 : 16} height={rowHeight - 2} rx={4} />
       {box.label && (
@@ -174,7 +174,7 @@ function Shape({ item, x, y, w }: { item: Item; x: number; y: number; w: number 
       return <rect className="body" x={x + 0.5} y={y + 0.5} width={Math.max(1, w - 1)} height={barHeight - 1} rx={3} fill={color} fillOpacity={0.07} stroke={color} strokeDasharray="4 3" />
     case 'diamond': {
       const c = y + barHeight / 2
-      const hollow = item.what === 'delivered' || item.what === 'filtered' || item.what === 'passed'
+      const hollow = item.kind === 'delivered' || item.kind === 'filtered' || item.kind === 'passed'
       return (
         <g>
           <rect x={x - 8} y={y} width={16} height={barHeight} fill="transparent" />

@@ -1,12 +1,12 @@
 // Helpers for displaying and entering access policies.
 import type { AccessPolicy } from '../api/types'
 
-type Words = { not: string; from: (where: string) => string }
+type PolicyLabels = { denyPrefix: string; from: (where: string) => string }
 
-export function policyText(p: AccessPolicy, w: Words): string {
+export function policyText(p: AccessPolicy, w: PolicyLabels): string {
   const from = p.from.length ? ' ' + w.from(p.from.join(', ')) : ''
-  return `${p.deny ? w.not + ' ' : ''}${p.actions.join(', ')} ${p.resource}${from}`
+  return `${p.deny ? w.denyPrefix + ' ' : ''}${p.actions.join(', ')} ${p.resource}${from}`
 }
 
 /** Splits a list of addresses or networks on whitespace and commas. */
-export const places = (text: string) => text.split(/[\s,]+/).filter(Boolean)
+export const parseAddresses = (text: string) => text.split(/[\s,]+/).filter(Boolean)

@@ -1,32 +1,32 @@
 // Summarizes firing alerts for the overview's status line.
-import type { AlarmLine, Overview } from '../api/types'
+import type { AlertSummary, Overview } from '../api/types'
 
-type Alarms = Pick<Overview, 'alarms' | 'alarmsFiring'>
+type FiringAlerts = Pick<Overview, 'alarms' | 'alarmsFiring'>
 
 /** Returns the rules and consumer groups of the firing alerts. */
-export function toldOf(o: Alarms): { rules: Set<string>; groups: Set<string> } {
-  const alarms = (o.alarms ?? []).map((l) => l.alarm)
-  return { rules: new Set(alarms.map((a) => a.rule)), groups: new Set(alarms.flatMap((a) => a.labels.consumer_group ?? [])) }
+export function coveredByAlerts(o: FiringAlerts): { rules: Set<string>; groups: Set<string> } {
+  const alerts = (o.alarms ?? []).map((l) => l.alarm)
+  return { rules: new Set(alerts.map((a) => a.rule)), groups: new Set(alerts.flatMap((a) => a.labels.consumer_group ?? [])) }
 }
 
 /** Returns the names of the nodes that have a node-down alert. */
-export const downOf = (o: Alarms): Set<string> => new Set((o.alarms ?? []).flatMap((l) => (l.alarm.rule === 'node-down' ? l.alarm.labels.instance ?? [] : [])))
+export const downNodes = (o: FiringAlerts): Set<string> => new Set((o.alarms ?? []).flatMap((l) => (l.alarm.rule === 'node-down' ? l.alarm.labels.instance ?? [] : [])))
 
-export type Named = { line: AlarmLine; where: string[]; id?: string }
+export type RuleSummary = { summary: AlertSummary; resources: string[]; id?: string }
 
 /**
  * Groups alerts by rule, up to the given number of rules, and counts the alerts that are left out.
  */
-export function namedOf(o: Alarms, rules: number): { named: Named[]; more: number } {
-  const named: Named[] = []
-  let told = 0
-  for (const line of o.alarms ?? []) {
-    let n = named.find((x) => x.line.alarm.rule === line.alarm.rule)
-    if (!n && named.length === rules) continue
-    if (!n) named.push((n = { line, where: [], id: line.alarm.id }))
+export function summarizeAlerts(o: FiringAlerts, rules: number): { summaries: RuleSummary[]; more: number } {
+  const summaries: RuleSummary[] = []
+  let included = 0
+  for (const summary of o.alarms ?? []) {
+    let n = summaries.find((x) => x.summary.alarm.rule === summary.alarm.rule)
+    if (!n && summaries.length === rules) continue
+    if (!n) summaries.push((n = { summary, resources: [], id: summary.alarm.id }))
     else n.id = undefined // with several alerts, link to the list
-    n.where.push(Object.values(line.alarm.labels).join(' '))
-    told++
+    n.resources.push(Object.values(summary.alarm.labels).join(' '))
+    included++
   }
-  return { named, more: Math.max(0, (o.alarmsFiring ?? 0) - told) }
+  return { summaries, more: Math.max(0, (o.alarmsFiring ?? 0) - included) }
 }

@@ -7,13 +7,13 @@ import type { Group, Overview, Topic } from '../api/types'
  */
 export const isBehind = (g: Group, now: number) => g.lagMessages > 0 && (!g.online || now - g.oldestWaitingAt > (g.lagMessages >= 100 ? 10e3 : 60e3))
 
-export const behindOf = (o: Overview) => o.worst.filter((g) => isBehind(g, o.node.now))
+export const laggingGroups = (o: Overview) => o.worst.filter((g) => isBehind(g, o.node.now))
 
 /** Returns the number of topics without consumers. The list in the response may be truncated. */
-export const unreadOf = (o: Overview) => o.unreadTopics ?? o.unread.length
+export const unconsumedTopicCount = (o: Overview) => o.unreadTopics ?? o.unread.length
 
 /**
  * Reports whether a topic has messages but no consumer group. System, retry and dead-letter topics
  * are excluded.
  */
-export const isUnread = (x: Topic) => !x.system && x.messages > 0 && x.groups.length === 0 && !/^%(RETRY|DLQ)%/.test(x.name)
+export const isUnconsumed = (x: Topic) => !x.system && x.messages > 0 && x.groups.length === 0 && !/^%(RETRY|DLQ)%/.test(x.name)

@@ -7,17 +7,17 @@ export type Bar = { from: number; to: number; count: number }
  * Returns n bars of equal width. It uses the server's buckets if there are any, and otherwise
  * counts the loaded rows.
  */
-export function bars(range: { from: number; to: number }, given: Bucket[] | undefined, rows: Message[], n: number): Bar[] {
+export function bars(range: { from: number; to: number }, buckets: Bucket[] | undefined, rows: Message[], n: number): Bar[] {
   const width = Math.max(1, (range.to - range.from) / n)
   const out = Array.from({ length: n }, (_, i) => ({ from: range.from + i * width, to: range.from + (i + 1) * width, count: 0 }))
-  const put = (at: number, count: number) => {
+  const add = (at: number, count: number) => {
     const i = Math.min(n - 1, Math.max(0, Math.floor((at - range.from) / width)))
     out[i].count += count
   }
   // Place each bucket by its midpoint, because its start may fall just outside the matching bar.
-  const half = given && given.length > 1 ? (given[1].atMicros - given[0].atMicros) / 2 : 0
-  if (given?.length) for (const b of given) put(b.atMicros + half, b.count)
-  else for (const m of rows) put(m.appendedMicros, 1)
+  const half = buckets && buckets.length > 1 ? (buckets[1].atMicros - buckets[0].atMicros) / 2 : 0
+  if (buckets?.length) for (const b of buckets) add(b.atMicros + half, b.count)
+  else for (const m of rows) add(m.appendedMicros, 1)
   return out
 }
 
@@ -25,12 +25,12 @@ export function bars(range: { from: number; to: number }, given: Bucket[] | unde
  * Returns a bar count that matches the server's bucket width, so that no bar falls between two
  * buckets.
  */
-export function barCount(range: { from: number; to: number }, given: Bucket[] | undefined, most: number): number {
-  if (!given || given.length < 2) return most
+export function barCount(range: { from: number; to: number }, buckets: Bucket[] | undefined, max: number): number {
+  if (!buckets || buckets.length < 2) return max
   let step = Infinity
-  for (let i = 1; i < given.length; i++) step = Math.min(step, given[i].atMicros - given[i - 1].atMicros)
-  if (step <= 0) return most
-  return Math.max(1, Math.min(most, Math.round((range.to - range.from) / step)))
+  for (let i = 1; i < buckets.length; i++) step = Math.min(step, buckets[i].atMicros - buckets[i - 1].atMicros)
+  if (step <= 0) return max
+  return Math.max(1, Math.min(max, Math.round((range.to - range.from) / step)))
 }
 
 /**
@@ -38,6 +38,6 @@ export function barCount(range: { from: number; to: number }, given: Bucket[] | 
  * counts every stored copy of a message.
  */
 export function histogramOf(range: { from: number; to: number }, done: Matches | undefined, rows: Message[]): Bar[] {
-  const given = done?.histogram
-  return bars(range, done && !done.next ? undefined : given, rows, barCount(range, given, 120))
+  const buckets = done?.histogram
+  return bars(range, done && !done.next ? undefined : buckets, rows, barCount(range, buckets, 120))
 }

@@ -8,8 +8,8 @@ const seriesOf: Record<string, string[]> = { in: ['store'], out: ['deliver'], st
  * Picks the onset to show for a chart's lines. Clear onsets are preferred, and ties follow `order`.
  */
 export function onsetFor(lines: string[], series: SeriesOnset[]): SeriesOnset | undefined {
-  const mine = [...new Set(lines.flatMap((l) => seriesOf[l] ?? []))].sort((a, b) => order.indexOf(a) - order.indexOf(b))
-  const found = mine.flatMap((name) => series.filter((s) => s.series === name))
+  const names = [...new Set(lines.flatMap((l) => seriesOf[l] ?? []))].sort((a, b) => order.indexOf(a) - order.indexOf(b))
+  const found = names.flatMap((name) => series.filter((s) => s.series === name))
   return found.find((s) => s.onset.why === '') ?? found.find((s) => s.onset.why === 'gradual' || s.onset.why === 'before') ?? found[0]
 }
 
@@ -19,8 +19,8 @@ const order = ['backlog', 'deliver', 'ack', 'store', 'processP99', 'storeP99']
  * Returns the change closest to position `at` and within `reach` of it. x returns a change's
  * position.
  */
-export function nearest(all: Change[], at: number, reach: number, x: (c: Change) => number): Change | undefined {
+export function nearest(all: Change[], at: number, maxDistance: number, x: (c: Change) => number): Change | undefined {
   let best: Change | undefined
-  for (const c of all) if (Math.abs(x(c) - at) <= reach && (!best || Math.abs(x(c) - at) < Math.abs(x(best) - at))) best = c
+  for (const c of all) if (Math.abs(x(c) - at) <= maxDistance && (!best || Math.abs(x(c) - at) < Math.abs(x(best) - at))) best = c
   return best
 }

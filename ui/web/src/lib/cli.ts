@@ -1,18 +1,18 @@
 // Builds the CLI and curl commands behind the "Copy as" buttons.
 const quote = (s: string) => (/^[\w./:@%+,=-]+$/.test(s) ? s : "'" + s.replaceAll("'", `'\\''`) + "'")
 
-export function apiCall(path: string, origin: string): string {
+export function curlGet(path: string, origin: string): string {
   return `curl -sS ${quote(origin + path)}`
 }
 
 /** Returns a curl command that posts body as JSON. */
-export function apiPost(path: string, body: unknown, origin: string): string {
+export function curlPost(path: string, body: unknown, origin: string): string {
   return `curl -sS -H 'Content-Type: application/json' -d ${quote(JSON.stringify(body))} ${quote(origin + path)}`
 }
 
 /** Returns a CLI command that connects to a broker (--broker) rather than to the console API. */
-export function brokerCli(words: string[], broker: string): string {
-  return ['contrail', ...words.map(quote), '--broker', quote(broker)].join(' ')
+export function brokerCli(args: string[], broker: string): string {
+  return ['contrail', ...args.map(quote), '--broker', quote(broker)].join(' ')
 }
 
 /**
@@ -24,8 +24,8 @@ export function recallHandle(topic: string, broker: string, due: number, id: str
   return btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_')
 }
 
-export function cli(words: string[], flags: Record<string, string | undefined>, origin: string): string {
-  const parts = ['contrail', ...words.map(quote)]
+export function cli(args: string[], flags: Record<string, string | undefined>, origin: string): string {
+  const parts = ['contrail', ...args.map(quote)]
   for (const [k, v] of Object.entries(flags)) if (v) parts.push(`--${k} ${quote(v)}`)
   return [...parts, `--server ${quote(origin)}`].join(' ')
 }

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest'
-import type { BrokerMember, ClusterNode, Node } from '../api/types'
-import { silentOf, unledOf, versionsDiffer } from './cluster'
+import type { Replica, ClusterNode, Node } from '../api/types'
+import { unreachableReplicas, leaderlessGroups, versionsDiffer } from './cluster'
 
-const member = (id: number, active = true, state = 'replicating') => ({ id, active, state }) as BrokerMember
-const node = (...groups: { name: string; leader: number; members: BrokerMember[] }[]) => ({ brokerGroups: groups }) as unknown as Node
+const replica = (id: number, active = true, state = 'replicating') => ({ id, active, state }) as Replica
+const node = (...groups: { name: string; leader: number; members: Replica[] }[]) => ({ brokerGroups: groups }) as unknown as Node
 
 it('a member that no leader hears is named once, whatever its groups', () => {
-  const silent = [member(1, true, 'leader'), member(2, false), member(3)]
-  expect(silentOf(node({ name: 'a', leader: 1, members: silent }, { name: 'b', leader: 1, members: silent }))).toEqual([2])
-  expect(silentOf(node({ name: 'a', leader: 0, members: [member(1, false, 'unknown')] }))).toEqual([])
+  const replicas = [replica(1, true, 'leader'), replica(2, false), replica(3)]
+  expect(unreachableReplicas(node({ name: 'a', leader: 1, members: replicas }, { name: 'b', leader: 1, members: replicas }))).toEqual([2])
+  expect(unreachableReplicas(node({ name: 'a', leader: 0, members: [replica(1, false, 'unknown')] }))).toEqual([])
 })
 
 it('a group that nobody leads is named; one member alone is no such group', () => {
-  const three = [member(1), member(2), member(3)]
-  expect(unledOf(node({ name: 'a', leader: 0, members: three }, { name: 'b', leader: 2, members: three }, { name: 'c', leader: 0, members: [member(1)] }))).toEqual(['a'])
+  const three = [replica(1), replica(2), replica(3)]
+  expect(leaderlessGroups(node({ name: 'a', leader: 0, members: three }, { name: 'b', leader: 2, members: three }, { name: 'c', leader: 0, members: [replica(1)] }))).toEqual(['a'])
 })
 
 it('versions differ when two nodes that answer run different ones', () => {

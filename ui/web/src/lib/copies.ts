@@ -2,16 +2,16 @@
 // each store a new copy under the same ID.
 import type { Message } from '../api/types'
 
-export const parked = (m: Message) => m.timing === 'parked' || m.timing === 'rolled'
-export const half = (m: Message) => m.timing === 'half'
-export const discarded = (m: Message) => m.timing === 'discarded'
-export const fired = (m: Message) => m.timing === 'fired'
+export const isPending = (m: Message) => m.timing === 'parked' || m.timing === 'rolled'
+export const isHalf = (m: Message) => m.timing === 'half'
+export const isDiscarded = (m: Message) => m.timing === 'discarded'
+export const isFired = (m: Message) => m.timing === 'fired'
 
 /** Reports whether a copy is in an internal topic, where consumers cannot see it. */
-export const hidden = (m: Message) => parked(m) || half(m) || discarded(m)
+export const isHidden = (m: Message) => isPending(m) || isHalf(m) || isDiscarded(m)
 
 /** Returns the topic that a copy is in, or the topic it will be moved to. */
-export const destination = (m: Message) => (hidden(m) ? m.realTopic : m.topic)
+export const destination = (m: Message) => (isHidden(m) ? m.realTopic : m.topic)
 
 /** Returns the topic that the producer sent the message to. */
 export const userTopic = (m: Message) => m.originTopic || destination(m)
@@ -25,29 +25,29 @@ export function ownerOf(m: Message): string {
   return to.startsWith('%RETRY%') ? to.slice(7) : to.startsWith('%DLQ%') ? to.slice(5) : ''
 }
 
-export const dead = (m: Message) => m.topic.startsWith('%DLQ%')
+export const isDeadLetter = (m: Message) => m.topic.startsWith('%DLQ%')
 
-export const lateMicros = (m: Message) => (fired(m) ? Math.max(0, m.appendedMicros - m.dueMicros) : 0)
+export const lateMicros = (m: Message) => (isFired(m) ? Math.max(0, m.appendedMicros - m.dueMicros) : 0)
 
-const sameWait = (a: Message, b: Message) => destination(a) === destination(b) && a.reconsumeTimes === b.reconsumeTimes && a.broker === b.broker
+const sameSchedule = (a: Message, b: Message) => destination(a) === destination(b) && a.reconsumeTimes === b.reconsumeTimes && a.broker === b.broker
 
 /** Returns the copy created from a pending scheduled copy when it came due or was rescheduled. */
-export const successor = (m: Message, copies: Message[]) => copies.find((c) => c.position > m.position && sameWait(m, c) && (fired(c) || c.timing === 'rolled'))
+export const successor = (m: Message, copies: Message[]) => copies.find((c) => c.position > m.position && sameSchedule(m, c) && (isFired(c) || c.timing === 'rolled'))
 
 /** One list row per message: the representative copy, plus the other copies in the list. */
-export type Folded = Message & { others?: Message[] }
+export type MessageRow = Message & { others?: Message[] }
 
 /**
  * Picks the copy that represents a message: the earliest one visible to consumers, or else the
  * latest.
  */
-function stands(copies: Message[]): Message {
-  const old = [...copies].sort((a, b) => a.appendedMicros - b.appendedMicros || a.position - b.position)
-  return old.find((m) => !hidden(m)) ?? old.at(-1)!
+function representative(copies: Message[]): Message {
+  const sorted = [...copies].sort((a, b) => a.appendedMicros - b.appendedMicros || a.position - b.position)
+  return sorted.find((m) => !isHidden(m)) ?? sorted.at(-1)!
 }
 
 /** Collapses the copies of each message into one row, preserving order. */
-export function fold(messages: Message[]): Folded[] {
+export function collapseCopies(messages: Message[]): MessageRow[] {
   const byId = new Map<string, Message[]>()
   for (const m of messages) {
     const copies = byId.get(m.id)
@@ -55,7 +55,7 @@ export function fold(messages: Message[]): Folded[] {
     else byId.set(m.id, [m])
   }
   if (byId.size === messages.length) return messages
-  const rows = new Map([...byId.values()].map((copies) => [stands(copies), copies]))
+  const rows = new Map([...byId.values()].map((copies) => [representative(copies), copies]))
   return messages.filter((m) => rows.has(m)).map((m) => (rows.get(m)!.length > 1 ? { ...m, others: rows.get(m)!.filter((x) => x !== m) } : m))
 }
 
@@ -63,10 +63,10 @@ export function fold(messages: Message[]): Folded[] {
  * Summarizes a row's other copies. A retry can be stored twice (while delayed and when due) but
  * counts once.
  */
-export function othersOf(m: Folded) {
+export function summarizeCopies(m: MessageRow) {
   const others = m.others ?? []
-  const retry = (x: Message) => (ownerOf(x) && !dead(x) ? [`${ownerOf(x)} ${x.reconsumeTimes} ${x.resentFrom}`] : [])
+  const retry = (x: Message) => (ownerOf(x) && !isDeadLetter(x) ? [`${ownerOf(x)} ${x.reconsumeTimes} ${x.resentFrom}`] : [])
   const own = retry(m)
   const retries = new Set(others.flatMap(retry).filter((x) => !own.includes(x))).size
-  return { retries, dead: [...new Set(others.filter(dead).map(ownerOf))], again: others.filter((x) => !ownerOf(x) && !hidden(x)).length }
+  return { retries, dead: [...new Set(others.filter(isDeadLetter).map(ownerOf))], duplicates: others.filter((x) => !ownerOf(x) && !isHidden(x)).length }
 }

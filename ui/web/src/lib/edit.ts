@@ -1,6 +1,6 @@
 // Computes the changes to a dead letter that is edited before resending. Only changed fields are
 // sent.
-import type { Body, ResendChanged } from '../api/types'
+import type { Body, EditedResend } from '../api/types'
 
 export type Property = { name: string; value: string }
 // In an Edit, file is base64, and text is undefined if the body cannot be edited as text.
@@ -16,24 +16,24 @@ export function lineEnd(text: string): string | undefined {
 }
 
 /** Returns the body as text, or undefined if editing it in a textarea would alter its bytes. */
-export function editable(b: Body): string | undefined {
+export function editableText(b: Body): string | undefined {
   const end = lineEnd(b.text)
   return b.kind === 'binary' || b.truncated || b.error || end === undefined ? undefined : b.text.replaceAll(end, '\n')
 }
 
-export const editOf = (d: { tags?: string; keys?: string }, b: Body): Edit => ({ text: editable(b), tag: d.tags ?? '', keys: d.keys ?? '', properties: b.own.map((name) => ({ name, value: b.properties[name] })) })
+export const initialEdit = (d: { tags?: string; keys?: string }, b: Body): Edit => ({ text: editableText(b), tag: d.tags ?? '', keys: d.keys ?? '', properties: b.own.map((name) => ({ name, value: b.properties[name] })) })
 
 /** Returns the fields that differ between two edits. b is the original body. */
-export function changeOf(was: Edit, now: Edit, b: Body): Partial<ResendChanged> {
-  const change: Partial<ResendChanged> = {}
-  if (now.file !== undefined) Object.assign(change, { body: now.file, bodyEncoding: 'base64' })
-  else if (now.text !== was.text) change.body = now.text!.replaceAll('\n', lineEnd(b.text) ?? '\n')
-  if (now.tag !== was.tag) change.tags = now.tag
-  if (now.keys !== was.keys) change.keys = now.keys
-  const old = new Map(was.properties.map((p) => [p.name, p.value]))
-  const kept = new Map(now.properties.filter((p) => p.name).map((p) => [p.name, p.value]))
-  const set = [...kept].filter(([name, value]) => old.get(name) !== value)
-  const remove = [...old.keys()].filter((name) => !kept.has(name))
+export function diffEdits(before: Edit, after: Edit, b: Body): Partial<EditedResend> {
+  const change: Partial<EditedResend> = {}
+  if (after.file !== undefined) Object.assign(change, { body: after.file, bodyEncoding: 'base64' })
+  else if (after.text !== before.text) change.body = after.text!.replaceAll('\n', lineEnd(b.text) ?? '\n')
+  if (after.tag !== before.tag) change.tags = after.tag
+  if (after.keys !== before.keys) change.keys = after.keys
+  const old = new Map(before.properties.map((p) => [p.name, p.value]))
+  const current = new Map(after.properties.filter((p) => p.name).map((p) => [p.name, p.value]))
+  const set = [...current].filter(([name, value]) => old.get(name) !== value)
+  const remove = [...old.keys()].filter((name) => !current.has(name))
   if (set.length) change.properties = Object.fromEntries(set)
   if (remove.length) change.remove = remove
   return change
@@ -42,7 +42,7 @@ export function changeOf(was: Edit, now: Edit, b: Body): Partial<ResendChanged> 
 /**
  * Returns the change as flags for `contrail dlq resend`. FILE is a placeholder for the new body.
  */
-export const flagsOf = (c: Partial<ResendChanged>): string[] => [
+export const editFlags = (c: Partial<EditedResend>): string[] => [
   ...(c.body == null ? [] : ['--body', 'FILE']),
   ...(c.tags == null ? [] : ['--tag', c.tags]),
   ...(c.keys == null ? [] : ['--key', c.keys]),

@@ -1,28 +1,28 @@
 // Canary resend: one dead letter is resent first, and the rest follow only if it is consumed.
-import type { MessageLife, ResentLetter } from '../api/types'
+import type { MessageLifecycle, ResendResult } from '../api/types'
 
-export type Outcome = 'consumed' | 'failed' | 'silent'
+export type CanaryOutcome = 'consumed' | 'failed' | 'silent'
 
-const clocks = 1000 // tolerated skew between replicas, in ms
+const maxSkewMillis = 1000 // tolerated skew between replicas, in ms
 
 /** Returns the outcome of the resent copy, or undefined if there is none yet. */
-export function outcomeOf(life: MessageLife, group: string, resent: ResentLetter): Outcome | undefined {
-  const there = life.life.messages.some((m) => m.resentFrom !== '' && m.appendedMicros >= (resent.at - clocks) * 1000)
+export function canaryOutcome(lifecycle: MessageLifecycle, group: string, resent: ResendResult): CanaryOutcome | undefined {
+  const inTrail = lifecycle.life.messages.some((m) => m.resentFrom !== '' && m.appendedMicros >= (resent.at - maxSkewMillis) * 1000)
   // Until the copy reaches the trail, the verdict still describes the original dead letter.
-  if (!there) return undefined
-  const state = life.verdicts.find((v) => v.group === group)?.state
+  if (!inTrail) return undefined
+  const state = lifecycle.verdicts.find((v) => v.group === group)?.state
   if (state === 'consumed') return 'consumed'
   return state === 'retrying' || state === 'dead' ? 'failed' : undefined
 }
 
-export const patience = 60_000
-const every = 1500
+export const canaryTimeoutMillis = 60_000
+const pollMillis = 1500
 
 /** Polls until the canary is consumed or fails. Returns "silent" on timeout or cancellation. */
-export async function awaitFirst(ask: () => Promise<MessageLife>, group: string, resent: ResentLetter, wait: (ms: number) => Promise<void>, stopped: () => boolean): Promise<Outcome> {
-  for (let waited = 0; waited < patience && !stopped(); waited += every) {
-    await wait(every)
-    const outcome = await ask().then((life) => outcomeOf(life, group, resent), () => undefined)
+export async function awaitCanary(fetchLifecycle: () => Promise<MessageLifecycle>, group: string, resent: ResendResult, wait: (ms: number) => Promise<void>, stopped: () => boolean): Promise<CanaryOutcome> {
+  for (let waited = 0; waited < canaryTimeoutMillis && !stopped(); waited += pollMillis) {
+    await wait(pollMillis)
+    const outcome = await fetchLifecycle().then((lifecycle) => canaryOutcome(lifecycle, group, resent), () => undefined)
     if (outcome) return outcome
   }
   return 'silent'

@@ -1,8 +1,8 @@
 // Formats numbers, sizes and durations for display.
-export const thin = '\u202f'
+export const thinSpace = '\u202f'
 
 export function count(n: number): string {
-  const s = Math.round(Math.abs(n)).toString().replace(/\B(?=(\d{3})+$)/g, thin)
+  const s = Math.round(Math.abs(n)).toString().replace(/\B(?=(\d{3})+$)/g, thinSpace)
   return (n < 0 && s !== '0' ? '\u2212' : '') + s
 }
 
@@ -19,7 +19,7 @@ export function compact(n: number): string {
     [1e6, 'M'],
     [1e3, 'k'],
   ]
-  for (const [size, unit] of steps) if (Math.abs(n) >= size) return trim((n / size).toFixed(n / size < 10 ? 1 : 0)) + thin + unit
+  for (const [size, unit] of steps) if (Math.abs(n) >= size) return trim((n / size).toFixed(n / size < 10 ? 1 : 0)) + thinSpace + unit
   return trim(n.toFixed(Math.abs(n) < 10 && n % 1 !== 0 ? 1 : 0))
 }
 
@@ -43,12 +43,12 @@ export function duration(micros: number): string {
   if (m < 1000) return `${sign}${Math.round(m)} µs`
   if (m < 1e6) return `${sign}${digits(m / 1000)} ms`
   if (m < 60e6) return `${sign}${digits(m / 1e6)} s`
-  return sign + long(Math.round(m / 1e6))
+  return sign + longDuration(Math.round(m / 1e6))
 }
 
 const digits = (v: number) => (v >= 100 ? String(Math.round(v)) : trim(v.toFixed(v < 10 ? 2 : 1)))
 
-function long(seconds: number): string {
+function longDuration(seconds: number): string {
   const parts: [number, string, number, string][] = [
     [86400, 'd', 3600, 'h'],
     [3600, 'h', 60, 'min'],
@@ -70,12 +70,12 @@ export function age(ms: number): string {
 }
 
 /** Truncates the middle of a string: 7F00001A…00C3. */
-export function middle(s: string, head = 8, tail = 4): string {
+export function truncateMiddle(s: string, head = 8, tail = 4): string {
   return s.length <= head + tail + 1 ? s : s.slice(0, head) + '…' + s.slice(-tail)
 }
 
 /** Truncates the middle of s so that it has at most maxLength characters. */
-export const shorten = (s: string, room: number) => middle(s, Math.ceil((room - 1) * 0.6), Math.floor((room - 1) * 0.4))
+export const shorten = (s: string, maxLength: number) => truncateMiddle(s, Math.ceil((maxLength - 1) * 0.6), Math.floor((maxLength - 1) * 0.4))
 
 export function csv(rows: (string | number)[][]): string {
   const cell = (v: string | number) => {

@@ -2,14 +2,14 @@
 // top. Times are in µs.
 import type { HeatCell } from '../api/types'
 
-export type Grid = { from: number; width: number; columns: number; least: number; rows: number; top: number }
+export type Grid = { from: number; width: number; columns: number; least: number; rows: number; maxCount: number }
 export type Box = { from: number; to: number; least: number; most: number }
 
 export function gridOf(cells: HeatCell[], from: number, to: number, width: number): Grid {
   const levels = cells.map((c) => Math.log2(c.leastMicros))
   const low = Math.min(...levels, 10)
   const high = Math.max(...levels, low + 5)
-  return { from, width, columns: Math.max(1, Math.ceil((to - from) / width)), least: low, rows: high - low + 1, top: Math.max(1, ...cells.map((c) => c.count)) }
+  return { from, width, columns: Math.max(1, Math.ceil((to - from) / width)), least: low, rows: high - low + 1, maxCount: Math.max(1, ...cells.map((c) => c.count)) }
 }
 
 export const columnOf = (g: Grid, c: HeatCell) => Math.floor((c.atMicros - g.from) / g.width)
@@ -31,7 +31,7 @@ export function boxOf(g: Grid, a: [number, number], b: [number, number]): Box {
  * Returns a cell's opacity. The scale is logarithmic so that small counts stay visible next to
  * large ones.
  */
-export const strength = (count: number, top: number) => 0.18 + 0.82 * (Math.log(1 + count) / Math.log(1 + top))
+export const cellOpacity = (count: number, maxCount: number) => 0.18 + 0.82 * (Math.log(1 + count) / Math.log(1 + maxCount))
 
 export const boxText = (b: Box) => [b.from, b.to, b.least, b.most].join(',')
 

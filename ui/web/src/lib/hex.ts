@@ -1,5 +1,5 @@
 // Formats a hex dump. Each line has an offset, 16 bytes and their ASCII text.
-export function dump(hex: string): string {
+export function hexDump(hex: string): string {
   const lines: string[] = []
   for (let at = 0; at < hex.length; at += 32) {
     const bytes = hex.slice(at, at + 32).match(/../g) ?? []

@@ -1,16 +1,16 @@
 // Interprets the text in the search box.
 import { unwrap } from './pasted'
 
-export type Offsets = { kind: 'offsetId'; ip: string; port: number; position: bigint }
-export type Unique = { kind: 'uniqueId'; ip: string; pid: number }
-export type Grpc = { kind: 'grpcId'; at: number }
-export type Identity = Offsets | Unique | Grpc
+export type OffsetId = { kind: 'offsetId'; ip: string; port: number; position: bigint }
+export type UniqueId = { kind: 'uniqueId'; ip: string; pid: number }
+export type GrpcId = { kind: 'grpcId'; at: number }
+export type DecodedId = OffsetId | UniqueId | GrpcId
 
 const hex = /^[0-9A-Fa-f]+$/
 const grpcEpoch = Date.UTC(2021, 0, 1)
 
 /** Decodes a client, offset or gRPC message ID. Returns undefined for anything else. */
-export function identify(text: string): Identity | undefined {
+export function decodeId(text: string): DecodedId | undefined {
   const s = text.trim()
   if (!hex.test(s)) return undefined
   if (s.length === 34 && s.startsWith('01')) return { kind: 'grpcId', at: grpcEpoch + parseInt(s.slice(18, 26), 16) * 1000 }
@@ -40,74 +40,74 @@ function address(h: string): string {
   return '[' + h.match(/..../g)!.map((g) => g.replace(/^0+(?=.)/, '').toLowerCase()).join(':') + ']'
 }
 
-export type Guess =
-  | { kind: 'id'; id: string; identity?: Identity }
+export type Suggestion =
+  | { kind: 'id'; id: string; identity?: DecodedId }
   | { kind: 'topic' | 'group' | 'producer' | 'client' | 'key' | 'trace'; name: string }
   | { kind: 'tag'; name: string; topic: string }
   | { kind: 'found'; name: string; how: string; topic: string; at: number; text: string }
 
 /** Reports whether a topic is internal to the broker or its clients. */
-export const ofSystem = (topic: string) => /^(RMQ_SYS_|rmq_sys_|SCHEDULE_TOPIC_XXXX$|TBW102$|SELF_TEST_TOPIC$|OFFSET_MOVED_EVENT$|BenchmarkTest$)/.test(topic)
+export const isSystemTopic = (topic: string) => /^(RMQ_SYS_|rmq_sys_|SCHEDULE_TOPIC_XXXX$|TBW102$|SELF_TEST_TOPIC$|OFFSET_MOVED_EVENT$|BenchmarkTest$)/.test(topic)
 
 /**
  * Suggests known names for a mistyped one: those that differ in case, contain it, are part of it,
  * or share a long prefix.
  */
-export function near(name: string, known: string[], most = 3): string[] {
-  const low = name.toLowerCase()
+export function similarNames(name: string, known: string[], limit = 3): string[] {
+  const lower = name.toLowerCase()
   const score = (k: string) => {
     const other = k.toLowerCase()
-    if (other === low) return 1
-    if (other.includes(low) || (other.length > 2 && low.includes(other))) return 0.9
+    if (other === lower) return 1
+    if (other.includes(lower) || (other.length > 2 && lower.includes(other))) return 0.9
     let same = 0
-    while (same < low.length && low[same] === other[same]) same++
-    return same / Math.max(low.length, other.length)
+    while (same < lower.length && lower[same] === other[same]) same++
+    return same / Math.max(lower.length, other.length)
   }
   const scored = known.map((k) => ({ k, s: score(k) })).filter((x) => x.s >= 0.5)
-  return scored.sort((a, b) => b.s - a.s).slice(0, most).map((x) => x.k)
+  return scored.sort((a, b) => b.s - a.s).slice(0, limit).map((x) => x.k)
 }
 
 /**
  * Returns the names that differ only in case and punctuation: stock_levels, stock-levels,
  * StockLevels.
  */
-export function alike(name: string, known: string[]): string[] {
-  const bare = (s: string) => s.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '')
-  return known.filter((k) => k !== name && bare(k) !== '' && bare(k) === bare(name))
+export function lookalikeNames(name: string, known: string[]): string[] {
+  const normalize = (s: string) => s.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '')
+  return known.filter((k) => k !== name && normalize(k) !== '' && normalize(k) === normalize(name))
 }
 
 export type Names = { topics: string[]; groups: string[]; producers: string[]; clients: string[] }
 
 /** The keys and tags in the trail that contain the search text. */
-export type Parts = { keys: { key: string; how: string; topic: string; atMicros: number; text: string }[]; tags: { tag: string; topic: string }[] }
+export type PartialMatches = { keys: { key: string; how: string; topic: string; atMicros: number; text: string }[]; tags: { tag: string; topic: string }[] }
 
-export const partMin = 3 // characters
+export const minPartialLength = 3 // characters
 
 /**
  * Returns the possible meanings of the text, most likely first: a message ID, an exact or prefix
  * match on a name, a key, then a substring match.
  */
-export function guess(text: string, names: Names, parts?: Parts): Guess[] {
+export function suggest(text: string, names: Names, partial?: PartialMatches): Suggestion[] {
   const s = parseId(text.trim())
   if (!s) return []
-  const identity = identify(s)
-  const found: Guess[] = identity ? [{ kind: 'id', id: s, identity }] : []
+  const identity = decodeId(s)
+  const found: Suggestion[] = identity ? [{ kind: 'id', id: s, identity }] : []
   if (/^[0-9a-f]{32}$/i.test(s)) found.push({ kind: 'trace', name: s })
-  const low = s.toLowerCase()
+  const lower = s.toLowerCase()
   const lists: ['topic' | 'group' | 'producer' | 'client', string[]][] = [
     ['topic', names.topics],
     ['group', names.groups],
     ['producer', names.producers],
     ['client', names.clients],
   ]
-  for (const [kind, list] of lists) for (const name of list) if (name.toLowerCase() === low) found.push({ kind, name })
+  for (const [kind, list] of lists) for (const name of list) if (name.toLowerCase() === lower) found.push({ kind, name })
   const like = (test: (name: string) => boolean) =>
-    lists.flatMap(([kind, list]) => list.filter((n) => n.toLowerCase() !== low && test(n.toLowerCase())).slice(0, 4).map((name): Guess => ({ kind, name })))
-  found.push(...(parts?.keys ?? []).map((k): Guess => ({ kind: 'found', name: k.key, how: k.how, topic: k.topic, at: k.atMicros / 1000, text: k.text })))
-  found.push(...like((n) => n.startsWith(low)))
-  if (!parts?.keys.some((k) => k.key === s)) found.push({ kind: 'key', name: s })
-  found.push(...(parts?.tags ?? []).map((x): Guess => ({ kind: 'tag', name: x.tag, topic: x.topic })))
+    lists.flatMap(([kind, list]) => list.filter((n) => n.toLowerCase() !== lower && test(n.toLowerCase())).slice(0, 4).map((name): Suggestion => ({ kind, name })))
+  found.push(...(partial?.keys ?? []).map((k): Suggestion => ({ kind: 'found', name: k.key, how: k.how, topic: k.topic, at: k.atMicros / 1000, text: k.text })))
+  found.push(...like((n) => n.startsWith(lower)))
+  if (!partial?.keys.some((k) => k.key === s)) found.push({ kind: 'key', name: s })
+  found.push(...(partial?.tags ?? []).map((x): Suggestion => ({ kind: 'tag', name: x.tag, topic: x.topic })))
   if (!identity) found.push({ kind: 'id', id: s })
-  found.push(...like((n) => !n.startsWith(low) && n.includes(low)))
+  found.push(...like((n) => !n.startsWith(lower) && n.includes(lower)))
   return found
 }

@@ -1,20 +1,20 @@
 // Filtering and layout for the message flow map.
 import dagre from '@dagrejs/dagre'
-import type { MapLine, MapNode, TrafficMap } from '../api/types'
+import type { MapEdge, MapNode, TrafficMap } from '../api/types'
 
-export const linesDrawn = 80 // more would be unreadable
+export const maxDrawnEdges = 80 // more would be unreadable
 const nodeHeight = 34
 
 export const keyOf = (kind: string, name: string) => `${kind}:${name}`
-export const fromOf = (l: MapLine) => keyOf(l.fromKind, l.from)
-export const toOf = (l: MapLine) => keyOf(l.toKind, l.to)
+export const fromOf = (l: MapEdge) => keyOf(l.fromKind, l.from)
+export const toOf = (l: MapEdge) => keyOf(l.toKind, l.to)
 
 /** Returns the fraction of messages that were rejected or failed on the first attempt. */
-export const failing = (l: MapLine) => (l.failed === 0 ? 0 : l.failed / (l.toKind === 'topic' ? l.messages + l.failed : Math.max(l.messages, l.failed)))
+export const failureRatio = (l: MapEdge) => (l.failed === 0 ? 0 : l.failed / (l.toKind === 'topic' ? l.messages + l.failed : Math.max(l.messages, l.failed)))
 
 /** Returns the edges upstream and downstream of a node. */
-export function around(lines: MapLine[], at: string): MapLine[] {
-  const follow = (next: (l: MapLine) => string, back: (l: MapLine) => string) => {
+export function edgesAround(lines: MapEdge[], at: string): MapEdge[] {
+  const follow = (next: (l: MapEdge) => string, back: (l: MapEdge) => string) => {
     const seen = new Set([at])
     for (let grown = true; grown; ) {
       grown = false
@@ -33,26 +33,26 @@ export function around(lines: MapLine[], at: string): MapLine[] {
  * Returns the edge with the highest failure ratio, among those with at least 10 failures and a
  * ratio of at least 1%.
  */
-export function worst(lines: MapLine[]): MapLine | undefined {
-  const bad = lines.filter((l) => l.failed >= 10 && failing(l) >= 0.01)
-  return bad.sort((a, b) => failing(b) - failing(a))[0]
+export function worstEdge(lines: MapEdge[]): MapEdge | undefined {
+  const bad = lines.filter((l) => l.failed >= 10 && failureRatio(l) >= 0.01)
+  return bad.sort((a, b) => failureRatio(b) - failureRatio(a))[0]
 }
 
 /**
  * Returns the topics that received messages but were not consumed. Returns none if the map is
  * truncated.
  */
-export function unread(m: TrafficMap): string[] {
+export function unconsumedTopics(m: TrafficMap): string[] {
   const read = new Set(m.map.lines.filter((l) => l.fromKind === 'topic').map((l) => l.from))
   const sent = m.map.lines.filter((l) => l.toKind === 'topic' && l.messages > 0 && !read.has(l.to)).map((l) => l.to)
   return m.map.linesLeftOut > 0 ? [] : [...new Set(sent)].sort()
 }
 
-export type Placed = { node: MapNode; key: string; x: number; y: number; w: number; h: number }
-export type Drawn = { line: MapLine; path: string; x: number; y: number }
-export type Picture = { width: number; height: number; nodes: Placed[]; lines: Drawn[] }
+export type PlacedNode = { node: MapNode; key: string; x: number; y: number; w: number; h: number }
+export type PlacedEdge = { line: MapEdge; path: string; x: number; y: number }
+export type MapLayout = { width: number; height: number; nodes: PlacedNode[]; lines: PlacedEdge[] }
 
-export function picture(nodes: MapNode[], lines: MapLine[], widthOf: (text: string) => number, label: (l: MapLine) => string): Picture {
+export function layoutMap(nodes: MapNode[], lines: MapEdge[], widthOf: (text: string) => number, label: (l: MapEdge) => string): MapLayout {
   const g = new dagre.graphlib.Graph({ multigraph: false })
   g.setGraph({ rankdir: 'LR', nodesep: 14, ranksep: 56, marginx: 16, marginy: 12 })
   g.setDefaultEdgeLabel(() => ({}))

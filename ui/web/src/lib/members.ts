@@ -4,4 +4,4 @@ import type { Group } from '../api/types'
  * Counts a group's consumers by client ID. Queues are assigned per ID, so processes that share one
  * count once.
  */
-export const membersOf = (g: Group) => new Set(g.members.map((m) => m.clientId)).size
+export const consumerCount = (g: Group) => new Set(g.members.map((m) => m.clientId)).size

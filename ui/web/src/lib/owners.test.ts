@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { QueueOwners } from '../api/types'
-import { bars, colours, telling } from './owners'
+import type { QueueAssignment } from '../api/types'
+import { bars, assignColors, mostRelevantQueues } from './owners'
 
-const queue = (queueId: number, changes: number, spans: [string, number, number][]): QueueOwners => ({ queue: { broker: 'a', topic: 'orders', queueId }, lagMessages: 0, changes, spans: spans.map(([client, from, to]) => ({ client, fromMicros: from * 1000, toMicros: to * 1000, waiting: client ? 0 : 5 })) })
+const queue = (queueId: number, changes: number, spans: [string, number, number][]): QueueAssignment => ({ queue: { broker: 'a', topic: 'orders', queueId }, lagMessages: 0, changes, spans: spans.map(([client, from, to]) => ({ client, fromMicros: from * 1000, toMicros: to * 1000, waiting: client ? 0 : 5 })) })
 
 it('places spans within the range', () => {
   const at = bars(queue(0, 1, [['a', -50, 25], ['', 25, 50], ['b', 99.99, 100], ['c', 200, 300]]), 0, 100)
@@ -11,10 +11,10 @@ it('places spans within the range', () => {
 
 it('shows queues with gaps before those that changed', () => {
   const all = [queue(0, 0, [['a', 0, 1]]), queue(1, 9, [['a', 0, 1]]), queue(2, 1, [['', 0, 1]])]
-  expect(telling(all, 2).map((q) => q.queue.queueId)).toEqual([1, 2])
-  expect(telling(all, 3)).toEqual(all)
+  expect(mostRelevantQueues(all, 2).map((q) => q.queue.queueId)).toEqual([1, 2])
+  expect(mostRelevantQueues(all, 3)).toEqual(all)
 })
 
 it('gives each member a colour', () => {
-  expect([...colours([queue(0, 1, [['b', 0, 1], ['', 1, 2], ['a', 2, 3]])])]).toEqual([['a', 0], ['b', 1]])
+  expect([...assignColors([queue(0, 1, [['b', 0, 1], ['', 1, 2], ['a', 2, 3]])])]).toEqual([['a', 0], ['b', 1]])
 })

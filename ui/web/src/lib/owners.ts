@@ -1,5 +1,5 @@
 // Layout for the queue assignment chart.
-import type { QueueOwners } from '../api/types'
+import type { QueueAssignment } from '../api/types'
 
 export type Bar = { left: number; width: number; client: string; waiting: number; from: number; to: number }
 
@@ -7,7 +7,7 @@ export type Bar = { left: number; width: number; client: string; waiting: number
  * Positions a queue's spans as percentages of the range, with a minimum width so that short ones
  * stay visible.
  */
-export function bars(q: QueueOwners, from: number, to: number): Bar[] {
+export function bars(q: QueueAssignment, from: number, to: number): Bar[] {
   const length = Math.max(1, to - from)
   return q.spans.flatMap((s) => {
     const a = Math.max(from, s.fromMicros / 1000)
@@ -22,15 +22,15 @@ export function bars(q: QueueOwners, from: number, to: number): Bar[] {
  * Picks the n most interesting queues: those with unread periods first, then those reassigned most
  * often.
  */
-export function telling(queues: QueueOwners[], n: number): QueueOwners[] {
+export function mostRelevantQueues(queues: QueueAssignment[], n: number): QueueAssignment[] {
   if (queues.length <= n) return queues
-  const weight = (q: QueueOwners) => (q.spans.some((s) => !s.client) ? 1e6 : 0) + q.changes
+  const weight = (q: QueueAssignment) => (q.spans.some((s) => !s.client) ? 1e6 : 0) + q.changes
   const chosen = new Set([...queues].sort((a, b) => weight(b) - weight(a) || b.lagMessages - a.lagMessages).slice(0, n))
   return queues.filter((q) => chosen.has(q))
 }
 
 /** Assigns palette colors to consumers in sorted order, so that adjacent ones differ. */
-export function colours(queues: QueueOwners[]): Map<string, number> {
+export function assignColors(queues: QueueAssignment[]): Map<string, number> {
   const all = [...new Set(queues.flatMap((q) => q.spans.map((s) => s.client)))].filter(Boolean).sort()
   return new Map(all.map((client, i) => [client, i % 12]))
 }

@@ -4,9 +4,9 @@ import { parseDuration } from './time'
 export type Range = { last: string } | { from: number; to: number }
 
 export const presets = ['5m', '15m', '1h', '6h', '24h', '7d', '30d']
-export const standard: Range = { last: '15m' }
+export const defaultRange: Range = { last: '15m' }
 
-const longest = 99999 * 86400e3
+const maxLength = 99999 * 86400e3
 
 export const lengthOf = parseDuration
 
@@ -15,7 +15,7 @@ export function fromUrl(p: Record<string, string | undefined>): Range {
   const to = Number(p.to)
   if (p.from && p.to && from < to) return { from, to }
   const length = lengthOf(p.last ?? '')
-  if (!p.last || !length || length < 1000 || length > longest) return standard
+  if (!p.last || !length || length < 1000 || length > maxLength) return defaultRange
   return { last: /^\d+[smhd]$/.test(p.last) ? p.last : `${Math.round(length / 1000)}s` }
 }
 
@@ -50,13 +50,13 @@ export function zoom(r: Range, factor: number, now: number): Range {
   return { from: middle - length / 2, to: Math.min(now, middle + length / 2) }
 }
 
-const nice = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200, 86400]
+const roundSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200, 86400]
 
 /**
  * Returns a round step, in ms, that divides length into at most n parts. The default minimum of 60
  * s is the resolution of the trail's rates.
  */
-export function stepFor(length: number, n: number, least = 60): number {
-  const s = nice.find((v) => v >= least && length / 1000 / v <= n) ?? 86400
+export function stepFor(length: number, n: number, minSeconds = 60): number {
+  const s = roundSteps.find((v) => v >= minSeconds && length / 1000 / v <= n) ?? 86400
   return s * 1000
 }

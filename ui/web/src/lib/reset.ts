@@ -1,12 +1,12 @@
 // Form validation and previews for resetting and cloning offsets.
-import type { Group, ResetPlace, ResetWish } from '../api/types'
+import type { Group, QueueReset, ResetRequest } from '../api/types'
 
 export type Form = { topic: string; queue: string; to: 'time' | 'earliest' | 'latest' | 'offset'; time: string; offset: string }
 
 const retry = '%RETRY%'
 
 /** Returns the group's topics (retry topics last) and its queues in the given topic. */
-export function choices(group: Group, topic: string) {
+export function resetChoices(group: Group, topic: string) {
   const all = group.queues ?? []
   const topics = [...new Set(all.map((q) => q.topic))].sort((a, b) => Number(a.startsWith(retry)) - Number(b.startsWith(retry)) || (a < b ? -1 : 1))
   const queues = all.filter((q) => q.topic === topic).map(({ broker, queueId, min, max }) => ({ broker, queueId, min, max }))
@@ -17,7 +17,7 @@ export function choices(group: Group, topic: string) {
  * Returns what is wrong with the form: an invalid time or offset, a future time, or a missing
  * queue.
  */
-export function lackOf(f: Form, millis: number | undefined, now: number): 'time' | 'future' | 'offset' | 'queue' | undefined {
+export function validateForm(f: Form, millis: number | undefined, now: number): 'time' | 'future' | 'offset' | 'queue' | undefined {
   if (f.to === 'time') return !millis || millis <= 0 ? 'time' : millis > now ? 'future' : undefined
   if (f.to !== 'offset') return undefined
   if (f.offset.trim() && !/^\d{1,18}$/.test(f.offset.trim())) return 'offset'
@@ -25,29 +25,29 @@ export function lackOf(f: Form, millis: number | undefined, now: number): 'time'
 }
 
 /** Converts the form to an API request. Returns undefined if the form is incomplete or invalid. */
-export function wishOf(f: Form, millis: number | undefined, now: number): ResetWish | undefined {
-  if (lackOf(f, millis, now)) return undefined
-  const wish: ResetWish = { to: f.to }
-  if (f.topic) wish.topic = f.topic
+export function toResetRequest(f: Form, millis: number | undefined, now: number): ResetRequest | undefined {
+  if (validateForm(f, millis, now)) return undefined
+  const request: ResetRequest = { to: f.to }
+  if (f.topic) request.topic = f.topic
   if (f.queue) {
     const at = f.queue.lastIndexOf('/')
-    wish.brokerGroup = f.queue.slice(0, at)
-    wish.queueId = Number(f.queue.slice(at + 1))
+    request.brokerGroup = f.queue.slice(0, at)
+    request.queueId = Number(f.queue.slice(at + 1))
   }
-  if (f.to === 'time') wish.storedMillis = Math.round(millis!)
-  if (f.to === 'offset') wish.offset = Number(f.offset)
-  return wish
+  if (f.to === 'time') request.storedMillis = Math.round(millis!)
+  if (f.to === 'offset') request.offset = Number(f.offset)
+  return request
 }
 
 /** Returns the queues whose offset would change. */
-export const movable = (queues: ResetPlace[]) => queues.filter((q) => q.to !== q.committed)
+export const changedQueues = (queues: QueueReset[]) => queues.filter((q) => q.to !== q.committed)
 
-export function sums(queues: ResetPlace[]) {
+export function resetTotals(queues: QueueReset[]) {
   return { again: queues.reduce((n, q) => n + q.messagesAgain, 0), skipped: queues.reduce((n, q) => n + q.messagesSkipped, 0) }
 }
 
 /** Pairs the source group's offsets with the target group's, for the clone preview. */
-export function cloned(source: Group, group: Group, topic: string) {
+export function clonePreview(source: Group, group: Group, topic: string) {
   const own = new Map((group.queues ?? []).map((q) => [`${q.broker}/${q.topic}/${q.queueId}`, q.committed]))
   return (source.queues ?? [])
     .filter((q) => q.committed >= 0 && (!topic || q.topic === topic))
@@ -55,7 +55,7 @@ export function cloned(source: Group, group: Group, topic: string) {
 }
 
 // How long a queue must be stalled to count as blocked, in ms. Clients commit every 5 s.
-const blockedFrom = 15_000
+const blockedAfterMillis = 15_000
 
 /** Returns the queues that are blocked by their first message, longest-blocked first. */
-export const blocked = (group: Group, now: number) => (group.queues ?? []).filter((q) => q.head && now - q.head.sinceAt >= blockedFrom).sort((a, b) => a.head!.sinceAt - b.head!.sinceAt)
+export const blockedQueues = (group: Group, now: number) => (group.queues ?? []).filter((q) => q.head && now - q.head.sinceAt >= blockedAfterMillis).sort((a, b) => a.head!.sinceAt - b.head!.sinceAt)

@@ -3,8 +3,8 @@ import { unwrap } from './pasted'
 
 export type Zone = 'local' | 'utc'
 
-const two = (n: number) => String(n).padStart(2, '0')
-const three = (n: number) => String(n).padStart(3, '0')
+const pad2 = (n: number) => String(n).padStart(2, '0')
+const pad3 = (n: number) => String(n).padStart(3, '0')
 
 function parts(ms: number, zone: Zone) {
   const d = new Date(ms)
@@ -15,17 +15,17 @@ function parts(ms: number, zone: Zone) {
 
 export function date(ms: number, zone: Zone): string {
   const p = parts(ms, zone)
-  return `${p.y}-${two(p.mo)}-${two(p.d)}`
+  return `${p.y}-${pad2(p.mo)}-${pad2(p.d)}`
 }
 
 export type Precision = 'min' | 's' | 'ms' | 'us'
 
 export function clock(ms: number, zone: Zone, precision: Precision = 'ms'): string {
   const p = parts(ms, zone)
-  let s = `${two(p.h)}:${two(p.mi)}`
-  if (precision !== 'min') s += `:${two(p.s)}`
-  if (precision === 'ms') s += `.${three(p.ms)}`
-  if (precision === 'us') s += `.${three(p.ms)}${three(Math.floor((ms % 1) * 1000 + 0.5) % 1000)}`
+  let s = `${pad2(p.h)}:${pad2(p.mi)}`
+  if (precision !== 'min') s += `:${pad2(p.s)}`
+  if (precision === 'ms') s += `.${pad3(p.ms)}`
+  if (precision === 'us') s += `.${pad3(p.ms)}${pad3(Math.floor((ms % 1) * 1000 + 0.5) % 1000)}`
   return s
 }
 
@@ -40,13 +40,13 @@ export function stamp(ms: number, zone: Zone, now: number, precision: Precision 
 export function offsetName(ms: number): string {
   const m = -new Date(ms).getTimezoneOffset()
   const a = Math.abs(m)
-  return `UTC${m < 0 ? '\u2212' : '+'}${Math.floor(a / 60)}${a % 60 ? ':' + two(a % 60) : ''}`
+  return `UTC${m < 0 ? '\u2212' : '+'}${Math.floor(a / 60)}${a % 60 ? ':' + pad2(a % 60) : ''}`
 }
 
 export const iso = (ms: number) => new Date(ms).toISOString()
 
 /** Formats an unambiguous timestamp: date, time and zone. */
-export function whole(ms: number, zone: Zone): string {
+export function fullTimestamp(ms: number, zone: Zone): string {
   return `${date(ms, zone)} ${clock(ms, zone, ms % 1000 ? 'ms' : 's')} ${zone === 'utc' ? 'UTC' : offsetName(ms)}`
 }
 

@@ -1,31 +1,31 @@
 // Derives rates from monotonic counters. Recent samples are kept in memory while the page is open.
 export type Sample = { at: number; total: number }
 
-const kept = 60
+const maxSamples = 60
 /** The time in ms over which every page averages a current rate. */
 export const rateWindow = 10_000
 const recent = rateWindow + 2000 // allows for late polls
-const memory = new Map<string, Map<string, Sample[]>>()
+const samplesByKind = new Map<string, Map<string, Sample[]>>()
 
 /**
  * Records the totals from one poll. A total that decreased means the broker restarted, so its
  * samples are discarded.
  */
-export function note(kind: string, at: number, totals: [string, number][]) {
-  let names = memory.get(kind)
-  if (!names) memory.set(kind, (names = new Map()))
+export function recordTotals(kind: string, at: number, totals: [string, number][]) {
+  let names = samplesByKind.get(kind)
+  if (!names) samplesByKind.set(kind, (names = new Map()))
   for (const [name, total] of totals) {
     const samples = names.get(name) ?? []
     const last = samples.at(-1)
     if (last && at <= last.at) continue
     if (last && total < last.total) samples.length = 0
     samples.push({ at, total })
-    if (samples.length > kept) samples.shift()
+    if (samples.length > maxSamples) samples.shift()
     names.set(name, samples)
   }
 }
 
-export const samplesOf = (kind: string, name: string): Sample[] => memory.get(kind)?.get(name) ?? []
+export const samplesOf = (kind: string, name: string): Sample[] => samplesByKind.get(kind)?.get(name) ?? []
 
 /** Returns the recent rate per second, or undefined until there are two samples. */
 export function rateOf(samples: Sample[]): number | undefined {

@@ -1,6 +1,6 @@
 // /transactions: open and discarded transactions, with manual commit and rollback.
 import { useCallback, useMemo, useState } from 'react'
-import { decide, decision, useFresh, useTransactions } from '../api/acts'
+import { decide, decisionRequest, useRefetchAll, useTransactions } from '../api/acts'
 import { useClients, useOverview } from '../api/queries'
 import type { Client, Message, Transaction } from '../api/types'
 import { now, useNow } from '../app/live'
@@ -10,24 +10,24 @@ import { path } from '../api/client'
 import { Histogram } from '../charts/histogram'
 import { useT, type Dictionary } from '../i18n'
 import { bars } from '../lib/buckets'
-import { apiCall, brokerCli } from '../lib/cli'
-import { age, bytes, count, duration, middle } from '../lib/format'
+import { curlGet, brokerCli } from '../lib/cli'
+import { age, bytes, count, duration, truncateMiddle } from '../lib/format'
 import { resolve } from '../lib/range'
-import { Answer, Fact, Loaded } from '../parts/answer'
-import { Act, AsToo, Dialog, Failed } from '../parts/dialog'
+import { StatusMessage, Fact, Loaded } from '../parts/answer'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../parts/dialog'
 import { Panel, Tabs } from '../parts/panel'
-import { Copy, Go, Swatch, Time, TimeAge, TopicName } from '../parts/small'
+import { CopyButton, AppLink, Swatch, Time, TimeAge, TopicName } from '../parts/small'
 import { Table, type Column } from '../parts/table'
 import { NoRows, Summary } from './messages/answer'
 import { useMessageColumns } from './messages/columns'
-import { Value } from './messages/filters'
+import { FilterInput } from './messages/filters'
 import { useOpenMessage } from './messages/page'
 import { Preview } from './messages/preview'
 import { keyOf, useSearchStream } from './messages/stream'
 
 const halfKey = (h: Transaction) => `${h.broker}/${h.halfOffset}`
-const parkTopic = 'TRANS_CHECK_MAX_TIME_TOPIC'
-const asked = 500
+const discardTopic = 'TRANS_CHECK_MAX_TIME_TOPIC'
+const pageLimit = 500
 
 export function TransactionsPage() {
   const t = useT()
@@ -40,34 +40,34 @@ export function TransactionsPage() {
     <>
       <div className="head">
         <h1>{w.title}</h1>
-        {tab === 'open' && <State />}
-        <span className="acts"><button type="button" className="act quiet" onClick={() => void copy(apiCall(path('/transactions', filter), location.origin), t.life.apiNote)}>{t.asApi}</button></span>
+        {tab === 'open' && <StatusLine />}
+        <span className="acts"><button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/transactions', filter), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button></span>
       </div>
       <Tabs tabs={tabs} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'open' ? undefined : id, sel: undefined }, false)} />
       <div className="strip" style={{ paddingTop: 10 }}>
-        {tab === 'open' && <Value name="producerGroup" first={params.producerGroup ?? ''} width={200} autoFocus={false} placeholder={w.groupFilter} done={(v) => v !== (params.producerGroup ?? '') && set({ producerGroup: v || undefined, sel: undefined }, false)} />}
-        {tab === 'open' && <Value name="topic" first={params.topic ?? ''} width={200} autoFocus={false} placeholder={w.topic} done={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)} />}
-        <Value name="key" first={params.key ?? ''} width={220} autoFocus={false} placeholder={t.messages.placeholders.key} done={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)} />
+        {tab === 'open' && <FilterInput name="producerGroup" initial={params.producerGroup ?? ''} width={200} autoFocus={false} placeholder={w.groupFilter} onCommit={(v) => v !== (params.producerGroup ?? '') && set({ producerGroup: v || undefined, sel: undefined }, false)} />}
+        {tab === 'open' && <FilterInput name="topic" initial={params.topic ?? ''} width={200} autoFocus={false} placeholder={w.topic} onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)} />}
+        <FilterInput name="key" initial={params.key ?? ''} width={220} autoFocus={false} placeholder={t.messages.placeholders.key} onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)} />
         <span className="grow" />
-        <span className="dim" style={{ fontSize: 13 }}>{tab === 'open' ? t.dead.looking : w.parkedText}</span>
+        <span className="dim" style={{ fontSize: 13 }}>{tab === 'open' ? t.deadLetters.browsing : w.discardedText}</span>
       </div>
-      {tab === 'open' ? <Open filter={filter} /> : <Parked wanted={params.key} />}
+      {tab === 'open' ? <OpenTransactions filter={filter} /> : <DiscardedTransactions messageKey={params.key} />}
     </>
   )
 }
 
-function State() {
+function StatusLine() {
   const t = useT()
   const list = useTransactions({}).data
   if (!list) return null
   return (
     <span className="say" data-test="state">
-      {t.transactions.sentence(count(list.open))} <span className="dim">· {t.transactions.since}: {t.transactions.counts(count(list.committedTotal), count(list.rolledBackTotal), count(list.givenUpTotal), count(list.checksTotal))}</span>
+      {t.transactions.summary(count(list.open))} <span className="dim">· {t.transactions.total}: {t.transactions.counts(count(list.committedTotal), count(list.rolledBackTotal), count(list.givenUpTotal), count(list.checksTotal))}</span>
     </span>
   )
 }
 
-const old = 60e3
+const oldAfterMillis = 60e3
 
 function useColumns(): Column<Transaction>[] {
   const t = useT()
@@ -76,15 +76,15 @@ function useColumns(): Column<Transaction>[] {
     const w = t.transactions
     const c = t.messages.columns
     return [
-      { id: 'age', label: w.age, width: 120, right: true, fixed: true, value: (h) => at - h.storedAt, render: (h) => <span className={at - h.storedAt > old ? 'warn' : ''}>{age(Math.max(0, at - h.storedAt))}</span> },
-      { id: 'stored', label: w.stored, width: 176, fixed: true, value: (h) => h.storedAt, render: (h) => <Time ms={h.storedAt} precision="ms" /> },
-      { id: 'group', label: w.group, width: 150, grow: 1, fixed: true, value: (h) => h.producerGroup },
-      { id: 'topic', label: w.topic, width: 130, grow: 1, fixed: true, value: (h) => h.topic, render: (h) => <span className="cut"><Swatch name={h.topic} /> <TopicName name={h.topic} /></span> },
-      { id: 'keys', label: c.keys, width: 120, grow: 1, fixed: true, value: (h) => h.keys ?? '', render: (h) => <span className="mono">{h.keys}</span> },
-      { id: 'checks', label: w.checks, width: 110, right: true, fixed: true, value: (h) => h.checks },
-      { id: 'next', label: w.nextCheck, width: 150, right: true, fixed: true, value: (h) => h.nextCheckAt, render: (h) => <NextCheck half={h} at={at} /> },
-      { id: 'place', label: w.place, width: 140, right: true, fixed: true, hidden: true, value: halfKey, render: (h) => <>{h.broker} : {count(h.halfOffset)}</> },
-      { id: 'id', label: c.id, width: 132, fixed: true, value: (h) => h.uniqKey, render: (h) => <span className="mono" title={h.uniqKey}>{middle(h.uniqKey)}</span> },
+      { id: 'age', label: w.age, width: 120, right: true, unsortable: true, value: (h) => at - h.storedAt, render: (h) => <span className={at - h.storedAt > oldAfterMillis ? 'warn' : ''}>{age(Math.max(0, at - h.storedAt))}</span> },
+      { id: 'stored', label: w.stored, width: 176, unsortable: true, value: (h) => h.storedAt, render: (h) => <Time ms={h.storedAt} precision="ms" /> },
+      { id: 'group', label: w.group, width: 150, grow: 1, unsortable: true, value: (h) => h.producerGroup },
+      { id: 'topic', label: w.topic, width: 130, grow: 1, unsortable: true, value: (h) => h.topic, render: (h) => <span className="cut"><Swatch name={h.topic} /> <TopicName name={h.topic} /></span> },
+      { id: 'keys', label: c.keys, width: 120, grow: 1, unsortable: true, value: (h) => h.keys ?? '', render: (h) => <span className="mono">{h.keys}</span> },
+      { id: 'checks', label: w.checks, width: 110, right: true, unsortable: true, value: (h) => h.checks },
+      { id: 'next', label: w.nextCheck, width: 150, right: true, unsortable: true, value: (h) => h.nextCheckAt, render: (h) => <NextCheck half={h} at={at} /> },
+      { id: 'place', label: w.position, width: 140, right: true, unsortable: true, hidden: true, value: halfKey, render: (h) => <>{h.broker} : {count(h.halfOffset)}</> },
+      { id: 'id', label: c.id, width: 132, unsortable: true, value: (h) => h.uniqKey, render: (h) => <span className="mono" title={h.uniqKey}>{truncateMiddle(h.uniqKey)}</span> },
     ]
   }, [t, at])
 }
@@ -92,20 +92,20 @@ function useColumns(): Column<Transaction>[] {
 function NextCheck({ half: h, at }: { half: Transaction; at: number }) {
   const t = useT()
   const when = h.nextCheckAt > at ? t.inFuture(duration(Math.ceil((h.nextCheckAt - at) / 1000) * 1e6)) : t.transactions.due
-  return h.givenUpThen ? <span className="warn">{t.transactions.giveUp(when)}</span> : <span>{when}</span>
+  return h.givenUpThen ? <span className="warn">{t.transactions.discardAt(when)}</span> : <span>{when}</span>
 }
 
-function Open({ filter }: { filter: { producerGroup?: string; topic?: string; key?: string } }) {
+function OpenTransactions({ filter }: { filter: { producerGroup?: string; topic?: string; key?: string } }) {
   const t = useT()
   const w = t.transactions
   const [params, set] = useUrl()
   const query = useTransactions(filter)
   // The dialog state lives here because the row disappears once it is resolved.
-  const [deciding, setDeciding] = useState<{ half: Transaction; word: Word } | undefined>()
+  const [deciding, setDeciding] = useState<{ half: Transaction; outcome: Decision } | undefined>()
   const columns = useColumns()
   const openMessage = useOpenMessage()
   const rows = query.data?.halves ?? []
-  const picked = rows.find((h) => halfKey(h) === params.sel)
+  const selected = rows.find((h) => halfKey(h) === params.sel)
   const narrowed = !!(filter.producerGroup || filter.topic || filter.key)
   return (
     <Loaded query={query}>
@@ -113,12 +113,12 @@ function Open({ filter }: { filter: { producerGroup?: string; topic?: string; ke
         <div className="split">
           <div className="grow fill">
             <Table
-              rows={rows} columns={columns} rowKey={halfKey} name="transactions" label={w.title} open={(h, tab) => openMessage({ id: h.uniqKey }, tab)} pick={(h) => set({ sel: halfKey(h) })} picked={picked && halfKey(picked)}
-              updatedAt={query.dataUpdatedAt} foot={rows.length >= asked && <span>{w.shown(count(rows.length))}</span>}
-              empty={<Answer tone={narrowed ? undefined : 'ok'} title={narrowed ? w.noneMatch : w.empty}><p>{narrowed ? t.dead.noneMatchText : w.emptyText}</p></Answer>}
+              rows={rows} columns={columns} rowKey={halfKey} name="transactions" label={w.title} open={(h, tab) => openMessage({ id: h.uniqKey }, tab)} onSelect={(h) => set({ sel: halfKey(h) })} selected={selected && halfKey(selected)}
+              updatedAt={query.dataUpdatedAt} footer={rows.length >= pageLimit && <span>{w.shown(count(rows.length))}</span>}
+              empty={<StatusMessage tone={narrowed ? undefined : 'ok'} title={narrowed ? w.noneMatch : w.empty}><p>{narrowed ? t.deadLetters.noneMatchText : w.emptyText}</p></StatusMessage>}
             />
           </div>
-          {picked && <One half={picked} decide={(word) => setDeciding({ half: picked, word })} close={() => set({ sel: undefined })} />}
+          {selected && <TransactionPanel half={selected} decide={(outcome) => setDeciding({ half: selected, outcome })} close={() => set({ sel: undefined })} />}
           {deciding && <DecideDialog {...deciding} close={() => setDeciding(undefined)} />}
         </div>
       )}
@@ -126,16 +126,16 @@ function Open({ filter }: { filter: { producerGroup?: string; topic?: string; ke
   )
 }
 
-type Word = 'commit' | 'rollback'
+type Decision = 'commit' | 'rollback'
 
-function One({ half: h, decide, close }: { half: Transaction; decide: (word: Word) => void; close: () => void }) {
+function TransactionPanel({ half: h, decide, close }: { half: Transaction; decide: (outcome: Decision) => void; close: () => void }) {
   const t = useT()
   const w = t.transactions
   const at = useNow()
   return (
-    <Panel title={w.half} close={close} acts={<Go to="/messages/$id" params={{ id: h.uniqKey }} className="act">{t.messages.openLife} <kbd>Enter</kbd></Go>}>
+    <Panel title={w.half} close={close} actions={<AppLink to="/messages/$id" params={{ id: h.uniqKey }} className="act">{t.messages.viewLifecycle} <kbd>Enter</kbd></AppLink>}>
       <dl className="facts">
-        <Fact name={t.messages.columns.id} value={<><span className="mono">{h.uniqKey}</span><Copy text={h.uniqKey} what={t.messages.id} /></>} />
+        <Fact name={t.messages.columns.id} value={<><span className="mono">{h.uniqKey}</span><CopyButton text={h.uniqKey} label={t.messages.id} /></>} />
         <Fact name={w.topic} value={<TopicName name={h.topic} />} />
         <Fact name={t.messages.columns.keys} value={h.keys} mono />
         <Fact name={w.group} value={h.producerGroup} />
@@ -144,11 +144,11 @@ function One({ half: h, decide, close }: { half: Transaction; decide: (word: Wor
         <Fact name={w.lastCheck} value={h.lastCheckAt ? <TimeAge ms={h.lastCheckAt} /> : t.never} />
         <Fact name={w.nextCheck} value={<><Time ms={h.nextCheckAt} /> <span className="dim">· </span><NextCheck half={h} at={at} /></>} />
         <Fact name={t.messages.columns.size} value={bytes(h.bytes)} />
-        <Fact name={w.place} value={`${h.broker} : ${count(h.halfOffset)}`} />
+        <Fact name={w.position} value={`${h.broker} : ${count(h.halfOffset)}`} />
       </dl>
       <div className="row wrap" style={{ marginTop: 16 }}>
-        <Act test="commit" onClick={() => decide('commit')}>{w.commit}</Act>
-        <Act test="rollback" onClick={() => decide('rollback')}>{w.rollback}</Act>
+        <ActionButton test="commit" onClick={() => decide('commit')}>{w.commit}</ActionButton>
+        <ActionButton test="rollback" onClick={() => decide('rollback')}>{w.rollback}</ActionButton>
       </div>
     </Panel>
   )
@@ -158,53 +158,53 @@ function One({ half: h, decide, close }: { half: Transaction; decide: (word: Wor
  * Describes whether a producer could still resolve the transaction. A gRPC client may be a producer
  * that has not reported its topics yet.
  */
-function whoDecides(clients: Client[] | undefined, group: string, t: Dictionary): { text: string; tone: string } {
+function producerStatus(clients: Client[] | undefined, group: string, t: Dictionary): { text: string; tone: string } {
   const w = t.transactions.dialog
   if (!clients) return { text: w.producersUnknown, tone: 'warn' }
   const producers = clients.filter((c) => c.producerOf.includes(group)).length
   if (producers) return { text: w.online(producers), tone: 'warn' }
-  const untold = clients.filter((c) => c.protocol === 'grpc' && !c.producerOf.length && !c.consumerOf.length).length
-  return untold ? { text: w.untold(untold), tone: 'warn' } : { text: w.gone, tone: 'dim' }
+  const unreported = clients.filter((c) => c.protocol === 'grpc' && !c.producerOf.length && !c.consumerOf.length).length
+  return unreported ? { text: w.unreported(unreported), tone: 'warn' } : { text: w.noProducers, tone: 'dim' }
 }
 
-function DecideDialog({ half: h, word, close }: { half: Transaction; word: Word; close: () => void }) {
+function DecideDialog({ half: h, outcome, close }: { half: Transaction; outcome: Decision; close: () => void }) {
   const t = useT()
   const w = t.transactions.dialog
-  const fresh = useFresh()
+  const refetchAll = useRefetchAll()
   const broker = useOverview().data?.node.storeHost ?? '127.0.0.1:10911'
   const clients = useClients().data?.clients
-  const who = whoDecides(clients, h.producerGroup, t)
+  const producers = producerStatus(clients, h.producerGroup, t)
   const [reason, setReason] = useState('')
   const [state, setState] = useState<{ busy: boolean; done?: boolean; error?: unknown }>({ busy: false })
   const run = async () => {
     setState({ busy: true })
     try {
-      await decide(h, word, reason)
+      await decide(h, outcome, reason)
       setState({ busy: false, done: true })
     } catch (error) {
       setState({ busy: false, error })
     }
   }
-  const end = () => (fresh(), close())
-  const acts = (
+  const finish = () => (refetchAll(), close())
+  const actions = (
     <>
-      {!state.done && <AsToo cli={brokerCli(['txn', word, '--groups', h.broker, '--offset', String(h.halfOffset), '--position', String(h.position)], broker)} path="/transactions/decide" body={decision(h, word, reason)} />}
-      <button type="button" className="act" onClick={end}>{state.done ? t.close : t.acts.cancel}</button>
-      {!state.done && <Act danger test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>{word === 'commit' ? w.commit : w.rollback}</Act>}
+      {!state.done && <CopyCommandButtons cli={brokerCli(['txn', outcome, '--groups', h.broker, '--offset', String(h.halfOffset), '--position', String(h.position)], broker)} path="/transactions/decide" body={decisionRequest(h, outcome, reason)} />}
+      <button type="button" className="act" onClick={finish}>{state.done ? t.close : t.actions.cancel}</button>
+      {!state.done && <ActionButton danger test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>{outcome === 'commit' ? w.commit : w.rollback}</ActionButton>}
     </>
   )
   return (
-    <Dialog title={word === 'commit' ? w.commit : w.rollback} close={end} acts={acts} busy={state.busy}>
-      <p>{word === 'commit' ? w.commitWhat(h.topic) : w.rollbackWhat}</p>
+    <Dialog title={outcome === 'commit' ? w.commit : w.rollback} close={finish} actions={actions} busy={state.busy}>
+      <p>{outcome === 'commit' ? w.commitText(h.topic) : w.rollbackText}</p>
       <p className="warn">! {w.warning}</p>
-      <p className={who.tone}>{who.text}</p>
+      <p className={producers.tone}>{producers.text}</p>
       {!state.done && (
         <label className="field"><span>{w.reason}</span>
           <input className="input" value={reason} maxLength={500} onChange={(e) => setReason(e.target.value)} data-test="reason" />
         </label>
       )}
-      {state.done && <p role="status" className="ok" data-test="decided">✓ {word === 'commit' ? w.committed : w.rolledBack} <Go to="/messages/$id" params={{ id: h.uniqKey }}>{w.story}</Go></p>}
-      <Failed error={state.error} />
+      {state.done && <p role="status" className="ok" data-test="decided">✓ {outcome === 'commit' ? w.committed : w.rolledBack} <AppLink to="/messages/$id" params={{ id: h.uniqKey }}>{w.viewLifecycle}</AppLink></p>}
+      <InlineError error={state.error} />
     </Dialog>
   )
 }
@@ -213,25 +213,25 @@ function DecideDialog({ half: h, word, close }: { half: Transaction; word: Word;
  * Lists the transactions discarded after their last check, by searching the trail for the discard
  * topic.
  */
-function Parked({ wanted }: { wanted?: string }) {
+function DiscardedTransactions({ messageKey }: { messageKey?: string }) {
   const t = useT()
   const [params, set] = useUrl()
   const { range, setRange } = useRange()
   const window = useCallback(() => resolve(range, now() + ('last' in range ? 2000 : 0)), [range])
-  const { found, stop, older, again } = useSearchStream({ topic: parkTopic, key: wanted }, window)
+  const { search, stop, older, refresh } = useSearchStream({ topic: discardTopic, key: messageKey }, window)
   const columns = useMessageColumns()
   const open = useOpenMessage()
-  const rows: Message[] = found.messages
-  const picked = rows.find((m) => m.id === params.sel)
+  const rows: Message[] = search.messages
+  const selected = rows.find((m) => m.id === params.sel)
   return (
     <>
-      {found.from > 0 && <Histogram bars={bars({ from: found.from * 1000, to: found.to * 1000 }, found.done?.histogram, rows, 60)} dim={!found.fresh} onRange={(from, to) => setRange({ from, to })} />}
-      <Summary found={found} stop={stop} yet={false} />
-      <div className="split" aria-busy={!found.fresh} style={{ opacity: found.fresh ? 1 : 0.55 }}>
+      {search.from > 0 && <Histogram bars={bars({ from: search.from * 1000, to: search.to * 1000 }, search.done?.histogram, rows, 60)} dim={!search.fresh} onRange={(from, to) => setRange({ from, to })} />}
+      <Summary search={search} stop={stop} retrying={false} />
+      <div className="split" aria-busy={!search.fresh} style={{ opacity: search.fresh ? 1 : 0.55 }}>
         <div className="grow fill">
-          <Table rows={rows} columns={columns} rowKey={keyOf} name="transactions-parked" label={t.transactions.tabs.parked} end={older} open={open} pick={(m) => set({ sel: m.id })} picked={picked && keyOf(picked)} empty={<NoRows found={found} again={again} yet={false} />} />
+          <Table rows={rows} columns={columns} rowKey={keyOf} name="transactions-parked" label={t.transactions.tabs.parked} onEndReached={older} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)} empty={<NoRows search={search} refresh={refresh} retrying={false} />} />
         </div>
-        {picked && <Preview message={picked} close={() => set({ sel: undefined })} />}
+        {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
       </div>
     </>
   )

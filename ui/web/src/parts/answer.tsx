@@ -4,41 +4,41 @@ import { ApiError } from '../api/client'
 import { useT } from '../i18n'
 
 type Tone = 'bad' | 'warn' | 'none' | 'ok'
-const signs: Record<Tone, string> = { bad: '✕', warn: '!', none: '?', ok: '✓' }
+const icons: Record<Tone, string> = { bad: '✕', warn: '!', none: '?', ok: '✓' }
 
-export function Answer({ tone, title, children, acts }: { tone?: Tone; title: string; children?: ReactNode; acts?: ReactNode }) {
+export function StatusMessage({ tone, title, children, actions }: { tone?: Tone; title: string; children?: ReactNode; actions?: ReactNode }) {
   return (
     <div className="answer" role={tone === 'bad' ? 'alert' : 'status'}>
       <h2>
-        {tone && <span className={tone} aria-hidden="true">{signs[tone]}</span>}
+        {tone && <span className={tone} aria-hidden="true">{icons[tone]}</span>}
         {title}
       </h2>
       {children}
-      {acts && <div className="row wrap">{acts}</div>}
+      {actions && <div className="row wrap">{actions}</div>}
     </div>
   )
 }
 
 /** Warns that counts from the trail may be too low. The reasons are in the tooltip. */
-export function Incomplete({ coverage }: { coverage?: { gaps: { reason: string }[] } }) {
+export function IncompleteWarning({ coverage }: { coverage?: { gaps: { reason: string }[] } }) {
   const t = useT()
   if (!coverage?.gaps.length) return null
   return <p className="strip warn" data-test="incomplete" title={coverage.gaps.map((g) => g.reason).join('\n')}>? {t.incomplete}</p>
 }
 
-export function Failure({ error, retry }: { error: unknown; retry?: () => void }) {
+export function ErrorState({ error, retry }: { error: unknown; retry?: () => void }) {
   const t = useT()
   const p = error instanceof ApiError ? error.problem : undefined
-  const lost = p?.type === 'unreachable'
+  const unreachable = p?.type === 'unreachable'
   return (
-    <Answer tone="bad" title={lost ? t.problem.unreachable : (p?.title ?? String(error))} acts={retry && <button type="button" className="act" onClick={retry}>{t.retry}</button>}>
+    <StatusMessage tone="bad" title={unreachable ? t.problem.unreachable : (p?.title ?? String(error))} actions={retry && <button type="button" className="act" onClick={retry}>{t.retry}</button>}>
       <dl className="facts" style={{ marginTop: 10 }}>
-        <Fact name={t.problem.why} value={p?.detail} />
-        <Fact name={t.problem.next} value={lost ? t.problem.unreachableNext : p?.next} />
-        <Fact name={t.problem.asked} value={error instanceof ApiError ? error.asked : ''} mono />
-        <Fact name={t.problem.request} value={p?.id} mono />
+        <Fact name={t.problem.reason} value={p?.detail} />
+        <Fact name={t.problem.next} value={unreachable ? t.problem.unreachableNext : p?.next} />
+        <Fact name={t.problem.url} value={error instanceof ApiError ? error.url : ''} mono />
+        <Fact name={t.problem.requestId} value={p?.id} mono />
       </dl>
-    </Answer>
+    </StatusMessage>
   )
 }
 
@@ -74,16 +74,16 @@ export function Loaded<T>({ query, children, rows }: { query: Loading<T>; childr
   if (query.data !== undefined) {
     return (
       <>
-        {query.error !== null && <Stale error={query.error} />}
+        {query.error !== null && <StaleBanner error={query.error} />}
         {children(query.data)}
       </>
     )
   }
-  if (query.error) return <Failure error={query.error} retry={() => void query.refetch()} />
+  if (query.error) return <ErrorState error={query.error} retry={() => void query.refetch()} />
   return <Skeleton rows={rows} />
 }
 
-function Stale({ error }: { error: unknown }) {
+function StaleBanner({ error }: { error: unknown }) {
   const t = useT()
   const p = error instanceof ApiError ? error.problem : undefined
   return (

@@ -3,50 +3,50 @@ import { Modal } from '@mantine/core'
 import { useId, type ReactNode } from 'react'
 import { ApiError } from '../api/client'
 import { useActions } from '../api/acts'
-import { copy, say } from '../app/say'
+import { copy, showToast } from '../app/say'
 import { useT } from '../i18n'
-import { apiPost } from '../lib/cli'
+import { curlPost } from '../lib/cli'
 
-export function Dialog({ title, close, children, acts, size = 620, busy = false }: { title: string; close: () => void; children: ReactNode; acts: ReactNode; size?: number; busy?: boolean }) {
+export function Dialog({ title, close, children, actions, size = 620, busy = false }: { title: string; close: () => void; children: ReactNode; actions: ReactNode; size?: number; busy?: boolean }) {
   const t = useT()
   return (
     <Modal opened onClose={close} title={title} size={size} yOffset="8vh" padding={20} transitionProps={{ duration: 0 }} closeOnClickOutside={!busy} closeOnEscape={!busy} withCloseButton={!busy} closeButtonProps={{ 'aria-label': t.close }}>
       <div data-test="dialog" className="dialog">{children}</div>
-      <div className="row wrap dialog-acts">{acts}</div>
+      <div className="row wrap dialog-acts">{actions}</div>
     </Modal>
   )
 }
 
 /** A button that changes broker state. In a read-only console it is disabled and explains why. */
-export function Act({ onClick, children, primary, disabled, danger, test }: { onClick: () => void; children: ReactNode; primary?: boolean; disabled?: boolean; danger?: boolean; test?: string }) {
+export function ActionButton({ onClick, children, primary, disabled, danger, test }: { onClick: () => void; children: ReactNode; primary?: boolean; disabled?: boolean; danger?: boolean; test?: string }) {
   const t = useT()
   const id = useId()
   const actions = useActions()
-  const may = actions.data?.allowed ?? false
-  const why = actions.data ? t.acts.off(actions.data.why) : actions.error ? t.acts.offUnknown : ''
+  const allowed = actions.data?.allowed ?? false
+  const reason = actions.data ? t.actions.readOnly(actions.data.why) : actions.error ? t.actions.readOnlyUnknown : ''
   const kind = danger ? ' danger' : primary ? ' primary' : ''
-  if (may) return <button type="button" className={`act${kind}`} data-test={test} disabled={disabled} onClick={onClick}>{children}</button>
+  if (allowed) return <button type="button" className={`act${kind}`} data-test={test} disabled={disabled} onClick={onClick}>{children}</button>
   return (
     <>
-      <button type="button" className="act off" data-test={test} aria-disabled="true" aria-describedby={id} title={why} onClick={() => say(why)}>{children}</button>
-      <span id={id} hidden>{why}</span>
+      <button type="button" className="act off" data-test={test} aria-disabled="true" aria-describedby={id} title={reason} onClick={() => showToast(reason)}>{children}</button>
+      <span id={id} hidden>{reason}</span>
     </>
   )
 }
 
 /** Buttons that copy the action as a CLI or curl command. */
-export function AsToo({ cli, path, body }: { cli?: string; path: string; body: unknown }) {
+export function CopyCommandButtons({ cli, path, body }: { cli?: string; path: string; body: unknown }) {
   const t = useT()
   return (
     <span className="row" style={{ marginRight: 'auto', gap: 4 }}>
-      {cli && <button type="button" className="act quiet" onClick={() => void copy(cli, t.life.cliNote)}>{t.asCli}</button>}
-      <button type="button" className="act quiet" onClick={() => void copy(apiPost('/api/v1' + path, body, location.origin), t.life.apiNote)}>{t.asApi}</button>
+      {cli && <button type="button" className="act quiet" onClick={() => void copy(cli, t.lifecycle.cliCopied)}>{t.copyAsCli}</button>}
+      <button type="button" className="act quiet" onClick={() => void copy(curlPost('/api/v1' + path, body, location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
     </span>
   )
 }
 
 /** Shows an action's error inline. */
-export function Failed({ error }: { error: unknown }) {
+export function InlineError({ error }: { error: unknown }) {
   const t = useT()
   if (!error) return null
   const p = error instanceof ApiError ? error.problem : undefined
@@ -58,21 +58,21 @@ export function Failed({ error }: { error: unknown }) {
 }
 
 /** An input in which the user types a name to confirm a destructive action. */
-export function TypeName({ name, value, change }: { name: string; value: string; change: (v: string) => void }) {
+export function ConfirmName({ name, value, onChange }: { name: string; value: string; onChange: (v: string) => void }) {
   const t = useT()
   return (
     <label className="field">
-      <span>{t.acts.typeName(name)}</span>
-      <input className="input" value={value} onChange={(e) => change(e.target.value)} autoComplete="off" spellCheck={false} data-test="type-name" />
+      <span>{t.actions.typeName(name)}</span>
+      <input className="input" value={value} onChange={(e) => onChange(e.target.value)} autoComplete="off" spellCheck={false} data-test="type-name" />
     </label>
   )
 }
 
-export function Progress({ done, all }: { done: number; all: number }) {
+export function Progress({ done, total }: { done: number; total: number }) {
   const t = useT()
   return (
-    <div role="progressbar" aria-valuemin={0} aria-valuemax={all} aria-valuenow={done} aria-label={t.acts.progress} className="meter big">
-      <i style={{ width: `${all ? (100 * done) / all : 0}%`, background: 'var(--send)' }} />
+    <div role="progressbar" aria-valuemin={0} aria-valuemax={total} aria-valuenow={done} aria-label={t.actions.progress} className="meter big">
+      <i style={{ width: `${total ? (100 * done) / total : 0}%`, background: 'var(--send)' }} />
     </div>
   )
 }

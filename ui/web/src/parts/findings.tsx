@@ -4,9 +4,9 @@ import { useFindings, type Finding, type Findings as List, type Scope } from '..
 import { useT } from '../i18n'
 import { count } from '../lib/format'
 import { tabsId } from './panel'
-import { Go, Time, TimeAge } from './small'
+import { AppLink, Time, TimeAge } from './small'
 
-const shownAtFirst = 5
+const collapsedCount = 5
 
 /**
  * Lists current findings. With `always`, it also renders when there are none or they failed to
@@ -19,19 +19,19 @@ export function Findings({ group, topic, always = false }: Scope & { always?: bo
 /** Shows findings that are part of another response. */
 export function FindingList({ query, group, topic, always = false }: Scope & { query: { data?: List; error?: unknown }; always?: boolean }) {
   const w = useT().findings
-  const [all, setAll] = useState(false)
+  const [expanded, setExpanded] = useState(false)
   if (!query.data) return always && query.error ? <section className="findings dim" data-test="findings">? {w.unavailable}</section> : null
   const { active, ended, omitted, endedOmitted, coverage } = query.data
   if (!always && active.length + ended.length === 0) return null
-  const hidden = all ? 0 : active.length - shownAtFirst
+  const hidden = expanded ? 0 : active.length - collapsedCount
   return (
     <section className="findings" data-test="findings" aria-label={w.title}>
       {!!query.error && <p className="warn">? {w.unavailable}</p>}
       {!coverage.complete && <p className="dim" data-test="coverage">? {coverage.text}</p>}
       {coverage.complete && active.length === 0 && !query.error && <p className="dim">✓ {w.none}</p>}
-      {active.length > 0 && <ol>{active.slice(0, all ? undefined : shownAtFirst).map((f) => <One key={f.id} finding={f} />)}</ol>}
-      {hidden > 0 && <button type="button" className="act quiet" onClick={() => setAll(true)}>{w.more(count(hidden))}</button>}
-      {all && omitted > 0 && <p className="dim">{w.omitted(count(omitted))}</p>}
+      {active.length > 0 && <ol>{active.slice(0, expanded ? undefined : collapsedCount).map((f) => <FindingItem key={f.id} finding={f} />)}</ol>}
+      {hidden > 0 && <button type="button" className="act quiet" onClick={() => setExpanded(true)}>{w.more(count(hidden))}</button>}
+      {expanded && omitted > 0 && <p className="dim">{w.omitted(count(omitted))}</p>}
       {ended.length > 0 && (
         <details>
           <summary className="dim">{w.ended(count(ended.length + endedOmitted))}</summary>
@@ -41,7 +41,7 @@ export function FindingList({ query, group, topic, always = false }: Scope & { q
             ))}
           </ul>
           {endedOmitted > 0 && <span className="dim">{w.endedOmitted(count(endedOmitted))} </span>}
-          <Go to="/review" search={{ last: '1h', from: undefined, to: undefined, group, topic }}>{w.review}</Go>
+          <AppLink to="/review" search={{ last: '1h', from: undefined, to: undefined, group, topic }}>{w.review}</AppLink>
         </details>
       )}
     </section>
@@ -51,18 +51,18 @@ export function FindingList({ query, group, topic, always = false }: Scope & { q
 /** Lists the findings of a review that read the trail up to `readTo` (µs). */
 export function PastFindings({ findings, readTo }: { findings: Finding[]; readTo: number }) {
   const w = useT().findings
-  const [all, setAll] = useState(false)
-  const hidden = all ? 0 : findings.length - shownAtFirst
+  const [expanded, setExpanded] = useState(false)
+  const hidden = expanded ? 0 : findings.length - collapsedCount
   if (findings.length === 0) return null
   return (
     <section className="findings" data-test="findings" aria-label={w.title}>
-      <ol>{findings.slice(0, all ? undefined : shownAtFirst).map((f) => <One key={f.id + f.detectedMicros} finding={f} readTo={readTo} />)}</ol>
-      {hidden > 0 && <button type="button" className="act quiet" onClick={() => setAll(true)}>{w.more(count(hidden))}</button>}
+      <ol>{findings.slice(0, expanded ? undefined : collapsedCount).map((f) => <FindingItem key={f.id + f.detectedMicros} finding={f} readTo={readTo} />)}</ol>
+      {hidden > 0 && <button type="button" className="act quiet" onClick={() => setExpanded(true)}>{w.more(count(hidden))}</button>}
     </section>
   )
 }
 
-function One({ finding: f, readTo }: { finding: Finding; readTo?: number }) {
+function FindingItem({ finding: f, readTo }: { finding: Finding; readTo?: number }) {
   const t = useT()
   const w = t.findings
   return (
@@ -73,18 +73,18 @@ function One({ finding: f, readTo }: { finding: Finding; readTo?: number }) {
         <b>{f.title}</b>{' '}
         {!readTo && f.sinceMicros > 0 && <span className="dim nowrap">{w.since} <TimeAge ms={f.sinceMicros / 1000} /></span>}
         {f.stale && <span className="warn"> · {w.stale}</span>}
-        <div className="dim toned">{f.evidence.map((e) => <span key={e.code}><To page={e.page}>{e.text}</To> </span>)}</div>
-        {!readTo && <div>{w.next} <To page={f.next.page}>{f.next.text}</To></div>}
+        <div className="dim toned">{f.evidence.map((e) => <span key={e.code}><FindingLink page={e.page}>{e.text}</FindingLink> </span>)}</div>
+        {!readTo && <div>{w.next} <FindingLink page={f.next.page}>{f.next.text}</FindingLink></div>}
       </div>
     </li>
   )
 }
 
-function To({ page, children }: { page: string; children: ReactNode }) {
+function FindingLink({ page, children }: { page: string; children: ReactNode }) {
   const url = new URL(page, location.origin)
   const search = Object.fromEntries(url.searchParams)
   const [, kind, name] = url.pathname.split('/')
   const param = { groups: 'group', topics: 'topic', messages: 'id' }[kind]
-  const named = param && name ? { to: `/${kind}/$${param}`, params: { [param]: decodeURIComponent(name) } } : { to: url.pathname }
-  return <Go {...named} search={search} hash={search.tab && tabsId}>{children}</Go>
+  const target = param && name ? { to: `/${kind}/$${param}`, params: { [param]: decodeURIComponent(name) } } : { to: url.pathname }
+  return <AppLink {...target} search={search} hash={search.tab && tabsId}>{children}</AppLink>
 }

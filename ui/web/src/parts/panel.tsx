@@ -4,7 +4,7 @@ import { useEffect, type ReactNode } from 'react'
 import { useKeys } from '../app/keys'
 import { useT } from '../i18n'
 
-export function Panel({ title, children, close, acts }: { title: ReactNode; children: ReactNode; close: () => void; acts?: ReactNode }) {
+export function Panel({ title, children, close, actions }: { title: ReactNode; children: ReactNode; close: () => void; actions?: ReactNode }) {
   const t = useT()
   // Escape closes an open dialog first.
   useKeys({ Escape: () => { if (!document.querySelector('[data-test="dialog"]')) close() } })
@@ -12,7 +12,7 @@ export function Panel({ title, children, close, acts }: { title: ReactNode; chil
     <aside className="panel" aria-label={typeof title === 'string' ? title : t.messages.preview}>
       <header>
         <h2 className="cut grow">{title}</h2>
-        {acts}
+        {actions}
         <button type="button" className="act quiet" onClick={close}>
           {t.close} <kbd>Esc</kbd>
         </button>

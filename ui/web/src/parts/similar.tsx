@@ -1,11 +1,11 @@
 // Suggests keys that contain the search text, because the key index only supports exact matches.
-import { useParts } from '../api/find'
+import { usePartialSearch } from '../api/find'
 import { useT } from '../i18n'
-import { Age, Go, TopicName } from './small'
+import { Age, AppLink, TopicName } from './small'
 
-export function Similar({ text }: { text: string }) {
+export function SimilarKeys({ text }: { text: string }) {
   const t = useT()
-  const { data } = useParts(text)
+  const { data } = usePartialSearch(text)
   if (!data) return null
   const keys = data.keys.filter((k) => k.key !== text)
   if (data.answer === 'failed' || data.answer === 'not-recorded') return <p className="dim">{t.similar.failed(data.reason ?? '')}</p>
@@ -15,14 +15,14 @@ export function Similar({ text }: { text: string }) {
       <ul className="list">
         {keys.map((k) => (
           <li key={k.key} className="intext">
-            <Go to="/keys/$key" params={{ key: k.key }}>{k.key}</Go>
+            <AppLink to="/keys/$key" params={{ key: k.key }}>{k.key}</AppLink>
             <span className={k.how === 'sent' ? 'tag' : 'tag bad'}>{t.similar.how[k.how] ?? k.how}</span>
             <TopicName name={k.topic} /> <Age ms={k.atMicros / 1000} />
             <span className="dim">{k.text}</span>
           </li>
         ))}
       </ul>
-      <p className="dim">{t.similar.looked}{data.guessed.length > 0 && ` ${t.similar.guessed(data.guessed.slice(0, 4).join(', '))}`}</p>
+      <p className="dim">{t.similar.coverage}{data.guessed.length > 0 && ` ${t.similar.alsoSearched(data.guessed.slice(0, 4).join(', '))}`}</p>
     </div>
   )
 }

@@ -1,47 +1,47 @@
 // Small inline components: links, copy buttons, times, and topic and group names.
 import { Link, useSearch } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { now, ofBroker, useNow } from '../app/live'
+import { now, toBrokerTime, useNow } from '../app/live'
 import { useZone } from '../app/prefs'
 import { copy } from '../app/say'
-import { carried, type UrlParams } from '../app/url'
+import { rangeParamsOf, type UrlParams } from '../app/url'
 import { useT } from '../i18n'
-import { age as ageOf, hue, middle, shorten } from '../lib/format'
+import { age as ageOf, hue, truncateMiddle, shorten } from '../lib/format'
 import { clock, date, iso, offsetName, stamp, type Precision } from '../lib/time'
 import { Icon } from './icons'
 
-type GoProps = { to: string; params?: Record<string, string>; search?: UrlParams; className?: string; children: ReactNode; title?: string; exact?: boolean; hash?: string }
+type AppLinkProps = { to: string; params?: Record<string, string>; search?: UrlParams; className?: string; children: ReactNode; title?: string; exact?: boolean; hash?: string }
 
 /** An internal link that preserves the time range. */
-export function Go({ to, params, search, className, children, title, exact, hash }: GoProps) {
-  const here = useSearch({ strict: false }) as UrlParams
+export function AppLink({ to, params, search, className, children, title, exact, hash }: AppLinkProps) {
+  const current = useSearch({ strict: false }) as UrlParams
   return (
-    <Link to={to as never} params={params as never} search={{ ...carried(here), ...search } as never} hash={hash} className={className} title={title} activeOptions={{ exact, includeSearch: false }}>
+    <Link to={to as never} params={params as never} search={{ ...rangeParamsOf(current), ...search } as never} hash={hash} className={className} title={title} activeOptions={{ exact, includeSearch: false }}>
       {children}
     </Link>
   )
 }
 
-export function Copy({ text, what }: { text: string; what: string }) {
+export function CopyButton({ text, label }: { text: string; label: string }) {
   const t = useT()
-  const act = (e: React.MouseEvent) => {
+  const onClick = (e: React.MouseEvent) => {
     e.stopPropagation()
-    void copy(text, `${t.copied}: ${middle(text, 16, 6)}`)
+    void copy(text, `${t.copied}: ${truncateMiddle(text, 16, 6)}`)
   }
   return (
-    <button type="button" className="copy" aria-label={t.copyValue(what)} title={t.copyValue(what)} onClick={act}>
+    <button type="button" className="copy" aria-label={t.copyValue(label)} title={t.copyValue(label)} onClick={onClick}>
       <Icon name="copy" size={14} />
     </button>
   )
 }
 
-export function Id({ id, what, whole = false }: { id: string; what: string; whole?: boolean }) {
+export function Id({ id, label, full = false }: { id: string; label: string; full?: boolean }) {
   return (
     <span className="nowrap">
       <span className="mono" title={id}>
-        {whole ? id : middle(id)}
+        {full ? id : truncateMiddle(id)}
       </span>
-      <Copy text={id} what={what} />
+      <CopyButton text={id} label={label} />
     </span>
   )
 }
@@ -63,9 +63,9 @@ export function Time({ ms, precision = 's' }: { ms: number; precision?: Precisio
   )
 }
 
-export function Age({ ms, every = 1000 }: { ms: number; every?: number }) {
+export function Age({ ms, interval = 1000 }: { ms: number; interval?: number }) {
   const t = useT()
-  const at = useNow(every)
+  const at = useNow(interval)
   if (!ms) return <span className="dim">{t.never}</span>
   const d = Math.max(0, at - ms)
   return (
@@ -89,27 +89,27 @@ export function Swatch({ name }: { name: string }) {
 }
 
 /** Links to a topic. Long names are truncated in the middle, with the full name in the tooltip. */
-export function TopicName({ name, room = 48 }: { name: string; room?: number }) {
+export function TopicName({ name, maxLength = 48 }: { name: string; maxLength?: number }) {
   return (
-    <Go to="/topics/$topic" params={{ topic: name }} title={name}>
-      {shorten(name, room)}
-    </Go>
+    <AppLink to="/topics/$topic" params={{ topic: name }} title={name}>
+      {shorten(name, maxLength)}
+    </AppLink>
   )
 }
 
-export function GroupName({ name, room = 48 }: { name: string; room?: number }) {
+export function GroupName({ name, maxLength = 48 }: { name: string; maxLength?: number }) {
   return (
-    <Go to="/groups/$group" params={{ group: name }} title={name}>
-      {shorten(name, room)}
-    </Go>
+    <AppLink to="/groups/$group" params={{ group: name }} title={name}>
+      {shorten(name, maxLength)}
+    </AppLink>
   )
 }
 
-export function Code({ text, what }: { text: string; what: string }) {
+export function CodeBlock({ text, label }: { text: string; label: string }) {
   const t = useT()
   return (
     <div className="code">
-      <pre tabIndex={0} aria-label={what}>{text}</pre>
+      <pre tabIndex={0} aria-label={label}>{text}</pre>
       <button type="button" className="copy" onClick={() => void copy(text, t.copied)}>
         {t.copy}
       </button>
@@ -120,7 +120,7 @@ export function Code({ text, what }: { text: string; what: string }) {
 /** Shows the age of the data once it is at least 10 seconds old. */
 export function Freshness({ at }: { at: number }) {
   const t = useT()
-  const age = Math.max(0, useNow() - ofBroker(at))
+  const age = Math.max(0, useNow() - toBrokerTime(at))
   if (!at || age < 10_000) return null
   return <span className="dim nowrap">{t.dataAge(ageOf(age))}</span>
 }

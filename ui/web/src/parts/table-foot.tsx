@@ -7,13 +7,13 @@ import { count, csv } from '../lib/format'
 import { Freshness } from './small'
 import type { Column } from './table'
 
-type Props<R> = { all: number; shown: number; rows: () => R[]; columns: Column<R>[]; visible: Column<R>[]; choose: (ids: string | undefined) => void; name: string; updatedAt?: number; children?: ReactNode }
+type Props<R> = { total: number; shown: number; rows: () => R[]; columns: Column<R>[]; visible: Column<R>[]; onColumnsChange: (ids: string | undefined) => void; name: string; updatedAt?: number; children?: ReactNode }
 
-export function Foot<R>(p: Props<R>) {
+export function TableFooter<R>(p: Props<R>) {
   const t = useT()
   return (
     <div className="vt-foot">
-      <span>{p.shown === p.all ? t.rows(count(p.all)) : t.rowsOf(count(p.shown), count(p.all))}</span>
+      <span>{p.shown === p.total ? t.rows(count(p.total)) : t.rowsOf(count(p.shown), count(p.total))}</span>
       {p.updatedAt !== undefined && <Freshness at={p.updatedAt} />}
       <span className="grow row">{p.children}</span>
       <ColumnMenu {...p} />
@@ -50,13 +50,13 @@ export function ExportMenu({ name, table }: { name: string; table: () => Exporte
   )
 }
 
-function ColumnMenu<R>({ columns, visible, choose }: Props<R>) {
+function ColumnMenu<R>({ columns, visible, onColumnsChange }: Props<R>) {
   const t = useT()
   const shown = visible.map((c) => c.id)
-  const flip = (id: string) => {
+  const toggle = (id: string) => {
     const ids = columns.map((c) => c.id).filter((x) => (x === id ? !shown.includes(id) : shown.includes(x)))
-    const standard = columns.filter((c) => !c.hidden).map((c) => c.id)
-    choose(ids.length === 0 || ids.join() === standard.join() ? undefined : ids.join())
+    const defaults = columns.filter((c) => !c.hidden).map((c) => c.id)
+    onColumnsChange(ids.length === 0 || ids.join() === defaults.join() ? undefined : ids.join())
   }
   return (
     <Menu position="top-end" shadow="md" closeOnItemClick={false}>
@@ -65,7 +65,7 @@ function ColumnMenu<R>({ columns, visible, choose }: Props<R>) {
       </Menu.Target>
       <Menu.Dropdown mah={420} style={{ overflow: 'auto' }}>
         {columns.map((c) => (
-          <Menu.Item key={c.id} onClick={() => flip(c.id)} leftSection={<span style={{ width: 14, display: 'inline-block' }}>{shown.includes(c.id) ? '✓' : ''}</span>}>
+          <Menu.Item key={c.id} onClick={() => toggle(c.id)} leftSection={<span style={{ width: 14, display: 'inline-block' }}>{shown.includes(c.id) ? '✓' : ''}</span>}>
             {c.label}
           </Menu.Item>
         ))}

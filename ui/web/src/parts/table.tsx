@@ -6,7 +6,7 @@ import { memo, useCallback, useEffect, useId, useMemo, useRef, useState, type CS
 import { useKeys } from '../app/keys'
 import { useUrl } from '../app/url'
 import { useT } from '../i18n'
-import { Foot } from './table-foot'
+import { TableFooter } from './table-foot'
 
 export type Column<R> = {
   id: string
@@ -17,7 +17,7 @@ export type Column<R> = {
   value: (r: R) => string | number // used for sorting, filtering and export
   render?: (r: R) => ReactNode
   hidden?: boolean // hidden by default
-  fixed?: boolean // not sortable; keeps the server's order
+  unsortable?: boolean // not sortable; keeps the server's order
 }
 
 export type TableProps<R> = {
@@ -27,19 +27,19 @@ export type TableProps<R> = {
   label: string
   name: string // base name of exported files
   open?: (r: R, newTab: boolean) => void
-  pick?: (r: R) => void // selects a row for the side panel
-  picked?: string
-  mark?: (r: R) => void // called when x is pressed
+  onSelect?: (r: R) => void // selects a row for the side panel
+  selected?: string
+  onToggle?: (r: R) => void // called when x is pressed
   filter?: string
   sort?: string // default sort, such as "lag.desc"
-  end?: () => void // called when the last rows scroll into view
-  foot?: ReactNode
+  onEndReached?: () => void // called when the last rows scroll into view
+  footer?: ReactNode
   updatedAt?: number
   empty?: ReactNode
 }
 
 const height = 32
-const headHeight = 30
+const headerHeight = 30
 
 export function parseSort(text: string): SortingState {
   const [id, direction] = text.split('.')
@@ -54,7 +54,7 @@ function useTable<R>(p: TableProps<R>) {
   const { cols } = params
   const visible = useMemo(() => p.columns.filter((c) => (cols ? cols.split(',').includes(c.id) : !c.hidden)), [p.columns, cols])
   const defs = useMemo<ColumnDef<R, string | number>[]>(
-    () => p.columns.map((c) => ({ id: c.id, accessorFn: c.value, enableSorting: !c.fixed, sortingFn: 'basic', sortDescFirst: !!c.right, filterFn: 'includesString' })),
+    () => p.columns.map((c) => ({ id: c.id, accessorFn: c.value, enableSorting: !c.unsortable, sortingFn: 'basic', sortDescFirst: !!c.right, filterFn: 'includesString' })),
     [p.columns],
   )
   const table = useReactTable<R>({
@@ -77,12 +77,12 @@ function useTable<R>(p: TableProps<R>) {
 }
 
 /** Scrolls row i into view. Rows have a fixed height, so no measuring is needed. */
-function show(box: HTMLDivElement | null, i: number) {
+function scrollToRow(box: HTMLDivElement | null, i: number) {
   if (!box) return
   const top = i * height
-  const room = box.clientHeight - headHeight
+  const visibleHeight = box.clientHeight - headerHeight
   if (top < box.scrollTop) box.scrollTop = top
-  else if (top + height > box.scrollTop + room) box.scrollTop = top + height - room
+  else if (top + height > box.scrollTop + visibleHeight) box.scrollTop = top + height - visibleHeight
 }
 
 export function Table<R>(p: TableProps<R>) {
@@ -90,47 +90,47 @@ export function Table<R>(p: TableProps<R>) {
   const rows = table.getRowModel().rows
   const box = useRef<HTMLDivElement>(null)
   const id = useId()
-  const [at, setAt] = useState(-1)
-  const pickedAt = p.picked ? rows.findIndex((r) => r.id === p.picked) : -1
-  const active = pickedAt >= 0 ? pickedAt : Math.min(at, rows.length - 1)
+  const [cursor, setCursor] = useState(-1)
+  const selectedIndex = p.selected ? rows.findIndex((r) => r.id === p.selected) : -1
+  const active = selectedIndex >= 0 ? selectedIndex : Math.min(cursor, rows.length - 1)
   const virtual = useVirtualizer({ count: rows.length, getScrollElement: () => box.current, estimateSize: () => height, overscan: 12, useFlushSync: false, initialRect: { width: 1000, height: 600 } })
   const items = virtual.getVirtualItems()
   const last = items.at(-1)?.index ?? -1
-  const { end } = p
+  const { onEndReached } = p
   useEffect(() => {
-    if (last >= 0 && last >= rows.length - 20) end?.()
-  }, [last, rows.length, end])
+    if (last >= 0 && last >= rows.length - 20) onEndReached?.()
+  }, [last, rows.length, onEndReached])
 
-  const go = (i: number) => {
+  const moveTo = (i: number) => {
     const next = Math.max(0, Math.min(rows.length - 1, i))
     if (!rows[next]) return
-    setAt(next)
-    show(box.current, next)
-    if (p.picked && p.pick) p.pick(rows[next].original)
+    setCursor(next)
+    scrollToRow(box.current, next)
+    if (p.selected && p.onSelect) p.onSelect(rows[next].original)
   }
   const open = (newTab: boolean) => rows[active] && p.open?.(rows[active].original, newTab)
   const page = () => Math.max(1, Math.floor((box.current?.clientHeight ?? 320) / height) - 2)
   useKeys({
-    j: () => go(active + 1),
-    k: () => go(active - 1),
-    ArrowDown: () => go(active + 1),
-    ArrowUp: () => go(active - 1),
-    PageDown: () => go(active + page()),
-    PageUp: () => go(active - page()),
-    Home: () => go(0),
-    End: () => go(rows.length - 1),
+    j: () => moveTo(active + 1),
+    k: () => moveTo(active - 1),
+    ArrowDown: () => moveTo(active + 1),
+    ArrowUp: () => moveTo(active - 1),
+    PageDown: () => moveTo(active + page()),
+    PageUp: () => moveTo(active - page()),
+    Home: () => moveTo(0),
+    End: () => moveTo(rows.length - 1),
     Enter: () => open(false),
     o: () => open(false),
     'shift+Enter': () => open(true),
-    ' ': () => rows[active] && p.pick?.(rows[active].original),
-    ...(p.mark ? { x: () => rows[active] && p.mark?.(rows[active].original) } : {}),
+    ' ': () => rows[active] && p.onSelect?.(rows[active].original),
+    ...(p.onToggle ? { x: () => rows[active] && p.onToggle?.(rows[active].original) } : {}),
   })
   const click = (i: number, e: React.MouseEvent) => {
     if ((e.target as HTMLElement).closest('a, button, input')) return
-    setAt(i)
+    setCursor(i)
     if (e.type === 'dblclick') p.open?.(rows[i].original, false)
     else if (e.ctrlKey || e.metaKey) p.open?.(rows[i].original, true)
-    else (p.pick ?? ((r: R) => p.open?.(r, false)))(rows[i].original)
+    else (p.onSelect ?? ((r: R) => p.open?.(r, false)))(rows[i].original)
   }
   const latest = useRef(click)
   useEffect(() => {
@@ -143,7 +143,7 @@ export function Table<R>(p: TableProps<R>) {
     <div className="fill">
       <div ref={box} className={rows.length ? 'vt' : 'vt bare'} role="grid" aria-label={p.label} aria-rowcount={rows.length + 1} tabIndex={0} aria-activedescendant={active >= 0 && items.some((v) => v.index === active) ? `${id}${active}` : undefined}>
         <div className="vt-in" role="presentation">
-          <Head table={table} columns={visible} grid={grid} sorting={sorting} />
+          <TableHeader table={table} columns={visible} grid={grid} sorting={sorting} />
           <div className="vt-body" role="rowgroup" style={{ height: virtual.getTotalSize(), position: 'relative' }}>
             {items.map((v) => (
               <Row key={rows[v.index].id} id={id} index={v.index} data={rows[v.index].original} columns={visible as Column<unknown>[]} grid={grid} active={v.index === active} onClick={onClick} />
@@ -152,9 +152,9 @@ export function Table<R>(p: TableProps<R>) {
         </div>
       </div>
       {rows.length === 0 && <div className="vt-empty">{p.empty}</div>}
-      <Foot all={p.rows.length} shown={rows.length} rows={() => rows.map((r) => r.original)} columns={p.columns} visible={visible} choose={(ids) => set({ cols: ids })} name={p.name} updatedAt={p.updatedAt}>
-        {p.foot}
-      </Foot>
+      <TableFooter total={p.rows.length} shown={rows.length} rows={() => rows.map((r) => r.original)} columns={p.columns} visible={visible} onColumnsChange={(ids) => set({ cols: ids })} name={p.name} updatedAt={p.updatedAt}>
+        {p.footer}
+      </TableFooter>
     </div>
   )
 }
@@ -175,9 +175,9 @@ const Row = memo(function Row({ id, index, data, columns, grid, active, onClick 
   )
 })
 
-type HeadProps<R> = { table: ReturnType<typeof useReactTable<R>>; columns: Column<R>[]; grid: string; sorting: SortingState }
+type TableHeaderProps<R> = { table: ReturnType<typeof useReactTable<R>>; columns: Column<R>[]; grid: string; sorting: SortingState }
 
-function Head<R>({ table, columns, grid, sorting }: HeadProps<R>) {
+function TableHeader<R>({ table, columns, grid, sorting }: TableHeaderProps<R>) {
   const t = useT()
   const direction = (id: string) => (sorting[0]?.id === id ? (sorting[0].desc ? 'descending' : 'ascending') : undefined)
   return (
@@ -185,7 +185,7 @@ function Head<R>({ table, columns, grid, sorting }: HeadProps<R>) {
       <div role="row" className="vt-row" style={{ gridTemplateColumns: grid, height: 30 }} aria-rowindex={1}>
         {columns.map((c) => (
           <div key={c.id} role="columnheader" aria-sort={direction(c.id)} className={'vt-cell' + (c.right ? ' num' : '')}>
-            {c.fixed ? (
+            {c.unsortable ? (
               c.label
             ) : (
               <button type="button" className="cut" onClick={() => table.getColumn(c.id)?.toggleSorting()} title={c.label}>

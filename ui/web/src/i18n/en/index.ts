@@ -1,15 +1,15 @@
 import { access } from './access'
-import { alarms } from './alarms'
-import { analysis, care, causes, notes } from './analysis'
+import { alerts } from './alarms'
+import { analysis, resendOptions, causes, notes } from './analysis'
 import { changes } from './changes'
 import { common } from './common'
-import { check, work } from './diagnosis'
+import { check, activity } from './diagnosis'
 import { findings } from './findings'
-import { acts, clone, dead, heads, reset, running, scheduled, transactions, verify } from './later'
-import { journey } from './journey'
+import { actions, clone, deadLetters, blockedQueues, reset, runtime, scheduled, transactions, verify } from './later'
+import { keyTimeline } from './journey'
 import { map } from './map'
-import { life, messages } from './messages'
-import { clients, groups, kinds, overview, topics } from './pages'
+import { lifecycle, messages } from './messages'
+import { clients, groups, eventKinds, overview, topics } from './pages'
 import { review } from './review'
 
-export const en = { ...common, analysis, access, alarms, changes, findings, review, overview, kinds, topics, groups, clients, messages, life, journey, map, scheduled, dead: { ...dead, care, causes, notes }, acts, reset, clone, transactions, verify, running, heads, work, check }
+export const en = { ...common, analysis, access, alerts, changes, findings, review, overview, eventKinds, topics, groups, clients, messages, lifecycle, keyTimeline, map, scheduled, deadLetters: { ...deadLetters, resendOptions, causes, notes }, actions, reset, clone, transactions, verify, runtime, blockedQueues, activity, check }

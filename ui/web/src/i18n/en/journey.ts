@@ -1,5 +1,5 @@
 // Strings for the key timeline page and the "Copy as text" button.
-export const journey = {
+export const keyTimeline = {
   title: (key: string) => `Key ${key}`,
   open: "View key timeline",
   none: "No messages have this key",
@@ -7,10 +7,10 @@ export const journey = {
   more: "Only the latest 500 messages are shown. Narrow the time range to see older ones.",
   findings: "Problems in related topics and consumer groups",
   later: (d: string) => `${d} later`,
-  refused: "rejected",
+  rejected: "rejected",
   copies: (n: number) => `stored ${n} times`,
-  nobody: "no consumer group subscribes to this topic",
-  notAsked: "open the message to see its delivery status",
+  noGroups: "no consumer group subscribes to this topic",
+  notEvaluated: "open the message to see its delivery status",
   explain: 'Copy as text',
   explained: "Summary copied",
 }

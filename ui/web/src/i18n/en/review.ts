@@ -2,8 +2,8 @@ import { counted } from './counted'
 
 export const review = {
   title: 'Review',
-  about: "Problems in the selected time range",
-  working: 'Reading the trail. A busy range can take up to a minute.',
+  subtitle: "Problems in the selected time range",
+  loading: 'Reading the trail. A busy range can take up to a minute.',
   group: 'Consumer group',
   topic: 'Topic',
   lateAfter: 'Late after',
@@ -26,7 +26,7 @@ export const review = {
   at: 'Time',
   times: "Count",
   waited: "Wait time",
-  partly: (shown: string, total: string) => `Showing ${shown} of ${total}. Export all to list the rest.`,
+  truncated: (shown: string, total: string) => `Showing ${shown} of ${total}. Export all to list the rest.`,
   exportAll: 'Export all',
   formats: { xlsx: "Excel (includes problems)", csv: 'CSV', jsonl: "JSON Lines" },
 }

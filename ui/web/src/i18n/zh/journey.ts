@@ -1,7 +1,7 @@
-import type { journey as en } from '../en/journey'
+import type { keyTimeline as en } from '../en/journey'
 import { cn } from './units'
 
-export const journey: typeof en = {
+export const keyTimeline: typeof en = {
   title: (key) => `业务 Key ${key}`,
   open: "查看 Key 时间线",
   none: '没有消息带有此 Key',
@@ -9,10 +9,10 @@ export const journey: typeof en = {
   more: "仅显示最新的 500 条消息，如需查看更早的消息请调整时间范围。",
   findings: "相关主题和消费组的问题",
   later: (d) => `${cn(d)}后`,
-  refused: '被拒绝',
+  rejected: '被拒绝',
   copies: (n) => `共存储 ${n} 次`,
-  nobody: "没有消费组订阅该主题",
-  notAsked: "打开消息可查看消费状态",
+  noGroups: "没有消费组订阅该主题",
+  notEvaluated: "打开消息可查看消费状态",
   explain: "复制为文本",
   explained: "摘要已复制",
 }

@@ -2,8 +2,8 @@ import type { review as english } from '../en/review'
 
 export const review: typeof english = {
   title: '复盘',
-  about: '所选时间段内发生了什么问题',
-  working: '正在读取消息轨迹。记录较多时最长需要一分钟。',
+  subtitle: '所选时间段内发生了什么问题',
+  loading: '正在读取消息轨迹。记录较多时最长需要一分钟。',
   group: '消费组',
   topic: '主题',
   lateAfter: '延迟阈值',
@@ -25,7 +25,7 @@ export const review: typeof english = {
   at: '时间',
   times: '次数',
   waited: '等待时长',
-  partly: (shown, total) => `共 ${total} 条，显示了 ${shown} 条。其余请导出查看。`,
+  truncated: (shown, total) => `共 ${total} 条，显示了 ${shown} 条。其余请导出查看。`,
   exportAll: '导出全部',
   formats: { xlsx: 'Excel，含问题列表', csv: 'CSV', jsonl: 'JSON Lines' },
 }

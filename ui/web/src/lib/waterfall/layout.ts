@@ -4,40 +4,40 @@ import { scale, type Interval, type Mode, type Scale } from './scale'
 
 export const rowHeight = 24
 export const lanePad = 5
-export const top = 26 // height of the time axis
+export const axisHeight = 26 // height of the time axis
 
 export type Label = { text: string; x: number; inside: boolean }
 export type Box = { item: Item; x: number; y: number; w: number; label?: Label }
 export type LaneBox = { lane: Lane; y: number; h: number; boxes: Box[]; note?: { text: string; x: number } }
-export type Layout = { scale: Scale; lanes: LaneBox[]; width: number; height: number; holes: { x: number; w: number; index: number }[] }
+export type Layout = { scale: Scale; lanes: LaneBox[]; width: number; height: number; gaps: { x: number; w: number; index: number }[] }
 
 export type Texts = { item: (i: Item) => string; lane: (l: Lane) => string }
 
-const letter = 6
-const wideLetter = 12
-export const textWidth = (s: string) => Array.from(s).reduce((n, c) => n + (c.charCodeAt(0) > 0x2e80 ? wideLetter : letter), 0)
+const charWidth = 6
+const wideCharWidth = 12
+export const textWidth = (s: string) => Array.from(s).reduce((n, c) => n + (c.charCodeAt(0) > 0x2e80 ? wideCharWidth : charWidth), 0)
 
 /**
  * Returns the intervals that must not be collapsed. For waits, leader terms and ongoing items, only
  * the endpoints count.
  */
-export function busy(model: Model): Interval[] {
+export function busyIntervals(model: Model): Interval[] {
   return model.lanes.flatMap((l) =>
-    l.items.flatMap((i) => (i.shape === 'hatch' || i.what === 'led' || i.open ? [{ from: i.from, to: i.from }, { from: i.to, to: i.to }] : [{ from: i.from, to: i.to }])),
+    l.items.flatMap((i) => (i.shape === 'hatch' || i.kind === 'led' || i.open ? [{ from: i.from, to: i.from }, { from: i.to, to: i.to }] : [{ from: i.from, to: i.to }])),
   )
 }
 
 export function layout(model: Model, mode: Mode, width: number, texts: Texts): Layout {
-  const s = scale(mode, model.from, model.to, width, busy(model))
-  let y = top
+  const s = scale(mode, model.from, model.to, width, busyIntervals(model))
+  let y = axisHeight
   const lanes = model.lanes.map((lane) => {
     const h = lane.rows * rowHeight + 2 * lanePad
     const box = laneBox(lane, s, y, h, width, texts)
     y += h
     return box
   })
-  const holes = model.holes.map((h, index) => ({ x: s.x(h.from), w: Math.max(4, s.x(h.to) - s.x(h.from)), index }))
-  return { scale: s, lanes, width, height: y + 4, holes }
+  const gaps = model.gaps.map((h, index) => ({ x: s.x(h.from), w: Math.max(4, s.x(h.to) - s.x(h.from)), index }))
+  return { scale: s, lanes, width, height: y + 4, gaps }
 }
 
 function laneBox(lane: Lane, s: Scale, y: number, h: number, width: number, texts: Texts): LaneBox {
@@ -75,14 +75,14 @@ function labels(row: Box[], width: number, texts: Texts) {
       free = x + w
       continue
     }
-    if ((b.item.shape === 'hatch' && b.item.what !== 'nobody') || b.item.what === 'held' || b.item.what === 'unanswered') continue
+    if ((b.item.shape === 'hatch' && b.item.kind !== 'noLeader') || b.item.kind === 'held' || b.item.kind === 'unanswered') continue
     const x = Math.max(b.x + b.w, b.x + (b.item.shape === 'diamond' ? 8 : 0)) + 5
     const next = marks.find((o) => o.x > b.x + b.w + 1 && o.item.shape !== 'hatch')?.x ?? width
     const under = marks.some((o) => o !== b && o.item.shape === 'hatch' && o.x < x + w && o.x + o.w > x)
     if (x + w + 4 <= next && x >= free && x + w <= width && !under) {
       b.label = { text, x, inside: false }
       free = x + w
-    } else if (b.item.shape === 'thin' || b.item.what === 'nobody') {
+    } else if (b.item.shape === 'thin' || b.item.kind === 'noLeader') {
       const first = Math.min(...marks.map((o) => o.x))
       if (first - w - 8 > 0) b.label = { text, x: first - w - 8, inside: false }
     }

@@ -8,7 +8,7 @@ export type Tick = { x: number; at: number; since?: number }
 export type Scale = { mode: Mode; x: (t: number) => number; invert: (x: number) => number; segments: Segment[]; ticks: Tick[] }
 
 const foldWidth = 80
-const leastSegment = 16
+const minSegmentWidth = 16
 const tickSpace = 84
 
 export function scale(mode: Mode, from: number, to: number, width: number, busy: Interval[]): Scale {
@@ -51,30 +51,30 @@ function fold(from: number, to: number, width: number, busy: Interval[]): Segmen
     else if (last) last.to = i.to
     else parts.push({ ...i, folded: false })
   }
-  return lay(parts, width)
+  return assignWidths(parts, width)
 }
 
-function lay(parts: (Interval & { folded: boolean })[], width: number): Segment[] {
+function assignWidths(parts: (Interval & { folded: boolean })[], width: number): Segment[] {
   const folds = parts.filter((p) => p.folded).length
   const open = parts.length - folds
   const f = folds ? Math.min(foldWidth, (width * 0.5) / folds) : 0
-  const least = Math.min(leastSegment, (width * 0.3) / open)
-  const shared = Math.max(0, width - folds * f - open * least)
+  const min = Math.min(minSegmentWidth, (width * 0.3) / open)
+  const shared = Math.max(0, width - folds * f - open * min)
   const length = Math.max(1, parts.reduce((n, p) => n + (p.folded ? 0 : p.to - p.from), 0))
   let x = 0
   return parts.map((p) => {
-    const w = p.folded ? f : least + (shared * (p.to - p.from)) / length
+    const w = p.folded ? f : min + (shared * (p.to - p.from)) / length
     const s = { ...p, x0: x, x1: x + w }
     x += w
     return s
   })
 }
 
-const nice = [1, 2, 5]
+const roundSteps = [1, 2, 5]
 
-function stepOf(length: number, room: number): number {
-  const least = length / Math.max(1, Math.floor(room / tickSpace))
-  for (let power = 1; ; power *= 10) for (const n of nice) if (n * power >= least) return n * power
+function stepOf(length: number, width: number): number {
+  const min = length / Math.max(1, Math.floor(width / tickSpace))
+  for (let power = 1; ; power *= 10) for (const n of roundSteps) if (n * power >= min) return n * power
 }
 
 function ticks(segments: Segment[], zero: number): Tick[] {

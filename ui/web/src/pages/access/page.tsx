@@ -1,19 +1,19 @@
 // /access: users, their permissions, and denied requests.
 import { useMemo, useState } from 'react'
 import { useAccess } from '../../api/access'
-import type { Access, AccessUser, RefusedClient } from '../../api/types'
+import type { Access, AccessUser, DeniedClient } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { policyText } from '../../lib/access'
-import { Answer, Loaded } from '../../parts/answer'
-import { Act } from '../../parts/dialog'
+import { StatusMessage, Loaded } from '../../parts/answer'
+import { ActionButton } from '../../parts/dialog'
 import { TextFilter } from '../../parts/filters'
 import { Tabs } from '../../parts/panel'
 import { Age } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
-import { CreateDialog, User } from './user'
-import { RightTest } from './right'
+import { CreateDialog, UserPanel } from './user'
+import { PermissionTest } from './right'
 
 const tabs = ['users', 'refused', 'test'] as const
 
@@ -30,16 +30,16 @@ export function AccessPage() {
     <>
       <div className="head">
         <h1>{w.title}</h1>
-        {query.data && !off && <State access={query.data} />}
-        {query.data?.mode === 'enforce' && <span className="acts"><Act test="create-user" onClick={() => setCreating(true)}>{w.create}</Act></span>}
+        {query.data && !off && <AccessStatus access={query.data} />}
+        {query.data?.mode === 'enforce' && <span className="acts"><ActionButton test="create-user" onClick={() => setCreating(true)}>{w.create}</ActionButton></span>}
       </div>
       <Loaded query={query}>
-        {(a) => off ? <Off /> : (
+        {(a) => off ? <AccessDisabled /> : (
           <>
             <Tabs tabs={tabs.map((id) => ({ id, label: w.tabs[id], count: counts[id] }))} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'users' ? undefined : id, sel: undefined }, false)} />
-            {tab === 'users' && <Users all={a.users} fixed={a.mode === 'observe'} updatedAt={query.dataUpdatedAt} />}
-            {tab === 'refused' && <Refused all={a.refused} updatedAt={query.dataUpdatedAt} />}
-            {tab === 'test' && <RightTest users={a.users} />}
+            {tab === 'users' && <Users rows={a.users} readOnly={a.mode === 'observe'} updatedAt={query.dataUpdatedAt} />}
+            {tab === 'refused' && <DeniedRequests rows={a.refused} updatedAt={query.dataUpdatedAt} />}
+            {tab === 'test' && <PermissionTest users={a.users} />}
           </>
         )}
       </Loaded>
@@ -48,58 +48,58 @@ export function AccessPage() {
   )
 }
 
-function State({ access: a }: { access: Access }) {
+function AccessStatus({ access: a }: { access: Access }) {
   const w = useT().access
   return (
     <span className="say" data-test="state">
-      {a.mode === 'observe' ? <span className="warn">{w.observes}</span> : w.enforces} <span className="dim">· {w.refusedHere(count(a.unknown), count(a.forbidden))}</span>
+      {a.mode === 'observe' ? <span className="warn">{w.observeMode}</span> : w.enforced} <span className="dim">· {w.deniedCounts(count(a.unknown), count(a.forbidden))}</span>
     </span>
   )
 }
 
-function Off() {
+function AccessDisabled() {
   const w = useT().access
   return (
-    <Answer tone="warn" title={w.off}>
+    <StatusMessage tone="warn" title={w.off}>
       <p>{w.offText}</p>
       <p className="mono">access: {'{'}mode: observe{'}'}</p>
-    </Answer>
+    </StatusMessage>
   )
 }
 
-function Users({ all, fixed, updatedAt }: { all: AccessUser[]; fixed: boolean; updatedAt: number }) {
+function Users({ rows, readOnly, updatedAt }: { rows: AccessUser[]; readOnly: boolean; updatedAt: number }) {
   const t = useT()
   const w = t.access
   const [params, set] = useUrl()
-  const picked = all.find((u) => u.name === params.sel)
+  const selected = rows.find((u) => u.name === params.sel)
   const columns = useMemo<Column<AccessUser>[]>(() => {
-    const may = (u: AccessUser) => (u.super ? w.everything : u.policies.map((p) => policyText(p, w)).join('; ') || w.nothing)
+    const permissions = (u: AccessUser) => (u.super ? w.fullAccess : u.policies.map((p) => policyText(p, w)).join('; ') || w.noPermissions)
     return [
       { id: 'name', label: w.user, width: 200, grow: 1, value: (u) => u.name },
       { id: 'state', label: w.state, width: 110, value: (u) => (u.disabled ? w.disabled : w.enabled), render: (u) => (u.disabled ? <span className="dim">{w.disabled}</span> : w.enabled) },
-      { id: 'may', label: w.may, width: 300, grow: 4, value: may, render: (u) => <span className="cut" title={may(u)}>{may(u)}</span> },
+      { id: 'may', label: w.permissions, width: 300, grow: 4, value: permissions, render: (u) => <span className="cut" title={permissions(u)}>{permissions(u)}</span> },
     ]
   }, [w])
   return (
     <>
-      <div className="strip" style={{ paddingTop: 10 }}><TextFilter what={w.tabs.users} /></div>
+      <div className="strip" style={{ paddingTop: 10 }}><TextFilter label={w.tabs.users} /></div>
       <div className="split">
         <div className="grow fill">
-          <Table rows={all} columns={columns} rowKey={(u) => u.name} label={w.title} name="users" filter={params.q} sort="name.asc" pick={(u) => set({ sel: u.name })} open={(u) => set({ sel: u.name })} picked={picked?.name} updatedAt={updatedAt} empty={<Answer title={w.noneMatch} />} />
+          <Table rows={rows} columns={columns} rowKey={(u) => u.name} label={w.title} name="users" filter={params.q} sort="name.asc" onSelect={(u) => set({ sel: u.name })} open={(u) => set({ sel: u.name })} selected={selected?.name} updatedAt={updatedAt} empty={<StatusMessage title={w.noneMatch} />} />
         </div>
-        {picked && <User key={picked.name} user={picked} fixed={fixed} close={() => set({ sel: undefined })} />}
+        {selected && <UserPanel key={selected.name} user={selected} readOnly={readOnly} close={() => set({ sel: undefined })} />}
       </div>
     </>
   )
 }
 
-function Refused({ all, updatedAt }: { all: RefusedClient[]; updatedAt: number }) {
+function DeniedRequests({ rows, updatedAt }: { rows: DeniedClient[]; updatedAt: number }) {
   const w = useT().access
-  const columns = useMemo<Column<RefusedClient>[]>(() => [
-    { id: 'at', label: w.last, width: 120, right: true, value: (r) => r.at, render: (r) => <Age ms={r.at} /> },
+  const columns = useMemo<Column<DeniedClient>[]>(() => [
+    { id: 'at', label: w.lastDenied, width: 120, right: true, value: (r) => r.at, render: (r) => <Age ms={r.at} /> },
     { id: 'addr', label: w.address, width: 150, value: (r) => r.addr, render: (r) => <span className="mono">{r.addr}</span> },
     { id: 'count', label: w.requests, width: 100, right: true, value: (r) => r.count, render: (r) => count(r.count) },
-    { id: 'why', label: w.why, width: 400, grow: 4, value: (r) => r.text, render: (r) => <span className="cut" title={r.text}>{r.text}</span> },
+    { id: 'why', label: w.reason, width: 400, grow: 4, value: (r) => r.text, render: (r) => <span className="cut" title={r.text}>{r.text}</span> },
   ], [w])
-  return <Table rows={all} columns={columns} rowKey={(r) => r.addr + r.text} label={w.tabs.refused} name="refused" sort="at.desc" updatedAt={updatedAt} empty={<Answer tone="ok" title={w.noneRefused}><p>{w.noneRefusedText}</p></Answer>} />
+  return <Table rows={rows} columns={columns} rowKey={(r) => r.addr + r.text} label={w.tabs.refused} name="refused" sort="at.desc" updatedAt={updatedAt} empty={<StatusMessage tone="ok" title={w.noneDenied}><p>{w.noneDeniedText}</p></StatusMessage>} />
 }

@@ -1,17 +1,17 @@
 // The user panel, and the dialogs that create and delete users.
 import { useState } from 'react'
 import { accessPath, changeAccess } from '../../api/access'
-import { useFresh } from '../../api/acts'
+import { useRefetchAll } from '../../api/acts'
 import type { AccessChange, AccessUser } from '../../api/types'
 import { useT } from '../../i18n'
-import { places, policyText } from '../../lib/access'
-import { Act, AsToo, Dialog, Failed, TypeName } from '../../parts/dialog'
+import { parseAddresses, policyText } from '../../lib/access'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../parts/dialog'
 import { Panel } from '../../parts/panel'
-import { Copy } from '../../parts/small'
+import { CopyButton } from '../../parts/small'
 
 /** Returns a function that changes a user, along with the state of the last request. */
 function useChange(user: string) {
-  const fresh = useFresh()
+  const refetchAll = useRefetchAll()
   const [state, setState] = useState<{ busy: boolean; error?: unknown; secret?: string; done?: boolean }>({ busy: false })
   const change = async (c: AccessChange) => {
     setState({ busy: true })
@@ -21,7 +21,7 @@ function useChange(user: string) {
     } catch (error) {
       setState({ busy: false, error })
     }
-    fresh()
+    refetchAll()
   }
   return { ...state, change }
 }
@@ -31,7 +31,7 @@ function Secret({ user, secret }: { user: string; secret: string }) {
   return (
     <div className="field" role="status" data-test="secret">
       <span>{w.secretOnce(user)}</span>
-      <span className="mono">{secret} <Copy text={secret} what={w.secret} /></span>
+      <span className="mono">{secret} <CopyButton text={secret} label={w.secret} /></span>
     </div>
   )
 }
@@ -40,23 +40,23 @@ export function CreateDialog({ close }: { close: () => void }) {
   const t = useT()
   const w = t.access
   const [name, setName] = useState('')
-  const [all, setAll] = useState(false)
+  const [superUser, setSuperUser] = useState(false)
   const { busy, error, secret, change } = useChange(name)
-  const body: AccessChange = { act: 'create', super: all }
+  const body: AccessChange = { act: 'create', super: superUser }
   return (
-    <Dialog title={w.create} close={close} busy={busy} size={460} acts={secret ? <button type="button" className="act primary" onClick={close}>{t.close}</button> : (
+    <Dialog title={w.create} close={close} busy={busy} size={460} actions={secret ? <button type="button" className="act primary" onClick={close}>{t.close}</button> : (
       <>
-        <AsToo cli={`contrail user create ${name || 'NAME'}${all ? ' --super' : ''}`} path={accessPath(name || 'NAME')} body={body} />
-        <Act primary test="create" disabled={busy || !name} onClick={() => void change(body)}>{w.create}</Act>
+        <CopyCommandButtons cli={`contrail user create ${name || 'NAME'}${superUser ? ' --super' : ''}`} path={accessPath(name || 'NAME')} body={body} />
+        <ActionButton primary test="create" disabled={busy || !name} onClick={() => void change(body)}>{w.create}</ActionButton>
       </>
     )}>
       {secret ? <Secret user={name} secret={secret} /> : (
         <>
           <label className="field"><span>{w.user}</span><input className="input" value={name} maxLength={64} autoFocus autoComplete="off" spellCheck={false} onChange={(e) => setName(e.target.value.trim())} data-test="new-user" /></label>
-          <label className="row" style={{ gap: 6 }}><input type="checkbox" checked={all} onChange={(e) => setAll(e.target.checked)} /> {w.superLong}</label>
+          <label className="row" style={{ gap: 6 }}><input type="checkbox" checked={superUser} onChange={(e) => setSuperUser(e.target.checked)} /> {w.superUser}</label>
         </>
       )}
-      <Failed error={error} />
+      <InlineError error={error} />
     </Dialog>
   )
 }
@@ -65,43 +65,43 @@ export function CreateDialog({ close }: { close: () => void }) {
  * Shows a user's policies and actions. `readOnly` is set in observe mode, where the console has no
  * sign-in.
  */
-export function User({ user: u, fixed, close }: { user: AccessUser; fixed: boolean; close: () => void }) {
+export function UserPanel({ user: u, readOnly, close }: { user: AccessUser; readOnly: boolean; close: () => void }) {
   const t = useT()
   const w = t.access
   const { busy, error, secret, change } = useChange(u.name)
   const [removing, setRemoving] = useState(false)
   return (
     <Panel title={u.name} close={close}>
-      <p>{u.super ? w.superText : u.policies.length ? w.policiesText : w.nothingText}</p>
+      <p>{u.super ? w.superText : u.policies.length ? w.policiesText : w.noPermissionsText}</p>
       <ul className="plain" data-test="policies">
         {u.policies.map((p) => (
           <li key={p.resource + String(p.default)} className="row" style={{ gap: 8 }}>
             <span className="grow">{policyText(p, w)} {p.default && <span className="dim">({w.default})</span>}</span>
-            {!p.default && !fixed && <Act disabled={busy} onClick={() => void change({ act: 'revoke', resource: p.resource })}>{w.revoke}</Act>}
+            {!p.default && !readOnly && <ActionButton disabled={busy} onClick={() => void change({ act: 'revoke', resource: p.resource })}>{w.revoke}</ActionButton>}
           </li>
         ))}
       </ul>
-      {!u.super && !fixed && <Grant user={u.name} busy={busy} change={change} />}
+      {!u.super && !readOnly && <PolicyForm user={u.name} busy={busy} change={change} />}
       {secret && <Secret user={u.name} secret={secret} />}
-      <Failed error={error} />
-      {fixed ? <p className="dim">{w.fixed}</p> : <div className="row wrap" style={{ marginTop: 16 }}>
-        <Act disabled={busy} onClick={() => void change({ act: 'set-secret' })}>{w.newSecret}</Act>
-        <Act disabled={busy} test="disable" onClick={() => void change({ act: u.disabled ? 'enable' : 'disable' })}>{u.disabled ? w.enable : w.disable}</Act>
-        <Act disabled={busy} danger onClick={() => setRemoving(true)}>{w.remove}</Act>
+      <InlineError error={error} />
+      {readOnly ? <p className="dim">{w.readOnly}</p> : <div className="row wrap" style={{ marginTop: 16 }}>
+        <ActionButton disabled={busy} onClick={() => void change({ act: 'set-secret' })}>{w.resetSecret}</ActionButton>
+        <ActionButton disabled={busy} test="disable" onClick={() => void change({ act: u.disabled ? 'enable' : 'disable' })}>{u.disabled ? w.enable : w.disable}</ActionButton>
+        <ActionButton disabled={busy} danger onClick={() => setRemoving(true)}>{w.remove}</ActionButton>
       </div>}
-      {removing && <RemoveDialog name={u.name} close={() => setRemoving(false)} />}
+      {removing && <DeleteDialog name={u.name} close={() => setRemoving(false)} />}
     </Panel>
   )
 }
 
 const actions = ['Pub', 'Sub', 'Create', 'Update', 'Delete', 'Get', 'List', 'All']
 
-function Grant({ user, busy, change }: { user: string; busy: boolean; change: (c: AccessChange) => Promise<void> }) {
+function PolicyForm({ user, busy, change }: { user: string; busy: boolean; change: (c: AccessChange) => Promise<void> }) {
   const w = useT().access
   const [resource, setResource] = useState('')
   const [chosen, setChosen] = useState<string[]>(['Pub'])
   const [from, setFrom] = useState('')
-  const wish = (act: 'allow' | 'deny') => change({ act, resource: resource.trim(), actions: chosen, from: places(from) })
+  const submit = (act: 'allow' | 'deny') => change({ act, resource: resource.trim(), actions: chosen, from: parseAddresses(from) })
   const ready = !busy && !!resource.trim() && chosen.length > 0
   return (
     <fieldset className="bare" aria-label={w.grant}>
@@ -111,23 +111,23 @@ function Grant({ user, busy, change }: { user: string; busy: boolean; change: (c
           <label key={a} className="row" style={{ gap: 4 }}><input type="checkbox" checked={chosen.includes(a)} onChange={(e) => setChosen(e.target.checked ? [...chosen, a] : chosen.filter((x) => x !== a))} /> {a}</label>
         ))}
       </div>
-      <label className="field" style={{ marginTop: 10 }}><span>{w.fromWhere}</span><input className="input" value={from} placeholder="10.1.0.0/16" onChange={(e) => setFrom(e.target.value)} spellCheck={false} /></label>
-      <div className="row"><Act primary test="allow" disabled={!ready} onClick={() => void wish('allow')}>{w.allow}</Act><Act disabled={!ready} onClick={() => void wish('deny')}>{w.deny}</Act></div>
+      <label className="field" style={{ marginTop: 10 }}><span>{w.sources}</span><input className="input" value={from} placeholder="10.1.0.0/16" onChange={(e) => setFrom(e.target.value)} spellCheck={false} /></label>
+      <div className="row"><ActionButton primary test="allow" disabled={!ready} onClick={() => void submit('allow')}>{w.allow}</ActionButton><ActionButton disabled={!ready} onClick={() => void submit('deny')}>{w.deny}</ActionButton></div>
       <p className="dim mono" style={{ fontSize: 12 }}>contrail user allow {user} {resource.trim() || 'RESOURCE'} --actions {chosen.join(',') || 'ACTIONS'}</p>
     </fieldset>
   )
 }
 
-function RemoveDialog({ name, close }: { name: string; close: () => void }) {
+function DeleteDialog({ name, close }: { name: string; close: () => void }) {
   const w = useT().access
   const { busy, error, done, change } = useChange(name)
   const [typed, setTyped] = useState('')
   if (done) return null
   return (
-    <Dialog title={w.remove} close={close} busy={busy} size={460} acts={<Act danger disabled={busy || typed !== name} onClick={() => void change({ act: 'delete' })}>{w.remove}</Act>}>
+    <Dialog title={w.remove} close={close} busy={busy} size={460} actions={<ActionButton danger disabled={busy || typed !== name} onClick={() => void change({ act: 'delete' })}>{w.remove}</ActionButton>}>
       <p>{w.removeText(name)}</p>
-      <TypeName name={name} value={typed} change={setTyped} />
-      <Failed error={error} />
+      <ConfirmName name={name} value={typed} onChange={setTyped} />
+      <InlineError error={error} />
     </Dialog>
   )
 }

@@ -1,54 +1,54 @@
 // The snapshot taken when an alert fired: group and queue state, sample messages and preceding
 // events.
 import type { ReactNode } from 'react'
-import type { Frozen, Incident } from '../../api/types'
+import type { AlertSnapshot, AlertDetail } from '../../api/types'
 import { useT } from '../../i18n'
 import { age, count } from '../../lib/format'
 import { Fact } from '../../parts/answer'
-import { Copy, Go, Time, TopicName } from '../../parts/small'
-import { MemberLag } from '../overview/broker-groups'
-import { HappeningLine } from '../overview/lists'
-import { amount } from './words'
+import { CopyButton, AppLink, Time, TopicName } from '../../parts/small'
+import { ReplicaLag } from '../overview/broker-groups'
+import { EventLine } from '../overview/lists'
+import { formatValue } from './words'
 
-export function Kept({ incident: { alarm: a } }: { incident: Incident }) {
+export function Snapshot({ detail: { alarm: a } }: { detail: AlertDetail }) {
   const t = useT()
-  const w = t.alarms
+  const w = t.alerts
   const f = a.frozen
-  if (!f) return <p className="pad dim">{w.notFrozen}</p>
+  if (!f) return <p className="pad dim">{w.noSnapshot}</p>
   return (
     <div data-test="frozen">
-      <div className="sect-head" style={{ padding: '14px 16px 0' }}><h2>{w.frozen}</h2><span className="dim"><Time ms={f.at} /> · {w.frozenNote}</span></div>
+      <div className="sect-head" style={{ padding: '14px 16px 0' }}><h2>{w.snapshot}</h2><span className="dim"><Time ms={f.at} /> · {w.snapshotNote}</span></div>
       <div className="grid2" style={{ borderTop: 0 }}>
-        <section><Facts frozen={f} />{f.group && <Queues frozen={f} />}</section>
-        <section><Before frozen={f} /></section>
+        <section><Facts snapshot={f} />{f.group && <Queues snapshot={f} />}</section>
+        <section><PrecedingEvents snapshot={f} /></section>
       </div>
-      <Examples frozen={f} />
+      <SampleMessages snapshot={f} />
     </div>
   )
 }
 
-function Facts({ frozen: f }: { frozen: Frozen }) {
+function Facts({ snapshot: f }: { snapshot: AlertSnapshot }) {
   const t = useT()
-  const w = t.alarms
+  const w = t.alerts
   const g = f.group
   const b = f.brokerGroup
-  const told = (unit: string, value: number, text: string): ReactNode => (unit === 'text' ? text : unit === 'ms' ? <Time ms={value} /> : amount(value, unit, t))
+  const format = (unit: string, value: number, text: string): ReactNode => (unit === 'text' ? text : unit === 'ms' ? <Time ms={value} /> : formatValue(value, unit, t))
   return (
     <dl className="facts">
-      {f.facts.map((x) => <Fact key={x.name} name={w.facts[x.name] ?? x.name} value={told(x.unit, x.value, x.text)} />)}
-      {g && <Fact name={t.groups.tabs.members} value={g.members.length ? <>{w.members(count(g.members.length))} <span className="dim mono">{g.members.slice(0, 3).map((m) => m.clientId).join(' · ')}</span></> : <span className="bad">{w.noMembers}</span>} />}
-      {g && !g.online && g.lastSeenAt > 0 && <Fact name={w.lastMember} value={<Time ms={g.lastSeenAt} />} />}
+      {f.facts.map((x) => <Fact key={x.name} name={w.facts[x.name] ?? x.name} value={format(x.unit, x.value, x.text)} />)}
+      {g && <Fact name={t.groups.tabs.members} value={g.members.length ? <>{w.consumers(count(g.members.length))} <span className="dim mono">{g.members.slice(0, 3).map((m) => m.clientId).join(' · ')}</span></> : <span className="bad">{w.noConsumers}</span>} />}
+      {g && !g.online && g.lastSeenAt > 0 && <Fact name={w.lastConsumer} value={<Time ms={g.lastSeenAt} />} />}
       {g && <Fact name={w.backlog} value={count(g.lagMessages)} />}
       {g && g.oldestWaitingAt > 0 && <Fact name={w.oldest} value={<><Time ms={g.oldestWaitingAt} /> <span className="dim">({age(f.at - g.oldestWaitingAt)})</span></>} />}
-      {b && <Fact name={t.overview.leader} value={b.leader ? t.overview.member(b.leader) : <span className="bad">{t.overview.nobodyLeads}</span>} />}
-      {b?.members.map((m) => <Fact key={m.id} name={t.overview.member(m.id)} value={<>{m.active ? (t.overview.memberStates[m.state] ?? m.state) : <span className="bad">{t.overview.silent}</span>} <span className="dim mono">{m.addr}</span><MemberLag member={m} /></>} />)}
+      {b && <Fact name={t.overview.leader} value={b.leader ? t.overview.replica(b.leader) : <span className="bad">{t.overview.noLeader}</span>} />}
+      {b?.members.map((m) => <Fact key={m.id} name={t.overview.replica(m.id)} value={<>{m.active ? (t.overview.replicaStates[m.state] ?? m.state) : <span className="bad">{t.overview.unreachable}</span>} <span className="dim mono">{m.addr}</span><ReplicaLag replica={m} /></>} />)}
     </dl>
   )
 }
 
-function Queues({ frozen: f }: { frozen: Frozen }) {
+function Queues({ snapshot: f }: { snapshot: AlertSnapshot }) {
   const t = useT()
-  const w = t.alarms
+  const w = t.alerts
   const queues = (f.group?.queues ?? []).filter((q) => q.lagMessages > 0)
   if (queues.length === 0) return null
   return (
@@ -72,22 +72,22 @@ function Queues({ frozen: f }: { frozen: Frozen }) {
   )
 }
 
-function Before({ frozen: f }: { frozen: Frozen }) {
+function PrecedingEvents({ snapshot: f }: { snapshot: AlertSnapshot }) {
   const t = useT()
-  const w = t.alarms
+  const w = t.alerts
   return (
     <>
-      <div className="sect-head"><h2>{w.before}</h2></div>
+      <div className="sect-head"><h2>{w.precedingEvents}</h2></div>
       {f.happeningsReason && <p className="warn" style={{ overflowWrap: 'anywhere' }}>? {f.happeningsReason}</p>}
-      {!f.happeningsReason && f.happenings.length === 0 && <p className="dim">{w.nothingBefore}</p>}
-      <ul className="list">{f.happenings.map((h, i) => <HappeningLine key={i} h={h} />)}</ul>
+      {!f.happeningsReason && f.happenings.length === 0 && <p className="dim">{w.noPrecedingEvents}</p>}
+      <ul className="list">{f.happenings.map((h, i) => <EventLine key={i} event={h} />)}</ul>
     </>
   )
 }
 
-function Examples({ frozen: f }: { frozen: Frozen }) {
+function SampleMessages({ snapshot: f }: { snapshot: AlertSnapshot }) {
   const t = useT()
-  const w = t.alarms
+  const w = t.alerts
   const c = t.messages.columns
   if (f.examples.length === 0 && !f.examplesReason) return null
   return (
@@ -97,11 +97,11 @@ function Examples({ frozen: f }: { frozen: Frozen }) {
       {f.examples.length > 0 && (
         <div className="scroll-x" tabIndex={0} role="group" aria-label={w.examples}>
           <table className="plain-table">
-            <thead><tr><th scope="col">{c.id}</th><th scope="col">{t.groups.topic}</th><th scope="col">{c.keys}</th><th scope="col" className="num">{t.transactions.place}</th><th scope="col" className="num">{t.transactions.stored}</th></tr></thead>
+            <thead><tr><th scope="col">{c.id}</th><th scope="col">{t.groups.topic}</th><th scope="col">{c.keys}</th><th scope="col" className="num">{t.transactions.position}</th><th scope="col" className="num">{t.transactions.stored}</th></tr></thead>
             <tbody>
               {f.examples.map((m) => (
                 <tr key={m.id + m.offset}>
-                  <td className="nowrap"><Go to="/messages/$id" params={{ id: m.id }} className="mono">{m.id}</Go><Copy text={m.id} what={t.messages.id} /></td><td><TopicName name={m.topic} /></td><td className="mono">{m.keys}</td><td className="num">{m.broker} : {m.queueId} : {count(m.offset)}</td><td className="num"><Time ms={m.storedAt} /></td>
+                  <td className="nowrap"><AppLink to="/messages/$id" params={{ id: m.id }} className="mono">{m.id}</AppLink><CopyButton text={m.id} label={t.messages.id} /></td><td><TopicName name={m.topic} /></td><td className="mono">{m.keys}</td><td className="num">{m.broker} : {m.queueId} : {count(m.offset)}</td><td className="num"><Time ms={m.storedAt} /></td>
                 </tr>
               ))}
             </tbody>

@@ -12,12 +12,12 @@ export function percent(n: number, of: number): string {
   return `${text}%`.replaceAll(' ', '\u00a0')
 }
 
-type Named = { attribute: string; value: string }
+type AttributeValue = { attribute: string; value: string }
 
-export const attributeWords = (f: Named, t: Dictionary) =>
+export const attributeLabel = (f: AttributeValue, t: Dictionary) =>
   f.attribute.startsWith(prefix) ? t.analysis.property(f.attribute.slice(prefix.length)) : (t.analysis.attributes[f.attribute] ?? f.attribute)
 
-export function valueWords(f: Named, t: Dictionary, zone: Zone): string {
+export function valueLabel(f: AttributeValue, t: Dictionary, zone: Zone): string {
   if (f.value === '') return t.analysis.noValue
   return f.attribute === 'time' ? stamp(Number(f.value) / 1000, zone, now(), 'min') : f.value
 }

@@ -2,16 +2,16 @@
 // heartbeat.
 import type { ReactNode } from 'react'
 import { useClient } from '../../api/queries'
-import type { Backoff, Client, ClientSettings, Consuming, Subscription } from '../../api/types'
+import type { Backoff, Client, ClientSettings, ConsumerConfig, Subscription } from '../../api/types'
 import { useT } from '../../i18n'
 import { bytes, count, duration } from '../../lib/format'
-import { print } from '../../lib/subscriptions'
+import { formatSubscription } from '../../lib/subscriptions'
 import { Fact, Loaded } from '../../parts/answer'
 import { GroupName, TimeAge, TopicName } from '../../parts/small'
 
 const millis = (ms: number) => duration(ms * 1000)
 
-export function Told({ client: c }: { client: Client }) {
+export function ClientConfig({ client: c }: { client: Client }) {
   const t = useT()
   const query = useClient(c)
   if (!c.clientId) return null
@@ -20,15 +20,15 @@ export function Told({ client: c }: { client: Client }) {
       {({ settings, consumes }) => (
         <>
           {settings && <Settings settings={settings} />}
-          {!settings && c.protocol === 'grpc' && <p className="dim" style={{ margin: '18px 0 0' }}>{t.clients.untold}</p>}
-          {!settings && consumes.map((g) => <Says key={g.group} of={g} own={c.protocol === 'remoting'} />)}
+          {!settings && c.protocol === 'grpc' && <p className="dim" style={{ margin: '18px 0 0' }}>{t.clients.notReported}</p>}
+          {!settings && consumes.map((g) => <GroupSettings key={g.group} of={g} reported={c.protocol === 'remoting'} />)}
         </>
       )}
     </Loaded>
   )
 }
 
-function Part({ title, test, children }: { title: string; test?: string; children: ReactNode }) {
+function Section({ title, test, children }: { title: string; test?: string; children: ReactNode }) {
   return (
     <section data-test={test} style={{ marginTop: 18 }}>
       <h2 style={{ marginBottom: 6, overflowWrap: 'anywhere' }}>{title}</h2>
@@ -42,9 +42,9 @@ function Settings({ settings: s }: { settings: ClientSettings }) {
   const w = t.clients
   const { publishing: p, subscription: sub } = s
   return (
-    <Part title={w.settings} test="settings">
+    <Section title={w.settings} test="settings">
       <dl className="facts even">
-        <Fact name={w.givenAt} value={<TimeAge ms={s.givenAt} />} />
+        <Fact name={w.sentAt} value={<TimeAge ms={s.givenAt} />} />
         <Fact name={w.type} value={w.kinds[s.clientType] ?? s.clientType} />
         <Fact name={w.sdk} value={`${s.userAgent.language} ${s.userAgent.version}`.trim()} />
         <Fact name={w.platform} value={s.userAgent.platform} />
@@ -52,7 +52,7 @@ function Settings({ settings: s }: { settings: ClientSettings }) {
         <Fact name={w.accessKey} value={s.accessKey || undefined} mono />
         <Fact name={w.timeout} value={s.requestTimeoutMillis > 0 ? millis(s.requestTimeoutMillis) : undefined} />
         {s.backoff && <Fact name={w.attempts} value={<span data-test="attempts">{count(s.backoff.maxAttempts)}</span>} />}
-        {s.backoff && <Fact name={w.backoff} value={<Waits of={s.backoff} />} />}
+        {s.backoff && <Fact name={w.backoff} value={<RetryBackoff of={s.backoff} />} />}
         {p && <Fact name={w.publishes} value={<Topics names={p.topics} omitted={p.topicsOmitted} />} />}
         {p && <Fact name={w.maxBody} value={bytes(p.maxBodyBytes)} />}
         {p && <Fact name={w.messageType} value={p.validateMessageType ? w.checked : w.unchecked} />}
@@ -62,13 +62,13 @@ function Settings({ settings: s }: { settings: ClientSettings }) {
         {sub && <Fact name={w.polling} value={w.upToTime(millis(sub.longPollingMillis))} />}
       </dl>
       {sub && <Subscriptions list={sub.subscriptions} omitted={sub.subscriptionsOmitted} />}
-    </Part>
+    </Section>
   )
 }
 
-function Waits({ of: b }: { of: Backoff }) {
+function RetryBackoff({ of: b }: { of: Backoff }) {
   const t = useT()
-  if (b.strategy === 'exponential') return t.clients.growing(millis(b.initialMillis), String(b.multiplier), millis(b.maxMillis))
+  if (b.strategy === 'exponential') return t.clients.exponential(millis(b.initialMillis), String(b.multiplier), millis(b.maxMillis))
   return (
     <>
       {b.delaysMillis.map((ms, i) => <span key={i}>{i > 0 && ' · '}<span className="nowrap">{millis(ms)}</span></span>)}
@@ -92,21 +92,21 @@ function Topics({ names, omitted }: { names: string[]; omitted: number }) {
  * Shows a client's settings for one group. Only the remoting protocol reports the type, model and
  * start position, so these appear only if `reported` is set.
  */
-function Says({ of: g, own }: { of: Consuming; own: boolean }) {
+function GroupSettings({ of: g, reported }: { of: ConsumerConfig; reported: boolean }) {
   const t = useT()
   const w = t.clients
   const models: Record<string, string> = { CLUSTERING: t.groups.clustering, BROADCASTING: t.groups.broadcasting }
   return (
-    <Part title={w.said(g.group)} test="says">
-      {own && (
+    <Section title={w.groupSettings(g.group)} test="says">
+      {reported && (
         <dl className="facts even">
           <Fact name={t.groups.type} value={t.groups.types[g.consumeType] ?? g.consumeType} />
           <Fact name={t.groups.model} value={models[g.model] ?? g.model} />
-          <Fact name={w.begins} value={w.from[g.fromWhere] ?? g.fromWhere} />
+          <Fact name={w.startsFrom} value={w.from[g.fromWhere] ?? g.fromWhere} />
         </dl>
       )}
       <Subscriptions list={g.subscriptions} omitted={0} />
-    </Part>
+    </Section>
   )
 }
 
@@ -117,7 +117,7 @@ function Subscriptions({ list, omitted }: { list: Subscription[]; omitted: numbe
     <table className="plain-table subs">
       <thead><tr><th scope="col">{t.groups.topic}</th><th scope="col">{t.groups.expression}</th></tr></thead>
       <tbody>
-        {list.map((s, i) => <tr key={i}><td><TopicName name={s.topic} /></td><td className="mono">{print(s)}</td></tr>)}
+        {list.map((s, i) => <tr key={i}><td><TopicName name={s.topic} /></td><td className="mono">{formatSubscription(s)}</td></tr>)}
         {omitted > 0 && <tr><td className="dim" colSpan={2}>{t.clients.more(count(omitted))}</td></tr>}
       </tbody>
     </table>

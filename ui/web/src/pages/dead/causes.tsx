@@ -1,33 +1,33 @@
 // Cards that group dead letters by common attributes. A large backlog usually has only a few
 // causes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { lettersPath, type LetterFilter } from '../../api/acts'
+import { deadLettersPath, type DeadLetterFilter } from '../../api/acts'
 import { get, type Params } from '../../api/client'
-import type { LetterCluster, LetterClusters } from '../../api/types'
+import type { DeadLetterCluster, DeadLetterClusters } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
-import { Act } from '../../parts/dialog'
-import { Go, Time } from '../../parts/small'
-import { attributeWords, percent, valueWords } from '../analysis/words'
-import { NoteAct, Notes } from './notes'
-import type { Letter } from './resend'
+import { ActionButton } from '../../parts/dialog'
+import { AppLink, Time } from '../../parts/small'
+import { attributeLabel, percent, valueLabel } from '../analysis/words'
+import { NoteButton, Notes } from './notes'
+import type { ResendCandidate } from './resend'
 
-export const useCauses = (group: string, filter: LetterFilter) =>
-  useQuery({ queryKey: ['letter-causes', group, filter], placeholderData: keepPreviousData, staleTime: 30_000, retry: false, queryFn: ({ signal }) => get<LetterClusters>(lettersPath(group, '/clusters'), filter as Params, signal) })
+export const useCauses = (group: string, filter: DeadLetterFilter) =>
+  useQuery({ queryKey: ['letter-causes', group, filter], placeholderData: keepPreviousData, staleTime: 30_000, retry: false, queryFn: ({ signal }) => get<DeadLetterClusters>(deadLettersPath(group, '/clusters'), filter as Params, signal) })
 
 /**
  * Returns the dead letters in a cluster that have not been resent, in the form that ResendDialog
  * takes.
  */
-export function openLetters(c: LetterCluster): Letter[] {
+export function notResent(c: DeadLetterCluster): ResendCandidate[] {
   const known = new Map(c.examples.map((d) => [`${d.broker}/${d.offset}`, d]))
   return Object.entries(c.openOffsets).flatMap(([broker, offsets]) => offsets.map((offset) => known.get(`${broker}/${offset}`) ?? { broker, offset, topic: '', uniqKey: '', originMessage: '' }))
 }
 
-export function Causes({ group, filter, resend }: { group: string; filter: LetterFilter; resend: (letters: Letter[]) => void }) {
-  const w = useT().dead.causes
+export function Causes({ group, filter, resend }: { group: string; filter: DeadLetterFilter; resend: (letters: ResendCandidate[]) => void }) {
+  const w = useT().deadLetters.causes
   const { data } = useCauses(group, filter)
   if (!data || data.letters < 3 || data.clusters.length === 0) return null
   return (
@@ -42,30 +42,30 @@ export function Causes({ group, filter, resend }: { group: string; filter: Lette
   )
 }
 
-function Card({ group, c, resend }: { group: string; c: LetterCluster; resend: (letters: Letter[]) => void }) {
+function Card({ group, c, resend }: { group: string; c: DeadLetterCluster; resend: (letters: ResendCandidate[]) => void }) {
   const t = useT()
   const zone = useZone()
-  const w = t.dead.causes
+  const w = t.deadLetters.causes
   const [, set] = useUrl()
   const first = c.shares[0]?.finding
-  const open = openLetters(c)
+  const open = notResent(c)
   const filter = first && (first.attribute === 'tag' || first.attribute === 'topic' || first.attribute === 'key') ? { [first.attribute]: first.value } : undefined
   const example = c.examples[0]
   return (
     <article className="cause" data-test="cause">
       <div className="row between" style={{ alignItems: 'baseline' }}>
-        <b className="nowrap" style={{ fontSize: 17, fontWeight: 600 }}>{w.letters(count(c.letters))}</b>
+        <b className="nowrap" style={{ fontSize: 17, fontWeight: 600 }}>{w.count(count(c.letters))}</b>
         <span className="dim num" style={{ fontSize: 12 }}><Time ms={c.firstDiedAt} /> – <Time ms={c.lastDiedAt} /></span>
       </div>
       <p style={{ margin: '2px 0 4px', overflowWrap: 'anywhere' }}>{c.text}</p>
       {first && first.othersOf > 0 && <p className="dim" style={{ margin: '0 0 4px', fontSize: 12 }}>{w.share(percent(first.chosen, first.chosenOf), percent(first.others, first.othersOf))}</p>}
-      {c.shares.slice(1).map(({ finding: f }) => <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeWords(f, t)} ${f.value}`}>{attributeWords(f, t)}: {valueWords(f, t, zone)}</span>)}
+      {c.shares.slice(1).map(({ finding: f }) => <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeLabel(f, t)} ${f.value}`}>{attributeLabel(f, t)}: {valueLabel(f, t, zone)}</span>)}
       <div className="row wrap" style={{ marginTop: 8, gap: 6 }}>
-        {open.length > 0 ? <Act test="resend-cause" onClick={() => resend(open)}>{w.resend(count(open.length))}</Act> : <span className="ok">✓ {w.allResent}</span>}
-        <NoteAct group={group} about={`${w.letters(count(c.letters))} · ${c.text.replace(/[.。]$/, '')}`} />
-        {filter && filter[first.attribute] && <button type="button" className="act quiet" onClick={() => set(filter, false)}>{w.show}</button>}
-        {example && <Go to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">{t.analysis.example}</Go>}
-        {open.length > 0 && c.resent > 0 && <span className="dim" style={{ fontSize: 12 }}>{w.partly(count(c.resent))}</span>}
+        {open.length > 0 ? <ActionButton test="resend-cause" onClick={() => resend(open)}>{w.resend(count(open.length))}</ActionButton> : <span className="ok">✓ {w.allResent}</span>}
+        <NoteButton group={group} about={`${w.count(count(c.letters))} · ${c.text.replace(/[.。]$/, '')}`} />
+        {filter && filter[first.attribute] && <button type="button" className="act quiet" onClick={() => set(filter, false)}>{w.filterList}</button>}
+        {example && <AppLink to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">{t.analysis.example}</AppLink>}
+        {open.length > 0 && c.resent > 0 && <span className="dim" style={{ fontSize: 12 }}>{w.alreadyResent(count(c.resent))}</span>}
       </div>
     </article>
   )

@@ -1,142 +1,142 @@
 // The resend dialog: confirmation, progress, then the result for each dead letter.
 import { useEffect, useRef, useState } from 'react'
-import { letters, lettersPath, resend, useFresh, type LetterFilter, type LetterRef } from '../../api/acts'
+import { fetchDeadLetters, deadLettersPath, resend, useRefetchAll, type DeadLetterFilter, type DeadLetterRef } from '../../api/acts'
 import { get } from '../../api/client'
 import { useGroup, useOverview } from '../../api/queries'
-import type { DeadLetter, MessageLife, ResentLetter } from '../../api/types'
+import type { DeadLetter, MessageLifecycle, ResendResult } from '../../api/types'
 import { useT } from '../../i18n'
-import { batchSize, gather, inBatches, tally } from '../../lib/batches'
+import { batchSize, collect, resendInBatches, tally } from '../../lib/batches'
 import { brokerCli } from '../../lib/cli'
-import { awaitFirst, type Outcome } from '../../lib/first'
-import { count, middle } from '../../lib/format'
-import { membersOf } from '../../lib/members'
-import { Act, AsToo, Dialog, Failed, Progress } from '../../parts/dialog'
-import { Go, Time, TopicName } from '../../parts/small'
-import { CareFields, careFor, careful, type Care } from './care'
+import { awaitCanary, type CanaryOutcome } from '../../lib/first'
+import { count, truncateMiddle } from '../../lib/format'
+import { consumerCount } from '../../lib/members'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError, Progress } from '../../parts/dialog'
+import { AppLink, Time, TopicName } from '../../parts/small'
+import { ResendOptionFields, defaultOptions, validOptions, type ResendOptions } from './care'
 
 /** The fields of a dead letter that the dialog needs. */
-export type Letter = Pick<DeadLetter, 'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'>
-export type Wanted = { letters: Letter[] } | { filter: LetterFilter }
+export type ResendCandidate = Pick<DeadLetter, 'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'>
+export type ResendTarget = { letters: ResendCandidate[] } | { filter: DeadLetterFilter }
 
-const shownMax = 300
-const partMax = 1000
+const maxShown = 300
+const pageSize = 1000
 
-type State = { phase: 'gather' | 'ask' | 'first' | 'run' | 'done'; found: Letter[]; more: boolean; done: number; outcomes: ResentLetter[]; first?: Outcome; error?: unknown }
+type State = { phase: 'gather' | 'ask' | 'first' | 'run' | 'done'; found: ResendCandidate[]; more: boolean; done: number; outcomes: ResendResult[]; canary?: CanaryOutcome; error?: unknown }
 
 const wait = (ms: number) => new Promise<void>((done) => setTimeout(done, ms))
 
-export function ResendDialog({ group, wanted, close }: { group: string; wanted: Wanted; close: () => void }) {
+export function ResendDialog({ group, target, close }: { group: string; target: ResendTarget; close: () => void }) {
   const t = useT()
-  const w = t.dead.dialog
-  const fresh = useFresh()
-  const given = 'letters' in wanted ? wanted.letters : undefined
+  const w = t.deadLetters.dialog
+  const refetchAll = useRefetchAll()
+  const given = 'letters' in target ? target.letters : undefined
   const [s, setState] = useState<State>({ phase: given ? 'ask' : 'gather', found: given ?? [], more: false, done: 0, outcomes: [] })
   const [again, setAgain] = useState(false)
-  const [chosenCare, setCare] = useState<Care | undefined>()
+  const [customOptions, setOptions] = useState<ResendOptions | undefined>()
   const stop = useRef(false)
   const patch = (p: Partial<State>) => setState((old) => ({ ...old, ...p }))
   useEffect(() => {
-    if (!('filter' in wanted)) return
-    let gone = false
-    gather((before) => letters(group, wanted.filter, partMax, before), () => gone)
-      .then(({ found, more }) => gone || patch({ phase: 'ask', found, more }))
-      .catch((error: unknown) => gone || patch({ phase: 'ask', error }))
-    return () => void (gone = true)
-  }, [group, wanted])
+    if (!('filter' in target)) return
+    let canceled = false
+    collect((before) => fetchDeadLetters(group, target.filter, pageSize, before), () => canceled)
+      .then(({ found, more }) => canceled || patch({ phase: 'ask', found, more }))
+      .catch((error: unknown) => canceled || patch({ phase: 'ask', error }))
+    return () => void (canceled = true)
+  }, [group, target])
   const before = s.found.filter((d) => d.resentAt).length
-  const go = again ? s.found : s.found.filter((d) => !d.resentAt)
-  const care = chosenCare ?? careFor(go.length)
+  const toResend = again ? s.found : s.found.filter((d) => !d.resentAt)
+  const options = customOptions ?? defaultOptions(toResend.length)
   /** Resends one dead letter on its own and waits for the group to consume it. */
-  const test = async (letter: Letter): Promise<{ one: ResentLetter[]; outcome: Outcome }> => {
-    const one = await inBatches([letter], (batch) => resend(group, batch, again), () => {}, () => false)
+  const sendCanary = async (letter: ResendCandidate): Promise<{ one: ResendResult[]; outcome: CanaryOutcome }> => {
+    const one = await resendInBatches([letter], (batch) => resend(group, batch, again), () => {}, () => false)
     if (one[0].outcome !== 'resent') return { one, outcome: 'failed' }
     const id = letter.uniqKey || letter.originMessage
-    return { one, outcome: await awaitFirst(() => get<MessageLife>(`/messages/${encodeURIComponent(id)}`), group, one[0], wait, () => stop.current) }
+    return { one, outcome: await awaitCanary(() => get<MessageLifecycle>(`/messages/${encodeURIComponent(id)}`), group, one[0], wait, () => stop.current) }
   }
   const run = async () => {
     stop.current = false
-    const all = [...go].reverse() // oldest first
-    const refsOf = (list: Letter[]): LetterRef[] => list.map(({ broker, offset }) => ({ broker, offset }))
+    const all = [...toResend].reverse() // oldest first
+    const refsOf = (list: ResendCandidate[]): DeadLetterRef[] => list.map(({ broker, offset }) => ({ broker, offset }))
     // The canary needs an ID so that its lifecycle can be polled.
     const known = all.find((d) => d.uniqKey || d.originMessage)
     let refs = refsOf(all)
-    let before: ResentLetter[] = []
-    if (care.first && all.length > 1 && known) {
-      patch({ phase: 'first', done: 0, outcomes: [], first: undefined, error: undefined })
-      const { one, outcome } = await test(known)
+    let before: ResendResult[] = []
+    if (options.canary && all.length > 1 && known) {
+      patch({ phase: 'first', done: 0, outcomes: [], canary: undefined, error: undefined })
+      const { one, outcome } = await sendCanary(known)
       before = one
       refs = refsOf(all.filter((d) => d !== known))
-      patch({ first: outcome })
+      patch({ canary: outcome })
       if (outcome !== 'consumed') stop.current = true
     }
     patch({ phase: 'run', done: before.length, outcomes: [], error: undefined })
-    const pace = { perSecond: Number(care.perSecond), failures: Number(care.failures), wait }
-    const outcomes = [...before, ...(await inBatches(refs, (batch) => resend(group, batch, again), (p) => patch({ done: before.length + p.done }), () => stop.current, pace))]
+    const limits = { perSecond: Number(options.perSecond), failures: Number(options.failures), wait }
+    const outcomes = [...before, ...(await resendInBatches(refs, (batch) => resend(group, batch, again), (p) => patch({ done: before.length + p.done }), () => stop.current, limits))]
     patch({ phase: 'done', outcomes, done: outcomes.length })
-    fresh()
+    refetchAll()
   }
-  const end = () => {
+  const cancel = () => {
     stop.current = true
     close()
   }
   const running = s.phase === 'run' || s.phase === 'first'
-  const acts = (
+  const actions = (
     <>
-      {s.phase === 'ask' && go.length > 0 && <CopyAs group={group} letters={go} again={again} />}
+      {s.phase === 'ask' && toResend.length > 0 && <ResendCommands group={group} letters={toResend} again={again} />}
       {running && <button type="button" className="act" onClick={() => (stop.current = true)}>{w.stop}</button>}
-      {!running && <button type="button" className="act" onClick={end}>{s.phase === 'done' ? t.close : t.acts.cancel}</button>}
-      {s.phase === 'ask' && <Act primary test="resend-go" disabled={go.length === 0 || !careful(care)} onClick={() => void run()}>{w.go(count(go.length))}</Act>}
+      {!running && <button type="button" className="act" onClick={cancel}>{s.phase === 'done' ? t.close : t.actions.cancel}</button>}
+      {s.phase === 'ask' && <ActionButton primary test="resend-go" disabled={toResend.length === 0 || !validOptions(options)} onClick={() => void run()}>{w.confirm(count(toResend.length))}</ActionButton>}
     </>
   )
   return (
-    <Dialog title={w.title(group)} close={end} acts={acts} busy={running} size={760}>
+    <Dialog title={w.title(group)} close={cancel} actions={actions} busy={running} size={760}>
       {s.phase === 'gather' && <p role="status">{w.counting} …</p>}
-      {s.phase === 'ask' && <Ask group={group} state={s} before={before} again={again} setAgain={setAgain} />}
-      {s.phase === 'ask' && go.length > 1 && <CareFields care={care} change={setCare} />}
-      {s.phase === 'first' && <p role="status" data-test="first-waits">{t.dead.care.waiting} …</p>}
+      {s.phase === 'ask' && <Confirmation group={group} state={s} before={before} again={again} setAgain={setAgain} />}
+      {s.phase === 'ask' && toResend.length > 1 && <ResendOptionFields options={options} onChange={setOptions} />}
+      {s.phase === 'first' && <p role="status" data-test="first-waits">{t.deadLetters.resendOptions.waiting} …</p>}
       {s.phase === 'run' && (
         <>
-          <p role="status">{w.running(count(s.done), count(go.length))}</p>
-          <Progress done={s.done} all={go.length} />
+          <p role="status">{w.running(count(s.done), count(toResend.length))}</p>
+          <Progress done={s.done} total={toResend.length} />
           <p className="dim">{w.batches(batchSize)}</p>
         </>
       )}
-      {s.phase === 'done' && s.first && <p className={s.first === 'consumed' ? 'ok' : 'warn'} data-test="first-outcome">{t.dead.care.outcomes[s.first]}</p>}
+      {s.phase === 'done' && s.canary && <p className={s.canary === 'consumed' ? 'ok' : 'warn'} data-test="first-outcome">{t.deadLetters.resendOptions.outcomes[s.canary]}</p>}
       {s.phase === 'done' && <Outcomes outcomes={s.outcomes} letters={s.found} />}
-      <Failed error={s.error} />
+      <InlineError error={s.error} />
     </Dialog>
   )
 }
 
-type AskProps = { group: string; state: State; before: number; again: boolean; setAgain: (v: boolean) => void }
+type ConfirmationProps = { group: string; state: State; before: number; again: boolean; setAgain: (v: boolean) => void }
 
-function Ask({ group, state: s, before, again, setAgain }: AskProps) {
+function Confirmation({ group, state: s, before, again, setAgain }: ConfirmationProps) {
   const t = useT()
-  const w = t.dead.dialog
+  const w = t.deadLetters.dialog
   const g = useGroup(group)
   const n = s.found.length
   const topics = [...new Set(s.found.map((d) => d.topic))].filter(Boolean)
-  if (n === 0) return <p>{w.nothing}</p>
+  if (n === 0) return <p>{w.empty}</p>
   return (
     <>
       <p>
-        {w.what(count(n), group)}
+        {w.text(count(n), group)}
       </p>
       <dl className="facts">
         <dt>{w.from}</dt>
         <dd>{topics.slice(0, 5).map((x) => <span key={x} style={{ marginRight: 8 }}><TopicName name={x} /></span>)}{topics.length > 5 && `+ ${topics.length - 5}`}</dd>
         <dt>{w.others}</dt>
-        <dd>{w.nobodyElse}</dd>
-        <dt>{w.members}</dt>
-        <dd className={g.data && !g.data.online ? 'warn' : ''}>{g.data ? (g.data.online ? w.online(membersOf(g.data)) : w.offline) : t.unknown}</dd>
-        <dt>{w.kept}</dt>
-        <dd>{w.staysHere}</dd>
+        <dd>{w.othersUnaffected}</dd>
+        <dt>{w.group}</dt>
+        <dd className={g.data && !g.data.online ? 'warn' : ''}>{g.data ? (g.data.online ? w.online(consumerCount(g.data)) : w.offline) : t.unknown}</dd>
+        <dt>{w.originals}</dt>
+        <dd>{w.originalsKept}</dd>
       </dl>
       {s.more && <p className="warn">! {w.more(count(n))}</p>}
       {before > 0 && (
         <>
-          <p className="warn" data-test="resent-before">! {w.before(count(before))}</p>
-          <label className="checks"><input type="checkbox" checked={again} onChange={(e) => setAgain(e.target.checked)} data-test="again" /> {w.again(count(before))}</label>
+          <p className="warn" data-test="resent-before">! {w.alreadyResent(count(before))}</p>
+          <label className="checks"><input type="checkbox" checked={again} onChange={(e) => setAgain(e.target.checked)} data-test="again" /> {w.resendAnyway(count(before))}</label>
         </>
       )}
     </>
@@ -145,12 +145,12 @@ function Ask({ group, state: s, before, again, setAgain }: AskProps) {
 
 const tones: Record<string, string> = { resent: 'ok', already: 'warn', missing: 'none', refused: 'bad', unknown: 'bad', 'not-tried': 'none' }
 
-function Outcomes({ outcomes, letters }: { outcomes: ResentLetter[]; letters: Letter[] }) {
+function Outcomes({ outcomes, letters }: { outcomes: ResendResult[]; letters: ResendCandidate[] }) {
   const t = useT()
-  const w = t.dead.dialog
-  const byPlace = new Map(letters.map((d) => [`${d.broker}/${d.offset}`, d]))
+  const w = t.deadLetters.dialog
+  const byOffset = new Map(letters.map((d) => [`${d.broker}/${d.offset}`, d]))
   // List failures first.
-  const worst = [...outcomes].sort((a, b) => Number(a.outcome === 'resent') - Number(b.outcome === 'resent'))
+  const sorted = [...outcomes].sort((a, b) => Number(a.outcome === 'resent') - Number(b.outcome === 'resent'))
   return (
     <>
       <p role="status" data-test="outcomes">
@@ -160,32 +160,32 @@ function Outcomes({ outcomes, letters }: { outcomes: ResentLetter[]; letters: Le
       </p>
       <div className="scroll" tabIndex={0} role="group" aria-label={w.result}>
         <table className="plain-table">
-          <thead><tr><th scope="col">{t.dead.letter}</th><th scope="col">{w.result}</th><th scope="col">{w.stored}</th><th scope="col">{w.story}</th></tr></thead>
+          <thead><tr><th scope="col">{t.deadLetters.deadLetter}</th><th scope="col">{w.result}</th><th scope="col">{w.stored}</th><th scope="col">{w.lifecycle}</th></tr></thead>
           <tbody>
-            {worst.slice(0, shownMax).map((o) => {
-              const d = byPlace.get(`${o.broker}/${o.offset}`)
+            {sorted.slice(0, maxShown).map((o) => {
+              const d = byOffset.get(`${o.broker}/${o.offset}`)
               const id = d ? d.uniqKey || d.originMessage : ''
               return (
                 <tr key={`${o.broker}/${o.offset}`}>
-                  <td className="mono" title={id}>{d?.keys || (id ? middle(id) : `${o.broker} : ${o.offset}`)}</td>
+                  <td className="mono" title={id}>{d?.keys || (id ? truncateMiddle(id) : `${o.broker} : ${o.offset}`)}</td>
                   <td><span className={tones[o.outcome]}>{w.outcomes[o.outcome] ?? o.outcome}</span> {o.why && <span className="dim">{o.why}</span>}</td>
                   <td className="nowrap">{o.at > 0 && <Time ms={o.at} precision="ms" />}</td>
-                  <td>{id && <Go to="/messages/$id" params={{ id }}>{w.open}</Go>}</td>
+                  <td>{id && <AppLink to="/messages/$id" params={{ id }}>{w.open}</AppLink>}</td>
                 </tr>
               )
             })}
           </tbody>
         </table>
       </div>
-      {outcomes.length > shownMax && <p className="dim">{w.shown(count(shownMax), count(outcomes.length))}</p>}
+      {outcomes.length > maxShown && <p className="dim">{w.shown(count(maxShown), count(outcomes.length))}</p>}
     </>
   )
 }
 
-function CopyAs({ group, letters, again }: { group: string; letters: Letter[]; again: boolean }) {
+function ResendCommands({ group, letters, again }: { group: string; letters: ResendCandidate[]; again: boolean }) {
   const broker = useOverview().data?.node.storeHost ?? '127.0.0.1:10911'
   const some = letters.slice(0, batchSize)
   const one = some.every((d) => d.broker === some[0].broker)
-  const words = ['dlq', 'resend', group, ...some.map((d) => String(d.offset)), '--groups', some[0].broker, ...(again ? ['--again'] : [])]
-  return <AsToo cli={one ? brokerCli(words, broker) : undefined} path={lettersPath(group, '/resend')} body={{ letters: some.map(({ broker: b, offset }) => ({ broker: b, offset })), again }} />
+  const args = ['dlq', 'resend', group, ...some.map((d) => String(d.offset)), '--groups', some[0].broker, ...(again ? ['--again'] : [])]
+  return <CopyCommandButtons cli={one ? brokerCli(args, broker) : undefined} path={deadLettersPath(group, '/resend')} body={{ letters: some.map(({ broker: b, offset }) => ({ broker: b, offset })), again }} />
 }

@@ -4,34 +4,34 @@ import { useState } from 'react'
 import { useActions } from '../../api/acts'
 import { path } from '../../api/client'
 import { checkNow, checksPath, deleteCheck, runCheck, useCheck, useChecks } from '../../api/groups'
-import type { CheckedMember, GroupCheck, Report } from '../../api/types'
+import type { CheckedConsumer, GroupCheck, Report } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { stamp } from '../../lib/time'
 import { now } from '../../app/live'
-import { Answer } from '../../parts/answer'
-import { Act, Failed } from '../../parts/dialog'
-import { Go, Time } from '../../parts/small'
+import { StatusMessage } from '../../parts/answer'
+import { ActionButton, InlineError } from '../../parts/dialog'
+import { AppLink, Time } from '../../parts/small'
 
 const tones: Record<string, string> = { fine: 'ok', problem: 'bad', unknown: 'none' }
-const signs: Record<string, string> = { fine: '✓', problem: '✕', unknown: '?' }
+const icons: Record<string, string> = { fine: '✓', problem: '✕', unknown: '?' }
 
-export function Check({ group }: { group: string }) {
+export function GroupCheckTab({ group }: { group: string }) {
   const t = useT()
   const w = t.check
   const [params, set] = useUrl()
   const client = useQueryClient()
-  const may = useActions().data?.allowed
+  const canSave = useActions().data?.allowed
   const reports = useChecks(group).data?.reports ?? []
   const id = params.report ?? reports[0]?.id
-  const kept = useCheck(group, id).data
+  const saved = useCheck(group, id).data
   const [state, setState] = useState<{ busy: boolean; now?: Report; error?: unknown }>({ busy: false })
   const run = async () => {
     setState({ busy: true })
     try {
-      const r = may ? await runCheck(group) : await checkNow(group)
+      const r = canSave ? await runCheck(group) : await checkNow(group)
       await client.invalidateQueries({ queryKey: ['checks', group] })
       set({ report: undefined })
       setState({ busy: false, now: r.id ? undefined : r })
@@ -39,83 +39,83 @@ export function Check({ group }: { group: string }) {
       setState({ busy: false, error })
     }
   }
-  const shown: GroupCheck | undefined = state.now ? { report: state.now, with: '', withAt: 0, changes: [] } : kept
+  const shown: GroupCheck | undefined = state.now ? { report: state.now, with: '', withAt: 0, changes: [] } : saved
   return (
     <section className="check" data-test="check-page">
       <div className="row wrap" style={{ margin: '12px 0' }}>
         <button type="button" className="act primary" data-test="check-run" disabled={state.busy} onClick={() => void run()}>{state.busy ? `${w.running} …` : w.run}</button>
-        {reports.length > 0 && <Reports reports={reports} id={id} pick={(x) => (setState({ busy: false }), set({ report: x }))} />}
-        {shown?.report.id && <Files group={group} report={shown.report} gone={() => (set({ report: undefined }), void client.invalidateQueries({ queryKey: ['checks', group] }))} />}
+        {reports.length > 0 && <ReportPicker reports={reports} id={id} onSelect={(x) => (setState({ busy: false }), set({ report: x }))} />}
+        {shown?.report.id && <ReportActions group={group} report={shown.report} onDeleted={() => (set({ report: undefined }), void client.invalidateQueries({ queryKey: ['checks', group] }))} />}
       </div>
-      <Failed error={state.error} />
-      {shown ? <Told check={shown} /> : !state.busy && <Answer tone="none" title={w.none}><p>{w.noneText}</p></Answer>}
-      <p className="dim">{state.now ? w.notKept : reports.length > 0 && w.kept}</p>
+      <InlineError error={state.error} />
+      {shown ? <ReportView check={shown} /> : !state.busy && <StatusMessage tone="none" title={w.none}><p>{w.noneText}</p></StatusMessage>}
+      <p className="dim">{state.now ? w.notSaved : reports.length > 0 && w.retention}</p>
     </section>
   )
 }
 
-function Reports({ reports, id, pick }: { reports: Report[]; id: string | undefined; pick: (id: string) => void }) {
+function ReportPicker({ reports, id, onSelect }: { reports: Report[]; id: string | undefined; onSelect: (id: string) => void }) {
   const t = useT()
   const zone = useZone()
   return (
     <label className="row">
-      <span className="dim">{t.check.earlier}</span>
-      <select className="input" value={id} onChange={(e) => pick(e.target.value)}>
+      <span className="dim">{t.check.reports}</span>
+      <select className="input" value={id} onChange={(e) => onSelect(e.target.value)}>
         {reports.map((r) => <option key={r.id} value={r.id}>{stamp(r.at, zone, now())} · {t.check.result(r.abnormalItems, r.unknownItems)}</option>)}
       </select>
     </label>
   )
 }
 
-function Files({ group, report, gone }: { group: string; report: Report; gone: () => void }) {
+function ReportActions({ group, report, onDeleted }: { group: string; report: Report; onDeleted: () => void }) {
   const t = useT()
   const file = (format: string) => path(checksPath(group, report.id, '/export'), { format })
   return (
     <>
       <a className="act" href={file('xlsx')} download>XLSX</a>
       <a className="act" href={file('json')} download>JSON</a>
-      <Act test="check-delete" onClick={() => void deleteCheck(group, report.id).then(gone)}>{t.check.remove}</Act>
+      <ActionButton test="check-delete" onClick={() => void deleteCheck(group, report.id).then(onDeleted)}>{t.check.remove}</ActionButton>
     </>
   )
 }
 
-function Told({ check: { report: r, changes, withAt } }: { check: GroupCheck }) {
+function ReportView({ check: { report: r, changes, withAt } }: { check: GroupCheck }) {
   const t = useT()
   const w = t.check
   const zone = useZone()
   return (
     <>
       <h2 className={r.abnormalItems ? 'bad' : 'ok'} data-test="check-result">{r.abnormalItems ? '✕' : '✓'} {w.result(r.abnormalItems, r.unknownItems)} <span className="dim"><Time ms={r.at} /> {r.by}</span></h2>
-      {withAt > 0 && <p className="dim">{changes.length === 0 ? w.same(stamp(withAt, zone, now())) : <>{w.changed(stamp(withAt, zone, now()))}: {changes.map((c) => `${w.items[c.code]} ${c.before === c.after ? w.was(count(c.was), count(c.is)) : w.was(w.verdicts[c.before], w.verdicts[c.after])}`).join('; ')}</>}</p>}
+      {withAt > 0 && <p className="dim">{changes.length === 0 ? w.same(stamp(withAt, zone, now())) : <>{w.changed(stamp(withAt, zone, now()))}: {changes.map((c) => `${w.items[c.code]} ${c.before === c.after ? w.transition(count(c.was), count(c.is)) : w.transition(w.verdicts[c.before], w.verdicts[c.after])}`).join('; ')}</>}</p>}
       <div className="scroll-x" tabIndex={0} role="group" aria-label={w.tab}>
         <table className="plain-table">
-          <thead><tr><th scope="col">{w.item}</th><th scope="col">{w.verdict}</th><th scope="col">{w.found}</th><th scope="col">{w.next}</th><th scope="col" /></tr></thead>
+          <thead><tr><th scope="col">{w.item}</th><th scope="col">{w.verdict}</th><th scope="col">{w.details}</th><th scope="col">{w.next}</th><th scope="col" /></tr></thead>
           <tbody>
             {r.items.map((i, n) => (
               <tr key={n}>
                 <th scope="row">{w.items[i.code] ?? i.code}</th>
-                <td className={`nowrap ${tones[i.verdict]}`}>{signs[i.verdict]} {w.verdicts[i.verdict]}</td>
+                <td className={`nowrap ${tones[i.verdict]}`}>{icons[i.verdict]} {w.verdicts[i.verdict]}</td>
                 <td>{i.found.text}</td>
                 <td>{i.next.text}</td>
-                <td><Go to="/groups/$group" params={{ group: r.group }} search={{ tab: new URLSearchParams(i.page.split('?')[1]).get('tab') ?? undefined }}>{w.evidence}</Go></td>
+                <td><AppLink to="/groups/$group" params={{ group: r.group }} search={{ tab: new URLSearchParams(i.page.split('?')[1]).get('tab') ?? undefined }}>{w.evidence}</AppLink></td>
               </tr>
             ))}
           </tbody>
         </table>
       </div>
-      <People members={r.members} omitted={r.membersOmitted} />
+      <ConsumerTable members={r.members} omitted={r.membersOmitted} />
     </>
   )
 }
 
-function People({ members, omitted }: { members: CheckedMember[]; omitted: number }) {
+function ConsumerTable({ members, omitted }: { members: CheckedConsumer[]; omitted: number }) {
   const t = useT()
   const w = t.check
   if (members.length === 0) return null
   return (
-    <div className="scroll-x" tabIndex={0} role="group" aria-label={w.members} style={{ marginTop: 16 }}>
+    <div className="scroll-x" tabIndex={0} role="group" aria-label={w.consumers} style={{ marginTop: 16 }}>
       <table className="plain-table">
-        <thead><tr><th scope="col">{w.members}</th><th scope="col">{w.problems}</th><th scope="col" className="num">{t.groups.lag}</th><th scope="col">{t.groups.version}</th><th scope="col">{w.stack}</th></tr></thead>
+        <thead><tr><th scope="col">{w.consumers}</th><th scope="col">{w.problems}</th><th scope="col" className="num">{t.groups.lag}</th><th scope="col">{t.groups.version}</th><th scope="col">{w.stack}</th></tr></thead>
         <tbody>
           {members.map((m) => (
             <tr key={m.clientId + m.addr}>
@@ -123,7 +123,7 @@ function People({ members, omitted }: { members: CheckedMember[]; omitted: numbe
               <td className={m.isFaulted ? 'bad' : ''}>{m.problems.map((p) => w.items[p] ?? p).join(', ')}</td>
               <td className="num">{count(m.messageAccumulation)}</td>
               <td>{m.language} {m.version}</td>
-              <td>{m.stack ? <details open={m.deadLock}><summary className={m.deadLock ? 'bad' : 'dim'}>{m.deadLock ? m.deadLockThread.join('; ') : w.stack}</summary><pre className="stack">{m.stack}</pre></details> : <span className="dim">{m.notAnswered && `${w.notAnswered}: ${m.notAnswered}`}</span>}</td>
+              <td>{m.stack ? <details open={m.deadLock}><summary className={m.deadLock ? 'bad' : 'dim'}>{m.deadLock ? m.deadLockThread.join('; ') : w.stack}</summary><pre className="stack">{m.stack}</pre></details> : <span className="dim">{m.notAnswered && `${w.noResponse}: ${m.notAnswered}`}</span>}</td>
             </tr>
           ))}
         </tbody>

@@ -1,91 +1,91 @@
 // The offset reset dialog: choose queues and a target, preview, then see the result for each queue.
 import { useState } from 'react'
-import { offsetsPath, placesOf, planReset, resetOffsets, useFresh } from '../../api/acts'
+import { offsetsPath, targetOffsets, planReset, resetOffsets, useRefetchAll } from '../../api/acts'
 import { useOverview } from '../../api/queries'
-import type { Group, ResetOutcome, ResetPlace, ResetPlan, ResetWish } from '../../api/types'
+import type { Group, ResetOutcome, QueueReset, ResetPlan, ResetRequest } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { now } from '../../app/live'
 import { useT } from '../../i18n'
 import { brokerCli } from '../../lib/cli'
 import { count } from '../../lib/format'
-import { parseTime, stamp, whole } from '../../lib/time'
-import { choices, lackOf, movable, sums, wishOf, type Form } from '../../lib/reset'
-import { Act, AsToo, Dialog, Failed, TypeName } from '../../parts/dialog'
-import { Entry } from '../../parts/entry'
+import { parseTime, stamp, fullTimestamp } from '../../lib/time'
+import { resetChoices, validateForm, changedQueues, resetTotals, toResetRequest, type Form } from '../../lib/reset'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../parts/dialog'
+import { TextField } from '../../parts/entry'
 import { Time } from '../../parts/small'
 
-type State = { busy: boolean; plan?: ResetPlan; asked?: ResetWish; outcomes?: ResetOutcome[]; error?: unknown }
+type State = { busy: boolean; plan?: ResetPlan; submitted?: ResetRequest; outcomes?: ResetOutcome[]; error?: unknown }
 
 export function ResetDialog({ group, close }: { group: Group; close: () => void }) {
   const t = useT()
   const w = t.reset
-  const fresh = useFresh()
+  const refetchAll = useRefetchAll()
   const zone = useZone()
   const [form, setForm] = useState<Form>({ topic: '', queue: '', to: 'time', time: stamp(now() - 3600e3, zone, 0), offset: '' })
   const [state, setState] = useState<State>({ busy: false })
   const [typed, setTyped] = useState('')
-  const wish = state.asked ?? wishOf(form, parseTime(form.time, zone, now()), now())
-  const moves = movable(state.plan?.queues ?? [])
-  const act = async (f: () => Promise<Partial<State>>) => {
+  const request = state.submitted ?? toResetRequest(form, parseTime(form.time, zone, now()), now())
+  const moves = changedQueues(state.plan?.queues ?? [])
+  const perform = async (f: () => Promise<Partial<State>>) => {
     setState((s) => ({ ...s, busy: true, error: undefined }))
     try {
-      const got = await f()
-      setState((s) => ({ ...s, ...got, busy: false }))
+      const result = await f()
+      setState((s) => ({ ...s, ...result, busy: false }))
     } catch (error) {
       setState((s) => ({ ...s, busy: false, error }))
     }
   }
-  const preview = () => act(async () => ({ plan: await planReset(group.name, wish!), asked: wish }))
-  const run = () => act(async () => ({ outcomes: await resetOffsets(group.name, moves) })).then(fresh)
-  const acts = (
+  const preview = () => perform(async () => ({ plan: await planReset(group.name, request!), submitted: request }))
+  const run = () => perform(async () => ({ outcomes: await resetOffsets(group.name, moves) })).then(refetchAll)
+  const actions = (
     <>
-      {wish && !state.outcomes && <CopyAs group={group.name} wish={wish} moves={state.plan ? moves : undefined} />}
-      {state.plan && !state.outcomes && <button type="button" className="act" onClick={() => setState({ busy: false })}>{t.acts.back}</button>}
-      <button type="button" className="act" onClick={close}>{state.outcomes ? t.close : t.acts.cancel}</button>
-      {!state.plan && <Act primary test="reset-preview" disabled={!wish || state.busy} onClick={() => void preview()}>{w.preview}</Act>}
-      {state.plan && !state.outcomes && <Act danger test="reset-go" disabled={typed !== group.name || moves.length === 0 || state.busy} onClick={() => void run()}>{w.go(count(moves.length))}</Act>}
+      {request && !state.outcomes && <ResetCommands group={group.name} request={request} moves={state.plan ? moves : undefined} />}
+      {state.plan && !state.outcomes && <button type="button" className="act" onClick={() => setState({ busy: false })}>{t.actions.back}</button>}
+      <button type="button" className="act" onClick={close}>{state.outcomes ? t.close : t.actions.cancel}</button>
+      {!state.plan && <ActionButton primary test="reset-preview" disabled={!request || state.busy} onClick={() => void preview()}>{w.preview}</ActionButton>}
+      {state.plan && !state.outcomes && <ActionButton danger test="reset-go" disabled={typed !== group.name || moves.length === 0 || state.busy} onClick={() => void run()}>{w.confirm(count(moves.length))}</ActionButton>}
     </>
   )
   return (
-    <Dialog title={w.title(group.name)} close={close} acts={acts} busy={state.busy} size={860}>
-      {!state.plan && <Where group={group} form={form} change={(p) => setForm({ ...form, ...p })} />}
+    <Dialog title={w.title(group.name)} close={close} actions={actions} busy={state.busy} size={860}>
+      {!state.plan && <ResetForm group={group} form={form} onChange={(p) => setForm({ ...form, ...p })} />}
       {state.plan && !state.outcomes && (
         <>
-          <Preview plan={state.plan} since={wish?.storedMillis} />
-          {moves.length > 0 && <TypeName name={group.name} value={typed} change={setTyped} />}
+          <Preview plan={state.plan} since={request?.storedMillis} />
+          {moves.length > 0 && <ConfirmName name={group.name} value={typed} onChange={setTyped} />}
         </>
       )}
       {state.outcomes && <Outcomes outcomes={state.outcomes} plan={state.plan!} />}
-      <Failed error={state.error} />
+      <InlineError error={state.error} />
     </Dialog>
   )
 }
 
 const targets = ['time', 'earliest', 'latest', 'offset'] as const
 
-function Where({ group, form, change }: { group: Group; form: Form; change: (p: Partial<Form>) => void }) {
+function ResetForm({ group, form, onChange }: { group: Group; form: Form; onChange: (p: Partial<Form>) => void }) {
   const t = useT()
   const w = t.reset
-  const { topics, queues } = choices(group, form.topic)
+  const { topics, queues } = resetChoices(group, form.topic)
   const needsQueue = form.to === 'offset'
   return (
     <>
       <fieldset className="plain">
-        <legend>{w.where}</legend>
+        <legend>{w.scope}</legend>
         <div className="row wrap" style={{ marginBottom: 10 }}>
-          <select className="input" aria-label={t.groups.topic} data-test="reset-topic" value={form.topic} onChange={(e) => change({ topic: e.target.value, queue: '' })}>
-            {!needsQueue && <option value="">{w.whole}</option>}
+          <select className="input" aria-label={t.groups.topic} data-test="reset-topic" value={form.topic} onChange={(e) => onChange({ topic: e.target.value, queue: '' })}>
+            {!needsQueue && <option value="">{w.allTopics}</option>}
             {needsQueue && form.topic === '' && <option value="">{t.groups.topic} …</option>}
             {topics.map((x) => <option key={x} value={x}>{x}</option>)}
           </select>
           {form.topic && (
-            <select className="input" aria-label={t.groups.queue} value={form.queue} onChange={(e) => change({ queue: e.target.value })}>
+            <select className="input" aria-label={t.groups.queue} value={form.queue} onChange={(e) => onChange({ queue: e.target.value })}>
               {!needsQueue && <option value="">{w.allQueues}</option>}
               {needsQueue && form.queue === '' && <option value="">{t.groups.queue} …</option>}
               {queues.map((q) => <option key={`${q.broker}/${q.queueId}`} value={`${q.broker}/${q.queueId}`}>{w.queueOf(q.broker, q.queueId)}</option>)}
             </select>
           )}
-          {!form.topic && <span className="dim">{w.wholeNote}</span>}
+          {!form.topic && <span className="dim">{w.allTopicsNote}</span>}
         </div>
       </fieldset>
       <fieldset className="plain">
@@ -93,66 +93,66 @@ function Where({ group, form, change }: { group: Group; form: Form; change: (p: 
         <div className="row wrap" role="radiogroup" aria-label={w.to} style={{ gap: 4, marginBottom: 8 }}>
           {targets.map((x) => (
             <label key={x} className={form.to === x ? 'act on' : 'act'} style={{ gap: 6 }}>
-              <input type="radio" name="reset-to" checked={form.to === x} onChange={() => change({ to: x })} data-test={`reset-to-${x}`} /> {w.targets[x]}
+              <input type="radio" name="reset-to" checked={form.to === x} onChange={() => onChange({ to: x })} data-test={`reset-to-${x}`} /> {w.targets[x]}
             </label>
           ))}
         </div>
         <p className="dim">{w.targetNotes[form.to]}</p>
       </fieldset>
       {form.to === 'time' && (
-        <TimeEntry form={form} change={change} />
+        <TimeField form={form} onChange={onChange} />
       )}
       {form.to === 'offset' && (
-        <OffsetEntry form={form} change={change} queue={queues.find((q) => `${q.broker}/${q.queueId}` === form.queue)} />
+        <OffsetField form={form} onChange={onChange} queue={queues.find((q) => `${q.broker}/${q.queueId}` === form.queue)} />
       )}
       <p className={group.online ? 'warn' : 'dim'}>{group.online ? `! ${w.online}` : w.offline}</p>
     </>
   )
 }
 
-type EntryProps = { form: Form; change: (p: Partial<Form>) => void }
+type FieldProps = { form: Form; onChange: (p: Partial<Form>) => void }
 
-function TimeEntry({ form, change }: EntryProps) {
+function TimeField({ form, onChange }: FieldProps) {
   const t = useT()
   const zone = useZone()
   const millis = parseTime(form.time, zone, now())
-  const lack = lackOf(form, millis, now())
-  const wrong = lack === 'time' ? t.range.bad(form.time.trim()) : lack === 'future' ? t.reset.future(whole(millis!, zone)) : ''
-  return <Entry label={t.reset.time} hint={t.range.hint} value={form.time} change={(time) => change({ time })} wrong={wrong} note={wrong ? '' : t.reset.understood(whole(millis!, zone))} test="reset-time" />
+  const problem = validateForm(form, millis, now())
+  const error = problem === 'time' ? t.range.invalid(form.time.trim()) : problem === 'future' ? t.reset.future(fullTimestamp(millis!, zone)) : ''
+  return <TextField label={t.reset.time} hint={t.range.hint} value={form.time} onChange={(time) => onChange({ time })} error={error} note={error ? '' : t.reset.interpretedAs(fullTimestamp(millis!, zone))} test="reset-time" />
 }
 
-function OffsetEntry({ form, change, queue }: EntryProps & { queue?: { min: number; max: number } }) {
+function OffsetField({ form, onChange, queue }: FieldProps & { queue?: { min: number; max: number } }) {
   const t = useT()
   const w = t.reset
-  const lack = lackOf(form, undefined, 0)
-  const wrong = lack === 'offset' && form.offset.trim() ? w.badOffset(form.offset.trim()) : ''
-  return <Entry numeric label={w.offset} hint={queue && w.possible(count(queue.min), count(queue.max))} value={form.offset} change={(offset) => change({ offset })} wrong={wrong} note={lack === 'queue' ? w.needsQueue : ''} test="reset-offset" />
+  const problem = validateForm(form, undefined, 0)
+  const error = problem === 'offset' && form.offset.trim() ? w.badOffset(form.offset.trim()) : ''
+  return <TextField numeric label={w.offset} hint={queue && w.offsetRange(count(queue.min), count(queue.max))} value={form.offset} onChange={(offset) => onChange({ offset })} error={error} note={problem === 'queue' ? w.needsQueue : ''} test="reset-offset" />
 }
 
 function Preview({ plan, since }: { plan: ResetPlan; since?: number }) {
   const t = useT()
   const zone = useZone()
   const w = t.reset
-  const { again, skipped } = sums(plan.queues)
-  const still = movable(plan.queues).length === 0
+  const { again, skipped } = resetTotals(plan.queues)
+  const unchanged = changedQueues(plan.queues).length === 0
   return (
     <>
-      <p role="status" data-test="reset-sums"><b>{still ? w.nothing : w.wouldMove(count(again), count(skipped))}</b></p>
-      {since !== undefined && <p data-test="reset-since">{w.since(whole(since, zone))}</p>}
-      <Places plan={plan} />
-      {!still && <p className={plan.online ? 'warn' : 'dim'}>{plan.online ? `! ${w.online}` : w.offline}</p>}
-      {!still && <p className="dim">{w.seen}</p>}
+      <p role="status" data-test="reset-sums"><b>{unchanged ? w.unchanged : w.summary(count(again), count(skipped))}</b></p>
+      {since !== undefined && <p data-test="reset-since">{w.since(fullTimestamp(since, zone))}</p>}
+      <QueueTable plan={plan} />
+      {!unchanged && <p className={plan.online ? 'warn' : 'dim'}>{plan.online ? `! ${w.online}` : w.offline}</p>}
+      {!unchanged && <p className="dim">{w.exactOffsets}</p>}
     </>
   )
 }
 
-const placeKey = (p: { brokerGroup: string; topic: string; queueId: number }) => `${p.brokerGroup}/${p.topic}/${p.queueId}`
+const queueKey = (p: { brokerGroup: string; topic: string; queueId: number }) => `${p.brokerGroup}/${p.topic}/${p.queueId}`
 
-function Places({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string, ResetOutcome> }) {
+function QueueTable({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string, ResetOutcome> }) {
   const t = useT()
   const w = t.reset
   const several = new Set(plan.queues.map((q) => q.brokerGroup)).size > 1
-  const rows = outcomes ? plan.queues.filter((q) => outcomes.has(placeKey(q))) : plan.queues
+  const rows = outcomes ? plan.queues.filter((q) => outcomes.has(queueKey(q))) : plan.queues
   return (
     <div className="scroll" tabIndex={0} role="group" aria-label={w.preview}>
       <table className="plain-table" data-test="reset-places">
@@ -161,15 +161,15 @@ function Places({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string, Re
             <th scope="col">{t.groups.topic}</th>
             {several && <th scope="col">{t.groups.broker}</th>}
             <th scope="col" className="num">{w.queue}</th><th scope="col" className="num">{w.from}</th><th scope="col" className="num">{w.toOffset}</th>
-            <th scope="col" className="num">{w.again}</th><th scope="col" className="num">{w.skipped}</th>
+            <th scope="col" className="num">{w.redelivered}</th><th scope="col" className="num">{w.skipped}</th>
             {outcomes ? <th scope="col">{w.outcome}</th> : <th scope="col">{w.stored}</th>}
           </tr>
         </thead>
         <tbody>
           {rows.map((q) => {
-            const o = outcomes?.get(placeKey(q))
+            const o = outcomes?.get(queueKey(q))
             return (
-              <tr key={placeKey(q)}>
+              <tr key={queueKey(q)}>
                 <td>{q.topic}</td>
                 {several && <td>{q.brokerGroup}</td>}
                 <td className="num">{q.queueId}</td>
@@ -177,7 +177,7 @@ function Places({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string, Re
                 <td className="num">{count(q.to)}</td>
                 <td className="num">{q.messagesAgain ? <span className="warn">↻ {count(q.messagesAgain)}</span> : <span className="dim">0</span>}</td>
                 <td className="num">{q.messagesSkipped ? <span className="bad">↷ {count(q.messagesSkipped)}</span> : <span className="dim">0</span>}</td>
-                {o ? <td><span className={o.outcome === 'moved' ? 'ok' : 'bad'}>{o.outcome === 'moved' ? '✓' : '✕'} {w.outcomes[o.outcome] ?? o.outcome}</span> <span className="dim">{o.why}</span></td> : <td className="nowrap"><Span place={q} /></td>}
+                {o ? <td><span className={o.outcome === 'moved' ? 'ok' : 'bad'}>{o.outcome === 'moved' ? '✓' : '✕'} {w.outcomes[o.outcome] ?? o.outcome}</span> <span className="dim">{o.why}</span></td> : <td className="nowrap"><StoredRange queue={q} /></td>}
               </tr>
             )
           })}
@@ -187,7 +187,7 @@ function Places({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string, Re
   )
 }
 
-function Span({ place: q }: { place: ResetPlace }) {
+function StoredRange({ queue: q }: { queue: QueueReset }) {
   if (!q.oldestMillis) return null
   return <><Time ms={q.oldestMillis} /> – <Time ms={q.newestMillis} /></>
 }
@@ -198,15 +198,15 @@ function Outcomes({ outcomes, plan }: { outcomes: ResetOutcome[]; plan: ResetPla
   return (
     <>
       <p role="status" data-test="reset-outcome"><b className={moved === outcomes.length ? 'ok' : 'bad'}>{t.reset.moved(count(moved), count(outcomes.length))}</b></p>
-      <Places plan={plan} outcomes={new Map(outcomes.map((o) => [placeKey(o), o]))} />
+      <QueueTable plan={plan} outcomes={new Map(outcomes.map((o) => [queueKey(o), o]))} />
       <p className="dim">{t.reset.undo}</p>
     </>
   )
 }
 
-function CopyAs({ group, wish, moves }: { group: string; wish: ResetWish; moves?: ResetPlace[] }) {
+function ResetCommands({ group, request, moves }: { group: string; request: ResetRequest; moves?: QueueReset[] }) {
   const broker = useOverview().data?.node.storeHost ?? '127.0.0.1:10911'
-  const to = wish.to === 'offset' ? ['--offset', String(wish.offset)] : ['--to', wish.to === 'time' ? new Date(wish.storedMillis!).toISOString() : wish.to]
-  const words = wish.topic ? ['group', 'reset-offset', group, '--topic', wish.topic, ...to, ...(wish.queueId !== undefined && wish.queueId !== null ? ['--queue', String(wish.queueId), '--groups', wish.brokerGroup!] : []), ...(moves ? ['--yes'] : [])] : undefined
-  return <AsToo cli={words && brokerCli(words, broker)} path={offsetsPath(group, moves ? 'reset' : 'plan')} body={moves ? { queues: placesOf(moves) } : wish} />
+  const to = request.to === 'offset' ? ['--offset', String(request.offset)] : ['--to', request.to === 'time' ? new Date(request.storedMillis!).toISOString() : request.to]
+  const args = request.topic ? ['group', 'reset-offset', group, '--topic', request.topic, ...to, ...(request.queueId !== undefined && request.queueId !== null ? ['--queue', String(request.queueId), '--groups', request.brokerGroup!] : []), ...(moves ? ['--yes'] : [])] : undefined
+  return <CopyCommandButtons cli={args && brokerCli(args, broker)} path={offsetsPath(group, moves ? 'reset' : 'plan')} body={moves ? { queues: targetOffsets(moves) } : request} />
 }

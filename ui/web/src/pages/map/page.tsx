@@ -3,24 +3,24 @@ import { useMemo } from 'react'
 import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
 import { useTrafficMap } from '../../api/map'
-import type { MapLine, TrafficMap } from '../../api/types'
+import type { MapEdge, TrafficMap } from '../../api/types'
 import { useZone } from '../../app/prefs'
 import { now } from '../../app/live'
 import { copy } from '../../app/say'
 import { useRange, useUrl } from '../../app/url'
 import { useT, type Dictionary } from '../../i18n'
-import { apiCall, cli } from '../../lib/cli'
+import { curlGet, cli } from '../../lib/cli'
 import { count, duration, rate } from '../../lib/format'
-import { around, failing, fromOf, linesDrawn, toOf, unread, worst } from '../../lib/map'
+import { edgesAround, failureRatio, fromOf, maxDrawnEdges, toOf, unconsumedTopics, worstEdge } from '../../lib/map'
 import { stamp } from '../../lib/time'
-import { Answer, Incomplete, Loaded } from '../../parts/answer'
+import { StatusMessage, IncompleteWarning, Loaded } from '../../parts/answer'
 import { TextFilter } from '../../parts/filters'
-import { Go, GroupName, TopicName } from '../../parts/small'
+import { AppLink, GroupName, TopicName } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
 import { percent } from '../analysis/words'
-import { Picture } from './picture'
+import { Diagram } from './picture'
 
-const named = 3 // in the summary sentence
+const maxNamed = 3 // in the summary sentence
 
 export function MapPage() {
   const t = useT()
@@ -34,53 +34,53 @@ export function MapPage() {
     <>
       <div className="head">
         <h1>{t.map.title}</h1>
-        <span className="say">{t.map.question}</span>
+        <span className="say">{t.map.subtitle}</span>
         <span className="acts">
-          <button type="button" className="act quiet" onClick={() => void copy(apiCall(path('/map', micros(range)), location.origin), t.life.apiNote)}>{t.asApi}</button>
-          <button type="button" className="act quiet" onClick={() => void copy(cli(['map'], flags(), location.origin), t.life.cliNote)}>{t.asCli}</button>
+          <button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/map', micros(range)), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
+          <button type="button" className="act quiet" onClick={() => void copy(cli(['map'], flags(), location.origin), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>
         </span>
       </div>
-      <Loaded query={query} rows={6}>{(m) => <Drawn map={m} at={query.dataUpdatedAt} />}</Loaded>
+      <Loaded query={query} rows={6}>{(m) => <MapView map={m} at={query.dataUpdatedAt} />}</Loaded>
     </>
   )
 }
 
-function Drawn({ map, at }: { map: TrafficMap; at: number }) {
+function MapView({ map, at }: { map: TrafficMap; at: number }) {
   const t = useT()
   const w = t.map
   const zone = useZone()
   const [params, set] = useUrl()
   const focus = params.at
-  const lines = useMemo(() => (focus ? around(map.map.lines, focus) : map.map.lines), [map, focus])
-  const drawn = useMemo(() => lines.slice(0, linesDrawn), [lines])
+  const lines = useMemo(() => (focus ? edgesAround(map.map.lines, focus) : map.map.lines), [map, focus])
+  const drawn = useMemo(() => lines.slice(0, maxDrawnEdges), [lines])
   const columns = useColumns(t)
-  if (map.answer === 'failed') return <Answer tone="bad" title={t.analysis.failed}><p>{map.reason}</p></Answer>
-  if (map.answer === 'not-recorded') return <Answer tone="none" title={t.analysis.notRecorded}><p>{map.reason}</p></Answer>
-  if (map.map.lines.length === 0) return <Answer title={w.nothing} />
+  if (map.answer === 'failed') return <StatusMessage tone="bad" title={t.analysis.failed}><p>{map.reason}</p></StatusMessage>
+  if (map.answer === 'not-recorded') return <StatusMessage tone="none" title={t.analysis.notRecorded}><p>{map.reason}</p></StatusMessage>
+  if (map.map.lines.length === 0) return <StatusMessage title={w.empty} />
   const name = focus?.slice(focus.indexOf(':') + 1) ?? ''
   const choose = (key: string) => set({ at: key === focus ? undefined : key }, false)
   const notes = [
     lines.length > drawn.length && w.drawn(count(drawn.length), count(lines.length)),
-    map.map.linesLeftOut > 0 && w.leftOut(count(map.map.linesLeftOut)),
+    map.map.linesLeftOut > 0 && w.omitted(count(map.map.linesLeftOut)),
     map.fromMicros > map.askedMicros && w.since(stamp(map.fromMicros / 1000, zone, now(), 'min')),
     map.looked.share < 1 && w.measured(count(map.looked.messages), count(map.looked.messagesStored)),
     w.legend,
   ]
   return (
     <>
-      <p data-test="answer" role="status" className="sentence">{sentence(map, t)}</p>
-      <Incomplete coverage={map.coverage} />
+      <p data-test="answer" role="status" className="sentence">{summarize(map, t)}</p>
+      <IncompleteWarning coverage={map.coverage} />
       <div className="strip">
-        <TextFilter what={w.title} />
+        <TextFilter label={w.title} />
         {focus && (
           <span className="chip">
-            <span>{w.only(name)}</span>
+            <span>{w.focusedOn(name)}</span>
             <button type="button" aria-label={t.removeFilter(name)} onClick={() => set({ at: undefined }, false)}>×</button>
           </span>
         )}
-        {focus && <Page kind={focus.slice(0, focus.indexOf(':'))} name={name} words={w.open(name)} />}
+        {focus && <NodeLink kind={focus.slice(0, focus.indexOf(':'))} name={name} label={w.open(name)} />}
       </div>
-      {lines.length === 0 ? <p className="pad">{w.gone(name)}</p> : <Picture map={map} lines={drawn} at={focus} choose={choose} />}
+      {lines.length === 0 ? <p className="pad">{w.noTraffic(name)}</p> : <Diagram map={map} lines={drawn} at={focus} choose={choose} />}
       <p className="dim pad" style={{ fontSize: 12, margin: '6px 0 0', maxWidth: 1100 }}>{notes.filter(Boolean).join(' ')}</p>
       <div className="fill">
         <Table rows={lines} columns={columns} rowKey={(l) => `${fromOf(l)} ${toOf(l)}`} label={w.title} name="map" filter={params.q} sort="rate.desc" updatedAt={at} />
@@ -92,24 +92,24 @@ function Drawn({ map, at }: { map: TrafficMap; at: number }) {
 /**
  * Summarizes the worst failure and any unconsumed topics. If there are none, it counts the nodes.
  */
-function sentence(m: TrafficMap, t: Dictionary): string {
+function summarize(m: TrafficMap, t: Dictionary): string {
   const w = t.map
-  const bad = worst(m.map.lines)
-  const alone = unread(m)
+  const bad = worstEdge(m.map.lines)
+  const unconsumed = unconsumedTopics(m)
   const of = (kind: string) => m.map.nodes.filter((n) => n.kind === kind).length
   const parts: string[] = []
   if (bad) {
-    const share = percent(failing(bad) * 1e6, 1e6)
-    parts.push(bad.toKind === 'topic' ? w.refusedMost(bad.from, bad.to, share) : w.failsMost(bad.to, bad.from, share))
+    const share = percent(failureRatio(bad) * 1e6, 1e6)
+    parts.push(bad.toKind === 'topic' ? w.mostRejected(bad.from, bad.to, share) : w.mostFailed(bad.to, bad.from, share))
   }
-  if (alone.length > 0) parts.push(w.unread([...alone.slice(0, named), ...(alone.length > named ? [w.more(alone.length - named)] : [])].join(', ')))
+  if (unconsumed.length > 0) parts.push(w.unconsumed([...unconsumed.slice(0, maxNamed), ...(unconsumed.length > maxNamed ? [w.more(unconsumed.length - maxNamed)] : [])].join(', ')))
   if (parts.length === 0) parts.push(w.counts(w.producers(of('producer')), w.topics(of('topic')), w.groups(of('group'))))
   return parts.join(' ')
 }
 
-function Page({ kind, name, words }: { kind: string; name: string; words: string }) {
-  if (kind === 'topic') return <Go to="/topics/$topic" params={{ topic: name }}>{words}</Go>
-  if (kind === 'group') return <Go to="/groups/$group" params={{ group: name }}>{words}</Go>
+function NodeLink({ kind, name, label }: { kind: string; name: string; label: string }) {
+  if (kind === 'topic') return <AppLink to="/topics/$topic" params={{ topic: name }}>{label}</AppLink>
+  if (kind === 'group') return <AppLink to="/groups/$group" params={{ group: name }}>{label}</AppLink>
   return null
 }
 
@@ -122,7 +122,7 @@ function Name({ kind, name, t }: { kind: string; name: string; t: Dictionary }) 
   )
 }
 
-function useColumns(t: Dictionary): Column<MapLine>[] {
+function useColumns(t: Dictionary): Column<MapEdge>[] {
   const w = t.map
   return useMemo(
     () => [
@@ -130,9 +130,9 @@ function useColumns(t: Dictionary): Column<MapLine>[] {
       { id: 'to', label: w.to, width: 220, grow: 1.5, value: (l) => l.to, render: (l) => <Name kind={l.toKind} name={l.to} t={t} /> },
       { id: 'rate', label: w.rate, width: 110, right: true, value: (l) => l.perSecond, render: (l) => rate(l.perSecond) },
       { id: 'messages', label: w.messages, width: 110, right: true, value: (l) => l.messages, render: (l) => count(l.messages) },
-      { id: 'failed', label: w.failed, width: 130, right: true, value: (l) => l.failed, render: (l) => <span title={w.failedText} className={l.failed ? 'bad' : 'dim'}>{l.failed ? `${count(l.failed)} (${percent(failing(l) * 1e6, 1e6)})` : '0'}</span> },
+      { id: 'failed', label: w.failed, width: 130, right: true, value: (l) => l.failed, render: (l) => <span title={w.failedText} className={l.failed ? 'bad' : 'dim'}>{l.failed ? `${count(l.failed)} (${percent(failureRatio(l) * 1e6, 1e6)})` : '0'}</span> },
       { id: 'p99', label: w.p99, width: 90, right: true, value: (l) => (l.messagesMeasured ? l.p99Micros : -1), render: (l) => (l.messagesMeasured ? <span title={`${w.p99Text} (${count(l.messagesMeasured)})`}>{duration(l.p99Micros)}</span> : <span className="dim">–</span>) },
-      { id: 'proof', label: w.proof, width: 130, value: (l) => l.proof, render: (l) => <span title={l.proofText}>{w.proofs[l.proof] ?? l.proof}</span> },
+      { id: 'proof', label: w.evidence, width: 130, value: (l) => l.proof, render: (l) => <span title={l.proofText}>{w.evidenceKinds[l.proof] ?? l.proof}</span> },
     ],
     [t, w],
   )

@@ -6,35 +6,35 @@ import type { Body, Message } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { bytes } from '../../lib/format'
-import { dump } from '../../lib/hex'
-import { Answer, Loaded } from '../../parts/answer'
-import { Choice } from '../../parts/filters'
-import { Copy } from '../../parts/small'
+import { hexDump } from '../../lib/hex'
+import { StatusMessage, Loaded } from '../../parts/answer'
+import { ChoiceFilter } from '../../parts/filters'
+import { CopyButton } from '../../parts/small'
 import { Tree } from './json'
 
-function Ask({ words, ask }: { words: string; ask: () => void }) {
+function LoadPrompt({ label, load }: { label: string; load: () => void }) {
   const t = useT()
   return (
-    <Answer title={words} acts={<button type="button" className="act" onClick={ask}>{words}</button>}>
-      <p>{t.life.bodyAskText}</p>
-    </Answer>
+    <StatusMessage title={label} actions={<button type="button" className="act" onClick={load}>{label}</button>}>
+      <p>{t.lifecycle.showBodyText}</p>
+    </StatusMessage>
   )
 }
 
 type Props = { id: string; copies: Message[] }
 
-function useAsked({ id, copies }: Props) {
+function useBodyOnRequest({ id, copies }: Props) {
   const [params, set] = useUrl()
-  const on = params.show === '1'
-  const query = useBody(id, copies.length > 1 ? copies[0].position : undefined, on)
-  return { on, query, ask: () => set({ show: '1' }) }
+  const requested = params.show === '1'
+  const query = useBody(id, copies.length > 1 ? copies[0].position : undefined, requested)
+  return { requested, query, ask: () => set({ show: '1' }) }
 }
 
 export function BodyTab(p: Props) {
   const t = useT()
-  const { on, query, ask } = useAsked(p)
-  if (!on) return <Ask words={t.life.bodyAsk} ask={ask} />
-  return <Loaded query={query}>{(b) => <Shown id={p.id} body={b} position={p.copies.length > 1 ? p.copies[0].position : undefined} />}</Loaded>
+  const { requested, query, load } = useBodyOnRequest(p)
+  if (!requested) return <LoadPrompt label={t.lifecycle.showBody} load={load} />
+  return <Loaded query={query}>{(b) => <BodyView id={p.id} body={b} position={p.copies.length > 1 ? p.copies[0].position : undefined} />}</Loaded>
 }
 
 function parsed(b: Body): unknown {
@@ -45,7 +45,7 @@ function parsed(b: Body): unknown {
   }
 }
 
-function Shown({ id, body: b, position }: { id: string; body: Body; position?: number }) {
+function BodyView({ id, body: b, position }: { id: string; body: Body; position?: number }) {
   const t = useT()
   const [params] = useUrl()
   const tree = parsed(b)
@@ -54,21 +54,21 @@ function Shown({ id, body: b, position }: { id: string; body: Body; position?: n
   return (
     <>
       <div className="legend">
-        <Choice name="view" label={t.life.tabs.body} standard={views[0]} options={views.map((v) => ({ id: v, label: t.life.bodyViews[v] }))} />
-        <span>{t.life.bodySize(bytes(b.bytes), bytes(b.storedBytes))}</span>
-        {b.compression && <span>{t.life.compressed(b.compression)}</span>}
-        {b.truncated && <span className="warn">! {t.life.truncated}</span>}
-        {b.error && <span className="bad">✕ {t.life.badBody}: {b.error}</span>}
-        {!b.text && b.bytes > 0 && <span>{t.life.noText}</span>}
-        {view === 'hex' && <span>{t.life.hexLimit}</span>}
+        <ChoiceFilter name="view" label={t.lifecycle.tabs.body} defaultValue={views[0]} options={views.map((v) => ({ id: v, label: t.lifecycle.bodyViews[v] }))} />
+        <span>{t.lifecycle.bodySize(bytes(b.bytes), bytes(b.storedBytes))}</span>
+        {b.compression && <span>{t.lifecycle.compressed(b.compression)}</span>}
+        {b.truncated && <span className="warn">! {t.lifecycle.truncated}</span>}
+        {b.error && <span className="bad">✕ {t.lifecycle.badBody}: {b.error}</span>}
+        {!b.text && b.bytes > 0 && <span>{t.lifecycle.noText}</span>}
+        {view === 'hex' && <span>{t.lifecycle.hexLimit}</span>}
         <span className="grow" />
-        {b.text && <Copy text={b.text} what={t.life.body} />}
-        <a className="act" href={path(`/messages/${encodeURIComponent(id)}/raw`, { position, plain: 1 })} download>{t.life.download}</a>
+        {b.text && <CopyButton text={b.text} label={t.lifecycle.body} />}
+        <a className="act" href={path(`/messages/${encodeURIComponent(id)}/raw`, { position, plain: 1 })} download>{t.lifecycle.download}</a>
       </div>
-      {b.bytes === 0 && !b.error && <p className="dim pad">{t.life.emptyBody}</p>}
+      {b.bytes === 0 && !b.error && <p className="dim pad">{t.lifecycle.emptyBody}</p>}
       {view === 'tree' && <Tree value={tree} />}
       {view === 'text' && <pre className="bodytext" data-test="body">{pretty(b, tree)}</pre>}
-      {view === 'hex' && <pre className="hexdump">{dump(b.hex)}</pre>}
+      {view === 'hex' && <pre className="hexdump">{hexDump(b.hex)}</pre>}
     </>
   )
 }
@@ -78,28 +78,28 @@ const pretty = (b: Body, tree: unknown) => (tree !== undefined ? JSON.stringify(
 export function PropertiesTab(p: Props) {
   const t = useT()
   const [filter, setFilter] = useState('')
-  const { on, query, ask } = useAsked(p)
-  if (!on) return <Ask words={t.life.propsAsk} ask={ask} />
+  const { requested, query, load } = useBodyOnRequest(p)
+  if (!requested) return <LoadPrompt label={t.lifecycle.showProperties} load={load} />
   return (
     <Loaded query={query}>
       {(b) => {
         const all = Object.entries(b.properties).sort(([a], [c]) => a.localeCompare(c))
         const shown = all.filter(([k, v]) => (k + '\n' + v).toLowerCase().includes(filter.toLowerCase()))
-        if (all.length === 0) return <p className="dim pad">{t.life.noProperties}</p>
+        if (all.length === 0) return <p className="dim pad">{t.lifecycle.noProperties}</p>
         return (
           <>
             <div className="legend">
-              <input className="input" value={filter} onChange={(e) => setFilter(e.target.value)} placeholder={t.filterWhat(t.life.property)} aria-label={t.filterWhat(t.life.property)} />
+              <input className="input" value={filter} onChange={(e) => setFilter(e.target.value)} placeholder={t.filterBy(t.lifecycle.property)} aria-label={t.filterBy(t.lifecycle.property)} />
             </div>
             <table className="plain-table">
               <thead>
-                <tr><th scope="col" style={{ width: 260 }}>{t.life.property}</th><th scope="col">{t.life.value}</th></tr>
+                <tr><th scope="col" style={{ width: 260 }}>{t.lifecycle.property}</th><th scope="col">{t.lifecycle.value}</th></tr>
               </thead>
               <tbody>
                 {shown.map(([k, v]) => (
                   <tr key={k}>
                     <td className="mono">{k}</td>
-                    <td className="mono" style={{ overflowWrap: 'anywhere' }}>{v} <Copy text={v} what={k} /></td>
+                    <td className="mono" style={{ overflowWrap: 'anywhere' }}>{v} <CopyButton text={v} label={k} /></td>
                   </tr>
                 ))}
               </tbody>

@@ -1,9 +1,9 @@
 // A collapsible JSON tree, and the Raw JSON tab.
 import { useState } from 'react'
-import type { MessageLife } from '../../api/types'
+import type { MessageLifecycle } from '../../api/types'
 import { download } from '../../app/say'
 import { useT } from '../../i18n'
-import { Code } from '../../parts/small'
+import { CodeBlock } from '../../parts/small'
 import { copiesOf } from '../../lib/waterfall/model'
 
 export function Tree({ value }: { value: unknown }) {
@@ -14,31 +14,31 @@ export function Tree({ value }: { value: unknown }) {
   )
 }
 
-const firstOpen = 3
-const manyKids = 100
+const expandedDepth = 3
+const maxEntries = 100
 
 function Branch({ name, value, depth }: { name?: string; value: unknown; depth: number }) {
   const t = useT()
-  const [open, setOpen] = useState(depth < firstOpen)
+  const [open, setOpen] = useState(depth < expandedDepth)
   const [all, setAll] = useState(false)
   const key = name !== undefined && <><span className="k">{name}</span>: </>
   if (value === null || typeof value !== 'object') return <div>{key}<Leaf value={value} /></div>
   const list = Array.isArray(value)
-  const kids = Object.entries(value)
+  const entries = Object.entries(value)
   const [left, right] = list ? ['[', ']'] : ['{', '}']
-  if (kids.length === 0) return <div>{key}{left}{right}</div>
+  if (entries.length === 0) return <div>{key}{left}{right}</div>
   return (
     <div>
-      <button type="button" className="plain" aria-expanded={open} aria-label={`${open ? t.life.collapse : t.life.expand} ${name ?? ''}`} onClick={() => setOpen(!open)}>
+      <button type="button" className="plain" aria-expanded={open} aria-label={`${open ? t.lifecycle.collapse : t.lifecycle.expand} ${name ?? ''}`} onClick={() => setOpen(!open)}>
         {open ? '▾ ' : '▸ '}
       </button>
       {key}{left}
-      {!open && <span className="z"> {kids.length} {right}</span>}
+      {!open && <span className="z"> {entries.length} {right}</span>}
       {open && (
         <>
           <div className="kids">
-            {kids.slice(0, all ? undefined : manyKids).map(([k, v]) => <Branch key={k} name={list ? undefined : k} value={v} depth={depth + 1} />)}
-            {!all && kids.length > manyKids && <button type="button" className="act quiet" onClick={() => setAll(true)}>+ {kids.length - manyKids}</button>}
+            {entries.slice(0, all ? undefined : maxEntries).map(([k, v]) => <Branch key={k} name={list ? undefined : k} value={v} depth={depth + 1} />)}
+            {!all && entries.length > maxEntries && <button type="button" className="act quiet" onClick={() => setAll(true)}>+ {entries.length - maxEntries}</button>}
           </div>
           {right}
         </>
@@ -53,15 +53,15 @@ function Leaf({ value }: { value: unknown }) {
   return <span className="z">{String(value)}</span>
 }
 
-export function JsonTab({ life }: { life: MessageLife }) {
+export function JsonTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
-  const text = JSON.stringify(life, null, 2)
+  const text = JSON.stringify(lifecycle, null, 2)
   return (
     <div className="pad" style={{ paddingTop: 12 }}>
       <div className="row" style={{ marginBottom: 8 }}>
-        <button type="button" className="act" onClick={() => download(`${copiesOf(life)[0]?.id ?? 'message'}.json`, 'application/json', text)}>{t.exportAs} JSON</button>
+        <button type="button" className="act" onClick={() => download(`${copiesOf(lifecycle)[0]?.id ?? 'message'}.json`, 'application/json', text)}>{t.exportAs} JSON</button>
       </div>
-      <Code text={text} what={t.life.tabs.json} />
+      <CodeBlock text={text} label={t.lifecycle.tabs.json} />
     </div>
   )
 }

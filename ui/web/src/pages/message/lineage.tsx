@@ -1,32 +1,32 @@
 // The Copies tab: a message's stored copies as a tree, with their due and actual times.
-import type { Copy, MessageLife } from '../../api/types'
+import type { Copy, MessageLifecycle } from '../../api/types'
 import { useT } from '../../i18n'
 import { count, duration } from '../../lib/format'
 import { GroupName, Time, TopicName } from '../../parts/small'
 
 /** Returns the number of ancestors of a copy. */
 function depth(c: Copy, all: Copy[]): number {
-  let deep = 0
-  for (let from = c.from; from && deep < all.length; deep++) from = all.find((x) => x.position === from)?.from ?? 0
-  return deep
+  let level = 0
+  for (let from = c.from; from && level < all.length; level++) from = all.find((x) => x.position === from)?.from ?? 0
+  return level
 }
 
-export function LineageTab({ life }: { life: MessageLife }) {
+export function LineageTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
-  const c = t.life.lineage
-  const all = life.lineage
+  const c = t.lifecycle.lineage
+  const all = lifecycle.lineage
   return (
-    <div className="scroll-x" tabIndex={0} role="group" aria-label={t.life.tabs.lineage}>
+    <div className="scroll-x" tabIndex={0} role="group" aria-label={t.lifecycle.tabs.lineage}>
       <p className="dim pad">{c.hint}</p>
       <table className="plain-table" data-test="lineage">
         <thead>
           <tr>
-            <th scope="col">{c.what}</th>
+            <th scope="col">{c.copy}</th>
             <th scope="col">{c.stored}</th>
-            <th scope="col">{t.life.planned}</th>
-            <th scope="col" className="num">{t.life.lateness}</th>
-            <th scope="col">{c.where}</th>
-            <th scope="col" className="num">{t.life.columns.where}</th>
+            <th scope="col">{t.lifecycle.due}</th>
+            <th scope="col" className="num">{t.lifecycle.lateness}</th>
+            <th scope="col">{c.topic}</th>
+            <th scope="col" className="num">{t.lifecycle.columns.position}</th>
             <th scope="col">{c.state}</th>
           </tr>
         </thead>
@@ -35,7 +35,7 @@ export function LineageTab({ life }: { life: MessageLife }) {
             <tr key={`${k.broker} ${k.position}`}>
               <td style={{ paddingLeft: 16 + 18 * depth(k, all) }}>
                 {k.from > 0 && <span className="dim" aria-hidden="true">↳ </span>}
-                {life.sends.length > 1 && !k.from && <span className="tag">{t.life.send(k.send)}</span>} {k.roleText} {k.group && <GroupName name={k.group} />} {k.by && <span className="dim">({k.by})</span>}
+                {lifecycle.sends.length > 1 && !k.from && <span className="tag">{t.lifecycle.send(k.send)}</span>} {k.roleText} {k.group && <GroupName name={k.group} />} {k.by && <span className="dim">({k.by})</span>}
               </td>
               <td className="nowrap"><Time ms={k.atMicros / 1000} precision="ms" /></td>
               <td className="nowrap">{k.dueMicros > 0 && <Time ms={k.dueMicros / 1000} precision="ms" />}</td>

@@ -2,18 +2,18 @@
 import { useParams } from '@tanstack/react-router'
 import { useMemo } from 'react'
 import { path } from '../../api/client'
-import { useLife } from '../../api/queries'
-import type { MessageLife } from '../../api/types'
+import { useLifecycle } from '../../api/queries'
+import type { MessageLifecycle } from '../../api/types'
 import { copy } from '../../app/say'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
-import { apiCall, cli } from '../../lib/cli'
-import { build, copiesOf } from '../../lib/waterfall/model'
-import { Answer, Loaded } from '../../parts/answer'
+import { curlGet, cli } from '../../lib/cli'
+import { buildModel, copiesOf } from '../../lib/waterfall/model'
+import { StatusMessage, Loaded } from '../../parts/answer'
 import { Tabs } from '../../parts/panel'
-import { Go } from '../../parts/small'
-import { ExplainAct } from '../keys/explain'
-import { LifeActs } from './acts'
+import { AppLink } from '../../parts/small'
+import { ExplainButton } from '../keys/explain'
+import { MessageActions } from './acts'
 import { BodyTab, PropertiesTab } from './body'
 import { Header } from './header'
 import { JsonTab } from './json'
@@ -26,65 +26,65 @@ import { Verdicts } from './verdicts'
 
 export function MessagePage() {
   const { id } = useParams({ strict: false }) as { id: string }
-  const query = useLife(id)
-  return <Loaded query={query}>{(life) => <Life key={id} id={id} life={life} refetch={() => void query.refetch()} />}</Loaded>
+  const query = useLifecycle(id)
+  return <Loaded query={query}>{(lifecycle) => <Lifecycle key={id} id={id} lifecycle={lifecycle} refetch={() => void query.refetch()} />}</Loaded>
 }
 
-function Life({ id, life, refetch }: { id: string; life: MessageLife; refetch: () => void }) {
-  if (copiesOf(life).length === 0) return <Unknown id={id} life={life} refetch={refetch} />
-  return <Known id={id} life={life} />
+function Lifecycle({ id, lifecycle, refetch }: { id: string; lifecycle: MessageLifecycle; refetch: () => void }) {
+  if (copiesOf(lifecycle).length === 0) return <MessageNotFound id={id} lifecycle={lifecycle} refetch={refetch} />
+  return <MessageDetail id={id} lifecycle={lifecycle} />
 }
 
-function Unknown({ id, life, refetch }: { id: string; life: MessageLife; refetch: () => void }) {
+function MessageNotFound({ id, lifecycle, refetch }: { id: string; lifecycle: MessageLifecycle; refetch: () => void }) {
   const t = useT()
-  const a = life.life.answer
+  const a = lifecycle.life.answer
   const failed = a === 'failed'
-  const title = failed ? t.life.answers.failed : a === 'not-recorded' ? t.life.answers['not-recorded'] : t.life.answers.nothing
-  const text = failed ? '' : a === 'not-recorded' ? t.life.answers.notRecordedText : t.life.answers.nothingText
-  const acts = (
+  const title = failed ? t.lifecycle.results.failed : a === 'not-recorded' ? t.lifecycle.results['not-recorded'] : t.lifecycle.results.nothing
+  const text = failed ? '' : a === 'not-recorded' ? t.lifecycle.results.notRecordedText : t.lifecycle.results.nothingText
+  const actions = (
     <>
       <button type="button" className="act" onClick={refetch}>{t.retry}</button>
-      <Go to="/messages" className="act" search={{ tab: 'key', key: id }}>{t.guess.key(id)}</Go>
+      <AppLink to="/messages" className="act" search={{ tab: 'key', key: id }}>{t.suggestions.key(id)}</AppLink>
     </>
   )
   return (
-    <Answer tone={failed ? 'bad' : 'none'} title={title} acts={acts}>
+    <StatusMessage tone={failed ? 'bad' : 'none'} title={title} actions={actions}>
       <p className="mono">{id}</p>
-      <p>{text} {life.life.reason}</p>
-    </Answer>
+      <p>{text} {lifecycle.life.reason}</p>
+    </StatusMessage>
   )
 }
 
 const tabIds = ['timeline', 'steps', 'lineage', 'body', 'properties', 'records', 'json'] as const
 
-function Known({ id, life }: { id: string; life: MessageLife }) {
+function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecycle }) {
   const t = useT()
   const [params, set] = useUrl()
-  const model = useMemo(() => build(life), [life])
+  const model = useMemo(() => buildModel(lifecycle), [lifecycle])
   const tab = tabIds.find((x) => x === params.tab) ?? 'timeline'
   const item = model.lanes.flatMap((l) => l.items).find((i) => i.id === params.event)
-  const copies = copiesOf(life)
-  const acts = (
+  const copies = copiesOf(lifecycle)
+  const actions = (
     <>
-      <LifeActs life={life} />
-      <ExplainAct what={id} kind="message" />
-      <button type="button" className="act quiet" onClick={() => void copy(apiCall(path(`/messages/${encodeURIComponent(id)}`), location.origin), t.life.apiNote)}>{t.asApi}</button>
-      <button type="button" className="act quiet" onClick={() => void copy(cli(['message', 'show', id], {}, location.origin), t.life.cliNote)}>{t.asCli}</button>
+      <MessageActions lifecycle={lifecycle} />
+      <ExplainButton what={id} kind="message" />
+      <button type="button" className="act quiet" onClick={() => void copy(curlGet(path(`/messages/${encodeURIComponent(id)}`), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
+      <button type="button" className="act quiet" onClick={() => void copy(cli(['message', 'show', id], {}, location.origin), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>
     </>
   )
   return (
     <div className="split" style={{ minHeight: '100%' }}>
       <div className="grow">
-        <Header life={life} acts={acts} />
-        <Verdicts life={life} />
-        <Tabs tabs={tabIds.map((x) => ({ id: x, label: t.life.tabs[x] }))} value={tab} label={t.life.title} onChange={(x) => set({ tab: x === 'timeline' ? undefined : x })} />
-        {tab === 'timeline' && <Timeline life={life} model={model} />}
-        {tab === 'steps' && <StepsTab life={life} model={model} />}
-        {tab === 'lineage' && <LineageTab life={life} />}
+        <Header lifecycle={lifecycle} actions={actions} />
+        <Verdicts lifecycle={lifecycle} />
+        <Tabs tabs={tabIds.map((x) => ({ id: x, label: t.lifecycle.tabs[x] }))} value={tab} label={t.lifecycle.title} onChange={(x) => set({ tab: x === 'timeline' ? undefined : x })} />
+        {tab === 'timeline' && <Timeline lifecycle={lifecycle} model={model} />}
+        {tab === 'steps' && <StepsTab lifecycle={lifecycle} model={model} />}
+        {tab === 'lineage' && <LineageTab lifecycle={lifecycle} />}
         {tab === 'body' && <BodyTab id={id} copies={copies} />}
         {tab === 'properties' && <PropertiesTab id={id} copies={copies} />}
-        {tab === 'records' && <RecordsTab life={life} />}
-        {tab === 'json' && <JsonTab life={life} />}
+        {tab === 'records' && <RecordsTab lifecycle={lifecycle} />}
+        {tab === 'json' && <JsonTab lifecycle={lifecycle} />}
       </div>
       {item && <StepPanel item={item} zero={model.from} close={() => set({ event: undefined })} />}
     </div>

@@ -1,25 +1,25 @@
 // The Records tab: the classic RocketMQ trace, as producer and consumer summaries and the 20 raw
 // fields.
-import type { MessageLife, TraceRecord } from '../../api/types'
+import type { MessageLifecycle, TraceRecord } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { Time } from '../../parts/small'
 import { ExportMenu } from '../../parts/table-foot'
 import { copiesOf } from '../../lib/waterfall/model'
 import { fields, consumers } from './traditional'
 
-export function RecordsTab({ life }: { life: MessageLife }) {
+export function RecordsTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
-  const records = life.records
-  if (records.length === 0) return <p className="dim pad">{t.life.noRecords}</p>
+  const records = lifecycle.records
+  if (records.length === 0) return <p className="dim pad">{t.lifecycle.noRecords}</p>
   const table = () => ({ header: [...fields], rows: records.map((r) => fields.map((f) => (typeof r[f] === 'boolean' ? String(r[f]) : r[f])) as (string | number)[]) })
   return (
     <>
-      <Traditional life={life} />
+      <ClassicSummary lifecycle={lifecycle} />
       <div className="legend">
-        <span className="grow">{t.life.recordsHint}</span>
-        <ExportMenu name={`records-${copiesOf(life)[0]?.id}`} table={table} />
+        <span className="grow">{t.lifecycle.recordsHint}</span>
+        <ExportMenu name={`records-${copiesOf(lifecycle)[0]?.id}`} table={table} />
       </div>
-      <div className="scroll-x" tabIndex={0} role="group" aria-label={t.life.tabs.records}>
+      <div className="scroll-x" tabIndex={0} role="group" aria-label={t.lifecycle.tabs.records}>
         <table className="plain-table" data-test="records">
           <thead>
             <tr>{fields.map((f) => <th key={f} scope="col" className="mono">{f}</th>)}</tr>
@@ -36,18 +36,18 @@ export function RecordsTab({ life }: { life: MessageLife }) {
 }
 
 function status(r: TraceRecord, t: Dictionary): string {
-  if (r.trace_type === 'SubBefore') return t.life.traditional.notSaid
-  return t.life.traditional.codes[String(r.consume_status)] ?? String(r.consume_status)
+  if (r.trace_type === 'SubBefore') return t.lifecycle.classic.notReported
+  return t.lifecycle.classic.codes[String(r.consume_status)] ?? String(r.consume_status)
 }
 
-function Traditional({ life }: { life: MessageLife }) {
+function ClassicSummary({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
-  const c = t.life.traditional
-  const pub = life.records.find((r) => r.trace_type === 'Pub')
+  const c = t.lifecycle.classic
+  const pub = lifecycle.records.find((r) => r.trace_type === 'Pub')
   return (
     <div className="grid2" style={{ borderTop: 0 }}>
       <section>
-        <div className="sect-head"><h2>{t.life.producerColumns}</h2></div>
+        <div className="sect-head"><h2>{t.lifecycle.producerColumns}</h2></div>
         {pub && (
           <table className="plain-table">
             <thead><tr><th scope="col">{c.status}</th><th scope="col" className="num">{c.created}</th><th scope="col">{c.producer}</th></tr></thead>
@@ -56,9 +56,9 @@ function Traditional({ life }: { life: MessageLife }) {
         )}
       </section>
       <section>
-        {consumers(life.records).map(([group, rows]) => (
+        {consumers(lifecycle.records).map(([group, rows]) => (
           <div key={group} style={{ marginBottom: 10 }}>
-            <div className="sect-head"><h2>{t.life.consumerColumns(group)}</h2></div>
+            <div className="sect-head"><h2>{t.lifecycle.consumerColumns(group)}</h2></div>
             <table className="plain-table">
               <thead><tr><th scope="col">{c.consumeStatus}</th><th scope="col">{c.retrieved}</th><th scope="col" className="num">{c.took}</th><th scope="col">{c.consumer}</th></tr></thead>
               <tbody>

@@ -1,6 +1,6 @@
 // The Timeline tab: the waterfall, its legend and scale switch, and related events.
 import { useCallback } from 'react'
-import type { MessageLife } from '../../api/types'
+import type { MessageLifecycle } from '../../api/types'
 import { useKeys } from '../../app/keys'
 import { useUrl } from '../../app/url'
 import { Waterfall } from '../../charts/waterfall'
@@ -8,12 +8,12 @@ import { useT } from '../../i18n'
 import { duration } from '../../lib/format'
 import { steps, type Model } from '../../lib/waterfall/model'
 import type { Mode } from '../../lib/waterfall/scale'
-import { Choice } from '../../parts/filters'
-import { HappeningLine, worthTelling } from '../overview/lists'
+import { ChoiceFilter } from '../../parts/filters'
+import { EventLine, isNotable } from '../overview/lists'
 
 const modes: Mode[] = ['linear', 'log', 'fold']
 
-export function Timeline({ life, model }: { life: MessageLife; model: Model }) {
+export function Timeline({ lifecycle, model }: { lifecycle: MessageLifecycle; model: Model }) {
   const t = useT()
   const [params, set] = useUrl()
   const mode = modes.find((m) => m === params.scale) ?? 'fold'
@@ -28,20 +28,20 @@ export function Timeline({ life, model }: { life: MessageLife; model: Model }) {
   return (
     <>
       <div className="legend">
-        <span>{t.life.legend}</span>
-        {model.skew > 0 && <span className="warn">! {t.life.skew(duration(model.skew))}</span>}
-        {model.behind > 0 && <span className="warn" data-test="clock">! {model.behindSure ? t.life.clockBehind(duration(model.behind)) : t.life.clockOrWait(duration(model.behind))}</span>}
+        <span>{t.lifecycle.legend}</span>
+        {model.skew > 0 && <span className="warn">! {t.lifecycle.skew(duration(model.skew))}</span>}
+        {model.clockBehind > 0 && <span className="warn" data-test="clock">! {model.clockBehindCertain ? t.lifecycle.clockBehind(duration(model.clockBehind)) : t.lifecycle.clockOrWait(duration(model.clockBehind))}</span>}
         <span className="grow" />
-        <Choice name="scale" label={t.life.scale.label} standard="fold" options={modes.map((m) => ({ id: m, label: t.life.scale[m] }))} />
+        <ChoiceFilter name="scale" label={t.lifecycle.scale.label} defaultValue="fold" options={modes.map((m) => ({ id: m, label: t.lifecycle.scale[m] }))} />
       </div>
-      <Waterfall model={model} mode={mode} note={note} picked={params.event} pick={(id) => set({ event: id === params.event ? undefined : id })} />
+      <Waterfall model={model} mode={mode} note={note} selected={params.event} onSelect={(id) => set({ event: id === params.event ? undefined : id })} />
       <section className="pad" style={{ borderTop: '1px solid var(--line)', paddingTop: 12 }}>
-        <h2>{t.life.overlay}</h2>
-        {life.life.happenings.length === 0 ? <p className="dim" style={{ fontSize: 13, margin: '4px 0' }}>{life.life.answer === 'failed' ? t.life.overlayUnknown : t.life.overlayNone}</p> : null}
-        {life.leadersReason && <p className="bad">✕ {t.life.leadersFailed}: {life.leadersReason}</p>}
+        <h2>{t.lifecycle.events}</h2>
+        {lifecycle.life.happenings.length === 0 ? <p className="dim" style={{ fontSize: 13, margin: '4px 0' }}>{lifecycle.life.answer === 'failed' ? t.lifecycle.eventsFailed : t.lifecycle.noEvents}</p> : null}
+        {lifecycle.leadersReason && <p className="bad">✕ {t.lifecycle.leadersFailed}: {lifecycle.leadersReason}</p>}
         <ul className="list">
-          {life.life.happenings.filter(worthTelling).map((h, i) => (
-            <HappeningLine key={i} h={h} />
+          {lifecycle.life.happenings.filter(isNotable).map((h, i) => (
+            <EventLine key={i} event={h} />
           ))}
         </ul>
       </section>

@@ -1,30 +1,30 @@
 // A message's verdict for each consumer group, with expandable evidence.
 import { Fragment, useState } from 'react'
-import type { MessageLife, Verdict } from '../../api/types'
+import type { MessageLifecycle, Verdict } from '../../api/types'
 import { useT } from '../../i18n'
 import { GroupName, Time } from '../../parts/small'
 import { toneOf } from './words'
 
-export function Verdicts({ life }: { life: MessageLife }) {
+export function Verdicts({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
-  const far = life.verdicts.filter((v) => v.state === 'not-subscribed')
-  const near = life.verdicts.filter((v) => v.state !== 'not-subscribed')
-  const unseen = life.gaps.find((g) => g.code === 'omitted')
-  if (life.verdicts.length === 0) return <p className="dim verdicts" data-test="verdicts">{unseen?.text ?? t.life.noVerdicts}</p>
+  const unsubscribed = lifecycle.verdicts.filter((v) => v.state === 'not-subscribed')
+  const subscribed = lifecycle.verdicts.filter((v) => v.state !== 'not-subscribed')
+  const omitted = lifecycle.gaps.find((g) => g.code === 'omitted')
+  if (lifecycle.verdicts.length === 0) return <p className="dim verdicts" data-test="verdicts">{omitted?.text ?? t.lifecycle.noVerdicts}</p>
   return (
     <ul className="list verdicts" data-test="verdicts">
-      {life.sends.map((s) => (
+      {lifecycle.sends.map((s) => (
         <Fragment key={s.number}>
-          {life.sends.length > 1 && <li className="dim" data-test="send">{s.text}</li>}
-          {near.filter((v) => v.send === s.number).map((v) => <Line key={v.group} verdict={v} />)}
+          {lifecycle.sends.length > 1 && <li className="dim" data-test="send">{s.text}</li>}
+          {subscribed.filter((v) => v.send === s.number).map((v) => <VerdictLine key={v.group} verdict={v} />)}
         </Fragment>
       ))}
-      {far.length > 0 && <Far verdicts={far} />}
+      {unsubscribed.length > 0 && <UnsubscribedGroups verdicts={unsubscribed} />}
     </ul>
   )
 }
 
-function Line({ verdict: v }: { verdict: Verdict }) {
+function VerdictLine({ verdict: v }: { verdict: Verdict }) {
   const t = useT()
   const [open, setOpen] = useState(false)
   const { tone, sign } = toneOf(v)
@@ -34,23 +34,23 @@ function Line({ verdict: v }: { verdict: Verdict }) {
         <span className={tone} aria-hidden="true" style={{ width: 14 }}>{sign}</span>
         <b className="cut" style={{ maxWidth: 200, flex: 'none' }}><GroupName name={v.group} /></b>
         <span className={tone === 'ok' ? '' : tone} style={{ overflowWrap: 'anywhere' }}>{v.text}</span>
-        {v.attempts > 1 && <span className="tag warn">↻ {t.life.attemptsAll(v.attempts)}</span>}
-        <button type="button" className="act quiet why" aria-expanded={open} onClick={() => setOpen(!open)}>{t.life.why}</button>
+        {v.attempts > 1 && <span className="tag warn">↻ {t.lifecycle.deliveries(v.attempts)}</span>}
+        <button type="button" className="act quiet why" aria-expanded={open} onClick={() => setOpen(!open)}>{t.lifecycle.showEvidence}</button>
       </span>
-      <Consequences verdict={v} />
+      <VerdictDetails verdict={v} />
       {open && <EvidenceList verdict={v} />}
     </li>
   )
 }
 
-const repeatsShown = 5
+const maxRepeats = 5
 
 /** Shows the latest redeliveries with their causes, and the suggested next step. */
-export function Consequences({ verdict: v }: { verdict: Verdict }) {
+export function VerdictDetails({ verdict: v }: { verdict: Verdict }) {
   if (v.repeats.length === 0 && !v.next) return null
   return (
     <div className="dim" style={{ paddingLeft: 22, overflowWrap: 'anywhere' }}>
-      {v.repeats.slice(-repeatsShown).map((r, i) => (
+      {v.repeats.slice(-maxRepeats).map((r, i) => (
         <div key={i} data-test="repeat"><span aria-hidden="true">↻</span> {r.atMicros > 0 && <Time ms={r.atMicros / 1000} precision="ms" />} {r.text}</div>
       ))}
       {v.next && <div data-test="next"><span aria-hidden="true">→</span> {v.next}</div>}
@@ -61,10 +61,10 @@ export function Consequences({ verdict: v }: { verdict: Verdict }) {
 export function EvidenceList({ verdict }: { verdict: Verdict }) {
   const t = useT()
   return (
-    <ul className="evidence" aria-label={t.life.evidence}>
+    <ul className="evidence" aria-label={t.lifecycle.evidence}>
       {verdict.evidence.map((e, i) => (
         <li key={i}>
-          <span className="dim mono">{e.atMicros ? <Time ms={e.atMicros / 1000} precision="ms" /> : t.life.noEvidenceTime}</span>
+          <span className="dim mono">{e.atMicros ? <Time ms={e.atMicros / 1000} precision="ms" /> : t.lifecycle.noEvidenceTime}</span>
           <span>{e.text}</span>
         </li>
       ))}
@@ -72,24 +72,24 @@ export function EvidenceList({ verdict }: { verdict: Verdict }) {
   )
 }
 
-const named = 6
+const maxNamed = 6
 
-function Far({ verdicts }: { verdicts: Verdict[] }) {
+function UnsubscribedGroups({ verdicts }: { verdicts: Verdict[] }) {
   const t = useT()
   const [all, setAll] = useState(false)
-  const shown = all ? verdicts : verdicts.slice(0, named)
+  const shown = all ? verdicts : verdicts.slice(0, maxNamed)
   return (
     <li className="dim intext">
       <span aria-hidden="true" style={{ width: 14 }}>–</span>
       <span>
-        {t.life.notSubscribed}:{' '}
+        {t.lifecycle.notSubscribed}:{' '}
         {shown.map((v, i) => (
           <span key={v.group}>
             {i > 0 && ', '}
             <GroupName name={v.group} />
           </span>
         ))}{' '}
-        {verdicts.length > named && <button type="button" className="act quiet" onClick={() => setAll(!all)}>{all ? t.life.collapse : `+ ${verdicts.length - named}`}</button>}
+        {verdicts.length > maxNamed && <button type="button" className="act quiet" onClick={() => setAll(!all)}>{all ? t.lifecycle.collapse : `+ ${verdicts.length - maxNamed}`}</button>}
       </span>
     </li>
   )

@@ -2,11 +2,11 @@
 import { useState } from 'react'
 import { verify, verifyPath } from '../../api/acts'
 import { useGroup, useGroups } from '../../api/queries'
-import type { Message, Verified } from '../../api/types'
+import type { Message, VerifyResult } from '../../api/types'
 import { useT } from '../../i18n'
 import { userTopic } from '../../lib/copies'
 import { duration } from '../../lib/format'
-import { Act, AsToo, Dialog, Failed } from '../../parts/dialog'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../parts/dialog'
 import { TopicName } from '../../parts/small'
 
 export function VerifyDialog({ message: m, groups, close }: { message: Message; groups: string[]; close: () => void }) {
@@ -18,36 +18,36 @@ export function VerifyDialog({ message: m, groups, close }: { message: Message; 
   const [chosen, setGroup] = useState('')
   const group = chosen || known[0] || ''
   const [client, setClient] = useState('')
-  const [state, setState] = useState<{ busy: boolean; got?: Verified; error?: unknown }>({ busy: false })
+  const [state, setState] = useState<{ busy: boolean; result?: VerifyResult; error?: unknown }>({ busy: false })
   const members = useGroup(group, group !== '').data?.members ?? []
   const to = members.some((c) => c.clientId === client) ? client : (members[0]?.clientId ?? '')
-  const ask = { consumerGroup: group, clientId: to, broker: m.broker, topic: m.topic }
+  const request = { consumerGroup: group, clientId: to, broker: m.broker, topic: m.topic }
   const run = async () => {
     setState({ busy: true })
     try {
-      setState({ busy: false, got: await verify(m.offsetId, ask) })
+      setState({ busy: false, result: await verify(m.offsetId, request) })
     } catch (error) {
       setState({ busy: false, error })
     }
   }
-  const acts = (
+  const actions = (
     <>
-      {to && <AsToo path={verifyPath(m.offsetId)} body={ask} />}
-      <button type="button" className="act" onClick={close}>{state.got ? t.close : t.acts.cancel}</button>
-      <Act primary test="verify-go" disabled={!to || state.busy} onClick={() => void run()}>{state.busy ? `${t.acts.working} …` : w.go}</Act>
+      {to && <CopyCommandButtons path={verifyPath(m.offsetId)} body={request} />}
+      <button type="button" className="act" onClick={close}>{state.result ? t.close : t.actions.cancel}</button>
+      <ActionButton primary test="verify-go" disabled={!to || state.busy} onClick={() => void run()}>{state.busy ? `${t.actions.working} …` : w.confirm}</ActionButton>
     </>
   )
   return (
-    <Dialog title={w.title} close={close} acts={acts} busy={state.busy}>
+    <Dialog title={w.title} close={close} actions={actions} busy={state.busy}>
       <p className="intext"><TopicName name={userTopic(m)} /> <span className="mono dim">{m.id}</span></p>
-      <p className="warn">! {w.what}</p>
+      <p className="warn">! {w.text}</p>
       {known.length === 0 && <p>{w.noGroups}</p>}
       {known.length > 0 && (
         <>
           <label className="field"><span>{w.group}</span>
             <select className="input" value={group} onChange={(e) => setGroup(e.target.value)}>{known.map((g) => <option key={g} value={g}>{g}</option>)}</select>
           </label>
-          {members.length === 0 ? <p>{w.nobody}</p> : (
+          {members.length === 0 ? <p>{w.noConsumers}</p> : (
             <label className="field"><span>{w.client}</span>
               <select className="input" value={to} onChange={(e) => setClient(e.target.value)}>{members.map((c) => <option key={c.clientId} value={c.clientId}>{c.clientId} ({c.language} {c.version})</option>)}</select>
             </label>
@@ -55,26 +55,26 @@ export function VerifyDialog({ message: m, groups, close }: { message: Message; 
         </>
       )}
       {state.busy && <p role="status">{w.wait} …</p>}
-      {state.got && <Result got={state.got} />}
-      <Failed error={state.error} />
+      {state.result && <Result result={state.result} />}
+      <InlineError error={state.error} />
     </Dialog>
   )
 }
 
-const good = ['CR_SUCCESS', 'CR_COMMIT']
+const successResults = ['CR_SUCCESS', 'CR_COMMIT']
 
-function Result({ got }: { got: Verified }) {
+function Result({ result }: { result: VerifyResult }) {
   const t = useT()
-  const ok = good.includes(got.consumeResult)
+  const ok = successResults.includes(result.consumeResult)
   return (
     <div role="status" data-test="verified">
       <p className={ok ? 'ok' : 'bad'}>
-        {ok ? '✓' : '✕'} <b>{t.verify.results[got.consumeResult] ?? got.consumeResult}</b> {t.verify.took(duration(got.spentTimeMills * 1000))} <span className="mono dim">{got.consumeResult}</span>
+        {ok ? '✓' : '✕'} <b>{t.verify.results[result.consumeResult] ?? result.consumeResult}</b> {t.verify.took(duration(result.spentTimeMills * 1000))} <span className="mono dim">{result.consumeResult}</span>
       </p>
-      {got.remark && (
+      {result.remark && (
         <>
           <h2>{t.verify.remark}</h2>
-          <pre className="stack" tabIndex={0} aria-label={t.verify.remark} style={{ maxHeight: 220, marginTop: 4 }}>{got.remark}</pre>
+          <pre className="stack" tabIndex={0} aria-label={t.verify.remark} style={{ maxHeight: 220, marginTop: 4 }}>{result.remark}</pre>
         </>
       )}
     </div>

@@ -28,31 +28,31 @@ const tones: Record<string, { tone: Tone; sign: string }> = {
 
 export const toneOf = (v: Verdict) => tones[v.state] ?? { tone: 'none' as Tone, sign: '?' }
 
-export function what(i: Item, t: Dictionary): string {
-  if (i.what === 'led') return t.life.led((i.raw as Leadership).node, String((i.raw as Leadership).term))
-  const words = t.life.item[i.what]
-  if (typeof words === 'function') return words(i.arg ?? '')
-  return i.lane === 'broker' && i.arg ? `${words} · ${i.arg}` : words
+export function describeItem(i: Item, t: Dictionary): string {
+  if (i.kind === 'led') return t.lifecycle.leaderTerm((i.raw as Leadership).node, String((i.raw as Leadership).term))
+  const text = t.lifecycle.item[i.kind]
+  if (typeof text === 'function') return text(i.arg ?? '')
+  return i.lane === 'broker' && i.arg ? `${text} · ${i.arg}` : text
 }
 
-function accepted(i: Item, t: Dictionary): string {
+function acceptedLabel(i: Item, t: Dictionary): string {
   const m = i.raw as Message
-  const slowest = m.slowest && m.committedMicros ? ` · ${t.life.slowest(String(m.slowest))}` : ''
-  return `${t.life.item.accepted} ${duration(m.ackedMicros - m.receivedMicros)}${slowest}${i.arg ? ' · ' + i.arg : ''}`
+  const slowest = m.slowest && m.committedMicros ? ` · ${t.lifecycle.slowest(String(m.slowest))}` : ''
+  return `${t.lifecycle.item.accepted} ${duration(m.ackedMicros - m.receivedMicros)}${slowest}${i.arg ? ' · ' + i.arg : ''}`
 }
 
 /** Returns the short label shown in the waterfall. */
-export function label(i: Item, t: Dictionary): string {
+export function itemLabel(i: Item, t: Dictionary): string {
   // Clients report durations in whole milliseconds.
   const took = i.source === 'client' && i.to === i.from ? '< 1 ms' : duration(i.to - i.from)
-  const text = what(i, t)
-  if (i.what === 'notRecorded' || i.what === 'led') return text
-  if (i.what === 'nobody') return `${text} · ${took}`
-  if (i.what === 'fired') return `${t.life.item.firedShort} ${t.life.late(duration(i.late ?? 0))}`
-  if (i.what === 'dead') return '✕ ' + text
-  if (i.shape === 'diamond') return i.what === 'ack' ? '✓ ' + text : i.what === 'delivered' || i.what === 'passed' ? '' : text
-  if (i.what === 'process') return `${i.tone === 'bad' ? '✕ ' : ''}${i.attempt ? t.life.attempts(i.attempt) + ' · ' : ''}${took}`
-  if (i.what === 'held') return took
-  if (i.shape === 'thin') return i.what === 'answer' ? accepted(i, t) : ''
+  const text = describeItem(i, t)
+  if (i.kind === 'notRecorded' || i.kind === 'led') return text
+  if (i.kind === 'noLeader') return `${text} · ${took}`
+  if (i.kind === 'fired') return `${t.lifecycle.item.firedShort} ${t.lifecycle.late(duration(i.late ?? 0))}`
+  if (i.kind === 'dead') return '✕ ' + text
+  if (i.shape === 'diamond') return i.kind === 'ack' ? '✓ ' + text : i.kind === 'delivered' || i.kind === 'passed' ? '' : text
+  if (i.kind === 'process') return `${i.tone === 'bad' ? '✕ ' : ''}${i.attempt ? t.lifecycle.attempts(i.attempt) + ' · ' : ''}${took}`
+  if (i.kind === 'held') return took
+  if (i.shape === 'thin') return i.kind === 'answer' ? acceptedLabel(i, t) : ''
   return `${text} ${took}`
 }

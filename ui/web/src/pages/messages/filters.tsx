@@ -9,12 +9,12 @@ export const filterNames = ['topic', 'tag', 'key', 'trace', 'producerGroup', 'cl
 const states = ['scheduled', 'fired', 'cancelled', 'retried', 'dead', 'half'] as const
 export type FilterName = (typeof filterNames)[number]
 
-export function Filters({ lead }: { lead?: FilterName }) {
+export function Filters({ primary }: { primary?: FilterName }) {
   const t = useT()
   const [params, set] = useUrl()
   const [adding, setAdding] = useState<FilterName | undefined>()
-  const shown = filterNames.filter((f) => params[f] && f !== lead)
-  const free = filterNames.filter((f) => !params[f] && f !== lead)
+  const shown = filterNames.filter((f) => params[f] && f !== primary)
+  const unused = filterNames.filter((f) => !params[f] && f !== primary)
   return (
     <>
       {shown.map((f) => (
@@ -23,15 +23,15 @@ export function Filters({ lead }: { lead?: FilterName }) {
           <button type="button" aria-label={t.removeFilter(`${t.messages.filters[f]} = ${params[f]}`)} onClick={() => set({ [f]: undefined }, false)}>×</button>
         </span>
       ))}
-      {adding === 'state' && <States done={(v) => (setAdding(undefined), v && set({ state: v, sel: undefined }, false))} />}
-      {adding && adding !== 'state' && <Value name={adding} done={(v) => (setAdding(undefined), v && set({ [adding]: v, sel: undefined }, false))} />}
-      {!adding && free.length > 0 && (
+      {adding === 'state' && <StateSelect onCommit={(v) => (setAdding(undefined), v && set({ state: v, sel: undefined }, false))} />}
+      {adding && adding !== 'state' && <FilterInput name={adding} onCommit={(v) => (setAdding(undefined), v && set({ [adding]: v, sel: undefined }, false))} />}
+      {!adding && unused.length > 0 && (
         <Menu position="bottom-start" shadow="md" returnFocus={false}>
           <Menu.Target>
             <button type="button" className="act quiet">+ {t.addFilter}</button>
           </Menu.Target>
           <Menu.Dropdown>
-            {free.map((f) => (
+            {unused.map((f) => (
               <Menu.Item key={f} onClick={() => setAdding(f)}>
                 {t.messages.filters[f]} {f === 'group' && <span className="dim">({t.messages.groupHint})</span>}
               </Menu.Item>
@@ -43,10 +43,10 @@ export function Filters({ lead }: { lead?: FilterName }) {
   )
 }
 
-function States({ done }: { done: (v: string) => void }) {
+function StateSelect({ onCommit }: { onCommit: (v: string) => void }) {
   const t = useT()
   return (
-    <select className="input" autoFocus aria-label={t.messages.filters.state} defaultValue="" onChange={(e) => done(e.target.value)} onBlur={(e) => done(e.target.value)}>
+    <select className="input" autoFocus aria-label={t.messages.filters.state} defaultValue="" onChange={(e) => onCommit(e.target.value)} onBlur={(e) => onCommit(e.target.value)}>
       <option value="">{t.messages.filters.state}</option>
       {states.map((s) => <option key={s} value={s}>{t.messages.states[s]}</option>)}
     </select>
@@ -54,14 +54,14 @@ function States({ done }: { done: (v: string) => void }) {
 }
 
 /** A filter input that suggests known names. The value is applied on Enter or blur. */
-export function Value({ name, done, first = '', width = 220, autoFocus = true, placeholder }: { name: FilterName | 'id'; done: (v: string) => void; first?: string; width?: number; autoFocus?: boolean; placeholder?: string }) {
+export function FilterInput({ name, onCommit, initial = '', width = 220, autoFocus = true, placeholder }: { name: FilterName | 'id'; onCommit: (v: string) => void; initial?: string; width?: number; autoFocus?: boolean; placeholder?: string }) {
   const t = useT()
   const id = useId()
-  const [text, setText] = useState(first)
-  const [seen, setSeen] = useState(first)
-  if (seen !== first) {
-    setSeen(first)
-    setText(first)
+  const [text, setText] = useState(initial)
+  const [seen, setSeen] = useState(initial)
+  if (seen !== initial) {
+    setSeen(initial)
+    setText(initial)
   }
   const names = useNames(name === 'topic' || name === 'group' || name === 'client')
   const list = name === 'topic' ? names.topics : name === 'group' ? names.groups : name === 'client' ? names.clients : []
@@ -70,9 +70,9 @@ export function Value({ name, done, first = '', width = 220, autoFocus = true, p
     <span className="row" style={{ gap: 4 }}>
       <input
         className="input" style={{ width }} list={list.length ? id : undefined} value={text} autoFocus={autoFocus} placeholder={placeholder ?? label} aria-label={label} spellCheck={false} autoComplete="off"
-        onChange={(e) => (setText(e.target.value), list.includes(e.target.value) && !(e.nativeEvent as InputEvent).inputType && done(e.target.value))}
-        onKeyDown={(e) => (e.key === 'Enter' ? done(text.trim()) : e.key === 'Escape' && (done(first), e.currentTarget.blur()))}
-        onBlur={() => text !== first && done(text.trim())}
+        onChange={(e) => (setText(e.target.value), list.includes(e.target.value) && !(e.nativeEvent as InputEvent).inputType && onCommit(e.target.value))}
+        onKeyDown={(e) => (e.key === 'Enter' ? onCommit(text.trim()) : e.key === 'Escape' && (onCommit(initial), e.currentTarget.blur()))}
+        onBlur={() => text !== initial && onCommit(text.trim())}
       />
       {list.length > 0 && <datalist id={id}>{list.slice(0, 500).map((n) => <option key={n} value={n} />)}</datalist>}
     </span>

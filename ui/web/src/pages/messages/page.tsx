@@ -4,27 +4,27 @@ import { useCallback, useEffect, useMemo, useState } from 'react'
 import { path, type Params } from '../../api/client'
 import { now } from '../../app/live'
 import { copy } from '../../app/say'
-import { carried, useRange, useUrl, type UrlParams } from '../../app/url'
+import { rangeParamsOf, useRange, useUrl, type UrlParams } from '../../app/url'
 import { Histogram } from '../../charts/histogram'
 import { useT } from '../../i18n'
 import { histogramOf } from '../../lib/buckets'
-import { apiCall, cli } from '../../lib/cli'
-import { fold, userTopic } from '../../lib/copies'
-import { ofSystem } from '../../lib/ids'
+import { curlGet, cli } from '../../lib/cli'
+import { collapseCopies, userTopic } from '../../lib/copies'
+import { isSystemTopic } from '../../lib/ids'
 import { resolve } from '../../lib/range'
-import { Toggle } from '../../parts/filters'
+import { ToggleFilter } from '../../parts/filters'
 import { Tabs } from '../../parts/panel'
-import { Similar } from '../../parts/similar'
-import { Age, Go } from '../../parts/small'
+import { SimilarKeys } from '../../parts/similar'
+import { Age, AppLink } from '../../parts/small'
 import { Table } from '../../parts/table'
 import { NoRows, Summary } from './answer'
 import { useMessageColumns } from './columns'
-import { Filters, Value, filterNames, type FilterName } from './filters'
+import { Filters, FilterInput, filterNames, type FilterName } from './filters'
 import { Preview } from './preview'
 import { keyOf, useSearchStream } from './stream'
 
 type Tab = 'topic' | 'id' | 'key' | 'trace'
-const leads: Record<Tab, FilterName | undefined> = { topic: 'topic', id: undefined, key: 'key', trace: 'trace' }
+const primaryFilters: Record<Tab, FilterName | undefined> = { topic: 'topic', id: undefined, key: 'key', trace: 'trace' }
 
 function queryOf(params: UrlParams, tab: Tab): Params | undefined {
   if (tab === 'id' && !params.id) return undefined
@@ -39,9 +39,9 @@ export function useOpenMessage() {
   const navigate = useNavigate()
   const [params] = useUrl()
   return (m: { id: string }, newTab: boolean) => {
-    const along = carried(params)
+    const rangeParams = rangeParamsOf(params)
     if (newTab) return void window.open(`/messages/${encodeURIComponent(m.id)}`, '_blank', 'noopener')
-    void navigate({ to: '/messages/$id', params: { id: m.id } as never, search: along as never })
+    void navigate({ to: '/messages/$id', params: { id: m.id } as never, search: rangeParams as never })
   }
 }
 
@@ -52,51 +52,51 @@ export function MessagesPage() {
   const { range, setRange } = useRange()
   const query = queryOf(params, tab)
   const window = useCallback(() => resolve(range, now() + ('last' in range ? 2000 : 0)), [range])
-  const { found, stop, older, again } = useSearchStream(query, window)
+  const { search, stop, older, refresh } = useSearchStream(query, window)
   const columns = useMessageColumns()
   const open = useOpenMessage()
-  const soon = (tab === 'key' || tab === 'trace') && 'last' in range
-  const yet = useAskAgain(JSON.stringify(query), soon && found.state === 'done' && found.messages.length === 0, again) && soon && found.messages.length === 0
-  const span = useMemo(() => ({ from: found.from * 1000, to: found.to * 1000 }), [found.from, found.to])
-  const folded = useMemo(() => fold(found.messages), [found.messages])
+  const mayBeRecent = (tab === 'key' || tab === 'trace') && 'last' in range
+  const retrying = useRetryWhileEmpty(JSON.stringify(query), mayBeRecent && search.state === 'done' && search.messages.length === 0, refresh) && mayBeRecent && search.messages.length === 0
+  const span = useMemo(() => ({ from: search.from * 1000, to: search.to * 1000 }), [search.from, search.to])
+  const collapsed = useMemo(() => collapseCopies(search.messages), [search.messages])
   const all = params.system === '1' || !!params.topic || !!params.state || tab === 'id'
-  const rows = useMemo(() => (all ? folded : folded.filter((m) => !ofSystem(userTopic(m)))), [folded, all])
-  const hidden = folded.length - rows.length
-  const shown = useMemo(() => histogramOf(span, found.done, rows), [span, found.done, rows])
-  const picked = rows.find((m) => m.id === params.sel)
+  const rows = useMemo(() => (all ? collapsed : collapsed.filter((m) => !isSystemTopic(userTopic(m)))), [collapsed, all])
+  const hidden = collapsed.length - rows.length
+  const shown = useMemo(() => histogramOf(span, search.done, rows), [span, search.done, rows])
+  const selected = rows.find((m) => m.id === params.sel)
   const tabs = [{ id: 'topic', label: t.messages.tabs.topic }, { id: 'id', label: t.messages.tabs.id }, { id: 'key', label: t.messages.tabs.key }, { id: 'trace', label: t.messages.tabs.trace }]
   return (
     <>
       <div className="head">
         <h1>{t.messages.title}</h1>
         <span className="acts">
-          {tab === 'key' && params.key && <Go to="/keys/$key" params={{ key: params.key }} className="act">{t.journey.open}</Go>}
-          {found.at > 0 && <span className="dim" style={{ fontSize: 12 }}><Age ms={found.at} /></span>}
-          <button type="button" className="act quiet" onClick={again}>{t.refresh} <kbd>r</kbd></button>
-          <Copies query={query} window={window} />
+          {tab === 'key' && params.key && <AppLink to="/keys/$key" params={{ key: params.key }} className="act">{t.keyTimeline.open}</AppLink>}
+          {search.at > 0 && <span className="dim" style={{ fontSize: 12 }}><Age ms={search.at} /></span>}
+          <button type="button" className="act quiet" onClick={refresh}>{t.refresh} <kbd>r</kbd></button>
+          <CopyButtons query={query} window={window} />
         </span>
       </div>
       <Tabs tabs={tabs} value={tab} label={t.messages.title} onChange={(id) => set({ tab: id === 'topic' ? undefined : id, sel: undefined }, false)} />
       <div className="strip" style={{ paddingTop: 10 }}>
-        <Lead tab={tab} />
-        <Filters lead={leads[tab]} />
-        {tab !== 'id' && !params.topic && <Toggle name="system" label={t.topics.system} />}
+        <PrimaryInput tab={tab} />
+        <Filters primary={primaryFilters[tab]} />
+        {tab !== 'id' && !params.topic && <ToggleFilter name="system" label={t.topics.system} />}
       </div>
       {!query ? (
         <div className="answer dim">{tab === 'topic' ? '' : t.messages.prompts[tab]}</div>
       ) : (
         <>
-          {tab !== 'id' && found.from > 0 && <Histogram bars={shown} dim={!found.fresh} onRange={(from, to) => setRange({ from, to })} />}
-          <Summary found={found} stop={stop} yet={yet} shown={rows.length} hidden={hidden} />
-          {tab === 'key' && params.key && found.state === 'done' && rows.length === 0 && <div className="pad"><Similar text={params.key} /></div>}
-          <div className="split" aria-busy={!found.fresh} style={{ opacity: found.fresh ? 1 : 0.55 }}>
+          {tab !== 'id' && search.from > 0 && <Histogram bars={shown} dim={!search.fresh} onRange={(from, to) => setRange({ from, to })} />}
+          <Summary search={search} stop={stop} retrying={retrying} shown={rows.length} hidden={hidden} />
+          {tab === 'key' && params.key && search.state === 'done' && rows.length === 0 && <div className="pad"><SimilarKeys text={params.key} /></div>}
+          <div className="split" aria-busy={!search.fresh} style={{ opacity: search.fresh ? 1 : 0.55 }}>
             <div className="grow fill">
               <Table
-                rows={rows} columns={columns} rowKey={keyOf} name="messages" label={t.messages.title} end={older} open={open} pick={(m) => set({ sel: m.id })} picked={picked && keyOf(picked)}
-                empty={<NoRows found={found} again={again} yet={yet} />} foot={found.done?.next && <button type="button" className="act quiet" onClick={older} disabled={found.state === 'older'}>{found.state === 'older' ? t.messages.loadingOlder : t.messages.older}</button>}
+                rows={rows} columns={columns} rowKey={keyOf} name="messages" label={t.messages.title} onEndReached={older} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)}
+                empty={<NoRows search={search} refresh={refresh} retrying={retrying} />} footer={search.done?.next && <button type="button" className="act quiet" onClick={older} disabled={search.state === 'older'}>{search.state === 'older' ? t.messages.loadingOlder : t.messages.older}</button>}
               />
             </div>
-            {picked && <Preview message={picked} close={() => set({ sel: undefined })} />}
+            {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
           </div>
         </>
       )}
@@ -104,39 +104,39 @@ export function MessagesPage() {
   )
 }
 
-const tries = 7
+const maxRetries = 7
 
 /**
  * Retries an empty search for a few seconds, because a message that was just sent may not be in the
  * trail yet.
  */
-function useAskAgain(key: string, empty: boolean, again: () => void): boolean {
-  const [asked, setAsked] = useState({ key, n: 0 })
-  const n = asked.key === key ? asked.n : 0
-  const more = n < tries
+function useRetryWhileEmpty(key: string, empty: boolean, refresh: () => void): boolean {
+  const [retries, setRetries] = useState({ key, n: 0 })
+  const n = retries.key === key ? retries.n : 0
+  const more = n < maxRetries
   useEffect(() => {
     if (!empty || !more) return
-    const id = setTimeout(() => (setAsked({ key, n: n + 1 }), again()), 800)
+    const id = setTimeout(() => (setRetries({ key, n: n + 1 }), refresh()), 800)
     return () => clearTimeout(id)
-  }, [empty, more, key, n, again])
+  }, [empty, more, key, n, refresh])
   return more
 }
 
-function Lead({ tab }: { tab: Tab }) {
+function PrimaryInput({ tab }: { tab: Tab }) {
   const t = useT()
   const [params, set] = useUrl()
   const open = useOpenMessage()
-  if (tab === 'id') return <Value key="id" name="id" first={params.id ?? ''} width={380} autoFocus={!params.id} placeholder={t.messages.placeholders.id} done={(v) => v && v !== params.id && open({ id: v }, false)} />
+  if (tab === 'id') return <FilterInput key="id" name="id" initial={params.id ?? ''} width={380} autoFocus={!params.id} placeholder={t.messages.placeholders.id} onCommit={(v) => v && v !== params.id && open({ id: v }, false)} />
   return (
-    <Value
-      key={tab} name={tab} first={params[tab] ?? ''} width={tab === 'trace' ? 320 : 260} autoFocus={tab !== 'topic' && !params[tab]}
+    <FilterInput
+      key={tab} name={tab} initial={params[tab] ?? ''} width={tab === 'trace' ? 320 : 260} autoFocus={tab !== 'topic' && !params[tab]}
       placeholder={tab === 'topic' ? `${t.messages.topic}: ${t.messages.anyTopic}` : t.messages.placeholders[tab]}
-      done={(v) => v !== (params[tab] ?? '') && set({ [tab]: v || undefined, sel: undefined }, false)}
+      onCommit={(v) => v !== (params[tab] ?? '') && set({ [tab]: v || undefined, sel: undefined }, false)}
     />
   )
 }
 
-function Copies({ query, window }: { query: Params | undefined; window: () => { from: number; to: number } }) {
+function CopyButtons({ query, window }: { query: Params | undefined; window: () => { from: number; to: number } }) {
   const t = useT()
   const micros = () => {
     const { from, to } = window()
@@ -149,8 +149,8 @@ function Copies({ query, window }: { query: Params | undefined; window: () => { 
   const strings = Object.fromEntries(Object.entries(query ?? {}).map(([k, v]) => [k.replace(/[A-Z]/g, (c) => '-' + c.toLowerCase()), String(v)]))
   return (
     <>
-      <button type="button" className="act quiet" onClick={() => void copy(apiCall(path('/messages', { ...query, ...micros() }), location.origin), t.life.apiNote)}>{t.asApi}</button>
-      {!query?.state && <button type="button" className="act quiet" onClick={() => void copy(cli(['message', 'search'], { ...strings, ...flags() }, location.origin), t.life.cliNote)}>{t.asCli}</button>}
+      <button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/messages', { ...query, ...micros() }), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
+      {!query?.state && <button type="button" className="act quiet" onClick={() => void copy(cli(['message', 'search'], { ...strings, ...flags() }, location.origin), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>}
     </>
   )
 }

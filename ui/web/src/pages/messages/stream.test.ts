@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import type { Matches, Message } from '../../api/types'
-import { reduce, type Found } from './stream'
+import { reduce, type SearchState } from './stream'
 
-const idle: Found = { state: 'idle', messages: [], fresh: true, at: 0, from: 0, to: 0 }
+const idle: SearchState = { state: 'idle', messages: [], fresh: true, at: 0, from: 0, to: 0 }
 const m = (queueOffset: number) => ({ position: queueOffset, queueId: 0, queueOffset, topic: 't' }) as Message
 const done = (more: Partial<Matches>) => ({ answer: 'found', messages: [], rowsRead: 1, bytesRead: 1, elapsedMicros: 1, histogram: [], ...more }) as Matches
 const start = { kind: 'start', from: 0, to: 1, older: false } as const

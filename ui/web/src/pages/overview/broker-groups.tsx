@@ -1,7 +1,7 @@
 // Replicated broker groups: their leaders and each replica's lag.
-import type { BrokerGroup, BrokerMember, ChangeProgress, ClusterNode, Node } from '../../api/types'
+import type { BrokerGroup, Replica, ChangeProgress, ClusterNode, Node } from '../../api/types'
 import { useT } from '../../i18n'
-import { isSilent, versionsDiffer } from '../../lib/cluster'
+import { isUnreachable, versionsDiffer } from '../../lib/cluster'
 import { count } from '../../lib/format'
 import { Age } from '../../parts/small'
 
@@ -18,18 +18,18 @@ export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: Clus
         <table className="plain-table tight">
           <thead>
             <tr>
-              <th scope="col">{t.overview.broker}</th><th scope="col">{t.overview.leader}</th><th scope="col" className="num">{t.overview.term}</th><th scope="col" className="num">{t.overview.entry}</th>
-              <th scope="col">{t.overview.members}</th>
+              <th scope="col">{t.overview.broker}</th><th scope="col">{t.overview.leader}</th><th scope="col" className="num">{t.overview.term}</th><th scope="col" className="num">{t.overview.commitIndex}</th>
+              <th scope="col">{t.overview.replicas}</th>
             </tr>
           </thead>
           <tbody>
             {groups.map((g) => (
               <tr key={g.name}>
                 <td>{g.name}</td>
-                <td>{g.stopped ? <span className="bad" title={g.stopped}>✕ {t.overview.memberStopped}</span> : <Leader group={g} />}</td>
+                <td>{g.stopped ? <span className="bad" title={g.stopped}>✕ {t.overview.replicaStopped}</span> : <Leader group={g} />}</td>
                 <td className="num">{count(g.term)}</td>
                 <td className="num">{count(g.commitIndex)}</td>
-                <td><span className="row">{g.members.map((m) => <Member key={m.id} member={m} own={m.id === g.member} />)}</span></td>
+                <td><span className="row">{g.members.map((m) => <ReplicaTag key={m.id} replica={m} own={m.id === g.member} />)}</span></td>
               </tr>
             ))}
           </tbody>
@@ -47,7 +47,7 @@ function Versions({ nodes }: { nodes: ClusterNode[] }) {
   return (
     <div className="row" style={{ padding: '4px 16px 10px', flexWrap: 'wrap' }} data-test="versions">
       <span className="dim">{t.overview.versions}</span>
-      {nodes.map((n) => <span key={n.id} className="tag nowrap">{n.name}: {n.version || t.overview.silent}</span>)}
+      {nodes.map((n) => <span key={n.id} className="tag nowrap">{n.name}: {n.version || t.overview.unreachable}</span>)}
       {versionsDiffer(nodes) && <span className="warn">{t.overview.versionsDiffer}</span>}
     </div>
   )
@@ -72,23 +72,23 @@ function Changes({ changes }: { changes: ChangeProgress[] }) {
 function Leader({ group }: { group: BrokerGroup }) {
   const t = useT()
   const leader = group.members.find((m) => m.id === group.leader)
-  if (!leader) return <span className="bad">✕ {t.overview.nobodyLeads}{group.noLeaderSince ? <> · <Age ms={group.noLeaderSince} /></> : null}</span>
-  return <span className="mono nowrap" title={leader.addr}>{t.overview.member(leader.id)} · {leader.addr}</span>
+  if (!leader) return <span className="bad">✕ {t.overview.noLeader}{group.noLeaderSince ? <> · <Age ms={group.noLeaderSince} /></> : null}</span>
+  return <span className="mono nowrap" title={leader.addr}>{t.overview.replica(leader.id)} · {leader.addr}</span>
 }
 
 // Lag, in entries, above which a replica is considered slow. Less is normal while appends are in
 // flight.
-const behind = 1000
+const maxNormalLag = 1000
 
-function Member({ member: m, own }: { member: BrokerMember; own: boolean }) {
+function ReplicaTag({ replica: m, own }: { replica: Replica; own: boolean }) {
   const t = useT()
-  const silent = isSilent(m)
-  const tone = silent ? 'bad' : m.state === 'leader' ? 'ok' : m.lagEntries > behind || m.state === 'snapshot' ? 'warn' : ''
-  const state = t.overview.memberStates[m.state] ?? m.state
+  const unreachable = isUnreachable(m)
+  const tone = unreachable ? 'bad' : m.state === 'leader' ? 'ok' : m.lagEntries > maxNormalLag || m.state === 'snapshot' ? 'warn' : ''
+  const state = t.overview.replicaStates[m.state] ?? m.state
   return (
-    <span className={'tag nowrap ' + tone} title={m.lagEntries < 0 ? m.addr : `${m.addr} · ${t.overview.memberEntry(count(m.matchIndex))}`}>
-      {silent ? '✕ ' : m.state === 'leader' ? '✓ ' : ''}{t.overview.member(m.id)}{own && ` (${t.overview.here})`}: {silent ? t.overview.silent : state}
-      <MemberLag member={m} />
+    <span className={'tag nowrap ' + tone} title={m.lagEntries < 0 ? m.addr : `${m.addr} · ${t.overview.replicaEntry(count(m.matchIndex))}`}>
+      {unreachable ? '✕ ' : m.state === 'leader' ? '✓ ' : ''}{t.overview.replica(m.id)}{own && ` (${t.overview.thisNode})`}: {unreachable ? t.overview.unreachable : state}
+      <ReplicaLag replica={m} />
     </span>
   )
 }
@@ -97,8 +97,8 @@ function Member({ member: m, own }: { member: BrokerMember; own: boolean }) {
  * Shows a replica's lag, if any. The lag is unknown if the replica has been down since the leader
  * was elected.
  */
-export function MemberLag({ member: { lagEntries: n } }: { member: BrokerMember }) {
+export function ReplicaLag({ replica: { lagEntries: n } }: { replica: Replica }) {
   const t = useT()
   if (n === 0) return null
-  return <> · {n < 0 ? t.overview.memberLagUnknown : t.overview.memberLag(count(n))}</>
+  return <> · {n < 0 ? t.overview.replicaLagUnknown : t.overview.replicaLag(count(n))}</>
 }

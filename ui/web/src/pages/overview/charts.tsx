@@ -11,7 +11,7 @@ import { bytes, compact, count, duration, rate } from '../../lib/format'
 import { resolve, stepFor } from '../../lib/range'
 import { endingWith, fromPoints } from '../../lib/series'
 
-const quarter = 15 * 60e3
+const liveWindowMillis = 15 * 60e3
 
 export function Charts({ overview }: { overview: Overview }) {
   const t = useT()
@@ -19,7 +19,7 @@ export function Charts({ overview }: { overview: Overview }) {
   const at = useNow(1000)
   const { range, setRange } = useRange()
   const { from, to } = resolve(range, at)
-  const short = to - from <= quarter + 1000 && from >= at - quarter - 60e3
+  const short = to - from <= liveWindowMillis + 1000 && from >= at - liveWindowMillis - 60e3
   const step = stepFor(to - from, 240)
   const { series: trail, query: rates } = useRateSeries({ from, to, step })
   const points = useMemo(() => fromPoints(overview.series, live.points, from, to), [overview.series, live.points, from, to])
@@ -33,8 +33,8 @@ export function Charts({ overview }: { overview: Overview }) {
   return (
     <div className="grid2" data-test="charts">
       <LineChart {...shared} title={t.overview.rates} note={short ? t.overview.ratesNote : t.overview.ratesNoteLong} x={flow.x} lines={lines.flow} values={flow.lines} format={rateOf} />
-      <LineChart {...shared} title={t.overview.backlog} x={points.x} lines={lines.lag} values={backlog} format={countOf} missing={short ? undefined : t.overview.backlogShort} />
-      <LineChart {...shared} title={t.overview.latency} note={t.overview.latencyNote} x={trail.x} lines={lines.latency} values={trail.lines} log format={duration} missing={rates.error ? t.trail.down : noLatency && !rates.isFetching ? t.overview.noLatency : undefined} />
+      <LineChart {...shared} title={t.overview.backlog} x={points.x} lines={lines.lag} values={backlog} format={countOf} emptyText={short ? undefined : t.overview.backlogShort} />
+      <LineChart {...shared} title={t.overview.latency} note={t.overview.latencyNote} x={trail.x} lines={lines.latency} values={trail.lines} log format={duration} emptyText={rates.error ? t.trail.down : noLatency && !rates.isFetching ? t.overview.noLatency : undefined} />
       <LineChart {...shared} title={t.overview.bytes} x={flow.x} lines={lines.bytes} values={flow.lines} format={bytes} />
     </div>
   )
@@ -54,7 +54,7 @@ function linesOf(t: ReturnType<typeof useT>, short: boolean): Record<'flow' | 'l
     lag: [{ id: 'lag', label: t.overview.backlogUnit, color: '--warn', fill: true }],
     latency: [
       { id: 'storeP99', label: t.overview.store, color: '--own' },
-      { id: 'deliverP99', label: t.overview.handed, color: '--h1' },
+      { id: 'deliverP99', label: t.overview.fetch, color: '--h1' },
       { id: 'processP99', label: t.overview.processed, color: '--work', dash: [5, 3] },
     ],
     bytes: [

@@ -5,11 +5,11 @@ import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { get } from '../../api/client'
 import type { Matches, Message, Node } from '../../api/types'
-import { now, useEvery } from '../../app/live'
+import { now, usePollInterval } from '../../app/live'
 import { useSession } from '../../app/session'
 import { useT } from '../../i18n'
-import { Code } from '../../parts/small'
-import { Choice } from '../../parts/filters'
+import { CodeBlock } from '../../parts/small'
+import { ChoiceFilter } from '../../parts/filters'
 import { useUrl } from '../../app/url'
 
 // Returns sample code. `user` is the access key if access control is on; the secret is left as a
@@ -38,22 +38,22 @@ msg := primitive.NewMessage("first-topic", []byte("Hello, Contrail")).WithTag("h
 res, err := p.SendSync(context.Background(), msg)
 fmt.Println(res.MsgID, err)`
 
-function useFirst(): Message | undefined {
+function useFirstMessage(): Message | undefined {
   const [since] = useState(() => (now() - 60_000) * 1000)
-  const every = useEvery(1000)
+  const interval = usePollInterval(1000)
   const query = useQuery<Matches>({
     queryKey: ['first', since],
-    refetchInterval: (q) => (q.state.data?.messages.length ? false : every),
+    refetchInterval: (q) => (q.state.data?.messages.length ? false : interval),
     queryFn: ({ signal }) => get<Matches>('/messages', { from: since, to: (now() + 60_000) * 1000, limit: 1 }, signal),
   })
   return query.data?.messages[0]
 }
 
-export function Empty({ node }: { node: Node }) {
+export function GettingStarted({ node }: { node: Node }) {
   const t = useT()
   const navigate = useNavigate()
   const [params] = useUrl()
-  const first = useFirst()
+  const first = useFirstMessage()
   useEffect(() => {
     if (first) void navigate({ to: '/messages/$id', params: { id: first.id } as never })
   }, [first, navigate])
@@ -64,9 +64,9 @@ export function Empty({ node }: { node: Node }) {
       <h2>{t.overview.emptyTitle}</h2>
       <p>{t.overview.emptyText}</p>
       <div className="row" style={{ margin: '16px 0 8px' }}>
-        <Choice name="lang" label="SDK" standard="java" options={[{ id: 'java', label: t.overview.emptyJava }, { id: 'go', label: t.overview.emptyGo }]} />
+        <ChoiceFilter name="lang" label="SDK" defaultValue="java" options={[{ id: 'java', label: t.overview.emptyJava }, { id: 'go', label: t.overview.emptyGo }]} />
       </div>
-      {params.lang === 'go' ? <Code text={go(address, name)} what="Go" /> : <Code text={java(address, name)} what="Java" />}
+      {params.lang === 'go' ? <CodeBlock text={go(address, name)} label="Go" /> : <CodeBlock text={java(address, name)} label="Java" />}
     </div>
   )
 }

@@ -1,11 +1,11 @@
 // The overview's lists: lagging groups, topics without consumers and recent events.
 import { useState } from 'react'
-import type { Group, Happening, Overview } from '../../api/types'
+import type { Group, TrailEvent, Overview } from '../../api/types'
 import { useT } from '../../i18n'
-import { behindOf, unreadOf } from '../../lib/behind'
+import { laggingGroups, unconsumedTopicCount } from '../../lib/behind'
 import { count, duration } from '../../lib/format'
-import { Keys, Offsets } from '../../parts/changes'
-import { Age, Go, GroupName, Swatch, Time, TopicName } from '../../parts/small'
+import { RejectedKeys, ResetOffsets } from '../../parts/changes'
+import { Age, AppLink, GroupName, Swatch, Time, TopicName } from '../../parts/small'
 
 export function GroupState({ group }: { group: Group }) {
   const t = useT()
@@ -13,22 +13,22 @@ export function GroupState({ group }: { group: Group }) {
   return <span className={group.lagMessages ? 'tag bad' : 'tag'}>{group.lagMessages ? '✕' : '○'} {t.groups.offline}</span>
 }
 
-export function Worst({ overview }: { overview: Overview }) {
+export function LaggingGroups({ overview }: { overview: Overview }) {
   const t = useT()
-  const behind = behindOf(overview)
+  const behind = laggingGroups(overview)
   return (
     <section data-test="behind">
       <div className="sect-head">
-        <h2>{t.overview.needs}</h2>
-        <Go to="/groups" search={{ state: behind.length ? 'behind' : undefined }} className="dim">{t.overview.ofGroups(count(behind.length), count(overview.groups))}</Go>
+        <h2>{t.overview.lagging}</h2>
+        <AppLink to="/groups" search={{ state: behind.length ? 'behind' : undefined }} className="dim">{t.overview.ofGroups(count(behind.length), count(overview.groups))}</AppLink>
       </div>
-      {behind.length === 0 && <p className="dim">✓ {t.overview.needsNone}</p>}
+      {behind.length === 0 && <p className="dim">✓ {t.overview.laggingNone}</p>}
       <ul className="list">
         {behind.map((g) => (
           <li key={g.name}>
             <span className="cut" style={{ width: 180, flex: '0 1 180px' }}><GroupName name={g.name} /></span>
             <GroupState group={g} />
-            {!g.subscriptionsConsistent && <span className="tag warn">! {t.groups.subscriptions} {t.groups.differ}</span>}
+            {!g.subscriptionsConsistent && <span className="tag warn">! {t.groups.subscriptions} {t.groups.inconsistent}</span>}
             <span className="grow" />
             <b className="nowrap">{count(g.lagMessages)}</b>
             <span className="dim nowrap num" style={{ minWidth: 96 }}>{g.oldestWaitingAt > 0 && <Age ms={g.oldestWaitingAt} />}</span>
@@ -39,15 +39,15 @@ export function Worst({ overview }: { overview: Overview }) {
   )
 }
 
-export function Unread({ overview }: { overview: Overview }) {
+export function UnconsumedTopics({ overview }: { overview: Overview }) {
   const t = useT()
   return (
     <section data-test="unread">
       <div className="sect-head">
-        <h2>{t.overview.unreadTitle}</h2>
-        <Go to="/topics" search={{ state: overview.unread.length ? 'unread' : undefined }} className="dim">{t.overview.ofTopics(count(unreadOf(overview)), count(overview.topics))}</Go>
+        <h2>{t.overview.unconsumedTitle}</h2>
+        <AppLink to="/topics" search={{ state: overview.unread.length ? 'unread' : undefined }} className="dim">{t.overview.ofTopics(count(unconsumedTopicCount(overview)), count(overview.topics))}</AppLink>
       </div>
-      {overview.unread.length === 0 ? <p className="dim">✓ {t.overview.unreadNone}</p> : <p className="dim" style={{ margin: '0 0 4px', fontSize: 13 }}>{t.overview.unreadText}</p>}
+      {overview.unread.length === 0 ? <p className="dim">✓ {t.overview.unconsumedNone}</p> : <p className="dim" style={{ margin: '0 0 4px', fontSize: 13 }}>{t.overview.unconsumedText}</p>}
       <ul className="list">
         {overview.unread.map((name) => (
           <li key={name}>
@@ -65,51 +65,51 @@ const tones: Record<string, string> = { alarm: 'bad', 'alarm-over': 'ok', 'flush
  * Filters out leader-change events that only report that a replica became a follower or briefly had
  * no leader. Every replica logs those.
  */
-export const worthTelling = (h: Happening) => !(h.kind === 'leader-change' && (h.detail.state === 'follows' || h.detail.state === 'nobody'))
+export const isNotable = (event: TrailEvent) => !(event.kind === 'leader-change' && (event.detail.state === 'follows' || event.detail.state === 'nobody'))
 
 /** Reports whether an event concerns a single node that its text does not name. */
-const ofNode = (h: Happening) => h.kind in tones && !h.kind.startsWith('node-') && !h.topic && !h.group && !h.client && !h.addr && h.kind !== 'leader-change'
+const isNodeEvent = (event: TrailEvent) => event.kind in tones && !event.kind.startsWith('node-') && !event.topic && !event.group && !event.client && !event.addr && event.kind !== 'leader-change'
 
 /** Links to the alert, or to the alert list if the event combines several. */
-function AlarmLink({ h }: { h: Happening }) {
-  const { alarm, where } = h.detail
-  return <Go to={alarm ? '/alerts/$id' : '/alerts'} params={alarm ? { id: alarm } : undefined}>{h.text}{where && ` (${where})`}</Go>
+function AlertLink({ event }: { event: TrailEvent }) {
+  const { alarm, where } = event.detail
+  return <AppLink to={alarm ? '/alerts/$id' : '/alerts'} params={alarm ? { id: alarm } : undefined}>{event.text}{where && ` (${where})`}</AppLink>
 }
 
-export function HappeningLine({ h }: { h: Happening }) {
+export function EventLine({ event }: { event: TrailEvent }) {
   const t = useT()
   return (
     <li>
-      <span className="dim mono" style={{ minWidth: 60 }}><Time ms={h.atMicros / 1000} /></span>
-      <span className={'tag ' + (tones[h.kind] ?? '')}>{t.kinds[h.kind] ?? h.kind}</span>
+      <span className="dim mono" style={{ minWidth: 60 }}><Time ms={event.atMicros / 1000} /></span>
+      <span className={'tag ' + (tones[event.kind] ?? '')}>{t.eventKinds[event.kind] ?? event.kind}</span>
       <span className="grow intext" style={{ overflowWrap: 'anywhere' }}>
-        {h.kind.startsWith('alarm') ? <AlarmLink h={h} /> : h.text}{h.kind === 'refusal' && <Keys detail={h.detail} />} {h.count > 1 && <b>({h.detail.everyMicros ? t.changes.repeats(duration(Number(h.detail.everyMicros)), count(h.count)) : t.overview.times(count(h.count))})</b>} {h.topic && <TopicName name={h.topic} />} {h.group && <GroupName name={h.group} />}{' '}
-        {(h.client || h.addr) && <span className="dim mono">{h.client || h.addr}</span>}
-        {h.kind === 'reset' && <Offsets detail={h.detail} />}
-        {ofNode(h) && <span className="dim mono">{h.node}</span>}
+        {event.kind.startsWith('alarm') ? <AlertLink event={event} /> : event.text}{event.kind === 'refusal' && <RejectedKeys detail={event.detail} />} {event.count > 1 && <b>({event.detail.everyMicros ? t.changes.repeats(duration(Number(event.detail.everyMicros)), count(event.count)) : t.overview.times(count(event.count))})</b>} {event.topic && <TopicName name={event.topic} />} {event.group && <GroupName name={event.group} />}{' '}
+        {(event.client || event.addr) && <span className="dim mono">{event.client || event.addr}</span>}
+        {event.kind === 'reset' && <ResetOffsets detail={event.detail} />}
+        {isNodeEvent(event) && <span className="dim mono">{event.node}</span>}
       </span>
     </li>
   )
 }
 
-const few = 12
+const collapsedCount = 12
 
-export function Happened({ overview }: { overview: Overview }) {
+export function RecentEvents({ overview }: { overview: Overview }) {
   const t = useT()
   const [all, setAll] = useState(false)
   return (
     <section>
       <div className="sect-head">
-        <h2>{t.overview.happened}</h2>
+        <h2>{t.overview.events}</h2>
       </div>
-      {overview.answer === 'failed' && <p className="bad">✕ {t.life.answers.failed}: {overview.reason}</p>}
-      {overview.answer !== 'failed' && overview.happened.length === 0 && <p className="dim">{overview.reason || t.overview.happenedNone}</p>}
+      {overview.answer === 'failed' && <p className="bad">✕ {t.lifecycle.results.failed}: {overview.reason}</p>}
+      {overview.answer !== 'failed' && overview.happened.length === 0 && <p className="dim">{overview.reason || t.overview.noEvents}</p>}
       <ul className="list">
-        {overview.happened.slice(0, all ? undefined : few).map((h, i) => (
-          <HappeningLine key={i} h={h} />
+        {overview.happened.slice(0, all ? undefined : collapsedCount).map((event, i) => (
+          <EventLine key={i} event={event} />
         ))}
       </ul>
-      {!all && overview.happened.length > few && <button type="button" className="act quiet" onClick={() => setAll(true)}>{t.more}</button>}
+      {!all && overview.happened.length > collapsedCount && <button type="button" className="act quiet" onClick={() => setAll(true)}>{t.more}</button>}
     </section>
   )
 }

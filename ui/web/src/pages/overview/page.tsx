@@ -4,63 +4,63 @@ import { useOverview } from '../../api/queries'
 import type { Overview } from '../../api/types'
 import { useLive } from '../../app/live'
 import { useT, type Dictionary } from '../../i18n'
-import { downOf, namedOf, toldOf } from '../../lib/alarms'
-import { behindOf, unreadOf } from '../../lib/behind'
-import { silentOf, unledOf } from '../../lib/cluster'
+import { downNodes, summarizeAlerts, coveredByAlerts } from '../../lib/alarms'
+import { laggingGroups, unconsumedTopicCount } from '../../lib/behind'
+import { unreachableReplicas, leaderlessGroups } from '../../lib/cluster'
 import { bytes, count, duration } from '../../lib/format'
 import { Loaded } from '../../parts/answer'
 import { Findings } from '../../parts/findings'
-import { Age, Freshness, Go } from '../../parts/small'
+import { Age, Freshness, AppLink } from '../../parts/small'
 import { BrokerGroups } from './broker-groups'
 import { Charts } from './charts'
-import { Empty } from './empty'
-import { Happened, Unread, Worst } from './lists'
+import { GettingStarted } from './empty'
+import { RecentEvents, UnconsumedTopics, LaggingGroups } from './lists'
 
 type Part = { text: string; tone: string; to?: string; id?: string; state?: string }
 
-const rulesNamed = 2
+const maxRulesNamed = 2
 
 /**
  * Builds the status line. Alerts come first, and problems that an alert already covers are not
  * repeated.
  */
-export function sentence(o: Overview, t: Dictionary, stopped: string, healthy: boolean): Part[] {
-  const { named, more } = namedOf(o, rulesNamed)
-  const say: Part[] = named.map((n) => ({ text: n.line.title + (n.where[0] ? ` (${n.where.join(', ')})` : ''), tone: n.line.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alerts/$id' : '/alerts', id: n.id }))
-  if (more) say.push({ text: t.overview.moreAlarms(more), tone: 'warn', to: '/alerts' })
-  const { rules, groups } = toldOf(o)
-  const why = stopped || o.node.stopped
-  if (why && !rules.has('log-failed')) say.push({ text: t.overview.stopped(why), tone: 'bad' })
-  const unled = unledOf(o.node)
-  if (unled.length && !rules.has('no-leader')) say.push({ text: t.overview.unled(unled.join(', ')), tone: 'bad' })
+export function statusLine(o: Overview, t: Dictionary, stopped: string, healthy: boolean): Part[] {
+  const { summaries, more } = summarizeAlerts(o, maxRulesNamed)
+  const parts: Part[] = summaries.map((n) => ({ text: n.summary.title + (n.resources[0] ? ` (${n.resources.join(', ')})` : ''), tone: n.summary.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alerts/$id' : '/alerts', id: n.id }))
+  if (more) parts.push({ text: t.overview.moreAlerts(more), tone: 'warn', to: '/alerts' })
+  const { rules, groups } = coveredByAlerts(o)
+  const stopReason = stopped || o.node.stopped
+  if (stopReason && !rules.has('log-failed')) parts.push({ text: t.overview.stopped(stopReason), tone: 'bad' })
+  const leaderless = leaderlessGroups(o.node)
+  if (leaderless.length && !rules.has('no-leader')) parts.push({ text: t.overview.leaderless(leaderless.join(', ')), tone: 'bad' })
   const elsewhere = (o.node.brokerGroups ?? []).filter((g) => g.elsewhere).map((g) => g.name)
-  if (elsewhere.length) say.push({ text: t.overview.elsewhere(elsewhere.join(', ')), tone: 'warn' })
-  const down = downOf(o)
+  if (elsewhere.length) parts.push({ text: t.overview.elsewhere(elsewhere.join(', ')), tone: 'warn' })
+  const down = downNodes(o)
   // Nodes are matched by their default name, so a node with a custom name is reported twice.
-  const silent = silentOf(o.node).filter((id) => !down.has(`node-${id}`))
-  if (silent.length) say.push({ text: t.overview.silentMembers(silent.join(', ')), tone: 'bad' })
-  const untold = o.worst.filter((g) => !groups.has(g.name))
-  const behind = behindOf(o).filter((g) => !groups.has(g.name)).length
-  const offline = untold.filter((g) => !g.online).length
-  const mixed = untold.filter((g) => !g.subscriptionsConsistent).length
-  if (behind) say.push({ text: behind < behindOf(o).length ? t.overview.moreBehind(behind) : t.overview.behind(behind), tone: 'warn', to: '/groups', state: 'behind' })
-  else if (!unled.length && groups.size === 0 && (healthy || !o.groups)) say.push({ text: o.groups ? t.overview.calm : t.overview.noGroups, tone: '' })
-  if (offline) say.push({ text: t.overview.offline(offline), tone: 'bad', to: '/groups', state: 'needy' })
-  if (mixed) say.push({ text: t.overview.inconsistent(mixed), tone: 'warn', to: '/groups', state: 'differ' })
-  const unread = unreadOf(o)
-  if (unread) say.push({ text: t.overview.unread(unread), tone: 'warn', to: '/topics', state: 'unread' })
-  if (!rules.has('trail-behind')) say.push(trailSays(o, t))
-  return say
+  const unreachable = unreachableReplicas(o.node).filter((id) => !down.has(`node-${id}`))
+  if (unreachable.length) parts.push({ text: t.overview.unreachableNodes(unreachable.join(', ')), tone: 'bad' })
+  const uncovered = o.worst.filter((g) => !groups.has(g.name))
+  const behind = laggingGroups(o).filter((g) => !groups.has(g.name)).length
+  const offline = uncovered.filter((g) => !g.online).length
+  const inconsistent = uncovered.filter((g) => !g.subscriptionsConsistent).length
+  if (behind) parts.push({ text: behind < laggingGroups(o).length ? t.overview.moreBehind(behind) : t.overview.behind(behind), tone: 'warn', to: '/groups', state: 'behind' })
+  else if (!leaderless.length && groups.size === 0 && (healthy || !o.groups)) parts.push({ text: o.groups ? t.overview.noneBehind : t.overview.noGroups, tone: '' })
+  if (offline) parts.push({ text: t.overview.offline(offline), tone: 'bad', to: '/groups', state: 'needy' })
+  if (inconsistent) parts.push({ text: t.overview.inconsistent(inconsistent), tone: 'warn', to: '/groups', state: 'differ' })
+  const unconsumed = unconsumedTopicCount(o)
+  if (unconsumed) parts.push({ text: t.overview.unconsumed(unconsumed), tone: 'warn', to: '/topics', state: 'unread' })
+  if (!rules.has('trail-behind')) parts.push(trailStatus(o, t))
+  return parts
 }
 
-const trailLate = 10e6
+const maxTrailLagMicros = 10e6
 
-function trailSays(o: Overview, t: Dictionary): { text: string; tone: string } {
+function trailStatus(o: Overview, t: Dictionary): { text: string; tone: string } {
   if (!o.trail.storeUp) return { text: t.trail.down, tone: 'bad' }
   if (o.trail.stopped) return { text: t.trail.stopped, tone: 'bad' }
   if (o.trail.rowsNotRecorded) return { text: t.trail.lost(count(o.trail.rowsNotRecorded)), tone: 'warn' }
-  if (o.trail.cutMicros) return { text: t.trail.cut, tone: 'warn' }
-  if (o.trail.lagMicros > trailLate) return { text: t.trail.behind(duration(o.trail.lagMicros)), tone: 'warn' }
+  if (o.trail.cutMicros) return { text: t.trail.gap, tone: 'warn' }
+  if (o.trail.lagMicros > maxTrailLagMicros) return { text: t.trail.behind(duration(o.trail.lagMicros)), tone: 'warn' }
   return { text: t.trail.complete, tone: '' }
 }
 
@@ -68,7 +68,7 @@ function trailSays(o: Overview, t: Dictionary): { text: string; tone: string } {
  * Reports whether the broker has never received a message. A node that lost its data or cannot join
  * the cluster is also empty, but has no leader.
  */
-const isNew = (o: Overview) => o.node.messagesInTotal === 0 && o.topics === 0 && unledOf(o.node).length === 0
+const isNew = (o: Overview) => o.node.messagesInTotal === 0 && o.topics === 0 && leaderlessGroups(o.node).length === 0
 
 export function OverviewPage() {
   const t = useT()
@@ -80,20 +80,20 @@ export function OverviewPage() {
     <>
       <div className="head">
         <h1>{t.pages.overview}</h1>
-        {query.data && <State overview={current(query.data)} />}
+        {query.data && <StatusLine overview={current(query.data)} />}
         <span className="acts">
           <Freshness at={query.dataUpdatedAt} />
         </span>
       </div>
       {!(query.data && isNew(query.data)) && <Findings always />}
       <Loaded query={query} rows={12}>
-        {(o) => (isNew(o) ? <Empty node={o.node} /> : <Body overview={current(o)} />)}
+        {(o) => (isNew(o) ? <GettingStarted node={o.node} /> : <Body overview={current(o)} />)}
       </Loaded>
     </>
   )
 }
 
-function State({ overview }: { overview: Overview }) {
+function StatusLine({ overview }: { overview: Overview }) {
   const t = useT()
   const { stopped } = useLive()
   const found = useFindings({}).data
@@ -101,10 +101,10 @@ function State({ overview }: { overview: Overview }) {
   if (isNew(overview)) return null
   return (
     <span className="say intext" data-test="state">
-      {sentence(overview, t, stopped, healthy).map((s, i) => (
+      {statusLine(overview, t, stopped, healthy).map((s, i) => (
         <span key={s.text}>
           {i > 0 && ' · '}
-          {s.to ? <Go to={s.to} params={s.id ? { id: s.id } : undefined} search={{ state: s.state }} className={s.tone}>{s.text}</Go> : <span className={s.tone}>{s.text}</span>}
+          {s.to ? <AppLink to={s.to} params={s.id ? { id: s.id } : undefined} search={{ state: s.state }} className={s.tone}>{s.text}</AppLink> : <span className={s.tone}>{s.text}</span>}
         </span>
       ))}
     </span>
@@ -117,9 +117,9 @@ function Body({ overview }: { overview: Overview }) {
       <Charts overview={overview} />
       <BrokerGroups node={overview.node} nodes={overview.nodes ?? []} changes={overview.changes ?? []} />
       <div className="grid2" style={{ borderTop: 0 }}>
-        <Worst overview={overview} />
-        <Unread overview={overview} />
-        <Happened overview={overview} />
+        <LaggingGroups overview={overview} />
+        <UnconsumedTopics overview={overview} />
+        <RecentEvents overview={overview} />
         <TrailAndNode overview={overview} />
       </div>
     </>
@@ -142,7 +142,7 @@ function TrailAndNode({ overview: o }: { overview: Overview }) {
         {tick.stopped && <span className="bad" style={{ overflowWrap: 'anywhere' }}>✕ {t.overview.trailStopped}: {tick.stopped} · </span>}
         {tick.storeText} · {tick.lagEntries ? t.overview.trailLag(count(tick.lagEntries)) : t.overview.trailNoLag} · {t.overview.trailRows(count(tick.rowsShipped))} ·{' '}
         {tick.rowsNotRecorded ? <span className="warn">? {t.overview.trailLost(count(tick.rowsNotRecorded))}</span> : !tick.cutMicros && t.overview.trailNone}
-        {tick.cutMicros > 0 && <span className="warn"> ? {t.overview.trailCut}</span>}
+        {tick.cutMicros > 0 && <span className="warn"> ? {t.overview.trailGap}</span>}
         {tick.lastError && (
           <span className={tick.storeUp ? '' : 'bad'} style={{ overflowWrap: 'anywhere' }}> · {t.overview.lastError} (<Age ms={tick.lastErrorMicros / 1000} />): {tick.lastError}</span>
         )}
@@ -153,7 +153,7 @@ function TrailAndNode({ overview: o }: { overview: Overview }) {
       <dl className="facts">
         <dt>{t.overview.broker}</dt>
         <dd>{n.broker} · {n.nodeId} · {n.storeHost} · {n.version}</dd>
-        <dt>{t.overview.up}</dt>
+        <dt>{t.overview.uptime}</dt>
         <dd>{duration(Math.max(0, n.now - n.startedAt) * 1000)}</dd>
         <dt>{t.overview.totals}</dt>
         <dd>{t.overview.totalsText(count(n.messagesInTotal), count(n.messagesOutTotal))}</dd>

@@ -8,12 +8,12 @@ import { useRange, useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { cli } from '../../lib/cli'
 import { count, duration } from '../../lib/format'
-import { Answer, Loaded } from '../../parts/answer'
-import { Choice } from '../../parts/filters'
+import { StatusMessage, Loaded } from '../../parts/answer'
+import { ChoiceFilter } from '../../parts/filters'
 import { PastFindings } from '../../parts/findings'
 import { Tabs } from '../../parts/panel'
 import { Time } from '../../parts/small'
-import { Value } from '../messages/filters'
+import { FilterInput } from '../messages/filters'
 import { AffectedTable, ImpactTable } from './tables'
 
 const thresholds = { '10s': 10e6, '30s': 30e6, '5m': 300e6, '30m': 1800e6 }
@@ -31,15 +31,15 @@ export function ReviewPage() {
   const bounds = () => (shown && shown.toMicros > shown.fromMicros ? { from: shown.fromMicros, to: shown.toMicros } : micros(range))
   const command = () => cli(['review'], { from: new Date(bounds().from / 1000).toISOString(), to: new Date(bounds().to / 1000).toISOString(), ...scope }, location.origin)
   const filter = (name: 'group' | 'topic') => (
-    <Value key={name + params[name]} name={name} first={params[name] ?? ''} width={180} autoFocus={false} placeholder={w[name]} done={(v) => v !== (params[name] ?? '') && set({ [name]: v || undefined }, false)} />
+    <FilterInput key={name + params[name]} name={name} initial={params[name] ?? ''} width={180} autoFocus={false} placeholder={w[name]} onCommit={(v) => v !== (params[name] ?? '') && set({ [name]: v || undefined }, false)} />
   )
   return (
     <>
       <div className="head">
         <h1>{w.title}</h1>
-        <span className="say">{shown ? <><Time ms={shown.fromMicros / 1000} /> – <Time ms={shown.toMicros / 1000} /></> : w.about}</span>
+        <span className="say">{shown ? <><Time ms={shown.fromMicros / 1000} /> – <Time ms={shown.toMicros / 1000} /></> : w.subtitle}</span>
         <span className="acts">
-          <button type="button" className="act quiet" onClick={() => void copy(command(), t.life.cliNote)}>{t.asCli}</button>
+          <button type="button" className="act quiet" onClick={() => void copy(command(), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>
           {shown && (
             <Menu position="bottom-end" shadow="md">
               <Menu.Target><button type="button" className="act" data-test="export">{w.exportAll}</button></Menu.Target>
@@ -56,9 +56,9 @@ export function ReviewPage() {
         {filter('group')}
         {filter('topic')}
         <span className="dim">{w.lateAfter}</span>
-        <Choice name="late" standard="30s" label={w.lateAfter} options={Object.entries(thresholds).map(([id, wait]) => ({ id, label: duration(wait) }))} />
+        <ChoiceFilter name="late" defaultValue="30s" label={w.lateAfter} options={Object.entries(thresholds).map(([id, wait]) => ({ id, label: duration(wait) }))} />
       </div>
-      {query.isPending && <p className="dim pad">{w.working}</p>}
+      {query.isPending && <p className="dim pad">{w.loading}</p>}
       <Loaded query={query} rows={6}>{(r) => <Result {...r} />}</Loaded>
     </>
   )
@@ -77,7 +77,7 @@ function Result({ review, messages }: Review) {
     </details>
   )
   if (review.findings.length + total === 0) {
-    return <>{review.complete ? <Answer tone="ok" title={w.none}><p>{w.noneAffected}</p></Answer> : <Answer tone="none" title={w.unknown} />}{notes}</>
+    return <>{review.complete ? <StatusMessage tone="ok" title={w.none}><p>{w.noneAffected}</p></StatusMessage> : <StatusMessage tone="none" title={w.unknown} />}{notes}</>
   }
   return (
     <>

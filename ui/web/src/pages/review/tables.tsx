@@ -3,8 +3,8 @@ import { useMemo } from 'react'
 import type { Affected, Impact } from '../../api/review'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
-import { count, duration, middle } from '../../lib/format'
-import { Go, GroupName, Time, TopicName } from '../../parts/small'
+import { count, duration, truncateMiddle } from '../../lib/format'
+import { AppLink, GroupName, Time, TopicName } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
 import { useOpenMessage } from '../messages/page'
 
@@ -19,11 +19,11 @@ export function ImpactTable({ rows }: { rows: Impact[] }) {
   const w = useT().review
   const [, set] = useUrl()
   const columns = useMemo<Column<Impact>[]>(() => {
-    const counted = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late'): Column<Impact> => (
+    const countColumn = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late'): Column<Impact> => (
       { id: field, label: w.counts[field], width: 130, right: true, value: (i) => i[field], render: (i) => <span className={i[field] ? '' : 'dim'}>{count(i[field])}</span> }
     )
     return [
-      ...subjectColumns<Impact>(w), counted('deadLettered'), counted('retried'), counted('duplicated'), counted('late'),
+      ...subjectColumns<Impact>(w), countColumn('deadLettered'), countColumn('retried'), countColumn('duplicated'), countColumn('late'),
       { id: 'longest', label: w.longest, width: 130, right: true, value: (i) => i.longestWaitMicros, render: (i) => (i.late ? duration(i.longestWaitMicros) : <span className="dim">–</span>) },
     ]
   }, [w])
@@ -39,15 +39,15 @@ export function AffectedTable({ rows, total }: { rows: Affected[]; total: number
   const columns = useMemo<Column<Affected>[]>(
     () => [
       { id: 'effect', label: w.effect, width: 130, value: (m) => m.effect, render: (m) => w.effects[m.effect] ?? m.effect },
-      { id: 'keys', label: t.messages.columns.keys, width: 160, grow: 1, value: (m) => m.keys.join(' '), render: (m) => <span className="cut mono">{m.keys.map((key) => <span key={key}><Go to="/keys/$key" params={{ key }}>{key}</Go> </span>)}</span> },
+      { id: 'keys', label: t.messages.columns.keys, width: 160, grow: 1, value: (m) => m.keys.join(' '), render: (m) => <span className="cut mono">{m.keys.map((key) => <span key={key}><AppLink to="/keys/$key" params={{ key }}>{key}</AppLink> </span>)}</span> },
       ...subjectColumns<Affected>(w),
       { id: 'at', label: w.at, width: 160, value: (m) => m.atMicros, render: (m) => <Time ms={m.atMicros / 1000} /> },
       { id: 'times', label: w.times, width: 80, right: true, value: (m) => m.times },
       { id: 'waited', label: w.waited, width: 120, right: true, value: (m) => m.waitedMicros, render: (m) => (m.waitedMicros ? (m.pending ? '> ' : '') + duration(m.waitedMicros) : <span className="dim">–</span>) },
-      { id: 'id', label: t.messages.columns.id, width: 132, value: (m) => m.id, render: (m) => <span className="mono" title={m.id}>{middle(m.id)}</span> },
+      { id: 'id', label: t.messages.columns.id, width: 132, value: (m) => m.id, render: (m) => <span className="mono" title={m.id}>{truncateMiddle(m.id)}</span> },
     ],
     [t, w],
   )
-  const foot = rows.length < total && <span>{w.partly(count(rows.length), count(total))}</span>
-  return <Table<Affected & { n: number }> rows={numbered} columns={columns} rowKey={(m) => String(m.n)} label={w.messages} name="review-messages" open={(m, tab) => openMessage({ id: m.id }, tab)} foot={foot} />
+  const footer = rows.length < total && <span>{w.truncated(count(rows.length), count(total))}</span>
+  return <Table<Affected & { n: number }> rows={numbered} columns={columns} rowKey={(m) => String(m.n)} label={w.messages} name="review-messages" open={(m, tab) => openMessage({ id: m.id }, tab)} footer={footer} />
 }

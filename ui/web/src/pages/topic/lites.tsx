@@ -2,11 +2,11 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 import type { Topic } from '../../api/types'
-import { carried, useUrl } from '../../app/url'
+import { rangeParamsOf, useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
-import { Answer } from '../../parts/answer'
-import { Age, Go } from '../../parts/small'
+import { StatusMessage } from '../../parts/answer'
+import { Age, AppLink } from '../../parts/small'
 
 /**
  * Returns search parameters for a lite topic's messages. The trail indexes them under the key
@@ -14,25 +14,25 @@ import { Age, Go } from '../../parts/small'
  */
 const messagesOf = (topic: string, lite: string) => ({ tab: 'key', key: `lite:${lite}`, topic })
 
-export function Lites({ topic }: { topic: Topic }) {
+export function LiteTopics({ topic }: { topic: Topic }) {
   const t = useT()
-  const w = t.topics.lites
+  const w = t.topics.liteTopics
   const navigate = useNavigate()
   const [params] = useUrl()
   const [name, setName] = useState('')
-  const asked = name.trim()
+  const search = name.trim()
   const open = (e: React.FormEvent) => {
     e.preventDefault()
-    if (asked) void navigate({ to: '/messages', search: { ...carried(params), ...messagesOf(topic.name, asked) } as never })
+    if (search) void navigate({ to: '/messages', search: { ...rangeParamsOf(params), ...messagesOf(topic.name, search) } as never })
   }
   const all = topic.lites ?? []
-  const rows = all.filter((l) => l.name.includes(asked))
-  if (all.length === 0) return <Answer tone="none" title={w.none}><p>{w.noneNext}</p></Answer>
+  const rows = all.filter((l) => l.name.includes(search))
+  if (all.length === 0) return <StatusMessage tone="none" title={w.none}><p>{w.noneText}</p></StatusMessage>
   return (
     <>
       <form className="strip" style={{ paddingTop: 10 }} onSubmit={open}>
         <input className="input" style={{ width: 280 }} value={name} onChange={(e) => setName(e.target.value)} placeholder={w.name} aria-label={w.name} spellCheck={false} autoComplete="off" maxLength={64} data-test="lite-name" />
-        <button type="submit" className="act" disabled={!asked}>{w.open}</button>
+        <button type="submit" className="act" disabled={!search}>{w.open}</button>
         <span className="dim">{w.shown(rows.length, count(topic.liteTopics ?? 0))}</span>
       </form>
       <div className="scroll-x" tabIndex={0} role="group" aria-label={w.title}>
@@ -46,7 +46,7 @@ export function Lites({ topic }: { topic: Topic }) {
           <tbody>
             {rows.map((l) => (
               <tr key={`${l.broker}/${l.name}`}>
-                <td className="mono"><Go to="/messages" search={messagesOf(topic.name, l.name)}>{l.name}</Go></td><td className="num">{count(l.messages)}</td>
+                <td className="mono"><AppLink to="/messages" search={messagesOf(topic.name, l.name)}>{l.name}</AppLink></td><td className="num">{count(l.messages)}</td>
                 <td className="num">{count(l.unconsumed)}</td><td className="num">{count(l.subscribers)}</td><td className="num"><Age ms={l.lastStoredAt} /></td>
               </tr>
             ))}

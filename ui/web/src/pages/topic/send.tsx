@@ -1,14 +1,14 @@
 // The dialog that sends a test message to a topic.
 import { useState } from 'react'
-import { sendMessage, sendPath, useFresh, type TestMessage } from '../../api/acts'
+import { sendMessage, sendPath, useRefetchAll, type TestMessage } from '../../api/acts'
 import { useOverview } from '../../api/queries'
 import type { SentMessage, Topic } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { brokerCli } from '../../lib/cli'
 import { count } from '../../lib/format'
-import { Act, AsToo, Dialog, Failed } from '../../parts/dialog'
-import { Go } from '../../parts/small'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../parts/dialog'
+import { AppLink } from '../../parts/small'
 
 const empty = { body: '', lite: '', keys: '', tag: '', group: '', delay: '', priority: '' }
 
@@ -21,7 +21,7 @@ function commandOf(topic: string, m: TestMessage): string[] {
 export function SendDialog({ topic, lite, close }: { topic: Topic; lite: boolean; close: () => void }) {
   const t = useT()
   const w = t.topics.send
-  const fresh = useFresh()
+  const refetchAll = useRefetchAll()
   const broker = useOverview().data?.node.storeHost ?? '127.0.0.1:10911'
   const [params] = useUrl()
   const [form, setForm] = useState({ ...empty, lite: params.lite ?? '' })
@@ -30,7 +30,7 @@ export function SendDialog({ topic, lite, close }: { topic: Topic; lite: boolean
   const seconds = Number(form.delay || 0)
   const badDelay = !Number.isFinite(seconds) || seconds < 0
   const badPriority = !/^\d{0,9}$/.test(form.priority.trim())
-  const wrong = badDelay || badPriority
+  const invalid = badDelay || badPriority
   const missing = !form.body || (lite && !form.lite.trim())
   const message = { body: form.body, liteTopic: (lite && form.lite.trim()) || undefined, keys: form.keys.trim() || undefined, tag: form.tag.trim() || undefined, messageGroup: form.group.trim() || undefined, delayMillis: seconds > 0 ? Math.round(seconds * 1000) : undefined, priority: form.priority.trim() && !badPriority ? Number(form.priority) : undefined }
   const change = (name: keyof typeof empty) => (e: { target: { value: string } }) => setForm({ ...form, [name]: e.target.value })
@@ -41,19 +41,19 @@ export function SendDialog({ topic, lite, close }: { topic: Topic; lite: boolean
     } catch (error) {
       setState({ busy: false, error })
     }
-    fresh()
+    refetchAll()
   }
-  const acts = (
+  const actions = (
     <>
-      {!missing && <AsToo cli={brokerCli(commandOf(topic.name, message), broker)} path={sendPath(topic.name)} body={message} />}
-      <button type="button" className="act" onClick={close}>{state.sent ? t.close : t.acts.cancel}</button>
-      <Act primary test="send-go" disabled={missing || wrong || state.busy} onClick={() => void run()}>{state.sent ? w.again : w.go}</Act>
+      {!missing && <CopyCommandButtons cli={brokerCli(commandOf(topic.name, message), broker)} path={sendPath(topic.name)} body={message} />}
+      <button type="button" className="act" onClick={close}>{state.sent ? t.close : t.actions.cancel}</button>
+      <ActionButton primary test="send-go" disabled={missing || invalid || state.busy} onClick={() => void run()}>{state.sent ? w.again : w.confirm}</ActionButton>
     </>
   )
   return (
-    <Dialog title={w.title(topic.name)} close={close} acts={acts} busy={state.busy}>
+    <Dialog title={w.title(topic.name)} close={close} actions={actions} busy={state.busy}>
       <p className="dim">{lite ? w.liteNote : w.note}</p>
-      {lite && <label className="field"><span>{t.topics.lites.name}</span><input className="input" value={form.lite} onChange={change('lite')} autoComplete="off" spellCheck={false} maxLength={64} data-test="send-lite" /></label>}
+      {lite && <label className="field"><span>{t.topics.liteTopics.name}</span><input className="input" value={form.lite} onChange={change('lite')} autoComplete="off" spellCheck={false} maxLength={64} data-test="send-lite" /></label>}
       <label className="field"><span>{w.body}</span><textarea className="input" style={{ height: 120, padding: 8, fontFamily: 'var(--mono)' }} value={form.body} onChange={change('body')} spellCheck={false} data-autofocus data-test="send-body" /></label>
       <div className="row" style={{ alignItems: 'flex-end' }}>
         <label className="field" style={{ flex: 1, minWidth: 0 }}><span>{w.keys}</span><input className="input" value={form.keys} onChange={change('keys')} autoComplete="off" spellCheck={false} data-test="send-keys" /></label>
@@ -62,13 +62,13 @@ export function SendDialog({ topic, lite, close }: { topic: Topic; lite: boolean
         {topic.priorities && <label className="field" style={{ flex: 1, minWidth: 0 }}><span>{w.priority}</span><input className="input" inputMode="numeric" value={form.priority} onChange={change('priority')} autoComplete="off" aria-invalid={badPriority} data-test="send-priority" /></label>}
         {!topic.priorities && !lite && <label className="field" style={{ flex: 1, minWidth: 0 }}><span>{w.delay}</span><input className="input" inputMode="decimal" value={form.delay} onChange={change('delay')} autoComplete="off" aria-invalid={badDelay} data-test="send-delay" /></label>}
       </div>
-      {wrong && <p className="bad">{badDelay ? w.badDelay(form.delay) : w.badPriority(form.priority)}</p>}
+      {invalid && <p className="bad">{badDelay ? w.badDelay(form.delay) : w.badPriority(form.priority)}</p>}
       {state.sent && (
         <p role="status" className="ok" data-test="sent">
-          ✓ {state.sent.queueOffset < 0 ? w.waits(state.sent.brokerGroup) : w.stored(state.sent.brokerGroup, state.sent.queueId, count(state.sent.queueOffset))} <Go to="/messages/$id" params={{ id: state.sent.id }}>{w.look}</Go>
+          ✓ {state.sent.queueOffset < 0 ? w.scheduled(state.sent.brokerGroup) : w.stored(state.sent.brokerGroup, state.sent.queueId, count(state.sent.queueOffset))} <AppLink to="/messages/$id" params={{ id: state.sent.id }}>{w.view}</AppLink>
         </p>
       )}
-      <Failed error={state.error} />
+      <InlineError error={state.error} />
     </Dialog>
   )
 }

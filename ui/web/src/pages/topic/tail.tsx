@@ -1,48 +1,48 @@
 // The Live tab, which polls a topic for new messages without affecting consumer offsets.
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { get } from '../../api/client'
-import type { TailedLine, Topic, TopicTail } from '../../api/types'
+import type { TailedMessage, Topic, TopicTail } from '../../api/types'
 import { useLiveStatus } from '../../app/live'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { bytes, count, rate } from '../../lib/format'
-import { add, lineKey, nothing } from '../../lib/tail'
-import { Failed } from '../../parts/dialog'
+import { appendTail, rowKey, emptyTail } from '../../lib/tail'
+import { InlineError } from '../../parts/dialog'
 import { Time } from '../../parts/small'
 import { Table, type Column } from '../../parts/table'
 import { useOpenMessage } from '../messages/page'
 
-const every = 1000 // ms
-const atATime = 200
+const pollMillis = 1000 // ms
+const pageSize = 200
 
-function useTail(topic: string, lite: string | undefined, on: boolean) {
-  const [tail, setTail] = useState(nothing)
+function useTail(topic: string, lite: string | undefined, enabled: boolean) {
+  const [tail, setTail] = useState(emptyTail)
   const [error, setError] = useState<unknown>()
   const last = useRef({ next: '', at: 0 })
   useEffect(() => {
-    if (!on) return
-    const end = new AbortController()
+    if (!enabled) return
+    const controller = new AbortController()
     let timer: ReturnType<typeof setTimeout>
-    const ask = async () => {
+    const poll = async () => {
       try {
-        const got = await get<TopicTail>(`/topics/${encodeURIComponent(topic)}/tail`, { after: last.current.next, limit: atATime, lite }, end.signal)
-        if (end.signal.aborted) return
+        const result = await get<TopicTail>(`/topics/${encodeURIComponent(topic)}/tail`, { after: last.current.next, limit: pageSize, lite }, controller.signal)
+        if (controller.signal.aborted) return
         const { at } = last.current
-        last.current = { next: got.next, at: performance.now() }
-        setTail((was) => add(was, got, at ? (last.current.at - at) / 1000 : 0))
+        last.current = { next: result.next, at: performance.now() }
+        setTail((previous) => appendTail(previous, result, at ? (last.current.at - at) / 1000 : 0))
         setError(undefined)
       } catch (e) {
-        if (end.signal.aborted) return
+        if (controller.signal.aborted) return
         setError(e)
       }
-      timer = setTimeout(() => void ask(), every)
+      timer = setTimeout(() => void poll(), pollMillis)
     }
-    void ask()
+    void poll()
     return () => {
-      end.abort()
+      controller.abort()
       clearTimeout(timer)
     }
-  }, [topic, lite, on])
+  }, [topic, lite, enabled])
   return { tail, error }
 }
 
@@ -60,10 +60,10 @@ export function LiteTail({ topic }: { topic: Topic }) {
   return (
     <>
       <form className="strip" style={{ paddingTop: 10 }} onSubmit={show}>
-        <input className="input" style={{ width: 280 }} value={name} onChange={(e) => setName(e.target.value)} placeholder={t.topics.lites.name} aria-label={t.topics.lites.name} spellCheck={false} autoComplete="off" maxLength={64} data-test="live-lite" />
+        <input className="input" style={{ width: 280 }} value={name} onChange={(e) => setName(e.target.value)} placeholder={t.topics.liteTopics.name} aria-label={t.topics.liteTopics.name} spellCheck={false} autoComplete="off" maxLength={64} data-test="live-lite" />
         <button type="submit" className="act" disabled={!name.trim() || name.trim() === lite}>{t.topics.tail.show}</button>
       </form>
-      {lite ? <Tail key={lite} topic={topic.name} lite={lite} /> : <p className="pad dim">{t.topics.lites.noneNext}</p>}
+      {lite ? <Tail key={lite} topic={topic.name} lite={lite} /> : <p className="pad dim">{t.topics.liteTopics.noneText}</p>}
     </>
   )
 }
@@ -75,28 +75,28 @@ export function Tail({ topic, lite }: { topic: string; lite?: string }) {
   const stopped = useLiveStatus() === 'paused' // paused globally
   const { tail, error } = useTail(topic, lite, !paused && !stopped)
   const open = useOpenMessage()
-  const columns = useMemo<Column<TailedLine>[]>(() => {
+  const columns = useMemo<Column<TailedMessage>[]>(() => {
     const c = t.messages.columns
     return [
-      { id: 'time', label: c.time, width: 118, fixed: true, value: (m) => m.storedAt, render: (m) => <Time ms={m.storedAt} precision="ms" /> },
-      { id: 'tag', label: c.tag, width: 98, fixed: true, value: (m) => m.tag ?? '', render: (m) => (m.tag ? <span className="tag">{m.tag}</span> : '') },
-      { id: 'keys', label: c.keys, width: 140, grow: 0.6, fixed: true, value: (m) => m.keys.join(' '), render: (m) => <span className="mono" title={m.keys.join('\n')}>{m.keys.join(' ')}</span> },
-      { id: 'body', label: w.body, width: 260, grow: 4, fixed: true, value: (m) => m.text, render: (m) => (m.kind === 'binary' ? <span className="dim">{w.binary}</span> : <span className="mono" title={m.text}>{m.text}</span>) },
-      { id: 'size', label: c.size, width: 74, right: true, fixed: true, value: (m) => m.bytes, render: (m) => <span title={`${count(m.bytes)} B`}>{bytes(m.bytes)}</span> },
-      { id: 'queue', label: c.queue, width: 106, right: true, fixed: true, value: (m) => `${m.queueId}:${m.queueOffset}`, render: (m) => <span title={m.brokerGroup}>{m.queueId} : {count(m.queueOffset)}</span> },
+      { id: 'time', label: c.time, width: 118, unsortable: true, value: (m) => m.storedAt, render: (m) => <Time ms={m.storedAt} precision="ms" /> },
+      { id: 'tag', label: c.tag, width: 98, unsortable: true, value: (m) => m.tag ?? '', render: (m) => (m.tag ? <span className="tag">{m.tag}</span> : '') },
+      { id: 'keys', label: c.keys, width: 140, grow: 0.6, unsortable: true, value: (m) => m.keys.join(' '), render: (m) => <span className="mono" title={m.keys.join('\n')}>{m.keys.join(' ')}</span> },
+      { id: 'body', label: w.body, width: 260, grow: 4, unsortable: true, value: (m) => m.text, render: (m) => (m.kind === 'binary' ? <span className="dim">{w.binary}</span> : <span className="mono" title={m.text}>{m.text}</span>) },
+      { id: 'size', label: c.size, width: 74, right: true, unsortable: true, value: (m) => m.bytes, render: (m) => <span title={`${count(m.bytes)} B`}>{bytes(m.bytes)}</span> },
+      { id: 'queue', label: c.queue, width: 106, right: true, unsortable: true, value: (m) => `${m.queueId}:${m.queueOffset}`, render: (m) => <span title={m.brokerGroup}>{m.queueId} : {count(m.queueOffset)}</span> },
     ]
   }, [t, w])
   const idle = paused || stopped
-  const said = idle ? w.paused : tail.stored > tail.shown ? w.part(rate(tail.shown), rate(tail.stored)) : tail.stored > 0 ? w.all(rate(tail.stored)) : w.quiet
+  const status = idle ? w.paused : tail.stored > tail.shown ? w.sampled(rate(tail.shown), rate(tail.stored)) : tail.stored > 0 ? w.all(rate(tail.stored)) : w.waiting
   return (
     <>
       <div className="row wrap" style={{ margin: '8px 16px' }}>
         <button type="button" className="act" data-test="tail-pause" disabled={stopped} aria-pressed={paused} onClick={() => setPaused(!paused)}>{paused ? w.resume : w.pause}</button>
-        <span className="dim" data-test="tail-rate">{said}</span>
+        <span className="dim" data-test="tail-rate">{status}</span>
       </div>
-      <Failed error={error} />
+      <InlineError error={error} />
       <div className="grow fill">
-        <Table rows={tail.rows} columns={columns} rowKey={lineKey} label={t.topics.tabs.live} name={`live-${topic}`} open={open} empty={<p className="dim">{w.quiet}</p>} />
+        <Table rows={tail.rows} columns={columns} rowKey={rowKey} label={t.topics.tabs.live} name={`live-${topic}`} open={open} empty={<p className="dim">{w.waiting}</p>} />
       </div>
     </>
   )
