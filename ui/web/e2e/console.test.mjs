@@ -4,7 +4,7 @@
 // the API.
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { api, base, axeViolations, grpcConsumer, launch, open, settled, screenshot } from './lib.mjs'
+import { api, base, axeViolations, grpcConsumer, launch, open, settled, screenshot } from './helpers.mjs'
 
 const hostile = ['<script>', 'javascript:']
 let browser

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 
 const port = 18090
 process.env.BASE_URL = `http://127.0.0.1:${port}`
-const { base, axeViolations, launch, open, settled, screenshot } = await import('./lib.mjs')
+const { base, axeViolations, launch, open, settled, screenshot } = await import('./helpers.mjs')
 let browser
 let mock
 

@@ -1,7 +1,7 @@
 // Keeps the overview open and prints each finding once, when it appears, as its code and title
 // separated by a tab. test/incidents/live_test.go runs it with BASE_URL set, and closes its stdin
 // to stop it.
-import { base, launch, open, settled, screenshot } from './lib.mjs'
+import { base, launch, open, settled, screenshot } from './helpers.mjs'
 
 const browser = await launch()
 const { page } = await open(browser)

@@ -1,5 +1,5 @@
 // Mock comparisons, heat maps and dead-letter causes.
-import { hostile, makeLetters } from './data.mjs'
+import { hostile, makeDeadLetters } from './data.mjs'
 
 const sampleInfo = (q, now, share = 1) => ({ fromMicros: Number(q.get('from') || 0), toMicros: Number(q.get('to') || now * 1000), messagesStored: share < 1 ? 104_200_311 : 41_877, messages: share < 1 ? 49_980 : 41_877, moments: share < 1 ? 8 : 1, topics: 7, topicsOf: 7, share, rowsRead: 812_004, elapsedMicros: 412_000 })
 
@@ -32,7 +32,7 @@ export function heatmap(fixture, q, now) {
 }
 
 export function causes(fixture, group, now) {
-  const letters = fixture.messages.length ? makeLetters(fixture, now, group) : []
+  const letters = fixture.messages.length ? makeDeadLetters(fixture, now, group) : []
   const part = (of, text, shares) => ({ shares, text, letters: of.length, resent: of.filter((d) => d.resentAt).length, firstDiedAt: of.at(-1)?.storedAt ?? 0, lastDiedAt: of[0]?.storedAt ?? 0, examples: of.slice(0, 3), openOffsets: { 'broker-a': of.filter((d) => !d.resentAt).map((d) => d.offset) } })
   const clusters = letters.length ? [part(letters.slice(0, 170), 'They have the tag "refund".', [found('tag', 'refund', 412, 90), found('size', '4 KiB to 16 KiB', 402, 300)]), part(letters.slice(170, 250), 'They have "CHF" in the property "currency".', [found('property:currency', 'CHF', 412, 70)]), part(letters.slice(250), 'Nothing was found that sets them apart.', [])] : []
   return { total: letters.length, letters: letters.length, scanned: letters.length, clusters, othersCompared: 4811, reason: '' }

@@ -6,14 +6,14 @@ import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { runAlertAction, alertList, firing, alertDetail } from './alarms.mjs'
+import { runAlertAction, alertList, firing, alertDetail } from './alerts.mjs'
 import { causes, compare, heatmap } from './analysis.mjs'
 import { makeFindings, makeReview } from './findings.mjs'
 import { trafficMap } from './map.mjs'
 import { makeChanges } from './changes.mjs'
-import { hostile, makeClient, makeClients, makeHalves, makeLetters, makeGroups, makeEvents, makeMessage, makeMessages, makeNode, makePoint, makeRates, makeTopics, makeTrail, minute } from './data.mjs'
+import { hostile, makeClient, makeClients, makeHalfMessages, makeDeadLetters, makeGroups, makeEvents, makeMessage, makeMessages, makeNode, makePoint, makeRates, makeTopics, makeTrail, minute } from './data.mjs'
 import { makeReport, makeActivity, groupResponse } from './groups.mjs'
-import { makeLifecycle } from './life.mjs'
+import { makeLifecycle } from './lifecycle.mjs'
 
 const { values: args } = parseArgs({ options: { port: { type: 'string', default: '8090' }, mode: { type: 'string', default: 'demo' }, dist: { type: 'string', default: fileURLToPath(new URL('../dist', import.meta.url)) } } })
 const started = Date.now() - 27 * 3600e3
@@ -91,7 +91,7 @@ function actionResponse(url, body, fixture, now) {
   const [name, arg, part, action] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
   if (name === 'dead-letters') {
     if (part === 'resend-changed') return { broker: body.broker, offset: body.offset, outcome: body.body === '' ? 'refused' : 'resent', why: body.body === '' ? 'the letter was not resent: the new body is empty' : '', at: now, topic: '%RETRY%' + arg, copyPosition: 1 }
-    const known = new Map(makeLetters(fixture, now, arg).map((d) => [d.offset, d]))
+    const known = new Map(makeDeadLetters(fixture, now, arg).map((d) => [d.offset, d]))
     return { outcomes: body.letters.map(({ broker, offset }) => ({ broker, offset, outcome: offset % 10 === 7 ? 'refused' : known.get(offset)?.resentAt && !body.again ? 'already' : 'resent', why: offset % 10 === 7 ? 'topic[%RETRY%billing] not exist' : '', at: now, topic: '%RETRY%' + arg, copyPosition: 1 })) }
   }
   if (name === 'changes') return { ...body, atMicros: now * 1000, toMicros: now * 1000, kind: 'deploy', client: '', node: '', count: 1, everyMicros: 0, detail: {} }
@@ -184,12 +184,12 @@ function respond(url, fixture, now, language) {
   if (name === 'access' && arg === 'right') return { allowed: q.get('user') === 'admin', why: 'no policy allows ' + q.get('action') }
   if (name === 'access') return access(empty, now)
   if (name === 'actions') return { allowed: true, why: '' }
-  if (name === 'transactions') return { open: empty ? 0 : 14, begunTotal: 90_211, committedTotal: 88_004, rolledBackTotal: 2190, givenUpTotal: 3, checksTotal: 902, halves: empty ? [] : makeHalves(fixture, now) }
+  if (name === 'transactions') return { open: empty ? 0 : 14, begunTotal: 90_211, committedTotal: 88_004, rolledBackTotal: 2190, givenUpTotal: 3, checksTotal: 902, halves: empty ? [] : makeHalfMessages(fixture, now) }
   if (name === 'compare') return compare(fixture, q, now)
   if (name === 'map') return trafficMap(fixture, q, now, fixture.many > 0)
   if (name === 'heatmap') return heatmap(fixture, q, now)
   if (name === 'dead-letters' && part === 'clusters') return causes(fixture, arg, now)
-  if (name === 'dead-letters') return deadLetters(empty ? [] : makeLetters(fixture, now, arg), q)
+  if (name === 'dead-letters') return deadLetters(empty ? [] : makeDeadLetters(fixture, now, arg), q)
   if (name === 'scheduled' && arg === 'next') return toBrokerList(scheduledNext(fixture, now))
   if (name === 'scheduled') return scheduledNext(fixture, now)
   if (name === 'messages' && !arg) return search(fixture, q)

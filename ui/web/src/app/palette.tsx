@@ -6,7 +6,7 @@ import { useT } from '../i18n'
 import { suggest } from '../lib/ids'
 import { toggle } from './live'
 import { prefs, useZone } from './prefs'
-import { copy } from './say'
+import { copy } from './toast'
 import { describeSuggestion, useGoTo, useNames } from './search'
 import { useRefresh } from './shortcuts'
 import { rangeParamsOf, absoluteLink, useRange, useUrl } from './url'
@@ -57,7 +57,7 @@ function useMatchingCommands(text: string): Command[] {
   if (!lower) return commands
   const suggestions = suggest(text, names).map((g) => {
     const { text: label, hint } = describeSuggestion(g, t, zone)
-    return { words: label, hint, run: () => goTo(g) }
+    return { label, hint, run: () => goTo(g) }
   })
   return [...commands, ...suggestions]
 }

@@ -1,12 +1,12 @@
-// Global keyboard shortcuts. Keep the list in help.tsx in sync.
+// Global keyboard shortcuts. Keep the list in shortcut-help.tsx in sync.
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useSearch } from '@tanstack/react-router'
 import { useT } from '../i18n'
 import { shift, zoom } from '../lib/range'
-import { useKeys } from './keys'
+import { useKeys } from './keyboard'
 import { now, toggle } from './live'
 import { prefs } from './prefs'
-import { copy } from './say'
+import { copy } from './toast'
 import { rangeParamsOf, absoluteLink, useRange, type UrlParams } from './url'
 
 /** Dispatched on manual refresh, so that pages that do not poll (such as search) can reload. */

@@ -2,8 +2,8 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState, type FormEvent, type ReactNode } from 'react'
 import { useT } from '../i18n'
-import { InlineError } from '../parts/dialog'
-import { Brand } from '../parts/icons'
+import { InlineError } from '../components/dialog'
+import { Brand } from '../components/icons'
 import { signIn, signOut, useSession } from './session'
 
 export function SignInGate({ children }: { children: ReactNode }) {

@@ -4,13 +4,13 @@ import { useComputedColorScheme } from '@mantine/core'
 import { useEffect, useMemo, useRef, useState } from 'react'
 import uPlot from 'uplot'
 import { useChanges, type Change } from '../api/changes'
-import { useChangeScope, useIsFirstChart } from '../app/marks'
+import { useChangeScope, useIsFirstChart } from '../app/chart-markers'
 import { useZone } from '../app/prefs'
 import { useT } from '../i18n'
 import { nearest, onsetFor } from '../lib/changes'
 import { clock, date, type Zone } from '../lib/time'
-import { ChangeList, OnsetNote } from '../parts/changes'
-import { drawMarkers } from './marks'
+import { ChangeList, OnsetNote } from '../components/changes'
+import { drawMarkers } from './markers'
 
 export type Line = { id: string; label: string; color: string; fill?: boolean; dash?: number[] }
 export type LineChartProps = {

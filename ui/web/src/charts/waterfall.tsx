@@ -2,11 +2,12 @@
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { useT, type Dictionary } from '../i18n'
 import { duration, truncateMiddle } from '../lib/format'
-import { layout, rowHeight, textWidth, axisHeight, type Box, type Layout, type LaneBox } from '../lib/waterfall/layout'
-import type { Item, Model } from '../lib/waterfall/model'
+import type { Item } from '../lib/waterfall/items'
+import { axisHeight, layout, rowHeight, textWidth, type Box, type LaneBox, type Layout } from '../lib/waterfall/layout'
+import type { Model } from '../lib/waterfall/model'
 import type { Mode } from '../lib/waterfall/scale'
-import { itemLabel } from '../pages/message/words'
-import { WaterfallTooltip } from './waterfall-tip'
+import { itemLabel } from '../pages/message/labels'
+import { WaterfallTooltip } from './waterfall-tooltip'
 
 const laneNameWidth = 148
 const rightMargin = 36

@@ -1,5 +1,5 @@
 // Resends dead letters in bounded batches, with progress reports and cancellation.
-import type { DeadLetterRef } from '../api/acts'
+import type { DeadLetterRef } from '../api/actions'
 import type { DeadLetters, ResendResult } from '../api/types'
 
 export const batchSize = 100 // the API's limit per request

@@ -1,5 +1,5 @@
 // Interprets the text in the search box.
-import { unwrap } from './pasted'
+import { unwrap } from './paste'
 
 export type OffsetId = { kind: 'offsetId'; ip: string; port: number; position: bigint }
 export type UniqueId = { kind: 'uniqueId'; ip: string; pid: number }

@@ -1,6 +1,6 @@
 // Converts samples to chart data: one array of times (ms) and one array of values per line.
 import type { Point, Rate } from '../api/types'
-import { rateWindow } from './totals'
+import { rateWindow } from './counters'
 
 export type Series = { x: number[]; lines: Record<string, (number | null)[]> }
 

@@ -1,5 +1,5 @@
 // Formats and parses times. Values are in ms unless the name says micros.
-import { unwrap } from './pasted'
+import { unwrap } from './paste'
 
 export type Zone = 'local' | 'utc'
 

@@ -1,5 +1,5 @@
 // Strings for the Analysis page: comparisons and the heat map.
-import { counted } from './counted'
+import { counted } from './plural'
 
 export const analysis = {
   title: 'Analysis',

@@ -1,5 +1,5 @@
 // Strings for the changes that are marked on charts.
-import { counted } from './counted'
+import { counted } from './plural'
 
 export const changes = {
   kinds: {

@@ -1,5 +1,5 @@
 // Strings shared by all pages.
-import { counted } from './counted'
+import { counted } from './plural'
 
 export const common = {
   pages: { overview: 'Overview', messages: 'Messages', analysis: 'Analysis', map: 'Map', review: 'Review', scheduled: 'Scheduled', transactions: 'Transactions', dead: 'Dead letters', topics: 'Topics', groups: 'Groups', clients: 'Clients', alerts: "Alerts", access: 'Access' },

@@ -1,4 +1,4 @@
-import { counted } from './counted'
+import { counted } from './plural'
 
 export const activity = {
   consumers: 'Consumers',

@@ -1,5 +1,5 @@
 // Strings for the message flow map.
-import { counted } from './counted'
+import { counted } from './plural'
 
 export const map = {
   title: 'Map',

@@ -1,5 +1,5 @@
 // Strings for message search.
-import { counted } from './counted'
+import { counted } from './plural'
 
 export const messages = {
   title: 'Messages',

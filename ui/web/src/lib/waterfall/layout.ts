@@ -1,5 +1,6 @@
 // Lays out the waterfall's lanes and items as pixel boxes.
-import type { Item, Lane, Model } from './model'
+import type { Item, Lane } from './items'
+import type { Model } from './model'
 import { scale, type Interval, type Mode, type Scale } from './scale'
 
 export const rowHeight = 24

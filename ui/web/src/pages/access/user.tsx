@@ -1,13 +1,13 @@
 // The user panel, and the dialogs that create and delete users.
 import { useState } from 'react'
 import { accessPath, changeAccess } from '../../api/access'
-import { useRefetchAll } from '../../api/acts'
+import { useRefetchAll } from '../../api/actions'
 import type { AccessChange, AccessUser } from '../../api/types'
 import { useT } from '../../i18n'
 import { parseAddresses, policyText } from '../../lib/access'
-import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../parts/dialog'
-import { Panel } from '../../parts/panel'
-import { CopyButton } from '../../parts/small'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../components/dialog'
+import { Panel } from '../../components/panel'
+import { CopyButton } from '../../components/inline'
 
 /** Returns a function that changes a user, along with the state of the last request. */
 function useChange(user: string) {

@@ -2,17 +2,17 @@
 import { micros, useComparison, useHeatMap } from '../../api/analysis'
 import { path, type Params } from '../../api/client'
 import type { Comparison, HeatMap } from '../../api/types'
-import { copy } from '../../app/say'
+import { copy } from '../../app/toast'
 import { useRange, useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { curlGet, cli } from '../../lib/cli'
 import { count, duration } from '../../lib/format'
-import { boxText, parseBox, type Box } from '../../lib/heat'
-import { StatusMessage, IncompleteWarning, Loaded } from '../../parts/answer'
-import { ChoiceFilter } from '../../parts/filters'
+import { boxText, parseBox, type Box } from '../../lib/heatmap'
+import { StatusMessage, IncompleteWarning, Loaded } from '../../components/states'
+import { ChoiceFilter } from '../../components/filters'
 import { FilterInput } from '../messages/filters'
-import { AttributeTable, SampleNote } from './findings'
-import { HeatMapChart } from './heat'
+import { AttributeTable, SampleNote } from './attributes'
+import { HeatMapChart } from './heatmap'
 
 const sets = ['retried', 'dead', 'late', 'slow', 'filtered', 'duplicated', 'all']
 const metrics = ['total', 'wait', 'hold', 'store']

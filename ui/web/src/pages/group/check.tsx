@@ -1,7 +1,7 @@
 // The Check tab: runs a group check, and shows and compares saved reports.
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useActions } from '../../api/acts'
+import { useActions } from '../../api/actions'
 import { path } from '../../api/client'
 import { checkNow, checksPath, deleteCheck, runCheck, useCheck, useChecks } from '../../api/groups'
 import type { CheckedConsumer, GroupCheck, Report } from '../../api/types'
@@ -11,9 +11,9 @@ import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { stamp } from '../../lib/time'
 import { now } from '../../app/live'
-import { StatusMessage } from '../../parts/answer'
-import { ActionButton, InlineError } from '../../parts/dialog'
-import { AppLink, Time } from '../../parts/small'
+import { StatusMessage } from '../../components/states'
+import { ActionButton, InlineError } from '../../components/dialog'
+import { AppLink, Time } from '../../components/inline'
 
 const tones: Record<string, string> = { fine: 'ok', problem: 'bad', unknown: 'none' }
 const icons: Record<string, string> = { fine: '✓', problem: '✕', unknown: '?' }

@@ -1,12 +1,12 @@
 // The dialog that previews and clones another group's offsets.
 import { useState } from 'react'
-import { cloneOffsets, offsetsPath, useRefetchAll } from '../../api/acts'
+import { cloneOffsets, offsetsPath, useRefetchAll } from '../../api/actions'
 import { useGroup, useGroups } from '../../api/queries'
 import type { Group } from '../../api/types'
 import { useT } from '../../i18n'
 import { clonePreview } from '../../lib/reset'
 import { count } from '../../lib/format'
-import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../parts/dialog'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
 
 export function CloneDialog({ group, close }: { group: Group; close: () => void }) {
   const t = useT()

@@ -4,9 +4,10 @@ import type { Group, GroupQueue } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
-import { StatusMessage } from '../../parts/answer'
-import { Age, Swatch, TopicName } from '../../parts/small'
-import { Table, type Column } from '../../parts/table'
+import { StatusMessage } from '../../components/states'
+import type { Column } from '../../components/column'
+import { Age, Swatch, TopicName } from '../../components/inline'
+import { Table } from '../../components/table'
 
 export function Queues({ group }: { group: Group }) {
   const t = useT()

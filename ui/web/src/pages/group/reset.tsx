@@ -1,6 +1,6 @@
 // The offset reset dialog: choose queues and a target, preview, then see the result for each queue.
 import { useState } from 'react'
-import { offsetsPath, targetOffsets, planReset, resetOffsets, useRefetchAll } from '../../api/acts'
+import { offsetsPath, targetOffsets, planReset, resetOffsets, useRefetchAll } from '../../api/actions'
 import { useOverview } from '../../api/queries'
 import type { Group, ResetOutcome, QueueReset, ResetPlan, ResetRequest } from '../../api/types'
 import { useZone } from '../../app/prefs'
@@ -10,9 +10,9 @@ import { brokerCli } from '../../lib/cli'
 import { count } from '../../lib/format'
 import { parseTime, stamp, fullTimestamp } from '../../lib/time'
 import { resetChoices, validateForm, changedQueues, resetTotals, toResetRequest, type Form } from '../../lib/reset'
-import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../parts/dialog'
-import { TextField } from '../../parts/entry'
-import { Time } from '../../parts/small'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../components/dialog'
+import { TextField } from '../../components/text-field'
+import { Time } from '../../components/inline'
 
 type State = { busy: boolean; plan?: ResetPlan; submitted?: ResetRequest; outcomes?: ResetOutcome[]; error?: unknown }
 

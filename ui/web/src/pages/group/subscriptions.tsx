@@ -2,8 +2,8 @@
 import type { Group } from '../../api/types'
 import { useT } from '../../i18n'
 import { subscriptionMatrix, formatSubscription } from '../../lib/subscriptions'
-import { StatusMessage } from '../../parts/answer'
-import { TopicName } from '../../parts/small'
+import { StatusMessage } from '../../components/states'
+import { TopicName } from '../../components/inline'
 
 export function Subscriptions({ group }: { group: Group }) {
   const t = useT()

@@ -2,7 +2,7 @@
 import { useState } from 'react'
 import { get } from '../../api/client'
 import type { Explanation } from '../../api/types'
-import { copy, showToast } from '../../app/say'
+import { copy, showToast } from '../../app/toast'
 import { useT } from '../../i18n'
 
 export function ExplainButton({ what, kind }: { what: string; kind: 'message' | 'key' | 'group' }) {

@@ -8,13 +8,13 @@ import { useRange } from '../../app/url'
 import { useT } from '../../i18n'
 import { duration, truncateMiddle } from '../../lib/format'
 import { resolve } from '../../lib/range'
-import { StatusMessage, Loaded } from '../../parts/answer'
-import { FindingList } from '../../parts/findings'
-import { SimilarKeys } from '../../parts/similar'
-import { CopyButton, AppLink, GroupName, Swatch, Time, TopicName } from '../../parts/small'
+import { StatusMessage, Loaded } from '../../components/states'
+import { FindingList } from '../../components/findings'
+import { SimilarKeys } from '../../components/similar-keys'
+import { CopyButton, AppLink, GroupName, Swatch, Time, TopicName } from '../../components/inline'
 import { ExplainButton } from './explain'
 import { VerdictDetails } from '../message/verdicts'
-import { toneOf } from '../message/words'
+import { toneOf } from '../message/labels'
 
 const day = 86_400_000
 

@@ -7,9 +7,9 @@ import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { bytes } from '../../lib/format'
 import { hexDump } from '../../lib/hex'
-import { StatusMessage, Loaded } from '../../parts/answer'
-import { ChoiceFilter } from '../../parts/filters'
-import { CopyButton } from '../../parts/small'
+import { StatusMessage, Loaded } from '../../components/states'
+import { ChoiceFilter } from '../../components/filters'
+import { CopyButton } from '../../components/inline'
 import { Tree } from './json'
 
 function LoadPrompt({ label, load }: { label: string; load: () => void }) {
@@ -27,7 +27,7 @@ function useBodyOnRequest({ id, copies }: Props) {
   const [params, set] = useUrl()
   const requested = params.show === '1'
   const query = useBody(id, copies.length > 1 ? copies[0].position : undefined, requested)
-  return { requested, query, ask: () => set({ show: '1' }) }
+  return { requested, query, load: () => set({ show: '1' }) }
 }
 
 export function BodyTab(p: Props) {

@@ -6,7 +6,7 @@ import { useT } from '../../i18n'
 import { bytes, count, duration } from '../../lib/format'
 import { isPending, userTopic } from '../../lib/copies'
 import { copiesOf } from '../../lib/waterfall/model'
-import { CopyButton, AppLink, Id, Swatch, Time, TimeAge, TopicName } from '../../parts/small'
+import { CopyButton, AppLink, Id, Swatch, Time, TimeAge, TopicName } from '../../components/inline'
 
 export function Header({ lifecycle, actions }: { lifecycle: MessageLifecycle; actions: ReactNode }) {
   const t = useT()

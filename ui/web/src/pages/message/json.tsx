@@ -1,9 +1,9 @@
 // A collapsible JSON tree, and the Raw JSON tab.
 import { useState } from 'react'
 import type { MessageLifecycle } from '../../api/types'
-import { download } from '../../app/say'
+import { download } from '../../app/toast'
 import { useT } from '../../i18n'
-import { CodeBlock } from '../../parts/small'
+import { CodeBlock } from '../../components/inline'
 import { copiesOf } from '../../lib/waterfall/model'
 
 export function Tree({ value }: { value: unknown }) {

@@ -2,7 +2,7 @@
 import type { Copy, MessageLifecycle } from '../../api/types'
 import { useT } from '../../i18n'
 import { count, duration } from '../../lib/format'
-import { GroupName, Time, TopicName } from '../../parts/small'
+import { GroupName, Time, TopicName } from '../../components/inline'
 
 /** Returns the number of ancestors of a copy. */
 function depth(c: Copy, all: Copy[]): number {

@@ -2,10 +2,10 @@
 // fields.
 import type { MessageLifecycle, TraceRecord } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
-import { Time } from '../../parts/small'
-import { ExportMenu } from '../../parts/table-foot'
+import { Time } from '../../components/inline'
+import { ExportMenu } from '../../components/table-footer'
 import { copiesOf } from '../../lib/waterfall/model'
-import { fields, consumers } from './traditional'
+import { fields, consumers } from './classic-trace'
 
 export function RecordsTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()

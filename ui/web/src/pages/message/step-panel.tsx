@@ -1,13 +1,13 @@
 // The side panel for one step: exact times, client, data source and raw record.
 import { useZone } from '../../app/prefs'
+import { formatSpan } from '../../charts/waterfall-tooltip'
 import { useT } from '../../i18n'
 import { duration } from '../../lib/format'
-import type { Item } from '../../lib/waterfall/model'
-import { formatSpan } from '../../charts/waterfall-tip'
-import { Fact } from '../../parts/answer'
-import { Panel } from '../../parts/panel'
-import { CodeBlock, GroupName } from '../../parts/small'
-import { describeItem } from './words'
+import type { Item } from '../../lib/waterfall/items'
+import { Fact } from '../../components/states'
+import { Panel } from '../../components/panel'
+import { CodeBlock, GroupName } from '../../components/inline'
+import { describeItem } from './labels'
 
 export function StepPanel({ item, zero, close }: { item: Item; zero: number; close: () => void }) {
   const t = useT()

@@ -5,11 +5,11 @@ import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { duration } from '../../lib/format'
 import { clockMicros, date } from '../../lib/time'
-import { steps, type Item, type Model } from '../../lib/waterfall/model'
-import { bothZones } from '../../parts/small'
-import { ExportMenu } from '../../parts/table-foot'
-import { copiesOf } from '../../lib/waterfall/model'
-import { describeItem } from './words'
+import type { Item } from '../../lib/waterfall/items'
+import { copiesOf, steps, type Model } from '../../lib/waterfall/model'
+import { bothZones } from '../../components/inline'
+import { ExportMenu } from '../../components/table-footer'
+import { describeItem } from './labels'
 
 export function StepsTab({ lifecycle, model }: { lifecycle: MessageLifecycle; model: Model }) {
   const t = useT()

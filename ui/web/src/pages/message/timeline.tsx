@@ -1,14 +1,14 @@
 // The Timeline tab: the waterfall, its legend and scale switch, and related events.
 import { useCallback } from 'react'
 import type { MessageLifecycle } from '../../api/types'
-import { useKeys } from '../../app/keys'
+import { useKeys } from '../../app/keyboard'
 import { useUrl } from '../../app/url'
 import { Waterfall } from '../../charts/waterfall'
 import { useT } from '../../i18n'
 import { duration } from '../../lib/format'
 import { steps, type Model } from '../../lib/waterfall/model'
 import type { Mode } from '../../lib/waterfall/scale'
-import { ChoiceFilter } from '../../parts/filters'
+import { ChoiceFilter } from '../../components/filters'
 import { EventLine, isNotable } from '../overview/lists'
 
 const modes: Mode[] = ['linear', 'log', 'fold']

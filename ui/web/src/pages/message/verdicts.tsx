@@ -2,8 +2,8 @@
 import { Fragment, useState } from 'react'
 import type { MessageLifecycle, Verdict } from '../../api/types'
 import { useT } from '../../i18n'
-import { GroupName, Time } from '../../parts/small'
-import { toneOf } from './words'
+import { GroupName, Time } from '../../components/inline'
+import { toneOf } from './labels'
 
 export function Verdicts({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()

@@ -1,13 +1,13 @@
 // The dialog that has one consumer process a message again, and shows the result.
 import { useState } from 'react'
-import { verify, verifyPath } from '../../api/acts'
+import { verify, verifyPath } from '../../api/actions'
 import { useGroup, useGroups } from '../../api/queries'
 import type { Message, VerifyResult } from '../../api/types'
 import { useT } from '../../i18n'
 import { userTopic } from '../../lib/copies'
 import { duration } from '../../lib/format'
-import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../parts/dialog'
-import { TopicName } from '../../parts/small'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
+import { TopicName } from '../../components/inline'
 
 export function VerifyDialog({ message: m, groups, close }: { message: Message; groups: string[]; close: () => void }) {
   const t = useT()

@@ -4,11 +4,11 @@ import type { Message } from '../../api/types'
 import { now } from '../../app/live'
 import { useZone } from '../../app/prefs'
 import { useT, type Dictionary } from '../../i18n'
-import { isDeadLetter, isDiscarded, isFired, isHalf, isHidden, lateMicros, summarizeCopies, ownerOf, isPending, userTopic, type MessageRow } from '../../lib/copies'
-import { stamp, type Zone } from '../../lib/time'
+import { isDeadLetter, isDiscarded, isFired, isHalf, isHidden, isPending, lateMicros, ownerOf, summarizeCopies, userTopic, type MessageRow } from '../../lib/copies'
 import { bytes, count, duration, truncateMiddle } from '../../lib/format'
-import { Swatch, Time, TopicName } from '../../parts/small'
-import type { Column } from '../../parts/table'
+import { stamp, type Zone } from '../../lib/time'
+import type { Column } from '../../components/column'
+import { Swatch, Time, TopicName } from '../../components/inline'
 
 export function useMessageColumns(withTopic = true): Column<Message>[] {
   const t = useT()

@@ -3,7 +3,7 @@ import type { BrokerGroup, Replica, ChangeProgress, ClusterNode, Node } from '..
 import { useT } from '../../i18n'
 import { isUnreachable, versionsDiffer } from '../../lib/cluster'
 import { count } from '../../lib/format'
-import { Age } from '../../parts/small'
+import { Age } from '../../components/inline'
 
 export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: ClusterNode[]; changes: ChangeProgress[] }) {
   const t = useT()

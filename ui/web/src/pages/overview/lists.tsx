@@ -2,10 +2,10 @@
 import { useState } from 'react'
 import type { Group, TrailEvent, Overview } from '../../api/types'
 import { useT } from '../../i18n'
-import { laggingGroups, unconsumedTopicCount } from '../../lib/behind'
+import { laggingGroups, unconsumedTopicCount } from '../../lib/backlog'
 import { count, duration } from '../../lib/format'
-import { RejectedKeys, ResetOffsets } from '../../parts/changes'
-import { Age, AppLink, GroupName, Swatch, Time, TopicName } from '../../parts/small'
+import { RejectedKeys, ResetOffsets } from '../../components/changes'
+import { Age, AppLink, GroupName, Swatch, Time, TopicName } from '../../components/inline'
 
 export function GroupState({ group }: { group: Group }) {
   const t = useT()

@@ -4,8 +4,9 @@ import type { Affected, Impact } from '../../api/review'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count, duration, truncateMiddle } from '../../lib/format'
-import { AppLink, GroupName, Time, TopicName } from '../../parts/small'
-import { Table, type Column } from '../../parts/table'
+import type { Column } from '../../components/column'
+import { AppLink, GroupName, Time, TopicName } from '../../components/inline'
+import { Table } from '../../components/table'
 import { useOpenMessage } from '../messages/page'
 
 function subjectColumns<R extends { group: string; topic: string }>(w: ReturnType<typeof useT>['review']): Column<R>[] {

@@ -1,12 +1,12 @@
 // The dialog that cancels a scheduled message.
 import { useState } from 'react'
-import { cancelScheduled, useRefetchAll } from '../../api/acts'
+import { cancelScheduled, useRefetchAll } from '../../api/actions'
 import { useOverview } from '../../api/queries'
 import type { CancelResult, Message } from '../../api/types'
 import { useT } from '../../i18n'
 import { brokerCli, recallHandle } from '../../lib/cli'
-import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../parts/dialog'
-import { AppLink, Time, TopicName } from '../../parts/small'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
+import { AppLink, Time, TopicName } from '../../components/inline'
 
 export type PendingMessage = Pick<Message, 'realTopic' | 'broker' | 'dueMicros' | 'id' | 'keys'>
 

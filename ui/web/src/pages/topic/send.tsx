@@ -1,14 +1,14 @@
 // The dialog that sends a test message to a topic.
 import { useState } from 'react'
-import { sendMessage, sendPath, useRefetchAll, type TestMessage } from '../../api/acts'
+import { sendMessage, sendPath, useRefetchAll, type TestMessage } from '../../api/actions'
 import { useOverview } from '../../api/queries'
 import type { SentMessage, Topic } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { brokerCli } from '../../lib/cli'
 import { count } from '../../lib/format'
-import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../parts/dialog'
-import { AppLink } from '../../parts/small'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
+import { AppLink } from '../../components/inline'
 
 const empty = { body: '', lite: '', keys: '', tag: '', group: '', delay: '', priority: '' }
 

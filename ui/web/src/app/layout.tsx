@@ -1,0 +1,96 @@
+// The app layout: sidebar, top bar and page content.
+import { useRouterState } from '@tanstack/react-router'
+import { useEffect, useRef, useState, type ReactNode } from 'react'
+import { useOverview } from '../api/queries'
+import { useT } from '../i18n'
+import { Brand, Icon, type IconName } from '../components/icons'
+import { AppLink } from '../components/inline'
+import { TopBar } from './top-bar'
+import { ShortcutHelp } from './shortcut-help'
+import { useKeys } from './keyboard'
+import { CommandPalette } from './palette'
+import { prefs, usePrefs } from './prefs'
+import { useToast } from './toast'
+import { useShortcuts } from './shortcuts'
+
+export function Layout({ children }: { children: ReactNode }) {
+  const t = useT()
+  const { wide, language } = usePrefs()
+  const main = useRef<HTMLElement>(null)
+  const [overlay, setOverlay] = useState<'palette' | 'help' | undefined>()
+  const toast = useToast()
+  const pathname = useRouterState({ select: (s) => s.location.pathname })
+  useShortcuts()
+  useKeys({ 'mod+k': () => setOverlay('palette'), '?': () => setOverlay('help') })
+  useEffect(() => {
+    document.documentElement.lang = language === 'zh' ? 'zh-CN' : 'en'
+  }, [language])
+  useEffect(() => {
+    main.current?.scrollTo(0, 0)
+  }, [pathname])
+  return (
+    <div className={wide ? 'frame wide' : 'frame'}>
+      <a className="skip" href="#main" onClick={(e) => (e.preventDefault(), main.current?.focus())}>
+        {t.skip}
+      </a>
+      <Sidebar />
+      <TopBar onHelp={() => setOverlay('help')} />
+      <main id="main" ref={main} tabIndex={-1}>
+        {children}
+      </main>
+      {overlay === 'palette' && <CommandPalette close={() => setOverlay(undefined)} />}
+      {overlay === 'help' && <ShortcutHelp close={() => setOverlay(undefined)} />}
+      <div className="toast" role="status">{toast}</div>
+    </div>
+  )
+}
+
+const entries: { name: IconName & ('overview' | 'alerts' | 'messages' | 'analysis' | 'map' | 'review' | 'scheduled' | 'transactions' | 'dead' | 'topics' | 'groups' | 'clients' | 'access'); to: string }[] = [
+  { name: 'overview', to: '/' },
+  { name: 'alerts', to: '/alerts' },
+  { name: 'review', to: '/review' },
+  { name: 'messages', to: '/messages' },
+  { name: 'analysis', to: '/analysis' },
+  { name: 'map', to: '/map' },
+  { name: 'scheduled', to: '/scheduled' },
+  { name: 'transactions', to: '/transactions' },
+  { name: 'dead', to: '/dlq' },
+  { name: 'topics', to: '/topics' },
+  { name: 'groups', to: '/groups' },
+  { name: 'clients', to: '/clients' },
+  { name: 'access', to: '/access' },
+]
+
+function Sidebar() {
+  const t = useT()
+  const { wide } = usePrefs()
+  const overview = useOverview().data
+  const attention = overview?.worst.filter((g) => (!g.online && g.lagMessages > 0) || !g.subscriptionsConsistent).length ?? 0
+  const firing = overview?.alarmsFiring ?? 0
+  return (
+    <nav className="railbox" aria-label={t.navigation}>
+      <div className="brand">
+        <Brand />
+        {wide && <b>Contrail</b>}
+      </div>
+      {entries.map((e) => (
+        <AppLink key={e.name} to={e.to} exact={e.to === "/"}>
+          <Icon name={e.name} />
+          <span>{t.pages[e.name]}</span>
+          {e.name === 'groups' && <Badge n={attention} label={t.needsAttention(attention)} />}
+          {e.name === 'alerts' && <Badge n={firing} label={t.firing(firing)} />}
+        </AppLink>
+      ))}
+      <span className="grow" />
+      <button type="button" className="railact" onClick={() => prefs.set({ wide: !wide })} aria-label={wide ? t.collapseSidebar : t.expandSidebar} title={wide ? t.collapseSidebar : t.expandSidebar}>
+        <Icon name={wide ? 'narrow' : 'wide'} size={16} />
+        {wide && <span>{t.collapseSidebar}</span>}
+      </button>
+    </nav>
+  )
+}
+
+function Badge({ n, label }: { n: number; label: string }) {
+  if (n === 0) return null
+  return <span className="attn" role="img" aria-label={label} title={label}>{n}</span>
+}

@@ -1,0 +1,15 @@
+// The definition of a table column.
+import type { ReactNode } from 'react'
+
+
+export type Column<R> = {
+  id: string
+  label: string
+  width: number
+  grow?: number
+  right?: boolean
+  value: (r: R) => string | number // used for sorting, filtering and export
+  render?: (r: R) => ReactNode
+  hidden?: boolean // hidden by default
+  unsortable?: boolean // not sortable; keeps the server's order
+}

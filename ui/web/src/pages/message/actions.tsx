@@ -1,0 +1,44 @@
+// Actions on the lifecycle page: resend dead letters, cancel a scheduled message, and verify
+// consumption.
+import { useState } from 'react'
+import type { MessageLifecycle, Message } from '../../api/types'
+import { useT } from '../../i18n'
+import { isDeadLetter, ownerOf, isPending, userTopic } from '../../lib/copies'
+import { copiesOf } from '../../lib/waterfall/model'
+import { ActionButton } from '../../components/dialog'
+import { ResendDialog, type ResendCandidate } from '../dead-letters/resend'
+import { CancelDialog } from '../scheduled/cancel'
+import { VerifyDialog } from './verify'
+
+/**
+ * Converts a dead-letter copy for ResendDialog. It counts as resent if another copy was resent from
+ * it.
+ */
+export function toResendCandidate(m: Message, copies: Message[]): ResendCandidate {
+  const copy = copies.find((c) => c.resentFrom === m.offsetId)
+  return { broker: m.broker, offset: m.queueOffset, topic: userTopic(m), uniqKey: m.id, originMessage: m.originId, keys: m.keys.join(' '), resentAt: copy ? Math.floor(copy.appendedMicros / 1000) : undefined }
+}
+
+type OpenDialog = { kind: 'resend'; group: string; letters: ResendCandidate[] } | { kind: 'cancel'; message: Message } | { kind: 'verify' }
+
+export function MessageActions({ lifecycle }: { lifecycle: MessageLifecycle }) {
+  const t = useT()
+  const [open, setOpen] = useState<OpenDialog | undefined>()
+  const copies = copiesOf(lifecycle)
+  const letters = new Map<string, Message[]>()
+  for (const m of copies.filter(isDeadLetter)) letters.set(ownerOf(m), [...(letters.get(ownerOf(m)) ?? []), m])
+  const pending = copies.find((m) => isPending(m) && !m.cancelledMicros && !ownerOf(m) && m.dueMicros > lifecycle.now * 1000)
+  const close = () => setOpen(undefined)
+  return (
+    <>
+      {[...letters].map(([group, all]) => (
+        <ActionButton key={group} test="life-resend" onClick={() => setOpen({ kind: 'resend', group, letters: all.map((m) => toResendCandidate(m, copies)) })}>{letters.size > 1 ? `${t.deadLetters.resend} · ${group}` : t.deadLetters.resend}</ActionButton>
+      ))}
+      {pending && <ActionButton test="life-cancel" onClick={() => setOpen({ kind: 'cancel', message: pending })}>{t.scheduled.cancel}</ActionButton>}
+      {lifecycle.stored && <ActionButton test="life-verify" onClick={() => setOpen({ kind: 'verify' })}>{t.verify.open}</ActionButton>}
+      {open?.kind === 'resend' && <ResendDialog group={open.group} target={open} close={close} />}
+      {open?.kind === 'cancel' && <CancelDialog message={open.message} close={close} />}
+      {open?.kind === 'verify' && lifecycle.stored && <VerifyDialog message={lifecycle.stored} groups={lifecycle.verdicts.map((v) => v.group)} close={close} />}
+    </>
+  )
+}
